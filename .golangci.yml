@@ -42,6 +42,7 @@ linters:
             - {pkg: pestle/broker/core, desc: "the harness knows a target by its wire only"}
             - {pkg: pestle/broker/delivery, desc: "the harness knows a target by its wire only"}
             - {pkg: pestle/broker/proposal, desc: "the harness knows a target by its wire only"}
+            - {pkg: pestle/broker/index, desc: "the harness knows a target by its wire only"}
             - {pkg: pestle/broker/quorum, desc: "the harness knows a target by its wire only"}
             - {pkg: pestle/broker/storage, desc: "the harness knows a target by its wire only"}
             - {pkg: pestle/broker/state, desc: "the harness knows a target by its wire only"}

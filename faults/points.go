@@ -28,6 +28,7 @@ func Points() []Point {
 		{Name: "recovery-torn-tail", When: "recovery found a torn tail and left it out"},
 		{Name: "recovery-rewrite", When: "recovery writes again what follows the last durable mark"},
 		{Name: "read-back", When: "a body is read back from the journal"},
+		{Name: "page-read", When: "a page of the message index is read from the journal"},
 		{Name: "publish-refused-full", When: "a publish is refused because the disk is full"},
 		{Name: "log-trimmed", When: "the oldest entries leave memory: who lacks them gets a snapshot"},
 		{Name: "members-changed", When: "a change of who is in a group is applied"},

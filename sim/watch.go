@@ -159,7 +159,7 @@ func (b *broker) lookAtLost(now int64) {
 		whole := slices.IndexFunc(b.brokers, func(o *broker) bool {
 			return o != b && o.ready && o.core.TakesPart() && o.honest() && group < groupsOf(o.core) && o.core.View(group).Applied >= applied
 		})
-		for _, x := range b.core.Bodies(group) {
+		for _, x := range b.core.Bodies(group, b.peek) {
 			if x.Lost && x.Where.File != 0 && whole >= 0 {
 				b.breached(now, &invariant.Breach{Name: invariant.Repair, Detail: fmt.Sprintf(
 					"%s has given up a message of %d bytes that is damaged at offset %d of journal file %d, and %s has it", b.name, x.Size, x.Where.Offset, x.Where.File, b.brokers[whole].name)})
@@ -285,7 +285,7 @@ func (w *world) compareStates(now int64) {
 		}
 		for group := range groupsOf(b.core) {
 			if v := b.core.View(group); v.Whole && !w.watch.over() {
-				b.breached(now, w.watch.Holds(b.number, group, v.Applied, b.core.State(group)))
+				b.breached(now, w.watch.Holds(b.number, group, v.Applied, b.core.State(group, b.peek)))
 			}
 		}
 	}

@@ -71,15 +71,23 @@ func (b *broker) recovery(files []disk.Kept) (image *core.Core, fx step.Effects,
 	other := core.NewRecovery(b.config())
 	whole, _, found := b.recoveryBy(files, other, other.LoadWhole)
 	if found == nil {
-		found = b.alike(image, whole)
+		found = b.alike(image, whole, files)
 	}
 	return image, fx, found
 }
 
 // alike compares what a start makes of the journal with what comes of all of it.
-func (b *broker) alike(image, whole *core.Core) *invariant.Breach {
+func (b *broker) alike(image, whole *core.Core, files []disk.Kept) *invariant.Breach {
+	read := func(at journal.Position, size int64) []byte {
+		for _, f := range files {
+			if f.Name == at.File && at.Offset+size <= int64(len(f.Content)) {
+				return f.Content[at.Offset:][:size]
+			}
+		}
+		return nil
+	}
 	for group := range groupsOf(whole) {
-		if group >= groupsOf(image) || image.View(group) != whole.View(group) || image.State(group) != whole.State(group) {
+		if group >= groupsOf(image) || image.View(group) != whole.View(group) || image.State(group, read) != whole.State(group, read) {
 			return &invariant.Breach{Name: invariant.Restart, Detail: fmt.Sprintf("%s, group %d: what a start makes of the journal is not what comes of all of it", b.name, group)}
 		}
 	}
@@ -190,6 +198,12 @@ func (b *broker) couldRestart(now int64) {
 	}
 }
 
+// peek returns what is durable at a place of the broker's journal.
+func (b *broker) peek(at journal.Position, size int64) []byte {
+	data, _ := b.disk.CleanBytes(at.File, at.Offset, size)
+	return data
+}
+
 // lookAtBodies looks for the messages that a broker has not in memory where it
 // would read them. What is damaged on one disk can be missing on another.
 func (b *broker) lookAtBodies(now int64) {
@@ -197,7 +211,7 @@ func (b *broker) lookAtBodies(now int64) {
 		return
 	}
 	for group := uint32(1); group < groupsOf(b.core); group++ {
-		for _, x := range b.core.Bodies(group) {
+		for _, x := range b.core.Bodies(group, b.peek) {
 			if body, ok := b.disk.CleanBytes(x.Where.File, x.Where.Offset, x.Size); !ok || journal.Sum(body) != x.Sum {
 				b.breached(now, &invariant.Breach{Name: invariant.Readable, Detail: fmt.Sprintf(
 					"%s looks for a message of %d bytes at offset %d of journal file %d, and it is not durable there", b.name, x.Size, x.Where.Offset, x.Where.File)})

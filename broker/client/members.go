@@ -6,6 +6,7 @@ import (
 	"pestle/broker/cluster"
 	"pestle/broker/codec"
 	"pestle/broker/consensus"
+	"pestle/broker/index"
 	"pestle/broker/proposal"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -123,19 +124,10 @@ func (c *Clients) readStored(r *step.Request, fx *step.Effects) {
 		fx.Reply(r.ID, "TOPIC_NOT_FOUND", "there is no topic "+r.Topic)
 		return
 	}
-	p, f := c.PartitionOf(t), &storage.Fetch{Group: t.Group, Partition: t.Partition}
-	size, most := int64(0), min(max(r.Count, 1), maxRead)
-	p.Messages.From(r.Offset, func(m state.Message) bool {
-		if m.Corrupt {
-			return true
-		}
-		size += int64(m.Size)
-		if len(f.Items) > 0 && size > maxReadBytes {
-			return false
-		}
-		f.Add(m)
-		return len(f.Items) < most
-	})
+	f := &storage.Fetch{
+		Group: t.Group, Partition: t.Partition, From: r.Offset, UpTo: index.End,
+		Most: min(max(r.Count, 1), maxRead), Bytes: maxReadBytes, Intact: true,
+	}
 	f.Done = func(fx *step.Effects) { answerRead(r.ID, f, fx) }
 	c.writer.Fetch(f, fx)
 }

@@ -9,6 +9,7 @@ import (
 
 	"pestle/broker/cluster"
 	"pestle/broker/codec"
+	"pestle/broker/index"
 	"pestle/broker/journal"
 	"pestle/broker/replica"
 	"pestle/broker/state"
@@ -41,7 +42,7 @@ type incoming struct {
 
 // fetchedPart is what was fetched of a partition.
 type fetchedPart struct {
-	Log  state.Index
+	Log  index.Index
 	next uint64 // offset to go on from
 }
 
@@ -93,7 +94,7 @@ func (c *Consensus) Installing(s *Replica) bool {
 // abandon gives up on a snapshot and on what was kept for it.
 func (c *Consensus) abandon(s *Replica) {
 	for _, id := range slices.Sorted(maps.Keys(s.Incoming.Fetched)) {
-		s.Incoming.Fetched[id].Log.Each(c.writer.Unpin)
+		c.writer.Forget(&s.Incoming.Fetched[id].Log, 0, index.End)
 	}
 	s.Incoming = nil
 }
@@ -231,7 +232,7 @@ func (c *Consensus) receiveMessages(group uint32, d *codec.Decoder, fx *step.Eff
 	}
 	if a == nil {
 		for _, x := range list {
-			c.repaired(s, partition, x.Offset, x.Content, fx)
+			c.repaired(s, partition, x, fx)
 		}
 		return nil
 	}

@@ -5,6 +5,7 @@ import (
 
 	"pestle/broker/cluster"
 	"pestle/broker/codec"
+	"pestle/broker/index"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )
@@ -24,7 +25,7 @@ type repair struct {
 
 // StartRepair asks for a body, if there is anybody to ask; false: there is not, or all
 // others are there and were asked for long enough.
-func (c *Consensus) StartRepair(group, partition uint32, m state.Message, long bool, fx *step.Effects) bool {
+func (c *Consensus) StartRepair(group, partition uint32, m index.Message, long bool, fx *step.Effects) bool {
 	s := c.Replica(group)
 	away := func(node uint64) bool { return node != c.Config.Node && !c.peers.Active(node) }
 	if !c.peers.Exist() || len(s.Log.Conf.Voters) < 2 || long && !slices.ContainsFunc(s.Log.Conf.Voters, away) {
@@ -66,26 +67,31 @@ func (c *Consensus) repairAgain(s *Replica) {
 }
 
 // stillStored returns the message that a repair is for.
-func (c *Consensus) stillStored(s *Replica, r *repair) (state.Message, bool) {
+func (c *Consensus) stillStored(s *Replica, r *repair) (index.Message, bool) {
 	p := c.Group(s.ID).Partition(r.partition)
 	if p == nil {
-		return state.Message{}, false
+		return index.Message{}, false
 	}
 	return p.Messages.At(r.offset)
 }
 
 // repaired takes a body that was asked for.
-func (c *Consensus) repaired(s *Replica, partition uint32, offset uint64, body []byte, fx *step.Effects) {
+func (c *Consensus) repaired(s *Replica, partition uint32, x state.Copy, fx *step.Effects) {
 	for i, r := range s.repairs {
 		m, stored := c.stillStored(s, r)
-		if r.partition != partition || r.offset != offset || !stored {
+		if r.partition != partition || r.offset != x.Offset || !stored {
 			continue
 		}
-		if !m.Matches(body) {
+		if m.Unread != nil { // nor can its page be read
+			m.LogTime, m.Size, m.Sum, m.Unread = x.LogTime, x.Size, x.Sum, nil
+		}
+		if !m.Matches(x.Content) {
 			return
 		}
 		fx.Point(step.PointRepaired)
-		c.writer.Cache.Pin(&c.Group(s.ID).Partition(partition).Messages, offset, append([]byte(nil), body...))
+		l := &c.Group(s.ID).Partition(partition).Messages
+		c.writer.Replace(l, m)
+		c.writer.Cache.Pin(l, m.Offset, slices.Clone(x.Content))
 		s.repairs = append(s.repairs[:i], s.repairs[i+1:]...)
 		c.above.Repaired(s)
 		return

@@ -7,12 +7,13 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"pestle/broker/codec"
+	"pestle/broker/index"
 	"pestle/broker/journal"
 	"pestle/broker/proposal"
 	"pestle/broker/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
+	"pestle/broker/storage"
 )
 
 // Replica is this node's place in one group: its copy of the group's log, and
@@ -385,9 +386,7 @@ func (c *Consensus) Write(now step.Time, fx *step.Effects) (released bool) {
 func (c *Consensus) PlaceHead() {
 	w := c.writer
 	w.PutHead(c.peers.Identity.Record())
-	if r := c.listing(); int64(len(r.Payload)) <= c.Config.FileSize/listingShare {
-		w.PutHead(r)
-	}
+	w.PutListing(c.indexes)
 	for _, s := range c.Replicas {
 		w.PutHead(c.stateOf(s).record(state.RecordCheckpoint, s.ID, s.Applied, s.appliedTerm))
 		w.PutHead(c.hardRecord(s, s.Log.Hard, s.Applied))
@@ -398,30 +397,19 @@ func (c *Consensus) PlaceHead() {
 	}
 }
 
-// listingShare bounds the list of messages that a file begins with, as a part of its
-// usual size. Of bodies of a few bytes it would be longer, and each file larger than the
-// one before; a start then reads the whole journal.
-const listingShare = 2
-
-// listing says which messages are in the file before, those for a snapshot to come
-// among them.
-func (c *Consensus) listing() journal.Record {
-	file := c.writer.Current().Seq - 1
-	payload := []byte{state.Version}
+// indexes yields all that the node has, those for a snapshot to come first.
+func (c *Consensus) indexes(yield func(storage.Key, *index.Index) bool) {
+	more := true
 	for _, s := range c.Replicas[1:] {
-		var runs []byte
 		if s.Incoming != nil {
 			for _, id := range slices.Sorted(maps.Keys(s.Incoming.Fetched)) {
-				runs = s.Incoming.Fetched[id].Log.AppendListing(runs, id, file)
+				more = more && yield(storage.KeyOf(s.ID, id), &s.Incoming.Fetched[id].Log)
 			}
 		}
 		for _, p := range c.Group(s.ID).Partitions {
-			runs = p.Messages.AppendListing(runs, p.ID, file)
+			more = more && yield(storage.KeyOf(s.ID, p.ID), &p.Messages)
 		}
-		payload = codec.AppendUint(codec.AppendInt(payload, c.writer.Stamps[s.ID]), uint64(len(runs)))
-		payload = append(payload, runs...)
 	}
-	return journal.Record{Kind: state.RecordListing, Payload: payload}
 }
 
 // noteCommits writes down how far the groups are committed, when a file can be

@@ -10,6 +10,7 @@ import (
 
 	"pestle/broker/cluster"
 	"pestle/broker/codec"
+	"pestle/broker/index"
 	"pestle/broker/journal"
 	"pestle/broker/replica"
 	"pestle/broker/state"
@@ -159,12 +160,7 @@ func (c *Consensus) load(s *Replica, st groupState) error {
 	}
 	for _, old := range c.Group(s.ID).Partitions {
 		p := g.Partition(old.ID)
-		old.Messages.Each(func(m state.Message) {
-			if p == nil || m.Offset >= p.Next || !p.Needs(m.Offset) {
-				c.writer.Forget(&old.Messages, m)
-				old.Messages.Forget(m.Offset)
-			}
-		})
+		p.Unneeded(0, index.End, func(lo, hi uint64) { c.writer.Forget(&old.Messages, lo, hi) })
 		if p != nil {
 			p.Messages = old.Messages
 		}
@@ -182,7 +178,7 @@ func (c *Consensus) installed(s *Replica, snap *pb.Snapshot, fx *step.Effects) {
 		panic(fmt.Sprintf("consensus: a snapshot of group %d that was written down cannot be read: %v", s.ID, err))
 	}
 	for _, id := range slices.Sorted(maps.Keys(a.Fetched)) {
-		c.Group(s.ID).TakeOver(id, &a.Fetched[id].Log, c.writer.Unpin)
+		c.writer.TakeOver(c.Group(s.ID).Partition(id), &a.Fetched[id].Log)
 	}
 	c.loseSight(s, fx)
 	s.Applied, s.appliedTerm = snap.GetMetadata().GetIndex(), snap.GetMetadata().GetTerm()

@@ -234,7 +234,7 @@ func (c *rigs) same() {
 			if a.Applied != b.Applied || a.Chain != b.Chain {
 				c.t.Errorf("group %d: node %d has %d %x, node %d has %d %x", g, ids[0], a.Applied, a.Chain, id, b.Applied, b.Chain)
 			}
-			if first.State(uint32(g)) != c.nodes[id].core.State(uint32(g)) {
+			if first.State(uint32(g), c.nodes[ids[0]].peek) != c.nodes[id].core.State(uint32(g), c.nodes[id].peek) {
 				c.t.Errorf("group %d: nodes %d and %d hold something else", g, ids[0], id)
 			}
 		}

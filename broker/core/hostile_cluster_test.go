@@ -11,9 +11,9 @@ import (
 	"pgregory.net/rapid"
 
 	"pestle/broker/consensus"
+	"pestle/broker/index"
 	"pestle/broker/journal"
 	"pestle/broker/nsq"
-	"pestle/broker/state"
 	"pestle/broker/step"
 	"pestle/history/random"
 )
@@ -279,7 +279,7 @@ func (o *ordeal) notHurried(r *rig) {
 		return
 	}
 	for _, p := range r.core.Group(1).Partitions {
-		p.Messages.Each(func(m state.Message) {
+		p.Messages.Inspect(r.peek, func(m index.Message) {
 			since, known := o.since[m.Sum]
 			if early := s.Clock.At(o.now) - m.LogTime - (o.now.Mono - since); known && early > 0 {
 				o.t.Fatalf("the log time of node %d is %d ns too early for message %d", r.cfg.Node, early, m.Offset)
@@ -294,13 +294,13 @@ func checkLive(t testing.TB, r *rig) {
 	live := map[uint64]int64{}
 	for _, g := range r.core.Groups {
 		for _, p := range g.Partitions {
-			p.Messages.Each(func(m state.Message) { live[m.Where.File]++ })
+			p.Messages.Each(func(m index.Message) { live[m.Where.File]++ })
 		}
 	}
 	for _, s := range r.core.consensus.Replicas {
 		if s.Incoming != nil {
 			for _, f := range s.Incoming.Fetched {
-				f.Log.Each(func(m state.Message) { live[m.Where.File]++ })
+				f.Log.Each(func(m index.Message) { live[m.Where.File]++ })
 			}
 		}
 	}

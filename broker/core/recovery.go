@@ -1,7 +1,6 @@
 package core
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,6 +10,7 @@ import (
 	"pestle/broker/cluster"
 	"pestle/broker/consensus"
 	"pestle/broker/delivery"
+	"pestle/broker/index"
 	"pestle/broker/journal"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -35,14 +35,13 @@ type Recovery struct {
 	reader journal.Reader
 	tail   journal.Tail
 	failed error
-	found  map[uint64]*state.Index // by group and partition: messages without their publish
+	found  map[storage.Key]*index.Index // messages whose publish is not read
 
-	files    int               // that were read whole
-	before   File              // the last of those before them; none: there are none
-	listings [][]state.Listing // what is said of the messages in these, by file and group
-	foreign  bool              // the journal is another node's
-	damage   error             // why a file cannot be read; nil: it can, and when what it says is wrong the node must not start
-	unlisted string            // why the whole journal was read although it is long; empty: it was not
+	files    int    // that were read whole
+	before   File   // the last of those before them; none: there are none
+	foreign  bool   // the journal is another node's
+	damage   error  // why a file cannot be read; nil: it can, and when what it says is wrong the node must not start
+	unlisted string // why the whole journal was read although it is long; empty: it was not
 
 	passedOver string // what is wrong with files that are not needed; empty: nothing that is known
 }
@@ -72,9 +71,9 @@ func (r *Recovery) begin() {
 	}
 	c.peers = cluster.New(loop, shared, c.writer)
 	c.consensus = consensus.New(loop, shared, c.writer, c.peers, above{c})
-	c.delivery = delivery.New(loop, shared, c.consensus)
+	c.delivery = delivery.New(loop, shared, c.writer, c.consensus)
 	c.clients = client.New(loop, shared, c.writer, c.peers, c.consensus, c.delivery)
-	*r = Recovery{cfg: r.cfg, c: c, found: map[uint64]*state.Index{}}
+	*r = Recovery{cfg: r.cfg, c: c, found: map[storage.Key]*index.Index{}}
 }
 
 // check looks whether a configuration can be one.
@@ -204,33 +203,11 @@ func (r *Recovery) keepListing(file uint64, head journal.Batch) error {
 	if len(head.Records) < 2 || head.Records[1].Kind != state.RecordListing {
 		return fmt.Errorf("journal file %d does not say which messages are in file %d", file, r.before.Number)
 	}
-	list, err := state.DecodeListing(head.Records[1].Payload)
-	r.listings = append(r.listings, list)
-	return err
-}
-
-// takeListings makes the messages in the files that are passed over part of the state
-// that the first file behind them begins with.
-func (r *Recovery) takeListings(file uint64, head journal.Batch) error {
-	if err := r.keepListing(file, head); err != nil {
-		return err
-	}
-	last := r.listings[len(r.listings)-1]
-	for i := range last {
-		last[i].Runs = bytes.Clone(last[i].Runs) // they stay in memory, and the rest of the file must not
-	}
-	for i, groups := range r.listings {
-		in := file - uint64(len(r.listings)-i)
-		for at, x := range groups {
-			id := uint32(at + 1)
-			err := r.c.Group(id).TakeListing(x.Runs, in, func(partition uint32, m state.Message) { r.foundAt(id, partition, m) })
-			if err != nil {
-				return fmt.Errorf("the messages of group %d in journal file %d: %w", id, in, err)
-			}
-		}
-	}
-	r.listings = nil
-	return nil
+	return r.c.writer.ReadListing(file, head.Records[1], func(key storage.Key, l *index.Index) {
+		found := r.foundOf(key)
+		l.Spans(func(lo, hi uint64) { found.Forget(lo, hi, nil, nil) }) // they have moved
+		found.Adopt(l)
+	})
 }
 
 // checkListed looks whether all messages are there that the state needs.
@@ -296,7 +273,11 @@ func (r *Recovery) replay(file uint64, size int64, batches []journal.Batch) erro
 	if err := r.c.writer.Found(file, size, batches); err != nil {
 		return err
 	}
-	r.files++
+	if r.files++; first && r.Partly() {
+		if err := r.keepListing(file, batches[0]); err != nil {
+			return err
+		}
+	}
 	for i, b := range batches {
 		for _, record := range b.Records {
 			err := r.replayRecord(file, b.LogTime, record, first && i == 0)
@@ -305,11 +286,6 @@ func (r *Recovery) replay(file uint64, size int64, batches []journal.Batch) erro
 			}
 			if err != nil {
 				return fmt.Errorf("journal file %d, record at offset %d: %w; this program cannot have written it: keep the data directory and report it", file, record.At, err)
-			}
-		}
-		if first && i == 0 && r.Partly() {
-			if err := r.takeListings(file, b); err != nil {
-				return err
 			}
 		}
 	}
@@ -328,11 +304,9 @@ func (r *Recovery) replayRecord(file uint64, stamp int64, record journal.Record,
 	}
 	switch record.Kind {
 	case state.RecordListing:
-		list, err := state.DecodeListing(record.Payload)
-		for i := 0; err == nil && i < len(list); i++ {
-			c.writer.Stamps[i+1] = list[i].Stamp
-		}
-		return err
+		return c.writer.ReadListing(file, record, nil)
+	case state.RecordPages:
+		return nil
 	case state.RecordIdentity:
 		if c.peers.Identity, err = cluster.DecodeIdentity(record.Payload); err == nil && c.peers.Identity.Node != c.Config.Node {
 			r.foreign = true
@@ -356,42 +330,29 @@ func (r *Recovery) messages(group uint32, payload []byte, at journal.Position) e
 		return err
 	}
 	for _, x := range list {
-		r.foundAt(group, partition, x.Message)
+		r.foundOf(storage.KeyOf(group, partition)).Put(x.Message)
 	}
 	return nil
 }
 
-func (r *Recovery) foundAt(group, partition uint32, m state.Message) {
-	key := uint64(group)<<32 | uint64(partition)
+func (r *Recovery) foundOf(key storage.Key) *index.Index {
 	if r.found[key] == nil {
-		r.found[key] = &state.Index{}
+		r.found[key] = &index.Index{}
 	}
-	r.found[key].Put(m)
+	return r.found[key]
 }
 
-// findMessages lets messages be where they were written without their publish,
-// which may be gone. One that is not known to be committed yet will bring its own
-// place.
+// findMessages lets messages be where they are listed, or were written without their
+// publish. One that is not known to be committed yet will bring its own place.
 func (r *Recovery) findMessages() {
 	c := r.c
 	for _, key := range slices.Sorted(maps.Keys(r.found)) {
-		p := c.Group(uint32(key >> 32)).Partition(uint32(key))
-		if p == nil {
-			continue
+		group, partition := key.Split()
+		if p, found := c.Group(group).Partition(partition), r.found[key]; p != nil {
+			found.Tally(c.writer.Use)
+			found.Spans(func(lo, hi uint64) { c.writer.Forget(&p.Messages, lo, hi) })
+			c.writer.TakeOver(p, found)
 		}
-		r.found[key].Each(func(x state.Message) {
-			m, stored := p.Messages.At(x.Offset)
-			switch {
-			case x.Offset >= p.Next || !p.Needs(x.Offset):
-			case !stored:
-				p.Messages.Put(x)
-				c.writer.Pin(x)
-			case m.Sum == x.Sum && m.Size == x.Size:
-				c.writer.Unpin(m)
-				p.Messages.Move(x.Offset, x.Where)
-				c.writer.Pin(x)
-			}
-		})
 	}
 }
 

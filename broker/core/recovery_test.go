@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/broker/index"
 	"pestle/broker/journal"
 	"pestle/broker/replica"
 	"pestle/broker/state"
@@ -275,9 +276,9 @@ func TestDamagedLists(t *testing.T) {
 	}
 	r.pass(second)
 	r.kill()
-	messages := func() (list []state.Message) {
+	messages := func() (list []index.Message) {
 		p := r.core.Group(r.core.Meta.Topics[0].Group).Partitions[0]
-		p.Messages.Each(func(m state.Message) { list = append(list, m) })
+		p.Messages.Each(func(m index.Message) { list = append(list, m) })
 		return list
 	}
 	if err := r.tryStart(); err != nil {
@@ -319,7 +320,7 @@ func TestListThatLacksAMessage(t *testing.T) {
 	if err := recovery.checkListed(); err != nil {
 		t.Error(err)
 	}
-	recovery.c.Group(recovery.c.Meta.Topics[0].Group).Partitions[0].Messages.Forget(20)
+	recovery.c.Group(recovery.c.Meta.Topics[0].Group).Partitions[0].Messages.Forget(20, 21, nil, nil)
 	if recovery.checkListed() == nil {
 		t.Error("message 20 is gone, and nobody misses it")
 	}

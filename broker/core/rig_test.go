@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/broker/journal"
 	"pestle/broker/nsq"
-	"pestle/broker/state"
 	"pestle/broker/step"
 )
 
@@ -138,7 +138,7 @@ func (r *rig) sameAsWhole(core *Core, unlisted string) {
 		r.t.Fatal(err)
 	}
 	for group := range uint32(core.GroupCount()) {
-		if got, want := core.View(group), whole.View(group); got != want || core.State(group) != whole.State(group) {
+		if got, want := core.View(group), whole.View(group); got != want || core.State(group, r.peek) != whole.State(group, r.peek) {
 			r.t.Fatalf("group %d is %+v, and of the whole journal comes %+v", group, got, want)
 		}
 		if group > 0 {
@@ -161,6 +161,11 @@ func (r *rig) files() (list []File) {
 // content returns the beginning of a journal file.
 func (r *rig) content(file uint64, size int64) ([]byte, error) {
 	return bytes.Clone(r.disk[file].cached[:size]), nil
+}
+
+// peek returns what stands at a place of the journal.
+func (r *rig) peek(at journal.Position, size int64) []byte {
+	return r.disk[at.File].cached[at.Offset:][:size]
 }
 
 // step hands in one event and sorts the effects.
@@ -427,7 +432,11 @@ func (r *rig) hangUpAll() {
 func (r *rig) forget() {
 	for _, g := range r.core.Groups {
 		for _, p := range g.Partitions {
-			p.Messages.Each(func(m state.Message) { r.core.writer.Cache.Drop(&p.Messages, m.Offset) })
+			for o := range p.Next {
+				if m, _ := p.Messages.At(o); m.Body != nil {
+					r.core.writer.Replace(&p.Messages, m)
+				}
+			}
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"pestle/broker/consensus"
+	"pestle/broker/index"
 	"pestle/broker/journal"
 	"pestle/broker/replica"
 	"pestle/broker/state"
@@ -115,7 +116,7 @@ func (s *Salvage) checkpoint(g *salvagedGroup, r journal.Record) {
 	if old := g.last; old != nil {
 		for _, p := range shared.Partitions {
 			if before := old.Partition(p.ID); before != nil {
-				before.Messages.Each(func(m state.Message) {
+				before.Messages.Each(func(m index.Message) {
 					if m.Offset < p.Next && p.Needs(m.Offset) {
 						p.Messages.Put(m)
 					}
@@ -194,7 +195,7 @@ func (s *Salvage) Topics() (list []SalvagedTopic) {
 				x.Delay = max(0, x.due-s.logTime)
 				t.Messages = append(t.Messages, x)
 			}
-			p.Messages.Each(func(m state.Message) {
+			p.Messages.Each(func(m index.Message) {
 				if p.Needs(m.Offset) {
 					add(SalvagedMessage{due: m.Due, Where: m.Where, Size: int64(m.Size), Sum: m.Sum})
 				}

@@ -94,6 +94,7 @@ func (c *Core) Settle(now step.Time, fx *step.Effects) {
 			break
 		}
 	}
+	c.writer.Cache.Trim()
 	c.answerCurious(fx)
 	c.goOnStopping(now, fx)
 	c.clients.FlushAll(now, fx)

@@ -1,8 +1,8 @@
 package core
 
 import (
+	"pestle/broker/index"
 	"pestle/broker/journal"
-	"pestle/broker/state"
 	"pestle/broker/step"
 )
 
@@ -69,11 +69,11 @@ func (c *Core) Stored(group uint32, next map[uint32]uint64, each func(sum uint32
 // State is a hash over the replicated state of a group, of what is in memory and
 // not of how it is written down: equal on nodes that have applied the same, and
 // are whole. It takes a look at each message that is stored.
-func (c *Core) State(group uint32) uint64 {
+func (c *Core) State(group uint32, read index.Reader) uint64 {
 	if group == 0 {
 		return c.Meta.Sum()
 	}
-	return c.Group(group).Sum()
+	return c.Group(group).Sum(read)
 }
 
 // Body is where a message's body has to be durable.
@@ -84,11 +84,14 @@ type Body struct {
 	Lost  bool   // the node has given it up: the journal gave back something else
 }
 
-// Bodies lists the messages of a data group whose bodies are not in memory.
-func (c *Core) Bodies(group uint32) (list []Body) {
+// Bodies lists the messages of a data group whose bodies are not in memory. For one whose
+// page read does not return it lists that.
+func (c *Core) Bodies(group uint32, read index.Reader) (list []Body) {
 	for _, p := range c.Group(group).Partitions {
-		p.Messages.Each(func(m state.Message) {
-			if m.Body == nil {
+		p.Messages.Inspect(read, func(m index.Message) {
+			if page := m.Unread; page != nil {
+				list = append(list, Body{Where: page.At[0], Size: page.Size})
+			} else if m.Body == nil {
 				list = append(list, Body{m.Where, int64(m.Size), m.Sum, m.Corrupt})
 			}
 		})
@@ -99,7 +102,7 @@ func (c *Core) Bodies(group uint32) (list []Body) {
 // Surplus finds a message of a data group that is stored, and that no channel needs.
 func (c *Core) Surplus(group uint32) (topic string, offset uint64, found bool) {
 	for _, p := range c.Group(group).Partitions {
-		p.Messages.Each(func(m state.Message) {
+		p.Messages.Each(func(m index.Message) {
 			if !found && !p.Needs(m.Offset) {
 				topic, offset, found = p.Topic, m.Offset, true
 			}

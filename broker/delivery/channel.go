@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"pestle/broker/consensus"
+	"pestle/broker/index"
 	"pestle/broker/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -28,6 +29,7 @@ type Channel struct {
 	unparked  state.Span       // what was published with a delay has no place yet in these offsets, see parkSome
 	due       step.Deadline    // of the first deferred one
 	retry     step.Deadline    // set: a body could not be read, and nothing is delivered until then
+	locating  bool             // nor while the page of the next message is read
 	inFlight  int64
 	done      int64 // messages finished, also those that the ledger does not say yet
 
@@ -133,7 +135,7 @@ func (c *Delivery) parkFrom(now step.Time, ch *Channel, from uint64) {
 // parkIn parks so many of the messages in a span that were published with a delay, and
 // returns how many more it could have. The span is what is left.
 func (c *Delivery) parkIn(now step.Time, ch *Channel, in *state.Span, most int) int {
-	ch.part.Messages.Deferred(in.Lo, func(m state.Message) bool {
+	ch.part.Messages.Deferred(in.Lo, func(m index.Message) bool {
 		if m.Offset >= in.Hi || most == 0 {
 			return false
 		}
@@ -254,12 +256,12 @@ func (c *Delivery) Run(now step.Time, fx *step.Effects) {
 	for i := 0; i < len(c.awake); i++ { // it may grow meanwhile
 		ch := c.awake[i]
 		ch.awake = false
-		for c.Stopping == step.Serving && ch.leads && !ch.State.Paused && !ch.retry.IsSet() && ch.isParked() {
+		for c.Stopping == step.Serving && ch.leads && !ch.State.Paused && !ch.isHeldUp() && ch.isParked() {
 			cn := c.nextConsumer(ch)
 			if cn == nil {
 				break
 			}
-			it := ch.take()
+			it := ch.take(fx)
 			if it == nil {
 				break
 			}
@@ -270,6 +272,9 @@ func (c *Delivery) Run(now step.Time, fx *step.Effects) {
 	clear(c.awake)
 	c.awake = c.awake[:0]
 }
+
+// isHeldUp reports that the channel waits for the disk, or for another node.
+func (ch *Channel) isHeldUp() bool { return ch.retry.IsSet() || ch.locating }
 
 // isParked reports that all messages of the channel have their place.
 func (ch *Channel) isParked() bool { return ch.unparked == state.Span{} }
@@ -290,21 +295,26 @@ func (c *Delivery) nextConsumer(ch *Channel) *Consumer {
 }
 
 // take returns the message to deliver next: the one that was eligible first,
-// and of those the one that was published first. It is nil when there is none.
-func (ch *Channel) take() *item {
+// and of those the one that was published first. It is nil when there is none, or
+// a page has to be read first.
+func (ch *Channel) take(fx *step.Effects) *item {
 	m, waits := ch.atCursor()
 	for ch.ready.Len() > 0 {
 		it := ch.ready.Top()
-		if it.message().Corrupt {
+		top := it.message()
+		if top.Corrupt {
 			delete(ch.Items, ch.ready.Pop().offset)
 			continue
+		}
+		if ch.locates(top, fx) || ch.locates(m, fx) {
+			return nil
 		}
 		if !waits || it.eligible < m.LogTime || it.eligible == m.LogTime && it.offset < m.Offset {
 			return ch.ready.Pop()
 		}
 		break
 	}
-	if !waits {
+	if !waits || ch.locates(m, fx) {
 		return nil
 	}
 	it := &item{ch: ch, offset: m.Offset, eligible: m.LogTime, Attempts: ch.deliveredBefore(m.Offset)}
@@ -313,22 +323,48 @@ func (ch *Channel) take() *item {
 	return it
 }
 
+// locates reads the page of a message, if that is needed, and reports whether it is.
+func (ch *Channel) locates(m index.Message, fx *step.Effects) bool {
+	if m.Unread == nil {
+		return false
+	}
+	c, offset := ch.core, m.Offset
+	ch.locating = true
+	c.writer.LoadPage(m.Unread, fx, func(fx *step.Effects) {
+		if ch.locating = false; !ch.leads || c.Channels[ch.State.ID] != ch {
+			return
+		}
+		c.Wake(ch)
+		m, _ := ch.part.Messages.At(offset)
+		if m.Unread == nil {
+			return
+		}
+		then := "it is fetched from another node"
+		if !c.consensus.StartRepair(ch.group, ch.part.ID, m, false, fx) {
+			then = "its channel waits; if this goes on, stop the broker and run pestle broker salvage"
+		}
+		fx.Log(step.Error, "neither copy of the index can be read in journal file %d for message %d of topic %s: %s", m.Unread.At[0].File, offset, ch.part.Topic, then)
+		c.Deadlines.Set(&ch.retry, c.Now.Mono+readRetry, retryTimer{c, ch})
+	})
+	return true
+}
+
 // apart reports that the order of the log does not decide when a message is
 // delivered.
-func (ch *Channel) apart(m state.Message) bool {
+func (ch *Channel) apart(m index.Message) bool {
 	_, requeued := ch.State.Due[m.Offset]
 	return requeued || m.Due != 0 || ch.Items[m.Offset] != nil
 }
 
 // atCursor moves the cursor to the next message that the order of the log
 // decides about, and returns it; false when there is none.
-func (ch *Channel) atCursor() (state.Message, bool) {
+func (ch *Channel) atCursor() (index.Message, bool) {
 	for {
 		// A new leader begins at the first message that is not finished. Millions behind it may
 		// be: to look at each would take it so long that it loses the lead again.
 		ch.cursor = ch.State.Finished.Next(ch.cursor)
 		if ch.cursor >= ch.part.End() {
-			return state.Message{}, false
+			return index.Message{}, false
 		}
 		if m, stored := ch.part.Messages.At(ch.cursor); stored && !m.Corrupt && !ch.apart(m) {
 			return m, true

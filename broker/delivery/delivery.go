@@ -7,12 +7,14 @@ import (
 	"pestle/broker/consensus"
 	"pestle/broker/state"
 	"pestle/broker/step"
+	"pestle/broker/storage"
 )
 
 // Delivery is what a node delivers of the channels whose groups it leads.
 type Delivery struct {
 	*step.Loop
 	*state.Shared
+	writer    *storage.Writer
 	consensus *consensus.Consensus
 
 	Channels map[uint32]*Channel // by id
@@ -23,8 +25,8 @@ type Delivery struct {
 }
 
 // New returns that of a node that has no channel yet.
-func New(loop *step.Loop, shared *state.Shared, consensus *consensus.Consensus) *Delivery {
-	return &Delivery{Loop: loop, Shared: shared, consensus: consensus, Channels: map[uint32]*Channel{}, reads: map[uint64]*item{}}
+func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, consensus *consensus.Consensus) *Delivery {
+	return &Delivery{Loop: loop, Shared: shared, writer: writer, consensus: consensus, Channels: map[uint32]*Channel{}, reads: map[uint64]*item{}}
 }
 
 // Gained begins the delivery of a group's channels.
@@ -93,7 +95,7 @@ func (c *Delivery) Idle() string {
 		for _, p := range g.Partitions {
 			for _, shared := range p.Channels {
 				ch := c.Channels[shared.ID]
-				if ch.leads && !shared.Paused && ch.isParked() && (ch.overdue(c.clock(ch).At(c.Now)) || !ch.retry.IsSet() && slices.ContainsFunc(ch.consumers, (*Consumer).hasCredit) && ch.waits()) {
+				if ch.leads && !shared.Paused && ch.isParked() && (ch.overdue(c.clock(ch).At(c.Now)) || !ch.isHeldUp() && slices.ContainsFunc(ch.consumers, (*Consumer).hasCredit) && ch.waits()) {
 					return p.Topic + "/" + shared.Name
 				}
 			}

@@ -3,6 +3,7 @@ package delivery
 import (
 	"fmt"
 
+	"pestle/broker/index"
 	"pestle/broker/journal"
 	"pestle/broker/nsq"
 	"pestle/broker/state"
@@ -37,6 +38,11 @@ type item struct {
 	state    itemState
 	index    int // in the heap it is in
 
+	// What the index said of the message last: its page may leave memory at any time.
+	where     journal.Position
+	logTime   int64
+	size, sum uint32
+
 	// A delivery. It begins when the connection is chosen; the lease, when the
 	// message is handed to its session.
 	holder     *Consumer // has it in flight, or had it last when its lease ran out
@@ -57,10 +63,15 @@ func (it *item) Before(o *item) bool {
 
 func (it *item) Place() *int { return &it.index }
 
-func (it *item) message() state.Message {
+func (it *item) message() index.Message {
 	m, stored := it.ch.part.Messages.At(it.offset)
 	if !stored {
 		panic(fmt.Sprintf("delivery: message %d of partition %d is forgotten and channel %q has not finished it", it.offset, it.ch.part.ID, it.ch.State.Name))
+	}
+	if m.Unread == nil {
+		it.where, it.logTime, it.size, it.sum = m.Where, m.LogTime, m.Size, m.Sum
+	} else if m.Where.File == it.where.File {
+		m.Where, m.LogTime, m.Size, m.Sum, m.Unread = it.where, it.logTime, it.size, it.sum, nil
 	}
 	return m
 }
@@ -111,8 +122,7 @@ func (c *Delivery) frame(now step.Time, cn *Consumer, fx *step.Effects) {
 		} else {
 			fx.Point(step.PointRedelivery)
 		}
-		m := it.message()
-		cn.Client.Message(m.LogTime, it.Attempts, it.id(), it.body)
+		cn.Client.Message(it.logTime, it.Attempts, it.id(), it.body)
 		cn.owed -= it.owed
 		cn.Framed += it.owed
 		cn.Delivered++
@@ -139,6 +149,8 @@ func (c *Delivery) BodyRead(now step.Time, ev step.Event, fx *step.Effects) {
 	it.reading = 0
 	cn, m := it.holder, it.message()
 	switch {
+	case m.Unread != nil: // it was moved meanwhile, and that long ago
+		c.TakeBackUnsent(cn, 0)
 	case (ev.Failed || !m.Matches(ev.Data)) && m.Where != it.from:
 		c.readBody(it, fx) // it was moved meanwhile, and the file may be another one
 	case (ev.Failed || !m.Matches(ev.Data)) && c.consensus.StartRepair(it.ch.group, it.ch.part.ID, m, it.failed >= readTries, fx):
@@ -153,7 +165,8 @@ func (c *Delivery) BodyRead(now step.Time, ev step.Event, fx *step.Effects) {
 		c.Deadlines.Set(&it.ch.retry, now.Mono+readRetry, retryTimer{c, it.ch})
 	case ev.Failed || !m.Matches(ev.Data):
 		fx.Log(step.Error, "message %s is damaged at offset %d of journal file %d (%d bytes) and is not delivered; it stays counted: restore the data directory from a copy, or finish without it", it.id(), m.Where.Offset, m.Where.File, m.Size)
-		it.ch.part.Messages.MarkCorrupt(it.offset)
+		m.Corrupt = true
+		c.writer.Replace(&it.ch.part.Messages, m)
 		c.undeliver(it)
 		delete(it.ch.Items, it.offset)
 	default:

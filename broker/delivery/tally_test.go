@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/broker/index"
 	"pestle/broker/state"
 )
 
@@ -19,7 +20,7 @@ func TestMiscounted(t *testing.T) {
 	} {
 		part := &state.Partition{Next: 3}
 		for o := range part.Next {
-			part.Messages.Put(state.Message{Offset: o})
+			part.Messages.Put(index.Message{Offset: o})
 		}
 		ch := &Channel{State: &state.Channel{}, part: part, Items: map[uint64]*item{}, cursor: 1, inFlight: 1}
 		cn := &Consumer{InFlight: 1}

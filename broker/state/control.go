@@ -102,7 +102,7 @@ func (g *Group) control(e Control) Applied {
 	switch e.Verb {
 	case ControlDrop:
 		p.Channels = nil
-		g.forgetFrom(p, 0)
+		g.Keep.Forget(&p.Messages, 0, p.Next)
 		g.Partitions = slices.DeleteFunc(g.Partitions, func(x *Partition) bool { return x == p })
 	case ControlEmpty:
 		g.emptyPartition(p)
@@ -119,11 +119,9 @@ func (g *Group) controlChannel(p *Partition, ch *Channel, verb uint8) {
 	case ControlPause, ControlResume:
 		ch.Paused = verb == ControlPause
 	case ControlEmpty:
-		from, finished := ch.Floor(), ch.Finished
+		from := ch.Floor()
 		ch.Start, ch.Watermark, ch.Finished = p.End(), p.End(), Offsets{}
-		for o := from; o < p.End(); o = finished.Next(o + 1) {
-			g.release(p, o)
-		}
+		g.release(p, from, p.End())
 		clear(ch.Attempts)
 		clear(ch.Due)
 	}
@@ -132,24 +130,15 @@ func (g *Group) controlChannel(p *Partition, ch *Channel, verb uint8) {
 // emptyPartition forgets what no channel has got.
 func (g *Group) emptyPartition(p *Partition) {
 	if len(p.Channels) == 0 {
-		g.forgetFrom(p, p.KeepFrom)
+		g.Keep.Forget(&p.Messages, p.KeepFrom, p.Next)
 		p.KeepFrom = p.Next
 	} else if from := p.End(); from < p.Next {
 		for _, ch := range p.Channels {
 			ch.Finished.Add(Span{from, p.Next})
 		}
-		g.forgetFrom(p, from)
+		g.Keep.Forget(&p.Messages, from, p.Next)
 	}
 	if p.Paused {
 		p.held = p.Next
 	}
-}
-
-func (g *Group) forgetFrom(p *Partition, from uint64) {
-	p.Messages.Each(func(m Message) {
-		if m.Offset >= from {
-			g.Keep.Forget(&p.Messages, m)
-			p.Messages.Forget(m.Offset)
-		}
-	})
 }

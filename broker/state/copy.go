@@ -4,13 +4,14 @@ import (
 	"encoding/binary"
 
 	"pestle/broker/codec"
+	"pestle/broker/index"
 	"pestle/broker/journal"
 )
 
 // Copy is a message with its body, as it goes from node to node, and
 // into a journal in which its publish is not or not any more.
 type Copy struct {
-	Message
+	index.Message
 	Content []byte
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"pestle/broker/codec"
+	"pestle/broker/index"
 	"pestle/broker/journal"
 )
 
@@ -44,7 +45,7 @@ func (m *Metadata) Sum() uint64 {
 }
 
 // Sum is a hash over the state in memory, with a look at each message that is stored.
-func (g *Group) Sum() uint64 {
+func (g *Group) Sum(read index.Reader) uint64 {
 	var d Digest
 	d.Add(uint64(g.LogTime))
 	for _, p := range g.Partitions {
@@ -63,7 +64,7 @@ func (g *Group) Sum() uint64 {
 				d.Add(o, uint64(ch.Due[o]))
 			}
 		}
-		p.Messages.Each(func(m Message) {
+		p.Messages.Inspect(read, func(m index.Message) {
 			d.Add(m.Offset, uint64(m.LogTime), uint64(m.Due), uint64(m.Size), uint64(m.Sum))
 		})
 	}

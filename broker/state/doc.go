@@ -11,9 +11,9 @@
 //	done, err := g.Apply(state.KindPublish, payload, where)
 //	m, stored := done.Partition.Messages.At(done.From)
 //
-// A partition is one log of messages. Its Index says where in the journal each
-// body is, and a Cache keeps some in memory. A channel is a cursor over the log
-// and the set of what is finished; a message that no channel needs is forgotten.
+// A partition is one log of messages. Its index says where in the journal each
+// body is. A channel is a cursor over the log and the set of what is finished;
+// a message that no channel needs is forgotten.
 // Checkpoint writes a whole state down, without its messages, and LoadGroup and
 // LoadMetadata read it.
 //

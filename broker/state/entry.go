@@ -361,7 +361,8 @@ const (
 	RecordSnapshot   = 34 // the same, from another node: what the node had before gives way
 	RecordMessages   = 35 // messages from another node, or whose file is to go, see AppendCopies
 	RecordIdentity   = 36 // who this node is, and whom it has met
-	RecordListing    = 37 // which messages are in the file before, see listing.go
+	RecordListing    = 37 // which messages are in the file before, see package storage
+	RecordPages      = 38 // where exactly, see package index
 )
 
 // Stamp gives an entry the log time at which the leader took it.
@@ -435,7 +436,7 @@ func CheckEntry(group uint32, kind uint8, payload []byte, longest int64) error {
 }
 
 // Version is the first byte of every entry.
-const Version = 3
+const Version = 4
 
 // NewDecoder begins to read a payload behind its version.
 func NewDecoder(in []byte) *codec.Decoder {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"pestle/broker/codec"
+	"pestle/broker/index"
 	"pestle/broker/journal"
 )
 
@@ -19,22 +20,18 @@ const (
 // Keeper learns which messages the replicated state holds, to hold what they
 // need on this node.
 type Keeper interface {
-	Keep(l *Index, m Message, body []byte)
-	KeepAll(file uint64, messages, bytes int64) // so many in a journal file, without their bodies
-	Forget(l *Index, m Message)
+	Keep(l *index.Index, m index.Message, body []byte) // which l has got
+	Forget(l *index.Index, lo, hi uint64)              // takes the offsets from lo to below hi out of l
 }
 
 // Nowhere keeps nothing for the messages of a group.
 type Nowhere struct{}
 
 // Keep does nothing.
-func (Nowhere) Keep(*Index, Message, []byte) {}
+func (Nowhere) Keep(*index.Index, index.Message, []byte) {}
 
-// KeepAll does nothing.
-func (Nowhere) KeepAll(uint64, int64, int64) {}
-
-// Forget does nothing.
-func (Nowhere) Forget(*Index, Message) {}
+// Forget takes messages out of their index.
+func (Nowhere) Forget(l *index.Index, lo, hi uint64) { l.Forget(lo, hi, nil, nil) }
 
 // Group is the replicated state of one group of partitions.
 type Group struct {
@@ -54,7 +51,7 @@ type Partition struct {
 	Paused   bool   // channels get nothing new …
 	held     uint64 // … from this offset on
 	Channels []*Channel
-	Messages Index
+	Messages index.Index
 }
 
 // Channel is the replicated part of a channel: what has been finished,
@@ -207,22 +204,56 @@ func (g *Group) closeChannel(e ChannelClose) Applied {
 		if len(p.Channels) == 0 {
 			p.KeepFrom = p.End() // a topic that is paused keeps the others for a channel to come
 		}
-		for o := ch.Floor(); o < p.Next; o = ch.Finished.Next(o + 1) {
-			g.release(p, o)
-		}
+		g.release(p, ch.Floor(), p.Next)
 		break
 	}
 	return Applied{Partition: p}
 }
 
-// release forgets the message at an offset when no channel needs it any more.
-// It may be unknown: in a replay its file can be gone, and after a snapshot the
-// node may never have got it, since the entries that let it go come later.
-func (g *Group) release(p *Partition, offset uint64) {
-	if m, stored := p.Messages.At(offset); stored && !p.Needs(offset) {
-		g.Keep.Forget(&p.Messages, m)
-		p.Messages.Forget(offset)
+// release forgets the messages from lo to below hi that no channel needs any more.
+// Some may be unknown: in a replay their file can be gone, and after a snapshot the
+// node may never have got them, since the entries that let them go come later.
+func (g *Group) release(p *Partition, lo, hi uint64) {
+	p.Unneeded(lo, hi, func(lo, hi uint64) { g.Keep.Forget(&p.Messages, lo, hi) })
+}
+
+// Unneeded calls do with the spans of offsets, from lo to below hi, at which the partition
+// needs no message. A nil partition needs none.
+func (p *Partition) Unneeded(lo, hi uint64, do func(lo, hi uint64)) {
+	for p != nil && lo < hi {
+		needed := p.NextNeeded(lo)
+		if needed >= min(hi, p.Next) {
+			break
+		}
+		if lo < needed {
+			do(lo, needed)
+		}
+		lo = p.neededUpTo(needed)
 	}
+	if lo < hi {
+		do(lo, hi)
+	}
+}
+
+// neededUpTo returns where the offsets end that some channel needs with the one given.
+func (p *Partition) neededUpTo(offset uint64) uint64 {
+	if len(p.Channels) == 0 {
+		return p.Next
+	}
+	end := offset
+	for _, ch := range p.Channels {
+		if ch.Unfinished(offset) {
+			end = max(end, ch.Finished.nextIn(offset, p.Next))
+		}
+	}
+	return end
+}
+
+// Lacks returns how many messages the partition needs and does not have.
+func (p *Partition) Lacks() int64 {
+	needed := p.Next
+	p.Unneeded(0, p.Next, func(lo, hi uint64) { needed -= hi - lo })
+	return int64(needed) - int64(p.Messages.Count())
 }
 
 // Needs reports whether a message is stored for a channel, or for one to come.
@@ -261,7 +292,7 @@ func (g *Group) publish(e publish, where journal.Position) (Applied, error) {
 	}
 	from := p.Next
 	for _, x := range e.Messages {
-		m := Message{
+		m := index.Message{
 			Offset:  p.Next,
 			LogTime: e.LogTime,
 			Due:     e.Due(),
@@ -303,8 +334,8 @@ func (g *Group) settle(e Ledger) (Applied, error) {
 		for o := s.Lo; o < s.Hi; o++ {
 			delete(ch.Attempts, o)
 			delete(ch.Due, o)
-			g.release(p, o)
 		}
+		g.release(p, s.Lo, s.Hi)
 	}
 	return Applied{Partition: p}, nil
 }

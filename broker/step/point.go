@@ -26,6 +26,7 @@ const (
 	PointRecoveryTornTail
 	PointRecoveryRewrite
 	PointReadBack
+	PointPageRead
 	PointPublishRefusedFull
 	PointLogTrimmed
 	PointMembersChanged
@@ -109,6 +110,8 @@ func (p Point) String() string {
 		return "recovery-rewrite"
 	case PointReadBack: // a body was read back from the journal
 		return "read-back"
+	case PointPageRead: // a page of the index was asked of the disk
+		return "page-read"
 	case PointPublishRefusedFull: // a publish is refused because the disk is full
 		return "publish-refused-full"
 	case PointLogTrimmed: // the oldest entries leave memory: who lacks them gets a snapshot

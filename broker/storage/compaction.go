@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"pestle/broker/index"
 	"pestle/broker/journal"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -32,11 +33,11 @@ func (w *Writer) burdened() bool {
 
 // compaction moves messages out of the oldest journal file.
 type compaction struct {
-	file    uint64               // the oldest file when todo was made; 0: it is to be made anew
-	todo    []place              // messages in it
-	reads   map[uint64]relocated // by token: bodies that are being read
-	written []relocated          // in their new place, which is not durable yet
-	stalled uint64               // the file that was written to when no more could be moved: the next one is waited for
+	file    uint64      // the oldest file when todo was made; 0: it is to be made anew
+	todo    []place     // messages in it
+	reads   int         // outstanding
+	written []relocated // in their new place, which is not durable yet
+	stalled uint64      // the file that was written to when no more could be moved: the next one is waited for
 
 	unread uint64         // a file of which not all messages can be read …
 	since  int64          // … since this monotonic time …
@@ -53,7 +54,7 @@ type place struct {
 // relocated is a message on its way.
 type relocated struct {
 	group, partition uint32
-	state.Message    // with its new place, once it has one
+	index.Message    // with its new place, once it has one
 	from             journal.Position
 	batch            uint64 // that its new place is in
 }
@@ -62,7 +63,7 @@ type relocated struct {
 func (w *Writer) Compact(fx *step.Effects) {
 	v := &w.compaction
 	w.moved(fx)
-	if len(v.reads) > 0 || len(v.written) > 0 || w.Stopping != step.Serving || w.Quarantine != "" ||
+	if v.reads > 0 || len(v.written) > 0 || w.Stopping != step.Serving || w.Quarantine != "" ||
 		v.stalled == w.Current().Seq || !w.burdened() || w.Files[0].Live == 0 {
 		return
 	}
@@ -81,7 +82,11 @@ func (w *Writer) Compact(fx *step.Effects) {
 		if !stored || m.Where.File != oldest || m.Body == nil && !w.Readable(m.Where) {
 			continue
 		}
-		if found == moveMost || found > 0 && size+int64(m.Size) > moveBytes {
+		if m.Unread != nil && found == 0 {
+			w.locate(m.Unread, fx)
+			return
+		}
+		if m.Unread != nil || found == moveMost || found > 0 && size+int64(m.Size) > moveBytes {
 			break
 		}
 		found, size = found+1, size+int64(m.Size)
@@ -92,13 +97,23 @@ func (w *Writer) Compact(fx *step.Effects) {
 			w.move(x, body)
 			continue
 		}
-		token := w.Token()
-		v.reads[token] = x
-		fx.Add(step.Effect{Kind: step.FxRead, File: m.Where.File, Offset: m.Where.Offset, N: int64(m.Size), Token: token})
+		v.reads++
+		w.read(m.Where, int64(m.Size), fx, func(ev step.Event, _ *step.Effects) { w.moveRead(x, ev) })
 	}
 	if found == 0 {
 		w.stall() // a snapshot needs it, or it cannot be read
 	}
+}
+
+// locate reads the page of the next message to move. When that is lost the file stays: the
+// bodies in it can be salvaged.
+func (w *Writer) locate(p *index.Page, fx *step.Effects) {
+	w.compaction.reads++
+	w.LoadPage(p, fx, func(*step.Effects) {
+		if w.compaction.reads--; !p.IsLoaded() && w.Files[0].Seq == w.compaction.file {
+			w.stall()
+		}
+	})
 }
 
 // stall lets what is left in the oldest file wait for the next one.
@@ -118,7 +133,7 @@ func (w *Writer) messagesIn(file uint64) (list []place) {
 
 // moveRead writes a message that was read.
 func (w *Writer) moveRead(x relocated, ev step.Event) {
-	delete(w.compaction.reads, ev.Token)
+	w.compaction.reads--
 	body := ev.Data
 	if ev.Failed || !x.Matches(body) {
 		at := place{x.group, x.partition, x.Offset}
@@ -177,17 +192,17 @@ func (w *Writer) moved(fx *step.Effects) {
 			break
 		}
 		n++
-		p, m, stored := w.Group(x.group).Partition(x.partition), state.Message{}, false
+		p, m, stored := w.Group(x.group).Partition(x.partition), index.Message{}, false
 		if p != nil {
 			m, stored = p.Messages.At(x.Offset)
 		}
-		if !stored || m.Where != x.from {
-			w.Unpin(x.Message) // it was finished, or is another place's
-			continue
+		w.Use(x.Where.File, -1, -int64(x.Size))
+		if !stored || m.Where.File != x.from.File {
+			continue // it was finished, or is another place's
 		}
 		fx.Point(step.PointBodyMoved)
-		w.Unpin(m)
-		p.Messages.Move(x.Offset, x.Where)
+		x.Corrupt = m.Corrupt
+		w.Replace(&p.Messages, x.Message)
 	}
 	rest := copy(v.written, v.written[n:])
 	clear(v.written[rest:])

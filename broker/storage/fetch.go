@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"pestle/broker/index"
 	"pestle/broker/journal"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -8,11 +9,17 @@ import (
 
 // Fetch is a number of messages of a partition whose bodies are wanted.
 type Fetch struct {
-	Group     uint32
-	Partition uint32
-	Items     []state.Copy           // that have no Content are not there
-	Done      func(fx *step.Effects) // is called when all are there that can be
+	Group      uint32
+	Partition  uint32
+	From, UpTo uint64 // offsets; when it is done, nothing but Items is stored below UpTo
+	Most       int    // messages at most …
+	Bytes      uint64 // … and bytes of them, but for one larger
+	Intact     bool   // those that are known to be corrupt are left out
 
+	Items []state.Copy           // that have no Content are not there
+	Done  func(fx *step.Effects) // is called when all are there that can be
+
+	size uint64 // bytes of Items
 	left int    // reads outstanding
 	read []byte // what was read
 }
@@ -44,14 +51,58 @@ func (w *Writer) Release(f *Fetch) {
 	}
 }
 
-// Add adds a message.
-func (f *Fetch) Add(m state.Message) {
-	f.Items = append(f.Items, state.Copy{Message: m, Content: m.Body})
+// LoadPage reads a page of the index, from its second place if need be. Unless neither has it,
+// its messages are not Unread from the call of then to the end of that step.
+func (w *Writer) LoadPage(p *index.Page, fx *step.Effects, then func(fx *step.Effects)) {
+	loads := func(ev step.Event) bool { return !ev.Failed && w.Cache.Load(p, ev.Data) }
+	fx.Point(step.PointPageRead)
+	w.read(p.At[0], p.Size, fx, func(ev step.Event, fx *step.Effects) {
+		if loads(ev) {
+			then(fx)
+			return
+		}
+		w.read(p.At[1], p.Size, fx, func(ev step.Event, fx *step.Effects) {
+			if loads(ev) {
+				fx.Log(step.Warn, "the index cannot be read at offset %d of journal file %d (%d bytes), and its second copy is taken: look at the disk", p.At[0].Offset, p.At[0].File, p.Size)
+			}
+			then(fx)
+		})
+	})
 }
 
-// Fetch reads the bodies that are not in memory. Those that stand close together
-// are read at once.
-func (w *Writer) Fetch(f *Fetch, fx *step.Effects) {
+// Fetch finds the messages, up to the first whose page cannot be read, and their bodies.
+func (w *Writer) Fetch(f *Fetch, fx *step.Effects) { w.collect(f, f.From, nil, fx) }
+
+// collect adds the messages from an offset on. Tried is the page that was just read for it.
+func (w *Writer) collect(f *Fetch, from uint64, tried *index.Page, fx *step.Effects) {
+	var unread index.Message
+	if p := w.Group(f.Group).Partition(f.Partition); p != nil {
+		p.Messages.From(from, func(m index.Message) bool {
+			switch n := len(f.Items); {
+			case m.Offset >= f.UpTo:
+			case m.Corrupt && f.Intact:
+				return true
+			case n == f.Most, n > 0 && f.size+uint64(m.Size) > f.Bytes, m.Unread != nil && m.Unread == tried:
+				f.UpTo = m.Offset
+			case m.Unread != nil:
+				unread = m
+			default:
+				f.Items, f.size = append(f.Items, state.Copy{Message: m, Content: m.Body}), f.size+uint64(m.Size)
+				return true
+			}
+			return false
+		})
+	}
+	if page := unread.Unread; page != nil {
+		w.LoadPage(page, fx, func(fx *step.Effects) { w.collect(f, unread.Offset, page, fx) })
+		return
+	}
+	w.readBodies(f, fx)
+}
+
+// readBodies reads those that are not in memory. Those that stand close together are read
+// at once.
+func (w *Writer) readBodies(f *Fetch, fx *step.Effects) {
 	for i := 0; i < len(f.Items); i++ {
 		if !w.missing(&f.Items[i]) {
 			continue
@@ -81,10 +132,9 @@ func (w *Writer) missing(x *state.Copy) bool {
 func endOf(x *state.Copy) int64 { return x.Where.Offset + int64(x.Size) }
 
 func (w *Writer) readFor(f *Fetch, first, last int, fx *step.Effects) {
-	token, from := w.Token(), f.Items[first].Where
-	w.fetches[token] = fetchRead{f, first, last, from}
+	r := fetchRead{f, first, last, f.Items[first].Where}
 	f.left++
-	fx.Add(step.Effect{Kind: step.FxRead, File: from.File, Offset: from.Offset, N: endOf(&f.Items[last]) - from.Offset, Token: token})
+	w.read(r.from, endOf(&f.Items[last])-r.from.Offset, fx, func(ev step.Event, fx *step.Effects) { w.fetched(r, ev, fx) })
 }
 
 // fetched takes what was read for a Fetch.
@@ -106,7 +156,7 @@ func (w *Writer) fetched(r fetchRead, ev step.Event, fx *step.Effects) {
 			continue
 		}
 		if p := w.Group(r.Group).Partition(r.Partition); p != nil {
-			if m, stored := p.Messages.At(x.Offset); stored && m.Where != x.Where && w.Readable(m.Where) {
+			if m, stored := p.Messages.At(x.Offset); stored && m.Unread == nil && m.Where != x.Where && w.Readable(m.Where) {
 				x.Where = m.Where // it was moved meanwhile, and the file may be another one
 				w.readFor(r.Fetch, i, i, fx)
 			}

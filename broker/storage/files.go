@@ -1,10 +1,8 @@
 package storage
 
 import (
-	"bytes"
 	"fmt"
 
-	"pestle/broker/state"
 	"pestle/broker/step"
 )
 
@@ -17,7 +15,7 @@ const (
 // CreateAhead asks for the next file once half of the current one is used, or others wait for
 // it: a small one that was made before FileSize was raised has little room from the beginning.
 func (w *Writer) CreateAhead(fx *step.Effects) {
-	if 2*(w.At+w.openLen) >= w.Current().Size || w.Short() {
+	if 2*(w.At+w.openLen) >= w.Current().Size || 2*w.Current().Live >= w.mostMessages() || w.Short() {
 		w.Create(fx)
 	}
 }
@@ -108,63 +106,6 @@ func (w *Writer) Close(now step.Time, fx *step.Effects) {
 	}
 }
 
-// soon is the delay, in ns, up to which a message is kept in memory for its delivery.
-const soon = 10_000 * step.Millisecond
-
-// Keep holds what a message of the replicated state needs here.
-func (w *Writer) Keep(l *state.Index, m state.Message, body []byte) {
-	w.Pin(m)
-	if m.Due > m.LogTime+soon && m.Where.Before(w.durable) {
-		return // it is read back when its time comes
-	}
-	if w.Recovered && body != nil {
-		// It must not keep its entry in memory, nor the frame that brought it.
-		w.Cache.Add(l, m.Offset, bytes.Clone(body), w.durable)
-	}
-}
-
-// KeepAll is Keep for many messages in one file.
-func (w *Writer) KeepAll(file uint64, messages, bytes int64) {
-	w.Files[file-w.Files[0].Seq].Live += messages
-	w.Needed += bytes + messages*indexCost
-}
-
-// Forget lets go of what a message has here.
-func (w *Writer) Forget(l *state.Index, m state.Message) {
-	w.Unpin(m)
-	w.Cache.Drop(l, m.Offset)
-}
-
-// Pin counts a message that keeps its file.
-func (w *Writer) Pin(m state.Message) {
-	if m.Where.File != 0 {
-		w.file(m).Live++
-		w.Needed += int64(m.Size) + indexCost
-	}
-}
-
-// Unpin counts one that does so no longer.
-func (w *Writer) Unpin(m state.Message) {
-	if m.Where.File == 0 {
-		return
-	}
-	f := w.file(m)
-	f.Live--
-	if f.Live < 0 {
-		panic(fmt.Sprintf("storage: journal file %d holds %d messages", f.Seq, f.Live))
-	}
-	f.noted = false
-	w.Needed -= int64(m.Size) + indexCost
-}
-
-func (w *Writer) file(m state.Message) *File {
-	i := m.Where.File - w.Files[0].Seq
-	if m.Where.File < w.Files[0].Seq || i >= uint64(len(w.Files)) {
-		panic(fmt.Sprintf("storage: message %d is in journal file %d, which is gone", m.Offset, m.Where.File))
-	}
-	return w.Files[i]
-}
-
 // Retire puts the oldest files aside that nothing needs any more, once the
 // journal is durable without them: the next file with the state it begins with,
 // and that the entries by which the last messages were finished are committed.
@@ -177,11 +118,21 @@ func (w *Writer) Retire(fx *step.Effects) {
 		}
 		w.dropRecyclable(fx)
 		w.recyclable, w.Files = w.Files[0], w.Files[1:]
-		if w.recyclable.Size < w.nextSize() || w.recyclable.Size > 2*w.nextSize() {
+		if !w.suits(w.recyclable) {
 			w.dropRecyclable(fx)
 		}
 		w.recycleNext(fx)
 	}
+}
+
+// suits reports that a file has about the size that the next one is to have. On a full disk
+// a smaller one does: somebody else may take the room that its removal leaves.
+func (w *Writer) suits(f *File) bool {
+	least := w.nextSize()
+	if w.Why != "" {
+		least -= w.Config.FileSize / 4
+	}
+	return least <= f.Size && f.Size <= 2*w.nextSize()
 }
 
 // dropRecyclable removes the file that was kept.

@@ -3,6 +3,7 @@ package storage
 import (
 	"fmt"
 
+	"pestle/broker/index"
 	"pestle/broker/journal"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -37,7 +38,7 @@ type Writer struct {
 	*step.Loop
 	*state.Shared
 
-	Cache  state.Cache // bodies
+	Cache  index.Cache // bodies
 	Files  []*File     // ascending; the last one is written to
 	At     int64       // where in it the open batch begins
 	Batch  uint64      // number of the open batch, from 1
@@ -72,8 +73,8 @@ type Writer struct {
 
 	checkpointLen int64 // bytes of the checkpoint the current file begins with
 
-	fetches    map[uint64]fetchRead // by token
-	spare      *Fetch               // see Release; nil: none
+	reads      map[uint64]func(step.Event, *step.Effects) // by token: who waits for an FxRead
+	spare      *Fetch                                     // see Release; nil: none
 	compaction compaction
 
 	Stamps   [state.MaxGroups + 1]int64 // by group: the node's log time of the last record that carries the group's; 0: there is none
@@ -85,8 +86,8 @@ type Writer struct {
 // New returns the writer of a node whose state is in shared; it keeps what the
 // messages of that have here.
 func New(loop *step.Loop, shared *state.Shared) *Writer {
-	w := &Writer{Loop: loop, Shared: shared, Batch: 1, fetches: map[uint64]fetchRead{}, Cache: state.Cache{Limit: loop.Config.CacheBytes}}
-	w.compaction.reads, w.compaction.lost = map[uint64]relocated{}, map[place]bool{}
+	w := &Writer{Loop: loop, Shared: shared, Batch: 1, reads: map[uint64]func(step.Event, *step.Effects){}, Cache: index.Cache{Limit: loop.Config.CacheBytes}}
+	w.compaction.lost = map[place]bool{}
 	shared.Keeper = w
 	return w
 }
@@ -107,12 +108,17 @@ func (w *Writer) Readable(where journal.Position) bool { return where.Before(w.d
 
 // Read takes what was read from a file, if it was asked for here.
 func (w *Writer) Read(ev step.Event, fx *step.Effects) {
-	if r, asked := w.fetches[ev.Token]; asked {
-		delete(w.fetches, ev.Token)
-		w.fetched(r, ev, fx)
-	} else if x, asked := w.compaction.reads[ev.Token]; asked {
-		w.moveRead(x, ev)
+	if then := w.reads[ev.Token]; then != nil {
+		delete(w.reads, ev.Token)
+		then(ev, fx)
 	}
+}
+
+// read asks for so many bytes of the journal.
+func (w *Writer) read(at journal.Position, size int64, fx *step.Effects, then func(step.Event, *step.Effects)) {
+	token := w.Token()
+	w.reads[token] = then
+	fx.Add(step.Effect{Kind: step.FxRead, File: at.File, Offset: at.Offset, N: size, Token: token})
 }
 
 // Current is the file that is written to.
@@ -125,9 +131,16 @@ func (w *Writer) end() journal.Position {
 
 // Room is how many bytes of records the current file still takes.
 func (w *Writer) Room() int64 {
+	if w.next != nil && w.Current().Live >= w.mostMessages() {
+		return 0
+	}
 	room := w.Current().Size - w.At - sealed
 	return room - max(w.openLen, journal.BatchHeaderSize)
 }
+
+// mostMessages is about how many a file takes, however small they are: the next one needs
+// room for their listing.
+func (w *Writer) mostMessages() int64 { return w.Config.FileSize / 48 }
 
 // reserve is the room that only what frees messages may use when there is no
 // next file.
@@ -395,8 +408,16 @@ func (w *Writer) Freeable(size int64) bool {
 	return len(w.Files) > 1 && w.Files[0].Live == 0 && !w.Files[0].noted && !w.sealing && w.Room() >= size
 }
 
-// Freed notes the last batch that the oldest file waits for.
-func (w *Writer) Freed(batch uint64) { w.Files[0].noted, w.Files[0].freed = true, batch }
+// Freed notes the last batch that the oldest file waits for, and all behind it that are
+// needed as little: on a quiet node no later step would look at them.
+func (w *Writer) Freed(batch uint64) {
+	for _, f := range w.Files[:len(w.Files)-1] {
+		if f.Live > 0 {
+			return
+		}
+		f.noted, f.freed = true, batch
+	}
+}
 
 // Short reports that the next file is not there and will be needed soon. It may turn out that
 // it cannot be made.

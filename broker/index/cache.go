@@ -1,4 +1,4 @@
-package state
+package index
 
 import (
 	"slices"
@@ -8,11 +8,40 @@ import (
 
 // Cache keeps bodies in memory for their delivery, up to a size: the newest,
 // because whoever keeps up with the publishers wants those, and whoever does
-// not reads the journal anyway.
+// not reads the journal anyway. Beside them it keeps the pages that were read last.
 type Cache struct {
 	Limit, Size int64    // bytes
 	queue       []cached // the oldest first; some have no body any more
 	live        int      // how many have one
+
+	pages     []*Page // that are loaded, the oldest first
+	pageBytes int64
+}
+
+const (
+	bodyCost  = 96      // bytes that a body in memory takes beside its own
+	pageCost  = 4 << 10 // and a page
+	pageShare = 4       // pages take this part of the limit more
+)
+
+// Load keeps what was read of a page, until Trim at least; false: it is something else.
+func (c *Cache) Load(p *Page, data []byte) bool {
+	if p.loaded == nil {
+		if p.loaded = p.parse(data); p.loaded == nil {
+			return false
+		}
+		c.pages, c.pageBytes = append(c.pages, p), c.pageBytes+p.Size+pageCost
+	}
+	return true
+}
+
+// Trim lets go of the oldest pages above their share, but for the last one.
+func (c *Cache) Trim() {
+	for len(c.pages) > 1 && c.pageBytes > c.Limit/pageShare {
+		p := c.pages[0]
+		c.pages[0], c.pages = nil, c.pages[1:]
+		p.loaded, c.pageBytes = nil, c.pageBytes-p.Size-pageCost
+	}
 }
 
 // cached is a place for a body.
@@ -37,7 +66,7 @@ func (c *chunk) keep(at uint64, body []byte) {
 // Add keeps the body of a message that has none, and lets go of the oldest ones
 // above the limit. What is not durable cannot be read back and stays.
 func (c *Cache) Add(l *Index, offset uint64, body []byte, durable journal.Position) {
-	in, _ := l.slotOf(offset)
+	in, _ := l.slotAt(offset)
 	in.keep(offset, body)
 	c.queue = append(c.queue, cached{in, int(offset % chunkSize)})
 	c.Size += int64(len(body))
@@ -47,7 +76,7 @@ func (c *Cache) Add(l *Index, offset uint64, body []byte, durable journal.Positi
 		if x.has() {
 			s := &x.chunk.slot[x.slot]
 			where := journal.Position{File: s.file, Offset: int64(s.at)}
-			if c.Size <= c.Limit || !where.Before(durable) {
+			if c.Size+bodyCost*int64(c.live) <= c.Limit || !where.Before(durable) {
 				break
 			}
 			c.let(x)
@@ -60,17 +89,16 @@ func (c *Cache) Add(l *Index, offset uint64, body []byte, durable journal.Positi
 	}
 }
 
-// Pin keeps the body of a message until that is forgotten.
+// Pin keeps the body of a message, which has a slot and no body, until it is forgotten.
 func (c *Cache) Pin(l *Index, offset uint64, body []byte) {
-	c.Drop(l, offset)
-	in, s := l.slotOf(offset)
+	in, s := l.slotAt(offset)
 	in.keep(offset, body)
 	s.flag |= slotPinned
 }
 
-// Drop lets go of the body of a message, if it is in memory.
-func (c *Cache) Drop(l *Index, offset uint64) {
-	if in, _ := l.slotOf(offset); in != nil && in.bodies != nil && in.bodies[offset%chunkSize] != nil {
+// drop lets go of the body of a message, if it is in memory.
+func (c *Cache) drop(in *chunk, offset uint64) {
+	if in.bodies != nil && in.bodies[offset%chunkSize] != nil {
 		c.let(cached{in, int(offset % chunkSize)})
 	}
 }

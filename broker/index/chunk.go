@@ -1,10 +1,8 @@
-package state
+package index
 
 import (
 	"bytes"
 	"encoding/binary"
-
-	"pestle/broker/journal"
 )
 
 const chunkSize = 64 // messages; an idle topic costs one chunk
@@ -42,32 +40,32 @@ type chunk struct {
 	base   uint64             // offset of the first slot, a multiple of chunkSize
 	oldest uint64             // no message is in a journal file before this one …
 	newest uint64             // … or behind this one
+	used   uint64             // a bit for each slot that has a message
 	kept   uint8              // how many bodies are in memory
-	live   uint8
-	defers bool // some may have been published with a delay
+	defers bool               // some may have been published with a delay
+	listed bool               // some may be in a page as well
 }
 
-func (c *chunk) place(s *slot, where journal.Position) {
-	s.file, s.at = where.File, uint64(where.Offset)
-	if c.oldest == 0 || where.File < c.oldest {
-		c.oldest = where.File
-	}
-	c.newest = max(c.newest, where.File)
+func (c *chunk) has(offset uint64) bool { return c.used>>(offset%chunkSize)&1 != 0 }
+
+// usualPacked is how many bytes mostly do for packed slots.
+const usualPacked = 8 + 16*chunkSize
+
+// pack keeps the chunk's slots as bytes.
+func (c *chunk) pack(slots *[chunkSize]slot) {
+	c.packed, c.slot = bytes.Clone(packSlots(make([]byte, 0, usualPacked), slots)), nil
 }
 
-// pack turns the slots into bytes.
-func (c *chunk) pack() { c.packed, c.slot = bytes.Clone(packSlots(c.slot)), nil }
-
-// packSlots returns which slots are used, 8 bytes, and then of each of these the
+// packSlots appends which slots are used, 8 bytes, and then of each of these the
 // flags · the sum, 4 bytes · how far file, due time, size, log time and place are from
 // where one would expect them after the slot before, each if the flags say that it is
 // elsewhere.
-func packSlots(slots *[chunkSize]slot) []byte {
+func packSlots(dst []byte, slots *[chunkSize]slot) []byte {
 	var used uint64
 	for i := range slots {
 		used |= uint64(slots[i].flag&slotUsed) << i
 	}
-	dst := binary.LittleEndian.AppendUint64(make([]byte, 0, 8+chunkSize*8), used)
+	dst = binary.LittleEndian.AppendUint64(dst, used)
 	var next expected
 	for i := range slots {
 		s := &slots[i]

@@ -1,0 +1,211 @@
+package core
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"pestle/broker/index"
+	"pestle/broker/step"
+	"pestle/sim/footprint"
+)
+
+// paged lets a few hundred messages be a backlog on disk, with one page in memory.
+func paged() step.Config { return step.Config{FileSize: 16 << 10, CacheBytes: 1, LogBytes: 4 << 10} }
+
+// pile publishes numbered messages of 100 bytes to topic t, ten at a time.
+func pile(r *rig, settle func(), count int) (bodies []string) {
+	p := r.dial()
+	for len(bodies) < count {
+		var some [][]byte
+		for range 10 {
+			bodies = append(bodies, fmt.Sprintf("%-100d", len(bodies)))
+			some = append(some, []byte(bodies[len(bodies)-1]))
+		}
+		p.MultiPublish("t", some)
+		settle()
+		p.want("OK")
+	}
+	return bodies
+}
+
+// drained finishes messages until none comes, and returns them.
+func drained(c *connection) (bodies []string) {
+	for some := finishAll(c); len(some) > 0; some = finishAll(c) {
+		bodies = append(bodies, some...)
+	}
+	return bodies
+}
+
+// pageOf returns the page of a message that has no slot.
+func pageOf(r *rig, offset uint64) *index.Page {
+	r.t.Helper()
+	m, _ := r.core.Group(1).Partitions[0].Messages.At(offset)
+	if m.Unread == nil {
+		r.t.Fatalf("message %d is in memory: nothing is tested", offset)
+	}
+	return m.Unread
+}
+
+// flip turns a bit in copies of a page, or turns it back.
+func flip(r *rig, p *index.Page, copies ...int) {
+	for _, i := range copies {
+		r.peek(p.At[i], p.Size)[p.Size/2] ^= 1
+	}
+}
+
+func TestABacklogCostsNeitherMemoryNorTimeAtAStart(t *testing.T) {
+	const more = 30_000
+	r := newRig(t, step.Config{FileSize: 128 << 10, CacheBytes: 1, LogBytes: 1})
+	pile(r, r.settle, 5000)
+	before, _ := footprint.Of(r.core, "pestle/broker")
+	pile(r, r.settle, more)
+	if after, _ := footprint.Of(r.core, "pestle/broker"); after-before > more {
+		t.Errorf("%d messages more take %d bytes", more, after-before)
+	}
+	files := r.files()
+	err := NewRecovery(r.cfg).Load(files, func(file uint64, size int64) ([]byte, error) {
+		if size > headStart && file < files[len(files)-recentFiles].Number {
+			t.Errorf("a start reads %d bytes of file %d", size, file)
+		}
+		return r.content(file, size)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// What a consumer gives back and what is next in the log are in two pages, of which memory
+// holds one.
+func TestABacklogComesInOrderWithOnePageInMemory(t *testing.T) {
+	r := newRig(t, paged())
+	c := r.consumer("t", "ch", 0)
+	r.consumer("t", "slow", 0)
+	want := pile(r, r.settle, 1000)
+	c.Ready(400)
+	if n := len(c.deliveries()); n != 400 {
+		t.Fatalf("%d messages are in flight", n)
+	}
+	c.hangUp()
+	wantBodies(t, drained(r.consumer("t", "ch", 7)), want...)
+	pageOf(r, 0) // the other channel needs it, and no memory
+	r.restart()
+	wantBodies(t, drained(r.consumer("t", "slow", 7)), want...)
+}
+
+func TestTheLogIsReadAcrossPages(t *testing.T) {
+	r := newRig(t, paged())
+	want := pile(r, r.settle, 1000)
+	for from := 0; from < len(want); from += 50 {
+		var got []string
+		for _, m := range r.request(step.Request{Kind: step.ReqRead, Topic: "t", Offset: uint64(from), Count: 50}).Read {
+			got = append(got, string(m.Body))
+		}
+		wantBodies(t, got, want[from:from+50]...)
+	}
+}
+
+func TestADamagedPageHasASecondCopy(t *testing.T) {
+	r := newRig(t, paged())
+	want := pile(r, r.settle, 1000)
+	flip(r, pageOf(r, 200), 0)
+	r.restart()
+	wantBodies(t, drained(r.consumer("t", "ch", 7)), want...)
+	if !r.logged("its second copy is taken") {
+		t.Errorf("nobody is told: %q", r.logs)
+	}
+}
+
+// The bodies are whole, so they are neither passed over nor written over.
+func TestALostPageKeepsItsMessages(t *testing.T) {
+	r := newRig(t, paged())
+	want := pile(r, r.settle, 600)
+	page := pageOf(r, 200)
+	flip(r, page, 0, 1)
+	c := r.consumer("t", "ch", 7)
+	got := drained(c)
+	passThrough(r, 40)
+	if got = append(got, drained(c)...); len(got) > 200 || !r.logged("pestle broker salvage") {
+		t.Fatalf("%d messages came; logs: %q", len(got), r.logs)
+	}
+	flip(r, page, 1)
+	r.pass(readRetry)
+	wantBodies(t, append(got, drained(c)...), want...)
+}
+
+// passThrough fills so many files with messages that are finished at once.
+func passThrough(r *rig, files uint64) {
+	p, c := r.dial(), r.consumer("other", "ch", 10)
+	for end := r.core.writer.Current().Seq + files; r.core.writer.Current().Seq < end; r.pass(ledgerDelay) {
+		p.publish("other", strings.Repeat("x", 4000))
+		drained(c)
+	}
+}
+
+func TestABacklogMovesAndLeavesMemoryAgain(t *testing.T) {
+	r := newRig(t, paged())
+	want := pile(r, r.settle, 400)
+	passThrough(r, 30)
+	if p := pageOf(r, 10); p.At[0].File < 10 || r.disk[1] != nil {
+		t.Errorf("message 10 is listed in file %d, and there are %d files", p.At[0].File, len(r.disk))
+	}
+	checkLive(t, r)
+	r.restart()
+	wantBodies(t, drained(r.consumer("t", "ch", 7)), want...)
+}
+
+func TestAnEmptiedBacklogFreesItsFilesUnread(t *testing.T) {
+	r := newRig(t, paged())
+	r.consumer("t", "ch", 0).hangUp()
+	pile(r, r.settle, 5000)
+	r.request(step.Request{Kind: step.ReqEmpty, Topic: "t", Channel: "ch"})
+	r.pass(second)
+	if n := r.points[step.PointPageRead]; len(r.disk) > 3 || n > 0 || r.core.writer.Needed != 0 {
+		t.Errorf("%d files are left for %d bytes, and %d pages were read", len(r.disk), r.core.writer.Needed, n)
+	}
+}
+
+func TestALeaderGetsTheMessagesOfALostPageFromOthers(t *testing.T) {
+	c := newCluster(t, 3, paged())
+	leader := c.leader(1)
+	r := c.nodes[leader]
+	want := pile(r, func() { c.pass(ledgerDelay) }, 1000)
+	flip(r, pageOf(r, 200), 0, 1)
+	consumer, got := c.consumer(leader, 7), []string{}
+	for range 3 {
+		got = append(got, c.finishAll(consumer)...)
+	}
+	wantBodies(t, got, want...)
+	checkLive(t, r)
+}
+
+func TestABacklogIsCopiedFromPagesToPages(t *testing.T) {
+	c := newCluster(t, 3, paged())
+	leader := c.leader(1)
+	away := c.other(leader)
+	c.kill(away)
+	c.pass(3 * second)
+	pile(c.nodes[leader], func() { c.pass(ledgerDelay) }, 1500)
+	lost := pageOf(c.nodes[leader], 200)
+	flip(c.nodes[leader], lost, 0, 1) // the third node has these
+	r := c.start(away)
+	c.pass(10 * second)
+	flip(c.nodes[leader], lost, 0, 1)
+	c.same()
+	pageOf(r, 200)
+	checkLive(t, r)
+	c.kill(away)
+	c.start(away)
+	c.pass(second)
+	c.same()
+}
+
+func TestTinyMessagesLeaveMemoryToo(t *testing.T) {
+	r := newRig(t, paged())
+	for p := r.dial(); r.core.writer.Current().Seq < 8; p.want("OK") {
+		p.MultiPublish("t", slices.Repeat([][]byte{{'x'}}, 100))
+	}
+	pageOf(r, 0)
+	r.restart()
+}

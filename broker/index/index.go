@@ -1,0 +1,258 @@
+package index
+
+import (
+	"cmp"
+	"math/bits"
+	"slices"
+
+	"pestle/broker/journal"
+)
+
+// End is behind every offset.
+const End = 1 << 62
+
+// hotChunks is how many chunks without a body in memory stay as they are for a
+// while after somebody has looked at them.
+const hotChunks = 4
+
+// Index finds the messages of a partition by their offset. The zero value has none.
+type Index struct {
+	segments segments
+	chunks   []*chunk // by base; only the last may be empty
+	hot      []*chunk // that are not packed, and some that have gone
+}
+
+// find returns where the chunk of an offset is, or would be.
+func (l *Index) find(offset uint64) (i int, found bool) {
+	base := offset - offset%chunkSize
+	if len(l.chunks) == 0 {
+		return 0, false
+	}
+	// Mostly none is missing in between.
+	if first := l.chunks[0].base; base >= first {
+		if i := (base - first) / chunkSize; i < uint64(len(l.chunks)) && l.chunks[i].base == base {
+			return int(i), true
+		}
+	}
+	return slices.BinarySearchFunc(l.chunks, base, func(c *chunk, base uint64) int { return cmp.Compare(c.base, base) })
+}
+
+// slotAt returns the chunk and the slot of a message; nil: it has none. The slot is
+// good until the next call.
+func (l *Index) slotAt(offset uint64) (*chunk, *slot) {
+	i, found := l.find(offset)
+	if !found || !l.chunks[i].has(offset) {
+		return nil, nil
+	}
+	c := l.chunks[i]
+	l.open(c)
+	return c, &c.slot[offset%chunkSize]
+}
+
+// open unpacks a chunk, and packs others that have been open for longer.
+func (l *Index) open(c *chunk) {
+	if c.slot != nil {
+		return
+	}
+	c.slot = new([chunkSize]slot)
+	if c.packed != nil {
+		unpackSlots(c.packed, c.slot)
+		c.packed = nil
+	}
+	l.hot = append(l.hot, c)
+	for range min(2, len(l.hot)-hotChunks) {
+		switch cold := l.hot[0]; {
+		case cold.bodies != nil: // the cache looks at it
+			l.hot = append(l.hot[1:], cold)
+		default:
+			cold.pack(cold.slot)
+			l.hot = l.hot[1:]
+		}
+	}
+}
+
+// At returns the message at an offset; false: it is not stored (any more).
+func (l *Index) At(offset uint64) (m Message, stored bool) {
+	if c, s := l.slotAt(offset); s != nil {
+		return c.message(offset, s), true
+	}
+	if p := l.segments.page(offset); p != nil {
+		return p.message(p.loaded, offset), true
+	}
+	return Message{}, false
+}
+
+// Put stores m, without its body, in the place of another one at its offset if
+// there is one.
+func (l *Index) Put(m Message) {
+	l.segments.cut(m.Offset, m.Offset+1, func(segment) {})
+	l.putSlot(m.Offset, slotOf(&m))
+}
+
+func (l *Index) putSlot(offset uint64, s slot) {
+	i, found := l.find(offset)
+	if !found {
+		i = l.insert(i, &chunk{base: offset - offset%chunkSize})
+	}
+	c := l.chunks[i]
+	l.open(c)
+	c.slot[offset%chunkSize] = s
+	c.used |= 1 << (offset % chunkSize)
+	c.defers = c.defers || s.due != 0
+	if c.oldest == 0 || s.file < c.oldest {
+		c.oldest = s.file
+	}
+	c.newest = max(c.newest, s.file)
+}
+
+// insert puts a chunk into its place, where there is none, and returns that.
+func (l *Index) insert(i int, c *chunk) int {
+	if last := len(l.chunks) - 1; i > last && i > 0 && l.chunks[last].used == 0 {
+		l.chunks, i = l.chunks[:last], last
+	}
+	l.chunks = slices.Insert(l.chunks, i, c)
+	return i
+}
+
+// Adopt takes all messages of another index, which has no body in memory and none at an
+// offset of this one, and is empty then.
+func (l *Index) Adopt(other *Index) {
+	for _, s := range other.segments {
+		l.segments.add(s)
+	}
+	var unpacked [chunkSize]slot
+	for _, c := range other.chunks {
+		i, found := l.find(c.base)
+		switch {
+		case c.used == 0:
+		case found:
+			l.chunks[i].listed = l.chunks[i].listed || c.listed
+			for j, s := range c.look(&unpacked) {
+				if s.flag&slotUsed != 0 {
+					l.putSlot(c.base+uint64(j), s)
+				}
+			}
+		default:
+			if c.slot != nil {
+				c.pack(c.slot)
+			}
+			l.insert(i, c)
+		}
+	}
+	*other = Index{}
+}
+
+// Spans calls do with spans, from lo to below hi, that together are the offsets of all
+// messages. They may overlap.
+func (l *Index) Spans(do func(lo, hi uint64)) {
+	for _, s := range l.segments {
+		do(s.lo, s.hi)
+	}
+	for _, c := range l.chunks {
+		for left := c.used; left != 0; {
+			lo := bits.TrailingZeros64(left)
+			hi := lo + bits.TrailingZeros64(^(left >> lo))
+			do(c.base+uint64(lo), c.base+uint64(hi))
+			left = left >> hi << hi
+		}
+	}
+}
+
+// First returns the lowest offset that is stored, or else none.
+func (l *Index) First(none uint64) uint64 {
+	l.From(0, func(m Message) bool { none = m.Offset; return false })
+	return none
+}
+
+// Each calls do for every message that is stored, in the order of the offsets.
+func (l *Index) Each(do func(Message)) {
+	l.From(0, func(m Message) bool { do(m); return true })
+}
+
+// Reader returns so many bytes of the journal at once; nil: they are not there.
+type Reader func(at journal.Position, size int64) []byte
+
+// Inspect is Each for who looks at a node from outside: pages are read as they are needed,
+// and not kept. A message is Unread when either copy of its page is not there.
+func (l *Index) Inspect(read Reader, do func(Message)) {
+	var last *Page
+	var in *pageSlots
+	l.Each(func(m Message) {
+		if p := m.Unread; p != nil {
+			if p != last {
+				if last, in = p, p.parse(read(p.At[1], p.Size)); in != nil {
+					in = p.parse(read(p.At[0], p.Size))
+				}
+			}
+			m = p.message(in, m.Offset)
+		}
+		do(m)
+	})
+}
+
+// From is Each from an offset on, until do returns false.
+func (l *Index) From(offset uint64, do func(Message) bool) {
+	all := l.withSlots(offset, false, func(m Message) bool {
+		from := offset
+		offset = m.Offset + 1
+		return (from == m.Offset || l.segments.each(from, m.Offset, do)) && do(m)
+	})
+	if all {
+		l.segments.each(offset, End, do)
+	}
+}
+
+// Deferred is From for the messages that were published with a delay. None is Unread.
+func (l *Index) Deferred(offset uint64, do func(Message) bool) {
+	l.withSlots(offset, true, func(m Message) bool { return m.Due == 0 || do(m) })
+}
+
+// withSlots is From for the messages that have a slot, and reports whether do wanted all.
+func (l *Index) withSlots(offset uint64, deferred bool, do func(Message) bool) bool {
+	var unpacked [chunkSize]slot
+	first, _ := l.find(offset)
+	for _, c := range l.chunks[first:] {
+		if c.used == 0 || deferred && !c.defers {
+			continue
+		}
+		slots := c.look(&unpacked)
+		for j := range slots {
+			if o := c.base + uint64(j); o >= offset && c.has(o) && !do(c.message(o, &slots[j])) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// InFile returns the offsets of the messages in a journal file, which is the
+// oldest one. It looks only at chunks that may have some.
+func (l *Index) InFile(file uint64) (list []uint64) {
+	var unpacked [chunkSize]slot
+	for _, c := range l.chunks {
+		if c.oldest > file {
+			continue
+		}
+		c.oldest = 0
+		slots := c.look(&unpacked)
+		for j := range slots {
+			s := &slots[j]
+			if s.flag&slotUsed == 0 {
+				continue
+			}
+			if s.file == file {
+				list = append(list, c.base+uint64(j))
+			}
+			if c.oldest == 0 || s.file < c.oldest {
+				c.oldest = s.file
+			}
+		}
+	}
+	for _, s := range l.segments {
+		for o := s.lo; o < s.hi && s.file() == file; o++ {
+			list = append(list, o)
+		}
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
+}

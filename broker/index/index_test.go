@@ -1,0 +1,212 @@
+package index
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"pestle/broker/journal"
+)
+
+// shelf is an index with the listings of a journal, and what its files are needed for.
+type shelf struct {
+	Index
+	cache    Cache
+	listings []Listing // of files 1, 2, …
+	usage    map[uint64][2]int64
+}
+
+func newShelf() *shelf { return &shelf{usage: map[uint64][2]int64{}} }
+
+func (s *shelf) use(file uint64, messages, bytes int64) {
+	if s.usage[file] = [2]int64{s.usage[file][0] + messages, s.usage[file][1] + bytes}; s.usage[file] == [2]int64{} {
+		delete(s.usage, file)
+	}
+}
+
+// store puts a message into the current file.
+func (s *shelf) store(m Message) Message {
+	m.Where.File = uint64(len(s.listings) + 1)
+	s.Forget(m.Offset, m.Offset+1, &s.cache, s.use)
+	s.Put(m)
+	s.use(m.Where.File, 1, int64(m.Size))
+	return m
+}
+
+func pagesOf(file int) [2]journal.Position {
+	return [2]journal.Position{{File: uint64(file + 1)}, {File: uint64(file + 1)}}
+}
+
+// turn goes over to the next file.
+func (s *shelf) turn() {
+	var x Listing
+	s.Shed(s.use)
+	x.Add(&s.Index, 7, uint64(len(s.listings)+1))
+	s.listings = append(s.listings, x)
+	x.Placed(pagesOf(len(s.listings)))
+}
+
+func (s *shelf) read(at journal.Position, size int64) []byte {
+	return s.listings[at.File-2].Pages[at.Offset:][:size]
+}
+
+// holds compares the index with a model, in every way that it can be asked.
+func (s *shelf) holds(t *rapid.T, model map[uint64]Message, end uint64) {
+	var got, want, deferred []Message
+	spanned, inFile := map[uint64]bool{}, map[uint64][]uint64{}
+	s.Spans(func(lo, hi uint64) {
+		for ; lo < hi; lo++ {
+			spanned[lo] = true
+		}
+	})
+	s.Inspect(s.read, func(m Message) { got = append(got, m) })
+	s.Deferred(0, func(m Message) bool { deferred = append(deferred, m); return true })
+	for o := range end + chunkSize {
+		m, stored := s.At(o)
+		if p := m.Unread; p != nil && s.cache.Load(p, s.read(p.At[0], p.Size)) {
+			m, _ = s.At(o)
+			s.cache.Trim()
+		}
+		if x, there := model[o]; stored != there || spanned[o] != there || !reflect.DeepEqual(m, x) {
+			t.Fatalf("message %d is %+v, stored: %t, in a span: %t; want %+v", o, m, stored, spanned[o], x)
+		}
+		if stored {
+			want, inFile[m.Where.File] = append(want, m), append(inFile[m.Where.File], o)
+		}
+	}
+	if !reflect.DeepEqual(got, want) || s.Count() != len(want) {
+		t.Fatalf("there are %d: %+v\nwant %+v", s.Count(), got, want)
+	}
+	if want = slices.DeleteFunc(want, func(m Message) bool { return m.Due == 0 }); len(deferred) != len(want) {
+		t.Fatalf("%d messages are deferred, want %d", len(deferred), len(want))
+	}
+	for file, want := range inFile {
+		if got := s.InFile(file); !slices.Equal(got, want) || s.usage[file][0] != int64(len(want)) {
+			t.Fatalf("file %d has %v and is needed for %d; want %v", file, got, s.usage[file][0], want)
+		}
+	}
+	if s.Forget(0, End, &s.cache, s.use); len(s.usage) > 0 || len(s.chunks) > 1 || len(s.segments) > 0 {
+		t.Fatalf("nothing is stored, in %d chunks and %d segments, and files are needed: %v", len(s.chunks), len(s.segments), s.usage)
+	}
+}
+
+// Messages come, move and go while files fill. The index is like a map, and so is one that
+// a start makes of the directories alone.
+func TestIndexIsLikeAMap(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s, model := newShelf(), map[uint64]Message{}
+		next := Message{Offset: rapid.Uint64Range(0, 200).Draw(t, "first")}
+		span := func() (lo, hi uint64) {
+			lo = rapid.Uint64Range(0, next.Offset).Draw(t, "from")
+			return lo, lo + rapid.Uint64Range(0, 150).Draw(t, "so many")
+		}
+		t.Repeat(map[string]func(*rapid.T){
+			"turn": func(*rapid.T) { s.turn() },
+			"publish": func(t *rapid.T) {
+				next.LogTime, next.Size = rapid.Int64().Draw(t, "time"), rapid.Uint32().Draw(t, "size")
+				next.Where.Offset = rapid.Int64Range(0, 1<<40).Draw(t, "at")
+				every := rapid.Uint64Range(1, 100).Draw(t, "deferred")
+				for range rapid.IntRange(1, 150).Draw(t, "messages") {
+					if next.Due = 0; next.Offset%every == 0 {
+						next.Due = int64(every)
+					}
+					model[next.Offset] = s.store(next)
+					next.Offset, next.Sum, next.Where.Offset = next.Offset+1, next.Sum*31+7, next.Where.Offset+int64(next.Size)
+				}
+			},
+			"move": func(*rapid.T) {
+				for o, hi := span(); o < hi; o++ {
+					if m, stored := model[o]; stored {
+						model[o] = s.store(m)
+					}
+				}
+			},
+			"finish": func(*rapid.T) {
+				lo, hi := span()
+				s.Forget(lo, hi, &s.cache, s.use)
+				maps.DeleteFunc(model, func(o uint64, _ Message) bool { return lo <= o && o < hi })
+			},
+		})
+		s.turn()
+		s.holds(t, model, next.Offset)
+
+		for i, x := range s.listings {
+			if err := ReadDirectory(x.Directory, pagesOf(i+1), uint64(len(x.Pages)), func(_ uint64, l *Index) {
+				l.Tally(s.use)
+				l.Spans(func(lo, hi uint64) { s.Forget(lo, hi, nil, s.use) })
+				s.Adopt(l)
+			}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for o := range next.Offset {
+			if _, needed := model[o]; !needed {
+				s.Forget(o, o+1, nil, s.use)
+			}
+		}
+		s.turn()
+		s.holds(t, model, next.Offset)
+	})
+}
+
+func TestABacklogHasNoSlots(t *testing.T) {
+	const perFile, files = 3 * maxSegment, 10
+	s := newShelf()
+	for o := range uint64(perFile * files) {
+		if s.store(Message{Offset: o, Size: 200, Where: journal.Position{Offset: int64(o) * 206}}); (o+1)%perFile == 0 {
+			s.turn()
+		}
+	}
+	if len(s.chunks) != perFile/chunkSize || len(s.segments) != 3*files {
+		t.Errorf("%d chunks and %d segments; want the slots of one file, and three segments of each", len(s.chunks), len(s.segments))
+	}
+	if x := s.listings[0]; len(x.Directory) > 64 || len(x.Pages) > 6*perFile {
+		t.Errorf("a directory has %d bytes, and its pages %d", len(x.Directory), len(x.Pages))
+	}
+	steps := 0
+	if s.Forget(0, perFile*(files-1), nil, func(uint64, int64, int64) { steps++ }); steps != 3*(files-1) {
+		t.Errorf("to forget %d segments takes %d steps", 3*(files-1), steps)
+	}
+}
+
+func TestTinyBodiesFillTheCache(t *testing.T) {
+	s := newShelf()
+	s.cache.Limit = 10 * (bodyCost + 1)
+	for o := range uint64(100) {
+		s.store(Message{Offset: o, Size: 1})
+		s.cache.Add(&s.Index, o, []byte{'x'}, journal.Position{File: 2})
+	}
+	if s.cache.Size != 10 {
+		t.Errorf("%d bodies are in memory, want 10", s.cache.Size)
+	}
+}
+
+// Whatever stands in a listing, it is read or refused, and no message is in another file.
+func FuzzListing(f *testing.F) {
+	s := newShelf()
+	for o := range uint64(100) {
+		s.store(Message{Offset: o, Size: 9, Due: int64(o / 80), Where: journal.Position{Offset: int64(o) * 40}})
+	}
+	s.turn()
+	f.Add(s.listings[0].Directory, s.listings[0].Pages)
+	f.Fuzz(func(t *testing.T, directory, pages []byte) {
+		s := &shelf{listings: []Listing{{Pages: pages}}}
+		_ = ReadDirectory(directory, pagesOf(1), uint64(len(pages)), func(_ uint64, l *Index) {
+			for _, x := range l.segments {
+				x.sum = journal.Sum(s.read(x.At[0], x.Size)) // which a fuzzer does not guess
+			}
+			left := l.Count()
+			l.Inspect(s.read, func(m Message) {
+				if left--; m.Where.File != 1 {
+					t.Fatalf("message %+v is not in file 1", m)
+				}
+			})
+			if l.Forget(0, End, nil, nil); left != 0 || l.Count() != 0 {
+				t.Fatalf("%d messages are counted and not there, and %d cannot be forgotten", left, l.Count())
+			}
+		})
+	})
+}

@@ -1,0 +1,200 @@
+package index
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+
+	"pestle/broker/codec"
+	"pestle/broker/journal"
+)
+
+// Listing is what a journal file says of the messages in the one before it.
+//
+// A start reads only the directory. For each index that has messages in the file it has
+// the index's key · the number of segments, and of each: first offset, messages, mean size
+// of a body, bytes of its page, CRC-32C of that in 4 bytes · the number of chunks with
+// messages that keep their slots, and of each: first offset ÷ 64, bytes, and the slots,
+// see packSlots.
+//
+// The pages follow one another in the order of the segments. A page is the chunks that its
+// segment touches, each with its length in bytes before it.
+type Listing struct {
+	Directory []byte
+	Pages     []byte
+
+	made []made
+}
+
+// made is a segment whose page has no place yet.
+type made struct {
+	segment
+	of *Index
+}
+
+// Add lists the messages of an index that are in a journal file.
+func (x *Listing) Add(l *Index, key, file uint64) {
+	var found segments
+	var row []Message // in the file, without a gap
+	end := func() {
+		if s, ok := x.addPage(row); ok {
+			found, x.made = append(found, s), append(x.made, made{s, l})
+		}
+		row = row[:0]
+	}
+	l.chunksIn(file, func(c *chunk, slots *[chunkSize]slot) {
+		for i := range slots {
+			if slots[i].flag == 0 {
+				continue
+			}
+			offset := c.base + uint64(i)
+			if n := len(row); n == maxSegment || n > 0 && row[n-1].Offset+1 != offset {
+				end()
+			}
+			row = append(row, slots[i].message(offset))
+		}
+	})
+	end()
+
+	var chunks []byte
+	count := uint64(0)
+	l.chunksIn(file, func(c *chunk, slots *[chunkSize]slot) {
+		some := false
+		for i := range slots {
+			if s := &slots[i]; s.flag != 0 && s.due == 0 && found.page(c.base+uint64(i)) != nil {
+				*s, c.listed = slot{}, true
+			}
+			some = some || slots[i].flag != 0
+		}
+		if some {
+			chunks = appendChunk(codec.AppendUint(chunks, c.base/chunkSize), slots)
+			count++
+		}
+	})
+	if len(found) == 0 && count == 0 {
+		return
+	}
+	dst := codec.AppendUint(codec.AppendUint(x.Directory, key), uint64(len(found)))
+	for _, s := range found {
+		dst = codec.AppendUint(codec.AppendUint(dst, s.lo), s.hi-s.lo)
+		dst = codec.AppendUint(codec.AppendUint(dst, uint64(s.mean)), uint64(s.Size))
+		dst = binary.LittleEndian.AppendUint32(dst, s.sum)
+	}
+	x.Directory = append(codec.AppendUint(dst, count), chunks...)
+}
+
+// chunksIn calls do with a copy of the slots whose messages are in a file, chunk by chunk.
+// None is said to be corrupt: it may have been the reading.
+func (l *Index) chunksIn(file uint64, do func(*chunk, *[chunkSize]slot)) {
+	var slots [chunkSize]slot
+	for _, c := range l.chunks {
+		if c.used == 0 || c.oldest > file || c.newest < file {
+			continue
+		}
+		slots = *c.look(&slots)
+		for i := range slots {
+			if slots[i].flag &= slotUsed; slots[i].file != file {
+				slots[i] = slot{}
+			}
+		}
+		do(c, &slots)
+	}
+}
+
+// addPage makes a segment of messages in a row; false: too few of them can do without a slot.
+func (x *Listing) addPage(row []Message) (segment, bool) {
+	count, bytes := uint64(0), uint64(0)
+	for i := range row {
+		if row[i].Due == 0 {
+			count, bytes = count+1, bytes+uint64(row[i].Size)
+		}
+	}
+	if count < minSegment {
+		return segment{}, false
+	}
+	var slots [chunkSize]slot
+	begin, lo := len(x.Pages), row[0].Offset
+	for i := range row {
+		at := row[i].Offset % chunkSize
+		if row[i].Due == 0 {
+			slots[at] = slotOf(&row[i])
+		}
+		if at == chunkSize-1 || i == len(row)-1 {
+			x.Pages = appendChunk(x.Pages, &slots)
+			clear(slots[:])
+		}
+	}
+	page := x.Pages[begin:]
+	return segment{lo, lo + uint64(len(row)), &Page{
+		Size: int64(len(page)), sum: journal.Sum(page), mean: uint32(bytes / count), base: lo - lo%chunkSize,
+	}}, true
+}
+
+func appendChunk(dst []byte, slots *[chunkSize]slot) []byte {
+	packed := packSlots(make([]byte, 0, usualPacked), slots)
+	return append(codec.AppendUint(dst, uint64(len(packed))), packed...)
+}
+
+// Placed gives the indexes their segments, now that the pages have their two places.
+func (x *Listing) Placed(at [2]journal.Position) {
+	for _, s := range x.made {
+		s.place(&at)
+		s.of.segments.add(s.segment)
+	}
+}
+
+// place lets the page stand at next, which then is behind it.
+func (p *Page) place(next *[2]journal.Position) {
+	p.At = *next
+	next[0].Offset += p.Size
+	next[1].Offset += p.Size
+}
+
+// ReadDirectory calls do for each index in a directory whose pages begin at two places, and
+// have so many bytes.
+func ReadDirectory(in []byte, at [2]journal.Position, pages uint64, do func(key uint64, l *Index)) error {
+	d := &codec.Decoder{In: in}
+	for len(d.In) > 0 && d.Err == nil {
+		key, l, end := d.Uint(), &Index{}, uint64(0)
+		for range d.Count(8) {
+			lo, count, mean, size, sum := d.Uint(), d.Uint(), d.Uint32(), d.Uint(), d.Fixed32()
+			if lo < end || lo >= End-maxSegment || count == 0 || count > maxSegment || size > pages {
+				return fmt.Errorf("the segment of %d messages from %d on cannot be", count, lo)
+			}
+			end, pages = lo+count, pages-size
+			p := &Page{Size: int64(size), sum: sum, mean: mean, base: lo - lo%chunkSize}
+			p.place(&at)
+			l.segments = append(l.segments, segment{lo, end, p})
+		}
+		end = 0
+		for range d.Count(10) {
+			number, packed := d.Uint(), d.Bytes()
+			c, ok := readChunk(packed, at[0].File-1)
+			if !ok || number < end || number >= End/chunkSize {
+				return fmt.Errorf("the slots from message %d on cannot be read", number*chunkSize)
+			}
+			c.base, end = number*chunkSize, number+1
+			l.chunks = append(l.chunks, c)
+		}
+		if d.Err == nil {
+			do(key, l)
+		}
+	}
+	return d.Err
+}
+
+// readChunk returns a copy of packed slots; false: they are not those of messages in a file.
+func readChunk(packed []byte, file uint64) (*chunk, bool) {
+	var slots [chunkSize]slot
+	if !unpackSlots(packed, &slots) {
+		return nil, false
+	}
+	c := &chunk{packed: slices.Clone(packed), oldest: file, newest: file, used: binary.LittleEndian.Uint64(packed)}
+	for i := range slots {
+		if s := &slots[i]; c.used>>i&1 != 0 && (s.flag != slotUsed || s.file != file) {
+			return nil, false
+		}
+		c.defers = c.defers || slots[i].due != 0
+	}
+	return c, c.used != 0
+}

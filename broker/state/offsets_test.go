@@ -1,0 +1,101 @@
+package state
+
+import (
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+// The set of offsets against a map.
+func TestOffsets(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		var set Offsets
+		model := map[uint64]bool{}
+		for range rapid.IntRange(0, 60).Draw(rt, "spans") {
+			lo := rapid.Uint64Range(0, 80).Draw(rt, "lo")
+			x := Span{lo, lo + rapid.Uint64Range(1, 6).Draw(rt, "length")}
+			overlaps := false
+			for o := x.Lo; o < x.Hi; o++ {
+				overlaps = overlaps || model[o]
+			}
+			if got := set.overlaps(x); got != overlaps {
+				rt.Fatalf("%v overlaps %v: %v", set.Spans(), x, got)
+			}
+			if overlaps {
+				continue
+			}
+			set.Add(x)
+			for o := x.Lo; o < x.Hi; o++ {
+				model[o] = true
+			}
+		}
+		if n := set.Count(); n != int64(len(model)) {
+			rt.Fatalf("%v counts %d, want %d", set.Spans(), n, len(model))
+		}
+		for o := uint64(0); o < 90; o++ {
+			next := o
+			for model[next] {
+				next++
+			}
+			if set.contains(o) != model[o] || set.Next(o) != next {
+				rt.Fatalf("%v at %d: contains %v, next %d", set.Spans(), o, set.contains(o), set.Next(o))
+			}
+		}
+		for i := 1; i < len(set.Spans()); i++ {
+			if set.Spans()[i-1].Hi >= set.Spans()[i].Lo {
+				rt.Fatalf("spans touch: %v", set.Spans())
+			}
+		}
+	})
+}
+
+// Half a million messages may wait for their time among others that are finished, and
+// then be finished in any order: each takes as little as the first. When all spans behind
+// it had to move, this test took a quarter of an hour.
+func TestOffsetsInAnyOrder(t *testing.T) {
+	const half, stride = 1 << 19, 1_000_003
+	var set Offsets
+	model := make([]bool, 2*half)
+	for i := range uint64(2 * half) {
+		o := 2 * (i * stride % half)
+		if i < half {
+			o++
+		}
+		set.Add(Span{o, o + 1})
+		model[o] = true
+		if other := (o + i) % (2 * half); set.contains(other) != model[other] {
+			t.Fatalf("of %d offsets %d is one: %t", i+1, other, set.contains(other))
+		}
+		if i == half {
+			set = offsetsOf(set.Spans())
+		}
+	}
+	if n := set.Count(); n != 2*half || len(set.Spans()) != 1 {
+		t.Errorf("%d offsets in %d spans", n, len(set.Spans()))
+	}
+}
+
+// What a partition does not need, span by span and message by message.
+func TestUnneeded(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		offset := func(label string) uint64 { return rapid.Uint64Range(0, 40).Draw(rt, label) }
+		p := &Partition{Next: 30, KeepFrom: min(30, offset("kept"))}
+		for range rapid.IntRange(0, 3).Draw(rt, "channels") {
+			ch := &Channel{Start: min(30, offset("start"))}
+			for o := ch.Start; o < p.Next; o++ {
+				if rapid.Bool().Draw(rt, "finished") {
+					ch.Finished.Add(Span{o, o + 1})
+				}
+			}
+			p.Channels = append(p.Channels, ch)
+		}
+		var got Offsets
+		lo, hi := offset("lo"), offset("hi")
+		p.Unneeded(lo, hi, func(lo, hi uint64) { got.Add(Span{lo, hi}) })
+		for o := range uint64(50) {
+			if want := lo <= o && o < hi && (o >= p.Next || !p.Needs(o)); got.contains(o) != want {
+				rt.Fatalf("%v are not needed; message %d: want %t", got.Spans(), o, want)
+			}
+		}
+	})
+}
