@@ -134,6 +134,10 @@ func (c *Clients) readStored(r *step.Request, fx *step.Effects) {
 
 // answerRead answers a call with the messages that could be read.
 func answerRead(id step.RequestID, f *storage.Fetch, fx *step.Effects) {
+	if len(f.Items) == 0 && f.UpTo != index.End { // no answer would look like the topic's end
+		fx.Reply(id, "INTERNAL_ERROR", fmt.Sprintf("the index of message %d cannot be read: see the broker's log", f.UpTo))
+		return
+	}
 	reply := &step.Reply{Read: []step.StoredMessage{}}
 	for _, x := range f.Items {
 		if x.Content != nil {

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pestle/broker/index"
+	"pestle/broker/journal"
+	"pestle/broker/state"
 	"pestle/broker/step"
 	"pestle/sim/footprint"
 )
@@ -129,6 +131,9 @@ func TestALostPageKeepsItsMessages(t *testing.T) {
 	if got = append(got, drained(c)...); len(got) > 200 || !r.logged("pestle broker salvage") {
 		t.Fatalf("%d messages came; logs: %q", len(got), r.logs)
 	}
+	if reply := r.request(step.Request{Kind: step.ReqRead, Topic: "t", Offset: 200}); reply.Code == "" {
+		t.Errorf("who reads the log there gets %+v", reply)
+	}
 	flip(r, page, 1)
 	r.pass(readRetry)
 	wantBodies(t, append(got, drained(c)...), want...)
@@ -208,4 +213,31 @@ func TestTinyMessagesLeaveMemoryToo(t *testing.T) {
 	}
 	pageOf(r, 0)
 	r.restart()
+}
+
+func TestCopiesOfAPageShareNoBlockOfTheDisk(t *testing.T) {
+	r := newRig(t, step.Config{FileSize: 128 << 10, CacheBytes: 1})
+	for p := r.dial(); r.core.writer.Current().Seq < 10; {
+		p.publish("t", strings.Repeat("x", 10_000))
+	}
+	if p := pageOf(r, 0); p.At[1].Offset-p.At[0].Offset-p.Size < 4096 {
+		t.Errorf("%d bytes stand at %v", p.Size, p.At)
+	}
+}
+
+// A message was fetched for a snapshot that was given up, and came by the log a file later.
+// A start that went back to the copy would leave it in no listing.
+func TestAPublishCountsBeforeAnEarlierCopy(t *testing.T) {
+	r := newRig(t, paged())
+	r.dial().publish("t", "first")
+	body := []byte("second")
+	stale := state.Copy{Message: index.Message{Offset: 1, Size: 6, Sum: journal.Sum(body)}, Content: body}
+	r.core.writer.Put(journal.Record{Group: 1, Kind: state.RecordMessages, Payload: state.AppendCopies(nil, 1, []state.Copy{stale})})
+	passThrough(r, 1)
+	r.dial().publish("t", "second")
+	r.restart()
+	r.restart() // which knows that it is committed
+	want := append([]string{"first", "second"}, pile(r, r.settle, 1000)...)
+	r.restart()
+	wantBodies(t, drained(r.consumer("t", "ch", 7)), want...)
 }

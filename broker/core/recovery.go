@@ -349,6 +349,12 @@ func (r *Recovery) findMessages() {
 	for _, key := range slices.Sorted(maps.Keys(r.found)) {
 		group, partition := key.Split()
 		if p, found := c.Group(group).Partition(partition), r.found[key]; p != nil {
+			p.Messages.Each(func(m index.Message) {
+				// A copy for a snapshot that was given up is in no listing: a later start would miss it.
+				if x, there := found.At(m.Offset); there && x.Where.Before(m.Where) {
+					found.Forget(m.Offset, m.Offset+1, nil, nil)
+				}
+			})
 			found.Tally(c.writer.Use)
 			found.Spans(func(lo, hi uint64) { c.writer.Forget(&p.Messages, lo, hi) })
 			c.writer.TakeOver(p, found)

@@ -335,16 +335,10 @@ func (ch *Channel) locates(m index.Message, fx *step.Effects) bool {
 			return
 		}
 		c.Wake(ch)
-		m, _ := ch.part.Messages.At(offset)
-		if m.Unread == nil {
-			return
+		if m, _ := ch.part.Messages.At(offset); m.Unread != nil {
+			c.consensus.StartRepair(ch.group, ch.part.ID, m, false, fx)
+			c.Deadlines.Set(&ch.retry, c.Now.Mono+readRetry, retryTimer{c, ch})
 		}
-		then := "it is fetched from another node"
-		if !c.consensus.StartRepair(ch.group, ch.part.ID, m, false, fx) {
-			then = "its channel waits; if this goes on, stop the broker and run pestle broker salvage"
-		}
-		fx.Log(step.Error, "neither copy of the index can be read in journal file %d for message %d of topic %s: %s", m.Unread.At[0].File, offset, ch.part.Topic, then)
-		c.Deadlines.Set(&ch.retry, c.Now.Mono+readRetry, retryTimer{c, ch})
 	})
 	return true
 }

@@ -149,6 +149,8 @@ func (c *Delivery) BodyRead(now step.Time, ev step.Event, fx *step.Effects) {
 	it.reading = 0
 	cn, m := it.holder, it.message()
 	switch {
+	case m.Body != nil: // another node has sent it meanwhile
+		it.body, it.failed = m.Body, 0
 	case m.Unread != nil: // it was moved meanwhile, and that long ago
 		c.TakeBackUnsent(cn, 0)
 	case (ev.Failed || !m.Matches(ev.Data)) && m.Where != it.from:

@@ -85,7 +85,7 @@ func (l *Index) At(offset uint64) (m Message, stored bool) {
 // Put stores m, without its body, in the place of another one at its offset if
 // there is one.
 func (l *Index) Put(m Message) {
-	l.segments.cut(m.Offset, m.Offset+1, func(segment) {})
+	l.segments.cut(m.Offset, m.Offset+1, nil)
 	l.putSlot(m.Offset, slotOf(&m))
 }
 
@@ -117,7 +117,7 @@ func (l *Index) insert(i int, c *chunk) int {
 // Adopt takes all messages of another index, which has no body in memory and none at an
 // offset of this one, and is empty then.
 func (l *Index) Adopt(other *Index) {
-	for _, s := range other.segments {
+	for s := range other.segments.from(0) {
 		l.segments.add(s)
 	}
 	var unpacked [chunkSize]slot
@@ -145,7 +145,7 @@ func (l *Index) Adopt(other *Index) {
 // Spans calls do with spans, from lo to below hi, that together are the offsets of all
 // messages. They may overlap.
 func (l *Index) Spans(do func(lo, hi uint64)) {
-	for _, s := range l.segments {
+	for s := range l.segments.from(0) {
 		do(s.lo, s.hi)
 	}
 	for _, c := range l.chunks {
@@ -248,7 +248,7 @@ func (l *Index) InFile(file uint64) (list []uint64) {
 			}
 		}
 	}
-	for _, s := range l.segments {
+	for s := range l.segments.from(0) {
 		for o := s.lo; o < s.hi && s.file() == file; o++ {
 			list = append(list, o)
 		}

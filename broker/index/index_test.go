@@ -160,8 +160,8 @@ func TestABacklogHasNoSlots(t *testing.T) {
 			s.turn()
 		}
 	}
-	if len(s.chunks) != perFile/chunkSize || len(s.segments) != 3*files {
-		t.Errorf("%d chunks and %d segments; want the slots of one file, and three segments of each", len(s.chunks), len(s.segments))
+	if len(s.chunks) != perFile/chunkSize || len(s.segments[0]) != 3*files {
+		t.Errorf("%d chunks and %d segments; want the slots of one file, and three segments of each", len(s.chunks), len(s.segments[0]))
 	}
 	if x := s.listings[0]; len(x.Directory) > 64 || len(x.Pages) > 6*perFile {
 		t.Errorf("a directory has %d bytes, and its pages %d", len(x.Directory), len(x.Pages))
@@ -169,6 +169,30 @@ func TestABacklogHasNoSlots(t *testing.T) {
 	steps := 0
 	if s.Forget(0, perFile*(files-1), nil, func(uint64, int64, int64) { steps++ }); steps != 3*(files-1) {
 		t.Errorf("to forget %d segments takes %d steps", 3*(files-1), steps)
+	}
+}
+
+// Every other message is finished, and then the rest, in any order: each moves few segments.
+func TestSegmentsFallApart(t *testing.T) {
+	const half, stride = 1 << 14, 10_007
+	s := newShelf()
+	for o := range uint64(2 * half) {
+		s.store(Message{Offset: o})
+	}
+	s.turn()
+	s.turn()
+	for i := range uint64(2 * half) {
+		o := 2*(i*stride%half) + i/half
+		if _, stored := s.At(o); !stored {
+			t.Fatalf("message %d is gone before its time", o)
+		}
+		s.Forget(o, o+1, nil, s.use)
+		if i == half-1 && (s.Count() != half || len(s.segments) < half/blockSegments) {
+			t.Fatalf("%d messages are left, in %d blocks", s.Count(), len(s.segments))
+		}
+	}
+	if len(s.segments) > 0 || len(s.usage) > 0 {
+		t.Errorf("%d blocks are left, and files are needed: %v", len(s.segments), s.usage)
 	}
 }
 
@@ -195,7 +219,7 @@ func FuzzListing(f *testing.F) {
 	f.Fuzz(func(t *testing.T, directory, pages []byte) {
 		s := &shelf{listings: []Listing{{Pages: pages}}}
 		_ = ReadDirectory(directory, pagesOf(1), uint64(len(pages)), func(_ uint64, l *Index) {
-			for _, x := range l.segments {
+			for x := range l.segments.from(0) {
 				x.sum = journal.Sum(s.read(x.At[0], x.Size)) // which a fuzzer does not guess
 			}
 			left := l.Count()

@@ -35,10 +35,12 @@ type made struct {
 // Add lists the messages of an index that are in a journal file.
 func (x *Listing) Add(l *Index, key, file uint64) {
 	var found segments
+	before := len(x.made)
 	var row []Message // in the file, without a gap
 	end := func() {
 		if s, ok := x.addPage(row); ok {
-			found, x.made = append(found, s), append(x.made, made{s, l})
+			found.add(s)
+			x.made = append(x.made, made{s, l})
 		}
 		row = row[:0]
 	}
@@ -74,8 +76,8 @@ func (x *Listing) Add(l *Index, key, file uint64) {
 	if len(found) == 0 && count == 0 {
 		return
 	}
-	dst := codec.AppendUint(codec.AppendUint(x.Directory, key), uint64(len(found)))
-	for _, s := range found {
+	dst := codec.AppendUint(codec.AppendUint(x.Directory, key), uint64(len(x.made)-before))
+	for s := range found.from(0) {
 		dst = codec.AppendUint(codec.AppendUint(dst, s.lo), s.hi-s.lo)
 		dst = codec.AppendUint(codec.AppendUint(dst, uint64(s.mean)), uint64(s.Size))
 		dst = binary.LittleEndian.AppendUint32(dst, s.sum)
@@ -164,7 +166,7 @@ func ReadDirectory(in []byte, at [2]journal.Position, pages uint64, do func(key 
 			end, pages = lo+count, pages-size
 			p := &Page{Size: int64(size), sum: sum, mean: mean, base: lo - lo%chunkSize}
 			p.place(&at)
-			l.segments = append(l.segments, segment{lo, end, p})
+			l.segments.add(segment{lo, end, p})
 		}
 		end = 0
 		for range d.Count(10) {

@@ -27,7 +27,7 @@ func (u Usage) slot(sign int64, s *slot, p *Page) {
 
 // Tally tells u of all messages.
 func (l *Index) Tally(u Usage) {
-	for _, s := range l.segments {
+	for s := range l.segments.from(0) {
 		u.segment(1, s)
 	}
 	var unpacked [chunkSize]slot
@@ -69,7 +69,7 @@ func (l *Index) Forget(lo, hi uint64, cache *Cache, u Usage) {
 		}
 	}
 	l.dropEmpty(first, last)
-	l.segments.cut(lo, hi, func(s segment) { u.segment(-1, s) })
+	l.segments.cut(lo, hi, u)
 }
 
 // Shed drops the slots that a page has, which must be durable. Those beside a body in memory

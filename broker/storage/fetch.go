@@ -64,6 +64,8 @@ func (w *Writer) LoadPage(p *index.Page, fx *step.Effects, then func(fx *step.Ef
 		w.read(p.At[1], p.Size, fx, func(ev step.Event, fx *step.Effects) {
 			if loads(ev) {
 				fx.Log(step.Warn, "the index cannot be read at offset %d of journal file %d (%d bytes), and its second copy is taken: look at the disk", p.At[0].Offset, p.At[0].File, p.Size)
+			} else if p.At[0].File > w.Files[0].Seq { // else nobody needs it any more
+				fx.Log(step.Error, "neither copy of the index can be read at offsets %d and %d of journal file %d: its messages wait, and keep all files from theirs on; if this goes on, replace this node of a cluster, or stop a broker alone and run pestle broker salvage", p.At[0].Offset, p.At[1].Offset, p.At[0].File)
 			}
 			then(fx)
 		})

@@ -21,6 +21,8 @@ import (
 // whole journal. It takes a file that is not much larger than a publish of tiny messages.
 const listingShare = 2
 
+const diskBlock = 4 << 10 // bytes that a disk spoils at once
+
 // Key names the index of a partition.
 type Key uint64
 
@@ -37,6 +39,9 @@ func (w *Writer) PutListing(indexes iter.Seq2[Key, *index.Index]) {
 	for key, l := range indexes {
 		l.Shed(w.Use)
 		x.Add(l, uint64(key), w.Current().Seq-1)
+	}
+	if len(x.Pages) > 0 { // no block of the disk is to have both copies of one
+		x.Pages = append(x.Pages, make([]byte, min(diskBlock, w.Config.FileSize/32))...)
 	}
 	if int64(len(x.Directory)+2*len(x.Pages)) > w.Config.FileSize/listingShare {
 		return

@@ -945,3 +945,51 @@
     HTTP publishes of more than 16 KiB count as unfinished input for ever. After 64 MiB of them
     large publishes are taken one at a time, and none any more once a client has broken off an
     upload.
+
+- name: deferred-in-backlog-never-delivered
+  class: delivery
+  does: >-
+    A deferred message in the midst of a backlog loses its slot, and no page has it. It is taken
+    for damaged and is not delivered.
+
+- name: lone-unfinished-message-forgotten
+  class: durability
+  does: >-
+    A single unfinished message of a backlog is forgotten when the one behind it is finished. It
+    does not come again, or the broker crashes when it is to.
+
+- name: finished-gaps-listed-as-messages
+  class: durability
+  does: >-
+    Waiting messages with finished ones between them are listed as one row. Their file is counted
+    wrongly: it goes while some still wait, or the broker crashes.
+
+- name: catch-up-skips-first-of-page
+  class: replication
+  does: >-
+    A node that catches up on a backlog does not get the first message of a page that had to be
+    read. When it leads, these are never delivered.
+
+- name: catch-up-drops-messages-at-seam
+  class: replication
+  does: >-
+    A node that takes over a snapshot drops the fetched messages right behind its own. When it
+    leads, up to 63 acknowledged messages are never delivered.
+
+- name: channel-silent-after-lead-returns
+  class: liveness
+  does: >-
+    A node that loses the lead while it reads a page waits for that page for ever. When it leads
+    again, the channel delivers nothing.
+
+- name: old-backlog-stops-compaction
+  class: liveness
+  does: >-
+    Nothing is moved any more once a page was read for a move. A few old messages keep all later
+    files, and the disk fills.
+
+- name: read-pages-stay-in-memory
+  class: memory
+  does: >-
+    A page that was read stays in memory as long as one of its messages waits. Memory grows with a
+    backlog that one channel has read and another has not.
