@@ -1,6 +1,10 @@
 package checker
 
-import "pestle/history"
+import (
+	"cmp"
+
+	"pestle/history"
+)
 
 // administration: the target does what operators ask for, and goes on doing it.
 //
@@ -34,7 +38,7 @@ func (p *administration) operated(pausedAt *int64, e *history.Event) {
 	switch e.What {
 	case history.NotePaused:
 		p.paused++
-		*pausedAt = e.T + 1
+		*pausedAt = cmp.Or(*pausedAt, e.T+1) // a second pause changes nothing
 	case history.NoteResumed, history.NoteDeleted:
 		*pausedAt = 0
 	}

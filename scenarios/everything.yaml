@@ -147,6 +147,7 @@ faults:
   - {kind: disk-stuck, target: broker, for: 50ms..1s, chance: 40%, after: {acks: 1..200}}
   - {name: leader-stuck, kind: disk-stuck, target: leader, for: 50ms..1s, chance: 30%, after: {acks: 1..200}}
   - {kind: disk-read-error, target: broker, for: 200ms..2s, rate: 1%..100%, chance: 20%, after: {acks: 1..200}}
+  - {name: unread-page, kind: disk-read-error, target: broker, for: 200ms..2s, rate: 50%..100%, chance: 20%, after: {point: page-read, count: 1..3}}
   - {kind: disk-write-short, target: broker, for: 100ms..1s, count: 1..2, chance: 40%, after: {acks: 1..200}}
   - {kind: fsync-error, target: leader, for: 100ms..1s, count: 1..2, chance: 35%}
   - {kind: fsync-error, target: broker, for: 100ms..1s, count: 1..2, chance: 35%, after: {acks: 1..200}}

@@ -131,7 +131,7 @@ func features() []feature {
 			p.Workload.LateChannels = true
 			lateConsumers(r, p, 500, 6000)
 		}},
-		{"operators", "at the start of chaos, and after each quiet window, somebody empties a channel or the topic, or deletes it and makes it again, also when much waits there; later he may pause it until the next window, or to the end of chaos, and do some of that before it goes on", func(r *random.Stream, p *Plan) {
+		{"operators", "at the start of chaos, and after each quiet window, somebody empties a channel or the topic, or deletes it and makes it again, also when much waits there; later he may pause it until the next window, or to the end of chaos, and do some of that, or pause it once more, before it goes on", func(r *random.Stream, p *Plan) {
 			if p.Workload.ConsumeAfterChaos {
 				return // there is no channel
 			}
@@ -144,6 +144,9 @@ func features() []feature {
 					channel := pick(r, p.Workload.channels())
 					list := []Deed{{Do: Empty}, {Do: Empty, Channel: channel}, {Do: Renew, Channel: channel}, {Do: Renew, Channel: pick(r, []string{channel, EveryChannel})}}
 					*then = &list[r.Below(4)]
+				}
+				if d.Do == Pause && d.Channel == "" && d.Then == nil {
+					d.Then = &Deed{Do: Pause}
 				}
 				p.Workload.Deeds = append(p.Workload.Deeds, d)
 			}

@@ -59,7 +59,7 @@ func Ablations(source string) ([]Ablation, error) {
 	return []Ablation{
 		{Name: "the scenario as it is"},
 		{Name: "no fault waits for a point of the code", Settings: []string{faults(untriggered)}},
-		{Name: "clients only publish and finish", Settings: []string{"workload.defer.share=0%", "workload.channels.1.requeue=0%", "workload.channels.1.forget=0%"}},
+		{Name: "clients only publish and finish", Settings: []string{"few.features=0", "workload.defer.share=0%", "workload.channels.1.requeue=0%", "workload.channels.1.forget=0%"}},
 		{Name: "every fault in each run", Settings: []string{faults(all), "phases.chaos=90s"}},
 		{Name: "kills and partitions only", Settings: []string{faults(plain)}},
 	}, nil
