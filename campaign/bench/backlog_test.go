@@ -38,12 +38,12 @@ func BenchmarkBacklog(b *testing.B) {
 	empty, _ := c.resident(0)
 	b.ReportMetric(empty, "MiB-empty")
 	slow := Load{Rate: 200, Size: messageSize, Connections: 1}
-	c.during(0, slow, "empty", func() { time.Sleep(20 * time.Second) })
+	c.during(0, slow, "empty", func() { time.Sleep(time.Minute) })
 	b.ReportMetric(c.fill(0), "in/s")
 	waiting, most := c.resident(0)
 	b.ReportMetric(waiting, "MiB-waiting")
 	b.ReportMetric(most, "MiB-most")
-	c.during(0, slow, "waiting", func() { time.Sleep(20 * time.Second) })
+	c.during(0, slow, "waiting", func() { time.Sleep(time.Minute) })
 	for range 3 {
 		c.kill(0)
 		took := c.start(0)
