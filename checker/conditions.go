@@ -117,7 +117,7 @@ func (c *Checker) note(e *history.Event) error {
 			c.forsake(by)
 		}
 		if p != nil {
-			c.refusing.cut(p, e)
+			c.refusing.cut(p, c.brokers.of(e.Target), e)
 			p.connected(c.brokers.of(e.Target), false)
 		}
 	case history.NoteReady:

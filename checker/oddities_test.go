@@ -161,6 +161,10 @@ var oddities = []struct {
 		"+ 2513 s1 requeue p1-6 @10", "+ 8600 h stored shared p1-6"}},
 	{"finishes are repeated", []string{"+ 8700 s1 finish p1-1 @1"}},
 
+	{"a producer comes back to a connection that broke long ago", []string{
+		"+ 90 p1 connected target=broker-2", "+ 91 p1 connected target=broker-1",
+		"+ 7400 p1 attempt 70", "+ 7401 p1 ack 70", "+ 7402 o1 consume p1-70 @50", "+ 7402 s1 consume p1-70 @50",
+		"+ 7500 p1 disconnected target=broker-2"}},
 	{"a producer has made a mistake", []string{"+ 7500 p1 mistake", "+ 7501 p1 disconnected text=E_BAD_TOPIC"}},
 	{"a producer reads the end of its connection instead of an answer", []string{"+ 5400 p1 attempt 70", "+ 5401 p1 unknown 70 text=EOF"}},
 	{"a pause ends before that is noted", []string{"+ 6010 h paused shared", "+ 7010 p1 attempt 70", "+ 7011 p1 ack 70",

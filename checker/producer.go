@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"slices"
 )
 
@@ -18,21 +19,35 @@ type producer struct {
 	folded map[uint64]*block   // by counter / blockSize
 	spare  []*message          // folded ones, whose memory the next ones take
 
-	brokers   []bool // by number: it has a connection to them
-	newest    int    // broker to which it was connected last
-	heard     int64  // when a connection was made, or a send acknowledged, last
-	mistaken  bool   // it has published what had to be refused
-	openTries int    // tries of this incarnation without an outcome
-	before    uint64 // counter of the last message that the incarnations before have sent; 0: none
-	sentinel  uint64 // counter of its last message of the run; 0: not known
+	brokers   []bool  // by number: it has a connection to them
+	newest    int     // broker to which it was connected last
+	heard     int64   // when a connection was made, or a send acknowledged, last
+	aside     []int64 // by broker: since when the connection may have lain unused beside another one; 0: it has not
+	mistaken  bool    // it has published what had to be refused
+	openTries int     // tries of this incarnation without an outcome
+	before    uint64  // counter of the last message that the incarnations before have sent; 0: none
+	sentinel  uint64  // counter of its last message of the run; 0: not known
 }
 
 // connected notes that it has a connection to the broker, or has none any more.
 func (p *producer) connected(broker int, does bool) {
 	p.brokers = grown(p.brokers, broker)
-	if p.brokers[broker] = does; does {
-		p.newest = broker
+	p.aside = grown(p.aside, broker)
+	if p.brokers[broker], p.aside[broker] = does, 0; !does {
+		return
 	}
+	p.newest = broker
+	for other, open := range p.brokers {
+		if open && other != broker { // an ack does not say over which of them it came
+			p.aside[other], p.aside[broker] = cmp.Or(p.aside[other], p.heard), p.heard
+		}
+	}
+}
+
+// heardOver is when the connection to a broker is known to have worked last.
+func (p *producer) heardOver(broker int) int64 {
+	p.aside = grown(p.aside, broker)
+	return cmp.Or(p.aside[broker], p.heard)
 }
 
 // underWay returns the counters of the messages that this incarnation is sending,

@@ -56,11 +56,11 @@ func (p *refusals) answered(by *producer, sent int64, e *history.Event) {
 		"%s was refused at %s (%.200s), and nothing was wrong with any broker since %s", e.ID, p.at(e.T), e.Text, p.at(since))})
 }
 
-// cut takes the end of a producer's connection to a broker. Who sends nothing and has
-// no heartbeats may notice it long after its cause.
-func (p *refusals) cut(by *producer, e *history.Event) {
+// cut takes the end of a producer's connection to a broker. Who sends nothing over it and
+// has no heartbeats may notice it long after its cause.
+func (p *refusals) cut(by *producer, broker int, e *history.Event) {
 	if p.cfg.Exact && !p.stopping && !(by.mistaken && strings.HasPrefix(e.Text, "E_")) {
-		p.silent = append(p.silent, silence{by.heard, e.T, by, false, breach(e, "connection ended without a cause",
+		p.silent = append(p.silent, silence{by.heardOver(broker), e.T, by, false, breach(e, "connection ended without a cause",
 			"%s lost its connection to %s at %s (%.200s), and nothing was wrong with either for long", e.Src, e.Target, p.at(e.T), e.Text)})
 	}
 }
