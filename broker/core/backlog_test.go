@@ -241,3 +241,21 @@ func TestAPublishCountsBeforeAnEarlierCopy(t *testing.T) {
 	r.restart()
 	wantBodies(t, drained(r.consumer("t", "ch", 7)), want...)
 }
+
+func TestTheLeadGoesAndReturnsWhileAPageIsRead(t *testing.T) {
+	c := newCluster(t, 3, paged())
+	leader := c.leader(1)
+	r := c.nodes[leader]
+	want := pile(r, func() { c.pass(ledgerDelay) }, 600)
+	c.consumer(leader, 0).Ready(7)
+	r.talk()
+	slow := r.reads
+	r.reads, c.cut = nil, func(from, to uint64) bool { return from == leader || to == leader }
+	c.pass(3 * second)
+	if len(slow) != 1 || r.core.View(1).Leads {
+		t.Fatalf("%d reads are under way, and the node leads: %t", len(slow), r.core.View(1).Leads)
+	}
+	r.reads, c.cut = slow, nil
+	c.pass(10 * second)
+	wantBodies(t, c.finishAll(c.consumer(leader, 7)), want...)
+}

@@ -10,7 +10,7 @@
 //
 //	file header, 40 bytes, at offset 0
 //	 0  8  magic "PSTLJRNL"
-//	 8  4  version, 1
+//	 8  4  version, 2
 //	12  4  zero
 //	16  8  sequence number of the file
 //	24  8  salt of the file
@@ -98,7 +98,7 @@ const (
 
 	align   = 8
 	sector  = 4 << 10 // what a disk spoils at once, at most
-	version = 1
+	version = 2
 )
 
 const (

@@ -113,7 +113,7 @@ func TestBytesOfTheFormat(t *testing.T) {
 		Records: []Record{{Group: 1, Kind: 7, Index: 9, Term: 1, Payload: []byte("hello")}},
 	})
 	want := strings.Join([]string{
-		"5053544c4a524e4c 01000000 00000000 0200000000000000 175a000000000000 " + fmt.Sprintf("%x", got[32:36]) + " 00000000",
+		"5053544c4a524e4c 02000000 00000000 0200000000000000 175a000000000000 " + fmt.Sprintf("%x", got[32:36]) + " 00000000",
 		"42544348 58000000 01000000 " + fmt.Sprintf("%x", got[52:56]) + " 0100000000000000 4000000000000000 0500000000000000 0600000000000000",
 		"05000000 " + fmt.Sprintf("%x", got[92:96]) + " 01000000 07 000000 0900000000000000 0100000000000000 68656c6c6f 000000",
 	}, "")
@@ -327,7 +327,7 @@ func TestJournalsThatMustNotStart(t *testing.T) {
 	}{
 		"a file is missing":              {[]uint64{1, 3}, [][]byte{one.file(), three.file()}, "journal file 2 is missing between 1 and 3"},
 		"a file has another's name":      {[]uint64{1, 2}, [][]byte{one.file(), one.file()}, "journal file 2 says that it is file 1"},
-		"a file is of a newer program":   {[]uint64{1}, [][]byte{newer}, "journal file 1 has format version 9 and this program reads version 1"},
+		"a file is of a newer program":   {[]uint64{1}, [][]byte{newer}, "journal file 1 has format version 9 and this program reads version 2"},
 		"a file was wiped in the middle": {[]uint64{1, 2, 3}, [][]byte{one.file(), make([]byte, fileSize), three.file()}, "journal file 3 does not go on where file 1 ends"},
 		"the end of a file is cut":       {[]uint64{1, 2}, [][]byte{one.file()[:one.ends[1]], two.file()}, "journal file 2 does not go on where file 1 ends, at offset 128"},
 		"a file goes on too early":       {[]uint64{1, 2}, [][]byte{one.file(), short.file()}, "journal file 2 does not go on where file 1 ends"},
@@ -492,7 +492,7 @@ func FuzzReader(f *testing.F) {
 }
 
 // goldenSums are the CRCs of TestBytesOfTheFormat.
-const goldenSums = "01409856 0ccf31de 253dbdf5"
+const goldenSums = "6271a49d 0ccf31de 253dbdf5"
 
 // The tables of the package comment stand in docs/architecture.md, too.
 func TestArchitectureHasTheTables(t *testing.T) {

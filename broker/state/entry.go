@@ -436,7 +436,7 @@ func CheckEntry(group uint32, kind uint8, payload []byte, longest int64) error {
 }
 
 // Version is the first byte of every entry.
-const Version = 4
+const Version = 3
 
 // NewDecoder begins to read a payload behind its version.
 func NewDecoder(in []byte) *codec.Decoder {

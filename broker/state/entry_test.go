@@ -20,22 +20,22 @@ func TestBytesOfEntries(t *testing.T) {
 		entry interface{ Encode() []byte }
 		want  string
 	}{
-		{"topic-create", TopicCreate{"orders"}, "04 06 6f7264657273"},
-		{"channel-create", ChannelCreate{"t", "ch", 3, 4}, "04 01 74 02 6368 03 04"},
-		{"channel-leave", ChannelLeave{"t", 300, 2}, "04 01 74 ac02 02"},
-		{"partition-open", PartitionOpen{7, "t"}, "04 07 01 74"},
-		{"channel-open", ChannelOpen{7, 2, "ch"}, "04 07 02 02 6368"},
-		{"channel-close", ChannelClose{7, 2}, "04 07 02"},
-		{"delete", Deletion{7, 2}, "04 07 02"},
-		{"control", Control{ControlPause, 7, 2}, "04 03 07 02"},
+		{"topic-create", TopicCreate{"orders"}, "03 06 6f7264657273"},
+		{"channel-create", ChannelCreate{"t", "ch", 3, 4}, "03 01 74 02 6368 03 04"},
+		{"channel-leave", ChannelLeave{"t", 300, 2}, "03 01 74 ac02 02"},
+		{"partition-open", PartitionOpen{7, "t"}, "03 07 01 74"},
+		{"channel-open", ChannelOpen{7, 2, "ch"}, "03 07 02 02 6368"},
+		{"channel-close", ChannelClose{7, 2}, "03 07 02"},
+		{"delete", Deletion{7, 2}, "03 07 02"},
+		{"control", Control{ControlPause, 7, 2}, "03 03 07 02"},
 		{"publish", publish{Partition: 7, LogTime: 5, delay: 300, Messages: []published{{Body: []byte("a")}, {Body: []byte("bc")}}},
-			"04 0500000000000000 07 ac02 01 3043d0c1 61 02 ac022e24 6263"},
+			"03 0500000000000000 07 ac02 01 3043d0c1 61 02 ac022e24 6263"},
 		{"ledger", Ledger{
 			Partition: 7, Channel: 2, AsOf: 9, Watermark: 300,
 			Finished: []Span{{10, 12}, {15, 16}},
 			Attempts: []Attempts{{12, 2}, {14, 65535}},
 			Due:      []DueTime{{14, 300}},
-		}, "04 07 02 09 ac02 02 0a02 0301 02 0c02 01ffff03 01 0eac02"},
+		}, "03 07 02 09 ac02 02 0a02 0301 02 0c02 01ffff03 01 0eac02"},
 	} {
 		if got, want := fmt.Sprintf("%x", test.entry.Encode()), strings.ReplaceAll(test.want, " ", ""); got != want {
 			t.Errorf("%s is %s, want %s", test.name, got, want)
@@ -52,7 +52,7 @@ func TestEntriesThatAreNoEntries(t *testing.T) {
 		want string
 	}{
 		{"nothing", KindPublish, nil, "it ends too early"},
-		{"a newer version", KindPublish, []byte{Version + 1}, "its version is 5 and this program reads 4"},
+		{"a newer version", KindPublish, []byte{Version + 1}, "its version is 4 and this program reads 3"},
 		{"bytes left over", KindPartitionOpen, []byte{Version, 7, 1, 't', 0}, "1 bytes follow its end"},
 		{"a name too long", KindPartitionOpen, append([]byte{Version, 7, 65}, make([]byte, 65)...), "a name has 65 bytes"},
 		{"a name cut short", KindPartitionOpen, []byte{Version, 7, 9, 't'}, "it ends too early"},
