@@ -110,7 +110,7 @@ func (b Bug) run(ctx context.Context, source, verb string, args ...string) (stri
 	}
 	cmd := exec.CommandContext(ctx, "go", append([]string{verb, "-overlay=" + overlay}, args...)...)
 	cmd.Dir = source
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=", "GOGC=400") // builds are half of a selftest, and their garbage costs time
 	said, err := cmd.CombinedOutput()
 	return string(said), err
 }
