@@ -63,8 +63,8 @@ func (b *broker) look(now int64) {
 		b.breached(now, &invariant.Breach{Name: invariant.UsedOnce, Detail: b.name + " votes and acknowledges under the id that it had before its disk was emptied"})
 		return
 	}
-	if channel := b.core.Idle(); channel != "" {
-		b.breached(now, &invariant.Breach{Name: invariant.NoIdling, Detail: b.name + " has a message for " + channel + ", and a consumer that is ready for it, or it is due, and does nothing"})
+	if work := b.core.Idle(); work != "" {
+		b.breached(now, &invariant.Breach{Name: invariant.NoIdling, Detail: b.name + " has " + work + ", and does nothing"})
 		return
 	}
 	if slices.Contains(b.fx.Points, step.PointMembersChanged) {

@@ -172,8 +172,8 @@ func (r *rig) peek(at journal.Position, size int64) []byte {
 func (r *rig) step(ev step.Event) {
 	r.fx.Reset()
 	r.core.Step(r.now, ev, &r.fx)
-	if channel := r.core.Idle(); channel != "" {
-		r.t.Fatalf("%s has a message for a consumer that is ready, and it waits", channel)
+	if work := r.core.Idle(); work != "" {
+		r.t.Fatalf("the node has %s, and does nothing", work)
 	}
 	r.collect()
 }

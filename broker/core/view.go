@@ -124,9 +124,8 @@ func (c *Core) Stray() string {
 	return ""
 }
 
-// Idle names a channel of which a message could be delivered, or is due, and
-// waits all the same; empty: there is none. After a step there never is one: each
-// step goes on until nothing moves.
+// Idle says what the node has to do for a channel, and leaves undone; empty: nothing.
+// After a step there never is anything: each step goes on until nothing moves.
 func (c *Core) Idle() string {
 	if !c.Recovered || c.Stopping != step.Serving || c.Quarantine != "" || c.Exited {
 		return ""

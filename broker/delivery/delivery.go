@@ -88,15 +88,18 @@ func (c *Delivery) Finished() (done, written map[uint32]int64) {
 	return done, written
 }
 
-// Idle names a channel of which a message could be delivered, or is due, and
-// waits all the same; empty: there is none.
+// Idle says what a channel could do, and has no timer or answer to wake it for; empty:
+// nothing.
 func (c *Delivery) Idle() string {
 	for _, g := range c.Groups {
 		for _, p := range g.Partitions {
 			for _, shared := range p.Channels {
 				ch := c.Channels[shared.ID]
 				if ch.leads && !shared.Paused && ch.isParked() && (ch.overdue(c.clock(ch).At(c.Now)) || !ch.isHeldUp() && slices.ContainsFunc(ch.consumers, (*Consumer).hasCredit) && ch.waits()) {
-					return p.Topic + "/" + shared.Name
+					return "a message for " + p.Topic + "/" + shared.Name + " that is due, or that a consumer is ready for"
+				}
+				if l := &ch.pending; ch.leads && l.changes > 0 && l.proposed == 0 && !l.timer.IsSet() {
+					return "deliveries or finishes of " + p.Topic + "/" + shared.Name + " to write down"
 				}
 			}
 		}
