@@ -48,7 +48,7 @@ var plain = map[string]string{
 	invariant.Statistics:      "A broker's statistics contradict themselves",
 	invariant.Quarantine:      "A broker took itself out of service although its disk had lost nothing",
 	invariant.UsedOnce:        "A broker that had lost its disk went on voting as if it had not",
-	invariant.NoIdling:        "A message waited although a consumer was ready for it",
+	invariant.NoIdling:        "A broker left a message undelivered, or a finish unwritten, with nothing in its way",
 	invariant.LetGo:           "A broker keeps messages that nobody needs any more",
 	invariant.Readable:        "A broker cannot find a message on its disk",
 	invariant.CatchesUp:       "A broker that was behind got nothing of what it lacked",
