@@ -99,7 +99,7 @@ func TestDamageWhereNothingIsNeededStopsNobody(t *testing.T) {
 		p, cl := r.dial(), r.consumer("t", "ch", 100)
 		fill := func(until func() bool) {
 			for !until() {
-				p.publish("t", strings.Repeat("x", 500))
+				p.publish("t", strings.Repeat("x", 2500)) // too few for pages: all files are alike
 			}
 		}
 		fill(func() bool { return r.core.writer.Current().Seq == 2 })
