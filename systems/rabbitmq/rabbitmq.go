@@ -14,6 +14,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -221,14 +222,28 @@ func (s *System) Command(n systems.Node, at systems.Site) (c systems.Command, er
 	if err != nil {
 		return c, err
 	}
-	data := at.Data(n)
-	return systems.Command{Args: append([]string{script}, s.Flags...), Env: append(environment(root, n, at),
+	data, args := at.Data(n), append([]string{script}, s.Flags...)
+	if n.Number > 1 && joinsOneByOne.MatchString(script) {
+		args = after(at.Nodes[n.Number-2], filepath.Join(homeOf(at), n.Name+".begun"), args)
+	}
+	return systems.Command{Args: args, Env: append(environment(root, n, at),
 		"RUNNING_UNDER_SYSTEMD=1", // the script becomes the node, which can then be killed
 		"RABBITMQ_NODENAME="+nameOf(n), "RABBITMQ_USE_LONGNAME=true", "RABBITMQ_DIST_PORT="+distribution(n),
 		"RABBITMQ_CONFIG_FILE="+configOf(n, at), "RABBITMQ_ENABLED_PLUGINS_FILE="+filepath.Join(homeOf(at), "plugins"),
 		"ERL_CRASH_DUMP="+filepath.Join(data, "erl_crash.dump"), "RABBITMQ_MNESIA_BASE="+data, "RABBITMQ_LOG_BASE="+data, "RABBITMQ_LOGS=-", "RABBITMQ_PID_FILE="+filepath.Join(data, "pid"),
 		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=+sbwt none -rabbit quorum_tick_interval 500 stream_sac_disconnected_timeout 3000 -kernel inet_dist_use_interface {"+strings.ReplaceAll(hostOf(n), ".", ",")+"}",
 	)}, nil
+}
+
+// joinsOneByOne matches the paths of releases before 3.11. Their nodes may end with
+// incompatible_feature_flags when they join one that is still starting.
+var joinsOneByOne = regexp.MustCompile(`[-/]3\.(\d|10)\.\d`)
+
+// after makes a command wait until another node takes clients, the first time only: the
+// file begun tells later ones, when nodes may have to wait for each other.
+func after(other systems.Node, begun string, args []string) []string {
+	const wait = `until [[ -e $1 ]] || (: <"$2") 2>/dev/null; do sleep 0.2; done; : >"$1"; exec "${@:3}"`
+	return append([]string{"/bin/bash", "-c", wait, "rabbitmq", begun, "/dev/tcp/" + strings.Replace(other.TCP, ":", "/", 1)}, args...)
 }
 
 // Ready implements systems.System.
