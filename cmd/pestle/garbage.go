@@ -10,7 +10,7 @@ import (
 
 // boundGarbage keeps the garbage of a broker to about 24 MiB, or to what a small one has
 // up to 80 MiB, and gives it back to the system after a burst, unless GOGC says otherwise.
-// Most of the memory of one with a large backlog is an index without pointers: the collector
+// Most of a broker's memory is bodies and buffers, which have no pointers: the collector
 // is through with it in no time, and by default would let as much garbage again lie beside it.
 func boundGarbage(ctx context.Context) {
 	const (
