@@ -184,6 +184,8 @@ func (c *Checker) note(e *history.Event) error {
 		c.kept(e)
 	case history.NoteReadBack:
 		c.loss.readBack(c.topicNamed(e.Topic), e.T)
+	case history.NoteUnreadable:
+		c.topicNamed(e.Topic).unread = e.Topic + " could not be read back to its end: " + e.Text
 	case history.NoteCreated, history.NoteEmptied, history.NoteDeleted, history.NotePaused, history.NoteResumed:
 		c.administer(e)
 	case history.NoteWatched:

@@ -50,6 +50,27 @@ func TestNothingIsLostOfABrokerThatIsAway(t *testing.T) {
 	}
 }
 
+// TestWhatMayBeOnItsWayIsNotLost: a log's counter says that nothing is left, but the last
+// message has not come. Only the log itself tells whether it is gone.
+func TestWhatMayBeOnItsWayIsNotLost(t *testing.T) {
+	counted := []string{"- 8501 h drained shared", "+ 8900 h backlog shared text=0",
+		"+ 7600 p1 attempt 70", "+ 7601 p1 ack 70", "+ 7602 o1 consume p1-70 @50", "+ 7603 o1 finish p1-70 @50"}
+	for _, test := range []struct {
+		name   string
+		edits  []string
+		status Status
+	}{
+		{"a queue has nothing but its counter", counted, Fail},
+		{"it is in the log", append(counted, "+ 9001 h kept p1-70 @50"), Inconclusive},
+		{"the log cannot be read", append(counted, "+ 9001 h unreadable text=timeout"), Inconclusive},
+		{"all has come, and the log cannot be read", []string{"+ 9001 h unreadable text=timeout"}, Inconclusive},
+	} {
+		if p := judge(t, testConfig(), clean.edit(t, test.edits...).events(t)).property(t, NoDataLoss); p.Status != test.status {
+			t.Errorf("%s: %s (%s), want %s", test.name, p.Status, p.Reason, test.status)
+		}
+	}
+}
+
 // TestForgottenMessagesComeAgain: what its consumer never answered is not
 // done, whatever the statistics say.
 func TestForgottenMessagesComeAgain(t *testing.T) {

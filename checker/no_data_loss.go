@@ -34,7 +34,8 @@ import (
 //
 // A target that keeps what was finished is read back to its end, after the drain.
 // What was acked and is not there is lost for whoever reads it next, although every
-// channel may have had it.
+// channel may have had it. Where that reading fails, the statistics alone prove no
+// loss, and the consumers alone do not prove that there is none.
 //
 // Without that an unseen message is no loss yet. A corrupted delivery is a
 // delivery: it breaks no-data-corruption, not this.
@@ -106,7 +107,7 @@ func (p *noDataLoss) over(s *stream) (why string, since int64, left int) {
 	switch end := s.ending; {
 	case p.proven(s):
 		return "the drain of " + s.String() + " reached its end", end.told, end.left
-	case end.told > s.topic.sent && end.told >= s.came:
+	case end.told > s.topic.sent && end.told >= s.came && s.topic.unread == "":
 		return "the target's statistics said that " + count(end.left, "message is", "messages are") + " left on " + s.String(), end.told, end.left
 	case end.told == 0 && p.drain.ended > 0 && s.came < half && p.drain.stood == 0 && s.attended() && !p.back.away():
 		return "nothing came on " + s.String() + " in the second half of the drain, which ended", p.drain.ended, math.MaxInt
@@ -182,6 +183,9 @@ func (p *noDataLoss) judge() judgement {
 	var drained int64
 	for _, s := range p.streams {
 		p.lost(s, &found)
+		if s.slot == 0 && s.topic.unread != "" {
+			missing = append(missing, s.topic.unread)
+		}
 		switch {
 		case p.proven(s):
 			drained++

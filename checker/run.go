@@ -49,7 +49,8 @@ type topic struct {
 	sent    int64 // when the last attempt was started
 	logs    []*log
 
-	pausedAt int64 // since when it is paused, plus 1; 0: it is not
+	pausedAt int64  // since when it is paused, plus 1; 0: it is not
+	unread   string // that it could not be read back, and why; empty: it was, or keeps nothing
 }
 
 // stream is one channel of one topic.

@@ -116,6 +116,7 @@ const (
 	NoteStored       = "stored"       // ID was seen, one by one, still stored for Channel
 	NoteKept         = "kept"         // ID was read back at Pos of Topic, after the drain
 	NoteReadBack     = "read-back"    // Topic was read back to its end: it holds nothing but what was kept
+	NoteUnreadable   = "unreadable"   // Topic could not be read back to its end; Text says why
 	NoteCreated      = "created"      // Topic, or its Channel, was made
 	NoteEmptied      = "emptied"      // what Topic, or its Channel, held was thrown away
 	NoteDeleted      = "deleted"      // Topic, or its Channel, is gone with what it held
