@@ -71,6 +71,27 @@ func TestWhatMayBeOnItsWayIsNotLost(t *testing.T) {
 	}
 }
 
+// TestWhatIsNotInTheLogIsLost: whatever became of the drain. NATS 2.10.22 forgets a stream,
+// and no consumer stays connected to wait for it.
+func TestWhatIsNotInTheLogIsLost(t *testing.T) {
+	const sent = `
+10  p1 started 1
+100 p1 attempt 1
+101 p1 ack 1
+200 h  phase drain
+`
+	for end, want := range map[script]Status{
+		"300 h read-back": Fail,
+		"290 h backlog shared text=5\n300 h read-back":                        Fail,
+		"290 h kept p1-1 @1\n300 h read-back":                                 Inconclusive,
+		"280 h kept p1-1 @1\n290 p1 attempt 2\n291 p1 ack 2\n300 h read-back": Inconclusive,
+	} {
+		if p := judge(t, logConfig(), (sent+end).events(t)).property(t, NoDataLoss); p.Status != want {
+			t.Errorf("%q: %s (%s), want %s", end, p.Status, p.Reason, want)
+		}
+	}
+}
+
 // TestForgottenMessagesComeAgain: what its consumer never answered is not
 // done, whatever the statistics say.
 func TestForgottenMessagesComeAgain(t *testing.T) {

@@ -22,6 +22,7 @@ import (
 //
 //   - every producer's last message was consumed on the stream, and after that
 //     the target's own statistics showed it empty: two read paths;
+//   - the topic was read back to its end;
 //   - the statistics say what is left there, and nothing came since: then no
 //     more messages than that can be missing. A target that says that it is empty
 //     and owes an acked message has lost it;
@@ -104,10 +105,14 @@ func (p *noDataLoss) proven(s *stream) bool {
 // messages may be left there; empty: there may be more to come.
 func (p *noDataLoss) over(s *stream) (why string, since int64, left int) {
 	half := p.drain.began + (p.drain.ended-p.drain.began)/2
-	switch end := s.ending; {
+	end := s.ending
+	counted := end.told > s.topic.sent && end.told >= s.came && s.topic.unread == ""
+	switch {
 	case p.proven(s):
 		return "the drain of " + s.String() + " reached its end", end.told, end.left
-	case end.told > s.topic.sent && end.told >= s.came && s.topic.unread == "":
+	case s.topic.read && (!counted || end.left > 0): // what was acked in the drain may be newer than the reading
+		return s.topic.name + " was read to its end after the drain that began", p.drain.began, 0
+	case counted:
 		return "the target's statistics said that " + count(end.left, "message is", "messages are") + " left on " + s.String(), end.told, end.left
 	case end.told == 0 && p.drain.ended > 0 && s.came < half && p.drain.stood == 0 && s.attended() && !p.back.away():
 		return "nothing came on " + s.String() + " in the second half of the drain, which ended", p.drain.ended, math.MaxInt
@@ -146,6 +151,7 @@ func (p *producer) sentinelSeen(s *stream) bool {
 // readBack judges what every channel has had, now that all is known which the topic
 // holds. What a channel misses is judged by lost.
 func (p *noDataLoss) readBack(t *topic, now int64) {
+	t.read = true
 	gone := func(id messageID) {
 		p.add(Violation{ID: id.String(), T: now, Cause: "acked and consumed, and gone when the topic was read back",
 			Detail: fmt.Sprintf("%s was acked and consumed, but was not in %s when that was read to its end at %s", id, t.name, p.at(now))})

@@ -50,6 +50,7 @@ type topic struct {
 	logs    []*log
 
 	pausedAt int64  // since when it is paused, plus 1; 0: it is not
+	read     bool   // it was read back to its end
 	unread   string // that it could not be read back, and why; empty: it was, or keeps nothing
 }
 
