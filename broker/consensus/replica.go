@@ -386,7 +386,7 @@ func (c *Consensus) Write(now step.Time, fx *step.Effects) (released bool) {
 func (c *Consensus) PlaceHead() {
 	w := c.writer
 	w.PutHead(c.peers.Identity.Record())
-	w.PutListing(c.indexes)
+	w.PutListing(c.Indexes)
 	for _, s := range c.Replicas {
 		w.PutHead(c.stateOf(s).record(state.RecordCheckpoint, s.ID, s.Applied, s.appliedTerm))
 		w.PutHead(c.hardRecord(s, s.Log.Hard, s.Applied))
@@ -397,8 +397,8 @@ func (c *Consensus) PlaceHead() {
 	}
 }
 
-// indexes yields all that the node has, those for a snapshot to come first.
-func (c *Consensus) indexes(yield func(storage.Key, *index.Index) bool) {
+// Indexes yields all that the node has, those for a snapshot to come first.
+func (c *Consensus) Indexes(yield func(storage.Key, *index.Index) bool) {
 	more := true
 	for _, s := range c.Replicas[1:] {
 		if s.Incoming != nil {

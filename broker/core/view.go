@@ -1,6 +1,8 @@
 package core
 
 import (
+	"cmp"
+
 	"pestle/broker/index"
 	"pestle/broker/journal"
 	"pestle/broker/step"
@@ -133,9 +135,11 @@ func (c *Core) Idle() string {
 	return c.delivery.Idle()
 }
 
-// Miscounted says which number of the node's deliveries differs from the messages that
-// are there; empty: none. It looks at each message that waits.
-func (c *Core) Miscounted() string { return c.delivery.Miscounted() }
+// Miscounted says which number of the node's deliveries or files differs from the messages
+// that are there; empty: none. It looks at each message that waits.
+func (c *Core) Miscounted() string {
+	return cmp.Or(c.delivery.Miscounted(), c.writer.Miscounted(c.consensus.Indexes))
+}
 
 func roleOf(leader, elects, learner bool) step.Role {
 	switch {

@@ -3,6 +3,7 @@ package storage
 import (
 	"bytes"
 	"fmt"
+	"iter"
 
 	"pestle/broker/index"
 	"pestle/broker/state"
@@ -60,4 +61,22 @@ func (w *Writer) Use(file uint64, messages, bytes int64) {
 	}
 	f.noted = false
 	w.Needed += bytes + messages*indexCost
+}
+
+// Miscounted names a file that is kept for another number of messages than the indexes have
+// in it, with those that are moving there; empty: none.
+func (w *Writer) Miscounted(indexes iter.Seq2[Key, *index.Index]) string {
+	in := map[uint64]int64{}
+	for _, l := range indexes {
+		l.Tally(func(file uint64, messages, _ int64) { in[file] += messages })
+	}
+	for _, x := range w.compaction.written {
+		in[x.Where.File]++
+	}
+	for _, f := range w.Files {
+		if f.Live != in[f.Seq] {
+			return fmt.Sprintf("journal file %d: it is kept for %d messages, and has %d", f.Seq, f.Live, in[f.Seq])
+		}
+	}
+	return ""
 }
