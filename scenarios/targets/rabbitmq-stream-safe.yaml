@@ -25,8 +25,11 @@ phases:
 faults:
   - {kind: kill, target: leader, for: 200ms..400ms}
   - {kind: pause, target: leader, for: 2200ms..2500ms}
-  # Whoever comes next goes on from the offset that the group has stored.
-  - {kind: kill, target: consumer, times: 3, for: 100ms..1s}
+  # Whoever comes next goes on from the offset that the group has stored. Each member
+  # goes once, since only one of them reads, and for longer than a new leader takes.
+  - {kind: kill, target: consumer-shared-1, for: 6s..8s}
+  - {kind: kill, target: consumer-shared-2, for: 6s..8s}
+  - {kind: kill, target: consumer-single, for: 100ms..1s}
   - {kind: kill, target: producer, times: 2, for: 100ms..500ms}
 
 properties:
