@@ -864,8 +864,6 @@
   does: >-
     Who pauses a topic that is paused already lets out what it has held back. What was deferred
     among it is not delivered until another node leads.
-  missed: >-
-    Not reached: nobody pauses what is paused already.
 
 - name: timed-out-message-goes-first
   class: delivery
@@ -930,6 +928,8 @@
   does: >-
     An HTTP publish that is too large and does not say its length before is not refused: it is cut
     at the limit, stored and answered OK.
+  missed: >-
+    Not reached: `over-http` sends nothing that is too large.
 
 - name: timers-follow-the-wall-clock
   class: clock
@@ -937,6 +937,8 @@
   does: >-
     All timers of a broker go by the wall clock. When that is set ahead, deliveries time out and
     clients are disconnected; when it is set back, nothing is due until it has caught up.
+  missed: >-
+    Not reached: the scenarios that are run with real processes set no clock.
 
 - name: http-uploads-stay-counted
   class: liveness
@@ -945,6 +947,8 @@
     HTTP publishes of more than 16 KiB count as unfinished input for ever. After 64 MiB of them
     large publishes are taken one at a time, and none any more once a client has broken off an
     upload.
+  missed: >-
+    Not reached: the messages of `over-http` are small.
 
 - name: deferred-in-backlog-never-delivered
   class: delivery
@@ -981,15 +985,24 @@
   does: >-
     A node that loses the lead while it reads a page waits for that page for ever. When it leads
     again, the channel delivers nothing.
+  missed: >-
+    Not reached in one minute: the lead has to go during one read, and to return. A test of
+    `broker/core` finds it.
 
 - name: old-backlog-stops-compaction
   class: liveness
   does: >-
     Nothing is moved any more once a page was read for a move. A few old messages keep all later
     files, and the disk fills.
+  missed: >-
+    Not seen in one minute: few messages wait so long that they are moved from a page. A test of
+    `broker/core` finds it.
 
 - name: read-pages-stay-in-memory
   class: memory
   does: >-
     A page that was read stays in memory as long as one of its messages waits. Memory grows with a
     backlog that one channel has read and another has not.
+  missed: >-
+    Not judged: the pages of a simulated backlog are too few to show in memory. A test of
+    `broker/core` finds it.
