@@ -190,6 +190,9 @@ func (c *Checker) answer(e *history.Event) error {
 	case e.Ev == history.Requeue && (d.by != by || d.returned > 0): // it is late
 		d.again = by
 	case d.by == by && d.returned > 0: // likewise, for a delivery before the one that was given back
+		if e.Ev == history.Finish && c.brokers.of(e.Target) != d.broker {
+			c.confirmed(m, &m.arrivals[s.slot]) // that may be the later leader's, and was only read first
+		}
 	case e.Ev == history.Finish:
 		c.finish(m, d, s, by, e)
 	case d.by != by: // somebody else has it now

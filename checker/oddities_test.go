@@ -305,6 +305,21 @@ func TestAFinishOfWhatIsNotReadYet(t *testing.T) {
 	}
 }
 
+// A consumer reads the new leader's delivery before the old one's, gives the old one back and
+// finishes the new one (seed 26100387 of everything).
+func TestAFinishAtAnotherBrokerThanTheRequeue(t *testing.T) {
+	for at, want := range map[string]int64{"broker-2": 0, "broker-1": 1} {
+		cfg := testConfig()
+		cfg.Exact = true
+		v := judge(t, cfg, clean.edit(t, "+ 100 p1 attempt 70", "+ 101 p1 ack 70", "+ 102 o1 consume p1-70 @50", "+ 102 o1 finish p1-70 @50",
+			"+ 5103 s1 consume p1-70 @50 attempts=2 target=broker-2", "+ 5103 s1 lost p1-70 @50", "+ 5104 s1 consume p1-70 @50 target=broker-1",
+			"+ 5105 s1 requeue p1-70 @50 target=broker-1", "+ 5106 s1 finish p1-70 @50 target="+at).events(t))
+		if p := v.property(t, NoDataLoss); p.Total != want {
+			t.Errorf("finished at %s: %s", at, explain(v))
+		}
+	}
+}
+
 // What a broker had sent to a consumer that went may come late, and some brokers do not say
 // that they had (seed 2 of targets/activemq).
 func TestADeliveryThatNobodyCounted(t *testing.T) {
