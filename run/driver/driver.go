@@ -29,13 +29,14 @@ import (
 )
 
 const (
-	cycle        = 4 * time.Millisecond   // how often streams are read and the machine looked after
-	longestCycle = time.Second            // one that took longer was none: the machine stood still
-	requestEvery = 20 * time.Millisecond  // how often requests of quiet are looked for
-	probeEvery   = 10 * time.Millisecond  // how often a starting broker is asked whether it is ready
-	findWithin   = 5 * time.Second        // how long a broker is looked for that runs already
-	createEvery  = 20 * time.Millisecond  // pause between two tries to make a topic
-	surveyWithin = 250 * time.Millisecond // how long a survey waits for the slowest broker
+	cycle           = 4 * time.Millisecond   // how often streams are read and the machine looked after
+	longestCycle    = time.Second            // one that took longer was none: the machine stood still
+	requestEvery    = 20 * time.Millisecond  // how often requests of quiet are looked for
+	probeEvery      = 10 * time.Millisecond  // how often a starting broker is asked whether it is ready
+	findWithin      = 5 * time.Second        // how long a broker is looked for that runs already
+	createEvery     = 20 * time.Millisecond  // pause between two tries to make a topic
+	surveyWithin    = 250 * time.Millisecond // how long a survey waits for the slowest broker
+	surveyDoublings = 2                      // how often that is doubled at most
 )
 
 // Options say what to run and where.
@@ -85,6 +86,7 @@ type live struct {
 	asked   []quiet.Request
 	looked  time.Time            // at the desk
 	hurting map[int]faults.Fault // by Ref: carried out, and not over
+	hasty   int                  // surveys in a row that had too little time
 	began   time.Time
 	version string
 	failed  error

@@ -271,3 +271,26 @@ func TestLastWords(t *testing.T) {
 		}
 	}
 }
+
+// slow is a system that tells who leads only to who has time.
+type slow struct{ systems.System }
+
+func (slow) Survey(ctx context.Context, _ []systems.Node, _ string) (s history.Survey) {
+	if ctx.Err() == nil {
+		s.Leader = "broker-1"
+	}
+	return s
+}
+
+func TestASurveyGetsMoreTimeUntilItFindsTheLeader(t *testing.T) {
+	l := &live{system: slow{}, told: make(chan func(), 1), ctx: t.Context()}
+	var got []int
+	for _, within := range []time.Duration{0, 0, 0, time.Hour} {
+		l.survey(nil, within)
+		(<-l.told)()
+		got = append(got, l.hasty)
+	}
+	if want := []int{1, 2, 2, 0}; !slices.Equal(got, want) {
+		t.Errorf("its time is doubled %v times, want %v", got, want)
+	}
+}

@@ -52,7 +52,7 @@ func (l *live) carryOut(e *run.Effect) {
 	case run.Operate:
 		go l.operate(l.members(""), e.Deed, e.Channels)
 	case run.Look:
-		go l.survey(l.members(""))
+		go l.survey(l.members(""), surveyWithin<<l.hasty)
 	case run.Replace:
 		go l.replace(l.members(e.Process), l.node(e.Peer), l.node(e.Process))
 	case run.Grant:
@@ -298,11 +298,20 @@ func (l *live) operate(nodes []systems.Node, d scenarios.Deed, again []string) {
 	}
 }
 
-func (l *live) survey(nodes []systems.Node) {
-	ctx, cancel := context.WithTimeout(l.ctx, surveyWithin)
+// survey asks the target how it is. When the time runs out before anybody has said who leads,
+// the next one gets twice as much: else no fault would hit the leader on a busy machine.
+func (l *live) survey(nodes []systems.Node, within time.Duration) {
+	ctx, cancel := context.WithTimeout(l.ctx, within)
 	defer cancel()
+	end, _ := ctx.Deadline()
 	s := l.system.Survey(ctx, nodes, l.Plan.Workload.Topic)
-	l.later(func() { l.inform(run.Event{Kind: run.Surveyed, Survey: s}) })
+	hasty := s.Leader == "" && !time.Now().Before(end)
+	l.later(func() {
+		if l.hasty = min(l.hasty+1, surveyDoublings); !hasty {
+			l.hasty = 0
+		}
+		l.inform(run.Event{Kind: run.Surveyed, Survey: s})
+	})
 }
 
 func (l *live) replace(others []systems.Node, gone, come systems.Node) {

@@ -119,8 +119,8 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 	answers := make(chan said, len(nodes))
 	for _, n := range nodes {
 		go func() {
-			a, leads := said{by: n.TCP}, controller(ctx, n.TCP)
 			brokers, partitions, err := look(ctx, n, topic)
+			a, leads := said{by: n.TCP}, controller(ctx, n.TCP) // last: it is passed on, and may take all the time
 			if err == nil && len(partitions) > 0 {
 				first := slices.MinFunc(partitions, func(a, b kafka.Partition) int { return a.ID - b.ID })
 				a.leader = addressOf(first.Leader)
