@@ -182,6 +182,9 @@ func (c *Consensus) receiveRaft(from uint64, group uint32, ns int64, body []byte
 		if c.Now.Mono < c.woke+replica.ElectionTicks*c.Config.Tick && c.woke != 0 {
 			return nil // others have led for long: nobody needs another election
 		}
+		if c.Stopping != step.Serving {
+			return nil // it would be elected as it ends
+		}
 	case pb.MsgVote, pb.MsgPreVote:
 		if term, ok := s.Log.Term(s.Log.Last()); ok && m.GetLogTerm() < term && m.GetIndex() > s.Log.Last() {
 			fx.Point(step.PointLongerLogLoses)

@@ -171,3 +171,22 @@ func TestAnOldRequestToLeadIsIgnored(t *testing.T) {
 	}
 	c.same()
 }
+
+// A node that stops would be elected just as it ends, and leave its group without a leader
+// (seed 26101037 of everything).
+func TestWhoStopsTakesNoLead(t *testing.T) {
+	c := newCluster(t, 3, step.Config{})
+	c.publish(1, "OK", "first")
+	c.pass(10 * second)
+	asked, lead := c.leader(0), c.nodes[c.leader(1)] // it has a group to hand over first
+	term, before := lead.core.View(1).Term, lead.points[step.PointTimeoutNow]
+	c.nodes[asked].step(step.Event{Kind: step.EvStop})
+	lead.core.consensus.Replicas[1].Group.Transfer(asked)
+	c.pass(2 * second)
+	if lead == c.nodes[asked] || lead.points[step.PointTimeoutNow] == before {
+		t.Fatal("nobody else was asked to lead: nothing is tested")
+	}
+	if now := lead.core.View(1); now.Term != term || !now.Leads {
+		t.Errorf("the group had a leader in term %d, and goes on in term %d", term, now.Term)
+	}
+}
