@@ -80,17 +80,17 @@ type live struct {
 	told    chan func() // what goes on beside has something to tell, which is done here
 	ctx     context.Context
 
-	inbox   *inbox
-	diary   *diary
-	desk    *quiet.Desk
-	asked   []quiet.Request
-	looked  time.Time            // at the desk
-	hurting map[int]faults.Fault // by Ref: carried out, and not over
-	hasty   int                  // surveys in a row that had too little time
-	began   time.Time
-	version string
-	failed  error
-	over    bool
+	inbox    *inbox
+	diary    *diary
+	desk     *quiet.Desk
+	asked    []quiet.Request
+	looked   time.Time            // at the desk
+	hurting  map[int]faults.Fault // by Ref: carried out, and not over
+	timeouts int                  // surveys in a row that had too little time
+	began    time.Time
+	version  string
+	failed   error
+	over     bool
 }
 
 // Run carries the plan out. An error is a failure of the harness or its

@@ -288,7 +288,7 @@ func TestASurveyGetsMoreTimeUntilItFindsTheLeader(t *testing.T) {
 	for _, within := range []time.Duration{0, 0, 0, time.Hour} {
 		l.survey(nil, within)
 		(<-l.told)()
-		got = append(got, l.hasty)
+		got = append(got, l.timeouts)
 	}
 	if want := []int{1, 2, 2, 0}; !slices.Equal(got, want) {
 		t.Errorf("its time is doubled %v times, want %v", got, want)

@@ -52,7 +52,7 @@ func (l *live) carryOut(e *run.Effect) {
 	case run.Operate:
 		go l.operate(l.members(""), e.Deed, e.Channels)
 	case run.Look:
-		go l.survey(l.members(""), surveyWithin<<l.hasty)
+		go l.survey(l.members(""), surveyWithin<<l.timeouts)
 	case run.Replace:
 		go l.replace(l.members(e.Process), l.node(e.Peer), l.node(e.Process))
 	case run.Grant:
@@ -305,10 +305,10 @@ func (l *live) survey(nodes []systems.Node, within time.Duration) {
 	defer cancel()
 	end, _ := ctx.Deadline()
 	s := l.system.Survey(ctx, nodes, l.Plan.Workload.Topic)
-	hasty := s.Leader == "" && !time.Now().Before(end)
+	timedOut := s.Leader == "" && !time.Now().Before(end)
 	l.later(func() {
-		if l.hasty = min(l.hasty+1, surveyDoublings); !hasty {
-			l.hasty = 0
+		if l.timeouts = min(l.timeouts+1, surveyDoublings); !timedOut {
+			l.timeouts = 0
 		}
 		l.inform(run.Event{Kind: run.Surveyed, Survey: s})
 	})
