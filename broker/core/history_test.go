@@ -473,6 +473,7 @@ func (s *story) drain() {
 
 func play(t testing.TB, cfg step.Config, actions []action) (uint64, int) {
 	s := newStory(t, cfg)
+	s.unlisted = cfg.FileSize < 8<<10 // a listing can take half of a smaller file, and is left out
 	for _, a := range actions {
 		s.act(a)
 	}
