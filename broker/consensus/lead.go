@@ -235,6 +235,16 @@ func (c *Consensus) Hangs() int64 {
 	return 0
 }
 
+// aboutToLead reports that this node stands for election or has won it, and that the others
+// are a majority without it.
+func (c *Consensus) aboutToLead(s *Replica) bool {
+	if s.Group == nil || c.Quarantine != "" {
+		return false
+	}
+	st, voters := s.Group.Status(), s.Log.Conf.Voters
+	return (st.Elects || st.Leader) && 2*c.peers.Others(voters, nil) > len(voters)
+}
+
 // successorOf is the voter that has come furthest, of those that may lead; 0:
 // none.
 func (c *Consensus) successorOf(s *Replica) uint64 { return c.successor(s, s.Group.Peers()) }

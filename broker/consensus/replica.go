@@ -463,10 +463,13 @@ func (c *Consensus) cannotApply(o Outcome, err error, fx *step.Effects) {
 }
 
 // Idle reports that nothing of this node's is on its way, and that nobody else
-// could lead what it leads.
+// could lead what it leads, or is about to.
 func (c *Consensus) Idle() bool {
 	for _, s := range c.Replicas {
 		if s.Leads && c.peers.Exist() && c.successorOf(s) != 0 {
+			return false
+		}
+		if !s.Leads && c.aboutToLead(s) {
 			return false
 		}
 	}

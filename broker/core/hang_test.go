@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/broker/replica"
 	"pestle/broker/step"
 )
 
@@ -188,5 +189,36 @@ func TestWhoStopsTakesNoLead(t *testing.T) {
 	}
 	if now := lead.core.View(1); now.Term != term || !now.Leads {
 		t.Errorf("the group had a leader in term %d, and goes on in term %d", term, now.Term)
+	}
+}
+
+// A node that is told to stop in the middle of its election sees it through, and hands over.
+func TestACandidateThatStopsLeavesALeader(t *testing.T) {
+	for name, moment := range map[string]func(replica.Status) bool{
+		"it asks for votes": func(s replica.Status) bool { return s.Elects },
+		"it has won":        func(s replica.Status) bool { return s.Leader },
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t, 3, step.Config{})
+			c.publish(1, "OK", "first")
+			c.pass(10 * second)
+			lead, idle := c.leader(1), c.other(c.leader(0), c.leader(1))
+			r := c.nodes[idle]
+			c.carry = func(_ uint64, told []step.Effect) []step.Effect {
+				if r.core.Stopping == step.Serving && moment(r.core.consensus.Replicas[1].Group.Status()) {
+					r.step(step.Event{Kind: step.EvStop})
+				}
+				return told
+			}
+			c.cut = func(_, to uint64) bool { return to == idle && r.stopped }
+			c.nodes[lead].core.consensus.Replicas[1].Group.Transfer(idle)
+			c.pass(replica.ElectionTicks / 2 * r.core.Config.Tick)
+			if !r.stopped {
+				t.Fatal("the node has not stopped")
+			}
+			if !c.nodes[lead].core.View(1).Leads && !c.nodes[c.other(lead, idle)].core.View(1).Leads {
+				t.Error("the group has to wait for an election")
+			}
+		})
 	}
 }
