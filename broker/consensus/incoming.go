@@ -18,8 +18,8 @@ import (
 
 // incoming is a snapshot on its way in: first the state, then the messages that
 // this node lacks for it. One piece is asked for at a time, and the next when it is
-// durable. After much there is a pause as long as the last piece took: clients'
-// traffic has most of the link, of the disks and of the processors.
+// durable. Pieces are small, because publishes wait behind them. After a few there is a pause
+// as long as they took: clients' traffic has most of the link, of the disks and of the processors.
 type incoming struct {
 	needed *pb.Message // that a snapshot is needed (MsgSnap)
 	source uint64      // node that is asked for messages
@@ -35,7 +35,8 @@ type incoming struct {
 	Fetched    map[uint32]*fetchedPart // by partition
 	piece      *piece                  // waits for its place in the journal
 	batch      uint64                  // that the last piece is in; 0: it is durable
-	sincePause int                     // bytes of messages that came since the last pause
+	sincePause int                     // bytes of messages that came since the last pause …
+	busy       int                     // … and the ticks that they took
 	pause      int                     // ticks that are left of one
 	record     *journal.Record         // of the whole, once raft has it; nil before
 }
@@ -296,13 +297,16 @@ func (c *Consensus) placePieces(fx *step.Effects) {
 func (c *Consensus) piecesDurable() {
 	for _, s := range c.Replicas {
 		if a := s.Incoming; a != nil && a.batch != 0 && c.writer.IsDurable(a.batch) {
-			if a.batch = 0; a.sincePause >= pieceBytes/2 {
-				a.sincePause, a.pause = 0, min(a.waited, fetchTicks)+1
+			if a.batch, a.busy = 0, a.busy+a.waited; a.sincePause >= burstBytes {
+				a.sincePause, a.busy, a.pause = 0, 0, min(a.busy, fetchTicks)+1
 			}
 			c.fetchNext(s)
 		}
 	}
 }
+
+// burstBytes is how much comes between two pauses: three pieces, which are seldom full.
+const burstBytes = 5 * pieceBytes / 2
 
 const (
 	pieceShare    = 8   // a piece takes no more than this part of a journal file, but for one larger message

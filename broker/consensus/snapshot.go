@@ -35,8 +35,8 @@ import (
 // follow the state: up to whole, such a message is missing here.
 
 const (
-	pieceBytes    = 1 << 19  // of a state or of messages that are sent at once, but for one larger message
-	pieceMessages = 2048     // sent at once
+	pieceBytes    = 1 << 17  // of a state or of messages that are sent at once, but for one larger message
+	pieceMessages = 512      // sent at once
 	catchUpBytes  = 32 << 20 // entries that a leader keeps for nodes that catch up, beside LogBytes
 	snapshotTicks = 80       // a node that needs a snapshot and asks for nothing for so long has to be told again
 )

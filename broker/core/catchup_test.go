@@ -36,7 +36,7 @@ func TestSnapshotComesInPieces(t *testing.T) {
 			if l.now.Mono > before {
 				atOnce, before = 0, l.now.Mono
 			}
-			if atOnce += len(e.Data); atOnce > 2*pieceBytes {
+			if atOnce += len(e.Data); atOnce > 4*pieceBytes {
 				t.Errorf("%d bytes are sent without a pause", atOnce)
 			}
 			if slices.Contains(itemKinds(e.Data), cluster.Fetch) {
@@ -275,5 +275,32 @@ func TestNothingIsKeptForANodeWithoutAddress(t *testing.T) {
 	}
 	if len(fx.List) != 1 || string(itemKinds(fx.List[0].Data)) != "\x03" {
 		t.Errorf("%d frames are sent, the first with items %q; want one with what came since", len(fx.List), itemKinds(fx.List[0].Data))
+	}
+}
+
+// A leader does nothing else while it encodes entries. All that it had kept during a long copy
+// took about as long as the others wait for its heartbeat.
+func TestALongLogIsSentBitByBit(t *testing.T) {
+	l := newLagging(t, step.Config{FileSize: 64 << 20, LogBytes: 32 << 20}, 100)
+	for range 200 {
+		l.much(1, 100<<10)
+	}
+	most := 0
+	l.carry = func(_ uint64, told []step.Effect) []step.Effect {
+		size := 0
+		for _, e := range told {
+			size += len(e.Data)
+		}
+		most = max(most, size)
+		return told
+	}
+	r := l.start(l.away)
+	l.pass(3 * second)
+	l.same()
+	if r.points[step.PointSnapshotInstalled] != 0 {
+		t.Fatal("the node got a snapshot: nothing is tested")
+	}
+	if most > 6<<20 {
+		t.Errorf("%d MiB are sent at once", most>>20)
 	}
 }

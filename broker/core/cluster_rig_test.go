@@ -26,8 +26,8 @@ func (c chance) Read(p []byte) (int, error) {
 // What package consensus goes by.
 const (
 	gatheredShare = 16
-	pieceBytes    = 1 << 19
-	pieceMessages = 2048
+	pieceBytes    = 1 << 17
+	pieceMessages = 512
 	pieceShare    = 8
 	repeatBytes   = 1 << 20
 )

@@ -29,7 +29,8 @@ const (
 
 const (
 	maxMessage     = 1 << 20 // bytes of entries in one message to a follower, but for a single larger entry
-	maxInflight    = 64      // messages to a follower that it has not answered
+	maxInflight    = 64      // messages to a follower that it has not answered …
+	maxUnanswered  = 4 << 20 // … and bytes in them: a leader encodes so many at once, and does nothing else
 	maxUncommitted = 64 << 20
 )
 
@@ -76,6 +77,7 @@ func New(cfg Config) (*Group, error) {
 		MaxSizePerMsg:             maxMessage,
 		MaxCommittedSizePerReady:  maxMessage,
 		MaxUncommittedEntriesSize: maxUncommitted,
+		MaxInflightBytes:          maxUnanswered,
 		MaxInflightMsgs:           maxInflight,
 		CheckQuorum:               true,
 		PreVote:                   true,

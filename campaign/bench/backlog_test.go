@@ -312,10 +312,10 @@ func (f *fixture) replace(leader, lost int) {
 }
 
 // level waits until a node votes in every group, and has all that was committed a moment
-// before.
+// before. It asks seldom: its questions are load, too.
 func (f *fixture) level(leader, node int) {
 	reached := map[uint32]uint64{}
-	for done := false; !done; time.Sleep(20 * time.Millisecond) {
+	for done := false; !done; time.Sleep(250 * time.Millisecond) {
 		done = true
 		for group := range f.status(leader).Groups {
 			done = f.has(uint64(node), uint32(group), reached) && done
