@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
+
 	"pestle/broker/nsq"
 	"pestle/broker/server"
 )
@@ -37,13 +39,11 @@ func BenchmarkBacklog(b *testing.B) {
 	c.make("t")
 	empty, _ := c.resident(0)
 	b.ReportMetric(empty, "MiB-empty")
-	slow := Load{Rate: 200, Size: messageSize, Connections: 1}
-	c.during(0, slow, "empty", func() { time.Sleep(time.Minute) })
 	b.ReportMetric(c.fill(0), "in/s")
 	waiting, most := c.resident(0)
 	b.ReportMetric(waiting, "MiB-waiting")
 	b.ReportMetric(most, "MiB-most")
-	c.during(0, slow, "waiting", func() { time.Sleep(time.Minute) })
+	c.besideEmpty()
 	for range 3 {
 		c.kill(0)
 		took := c.start(0)
@@ -228,11 +228,39 @@ func (f *fixture) during(broker int, load Load, name string, work func()) {
 	}()
 	work()
 	cancel()
-	out := <-done
+	f.report(name, <-done)
+}
+
+func (f *fixture) report(name string, out outcome) {
 	took := latencyOf(out.answers)
 	f.ReportMetric(float64(took.P50)/1e6, "ms-p50-"+name)
 	f.ReportMetric(float64(took.P99)/1e6, "ms-p99-"+name)
 	f.Logf("%s: %d publishes, p50 %v, p99 %v, p99.9 %v, longest %v; %d failed %s", name, took.Count, took.P50, took.P99, took.P999, took.Max, out.failed, out.why)
+}
+
+// besideEmpty times publishes at the broker and at an empty one, a second of each in turn: what
+// the slowest syncs of a disk take changes from one minute to the next.
+func (f *fixture) besideEmpty() {
+	n, err := startNode(f.program, []string{
+		"broker", "--tcp-address=" + address(1, 4150), "--http-address=" + address(1, 4151), "--data-path=" + f.TempDir(), "--die-with-stdin",
+	})
+	f.check(err)
+	empty := &fixture{B: f.B, cluster: &cluster{nodes: []*node{n}, brokers: []Broker{{TCP: address(1, 4150), HTTP: address(1, 4151)}}}}
+	defer empty.kill(0)
+	f.check(empty.ready(f.Context()))
+	empty.make("t")
+	took := []*hdrhistogram.Histogram{newHistogram(), newHistogram()}
+	for round := range 120 {
+		broker := round % 2
+		out, err := send(f.Context(), address(broker, 4150), "t", Load{Rate: 200, Size: messageSize, Connections: 1, For: time.Second})
+		f.check(err)
+		if out.failed > 0 {
+			f.Fatal(out.why)
+		}
+		took[broker].Merge(out.answers)
+	}
+	f.report("waiting", outcome{answers: took[0]})
+	f.report("empty", outcome{answers: took[1]})
 }
 
 func (f *fixture) kill(broker int) {
