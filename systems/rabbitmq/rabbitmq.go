@@ -80,7 +80,7 @@ func (*System) Newest(ctx context.Context) (string, error) {
 // have anyway says it.
 func (s *System) Install(ctx context.Context, dir, version string, progress io.Writer) error {
 	if newest, err := s.Newest(ctx); err != nil || version != newest {
-		return conda.Install(ctx, filepath.Join(dir, "usr"), progress, "rabbitmq-server="+version)
+		return conda.Install(ctx, filepath.Join(dir, "usr"), progress, "rabbitmq-server", version)
 	}
 	if err := debian.Unpack(ctx, dir, version, progress, "rabbitmq-server", "erlang-base"); err != nil {
 		return err

@@ -23,6 +23,7 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/systems"
+	"pestle/systems/internal/conda"
 	"pestle/systems/internal/debian"
 	"pestle/systems/target"
 	"pestle/workload"
@@ -52,8 +53,11 @@ func (s System) Promises() systems.Promises {
 // Newest implements systems.Installer.
 func (System) Newest(ctx context.Context) (string, error) { return debian.Newest(ctx, "redis-server") }
 
-// Install implements systems.Installer.
-func (System) Install(ctx context.Context, dir, version string, progress io.Writer) error {
+// Install implements systems.Installer. What Debian does not have comes from conda-forge.
+func (s System) Install(ctx context.Context, dir, version string, progress io.Writer) error {
+	if newest, err := s.Newest(ctx); err != nil || version != newest {
+		return conda.Install(ctx, filepath.Join(dir, "usr"), progress, "redis-server", version)
+	}
 	return debian.Unpack(ctx, dir, version, progress, "redis-server", "redis-tools") // whose program is redis-server, too
 }
 

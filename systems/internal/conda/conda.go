@@ -1,7 +1,7 @@
 // Package conda takes programs from conda-forge for one user: they and all that they need
 // lie in one directory, and no service starts.
 //
-//	err := conda.Install(ctx, dir, progress, "rabbitmq-server=4.2.5")
+//	err := conda.Install(ctx, dir, progress, "rabbitmq-server", "4.2.5")
 //	exec.Command(filepath.Join(dir, "bin/rabbitmq-server"))
 package conda
 
@@ -11,20 +11,19 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
-	"strings"
 )
 
-// Install puts packages into a directory that is not there yet.
-func Install(ctx context.Context, dir string, progress io.Writer, packages ...string) error {
+// Install puts a release of a package into a directory that is not there yet.
+func Install(ctx context.Context, dir string, progress io.Writer, pkg, version string) error {
 	for _, name := range []string{"micromamba", "mamba", "conda"} {
 		program, err := exec.LookPath(name)
 		if err != nil {
 			continue
 		}
-		cmd := exec.CommandContext(ctx, program, append([]string{"create", "--yes", "--quiet", "--prefix", dir, "--override-channels", "--channel", "conda-forge"}, packages...)...)
+		cmd := exec.CommandContext(ctx, program, "create", "--yes", "--quiet", "--prefix", dir, "--override-channels", "--channel", "conda-forge", pkg+"="+version)
 		cmd.Stdout, cmd.Stderr = progress, progress
 		if err := cmd.Run(); err != nil {
-			return fmt.Errorf("%s: %w", strings.Join(cmd.Args, " "), err)
+			return fmt.Errorf("%s does not get it from conda-forge (%w); see which releases are there: %[1]s search --channel conda-forge %[3]s", name, err, pkg)
 		}
 		return nil
 	}
