@@ -192,6 +192,8 @@ func (c *Checker) answer(e *history.Event) error {
 	case d.by == by && d.returned > 0: // likewise, for a delivery before the one that was given back
 		if e.Ev == history.Finish && c.brokers.of(e.Target) != d.broker {
 			c.confirmed(m, &m.arrivals[s.slot]) // that may be the later leader's, and was only read first
+		} else if e.Ev == history.Finish {
+			d.done = by
 		}
 	case e.Ev == history.Finish:
 		c.finish(m, d, s, by, e)

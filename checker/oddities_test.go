@@ -320,6 +320,31 @@ func TestAFinishAtAnotherBrokerThanTheRequeue(t *testing.T) {
 	}
 }
 
+// A consumer gives the second delivery back, and finishes the first one late, while the third
+// is on its way to it: the finish counts for that (seed 27100097 of everything).
+func TestALateFinishCrossesWhatWasGivenBack(t *testing.T) {
+	for next, want := range map[string]int64{"s1": 0, "s2": 1} {
+		cfg := testConfig()
+		cfg.Exact = true
+		v := judge(t, cfg, clean.edit(t, "+ 100 p1 attempt 70", "+ 101 p1 ack 70", "+ 102 o1 consume p1-70 @50", "+ 102 o1 finish p1-70 @50",
+			"+ 103 s1 consume p1-70 @50", "+ 103 s1 lost p1-70 @50", "+ 5104 s1 consume p1-70 @50 attempts=2", "+ 5105 s1 requeue p1-70 @50",
+			"+ 5106 s1 finish p1-70 @50", "+ 5107 "+next+" consume p1-70 @50 attempts=3", "+ 5107 "+next+" lost p1-70 @50").events(t))
+		if p := v.property(t, NoDataLoss); p.Total != want {
+			t.Errorf("it comes to %s next: %s", next, explain(v))
+		}
+	}
+}
+
+// An id of Redis is as long as one of Pestle when it is the eleventh of its millisecond (seed
+// 103 of targets/redis).
+func TestWhichPositionsNameAPartition(t *testing.T) {
+	for pos, want := range map[string]string{"000a100000000010": "000a1", "3/17": "3", "1798257026540-9": "", "1798257026540-10": ""} {
+		if got := partitionOf(pos); got != want {
+			t.Errorf("%s is in partition %q, want %q", pos, got, want)
+		}
+	}
+}
+
 // What a broker had sent to a consumer that went may come late, and some brokers do not say
 // that they had (seed 2 of targets/activemq).
 func TestADeliveryThatNobodyCounted(t *testing.T) {

@@ -184,7 +184,7 @@ func partitionOf(pos string) string {
 	if partition, _, isLog := strings.Cut(pos, "/"); isLog {
 		return partition
 	}
-	if len(pos) == 16 {
+	if len(pos) == 16 && strings.Trim(pos, "0123456789abcdef") == "" {
 		return pos[:5]
 	}
 	return ""
