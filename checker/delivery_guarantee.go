@@ -128,6 +128,8 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 		p.explained++
 	case s.given > d.came, d.returned > 0, d.over, p.leaseOver(d.leased, held), p.troubled(ways, returning):
 		p.explained++
+	case !p.cfg.Exact && p.troubles.since(d.broker, max(m.firstAttempt(), d.came-noticeLag), badClock): // its lease began before it came
+		p.explained++
 	case d.broker == conn.broker:
 		p.pending.add(e.T+noticeLag, ways, lost, breach)
 	default:

@@ -335,6 +335,21 @@ func TestALateFinishCrossesWhatWasGivenBack(t *testing.T) {
 	}
 }
 
+// A lease that began by a wrong clock ends early, although the clock was right again when the
+// delivery was read (seed 110 of targets/redis).
+func TestALeaseFromTheLastMomentOfAWrongClock(t *testing.T) {
+	for ended, want := range map[string]int64{"7002": 0, "6999": 1} {
+		cfg := testConfig()
+		cfg.Exact = false
+		v := judge(t, cfg, clean.edit(t, "+ 6950 h fault clock-jump broker-1 effective 9", "+ "+ended+" h fault clock-jump broker-1 ended 9",
+			"+ 7000 p1 attempt 70", "+ 7001 p1 ack 70", "+ 7003 o1 consume p1-70 @50",
+			"+ 7003 s1 consume p1-70 @50", "+ 7020 s1 consume p1-70 @50 attempts=2").events(t))
+		if p := v.property(t, DeliveryGuarantee); p.Total != want {
+			t.Errorf("the clock is right from %s ms on: %s", ended, explain(v))
+		}
+	}
+}
+
 // An id of Redis is as long as one of Pestle when it is the eleventh of its millisecond (seed
 // 103 of targets/redis).
 func TestWhichPositionsNameAPartition(t *testing.T) {
