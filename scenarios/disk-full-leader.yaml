@@ -7,15 +7,16 @@ worlds: [sim, docker]
 target:
   kind: pestle
   nodes: 3
-  # Small enough that new files are needed while there is no room for them: later on
-  # old ones are used again.
-  knobs: {file_size: 96KiB..128KiB, cache: 1..64KiB}
+  # Small enough that new files are needed while there is no room for them.
+  knobs: {file_size: 32KiB..48KiB, cache: 1..64KiB}
 
 workload:
   topic: orders
   producers: {count: 2, rate: 20/s, pending: 8}
   payload: 100..1099
   send: {timeout: 1s, tries: 5, backoff: 100ms}
+  # These keep old files from being used again, which would take no room.
+  defer: {share: 50%, by: 10s..15s}
   channels:
     - {name: ordered, consumers: 1, in_flight: 1}
     - {name: shared, consumers: 2, in_flight: 10, requeue: 10%, requeue_delay: 500ms}
@@ -26,7 +27,7 @@ phases:
   chaos: 22s
   quiet: {every: 13s, for: 5s}
   recovery: 4s
-  drain: 20s
+  drain: 30s
 
 faults:
   # A broker makes the next file as soon as it begins with one.
