@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
 	"pestle/broker/nsq"
@@ -274,4 +275,88 @@ func TestFilesOfTheLargestSizeAreOpenedAgain(t *testing.T) {
 	if err := d.Close(); err != nil {
 		t.Error(err)
 	}
+}
+
+// Zeros spare small syncs some work. A stream of large ones would be written twice for nothing.
+func TestFilesOfAStreamAreOnlyReserved(t *testing.T) {
+	const size = 1 << 20
+	for name, c := range map[string]struct {
+		batch   int // bytes of each sync before
+		refusal error
+		zeros   bool
+		failure string
+	}{
+		"small syncs":                 {batch: 1 << 10, zeros: true},
+		"large syncs":                 {batch: 128 << 10},
+		"a file system that cannot":   {batch: 128 << 10, refusal: syscall.EOPNOTSUPP, zeros: true},
+		"a file system that has none": {batch: 128 << 10, refusal: syscall.ENOSPC, failure: "no space left"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			fs := &reservingFS{FS: openDir(t, dir), refusal: c.refusal}
+			done := make(chan datadir.Done, 64)
+			d := datadir.New(fs, func(news ...datadir.Done) {
+				for _, x := range news {
+					done <- x
+				}
+			})
+			stop := make(chan struct{})
+			defer close(stop)
+			defer d.Close()
+			go d.Change(d.Changes, stop)
+			if err := d.Create(1, size); err != nil {
+				t.Fatal(err)
+			}
+			for i := range 4 {
+				d.Changes.Put(
+					step.Effect{Kind: step.FxWrite, File: 1, Offset: int64(i * c.batch), Data: make([]byte, c.batch)},
+					step.Effect{Kind: step.FxSync, File: 1},
+				)
+				receive(t, done, "the write")
+				receive(t, done, "its sync")
+			}
+			fs.written = 0
+			err := d.Create(2, size)
+			data, missing := os.ReadFile(filepath.Join(dir, datadir.FileName(2)))
+			switch {
+			case c.failure != "":
+				if err == nil || !strings.Contains(err.Error(), c.failure) || len(namesIn(t, dir)) != 1 {
+					t.Errorf("it ends with %v and leaves %v", err, namesIn(t, dir))
+				}
+			case err != nil || missing != nil || !bytes.Equal(data, make([]byte, size)):
+				t.Errorf("the file has %d bytes, want %d zeros: %v, %v", len(data), size, err, missing)
+			case (fs.written > 0) != c.zeros:
+				t.Errorf("%d bytes were written to make it", fs.written)
+			}
+		})
+	}
+}
+
+// reservingFS counts what is written to its files, and may refuse to reserve room.
+type reservingFS struct {
+	datadir.FS
+	refusal error
+	written int
+}
+
+func (f *reservingFS) Create(name string) (datadir.File, error) {
+	file, err := f.FS.Create(name)
+	return reservingFile{file, f}, err
+}
+
+type reservingFile struct {
+	datadir.File
+	fs *reservingFS
+}
+
+func (f reservingFile) WriteAt(data []byte, at int64) (int, error) {
+	f.fs.written += len(data)
+	return f.File.WriteAt(data, at)
+}
+
+func (f reservingFile) Reserve(size int64) error {
+	if f.fs.refusal != nil {
+		return f.fs.refusal
+	}
+	return f.File.(datadir.Reserver).Reserve(size)
 }

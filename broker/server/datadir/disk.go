@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -52,6 +53,10 @@ func isUnfinished(name string) bool {
 // no sync of the journal has to wait for more.
 const zeroBlock = 256 << 10
 
+// largeSync is how many bytes a sync has to bring, on average, for zeros not to be worth it. They
+// spare each sync a write of the file system's own records, and have every byte written twice.
+const largeSync = 32 << 10
+
 // Disk carries out the core's disk effects: writes and syncs one after another in
 // the order they were issued, and so, beside them, what makes and removes files.
 // Reads are beside both.
@@ -67,6 +72,8 @@ type Disk struct {
 	mu    sync.Mutex
 	files map[uint64]File // every journal file, open
 	spare []byte          // memory for the next read
+
+	written, syncs atomic.Int64 // of the journal, since a file was made or used again
 }
 
 // Done says how an effect went.
@@ -168,15 +175,15 @@ func answer(kind step.EventKind, e *step.Effect, data []byte, err error) Done {
 	return Done{Event: ev}
 }
 
-// Create makes a whole zero-filled file: real zeros, so that a later sync of
-// a record in it has no block to allocate and no size to change.
+// Create makes a whole file that reads as zeros, so that a later write to it needs no
+// more room, and its sync changes no size.
 func (d *Disk) Create(n uint64, size int64) error {
 	name := FileName(n)
 	f, err := d.fs.Create(name + newSuffix)
 	if err != nil {
 		return fmt.Errorf("create journal file: %w", err)
 	}
-	if err = fillZero(f, size); err == nil {
+	if err = fill(f, size, d.streams()); err == nil {
 		err = d.fs.Rename(name+newSuffix, name)
 	}
 	if err == nil {
@@ -191,8 +198,17 @@ func (d *Disk) Create(n uint64, size int64) error {
 	return nil
 }
 
-// fillZero writes so many zeros, durably.
-func fillZero(f File, size int64) error {
+// streams reports that the syncs since the last call were large.
+func (d *Disk) streams() bool { return d.written.Swap(0) > largeSync*max(1, d.syncs.Swap(0)) }
+
+// fill gives an empty file so many zeros, durably. For a stream they are only reserved,
+// where the file system can do that.
+func fill(f File, size int64, stream bool) error {
+	if r, ok := f.(Reserver); ok && stream {
+		if err := r.Reserve(size); !errors.Is(err, errors.ErrUnsupported) {
+			return errors.Join(err, f.Sync())
+		}
+	}
 	block := make([]byte, min(size, zeroBlock))
 	for at := int64(0); at < size; at += zeroBlock {
 		if _, err := f.WriteAt(block[:min(size-at, zeroBlock)], at); err != nil {
@@ -212,6 +228,7 @@ func (d *Disk) Recycle(from, to uint64, head []byte) error {
 	if f == nil {
 		return fmt.Errorf("recycle journal file %s: it does not exist", FileName(from))
 	}
+	d.streams() // the next file goes by what comes from here on
 	var err error
 	for _, step := range []func() error{
 		func() error { return d.fs.Rename(FileName(from), making) },
@@ -238,6 +255,7 @@ func (d *Disk) Write(n uint64, at int64, data []byte) error {
 		return fmt.Errorf("write journal file %s: it does not exist", FileName(n))
 	}
 	defer Took(d.Times.Write, time.Now())
+	d.written.Add(int64(len(data)))
 	if _, err := f.WriteAt(data, at); err != nil {
 		return fmt.Errorf("write %d bytes at %d of journal file %s: %w", len(data), at, FileName(n), err)
 	}
@@ -250,6 +268,7 @@ func (d *Disk) sync(n uint64) error {
 		return fmt.Errorf("sync journal file %s: it does not exist", FileName(n))
 	}
 	defer Took(d.Times.Sync, time.Now())
+	d.syncs.Add(1)
 	if err := f.Sync(); err != nil {
 		return fmt.Errorf("sync journal file %s: %w", FileName(n), err)
 	}

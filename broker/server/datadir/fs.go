@@ -43,6 +43,13 @@ type File interface {
 	Sync() error
 }
 
+// Reserver is a File that can get room without being written.
+type Reserver interface {
+	// Reserve makes an empty file so many bytes long, which read as zeros and have their
+	// place on the disk. The error wraps errors.ErrUnsupported where that cannot be done.
+	Reserve(size int64) error
+}
+
 // ErrLocked says that another process uses the data directory.
 var ErrLocked = errors.New("another broker uses this data directory")
 
@@ -135,6 +142,13 @@ func (f osFile) Size() (int64, error) {
 func (f osFile) Sync() error {
 	if err := ignoringEINTR(f.File, unix.Fdatasync); err != nil {
 		return fmt.Errorf("fdatasync %s: %w", f.Name(), err)
+	}
+	return nil
+}
+
+func (f osFile) Reserve(size int64) error {
+	if err := ignoringEINTR(f.File, func(fd int) error { return unix.Fallocate(fd, 0, 0, size) }); err != nil {
+		return fmt.Errorf("fallocate %s: %w", f.Name(), err)
 	}
 	return nil
 }
