@@ -145,7 +145,7 @@ func (s *Salvage) entry(g *salvagedGroup, e replica.Entry) {
 		g.state = nil
 	}
 	if x, err := state.DecodePublish(e.Payload); e.Kind == state.KindPublish && err == nil {
-		for _, m := range x.Messages {
+		for m := range x.Messages {
 			where := journal.Position{File: e.Where.File, Offset: e.Where.Offset + int64(m.At)}
 			g.loose = append(g.loose, SalvagedMessage{partition: x.Partition, due: x.Due(), Where: where, Size: int64(len(m.Body)), Sum: m.Sum})
 		}

@@ -171,7 +171,9 @@ type publish struct {
 	Partition uint32
 	LogTime   int64 // log time at which the leader took it, ns: the messages' timestamp
 	delay     int64 // that long after it they are delivered, ns; 0: at once
-	Messages  []published
+	count     uint64
+	entry     []byte
+	first     int // where in it the messages begin
 }
 
 // publishBody is where a publish goes on behind its log time.
@@ -189,7 +191,7 @@ func (e publish) Due() int64 {
 type published struct {
 	Body []byte
 	Sum  uint32
-	At   int // where the body stands in the entry; set by decoding
+	At   int // where the body stands in the entry
 }
 
 // PublishHead begins a publish entry, which AppendMessage goes on with.
@@ -215,15 +217,26 @@ func DecodePublish(in []byte) (publish, error) {
 	if d.Err == nil && (e.LogTime < 0 || e.LogTime+e.delay < e.LogTime) {
 		d.Fail(fmt.Errorf("its log time is %d and its delay %d", e.LogTime, e.delay))
 	}
-	for len(d.In) > 0 {
-		size, sum := d.Uint(), d.Fixed32()
-		at := len(in) - len(d.In)
-		e.Messages = append(e.Messages, published{Body: d.Take(size), Sum: sum, At: at})
+	for e.entry, e.first = in, len(in)-len(d.In); len(d.In) > 0; e.count++ {
+		e.next(d)
 	}
-	if d.Err == nil && len(e.Messages) == 0 {
+	if d.Err == nil && e.count == 0 {
 		d.Fail(fmt.Errorf("it has no messages"))
 	}
 	return e, d.End()
+}
+
+// Messages yields them in their order.
+func (e *publish) Messages(yield func(published) bool) {
+	for d := (codec.Decoder{In: e.entry[e.first:]}); len(d.In) > 0 && yield(e.next(&d)); {
+	}
+}
+
+// next reads a message from the rest of the entry.
+func (e *publish) next(rest *codec.Decoder) published {
+	size, sum := rest.Uint(), rest.Fixed32()
+	at := len(e.entry) - len(rest.In)
+	return published{Body: rest.Take(size), Sum: sum, At: at}
 }
 
 // Ledger is what happened on one channel of a partition since its last

@@ -28,7 +28,7 @@ func TestBytesOfEntries(t *testing.T) {
 		{"channel-close", ChannelClose{7, 2}, "03 07 02"},
 		{"delete", Deletion{7, 2}, "03 07 02"},
 		{"control", Control{ControlPause, 7, 2}, "03 03 07 02"},
-		{"publish", publish{Partition: 7, LogTime: 5, delay: 300, Messages: []published{{Body: []byte("a")}, {Body: []byte("bc")}}},
+		{"publish", publishOf{Partition: 7, LogTime: 5, delay: 300, bodies: []string{"a", "bc"}},
 			"03 0500000000000000 07 ac02 01 3043d0c1 61 02 ac022e24 6263"},
 		{"ledger", Ledger{
 			Partition: 7, Channel: 2, AsOf: 9, Watermark: 300,
@@ -85,7 +85,7 @@ func TestEntriesThatCannotBeTrue(t *testing.T) {
 		_, err := g.Apply(kind, e.Encode(), journal.Position{File: 1})
 		return err
 	}
-	three := publish{Partition: 1, Messages: []published{{Body: []byte("a")}, {Body: []byte("b")}, {Body: []byte("c")}}}
+	three := publishOf{Partition: 1, bodies: []string{"a", "b", "c"}}
 	for i, err := range []error{
 		apply(KindPartitionOpen, PartitionOpen{1, "t"}),
 		apply(KindChannelOpen, ChannelOpen{1, 2, "other"}),
@@ -93,8 +93,8 @@ func TestEntriesThatCannotBeTrue(t *testing.T) {
 		apply(KindChannelOpen, ChannelOpen{1, 1, "ch"}),
 		apply(KindPublish, three),
 		apply(KindLedger, Ledger{Partition: 1, Channel: 1, AsOf: 5, Watermark: 5, Finished: []Span{{4, 5}}}),
-		apply(KindLedger, Ledger{Partition: 1, Channel: 9}),                 // closed meanwhile
-		apply(KindPublish, publish{Partition: 2, Messages: three.Messages}), // dropped meanwhile, and so are these
+		apply(KindLedger, Ledger{Partition: 1, Channel: 9}),               // closed meanwhile
+		apply(KindPublish, publishOf{Partition: 2, bodies: three.bodies}), // dropped meanwhile, and so are these
 		apply(KindLedger, Ledger{Partition: 2}),
 		apply(KindChannelOpen, ChannelOpen{Partition: 2}),
 		apply(KindChannelClose, ChannelClose{2, 1}),
@@ -171,11 +171,18 @@ func TestMakingTwice(t *testing.T) {
 	}
 }
 
-func (e publish) Encode() []byte {
+// publishOf is what a publish entry is made of.
+type publishOf struct {
+	Partition      uint32
+	LogTime, delay int64
+	bodies         []string
+}
+
+func (e publishOf) Encode() []byte {
 	dst := PublishHead(e.Partition, e.delay)
 	binary.LittleEndian.PutUint64(dst[1:], uint64(e.LogTime))
-	for _, m := range e.Messages {
-		dst = AppendMessage(dst, m.Body)
+	for _, body := range e.bodies {
+		dst = AppendMessage(dst, []byte(body))
 	}
 	return dst
 }
@@ -184,7 +191,7 @@ func FuzzEntries(f *testing.F) {
 	for _, e := range []interface{ Encode() []byte }{
 		TopicCreate{"t"}, ChannelCreate{"t", "c#ephemeral", 1, 9}, ChannelLeave{"t", 1, 2}, PartitionOpen{1, "t"},
 		ChannelOpen{1, 1, "c"}, ChannelClose{1, 1},
-		publish{Partition: 1, LogTime: 1, delay: 2, Messages: []published{{Body: []byte("abc")}}},
+		publishOf{Partition: 1, LogTime: 1, delay: 2, bodies: []string{"abc"}},
 		Ledger{Partition: 1, Channel: 1, AsOf: 1, Watermark: 3, Finished: []Span{{0, 1}}, Attempts: []Attempts{{1, 2}}, Due: []DueTime{{1, 9}}},
 	} {
 		for kind := uint8(0); kind <= KindMembers; kind++ {

@@ -287,11 +287,11 @@ func (g *Group) publish(e publish, where journal.Position) (Applied, error) {
 	if p == nil {
 		return Applied{}, nil
 	}
-	if p.Next+uint64(len(e.Messages)) > MaxOffset {
+	if p.Next+e.count > MaxOffset {
 		return Applied{}, fmt.Errorf("publish entry: partition %d is full", e.Partition)
 	}
 	from := p.Next
-	for _, x := range e.Messages {
+	for x := range e.Messages {
 		m := index.Message{
 			Offset:  p.Next,
 			LogTime: e.LogTime,
