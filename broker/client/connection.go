@@ -167,6 +167,18 @@ func (c *Clients) FlushAll(now step.Time, fx *step.Effects) {
 	c.touched = c.touched[:0]
 }
 
+// HangUpRefused ends the connections of consumers that a fatal error was sent to, and reports
+// that there were some: what they held is for others, in this step still.
+func (c *Clients) HangUpRefused(now step.Time, fx *step.Effects) (some bool) {
+	for _, cn := range c.touched {
+		if cn.Channel != nil && cn.session.Done() {
+			c.flush(now, cn, fx)
+			some = true
+		}
+	}
+	return some
+}
+
 func (c *Clients) flush(now step.Time, cn *Conn, fx *step.Effects) {
 	if cn.dead {
 		return

@@ -582,3 +582,16 @@ func TestStatsAreOneSnapshot(t *testing.T) {
 		t.Errorf("a topic that is not there: %+v", got)
 	}
 }
+
+// A consumer that is refused for good loses what it holds at once, whether or not it reads
+// its error and goes.
+func TestRefusedConsumerLetsGo(t *testing.T) {
+	r := newRig(t, step.Config{})
+	r.dial().publish("t", "a")
+	refused := r.consumer("t", "ch", 1)
+	refused.want("a/1")
+	other := r.consumer("t", "ch", 1)
+	refused.stuck = true
+	refused.Publish("t?", []byte("to nowhere"))
+	other.want("a/2")
+}

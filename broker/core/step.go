@@ -90,6 +90,7 @@ func (c *Core) Settle(now step.Time, fx *step.Effects) {
 		released := !c.consensus.Pending() && c.consensus.Write(now, fx) // else more shares the sync
 		c.writer.Retire(fx)
 		c.writer.Compact(fx)
+		moved = c.clients.HangUpRefused(now, fx) || moved
 		if !moved && !released && !c.consensus.Pending() && !c.writer.Writable() {
 			break
 		}
