@@ -98,6 +98,9 @@ func (c *Delivery) Idle() string {
 				if ch.leads && !shared.Paused && ch.isParked() && (ch.overdue(c.clock(ch).At(c.Now)) || !ch.isHeldUp() && slices.ContainsFunc(ch.consumers, (*Consumer).hasCredit) && ch.waits()) {
 					return "a message for " + p.Topic + "/" + shared.Name + " that is due, or that a consumer is ready for"
 				}
+				if ch.locating && !c.writer.Reading() {
+					return "a page of " + p.Topic + "/" + shared.Name + " to wait for that nobody reads"
+				}
 				if l := &ch.pending; ch.leads && l.changes > 0 && l.proposed == 0 && !l.timer.IsSet() {
 					return "deliveries or finishes of " + p.Topic + "/" + shared.Name + " to write down"
 				}

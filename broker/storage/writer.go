@@ -121,6 +121,9 @@ func (w *Writer) read(at journal.Position, size int64, fx *step.Effects, then fu
 	fx.Add(step.Effect{Kind: step.FxRead, File: at.File, Offset: at.Offset, N: size, Token: token})
 }
 
+// Reading reports that some read is outstanding.
+func (w *Writer) Reading() bool { return len(w.reads) > 0 }
+
 // Current is the file that is written to.
 func (w *Writer) Current() *File { return w.Files[len(w.Files)-1] }
 
