@@ -4,7 +4,7 @@
 # is.
 name: clock
 about: Clocks of brokers jump, drift and stand still.
-worlds: [sim, docker]
+worlds: [sim, process, docker]
 target: {kind: pestle, nodes: 3}
 
 workload:
@@ -12,9 +12,10 @@ workload:
   producers: {count: 2, rate: 20/s, pending: 8}
   payload: 100..1099
   send: {timeout: 1s, tries: 5, backoff: 100ms}
+  defer: {share: 20%, by: 500ms..3s}
   channels:
     - {name: ordered, consumers: 1, in_flight: 1}
-    - {name: shared, consumers: 2, in_flight: 10, requeue: 2%, requeue_delay: 100ms}
+    - {name: shared, consumers: 2, in_flight: 10, requeue: 2%, requeue_delay: 100ms, forget: 2%}
   msg_timeout: 3s
 
 phases:
@@ -32,9 +33,6 @@ faults:
   - {kind: clock-freeze, target: leader, for: 500ms..1500ms}
   - {kind: kill, target: leader, times: 2, for: 200ms..500ms, after: {acks: 50..300}}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
-  - {kind: silence, target: producer, for: 1200ms..1500ms}
-
 properties:
   - no-data-corruption
   - no-phantom-messages
@@ -44,3 +42,4 @@ properties:
   - consumer-progress
   - delivery-guarantee
   - drain
+  - not-early

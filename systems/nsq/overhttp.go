@@ -2,6 +2,7 @@ package nsq
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -22,10 +23,11 @@ import (
 
 // publisher publishes over HTTP, as scripts and services without a library do. It
 // goes on to the next broker when one fails. Now and then such a script hangs while it
-// uploads, and nobody ends it.
+// uploads, and nobody ends it; or it pipes in more than the broker takes.
 type publisher struct {
 	*adapter.Links
 	brokers []workload.Broker
+	largest int64 // message that they take, in bytes
 	turn    atomic.Int64
 	calls   atomic.Int64
 
@@ -35,19 +37,22 @@ type publisher struct {
 
 const (
 	hangEvery = 32 // publishes
+	pipeEvery = 5  // likewise
 	mostHung  = 32 // uploads of one producer
 )
 
 func openPublisher(config workload.ClientConfig, report func(workload.Event)) workload.Client {
-	p := &publisher{Links: adapter.NewLinks(report), brokers: config.Brokers}
+	p := &publisher{Links: adapter.NewLinks(report), brokers: config.Brokers, largest: cmp.Or(config.Largest, 1<<20)}
 	return adapter.NewProducer(report, p.publish)
 }
 
 func (p *publisher) publish(ctx context.Context, e workload.Effect) ([]string, error) {
 	turn := p.turn.Load()
 	to := p.brokers[int(turn)%len(p.brokers)]
-	if p.calls.Add(1)%hangEvery == 0 {
+	if n := p.calls.Add(1); n%hangEvery == 0 {
 		p.hang(ctx, to.Address, e.Topic)
+	} else if n%pipeEvery == 0 {
+		p.pipe(ctx, to.Address, e.Topic)
 	}
 	err := post(ctx, to.Address, e)
 	if err == nil {
@@ -74,6 +79,13 @@ func (p *publisher) hang(ctx context.Context, address, topic string) {
 	p.hung = append(p.hung, conn)
 }
 
+// pipe uploads a message that is too large by a byte, without saying its length before. A
+// broker that stores any of it delivers what nobody has published.
+func (p *publisher) pipe(ctx context.Context, address, topic string) {
+	body := io.MultiReader(bytes.NewReader(make([]byte, p.largest+1))) // which hides the length
+	_ = call(ctx, address, "/pub", url.Values{"topic": {topic}}, body) // the publish beside it tells how the broker is
+}
+
 // httpOf returns where the broker with an address of NSQ's protocol has its HTTP: at the
 // port behind it.
 func httpOf(address string) (string, error) {
@@ -87,23 +99,27 @@ func httpOf(address string) (string, error) {
 
 // post publishes at the broker with an address of NSQ's protocol.
 func post(ctx context.Context, address string, e workload.Effect) error {
-	host, err := httpOf(address)
-	if err != nil {
-		return err
-	}
-	call, query, body := "/pub", url.Values{"topic": {e.Topic}}, e.Sends[0].Body
+	path, query, body := "/pub", url.Values{"topic": {e.Topic}}, e.Sends[0].Body
 	if e.Delay > 0 {
 		query.Set("defer", strconv.FormatInt(e.Delay/1e6, 10))
 	}
 	if len(e.Sends) > 1 {
-		call, body = "/mpub", lines(e.Sends)
+		path, body = "/mpub", lines(e.Sends)
 		if body == nil {
 			body = framed(e.Sends)
 			query.Set("binary", "true")
 		}
 	}
-	to := url.URL{Scheme: "http", Host: host, Path: call, RawQuery: query.Encode()}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, to.String(), bytes.NewReader(body))
+	return call(ctx, address, path, query, bytes.NewReader(body))
+}
+
+func call(ctx context.Context, address, path string, query url.Values, body io.Reader) error {
+	host, err := httpOf(address)
+	if err != nil {
+		return err
+	}
+	to := url.URL{Scheme: "http", Host: host, Path: path, RawQuery: query.Encode()}
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, to.String(), body)
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package nsq
 import (
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -10,6 +11,7 @@ import (
 	"testing"
 
 	"pestle/history/stream"
+	"pestle/systems/adapter"
 	"pestle/systems/target"
 	"pestle/workload"
 )
@@ -62,5 +64,29 @@ func TestOverHTTP(t *testing.T) {
 				t.Errorf("it reports %+v, want an event of kind %d", e, c.first)
 			}
 		})
+	}
+}
+
+// Now and then it uploads a byte more than the broker takes, and does not say so before.
+func TestAnUploadThatIsTooLarge(t *testing.T) {
+	calls := make(chan string, 2*pipeEvery)
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		calls <- fmt.Sprintf("%d bytes, said %d", len(body), r.ContentLength)
+	}))
+	defer server.Close()
+	address := "127.0.0.1:" + strconv.Itoa(server.Listener.Addr().(*net.TCPAddr).Port-1)
+	p := &publisher{Links: adapter.NewLinks(func(workload.Event) {}), brokers: []workload.Broker{{Name: "broker-1", Address: address}}, largest: 100}
+	for range pipeEvery {
+		if _, err := p.publish(t.Context(), workload.Effect{Topic: "orders", Sends: []workload.Send{{Body: []byte("a")}}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	got := map[string]int{}
+	for len(calls) > 0 {
+		got[<-calls]++
+	}
+	if want := map[string]int{"1 bytes, said 1": pipeEvery, "101 bytes, said -1": 1}; !maps.Equal(got, want) {
+		t.Errorf("it uploads %v, want %v", got, want)
 	}
 }
