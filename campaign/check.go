@@ -113,7 +113,7 @@ func checkFile(path string) (Result, error) {
 // once.
 func inferred(walk func(func(*history.Event) error) error) (checker.Config, error) {
 	g := guess{born: map[string]int64{}, away: map[string]int64{}, config: checker.Config{
-		Order: checker.OrderPartition, Recovery: 5_000_000_000, Memory: moreMemory(scenarios.Target{}), Storage: moreStorage(scenarios.Plan{}), // the plan would say it
+		Order: checker.OrderPartition, Recovery: 5_000_000_000, Memory: moreMemory(scenarios.Plan{}), Storage: moreStorage(scenarios.Plan{}), // the plan would say it
 	}}
 	err := walk(func(e *history.Event) error {
 		g.observe(e)

@@ -9,6 +9,7 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/scenarios"
+	"pestle/sim/tenant"
 	"pestle/systems/catalog"
 )
 
@@ -16,13 +17,14 @@ import (
 // its first one: what it keeps of its log, and its cache, fill up once, and each
 // connection takes a little. Where nothing waits for the disk, what is not written yet
 // may fill a file, and more until there is another one.
-func moreMemory(target scenarios.Target) int64 {
-	const usual, connections = 64 << 20, 96 << 10
+func moreMemory(plan scenarios.Plan) int64 {
+	const usual, connections, perTenant = 64 << 20, 96 << 10, 32 << 10
+	target := plan.Target
 	if target.Knobs == nil || target.Knobs.Log == 0 {
 		return usual
 	}
 	k := target.Knobs.Widest()
-	more := 3*(k.Cache+k.Log)/2 + connections
+	more := 3*(k.Cache+k.Log*max(1, k.Groups))/2 + connections + perTenant*int64(plan.Workload.Tenants)
 	if target.Durability == "memory" {
 		more += 2 * k.FileSize
 	}
@@ -33,7 +35,7 @@ func moreMemory(target scenarios.Target) int64 {
 // remember when nothing waits, in all that it looks them up by.
 func mostEntries(plan scenarios.Plan) int {
 	load := plan.Workload
-	return 32 + 4*(plan.Target.Size()+len(load.Producers)+len(load.Consumers))
+	return 32 + 4*(plan.Target.Size()+len(load.Producers)+len(load.Consumers)) + load.Tenants*tenant.MostMessages
 }
 
 // moreStorage is by how many bytes the files of a broker may be larger than what is
@@ -51,7 +53,7 @@ func moreStorage(plan scenarios.Plan) int64 {
 			largest = max(largest, cmp.Or(plan.Target.Knobs.Largest, 1<<20))
 		}
 	}
-	return files * (plan.Target.Knobs.Widest().FileSize + 2*largest)
+	return files * (plan.Target.Knobs.Widest().FileSize + 2*largest + int64(plan.Workload.Tenants)*tenant.MostMessages*tenant.LargestBody)
 }
 
 // Config is what the checker has to know of a plan: what the target promises,
@@ -64,7 +66,7 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		MsgTimeout:  load.MsgTimeout,
 		Recovery:    plan.Phases.Recovery,
 		Exact:       world == scenarios.WorldSim,
-		Memory:      moreMemory(plan.Target),
+		Memory:      moreMemory(plan),
 		Entries:     mostEntries(plan),
 		Storage:     moreStorage(plan),
 		FaultKinds:  faultKinds(plan.Faults),

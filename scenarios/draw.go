@@ -281,8 +281,15 @@ func (a afterLine) draw(seed uint64, key []string) *faults.Event {
 	case a.point != "":
 		e.Point, e.Count = a.point, between(r, a.count)
 	}
+	if all := faults.Points(); e.Point == anyPoint {
+		e.Point = all[stream(seed, key, "point").Below(int64(len(all)))].Name
+	}
 	return e
 }
+
+// anyPoint has one drawn for each time: who writes a scenario thinks of few of the pairs of
+// a fault and a point.
+const anyPoint = "any"
 
 // causeOf finds the fault that o waits for: the n-th of the line it names for
 // the n-th of its own. The scenario's checks leave no other case.

@@ -271,6 +271,23 @@ func TestPointsAreOfTheBroker(t *testing.T) {
 	}
 }
 
+// TestAnyPoint: in the long run a fault waits for each of them.
+func TestAnyPoint(t *testing.T) {
+	s, err := Parse("s.yaml", []byte("worlds: [sim]\n"+smallest+"faults: [{kind: kill, target: broker, times: 2, for: 1s, after: {point: any}}]"), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	drawn := map[string]bool{}
+	for seed := uint64(1); seed <= 300; seed++ {
+		for _, f := range expand(t, s, seed).Faults {
+			drawn[f.Anchor.After.Point] = true
+		}
+	}
+	if drawn[anyPoint] || len(drawn) != len(faults.Points()) {
+		t.Errorf("%d of %d points were drawn: %v", len(drawn), len(faults.Points()), drawn)
+	}
+}
+
 // TestMediaFaultsOfOneCopy: they are fine where a clean refusal is all that is
 // required.
 func TestMediaFaultsOfOneCopy(t *testing.T) {

@@ -67,6 +67,7 @@ features:
   near-limits: 15%
   no-heartbeats: 10%
   other-topics: 15%
+  tenants: 40%
   ephemeral: 20%
 few: {features: 1..4, faults: 2..12}
 
@@ -131,6 +132,13 @@ faults:
   - {kind: power-loss, target: broker, for: 50ms..300ms, chance: 15%, after: {point: snapshot-installed}}
   - {kind: power-loss, target: broker, for: 50ms..300ms, chance: 10%, after: {point: bodies-fetched, count: 1..20}}
   - {kind: power-loss, target: broker, for: 50ms..300ms, chance: 10%, after: {point: members-changed}}
+
+  # Where nobody has thought of.
+  - {name: dark-anywhere, kind: power-loss, target: broker, times: 3, for: 50ms..300ms, chance: 50%, after: {point: any, count: 1..3}}
+  - {name: paused-anywhere, kind: pause, target: broker, times: 2, for: 600ms..1500ms, chance: 50%, after: {point: any, count: 1..3}}
+  - {name: stopped-anywhere, kind: stop, target: broker, times: 3, for: 50ms..300ms, chance: 30%, after: {point: any, count: 1..3, process: any}}
+  - {name: alone-anywhere, kind: partition, target: broker, shape: isolate, times: 2, for: 300ms..1500ms, chance: 50%, after: {point: any, count: 1..3, process: any}}
+  - {name: lossy-anywhere, kind: loss, target: leader, times: 2, for: 500ms..1500ms, rate: 20%..50%, chance: 50%, after: {point: any, count: 1..3, process: any}}
 
   # Longer than everybody's patience: a broker lets its clients wait for 5 s, and after
   # the recovery bound of 4 s a majority has to work without the others.

@@ -54,6 +54,11 @@ func features() []feature {
 		{"other-topics", "producers publish to other topics, too, which nobody reads", eachProducer(func(r *random.Stream, x *Producer) {
 			x.AsidePermille = r.Between(10, 100)
 		})},
+		{"tenants", "topics are spread over 1 to 4 groups; in simulation other users make, use, pause, empty and delete topics of their own, in the midst of faults and when a broker passes a rare point of its code", func(r *random.Stream, p *Plan) {
+			if Own(p.Target) {
+				p.Workload.Tenants, knobs(p).Groups = int(r.Between(1, maxTenants)), r.Between(1, maxGroups)
+			}
+		}},
 		{"large-messages", "many messages are so large that a few fill a journal file, or all that may be on its way to a client", eachProducer(func(r *random.Stream, p *Producer) {
 			p.MaxSize = int(r.Between(8, 24) << 10)
 		})},
@@ -191,6 +196,9 @@ func features() []feature {
 		})},
 	}
 }
+
+// So many tenants, and data groups, a plan has at most.
+const maxTenants, maxGroups = 3, 4
 
 // slowDisks is the feature that not every world can have.
 const slowDisks = "slow-disks"

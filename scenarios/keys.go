@@ -227,7 +227,7 @@ func faultKeys() []form.Key {
 		{Path: "faults[].after.acks", Shape: form.Numbers, Lo: 1, Hi: maxAfterCount, About: "that many acks since the start of chaos"},
 		{Path: "faults[].after.attempts", Shape: form.Numbers, Lo: 1, Hi: maxAfterCount, About: "that many attempts since the start of chaos"},
 		{Path: "faults[].after.fault", Shape: form.Slug, About: "the line of that name took effect: the first time of this line after the first time of that one, and so on"},
-		{Path: "faults[].after.point", Shape: form.Choice, Choices: points, About: "the broker passed that point of its code; in other worlds than sim a drawn time instead"},
+		{Path: "faults[].after.point", Shape: form.Choice, Choices: append(points, anyPoint), About: "the broker passed that point of its code; any: one is drawn for each time; in other worlds than sim a drawn time instead"},
 		{Path: "faults[].after.count", Shape: form.Numbers, Lo: 1, Hi: maxAfterCount, Default: "1", About: "so many times since the start of chaos; for point only"},
 		{Path: "faults[].after.process", Shape: form.Text, Hi: maxName, About: "who passed it: the name of a broker, or any, which counts all of them together; for point only; unless said otherwise the target where that is a named or drawn broker, else any"},
 		{Path: "faults[].after.delay", Shape: form.Durations, Lo: 0, Hi: maxTimeout, Default: "0s", About: "and then so long"},

@@ -66,7 +66,8 @@ type Workload struct {
 	Client            string     `json:"client,omitempty"`        // "": Pestle's own; or one of the target's kind
 	Producers         []Producer `json:"producers"`
 	Consumers         []Consumer `json:"consumers"`
-	Deeds             []Deed     `json:"deeds,omitempty"` // one at the start of chaos, and one after each quiet window
+	Deeds             []Deed     `json:"deeds,omitempty"`   // one at the start of chaos, and one after each quiet window
+	Tenants           int        `json:"tenants,omitempty"` // sim: other users, each with topics of its own
 }
 
 // Deed is something that an operator does to the topic, or to a channel of it.

@@ -112,11 +112,13 @@ func brokenRules(s Scenario, p Plan) []string {
 	return wrong
 }
 
-// countLine counts the faults of the plan that fit the line.
+// countLine counts the faults of the plan that fit the line. One that may be of a line for any
+// point as well as of one for its own counts for neither.
 func countLine(s Scenario, p Plan, line faultLine) int {
 	n := 0
 	for _, f := range p.Faults {
-		if fits(s, f, line) {
+		other := func(l faultLine) bool { return l.after != nil && fits(s, f, l) && l.after.point != line.after.point }
+		if fits(s, f, line) && (line.after == nil || !slices.ContainsFunc(s.faults, other)) {
 			n++
 		}
 	}
@@ -155,5 +157,5 @@ func fits(s Scenario, f faults.Fault, l faultLine) bool {
 		return after == nil && l.after == nil
 	}
 	return (after.Fault > 0) == (l.after.fault != "") && in(after.Delay, l.after.delay) &&
-		after.Point == l.after.point && (after.Point == "" || in(after.Count, l.after.count))
+		(after.Point == l.after.point || l.after.point == anyPoint && after.Point != "") && (after.Point == "" || in(after.Count, l.after.count))
 }

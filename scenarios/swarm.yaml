@@ -62,6 +62,7 @@ features:
   near-limits: 15%
   no-heartbeats: 10%
   other-topics: 15%
+  tenants: 40%
   ephemeral: 20%
 few: {features: 1..4, faults: 2..10}
 

@@ -137,7 +137,7 @@ func validTarget(t Target, bounds form.Table) error {
 		return fmt.Errorf("plant %q is no id of 1..%d of a-z, 0-9 and -", t.Plant, maxName)
 	}
 	if t.Knobs != nil {
-		if err := inBounds(bounds, "knobs", t.Knobs); err != nil {
+		if err := firstError(inBounds(bounds, "knobs", t.Knobs), inRange("groups", t.Knobs.Groups, 0, maxGroups)); err != nil {
 			return fmt.Errorf("knobs: %w", err)
 		}
 	}
@@ -161,6 +161,7 @@ func (w Workload) validate(bounds form.Table) error {
 	}
 	err := firstError(
 		inBounds(bounds, "workload", w),
+		inRange("tenants", int64(w.Tenants), 0, maxTenants),
 		inRange("number of producers", int64(len(w.Producers)), 1, maxProducers),
 		inRange("number of consumers", int64(len(w.Consumers)), 1, maxChannels*maxConsumers),
 	)

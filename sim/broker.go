@@ -66,6 +66,7 @@ type broker struct {
 
 // link is one connection as the broker's driver has it.
 type link struct {
+	peer     network.Host
 	remote   string   // as the core was told
 	out      [][]byte // not handed to the kernel yet
 	writing  bool     // a write is on its way
@@ -83,7 +84,7 @@ type read struct {
 func (b *broker) config() step.Config {
 	cfg := step.Config{
 		FileSize: defaultFileSize, CacheBytes: defaultCache,
-		Node: b.number, Cluster: b.members(), Join: b.joins(),
+		DataGroups: dataGroups(b.plan), Node: b.number, Cluster: b.members(), Join: b.joins(),
 	}
 	cfg.Limits = nsq.DefaultLimits()
 	cfg.Limits.HeartbeatMS = defaultHeartbeatMS[b.plan.Seed%2]
@@ -362,6 +363,7 @@ func (b *broker) stopped(now int64) {
 
 func (b *broker) gone(now int64, power bool) {
 	b.lookAtDisk(now)
+	b.tenants.lost(b.name)
 	how := disk.Kill
 	if power {
 		how = disk.PowerLoss

@@ -35,7 +35,7 @@ func (b *broker) noticed(now int64, n *network.Notice) {
 func (b *broker) opened(now int64, n *network.Notice) {
 	b.net.Accepted(n.Conn)
 	remote := b.processes[n.Peer].name + ":" + strconv.FormatUint(uint64(n.Conn), 10)
-	b.conns[n.Conn] = &link{remote: remote}
+	b.conns[n.Conn] = &link{peer: n.Peer, remote: remote}
 	b.step(now, step.Event{Kind: step.EvOpened, Conn: step.ConnID(n.Conn), Text: remote})
 }
 
@@ -123,6 +123,7 @@ func (b *broker) close(now int64, id network.ConnID) {
 		return
 	}
 	c.closing = true
+	b.tenants.sentAway(b, id, c)
 	b.post(now+hangUpGrace, evHangUp, uint64(id))
 	b.wakeWriter(now, id, c)
 }

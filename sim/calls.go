@@ -43,6 +43,7 @@ func (w *world) answered(now int64, r *request) {
 			w.statistics(now, r.broker.name, r.reply.Stats)
 		}
 		w.brokerOf(r.broker).lookAtStatistics(now, r.reply.Stats)
+		w.tenants.see(r.broker.name, r.reply.Stats)
 	}
 }
 

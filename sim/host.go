@@ -82,6 +82,9 @@ func (w *world) carryOut(now int64, e *run.Effect) {
 	case run.Write:
 		w.sayLine(now, &e.Line)
 		w.note(e.Line)
+		if e.Line.Ev == history.Phase {
+			w.tenants.phase(now, e.Line.What)
+		}
 		if e.Line.Ev == history.Phase && (e.Line.What == history.PhaseQuietEnd || e.Line.What == history.PhaseVerify) {
 			w.weigh()
 			w.lookForStrays(now)
@@ -163,7 +166,7 @@ func (w *world) serving(now int64, p *process) {
 
 // survey looks into the brokers: who leads, and what is left.
 func (w *world) survey() history.Survey {
-	s := history.Survey{Leader: w.leaderOf(partitionGroup), Metadata: w.leaderOf(0), Behind: w.behind()}
+	s := history.Survey{Leader: w.leaderOf(workloadGroup(w.plan)), Metadata: w.leaderOf(0), Behind: w.behind()}
 	lead := w.process(s.Leader)
 	if lead == nil {
 		return s
@@ -186,17 +189,21 @@ func (w *world) survey() history.Survey {
 // behind lists the brokers of a cluster that have not applied what others have.
 func (w *world) behind() (names []string) {
 	for _, b := range w.brokers {
-		if !b.ready || !b.core.TakesPart() {
-			continue
-		}
-		for group := range groupsOf(b.core) {
-			if b.core.View(group).Applied < w.watch.Applied(group) {
-				names = append(names, b.name)
-				break
-			}
+		if b.ready && b.core.TakesPart() && b.lags() {
+			names = append(names, b.name)
 		}
 	}
 	return names
+}
+
+// lags reports that a broker has not applied what another one has.
+func (b *broker) lags() bool {
+	for group := range groupsOf(b.core) {
+		if b.core.View(group).Applied < b.watch.Applied(group) {
+			return true
+		}
+	}
+	return false
 }
 
 // weigh notes what each broker holds, if nothing waits and nothing is in flight.

@@ -55,7 +55,9 @@ func refuse(w *world, now int64, a action) {
 // torn tells those whose connections a fault has torn.
 func (w *world) torn(now int64, a action, notices []network.Notice) {
 	for i := range notices {
-		w.touched(a.fault.Ref, a.process.name, w.processes[notices[i].Peer].name)
+		if peer := notices[i].Peer; !w.tenants.are(peer) {
+			w.touched(a.fault.Ref, a.process.name, w.processes[peer].name)
+		}
 	}
 	w.notify(now, notices)
 }
@@ -91,7 +93,7 @@ type direction struct{ from, to network.Host }
 func (w *world) affected(a action) (list []direction) {
 	for _, from := range w.processes {
 		for _, to := range w.processes {
-			if a.fault.Hits(from.name, to.name) {
+			if a.fault.Hits(from.name, to.name) && !w.tenants.are(from.host) && !w.tenants.are(to.host) {
 				list = append(list, direction{from.host, to.host})
 			}
 		}

@@ -12,6 +12,7 @@ import (
 func (w *world) passed(now int64, p *process, points []step.Point) {
 	for _, point := range points {
 		w.points[point]++
+		w.tenants.passed(now, point)
 		if w.waited[point] {
 			w.lead.Point(now, p.name, point.String())
 		}

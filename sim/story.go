@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"pestle/scenarios"
 )
 
 // Moment is one event of a story: something that happened to a message, or to
@@ -21,6 +23,7 @@ type Moment struct {
 // Options.Log.
 type Story struct {
 	id       string
+	leads    string            // how the log begins to say that a broker leads the message's group
 	position string            // once a delivery told it
 	writing  map[string]string // by process that wrote the message: the token of the sync that it waits for; "": it has not asked for one
 	sent     map[string]uint64 // by what a send is recognised by when it arrives
@@ -29,8 +32,8 @@ type Story struct {
 
 // NewStory returns the story of the message id, still empty; with no id it has the
 // turns of the processes only.
-func NewStory(id string) *Story {
-	return &Story{id: id, writing: map[string]string{}, sent: map[string]uint64{}}
+func NewStory(p scenarios.Plan, id string) *Story {
+	return &Story{id: id, leads: fmt.Sprintf("effect log group %d: ", workloadGroup(p)), writing: map[string]string{}, sent: map[string]uint64{}}
 }
 
 // Line takes one line of the log and reports whether it belongs to the story.
@@ -57,7 +60,7 @@ func (s *Story) about(m Moment) bool {
 	case s.onDisk(m):
 		return true
 	}
-	return named || s.position != "" && hasWord(m.What, s.position) || isTurn(m.What)
+	return named || s.position != "" && hasWord(m.What, s.position) || isTurn(m.What) || Leads(m.What) && strings.HasPrefix(m.What, s.leads)
 }
 
 // onDisk says whether what happens is the way of the written message onto the
@@ -78,16 +81,16 @@ func (s *Story) onDisk(m Moment) bool {
 	return strings.HasPrefix(m.What, "disk sync ")
 }
 
-// Leads says whether a moment is that of a broker that begins to lead the partitions.
+// Leads says whether a moment of a story is that of a broker that begins to lead.
 func Leads(what string) bool {
-	return strings.HasPrefix(what, fmt.Sprintf("effect log group %d: this node leads it in term ", partitionGroup))
+	return strings.HasPrefix(what, "effect log group ") && strings.Contains(what, ": this node leads it in term ")
 }
 
 // isTurn says whether something changes what a process can do: its start and
-// end, and faults, and who leads.
+// end, and faults.
 func isTurn(what string) bool {
 	verb, rest, _ := strings.Cut(what, " ")
-	return Leads(what) || verb == "start" || verb == "end" || strings.HasPrefix(rest, "effective") || strings.HasPrefix(rest, "ended")
+	return verb == "start" || verb == "end" || strings.HasPrefix(rest, "effective") || strings.HasPrefix(rest, "ended")
 }
 
 // connect finds where an arriving message was sent.

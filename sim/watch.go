@@ -10,6 +10,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/sim/invariant"
+	"pestle/sim/tenant"
 )
 
 const (
@@ -179,7 +180,7 @@ func (b *broker) lookAtStatistics(now int64, s *step.Stats) {
 		return
 	}
 	for _, t := range s.Topics { // nobody ever reads the others
-		if t.Name != b.plan.Workload.Topic && t.Depth != t.MessageCount {
+		if t.Name != b.plan.Workload.Topic && !b.tenants.own(t.Name) && t.Depth != t.MessageCount {
 			b.breached(now, &invariant.Breach{Name: invariant.Statistics, Detail: fmt.Sprintf(
 				"%s shows that %d messages wait in topic %s, which has no channel and got %d", b.name, t.Depth, t.Name, t.MessageCount)})
 			return
@@ -249,7 +250,7 @@ func (w *world) credit(client string) int64 {
 			return int64(c.InFlight)
 		}
 	}
-	return 0
+	return tenant.MostReady
 }
 
 // askStatistics asks every broker that serves, now and again later.
@@ -296,7 +297,7 @@ func (w *world) compareStates(now int64) {
 // them, on the others of that majority, or between them.
 func (w *world) lookAtReigns(now int64) {
 	w.watch.Now = now
-	for group := range uint32(partitionGroup + 1) {
+	for group := range w.groups() {
 		steady := uint64(0)
 		if lead := w.process(w.leaderOf(group)); lead != nil {
 			leader := w.brokerOf(lead)

@@ -168,13 +168,21 @@ func eventWords(ev *step.Event) string {
 	case step.EvRead:
 		return fmt.Sprintf("read token %d %s%s", ev.Token, dataWords(ev.Data), end)
 	case step.EvRequest:
-		return fmt.Sprintf("request %d", ev.Request.ID)
+		return strings.TrimSpace(fmt.Sprintf("request %d %s %s %s", ev.Request.ID, requestWord(ev.Request.Kind), ev.Request.Topic, ev.Request.Channel))
 	case step.EvTold:
 		return "told " + dataWords(ev.Data)
 	case step.EvStop:
 		return "stop"
 	}
 	return fmt.Sprintf("kind %d", ev.Kind)
+}
+
+func requestWord(k step.RequestKind) string {
+	return [...]string{
+		step.ReqPublish: "publish", step.ReqCreateTopic: "create", step.ReqCreateChannel: "create", step.ReqDelete: "delete",
+		step.ReqEmpty: "empty", step.ReqPause: "pause", step.ReqResume: "unpause", step.ReqStats: "stats", step.ReqRead: "read",
+		step.ReqTransfer: "transfer", step.ReqDrain: "drain", step.ReqReplace: "replace",
+	}[k]
 }
 
 func effectWord(k step.EffectKind) string {

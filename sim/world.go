@@ -53,6 +53,7 @@ type world struct {
 	steps     uint64
 	processes []*process // by host
 	brokers   []*broker
+	tenants   *tenants
 	input     input // the one that is being delivered: its memory is reused
 
 	host
@@ -104,6 +105,7 @@ func newWorld(o Options, source *lots) (*world, error) {
 		}
 		stream++
 	}
+	w.addTenants()
 	w.watch.blind = len(w.brokers) == 1 && !w.brokers[0].honest()
 	w.record = newRecorder(scenarios.Streams(w.plan), o.Sink)
 	return w, w.checkFaults()

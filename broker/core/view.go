@@ -101,6 +101,14 @@ func (c *Core) Bodies(group uint32, read index.Reader) (list []Body) {
 	return list
 }
 
+// Sums lists the checksums of the messages that are stored of a topic.
+func (c *Core) Sums(topic string, read index.Reader) (list []uint32) {
+	if t := c.Meta.ByName[topic]; t != nil && c.PartitionOf(t) != nil {
+		c.PartitionOf(t).Messages.Inspect(read, func(m index.Message) { list = append(list, m.Sum) })
+	}
+	return list
+}
+
 // Surplus finds a message of a data group that is stored, and that no channel needs.
 func (c *Core) Surplus(group uint32) (topic string, offset uint64, found bool) {
 	for _, p := range c.Group(group).Partitions {

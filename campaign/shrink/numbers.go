@@ -92,6 +92,11 @@ func (s *search) plainWorkload(ctx context.Context) {
 			}
 		})
 	}
+	for _, n := range []int{0, 1} {
+		if s.best.plan.Workload.Tenants > n {
+			s.edit(ctx, func(p *scenarios.Plan) { p.Workload.Tenants = n })
+		}
+	}
 	s.edit(ctx, func(p *scenarios.Plan) { p.Workload.LateChannels = false })
 	s.edit(ctx, func(p *scenarios.Plan) { p.Phases.Silence = 0 })
 	for _, n := range []int{1, 2, 3, 5, 10} {

@@ -33,6 +33,7 @@
 //	repair             a broker gives up no message that another one has
 //	log-time           who follows has the log time that the entries tell; no restart sets it back
 //	vote-with-data     who gets a vote has most of what is committed
+//	tenants            what other users know of their topics is so, see package tenant
 //	vote-kept          a vote that was given is on the disk: nobody gives two in a term
 //	restart            a broker comes back with all that was durable on its disk, but for entries that a later term took back;
 //	                   once it serves, a start from its disk would find nothing to mend
@@ -68,6 +69,7 @@ const (
 	Repair          = "repair"
 	LogTime         = "log-time"
 	VoteWithData    = "vote-with-data"
+	Tenants         = "tenants"
 )
 
 // Breach is an invariant that does not hold.

@@ -46,6 +46,9 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 		if k.Log > 0 {
 			args = append(args, fmt.Sprintf("--log-bytes=%d", k.Log))
 		}
+		if k.Groups > 0 {
+			args = append(args, fmt.Sprintf("--data-groups=%d", k.Groups))
+		}
 		if k.Largest > 0 {
 			args = append(args, fmt.Sprintf("--max-msg-size=%d", k.Largest), fmt.Sprintf("--max-body-size=%d", k.Largest), fmt.Sprintf("--max-rdy-count=%d", k.Ready))
 		}

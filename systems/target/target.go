@@ -50,6 +50,7 @@ type Knobs struct {
 	Uneven   bool  `json:"uneven,omitempty"`  // each node has others, up to eight times these; see Of
 	Largest  int64 `json:"largest,omitempty"` // message, and batch of them, that it takes; 0: 1 MiB and 5
 	Ready    int64 `json:"ready,omitempty"`   // most messages that a consumer may ask for; 0: 2,500
+	Groups   int64 `json:"groups,omitempty"`  // data groups that topics are spread over; 0: 4, and 1 in simulation
 }
 
 // unevenSizes is how many different sizes there are, each twice the one before.

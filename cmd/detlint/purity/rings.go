@@ -48,6 +48,7 @@ var Pestle = Rings{
 	{Path: "pestle/sim/network"},
 	{Path: "pestle/history/random"},
 	{Path: "pestle/sim/schedule"},
+	{Path: "pestle/sim/tenant"},
 	{Path: "pestle/systems/nsq/client", Drivers: []string{"sockets.go"}},
 	{Path: "pestle/systems/target"},
 	{Path: "pestle/workload"},

@@ -1,0 +1,141 @@
+package tenant
+
+import (
+	"strings"
+	"testing"
+
+	"pestle/broker/journal"
+	"pestle/broker/nsq"
+	"pestle/broker/step"
+	"pestle/history/random"
+)
+
+// script is a world with one broker, which says what a test tells it to.
+type script struct {
+	conns Conn
+	calls []step.Request
+}
+
+func (s *script) Brokers() []string             { return []string{"broker-1"} }
+func (s *script) Dial(string) Conn              { s.conns++; return s.conns }
+func (s *script) Send(Conn, []byte)             {}
+func (s *script) Close(Conn)                    {}
+func (s *script) Call(_ string, r step.Request) { s.calls = append(s.calls, r) }
+
+// visit is a tenant with a connection that the broker has welcomed.
+type visit struct {
+	*Tenant
+	*link
+}
+
+func newVisit(t *testing.T, h habit) visit {
+	x := New("tenant-1", random.New(1), &script{})
+	x.habit = h
+	v := visit{x, x.dial("broker-1")}
+	x.Connected(v.conn)
+	if wrong := v.says(`{"max_rdy_count":1}`); wrong != "" {
+		t.Fatal(wrong)
+	}
+	return v
+}
+
+func (v visit) says(response string) (wrong string) {
+	return v.Received(v.conn, nsq.AppendFrame(nil, nsq.FrameResponse, []byte(response)))
+}
+
+func (v visit) delivers(body string) (wrong string) {
+	return v.Received(v.conn, nsq.AppendMessage(nil, 1, 1, nsq.ID(1), []byte(body)))
+}
+
+func (v visit) subscribed() visit {
+	v.subscribe(v.link)
+	v.says(nsq.OK)
+	return v
+}
+
+// acked publishes, and has it all acknowledged.
+func (v visit) acked() visit {
+	v.publish(v.link)
+	for range v.published {
+		v.says(nsq.OK)
+	}
+	return v
+}
+
+func (v visit) sums() (list []uint32) {
+	for _, body := range v.sent {
+		list = append(list, journal.Sum([]byte(body)))
+	}
+	return list
+}
+
+func (v visit) sentAway(caused bool) (wrong string) {
+	v.SentAway(v.broker, v.conn, caused)
+	return v.Closed(v.conn)
+}
+
+func (v visit) outlived(replaced bool) (wrong string) {
+	v.Rest()
+	return v.Outlived([]step.ChannelStats{{Name: ephemeral}}, func(string) bool { return replaced })
+}
+
+func TestWhatATenantKnows(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		habit habit
+		story func(visit) string
+		want  string // empty: nothing is wrong
+	}{
+		{"a message before the answer to SUB", restless, func(v visit) string { v.subscribe(v.link); return v.delivers("x") }, "protocol"},
+		{"a message of nobody", restless, func(v visit) string { return v.acked().subscribed().delivers("x") }, "nobody has published"},
+		{"a message of its own", restless, func(v visit) string { return v.acked().subscribed().delivers(v.sent[0]) }, ""},
+
+		{"all is stored", keeping, func(v visit) string { return v.acked().Lacks(v.sums()) }, ""},
+		{"one is not", keeping, func(v visit) string { return v.acked().Lacks(v.sums()[1:]) }, "tenant-1.1/0 is not stored"},
+		{"… that had no answer", keeping, func(v visit) string { v.publish(v.link); return v.Lacks(nil) }, ""},
+		{"… that may have been thrown away", restless, func(v visit) string { return v.acked().Lacks(nil) }, ""},
+		{"… that was finished", keeping, func(v visit) string {
+			for v.acked().subscribed(); len(v.done) == 0; {
+				v.delivers(v.sent[0])
+			}
+			return v.Lacks(v.sums()[1:])
+		}, ""},
+
+		{"a subscription ends", passing, func(v visit) string { return v.subscribed().sentAway(false) }, "has no cause"},
+		{"… with the lead", passing, func(v visit) string { return v.subscribed().sentAway(true) }, ""},
+		{"… with its broker", passing, func(v visit) string { return v.subscribed().Closed(v.conn) }, ""},
+		{"… for a publish that may be refused", passing, func(v visit) string { return v.acked().subscribed().sentAway(false) }, ""},
+		{"… of what may be deleted", restless, func(v visit) string { return v.subscribed().sentAway(false) }, ""},
+
+		{"an ephemeral channel stays", passing, func(v visit) string { return v.subscribed().outlived(false) }, "still there"},
+		{"… for who had no answer", passing, func(v visit) string { v.subscribe(v.link); return v.outlived(false) }, ""},
+		{"… for who was sent away", passing, func(v visit) string { v.subscribed().sentAway(true); return v.outlived(false) }, ""},
+		{"… by a broker that is replaced", passing, func(v visit) string { v.subscribed().sentAway(true); return v.outlived(true) }, "still there"},
+	} {
+		if got := c.story(newVisit(t, c.habit)); !strings.Contains(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("%s: it says %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+// What a tenant knows of a topic rests on what it does not do to it.
+func TestHabits(t *testing.T) {
+	world := &script{}
+	x := New("tenant-1", random.New(1), world)
+	done := map[habit]map[step.RequestKind]bool{keeping: {}, passing: {}, restless: {}}
+	for range 10_000 {
+		topic, h := x.topic, x.habit
+		world.calls = nil
+		x.Act()
+		for _, r := range world.calls {
+			done[h][r.Kind] = done[h][r.Kind] || x.topic == topic
+		}
+		if len(x.sent) > MostMessages {
+			t.Fatalf("it has published %d messages to one topic", len(x.sent))
+		}
+	}
+	if done[keeping][step.ReqEmpty] || done[keeping][step.ReqDelete] || done[passing][step.ReqDelete] || done[passing][step.ReqCreateChannel] ||
+		!done[restless][step.ReqEmpty] || !done[restless][step.ReqDelete] {
+		t.Errorf("calls by habit: %v", done)
+	}
+}
