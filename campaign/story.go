@@ -21,9 +21,9 @@ func moments(plan scenarios.Plan, o Options, verdict checker.Verdict, events []h
 	if _, _, failed := reports.Subject(verdict); !failed {
 		return nil, nil
 	}
-	stories := []*sim.Story{sim.NewStory(plan, "")}
+	stories := []*sim.Story{sim.NewStory("")}
 	for _, id := range reports.Told(verdict, events) {
-		stories = append(stories, sim.NewStory(plan, id))
+		stories = append(stories, sim.NewStory(id))
 	}
 	again, err := sim.Run(sim.Options{
 		Plan: plan, Noise: o.Noise, Until: o.Until,

@@ -54,7 +54,7 @@ func (t *teller) inside(moments []sim.Moment, troubles []trouble) {
 		case strings.HasPrefix(what, "effect sync "), strings.HasPrefix(what, "event synced "):
 			t.sync(m, words)
 		case sim.Leads(what):
-			led = append(led, Step{T: m.T, At: []string{m.Who}, Look: "note", Text: m.Who + " leads from now on"})
+			led = append(led, Step{T: m.T, At: []string{m.Who}, Look: "note", Text: m.Who + " leads group " + strings.TrimSuffix(words[3], ":") + " from now on"})
 		case strings.HasPrefix(what, "effect tell ") && len(ids) > 0:
 			w := way{m.Who, words[2]}
 			if _, known := arrived[w]; !known {

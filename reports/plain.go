@@ -61,6 +61,7 @@ var plain = map[string]string{
 	invariant.Repair:          "A broker gave up a message that another one still has",
 	invariant.LogTime:         "A broker's clock for delayed messages is not that of the cluster",
 	invariant.VoteWithData:    "A new broker got a vote before it had the data",
+	invariant.Tenants:         "Another user of the brokers did not get what it was promised",
 }
 
 // nouns name the kinds of fault whose own names are none.

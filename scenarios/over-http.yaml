@@ -18,7 +18,7 @@ workload:
     - {name: shared, consumers: 2, in_flight: 10, requeue: 5%, requeue_delay: 500ms}
   msg_timeout: 3s
 
-features: {batches: 100%}
+features: {batches: 100%, near-limits: 100%}
 
 phases:
   warm_up: {acks: 100, within: 15s}

@@ -84,7 +84,7 @@ type read struct {
 func (b *broker) config() step.Config {
 	cfg := step.Config{
 		FileSize: defaultFileSize, CacheBytes: defaultCache,
-		DataGroups: dataGroups(b.plan), Node: b.number, Cluster: b.members(), Join: b.joins(),
+		DataGroups: b.groups() - 1, Node: b.number, Cluster: b.members(), Join: b.joins(),
 	}
 	cfg.Limits = nsq.DefaultLimits()
 	cfg.Limits.HeartbeatMS = defaultHeartbeatMS[b.plan.Seed%2]

@@ -166,7 +166,7 @@ func (w *world) serving(now int64, p *process) {
 
 // survey looks into the brokers: who leads, and what is left.
 func (w *world) survey() history.Survey {
-	s := history.Survey{Leader: w.leaderOf(workloadGroup(w.plan)), Metadata: w.leaderOf(0), Behind: w.behind()}
+	s := history.Survey{Leader: w.leaderOf(w.workloadGroup()), Metadata: w.leaderOf(0), Behind: w.behind()}
 	lead := w.process(s.Leader)
 	if lead == nil {
 		return s

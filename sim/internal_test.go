@@ -319,14 +319,14 @@ func TestAnUnfitLeaderIsFound(t *testing.T) {
 	p.Target.Nodes = 3
 	w := booted(t, p)
 	w.run(w.now()+5*second, func() bool { return false })
-	heal := imposed(w, faults.Fault{Kind: faults.DiskStuck, Target: w.leaderOf(workloadGroup(w.plan))})
+	heal := imposed(w, faults.Fault{Kind: faults.DiskStuck, Target: w.leaderOf(w.workloadGroup())})
 	w.run(w.now()+5*second, func() bool { return false })
 	heal()
 	w.run(w.now()+5*second, func() bool { return false })
 	if w.watch.over() {
 		t.Fatal(w.watch.breach.Detail)
 	}
-	w.brokerOf(w.process(w.leaderOf(workloadGroup(w.plan)))).relieved = true // and nobody tells it
+	w.brokerOf(w.process(w.leaderOf(w.workloadGroup()))).relieved = true // and nobody tells it
 	w.run(w.now()+5*second, w.watch.over)
 	if b := w.watch.breach; b == nil || b.Name != invariant.StepsDown {
 		t.Errorf("found %+v", b)

@@ -1,20 +1,28 @@
 package sim
 
-import "pestle/scenarios"
-
-// dataGroups is how many the brokers of a plan have.
-func dataGroups(p scenarios.Plan) uint32 {
-	if p.Target.Knobs == nil {
-		return 1
+// groups is how many the brokers have: that of the metadata, and one data group unless the plan
+// has more.
+func (w *world) groups() uint32 {
+	if w.plan.Target.Knobs == nil {
+		return 2
 	}
-	return uint32(max(1, p.Target.Knobs.Groups))
+	return 1 + uint32(max(1, w.plan.Target.Knobs.Groups))
 }
 
-// groups counts the metadata's, too.
-func (w *world) groups() uint32 { return 1 + dataGroups(w.plan) }
-
-// workloadGroup is the group of the workload's topic, which is made first: of partition 1.
-func workloadGroup(p scenarios.Plan) uint32 { return 1 + 1%dataGroups(p) }
+// workloadGroup is the data group of the workload's topic, for the broker that knows the latest
+// metadata. A topic that is made anew may be in another one.
+func (w *world) workloadGroup() uint32 {
+	group, latest := uint32(1), uint64(0)
+	for _, b := range w.brokers {
+		if b.core == nil || groupsOf(b.core) == 0 {
+			continue
+		}
+		if t, applied := b.core.Meta.ByName[w.plan.Workload.Topic], b.core.View(0).Applied; t != nil && applied >= latest {
+			group, latest = t.Group, applied
+		}
+	}
+	return group
+}
 
 // leaderOf names the broker that leads a group, in the latest term of all that
 // say so; "": none does.

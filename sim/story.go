@@ -1,11 +1,8 @@
 package sim
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
-
-	"pestle/scenarios"
 )
 
 // Moment is one event of a story: something that happened to a message, or to
@@ -23,7 +20,6 @@ type Moment struct {
 // Options.Log.
 type Story struct {
 	id       string
-	leads    string            // how the log begins to say that a broker leads the message's group
 	position string            // once a delivery told it
 	writing  map[string]string // by process that wrote the message: the token of the sync that it waits for; "": it has not asked for one
 	sent     map[string]uint64 // by what a send is recognised by when it arrives
@@ -32,8 +28,8 @@ type Story struct {
 
 // NewStory returns the story of the message id, still empty; with no id it has the
 // turns of the processes only.
-func NewStory(p scenarios.Plan, id string) *Story {
-	return &Story{id: id, leads: fmt.Sprintf("effect log group %d: ", workloadGroup(p)), writing: map[string]string{}, sent: map[string]uint64{}}
+func NewStory(id string) *Story {
+	return &Story{id: id, writing: map[string]string{}, sent: map[string]uint64{}}
 }
 
 // Line takes one line of the log and reports whether it belongs to the story.
@@ -60,7 +56,7 @@ func (s *Story) about(m Moment) bool {
 	case s.onDisk(m):
 		return true
 	}
-	return named || s.position != "" && hasWord(m.What, s.position) || isTurn(m.What) || Leads(m.What) && strings.HasPrefix(m.What, s.leads)
+	return named || s.position != "" && hasWord(m.What, s.position) || isTurn(m.What)
 }
 
 // onDisk says whether what happens is the way of the written message onto the
@@ -81,16 +77,17 @@ func (s *Story) onDisk(m Moment) bool {
 	return strings.HasPrefix(m.What, "disk sync ")
 }
 
-// Leads says whether a moment of a story is that of a broker that begins to lead.
+// Leads says whether a moment is that of a broker that begins to lead a data group.
 func Leads(what string) bool {
-	return strings.HasPrefix(what, "effect log group ") && strings.Contains(what, ": this node leads it in term ")
+	group, _, leads := strings.Cut(what, ": this node leads it in term ")
+	return leads && strings.HasPrefix(group, "effect log group ") && group != "effect log group 0"
 }
 
 // isTurn says whether something changes what a process can do: its start and
-// end, and faults.
+// end, and faults, and who leads.
 func isTurn(what string) bool {
 	verb, rest, _ := strings.Cut(what, " ")
-	return verb == "start" || verb == "end" || strings.HasPrefix(rest, "effective") || strings.HasPrefix(rest, "ended")
+	return Leads(what) || verb == "start" || verb == "end" || strings.HasPrefix(rest, "effective") || strings.HasPrefix(rest, "ended")
 }
 
 // connect finds where an arriving message was sent.

@@ -3,8 +3,6 @@ package sim
 import (
 	"strings"
 	"testing"
-
-	"pestle/scenarios"
 )
 
 // A message's way through a cluster: each broker's disk is told until its own
@@ -28,7 +26,7 @@ func TestStoryInACluster(t *testing.T) {
 		{"11 0.000000014 broker-2 event told 300 bytes producer-1-4", true, 1},
 		{"12 0.000000014 broker-3 event told 40 bytes", false, 0},
 	}
-	story := NewStory(scenarios.Plan{}, "producer-1-4")
+	story := NewStory("producer-1-4")
 	for _, l := range log {
 		if got := story.Line(l.line); got != l.about {
 			t.Errorf("%q: part of the story %v, want %v", l.line, got, l.about)
@@ -65,7 +63,7 @@ func TestStoryOfOneMessage(t *testing.T) {
 		{"17 1.100000000 broker-1 start 2", true, 0},
 		{"no line of a log", false, 0},
 	}
-	story := NewStory(scenarios.Plan{}, "producer-1-4")
+	story := NewStory("producer-1-4")
 	for _, l := range log {
 		if got := story.Line(l.line); got != l.about {
 			t.Errorf("%q: part of the story %v, want %v", l.line, got, l.about)

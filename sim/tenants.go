@@ -16,12 +16,13 @@ import (
 // The gap doubles each time: rare points are always met, and usual ones a few times.
 const firstGap = 50 * millisecond
 
-// tenants is the process of all tenants. No fault is meant for it or its links, and it has no
-// history: the checker hears only of what it finds wrong.
+// tenants is the process of all tenants. No fault is meant for it, and it has no history: the
+// checker hears only of what it finds wrong.
 type tenants struct {
 	*process
 	all     []*resident
 	resting bool
+	rested  int64 // when they began to, last
 }
 
 // resident is a tenant, and when it acts.
@@ -70,7 +71,11 @@ func (t *tenants) phase(now int64, what string) {
 	if what == history.PhaseQuietEnd || what == history.PhaseVerify {
 		t.lookAtChannels(now)
 	}
-	t.resting = what != history.PhaseChaos && what != history.PhaseQuietEnd
+	rest := what != history.PhaseChaos && what != history.PhaseQuietEnd
+	if rest && !t.resting {
+		t.rested = now
+	}
+	t.resting = rest
 	for _, r := range t.all {
 		if r.next = now + r.Pause(); t.resting {
 			r.Rest()
@@ -81,6 +86,10 @@ func (t *tenants) phase(now int64, what string) {
 	}
 	t.setTimer(now)
 }
+
+// settled reports that the brokers have had time for all that tenants asked before their last
+// rest. A drain does not wait for that.
+func (t *tenants) settled(now int64) bool { return now >= t.rested+t.plan.Phases.Recovery }
 
 // passed has those act at once who listen for a point that a broker has passed.
 func (t *tenants) passed(now int64, point step.Point) {
@@ -199,7 +208,7 @@ func (t *tenants) lookAtStored(now int64, r *resident) {
 // lookAtChannels looks at what is left when they have rested, and all brokers were well.
 func (t *tenants) lookAtChannels(now int64) {
 	b := t.witness()
-	if b == nil || len(t.active) > 0 {
+	if b == nil || len(t.active) > 0 || !t.settled(now) {
 		return
 	}
 	s := b.stats(now)

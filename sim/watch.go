@@ -145,7 +145,7 @@ func (b *broker) lookAtSurplus(now int64) {
 func (w *world) lookForStrays(now int64) {
 	for _, b := range w.brokers {
 		if !w.watch.over() && b.ready && b.core.TakesPart() {
-			if topic := b.core.Stray(); topic != "" {
+			if topic := b.core.Stray(); topic != "" && (!w.tenants.own(topic) || w.tenants.settled(now)) {
 				b.breached(now, &invariant.Breach{Name: invariant.LetGo, Detail: b.name + " still has what belongs to topic " + topic + ", which was deleted"})
 			}
 		}

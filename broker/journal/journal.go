@@ -4,7 +4,7 @@
 // touches a file, a clock or the meaning of a record.
 //
 // A journal is a run of files with sequence numbers 1, 2, 3 …, of which the
-// oldest may be gone. A file is filled with zeros when it is made, or is one
+// oldest may be gone. A file has nothing but zeros when it is made, or is one
 // that nothing needed any more and that goes on under a new number, see below.
 // It holds a file header and then batches, each at a multiple of 8 bytes:
 //

@@ -64,10 +64,11 @@ func (w *Writer) Use(file uint64, messages, bytes int64) {
 }
 
 // Miscounted names a file that is kept for another number of messages than the indexes have
-// in it, with those that are moving there, or reads that are awaited and not asked for; empty: none.
+// in it, with those that are moving there, or says that moving waits for reads that nobody has
+// asked for; empty: all is right.
 func (w *Writer) Miscounted(indexes iter.Seq2[Key, *index.Index]) string {
 	if w.compaction.reads > len(w.reads) {
-		return fmt.Sprintf("its reads: messages that move wait for %d, and %d are outstanding", w.compaction.reads, len(w.reads))
+		return fmt.Sprintf("the reads for messages that move: it waits for %d, and has asked for %d", w.compaction.reads, len(w.reads))
 	}
 	in := map[uint64]int64{}
 	for _, l := range indexes {

@@ -98,7 +98,7 @@ func (r Record) page(list []bugs.Bug) string {
 			if x.Broken > 0 {
 				why += fmt.Sprintf(" %d of %d runs broke down, which counts for nothing.", x.Broken, x.Runs)
 			}
-			fmt.Fprintf(&missed, "| `%s` | %s | %s |\n", b.Name, b.Does, strings.TrimSpace(why))
+			fmt.Fprintf(&missed, "| `%s` | %s | %s | %d runs, %.0f s |\n", b.Name, b.Does, strings.TrimSpace(why), x.Runs, time.Duration(x.CPU).Seconds())
 		}
 		if b.Effect != bugs.Harmful {
 			continue
@@ -138,8 +138,8 @@ The newest figures are of %s, %s, with `+"`%s`"+`. Those of bugs that were left 
 %s
 ## Missed
 
-| bug | what it does | why |
-|---|---|---|
+| bug | what it does | why | looked for |
+|---|---|---|---|
 %s
 %s
 ## Harmless changes

@@ -12,7 +12,12 @@ import (
 func (s *search) plain(ctx context.Context) {
 	s.edit(ctx, func(p *scenarios.Plan) { p.Features = nil }) // their names: what is left of them are numbers
 	s.flatNetwork(ctx)
-	s.edit(ctx, func(p *scenarios.Plan) { p.Target.Knobs = nil })
+	s.edit(ctx, func(p *scenarios.Plan) {
+		p.Target.Knobs = nil
+		for i := range p.Workload.Producers {
+			p.Workload.Producers[i].Largest = 0 // or what they send to be refused would be taken
+		}
+	})
 	s.plainWorkload(ctx)
 	for i := range s.best.plan.Faults {
 		s.plainFault(ctx, i)

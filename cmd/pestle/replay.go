@@ -93,7 +93,7 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	o := campaign.Options{
 		World: recorded.World, Noise: recorded.Noise, Dir: f.out, Command: "pestle replay " + page.Quoted(run), Until: until,
 	}
-	o.Log = lookInside(cmd.OutOrStdout(), plan, f)
+	o.Log = lookInside(cmd.OutOrStdout(), f)
 	worst, n := reports.Passed, 0
 	var failed, judged int64
 	for n < f.times && cmd.Context().Err() == nil {
@@ -124,10 +124,10 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 
 // lookInside prints what --log or --message ask for; nil when they are not
 // given.
-func lookInside(out io.Writer, plan scenarios.Plan, f replayFlags) func(string) {
+func lookInside(out io.Writer, f replayFlags) func(string) {
 	switch {
 	case f.message != "":
-		story := sim.NewStory(plan, f.message)
+		story := sim.NewStory(f.message)
 		return func(line string) {
 			if story.Line(line) {
 				fmt.Fprintln(out, line)

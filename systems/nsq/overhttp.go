@@ -2,7 +2,6 @@ package nsq
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -27,7 +26,7 @@ import (
 type publisher struct {
 	*adapter.Links
 	brokers []workload.Broker
-	largest int64 // message that they take, in bytes
+	largest int64 // message that they take, in bytes; 0: it is not known
 	turn    atomic.Int64
 	calls   atomic.Int64
 
@@ -42,7 +41,7 @@ const (
 )
 
 func openPublisher(config workload.ClientConfig, report func(workload.Event)) workload.Client {
-	p := &publisher{Links: adapter.NewLinks(report), brokers: config.Brokers, largest: cmp.Or(config.Largest, 1<<20)}
+	p := &publisher{Links: adapter.NewLinks(report), brokers: config.Brokers, largest: config.Largest}
 	return adapter.NewProducer(report, p.publish)
 }
 
@@ -51,7 +50,7 @@ func (p *publisher) publish(ctx context.Context, e workload.Effect) ([]string, e
 	to := p.brokers[int(turn)%len(p.brokers)]
 	if n := p.calls.Add(1); n%hangEvery == 0 {
 		p.hang(ctx, to.Address, e.Topic)
-	} else if n%pipeEvery == 0 {
+	} else if n%pipeEvery == 0 && p.largest > 0 {
 		p.pipe(ctx, to.Address, e.Topic)
 	}
 	err := post(ctx, to.Address, e)
