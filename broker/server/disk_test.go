@@ -301,8 +301,7 @@ func TestFilesOfAStreamAreOnlyReserved(t *testing.T) {
 				}
 			})
 			stop := make(chan struct{})
-			defer close(stop)
-			defer d.Close()
+			defer func() { close(stop); _ = d.Close() }()
 			go d.Change(d.Changes, stop)
 			if err := d.Create(1, size); err != nil {
 				t.Fatal(err)

@@ -12,12 +12,14 @@ import (
 	"pestle/history/random"
 )
 
+// What a tenant asks of a broker at most.
 const (
-	// MostMessages is how many a tenant publishes to one topic, and LargestBody their
-	// size in bytes at most.
-	MostMessages = 48
-	LargestBody  = 300
+	MostMessages = 48  // that it publishes to one topic
+	LargestBody  = 300 // bytes
+	MostReady    = 1   // its RDY: every broker allows that
+)
 
+const (
 	mostLinks   = 3
 	heartbeatMS = 60_000 // longer than any fault: no connection ends for its silence
 	leaseMS     = 1000
@@ -224,9 +226,6 @@ func (t *Tenant) subscribe(l *link) {
 	l.client.Ready(t.draws.Below(MostReady + 1))
 	t.flush(l)
 }
-
-// MostReady is the highest RDY that a tenant sends: every broker allows that.
-const MostReady = 1
 
 func (t *Tenant) manage(broker string) {
 	kinds := []step.RequestKind{step.ReqCreateTopic, step.ReqPause, step.ReqResume, step.ReqResume}
