@@ -50,6 +50,7 @@ func (c *Consensus) ApplyUpTo(s *Replica, index uint64) error {
 		}
 		s.note(e)
 	}
+	s.Log.Hard.Commit = max(s.Log.Hard.Commit, s.Applied) // more may be known than was noted
 	s.Log.Trim(c.Config.LogBytes, s.Applied)
 	return nil
 }
