@@ -164,8 +164,6 @@
   does: >-
     A node that replaces another one gets its vote before it has any data. Until it has caught
     up, one more failure stops all publishes.
-  missed: >-
-    Hardly reached: with a broker replaced in every seed it is found, by one in six.
 
 - name: ready-overrun
   class: delivery
@@ -239,9 +237,6 @@
   does: >-
     A publish that waits for its topic to be made shares memory with what its client sends next.
     The first messages of a new topic are stored with wrong bytes.
-  missed: >-
-    Hardly reached: a publish has to wait for its topic while its client sends more. The broker's
-    own tests find it.
 
 - name: answer-to-oldest-request
   class: protocol
@@ -420,18 +415,12 @@
   does: >-
     A node that catches up asks the same node again and again. When that one has stopped, it is
     behind until it returns, and the next failure stops the cluster.
-  missed: >-
-    Hardly reached: the node that is asked has to be replaced while another one catches up; then
-    it is found by one in 14.
 
 - name: hanging-disk-keeps-the-lead
   class: liveness
   does: >-
     A leader whose disk does not answer goes on to lead. All publishes wait as long as the disk
     does, though two other nodes are well.
-  missed: >-
-    Not judged when it was measured. With a disk of the leader that hangs for seconds in every
-    seed it is found at once.
 
 - name: pause-forgotten-at-restart
   class: delivery
@@ -450,8 +439,6 @@
   does: >-
     A second channel that is made while its topic is paused begins with what is published after
     it. What came during the pause reaches the first channel only.
-  missed: >-
-    Hardly reached: with `operators` in every seed of `swarm` it is found, by one in six.
 
 - name: emptied-channel-keeps-files
   class: memory
@@ -481,9 +468,6 @@
   does: >-
     An ephemeral channel goes when the first of its consumers at a node leaves. The others are
     disconnected, and what waited for them is gone.
-  missed: >-
-    Hardly reached in 50 runs. With `ephemeral` in every seed of `swarm` it is found, by one in
-    six.
 
 - name: deferral-of-a-neighbour
   class: clock
@@ -548,9 +532,6 @@
   does: >-
     A stop closes the connections in an order that differs from run to run. No client is harmed,
     and a run cannot be repeated.
-  missed: >-
-    Hardly reached: a broker has to be stopped in order while clients are connected, and the run
-    to be one of the few that are repeated.
 
 - name: deleted-channel-keeps-files
   class: memory
@@ -583,8 +564,6 @@
   does: >-
     A FIN that comes after the message has timed out finishes it, though another consumer works
     on it by then. When that one fails, the message is gone.
-  missed: >-
-    Hardly reached: with `late-answers` in every seed of `swarm` it is found, by one in seven.
 
 - name: emptied-channel-keeps-deferrals
   class: delivery
@@ -700,9 +679,6 @@
   does: >-
     An ephemeral channel stays for two minutes after its last consumer has gone. Who comes then
     gets what was meant for nobody.
-  missed: >-
-    Not judged when it was measured. With `ephemeral` in every seed of `swarm` it is found, by
-    one in seven.
 
 - name: after-the-last-channel-all-is-kept
   class: durability
@@ -791,9 +767,6 @@
   does: >-
     A topic is deleted while a node fetches its messages for a snapshot. Nobody answers it any more,
     and it is never caught up while the leader stays: the next failure of a node stops the cluster.
-  missed: >-
-    Not reached: nobody deletes a topic while a broker catches up, since operators wait until no
-    fault is active.
 
 - name: busy-leader-turns-read-only
   class: liveness
@@ -814,9 +787,6 @@
     A channel of which everything was delivered is emptied while its last finishes are being written
     down. They cannot be applied any more: all nodes go into quarantine, and a single broker ends
     and never starts again.
-  missed: >-
-    Hardly reached: a channel has to be emptied in the few milliseconds in which finishes are on
-    their way.
 
 - name: replaced-node-keeps-its-ephemeral-channels
   class: memory
@@ -824,8 +794,8 @@
     An ephemeral channel that had consumers at a node which is replaced never goes. All that is
     published from then on is stored for it, until the disk is full.
   missed: >-
-    Hardly reached: an ephemeral channel, and a consumer of it at the very broker that is
-    replaced.
+    Hardly reached: a tenant has to listen on an ephemeral channel at the very broker that is
+    replaced, and to keep its topic until it rests.
 
 - name: lead-offered-to-a-dead-node
   class: liveness
@@ -843,9 +813,6 @@
     The leader of the metadata stands still, another one takes over, and a topic is made. When the
     old one goes on and hears of the topic's messages first, it takes the topic for deleted: what
     was acknowledged is gone, and nothing can be published to it.
-  missed: >-
-    Not reached: topics are made while no fault is active, and there is no fault of the
-    metadata's leader just then.
 
 - name: old-deferrals-forgotten-at-restart
   class: durability
@@ -897,16 +864,12 @@
   does: >-
     Who subscribes to an ephemeral channel just after its last client has left gets one that is
     about to go. The client is disconnected at once, and what was published since its OK is gone.
-  missed: >-
-    Hardly reached: a consumer has to come within milliseconds after the last one has left.
 
 - name: message-before-its-subscription
   class: protocol
   does: >-
     A client that publishes and then subscribes over one connection, without waiting for answers,
     can get its first messages before the OK to both.
-  missed: >-
-    Not reached: clients publish over one connection and listen on another.
 
 - name: waiting-message-keeps-later-places
   class: memory
@@ -928,8 +891,6 @@
   does: >-
     An HTTP publish that is too large and does not say its length before is not refused: it is cut
     at the limit, stored and answered OK.
-  missed: >-
-    Not reached: `over-http` sends nothing that is too large.
 
 - name: timers-follow-the-wall-clock
   class: clock
@@ -937,8 +898,6 @@
   does: >-
     All timers of a broker go by the wall clock. When that is set ahead, deliveries time out and
     clients are disconnected; when it is set back, nothing is due until it has caught up.
-  missed: >-
-    Not reached: the scenarios that are run with real processes set no clock.
 
 - name: http-uploads-stay-counted
   class: liveness
@@ -948,7 +907,8 @@
     large publishes are taken one at a time, and none any more once a client has broken off an
     upload.
   missed: >-
-    Not reached: the messages of `over-http` are small.
+    Not reached: `over-http` uploads far less than 64 MiB in pieces of that size in one life of a
+    broker.
 
 - name: deferred-in-backlog-never-delivered
   class: delivery
@@ -986,17 +946,13 @@
     A node that loses the lead while it reads a page waits for that page for ever. When it leads
     again, the channel delivers nothing.
   missed: >-
-    Not reached in one minute: the lead has to go during one read, and to return. A test of
-    `broker/core` finds it.
+    Hardly reached: the lead has to go during one read. A test of `broker/core` finds it.
 
 - name: old-backlog-stops-compaction
   class: liveness
   does: >-
     Nothing is moved any more once a page was read for a move. A few old messages keep all later
     files, and the disk fills.
-  missed: >-
-    Not seen in one minute: few messages wait so long that they are moved from a page. A test of
-    `broker/core` finds it.
 
 - name: read-pages-stay-in-memory
   class: memory
