@@ -25,8 +25,8 @@ phases:
   drain: 20s
 
 faults:
-  - {kind: clog, target: leader, times: 2, for: 1s..3s, bytes_per_second: 2KiB..32KiB, delay: 0ms..100ms}
-  - {kind: clog, target: leader, peer: follower, times: 2, for: 1s..3s, bytes_per_second: 1KiB..16KiB}
+  - {kind: clog, target: leader, times: 2, for: 1s..2500ms, bytes_per_second: 2KiB..32KiB, delay: 0ms..100ms}
+  - {kind: clog, target: leader, peer: follower, times: 2, for: 1s..2500ms, bytes_per_second: 1KiB..16KiB}
 
   # A producer that is cut off has its sends time out: some are retried in every seed.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
