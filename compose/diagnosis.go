@@ -71,7 +71,7 @@ func (h *Host) examine(ctx context.Context, d *Diagnosis) error {
 		return err
 	}
 	trial := &pod{Process: scenarios.Process{Name: "trial", Number: 1}}
-	if trial.address, err = assign(h.project.subnet, 0); err != nil {
+	if trial.address, err = h.project.subnet.Pod(0); err != nil {
 		return err
 	}
 	h.pods = append(h.pods, trial)

@@ -218,7 +218,7 @@ func (h *Host) makeVolumes(ctx context.Context) error {
 // makePods gives every process its address and makes its containers.
 func (h *Host) makePods(ctx context.Context) error {
 	for n, process := range h.layout.Processes {
-		address, err := assign(h.project.subnet, n)
+		address, err := h.project.subnet.Pod(n)
 		if err != nil {
 			return err
 		}

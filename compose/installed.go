@@ -56,8 +56,10 @@ func (h *Host) prepareInstalled(ctx context.Context, site driver.Site) error {
 	if err != nil {
 		return err
 	}
-	if len(companions) > 0 {
-		return fmt.Errorf("%s needs %s beside its nodes, which the Docker world does not start; run it with --world process", h.layout.Plan.Target.Kind, companions[0].Name)
+	for _, c := range companions {
+		if c.Of == "" {
+			return fmt.Errorf("%s needs %s beside its nodes, which the Docker world does not start; run it with --world process", h.layout.Plan.Target.Kind, c.Name)
+		}
 	}
 	if os.Geteuid() != 0 {
 		return nil // all of it is that user's

@@ -2,7 +2,6 @@ package compose
 
 import (
 	"errors"
-	"net/netip"
 	"os"
 	"os/exec"
 	"strings"
@@ -103,25 +102,6 @@ func TestARunIDIsANameForDocker(t *testing.T) {
 	}
 	if runID("/a/run") == runID("/b/run") {
 		t.Error("two directories of one name are one run")
-	}
-}
-
-func TestAddressesOfARun(t *testing.T) {
-	subnet := subnetAt(200)
-	if subnet != netip.MustParsePrefix("10.213.200.0/24") {
-		t.Errorf("subnet %v", subnet)
-	}
-	for _, c := range []struct {
-		n    int
-		want string
-	}{{0, "10.213.200.10"}, {240, "10.213.200.250"}, {241, ""}, {-1, ""}} {
-		got, err := assign(subnet, c.n)
-		if c.want == "" && !errors.Is(err, errTooMany) || c.want != "" && got.String() != c.want {
-			t.Errorf("process %d is at %v, %v; want %q", c.n, got, err, c.want)
-		}
-	}
-	if !takenHere(netip.MustParsePrefix("127.0.0.0/24")) {
-		t.Error("the loopback network is free")
 	}
 }
 

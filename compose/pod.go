@@ -47,7 +47,7 @@ type project struct {
 	labels  map[string]string
 	image   string
 	network string
-	subnet  netip.Prefix
+	subnet  agent.Subnet
 	user    string // uid:gid of the processes
 }
 
@@ -83,7 +83,7 @@ func (p *project) makePod(ctx context.Context, pod *pod, command systems.Command
 // startAgent makes the agent's container, starts it and waits for its report.
 func (p *project) startAgent(ctx context.Context, pod *pod) error {
 	config := &container.Config{
-		Image: p.image, Cmd: []string{"agent", "--subnet=" + p.subnet.String(), "--gateway=" + hostAt(p.subnet, gateway).String()}, User: "0:0", Hostname: pod.Name, Labels: p.labels,
+		Image: p.image, Cmd: p.subnet.Command(), User: "0:0", Hostname: pod.Name, Labels: p.labels,
 		OpenStdin: true, StdinOnce: true, AttachStdin: true, AttachStdout: true, AttachStderr: true,
 	}
 	host := p.hardened(container.HostConfig{

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"pestle/faults"
-	"pestle/faults/agent"
 )
 
 // cutPower freezes the broker's disk with what it had synced, makes the pod
@@ -50,7 +49,7 @@ func (h *Host) power(p *pod) func(context.Context) error {
 	}
 	delete(h.powerless, p.Name)
 	return func(ctx context.Context) error {
-		if _, err := p.agent.Call(ctx, agent.Request{Op: agent.Lift, Ref: ref << 8}); err != nil {
+		if _, err := h.calm(ctx, faults.Fault{Ref: ref, Kind: faults.PowerLoss, Target: p.Name}); err != nil {
 			return fmt.Errorf("end the silence after the power loss of %s: %w", p.Name, err)
 		}
 		return nil

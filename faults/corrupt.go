@@ -19,7 +19,7 @@ func corrupt() Spec {
 			{Name: "peer", Unit: NoNumber, Is: "the broker at the other end; without it, every other one", Optional: true},
 			{Name: "rate", Unit: InPermille, Is: "packets in which a bit turns", Min: 1, Max: 1000},
 		},
-		Worlds: simAndDocker(),
+		Worlds: everyWorld(),
 		Roles:  brokersOnly(),
 
 		Cluster: true,

@@ -15,7 +15,7 @@ func jam() Spec {
 		Params: []Param{
 			{Name: "peer", Unit: NoNumber, Is: "the process at the other end; without it, every other one", Optional: true},
 		},
-		Worlds: simAndDocker(),
+		Worlds: everyWorld(),
 		Roles:  everyRole(),
 	}
 }

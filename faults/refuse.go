@@ -16,7 +16,7 @@ func refuse() Spec {
 		Params: []Param{
 			{Name: "peer", Unit: NoNumber, Is: "the process at the other end; without it, every other one", Optional: true},
 		},
-		Worlds: simAndDocker(),
+		Worlds: everyWorld(),
 		Roles:  brokersOnly(),
 	}
 }

@@ -18,7 +18,7 @@ func reorder() Spec {
 			{Name: "rate", Unit: InPermille, Is: "packets that come later", Min: 1, Max: 1000},
 			{Name: "delay", Unit: InNanoseconds, Is: "by how much", Min: microsecond, Max: minute},
 		},
-		Worlds: simAndDocker(),
+		Worlds: everyWorld(),
 		Roles:  everyRole(),
 	}
 }

@@ -4,7 +4,7 @@
 # believed though it was corrupted.
 name: bad-links
 about: Frames between brokers are corrupted, doubled and overtaken.
-worlds: [sim, docker]
+worlds: [sim, process, docker]
 target: {kind: pestle, nodes: 3}
 
 workload:

@@ -3,7 +3,7 @@
 # ever, each unseen by some, and to have the bridge acknowledge to both halves.
 name: bridge
 about: Two halves of the brokers reach each other through one of them only.
-worlds: [sim, docker]
+worlds: [sim, process, docker]
 target: {kind: pestle, nodes: [3, 5]}
 
 workload:

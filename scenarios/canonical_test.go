@@ -4,10 +4,8 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -189,8 +187,8 @@ func TestWrongPlansOfSim(t *testing.T) {
 func TestRunsIn(t *testing.T) {
 	light := firstLight(t)
 	swarm := expand(t, load(t, "swarm.yaml"), 1)
-	not := slices.IndexFunc(swarm.Faults, func(f faults.Fault) bool { return faultRunsIn(WorldProcess, swarm.Target, f.Kind) != nil })
 	change := func(p Plan, do func(*Plan)) Plan { do(&p); return p }
+	only := func(p Plan, k faults.Kind) Plan { p.Faults = []faults.Fault{{Ref: 1, Kind: k}}; return p }
 	for _, c := range []struct {
 		name  string
 		plan  Plan
@@ -200,7 +198,10 @@ func TestRunsIn(t *testing.T) {
 		{"first-light", light, WorldSim, ""},
 		{"first-light", light, WorldProcess, ""},
 		{"swarm", swarm, WorldSim, ""},
-		{"swarm", swarm, WorldProcess, fmt.Sprintf("fault %d of the plan: the world process cannot carry out a %s", not+1, swarm.Faults[not].Kind)},
+		{"a slow processor", only(light, faults.CPUSlow), WorldProcess, "fault 1 of the plan: the world process cannot carry out a cpu-slow"},
+		{"lost packets", only(light, faults.Loss), WorldProcess, ""},
+		{"… before a cluster that runs", change(only(light, faults.Loss), func(p *Plan) { p.Target.Running = []target.Node{{}} }), WorldProcess,
+			"fault 1 of the plan: the proxy before the brokers of target.running sees no packets, and cannot carry out a loss"},
 		{"swarm", swarm, WorldDocker, ""},
 		{"network", change(swarm, func(p *Plan) { p.Faults = nil }), WorldProcess, "target of the plan: the world process takes the network as it is"},
 		{"knobs", change(light, func(p *Plan) { p.Target.Knobs = &Knobs{FileSize: 1 << 20, Cache: 1 << 20} }), WorldProcess, ""},

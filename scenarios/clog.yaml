@@ -4,7 +4,7 @@
 # term, and queues without bound.
 name: clog
 about: The links of the leader carry a few kilobytes per second.
-worlds: [sim, docker]
+worlds: [sim, process, docker]
 target: {kind: pestle, nodes: [3, 5]}
 
 workload:

@@ -4,7 +4,7 @@
 # successor never had.
 name: isolate-leader
 about: The leader is cut off from the brokers, or from everybody.
-worlds: [sim, docker]
+worlds: [sim, process, docker]
 target: {kind: pestle, nodes: [3, 5]}
 
 workload:

@@ -4,7 +4,7 @@
 # taken for news, and a publish that was given up stored a second time.
 name: jammed-leader
 about: Traffic of the leader is held and comes in bursts.
-worlds: [sim, docker]
+worlds: [sim, process, docker]
 target: {kind: pestle, nodes: 3}
 
 workload:

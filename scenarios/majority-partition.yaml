@@ -4,7 +4,7 @@
 # the others when they come back.
 name: majority-partition
 about: The brokers are split, the leader in the majority.
-worlds: [sim, docker]
+worlds: [sim, process, docker]
 target: {kind: pestle, nodes: [3, 5]}
 
 workload:

@@ -5,7 +5,7 @@
 # lets its clients wait: their publishes are unknown.
 name: minority-partition
 about: The brokers are split, the leader in the minority, and clients on both sides.
-worlds: [sim, docker]
+worlds: [sim, process, docker]
 target: {kind: pestle, nodes: [3, 5]}
 
 workload:

@@ -4,7 +4,7 @@
 # depose one leader after the other.
 name: one-way-cut
 about: What one broker sends arrives nowhere, while it hears the others.
-worlds: [sim, docker]
+worlds: [sim, process, docker]
 target: {kind: pestle, nodes: [3, 5]}
 
 workload:

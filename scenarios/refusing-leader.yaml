@@ -4,7 +4,7 @@
 # are answered with a no instead of with nothing.
 name: refusing-leader
 about: The leader is behind a firewall that rejects.
-worlds: [sim, docker]
+worlds: [sim, process, docker]
 target: {kind: pestle, nodes: 3}
 
 workload:

@@ -4,7 +4,7 @@
 # majorities that disagree.
 name: ring
 about: Five brokers stand in a circle and reach their neighbours only.
-worlds: [sim, docker]
+worlds: [sim, process, docker]
 target: {kind: pestle, nodes: 5}
 
 workload:

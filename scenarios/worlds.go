@@ -89,8 +89,11 @@ func clientRunsIn(world, client string) error {
 
 func faultRunsIn(world string, t Target, kind faults.Kind) error {
 	spec, _ := faults.Find(kind) // it is known: checked before
-	if !spec.In(world) && !(len(t.Running) > 0 && spec.ByProxy()) {
+	switch {
+	case !spec.In(world):
 		return fmt.Errorf("the world %s cannot carry out a %s", world, kind)
+	case len(t.Running) > 0 && spec.Class == faults.OfNetwork && !spec.ByProxy():
+		return fmt.Errorf("the proxy before the brokers of target.running sees no packets, and cannot carry out a %s", kind)
 	}
 	return nil
 }

@@ -14,11 +14,11 @@ package systems
 import (
 	"context"
 	"errors"
-	"net"
+	"net/netip"
 	"path"
-	"strconv"
 
 	"pestle/checker"
+	"pestle/faults/agent"
 	"pestle/history"
 	"pestle/workload"
 )
@@ -96,15 +96,21 @@ type Command struct{ Args, Env []string }
 // Companion is a process beside the nodes; its log has its name.
 type Companion struct {
 	Name string
+	// Of is the node in whose network it lives, and which would start it as a daemon if it
+	// were not there: in a container it is left to that. "": it is where the harness is.
+	Of string
 	Command
 }
 
-// Beside returns an address for a companion of the first node, which has tcp for its
-// clients. The first is 0; there are five.
+// Beside returns an address for a companion that is where the harness is, from the one that
+// the first node has for its clients. The first is 0; there are five.
 func Beside(tcp string, n int) string {
-	host, port, _ := net.SplitHostPort(tcp) // it was made by JoinHostPort
-	number, _ := strconv.Atoi(port)
-	return net.JoinHostPort(host, strconv.Itoa(number+5+n))
+	at, _ := netip.ParseAddrPort(tcp) // a host has made it
+	host := at.Addr()
+	if !host.IsLoopback() {
+		host = agent.SubnetOf(host).Gateway()
+	}
+	return netip.AddrPortFrom(host, at.Port()+5+uint16(n)).String()
 }
 
 // Node is one broker of the system under test.

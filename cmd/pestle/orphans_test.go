@@ -2,9 +2,12 @@ package main
 
 import (
 	"bytes"
+	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"testing"
 	"time"
 )
@@ -35,6 +38,43 @@ func TestKilledHarnessLeavesNoProcess(t *testing.T) {
 			until(t, "no child is left", func() bool { return len(mentioning(t, dir)) == 0 })
 		})
 	}
+}
+
+// Its network goes with it as well, and the agents that own it.
+func TestKilledHarnessLeavesNoNetwork(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("network namespaces take root")
+	}
+	dir := filepath.Join(t.TempDir(), "run")
+	harness := exec.Command("pestle", "run", "isolate-leader", "--world", "process", "--out", dir)
+	if err := harness.Start(); err != nil {
+		t.Fatal(err)
+	}
+	var third string // number of its subnet
+	until(t, "a broker runs", func() bool {
+		for _, pid := range mentioning(t, dir) {
+			line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid)) // it may have ended
+			if found := regexp.MustCompile(`=10\.213\.(\d+)\.`).FindSubmatch(line); found != nil {
+				third = string(found[1])
+			}
+		}
+		return third != ""
+	})
+	there := func() (device, agents bool) {
+		_, err := net.InterfaceByName("pestle" + third)
+		return err == nil, len(mentioning(t, "--subnet=10.213."+third+".0/24")) > 0
+	}
+	if device, agents := there(); !device || !agents {
+		t.Errorf("while it runs it has a device: %t, agents: %t", device, agents)
+	}
+	if err := harness.Process.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	_ = harness.Wait() // it was killed
+	until(t, "nothing is left", func() bool {
+		device, agents := there()
+		return !device && !agents
+	})
 }
 
 // patience bounds a wait for something that must happen.

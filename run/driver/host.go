@@ -114,3 +114,11 @@ type Actuation struct {
 
 // Link is a process, or two: what is between them.
 type Link struct{ Process, Peer string }
+
+// Links returns pairs of a process and its peer as links.
+func Links(pairs [][2]string) (links []Link) {
+	for _, p := range pairs {
+		links = append(links, Link{p[0], p[1]})
+	}
+	return links
+}

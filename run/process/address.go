@@ -2,12 +2,11 @@ package process
 
 import (
 	"fmt"
-	"os"
 
 	"pestle/systems"
 )
 
-// The ports of broker 1 on the run's own loopback address: NSQ's usual ones,
+// The ports of broker 1: NSQ's usual ones,
 // and one for the other brokers. Those of broker 2 are portStep further, and so
 // on. They are below the range that outgoing connections take theirs from.
 const (
@@ -24,9 +23,8 @@ func loopback(pid int) string {
 	return fmt.Sprintf("127.%d.%d.%d", 64+pid>>16&63, pid>>8&255, pid&255)
 }
 
-// endpointsOf returns the addresses of the run's broker n, from 1.
-func endpointsOf(n int) systems.Endpoints {
-	host, step := loopback(os.Getpid()), (n-1)*portStep
-	at := func(port int) string { return fmt.Sprintf("%s:%d", host, port+step) }
+// endpointsOf returns the addresses of the run's broker n, from 1, on its host.
+func endpointsOf(host string, n int) systems.Endpoints {
+	at := func(port int) string { return fmt.Sprintf("%s:%d", host, port+(n-1)*portStep) }
 	return systems.Endpoints{Call: at(httpPort), TCP: at(tcpPort), HTTP: at(httpPort), Peer: at(peerPort)}
 }

@@ -16,6 +16,7 @@ import (
 type child struct {
 	systems.Command        // the same at every start
 	name            string //
+	pod             string // the process in whose network it lives
 	log             string // file of its output
 	companion       bool   // of the system under test; no process of the plan
 	dark            bool   // its power is being cut
@@ -55,7 +56,7 @@ func (n *nursery) do(what func() error) error {
 
 // start begins a new incarnation of c, for which the caller has to wait. Its
 // output is appended to its log.
-func (n *nursery) start(c *child) (*exec.Cmd, error) {
+func (n *nursery) start(c *child, at *bridge) (*exec.Cmd, error) {
 	if c.process != nil {
 		return nil, fmt.Errorf("start %s: it is running already (pid %d)", c.name, c.process.Pid)
 	}
@@ -74,7 +75,7 @@ func (n *nursery) start(c *child) (*exec.Cmd, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", c.name, err)
 	}
-	if err := n.do(cmd.Start); err != nil {
+	if err := n.do(func() error { return at.within(c.pod, cmd.Start) }); err != nil {
 		return nil, fmt.Errorf("start %s: %w", c.name, err)
 	}
 	c.process, c.stdin = cmd.Process, stdin

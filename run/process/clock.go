@@ -1,6 +1,8 @@
 package process
 
 import (
+	"errors"
+
 	"pestle/faults"
 	"pestle/faults/clock/vdso"
 	"pestle/run/driver"
@@ -12,21 +14,26 @@ type missetting struct {
 	of   *child
 }
 
-func (m missetting) impose(f faults.Fault, _ uint64) error {
-	return m.of.clocks.Impose(f, m.host.pid(m.of))
-}
-
-func (m missetting) lift(f faults.Fault) error {
-	_, err := m.of.clocks.Lift(f.Ref, m.host.pid(m.of))
-	return err
-}
-
-func (m missetting) met(f faults.Fault) (on []driver.Link, evidence string, err error) {
-	felt, err := m.of.clocks.Follow(m.host.pid(m.of))
-	if felt {
-		on = []driver.Link{{Process: f.Target}}
+func (m missetting) impose(f faults.Fault, _ uint64) (effect, error) {
+	if err := m.of.clocks.Impose(f, m.host.pid(m.of)); err != nil {
+		return effect{}, err
 	}
-	return on, vdso.Evidence(felt), err
+	return m.look(f)
+}
+
+func (m missetting) look(f faults.Fault) (effect, error) {
+	felt, err := m.of.clocks.Follow(m.host.pid(m.of))
+	e := effect{evidence: vdso.Evidence(felt)}
+	if felt {
+		e.on = []driver.Link{{Process: f.Target}}
+	}
+	return e, err
+}
+
+func (m missetting) lift(f faults.Fault) (effect, error) {
+	e, unseen := m.look(f)
+	_, err := m.of.clocks.Lift(f.Ref, m.host.pid(m.of))
+	return e, errors.Join(unseen, err)
 }
 
 // pid returns that of a process of the run, or 0 while it is down.

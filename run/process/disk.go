@@ -120,28 +120,32 @@ func (v *volume) idle(idle bool) {
 	}
 }
 
-func (v *volume) impose(f faults.Fault, seed uint64) error {
+func (v *volume) impose(f faults.Fault, seed uint64) (effect, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return v.over.Impose(f, seed)
+	if err := v.over.Impose(f, seed); err != nil {
+		return effect{}, err
+	}
+	return v.look(f)
 }
 
-func (v *volume) lift(f faults.Fault) error {
-	_, err := v.disk.Lift(f.Ref)
-	return err
-}
-
-func (v *volume) met(f faults.Fault) (on []driver.Link, evidence string, err error) {
+func (v *volume) look(f faults.Fault) (e effect, _ error) {
 	for _, now := range v.disk.Faults() {
 		if now.Ref != f.Ref {
 			continue
 		}
 		if now.Bites > 0 {
-			on = append(on, driver.Link{Process: f.Target})
+			e.on = []driver.Link{{Process: f.Target}}
 		}
-		evidence = fmt.Sprintf("disk: it bit %d times", now.Bites)
+		e.evidence = fmt.Sprintf("disk: it bit %d times", now.Bites)
 	}
-	return on, evidence, nil
+	return e, nil
+}
+
+func (v *volume) lift(f faults.Fault) (effect, error) {
+	e, _ := v.look(f)
+	_, err := v.disk.Lift(f.Ref)
+	return e, err
 }
 
 // run runs a program of the system among the children, and waits for its end.

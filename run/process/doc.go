@@ -7,7 +7,8 @@
 //
 // Every run has a loopback address of its own (127.x.y.z, from the process
 // id), so concurrent runs never meet, a port is never stolen by an outgoing
-// connection, and a client never connects to itself while a broker is down.
+// connection, and a client never connects to itself while a broker is down. With
+// faults of the network in its plan, each process has a network namespace instead.
 //
 //	host := process.NewHost(os.Args[0])
 //	outcome, err := driver.Run(ctx, driver.Options{Plan: plan, Dir: dir, Host: host, Sink: check.Observe})

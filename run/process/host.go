@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"pestle/faults"
+	"pestle/faults/agent"
 	"pestle/faults/clock/vdso"
 	"pestle/faults/disk"
 	"pestle/faults/proxy"
@@ -35,13 +36,17 @@ type Host struct {
 
 	lent  map[string]*lent // brokers that ran before this run, by name
 	proxy *proxy.Proxy     // between these and the clients
-	deeds sync.WaitGroup   // what is being done to them
+	deeds sync.WaitGroup   // what is being done in the background
 	owing sync.Mutex
 	payer *payer // nil: nothing was owed yet
 
-	watches driver.Watches // of faults that the proxy carries out
+	watches driver.Watches // of faults that last
 	ctx     context.Context
 	cancel  context.CancelFunc
+
+	bridge    *bridge       // nil: all processes are on the loopback device
+	network   agent.Network // their namespaces at the bridge
+	noNetwork error         // why there is none here
 
 	volumes    map[string]*volume // of brokers that have one of their own
 	noPower    error              // why no power can be lost here
@@ -75,6 +80,10 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 	if err != nil {
 		return err
 	}
+	h.nursery = newNursery()
+	if err := h.makeNetwork(ctx); err != nil {
+		return err
+	}
 	for _, p := range l.Processes {
 		if h.lent[p.Name] != nil {
 			continue
@@ -99,10 +108,10 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 			return fmt.Errorf("make the stop-faults command: %w", err)
 		}
 	}
-	h.nursery = newNursery()
 	h.makeVolumes()
 	for _, c := range companions {
-		h.add(c.Name, c.Command).companion = true
+		child := h.add(c.Name, c.Command)
+		child.companion, child.pod = true, c.Of
 		if err := h.Start(c.Name); err != nil {
 			return err
 		}
@@ -142,7 +151,7 @@ func (h *Host) makeVolumes() {
 }
 
 func (h *Host) add(name string, command systems.Command) *child {
-	c := &child{name: name, Command: command, log: h.logOf(name)}
+	c := &child{name: name, pod: name, Command: command, log: h.logOf(name)}
 	h.children[name] = c
 	return c
 }
@@ -152,7 +161,12 @@ func (h *Host) Address(broker int) systems.Endpoints {
 	if b := h.lent[scenarios.BrokerName(broker)]; b != nil {
 		return systems.Endpoints{Call: b.HTTP, TCP: b.Address, HTTP: b.HTTP}
 	}
-	return endpointsOf(broker)
+	for _, pod := range h.network {
+		if pod.Name == scenarios.BrokerName(broker) {
+			return endpointsOf(pod.Address.String(), broker)
+		}
+	}
+	return endpointsOf(loopback(os.Getpid()), broker)
 }
 
 func (h *Host) dataDir(broker string) string { return filepath.Join(h.layout.Dir, "data", broker) }
@@ -167,7 +181,7 @@ func (h *Host) Start(process string) error {
 	defer h.mu.Unlock()
 	c := h.children[process]
 	h.volumes[process].idle(false)
-	cmd, err := h.nursery.start(c)
+	cmd, err := h.nursery.start(c, h.bridge)
 	if err != nil {
 		return err
 	}
@@ -291,11 +305,15 @@ func (h *Host) LoseData(broker string) error {
 }
 
 // Can implements driver.Host. Beside signals this world has a broker's clock, its disk
-// and its power and, before brokers that run already, a proxy.
+// and its power, and the network or, before brokers that run already, a proxy.
 func (h *Host) Can(f faults.Fault) (why string) {
 	switch spec, _ := faults.Find(f.Kind); {
 	case len(h.lent) > 0 && spec.ByProxy():
 		return ""
+	case spec.Class == faults.OfNetwork && h.noNetwork != nil:
+		return "a process has no network of its own that could fail, which takes root: " + h.noNetwork.Error()
+	case spec.Class == faults.OfNetwork && len(h.lent) == 0:
+		return h.network.Can(f)
 	case spec.Class == faults.OfClock:
 		if err := vdso.Can(); err != nil {
 			return err.Error()
@@ -305,7 +323,7 @@ func (h *Host) Can(f faults.Fault) (why string) {
 	case f.Kind == faults.PowerLoss && h.noPower != nil:
 		return "a broker has no disk of its own whose power could be lost, which takes root and loop devices: " + h.noPower.Error()
 	case f.Kind != faults.PowerLoss && !disk.Does(f.Kind):
-		return fmt.Sprintf("the processes of one machine share its network: no %s hits one of them alone", f.Kind)
+		return fmt.Sprintf("the world of processes has no %s", f.Kind)
 	}
 	return ""
 }
@@ -365,6 +383,7 @@ func (h *Host) Close() error {
 	for _, v := range h.volumes {
 		errs = append(errs, h.nursery.uncover(v))
 	}
+	errs = append(errs, h.bridge.close())
 	h.nursery.close()
 	h.nursery = nil
 	return errors.Join(errs...)

@@ -342,7 +342,7 @@ func TestRunningNsqdIsNotStarted(t *testing.T) {
 func TestAddressesDiffer(t *testing.T) {
 	var all []string
 	for n := 1; n <= 5; n++ {
-		a := endpointsOf(n)
+		a := endpointsOf(loopback(1), n)
 		if a.Call != a.HTTP {
 			t.Errorf("broker %d is called at %s and listens at %s", n, a.Call, a.HTTP)
 		}

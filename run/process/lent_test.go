@@ -30,6 +30,9 @@ func TestMain(m *testing.M) {
 	if len(os.Args) == 2 && os.Args[1] == "pay-debts" {
 		fail(PayDebts(os.Stdin))
 	}
+	if len(os.Args) > 2 && os.Args[1] == "agent" {
+		fail(asAgent(os.Args[2]))
+	}
 	os.Exit(m.Run())
 }
 

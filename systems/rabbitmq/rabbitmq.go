@@ -197,23 +197,24 @@ func prepare(at systems.Site, plugins string, listeners func(systems.Node) strin
 // nameOf is what Erlang calls a node.
 func nameOf(n systems.Node) string { return n.Name + "@" + hostOf(n) }
 
-// Companions implements systems.System: without an epmd of the run's own, the first
-// node would leave one behind here. Elsewhere each starts its own, which ends with its
-// container.
-func (s *System) Companions(at systems.Site) ([]systems.Companion, error) {
-	first := at.Nodes[0]
-	if !net.ParseIP(hostOf(first)).IsLoopback() {
-		return nil, nil
-	}
+// Companions implements systems.System: an epmd for each address, or a node would leave one
+// behind.
+func (s *System) Companions(at systems.Site) (list []systems.Companion, err error) {
 	root, _, err := s.release()
 	if err != nil {
 		return nil, err
 	}
-	host, port := mapper(first, at)
-	return []systems.Companion{{Name: "epmd", Command: systems.Command{
-		Args: []string{filepath.Join(root, erlang, "bin/epmd"), "-address", host, "-port", port},
-		Env:  environment(root, first, at),
-	}}}, nil
+	for _, n := range at.Nodes {
+		if n.Number > 1 && hostOf(n) == hostOf(at.Nodes[0]) {
+			continue
+		}
+		host, port := mapper(n, at)
+		list = append(list, systems.Companion{Name: fmt.Sprint("epmd-", n.Number), Of: n.Name, Command: systems.Command{
+			Args: []string{filepath.Join(root, erlang, "bin/epmd"), "-address", host, "-port", port},
+			Env:  environment(root, n, at),
+		}})
+	}
+	return list, nil
 }
 
 // Command implements systems.System.

@@ -37,7 +37,7 @@ func (System) Prepare(_ context.Context, at systems.Site) error {
 		return nil
 	}
 	host, port := place(at.Nodes[0].TCP)
-	own, ownPort := place(at.Nodes[0].Peer)
+	own, ownPort := place(systems.Beside(at.Nodes[0].TCP, 0))
 	watch := fmt.Sprintf("bind %s\nport %s\nsentinel monitor pestle %s %s 1\n", own, ownPort, host, port)
 	failed := os.WriteFile(configOf(at.Nodes[0], at), nil, 0o644)
 	for _, n := range at.Nodes[1:] {

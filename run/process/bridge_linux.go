@@ -1,0 +1,143 @@
+package process
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"syscall"
+
+	"github.com/vishvananda/netlink"
+	"github.com/vishvananda/netns"
+
+	"pestle/faults/agent"
+)
+
+// bridge joins the network namespaces of a run's processes with each other, and with this
+// machine at the gateway's address. No namespace has a name, and the bridge is in one of its
+// own: the kernel takes all of it away with the harness, however that ends.
+type bridge struct {
+	nursery *nursery
+	subnet  agent.Subnet
+	device  *netlink.Bridge
+	uplink  netlink.Link // this machine's end
+
+	home, own netns.NsHandle
+	pods      map[string]netns.NsHandle // by process
+}
+
+func (n *nursery) makeBridge() (*bridge, error) {
+	b := &bridge{nursery: n, home: netns.None(), own: netns.None(), pods: map[string]netns.NsHandle{}}
+	if err := n.do(b.make); err != nil {
+		return nil, errors.Join(err, b.close())
+	}
+	return b, nil
+}
+
+func (b *bridge) make() (err error) {
+	if b.home, err = netns.Get(); err != nil {
+		return err
+	}
+	if b.own, err = b.namespace(); err != nil {
+		return err
+	}
+	b.device = &netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: "bridge", Flags: net.FlagUp, TxQLen: -1}}
+	if err := b.in(b.own, func() error { return netlink.LinkAdd(b.device) }); err != nil {
+		return fmt.Errorf("make a bridge: %w", err)
+	}
+	for b.subnet = range agent.Subnets(byte(os.Getpid())) {
+		// The name claims the subnet: of two runs that want it one gets the device.
+		b.uplink, err = b.wire(fmt.Sprintf("pestle%d", b.subnet.Addr().As4()[2]), b.subnet.Gateway())
+		if !errors.Is(err, syscall.EEXIST) {
+			return err
+		}
+	}
+	return fmt.Errorf("all of %s is taken", agent.Range)
+}
+
+// plug makes the namespace of a process.
+func (b *bridge) plug(process string, address netip.Addr) error {
+	return b.nursery.do(func() error {
+		ns, err := b.namespace()
+		if err != nil {
+			return err
+		}
+		b.pods[process] = ns
+		return b.in(ns, func() error {
+			_, err := b.wire("eth0", address)
+			return errors.Join(err, netlink.LinkSetUp(&netlink.Device{LinkAttrs: netlink.LinkAttrs{Name: "lo"}}))
+		})
+	})
+}
+
+// wire gives the namespace of this thread a device whose other end is at the bridge.
+func (b *bridge) wire(name string, address netip.Addr) (netlink.Link, error) {
+	port := fmt.Sprintf("port%d", address.As4()[3])
+	link := netlink.NewVeth(netlink.LinkAttrs{Name: name, TxQLen: -1})
+	link.PeerName, link.PeerNamespace = port, netlink.NsFd(b.own)
+	if err := netlink.LinkAdd(link); err != nil {
+		return nil, fmt.Errorf("make a veth device: %w", err)
+	}
+	here, err := netns.Get()
+	if err != nil {
+		return link, err
+	}
+	defer here.Close()
+	other := &netlink.Device{LinkAttrs: netlink.LinkAttrs{Name: port}}
+	return link, errors.Join(
+		netlink.AddrAdd(link, &netlink.Addr{IPNet: &net.IPNet{IP: address.AsSlice(), Mask: net.CIDRMask(b.subnet.Bits(), 32)}}),
+		netlink.LinkSetUp(link),
+		visit(b.own, here, func() error { return errors.Join(netlink.LinkSetMaster(other, b.device), netlink.LinkSetUp(other)) }),
+	)
+}
+
+// namespace makes a new one, and does not stay in it.
+func (b *bridge) namespace() (netns.NsHandle, error) {
+	ns, err := netns.New()
+	if err != nil {
+		return netns.None(), fmt.Errorf("make a network namespace: %w", err)
+	}
+	return ns, netns.Set(b.home)
+}
+
+// within has the nursery's thread do something in the network of a process: what it starts
+// stays there. Without a bridge, and for anybody else, that is the network of this machine.
+func (b *bridge) within(process string, do func() error) error {
+	if b != nil {
+		if ns, ok := b.pods[process]; ok {
+			return b.in(ns, do)
+		}
+	}
+	return do()
+}
+
+func (b *bridge) in(ns netns.NsHandle, do func() error) error { return visit(ns, b.home, do) }
+
+// visit moves the calling thread, which is locked, into a namespace for a while.
+func visit(ns, back netns.NsHandle, do func() error) error {
+	if err := netns.Set(ns); err != nil {
+		return fmt.Errorf("enter a network namespace: %w", err)
+	}
+	return errors.Join(do(), netns.Set(back))
+}
+
+// close frees the subnet at once; the kernel would take its time.
+func (b *bridge) close() error {
+	if b == nil {
+		return nil
+	}
+	var errs []error
+	if b.uplink != nil {
+		errs = append(errs, netlink.LinkDel(b.uplink))
+	}
+	for _, ns := range b.pods {
+		errs = append(errs, ns.Close())
+	}
+	for _, ns := range []netns.NsHandle{b.own, b.home} {
+		if ns.IsOpen() {
+			errs = append(errs, ns.Close())
+		}
+	}
+	return errors.Join(errs...)
+}

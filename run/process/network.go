@@ -1,0 +1,127 @@
+package process
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"pestle/faults"
+	"pestle/faults/agent"
+	"pestle/run/driver"
+)
+
+// answerWithin is how long an agent may take to start, or to answer.
+const answerWithin = time.Minute
+
+func ofNetwork(f faults.Fault) bool {
+	spec, _ := faults.Find(f.Kind)
+	return spec.Class == faults.OfNetwork
+}
+
+// makeNetwork gives each process a network namespace of its own, with an agent in it, if
+// the plan has faults of the network. Where that is not allowed all stay on the loopback
+// device, and Can says why.
+func (h *Host) makeNetwork(ctx context.Context) error {
+	if len(h.lent) > 0 || !slices.ContainsFunc(h.layout.Plan.Faults, ofNetwork) {
+		return nil
+	}
+	if h.bridge, h.noNetwork = h.nursery.makeBridge(); h.noNetwork != nil {
+		return nil //nolint:nilerr // the run goes on without these faults, and is inconclusive
+	}
+	for n, p := range h.layout.Processes {
+		address, err := h.bridge.subnet.Pod(n)
+		if err != nil {
+			return err
+		}
+		if err := h.bridge.plug(p.Name, address); err != nil {
+			return fmt.Errorf("make the network of %s: %w", p.Name, err)
+		}
+		client, err := h.startAgent(p.Name)
+		if err != nil {
+			return fmt.Errorf("start the agent of %s: %w", p.Name, err)
+		}
+		h.network = append(h.network, &agent.Pod{Name: p.Name, Address: address, Agent: client})
+	}
+	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	defer cancel()
+	for _, pod := range h.network {
+		report, err := pod.Agent.Report(ctx)
+		if err != nil {
+			return fmt.Errorf("start the agent of %s: %w; see %s", pod.Name, err, h.agentLog(pod.Name))
+		}
+		pod.Abilities = report.Abilities
+	}
+	return nil
+}
+
+func (h *Host) agentLog(process string) string {
+	return filepath.Join(h.layout.Dir, "logs", process+".agent.log")
+}
+
+// startAgent starts the owner of a process's network, which lives until the host is closed.
+// One that ends before ends the run: nobody could heal what it has imposed.
+func (h *Host) startAgent(process string) (*agent.Client, error) {
+	log, err := os.Create(h.agentLog(process))
+	if err != nil {
+		return nil, err
+	}
+	cmd := exec.CommandContext(h.ctx, h.program, h.bridge.subnet.Command()...)
+	cmd.Stderr = log
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	in, noIn := cmd.StdinPipe()
+	out, noOut := cmd.StdoutPipe()
+	if err = errors.Join(noIn, noOut); err == nil {
+		err = h.nursery.do(func() error { return h.bridge.within(process, cmd.Start) })
+	}
+	if err != nil {
+		return nil, errors.Join(err, log.Close())
+	}
+	client := agent.NewClient(struct {
+		io.Reader
+		io.Writer
+	}{out, in}, func(a agent.Answer) { fmt.Fprintf(log, "%s: %s\n", a.Op, a.Err) })
+	h.deeds.Go(func() {
+		defer log.Close()
+		<-client.Done()
+		_ = cmd.Wait() // the state says it
+		if h.ctx.Err() != nil {
+			return
+		}
+		words, _ := driver.LastWords(log.Name())
+		select {
+		case h.exits <- driver.Exit{Process: process, Err: fmt.Errorf("the agent that owns its network has ended (%s); its log ends: %s", cmd.ProcessState, words)}:
+		case <-h.ctx.Done():
+		}
+	})
+	return client, nil
+}
+
+// byAgents is the network of a run as an injector.
+type byAgents struct {
+	ctx     context.Context
+	network agent.Network
+}
+
+func (a byAgents) impose(f faults.Fault, seed uint64) (effect, error) {
+	return a.ask(f, func(ctx context.Context, f faults.Fault) (agent.Effect, error) { return a.network.Impose(ctx, f, seed) })
+}
+
+func (a byAgents) look(f faults.Fault) (effect, error) { return a.ask(f, a.network.Look) }
+func (a byAgents) lift(f faults.Fault) (effect, error) { return a.ask(f, a.network.Lift) }
+
+func (a byAgents) ask(f faults.Fault, do func(context.Context, faults.Fault) (agent.Effect, error)) (effect, error) {
+	ctx, cancel := context.WithTimeout(a.ctx, answerWithin)
+	defer cancel()
+	e, err := do(ctx, f)
+	if err != nil {
+		err = fmt.Errorf("fault %d, %s of %s: %w", f.Ref, f.Kind, f.Target, err)
+	}
+	return effect{driver.Links(e.Links), e.Evidence}, err
+}
