@@ -38,6 +38,7 @@ func (System) Promises() systems.Promises {
 		checker.MessageOrdering: "NSQ promises no order",
 		checker.AckFinality:     "NSQ does not write finishes down: it may deliver again after any end",
 		checker.NotEarly:        "NSQ forgets deferrals when it ends, and when its memory queue is full",
+		checker.Punctual:        "nsqd looks after what is due in a new channel only up to five seconds later",
 	}}
 }
 
