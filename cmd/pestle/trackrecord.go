@@ -37,7 +37,8 @@ func trackRecordCommand() *cobra.Command {
 that mends the bug, one run after the other, and writes into a table in how many
 runs the bug was there. A run counts when it violates the property that the scenario
 names. Where that says so, a general scenario, which was not made for the bug, gets the
-same target, and counts when it finds any violation. Lines of bugs that are not named stay as they are.`,
+same target, and runs seed after seed until it finds a violation. Lines of bugs that are
+not named stay as they are.`,
 		Example: `  pestle track-record                       # all, five seeds each: an hour
   pestle track-record nats-6888 --seeds 1..20`,
 		RunE: func(cmd *cobra.Command, names []string) error {
@@ -77,10 +78,10 @@ func showBug(cmd *cobra.Command, name string, first, last uint64) (string, error
 		return "", err
 	}
 	var property, version string
-	count := func(scenario string, set []string, counts func(campaign.Result) bool) (string, error) {
+	count := func(set []string, counts func(campaign.Result) bool) (string, error) {
 		times := 0
 		for seed := first; seed <= last; seed++ {
-			plan, result, err := runSeed(cmd, scenario, set, seed)
+			plan, result, err := runSeed(cmd, knownBugs+name, set, seed)
 			if err != nil {
 				return "", err
 			}
@@ -93,27 +94,46 @@ func showBug(cmd *cobra.Command, name string, first, last uint64) (string, error
 		}
 		return fmt.Sprintf("%d of %d", times, last-first+1), nil
 	}
-	shown, err := count(knownBugs+name, nil, func(r campaign.Result) bool {
+	shown, err := count(nil, func(r campaign.Result) bool {
 		return slices.ContainsFunc(r.File.Properties, func(p checker.Property) bool { return p.Slug == property && p.Status == checker.Fail })
 	})
 	if err != nil {
 		return "", err
 	}
-	passed, err := count(knownBugs+name, []string{bug.Control}, func(r campaign.Result) bool { return r.Outcome == reports.Passed })
+	passed, err := count([]string{bug.Control}, func(r campaign.Result) bool { return r.Outcome == reports.Passed })
 	if err != nil {
 		return "", err
 	}
-	unaided := ""
-	if bug.General != "" {
-		found, err := count(bug.General, settingsOf(bug.Target), func(r campaign.Result) bool { return r.Outcome == reports.Failed })
-		if err != nil {
-			return "", err
-		}
-		unaided = fmt.Sprintf("%s by `%s`", found, bug.General)
+	unaided, err := findUnaided(cmd, bug, first, last)
+	if err != nil {
+		return "", err
 	}
 	return fmt.Sprintf("| [%s](../scenarios/%s%s.yaml): %s | %s %s | `%s` | %d to %d | %s | `%s` | %s | %s |\n",
 		name, knownBugs, name, strings.TrimSuffix(bug.About, "."), bug.Target.Kind, version, property, first, last,
 		shown, bug.Control, passed, unaided), nil
+}
+
+// findUnaided tells with which seed the general scenario of a bug first fails, and how.
+func findUnaided(cmd *cobra.Command, bug scenarios.Scenario, first, last uint64) (string, error) {
+	if bug.General == "" {
+		return "", nil
+	}
+	for seed := first; seed <= last; seed++ {
+		_, result, err := runSeed(cmd, bug.General, settingsOf(bug.Target), seed)
+		if err != nil {
+			return "", err
+		}
+		var violated []string
+		for _, p := range result.File.Properties {
+			if p.Status == checker.Fail {
+				violated = append(violated, "`"+p.Slug+"`")
+			}
+		}
+		if len(violated) > 0 {
+			return fmt.Sprintf("by `%s`, seed %d: %s", bug.General, seed, strings.Join(violated, ", ")), nil
+		}
+	}
+	return fmt.Sprintf("not by `%s`", bug.General), nil
 }
 
 // settingsOf returns what gives another scenario the release and the settings of a
