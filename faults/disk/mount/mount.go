@@ -12,6 +12,7 @@
 package mount
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -39,8 +40,9 @@ type Mount struct {
 	disk   *disk.Loose
 	server *fuse.Server
 
-	mu    sync.Mutex
-	known map[uint64]*fs.Inode // files that were opened, by their number
+	mu          sync.Mutex
+	known       map[uint64]*fs.Inode // files that were opened, by their number
+	directories map[*directory]bool  // that are open
 }
 
 // Over puts a file system over a directory, in the mounts of the thread that calls it.
@@ -51,7 +53,7 @@ func Over(dir string, d *disk.Loose) (*Mount, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &Mount{dir: dir, below: below, disk: d, known: map[uint64]*fs.Inode{}}
+	m := &Mount{dir: dir, below: below, disk: d, known: map[uint64]*fs.Inode{}, directories: map[*directory]bool{}}
 	if err := m.serve(); err != nil {
 		return nil, errors.Join(fmt.Errorf("put a file system over %s: %w", dir, err), below.Close())
 	}
@@ -128,6 +130,9 @@ func (m *Mount) Close() error {
 		return fmt.Errorf("unmount %s: %w", m.dir, err)
 	}
 	m.server.Wait()
+	for d := range m.directories { // the kernel tells nothing any more
+		d.Releasedir(context.Background(), 0)
+	}
 	m.disk.Detach()
 	return m.below.Close()
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -82,6 +83,27 @@ func TestFilesAreFiles(t *testing.T) {
 		t.Errorf("a removed file: %v", err)
 	}
 	must(t, os.RemoveAll(in("x")))
+}
+
+// The kernel does not tell of all that a killed program had open. A real directory that
+// stayed open would keep its disk from losing its power.
+func TestCloseLetsGoOfDirectories(t *testing.T) {
+	var name string
+	fd := -1
+	t.Cleanup(func() { // after Close
+		defer unix.Close(fd)
+		open, _ := filepath.Glob("/proc/self/fd/*")
+		for _, link := range open {
+			if to, _ := os.Readlink(link); name != "" && strings.HasPrefix(to, name) {
+				t.Errorf("%s is still open", to)
+			}
+		}
+	})
+	_, _, dir := over(t)
+	name = filepath.Join(dir, "x")
+	must(t, os.Mkdir(name, 0o700))
+	fd, err := unix.Open(name, unix.O_RDONLY|unix.O_DIRECTORY, 0)
+	must(t, err)
 }
 
 // Each fault is what a program on such a disk would see, and is over when it is

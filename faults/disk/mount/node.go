@@ -125,6 +125,39 @@ func (n *node) Open(_ context.Context, flags uint32) (fs.FileHandle, uint32, sys
 	return f, 0, e
 }
 
+// listing is what can be done with an open directory.
+type listing interface {
+	fs.FileReaddirenter
+	fs.FileSeekdirer
+	fs.FileFsyncdirer
+	fs.FileReleasedirer
+}
+
+// directory is one that the mount knows to be open.
+type directory struct {
+	listing
+	m *Mount
+}
+
+func (n *node) OpendirHandle(ctx context.Context, flags uint32) (fs.FileHandle, uint32, syscall.Errno) {
+	real, fuseFlags, e := n.LoopbackNode.OpendirHandle(ctx, flags)
+	if e != 0 {
+		return nil, 0, e
+	}
+	d := &directory{real.(listing), n.m}
+	n.m.mu.Lock()
+	defer n.m.mu.Unlock()
+	n.m.directories[d] = true
+	return d, fuseFlags, 0
+}
+
+func (d *directory) Releasedir(ctx context.Context, flags uint32) {
+	d.m.mu.Lock()
+	defer d.m.mu.Unlock()
+	delete(d.m.directories, d)
+	d.listing.Releasedir(ctx, flags)
+}
+
 // file is an open file.
 type file struct {
 	m    *Mount
