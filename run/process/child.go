@@ -68,9 +68,10 @@ func (n *nursery) start(c *child, at *bridge) (*exec.Cmd, error) {
 	cmd := exec.Command(c.Args[0], c.Args[1:]...)
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.Env = append(os.Environ(), c.Env...)
-	// Its own process group: a Ctrl-C at the terminal reaches the harness
-	// only, which then ends its children in order.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	// Its own session: a Ctrl-C at the terminal reaches the harness only, which then
+	// ends its children in order. And kernels that share processors out by session give
+	// it as much as all of a build beside it.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", c.name, err)

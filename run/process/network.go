@@ -74,7 +74,7 @@ func (h *Host) startAgent(process string) (*agent.Client, error) {
 	}
 	cmd := exec.CommandContext(h.ctx, h.program, h.bridge.subnet.Command()...)
 	cmd.Stderr = log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
 	in, noIn := cmd.StdinPipe()
 	out, noOut := cmd.StdoutPipe()
 	if err = errors.Join(noIn, noOut); err == nil {

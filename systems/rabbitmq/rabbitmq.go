@@ -130,6 +130,8 @@ func environment(root string, n systems.Node, at systems.Site) []string {
 	return []string{
 		"PATH=" + filepath.Join(home, "bin") + ":" + os.Getenv("PATH"), "ERL_ROOTDIR=" + home, debian.Libraries(root),
 		"HOME=" + homeOf(at), "ERL_EPMD_ADDRESS=" + host, "ERL_EPMD_PORT=" + port,
+		// On a busy machine a scheduler that spins, or is bound to a processor, makes a start take a minute.
+		"ERL_AFLAGS=+sbwt none +sbwtdcpu none +sbwtdio none", "RABBITMQ_SCHEDULER_BIND_TYPE=u",
 	}
 }
 
@@ -232,7 +234,7 @@ func (s *System) Command(n systems.Node, at systems.Site) (c systems.Command, er
 		"RABBITMQ_NODENAME="+nameOf(n), "RABBITMQ_USE_LONGNAME=true", "RABBITMQ_DIST_PORT="+distribution(n),
 		"RABBITMQ_CONFIG_FILE="+configOf(n, at), "RABBITMQ_ENABLED_PLUGINS_FILE="+filepath.Join(homeOf(at), "plugins"),
 		"ERL_CRASH_DUMP="+filepath.Join(data, "erl_crash.dump"), "RABBITMQ_MNESIA_BASE="+data, "RABBITMQ_LOG_BASE="+data, "RABBITMQ_LOGS=-", "RABBITMQ_PID_FILE="+filepath.Join(data, "pid"),
-		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=+sbwt none -rabbit quorum_tick_interval 500 stream_sac_disconnected_timeout 3000 -kernel inet_dist_use_interface {"+strings.ReplaceAll(hostOf(n), ".", ",")+"}",
+		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-rabbit quorum_tick_interval 500 stream_sac_disconnected_timeout 3000 -kernel inet_dist_use_interface {"+strings.ReplaceAll(hostOf(n), ".", ",")+"}",
 	)}, nil
 }
 

@@ -130,7 +130,7 @@ func (m *Mount) Close() error {
 		return fmt.Errorf("unmount %s: %w", m.dir, err)
 	}
 	m.server.Wait()
-	for d := range m.directories { // the kernel tells nothing any more
+	for d := range m.directories { // nobody serves, and the kernel tells nothing any more
 		d.Releasedir(context.Background(), 0)
 	}
 	m.disk.Detach()
