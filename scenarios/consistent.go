@@ -74,6 +74,13 @@ func (s Scenario) kindFits() error {
 		if why := kind.Lacks[form.Pattern(path)]; why != "" {
 			return s.contradiction(path, "cannot be with %s: %s", kind.Name, why)
 		}
+		for _, setting := range kind.Settings {
+			for _, choice := range s.settings[setting.Name] {
+				if why := setting.Lacks[choice][form.Pattern(path)]; why != "" {
+					return s.contradiction(path, "cannot be with target.settings.%s %s: %s", setting.Name, choice, why)
+				}
+			}
+		}
 	}
 	return nil
 }

@@ -2,7 +2,7 @@
 # What a broker must survive that syncs durable messages before it answers. Nothing in it
 # is made for one bug.
 name: activemq
-about: One broker of ActiveMQ Artemis under kills, stops, pauses, losses of power, wrong clocks and a disk that fails.
+about: One broker of ActiveMQ Artemis under kills, stops, pauses, losses of power, wrong clocks, and a disk and a network that fail.
 worlds: [process]
 target: {kind: activemq}
 
@@ -34,6 +34,10 @@ faults:
   - {kind: disk-stuck, target: broker, chance: 50%, for: 100ms..2s}
   - {kind: clock-jump, target: broker, chance: 50%, for: 1s..6s, offset: -24h..24h}
   - {kind: clock-drift, target: broker, chance: 50%, for: 1s..6s, drift: -100000ppm..100000ppm}
+  - {kind: silence, target: broker, chance: 50%, for: 500ms..3s}
+  - {kind: loss, target: broker, chance: 50%, for: 1s..3s, rate: 5%..40%}
+  - {kind: latency, target: broker, chance: 50%, for: 1s..3s, delay: 20ms..400ms, jitter: 0ms..200ms}
+  - {kind: reset, target: broker, times: 1..3}
   - {kind: kill, target: consumer, times: 1..3, for: 100ms..2s}
   - {kind: kill, target: producer, times: 1..2, for: 100ms..1s}
 

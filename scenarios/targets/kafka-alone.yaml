@@ -3,7 +3,7 @@
 # it writes, producers that send in transactions, and a network that is slow with some of
 # their requests. Nothing in it is made for one bug.
 name: kafka-alone
-about: One broker of Kafka and its transactions under kills, stops, pauses and losses of power.
+about: One broker of Kafka and its transactions under kills, stops, pauses, losses of power and a network that fails.
 worlds: [process]
 target:
   kind: kafka
@@ -34,6 +34,10 @@ faults:
   - {kind: kill, target: broker, times: 1..2, for: 100ms..1s}
   - {kind: stop, target: broker, for: 100ms..1s}
   - {kind: pause, target: broker, chance: 50%, for: 500ms..8s}
+  - {kind: silence, target: broker, chance: 50%, for: 500ms..3s}
+  - {kind: loss, target: broker, chance: 50%, for: 1s..3s, rate: 5%..40%}
+  - {kind: latency, target: broker, chance: 50%, for: 1s..3s, delay: 20ms..400ms, jitter: 0ms..200ms}
+  - {kind: reset, target: broker, times: 1..3}
   - {kind: kill, target: consumer-shared, times: 2..3, for: 100ms..2s}
   - {kind: kill, target: consumer-single, times: 1..3, for: 100ms..2s}
   - {kind: kill, target: producer, times: 1..2, for: 100ms..1s}

@@ -3,8 +3,8 @@
 # never tries twice, one partition, one reader that goes on from its own state file,
 # and every five minutes a minute without faults.
 name: kafka-reference
-about: The catalog's reference workload on three brokers of Kafka, for twelve minutes, in containers.
-worlds: [docker]
+about: The catalog's reference workload on three brokers of Kafka, for twelve minutes.
+worlds: [process, docker]
 target: {kind: kafka, nodes: 3, settings: {positions: reader}}
 
 workload:

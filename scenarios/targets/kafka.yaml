@@ -2,7 +2,7 @@
 # What a cluster of three must survive as operators are told to run it: every
 # message on two brokers at least. Nothing in it is made for one bug.
 name: kafka
-about: Three brokers of Kafka under kills, stops, pauses, losses of power and slow disks.
+about: Three brokers of Kafka under kills, stops, pauses, partitions, losses of power and slow disks.
 worlds: [process]
 target: {kind: kafka, nodes: 3, settings: {partitions: 3, controller: [brokers, apart]}}
 
@@ -37,6 +37,17 @@ faults:
   - {kind: power-loss, target: leader, for: 100ms..2s, after: {fault: alone, delay: 5s..7s}}
   - {kind: disk-slow, target: broker, chance: 50%, for: 1s..4s, factor: 2..10}
   - {kind: disk-stuck, target: broker, chance: 50%, for: 100ms..2s}
+  # Between the brokers; clients reach every side.
+  - {kind: partition, target: leader, shape: minority, for: 2s..10s}
+  - {kind: partition, target: metadata-leader, shape: minority, chance: 40%, for: 2s..10s}
+  - {kind: partition, target: follower, shape: bridge, chance: 40%, for: 2s..10s}
+  - {kind: partition, target: leader, shape: one-way, chance: 40%, for: 2s..10s}
+  # Between everybody.
+  - {kind: silence, target: broker, chance: 40%, for: 2s..10s}
+  - {kind: silence, target: consumer-shared, chance: 50%, for: 2s..10s}
+  - {kind: loss, target: broker, chance: 40%, for: 1s..5s, rate: 5%..40%}
+  - {kind: latency, target: leader, chance: 40%, for: 1s..5s, delay: 20ms..400ms, jitter: 0ms..200ms}
+  - {kind: reset, target: broker, chance: 50%, times: 1..3}
   - {kind: kill, target: consumer-shared, times: 2, for: 100ms..2s}
   - {kind: kill, target: producer, times: 2, for: 100ms..2s}
 

@@ -2,30 +2,31 @@
 # What a cluster of three must survive whose servers sync what they write. Nothing in it
 # is made for one bug.
 name: nats
-about: Three servers of NATS under kills, stops, pauses, losses of power and wrong clocks, one by one and all at once.
+about: Three servers of NATS under kills, stops, pauses, partitions, losses of power and wrong clocks, one by one and all at once.
 worlds: [process]
-target: {kind: nats, nodes: 3}
+target: {kind: nats, nodes: 3, settings: {retention: [limits, interest]}}
 
 workload:
   topic: orders
-  producers: {count: 3, rate: 10/s..60/s, pending: 1..16}
+  producers: {count: 3, rate: 10/s..50/s, pending: 1..16}
   payload: 100..1099
   # A server that dies does not tell those who wait for it.
   send: {timeout: 2s, tries: 4, backoff: 50ms}
   channels:
-    - {name: single, consumers: 1, in_flight: 1..20}
-    - {name: shared, consumers: 3, in_flight: 2..20, requeue: 0%..10%, requeue_delay: 0ms..300ms, forget: 0%..2%}
+    - {name: single, consumers: 1, in_flight: 3..20}
+    - {name: shared, consumers: 3, in_flight: 4..20, requeue: 0%..10%, requeue_delay: 0ms..300ms, forget: 0%..2%}
   msg_timeout: 2s..5s
 
 phases:
   warm_up: {acks: 50, within: 30s}
-  chaos: 80s
-  quiet: {every: 55s, for: 18s}
-  # Its servers wait 4 to 9 seconds before they elect another leader.
-  recovery: 12s
+  chaos: 130s
+  quiet: {every: 100s, for: 28s}
+  # Its servers wait 4 to 9 seconds before they elect another leader, and the kernel some more
+  # before it sends again what a partition has lost.
+  recovery: 20s
   drain: 1m
 
-features: {work: 50%, touches: 30%}
+features: {work: 50%, touches: 30%, absent-consumers: 30%, large-messages: 20%}
 
 faults:
   - {kind: kill, target: brokers, times: 1..2, for: 100ms..2s}
@@ -39,6 +40,24 @@ faults:
   - {kind: disk-stuck, target: broker, chance: 50%, for: 100ms..400ms}
   - {kind: clock-jump, target: broker, times: 1..2, for: 1s..6s, offset: -24h..24h}
   - {kind: clock-drift, target: broker, chance: 50%, for: 1s..6s, drift: -100000ppm..100000ppm}
+
+  # Between the servers; clients reach every side.
+  - {kind: partition, target: leader, shape: minority, for: 3s..12s}
+  - {kind: partition, target: metadata-leader, shape: minority, chance: 30%, for: 3s..12s}
+  - {kind: partition, target: follower, shape: bridge, chance: 30%, for: 3s..12s}
+  - {kind: partition, target: leader, shape: one-way, chance: 30%, for: 3s..12s}
+  - {name: apart, kind: partition, target: follower, shape: minority, chance: 40%, for: 5s..12s}
+  - {kind: kill, target: leader, for: 100ms..3s, after: {fault: apart, delay: 1s..4s}}
+  - {kind: loss, target: broker, chance: 40%, for: 1s..5s, rate: 5%..40%}
+  - {kind: latency, target: leader, chance: 40%, for: 1s..5s, delay: 20ms..400ms, jitter: 0ms..200ms}
+  - {kind: reset, target: broker, chance: 50%, times: 1..3}
+
+  # All traffic ends, everything is consumed, and then the power fails.
+  - {name: lull, kind: stop, target: producer-1, for: 7s..8s}
+  - {kind: stop, target: producer-2, for: 7s..8s, after: {fault: lull}}
+  - {kind: stop, target: producer-3, for: 7s..8s, after: {fault: lull}}
+  - {kind: power-loss, target: brokers, for: 100ms..1s, after: {fault: lull, delay: 5s..6s}}
+
   - {kind: kill, target: consumer, times: 1..3, for: 100ms..2s}
   - {kind: stop, target: consumer, times: 1..3, for: 100ms..2s}
   - {kind: kill, target: producer, times: 1..2, for: 100ms..1s}
@@ -51,3 +70,5 @@ properties:
   - producer-progress
   - consumer-progress
   - delivery-guarantee
+  - position-consistency
+  - ack-position-order

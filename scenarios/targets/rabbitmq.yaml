@@ -2,7 +2,7 @@
 # What a cluster of three must survive with quorum queues, which sync what they confirm.
 # Nothing in it is made for one bug.
 name: rabbitmq
-about: Three nodes of RabbitMQ under kills, stops, pauses, losses of power, slow disks and wrong clocks, one by one and all at once.
+about: Three nodes of RabbitMQ under kills, stops, pauses, partitions, losses of power, slow disks and wrong clocks, one by one and all at once.
 worlds: [process]
 target: {kind: rabbitmq, nodes: 3}
 
@@ -26,8 +26,8 @@ phases:
 features: {work: 50%}
 
 faults:
-  - {kind: kill, target: brokers, chance: 50%, for: 100ms..2s}
-  - {kind: power-loss, target: brokers, chance: 50%, for: 100ms..2s}
+  # When all have ended none works for long, and other faults would hit nobody.
+  - {kind: power-loss, target: brokers, for: 100ms..2s, when: last}
   - {kind: kill, target: leader, for: 100ms..5s}
   - {kind: power-loss, target: broker, chance: 50%, for: 100ms..5s}
   - {kind: stop, target: broker, chance: 50%, for: 100ms..2s}
@@ -36,6 +36,13 @@ faults:
   - {kind: disk-stuck, target: broker, chance: 50%, for: 100ms..2s}
   - {kind: clock-jump, target: broker, chance: 50%, for: 1s..6s, offset: -24h..24h}
   - {kind: clock-drift, target: broker, chance: 50%, for: 1s..6s, drift: -100000ppm..100000ppm}
+  # Between the nodes; clients reach every side.
+  - {kind: partition, target: leader, shape: minority, for: 5s..15s}
+  - {kind: partition, target: follower, shape: bridge, chance: 40%, for: 5s..15s}
+  - {kind: partition, target: leader, shape: one-way, chance: 40%, for: 5s..15s}
+  - {kind: loss, target: broker, chance: 40%, for: 1s..5s, rate: 5%..40%}
+  - {kind: latency, target: leader, chance: 40%, for: 1s..5s, delay: 20ms..400ms, jitter: 0ms..200ms}
+  - {kind: reset, target: consumer, chance: 50%, times: 1..3}
   - {kind: kill, target: consumer, times: 1..3, for: 100ms..2s}
   - {kind: kill, target: producer, times: 1..2, for: 100ms..1s}
 

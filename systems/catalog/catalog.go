@@ -26,7 +26,7 @@ func Open(t target.Target) (systems.System, error) {
 	case "kafka":
 		return kafka.New(t), nil
 	case "nats":
-		return nats.System{Target: t}, nil
+		return nats.New(t), nil
 	case "activemq":
 		return artemis.System{Target: t}, nil
 	case "beanstalkd":

@@ -144,17 +144,19 @@ func fetch(c *adapter.Consumer, from jetstream.Consumer, most int) error {
 		}
 		c.Deliver(workload.Delivery{
 			Position: positionOf(about.Sequence.Stream), Attempts: int(about.NumDelivered), Body: m.Data(),
-		}, func(_ context.Context, e workload.Effect) error { return answer(m, e) })
+		}, func(ctx context.Context, e workload.Effect) error { return answer(ctx, m, e) })
 	}
 	return batch.Error()
 }
 
-func answer(m jetstream.Msg, e workload.Effect) error {
+// answer waits until the server has taken a finish. One that syncs for each takes them more
+// slowly than it delivers, and the leases of those that wait there would run out.
+func answer(ctx context.Context, m jetstream.Msg, e workload.Effect) error {
 	switch {
 	case e.Kind == workload.FxTouch:
 		return m.InProgress()
 	case e.Kind == workload.FxFinish:
-		return m.Ack()
+		return m.DoubleAck(ctx)
 	case e.Delay > 0:
 		return m.NakWithDelay(time.Duration(e.Delay))
 	}

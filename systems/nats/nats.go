@@ -1,9 +1,8 @@
 // Package nats is NATS with JetStream as a system under test: one server, or a
 // cluster of three.
 //
-// A topic is a stream with one subject, both of its name, and keeps what it gets. A
-// channel is a durable consumer that reads it from the beginning. The position of a
-// message is its sequence in the stream.
+// A topic is a stream with one subject, both of its name. A channel is a durable consumer
+// that reads it from the beginning. The position of a message is its sequence in the stream.
 package nats
 
 import (
@@ -12,6 +11,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -31,10 +31,20 @@ type System struct {
 	target.Target
 }
 
-var (
-	_ systems.System = System{}
-	_ systems.Keeper = System{}
-)
+// Log is NATS with streams that keep what was acknowledged.
+type Log struct{ System }
+
+var _ systems.Keeper = Log{}
+
+// New returns NATS as a target says.
+func New(t target.Target) systems.System {
+	if s := (System{Target: t}); s.queue() {
+		return s
+	}
+	return Log{System{Target: t}}
+}
+
+func (s System) queue() bool { return s.Settings["retention"] == "interest" }
 
 // Promises implements systems.System.
 func (s System) Promises() systems.Promises {
@@ -53,12 +63,19 @@ func (s System) Promises() systems.Promises {
 // Prepare implements systems.System: a server reads its configuration from a file.
 func (s System) Prepare(_ context.Context, at systems.Site) error {
 	var routes []string
+	sync := ""
+	if s.Settings["sync_interval"] == "always" {
+		if cannotSync.MatchString(s.Target.Version) {
+			return fmt.Errorf("NATS %s cannot sync each write, which came with 2.10: set target.settings.sync_interval=2m", s.Target.Version)
+		}
+		sync = ", sync_interval: always"
+	}
 	for _, n := range at.Nodes {
 		routes = append(routes, "nats://"+n.Peer)
 	}
 	for _, n := range at.Nodes {
-		text := fmt.Sprintf("server_name: %s\nlisten: %q\nhttp: %q\njetstream { store_dir: %q, sync_interval: %s }\n",
-			n.Name, n.TCP, n.HTTP, at.Data(n), s.Settings["sync_interval"])
+		text := fmt.Sprintf("server_name: %s\nlisten: %q\nhttp: %q\njetstream { store_dir: %q%s }\n",
+			n.Name, n.TCP, n.HTTP, at.Data(n), sync)
 		if len(at.Nodes) > 1 {
 			text += fmt.Sprintf("cluster { name: pestle, listen: %q, routes: [%s] }\n", n.Peer, strings.Join(routes, ", "))
 		}
@@ -68,6 +85,9 @@ func (s System) Prepare(_ context.Context, at systems.Site) error {
 	}
 	return nil
 }
+
+// cannotSync matches the releases before 2.10.
+var cannotSync = regexp.MustCompile(`^2\.\d\.`)
 
 func configOf(n systems.Node, at systems.Site) string { return filepath.Join(at.Dir, n.Name+".conf") }
 
@@ -140,6 +160,9 @@ func (s System) stream(topic string) jetstream.StreamConfig {
 	if s.Settings["storage"] == "memory" {
 		config.Storage = jetstream.MemoryStorage
 	}
+	if s.queue() {
+		config.Retention = jetstream.InterestPolicy
+	}
 	if s.Settings["replicas"] == "all" {
 		config.Replicas = s.Copies()
 	}
@@ -206,7 +229,7 @@ func (s System) Survey(ctx context.Context, nodes []systems.Node, topic string) 
 }
 
 // Kept implements systems.Keeper.
-func (System) Kept(ctx context.Context, nodes []systems.Node, topic string, each func(id, position string)) error {
+func (Log) Kept(ctx context.Context, nodes []systems.Node, topic string, each func(id, position string)) error {
 	var brokers []workload.Broker
 	for _, n := range nodes {
 		brokers = append(brokers, workload.Broker{Name: n.Name, Address: n.TCP})
@@ -242,8 +265,8 @@ func (System) Kept(ctx context.Context, nodes []systems.Node, topic string, each
 	return nil
 }
 
-// positionOf is how a history writes a sequence in a stream.
-func positionOf(sequence uint64) string { return strconv.FormatUint(sequence, 10) }
+// positionOf is how a history writes a sequence in a stream, which is a log of one partition.
+func positionOf(sequence uint64) string { return "0/" + strconv.FormatUint(sequence, 10) }
 
 // cluster is who has a copy of something.
 type cluster struct {

@@ -9,9 +9,13 @@ import (
 )
 
 func TestOneServer(t *testing.T) {
-	systemtest.Run(t, System{Target: target.Target{Kind: "nats"}.Complete()}, 1, workload.FxRequeue)
+	systemtest.Run(t, New(target.Target{Kind: "nats"}.Complete()), 1, workload.FxRequeue)
 }
 
 func TestCluster(t *testing.T) {
-	systemtest.Run(t, System{Target: target.Target{Kind: "nats", Nodes: 3}.Complete()}, 3, workload.FxRequeue)
+	systemtest.Run(t, New(target.Target{Kind: "nats", Nodes: 3}.Complete()), 3, workload.FxRequeue)
+}
+
+func TestAsAQueue(t *testing.T) {
+	systemtest.Run(t, New(target.Target{Kind: "nats", Settings: map[string]string{"retention": "interest"}}.Complete()), 1, workload.FxRequeue)
 }

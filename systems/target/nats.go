@@ -12,6 +12,13 @@ func nats() Kind {
 			{Name: "sync_interval", About: "when a server syncs what it has written", Choices: []string{"always", "2m"}, AtStart: true},
 			{Name: "storage", About: "where a stream keeps its messages", Choices: []string{"file", "memory"}},
 			{Name: "replicas", About: "of a stream: one on each server, or one alone", Choices: []string{"all", "one"}},
+			{
+				Name: "retention", About: "what a stream keeps: all, as a log, or what some consumer has not acknowledged yet, as a queue", Choices: []string{"limits", "interest"},
+				Lacks: map[string]map[string]string{"interest": {
+					"workload.consume":       "such a stream keeps nothing for consumers that come later",
+					"features.late-channels": "such a stream keeps nothing for consumers that come later",
+				}},
+			},
 		},
 		Lacks: map[string]string{
 			"workload.defer":     "a stream delivers at once",

@@ -93,6 +93,9 @@ type Setting struct {
 	Choices     []string // the first is the default
 	Least, Most int64    // of a number; Least is the default
 	AtStart     bool     // a broker is told when it is started: there is nothing to choose of one that runs
+
+	// Lacks is, by choice, what a Kind's is of all.
+	Lacks map[string]map[string]string
 }
 
 // byDefault returns the value of a setting that nobody chose.

@@ -1,0 +1,56 @@
+# yaml-language-server: $schema=../schema.json
+# Beside targets/nats, where the others make up for what one server loses: one that syncs what
+# it writes, and is back so soon that it can be ended again and again. Nothing in it is made
+# for one bug.
+name: nats-alone
+about: One server of NATS, as a log or as a queue, under kills, stops, pauses, losses of power, wrong clocks, a slow disk and a network that fails.
+worlds: [process]
+target: {kind: nats, settings: {retention: [limits, interest]}}
+
+workload:
+  topic: orders
+  producers: {count: 2, rate: 5/s..30/s, pending: 1..16}
+  payload: 100..1099
+  send: {timeout: 1s, tries: 4, backoff: 50ms}
+  channels:
+    - {name: single, consumers: 1, in_flight: 3..20}
+    - {name: shared, consumers: 2, in_flight: 4..20, requeue: 0%..5%, requeue_delay: 0ms..100ms}
+  msg_timeout: 1s..2s
+
+phases:
+  warm_up: {acks: 20, within: 20s}
+  chaos: 80s
+  quiet: {every: 68s, for: 12s}
+  recovery: 8s
+  drain: 1m
+
+features: {work: 30%, touches: 20%, absent-consumers: 20%, large-messages: 30%}
+
+faults:
+  - {kind: power-loss, target: broker, times: 5..8, for: 100ms..500ms}
+  - {kind: kill, target: broker, times: 3..5, for: 100ms..500ms}
+  - {kind: stop, target: broker, chance: 50%, for: 100ms..1s}
+  - {kind: pause, target: broker, chance: 50%, for: 500ms..3s}
+  - {kind: disk-slow, target: broker, chance: 50%, for: 1s..3s, factor: 2..10}
+  - {kind: clock-jump, target: broker, chance: 50%, for: 1s..4s, offset: -24h..24h}
+  - {kind: silence, target: broker, chance: 50%, for: 500ms..3s}
+  - {kind: reset, target: broker, times: 1..2}
+
+  # All traffic ends, everything is consumed, and then the power fails.
+  - {name: lull, kind: stop, target: producer-1, for: 4s..5s}
+  - {kind: stop, target: producer-2, for: 4s..5s, after: {fault: lull}}
+  - {kind: power-loss, target: broker, for: 100ms..500ms, after: {fault: lull, delay: 2s..3s}}
+
+  - {kind: kill, target: consumer, times: 1..3, for: 100ms..2s}
+  - {kind: kill, target: producer, times: 1..2, for: 100ms..1s}
+
+properties:
+  - no-data-corruption
+  - no-phantom-messages
+  - message-ordering
+  - no-data-loss
+  - producer-progress
+  - consumer-progress
+  - delivery-guarantee
+  - position-consistency
+  - ack-position-order
