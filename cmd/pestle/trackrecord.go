@@ -37,8 +37,8 @@ func trackRecordCommand() *cobra.Command {
 that mends the bug, one run after the other, and writes into a table in how many
 runs the bug was there. A run counts when it violates the property that the scenario
 names. Where that says so, a general scenario, which was not made for the bug, gets the
-same target, and runs seed after seed until it finds a violation. Lines of bugs that are
-not named stay as they are.`,
+same target, and runs seed after seed until one fails that passes with that setting. Lines of
+bugs that are not named stay as they are.`,
 		Example: `  pestle track-record                       # all, five seeds each: an hour
   pestle track-record nats-6888 --seeds 1..20`,
 		RunE: func(cmd *cobra.Command, names []string) error {
@@ -113,7 +113,8 @@ func showBug(cmd *cobra.Command, name string, first, last uint64) (string, error
 		shown, bug.Control, passed, unaided), nil
 }
 
-// findUnaided tells with which seed the general scenario of a bug first fails, and how.
+// findUnaided tells with which seed the general scenario of a bug first fails, and how. It
+// has to pass with what mends the bug: else it may have found another one.
 func findUnaided(cmd *cobra.Command, bug scenarios.Scenario, first, last uint64) (string, error) {
 	if bug.General == "" {
 		return "", nil
@@ -129,7 +130,13 @@ func findUnaided(cmd *cobra.Command, bug scenarios.Scenario, first, last uint64)
 				violated = append(violated, "`"+p.Slug+"`")
 			}
 		}
-		if len(violated) > 0 {
+		if len(violated) == 0 {
+			continue
+		}
+		if _, result, err = runSeed(cmd, bug.General, append(settingsOf(bug.Target), bug.Control), seed); err != nil {
+			return "", err
+		}
+		if result.Outcome == reports.Passed {
 			return fmt.Sprintf("by `%s`, seed %d: %s", bug.General, seed, strings.Join(violated, ", ")), nil
 		}
 	}
@@ -137,9 +144,11 @@ func findUnaided(cmd *cobra.Command, bug scenarios.Scenario, first, last uint64)
 }
 
 // settingsOf returns what gives another scenario the release and the settings of a
-// target.
-func settingsOf(t scenarios.Target) []string {
-	set := []string{"target.flags=[" + strings.Join(t.Flags, ",") + "]"}
+// target. It keeps its flags where the target has none: they may be what makes it safe.
+func settingsOf(t scenarios.Target) (set []string) {
+	if len(t.Flags) > 0 {
+		set = append(set, "target.flags=["+strings.Join(t.Flags, ",")+"]")
+	}
 	if t.Version != "" {
 		set = append(set, "target.version="+t.Version)
 	}

@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"pestle/scenarios"
 )
 
 // The line of a bug takes the place of its old one; the rest of the file stays.
@@ -20,5 +22,18 @@ func TestTrackRecordKeepsTheOtherLines(t *testing.T) {
 	got, err := os.ReadFile(file)
 	if want := "before\n" + tableBegins + tableHead + "| [a](a.yaml): 5 of 5 |\n| [b](b.yaml): 4 of 5 |\n" + tableEnds + "after\n"; err != nil || string(got) != want {
 		t.Errorf("the file says %q, error %v; want %q", got, err, want)
+	}
+}
+
+// Without its flag the broker of targets/kafka-alone does not sync, and any release loses
+// messages with its power: that is not the bug.
+func TestAGeneralScenarioKeepsItsFlags(t *testing.T) {
+	bug, err := scenarios.Load(knownBugs+"kafka-17754", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	general, err := scenarios.Load(bug.General, settingsOf(bug.Target))
+	if got := general.Target; err != nil || got.Version != bug.Target.Version || len(got.Flags) == 0 {
+		t.Errorf("its target is %+v, error %v; want the bug's release and its own flags", got, err)
 	}
 }
