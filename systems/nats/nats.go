@@ -54,8 +54,8 @@ func (s System) Promises() systems.Promises {
 		checker.AttemptsTruthful: "NATS also counts what it has sent to a request that had ended meanwhile",
 		checker.FlowControl:      "NATS counts what is in flight to a consumer by its requests, not by its connections",
 	}
-	if strings.HasPrefix(s.Target.Version, "2.10.") {
-		not[checker.ComesBack] = "NATS 2.10 ends with an error when it is asked to stop"
+	if strings.HasPrefix(s.Target.Version, "2.10.") || cannotSync.MatchString(s.Target.Version) {
+		not[checker.ComesBack] = "NATS before 2.11 ends with an error when it is asked to stop"
 	}
 	return systems.Promises{Order: checker.OrderPartition, Not: not}
 }
