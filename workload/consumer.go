@@ -88,7 +88,9 @@ func (c *Consumer) Step(now int64, e Event, fx *Effects) {
 		c.pen.note(now, history.NoteConnected, history.Event{Target: e.Target, Channel: c.cfg.Channel}, fx)
 	case EvDisconnected:
 		c.pen.note(now, history.NoteDisconnected, history.Event{Target: e.Target, Channel: c.cfg.Channel, Text: e.Text}, fx)
-		c.lost(e.Target)
+		if !e.Answerable {
+			c.lost(e.Target)
+		}
 	case EvStop:
 		c.done = true
 		c.pen.note(now, history.NoteStopped, history.Event{}, fx)

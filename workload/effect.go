@@ -34,6 +34,10 @@ type Event struct {
 	Target   string
 	Text     string
 	Until    int64
+
+	// Answerable, of EvDisconnected, tells that the client waits for an answer to what came
+	// over the connection all the same.
+	Answerable bool
 }
 
 // Delivery is a message as a consumer's client read it.

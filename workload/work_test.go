@@ -83,8 +83,17 @@ func TestStuckOnce(t *testing.T) {
 	}
 }
 
-// TestLostWork: what was delivered over a lost connection is not confirmed.
+// TestLostWork: what was delivered over a lost connection is not confirmed, unless the
+// client waits for that.
 func TestLostWork(t *testing.T) {
+	for answerable, want := range map[bool][]uint64{false: {1}, true: {0, 1}} {
+		if got := confirmedAfterALoss(t, answerable); !slices.Equal(got, want) {
+			t.Errorf("answerable %t: confirmed are %v, want %v", answerable, got, want)
+		}
+	}
+}
+
+func confirmedAfterALoss(t *testing.T, answerable bool) (confirmed []uint64) {
 	cfg := consumerConfig()
 	cfg.InFlight, cfg.WorkPermille, cfg.WorkMax = 5, 1000, 1000*ms
 	c, err := NewConsumer(cfg, Resume{Incarnation: 1})
@@ -96,17 +105,15 @@ func TestLostWork(t *testing.T) {
 		body, _ := Message{ID: ID{1, 7}, Topic: "orders"}.Encode()
 		c.Step(0, Event{Kind: EvDelivery, Delivery: Delivery{Token: uint64(token), Target: broker, Position: "01", Attempts: 1, Body: body}}, &fx)
 	}
-	c.Step(0, Event{Kind: EvDisconnected, Target: "broker-1"}, &fx)
+	c.Step(0, Event{Kind: EvDisconnected, Target: "broker-1", Answerable: answerable}, &fx)
 	c.Step(2000*ms, Event{Kind: EvTimer}, &fx)
-	var confirmed []uint64
 	for _, e := range fx.List {
 		if e.Kind == FxFinish {
 			confirmed = append(confirmed, e.Token)
 		}
 	}
-	if !slices.Equal(confirmed, []uint64{1}) {
-		t.Errorf("confirmed are %v", confirmed)
-	}
+	slices.Sort(confirmed)
+	return confirmed
 }
 
 // TestBreaks: now and then nothing is taken, in one of two ways, and for no longer

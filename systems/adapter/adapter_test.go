@@ -214,7 +214,9 @@ func TestConsumerGoesOn(t *testing.T) {
 	})
 	for _, broker := range []string{"broker-1", "broker-2", "broker-1"} {
 		r.expect("connected " + broker)
-		r.expect("disconnected " + broker + " EOF")
+		if e := r.expect("disconnected " + broker + " EOF"); !e.Answerable {
+			t.Error("the workload would drop what it is working on")
+		}
 	}
 	c.Stop()
 }

@@ -53,8 +53,12 @@ type Consumer struct {
 
 // NewConsumer returns the client of a consumer.
 func NewConsumer(config workload.ClientConfig, report func(workload.Event), read Read) *Consumer {
+	links := NewLinks(func(e workload.Event) {
+		e.Answerable = true // or it would keep its place for ever, and a log its position
+		report(e)
+	})
 	c := &Consumer{
-		Links: NewLinks(report), ClientConfig: config, report: report,
+		Links: links, ClientConfig: config, report: report,
 		settled: make(chan struct{}), open: map[uint64]Answer{}, ready: config.InFlight,
 	}
 	c.changed = sync.NewCond(&c.mu)
