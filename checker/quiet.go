@@ -38,9 +38,9 @@ func (q *quietWindow) spoil() { q.spoiled, q.open = true, false }
 // holds reports that t lies in the open window.
 func (q *quietWindow) holds(t int64) bool { return q.open && t >= q.start }
 
-// recovery is how long the target may take after a fault. What its first start took it
-// may need again: that tells how busy the machine is.
-func (r *run) recovery() int64 { return r.cfg.Recovery + r.boot }
+// recovery is how long the target may take after a fault. What its first start took tells
+// how busy the machine is. It may need twice that: it has more to read, and clients to turn away.
+func (r *run) recovery() int64 { return r.cfg.Recovery + 2*r.boot }
 
 // bound is how long the target may take for what was due in the open window: a
 // second of standstill is a second more.
