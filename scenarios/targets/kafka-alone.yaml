@@ -21,23 +21,23 @@ workload:
 
 phases:
   warm_up: {acks: 20, within: 2m}
-  chaos: 100s
+  chaos: 140s
   # A broker takes some seconds to start, and longer on a busy machine.
-  quiet: {every: 65s, for: 30s}
+  quiet: {every: 105s, for: 30s}
   recovery: 25s
   drain: 1m
 
 features: {work: 100%, batches: 70%}
 
 faults:
-  - {kind: power-loss, target: broker, times: 1..2, for: 100ms..1s}
-  - {kind: kill, target: broker, times: 1..2, for: 100ms..1s}
-  - {kind: stop, target: broker, for: 100ms..1s}
+  - {kind: power-loss, target: broker, for: 100ms..1s}
+  - {kind: kill, target: broker, for: 100ms..1s}
+  - {kind: stop, target: broker, chance: 50%, for: 100ms..1s}
   - {kind: pause, target: broker, chance: 50%, for: 500ms..8s}
   - {kind: silence, target: broker, chance: 50%, for: 500ms..3s}
   - {kind: loss, target: broker, chance: 50%, for: 1s..3s, rate: 5%..40%}
   - {kind: latency, target: broker, chance: 50%, for: 1s..3s, delay: 20ms..400ms, jitter: 0ms..200ms}
-  - {kind: reset, target: broker, times: 1..3}
+  - {kind: reset, target: broker, times: 3..4}
   - {kind: kill, target: consumer-shared, times: 2..3, for: 100ms..2s}
   - {kind: kill, target: consumer-single, times: 1..3, for: 100ms..2s}
   - {kind: kill, target: producer, times: 1..2, for: 100ms..1s}

@@ -41,7 +41,7 @@ faults:
   - {kind: silence, target: broker, chance: 50%, for: 500ms..3s}
   - {kind: loss, target: broker, chance: 50%, for: 1s..3s, rate: 5%..40%}
   - {kind: latency, target: broker, chance: 50%, for: 1s..3s, delay: 20ms..400ms, jitter: 0ms..200ms}
-  - {kind: reset, target: broker, times: 1..3}
+  - {kind: reset, target: broker, times: 3..4}
   - {kind: kill, target: consumer, times: 2..4, for: 100ms..2s}
   - {kind: stop, target: consumer, times: 1..3, for: 100ms..2s}
   - {kind: kill, target: producer, times: 1..2, for: 100ms..1s}

@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"github.com/nats-io/nats.go/jetstream"
+	"golang.org/x/sync/errgroup"
 
 	"pestle/checker"
 	"pestle/history"
@@ -56,6 +57,9 @@ func (s System) Promises() systems.Promises {
 	}
 	if strings.HasPrefix(s.Target.Version, "2.10.") || cannotSync.MatchString(s.Target.Version) {
 		not[checker.ComesBack] = "NATS before 2.11 ends with an error when it is asked to stop"
+	}
+	if s.Size() > 1 { // a new leader does not say that the one before had sent a message
+		return systems.Promises{Order: checker.OrderUndisturbed, Not: not}
 	}
 	return systems.Promises{Order: checker.OrderPartition, Not: not}
 }
@@ -251,19 +255,33 @@ func (Log) Kept(ctx context.Context, nodes []systems.Node, topic string, each fu
 		return err
 	}
 	state := stream.CachedInfo().State
-	for at := max(1, state.FirstSeq); at <= state.LastSeq; at++ {
-		m, err := stream.GetMsg(ctx, at)
-		if errors.Is(err, jetstream.ErrMsgNotFound) {
-			continue
+	for from := max(1, state.FirstSeq); from <= state.LastSeq; from += readAtOnce {
+		batch := make([]*jetstream.RawStreamMsg, min(readAtOnce, state.LastSeq-from+1))
+		var all errgroup.Group
+		for i := range batch {
+			all.Go(func() (err error) {
+				if batch[i], err = stream.GetMsg(ctx, from+uint64(i)); errors.Is(err, jetstream.ErrMsgNotFound) {
+					return nil
+				}
+				return err
+			})
 		}
-		if err != nil {
+		if err := all.Wait(); err != nil {
 			return err
 		}
-		found, _, _ := workload.Decode(topic, "", m.Data) // a damaged one has no id
-		each(found.ID.String(), positionOf(at))
+		for _, m := range batch {
+			if m != nil {
+				found, _, _ := workload.Decode(topic, "", m.Data) // a damaged one has no id
+				each(found.ID.String(), positionOf(m.Sequence))
+			}
+		}
 	}
 	return nil
 }
+
+// readAtOnce is how many messages are asked for together. One by one, a busy machine took a
+// minute for those of a run.
+const readAtOnce = 64
 
 // positionOf is how a history writes a sequence in a stream, which is a log of one partition.
 func positionOf(sequence uint64) string { return "0/" + strconv.FormatUint(sequence, 10) }
