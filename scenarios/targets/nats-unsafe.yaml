@@ -31,7 +31,7 @@ faults:
   # With its consumer away a channel has a backlog; then the server that leads it ends.
   - {name: absence, kind: kill, target: consumer-single, times: 3, for: 700ms..900ms}
   - {kind: kill, target: leader, times: 3, for: 200ms..400ms, after: {fault: absence, delay: 400ms..600ms}}
-  - {kind: pause, target: broker, for: 300ms..600ms}
+  - {kind: pause, target: broker, times: 3, for: 300ms..600ms}
   - {kind: kill, target: producer, times: 2, for: 100ms..500ms}
 
 properties:
