@@ -37,8 +37,8 @@ func trackRecordCommand() *cobra.Command {
 that mends the bug, one run after the other, and writes into a table in how many
 runs the bug was there. A run counts when it violates the property that the scenario
 names. Where that says so, a general scenario, which was not made for the bug, gets the
-same target, and runs seed after seed until one fails that passes with that setting. Lines of
-bugs that are not named stay as they are.`,
+same target, and runs seed after seed until one fails that does not with that setting. Lines
+of bugs that are not named stay as they are.`,
 		Example: `  pestle track-record                       # all, five seeds each: an hour
   pestle track-record nats-6888 --seeds 1..20`,
 		RunE: func(cmd *cobra.Command, names []string) error {
@@ -95,7 +95,7 @@ func showBug(cmd *cobra.Command, name string, first, last uint64) (string, error
 		return fmt.Sprintf("%d of %d", times, last-first+1), nil
 	}
 	shown, err := count(nil, func(r campaign.Result) bool {
-		return slices.ContainsFunc(r.File.Properties, func(p checker.Property) bool { return p.Slug == property && p.Status == checker.Fail })
+		return slices.Contains(having(r, checker.Fail), property)
 	})
 	if err != nil {
 		return "", err
@@ -113,8 +113,9 @@ func showBug(cmd *cobra.Command, name string, first, last uint64) (string, error
 		shown, bug.Control, passed, unaided), nil
 }
 
-// findUnaided tells with which seed the general scenario of a bug first fails, and how. It
-// has to pass with what mends the bug: else it may have found another one.
+// findUnaided tells with which seed the general scenario of a bug first fails, and how. With
+// what mends the bug nothing may fail, and something of that has to hold: else it may have
+// found another one.
 func findUnaided(cmd *cobra.Command, bug scenarios.Scenario, first, last uint64) (string, error) {
 	if bug.General == "" {
 		return "", nil
@@ -124,23 +125,29 @@ func findUnaided(cmd *cobra.Command, bug scenarios.Scenario, first, last uint64)
 		if err != nil {
 			return "", err
 		}
-		var violated []string
-		for _, p := range result.File.Properties {
-			if p.Status == checker.Fail {
-				violated = append(violated, "`"+p.Slug+"`")
-			}
-		}
+		violated := having(result, checker.Fail)
 		if len(violated) == 0 {
 			continue
 		}
 		if _, result, err = runSeed(cmd, bug.General, append(settingsOf(bug.Target), bug.Control), seed); err != nil {
 			return "", err
 		}
-		if result.Outcome == reports.Passed {
-			return fmt.Sprintf("by `%s`, seed %d: %s", bug.General, seed, strings.Join(violated, ", ")), nil
+		held := having(result, checker.Pass)
+		if result.Outcome != reports.Failed && slices.ContainsFunc(violated, func(slug string) bool { return slices.Contains(held, slug) }) {
+			return fmt.Sprintf("by `%s`, seed %d: `%s`", bug.General, seed, strings.Join(violated, "`, `")), nil
 		}
 	}
 	return fmt.Sprintf("not by `%s`", bug.General), nil
+}
+
+// having lists the properties of a run that have a status.
+func having(r campaign.Result, status checker.Status) (slugs []string) {
+	for _, p := range r.File.Properties {
+		if p.Status == status {
+			slugs = append(slugs, p.Slug)
+		}
+	}
+	return slugs
 }
 
 // settingsOf returns what gives another scenario the release and the settings of a
