@@ -83,12 +83,12 @@ func (b *bridge) wire(name string, address netip.Addr) (netlink.Link, error) {
 	if err != nil {
 		return link, err
 	}
-	defer here.Close()
 	other := &netlink.Device{LinkAttrs: netlink.LinkAttrs{Name: port}}
 	return link, errors.Join(
 		netlink.AddrAdd(link, &netlink.Addr{IPNet: &net.IPNet{IP: address.AsSlice(), Mask: net.CIDRMask(b.subnet.Bits(), 32)}}),
 		netlink.LinkSetUp(link),
 		visit(b.own, here, func() error { return errors.Join(netlink.LinkSetMaster(other, b.device), netlink.LinkSetUp(other)) }),
+		here.Close(),
 	)
 }
 

@@ -91,7 +91,7 @@ func TestCloseLetsGoOfDirectories(t *testing.T) {
 	var name string
 	fd := -1
 	t.Cleanup(func() { // after Close
-		defer unix.Close(fd)
+		defer func() { _ = unix.Close(fd) }() // its file system is gone
 		open, _ := filepath.Glob("/proc/self/fd/*")
 		for _, link := range open {
 			if to, _ := os.Readlink(link); name != "" && strings.HasPrefix(to, name) {
