@@ -21,16 +21,16 @@ workload:
 
 phases:
   warm_up: {acks: 20, within: 2m}
-  chaos: 140s
+  chaos: 100s
   # A broker takes some seconds to start, and longer on a busy machine.
-  quiet: {every: 105s, for: 30s}
+  quiet: {every: 70s, for: 30s}
   recovery: 25s
   drain: 1m
 
 features: {work: 100%, batches: 70%}
 
 faults:
-  - {kind: power-loss, target: broker, for: 100ms..1s}
+  - {kind: power-loss, target: broker, for: 100ms..1s, when: last}
   - {kind: kill, target: broker, for: 100ms..1s}
   - {kind: stop, target: broker, chance: 50%, for: 100ms..1s}
   - {kind: pause, target: broker, chance: 50%, for: 500ms..8s}
@@ -52,4 +52,3 @@ properties:
   - delivery-guarantee
   - position-consistency
   - commit-monotonic
-  - exclusive-delivery

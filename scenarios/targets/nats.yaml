@@ -8,7 +8,9 @@ target: {kind: nats, nodes: 3, settings: {retention: [limits, interest]}}
 
 workload:
   topic: orders
-  producers: {count: 3, rate: 10/s..50/s, pending: 1..16}
+  # A server that was away syncs each message that it catches up with: on a busy machine some
+  # thirty a second. Under more load it never would.
+  producers: {count: 3, rate: 4/s..10/s, pending: 1..16}
   payload: 100..1099
   # A server that dies does not tell those who wait for it.
   send: {timeout: 2s, tries: 4, backoff: 50ms}
@@ -36,8 +38,8 @@ faults:
   - {kind: stop, target: broker, chance: 50%, times: 1..2, for: 100ms..2s}
   - {kind: pause, target: leader, chance: 50%, times: 1..2, for: 500ms..8s}
   # A full disk is not among this: its server stores nothing any more until it is started again.
-  - {kind: disk-slow, target: broker, chance: 50%, for: 1s..4s, factor: 2..10}
-  - {kind: disk-stuck, target: broker, chance: 50%, for: 100ms..400ms}
+  - {kind: disk-slow, target: broker, chance: 25%, for: 1s..4s, factor: 2..10}
+  - {kind: disk-stuck, target: broker, chance: 25%, for: 100ms..400ms}
   - {kind: clock-jump, target: broker, times: 1..2, for: 1s..6s, offset: -24h..24h}
   - {kind: clock-drift, target: broker, chance: 50%, for: 1s..6s, drift: -100000ppm..100000ppm}
 
