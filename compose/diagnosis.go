@@ -12,6 +12,7 @@ import (
 	"pestle/faults/agent"
 	"pestle/run/driver"
 	"pestle/scenarios"
+	"pestle/systems/target"
 )
 
 // Diagnosis tells what of the Docker world works on an engine.
@@ -46,7 +47,7 @@ func Diagnose(ctx context.Context, o Options) (d Diagnosis, err error) {
 	}
 	h := New(o)
 	defer func() { err = errors.Join(err, h.Close()) }()
-	h.layout = driver.Layout{Dir: dir}
+	h.layout = driver.Layout{Dir: dir, Plan: scenarios.Plan{Target: scenarios.Target{Kind: target.Kinds()[0].Name}}} // our own broker
 	if h.engine, err = Connect(ctx); err != nil {
 		return d, err
 	}

@@ -98,5 +98,5 @@ func (h *Host) onlyOwn(f faults.Fault) string {
 	if scenarios.Own(h.layout.Plan.Target) {
 		return ""
 	}
-	return fmt.Sprintf("a %s is carried out inside of Pestle's own broker, and %s is another program; faults of the network, of processes and of resources hit it", f.Kind, h.layout.Plan.Target.Kind)
+	return fmt.Sprintf("a %s is carried out inside of Pestle's own broker, and %s is another program; run it with --world process, where any disk can fail", f.Kind, h.layout.Plan.Target.Kind)
 }
