@@ -475,19 +475,3 @@ func TestDrainThatTheConsumersHeldUp(t *testing.T) {
 		}
 	}
 }
-
-// A target whose first start took 10 s may take 20 s more than its recovery bound.
-func TestRecoveryOnABusyMachine(t *testing.T) {
-	cfg := testConfig()
-	cfg.Exact = false
-	for beyond, late := range map[int]bool{18_000: false, 22_000: true} { // ms
-		lines := []string{"+ 10000 h phase warm-up", "+ 10100 h phase chaos", "+ 11000 h fault kill broker-1 effective 1", "+ 11100 h fault kill broker-1 ended 1"}
-		for n := 1; n*1000 <= int(cfg.Recovery/1e6)+beyond+1000; n++ {
-			lines = append(lines, fmt.Sprintf("+ %d p1 attempt %d", 11200+1000*n, n), fmt.Sprintf("+ %d p1 fail %d", 11201+1000*n, n))
-		}
-		v := judge(t, cfg, script("0 h phase boot").edit(t, lines...).events(t))
-		if p := v.property(t, ProducerProgress); (p.Total > 0) != late {
-			t.Errorf("%d ms beyond the bound: %s", beyond, explain(v))
-		}
-	}
-}

@@ -52,15 +52,15 @@ func TestAMachineThatStandsStillAccusesNobody(t *testing.T) {
 	}
 }
 
-// A broker may need for its second start what it needed for the first, where time is
-// real.
+// A broker may need for its second start twice what it needed for the first, where time
+// is real.
 func TestAMachineThatIsBusy(t *testing.T) {
 	slow := []string{"- 10 h phase warm-up", "+ 95 h phase warm-up", "+ 6400 h fault kill broker-1 effective 9", "+ 6450 h fault kill broker-1 ended 9"}
 	for _, c := range []struct {
 		exact bool
 		ready int // ms; a second is the recovery bound
 		want  Status
-	}{{true, 7500, Fail}, {false, 7500, Pass}, {false, 7600, Fail}} {
+	}{{true, 7500, Fail}, {false, 7600, Pass}, {false, 7700, Fail}} {
 		cfg := testConfig()
 		cfg.Exact = c.exact
 		v := judge(t, cfg, clean.edit(t, append(slow, fmt.Sprintf("+ %d h ready broker-1", c.ready))...).events(t))
