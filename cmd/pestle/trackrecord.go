@@ -114,8 +114,8 @@ func showBug(cmd *cobra.Command, name string, first, last uint64) (string, error
 }
 
 // findUnaided tells with which seed the general scenario of a bug first fails, and how. With
-// what mends the bug nothing may fail, and something of that has to hold: else it may have
-// found another one.
+// the bug mended that seed must not fail, and one of the violated properties must pass: else
+// it may have found another bug.
 func findUnaided(cmd *cobra.Command, bug scenarios.Scenario, first, last uint64) (string, error) {
 	if bug.General == "" {
 		return "", nil

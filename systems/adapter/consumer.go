@@ -54,7 +54,7 @@ type Consumer struct {
 // NewConsumer returns the client of a consumer.
 func NewConsumer(config workload.ClientConfig, report func(workload.Event), read Read) *Consumer {
 	links := NewLinks(func(e workload.Event) {
-		e.Answerable = true // or it would keep its place for ever, and a log its position
+		e.Answerable = true // a dropped delivery would keep its place for ever, and hold commits up
 		report(e)
 	})
 	c := &Consumer{

@@ -94,7 +94,7 @@ type Setting struct {
 	Least, Most int64    // of a number; Least is the default
 	AtStart     bool     // a broker is told when it is started: there is nothing to choose of one that runs
 
-	// Lacks is, by choice, what a Kind's is of all.
+	// Lacks tells, for each choice, which keys of a scenario cannot go with it, and why.
 	Lacks map[string]map[string]string
 }
 
