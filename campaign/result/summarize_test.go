@@ -220,7 +220,7 @@ func TestNotExercised(t *testing.T) {
 	processes := about(1)
 	processes.Scenarios[0].World = "process"
 	n = Summarize(processes, records).NotExercised
-	if kinds := strings.Join(n.FaultKinds, " "); strings.Contains(kinds, "partition") || len(n.Points) != 0 {
+	if kinds := strings.Join(n.FaultKinds, " "); strings.Contains(kinds, "cpu-slow") || !strings.Contains(kinds, "partition") || len(n.Points) != 0 {
 		t.Errorf("told of real processes: kinds %s, points %v", kinds, n.Points)
 	}
 }
