@@ -55,7 +55,7 @@ func (p *comesBack) answers(broker int) {
 		p.ready++
 	}
 	if p.overdue(broker) {
-		p.add(p.late(broker, "was ready only at "+p.at(p.now)))
+		p.tooLate(&p.findings, p.late(broker, "was ready only at "+p.at(p.now)))
 	}
 	p.brokers[broker] = awaited{}
 }
@@ -107,17 +107,22 @@ func (p *comesBack) failed(broker int, e *history.Event) {
 	if p.troubles.since(broker, since, excuse) {
 		return
 	}
-	p.add(Violation{
+	v := Violation{
 		T: e.T, Cause: "a broker " + e.What,
 		Detail: fmt.Sprintf("%s %s at %s, and nothing that had befallen it permits that: %s", e.Target, e.What, p.at(e.T), e.Text),
-	})
+	}
+	if e.What == history.NoteAbsent {
+		p.tooLate(&p.findings, v)
+	} else {
+		p.add(v)
+	}
 }
 
 func (p *comesBack) judge() judgement {
 	j := judgement{findings: p.clone(), exposure: Exposure{"brokers ready again after a fault had ended them": p.ready}}
 	for broker := range p.brokers {
 		if p.overdue(broker) {
-			j.findings.add(p.late(broker, "was not ready by "+p.at(p.now)))
+			p.tooLate(&j.findings, p.late(broker, "was not ready by "+p.at(p.now)))
 		}
 	}
 	if p.ready == 0 {

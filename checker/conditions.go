@@ -135,6 +135,8 @@ func (c *Checker) note(e *history.Event) error {
 			c.finality.wentDown(broker)
 			c.calmed()
 		}
+	case history.NoteStarved:
+		c.starved.add(e.T-e.Defer, e.T)
 	case history.NoteMemory:
 		c.memory.holds(c.brokers.of(e.Target), e)
 	case history.NoteStorage:

@@ -190,7 +190,7 @@ func (p *consumerProgress) closeLate(s *stream) {
 	for _, l := range w.late {
 		due := w.partitions[l.partition].due(l.ackedAt, p.within(s))
 		if l.consumed > due && due <= p.now && !s.busy(l.work, l.consumed-p.quiet.start) {
-			p.add(p.overdue(l.id, s, l.pos, l.ackedAt, due, "was consumed only at "+p.at(l.consumed)))
+			p.tooLate(&p.findings, p.overdue(l.id, s, l.pos, l.ackedAt, due, "was consumed only at "+p.at(l.consumed)))
 		}
 	}
 }
@@ -212,7 +212,7 @@ func (p *consumerProgress) closeWaiting(s *stream) {
 			continue
 		}
 		if due := backlog.due(m.ackedAt, p.within(s)); due <= p.now {
-			p.add(p.overdue(m.messageID, s, "", m.ackedAt, due, "was not consumed in it"))
+			p.tooLate(&p.findings, p.overdue(m.messageID, s, "", m.ackedAt, due, "was not consumed in it"))
 		}
 	}
 }
@@ -242,7 +242,7 @@ func (p *consumerProgress) closeBacklog(s *stream) bool {
 			quarter := gap{p.quiet.start + length*q/4, p.quiet.start + length*(q+1)/4}
 			judged := quarter.to >= p.quiet.start+p.within(s) && quarter.to <= part.lastWaited
 			if judged && part.silentFor(quarter) {
-				p.add(p.stalled(s, i, quarter))
+				p.tooLate(&p.findings, p.stalled(s, i, quarter))
 				break // the window's other quarters tell the same story
 			}
 		}

@@ -87,7 +87,7 @@ func (p *drain) end(now int64) {
 		if left == "" {
 			left = "what is left there is not known"
 		}
-		p.add(Violation{
+		p.tooLate(&p.findings, Violation{
 			Channel: s.channel, T: now,
 			Cause: "backlog not gone within the drain's bound",
 			Detail: fmt.Sprintf("%s was not seen empty, with every producer's last message consumed, in the drain from %s to %s: %s",

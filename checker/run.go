@@ -31,6 +31,7 @@ type run struct {
 	anywhere record  // of everything but the producers
 	faults   faultLog
 	still    standstill
+	starved  starvation
 	nobody   consumer // who had what is not known any more
 	sent     sent     // what was asked for last
 

@@ -88,6 +88,7 @@ type Verdict struct {
 type findings struct {
 	list  []Violation
 	total int64
+	doubt string // the first that may be the machine's fault, as a clause
 }
 
 func (f *findings) add(v Violation) {
@@ -99,7 +100,7 @@ func (f *findings) add(v Violation) {
 
 // clone returns a copy to which a verdict may add.
 func (f *findings) clone() findings {
-	return findings{list: slices.Clone(f.list), total: f.total}
+	return findings{list: slices.Clone(f.list), total: f.total, doubt: f.doubt}
 }
 
 // judgement is what one property concludes, before it is known whether it
@@ -127,6 +128,9 @@ func settle(entry Entry, cfg *Config, j judgement) Property {
 		p.Required = slices.Contains(Core(), entry.Slug)
 	}
 	p.Required = p.Required || p.Total > 0 // a violation counts, whoever asked for the property
+	if j.findings.doubt != "" {
+		p.Required, j.missing = true, append([]string{j.findings.doubt}, j.missing...)
+	}
 	if j.blind != "" && p.Required {
 		j.missing = append(j.missing, j.blind)
 	}

@@ -59,6 +59,20 @@ func (h *Host) pidOf(ctx context.Context, process string) (*pod, int, error) {
 	return p, seen.State.Pid, nil
 }
 
+// Pid implements driver.Host. The containers of an engine on another machine have none.
+func (h *Host) Pid(ctx context.Context, process string) int {
+	if p, pid, err := h.pidOf(ctx, process); err == nil && runsHere(pid, p.process.id) {
+		return pid
+	}
+	return 0
+}
+
+// runsHere tells whether a process of this machine is in a container.
+func runsHere(pid int, container string) bool {
+	groups, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid))
+	return strings.Contains(string(groups), container)
+}
+
 // canMisset looks whether the process of some agent is the one that the engine says.
 func (h *Host) canMisset(faults.Fault) string {
 	ctx, cancel := context.WithTimeout(h.ctx, callWithin)
@@ -68,11 +82,10 @@ func (h *Host) canMisset(faults.Fault) string {
 	if err != nil {
 		return "the engine does not tell the process of a container: " + err.Error()
 	}
-	groups, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", seen.State.Pid))
 	switch err := vdso.Can(); {
 	case err != nil:
 		return err.Error()
-	case os.Geteuid() != 0 || !strings.Contains(string(groups), agent):
+	case os.Geteuid() != 0 || !runsHere(seen.State.Pid, agent):
 		return "the clock of a container's process can be set wrong by root on the machine of the engine only"
 	}
 	return ""

@@ -97,6 +97,7 @@ const (
 	NoteExited       = "exited"       // Target ended itself in an orderly way, and no fault had asked for it; Text says why, with its last words
 	NoteCrashed      = "crashed"      // Target ended by a panic, a fatal error or a signal that nobody sent; Text has its last words
 	NoteAbsent       = "absent"       // Target was started, or was to join, and was not ready within its bound; Text has its last words
+	NoteStarved      = "starved"      // Target, a broker, waited for a processor rather than ran in the last Defer ns
 	NoteMemory       = "memory"       // Target holds Size bytes, and Held things that it looks up, at a moment when nothing waits and nothing is in flight
 	NoteStorage      = "storage"      // the files of Target take up Size bytes, at a moment when it had time to tidy up
 	NoteGaveUp       = "gave-up"      // the producer will not try ID again; its last try was Try
@@ -145,7 +146,7 @@ type Event struct {
 	Attempts int    `json:"attempts,omitempty"` // deliveries so far, as the target counts them, from 1
 	Size     int    `json:"size,omitempty"`     // payload size in bytes
 	Sum      string `json:"sum,omitempty"`      // SHA-256 of the envelope's protected part, hex
-	Defer    int64  `json:"defer,omitempty"`    // attempt, requeue: the target must not deliver it before so many ns have passed; 0: it may at once; deaf, credit: see there
+	Defer    int64  `json:"defer,omitempty"`    // attempt, requeue: the target must not deliver it before so many ns have passed; 0: it may at once; deaf, credit, starved: see there
 	Batch    int    `json:"batch,omitempty"`    // attempt: number, from 1, of the request (MPUB) that Src sent it in together with others: one answer is for all; 0: it had a request of its own
 	Held     int    `json:"held,omitempty"`     // consume: deliveries on the consumer's connection without an answer when this one came, itself included; no more than its client can prove; 0: not known; memory: what a broker looks up
 

@@ -62,7 +62,7 @@ func (x *Extract) tells(e *history.Event) bool {
 	if e.ID != "" {
 		return x.told[e.ID]
 	}
-	return e.What != history.NoteTick && e.What != history.NoteCommitted
+	return e.What != history.NoteTick && e.What != history.NoteCommitted && e.What != history.NoteStarved
 }
 
 func (x *Extract) count(e *history.Event) {

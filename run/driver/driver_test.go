@@ -57,6 +57,7 @@ func (s *scripted) Address(int) systems.Endpoints         { return systems.Endpo
 func (s *scripted) Tell(process, line string) error       { s.note("tell", process, line); return nil }
 func (s *scripted) Exits() <-chan Exit                    { return s.exits }
 func (s *scripted) LastWords(string) (string, bool)       { return "its words", false }
+func (s *scripted) Pid(context.Context, string) int       { return 0 }
 func (s *scripted) LoseData(broker string) error          { s.note("empty", broker); return nil }
 func (s *scripted) Can(faults.Fault) string               { return "" }
 func (s *scripted) Actuations() <-chan Actuation          { return s.answers }

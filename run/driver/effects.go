@@ -95,6 +95,9 @@ func (l *live) start(process string) {
 	l.check(l.Host.Start(process))
 	if n.Name != "" {
 		go l.probe(n, l.lives[process])
+		if l.lives[process] == 1 {
+			go l.meter(process)
+		}
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 // It knows how a process is started and hurt, and nothing of phases, schedules
 // or verdicts.
 //
-// One goroutine, the driver's, calls it, but for Signal. No call waits for what
+// One goroutine, the driver's, calls it, but for Signal and Pid. No call waits for what
 // it begins: what became of it comes on the channels. A call may take some ten
 // milliseconds; while it does, the whole run stands still. An error of a call
 // is a failure of the harness and ends the run.
@@ -38,6 +38,10 @@ type Host interface {
 	// has just ended by itself its error is os.ErrProcessDone: its Exit is on the
 	// way.
 	Signal(process string, s syscall.Signal) error
+
+	// Pid returns the id that a process has on this machine, or 0 if it has none now.
+	// It is called while other calls are under way, and may take its time.
+	Pid(ctx context.Context, process string) int
 
 	// Tell writes one control line, without its newline, to a workload process.
 	Tell(process, line string) error

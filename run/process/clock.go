@@ -14,15 +14,17 @@ type missetting struct {
 	of   *child
 }
 
+func (m missetting) pid() int { return m.host.Pid(m.host.ctx, m.of.name) }
+
 func (m missetting) impose(f faults.Fault, _ uint64) (effect, error) {
-	if err := m.of.clocks.Impose(f, m.host.pid(m.of)); err != nil {
+	if err := m.of.clocks.Impose(f, m.pid()); err != nil {
 		return effect{}, err
 	}
 	return m.look(f)
 }
 
 func (m missetting) look(f faults.Fault) (effect, error) {
-	felt, err := m.of.clocks.Follow(m.host.pid(m.of))
+	felt, err := m.of.clocks.Follow(m.pid())
 	e := effect{evidence: vdso.Evidence(felt)}
 	if felt {
 		e.on = []driver.Link{{Process: f.Target}}
@@ -32,16 +34,6 @@ func (m missetting) look(f faults.Fault) (effect, error) {
 
 func (m missetting) lift(f faults.Fault) (effect, error) {
 	e, unseen := m.look(f)
-	_, err := m.of.clocks.Lift(f.Ref, m.host.pid(m.of))
+	_, err := m.of.clocks.Lift(f.Ref, m.pid())
 	return e, errors.Join(unseen, err)
-}
-
-// pid returns that of a process of the run, or 0 while it is down.
-func (h *Host) pid(c *child) int {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if c.process == nil {
-		return 0
-	}
-	return c.process.Pid
 }

@@ -275,6 +275,16 @@ func (h *Host) Signal(process string, s syscall.Signal) error {
 	return standsStill(pid)
 }
 
+// Pid implements driver.Host. It does not know that of a broker that ran already.
+func (h *Host) Pid(_ context.Context, process string) int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if c := h.children[process]; c != nil && c.process != nil {
+		return c.process.Pid
+	}
+	return 0
+}
+
 // Tell implements driver.Host.
 func (h *Host) Tell(process, line string) error {
 	h.mu.Lock()

@@ -25,13 +25,13 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"pestle/faults"
 	"pestle/faults/clock/skew"
+	"pestle/faults/proctree"
 	"pestle/history/stream"
 )
 
@@ -198,7 +198,7 @@ const turnsWithin = time.Second
 // each does something to a process and to all that it has started and that still run. It is
 // done again where it failed, so that twice has to be as good as once.
 func each(pid int, do func(*process) error) (err error) {
-	for _, pid := range family(pid) {
+	for _, pid := range proctree.Of(pid) {
 		began := time.Now()
 		e := with(pid, do)
 		for e != nil && !ended(pid) && time.Since(began) < turnsWithin {
@@ -219,28 +219,6 @@ func with(pid int, do func(*process) error) error {
 	}
 	defer p.close()
 	return do(p)
-}
-
-// family lists a process and all that descend from it.
-func family(pid int) (list []int) {
-	if pid == 0 {
-		return nil
-	}
-	children := map[int][]int{}
-	all, _ := os.ReadDir("/proc") // where there is none, nothing can be opened either
-	for _, entry := range all {
-		if child, err := strconv.Atoi(entry.Name()); err == nil {
-			if stat := statOf(child); len(stat) > 1 {
-				parent, _ := strconv.Atoi(stat[1])
-				children[parent] = append(children[parent], child)
-			}
-		}
-	}
-	list = []int{pid}
-	for i := 0; i < len(list); i++ {
-		list = append(list, children[list[i]]...)
-	}
-	return list
 }
 
 // statOf returns what the kernel says of a process or thread, from its state on.

@@ -1,0 +1,70 @@
+package proctree
+
+import (
+	"os/exec"
+	"runtime"
+	"strconv"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// tree starts a shell with so many children that do the same for ever, and returns when
+// they are all there.
+func tree(t *testing.T, children int, each string) int {
+	t.Helper()
+	cmd := exec.Command("sh", "-c", "for i in $(seq "+strconv.Itoa(children)+"); do "+each+" & done; echo; wait")
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	out, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
+		_ = cmd.Wait() // it was killed
+	})
+	if _, err := out.Read(make([]byte, 1)); err != nil {
+		t.Fatal(err)
+	}
+	return cmd.Process.Pid
+}
+
+func TestATreeHasAllDescendants(t *testing.T) {
+	pid := tree(t, 3, "sleep 600")
+	if got := Of(pid); len(got) != 4 || got[0] != pid {
+		t.Errorf("the tree of %d, a shell with three children: %v", pid, got)
+	}
+	if got := Of(0); got != nil {
+		t.Errorf("the tree of no process: %v", got)
+	}
+}
+
+// Four threads for each processor wait three times as long as they run, or longer.
+func TestACrowdWaitsLongerThanItRuns(t *testing.T) {
+	pid := tree(t, 4*runtime.NumCPU(), "while :; do :; done")
+	var m Meter
+	m.Read(pid)
+	var ran, waited time.Duration
+	for enough := time.Duration(runtime.NumCPU()) * 200 * time.Millisecond; ran < enough; {
+		r, w := m.Read(pid)
+		ran, waited = ran+r, waited+w
+	}
+	if waited <= ran {
+		t.Errorf("it ran for %v, and waited for %v", ran, waited)
+	}
+}
+
+// A broker that hangs does not look starved, however long it has waited before.
+func TestWhoSleepsDoesNotWait(t *testing.T) {
+	pid := tree(t, 3, "sleep 600")
+	var m Meter
+	for range 10_000 { // until all of them are asleep
+		if ran, waited := m.Read(pid); ran == 0 && waited == 0 {
+			return
+		}
+	}
+	t.Error("it runs or waits at every reading")
+}
