@@ -155,6 +155,7 @@ func (c *Checker) note(e *history.Event) error {
 			}
 			if e.Size == 0 {
 				by.lasts(resting, e.T+e.Defer)
+				c.consuming.rests(by, e.Defer)
 			}
 		}
 	case history.NoteHungUp:

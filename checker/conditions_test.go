@@ -456,6 +456,25 @@ func TestWindowThatTheConsumersHeldUp(t *testing.T) {
 	}
 }
 
+// A consumer that takes breaks cannot do more than work in the time between them (seed
+// 29001295 of swarm).
+func TestWindowThatBreaksHeldUp(t *testing.T) {
+	for rest, slow := range map[int]bool{600: false, 10: true} { // ms of each second; it works for 200
+		window := []string{"+ 100 h fault reset broker-1 effective 1", "+ 100 h fault reset broker-1 ended 1", "+ 1000 h phase quiet", "+ 9000 h phase quiet-end"}
+		for n := 1; n <= 5; n++ {
+			window = append(window, fmt.Sprintf("+ %d p1 attempt %d", 1000+n, n), fmt.Sprintf("+ %d p1 ack %d", 1000+n, n), fmt.Sprintf("+ 1010 s1 consume p1-%d @%d", n, n),
+				fmt.Sprintf("+ %d o1 consume p1-%d @%d", 10+1000*n, n, n), fmt.Sprintf("+ %d o1 finish p1-%d @%d", 210+1000*n, n, n),
+				fmt.Sprintf("+ %d o1 credit size=0 defer=%d", 300+1000*n, rest), fmt.Sprintf("+ %d o1 credit size=1", 300+1000*n+rest))
+		}
+		cfg := testConfig()
+		cfg.Ready = map[string]int{"consumer-ordered-1": 1}
+		v := judge(t, cfg, script("0 h phase boot").edit(t, window...).events(t))
+		if p := v.property(t, ConsumerProgress); (p.Total > 0) != slow {
+			t.Errorf("breaks of %d ms: %s", rest, explain(v))
+		}
+	}
+}
+
 // Consumers that were at work for the whole drain are what it waited for, not the target.
 func TestDrainThatTheConsumersHeldUp(t *testing.T) {
 	p := drain{run: newRun(&Config{Streams: []Stream{{Topic: "t", Channel: "c", Consumers: []string{"slow"}}}, Ready: map[string]int{"slow": 2}})}

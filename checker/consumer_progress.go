@@ -110,6 +110,15 @@ func (p *consumerProgress) worked(s *stream, came, finished int64) {
 	}
 }
 
+// rests takes a break of a consumer. It counts as just so much work as keeps it busy.
+func (p *consumerProgress) rests(by *consumer, length int64) {
+	if p.quiet.open {
+		for _, s := range by.streams {
+			p.each[s.index].work += by.ready * length / busyShare
+		}
+	}
+}
+
 func (p *consumerProgress) window(s *stream, index int) *windowPartition {
 	w := &p.each[s.index]
 	for len(w.partitions) <= index {

@@ -42,6 +42,9 @@ func (p *drain) worked(s *stream, came, finished int64) {
 // busy tells whether the consumers of a stream could not have done much more in the drain.
 func (p *drain) busy(s *stream) bool { return s.busy(p.work[s.index], p.ended-p.began) }
 
+// busyShare: consumers are busy while they work on one in so many of the messages that they may hold.
+const busyShare = 3
+
 // busy tells whether the consumers could not have done much more in so much time than to
 // hold what they have finished for so long, in all: a third of what they may hold at once
 // was being worked on, the rest may have taken longer than its lease. Where nobody knows how
@@ -54,7 +57,7 @@ func (s *stream) busy(work, length int64) bool {
 	if held == 0 {
 		return length > 0 && 10*work >= 9*length
 	}
-	return 3*work >= held*length
+	return busyShare*work >= held*length
 }
 
 // owedNothing reports that a channel is gone, or was made anew in the drain: it may have

@@ -359,6 +359,9 @@ func (c *Checker) beginFault(f *fault) {
 		}
 	}
 	c.claims.faulted(f.kind, c.producerByName[f.target], c.consumerByName[f.target])
+	if f.trouble == lost {
+		c.refusing.reset(f)
+	}
 	c.quiet.spoil()
 	c.producing.calm = 0
 	c.calmed()

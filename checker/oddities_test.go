@@ -290,6 +290,23 @@ func TestADeliveryIsReadBehindTheNext(t *testing.T) {
 	}
 }
 
+// The reset of a connection is noted in the same instant as its end, and behind it (seed
+// 29001646 of swarm). Another end is no such cause.
+func TestAResetIsNotedBehindItsEnd(t *testing.T) {
+	for want, next := range [][]string{
+		{"+ 9000 h fault reset consumer-shared-1 effective 9 peer=broker-1", "+ 9000 h fault reset consumer-shared-1 ended 9"},
+		{"+ 9010 s1 connected target=broker-1", "+ 9020 s1 disconnected target=broker-1"},
+	} {
+		cfg := testConfig()
+		cfg.Exact = true
+		v := judge(t, cfg, script("0 h phase boot").edit(t, append(next,
+			"+ 10 s1 connected target=broker-1", "+ 9000 s1 disconnected target=broker-1", "+ 20000 h tick")...).events(t))
+		if p := v.property(t, Refusals); p.Total != int64(want) {
+			t.Errorf("after %q: %s", next, explain(v))
+		}
+	}
+}
+
 // A finish that comes late may be for the next delivery, which its consumer has and has not
 // read yet (seed 70 of everything, with an entry for each publish).
 func TestAFinishOfWhatIsNotReadYet(t *testing.T) {

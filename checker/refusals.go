@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"slices"
 	"strings"
 
 	"pestle/history"
@@ -111,6 +112,11 @@ func (p *refusals) lost(by *consumer, broker int, e *history.Event) {
 		"%s lost its connection to %s at %s (%.200s), and nothing was wrong with either for long", e.Src, e.Target, p.at(e.T), e.Text)})
 }
 
+// reset takes a fault that ends connections: it may be noted behind their ends.
+func (p *refusals) reset(f *fault) {
+	p.ends = slices.DeleteFunc(p.ends, func(x connectionEnd) bool { return slices.Contains(f.on, x.by.links.of(x.broker)) })
+}
+
 // passed judges the ends of connections of which no more can be noted. An end is no
 // excuse for itself.
 func (p *refusals) passed() {
@@ -119,8 +125,7 @@ func (p *refusals) passed() {
 	for ; n < len(p.ends) && p.now > p.ends[n].at+noticeLag; n++ {
 		x := &p.ends[n]
 		since := x.at - p.cfg.Recovery - failoverLag
-		reset := x.by.links.since(x.broker, x.at+1, lost) // as was noted later
-		if p.administered <= since && !reset && !x.by.since(since, anything) && !x.by.links.since(x.broker, since, anything&^lost) && !p.troubles.since(anyBroker, since, anything) {
+		if p.administered <= since && !x.by.since(since, anything) && !x.by.links.since(x.broker, since, anything&^lost) && !p.troubles.since(anyBroker, since, anything) {
 			p.add(x.breach)
 		}
 	}
