@@ -79,6 +79,7 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 	if system, err := catalog.Open(plan.Target); err == nil { // a plan that was read names one
 		promises := system.Promises()
 		c.Order = promises.Order
+		c.Available = promises.Available && load.Client == "" // other clients wait long for a broker that hangs
 		maps.Copy(c.Unpromised, promises.Not)
 	}
 	if world == WorldDocker {

@@ -120,7 +120,9 @@ func TestAMinorityStopsNobody(t *testing.T) {
 		for _, at := range []string{"6310", "6610", "6910", "7210", "7510"} {
 			edits = append(edits, "+ "+at+" p1 attempt 9"+at, "+ "+at+"  p1 unknown 9"+at)
 		}
-		if p := judge(t, testConfig(), inCluster(t, edits...)).property(t, ProducerProgress); p.Total != test.total {
+		cfg := testConfig()
+		cfg.Available = true
+		if p := judge(t, cfg, inCluster(t, edits...)).property(t, ProducerProgress); p.Total != test.total {
 			t.Errorf("%s: %d violations, want %d: %v", test.name, p.Total, test.total, p.Violations)
 		}
 	}

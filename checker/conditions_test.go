@@ -456,6 +456,34 @@ func TestWindowThatTheConsumersHeldUp(t *testing.T) {
 	}
 }
 
+// A leader whose disk hangs goes on leading: the others acknowledge, and nobody delivers.
+// Our first broker did so, and passed.
+func TestNothingComesWhileAMinorityHangs(t *testing.T) {
+	for name, row := range map[string]struct {
+		edits       []string
+		unavailable bool
+		red         bool
+	}{
+		"one of three hangs":       {red: true},
+		"that is not promised":     {unavailable: true},
+		"two of three hang":        {edits: []string{"+ 1000 h fault pause broker-2 effective 2"}},
+		"another one delivers":     {edits: []string{"+ 5000 o1 consume p1-2 @2"}},
+		"the consumer has a break": {edits: []string{"+ 2000 o1 credit size=0 defer=4000"}},
+		"the channel is paused":    {edits: []string{"+ 1500 h paused ordered"}},
+	} {
+		cfg := testConfig()
+		cfg.Available = !row.unavailable
+		edits := append(row.edits, "+ 1 h ready broker-1", "+ 1 h ready broker-2", "+ 1 h ready broker-3", "+ 10 o1 connected", "+ 1000 h fault disk-stuck broker-1 effective 1")
+		for n := 2; n <= 9; n++ {
+			edits = append(edits, fmt.Sprintf("+ %d p1 attempt %d", 1000*n, n), fmt.Sprintf("+ %d p1 ack %d", 1000*n+1, n))
+		}
+		v := judge(t, cfg, script("0 h phase boot").edit(t, edits...).events(t))
+		if p := v.property(t, ConsumerProgress); (p.Total > 0) != row.red {
+			t.Errorf("%s: %s %v", name, p.Status, p.Violations)
+		}
+	}
+}
+
 // A consumer that takes breaks cannot do more than work in the time between them (seed
 // 29001295 of swarm).
 func TestWindowThatBreaksHeldUp(t *testing.T) {

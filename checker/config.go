@@ -38,6 +38,7 @@ type Config struct {
 	MsgTimeout  int64          // lease of a delivery: after it a second delivery is explained; 0: not known
 	Recovery    int64          // bound for whatever has to happen while nothing is wrong, and for how long the target may take after a fault; 0: not known, liveness is not judged
 	Exact       bool           // time is simulated: nothing is late since the machine was busy
+	Available   bool           // the target promises to serve its clients while a minority of its brokers does nothing
 	Memory      int64          // bytes by which a broker may hold more at a quiet point than at its first one; 0: not known, memory is not judged
 	Entries     int            // things that a broker may look up at a quiet point: topics, channels, clients, other brokers; 0: not known, they are not judged
 	Storage     int64          // bytes by which the files of a broker may be larger than what is needed of them explains; 0: not known, they are not judged

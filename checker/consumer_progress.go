@@ -2,6 +2,7 @@ package checker
 
 import (
 	"fmt"
+	"slices"
 
 	"pestle/history"
 )
@@ -26,6 +27,10 @@ import (
 // the machine stood still is a second more for everything. A channel that was
 // paused in the window, or whose consumers had not started before it, is not judged, nor
 // is a message until which the consumers were at work all the time.
+//
+// A target that promises to be available is held to more, whatever the harness announces:
+// while it has to work (see producerProgress) and acknowledges messages, a channel whose
+// consumers are well gets something within the bound, or when their leases have run out.
 type consumerProgress struct {
 	*run
 	findings
@@ -44,6 +49,9 @@ type windowStream struct {
 	paused     bool          // in the open window
 	work       int64         // in it, for how long the consumers held what they have finished, in all
 	there      bool          // it existed in some window
+
+	owed  int64 // when the first message was acked since the last one came, in a window or not; 0: none was
+	stood int64 // standstill before that
 }
 
 // windowPartition is what one partition of a stream did in the open window.
@@ -130,6 +138,7 @@ func (p *consumerProgress) window(s *stream, index int) *windowPartition {
 // consumed notes any consume of m; first says that it is the first on s. What
 // came last in the window, and comes again, gets nobody on.
 func (p *consumerProgress) consumed(m *message, s *stream, e *history.Event, first bool) {
+	p.each[s.index].owed = 0
 	if !p.quiet.open {
 		return
 	}
@@ -149,6 +158,39 @@ func (p *consumerProgress) consumed(m *message, s *stream, e *history.Event, fir
 	p.each[s.index].late = append(p.each[s.index].late, lateArrival{
 		id: m.messageID, pos: e.Pos, partition: index, ackedAt: m.ackedAt, consumed: p.now, work: p.each[s.index].work,
 	})
+}
+
+// acked judges, at m's first ack, the streams that get nothing. The target has had to
+// work since calm; 0: it has not to.
+func (p *consumerProgress) acked(m *message, calm int64) {
+	if !p.cfg.Available || calm == 0 || m.deferral > 0 {
+		return
+	}
+	for _, s := range m.topic.streams {
+		w := &p.each[s.index]
+		due := max(w.owed, s.answered, s.worksUntil) + max(p.recovery(), p.lease()+punctualWithin) + s.away + p.still.total - w.stood
+		switch {
+		case !m.arrivals[s.slot].owed():
+		case w.owed < calm || !s.waitedSince(w.owed):
+			w.owed, w.stood = p.now, p.still.total
+		case p.now > due:
+			p.tooLate(&p.findings, Violation{
+				Channel: s.channel, T: due,
+				Cause: "nothing delivered within the recovery bound while the target had to work",
+				Detail: fmt.Sprintf("no fault, or only one of a minority, was active since %s, and messages were acked from %s until %s, but nothing came on %s",
+					p.at(calm), p.at(w.owed), p.at(p.now), s),
+			})
+			w.owed = 0
+		}
+	}
+}
+
+// waitedSince reports that a channel was there and open since t, and its consumers well.
+func (s *stream) waitedSince(t int64) bool {
+	return !s.ephemeral && !s.gone && s.since < t && s.firstReader > 0 && s.firstReader <= t &&
+		!slices.ContainsFunc(s.consumers, func(by *consumer) bool {
+			return by.since(t, anything) || by.links.since(anyBroker, t, anything&^lost)
+		})
 }
 
 // ackedLate counts, at m's first ack, the streams that were quicker than it.

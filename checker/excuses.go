@@ -419,7 +419,7 @@ func (c *Checker) mostWork() bool {
 			idle++
 		}
 	}
-	return c.cfg.Exact && 2*idle < len(c.brokers)
+	return c.cfg.Available && 2*idle < len(c.brokers)
 }
 
 // silences reports that nothing comes from where the fault is.

@@ -161,6 +161,7 @@ func (c *Checker) acked(m *message, t *try) {
 	}
 	m.ackedAt = c.now
 	c.loss.acked++
+	c.consuming.acked(m, c.producing.calm)
 	c.consuming.ackedLate(m)
 	c.waiting.push(m)
 	c.complete(m)

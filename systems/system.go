@@ -86,7 +86,10 @@ func (Alone) Companions(Site) ([]Companion, error) { return nil, nil }
 // Promises is what a system promises.
 type Promises struct {
 	Order checker.Order
-	Not   map[string]string // properties that it does not promise → why, as a clause
+	// Available says that it serves its clients again within the recovery bound, while a
+	// minority of its nodes still does nothing. Else the bound begins when the fault ends.
+	Available bool
+	Not       map[string]string // properties that it does not promise → why, as a clause
 }
 
 // Command is a program with its arguments, and what its environment has beside

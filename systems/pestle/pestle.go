@@ -23,7 +23,7 @@ var _ systems.System = System{}
 
 // Promises implements systems.System.
 func (System) Promises() systems.Promises {
-	return systems.Promises{Order: checker.OrderPartition}
+	return systems.Promises{Order: checker.OrderPartition, Available: true}
 }
 
 // Command implements systems.System.
