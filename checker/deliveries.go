@@ -211,7 +211,8 @@ func (c *Checker) answer(e *history.Event) error {
 
 func (c *Checker) finish(m *message, d *delivery, s *stream, by *consumer, e *history.Event) {
 	c.finality.finished(s, by, by.over(c.brokers.of(e.Target)), e)
-	if d.by == by && d.finished == 0 {
+	// A finish that goes to another broker is for a delivery of that one.
+	if d.by == by && d.finished == 0 && concerns(c.brokers.of(e.Target), d.broker) {
 		d.finished = e.T
 		c.drain.worked(s, d.came, e.T)
 		c.consuming.worked(s, d.came, e.T)

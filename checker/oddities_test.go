@@ -307,6 +307,20 @@ func TestAResetIsNotedBehindItsEnd(t *testing.T) {
 	}
 }
 
+// A consumer finishes what the old leader gave it, and forgets the same from the new one (seed
+// 29000049 of everything).
+func TestAFinishAtTheOldLeader(t *testing.T) {
+	for at, want := range map[string]int64{"broker-1": 0, "broker-2": 1} {
+		v := judge(t, testConfig(), script("0 h phase boot").edit(t, "+ 10 s1 connected target=broker-1", "+ 10 s1 connected target=broker-2",
+			"+ 100 p1 attempt 70", "+ 101 p1 ack 70", "+ 103 s1 consume p1-70 @50 target=broker-1", "+ 103 s1 lost p1-70 @50",
+			"+ 5104 s1 consume p1-70 @50 attempts=2 target=broker-2", "+ 5104 s1 forgot p1-70 @50 target=broker-2", "+ 5200 s1 finish p1-70 @50 target="+at,
+			"+ 10105 s1 consume p1-70 @50 attempts=3 target=broker-2").events(t))
+		if p := v.property(t, DeliveryGuarantee); p.Total != want {
+			t.Errorf("finished at %s: %s", at, explain(v))
+		}
+	}
+}
+
 // A finish that comes late may be for the next delivery, which its consumer has and has not
 // read yet (seed 70 of everything, with an entry for each publish).
 func TestAFinishOfWhatIsNotReadYet(t *testing.T) {

@@ -47,7 +47,7 @@ func features() []feature {
 				x.BatchPermille, x.BatchMax = r.Between(200, 800), r.Between(2, 10)
 			})(r, p)
 		}},
-		{"no-heartbeats", "producers have turned heartbeats off, and fall silent as with silence", func(r *random.Stream, p *Plan) {
+		{noHeartbeats, "producers have turned heartbeats off, and fall silent as with silence", func(r *random.Stream, p *Plan) {
 			silence(r, p)
 			eachProducer(func(_ *random.Stream, x *Producer) { x.Mute = true })(r, p)
 		}},
@@ -80,10 +80,7 @@ func features() []feature {
 			p.FarPermille = r.Between(5, 40)
 		})},
 		{"silence", "in quiet windows producers fall silent for longer than the recovery bound, send one message, and fall silent again; after the drain nothing happens for a while", silence},
-		{"patience", "clients wait for an answer longer than the target itself does", func(r *random.Stream, p *Plan) {
-			if p.Workload.Producers[0].Mute {
-				return // without heartbeats they would wait as long for a broker that is gone
-			}
+		{patience, "clients wait for an answer longer than the target itself does", func(r *random.Stream, p *Plan) {
 			p.Workload.Timeout, p.Workload.Tries = r.Between(5500, 8000)*millisecond, min(p.Workload.Tries, 2)
 		}},
 		{"work", "consumers take their time, and confirm in another order", func(r *random.Stream, p *Plan) {
@@ -200,6 +197,9 @@ func features() []feature {
 // So many tenants, and data groups, a plan has at most.
 const maxTenants, maxGroups = 3, 4
 
+// No plan has both of these features.
+const noHeartbeats, patience = "no-heartbeats", "patience"
+
 // slowDisks is the feature that not every world can have.
 const slowDisks = "slow-disks"
 
@@ -308,7 +308,12 @@ func (s Scenario) withFeatures(seed uint64, p *Plan) {
 			on = append(on, f)
 		}
 	}
-	for _, f := range atMostOf(s, seed, "features", on, feature.key) {
+	on = atMostOf(s, seed, "features", on, feature.key)
+	if slices.ContainsFunc(on, func(f feature) bool { return f.name == noHeartbeats }) {
+		// Such producers would wait patiently for a broker that is gone, too.
+		on = slices.DeleteFunc(on, func(f feature) bool { return f.name == patience })
+	}
+	for _, f := range on {
 		f.apply(random.New(seed, "feature", f.name), p)
 		p.Features = append(p.Features, f.name)
 	}

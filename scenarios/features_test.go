@@ -104,3 +104,14 @@ func TestDeedsNameChannels(t *testing.T) {
 		}
 	}
 }
+
+// A producer without heartbeats does not notice that its broker is gone, and must not be
+// patient, whichever feature is drawn first (seed 29000264 of everything).
+func TestMuteProducersAreNotPatient(t *testing.T) {
+	s := load(t, "everything.yaml", "features={no-heartbeats: 100%, patience: 100%}", "few={features: 2}")
+	for seed := uint64(1); seed <= 10; seed++ {
+		if w := expand(t, s, seed).Workload; !w.Producers[0].Mute || w.Timeout != second {
+			t.Errorf("seed %d: they wait for %d ns", seed, w.Timeout)
+		}
+	}
+}
