@@ -29,8 +29,9 @@ import (
 // is a message until which the consumers were at work all the time.
 //
 // A target that promises to be available is held to more, whatever the harness announces:
-// while it has to work (see producerProgress) and acknowledges messages, a channel whose
-// consumers are well gets something within the bound, or when their leases have run out.
+// while all that is wrong is that a minority of the brokers does nothing, and messages are
+// acked, a channel whose consumers are well gets something within the bound, or when their
+// leases have run out.
 type consumerProgress struct {
 	*run
 	findings
@@ -163,21 +164,21 @@ func (p *consumerProgress) consumed(m *message, s *stream, e *history.Event, fir
 // acked judges, at m's first ack, the streams that get nothing. The target has had to
 // work since calm; 0: it has not to.
 func (p *consumerProgress) acked(m *message, calm int64) {
-	if !p.cfg.Available || calm == 0 || m.deferral > 0 {
+	if !p.cfg.Available || calm == 0 || p.faults.active == 0 || m.deferral > 0 {
 		return
 	}
 	for _, s := range m.topic.streams {
 		w := &p.each[s.index]
 		due := max(w.owed, s.answered, s.worksUntil) + max(p.recovery(), p.lease()+punctualWithin) + s.away + p.still.total - w.stood
 		switch {
-		case !m.arrivals[s.slot].owed():
+		case m.arrivals[s.slot].consumed, m.arrivals[s.slot].unowed:
 		case w.owed < calm || !s.waitedSince(w.owed):
 			w.owed, w.stood = p.now, p.still.total
 		case p.now > due:
 			p.tooLate(&p.findings, Violation{
 				Channel: s.channel, T: due,
 				Cause: "nothing delivered within the recovery bound while the target had to work",
-				Detail: fmt.Sprintf("no fault, or only one of a minority, was active since %s, and messages were acked from %s until %s, but nothing came on %s",
+				Detail: fmt.Sprintf("only a minority of the brokers had a fault since %s, and messages were acked from %s until %s, but nothing came on %s",
 					p.at(calm), p.at(w.owed), p.at(p.now), s),
 			})
 			w.owed = 0
