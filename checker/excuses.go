@@ -259,6 +259,7 @@ type faultKind struct {
 	effective int64
 	active    int
 	lastEnded int64 // plus 1; 0: none has
+	acked     int64 // messages, before the last one began
 }
 
 func newFaultLog(kinds []string) faultLog {
@@ -352,6 +353,7 @@ func (c *Checker) beginFault(f *fault) {
 	kind := l.kind(f.kind)
 	kind.effective++
 	kind.active++
+	kind.acked = c.loss.acked
 	for _, r := range f.on {
 		r.begin(f.trouble)
 		if f.silences() {

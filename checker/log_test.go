@@ -63,6 +63,18 @@ func logConfig() Config {
 	return cfg
 }
 
+// A log that is read back has stored all that was acked before a fault, although the
+// consumers were done with it (seed 1 of targets/kafka-alone).
+func TestALogStoresWhatWasConsumed(t *testing.T) {
+	for edit, want := range map[string]int64{"+ 406 h tick": 6, "- 406 h read-back": 0} {
+		cfg := logConfig()
+		v := judge(t, cfg, cleanLog.edit(t, edit, "+ 350 h fault pause broker-1 effective 2", "+ 360 h fault pause broker-1 ended 2").events(t))
+		if got := v.property(t, NoDataLoss).Exposure["acked messages in flight or stored during pause"]; got != want {
+			t.Errorf("%s: %d messages, want %d", edit, got, want)
+		}
+	}
+}
+
 // Position 4 of partition 0 holds nothing that anybody was told of.
 func TestCleanLog(t *testing.T) {
 	cfg := logConfig()

@@ -205,6 +205,9 @@ func (p *noDataLoss) judge() judgement {
 	}
 	for i := range p.faults.kinds {
 		kind := &p.faults.kinds[i]
+		if !slices.ContainsFunc(p.topics, func(t *topic) bool { return !t.read }) {
+			during[i] = max(during[i], kind.acked) // a log stores what was consumed, too
+		}
 		exposure["acked messages in flight or stored during "+kind.name] = during[i]
 		if kind.effective > 0 && during[i] == 0 {
 			missing = append(missing, fmt.Sprintf("no acked message was in flight or stored during a %s", kind.name))
