@@ -27,7 +27,10 @@ features: {work: 50%}
 
 faults:
   - {kind: kill, target: broker, for: 100ms..2s}
-  - {kind: power-loss, target: broker, times: 2..3, for: 100ms..2s}
+  - {kind: power-loss, target: broker, times: 1..2, for: 100ms..2s}
+  # Consumers that keep up leave nothing to lose.
+  - {name: behind, kind: pause, target: consumer-single, for: 3s, when: last}
+  - {kind: power-loss, target: broker, for: 100ms..2s, after: {fault: behind, delay: 1s..2s}}
   - {kind: stop, target: broker, chance: 50%, for: 100ms..2s}
   - {kind: pause, target: broker, times: 1..2, for: 500ms..5s}
   - {kind: disk-slow, target: broker, chance: 50%, for: 1s..4s, factor: 2..10}
