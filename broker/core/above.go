@@ -36,6 +36,10 @@ func (c above) Replaced(s *consensus.Replica, fx *step.Effects) {
 	c.clients.Ended(fx)
 	for _, p := range c.Group(s.ID).Partitions {
 		c.delivery.OpenChannels(c.Now, p)
+	}
+	// Only now: who waits for a topic's name is served by its newest partition, and the
+	// one of a deleted topic of that name may stand before it.
+	for _, p := range c.Group(s.ID).Partitions {
 		c.clients.DropStray(s.ID, p)
 		c.clients.WorkOn(c.Now, p.Topic, fx)
 	}
