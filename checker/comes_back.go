@@ -36,13 +36,13 @@ func (p *comesBack) left(broker int, name string) {
 	p.brokers[broker] = awaited{name: strings.Clone(name), left: true}
 }
 
-// started notes that a broker was started again; void says that it had never
-// ended.
+// started notes that a broker was started again, or that the fault is over which had
+// ended it, a moment later; void says that it had never ended.
 func (p *comesBack) started(broker int, void bool) {
 	p.brokers = grown(p.brokers, broker)
 	if b := &p.brokers[broker]; void {
 		*b = awaited{}
-	} else if b.left && b.since == 0 {
+	} else if b.left {
 		b.since, b.stood = p.now, p.still.total
 	}
 }
@@ -76,19 +76,30 @@ func (p *comesBack) away() bool {
 	return away > 0 && 2*away >= len(p.run.brokers)
 }
 
+// due is when a broker has to be ready. One of a target that is not available without it
+// may wait for the others, too: its bound begins when nothing is wrong with any.
+func (p *comesBack) due(broker int) (at int64, excused bool) {
+	b := p.brokers[broker]
+	from, of := b.since, broker
+	if !p.cfg.Available {
+		from, of = max(from, p.troubles.over()), anyBroker
+	}
+	return from + p.recovery() + p.still.total - b.stood, p.troubles.since(of, from+1, anything) || p.troubles.since(broker, p.origin, harmed)
+}
+
 // overdue reports that a broker had to be ready before now, and was not.
 func (p *comesBack) overdue(broker int) bool {
-	b := p.brokers[broker]
-	return p.tells && p.cfg.Recovery > 0 && b.since > 0 && p.now > b.since+p.recovery()+p.still.total-b.stood &&
-		!p.troubles.since(broker, b.since+1, anything) && !p.troubles.since(broker, p.origin, harmed)
+	due, excused := p.due(broker)
+	return p.tells && p.cfg.Recovery > 0 && p.brokers[broker].since > 0 && p.now > due && !excused
 }
 
 func (p *comesBack) late(broker int, what string) Violation {
 	b := p.brokers[broker]
+	due, _ := p.due(broker)
 	return Violation{
-		T:      b.since + p.recovery(),
+		T:      due,
 		Cause:  "not ready within the recovery bound after it was started again",
-		Detail: fmt.Sprintf("%s was started again at %s, nothing was wrong with it since, and it %s", b.name, p.at(b.since), what),
+		Detail: fmt.Sprintf("%s was started again at %s, had to be ready by %s, and %s", b.name, p.at(b.since), p.at(due), what),
 	}
 }
 

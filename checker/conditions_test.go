@@ -484,6 +484,31 @@ func TestNothingComesWhileAMinorityHangs(t *testing.T) {
 	}
 }
 
+// With real processes the end of a kill is noted a moment behind the restart. That was taken
+// for a fault since, and a server of NATS that needed a minute passed.
+func TestARestartIsJudgedFromTheEndOfItsFault(t *testing.T) {
+	for name, row := range map[string]struct {
+		edits     []string
+		available bool
+		want      int64
+	}{
+		"it is late":                      {want: 1},
+		"of an available target":          {available: true, want: 1},
+		"it has waited for another":       {edits: []string{"+ 500 h fault pause broker-2 effective 2", "+ 4500 h fault pause broker-2 ended 2"}},
+		"the other was back long ago":     {edits: []string{"+ 500 h fault pause broker-2 effective 2", "+ 1500 h fault pause broker-2 ended 2"}, want: 1},
+		"it needs no other, and is late":  {edits: []string{"+ 500 h fault pause broker-2 effective 2", "+ 4500 h fault pause broker-2 ended 2"}, available: true, want: 1},
+		"the other one is not back again": {edits: []string{"+ 500 h fault pause broker-2 effective 2"}},
+	} {
+		cfg := testConfig()
+		cfg.Available = row.available
+		v := judge(t, cfg, script("0 h phase boot").edit(t, append(row.edits, "+ 100 h fault kill broker-1 effective 1",
+			"+ 1000 h restarted broker-1", "+ 1004 h fault kill broker-1 ended 1", "+ 5000 h ready broker-1")...).events(t))
+		if p := v.property(t, ComesBack); p.Total != row.want {
+			t.Errorf("%s: %v", name, p.Violations)
+		}
+	}
+}
+
 // A consumer that takes breaks cannot do more than work in the time between them (seed
 // 29001295 of swarm).
 func TestWindowThatBreaksHeldUp(t *testing.T) {

@@ -3,6 +3,7 @@ package checker
 import (
 	"fmt"
 	"math/bits"
+	"slices"
 
 	"pestle/faults"
 	"pestle/history"
@@ -142,6 +143,16 @@ func (l records) since(broker int, t int64, of trouble) bool {
 		}
 	}
 	return false
+}
+
+// over is when the last trouble of any broker was over that is not active.
+func (l records) over() (t int64) {
+	for _, r := range l {
+		if r != nil {
+			t = max(t, slices.Max(r.over[:])-1)
+		}
+	}
+	return t
 }
 
 // way is that of a delivery, since some time: from a broker to a consumer.
