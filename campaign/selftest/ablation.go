@@ -4,10 +4,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/goccy/go-yaml"
 
+	"pestle/checker"
 	"pestle/scenarios"
 )
 
@@ -25,14 +27,17 @@ type Ablation struct {
 // Ablations are the parts that are left out, one at a time; nothing is, first.
 func Ablations(source string) ([]Ablation, error) {
 	file, text, err := scenarios.Read(filepath.Join(source, "scenarios", Ablated+".yaml"))
-	var s struct{ Faults []map[string]any }
+	var s struct {
+		Faults     []map[string]any
+		Properties []string
+	}
 	if err == nil {
 		err = yaml.Unmarshal(text, &s)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the faults of %s: %w", file, err)
 	}
-	var untriggered, all, plain []map[string]any
+	var untriggered, plain []map[string]any
 	for _, f := range s.Faults {
 		after, _ := f["after"].(map[string]any)
 		if after["point"] == nil {
@@ -41,13 +46,6 @@ func Ablations(source string) ([]Ablation, error) {
 		if kind := f["kind"]; after["fault"] == nil && (kind == "kill" || kind == "partition") {
 			plain = append(plain, f)
 		}
-		always := map[string]any{}
-		for key, value := range f {
-			if key != "chance" {
-				always[key] = value
-			}
-		}
-		all = append(all, always)
 	}
 	faults := func(list []map[string]any) string {
 		text, err := json.Marshal(list) // which is YAML
@@ -56,11 +54,15 @@ func Ablations(source string) ([]Ablation, error) {
 		}
 		return "faults=" + string(text)
 	}
+	nothingHeld := slices.DeleteFunc(s.Properties, func(slug string) bool { return slug == checker.NotEarly })
 	return []Ablation{
 		{Name: "the scenario as it is"},
 		{Name: "no fault waits for a point of the code", Settings: []string{faults(untriggered)}},
-		{Name: "clients only publish and finish", Settings: []string{"few.features=0", "workload.defer.share=0%", "workload.channels.1.requeue=0%", "workload.channels.1.forget=0%"}},
-		{Name: "every fault in each run", Settings: []string{faults(all), "phases.chaos=90s"}},
+		{Name: "clients only publish and finish", Settings: []string{
+			"properties=[" + strings.Join(nothingHeld, ", ") + "]", "few.features=0",
+			"workload.defer.share=0%", "workload.channels.1.requeue=0%", "workload.channels.1.forget=0%",
+		}},
+		{Name: "all faults and features that a seed draws, not a few", Settings: []string{"few={}"}},
 		{Name: "kills and partitions only", Settings: []string{faults(plain)}},
 	}, nil
 }
