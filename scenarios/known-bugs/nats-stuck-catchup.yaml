@@ -20,8 +20,8 @@ workload:
 
 phases:
   warm_up: {acks: 50, within: 30s}
-  chaos: 65s
-  quiet: {every: 36s, for: 28s}
+  chaos: 71s
+  quiet: {every: 42s, for: 28s}
   recovery: 20s
   drain: 1m
 

@@ -29,7 +29,7 @@ faults:
   - {kind: kill, target: broker, for: 100ms..2s}
   - {kind: power-loss, target: broker, times: 1..2, for: 100ms..2s}
   # Consumers that keep up leave nothing to lose.
-  - {name: behind, kind: pause, target: consumer-single, for: 3s, when: last}
+  - {name: behind, kind: pause, target: consumer-single, for: 5s, when: last}
   - {kind: power-loss, target: broker, for: 100ms..2s, after: {fault: behind, delay: 1s..2s}}
   - {kind: stop, target: broker, chance: 50%, for: 100ms..2s}
   - {kind: pause, target: broker, times: 1..2, for: 500ms..5s}

@@ -28,7 +28,7 @@ features: {work: 50%}
 faults:
   # When all have ended none works for long, and other faults would hit nobody. Consumers
   # that keep up would leave nothing to lose.
-  - {name: behind, kind: pause, target: consumer-single, for: 3s, when: last}
+  - {name: behind, kind: pause, target: consumer-single, for: 5s, when: last}
   - {kind: power-loss, target: brokers, for: 100ms..2s, after: {fault: behind, delay: 1s..2s}}
   - {kind: kill, target: leader, for: 100ms..5s}
   - {kind: power-loss, target: broker, chance: 50%, for: 100ms..5s}
