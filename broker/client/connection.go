@@ -72,12 +72,12 @@ func (c *Clients) RefuseInput(ev step.Event) {
 }
 
 // Unparsed returns how many bytes of a connection's input wait for the rest of
-// their command, or for their turn.
-func (c *Clients) Unparsed(id step.ConnID) int64 {
+// their command, or for their turn, and how many that command has announced.
+func (c *Clients) Unparsed(id step.ConnID) (held, announced int64) {
 	if cn := c.Conns[id]; cn != nil {
-		return int64(cn.session.Buffered())
+		return int64(cn.session.Buffered()), int64(cn.session.Announced())
 	}
-	return 0
+	return 0, 0
 }
 
 // serve acts on the commands that have arrived on a connection.

@@ -38,8 +38,8 @@ func (c *Core) Ready() bool { return c.Recovered }
 func (c *Core) NextDeadline() (mono int64, ok bool) { return c.Deadlines.Next() }
 
 // Unparsed returns how many bytes of a connection's input wait for the rest of
-// their command, or for their turn.
-func (c *Core) Unparsed(id step.ConnID) int64 { return c.clients.Unparsed(id) }
+// their command, or for their turn, and how many that command has announced.
+func (c *Core) Unparsed(id step.ConnID) (held, announced int64) { return c.clients.Unparsed(id) }
 
 // Unanswered returns how many bytes of publishes wait for their answer.
 func (c *Core) Unanswered() int64 { return c.clients.Unanswered }

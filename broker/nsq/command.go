@@ -102,6 +102,9 @@ func (s *Session) parse(in []byte) (Command, int, *refusal) {
 		}
 		return c, line, nil
 	}
+	if refused == nil && block == 0 && len(rest) >= 4 { // the size was checked
+		s.announced = line + 4 + int(binary.BigEndian.Uint32(rest))
+	}
 	if refused != nil || block == 0 {
 		return Command{}, 0, refused
 	}

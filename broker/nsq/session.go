@@ -45,6 +45,8 @@ type Session struct {
 	batch   batchRead
 	topic   string // of the last publish
 
+	announced int // bytes that the first command of in says it has; 0: it has not said it
+
 	owed  []answer // responses not yet sent, by slot
 	first Slot     // slot of owed[0]
 	ended bool     // the last frame is in out
@@ -76,6 +78,10 @@ func (s *Session) Feed(p []byte) {
 // SUB.
 func (s *Session) Buffered() int { return s.in.len() }
 
+// Announced returns how many bytes the command that is not whole says it has, within the
+// limits; 0: it has not said it. An MPUB may turn out to have more.
+func (s *Session) Announced() int { return s.announced }
+
 // Full reports that the caller should stop reading until Next has consumed
 // something: with commands waiting behind a SUB, input is bounded only by it.
 // It is never true for a command that is merely incomplete.
@@ -104,6 +110,7 @@ func (s *Session) Next() (Command, bool) {
 		}
 		s.enact(&c)
 		s.in.take(n)
+		s.announced = 0
 		return c, true
 	}
 	return Command{}, false

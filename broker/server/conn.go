@@ -38,9 +38,10 @@ type conn struct {
 	sock net.Conn
 	mail *queue.Queue[message]
 
-	segments *segmentTimes
-	input    *share
-	held     int64 // bytes of input that the core holds; the loop's until it has consumed a block
+	segments  *segmentTimes
+	input     *share
+	held      int64 // bytes of input that the core holds; the loop's until it has consumed a block
+	announced int64 // bytes of the command that they begin with; likewise
 
 	consumed chan struct{} // a token for each EvData that the loop is done with
 	gone     chan struct{} // closed when the reader is gone and the socket shut
@@ -86,7 +87,7 @@ func (c *conn) read() {
 	defer c.input.end()
 	block := make([]byte, minRead)
 	for {
-		c.input.room(c.held)
+		c.input.room(c.held, c.announced)
 		n, err := c.sock.Read(block)
 		if c.input.came(n) && n > 0 {
 			c.handOver(block[:n])

@@ -100,7 +100,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, handle handler) {
 			respond(w, nil, refuse(http.StatusInternalServerError, "INTERNAL_ERROR"))
 		}
 	}()
-	body := s.input.newUpload(w, r.Body)
+	body := s.input.newUpload(w, r)
 	defer body.share.end()
 	r.Body = body
 	data, err := handle(r)

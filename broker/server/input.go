@@ -26,9 +26,11 @@ const (
 // tooSlow is what a client is told that was dropped.
 const tooSlow = "the rest came too slowly while others waited for memory: nothing was written, try again"
 
-// budget shares maxInput among all clients. When it is used up, only the input
-// that began first is read on, so that always one gets whole; the others wait in
-// their sockets. Who is slow then is dropped: it may be one that never goes on.
+// budget shares maxInput among all clients. An input takes at once all that it has
+// announced, if twice as much stays free: however many large ones stall, there is
+// room for smaller ones. The others wait in their sockets, but for the one that
+// began first, so that always one gets whole. Who is slow then is dropped: it may
+// be one that never goes on.
 type budget struct {
 	mu      sync.Mutex
 	changed sync.Cond
@@ -60,9 +62,9 @@ func newBudget(limit int64) *budget {
 
 func (b *budget) share(drop func()) *share { return &share{of: b, drop: drop} }
 
-// room says that so many bytes are held and more is to be read, and waits until
-// there is room for that.
-func (s *share) room(held int64) {
+// room says that so many bytes are held and more is to be read, of an input that
+// has announced so many, or 0. It waits until there is room for that.
+func (s *share) room(held, announced int64) {
 	counted := s.counts
 	if s.counts = held > smallInput; !s.counts && !counted {
 		return
@@ -82,13 +84,14 @@ func (s *share) room(held int64) {
 		s.open, s.got = true, slowInput
 		b.open = append(b.open, s)
 	}
-	b.count(s, held)
-	for b.used > b.limit && b.open[0] != s {
+	need := max(held, announced)
+	for need > s.bytes && b.used-s.bytes+need > b.limit-2*need && b.open[0] != s {
 		b.watch()
 		b.waiting++
 		b.changed.Wait()
 		b.waiting--
 	}
+	b.count(s, need)
 	s.reading = true
 }
 
@@ -178,18 +181,19 @@ type upload struct {
 	io.ReadCloser
 	share *share
 	read  int64
+	size  int64 // that the request has announced; below 0: none
 }
 
 // newUpload returns the body of a request. Its share must end before the answer
 // is complete.
-func (b *budget) newUpload(w http.ResponseWriter, body io.ReadCloser) *upload {
-	return &upload{ReadCloser: body, share: b.share(func() {
+func (b *budget) newUpload(w http.ResponseWriter, r *http.Request) *upload {
+	return &upload{ReadCloser: r.Body, size: min(r.ContentLength, maxInput), share: b.share(func() {
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now()) // of a connection that is gone, perhaps
 	})}
 }
 
 func (u *upload) Read(p []byte) (int, error) {
-	u.share.room(u.read)
+	u.share.room(u.read, u.size)
 	n, err := u.ReadCloser.Read(p)
 	u.read += int64(n)
 	if !u.share.came(n) {

@@ -50,12 +50,12 @@ func (b *budget) with(t *testing.T, what string, is func() bool) {
 }
 
 // However many clients begin a large command and leave it there, they hold no
-// more than the budget and what one of them sends; whoever sends on gets through.
+// more than the budget; whoever sends on gets through.
 func TestUnfinishedInputSharesOneBudget(t *testing.T) {
 	b := startIn(t, t.TempDir())
 	const part = 300 << 10
 	b.input.mu.Lock()
-	b.input.limit = 4 * part
+	b.input.limit = 7 << 20
 	b.input.mu.Unlock()
 	begin := nsq.Magic + "PUB t\n" + string(binary.BigEndian.AppendUint32(nil, 1<<20)) + strings.Repeat("x", part)
 	var socks []net.Conn
@@ -66,8 +66,8 @@ func TestUnfinishedInputSharesOneBudget(t *testing.T) {
 		}
 		socks = append(socks, sock)
 	}
-	b.input.with(t, "somebody waits", func() bool { return b.input.used > b.input.limit && b.input.waiting >= 3 })
-	if held := b.input.used; held > 4*part+1<<20 {
+	b.input.with(t, "somebody waits", func() bool { return b.input.waiting >= 3 })
+	if held := b.input.used; held > b.input.limit {
 		t.Errorf("%d bytes are held, and %d may be", held, b.input.limit)
 	}
 	b.mustPublish(t, "t", "small messages wait for nobody")
@@ -93,23 +93,38 @@ func TestUnfinishedInputSharesOneBudget(t *testing.T) {
 	}
 }
 
+// Large commands that stall leave room for smaller ones: nobody has to be dropped first.
+func TestStalledInputLeavesRoom(t *testing.T) {
+	b := startIn(t, t.TempDir())
+	const size = 1 << 20
+	b.input.mu.Lock()
+	b.input.limit, b.input.watched = 8*size+1<<10, true // and nobody looks who is slow
+	b.input.mu.Unlock()
+	begin := nsq.Magic + "PUB t\n" + string(binary.BigEndian.AppendUint32(nil, size)) + strings.Repeat("x", size-1)
+	for range 20 {
+		go io.WriteString(dialRaw(t, b.TCPAddr()), begin) //nolint:errcheck // most wait until the test ends
+	}
+	b.input.with(t, "all are in, or wait", func() bool { return len(b.input.open) == 20 && b.input.waiting >= 10 })
+	b.mustPublish(t, "t", strings.Repeat("y", size/2))
+}
+
 // A reader gives way when its client was slow for a whole look, and only then.
 func TestSlowInputGivesWay(t *testing.T) {
-	b := newBudget(200 << 10)
+	b := newBudget(400 << 10)
 	var dropped []string
 	client := func(name string) *share { return b.share(func() { dropped = append(dropped, name) }) }
 	idle, busy, served, small := client("idle"), client("busy"), client("served"), client("small")
-	idle.room(50 << 10)
-	busy.room(50 << 10)
-	served.room(50 << 10)
+	idle.room(50<<10, 0)
+	busy.room(50<<10, 0)
+	served.room(50<<10, 0)
 	served.came(1 << 10) // the broker has it, and is not done with it
-	small.room(smallInput)
+	small.room(smallInput, 0)
 	b.look()
 	if len(dropped) > 0 {
 		t.Errorf("dropped at the first look: %v", dropped)
 	}
 	busy.came(slowInput)
-	busy.room(60 << 10)
+	busy.room(60<<10, 0)
 	b.look()
 	if fmt.Sprint(dropped) != "[idle]" || b.used != 110<<10 {
 		t.Errorf("dropped %v, %d bytes are left", dropped, b.used)

@@ -222,7 +222,7 @@ func (l *loop) take(now step.Time, m *message) error {
 	}
 	l.core.Take(now, m.event, &l.fx)
 	if m.event.Kind == step.EvData {
-		m.conn.held = l.core.Unparsed(m.event.Conn)
+		m.conn.held, m.conn.announced = l.core.Unparsed(m.event.Conn)
 		l.flooded = l.core.Unanswered() > maxUnanswered
 		datadir.Took(l.segments.decode, m.arrived)
 	}
