@@ -11,6 +11,7 @@ import (
 	"pestle/scenarios"
 	"pestle/sim/tenant"
 	"pestle/systems/catalog"
+	"pestle/systems/target"
 )
 
 // moreMemory is by how many bytes a broker may hold more at a quiet point than at
@@ -19,17 +20,20 @@ import (
 // may fill a file, and more until there is another one.
 func moreMemory(plan scenarios.Plan) int64 {
 	const usual, connections, perTenant = 64 << 20, 96 << 10, 32 << 10
-	target := plan.Target
-	if target.Knobs == nil || target.Knobs.Log == 0 {
+	if plan.Target.Knobs == nil || plan.Target.Knobs.Log == 0 {
 		return usual
 	}
-	k := target.Knobs.Widest()
+	k := plan.Target.Knobs.Widest()
 	more := 3*(k.Cache+k.Log*max(1, k.Groups))/2 + connections + perTenant*int64(plan.Workload.Tenants)
-	if target.Durability == "memory" {
+	if plan.Target.Durability == "memory" {
 		more += 2 * k.FileSize
 	}
 	return more
 }
+
+// moreResident is what a real process may hold beyond that: input that is not whole, and as
+// much garbage as it holds in all.
+const moreResident = 320 << 20
 
 // mostEntries is how many topics, channels, clients and other brokers a broker may
 // remember when nothing waits, in all that it looks them up by.
@@ -82,7 +86,10 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		c.Available = promises.Available && load.Client == "" // other clients wait long for a broker that hangs
 		maps.Copy(c.Unpromised, promises.Not)
 	}
-	if world == WorldDocker {
+	if world != scenarios.WorldSim {
+		c.Memory += moreResident
+	}
+	if world == WorldDocker && load.Neighbours == (target.Neighbours{}) {
 		// Nobody looks into the brokers, but what they show by themselves counts.
 		c.Required = slices.DeleteFunc(slices.Clone(c.Required), func(slug string) bool { return slug == checker.Invariants })
 	}

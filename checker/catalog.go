@@ -127,6 +127,6 @@ func Catalog() []Entry {
 			"a broker that a fault ended and that was seen ready again"},
 		{Invariants, Safety,
 			"nothing is seen inside the target that its design rules out: two leaders of a term, committed entries that change or that no majority has on disk",
-			"a world that looks into the target, and a cluster to look at"},
+			"a world that looks into the target, and a cluster to look at; or neighbours"},
 	}
 }

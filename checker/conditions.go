@@ -192,7 +192,7 @@ func (c *Checker) note(e *history.Event) error {
 	case history.NoteCreated, history.NoteEmptied, history.NoteDeleted, history.NotePaused, history.NoteResumed:
 		c.administer(e)
 	case history.NoteWatched:
-		c.inside.watch()
+		c.inside.watch(e)
 	case history.NoteInvariant:
 		c.inside.broken(e)
 	}

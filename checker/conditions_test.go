@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"pestle/history"
 )
 
 // TestMissingExposureIsInconclusive takes from the clean run what one property
@@ -545,5 +547,14 @@ func TestDrainThatTheConsumersHeldUp(t *testing.T) {
 		if j := p.judge(); len(j.findings.list) != row.want || (row.want == 0) != strings.Contains(strings.Join(j.missing, " "), "at work") {
 			t.Errorf("held for %d of 900 each: %d violations, missing %q; want %d", row.held, len(j.findings.list), j.missing, row.want)
 		}
+	}
+}
+
+// Neighbours that were asked and had no complaint are exposure; nobody has looked inside for that.
+func TestNeighboursAreExposure(t *testing.T) {
+	p := invariants{run: &run{}}
+	p.watch(&history.Event{Text: history.InvariantNeighbours})
+	if j := p.judge(); j.blind != "" || len(j.missing) > 0 || j.exposure["looks at what its neighbours were promised"] != 1 {
+		t.Errorf("judged %+v", j)
 	}
 }

@@ -80,6 +80,10 @@ const (
 	PhaseEnd      = "end"
 )
 
+// InvariantNeighbours is the name, in a NoteInvariant, of what other users of real brokers
+// are promised.
+const InvariantNeighbours = "neighbours"
+
 // Edges of a fault, see the package's comment.
 const (
 	EdgeEffective = "effective" // it changed something for the first time, in one process or on one link
@@ -111,7 +115,7 @@ const (
 	NoteCommitted    = "committed"    // the target confirmed that Channel is done with all before Pos in its partition
 	NoteOverrun      = "overrun"      // Src was sent ID at Pos although its RDY allowed no more; Text says how many it held
 	NoteDrained      = "drained"      // the target's statistics show Channel of Topic empty (nothing waiting, in flight or deferred)
-	NoteWatched      = "watched"      // the world looks into the target while it runs and knows what must be true there
+	NoteWatched      = "watched"      // the world looks into the target while it runs and knows what must be true there; or, with the Text InvariantNeighbours, it asks them
 	NoteInvariant    = "invariant"    // what Target shows cannot be: Text is the name of what it breaks, a colon and what was seen
 	NoteBacklog      = "backlog"      // the drain's time is over and Channel of Topic was not seen empty; Text begins with the number of messages left where that is known
 	NoteStored       = "stored"       // ID was seen, one by one, still stored for Channel

@@ -6,5 +6,5 @@ type Survey struct {
 	Metadata string            // broker that leads the metadata; likewise
 	Left     map[string]int64  // by channel or consumer group: messages that are not finished; nil: nobody who knows has answered
 	Apart    map[string]string // brokers that answer and take part in nothing, with the reason
-	Behind   []string          // brokers that take part and lack something that another one has applied
+	Behind   []string          // brokers that lack something that another one has applied, or do not answer; of a system that tells it
 }

@@ -6,6 +6,7 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/history"
 	"pestle/reports/page"
 	"pestle/sim/invariant"
 )
@@ -37,31 +38,32 @@ var plain = map[string]string{
 	checker.ExclusiveDelivery:   "Two consumers of one group were given the same partition",
 	checker.WrongDestination:    "Message ID is in another partition than it was sent to",
 
-	invariant.OneLeader:       "Two brokers led the cluster at the same time",
-	invariant.Order:           "A broker acted on entries that it does not have",
-	invariant.NoWayBack:       "A running broker forgot what the cluster had agreed on",
-	invariant.SameEntries:     "Two brokers applied different entries in the same place",
-	invariant.SameState:       "Two brokers made different things of the same entries",
-	invariant.DurableMajority: "Something counts as safely stored, and too few disks have it",
-	invariant.Restart:         "A broker came back without what its disk had held",
-	invariant.VoteKept:        "A broker voted for a leader and did not write it down: after a restart it could vote twice",
-	invariant.Statistics:      "A broker's statistics contradict themselves",
-	invariant.Quarantine:      "A broker took itself out of service although its disk had lost nothing",
-	invariant.UsedOnce:        "A broker that had lost its disk went on voting as if it had not",
-	invariant.NoIdling:        "A broker left a message undelivered, or a finish unwritten, with nothing in its way",
-	invariant.LetGo:           "A broker keeps messages that nobody needs any more",
-	invariant.Readable:        "A broker cannot find a message on its disk",
-	invariant.CatchesUp:       "A broker that was behind got nothing of what it lacked",
-	invariant.OrderlyStop:     "A broker that was asked to stop forgot what consumers had finished",
-	invariant.StepsDown:       "A broker went on as leader although it had lost the others",
-	invariant.SteadyLead:      "A leader was replaced although nothing was wrong with it",
-	invariant.Agreement:       "Something counts as agreed on that the next leader could still take back",
-	invariant.CompleteLeader:  "A broker leads that lacks what the cluster had agreed on",
-	invariant.Acknowledged:    "A message was acknowledged before any broker had stored it for good",
-	invariant.Repair:          "A broker gave up a message that another one still has",
-	invariant.LogTime:         "A broker's clock for delayed messages is not that of the cluster",
-	invariant.VoteWithData:    "A new broker got a vote before it had the data",
-	invariant.Tenants:         "Another user of the brokers did not get what it was promised",
+	invariant.OneLeader:         "Two brokers led the cluster at the same time",
+	invariant.Order:             "A broker acted on entries that it does not have",
+	invariant.NoWayBack:         "A running broker forgot what the cluster had agreed on",
+	invariant.SameEntries:       "Two brokers applied different entries in the same place",
+	invariant.SameState:         "Two brokers made different things of the same entries",
+	invariant.DurableMajority:   "Something counts as safely stored, and too few disks have it",
+	invariant.Restart:           "A broker came back without what its disk had held",
+	invariant.VoteKept:          "A broker voted for a leader and did not write it down: after a restart it could vote twice",
+	invariant.Statistics:        "A broker's statistics contradict themselves",
+	invariant.Quarantine:        "A broker took itself out of service although its disk had lost nothing",
+	invariant.UsedOnce:          "A broker that had lost its disk went on voting as if it had not",
+	invariant.NoIdling:          "A broker left a message undelivered, or a finish unwritten, with nothing in its way",
+	invariant.LetGo:             "A broker keeps messages that nobody needs any more",
+	invariant.Readable:          "A broker cannot find a message on its disk",
+	invariant.CatchesUp:         "A broker that was behind got nothing of what it lacked",
+	invariant.OrderlyStop:       "A broker that was asked to stop forgot what consumers had finished",
+	invariant.StepsDown:         "A broker went on as leader although it had lost the others",
+	invariant.SteadyLead:        "A leader was replaced although nothing was wrong with it",
+	invariant.Agreement:         "Something counts as agreed on that the next leader could still take back",
+	invariant.CompleteLeader:    "A broker leads that lacks what the cluster had agreed on",
+	invariant.Acknowledged:      "A message was acknowledged before any broker had stored it for good",
+	invariant.Repair:            "A broker gave up a message that another one still has",
+	invariant.LogTime:           "A broker's clock for delayed messages is not that of the cluster",
+	invariant.VoteWithData:      "A new broker got a vote before it had the data",
+	invariant.Tenants:           "Another user of the brokers did not get what it was promised",
+	history.InvariantNeighbours: "Another user of the brokers did not get what it was promised",
 }
 
 // nouns name the kinds of fault whose own names are none.

@@ -25,6 +25,7 @@ type process struct {
 	member   bool   // it is one of the cluster: not a spare that has not joined, nor one that was replaced or has lost what it knew
 	harmed   bool   // its medium may have lost what was acknowledged: that it takes part in nothing is right then
 	out      bool   // nobody starts it any more
+	behind   int    // surveys in a row in which it lacked what others had
 	replaces string // it was started to take the place of this one, and has not yet
 }
 

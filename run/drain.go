@@ -9,8 +9,10 @@ import (
 	"pestle/scenarios"
 )
 
-// enough is how many surveys in a row prove a channel empty.
-const enough = 2
+const (
+	enough = 2 // surveys in a row prove a channel empty
+	stuck  = 5 // and so many that a broker does not catch up: under load each is behind now and then
+)
 
 // Emptiness is the proof that nothing is left of what producers have sent: each
 // sends one last message, every channel delivers all of these, and then the
@@ -130,6 +132,9 @@ func (m *Machine) surveyed(s history.Survey) {
 		if why := s.Apart[p.Name]; why != "" {
 			m.quarantined(p, why)
 		}
+		if p.behind++; !p.running || p.out || s.Apart[p.Name] != "" || !slices.Contains(s.Behind, p.Name) {
+			p.behind = 0
+		}
 	}
 	if m.drain != nil {
 		for _, channel := range m.drain.Look(s.Left, m.far) {
@@ -148,14 +153,14 @@ func (m *Machine) drained() bool {
 	if !m.looking && m.reached(m.lookNext) {
 		m.look()
 	}
-	return m.drain.Done() && len(m.survey.Behind) == 0
+	return m.drain.Done() && !slices.ContainsFunc(m.processes, func(p *process) bool { return p.behind > 0 })
 }
 
 // undrained notes what is left. The checker sees that the drain was not proven.
 func (m *Machine) undrained() {
-	if m.survey != nil {
-		for _, name := range m.survey.Behind {
-			m.note(history.NoteAbsent, m.process(name), "it has not caught up with the other brokers")
+	for _, p := range m.processes {
+		if p.behind >= stuck {
+			m.note(history.NoteAbsent, p, "it has not caught up with the other brokers")
 		}
 	}
 	m.drain.Rest(func(channel, text string) {

@@ -20,3 +20,19 @@ func TestEmptyButForWhatIsFarOff(t *testing.T) {
 		t.Error("not proven empty, though all that is left is due long after the run")
 	}
 }
+
+// A broker that is behind holds the drain up, and is accused only when it stays behind.
+func TestWhoIsBehind(t *testing.T) {
+	for surveys, verdict := range map[int64]string{stuck - 1: "", stuck: "absent broker-3, "} {
+		m := booted(t, planOf())
+		steps := []script{
+			{20000, "-", "phase quiet, phase quiet-end, phase heal, phase drain, drain producer-1, look"},
+			{20001, "sentinel", ""}, {20002, "consumed", ""}, {20010, "survey broker-1 0", ""},
+			{20060, "survey broker-1 0 broker-3", "look, drained a"},
+		}
+		for n := range surveys - 1 {
+			steps = append(steps, script{20110 + 50*n, "survey broker-1 0 broker-3", "look"})
+		}
+		play(t, m, append(steps, script{30000, "-", "look, " + verdict + "phase verify, stop consumer-a-1, stop producer-1"}))
+	}
+}

@@ -96,7 +96,7 @@ func (m *Machine) timetable() []stage {
 	producers, sending := all(faults.Producer)
 	return []stage{
 		{phase: history.PhaseBoot, enter: func() { brokers(); m.boot = -m.awake() }, done: served},
-		{enter: m.create, done: func() bool { return m.created }, within: createWithin, late: m.uncreated},
+		{enter: m.create, done: func() bool { return m.created }, within: createWithin + fillEach*m.plan.Workload.Neighbours.Backlog, late: m.uncreated},
 		{skip: func() bool { return late }, enter: consumers, done: reading},
 		{enter: func() { producers(); m.schedule() }, done: sending},
 		// A run that does not warm up goes on to its end, and is inconclusive.

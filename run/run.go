@@ -41,7 +41,8 @@ const (
 	readyWithin  = 2 * minute  // a process that was started works; a spare has joined
 	stopWithin   = 20 * second // a process has ended that was asked to
 	actWithin    = 75 * second // a host has done what it was told to, and has bounds of its own that say more
-	createWithin = 60 * second // topic and channels are made
+	createWithin = 60 * second // topic and channels are made …
+	fillEach     = 50_000      // … and each message of the neighbours' backlog may add so much
 
 	minRestart  = 100 * millisecond // a supervisor starts a process again that ended by itself …
 	maxRestart  = 500 * millisecond // … after so long

@@ -17,7 +17,7 @@ import (
 //
 //	ready broker-1            exited broker-1 killed|stopped|ended|crashed
 //	touched 1 broker-1 [x]    imposed 1, missed 1, lifted 1
-//	created, operated, joined broker-4  survey broker-2 0      the leader, and what is left
+//	created, operated, joined broker-4  survey broker-2 0 [x]  the leader, what is left, who is behind
 //	acks 3, began consumer-1, sentinel, consumed     lines of the history
 //	asked 5, stood 9          seconds
 //	-                         time passes
@@ -107,7 +107,7 @@ func eventOf(text string, now int64) (ev Event, lines []history.Event) {
 		ev = Event{Kind: Joined, Process: words[1]}
 	case "survey":
 		left, _ := strconv.Atoi(words[2])
-		ev = Event{Kind: Surveyed, Survey: history.Survey{Leader: words[1], Left: map[string]int64{"a": int64(left)}}}
+		ev = Event{Kind: Surveyed, Survey: history.Survey{Leader: words[1], Left: map[string]int64{"a": int64(left)}, Behind: words[3:4]}}
 	case "asked", "stood":
 		ev = Event{Kind: map[string]EventKind{"asked": Asked, "stood": Stood}[words[0]], For: int64(n) * second}
 	case "acks":

@@ -59,6 +59,15 @@ func features() []feature {
 				p.Workload.Tenants, knobs(p).Groups = int(r.Between(1, maxTenants)), r.Between(1, maxGroups)
 			}
 		}},
+		{neighbours, "not in sim: at each broker another user keeps a message in an ephemeral channel, and one defers messages by hours, also by more than the broker allows", func(_ *random.Stream, p *Plan) {
+			p.Workload.Neighbours.Regular = true
+		}},
+		{stalledUploads, "not in sim: 100 to 200 connections send the largest batch but for its last byte, again and again", func(r *random.Stream, p *Plan) {
+			p.Workload.Neighbours.Stalled = r.Between(maxStalled/2, maxStalled)
+		}},
+		{unreadBacklog, "not in sim: before the run another topic gets a thousand to 6 million messages that nobody reads, and has to keep them", func(r *random.Stream, p *Plan) {
+			p.Workload.Neighbours.Backlog = maxBacklog >> (2 * r.Below(7))
+		}},
 		{"large-messages", "many messages are so large that a few fill a journal file, or all that may be on its way to a client", eachProducer(func(r *random.Stream, p *Producer) {
 			p.MaxSize = int(r.Between(8, 24) << 10)
 		})},
@@ -178,7 +187,7 @@ func features() []feature {
 			})(r, p)
 		}},
 		{"small-files", "journal files hold a few messages, and little stays in memory", smallFiles},
-		{"uneven-nodes", "brokers have other sizes of files and memory than each other and, in simulation, than before each restart", func(_ *random.Stream, p *Plan) {
+		{"uneven-nodes", "brokers have other sizes of files and memory than each other and, in simulation, than before each restart; real ones allow other deferrals, too", func(_ *random.Stream, p *Plan) {
 			if Own(p.Target) {
 				knobs(p).Uneven = true
 			}
@@ -200,8 +209,15 @@ const maxTenants, maxGroups = 3, 4
 // No plan has both of these features.
 const noHeartbeats, patience = "no-heartbeats", "patience"
 
-// slowDisks is the feature that not every world can have.
-const slowDisks = "slow-disks"
+// The features that not every world can have.
+const slowDisks, neighbours, stalledUploads, unreadBacklog = "slow-disks", "neighbours", "stalled-uploads", "unread-backlog"
+
+// So many messages the neighbours leave, and so many uploads, at most.
+const maxBacklog, maxStalled = 6_000_000, 200
+
+// backlogLog is how many bytes a log has at least, so that followers keep up while the
+// neighbours publish their backlog in batches.
+const backlogLog = 256 << 10
 
 func smallFiles(r *random.Stream, p *Plan) {
 	if Own(p.Target) {
@@ -320,6 +336,9 @@ func (s Scenario) withFeatures(seed uint64, p *Plan) {
 	slices.Sort(p.Features)
 	w := p.Workload
 	if k := p.Target.Knobs; k != nil {
+		if n := w.Neighbours.Backlog; n > 0 { // which fills some tens of files
+			k.FileSize, k.Log = max(k.FileSize, n), max(k.Log, backlogLog)
+		}
 		for i := range w.Producers {
 			x := &w.Producers[i]
 			if k.Largest > 0 {

@@ -9,7 +9,7 @@ import (
 // processes can be made.
 func TestEachFeature(t *testing.T) {
 	for _, f := range features() {
-		with := load(t, "everything.yaml", "features={"+f.name+": 100%}", "few={}")
+		with := load(t, "everything.yaml", "features={"+f.name+": 100%}", "few={}", "worlds=[docker]")
 		without := load(t, "everything.yaml", "features={"+f.name+": 0%}", "few={}")
 		for seed := uint64(1); seed <= 10; seed++ {
 			p := expand(t, with, seed)

@@ -68,6 +68,8 @@ type Workload struct {
 	Consumers         []Consumer `json:"consumers"`
 	Deeds             []Deed     `json:"deeds,omitempty"`   // one at the start of chaos, and one after each quiet window
 	Tenants           int        `json:"tenants,omitempty"` // sim: other users, each with topics of its own
+
+	Neighbours target.Neighbours `json:"neighbours,omitzero"` // not in sim
 }
 
 // Deed is something that an operator does to the topic, or to a channel of it.

@@ -98,6 +98,12 @@ func (p Plan) writeParts(b *strings.Builder) {
 		}
 		b.WriteByte('\n')
 	}
+	if len(p.Features) > 0 {
+		fmt.Fprintf(b, "features  %s\n", strings.Join(p.Features, ", "))
+	}
+	if n := w.Neighbours; n.Backlog+n.Stalled > 0 {
+		fmt.Fprintf(b, "          neighbours leave %d messages unread, and %d uploads unfinished\n", n.Backlog, n.Stalled)
+	}
 	ph := p.Phases
 	fmt.Fprintf(b, "phases    warm-up %d acks within %s, chaos %s, drain within %s\n",
 		ph.WarmUpAcks, form.FormatDuration(ph.WarmUpWithin), form.FormatDuration(ph.Chaos), form.FormatDuration(ph.DrainWithin))

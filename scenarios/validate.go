@@ -162,6 +162,8 @@ func (w Workload) validate(bounds form.Table) error {
 	err := firstError(
 		inBounds(bounds, "workload", w),
 		inRange("tenants", int64(w.Tenants), 0, maxTenants),
+		inRange("backlog of the neighbours", w.Neighbours.Backlog, 0, maxBacklog),
+		inRange("stalled uploads", w.Neighbours.Stalled, 0, maxStalled),
 		inRange("number of producers", int64(len(w.Producers)), 1, maxProducers),
 		inRange("number of consumers", int64(len(w.Consumers)), 1, maxChannels*maxConsumers),
 	)

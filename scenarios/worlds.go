@@ -32,6 +32,9 @@ func (p Plan) RunsIn(world string) error {
 	if err := clientRunsIn(world, p.Workload.Client); err != nil {
 		return fmt.Errorf("client of the plan: %w", err)
 	}
+	if err := neighboursRunIn(world, p.Target); err != nil && p.Workload.Neighbours != (target.Neighbours{}) {
+		return fmt.Errorf("neighbours of the plan: %w", err)
+	}
 	return nil
 }
 
@@ -52,6 +55,11 @@ func (s Scenario) fits(world string) (path string, err error) {
 	}
 	if world == WorldProcess && s.file.Number("features."+slowDisks) > 0 {
 		return "features." + slowDisks, fmt.Errorf("the world process has the disk of the machine")
+	}
+	for _, name := range []string{neighbours, stalledUploads, unreadBacklog} {
+		if err := neighboursRunIn(world, s.Target); err != nil && s.file.Number("features."+name) > 0 {
+			return "features." + name, err
+		}
 	}
 	if err := clientRunsIn(world, s.most.Client); err != nil {
 		return "workload.client", err
@@ -83,6 +91,16 @@ func (s Scenario) withWorlds() Scenario {
 func clientRunsIn(world, client string) error {
 	if world == WorldSim && client != "" {
 		return fmt.Errorf("the world sim has no real sockets, which %s needs", client)
+	}
+	return nil
+}
+
+func neighboursRunIn(world string, t Target) error {
+	switch {
+	case world == WorldSim:
+		return fmt.Errorf("the world sim has no neighbours; its other users are features.tenants")
+	case !Own(t) || len(t.Running) > 0:
+		return fmt.Errorf("neighbours are for brokers of Pestle that the run starts")
 	}
 	return nil
 }

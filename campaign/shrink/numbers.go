@@ -102,6 +102,9 @@ func (s *search) plainWorkload(ctx context.Context) {
 			s.edit(ctx, func(p *scenarios.Plan) { p.Workload.Tenants = n })
 		}
 	}
+	s.edit(ctx, func(p *scenarios.Plan) { p.Workload.Neighbours.Backlog = 0 })
+	s.edit(ctx, func(p *scenarios.Plan) { p.Workload.Neighbours.Stalled = 0 })
+	s.edit(ctx, func(p *scenarios.Plan) { p.Workload.Neighbours.Regular = false })
 	s.edit(ctx, func(p *scenarios.Plan) { p.Workload.LateChannels = false })
 	s.edit(ctx, func(p *scenarios.Plan) { p.Phases.Silence = 0 })
 	for _, n := range []int{1, 2, 3, 5, 10} {

@@ -34,6 +34,17 @@ func Of(pid int) []int {
 	return tree
 }
 
+// Resident returns how many bytes of a tree are in memory.
+func Resident(pid int) (bytes int) {
+	for _, pid := range Of(pid) {
+		if p, err := procfs.NewProc(pid); err == nil { // else it has just ended
+			stat, _ := p.Stat()
+			bytes += stat.ResidentMemory()
+		}
+	}
+	return bytes
+}
+
 // Meter measures how well the processors serve a tree. The zero value has read nothing.
 type Meter struct {
 	threads map[int]procfs.ProcSchedstat // by id, at the last reading

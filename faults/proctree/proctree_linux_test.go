@@ -1,6 +1,7 @@
 package proctree
 
 import (
+	"os"
 	"os/exec"
 	"runtime"
 	"strconv"
@@ -67,4 +68,10 @@ func TestWhoSleepsDoesNotWait(t *testing.T) {
 		}
 	}
 	t.Error("it runs or waits at every reading")
+}
+
+func TestResident(t *testing.T) {
+	if own, none := Resident(os.Getpid()), Resident(0); own < 1<<20 || none != 0 {
+		t.Errorf("this process has %d bytes, and none has %d", own, none)
+	}
 }

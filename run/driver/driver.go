@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"pestle/faults"
@@ -79,6 +80,10 @@ type live struct {
 	news    []run.Event
 	told    chan func() // what goes on beside has something to tell, which is done here
 	ctx     context.Context
+
+	moveIn     sync.Once
+	neighbours systems.Neighbours // nil: none have settled
+	replaced   []systems.Node
 
 	inbox    *inbox
 	diary    *diary

@@ -295,3 +295,27 @@ func TestASurveyGetsMoreTimeUntilItFindsTheLeader(t *testing.T) {
 		t.Errorf("its time is doubled %v times, want %v", got, want)
 	}
 }
+
+// grumbler is neighbours who always complain.
+type grumbler struct{}
+
+func (grumbler) Disturb(context.Context) {}
+func (grumbler) Complaints(context.Context, []systems.Node, []systems.Node) []string {
+	return []string{"this", "that"}
+}
+
+// What the neighbours complain of until their time is over is in the history.
+func TestComplaintsAreNoted(t *testing.T) {
+	l := begun(t, newScripted(t))
+	over, cancel := context.WithCancel(t.Context())
+	cancel()
+	l.neighbours, l.ctx = grumbler{}, over
+	l.visit()
+	l.check(l.diary.written())
+	events, err := stream.ReadFile(filepath.Join(l.Dir, "history", scenarios.Harness+".ndjson"))
+	if err != nil || !slices.ContainsFunc(events, func(e history.Event) bool {
+		return e.What == history.NoteInvariant && e.Text == "neighbours: this; that"
+	}) {
+		t.Errorf("the history has %v, %v", events, err)
+	}
+}

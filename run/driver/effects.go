@@ -23,6 +23,7 @@ func (l *live) carryOut(e *run.Effect) {
 	case run.Write:
 		if e.Line.Ev == history.Phase && e.Line.What == history.PhaseVerify {
 			l.readBack()
+			l.visit()
 		}
 		if e.Line.Ev == history.Note && e.Line.What == history.NoteAbsent {
 			words, _ := l.Host.LastWords(e.Line.Target)
@@ -268,6 +269,7 @@ func (l *live) create(nodes []systems.Node, channels []string) {
 			time.Sleep(createEvery)
 		}
 	}
+	l.moveIn.Do(func() { l.settle(nodes) })
 	l.later(func() { l.version = version; l.inform(run.Event{Kind: run.Created}) })
 }
 
@@ -319,6 +321,9 @@ func (l *live) survey(nodes []systems.Node, within time.Duration) {
 
 func (l *live) replace(others []systems.Node, gone, come systems.Node) {
 	if l.system.Replace(l.ctx, others, gone, come) == nil { // else the machine sees that it does not join
-		l.later(func() { l.inform(run.Event{Kind: run.Joined, Process: come.Name}) })
+		l.later(func() {
+			l.replaced = append(l.replaced, gone)
+			l.inform(run.Event{Kind: run.Joined, Process: come.Name})
+		})
 	}
 }

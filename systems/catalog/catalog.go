@@ -20,7 +20,7 @@ import (
 func Open(t target.Target) (systems.System, error) {
 	switch t.Kind {
 	case "pestle":
-		return pestle.System{System: nsq.System{Target: t}}, nil
+		return pestle.New(t), nil
 	case "nsq":
 		return nsq.System{Target: t}, nil
 	case "kafka":

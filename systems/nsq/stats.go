@@ -12,9 +12,10 @@ import (
 type Stats struct {
 	Quarantine string `json:"quarantine"` // why the node takes part in nothing; "": it does
 	Groups     []struct {
-		Group uint32 `json:"group"` // 0: the metadata
-		Role  string `json:"role"`
-		Term  uint64 `json:"term"`
+		Group   uint32 `json:"group"` // 0: the metadata
+		Role    string `json:"role"`
+		Term    uint64 `json:"term"`
+		Applied uint64 `json:"applied"`
 	} `json:"groups"`
 	Topics []struct {
 		Name     string `json:"topic_name"`

@@ -3,8 +3,10 @@ package pestle
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"pestle/history"
@@ -46,7 +48,42 @@ func (s System) Survey(ctx context.Context, nodes []systems.Node, topic string) 
 	}
 	found := summary(list, s.Size(), topic)
 	found.Apart = apart
+	level := s.applied.reached(list)
+	for _, n := range nodes {
+		if apart[n.Name] == "" && !slices.Contains(level, n.Name) {
+			found.Behind = append(found.Behind, n.Name)
+		}
+	}
 	return found
+}
+
+// mark is the most that any node had applied of each group at the last survey. Nodes
+// are held to that, and not to each other: they do not answer at the same moment.
+type mark struct {
+	mu      sync.Mutex
+	applied map[uint32]uint64
+}
+
+// reached names the nodes that have applied as much as the mark, and moves it on.
+func (m *mark) reached(list []*said) (names []string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	next := map[uint32]uint64{}
+	for _, a := range list {
+		has := map[uint32]uint64{}
+		for _, g := range a.stats.Groups {
+			has[g.Group], next[g.Group] = g.Applied, max(next[g.Group], g.Applied)
+		}
+		lacks := false
+		for group, applied := range m.applied {
+			lacks = lacks || has[group] < applied
+		}
+		if !lacks {
+			names = append(names, a.node.Name)
+		}
+	}
+	m.applied = next
+	return names
 }
 
 // summary tells who leads, and what that node says of the topic: only it knows

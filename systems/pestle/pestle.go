@@ -9,17 +9,28 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"pestle/checker"
 	"pestle/systems"
 	"pestle/systems/internal/web"
 	"pestle/systems/nsq"
+	"pestle/systems/target"
 )
 
 // System is Pestle's broker.
-type System struct{ nsq.System }
+type System struct {
+	nsq.System
+	applied *mark
+}
 
-var _ systems.System = System{}
+var (
+	_ systems.System = System{}
+	_ systems.Shared = System{}
+)
+
+// New returns the broker as a target has it.
+func New(t target.Target) System { return System{nsq.System{Target: t}, new(mark)} }
 
 // Promises implements systems.System.
 func (System) Promises() systems.Promises {
@@ -45,6 +56,9 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 		args = append(args, fmt.Sprintf("--journal-file-size=%d", k.FileSize), fmt.Sprintf("--cache-bytes=%d", k.Cache))
 		if k.Log > 0 {
 			args = append(args, fmt.Sprintf("--log-bytes=%d", k.Log))
+		}
+		if k.Uneven { // as in the midst of a rolling change; the workload defers by an hour at most
+			args = append(args, fmt.Sprintf("--max-req-timeout=%s", time.Duration(k.Times(n.Number, 0))*time.Hour))
 		}
 		if k.Groups > 0 {
 			args = append(args, fmt.Sprintf("--data-groups=%d", k.Groups))

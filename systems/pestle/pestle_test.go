@@ -131,9 +131,38 @@ func TestCommand(t *testing.T) {
 		{"a broker of another program", older, 1, strings.Replace(alone(1), "/pestle", older.Program, 1) + " --of-the-site"},
 		{"a broker with a short log", logged, 1, alone(1) + " --journal-file-size=65536 --cache-bytes=7 --log-bytes=4096 --of-the-site"},
 	} {
-		got, err := System{nsq.System{Target: c.of}}.Command(at.Nodes[c.number-1], at)
+		got, err := New(c.of).Command(at.Nodes[c.number-1], at)
 		if err != nil || strings.Join(got.Args, " ") != c.want {
 			t.Errorf("%s: %v\n got %s\nwant %s", c.what, err, strings.Join(got.Args, " "), c.want)
 		}
+	}
+}
+
+// A node is level when it has what any had at the survey before, in every group.
+func TestWhoIsLevel(t *testing.T) {
+	at := func(name string, applied ...int) *said {
+		var groups []string
+		for group, n := range applied {
+			groups = append(groups, fmt.Sprintf(`{"group":%d,"applied":%d}`, group, n))
+		}
+		a := &said{node: systems.Node{Name: name}}
+		if err := json.Unmarshal([]byte(`{"groups":[`+strings.Join(groups, ",")+`]}`), &a.stats); err != nil {
+			t.Fatal(err)
+		}
+		return a
+	}
+	var m mark
+	m.reached([]*said{at("a", 5, 10), at("b", 4, 12)})
+	got := m.reached([]*said{at("ahead", 9, 20), at("under load", 5, 12), at("stuck in one group", 9, 11), at("without a group", 9)})
+	if want := "ahead, under load"; strings.Join(got, ", ") != want {
+		t.Errorf("level are %q, want %s", got, want)
+	}
+}
+
+// Who says nothing may be too busy catching up.
+func TestWhoDoesNotAnswerIsBehind(t *testing.T) {
+	s := New(target.Target{}).Survey(t.Context(), []systems.Node{{Name: "broker-1", Endpoints: systems.Endpoints{Call: "127.0.0.1:1"}}}, "orders")
+	if len(s.Behind) != 1 {
+		t.Errorf("behind are %v", s.Behind)
 	}
 }

@@ -59,14 +59,28 @@ const unevenSizes = 4
 // Widest returns the largest sizes that a node may have.
 func (k Knobs) Widest() Knobs { return k.Of(unevenSizes-1, 0) }
 
-// Of returns the sizes of a node, in one of its lives where the world can change
-// them.
-func (k Knobs) Of(node, life int) Knobs {
-	if k.Uneven {
-		times := int64(1) << ((node + life) % unevenSizes)
-		k.FileSize, k.Cache, k.Log = k.FileSize*times, k.Cache*times, k.Log*times
+// Times returns how many times these sizes a node has, 1 to 8, in one of its lives
+// where the world can change them.
+func (k Knobs) Times(node, life int) int64 {
+	if !k.Uneven {
+		return 1
 	}
+	return 1 << ((node + life) % unevenSizes)
+}
+
+// Of returns the sizes of a node, likewise.
+func (k Knobs) Of(node, life int) Knobs {
+	times := k.Times(node, life)
+	k.FileSize, k.Cache, k.Log = k.FileSize*times, k.Cache*times, k.Log*times
 	return k
+}
+
+// Neighbours are other users of real brokers, with topics of their own. They do more
+// than a history could hold, or a simulation afford. The zero value is none.
+type Neighbours struct {
+	Backlog int64 `json:"backlog,omitempty"` // messages that are published before the run, and that nobody reads
+	Stalled int64 `json:"stalled,omitempty"` // connections to broker-1 that stop before the last byte of the largest batch
+	Regular bool  `json:"regular,omitempty"` // at each broker one keeps an ephemeral channel, and one defers messages by hours
 }
 
 // Kind describes a system. Texts are clauses for people.

@@ -1,0 +1,94 @@
+package pestle
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+	"testing"
+
+	wire "pestle/broker/nsq"
+	"pestle/broker/server"
+	"pestle/broker/server/datadir"
+	"pestle/broker/step"
+	"pestle/systems"
+	"pestle/systems/target"
+)
+
+// running returns a real broker, which ends with the test or with stop.
+func running(t *testing.T) (node systems.Node, stop func()) {
+	t.Helper()
+	fs, err := datadir.OpenDir(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := server.Open(server.Config{
+		Core:       step.Config{Limits: wire.DefaultLimits(), FileSize: 1 << 20},
+		TCPAddress: "127.0.0.1:0", HTTPAddress: "127.0.0.1:0",
+		FS: fs, Clock: server.SystemClock(), Log: slog.New(slog.DiscardHandler),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	over := make(chan struct{})
+	go func() { defer close(over); _ = s.Run(ctx) }()
+	stop = func() { cancel(); <-over }
+	t.Cleanup(stop)
+	<-s.Ready()
+	return systems.Node{Name: "broker-1", Endpoints: systems.Endpoints{TCP: s.TCPAddr().String(), Call: s.HTTPAddr().String()}}, stop
+}
+
+// Neighbours of a broker that works have no complaint, and one for each thing that is taken from them.
+func TestWhatNeighboursComplainOf(t *testing.T) {
+	node, stop := running(t)
+	nodes, system := []systems.Node{node}, New(target.Target{})
+	n, err := system.Settle(t.Context(), nodes, target.Neighbours{Backlog: 2*batchOf + 1, Regular: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := func(replaced []systems.Node, complaints string) {
+		t.Helper()
+		got := ""
+		for range 20 { // on a busy machine a call runs out of time
+			if got = strings.Join(n.Complaints(t.Context(), nodes, replaced), "; "); got == complaints {
+				return
+			}
+		}
+		t.Errorf("\n got %s\nwant %s", got, complaints)
+	}
+	want(nil, "")
+	want(nodes, "channel broker-1#ephemeral is still there, though its only client was at broker-1, which was replaced")
+	for _, topic := range []string{backlogTopic, listenerTopic} {
+		for channel := range system.Survey(t.Context(), nodes, topic).Left {
+			for system.Operate(t.Context(), node, "empty", topic, channel) != nil {
+			}
+		}
+	}
+	want(nil, "topic neighbours.backlog holds 0 messages of 4001 that were acked, and nobody has read any; "+
+		"channel broker-1#ephemeral has lost its message, though its client never left")
+	if stop(); takes(t.Context(), node) {
+		t.Error("a broker that has ended takes a message")
+	}
+	want(nil, "no broker that leads topic neighbours.backlog gives statistics")
+}
+
+// What stalls is a valid batch that lacks one byte: a broker has no cause to refuse it.
+func TestAnUnfinishedUploadLacksOneByte(t *testing.T) {
+	for _, largest := range []int64{0, 4 << 10} {
+		limits := wire.DefaultLimits()
+		if largest > 0 {
+			limits.MaxBodySize, limits.MaxMessageSize = largest, largest
+		}
+		n := neighbours{System: New(target.Target{Knobs: &target.Knobs{Largest: largest}})}
+		s := wire.NewSession(limits, "")
+		s.Feed(n.unfinished())
+		s.Next() // IDENTIFY
+		if _, whole := s.Next(); whole || int64(s.Buffered()) < limits.MaxBodySize-64 {
+			t.Errorf("%d bytes wait, and a batch may have %d", s.Buffered(), limits.MaxBodySize)
+		}
+		s.Feed([]byte{0})
+		if c, _ := s.Next(); c.Verb != "MPUB" {
+			t.Errorf("with one byte more it is %+v", c.Kind)
+		}
+	}
+}
