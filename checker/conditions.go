@@ -41,7 +41,7 @@ func (c *Checker) phase(e *history.Event) error {
 		return nil
 	case history.PhaseWarmUp:
 		if !c.cfg.Exact {
-			c.boot = e.T - c.origin
+			c.boot = e.T - c.origin - c.moveIn
 		}
 	case history.PhaseBoot, history.PhaseHeal:
 	default:
@@ -137,6 +137,8 @@ func (c *Checker) note(e *history.Event) error {
 		}
 	case history.NoteStarved:
 		c.starved.add(e.T-e.Defer, e.T)
+	case history.NoteSettled:
+		c.moveIn = e.Defer
 	case history.NoteMemory:
 		c.memory.holds(c.brokers.of(e.Target), e)
 	case history.NoteStorage:

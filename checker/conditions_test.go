@@ -558,3 +558,18 @@ func TestNeighboursAreExposure(t *testing.T) {
 		t.Errorf("judged %+v", j)
 	}
 }
+
+// A slow start lengthens the recovery bound, and the time that neighbours take to settle does not.
+func TestSettlingIsNoPartOfTheStart(t *testing.T) {
+	cfg := testConfig()
+	cfg.Exact = false
+	c := New(cfg)
+	for _, e := range script("0 h phase boot\n9000 h settled defer=8000\n9000 h phase warm-up").events(t) {
+		if err := c.Observe(&e); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if more := c.recovery() - c.cfg.Recovery; more != 2e9 {
+		t.Errorf("the bound is longer by %d ns", more)
+	}
+}

@@ -14,6 +14,7 @@ type run struct {
 	origin int64 // time of the first event
 	now    int64 // time of the last event
 	boot   int64 // how long the target took to start first, where time is real
+	moveIn int64 // how long neighbours took before the warm-up: no part of that
 
 	lostAll uint64 // lines that the history lacks
 

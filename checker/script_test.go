@@ -152,7 +152,7 @@ func parseScriptLine(words []string, tries map[string]int) (history.Event, error
 		e.Try, err = strconv.Atoi(args[0])
 	case "exited", "crashed", "absent", "restarted", "ready", "starved", "memory", "storage":
 		e.Target = args[0]
-	case "watched":
+	case "watched", "settled":
 	case "invariant":
 		e.Target, e.Text = args[0], args[1]+": as seen"
 	case "drained", "backlog", "created", "emptied", "deleted", "paused", "resumed":

@@ -102,6 +102,7 @@ const (
 	NoteCrashed      = "crashed"      // Target ended by a panic, a fatal error or a signal that nobody sent; Text has its last words
 	NoteAbsent       = "absent"       // Target was started, or was to join, and was not ready within its bound; Text has its last words
 	NoteStarved      = "starved"      // Target, a broker, waited for a processor rather than ran in the last Defer ns
+	NoteSettled      = "settled"      // the neighbours have published what they do before the run, in the last Defer ns
 	NoteMemory       = "memory"       // Target holds Size bytes, and Held things that it looks up, at a moment when nothing waits and nothing is in flight
 	NoteStorage      = "storage"      // the files of Target take up Size bytes, at a moment when it had time to tidy up
 	NoteGaveUp       = "gave-up"      // the producer will not try ID again; its last try was Try

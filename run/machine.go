@@ -184,6 +184,7 @@ func (m *Machine) take(ev *Event) {
 			p.replaces, p.member = "", true
 		}
 	case Created:
+		m.boot -= ev.For
 		if m.created = true; ev.Text != "" {
 			m.fail(ev.Text)
 		}

@@ -78,7 +78,7 @@ const (
 	Imposed                   // the fault Ref was carried out; Text is what shows it
 	Missed                    // the fault Ref could not be: its target had just ended
 	Lifted                    // the fault Ref is healed; Text is what shows it
-	Created                   // topic and channels are there; Text: they cannot be, for this reason
+	Created                   // topic and channels are there, and neighbours have taken For to settle; Text: they cannot be, for this reason
 	Surveyed                  // the target was asked: Survey
 	Joined                    // Process is a member of the cluster, and the one it replaces is none
 	Operated                  // the last Deed is done

@@ -38,6 +38,9 @@ func TestATreeHasAllDescendants(t *testing.T) {
 	if got := Of(pid); len(got) != 4 || got[0] != pid {
 		t.Errorf("the tree of %d, a shell with three children: %v", pid, got)
 	}
+	if got := Of(os.Getpid()); len(got) < 5 {
+		t.Errorf("the tree of this process, whose grandchildren they are: %v", got)
+	}
 	if got := Of(0); got != nil {
 		t.Errorf("the tree of no process: %v", got)
 	}

@@ -269,8 +269,9 @@ func (l *live) create(nodes []systems.Node, channels []string) {
 			time.Sleep(createEvery)
 		}
 	}
-	l.moveIn.Do(func() { l.settle(nodes) })
-	l.later(func() { l.version = version; l.inform(run.Event{Kind: run.Created}) })
+	created := run.Event{Kind: run.Created}
+	l.moveIn.Do(func() { created.For = l.settle(nodes) })
+	l.later(func() { l.version = version; l.inform(created) })
 }
 
 // operate has an operator's deed done, by whichever broker does it.

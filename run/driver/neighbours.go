@@ -16,21 +16,26 @@ import (
 // A complaint of the neighbours counts when it has stood for so long; they are asked so often.
 const complaintFor, complaintEvery = 20 * time.Second, 200 * time.Millisecond
 
-// settle gives the brokers the neighbours of the plan. It goes on beside the run.
-func (l *live) settle(nodes []systems.Node) {
+// settle gives the brokers the neighbours of the plan. It goes on beside the run, and returns
+// how long it took, in ns.
+func (l *live) settle(nodes []systems.Node) (took int64) {
 	system, shared := l.system.(systems.Shared)
 	if !shared || l.Plan.Workload.Neighbours == (target.Neighbours{}) {
-		return
+		return 0
 	}
+	began := time.Now()
 	neighbours, err := system.Settle(l.ctx, nodes, l.Plan.Workload.Neighbours)
 	if err != nil {
-		return // the run is over
+		return 0 // the run is over
 	}
+	took = int64(time.Since(began))
 	l.later(func() {
+		l.check(l.diary.note(history.Event{Ev: history.Note, What: history.NoteSettled, Defer: took}))
 		l.neighbours = neighbours
 		l.weigh()
 		neighbours.Disturb(l.ctx)
 	})
+	return took
 }
 
 // visit notes, after the drain, what the neighbours complain of, and what they have cost.
