@@ -14,7 +14,7 @@ type Options struct {
 	Plan  scenarios.Plan
 	Noise uint64 // seed of what the plan leaves open
 
-	Sink  func(*history.Event) error // gets every event in merged order; an error ends the run
+	Sink  func(*history.Event) error // gets every event in merged order, and keeps no pointer to it; an error ends the run
 	Until Limit                      // where to stop; zero: at the end
 	Log   func(line string)          // gets every event and effect in words; nil: nobody wants them, and the run is many times faster
 

@@ -12,8 +12,9 @@ import (
 type recorder struct {
 	merger  *history.Merger
 	sink    func(*history.Event) error
-	streams []stream // the harness first
-	failed  error    // the first line that could not be judged
+	streams []stream      // the harness first
+	failed  error         // the first line that could not be judged
+	next    history.Event // what the sink is shown: a variable would be allocated for each
 
 	acks, consumes int64
 }
@@ -83,12 +84,12 @@ func (r *recorder) append(now int64, number int, e history.Event) history.Event 
 
 func (r *recorder) release() {
 	for r.failed == nil {
-		e, ok := r.merger.Pop()
-		if !ok {
+		var ok bool
+		if r.next, ok = r.merger.Pop(); !ok {
 			return
 		}
 		if r.sink != nil {
-			r.failed = r.sink(&e)
+			r.failed = r.sink(&r.next)
 		}
 	}
 }

@@ -17,9 +17,9 @@ const (
 	// sampleEvery is after how many events at the earliest the disks of the
 	// cluster are looked at again: it takes a recovery of each.
 	sampleEvery = 2000
-	// samplePiece is how many bytes on a disk put that off by one event more, so that
-	// large files do not take most of a run's time.
-	samplePiece = 512
+	// samplePiece is how many bytes on a disk put that off by one event more, and each
+	// sampleLarge of them by as much again: large files are not to take a run's time.
+	samplePiece, sampleLarge = 512, 2 << 20
 	// statisticsEvery is how often every broker of a cluster is asked for its
 	// statistics, so that somebody looks at them while faults are active.
 	statisticsEvery = second
@@ -90,7 +90,8 @@ func (b *broker) look(now int64) {
 			b.core.Stored(group, w.stored, w.Stores)
 		}
 		if w.Applied(group) > before && b.trace.events >= w.nextSample {
-			w.nextSample = b.trace.events + max(sampleEvery, uint64(b.stored()/samplePiece))
+			stored := uint64(b.stored())
+			w.nextSample = b.trace.events + max(sampleEvery, stored/samplePiece)*(1+stored/sampleLarge)
 			if b.breached(now, b.world.majority(group)) {
 				return
 			}

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
@@ -48,8 +49,9 @@ func boundGarbage(ctx context.Context) {
 }
 
 // keepGarbage is for simulated runs: a quarter less processor time for some 150 MB,
-// unless GOGC says otherwise.
+// unless GOGC says otherwise. Nobody asks them for a profile of their memory.
 func keepGarbage() {
+	runtime.MemProfileRate = 0
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400)
 	}
