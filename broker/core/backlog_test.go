@@ -215,6 +215,18 @@ func TestTinyMessagesLeaveMemoryToo(t *testing.T) {
 	r.restart()
 }
 
+// A file that is larger than usual takes as many messages as a file may, and the next one
+// has their listing (seed 29002718 of everything).
+func TestTheListingOfAFullFileFits(t *testing.T) {
+	r := newRig(t, step.Config{FileSize: 256 << 10, CacheBytes: 1})
+	r.cfg.FileSize = 16 << 10
+	r.restart()
+	for p := r.dial(); r.core.writer.Current().Seq < 8; r.pass(second / 3) {
+		p.publish("t", strings.Repeat("y", 200))
+	}
+	r.restart()
+}
+
 func TestCopiesOfAPageShareNoBlockOfTheDisk(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 128 << 10, CacheBytes: 1})
 	for p := r.dial(); r.core.writer.Current().Seq < 10; {

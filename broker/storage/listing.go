@@ -16,10 +16,11 @@ import (
 // the version · the number of data groups, and of each Stamps · the bytes of the pages ·
 // the directory, see index.Listing.
 
-// listingShare bounds a listing, as a part of a file's usual size: else each file could be
-// larger than the one before. Without it messages keep their slots, and a start reads the
-// whole journal. It takes a file that is not much larger than a publish of tiny messages.
-const listingShare = 2
+// listingQuarters bounds a listing, in quarters of a file's usual size: else each file could
+// be larger than the one before. Without it messages keep their slots, and a start reads the
+// whole journal. That of mostMessages can take more than two; it takes a file that is not
+// much larger than a publish of tiny messages to need more than three.
+const listingQuarters = 3
 
 const diskBlock = 4 << 10 // bytes that a disk spoils at once
 
@@ -43,7 +44,7 @@ func (w *Writer) PutListing(indexes iter.Seq2[Key, *index.Index]) {
 	if len(x.Pages) > 0 { // no block of the disk is to have both copies of one
 		x.Pages = append(x.Pages, make([]byte, min(diskBlock, w.Config.FileSize/32))...)
 	}
-	if int64(len(x.Directory)+2*len(x.Pages)) > w.Config.FileSize/listingShare {
+	if int64(len(x.Directory)+2*len(x.Pages)) > listingQuarters*w.Config.FileSize/4 {
 		return
 	}
 	payload := codec.AppendUint([]byte{state.Version}, uint64(len(w.Groups)))
