@@ -221,7 +221,7 @@ func TestTheListingOfAFullFileFits(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 256 << 10, CacheBytes: 1})
 	r.cfg.FileSize = 16 << 10
 	r.restart()
-	for p := r.dial(); r.core.writer.Current().Seq < 8; r.pass(second / 3) {
+	for p := r.dial(); r.core.writer.Current().Seq < 8; r.pass(20 * second) {
 		p.publish("t", strings.Repeat("y", 200))
 	}
 	r.restart()
