@@ -24,7 +24,7 @@ const (
 )
 
 // onProcesses are the scenarios that are run with real processes.
-var onProcesses = []string{"over-http", "clock", "first-light", "leader-kill"}
+var onProcesses = []string{"over-http", "clock", "first-light", "leader-kill", "neighbours"}
 
 // search builds a program with the bug and runs campaigns of it until one finds
 // a violation or the processor time is used up.

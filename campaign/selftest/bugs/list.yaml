@@ -790,12 +790,10 @@
 
 - name: replaced-node-keeps-its-ephemeral-channels
   class: memory
+  world: process
   does: >-
     An ephemeral channel that had consumers at a node which is replaced never goes. All that is
     published from then on is stored for it, until the disk is full.
-  missed: >-
-    Hardly reached: a tenant has to listen on an ephemeral channel at the very broker that is
-    replaced, and to keep its topic until it rests.
 
 - name: lead-offered-to-a-dead-node
   class: liveness
