@@ -69,7 +69,7 @@ usage.`,
 	flags.IntVar(&f.parallel, "parallel", 0, "runs at the same time (default: one per CPU in sim, else 1)")
 	flags.DurationVar(&f.budget, "budget", 0, "stop after this time with what there is (30m)")
 	flags.BoolVar(&f.untilFinding, "until-finding", false, "stop at the first failing run")
-	flags.StringVar(&f.world, "world", "", "where to run: sim or process (default: each scenario's first)")
+	flags.StringVar(&f.world, "world", "", "where to run: sim, process or docker (default: each scenario's first)")
 	flags.StringArrayVar(&f.set, "set", nil, "override a key of the scenarios, as path=value; may be repeated")
 	flags.StringVar(&f.shard, "shard", "", "run the `i/n`-th part of the seeds only, such as 1/4; see merge")
 	flags.StringVar(&f.out, "out", "", "the campaign's directory (default runs/campaign-<scenario>-<time>)")
