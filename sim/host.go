@@ -107,7 +107,9 @@ func (w *world) carryOut(now int64, e *run.Effect) {
 	case run.Lift:
 		w.lift(now, e.Fault)
 	case run.Create:
-		w.weigh()
+		if w.lead.Progress().Phase == history.PhaseBoot { // a late channel may be made in the midst of faults
+			w.weigh()
+		}
 		w.create(now, e.Channels)
 	case run.Operate:
 		w.operate(now, e.Deed, e.Channels)
