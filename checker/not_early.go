@@ -76,6 +76,8 @@ func (p *notEarly) afterRequeue(d *delivery, s *stream, conn *connection, e *his
 		p.returned++
 	case e.Attempts < int(d.attempts): // it was on its way before
 		p.exempt++
+	case d.over: // the late answer to the delivery before may have been taken for this one
+		p.exempt++
 	case !concerns(d.broker, conn.broker), p.leaseOver(d.leased, d.returned), p.troubled(ways, returning):
 		p.exempt++
 	default:

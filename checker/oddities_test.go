@@ -471,3 +471,16 @@ func TestAttemptsAreCountedAnew(t *testing.T) {
 		t.Error(explain(v))
 	}
 }
+
+// A consumer reads two deliveries of a message at once. Its answer to the first, which has no
+// delay, counts for the second (seed 30000804 of everything).
+func TestALateRequeueCountsForTheNextDelivery(t *testing.T) {
+	cfg := testConfig()
+	cfg.Exact = true
+	v := judge(t, cfg, clean.edit(t, "+ 1600 s2 deaf defer=6000", "+ 1700 p1 attempt 70", "+ 1701 p1 ack 70", "+ 1702 o1 consume p1-70 @50",
+		"+ 7600 s2 consume p1-70 @50", "+ 7600 s2 requeue p1-70 @50", "+ 7601 s2 consume p1-70 @50 attempts=2",
+		"+ 7601 s2 requeue p1-70 @50 defer=500", "+ 7608 s2 consume p1-70 @50 attempts=3").events(t))
+	if p := v.property(t, NotEarly); p.Total != 0 {
+		t.Error(explain(v))
+	}
+}
