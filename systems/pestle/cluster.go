@@ -48,7 +48,7 @@ func (s System) Survey(ctx context.Context, nodes []systems.Node, topic string) 
 	}
 	found := summary(list, s.Size(), topic)
 	found.Apart = apart
-	level := s.applied.reached(list)
+	level := s.applied.reached(list, s.Size())
 	for _, n := range nodes {
 		if apart[n.Name] == "" && !slices.Contains(level, n.Name) {
 			found.Behind = append(found.Behind, n.Name)
@@ -57,15 +57,16 @@ func (s System) Survey(ctx context.Context, nodes []systems.Node, topic string) 
 	return found
 }
 
-// mark is the most that any node had applied of each group at the last survey. Nodes
+// mark is the most that any node had applied of each group at an earlier survey. Nodes
 // are held to that, and not to each other: they do not answer at the same moment.
 type mark struct {
 	mu      sync.Mutex
 	applied map[uint32]uint64
 }
 
-// reached names the nodes that have applied as much as the mark, and moves it on.
-func (m *mark) reached(list []*said) (names []string) {
+// reached names the nodes that have applied as much as the mark, and moves it on if a
+// majority has answered: a minority may be just those that are behind.
+func (m *mark) reached(list []*said, size int) (names []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	next := map[uint32]uint64{}
@@ -82,7 +83,9 @@ func (m *mark) reached(list []*said) (names []string) {
 			names = append(names, a.node.Name)
 		}
 	}
-	m.applied = next
+	if len(list) > size/2 {
+		m.applied = next
+	}
 	return names
 }
 

@@ -152,8 +152,9 @@ func TestWhoIsLevel(t *testing.T) {
 		return a
 	}
 	var m mark
-	m.reached([]*said{at("a", 5, 10), at("b", 4, 12)})
-	got := m.reached([]*said{at("ahead", 9, 20), at("under load", 5, 12), at("stuck in one group", 9, 11), at("without a group", 9)})
+	m.reached([]*said{at("a", 5, 10), at("b", 4, 12)}, 3)
+	m.reached([]*said{at("alone, and behind", 1, 1)}, 3)
+	got := m.reached([]*said{at("ahead", 9, 20), at("under load", 5, 12), at("stuck in one group", 9, 11), at("without a group", 9)}, 5)
 	if want := "ahead, under load"; strings.Join(got, ", ") != want {
 		t.Errorf("level are %q, want %s", got, want)
 	}
