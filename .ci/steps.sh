@@ -1,0 +1,240 @@
+# shellcheck shell=bash disable=SC2154,SC2034 # .ci/run sets tmp and pestle, and reads the step table
+# The steps of .ci/run, in the order in which the whole gate runs them. The step NAME is
+# the function step_NAME, with underscores for hyphens.
+
+run_limit=300 # seconds for one run of pestle
+step_names=()
+declare -A step_about
+untested=() # one line for each third-party broker that could not be installed
+
+# step NAME DESCRIPTION adds a step to the gate.
+step() {
+	step_names+=("$1")
+	step_about[$1]=$2
+}
+
+# expect CODE COMMAND... fails unless the command ends with that exit code.
+expect() {
+	local want=$1 got=0
+	shift
+	timeout "$run_limit" "$@" </dev/null || got=$?
+	if ((got != want)); then
+		echo "exit code $got, want $want: $*" >&2
+		return 1
+	fi
+}
+
+step build 'compile every package and the program'
+step_build() {
+	need_pestle
+	go version
+	go build ./...
+	"$pestle" version
+}
+
+step lint 'gofmt, go vet, golangci-lint and shellcheck'
+step_lint() {
+	local files
+	need_golangci_lint
+	need_programs shellcheck:shellcheck
+	files=$(gofmt -l .)
+	if [[ -n $files ]]; then
+		printf 'not formatted; run "gofmt -w" on:\n%s\n' "$files" >&2
+		return 1
+	fi
+	go vet ./...
+	golangci-lint run ./...
+	shellcheck --external-sources .ci/*
+}
+
+step purity 'detlint: ring 0 has no clock, goroutine, I/O or map order'
+step_purity() {
+	need_detlint
+	go vet -vettool="$tmp/detlint" ./...
+}
+
+step test "the README's test command: go test ./..."
+step_test() {
+	need_go
+	need_programs gcc:build-essential ip:iproute2 nft:nftables git:git chromium:chromium
+	need_schema_checkers
+	need_docker_engine
+	if ! grep -qF 'go test ./...' README.md; then
+		echo 'README.md does not name "go test ./...", the command that this step runs' >&2
+		return 1
+	fi
+	go test ./...
+}
+
+step race 'the tests of ring 0 under the race detector'
+step_race() {
+	local packages
+	need_detlint
+	need_programs gcc:build-essential # the race detector links with it
+	mapfile -t packages < <("$tmp/detlint" packages | grep -v '^pestle/sim$')
+	go test -race -short "${packages[@]}"
+	# Package sim runs in one goroutine, and the race detector makes it ten times slower,
+	# so only the tests that compare trace hashes run here.
+	go test -race -run Hash ./sim
+}
+
+step go-nsq "the go-nsq client's own test suite against the broker"
+step_go_nsq() {
+	need_root
+	need_pestle
+	need_programs ip:iproute2
+	.ci/go-nsq-suite "$pestle"
+}
+
+step selftest 'planted bugs are found, and a harmless change raises no alarm'
+step_selftest() {
+	need_pestle
+	"$pestle" selftest --quick --out "$tmp/selftest"
+}
+
+# unsafe_control WORLD runs a broker that acknowledges from memory. It must fail.
+unsafe_control() {
+	local dir=$tmp/control-$1
+	expect 1 "$pestle" run scenarios/first-light.yaml --world "$1" --seed 1 --set target.durability=memory --shrink 0 --out "$dir"
+	expect 1 "$pestle" check "$dir" >"$dir.txt"
+	cat "$dir.txt"
+	if ! grep -Eq '^ *no-data-loss +fail' "$dir.txt"; then
+		echo 'the control failed, but not because it lost acknowledged messages' >&2
+		return 1
+	fi
+}
+
+step sim 'one simulated run, checked and replayed, and its unsafe control'
+step_sim() {
+	need_pestle
+	expect 0 "$pestle" run scenarios/first-light.yaml --seed 1 --out "$tmp/simulated"
+	expect 0 "$pestle" check "$tmp/simulated"
+	expect 0 "$pestle" replay "$tmp/simulated" --out "$tmp/replayed" # fails if the trace differs
+	unsafe_control sim
+}
+
+step campaigns 'simulated campaigns: 200 seeds of swarm, 100 of everything, 10 of each other scenario'
+step_campaigns() {
+	local file name
+	need_pestle
+	expect 0 "$pestle" campaign scenarios/swarm.yaml --seeds 200 --out "$tmp/swarm"
+	expect 0 "$pestle" campaign scenarios/everything.yaml --seeds 100 --out "$tmp/everything"
+	for file in scenarios/*.yaml; do
+		name=$(basename "$file" .yaml)
+		case $name in first-light | swarm | everything | over-http | neighbours*) continue ;; esac
+		expect 0 "$pestle" campaign "$file" --world sim --seeds 10 --out "$tmp/cluster-$name"
+	done
+}
+
+step process "Pestle's broker as real processes, and its unsafe control"
+step_process() {
+	need_root
+	need_pestle
+	expect 0 "$pestle" run scenarios/first-light.yaml --world process --seed 1 --out "$tmp/first-light"
+	expect 0 "$pestle" check "$tmp/first-light"
+	expect 0 "$pestle" run scenarios/leader-kill.yaml --world process --seed 1 --out "$tmp/leader-kill"
+	expect 0 "$pestle" run scenarios/over-http.yaml --seed 1 --out "$tmp/over-http"
+	# This seed has a backlog, stalled uploads and a node replacement.
+	expect 0 "$pestle" run scenarios/neighbours.yaml --seed 34 --out "$tmp/neighbours"
+	unsafe_control process
+}
+
+# install_system NAME installs a third-party broker. A broker that cannot be installed does
+# not fail the gate, because no change to Pestle can fix a registry; the summary names it.
+install_system() {
+	if "$pestle" systems install "$1"; then return 0; fi
+	untested+=("NOT TESTED: $1 could not be installed")
+	echo "${untested[-1]}" >&2
+	return 1
+}
+
+step docker 'the Docker world: all faults, three unsafe brokers that must fail, and Redis'
+step_docker() {
+	need_pestle
+	need_docker_engine
+	expect 0 "$pestle" doctor | tee "$tmp/doctor.txt"
+	grep -Eq '^power-loss +yes' "$tmp/doctor.txt"
+	expect 0 "$pestle" run scenarios/everything.yaml --world docker --seed 1 --out "$tmp/docker-everything"
+	unsafe_control docker
+	expect 1 "$pestle" run scenarios/power-loss-all.yaml --world docker --seed 1 --set target.durability=memory --shrink 0 --out "$tmp/docker-memory"
+	"$pestle" selftest build ack-before-fsync -o "$pestle-bug"
+	expect 1 "$pestle-bug" run scenarios/power-loss-alone.yaml --world docker --seed 1 --shrink 0 --out "$tmp/docker-bug"
+	if install_system redis; then
+		expect 0 "$pestle" run targets/redis-safe --world docker --out "$tmp/docker-redis"
+	fi
+	"$pestle" down
+}
+
+# run_target SCENARIO expects a safe scenario to pass, and an unsafe one to lose data.
+run_target() {
+	local run=("$pestle" run "targets/$1" --world process --shrink 0 --out "$tmp/$1")
+	case $1 in
+	*-safe) expect 0 "${run[@]}" ;;
+	*-unsafe) expect 1 "${run[@]}" && grep -Eq '^ *no-data-loss +fail' "$tmp/$1.txt" ;;
+	esac
+}
+
+# run_targets SCENARIO... runs scenarios of third-party brokers side by side. A run that
+# proves nothing is repeated once, alone, because RabbitMQ sometimes hangs at start on a
+# busy machine. A safe scenario that reports a violation is never repeated.
+run_targets() {
+	local scenario again=() failed=0
+	local -A runs
+	for scenario in "$@"; do
+		if install_system "${scenario%-*}"; then runs[$scenario]=; fi
+	done
+	for scenario in "${!runs[@]}"; do
+		run_target "$scenario" >"$tmp/$scenario.txt" 2>&1 &
+		runs[$scenario]=$!
+	done
+	for scenario in "${!runs[@]}"; do
+		if ! wait "${runs[$scenario]}"; then
+			cat "$tmp/$scenario.txt"
+			if [[ $scenario == *-safe ]] && grep -q '^FAIL ' "$tmp/$scenario.txt"; then
+				failed=1
+			else
+				again+=("$scenario")
+			fi
+		fi
+	done
+	for scenario in "${again[@]}"; do
+		rm -rf "${tmp:?}/$scenario"
+		if ! run_target "$scenario" >"$tmp/$scenario.txt" 2>&1; then
+			cat "$tmp/$scenario.txt"
+			failed=1
+		fi
+	done
+	for scenario in "${!runs[@]}"; do
+		echo "$scenario: $(grep -E '^(PASS|FAIL|INCONCLUSIVE) ' "$tmp/$scenario.txt")"
+	done
+	return $failed
+}
+
+step systems 'third-party brokers keep every message with safe settings, and lose some without'
+step_systems() {
+	need_root
+	need_pestle
+	need_programs mvn:maven # it fetches Kafka and ActiveMQ, and brings the Java they run on
+	run_targets {rabbitmq,redis,nsq}-{safe,unsafe}
+	run_targets rabbitmq-stream-{safe,unsafe}
+	run_targets {activemq,nats,beanstalkd}-{safe,unsafe}
+	run_targets kafka-safe # three Kafka brokers keep two cores busy
+	run_targets kafka-unsafe
+}
+
+step leftovers 'the steps left no process, container, network, volume or image behind'
+step_leftovers() {
+	local pids objects
+	need_docker_engine
+	pids=$(stray_processes)
+	objects=$(docker ps -aq --filter label=pestle.run && docker network ls -q --filter label=pestle.run &&
+		docker volume ls -q --filter label=pestle.run && docker images -q --filter label=pestle.run)
+	if [[ -n $objects ]]; then
+		printf 'Docker still has:\n%s\n' "$objects" >&2
+		return 1
+	fi
+	if [[ -n $pids ]]; then
+		printf 'these processes are still running:\n%s\n' "$pids" >&2
+		return 1
+	fi
+}

@@ -1,0 +1,133 @@
+# shellcheck shell=bash disable=SC2154 # .ci/run sets tmp and pestle
+# What the steps of .ci/run need. Each need_ function does nothing when its tool is
+# already there, and ends the gate with one line when the tool cannot be installed.
+
+golangci_version=2.13.1
+kubernetes_version=1.34.3
+cache=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/pestle-ci
+engine_pid= # of the Docker engine, if the gate started it
+
+missing_tool() {
+	echo ".ci/run: $*" >&2
+	exit 2
+}
+
+# need_programs PROGRAM:PACKAGE... installs the Debian package of each missing program.
+need_programs() {
+	local pair packages=()
+	for pair in "$@"; do
+		command -v "${pair%%:*}" >/dev/null || packages+=("${pair#*:}")
+	done
+	((${#packages[@]} == 0)) || install_packages "${packages[@]}"
+}
+
+install_packages() {
+	if ((EUID != 0)) || ! command -v apt-get >/dev/null; then
+		missing_tool "this step needs the Debian packages $*; install them, or run the gate as root on Debian"
+	fi
+	{ apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@"; } ||
+		missing_tool "could not install the Debian packages $*"
+}
+
+need_root() {
+	((EUID == 0)) || missing_tool "the step $current requires root"
+}
+
+need_go() {
+	command -v go >/dev/null || missing_tool 'Go is not installed; go.mod names the version that is needed'
+	[[ -e /etc/ssl/certs/ca-certificates.crt ]] || install_packages ca-certificates
+}
+
+need_pestle() {
+	need_go
+	[[ -x $pestle ]] || go build -o "$pestle" ./cmd/pestle
+}
+
+need_detlint() {
+	need_go
+	[[ -x $tmp/detlint ]] || go build -o "$tmp/detlint" ./cmd/detlint
+}
+
+need_golangci_lint() {
+	local dir=$cache/golangci-lint-$golangci_version
+	need_go
+	PATH=$dir:$PATH
+	if [[ $(golangci-lint version 2>/dev/null) != *"version $golangci_version "* ]]; then
+		GOFLAGS='' GOBIN=$dir go install "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$golangci_version" ||
+			missing_tool "could not install golangci-lint $golangci_version"
+	fi
+}
+
+# The tests check the pipelines in the docs against the schemas of GitHub, GitLab and Kubernetes.
+need_schema_checkers() {
+	local dir=$cache/schema-checkers
+	PATH=$dir/bin:$PATH
+	if command -v check-jsonschema >/dev/null && command -v kubernetes-validate >/dev/null; then return 0; fi
+	python3 -c 'import ensurepip' 2>/dev/null || install_packages python3-venv
+	python3 -m venv "$dir/python"
+	"$dir/python/bin/pip" install --quiet check-jsonschema==0.40.0 kubernetes-validate==1.37.0 ||
+		missing_tool 'could not install the Python packages check-jsonschema and kubernetes-validate'
+	mkdir -p "$dir/bin"
+	ln -sf ../python/bin/check-jsonschema ../python/bin/kubernetes-validate "$dir/bin/"
+}
+
+# need_kubernetes installs etcd, the API server, the controller manager and kubectl,
+# and sets kubernetes_bin to their folder.
+need_kubernetes() {
+	local dir=$cache/kubernetes-$kubernetes_version
+	kubernetes_bin=$dir/bin
+	if [[ -x $kubernetes_bin/kube-apiserver && -x $kubernetes_bin/etcd ]]; then return 0; fi
+	command -v micromamba >/dev/null || missing_tool 'micromamba is not installed; it installs Kubernetes from conda-forge'
+	rm -rf "$dir"
+	micromamba create -q -y -p "$dir" -c conda-forge "kubernetes-server=$kubernetes_version" "kubernetes-client=$kubernetes_version" etcd ||
+		missing_tool "could not install Kubernetes $kubernetes_version from conda-forge"
+}
+
+# need_docker_engine starts an engine from Debian's packages when none answers. Its files
+# are in the temporary folder.
+need_docker_engine() {
+	local root=/sys/fs/cgroup name
+	if docker info >/dev/null 2>&1; then return 0; fi
+	need_root
+	need_programs dockerd:docker.io fuse-overlayfs:fuse-overlayfs fusermount3:fuse3 iptables:iptables nft:nftables
+	if docker info >/dev/null 2>&1; then return 0; fi # the package has started it
+	# Containers need control groups, which are not mounted on a machine without an init system.
+	mountpoint -q $root || mount -t tmpfs -o mode=0755 cgroup $root
+	if [[ ! -e $root/cgroup.controllers ]]; then
+		while read -r name; do
+			mkdir -p "$root/$name"
+			mountpoint -q "$root/$name" || mount -t cgroup -o "$name" cgroup "$root/$name" || rmdir "$root/$name"
+		done < <(awk '!/^#/ && $4 == 1 {print $1}' /proc/cgroups)
+	fi
+	# This storage driver works on every file system, also inside a container, and packets
+	# of this size pass through every tunnel.
+	cat >"$tmp/docker.json" <<-END
+		{"storage-driver": "fuse-overlayfs", "mtu": 1400, "data-root": "$tmp/docker"}
+	END
+	# In its own session, so that Ctrl-C reaches only the gate, which then stops the engine.
+	setsid dockerd --config-file "$tmp/docker.json" </dev/null >"$tmp/docker.log" 2>&1 &
+	engine_pid=$!
+	for _ in {1..60}; do
+		if docker info >/dev/null 2>&1; then return 0; fi
+		sleep 1
+	done
+	tail -n 20 "$tmp/docker.log" >&2
+	missing_tool 'the Docker engine did not start; the end of its log is above'
+}
+
+stop_docker_engine() {
+	if [[ -n $engine_pid ]]; then
+		kill "$engine_pid" 2>/dev/null || true
+		wait "$engine_pid" || true
+	fi
+}
+
+# stray_processes prints the ids of the processes that run the binary built by this gate.
+stray_processes() {
+	local exe
+	for exe in /proc/[0-9]*/exe; do
+		if [[ $(readlink "$exe" 2>/dev/null) == "$pestle" ]]; then
+			basename "$(dirname "$exe")"
+		fi
+	done
+}
