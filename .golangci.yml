@@ -1,6 +1,9 @@
 # Linters for people's mistakes. What only Pestle forbids (ring 0) is cmd/detlint's.
 version: "2"
 
+run:
+  build-tags: [docs] # tests that only a step of .ci/run runs
+
 linters:
   default: none
   enable:

@@ -42,7 +42,7 @@ step_lint() {
 		printf 'not formatted; run "gofmt -w" on:\n%s\n' "$files" >&2
 		return 1
 	fi
-	go vet ./...
+	go vet -tags docs ./...
 	golangci-lint run ./...
 	shellcheck --external-sources .ci/*
 }
@@ -76,6 +76,14 @@ step_race() {
 	# Package sim runs in one goroutine, and the race detector makes it ten times slower,
 	# so only the tests that compare trace hashes run here.
 	go test -race -run Hash ./sim
+}
+
+step docs 'the shell commands of the README and the guides run as pasted'
+step_docs() {
+	need_root
+	need_go
+	need_programs ip:iproute2 curl:curl jq:jq git:git
+	go test -tags docs -count 1 -parallel 4 -run TestPages ./internal/doctest
 }
 
 step go-nsq "the go-nsq client's own test suite against the broker"

@@ -147,6 +147,7 @@ The newest figures are of %s, %s, with `+"`%s`"+`. Those of bugs that were left 
 %s%s
 ## Look for yourself
 
+<!-- not run: each command compiles Pestle again; the selftest and docker steps of the gate run them -->
 `+"```sh"+`
 pestle selftest --quick                          # a few bugs of all classes: three minutes
 pestle selftest --only ack-before-fsync          # one bug

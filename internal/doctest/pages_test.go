@@ -1,0 +1,51 @@
+//go:build docs
+
+package doctest
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+// pageLimit ends a page whose commands hang.
+const pageLimit = 8 * time.Minute
+
+// TestPages executes the commands of every page. It requires root: ".ci/run docs" runs it.
+// Each page has its own network namespace, so the documented ports are free and no traffic
+// leaves it, and its own process namespace, so the servers that it starts end with it.
+func TestPages(t *testing.T) {
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	pages, err := Pages(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	bin := t.TempDir()
+	if out, err := exec.Command("go", "build", "-o", bin, "pestle/cmd/pestle").CombinedOutput(); err != nil {
+		t.Fatalf("build pestle: %v\n%s", err, out)
+	}
+	for _, page := range pages {
+		script := page.Script()
+		if script == "" {
+			continue
+		}
+		t.Run(page.Path, func(t *testing.T) {
+			t.Parallel()
+			ctx, cancel := context.WithTimeout(t.Context(), pageLimit)
+			defer cancel()
+			cmd := exec.CommandContext(ctx, "unshare", "--net", "--pid", "--kill-child", "--mount-proc",
+				"bash", "-c", "ip link set lo up || exit\n"+script)
+			cmd.Dir = t.TempDir()
+			cmd.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "PESTLE_CHECKOUT="+root, "GOBIN="+t.TempDir())
+			if out, err := cmd.CombinedOutput(); err != nil {
+				t.Errorf("%v\n%s", err, out)
+			}
+		})
+	}
+}
