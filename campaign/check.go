@@ -14,6 +14,7 @@ import (
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/reports"
+	"pestle/reports/page"
 	"pestle/run/driver"
 	"pestle/scenarios"
 )
@@ -71,7 +72,7 @@ func complete(dir string, plan scenarios.Plan, run reports.Run) error {
 func remembered(dir string, plan scenarios.Plan) (run reports.Run, untested string, err error) {
 	run = reports.Run{
 		ID: filepath.Base(dir), Scenario: plan.Scenario, Seed: plan.Seed, PlanHash: plan.Hash(),
-		Command: "pestle replay " + dir,
+		Command: page.ReplayCommand(dir),
 	}
 	old, err := reports.ReadVerdict(dir)
 	switch {
@@ -104,7 +105,7 @@ func checkFile(path string) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	run := reports.Run{ID: filepath.Base(path), World: "history", Command: "pestle check " + path}
+	run := reports.Run{ID: filepath.Base(path), World: "history", Command: "pestle check " + page.QuotedPath(path)}
 	return judge("", run, scenarios.Plan{}, config, walk)
 }
 

@@ -133,8 +133,8 @@ func commands(dir string, run Run, found []finding) (list []fact) {
 	if run.Smallest != nil || run.World != scenarios.WorldSim || len(found) == 0 {
 		return list
 	}
-	if dir = page.Quoted(dir); found[0].ID != "" {
-		list = append(list, fact{"Follow the message", "pestle replay " + dir + " --message " + found[0].ID})
+	if dir = page.QuotedPath(dir); found[0].ID != "" {
+		list = append(list, fact{"Follow the message", "pestle replay " + dir + " --message " + page.Quoted(found[0].ID)})
 	}
 	return append(list, fact{"Find the smallest run that fails", "pestle shrink " + dir})
 }

@@ -79,7 +79,7 @@ func Summary(w io.Writer, dir string, run Run, verdict checker.Verdict, color bo
 
 	b.WriteByte('\n')
 	if dir != "" {
-		fmt.Fprintf(&b, "report     %s\n", filepath.Join(dir, ReportName))
+		fmt.Fprintf(&b, "report     %s\n", page.Path(filepath.Join(dir, ReportName)))
 	}
 	if run.TraceHash != "" {
 		fmt.Fprintf(&b, "trace      %s\n", page.Printable(run.TraceHash))

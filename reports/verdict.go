@@ -119,7 +119,7 @@ func ReadVerdict(dir string) (VerdictFile, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return VerdictFile{}, fmt.Errorf("read the verdict: %w; is %s the directory of a finished run?", err, dir)
 	case err != nil:
-		return VerdictFile{}, fmt.Errorf("read the verdict %s: %w; judge the run again with: pestle check %s", path, err, dir)
+		return VerdictFile{}, fmt.Errorf("read the verdict %s: %w; judge the run again with: pestle check %s", path, err, page.QuotedPath(dir))
 	}
 	return verdict, nil
 }

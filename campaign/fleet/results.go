@@ -37,6 +37,9 @@ type sameScenario struct {
 	Name  string `json:"name"`
 	World string `json:"world"`
 	Text  string `json:"text"` // SHA-256 of the file, hex
+	// File is the scenario as it was named on the command line. It is only used to print
+	// commands, is not compared, and is empty in the records of older releases.
+	File string `json:"file,omitempty"`
 }
 
 // recordSchema is the version of the records' format.

@@ -10,6 +10,7 @@ import (
 	"github.com/owenrumney/go-sarif/v3/pkg/report/v210/sarif"
 
 	"pestle/reports"
+	"pestle/reports/page"
 )
 
 // SARIF writes what is not in order for code scanning. A result has the same rule
@@ -51,11 +52,11 @@ func (r Result) Identity() string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// place is the file and line that a scanner shows a result at: a scenario that is a
+// place is the URI and line that a scanner shows a result at: a scenario that is a
 // file, or the policy.
 func place(d Decision, r Result) (string, int) {
 	if filepath.Ext(r.File) != "" {
-		return filepath.ToSlash(r.File), 1
+		return page.Link(r.File), 1
 	}
-	return filepath.ToSlash(d.Policy), max(1, line(r.At))
+	return page.Link(d.Policy), max(1, line(r.At))
 }

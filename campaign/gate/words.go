@@ -73,7 +73,7 @@ func Summary(w io.Writer, d Decision) error {
 // Markdown writes a decision for the page of a pull request.
 func Markdown(w io.Writer, d Decision) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "### Pestle: %s\n\n%s\n\n", strings.ToLower(word(d.Status)), cell(page.UpperFirst(headline(d)))+".")
+	fmt.Fprintf(&b, "### Pestle: %s\n\n%s\n\n", strings.ToLower(word(d.Status)), page.MarkdownCell(page.UpperFirst(headline(d)))+".")
 	b.WriteString("| | what | found | next |\n|---|---|---|---|\n")
 	held := 0
 	for _, r := range d.Results {
@@ -81,20 +81,11 @@ func Markdown(w io.Writer, d Decision) error {
 			held++
 			continue
 		}
-		next := ""
-		if r.Next != "" {
-			next = "`" + strings.ReplaceAll(cell(r.Next), "`", "'") + "`"
-		}
-		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", page.Glyph(string(r.Status)), cell(r.Subject), cell(r.Text), next)
+		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", page.Glyph(string(r.Status)), page.MarkdownCell(r.Subject), page.MarkdownCell(r.Text), page.MarkdownCodeCell(r.Next))
 	}
 	fmt.Fprintf(&b, "| ✓ | %s | hold | |\n", page.Counted(int64(held), "check"))
 	if _, err := io.WriteString(w, b.String()); err != nil {
 		return fmt.Errorf("write Markdown: %w", err)
 	}
 	return nil
-}
-
-// cell makes a text one cell of a table, with nothing in it that is more than text.
-func cell(text string) string {
-	return strings.NewReplacer("|", `\|`, "<", "&lt;", "[", `\[`, "@", "@\u200b").Replace(page.Printable(text))
 }

@@ -256,7 +256,7 @@ func TestSummary(t *testing.T) {
 		"finding 1  no-data-loss: acked and gone",
 		"2 of 5, 40.0 % (95 %: 11.8 % to 76.9 %)",
 		"also seen in 1: consumer-progress: late",
-		"run tiny 3\n            runs/tiny-3",
+		"run tiny 3\n            out/runs/tiny-3",
 		"finding 2  no-data-corruption: other bytes",
 		"go on      pestle campaign tiny",
 	} {

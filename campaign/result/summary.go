@@ -25,12 +25,12 @@ func Summary(w io.Writer, dir string, c Campaign, color bool) error {
 		table(&b, s)
 	}
 	for i, f := range c.Findings {
-		finding(&b, i+1, f)
+		finding(&b, dir, i+1, f)
 	}
 	reasons(&b, "harness errors", c.HarnessErrors)
 	reasons(&b, "inconclusive", c.Inconclusive)
 	coverage(&b, c)
-	fmt.Fprintf(&b, "\nreport     %s\ncampaign   %s\n", filepath.Join(dir, reports.ReportName), filepath.Join(dir, Name))
+	fmt.Fprintf(&b, "\nreport     %s\ncampaign   %s\n", page.Path(filepath.Join(dir, reports.ReportName)), page.Path(filepath.Join(dir, Name)))
 	if c.Ended == EndedInterrupted || c.Ended == EndedBudget {
 		fmt.Fprintf(&b, "go on      %s\n", page.Printable(c.Command))
 	}
@@ -83,7 +83,7 @@ func table(b *strings.Builder, s Scenario) {
 	}
 }
 
-func finding(b *strings.Builder, number int, f Finding) {
+func finding(b *strings.Builder, dir string, number int, f Finding) {
 	if number > SummaryLines {
 		if number == SummaryLines+1 {
 			b.WriteString("\nfurther findings are in campaign.json\n")
@@ -98,9 +98,9 @@ func finding(b *strings.Builder, number int, f Finding) {
 		}
 		fmt.Fprintf(b, "  also seen in %s%s: %s: %s\n", page.Number(s.Runs), alone, s.Property, page.Printable(s.Cause))
 	}
-	example(b, "first", f.First)
+	example(b, dir, "first", f.First)
 	if f.Shortest.Seed != f.First.Seed || f.Shortest.Scenario != f.First.Scenario {
-		example(b, "shortest", f.Shortest)
+		example(b, dir, "shortest", f.Shortest)
 	}
 	switch s := f.Story; {
 	case s == nil:
@@ -112,10 +112,12 @@ func finding(b *strings.Builder, number int, f Finding) {
 	}
 }
 
-func example(b *strings.Builder, which string, e Example) {
+// example prints one run of a finding. Its directory is stored relative to dir, the
+// campaign's directory, and printed relative to the working directory.
+func example(b *strings.Builder, dir, which string, e Example) {
 	fmt.Fprintf(b, "  %-8s  %s\n            %s\n", which, page.Printable(e.Detail), page.Printable(e.Command))
 	if e.Dir != "" {
-		fmt.Fprintf(b, "            %s\n", e.Dir)
+		fmt.Fprintf(b, "            %s\n", page.Path(filepath.Join(dir, e.Dir)))
 	}
 }
 

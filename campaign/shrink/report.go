@@ -126,7 +126,7 @@ func (s Shrunk) Tell(out io.Writer, dir string) error {
 	for i, o := range s.Report.Others {
 		fmt.Fprintf(&b, "another failure met on the way: %s", s.Others[i].Fingerprint)
 		if o.Dir != "" {
-			fmt.Fprintf(&b, ", in %s", filepath.Join(dir, o.Dir))
+			fmt.Fprintf(&b, ", in %s", page.Path(filepath.Join(dir, o.Dir)))
 		}
 		b.WriteByte('\n')
 	}
@@ -136,7 +136,7 @@ func (s Shrunk) Tell(out io.Writer, dir string) error {
 	if s.TraceHash != "" {
 		fmt.Fprintf(&b, "noise %d, trace %s\n", s.Noise, s.TraceHash)
 	}
-	fmt.Fprintf(&b, "report     %s\nrepeat     %s\n", filepath.Join(dir, reports.ReportName), s.Report.Command)
+	fmt.Fprintf(&b, "report     %s\nrepeat     %s\n", page.Path(filepath.Join(dir, reports.ReportName)), s.Report.Command)
 	_, err := io.WriteString(out, b.String())
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/reports"
+	"pestle/reports/page"
 	"pestle/run/driver"
 	"pestle/scenarios"
 )
@@ -50,7 +51,7 @@ type Shrunk struct {
 // outside sim may take some tries. The error is ErrNoFailure when the run does not fail any more.
 func Run(ctx context.Context, o RunOptions) (Shrunk, error) {
 	if o.Command == nil {
-		o.Command = func(dir string) string { return "pestle replay " + dir }
+		o.Command = page.ReplayCommand
 	}
 	plan, err := scenarios.ReadPlan(filepath.Join(o.Run, driver.PlanName))
 	if err != nil {
@@ -147,7 +148,7 @@ func (o RunOptions) tell(done *Shrunk, want Fingerprint) error {
 	}
 	done.Report.Told = story.What + " " + s.Takes()
 	if len(story.IDs) > 0 && done.TraceHash != "" {
-		s.Command += " --message " + story.IDs[0]
+		s.Command += " --message " + page.Quoted(story.IDs[0])
 	}
 	if err := campaign.Retell(o.Out, s); err != nil {
 		return err

@@ -189,10 +189,7 @@ func (v *front) campaign(dir string, changed, now time.Time) {
 	c.Outcome, c.Word = string(worst), page.StatusWord(string(worst))
 	for _, f := range result.File(records) {
 		first := slices.MinFunc(f.Runs, func(a, b *result.Record) int { return cmp.Compare(a.Seed, b.Seed) })
-		one := found{Property: f.Property, Cause: f.Cause, Runs: int64(len(f.Runs)), Command: fmt.Sprintf("pestle run %s --seed %d", page.Quoted(first.Scenario), first.Seed)}
-		for _, setting := range id.Settings {
-			one.Command += " --set " + page.Quoted(setting)
-		}
+		one := found{Property: f.Property, Cause: f.Cause, Runs: int64(len(f.Runs)), Command: runCommand(id, first)}
 		for _, violation := range first.Violations {
 			if violation.Property == f.Property && violation.Cause == f.Cause {
 				one.Detail = violation.Detail
@@ -207,6 +204,21 @@ func (v *front) campaign(dir string, changed, now time.Time) {
 	} else {
 		v.Campaigns = append(v.Campaigns, c)
 	}
+}
+
+// runCommand is the command that repeats one run of a campaign.
+func runCommand(id *fleet.Identity, r *result.Record) string {
+	file, world := r.Scenario, ""
+	for _, s := range id.Scenarios {
+		if s.Name == r.Scenario {
+			file, world = cmp.Or(s.File, s.Name), " --world "+page.Quoted(s.World)
+		}
+	}
+	command := fmt.Sprintf("pestle run %s%s --seed %d", page.QuotedPath(file), world, r.Seed)
+	for _, setting := range id.Settings {
+		command += " --set " + page.Quoted(setting)
+	}
+	return command
 }
 
 func (v *front) run(dir string) {

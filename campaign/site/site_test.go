@@ -83,7 +83,7 @@ func TestACampaignInABrowser(t *testing.T) {
 	}
 	has("tonight is running: orders in sim", "1 done", "0 found so far", "No violation was ever found.")
 	write(t, records, identity+ran(t, 1, false)+ran(t, 2, true))
-	has("2 done", "1 found so far", "no-data-loss acked and lost in 1 of the runs producer-1-2 <b>is gone pestle run orders --seed 2", "new no-data-loss acked and lost 1 of 2")
+	has("2 done", "1 found so far", "no-data-loss acked and lost in 1 of the runs producer-1-2 <b>is gone pestle run orders --world sim --seed 2", "new no-data-loss acked and lost 1 of 2")
 	write(t, filepath.Join(folder, "tonight", reports.ReportName), "the report")
 	later := time.Now().Add(time.Second)
 	if err := os.Chtimes(filepath.Join(folder, "tonight", reports.ReportName), later, later); err != nil {

@@ -213,7 +213,7 @@ func (f campaignFlags) workers(sources []fleet.Source) int {
 func (f campaignFlags) again(args []string) string {
 	line := "pestle campaign"
 	for _, arg := range args {
-		line += " " + page.Quoted(arg)
+		line += " " + page.QuotedPath(arg)
 	}
 	line += fmt.Sprintf(" --seeds %d", f.seeds)
 	if f.from != 1 {

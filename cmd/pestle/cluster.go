@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"pestle/reports/page"
 )
 
 // clusterWithin is how long a node may take to answer.
@@ -162,7 +164,7 @@ func (r replacement) values(old uint64) (url.Values, error) {
 type clusterNode struct{ http string }
 
 // status is the command that shows whether a change is done.
-func (n *clusterNode) status() string { return "pestle cluster status --http " + n.http }
+func (n *clusterNode) status() string { return "pestle cluster status --http " + page.Quoted(n.http) }
 
 func (n *clusterNode) post(ctx context.Context, change string, values url.Values) error {
 	_, err := n.call(ctx, http.MethodPost, "/cluster/"+change+"?"+values.Encode())

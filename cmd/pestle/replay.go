@@ -91,7 +91,7 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 		return fmt.Errorf("--until, --log and --message look into a simulated run; %s ran in the world %s", run, recorded.World)
 	}
 	o := campaign.Options{
-		World: recorded.World, Noise: recorded.Noise, Dir: f.out, Command: "pestle replay " + page.Quoted(run), Until: until,
+		World: recorded.World, Noise: recorded.Noise, Dir: f.out, Command: page.ReplayCommand(run), Until: until,
 	}
 	o.Log = lookInside(cmd.OutOrStdout(), f)
 	worst, n := reports.Passed, 0

@@ -154,7 +154,7 @@ func chooseWorld(asked string, offered []string) (string, error) {
 
 // reproduce is the command that makes the same run again.
 func reproduce(scenario string, seed uint64, f runFlags) string {
-	line := "pestle run " + page.Quoted(scenario)
+	line := "pestle run " + page.QuotedPath(scenario)
 	if f.world != "" {
 		line += " --world " + f.world
 	}
@@ -215,14 +215,13 @@ func explain(ctx context.Context, show *display, result *campaign.Result, cpu ti
 	show.line("looking in simulation for the smallest run that fails like this, for %s of CPU time at most; Ctrl-C ends the search", cpu)
 	small, err := shrink.Run(ctx, shrink.RunOptions{
 		Run: result.Dir, Out: filepath.Join(result.Dir, smallestName), World: campaign.WorldSim, CPU: cpu, Progress: show.search,
-		Command: func(dir string) string { return "pestle replay " + page.Quoted(dir) },
 	})
 	show.done()
 	switch {
 	case errors.Is(err, campaign.ErrWorld):
 		show.line("simulation cannot run this: %v", err)
 	case errors.Is(err, shrink.ErrNoFailure):
-		show.line("this plan does not fail in simulation: what it takes is not simulated, or seldom comes together; pestle replay %s --times 10 tells how often it fails here", page.Quoted(result.Dir))
+		show.line("this plan does not fail in simulation: its cause is not simulated, or is rare. To see how often it fails here, run: %s --times 10", page.ReplayCommand(result.Dir))
 	case err != nil:
 		show.line("no smaller run was found: %v", err)
 	default:

@@ -16,6 +16,7 @@ import (
 	"pestle/campaign/selftest"
 	"pestle/campaign/selftest/bugs"
 	"pestle/compose/program"
+	"pestle/reports/page"
 )
 
 // selftestFlags are what `selftest` takes.
@@ -176,7 +177,7 @@ func (f selftestFlags) bugs() (list []bugs.Bug, err error) {
 
 // again is the command that measures the same.
 func (f selftestFlags) again() string {
-	return "pestle selftest --cpu " + f.cpu.String() + " --scenarios " + strings.Join(f.scenarios, ",")
+	return "pestle selftest --cpu " + f.cpu.String() + " --scenarios " + page.Quoted(strings.Join(f.scenarios, ","))
 }
 
 func selftestBuildCommand() *cobra.Command {

@@ -11,7 +11,6 @@ import (
 
 	"pestle/campaign"
 	"pestle/campaign/shrink"
-	"pestle/reports/page"
 )
 
 // shrinkFlags are what `shrink` takes.
@@ -80,7 +79,6 @@ func shrinkRun(cmd *cobra.Command, run string, f shrinkFlags) error {
 	show := newDisplay(cmd.ErrOrStderr())
 	small, err := shrink.Run(cmd.Context(), shrink.RunOptions{
 		Run: run, Out: f.out, Program: program, CPU: f.cpu, Progress: show.search,
-		Command: func(dir string) string { return "pestle replay " + page.Quoted(dir) },
 		Accept:  shrink.Acceptance{Runs: f.times, Hits: f.accept},
 	})
 	show.done()

@@ -43,11 +43,14 @@ func Digest(text string) string {
 	return base64.StdEncoding.EncodeToString(sum[:])
 }
 
-// Parse returns a page's template, in which number, share, span and clip write
-// as Number, Share, Span and Clip do, and count as Number does with an int. It panics on an error in the text, which
-// is part of the program.
+// Parse returns a page's template. In it, number, share, span, clip and link call the
+// functions of those names, and count is Number for an int. It panics on an error in
+// the text, which is part of the program.
 func Parse(name, text string) *template.Template {
-	functions := template.FuncMap{"number": Number, "count": func(n int) string { return Number(int64(n)) }, "share": Share, "span": Span, "clip": Clip}
+	functions := template.FuncMap{
+		"number": Number, "count": func(n int) string { return Number(int64(n)) },
+		"share": Share, "span": Span, "clip": Clip, "link": Link,
+	}
 	return template.Must(template.New(name).Funcs(functions).Parse(text))
 }
 

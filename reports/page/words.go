@@ -142,14 +142,3 @@ func Glyph(status string) string {
 	}
 	return "!"
 }
-
-// Quoted writes an argument so that a shell reads it as one word.
-func Quoted(arg string) string {
-	plain := func(r rune) bool {
-		return r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || strings.ContainsRune("_./:=,%+@-", r)
-	}
-	if arg != "" && strings.TrimFunc(arg, plain) == "" {
-		return arg
-	}
-	return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
-}

@@ -1,0 +1,48 @@
+package page
+
+import (
+	"net/url"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// Link writes a file's path as a URL reference. Colons are escaped too, so that the
+// first name cannot be read as a scheme.
+func Link(path string) string {
+	names := strings.Split(filepath.ToSlash(path), "/")
+	for i, name := range names {
+		names[i] = strings.ReplaceAll(url.PathEscape(name), ":", "%3A")
+	}
+	return strings.Join(names, "/")
+}
+
+// MarkdownCell writes a text as one cell of a Markdown table, with no markup, link
+// or mention in it.
+func MarkdownCell(text string) string {
+	text = strings.NewReplacer(
+		`\`, `\\`, "|", `\|`, "`", "\\`", "*", `\*`, "~", `\~`, "$", `\$`, "[", `\[`,
+		"&", "&amp;", "<", "&lt;", "@", "@\u200b",
+	).Replace(Printable(text))
+	return openingUnderscores.ReplaceAllStringFunc(text, func(s string) string { return strings.ReplaceAll(s, "_", `\_`) })
+}
+
+// openingUnderscores matches underscores that can begin emphasis; those inside a word cannot.
+var openingUnderscores = regexp.MustCompile(`\b_+`)
+
+// MarkdownCodeCell writes a text as a code span in a cell of a Markdown table. The
+// rendered span has the same bytes as the text, if the text is one printable line.
+func MarkdownCodeCell(text string) string {
+	if text == "" {
+		return ""
+	}
+	text = Printable(text)
+	fence := "`"
+	for strings.Contains(text, fence) {
+		fence += "`"
+	}
+	if strings.Trim(text, "` ") != text && strings.Trim(text, " ") != "" {
+		text = " " + text + " " // a renderer removes one space at each end
+	}
+	return fence + strings.ReplaceAll(text, "|", `\|`) + fence
+}
