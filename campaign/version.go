@@ -1,29 +1,84 @@
 package campaign
 
 import (
+	"cmp"
 	"fmt"
+	"regexp"
 	"runtime"
 	"runtime/debug"
+	"strings"
 
 	"pestle/campaign/selftest/bugs"
 )
 
-// release is the version of this source tree; CHANGELOG.md tells what is in it.
-const release = "0.1.0-dev"
+// sourceVersion is the version of this source tree. CHANGELOG.md lists what it
+// contains, and .ci/release reads this line.
+const sourceVersion = "0.1.0-dev"
 
-// Version returns one line that names the build: release, commit (where the
-// build recorded it), Go release and platform.
-func Version() string {
-	commit := "unknown commit"
-	if info, ok := debug.ReadBuildInfo(); ok {
-		for _, setting := range info.Settings {
-			if setting.Key == "vcs.revision" {
-				commit = "commit " + setting.Value
-			}
+// .ci/release sets these with the linker's -X flag. They take precedence over
+// what the go command records, which is nothing under -buildvcs=false.
+var stampedVersion, stampedCommit, stampedModified string
+
+// release is the version of the running build.
+var release = ThisBuild().Version
+
+// Build identifies a build of Pestle.
+type Build struct {
+	Version  string `json:"version"`
+	Commit   string `json:"commit"`        // empty if the build did not record it
+	Modified bool   `json:"modified"`      // the checkout had uncommitted changes
+	Bug      string `json:"bug,omitempty"` // the bug that `pestle selftest build` planted
+	Go       string `json:"go"`
+	OS       string `json:"os"`
+	Arch     string `json:"arch"`
+}
+
+// ThisBuild describes the running build.
+func ThisBuild() Build {
+	info, _ := debug.ReadBuildInfo() // nil if there is none
+	b := recordedBuild(info)
+	b.Version = cmp.Or(stampedVersion, b.Version)
+	if stampedCommit != "" {
+		b.Commit, b.Modified = stampedCommit, stampedModified == "true"
+	}
+	b.Bug, b.Go, b.OS, b.Arch = bugs.Built(), runtime.Version(), runtime.GOOS, runtime.GOARCH
+	return b
+}
+
+// releaseTag matches a tag such as v1.2.3 or v1.2.3-rc.1, but not the
+// pseudo-version that the go command makes up for an untagged commit.
+var releaseTag = regexp.MustCompile(`^v\d+\.\d+\.\d+(-[0-9A-Za-z.]+)?$`)
+
+// recordedBuild returns the version and commit that the go command recorded.
+func recordedBuild(info *debug.BuildInfo) Build {
+	b := Build{Version: sourceVersion}
+	if info == nil || info.Main.Path != "pestle" {
+		return b // a program that imports Pestle records its own commit, not Pestle's
+	}
+	if releaseTag.MatchString(info.Main.Version) {
+		b.Version = strings.TrimPrefix(info.Main.Version, "v")
+	}
+	for _, setting := range info.Settings {
+		switch setting.Key {
+		case "vcs.revision":
+			b.Commit = setting.Value
+		case "vcs.modified":
+			b.Modified = setting.Value == "true"
 		}
 	}
-	if bug := bugs.Built(); bug != "" {
-		commit += ", with the bug " + bug
+	return b
+}
+
+// Version returns one line that names the build: version, commit (if the build
+// recorded it), Go release and platform.
+func Version() string {
+	b := ThisBuild()
+	commit := "unknown commit"
+	if b.Commit != "" {
+		commit = "commit " + b.Commit
 	}
-	return fmt.Sprintf("pestle %s (%s, %s %s/%s)", release, commit, runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	if b.Bug != "" {
+		commit += ", with the bug " + b.Bug
+	}
+	return fmt.Sprintf("pestle %s (%s, %s %s/%s)", b.Version, commit, b.Go, b.OS, b.Arch)
 }
