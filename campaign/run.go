@@ -17,6 +17,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/history/stream"
+	"pestle/internal/platform"
 	"pestle/reports"
 	"pestle/reports/sdk"
 	"pestle/run/driver"
@@ -74,6 +75,9 @@ type carried struct {
 // directory holds something.
 func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	if err := plan.RunsIn(o.World); err != nil {
+		return Result{}, fmt.Errorf("%w: %w", ErrWorld, err)
+	}
+	if err := platform.RequireWorld(o.World); err != nil {
 		return Result{}, fmt.Errorf("%w: %w", ErrWorld, err)
 	}
 	if err := bugs.Check(plan.Target.Plant); err != nil {

@@ -10,6 +10,7 @@ import (
 	"pestle/compose/program"
 	"pestle/faults"
 	"pestle/faults/agent"
+	"pestle/internal/platform"
 	"pestle/run/driver"
 	"pestle/scenarios"
 	"pestle/systems/target"
@@ -35,6 +36,9 @@ type KindHere struct {
 // means that nothing can run in this world here; what was found out by then is
 // in the diagnosis.
 func Diagnose(ctx context.Context, o Options) (d Diagnosis, err error) {
+	if err := platform.RequireWorld(scenarios.WorldDocker); err != nil {
+		return d, err
+	}
 	dir, err := os.MkdirTemp("", "pestle-doctor-")
 	if err != nil {
 		return d, fmt.Errorf("make a directory for the trial: %w", err)

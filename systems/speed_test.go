@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"pestle/internal/platform"
 	"pestle/systems"
 	"pestle/systems/catalog"
 	"pestle/systems/target"
@@ -145,7 +146,7 @@ func measure(b *testing.B, s side, nodes int, program string) map[string]figures
 		}
 		server := exec.Command(command.Args[0], command.Args[1:]...)
 		server.Env = append(os.Environ(), command.Env...)
-		server.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+		server.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{})
 		var said bytes.Buffer
 		server.Stderr = &said
 		if err := server.Start(); err != nil {

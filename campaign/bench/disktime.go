@@ -6,14 +6,15 @@ import (
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
-	"golang.org/x/sys/unix"
+
+	"pestle/broker/server/datadir"
 )
 
 // syncs is how many times the disk is timed at once.
 const syncs = 200
 
 // timeDisk measures appends of so many bytes to a file of its own in dir, each
-// with its fdatasync: the least that any journal on this disk has to pay.
+// with the broker's sync call: the least that any journal on this disk has to pay.
 func timeDisk(dir string, size int) (*hdrhistogram.Histogram, error) {
 	f, err := os.CreateTemp(dir, "disk-time-")
 	if err != nil {
@@ -29,8 +30,8 @@ func timeDisk(dir string, size int) (*hdrhistogram.Histogram, error) {
 		if _, err := f.Write(block); err != nil {
 			return nil, fmt.Errorf("time the disk: %w", err)
 		}
-		if err := unix.Fdatasync(int(f.Fd())); err != nil {
-			return nil, fmt.Errorf("time the disk: fdatasync %s: %w", f.Name(), err)
+		if err := datadir.SyncData(f); err != nil {
+			return nil, fmt.Errorf("time the disk: %w", err)
 		}
 		record(times, time.Since(began))
 	}

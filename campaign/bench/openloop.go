@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
-	"golang.org/x/sys/unix"
 
 	"pestle/broker/nsq"
 )
@@ -64,14 +63,13 @@ func send(ctx context.Context, address, topic string, load Load) (outcome, error
 func pace(ctx context.Context, lines []*line, topic string, load Load, late *hdrhistogram.Histogram) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0) // ns; without it sends are later by 50 µs, which is told
+	sharpenTimers()
 	body, step := make([]byte, load.Size), time.Second/time.Duration(load.Rate)
 	begin := time.Now().Add(step)
 	for i := range int(load.For / step) {
 		due := begin.Add(time.Duration(i) * step)
 		for wait := time.Until(due); wait > 0; wait = time.Until(due) {
-			t := unix.NsecToTimespec(int64(wait))
-			_ = unix.Nanosleep(&t, nil) // a signal ends it early: it is looked again
+			sleepInKernel(wait)
 		}
 		if ctx.Err() != nil {
 			return

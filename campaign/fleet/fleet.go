@@ -13,6 +13,7 @@ import (
 	"pestle/campaign/overview"
 	"pestle/campaign/result"
 	"pestle/campaign/selftest/bugs"
+	"pestle/internal/platform"
 	"pestle/reports"
 	"pestle/scenarios"
 )
@@ -156,6 +157,9 @@ func (f *fleet) ask(s Source) error {
 		return err
 	}
 	if err := plan.RunsIn(s.World); err != nil {
+		return fmt.Errorf("%s: %w", s.File, err)
+	}
+	if err := platform.RequireWorld(s.World); err != nil {
 		return fmt.Errorf("%s: %w", s.File, err)
 	}
 	if err := bugs.Check(plan.Target.Plant); err != nil {

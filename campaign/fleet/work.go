@@ -13,6 +13,7 @@ import (
 
 	"pestle/campaign"
 	"pestle/campaign/result"
+	"pestle/internal/platform"
 	"pestle/reports"
 	"pestle/scenarios"
 )
@@ -20,6 +21,7 @@ import (
 // Work is the worker: it takes jobs from in and answers them on out until in
 // ends. program is Pestle's own binary, which runs in the process world start.
 func Work(ctx context.Context, in io.Reader, out io.Writer, program string) error {
+	platform.ExitWithParent()
 	lines := bufio.NewReader(in)
 	var s setup
 	if err := line(lines, &s); err != nil {

@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"pestle/internal/platform"
 )
 
 // worker is a worker process, seen from the campaign. One goroutine uses it,
@@ -51,7 +53,7 @@ func start(ctx context.Context, command []string, logPath string, s setup) (*wor
 	w.cmd.Stderr = log
 	// Its own process group: a Ctrl-C at the terminal reaches the campaign
 	// only, which then ends its workers.
-	w.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	w.cmd.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{Setpgid: true})
 	w.stdin, err = w.cmd.StdinPipe()
 	var stdout io.ReadCloser
 	if err == nil {

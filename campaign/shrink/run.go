@@ -12,6 +12,7 @@ import (
 	"pestle/campaign"
 	"pestle/history"
 	"pestle/history/stream"
+	"pestle/internal/platform"
 	"pestle/reports"
 	"pestle/reports/page"
 	"pestle/run/driver"
@@ -64,6 +65,9 @@ func Run(ctx context.Context, o RunOptions) (Shrunk, error) {
 	search := Options{
 		Plan: plan, Noise: recorded.Noise, World: cmp.Or(o.World, recorded.World),
 		Want: o.Want, Accept: o.Accept, CPU: o.CPU, Progress: o.Progress, Oracle: Simulate,
+	}
+	if err := platform.RequireWorld(search.World); err != nil {
+		return Shrunk{}, fmt.Errorf("%w: %w", campaign.ErrWorld, err)
 	}
 	if search.World != recorded.World {
 		if err := plan.RunsIn(search.World); err != nil {

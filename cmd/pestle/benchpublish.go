@@ -11,6 +11,7 @@ import (
 
 	"pestle/campaign"
 	"pestle/campaign/bench"
+	"pestle/internal/platform"
 )
 
 // publishFlags are those of `pestle bench publish`.
@@ -94,6 +95,9 @@ func (f *publishFlags) check() error {
 		return fmt.Errorf("--rounds must be at least 1, --connections 1 to 1000")
 	case c.For < time.Second/time.Duration(c.Rate) || c.WarmUp < 0:
 		return fmt.Errorf("--for has to be long enough for one message, and --warm-up not negative")
+	}
+	if len(f.tcp) == 0 { // its own brokers listen on loopback addresses that only Linux has
+		return platform.RequireLinux("bench publish with its own brokers", "start brokers yourself and name them with --tcp and --http")
 	}
 	for i := range f.tcp {
 		c.Brokers = append(c.Brokers, bench.Broker{TCP: f.tcp[i], HTTP: f.http[i]})

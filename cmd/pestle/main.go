@@ -88,7 +88,8 @@ that speaks NSQ's protocol.`,
 	root.AddCommand(runCommand(), initCommand(), replayCommand(), shrinkCommand(), checkCommand(), planCommand(),
 		campaignCommand(), campaignWorkerCommand(), mergeCommand(), gateCommand(), historyCommand(), serveCommand(),
 		brokerCommand(), clusterCommand(), workloadCommand(), stopFaultsCommand(), antithesisCommand(), agentCommand(), hogCommand(), payDebtsCommand(),
-		doctorCommand(), downCommand(), benchCommand(), selftestCommand(), systemsCommand(), trackRecordCommand(), versionCommand())
+		doctorCommand(), linuxOnly(downCommand()), benchCommand(), selftestCommand(), systemsCommand(), linuxOnly(trackRecordCommand()), versionCommand())
+	addVersionFlag(root)
 	explainArguments(root)
 	return root
 }

@@ -25,7 +25,7 @@ import "golang.org/x/sys/unix"
 func Now() int64 {
 	var ts unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &ts); err != nil {
-		panic("CLOCK_MONOTONIC cannot be read: " + err.Error()) // Linux always has it
+		panic("CLOCK_MONOTONIC cannot be read: " + err.Error()) // Linux and macOS always have it
 	}
 	return ts.Nano()
 }

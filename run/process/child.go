@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"pestle/faults/clock/vdso"
+	"pestle/internal/platform"
 	"pestle/systems"
 )
 
@@ -71,7 +72,7 @@ func (n *nursery) start(c *child, at *bridge) (*exec.Cmd, error) {
 	// Its own session: a Ctrl-C at the terminal reaches the harness only, which then
 	// ends its children in order. And kernels that share processors out by session give
 	// it as much as all of a build beside it.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{Setsid: true})
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", c.name, err)

@@ -14,6 +14,7 @@ import (
 
 	"pestle/faults"
 	"pestle/faults/agent"
+	"pestle/internal/platform"
 	"pestle/run/driver"
 )
 
@@ -74,7 +75,7 @@ func (h *Host) startAgent(process string) (*agent.Client, error) {
 	}
 	cmd := exec.CommandContext(h.ctx, h.program, h.bridge.subnet.Command()...)
 	cmd.Stderr = log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{Setsid: true})
 	in, noIn := cmd.StdinPipe()
 	out, noOut := cmd.StdoutPipe()
 	if err = errors.Join(noIn, noOut); err == nil {

@@ -116,7 +116,7 @@ func (d osDir) Sync() error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.Sync(), f.Close())
+	return errors.Join(syncDir(f), f.Close())
 }
 
 type osFile struct{ *os.File }
@@ -137,21 +137,7 @@ func (f osFile) Size() (int64, error) {
 	return info.Size(), nil
 }
 
-// Sync flushes data and the size but not the times of the file: fdatasync
-// costs one device flush where fsync may cost two.
-func (f osFile) Sync() error {
-	if err := ignoringEINTR(f.File, unix.Fdatasync); err != nil {
-		return fmt.Errorf("fdatasync %s: %w", f.Name(), err)
-	}
-	return nil
-}
-
-func (f osFile) Reserve(size int64) error {
-	if err := ignoringEINTR(f.File, func(fd int) error { return unix.Fallocate(fd, 0, 0, size) }); err != nil {
-		return fmt.Errorf("fallocate %s: %w", f.Name(), err)
-	}
-	return nil
-}
+func (f osFile) Sync() error { return SyncData(f.File) }
 
 // ignoringEINTR calls a system call on f's descriptor again while a signal
 // interrupts it.

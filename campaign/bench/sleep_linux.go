@@ -1,0 +1,17 @@
+package bench
+
+import (
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// sharpenTimers removes the calling thread's timer slack. If that fails, sends
+// are up to 50 µs later, which the results report.
+func sharpenTimers() { _ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0) }
+
+// sleepInKernel blocks the calling thread. A signal may end the sleep early.
+func sleepInKernel(d time.Duration) {
+	t := unix.NsecToTimespec(int64(d))
+	_ = unix.Nanosleep(&t, nil) // the caller checks the time
+}

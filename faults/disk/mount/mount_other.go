@@ -1,0 +1,27 @@
+//go:build !linux
+
+package mount
+
+import (
+	"errors"
+
+	"pestle/faults"
+	"pestle/faults/disk"
+)
+
+var errNotLinux = errors.New("a failing file system needs Linux")
+
+// Mount is one mount. There is none outside Linux.
+type Mount struct{}
+
+// Over returns an error, because it needs Linux.
+func Over(string, *disk.Loose) (*Mount, error) { return nil, errNotLinux }
+
+// Sync returns an error, because it needs Linux.
+func (*Mount) Sync() error { return errNotLinux }
+
+// Impose returns an error, because it needs Linux.
+func (*Mount) Impose(faults.Fault, uint64) error { return errNotLinux }
+
+// Close returns an error, because it needs Linux.
+func (*Mount) Close() error { return errNotLinux }
