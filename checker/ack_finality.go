@@ -132,7 +132,7 @@ func (p *ackFinality) again(m *message, d *delivery, s *stream, conn *connection
 	if d.rest != forGood && a.final == 0 {
 		return
 	}
-	breach := breach(e, "delivered again after its finish had to be durable",
+	breach := breach(e, causeRedeliveredAfterFinish,
 		"%s was delivered to %s on %s at %s from position %.80q (attempts %d), although its finish there was proven durable by %s and this delivery was sent later, or by a later leader",
 		e.ID, e.Src, s, p.at(e.T), e.Pos, e.Attempts, p.at(max(a.final, d.finished)))
 	switch {

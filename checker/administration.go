@@ -46,7 +46,7 @@ func (p *administration) operated(pausedAt *int64, e *history.Event) {
 
 func (p *administration) consumed(m *message, s *stream, by *consumer, conn *connection, e *history.Event) {
 	suspect := func(pause *int64, what string) {
-		p.pending = append(p.pending, disobedience{e.T + noticeLag, pause, *pause, breach(e, "delivered although it was paused",
+		p.pending = append(p.pending, disobedience{e.T + noticeLag, pause, *pause, breach(e, causeDeliveredWhilePaused,
 			"%s was delivered to %s on %s at %s, and %s since %s", e.ID, e.Src, s, p.at(e.T), what, p.at(*pause-1))})
 	}
 	switch {
@@ -56,11 +56,11 @@ func (p *administration) consumed(m *message, s *stream, by *consumer, conn *con
 		suspect(&s.topic.pausedAt, "the topic had been paused, before it was sent,")
 	case m.firstAttempt() > s.unheard[0] && m.ackedWhole(s.unheard[1]) &&
 		!p.disturbed(s, conn, s.unheard[0]-failoverLag, anything&^(lost|resting)):
-		p.add(breach(e, "delivered although there was no channel for it",
+		p.add(breach(e, causeDeliveredWithoutChannel,
 			"%s, sent at %s, was delivered on %s at %s, which is ephemeral and had no consumer from %s to %s",
 			e.ID, p.at(m.firstAttempt()), s, p.at(e.T), p.at(s.unheard[0]), p.at(s.unheard[1])))
 	case s.emptiedAt > 0 && m.ackedWhole(s.emptiedAt-noticeLag) && p.fresh(s.emptiedAt, by, conn, e):
-		p.add(breach(e, "thrown away and delivered again",
+		p.add(breach(e, causeDiscardedMessageDelivered,
 			"%s, which was acked before, was delivered to %s on %s at %s, although all that it held was thrown away at %s",
 			e.ID, e.Src, s, p.at(e.T), p.at(s.emptiedAt-1)))
 	}

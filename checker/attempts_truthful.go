@@ -41,7 +41,7 @@ func (p *attemptsTruthful) consumed(m *message, d *delivery, s *stream, conn *co
 	if e.Attempts == least || e.Attempts > least && d.consumes > 0 && (e.Held == 0 || p.leaseOver(since, e.T)) {
 		return
 	}
-	breach := breach(e, "attempts do not count the deliveries",
+	breach := breach(e, causeAttemptsMiscounted,
 		"%s was delivered on %s at %s with attempts %d, and nothing was wrong since %s: counted right, it is %d",
 		e.ID, s, p.at(e.T), e.Attempts, p.at(since), least)
 	if d.consumes > 0 {

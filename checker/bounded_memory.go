@@ -44,12 +44,12 @@ func (p *boundedMemory) tooMuch(broker int, e *history.Event) *Violation {
 	first := p.first[broker] - 1
 	switch {
 	case p.cfg.Memory > 0 && int64(e.Size-first) > p.cfg.Memory:
-		v := breach(e, "memory grows although nothing is left to remember",
+		v := breach(e, causeMemoryGrows,
 			"%s held %d bytes at its first quiet point and %d at %s; the plan allows %d more",
 			e.Target, first, e.Size, p.at(e.T), p.cfg.Memory)
 		return &v
 	case p.cfg.Entries > 0 && e.Held > p.cfg.Entries:
-		v := breach(e, "more is remembered than there is to remember",
+		v := breach(e, causeTablesGrow,
 			"%s had %d entries in its tables at %s, when nothing waited and nothing was in flight; its topics, channels, clients and other brokers explain %d",
 			e.Target, e.Held, p.at(e.T), p.cfg.Entries)
 		return &v

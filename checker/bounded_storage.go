@@ -41,7 +41,7 @@ func (p *boundedStorage) holds(e *history.Event) {
 	}
 	p.most = max(p.most, beyond)
 	if p.cfg.Storage > 0 && beyond > p.cfg.Storage {
-		p.add(breach(e, "files grow although little in them is needed",
+		p.add(breach(e, causeFilesGrow,
 			"%s had files of %d bytes at %s, and %d bytes were still needed, and %d a moment before", e.Target, e.Size, p.at(e.T), needed, going))
 	}
 }

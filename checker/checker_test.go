@@ -49,10 +49,10 @@ var violations = []struct {
 	{"sum-changed-when-folded", NoDataCorruption, "checksum or size differs from what was sent",
 		[]string{"+ 607 s2 consume p2-1 @2 attempts=2 sum=00ff"}},
 
-	{"id-never-attempted", NoPhantomMessages, phantomID, []string{"+ 2613 s2 consume p2-99 @77"}},
-	{"producer-unknown", NoPhantomMessages, phantomID, []string{"+ 2613 o1 consume producer-9-1 @77"}},
-	{"no-id-in-a-damaged-body", NoPhantomMessages, phantomBody, []string{"+ 2613 s2 malformed - @77"}},
-	{"sent-to-another-topic", NoPhantomMessages, phantomTopic, []string{
+	{"id-never-attempted", NoPhantomMessages, "id was never attempted", []string{"+ 2613 s2 consume p2-99 @77"}},
+	{"producer-unknown", NoPhantomMessages, "id was never attempted", []string{"+ 2613 o1 consume producer-9-1 @77"}},
+	{"no-id-in-a-damaged-body", NoPhantomMessages, "damaged body that belongs to no attempted id", []string{"+ 2613 s2 malformed - @77"}},
+	{"sent-to-another-topic", NoPhantomMessages, "id was never attempted on this topic", []string{
 		"+ 2620 p2 attempt 99 topic=invoices", "+ 2621 p2 ack 99 topic=invoices", "+ 2622 s2 consume p2-99 @77"}},
 
 	{"first-deliveries-swapped", MessageOrdering, "first delivered after a message that was sent after its ack",

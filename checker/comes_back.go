@@ -98,7 +98,7 @@ func (p *comesBack) late(broker int, what string) Violation {
 	due, _ := p.due(broker)
 	return Violation{
 		T:      due,
-		Cause:  "not ready within the recovery bound after it was started again",
+		Code:   causeBrokerNotReady,
 		Detail: fmt.Sprintf("%s was started again at %s, had to be ready by %s, and %s", b.name, p.at(b.since), p.at(due), what),
 	}
 }
@@ -106,20 +106,20 @@ func (p *comesBack) late(broker int, what string) Violation {
 // failed judges a note that a broker ended or stayed away without having been
 // asked to.
 func (p *comesBack) failed(broker int, e *history.Event) {
-	excuse, since := badDisk, e.T-failoverLag
+	code, excuse, since := causeBrokerExited, badDisk, e.T-failoverLag
 	switch {
 	case e.What == history.NoteCrashed:
-		excuse = 0
+		code, excuse = causeBrokerCrashed, 0
 	case p.troubles.since(broker, p.origin, harmed):
 		return
 	case e.What == history.NoteAbsent:
-		excuse = anything &^ (gone | lost)
+		code, excuse = causeBrokerAbsent, anything&^(gone|lost)
 	}
 	if p.troubles.since(broker, since, excuse) {
 		return
 	}
 	v := Violation{
-		T: e.T, Cause: "a broker " + e.What,
+		T: e.T, Code: code,
 		Detail: fmt.Sprintf("%s %s at %s, and nothing that had befallen it permits that: %s", e.Target, e.What, p.at(e.T), e.Text),
 	}
 	if e.What == history.NoteAbsent {

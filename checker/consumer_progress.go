@@ -177,7 +177,7 @@ func (p *consumerProgress) acked(m *message, calm int64) {
 		case p.now > due:
 			p.tooLate(&p.findings, Violation{
 				Channel: s.channel, T: due,
-				Cause: "nothing delivered within the recovery bound while the target had to work",
+				Code: causeNoDeliveryWhileAvailable,
 				Detail: fmt.Sprintf("only a minority of the brokers had a fault since %s, and messages were acked from %s until %s, but nothing came on %s",
 					p.at(calm), p.at(w.owed), p.at(p.now), s),
 			})
@@ -272,7 +272,7 @@ func (p *consumerProgress) closeWaiting(s *stream) {
 func (p *consumerProgress) overdue(id messageID, s *stream, pos string, ackedAt, due int64, what string) Violation {
 	return Violation{
 		ID: id.String(), Channel: s.channel, Pos: pos, T: due,
-		Cause: "message of a quiet window not consumed within the recovery bound",
+		Code: causeLateInQuietWindow,
 		Detail: fmt.Sprintf("%s was acked at %s, in the quiet window from %s to %s, had to be consumed on %s by %s and %s",
 			id, p.at(ackedAt), p.at(p.quiet.start), p.at(p.now), s, p.at(due), what),
 	}
@@ -314,7 +314,7 @@ func (w *windowPartition) silentFor(quarter gap) bool {
 func (p *consumerProgress) stalled(s *stream, partition int, quarter gap) Violation {
 	return Violation{
 		Channel: s.channel, T: quarter.to,
-		Cause: "backlog of a quiet window not consumed in one of its quarters",
+		Code: causeBacklogStalled,
 		Detail: fmt.Sprintf("%s, partition %q, had a backlog throughout the quiet window from %s to %s and consumed nothing between %s and %s",
 			s, s.partitions[partition], p.at(p.quiet.start), p.at(p.now), p.at(quarter.from), p.at(quarter.to)),
 	}

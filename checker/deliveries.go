@@ -32,10 +32,10 @@ func (c *Checker) consume(e *history.Event, malformed bool) error {
 	m := c.reach(e.ID)
 	switch {
 	case m == nil && malformed:
-		c.phantoms.found(phantomBody, e)
+		c.phantoms.found(causeUnknownDamagedBody, e)
 	case m == nil && c.named(e.ID) && c.early.hold(e):
 	case m == nil:
-		c.phantoms.found(phantomID, e)
+		c.phantoms.found(causeNeverSent, e)
 	default:
 		if isLog {
 			c.placing.consumed(m, place, e)
@@ -48,7 +48,7 @@ func (c *Checker) consume(e *history.Event, malformed bool) error {
 // judgeConsume judges the consume of a message that was attempted.
 func (c *Checker) judgeConsume(m *message, s *stream, by *consumer, e *history.Event, malformed bool) {
 	if m.topic != s.topic {
-		c.phantoms.found(phantomTopic, e)
+		c.phantoms.found(causeNeverSentToTopic, e)
 		return
 	}
 	c.phantoms.consumed++

@@ -70,7 +70,7 @@ func (p *deliveryGuarantee) appeared(m *message, position uint64, e *history.Eve
 }
 
 func (p *deliveryGuarantee) tooMany(m *message, e *history.Event) {
-	p.add(breach(e, "more positions hold one id than it had tries",
+	p.add(breach(e, causeMoreCopiesThanTries,
 		"%s holds more than %s, as was proven at %s: it had %s, of which the target refused %d",
 		e.ID, count(len(m.positions), "position", "positions"), p.at(e.T), count(len(m.tries), "try", "tries"), m.failed))
 }
@@ -91,7 +91,7 @@ func (p *deliveryGuarantee) refusedSeen(m *message, e *history.Event) {
 		return
 	}
 	m.refused = true
-	p.add(breach(e, "a message appeared although every try of it failed",
+	p.add(breach(e, causeRefusedMessageAppeared,
 		"%s was consumed although the target had refused every try of it, %s since %s; proven at %s",
 		e.ID, count(len(m.tries), "try", "tries"), p.at(m.firstAttempt()), p.at(e.T)))
 }
@@ -108,7 +108,7 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 		p.explained++
 		return
 	}
-	breach := breach(e, "a position was consumed again without a recorded cause",
+	breach := breach(e, causeUnexplainedRedelivery,
 		"%s, sent at %s, was consumed on %s at %s from position %.80q (attempts %d), although it had come at %s and nothing recorded since (requeue, lease, consumer, link or broker) can have brought it back",
 		e.ID, p.at(m.firstAttempt()), s, p.at(e.T), e.Pos, e.Attempts, p.at(d.came))
 	held := e.T

@@ -92,7 +92,7 @@ func (p *drain) end(now int64) {
 		}
 		p.tooLate(&p.findings, Violation{
 			Channel: s.channel, T: now,
-			Cause: "backlog not gone within the drain's bound",
+			Code: causeBacklogNotDrained,
 			Detail: fmt.Sprintf("%s was not seen empty, with every producer's last message consumed, in the drain from %s to %s: %s",
 				s, p.at(p.began), p.at(now), left),
 		})

@@ -48,7 +48,7 @@ func (p *flowControl) consumed(by *consumer, e *history.Event) {
 	broker := p.brokers.of(e.Target)
 	p.lowered++
 	if int64(e.Held) > c.count {
-		p.pending.add(e.T+noticeLag, []way{{by, broker, c.since}}, anything&^resting, breach(e, "more in flight to a consumer than its RDY allows",
+		p.pending.add(e.T+noticeLag, []way{{by, broker, c.since}}, anything&^resting, breach(e, causeRDYExceeded,
 			"%s was sent to %s on %s/%s, received at %s as one of %d without an answer, although its RDY had been %d since %s",
 			e.ID, e.Src, e.Topic, e.Channel, p.at(e.T), e.Held, c.count, p.at(c.since)))
 	}
@@ -67,7 +67,7 @@ func (p *flowControl) overrun(s *stream, by *consumer, e *history.Event) {
 	if by.ready > 0 {
 		allowed = fmt.Sprint(by.ready)
 	}
-	p.overruns = append(p.overruns, overrun{e.T, s, breach(e, "more in flight to a consumer than its RDY allows",
+	p.overruns = append(p.overruns, overrun{e.T, s, breach(e, causeRDYExceeded,
 		"%s was sent to %s on %s/%s, received at %s, although its RDY, %s, allowed no more: %s",
 		e.ID, e.Src, e.Topic, e.Channel, p.at(e.T), allowed, e.Text)})
 }

@@ -30,7 +30,7 @@ func (p *invariants) watch(e *history.Event) {
 
 func (p *invariants) broken(e *history.Event) {
 	name, detail, _ := strings.Cut(e.Text, ": ")
-	p.add(Violation{T: e.T, Cause: name, Detail: e.Target + " breaks " + name + " at " + p.at(e.T) + ": " + detail})
+	p.add(Violation{T: e.T, Code: name, Detail: e.Target + " breaks " + name + " at " + p.at(e.T) + ": " + detail})
 }
 
 func (p *invariants) judge() judgement {

@@ -69,7 +69,7 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, conn *connection, 
 	p.judged++
 	p.separate(o, m)
 	if m.acked > 0 && m.ackedAt < o.attempted {
-		breach := breach(e, "first delivered after a message that was sent after its ack",
+		breach := breach(e, causeDeliveredOutOfOrder,
 			"%s, acked at %s, was first delivered on %s at %s; %s, sent only at %s, had been first delivered at %s",
 			e.ID, p.at(m.ackedAt), s, p.at(e.T), o.latest, p.at(o.attempted), p.at(o.delivered))
 		if m.ackedWhole(o.attempted) {
@@ -107,7 +107,7 @@ func (p *messageOrdering) again(m *message, d *delivery, s *stream, by *consumer
 	p.kept++
 	if m.ackedWhole(e.T) && conn.newest > m.ackedLast {
 		p.returned.add(e.T+noticeLag, []way{{by, conn.broker, d.came - noticeLag}}, anything&^gone&^lost&^resting, breach(e,
-			"returned by a lost connection and delivered after a message that was sent after its ack",
+			causeRedeliveredOutOfOrder,
 			"%s, acked at %s, was held by %s when its connection to %s ended, and came again on %s at %s, behind one over the same connection that was sent only at %s",
 			e.ID, p.at(m.ackedLast), e.Src, e.Target, s, p.at(e.T), p.at(conn.newest)))
 	}

@@ -153,7 +153,7 @@ func (p *producer) sentinelSeen(s *stream) bool {
 func (p *noDataLoss) readBack(t *topic, now int64) {
 	t.read = true
 	gone := func(id messageID) {
-		p.add(Violation{ID: id.String(), T: now, Cause: "acked and consumed, and gone when the topic was read back",
+		p.add(Violation{ID: id.String(), T: now, Code: causeMissingOnReadBack,
 			Detail: fmt.Sprintf("%s was acked and consumed, but was not in %s when that was read to its end at %s", id, t.name, p.at(now))})
 	}
 	for _, by := range p.producers {
@@ -238,12 +238,12 @@ func (p *noDataLoss) lost(s *stream, found *findings) {
 		left = min(left, p.waits(absent, s, since-p.recovery())) // some may just have come when it was asked
 	}
 	for _, m := range absent[:max(0, len(absent)-left)] {
-		cause, what := "acked but neither consumed nor stored by the end of the drain", "was never consumed on "+s.String()
+		code, what := causeAckedMessageLost, "was never consumed on "+s.String()
 		if m.arrivals[s.slot].consumed {
-			cause, what = "given back by its consumer and not delivered again by the end of the drain",
+			code, what = causeRequeuedMessageLost,
 				"was given back, or never confirmed, whenever it was consumed on "+s.String()
 		}
-		found.add(Violation{ID: m.String(), Channel: s.channel, T: since, Cause: cause, Detail: fmt.Sprintf("%s, sent at %s and acked at %s, %s nor seen stored there, and %s at %s",
+		found.add(Violation{ID: m.String(), Channel: s.channel, T: since, Code: code, Detail: fmt.Sprintf("%s, sent at %s and acked at %s, %s nor seen stored there, and %s at %s",
 			m, p.at(m.firstAttempt()), p.at(m.ackedAt), what, why, p.at(since))})
 	}
 }

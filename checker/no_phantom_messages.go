@@ -19,28 +19,22 @@ type noPhantomMessages struct {
 	consumed int64
 }
 
-// Causes of a phantom.
-const (
-	phantomID    = "id was never attempted"
-	phantomTopic = "id was never attempted on this topic"
-	phantomBody  = "damaged body that belongs to no attempted id"
-)
+func (p *noPhantomMessages) found(code string, e *history.Event) { p.add(p.phantom(code, e)) }
 
-func (p *noPhantomMessages) found(cause string, e *history.Event) { p.add(p.phantom(cause, e)) }
-
-func (p *noPhantomMessages) phantom(cause string, e *history.Event) Violation {
+func (p *noPhantomMessages) phantom(code string, e *history.Event) Violation {
 	name := fmt.Sprintf("%.80q", e.ID)
 	if e.ID == "" {
 		name = "a message without an id"
 	}
-	return breach(e, cause, "%s was consumed from %s/%s at %s, position %.80q: %s", name, e.Topic, e.Channel, p.at(e.T), e.Pos, cause)
+	return breach(e, code, "%s was consumed from %s/%s at %s, position %.80q: %s",
+		name, e.Topic, e.Channel, p.at(e.T), e.Pos, describe(code))
 }
 
 func (p *noPhantomMessages) judge() judgement {
 	j := judgement{findings: p.clone(), exposure: Exposure{"messages consumed": p.consumed}}
 	for i := range p.early.held {
 		if h := &p.early.held[i]; !h.attempted {
-			j.findings.add(p.phantom(phantomID, &h.event))
+			j.findings.add(p.phantom(causeNeverSent, &h.event))
 		}
 	}
 	if p.consumed == 0 {

@@ -51,7 +51,7 @@ func (p *notEarly) afterDeferral(m *message, s *stream, conn *connection, e *his
 	}
 	p.deferred++
 	if due := sent + m.deferral; e.T+dueGrain < due {
-		p.add(breach(e, "deferred message delivered before it was due",
+		p.add(breach(e, causeDeferredEarly,
 			"%s, first sent at %s with a deferral of %s, was delivered on %s at %s, before it can have been due at %s",
 			e.ID, p.at(sent), seconds(m.deferral), s, p.at(e.T), p.at(due)))
 	}
@@ -82,7 +82,7 @@ func (p *notEarly) afterRequeue(d *delivery, s *stream, conn *connection, e *his
 		p.exempt++
 	default:
 		p.returned++
-		p.pending.add(e.T+noticeLag, ways, lost, breach(e, "message given back delivered before its delay was over",
+		p.pending.add(e.T+noticeLag, ways, lost, breach(e, causeRequeuedEarly,
 			"%s, given back at %s for %s, was delivered again on %s at %s, before it was due at %s",
 			e.ID, p.at(d.returned), seconds(d.due-d.returned), s, p.at(e.T), p.at(d.due)))
 	}

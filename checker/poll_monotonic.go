@@ -56,9 +56,9 @@ func (p *pollMonotonic) consumed(by *consumer, place place, e *history.Event) {
 	p.read++
 	switch {
 	case place.offset < *next:
-		p.add(breach(e, "read a log backwards", "%s read %s at %s, after it had come to %s/%d", e.Src, place, p.at(e.T), place.name, *next))
+		p.add(breach(e, causeReadBackwards, "%s read %s at %s, after it had come to %s/%d", e.Src, place, p.at(e.T), place.name, *next))
 	case place.offset > *next:
-		p.skipped(gapInLog{place.log, *next, place.offset, breach(e, "went past a message of a log",
+		p.skipped(gapInLog{place.log, *next, place.offset, breach(e, causeReadSkipped,
 			"%s went from %s/%d to %s at %s, past a message", e.Src, place.name, *next, place, p.at(e.T))})
 	}
 	*next = place.offset + 1

@@ -18,7 +18,7 @@ type positionConsistency struct {
 func (p *positionConsistency) holds(place place, e *history.Event) {
 	known, other := place.seen(e.ID)
 	if other {
-		p.add(breach(e, "one position held two messages",
+		p.add(breach(e, causePositionConflict,
 			"%s was at %s at %s, where another message had been before", e.ID, place, p.run.at(e.T)))
 	}
 	if known {

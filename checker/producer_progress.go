@@ -77,7 +77,7 @@ func (p *producerProgress) failed(m *message) {
 	if p.calm > 0 && p.tried > fewSends && p.now > p.first+p.recovery()+p.still.total-p.stood {
 		p.tooLate(&p.findings, Violation{
 			ID: m.String(), T: p.now,
-			Cause: "no ack within the recovery bound while the target had to work",
+			Code: causeNoAckWhileAvailable,
 			Detail: fmt.Sprintf("no fault, or only one of a minority, was active since %s, and %d sends ended from %s until %s, none of them with an ack",
 				p.at(p.calm), p.tried, p.at(p.first), p.at(p.now)),
 		})
@@ -138,7 +138,7 @@ func (p *producerProgress) closed() {
 func (p *producerProgress) overdue(m *message, due int64) {
 	p.tooLate(&p.findings, Violation{
 		ID: m.String(), T: due,
-		Cause: "no ack within the recovery bound of a quiet window",
+		Code: causeNoAckInQuietWindow,
 		Detail: fmt.Sprintf("%s was under way or sent at %s, in the quiet window that began at %s, and not acked by %s",
 			m, p.at(m.owedSince), p.at(p.quiet.start), p.at(due)),
 	})

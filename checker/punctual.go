@@ -47,7 +47,7 @@ func (p *punctual) consumed(m *message, d *delivery, s *stream, conn *connection
 	case !turn || p.disturbed(s, conn, held-failoverLag, anything):
 		p.exempt++
 	default:
-		p.tooLate(&p.findings, breach(e, "message that was held back delivered long after it was due",
+		p.tooLate(&p.findings, breach(e, causeDelayedMessageLate,
 			"%s, due at %s, was delivered on %s only at %s, although nothing was wrong since %s and nothing was before it",
 			e.ID, p.at(due), s, p.at(e.T), p.at(held)))
 	}

@@ -38,7 +38,7 @@ func (p *refusals) answered(by *producer, sent int64, e *history.Event) {
 	if len(code) < 3 || code == "EOF" || strings.Trim(code, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") != "" {
 		if p.cfg.Exact && e.Ev == history.Unknown && e.T-sent >= silenceAfter {
 			p.unanswered++
-			p.silent = append(p.silent, silence{sent, e.T, by, false, breach(e, "send without an answer, and without a cause",
+			p.silent = append(p.silent, silence{sent, e.T, by, false, breach(e, causeSendUnanswered,
 				"%s, sent at %s, had no answer at %s (%.200s), and nothing was wrong for long", e.ID, p.at(sent), p.at(e.T), e.Text)})
 		}
 		return
@@ -53,7 +53,7 @@ func (p *refusals) answered(by *producer, sent int64, e *history.Event) {
 			return
 		}
 	}
-	p.silent = append(p.silent, silence{sent, e.T, by, true, breach(e, "send refused without a cause",
+	p.silent = append(p.silent, silence{sent, e.T, by, true, breach(e, causeSendRefused,
 		"%s was refused at %s (%.200s), and nothing was wrong with any broker since %s", e.ID, p.at(e.T), e.Text, p.at(since))})
 }
 
@@ -61,7 +61,7 @@ func (p *refusals) answered(by *producer, sent int64, e *history.Event) {
 // has no heartbeats may notice it long after its cause.
 func (p *refusals) cut(by *producer, broker int, e *history.Event) {
 	if p.cfg.Exact && !p.stopping && !(by.mistaken && strings.HasPrefix(e.Text, "E_")) {
-		p.silent = append(p.silent, silence{by.heardOver(broker), e.T, by, false, breach(e, "connection ended without a cause",
+		p.silent = append(p.silent, silence{by.heardOver(broker), e.T, by, false, breach(e, causeConnectionClosed,
 			"%s lost its connection to %s at %s (%.200s), and nothing was wrong with either for long", e.Src, e.Target, p.at(e.T), e.Text)})
 	}
 }
@@ -108,7 +108,7 @@ func (p *refusals) lost(by *consumer, broker int, e *history.Event) {
 		by.links.since(broker, e.T-p.cfg.Recovery, lost) { // it was reset, or the one before was lost
 		return
 	}
-	p.ends = append(p.ends, connectionEnd{e.T, by, broker, breach(e, "connection ended without a cause",
+	p.ends = append(p.ends, connectionEnd{e.T, by, broker, breach(e, causeConnectionClosed,
 		"%s lost its connection to %s at %s (%.200s), and nothing was wrong with either for long", e.Src, e.Target, p.at(e.T), e.Text)})
 }
 

@@ -38,6 +38,6 @@ func (r *run) tooLate(f *findings, v Violation) {
 		f.add(v)
 	} else if f.doubt == "" {
 		f.doubt = fmt.Sprintf("%s, at %s, but a broker waited for a processor in %s of the %s before: run it on a calmer machine",
-			v.Cause, r.at(v.T), seconds(starved), seconds(r.recovery()))
+			describe(v.Code), r.at(v.T), seconds(starved), seconds(r.recovery()))
 	}
 }

@@ -42,13 +42,15 @@ type Violation struct {
 	Channel string `json:"channel,omitempty"` //
 	Pos     string `json:"pos,omitempty"`     //
 	T       int64  `json:"t"`                 // when it was proven, CLOCK_MONOTONIC ns
-	Cause   string `json:"cause"`             // a few stable words, no ids or numbers: with the slug it is the fingerprint
+	Cause   string `json:"cause"`             // the cause in a few words for people, without ids or numbers; it may be reworded
+	Code    string `json:"code,omitempty"`    // the cause's stable code; older files lack it, see IdentifyCause
 	Detail  string `json:"detail"`            // one sentence for people, with ids and times since the first event
 }
 
-// breach is a violation that the event e proves; the text is its detail.
-func breach(e *history.Event, cause, text string, args ...any) Violation {
-	return Violation{ID: e.ID, Channel: e.Channel, Pos: e.Pos, T: e.T, Cause: cause, Detail: fmt.Sprintf(text, args...)}
+// breach returns a violation that the event e proves. The code names its cause,
+// and the text is the format of its detail.
+func breach(e *history.Event, code, text string, args ...any) Violation {
+	return Violation{ID: e.ID, Channel: e.Channel, Pos: e.Pos, T: e.T, Code: code, Detail: fmt.Sprintf(text, args...)}
 }
 
 // Exposure is how much was really tested, by name: "messages consumed",
@@ -149,6 +151,9 @@ func settle(entry Entry, cfg *Config, j judgement) Property {
 		p.Status = Fail
 	case len(j.missing) > 0:
 		p.Status, p.Reason = Inconclusive, strings.Join(j.missing, "; ")
+	}
+	for i := range p.Violations {
+		p.Violations[i].Cause = IdentifyCause(p.Slug, p.Violations[i].Code, "").Text
 	}
 	if p.Violations == nil {
 		p.Violations = []Violation{} // verdict.json has a list either way

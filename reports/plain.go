@@ -88,7 +88,7 @@ func (t *teller) what(slug string, v checker.Violation) string {
 			words += "it is gone"
 		}
 	case checker.Invariants:
-		words = plain[v.Cause]
+		words = plain[checker.IdentifyCause(slug, v.Code, v.Cause).Code]
 	}
 	words = strings.Replace(words, "ID", v.ID, 1)
 	return page.Clip(cmp.Or(words, v.Detail)) + "."

@@ -22,6 +22,7 @@ type Different struct {
 	Fingerprint string    `json:"fingerprint"`
 	Property    string    `json:"property"`
 	Cause       string    `json:"cause"`
+	Code        string    `json:"code,omitempty"` // of the cause
 	A           rate.Rate `json:"a"`
 	B           rate.Rate `json:"b"`
 	Word        string    `json:"word"` // more, less, or same: no difference that chance would not make
@@ -62,9 +63,11 @@ func (a *Archive) Compare(first, second string) ([]Change, error) {
 		c.Scenario, c.World = l.Scenario, l.World
 		for j := range c.Findings {
 			f := &c.Findings[j]
-			if err := a.db.QueryRow("SELECT property, cause FROM finding WHERE fingerprint = ?", f.Fingerprint).Scan(&f.Property, &f.Cause); err != nil {
-				return nil, fmt.Errorf("read the history: finding %s: %w", f.Fingerprint, err)
+			cause, err := a.cause(f.Fingerprint)
+			if err != nil {
+				return nil, err
 			}
+			f.Property, f.Code, f.Cause = cause.Property, cause.Code, cause.Text
 		}
 		changes = append(changes, c)
 	}

@@ -5,8 +5,10 @@ import (
 	"database/sql"
 	"fmt"
 	"slices"
+	"strings"
 
 	"pestle/campaign/rate"
+	"pestle/checker"
 	"pestle/reports"
 	"pestle/scenarios"
 )
@@ -52,6 +54,7 @@ type Finding struct {
 	Fingerprint string `json:"fingerprint"`
 	Property    string `json:"property"`
 	Cause       string `json:"cause"`
+	Code        string `json:"code,omitempty"` // of the cause
 	State       State  `json:"state"`
 
 	Met   int64 `json:"met"`   // runs that showed it
@@ -177,9 +180,11 @@ func (a *Archive) Lines() ([]Line, error) {
 		l.Newest, l.Campaigns = l.Parts[len(l.Parts)-1], len(l.Parts)
 		for j := range l.Findings {
 			f := &l.Findings[j]
-			if err := a.db.QueryRow("SELECT property, cause FROM finding WHERE fingerprint = ?", f.Fingerprint).Scan(&f.Property, &f.Cause); err != nil {
-				return nil, fmt.Errorf("read the history: finding %s: %w", f.Fingerprint, err)
+			cause, err := a.cause(f.Fingerprint)
+			if err != nil {
+				return nil, err
 			}
+			f.Property, f.Code, f.Cause = cause.Property, cause.Code, cause.Text
 		}
 	}
 	slices.SortFunc(lines, func(a, b Line) int {
@@ -210,11 +215,38 @@ func (a *Archive) runs(l Line, dir string) ([]run, error) {
 	})
 	var runs []run
 	for _, r := range list {
-		r.run.met = split(r.met)
+		r.run.met = currentFingerprints(r.met)
 		r.simulated = l.World == scenarios.WorldSim
 		runs = append(runs, r.run)
 	}
 	return runs, err
+}
+
+// currentFingerprints splits a stored list of fingerprints and replaces those of
+// earlier releases. The rows stay as they are, so those releases can still use the file.
+func currentFingerprints(stored string) []string {
+	var list []string
+	for name := range strings.SplitSeq(stored, ",") {
+		if name == "" {
+			continue
+		}
+		if name = checker.CurrentFingerprint(name); !slices.Contains(list, name) {
+			list = append(list, name)
+		}
+	}
+	return list
+}
+
+// cause returns the cause that a fingerprint stands for.
+func (a *Archive) cause(fingerprint string) (checker.Cause, error) {
+	c, listed := checker.CauseByFingerprint(fingerprint)
+	if listed {
+		return c, nil
+	}
+	if err := a.db.QueryRow("SELECT property, cause FROM finding WHERE fingerprint = ?", fingerprint).Scan(&c.Property, &c.Text); err != nil {
+		return c, fmt.Errorf("read the history: finding %s: %w", fingerprint, err)
+	}
+	return checker.IdentifyCause(c.Property, "", c.Text), nil
 }
 
 // all reads rows; into gives the places of the columns.

@@ -77,7 +77,7 @@ func readRun(dir string) (taken, error) {
 			r.NotPassed[p.Slug] = p.Status
 		}
 		for _, violation := range p.Violations {
-			r.Violations = append(r.Violations, result.Violation{Property: p.Slug, Cause: violation.Cause})
+			r.Violations = append(r.Violations, result.Violation{Property: p.Slug, Cause: violation.Cause, Code: violation.Code}.Identified())
 		}
 	}
 	t := taken{
@@ -121,7 +121,7 @@ func (t taken) write(tx *sql.Tx, dir, stamp string) error {
 		return err
 	}
 	for _, f := range result.File(t.records) {
-		fingerprint := result.Fingerprint(f.Property, f.Cause)
+		fingerprint := checker.IdentifyCause(f.Property, f.Code, f.Cause).Fingerprint
 		if _, err := tx.Exec("INSERT OR IGNORE INTO finding VALUES (?, ?, ?)", fingerprint, f.Property, f.Cause); err != nil {
 			return err
 		}

@@ -9,13 +9,6 @@ import (
 	"pestle/reports/page"
 )
 
-func split(list string) []string {
-	if list == "" {
-		return nil
-	}
-	return strings.Split(list, ",")
-}
-
 // Summary prints lines for people.
 func Summary(w io.Writer, lines []Line) error {
 	var b strings.Builder

@@ -221,13 +221,14 @@ func (g *judge) findings() {
 				if !g.counts(c, w.Scenario) {
 					continue
 				}
-				known := g.finding(c, w.Scenario, f.Fingerprint, f.Property, f.Cause, w.Rate, example(f, w.Scenario).Command)
+				known := g.finding(c, w.Scenario, checker.CurrentFingerprint(f.Fingerprint), f.Property, f.Cause, w.Rate, example(f, w.Scenario).Command)
 				// What comes with a known finding mostly is its echo, but a promise
 				// broken in another way may be another bug.
 				for _, s := range f.AlsoSeen {
 					here := s.Scenario == w.Scenario || slices.Contains(s.Scenarios, w.Scenario)
 					if known && here && safety(s.Property) {
-						g.finding(c, w.Scenario, result.Fingerprint(s.Property, s.Cause), s.Property, s.Cause, rate.Of(s.Runs, f.Rate.N), s.Command)
+						fingerprint := checker.IdentifyCause(s.Property, "", s.Cause).Fingerprint
+						g.finding(c, w.Scenario, fingerprint, s.Property, s.Cause, rate.Of(s.Runs, f.Rate.N), s.Command)
 					}
 				}
 			}
@@ -252,11 +253,16 @@ func safety(slug string) bool {
 	return slices.ContainsFunc(checker.Catalog(), func(e checker.Entry) bool { return e.Slug == slug && e.Class == checker.Safety })
 }
 
-// finding notes one, and tells whether an exception is there for it.
+// finding records a finding and reports whether an exception allows it. An
+// exception may name it by the fingerprint of any release.
 func (g *judge) finding(c *Campaign, scenario, fingerprint, property, cause string, met rate.Rate, next string) bool {
-	i := slices.IndexFunc(g.Allowed, func(e Exception) bool { return e.Finding == fingerprint && e.Scenario == scenario })
-	if i >= 0 {
-		g.met[i] = rate.Of(g.met[i].K+met.K, g.met[i].N+met.N)
+	allowed := false
+	for i, e := range g.Allowed {
+		if e.Scenario == scenario && checker.CurrentFingerprint(e.Finding) == fingerprint {
+			g.met[i], allowed = rate.Of(g.met[i].K+met.K, g.met[i].N+met.N), true
+		}
+	}
+	if allowed {
 		return true
 	}
 	r := Result{

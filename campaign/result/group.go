@@ -2,32 +2,44 @@ package result
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
 	"slices"
 
 	"pestle/checker"
 	"pestle/reports"
 )
 
-// fingerprint is what one finding has in common.
-type fingerprint struct{ property, cause string }
+// fingerprint is what the runs of one finding have in common. Its cause is the
+// current sentence, whichever release recorded the run.
+type fingerprint struct{ property, code, cause string }
+
+func (v Violation) fingerprint() fingerprint {
+	if v.Code == "" {
+		v = v.Identified()
+	}
+	return fingerprint{v.Property, v.Code, v.Cause}
+}
 
 // name is its short form, for file names and tables.
-func (f fingerprint) name() string { return Fingerprint(f.property, f.cause) }
+func (f fingerprint) name() string {
+	return checker.IdentifyCause(f.property, f.code, f.cause).Fingerprint
+}
 
-// Fingerprint is the short name of a violation: 8 hex digits of its property and
-// cause.
+// Fingerprint returns the 8 hex digits that name a violation with this property
+// and this sentence as its cause. For the sentence of an earlier release it
+// returns that release's fingerprint; checker.IdentifyCause always returns the
+// current one.
 func Fingerprint(property, cause string) string {
-	sum := sha256.Sum256([]byte(property + "\n" + cause))
-	return hex.EncodeToString(sum[:4])
+	if c := checker.IdentifyCause(property, "", cause); c.Text == cause {
+		return c.Fingerprint
+	}
+	return checker.HashCause(property, cause)
 }
 
 // fingerprints are those that a run shows.
 func fingerprints(r *Record) []fingerprint {
 	var list []fingerprint
 	for _, v := range r.Violations {
-		if f := (fingerprint{v.Property, v.Cause}); !slices.Contains(list, f) {
+		if f := v.fingerprint(); !slices.Contains(list, f) {
 			list = append(list, f)
 		}
 	}
@@ -37,6 +49,7 @@ func fingerprints(r *Record) []fingerprint {
 // Filed is a finding with the runs that are filed under it.
 type Filed struct {
 	Property, Cause string
+	Code            string // of the cause
 	Runs            []*Record
 }
 
@@ -49,7 +62,7 @@ func File(records []Record) []Filed {
 	}
 	var list []Filed
 	for _, g := range filed(all) {
-		list = append(list, Filed{Property: g.property, Cause: g.cause, Runs: g.runs})
+		list = append(list, Filed{Property: g.property, Cause: g.cause, Code: g.code, Runs: g.runs})
 	}
 	return list
 }
@@ -127,18 +140,24 @@ func counted(runs []*Record) map[fingerprint]int64 {
 }
 
 // ranked lists fingerprints by their counts, the highest first; of equals a
-// safety property before a liveness one, then in catalog order, then by cause.
+// safety property before a liveness one, then in the order of
+// checker.Causes, which does not depend on their wording.
 func ranked(counts map[fingerprint]int64) []fingerprint {
 	list := make([]fingerprint, 0, len(counts))
 	for f := range counts {
 		list = append(list, f)
 	}
-	place := catalogPlaces()
+	place, causes := catalogPlaces(), checker.Causes()
+	causePlace := func(f fingerprint) int {
+		return slices.IndexFunc(causes, func(c checker.Cause) bool { return c.Property == f.property && c.Code == f.code })
+	}
 	slices.SortFunc(list, func(a, b fingerprint) int {
 		return cmp.Or(
 			cmp.Compare(counts[b], counts[a]),
 			cmp.Compare(place[a.property], place[b.property]),
 			cmp.Compare(a.property, b.property),
+			cmp.Compare(causePlace(a), causePlace(b)),
+			cmp.Compare(a.code, b.code),
 			cmp.Compare(a.cause, b.cause),
 		)
 	})
@@ -201,6 +220,6 @@ func shortest(runs []*Record) *Record {
 
 // violation is the group's violation in a run that shows it.
 func (g group) violation(r *Record) Violation {
-	i := slices.IndexFunc(r.Violations, func(v Violation) bool { return v.Property == g.property && v.Cause == g.cause })
+	i := slices.IndexFunc(r.Violations, func(v Violation) bool { return v.fingerprint() == g.fingerprint })
 	return r.Violations[i]
 }

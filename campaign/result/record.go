@@ -48,8 +48,17 @@ type Record struct {
 type Violation struct {
 	Property string `json:"property"`
 	Cause    string `json:"cause"`
-	At       int64  `json:"at"` // ns into the run
+	Code     string `json:"code,omitempty"` // of the cause; older records lack it
+	At       int64  `json:"at"`             // ns into the run
 	Detail   string `json:"detail"`
+}
+
+// Identified returns the violation with the code and the current sentence of its
+// cause, whichever release recorded it.
+func (v Violation) Identified() Violation {
+	c := checker.IdentifyCause(v.Property, v.Code, v.Cause)
+	v.Code, v.Cause = c.Code, c.Text
+	return v
 }
 
 // FaultCount says what became of a plan's faults of one kind.
@@ -108,6 +117,9 @@ func ParseRecord(line []byte) (Record, error) {
 	}
 	if r.Outcome == reports.Failed && len(r.Violations) == 0 {
 		return Record{}, fmt.Errorf("record of %s, seed %d: it failed without a violation", r.Scenario, r.Seed)
+	}
+	for i, v := range r.Violations {
+		r.Violations[i] = v.Identified()
 	}
 	return r, nil
 }

@@ -210,9 +210,9 @@ func (s *summary) findings() []Finding {
 			Rate: rate.Of(int64(len(g.runs)), judged), PerWhere: []Where{}, AlsoSeen: g.alsoSeen(),
 			First: s.example(g, first),
 		}
-		var worst fingerprint
-		worst.property, worst.cause = f.Worst()
-		f.Shortest = s.example(g, shortest(showing(clear, worst)))
+		var worst Violation
+		worst.Property, worst.Cause = f.Worst()
+		f.Shortest = s.example(g, shortest(showing(clear, worst.fingerprint())))
 		for i, seen := range f.AlsoSeen {
 			f.AlsoSeen[i].Command = s.Reproduce(s.index[seen.Scenario], seen.Seed)
 		}

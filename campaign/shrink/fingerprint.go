@@ -10,10 +10,17 @@ import (
 	"pestle/workload"
 )
 
-// Fingerprint tells one failure from another.
+// Fingerprint distinguishes one failure from another. Make one from stored data
+// with NewFingerprint, so that equal failures compare equal.
 type Fingerprint struct {
 	Property string `json:"property"` // slug
-	Cause    string `json:"cause"`    // the checker's words, without ids and numbers
+	Cause    string `json:"cause"`    // the current sentence of the cause
+}
+
+// NewFingerprint returns the fingerprint of a violation that any release may
+// have recorded. The code may be empty.
+func NewFingerprint(property, code, cause string) Fingerprint {
+	return Fingerprint{property, checker.IdentifyCause(property, code, cause).Text}
 }
 
 func (f Fingerprint) String() string { return fmt.Sprintf("%s: %s", f.Property, f.Cause) }
@@ -35,7 +42,7 @@ func Symptoms(v checker.Verdict) []Symptom {
 			continue
 		}
 		for _, violation := range p.Violations {
-			list = add(list, Symptom{Fingerprint{p.Slug, violation.Cause}, violation})
+			list = add(list, Symptom{NewFingerprint(p.Slug, violation.Code, violation.Cause), violation})
 		}
 	}
 	slices.SortStableFunc(list, func(a, b Symptom) int { return cmp.Compare(minor(a), minor(b)) })

@@ -53,3 +53,14 @@ func TestMessagesOfASymptom(t *testing.T) {
 		t.Errorf("%v, want %v", got, want)
 	}
 }
+
+func TestAFailureIsTheSameInTheWordsOfAnyRelease(t *testing.T) {
+	stored := NewFingerprint(checker.NoDataLoss, "", "acked but neither consumed nor stored after a proven drain")
+	v := checker.Verdict{Properties: []checker.Property{{
+		Slug: checker.NoDataLoss, Required: true, Status: checker.Fail,
+		Violations: []checker.Violation{{Code: "acked-message-lost", Cause: "reworded"}},
+	}}}
+	if _, ok := shows(v, stored); !ok {
+		t.Errorf("%v is not among %v", stored, Symptoms(v))
+	}
+}

@@ -24,12 +24,14 @@ const RegressionSchema = 1
 //	schema    RegressionSchema
 //	property  slug of the property that fails
 //	cause     why, in the checker's words
+//	code      the stable code of that cause; older files lack it
 //	fixed     true: the plan must not fail any more; false: it must fail as it did
 //	noise     under which it failed
 //	plan      as plan.json
 type Regression struct {
 	Schema int `json:"schema"`
 	Fingerprint
+	Code  string         `json:"code,omitempty"`
 	Fixed bool           `json:"fixed"`
 	Noise uint64         `json:"noise"`
 	Plan  scenarios.Plan `json:"plan"`
@@ -37,7 +39,7 @@ type Regression struct {
 
 // NewRegression returns the failure of a shrunk run, not fixed yet.
 func NewRegression(r Result) Regression {
-	return Regression{Schema: RegressionSchema, Fingerprint: r.Symptom.Fingerprint, Noise: r.Noise, Plan: r.Plan}
+	return Regression{Schema: RegressionSchema, Fingerprint: r.Symptom.Fingerprint, Code: r.Symptom.Violation.Code, Noise: r.Noise, Plan: r.Plan}
 }
 
 // regressionName is the form of a file's name, without its .json.
@@ -115,7 +117,7 @@ func (r Regression) Check(ctx context.Context, oracle Oracle) error {
 		if err != nil {
 			return fmt.Errorf("noise %d: %w", noise, err)
 		}
-		_, shown := shows(trial.Verdict, r.Fingerprint)
+		_, shown := shows(trial.Verdict, NewFingerprint(r.Property, r.Code, r.Cause))
 		switch symptoms := Symptoms(trial.Verdict); {
 		case shown && !r.Fixed:
 			return nil

@@ -151,7 +151,7 @@ func (s *search) begin(ctx context.Context) error {
 		}
 		symptoms := Symptoms(trial.Verdict)
 		for _, symptom := range symptoms {
-			if s.Want == (Fingerprint{}) || s.Want == symptom.Fingerprint {
+			if s.Want == (Fingerprint{}) || NewFingerprint(s.Want.Property, "", s.Want.Cause) == symptom.Fingerprint {
 				s.want = symptom.Fingerprint
 				s.best = best{plan: s.Plan, noise: noise, trial: trial, symptom: symptom}
 				s.meet(s.Plan, noise, symptoms)

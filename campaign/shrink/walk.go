@@ -286,7 +286,7 @@ func (s *search) violatedOnly(ctx context.Context) {
 	var ids []workload.ID
 	for _, p := range s.best.trial.Verdict.Properties {
 		for _, v := range p.Violations {
-			if p.Slug == s.want.Property && v.Cause == s.want.Cause {
+			if NewFingerprint(p.Slug, v.Code, v.Cause) == s.want {
 				ids = append(ids, Symptom{Violation: v}.messages()...)
 			}
 		}

@@ -13,7 +13,7 @@ import (
 // fails before the others have the message, it is lost. That loss is shrunk then;
 // without one, the acknowledgement.
 func (s *search) worth(ctx context.Context) {
-	if s.want != (Fingerprint{checker.Invariants, invariant.Acknowledged}) {
+	if s.want != NewFingerprint(checker.Invariants, invariant.Acknowledged, "") {
 		return
 	}
 	s.step = "what the acknowledgement is worth"

@@ -1,0 +1,218 @@
+package checker
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+)
+
+// Codes of the causes of violations. A code never changes once it is released.
+// The code of a broken invariant is the invariant's name.
+const (
+	causeBodyDamaged               = "body-damaged"
+	causeChecksumMismatch          = "checksum-mismatch"
+	causeUnknownDamagedBody        = "unknown-damaged-body"
+	causeNeverSent                 = "never-sent"
+	causeNeverSentToTopic          = "never-sent-to-topic"
+	causeDeliveredOutOfOrder       = "delivered-out-of-order"
+	causeRedeliveredOutOfOrder     = "redelivered-out-of-order"
+	causeMissingOnReadBack         = "missing-on-read-back"
+	causeAckedMessageLost          = "acked-message-lost"
+	causeRequeuedMessageLost       = "requeued-message-lost"
+	causeNoAckInQuietWindow        = "no-ack-in-quiet-window"
+	causeNoAckWhileAvailable       = "no-ack-while-available"
+	causeBacklogStalled            = "backlog-stalled"
+	causeLateInQuietWindow         = "late-in-quiet-window"
+	causeNoDeliveryWhileAvailable  = "no-delivery-while-available"
+	causeRefusedMessageAppeared    = "refused-message-appeared"
+	causeUnexplainedRedelivery     = "unexplained-redelivery"
+	causeMoreCopiesThanTries       = "more-copies-than-tries"
+	causeRedeliveredAfterFinish    = "redelivered-after-finish"
+	causeBacklogNotDrained         = "backlog-not-drained"
+	causeRDYExceeded               = "rdy-exceeded"
+	causeDeferredEarly             = "deferred-early"
+	causeRequeuedEarly             = "requeued-early"
+	causePositionConflict          = "position-conflict"
+	causeStoredOutOfOrder          = "stored-out-of-order"
+	causeReadBackwards             = "read-backwards"
+	causeReadSkipped               = "read-skipped"
+	causeCommitAhead               = "commit-ahead"
+	causeCommitWentBack            = "commit-went-back"
+	causePartitionShared           = "partition-shared"
+	causeWrongPartition            = "wrong-partition"
+	causeDelayedMessageLate        = "delayed-message-late"
+	causeAttemptsMiscounted        = "attempts-miscounted"
+	causeDeliveredWhilePaused      = "delivered-while-paused"
+	causeDeliveredWithoutChannel   = "delivered-without-channel"
+	causeDiscardedMessageDelivered = "discarded-message-delivered"
+	causeConnectionClosed          = "connection-closed"
+	causeSendRefused               = "send-refused"
+	causeSendUnanswered            = "send-unanswered"
+	causeMemoryGrows               = "memory-grows"
+	causeTablesGrow                = "tables-grow"
+	causeFilesGrow                 = "files-grow"
+	causeBrokerAbsent              = "broker-absent"
+	causeBrokerCrashed             = "broker-crashed"
+	causeBrokerExited              = "broker-exited"
+	causeBrokerNotReady            = "broker-not-ready"
+)
+
+// Cause is one way in which a property can be violated. Only Text may change
+// from one release to the next.
+type Cause struct {
+	Property    string   // slug
+	Code        string   // stable name of the cause
+	Fingerprint string   // 8 hex digits, by which policies and the history name a finding
+	Aliases     []string // fingerprints that earlier releases gave to the same cause
+	Text        string   // a few words for people, without ids or numbers
+}
+
+// Causes returns every cause that the checker and the simulator report, in the
+// order of the catalog. The order within a property is fixed too, because it
+// decides which of two equally frequent causes names a campaign's finding.
+//
+// Releases without codes derived a fingerprint from the sentence, which is why
+// the fingerprints are written out. To add a cause, append it to those of its
+// property with the fingerprint HashCause(property, code).
+func Causes() []Cause {
+	return []Cause{
+		{NoDataCorruption, causeBodyDamaged, "40139a84", nil, "body does not match its own checksum"},
+		{NoDataCorruption, causeChecksumMismatch, "8a989978", nil, "checksum or size differs from what was sent"},
+		{NoPhantomMessages, causeUnknownDamagedBody, "6efd34f6", nil, "damaged body that belongs to no attempted id"},
+		{NoPhantomMessages, causeNeverSent, "9c5a387d", nil, "id was never attempted"},
+		{NoPhantomMessages, causeNeverSentToTopic, "71279797", nil, "id was never attempted on this topic"},
+		{MessageOrdering, causeDeliveredOutOfOrder, "8a3d896e", nil, "first delivered after a message that was sent after its ack"},
+		{MessageOrdering, causeRedeliveredOutOfOrder, "e1c0bb38", nil, "returned by a lost connection and delivered after a message that was sent after its ack"},
+		{NoDataLoss, causeMissingOnReadBack, "9fa31025", nil, "acked and consumed, and gone when the topic was read back"},
+		{NoDataLoss, causeAckedMessageLost, "2347772a", []string{"139fe18d"}, "acked but neither consumed nor stored by the end of the drain"},
+		{NoDataLoss, causeRequeuedMessageLost, "1b9faaf1", []string{"165865a8"}, "given back by its consumer and not delivered again by the end of the drain"},
+		{ProducerProgress, causeNoAckInQuietWindow, "c8b7cbb8", nil, "no ack within the recovery bound of a quiet window"},
+		{ProducerProgress, causeNoAckWhileAvailable, "93484049", nil, "no ack within the recovery bound while the target had to work"},
+		{ConsumerProgress, causeBacklogStalled, "9e2466e1", nil, "backlog of a quiet window not consumed in one of its quarters"},
+		{ConsumerProgress, causeLateInQuietWindow, "cdb31ea6", nil, "message of a quiet window not consumed within the recovery bound"},
+		{ConsumerProgress, causeNoDeliveryWhileAvailable, "ae266107", nil, "nothing delivered within the recovery bound while the target had to work"},
+		{DeliveryGuarantee, causeRefusedMessageAppeared, "697ad6a9", nil, "a message appeared although every try of it failed"},
+		{DeliveryGuarantee, causeUnexplainedRedelivery, "287f3d89", nil, "a position was consumed again without a recorded cause"},
+		{DeliveryGuarantee, causeMoreCopiesThanTries, "5359cb9a", nil, "more positions hold one id than it had tries"},
+		{AckFinality, causeRedeliveredAfterFinish, "69eeb86f", nil, "delivered again after its finish had to be durable"},
+		{Drain, causeBacklogNotDrained, "1840f358", nil, "backlog not gone within the drain's bound"},
+		{FlowControl, causeRDYExceeded, "280b61ee", nil, "more in flight to a consumer than its RDY allows"},
+		{NotEarly, causeDeferredEarly, "d54bb238", nil, "deferred message delivered before it was due"},
+		{NotEarly, causeRequeuedEarly, "72e4a2ad", nil, "message given back delivered before its delay was over"},
+		{PositionConsistency, causePositionConflict, "3bd0fa24", nil, "one position held two messages"},
+		{AckPositionOrder, causeStoredOutOfOrder, "e3c5c982", nil, "stored before a message that was acked earlier"},
+		{PollMonotonic, causeReadBackwards, "e142bb93", nil, "read a log backwards"},
+		{PollMonotonic, causeReadSkipped, "f3762b80", nil, "went past a message of a log"},
+		{CommitMonotonic, causeCommitAhead, "530042bd", nil, "a committed position is ahead of what was consumed"},
+		{CommitMonotonic, causeCommitWentBack, "2be0310f", nil, "a committed position went back"},
+		{ExclusiveDelivery, causePartitionShared, "b71ddb6d", nil, "two consumers were given one partition"},
+		{WrongDestination, causeWrongPartition, "8f246727", nil, "a message in another partition than it was sent to"},
+		{Punctual, causeDelayedMessageLate, "64e2845c", nil, "message that was held back delivered long after it was due"},
+		{AttemptsTruthful, causeAttemptsMiscounted, "0df38805", nil, "attempts do not count the deliveries"},
+		{Administration, causeDeliveredWhilePaused, "f6b008c3", nil, "delivered although it was paused"},
+		{Administration, causeDeliveredWithoutChannel, "d2a4d766", nil, "delivered although there was no channel for it"},
+		{Administration, causeDiscardedMessageDelivered, "26239f07", nil, "thrown away and delivered again"},
+		{Refusals, causeConnectionClosed, "666cf4c5", nil, "connection ended without a cause"},
+		{Refusals, causeSendRefused, "6112c71d", nil, "send refused without a cause"},
+		{Refusals, causeSendUnanswered, "45abe5b3", nil, "send without an answer, and without a cause"},
+		{BoundedMemory, causeMemoryGrows, "f7716bc7", nil, "memory grows although nothing is left to remember"},
+		{BoundedMemory, causeTablesGrow, "0b3e3978", nil, "more is remembered than there is to remember"},
+		{BoundedStorage, causeFilesGrow, "3efc48b2", nil, "files grow although little in them is needed"},
+		{ComesBack, causeBrokerAbsent, "ad84611b", nil, "a broker absent"},
+		{ComesBack, causeBrokerCrashed, "50feb84d", nil, "a broker crashed"},
+		{ComesBack, causeBrokerExited, "c3d60e50", nil, "a broker exited"},
+		{ComesBack, causeBrokerNotReady, "9e8a62b5", nil, "not ready within the recovery bound after it was started again"},
+		{Invariants, "acknowledged", "819a9ccf", nil, "acknowledged"},
+		{Invariants, "agreement", "94985d25", nil, "agreement"},
+		{Invariants, "catches-up", "ce2795fd", nil, "catches-up"},
+		{Invariants, "complete-leader", "3bbecea6", nil, "complete-leader"},
+		{Invariants, "durable-majority", "6896ab8f", nil, "durable-majority"},
+		{Invariants, "let-go", "bcf0df50", nil, "let-go"},
+		{Invariants, "log-time", "33de1220", nil, "log-time"},
+		{Invariants, "neighbours", "cb49e69d", nil, "neighbours"},
+		{Invariants, "no-idling", "1c49b660", nil, "no-idling"},
+		{Invariants, "no-way-back", "cde0d812", nil, "no-way-back"},
+		{Invariants, "one-leader", "198d06df", nil, "one-leader"},
+		{Invariants, "order", "1f4ee6b5", nil, "order"},
+		{Invariants, "orderly-stop", "89db537a", nil, "orderly-stop"},
+		{Invariants, "quarantine", "0bced134", nil, "quarantine"},
+		{Invariants, "readable", "907623cb", nil, "readable"},
+		{Invariants, "repair", "10e400c9", nil, "repair"},
+		{Invariants, "restart", "b573b3eb", nil, "restart"},
+		{Invariants, "same-entries", "58a1ee6d", nil, "same-entries"},
+		{Invariants, "same-state", "87c7977c", nil, "same-state"},
+		{Invariants, "statistics", "98fd29cd", nil, "statistics"},
+		{Invariants, "steady-lead", "e4bb9f4e", nil, "steady-lead"},
+		{Invariants, "steps-down", "562a1a3b", nil, "steps-down"},
+		{Invariants, "tenants", "9dde9de4", nil, "tenants"},
+		{Invariants, "used-once", "ae29ff6d", nil, "used-once"},
+		{Invariants, "vote-kept", "13c23e02", nil, "vote-kept"},
+		{Invariants, "vote-with-data", "8e2fd34c", nil, "vote-with-data"},
+	}
+}
+
+// HashCause returns the first 8 hex digits of the SHA-256 of a property's slug,
+// a newline and a name. Use IdentifyCause to get a violation's fingerprint.
+func HashCause(property, name string) string {
+	sum := sha256.Sum256([]byte(property + "\n" + name))
+	return hex.EncodeToString(sum[:4])
+}
+
+// IdentifyCause returns the cause of a violation, given its property, its code
+// and its sentence. The code decides. Data that was stored without a code is
+// recognized by the sentence of any release.
+//
+// A cause that Causes does not list, such as an invariant named in a history
+// of another program, gets a fingerprint derived from its code or, if it has
+// none, from its sentence.
+func IdentifyCause(property, code, sentence string) Cause {
+	return identifyIn(Causes(), property, code, sentence)
+}
+
+func identifyIn(causes []Cause, property, code, sentence string) Cause {
+	if code == "" && property == Invariants {
+		code = sentence // without a code, the sentence was the invariant's name
+	}
+	hash := HashCause(property, cmp.Or(code, sentence))
+	for _, c := range causes {
+		if c.Property == property && (c.Code == code || code == "" && (c.Text == sentence || c.hasFingerprint(hash))) {
+			return c
+		}
+	}
+	return Cause{Property: property, Code: code, Fingerprint: hash, Text: cmp.Or(sentence, code)}
+}
+
+// CauseByFingerprint returns the listed cause that has this fingerprint, or had
+// it in an earlier release.
+func CauseByFingerprint(fingerprint string) (Cause, bool) {
+	for _, c := range Causes() {
+		if c.hasFingerprint(fingerprint) {
+			return c, true
+		}
+	}
+	return Cause{}, false
+}
+
+// CurrentFingerprint replaces the fingerprint of an earlier release by the
+// current one. It returns any other fingerprint unchanged.
+func CurrentFingerprint(fingerprint string) string {
+	if c, ok := CauseByFingerprint(fingerprint); ok {
+		return c.Fingerprint
+	}
+	return fingerprint
+}
+
+func (c Cause) hasFingerprint(fingerprint string) bool {
+	return c.Fingerprint == fingerprint || slices.Contains(c.Aliases, fingerprint)
+}
+
+// describe returns the sentence of a cause that the checker itself detects.
+func describe(code string) string {
+	for _, c := range Causes() {
+		if c.Code == code {
+			return c.Text
+		}
+	}
+	return code
+}
