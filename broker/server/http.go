@@ -102,8 +102,11 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, handle handler) {
 	}()
 	body := s.input.newUpload(w, r)
 	defer body.share.end()
-	r.Body = body
-	data, err := handle(r)
+	// The handler gets a copy of the request. If the original had a body of another type,
+	// net/http would wait for the unread part of it before it sent a refusal.
+	metered := *r
+	metered.Body = body
+	data, err := handle(&metered)
 	respond(w, data, err)
 }
 

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"pestle/broker/nsq"
 )
@@ -158,7 +159,10 @@ func TestGarbageOnTheHTTPPortIsAnswered(t *testing.T) {
 func TestTooLongABodyIsNotRead(t *testing.T) {
 	b := startIn(t, t.TempDir())
 	sock := dialRaw(t, b.HTTPAddr())
-	// The answer comes though not a byte of the body was sent.
+	// No byte of the body is sent. The answer must not wait for the server's read timeout.
+	if err := sock.SetDeadline(time.Now().Add(bodyWithin / 2)); err != nil {
+		t.Fatal(err)
+	}
 	fmt.Fprint(sock, "POST /pub?topic=t HTTP/1.1\r\nHost: x\r\nContent-Length: 1048577\r\n\r\n")
 	head := make([]byte, 12)
 	if _, err := io.ReadFull(sock, head); err != nil || string(head) != "HTTP/1.1 413" {
