@@ -9,50 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-
-	"github.com/bluekeyes/go-gitdiff/gitdiff"
 )
-
-// Apply returns the changed files by their path in the source tree. The patch
-// finds its place by its text, wherever that stands now.
-func (b Bug) Apply(source string) (map[string]string, error) {
-	patch, err := files.Open(b.Name + ".patch")
-	if err != nil {
-		return nil, err
-	}
-	parts, _, err := gitdiff.Parse(patch)
-	if err != nil {
-		return nil, fmt.Errorf("read the patch of %s: %w", b.Name, err)
-	}
-	changed := map[string]string{}
-	for _, part := range parts {
-		text, err := os.ReadFile(filepath.Join(source, part.OldName))
-		if err != nil {
-			return nil, fmt.Errorf("apply the patch of %s: %w", b.Name, err)
-		}
-		out := string(text)
-		for _, fragment := range part.TextFragments {
-			var before, after strings.Builder
-			for _, line := range fragment.Lines {
-				if line.Old() {
-					before.WriteString(line.Line)
-				}
-				if line.New() {
-					after.WriteString(line.Line)
-				}
-			}
-			if n := strings.Count(out, before.String()); n != 1 {
-				return nil, fmt.Errorf("the patch of %s fits %s %d times at its line %d: write it anew for the broker as it is now", b.Name, part.OldName, n, fragment.OldPosition)
-			}
-			out = strings.Replace(out, before.String(), after.String(), 1)
-		}
-		changed[part.OldName] = out
-	}
-	if len(changed) == 0 {
-		return nil, fmt.Errorf("the patch of %s changes nothing", b.Name)
-	}
-	return changed, nil
-}
 
 // Overlay writes the changed files to a directory, and what the Go tool needs
 // to take them for those of the source tree: its flag -overlay gets the path
