@@ -5,6 +5,11 @@ package faults
 type Point struct {
 	Name string
 	When string // one sentence
+
+	// Recovery is true for a point that the broker passes only while it starts.
+	//
+	// Deprecated: Faults treat such a point like any other. Its name begins with "recovery-".
+	Recovery bool
 }
 
 // Points is the table of points. The names are those the broker reports.
@@ -25,8 +30,8 @@ func Points() []Point {
 		{Name: "file-recycled", When: "a journal file that nothing needs any more becomes the next one"},
 		{Name: "body-moved", When: "a message that kept the oldest journal file was written again at the end"},
 		{Name: "checkpoint-written", When: "a checkpoint of the state is written to the journal"},
-		{Name: "recovery-torn-tail", When: "recovery found a torn tail and left it out"},
-		{Name: "recovery-rewrite", When: "recovery writes again what follows the last durable mark"},
+		{Name: "recovery-torn-tail", When: "recovery found a torn tail and left it out", Recovery: true},
+		{Name: "recovery-rewrite", When: "recovery writes again what follows the last durable mark", Recovery: true},
 		{Name: "read-back", When: "a body is read back from the journal"},
 		{Name: "page-read", When: "a page of the message index is read from the journal"},
 		{Name: "publish-refused-full", When: "a publish is refused because the disk is full"},

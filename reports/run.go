@@ -36,6 +36,11 @@ type Run struct {
 	// LeftOut says why faults of the plan were not carried out, as clauses: a
 	// pass would prove less than the plan asked for.
 	LeftOut []string
+
+	// Story is used when Moments is empty.
+	//
+	// Deprecated: Use Moments.
+	Story []sim.Moment
 }
 
 // Environment is where a run ran. Unknown values are empty or 0.

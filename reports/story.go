@@ -122,7 +122,7 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 	for i := range troubles {
 		t.trouble(&troubles[i], len(troubles) <= few)
 	}
-	t.inside(run.Moments, troubles)
+	t.inside(run.moments(), troubles)
 	t.steps = slices.DeleteFunc(t.steps, func(s Step) bool { return s.T > v.T })
 	slices.SortStableFunc(t.steps, func(a, b Step) int { return cmp.Compare(a.T, b.T) })
 	s = Story{What: t.what(slug, v), IDs: t.ids, Left: max(0, len(t.steps)-maxSteps)}
