@@ -49,8 +49,11 @@ func clientCommand(use, short string) *cobra.Command {
 	flags.StringVar(&plan, "plan", "", "plan.json of the run")
 	flags.StringVar(&options.Name, "name", "", "name of the process in the plan")
 	flags.StringVar(&options.Dir, "dir", "", "run directory, for state/ and history/")
-	flags.StringArrayVar(&options.Addresses, "address", nil, "host:port of a broker, each after the other")
-	for _, name := range []string{"plan", "name", "dir", "address"} {
+	flags.StringArrayVar(&options.Addresses, "address", nil, "host:port of a broker; repeat it for each broker, in order")
+	flags.StringArrayVar(&options.Addresses, "nsqd-tcp-address", nil, "the earlier name of --address")
+	cmd.MarkFlagsOneRequired("address", "nsqd-tcp-address")
+	cmd.MarkFlagsMutuallyExclusive("address", "nsqd-tcp-address")
+	for _, name := range []string{"plan", "name", "dir"} {
 		if err := cmd.MarkFlagRequired(name); err != nil {
 			panic(err) // a name of this list is no flag
 		}
