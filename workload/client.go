@@ -12,6 +12,15 @@ type Client interface {
 	Stop()
 }
 
+// Limited is a Client that carries out only some effects. A driver asks it about every
+// effect of a step before it writes the step's history, so that the history never
+// records something that the client then does not do.
+type Limited interface {
+	// Check returns an error that wraps errors.ErrUnsupported if the client cannot
+	// carry the effect out.
+	Check(e Effect) error
+}
+
 // ClientConfig is what a process wants of the target. Times are nanoseconds.
 type ClientConfig struct {
 	Name      string   // of the process

@@ -23,6 +23,9 @@ type book struct {
 // After an error the process must end: nothing may follow a line that is
 // missing.
 func (b *book) carryOut(effects []workload.Effect, c workload.Client) (done bool, err error) {
+	if err := supported(effects, c); err != nil {
+		return false, err
+	}
 	for _, e := range effects {
 		switch e.Kind {
 		case workload.FxState:
@@ -40,6 +43,24 @@ func (b *book) carryOut(effects []workload.Effect, c workload.Client) (done bool
 		}
 	}
 	return false, nil
+}
+
+// supported returns an error if the client cannot carry out one of the effects that are
+// meant for it.
+func supported(effects []workload.Effect, c workload.Client) error {
+	limited, ok := c.(workload.Limited)
+	if !ok {
+		return nil
+	}
+	for _, e := range effects {
+		if e.Kind == workload.FxState || e.Kind == workload.FxHistory || e.Kind == workload.FxDone {
+			continue
+		}
+		if err := limited.Check(e); err != nil {
+			return fmt.Errorf("carry out the plan: %w", err)
+		}
+	}
+	return nil
 }
 
 func (b *book) close() {

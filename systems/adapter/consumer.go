@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"pestle/systems/target"
 	"pestle/workload"
 )
 
@@ -122,8 +123,16 @@ func (c *Consumer) Deliver(d workload.Delivery, answer Answer) {
 // more.
 func (c *Consumer) Settled() <-chan struct{} { return c.settled }
 
-// Carry implements workload.Client.
+// Check implements workload.Limited. It refuses the effects on a connection, which belongs
+// to Read: hanging up, unsubscribing and not reading. Which of the others a system's Answer
+// and Read honour is for Implementing to say.
+func (c *Consumer) Check(e workload.Effect) error {
+	return check(e, target.Requeue, target.RequeueDelay, target.Forget, target.Touch, target.Credit)
+}
+
+// Carry implements workload.Client. It panics on an effect that Check refuses.
 func (c *Consumer) Carry(e workload.Effect) {
+	mustSupport(c, e)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	defer c.changed.Broadcast()

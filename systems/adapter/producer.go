@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"pestle/history/stream"
+	"pestle/systems/target"
 	"pestle/workload"
 )
 
@@ -54,11 +55,18 @@ func NewProducer(report func(workload.Event), publish Publish) workload.Client {
 	return p
 }
 
-// Carry implements workload.Client. A producer has nothing but sends.
-func (p *producer) Carry(e workload.Effect) {
-	if e.Kind != workload.FxSend {
-		return
+// Check implements workload.Limited. A producer carries out sends only; whether its Publish
+// honours delays and batches is for Implementing to say.
+func (p *producer) Check(e workload.Effect) error {
+	if err := check(e, target.Defer, target.Batch); err != nil || e.Kind == workload.FxSend {
+		return err
 	}
+	return fmt.Errorf("%w: a producer was given an effect of kind %d", errors.ErrUnsupported, e.Kind)
+}
+
+// Carry implements workload.Client. It panics on an effect that Check refuses.
+func (p *producer) Carry(e workload.Effect) {
+	mustSupport(p, e)
 	s := &send{Effect: e, report: p.report}
 	s.mu.Lock() // the timer may fire at once
 	defer s.mu.Unlock()

@@ -8,6 +8,7 @@ import (
 	"github.com/Azure/go-amqp"
 
 	"pestle/systems/adapter"
+	"pestle/systems/target"
 	"pestle/workload"
 )
 
@@ -40,7 +41,7 @@ type producer struct {
 
 func open(config workload.ClientConfig, report func(workload.Event), durable bool) workload.Client {
 	if config.Channel != "" {
-		return adapter.NewConsumer(config, report, read)
+		return adapter.Implementing(adapter.NewConsumer(config, report, read), target.Requeue)
 	}
 	p := &producer{durable: durable}
 	p.line = adapter.Line[*link]{Links: adapter.NewLinks(report), Brokers: config.Brokers, Dial: func(ctx context.Context, to workload.Broker) (*link, error) {
@@ -53,7 +54,7 @@ func open(config workload.ClientConfig, report func(workload.Event), durable boo
 		}
 		return l, nil
 	}}
-	return adapter.NewProducer(report, p.publish)
+	return adapter.Implementing(adapter.NewProducer(report, p.publish))
 }
 
 func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, error) {

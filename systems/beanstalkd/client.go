@@ -14,6 +14,7 @@ import (
 	"github.com/beanstalkd/go-beanstalk"
 
 	"pestle/systems/adapter"
+	"pestle/systems/target"
 	"pestle/workload"
 )
 
@@ -81,12 +82,12 @@ type producer struct {
 
 func open(config workload.ClientConfig, report func(workload.Event)) workload.Client {
 	if config.Channel != "" {
-		return adapter.NewConsumer(config, report, read)
+		return adapter.Implementing(adapter.NewConsumer(config, report, read), target.Requeue, target.RequeueDelay, target.Forget, target.Touch, target.Credit)
 	}
 	p := &producer{ClientConfig: config}
 	p.line = adapter.Line[*link]{Links: adapter.NewLinks(report), Brokers: config.Brokers,
 		Dial: func(ctx context.Context, to workload.Broker) (*link, error) { return dial(ctx, to.Address) }}
-	return adapter.NewProducer(report, p.publish)
+	return adapter.Implementing(adapter.NewProducer(report, p.publish), target.Defer)
 }
 
 // publish puts a job into the tube of each channel. It is refused only if the first

@@ -135,6 +135,7 @@ func (s *System) properties(n systems.Node, at systems.Site) string {
 		{"inter.broker.listener.name", "PLAINTEXT"},
 		{"listener.security.protocol.map", "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT"},
 		{"log.dirs", at.Data(n)},
+		{"message.max.bytes", 8 << 20}, // the workload's largest batch has 5 MiB, and headers beside them
 		{"auto.create.topics.enable", false},
 		{"default.replication.factor", copies},
 		{"min.insync.replicas", majority(copies)},

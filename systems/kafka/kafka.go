@@ -66,17 +66,17 @@ func (s *System) Connect(_ string, config workload.ClientConfig, report func(wor
 		if s.Settings["positions"] == "reader" {
 			own = newReader(config.Consumed)
 		}
-		return adapter.NewConsumer(config, report, func(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
+		return adapter.Implementing(adapter.NewConsumer(config, report, func(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 			return consumer{Consumer: c, report: report, own: own, once: (config.Once || s.Settings["positions"] == "early") && own == nil, route: config.Brokers, fetch: s.fetcher(config.Brokers), session: session}.read(ctx, to)
-		}), nil
+		}), target.Credit), nil
 	}
 	acks := map[string]kafka.RequiredAcks{"all": kafka.RequireAll, "leader": kafka.RequireOne, "none": kafka.RequireNone}[s.Settings["acks"]]
 	p := &producer{client: newClient(addresses(config.Brokers), config.Brokers), acks: acks, partitions: s.partitions()}
 	if s.transactional() {
 		t := &transactor{producer: *p, name: config.Name, route: config.Brokers, brokers: addresses(config.Brokers), late: s.Settings["transactions"]}
-		return adapter.NewProducer(report, t.publish), nil
+		return adapter.Implementing(adapter.NewProducer(report, t.publish), target.Batch), nil
 	}
-	return adapter.NewProducer(report, p.publish), nil
+	return adapter.Implementing(adapter.NewProducer(report, p.publish), target.Batch), nil
 }
 
 // transactional tells whether producers send in transactions.

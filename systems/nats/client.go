@@ -10,6 +10,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"pestle/systems/adapter"
+	"pestle/systems/target"
 	"pestle/workload"
 )
 
@@ -29,7 +30,7 @@ const (
 
 func open(config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
 	if config.Channel != "" {
-		return adapter.NewConsumer(config, report, read), nil
+		return adapter.Implementing(adapter.NewConsumer(config, report, read), target.Requeue, target.RequeueDelay, target.Forget, target.Touch, target.Credit), nil
 	}
 	conn, err := connect(config.Name, config.Brokers, adapter.NewLinks(report))
 	if err != nil {
@@ -39,9 +40,9 @@ func open(config workload.ClientConfig, report func(workload.Event)) (workload.C
 	if err != nil {
 		return nil, err
 	}
-	return adapter.NewProducer(report, func(ctx context.Context, e workload.Effect) ([]string, error) {
+	return adapter.Implementing(adapter.NewProducer(report, func(ctx context.Context, e workload.Effect) ([]string, error) {
 		return publish(ctx, js, e)
-	}), nil
+	})), nil
 }
 
 // connect returns a connection that is made, and made again, beside. Nothing is kept

@@ -80,6 +80,7 @@ func (s System) Prepare(_ context.Context, at systems.Site) error {
 	for _, n := range at.Nodes {
 		text := fmt.Sprintf("server_name: %s\nlisten: %q\nhttp: %q\njetstream { store_dir: %q%s }\n",
 			n.Name, n.TCP, n.HTTP, at.Data(n), sync)
+		text += "max_payload: 2MB\n" // the workload's largest message has 1 MiB, and a header beside it
 		if len(at.Nodes) > 1 {
 			text += fmt.Sprintf("cluster { name: pestle, listen: %q, routes: [%s] }\n", n.Peer, strings.Join(routes, ", "))
 		}

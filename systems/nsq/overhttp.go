@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 
 	"pestle/systems/adapter"
+	"pestle/systems/target"
 	"pestle/workload"
 )
 
@@ -42,7 +43,7 @@ const (
 
 func openPublisher(config workload.ClientConfig, report func(workload.Event)) workload.Client {
 	p := &publisher{Links: adapter.NewLinks(report), brokers: config.Brokers, largest: config.Largest}
-	return adapter.NewProducer(report, p.publish)
+	return adapter.Implementing(httpProducer{adapter.NewProducer(report, p.publish), p}, target.Defer, target.Batch, target.BadPublish, target.OtherTopics)
 }
 
 func (p *publisher) publish(ctx context.Context, e workload.Effect) ([]string, error) {

@@ -10,6 +10,7 @@ import (
 	"github.com/rabbitmq/amqp091-go"
 
 	"pestle/systems/adapter"
+	"pestle/systems/target"
 	"pestle/workload"
 )
 
@@ -63,7 +64,7 @@ func dial(name, address string) (*link, error) {
 
 func (s *System) open(config workload.ClientConfig, report func(workload.Event)) workload.Client {
 	if config.Channel != "" {
-		return adapter.NewConsumer(config, report, s.read)
+		return adapter.Implementing(adapter.NewConsumer(config, report, s.read), target.Requeue)
 	}
 	p := &producer{persistent: s.Settings["messages"] == "persistent"}
 	p.line = adapter.Line[*link]{Links: adapter.NewLinks(report), Brokers: config.Brokers, Dial: func(_ context.Context, to workload.Broker) (*link, error) {
@@ -73,7 +74,7 @@ func (s *System) open(config workload.ClientConfig, report func(workload.Event))
 		}
 		return l, l.Confirm(false)
 	}}
-	return adapter.NewProducer(report, p.publish)
+	return adapter.Implementing(adapter.NewProducer(report, p.publish))
 }
 
 type producer struct {

@@ -9,6 +9,7 @@ import (
 
 	"pestle/systems/adapter"
 	"pestle/systems/rabbitmq/stream"
+	"pestle/systems/target"
 	"pestle/workload"
 )
 
@@ -24,16 +25,16 @@ const (
 // Connect implements systems.System.
 func (*Streams) Connect(_ string, config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
 	if config.Channel != "" {
-		return adapter.NewConsumer(config, report, func(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
+		return adapter.Implementing(adapter.NewConsumer(config, report, func(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 			return member{Consumer: c, report: report, broker: to.Name}.read(ctx, to.Address)
-		}), nil
+		}), target.Credit), nil
 	}
 	line := &adapter.Line[*stream.Conn]{Links: adapter.NewLinks(report), Brokers: config.Brokers, Dial: func(ctx context.Context, to workload.Broker) (*stream.Conn, error) {
 		return stream.Dial(ctx, config.Name, to.Address)
 	}}
-	return adapter.NewProducer(report, func(ctx context.Context, e workload.Effect) ([]string, error) {
+	return adapter.Implementing(adapter.NewProducer(report, func(ctx context.Context, e workload.Effect) ([]string, error) {
 		return nil, publishOver(ctx, line, e)
-	}), nil
+	})), nil
 }
 
 func publishOver(ctx context.Context, line *adapter.Line[*stream.Conn], e workload.Effect) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"pestle/systems/adapter"
+	"pestle/systems/target"
 	"pestle/workload"
 )
 
@@ -37,7 +38,7 @@ type server struct {
 
 func open(config workload.ClientConfig, report func(workload.Event), copies int) workload.Client {
 	if config.Channel != "" {
-		return adapter.NewConsumer(config, report, read)
+		return adapter.Implementing(adapter.NewConsumer(config, report, read), target.Forget, target.Touch, target.Credit)
 	}
 	p := &producer{copies: copies}
 	links := adapter.NewLinks(report)
@@ -45,7 +46,7 @@ func open(config workload.ClientConfig, report func(workload.Event), copies int)
 		patient := connect(config.Name, to.Address).WithTimeout(sendWithin)
 		p.servers = append(p.servers, server{patient, links, to})
 	}
-	return adapter.NewProducer(report, p.publish)
+	return adapter.Implementing(adapter.NewProducer(report, p.publish), target.Batch)
 }
 
 // producer sends to the primary: a replica refuses.

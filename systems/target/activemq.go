@@ -10,19 +10,16 @@ func activemq() Kind {
 		Settings: []Setting{
 			{Name: "messages", About: "whether producers ask for them to be kept over the end of a broker", Choices: []string{"durable", "transient"}},
 		},
-		Lacks: map[string]string{
-			"workload.defer":                    "Pestle asks this system for no delays",
-			"workload.consume":                  "an address keeps nothing for queues that come later",
-			"workload.channels[].requeue_delay": "a queue delivers at once what it takes back",
-			"workload.channels[].forget":        "a queue knows no leases: what has no answer comes again only when its consumer has gone",
-			"workload.msg_timeout":              "a queue knows no leases",
-			"features.batches":                  "a queue takes one message at a time",
-			"features.credit":                   "a consumer says once how many messages it takes",
-			"features.touches":                  "a queue knows no leases",
-			"features.late-answers":             "a queue knows no leases",
-			"features.again":                    "a queue knows no leases",
-			"features.operators":                "Pestle does not know its words for pausing and emptying a queue",
-			"features.late-channels":            "an address keeps nothing for queues that come later",
-		},
+		Can: []Capability{Requeue},
+		Cannot: library().
+			and("Pestle asks this system for no delays", Defer).
+			and("a queue takes one message at a time", Batch).
+			and("a queue delivers at once what it takes back", RequeueDelay).
+			and("a queue knows no leases", Lease, Touch).
+			and("a queue knows no leases: what has no answer comes again only when its consumer has gone", Forget).
+			and("a consumer says once how many messages it takes", Credit).
+			and("an address keeps nothing for queues that come later", LateSubscriber, LateChannel).
+			and("Pestle does not implement pausing and emptying a queue", Operate).
+			and(oneBroker, Leader, MetadataLeader, PeerLinks, Wipe, Replace),
 	}
 }

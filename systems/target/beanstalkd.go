@@ -10,9 +10,10 @@ func beanstalkd() Kind {
 		Settings: []Setting{
 			{Name: "binlog", About: "when a server syncs its log of jobs: before each answer, or at most so often; none: it has no log", Choices: []string{"always", "50ms", "none"}, AtStart: true},
 		},
-		Lacks: map[string]string{
-			"features.batches":   "a tube takes one job at a time",
-			"features.operators": "a tube can be paused, but neither emptied nor deleted",
-		},
+		Can: []Capability{Defer, Lease, Requeue, RequeueDelay, Forget, Touch, Credit, LateSubscriber, LateChannel},
+		Cannot: library().
+			and("a tube takes one job at a time", Batch).
+			and("a tube can be paused, but neither emptied nor deleted", Operate).
+			and(oneBroker, Leader, MetadataLeader, PeerLinks, Wipe, Replace),
 	}
 }

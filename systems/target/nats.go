@@ -14,16 +14,14 @@ func nats() Kind {
 			{Name: "replicas", About: "of a stream: one on each server, or one alone", Choices: []string{"all", "one"}},
 			{
 				Name: "retention", About: "what a stream keeps: all, as a log, or what some consumer has not acknowledged yet, as a queue", Choices: []string{"limits", "interest"},
-				Lacks: map[string]map[string]string{"interest": {
-					"workload.consume":       "such a stream keeps nothing for consumers that come later",
-					"features.late-channels": "such a stream keeps nothing for consumers that come later",
-				}},
+				Cannot: map[string]Reasons{"interest": Reasons{}.and("such a stream keeps nothing for consumers that come later", LateSubscriber, LateChannel)},
 			},
 		},
-		Lacks: map[string]string{
-			"workload.defer":     "a stream delivers at once",
-			"features.batches":   "a stream takes one message at a time",
-			"features.operators": "Pestle does not know its words for pausing and emptying a stream",
-		},
+		Can: []Capability{Lease, Requeue, RequeueDelay, Forget, Touch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe},
+		Cannot: library().
+			and("a stream delivers at once", Defer).
+			and("a stream takes one message at a time", Batch).
+			and("Pestle does not implement pausing and emptying a stream", Operate).
+			and("Pestle does not replace servers of NATS", Replace),
 	}
 }

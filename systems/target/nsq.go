@@ -18,7 +18,21 @@ func nsq() Kind {
 		HTTP:     true,
 		Versions: true,
 		Settings: []Setting{
-			{Name: "discovery", About: "how consumers of go-nsq find the brokers of a topic: they are told all of them, or ask nsqlookupd", Choices: []string{"none", "nsqlookupd"}, AtStart: true},
+			{Name: "discovery", About: "how consumers of go-nsq find the brokers of a topic: they are told all of them, or ask nsqlookupd", Choices: []string{"none", "nsqlookupd"}, AtStart: true, Optional: true},
 		},
+		Standalone: true,
+		Can:        append(nsqProtocol(), Wipe),
+		Cannot: foreign().
+			and("each nsqd stands alone, so there are no leaders or followers; use the target broker", Leader, MetadataLeader).
+			and("each nsqd stands alone and sends the others nothing; cut a broker off from its clients with silence", PeerLinks).
+			and("each nsqd stands alone, so there is no cluster for a new one to join", Replace),
+	}
+}
+
+// nsqProtocol lists what Pestle's own client can ask of a broker with NSQ's interface.
+func nsqProtocol() []Capability {
+	return []Capability{
+		Defer, Batch, BadPublish, OtherTopics, NoHeartbeats, Lease, Requeue, RequeueDelay, Forget, Touch,
+		Credit, Unsubscribe, HangUp, StallReads, LateSubscriber, LateChannel, Operate,
 	}
 }

@@ -12,11 +12,11 @@ func redis() Kind {
 			{Name: "appendfsync", About: "when it syncs that", Choices: []string{"always", "everysec", "no"}, AtStart: true},
 			{Name: "acks", About: "whose copy a producer waits for, when a primary has replicas: that of all (WAIT), or of the primary alone", Choices: []string{"all", "primary"}},
 		},
-		Lacks: map[string]string{
-			"workload.defer":                    "a stream delivers at once",
-			"workload.channels[].requeue":       "a consumer group takes nothing back; what is not confirmed comes again after its lease",
-			"workload.channels[].requeue_delay": "a consumer group takes nothing back",
-			"features.operators":                "a stream can neither be paused nor emptied",
-		},
+		Can: []Capability{Batch, Lease, Forget, Touch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe},
+		Cannot: library().
+			and("a stream delivers at once", Defer).
+			and("a consumer group takes nothing back; what is not confirmed comes again after its lease", Requeue, RequeueDelay).
+			and("a stream can neither be paused nor emptied", Operate).
+			and("Pestle does not replace servers of Redis", Replace),
 	}
 }

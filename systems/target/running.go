@@ -25,7 +25,7 @@ const MaxRunning = 9
 
 // running looks at a target that runs already.
 func (t Target) running(k Kind) (key, why string) {
-	const theirs = "is for brokers that Pestle starts; those of target.running run already"
+	theirs := "is for brokers that Pestle starts; those of " + t.runningKey() + " run already"
 	switch {
 	case len(t.Flags) > 0:
 		return "target.flags", theirs
@@ -48,7 +48,7 @@ func (t Target) running(k Kind) (key, why string) {
 	case len(t.Running) > MaxRunning:
 		return "target.running", fmt.Sprintf("lists %d brokers; there may be %d", len(t.Running), MaxRunning)
 	case len(t.Running) != t.Size():
-		return "target.nodes", fmt.Sprintf("is %d, but target.running lists %d; leave it out", t.Size(), len(t.Running))
+		return "target.nodes", fmt.Sprintf("is %d, but %s lists %d; leave it out", t.Size(), t.runningKey(), len(t.Running))
 	}
 	for i, n := range t.Running {
 		at := "target.running." + strconv.Itoa(i)
@@ -58,6 +58,36 @@ func (t Target) running(k Kind) (key, why string) {
 		case n.HTTP != "" && !k.HTTP:
 			return at + ".http", "is not for " + k.Name + ", which is asked at its address"
 		}
+	}
+	return "", ""
+}
+
+// runningKey returns the scenario key that names the brokers which run already.
+func (t Target) runningKey() string {
+	if t.Address != "" {
+		return "target.address"
+	}
+	return "target.running"
+}
+
+// standalone checks target.address and target.http, and returns the wrong key and why.
+func (t Target) standalone(k Kind) (key, why string) {
+	key = "target.address"
+	switch {
+	case t.Address == "" && t.HTTP == "":
+		return "", ""
+	case t.Address == "":
+		key = "target.http"
+	}
+	switch {
+	case !k.Standalone:
+		return key, "is for kind " + nsq().Name + "; list the running brokers of " + k.Name + " under target.running"
+	case t.Address == "":
+		return key, "needs target.address beside it"
+	case t.HTTP == "":
+		return key, "needs target.http beside it: the drain is proven by the broker's statistics"
+	case len(t.Running) > 1 || len(t.Running) == 1 && (t.Running[0].Address != t.Address || t.Running[0].HTTP != t.HTTP):
+		return key, "cannot be with target.running; list every broker there"
 	}
 	return "", ""
 }

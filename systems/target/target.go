@@ -26,6 +26,11 @@ type Target struct {
 	Running    []Node            `json:"running,omitempty"`    // its brokers, when they run already and Pestle must not start them
 	Flags      []string          `json:"flags,omitempty"`      // extra flags for the target's program
 
+	// Address and HTTP name one broker that runs already and gets no faults. Complete
+	// makes it the only one of Running.
+	Address string `json:"address,omitempty"` // host:port where clients connect
+	HTTP    string `json:"http,omitempty"`    // host:port of its HTTP interface
+
 	// What only a broker of this module has.
 	Program string `json:"program,omitempty"` // path of the Pestle whose broker it is, an older one for example; "": this one's
 	Disk    string `json:"disk,omitempty"`    // "" an honest disk, DiskSlow or DiskLying
@@ -91,13 +96,25 @@ type Kind struct {
 	// have points, sizes, planted bugs and disks that can be chosen.
 	Own bool
 
-	Nodes      []int             // sizes of a cluster, ascending
-	Durability []string          // the first is the default, and safe; empty: there is nothing to choose
-	Settings   []Setting         //
-	Clients    []string          // that can be named beside the harness's own
-	HTTP       bool              // its brokers have an address of their own for their administration
-	Versions   bool              // a release can be chosen
-	Lacks      map[string]string // key of a scenario (workload.defer, workload.channels[].forget) → why it cannot be
+	Nodes      []int     // sizes of a cluster, ascending
+	Durability []string  // the first is the default, and safe; empty: there is nothing to choose
+	Settings   []Setting //
+	Clients    []string  // that can be named beside the harness's own
+	HTTP       bool      // its brokers have an address of their own for their administration
+	Versions   bool      // a release can be chosen
+
+	// Standalone reports that one broker of this kind can be named by target.address and
+	// target.http.
+	Standalone bool
+
+	// Can and Cannot declare what the system and Pestle's adapter for it carry out. Every
+	// capability is in exactly one of them.
+	Can    []Capability
+	Cannot Reasons
+
+	// Lacks is derived from Cannot. It maps each scenario key that the system cannot have
+	// (workload.defer, workload.channels[].forget) to the reason.
+	Lacks map[string]string
 }
 
 // Setting is something that can be chosen of a system. It has Choices, or is a
@@ -108,7 +125,14 @@ type Setting struct {
 	Least, Most int64    // of a number; Least is the default
 	AtStart     bool     // a broker is told when it is started: there is nothing to choose of one that runs
 
-	// Lacks tells, for each choice, which keys of a scenario cannot go with it, and why.
+	// Optional reports that plans of earlier releases do not have the setting. The adapter
+	// treats a missing value as the default.
+	Optional bool
+
+	// Cannot declares, for each choice, the capabilities that the choice takes away.
+	Cannot map[string]Reasons
+
+	// Lacks is derived from Cannot: for each choice, the scenario keys that it rules out, and why.
 	Lacks map[string]map[string]string
 }
 
@@ -130,7 +154,7 @@ func (s Setting) takes(value string) bool {
 
 // Find returns a kind by its name.
 func Find(name string) (Kind, error) {
-	for _, k := range Kinds() {
+	for _, k := range kinds {
 		if k.Name == name {
 			return k, nil
 		}
@@ -154,6 +178,9 @@ func (t Target) Complete() Target {
 	if err != nil {
 		return t
 	}
+	if t.Address != "" && len(t.Running) == 0 {
+		t.Running = []Node{{Address: t.Address, HTTP: t.HTTP}}
+	}
 	if t.Durability == "" && len(t.Running) == 0 && len(k.Durability) > 0 {
 		t.Durability = k.Durability[0]
 	}
@@ -176,6 +203,9 @@ func (t Target) Contradiction() (key, why string) {
 	k, err := Find(t.Kind)
 	if err != nil {
 		return "target.kind", "is wrong: " + err.Error()
+	}
+	if key, why := t.standalone(k); key != "" {
+		return key, why
 	}
 	switch {
 	case t.Program != "" && !k.Own:
@@ -225,9 +255,9 @@ func (t Target) settings(k Kind) (key, why string) {
 		switch value, given := t.Settings[s.Name]; {
 		case s.AtStart && len(t.Running) > 0:
 			if given {
-				return "target.settings." + s.Name, "is for brokers that Pestle starts; those of target.running have their own"
+				return "target.settings." + s.Name, "is for brokers that Pestle starts; those of " + t.runningKey() + " have their own"
 			}
-		case s.takes(value):
+		case s.takes(value), s.Optional && !given:
 		case len(s.Choices) > 0:
 			return "target.settings." + s.Name, fmt.Sprintf("is %q; for %s it can be %s", value, k.Name, strings.Join(s.Choices, ", "))
 		default:

@@ -7,6 +7,8 @@ import (
 
 	"github.com/nsqio/go-nsq"
 
+	"pestle/systems/adapter"
+	"pestle/systems/target"
 	"pestle/workload"
 )
 
@@ -44,13 +46,14 @@ func openConsumer(config workload.ClientConfig, lookupd string, settings *nsq.Co
 	made.SetLogger(l, nsq.LogLevelError)
 	c := &consumer{links: l, nsq: made, answers: map[uint64]chan workload.Effect{}, quit: make(chan struct{})}
 	made.AddHandler(c)
+	client := adapter.Implementing(c, target.Requeue, target.RequeueDelay, target.Touch, target.Credit)
 	if lookupd != "" {
-		return c, made.ConnectToNSQLookupd(lookupd)
+		return client, made.ConnectToNSQLookupd(lookupd)
 	}
 	for _, b := range config.Brokers {
 		go c.connect(b.Address)
 	}
-	return c, nil
+	return client, nil
 }
 
 // connect makes the first connection to a broker.

@@ -1,0 +1,203 @@
+//det:ring0
+
+package target
+
+import "slices"
+
+// Capability is something that a plan can ask for and that not every system, or every
+// client of a system, can carry out. Each Kind declares every capability as supported
+// (Can) or unsupported, with the reason (Cannot).
+type Capability string
+
+// What a client of the system can do.
+const (
+	Defer        Capability = "defer"
+	Batch        Capability = "batch"
+	BadPublish   Capability = "bad-publish"
+	OtherTopics  Capability = "other-topics"
+	NoHeartbeats Capability = "no-heartbeats"
+	Requeue      Capability = "requeue"
+	RequeueDelay Capability = "requeue-delay"
+	Lease        Capability = "lease"
+	Forget       Capability = "forget"
+	Touch        Capability = "touch"
+	Credit       Capability = "credit"
+	Unsubscribe  Capability = "unsubscribe"
+	HangUp       Capability = "hang-up"
+	StallReads   Capability = "stall-reads"
+)
+
+// What the brokers of the system can do, and what Pestle can do to them.
+const (
+	LateSubscriber Capability = "late-subscriber"
+	LateChannel    Capability = "late-channel"
+	Ephemeral      Capability = "ephemeral"
+	Operate        Capability = "operate"
+	Maintenance    Capability = "maintenance"
+	Tuning         Capability = "tuning"
+	OtherUsers     Capability = "other-users"
+	Leader         Capability = "leader"
+	MetadataLeader Capability = "metadata-leader"
+	PeerLinks      Capability = "peer-links"
+	Wipe           Capability = "wipe"
+	Replace        Capability = "replace"
+)
+
+// CapabilitySpec describes a capability.
+type CapabilitySpec struct {
+	Name  Capability
+	About string
+
+	// Keys are the scenario keys that need the capability. Positions in lists are
+	// written [], as in workload.channels[].forget.
+	Keys []string
+}
+
+// Capabilities lists all capabilities.
+func Capabilities() []CapabilitySpec {
+	const channel = "workload.channels[]."
+	return []CapabilitySpec{
+		{Defer, "publish a message that is delivered after a delay", []string{"workload.defer", "features.stragglers", "features.long-deferrals", "features.far-deferrals"}},
+		{Batch, "publish several messages atomically", []string{"features.batches", "features.near-limits"}},
+		{BadPublish, "send a publish that the broker must reject", []string{"features.mistakes", "features.near-limits"}},
+		{OtherTopics, "publish to topics that nobody has created", []string{"features.other-topics"}},
+		{NoHeartbeats, "turn a producer's heartbeats off", []string{"features.no-heartbeats"}},
+		{Lease, "set how long a delivery may stay unanswered", []string{"workload.msg_timeout"}},
+		{Requeue, "give a delivery back", []string{channel + "requeue", channel + "requeue_delay", "features.again", "features.late-answers"}},
+		{RequeueDelay, "give a delivery back with a delay", []string{channel + "requeue_delay"}},
+		{Forget, "leave a delivery unanswered until its lease ends", []string{channel + "forget", "features.again", "features.touches"}},
+		{Touch, "extend the lease of a delivery", []string{"features.touches", "features.late-answers"}},
+		{Credit, "change how many deliveries a consumer takes at a time", []string{"features.credit", "features.late-answers", "features.breaks"}},
+		{Unsubscribe, "end a subscription and keep the connection", []string{"features.breaks"}},
+		{HangUp, "close a connection instead of answering a delivery", []string{"features.hang-ups", "features.ephemeral"}},
+		{StallReads, "stop reading from a connection for a while", []string{"features.slow-readers"}},
+
+		{LateSubscriber, "keep a topic's messages for a first consumer that subscribes after chaos", []string{"workload.consume"}},
+		{LateChannel, "create a channel when its topic already has messages", []string{"features.late-channels"}},
+		{Ephemeral, "delete a channel when its last consumer leaves", []string{"features.ephemeral"}},
+		{Operate, "pause, empty and delete topics and channels", []string{"features.operators"}},
+		{Maintenance, "keep a broker from leading", []string{"features.maintenance"}},
+		{Tuning, "start brokers with other limits, file sizes, data groups and disks", []string{"features.near-limits", "features.tenants", "features.small-files", "features.uneven-nodes", "features.slow-disks"}},
+		{OtherUsers, "add load from other users of the brokers", []string{"features.neighbours", "features.stalled-uploads", "features.unread-backlog"}},
+		{Leader, "find the topic's leader, for the fault targets leader, follower and followers", nil},
+		{MetadataLeader, "find the metadata leader, for the fault targets metadata-leader and metadata-follower", nil},
+		{PeerLinks, "inject network faults between brokers: corrupt, a partition of the brokers, a broker as peer of a broker", nil},
+		{Wipe, "restart a broker with an empty data directory: the fault wipe", nil},
+		{Replace, "put a new broker in the place of a lost one: the fault replace", nil},
+	}
+}
+
+// Needs lists the capabilities that a scenario key needs.
+func Needs(key string) (needs []Capability) {
+	for _, c := range Capabilities() {
+		if slices.Contains(c.Keys, key) {
+			needs = append(needs, c.Name)
+		}
+	}
+	return needs
+}
+
+// Reasons maps each unsupported capability to the reason, which is a clause for people.
+type Reasons map[Capability]string
+
+// and returns the reasons with one more reason, for all the given capabilities.
+func (r Reasons) and(why string, list ...Capability) Reasons {
+	for _, c := range list {
+		r[c] = why
+	}
+	return r
+}
+
+// byKey returns the reasons by the scenario keys that they rule out.
+func (r Reasons) byKey() map[string]string {
+	keys := map[string]string{}
+	for _, c := range Capabilities() {
+		for _, key := range c.Keys {
+			if why := r[c.Name]; why != "" && keys[key] == "" {
+				keys[key] = why
+			}
+		}
+	}
+	return keys
+}
+
+// foreign returns what no system but Pestle's own broker supports.
+func foreign() Reasons {
+	return Reasons{
+		Ephemeral:   "Pestle tests ephemeral channels on its own broker only",
+		Maintenance: "only Pestle's own broker can be asked to stop leading",
+		Tuning:      "it changes settings that only Pestle's own broker has",
+		OtherUsers:  "the other users speak to Pestle's own broker only",
+	}
+}
+
+// library returns what is unsupported for a foreign system that Pestle reaches through
+// package adapter and a client library.
+func library() Reasons {
+	return foreign().
+		and("Pestle's client for this system sends only valid messages", BadPublish).
+		and("Pestle's client for this system publishes only to the topic of the run", OtherTopics).
+		and("Pestle's client for this system cannot turn heartbeats off", NoHeartbeats).
+		and("Pestle's client for this system cannot end a subscription and keep its connection", Unsubscribe).
+		and("Pestle's client for this system cannot close a connection instead of answering a delivery", HangUp).
+		and("Pestle's client for this system cannot stop reading from its connection", StallReads)
+}
+
+// oneBroker is the reason for what needs a cluster, of a system that runs without one.
+const oneBroker = "Pestle runs this system with one broker only"
+
+// Refusal says why a target cannot carry out what needs a capability.
+type Refusal struct {
+	Key  string // the scenario key that rules it out: target.kind, target.running, workload.client or a setting
+	With string // that key's value, for people: "kafka", "target.settings.retention interest"
+	Why  string // a clause
+}
+
+// Refuses reports whether the target lacks one of the capabilities, and why. client is the
+// workload's client; "" is Pestle's own. A setting that the target leaves out has its default.
+func (t Target) Refuses(client string, needs ...Capability) (Refusal, bool) {
+	k, err := Find(t.Kind)
+	if err != nil {
+		return Refusal{"target.kind", t.Kind, err.Error()}, len(needs) > 0
+	}
+	for _, c := range needs {
+		if !slices.Contains(k.Can, c) {
+			return Refusal{"target.kind", k.Name, k.Cannot[c]}, true
+		}
+	}
+	settings := t.Complete().Settings
+	for _, c := range needs {
+		for _, s := range k.Settings {
+			if why := s.Cannot[settings[s.Name]][c]; why != "" {
+				key := "target.settings." + s.Name
+				return Refusal{key, key + " " + settings[s.Name], why}, true
+			}
+		}
+		if why := RunningCannot()[c]; why != "" && len(t.Running) > 0 {
+			return Refusal{"target.running", "target.running", why}, true
+		}
+		if why := ClientCannot(client)[c]; why != "" {
+			return Refusal{"workload.client", "workload.client " + client, why}, true
+		}
+	}
+	return Refusal{}, false
+}
+
+// RunningCannot returns what is unsupported for any cluster that Pestle does not start.
+func RunningCannot() Reasons {
+	return Reasons{}.
+		and("it needs brokers that Pestle starts itself", Tuning, OtherUsers, Wipe, Replace).
+		and("these brokers reach one another without Pestle's proxy", PeerLinks)
+}
+
+// ClientCannot returns what a client of Kind.Clients does not support, whatever the system.
+func ClientCannot(client string) Reasons {
+	switch client {
+	case goNSQ:
+		return Reasons{Forget: "go-nsq answers every delivery"}.
+			and("go-nsq runs with its default behaviour", BadPublish, OtherTopics, NoHeartbeats, Unsubscribe, HangUp, StallReads)
+	case OverHTTP:
+		return Reasons{NoHeartbeats: "HTTP producers have no heartbeats"}
+	}
+	return nil
+}
