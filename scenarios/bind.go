@@ -19,7 +19,6 @@ func bind(v form.Values) Scenario {
 		About:   v.Text("about"),
 		Control: v.Text("control"),
 		General: v.Text("general"),
-		Worlds:  v.List("worlds", nil),
 		Target: Target{
 			Kind:       v.Text("target.kind"),
 			Version:    v.Text("target.version"),
@@ -27,6 +26,8 @@ func bind(v form.Values) Scenario {
 			Flags:      v.List("target.flags", nil),
 			Program:    v.Text("target.program"),
 			Plant:      v.Text("target.plant"),
+			Address:    v.Text("target.address"),
+			HTTP:       v.Text("target.http"),
 		},
 		nodes:      []int64{1},
 		properties: v.List("properties", usualProperties(v)),
@@ -57,6 +58,9 @@ func bind(v form.Values) Scenario {
 		s.phases.Recovery = min(8*second, v.Number("phases.quiet.for")*2/3)
 	}
 	s.phases.Quiet = windows(v.Number("phases.quiet.every"), v.Number("phases.quiet.for"), s.phases.Chaos)
+	if s.Target.Address != "" && s.isDefault("faults") { // such a broker gets no faults
+		return s.withWorlds()
+	}
 	for i := range v.Count("faults") {
 		s.faults = append(s.faults, bindFault(v, "faults."+strconv.Itoa(i)))
 	}

@@ -18,6 +18,9 @@ const MaxPlan = 16 << 20
 // keys sorted, integers only, nothing escaped that need not be, a newline at
 // the end. Equal plans have equal bytes.
 func (p Plan) Canonical() []byte {
+	if p.Target.Address != "" {
+		p.Target.Running = nil // it repeats the address; ParsePlan restores it
+	}
 	p.Phases.Quiet = orEmpty(p.Phases.Quiet)
 	p.Faults = orEmpty(p.Faults)
 	p.Properties = orEmpty(p.Properties)
@@ -84,6 +87,9 @@ func ParsePlan(data []byte) (Plan, error) {
 	}
 	if _, err := d.Token(); err != io.EOF {
 		return Plan{}, fmt.Errorf("plan: more than one JSON value")
+	}
+	if p.Target.Address != "" {
+		p.Target = p.Target.Complete()
 	}
 	if err := p.Validate(); err != nil {
 		return Plan{}, fmt.Errorf("plan: %w", err)

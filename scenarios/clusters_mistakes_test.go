@@ -34,7 +34,7 @@ func TestMistakesAboutClusters(t *testing.T) {
 		{"a broker too many", "3", []string{"kind: kill, target: broker-4, for: 1s"}, `8:26: faults.0.target is "broker-4"; did you mean "broker-1"? allowed: broker, producer, consumer, consumer-all, leader, follower, metadata-leader, metadata-follower, followers, brokers, majority, follower-1, follower-2, broker-1, broker-2, broker-3, producer-1, consumer-all-1`},
 		{"kind of brokers", "3", []string{"kind: wipe, target: producer, for: 1s"}, "8:26: faults.0.target is producer, but a wipe does not apply to a producer"},
 		{"links of several", "3", []string{"kind: cut, target: majority, peer: producer, for: 1s"}, "8:25: faults.0.target is majority; a fault between processes has one target"},
-		{"several at the other end", "3", []string{"kind: cut, target: producer, peer: brokers, for: 1s"}, "8:41: faults.0.peer is brokers; leave it out for every other process"},
+		{"several at the other end", "3", []string{"kind: cut, target: producer, peer: brokers, for: 1s"}, "8:41: faults.0.peer is brokers, but a cut has one peer; name one, such as broker"},
 		{"ends that may be one", "3", []string{"kind: cut, target: leader, peer: broker, for: 1s"}, "8:39: faults.0.peer is broker, and the target leader, which can be one broker; name two that are always apart, such as leader and follower"},
 		{"leaders that may be one", "3", []string{"kind: cut, target: leader, peer: metadata-leader, for: 1s"}, "8:39: faults.0.peer is metadata-leader, and the target leader, which can be one broker; name two that are always apart, such as leader and follower"},
 		{"a client that brokers do not hear", "3", []string{"kind: corrupt, target: leader, peer: producer, rate: 1%, for: 1s"}, "8:43: faults.0.peer is producer, but a corrupt is among brokers only"},
@@ -52,7 +52,7 @@ func TestMistakesAboutClusters(t *testing.T) {
 			"8:12: faults.0.kind is wipe, and 5 of 5 brokers may lose what they held: more than 2, and what a majority loses is lost: require properties: [no-data-corruption], which a clean refusal meets, or leave the line out"},
 
 		{"two away at once", "3", []string{"name: a, kind: pause, target: broker, for: 1s", "kind: kill, target: leader, for: 1s, after: {fault: a}"},
-			"9:58: faults.1.after.fault is a, which takes a broker of 3 away as this line does, and so many are not away at once; wait longer with after.delay, or say target: majority in one line"},
+			"9:58: faults.1.after.fault is a, which takes a broker of 3 away as this line does, and so many are not away at once; wait longer with after.delay, or say target: majority in one line that replaces both"},
 		{"beside all", "3", []string{"name: a, kind: silence, target: leader, for: 1s", "name: b, kind: pause, target: brokers, for: 1s", "kind: reset, target: broker, after: {fault: b}"},
 			"10:27: faults.2.target is broker, but b holds that process for up to 2s; name another, or wait longer with after.delay"},
 

@@ -3,9 +3,9 @@
 package scenarios
 
 import (
-	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"pestle/checker"
 	"pestle/scenarios/form"
@@ -31,24 +31,22 @@ func (s Scenario) gives(path string) bool {
 	return given
 }
 
-// contradiction is an error about the key at path.
-func (s Scenario) contradiction(path, format string, args ...any) error {
-	return s.file.Contradiction(path, format, args...)
-}
-
 func (s Scenario) targetFits() error {
-	for _, nodes := range s.nodes {
-		for nth := range s.choices() { // each number of brokers, and each setting, is judged by itself
-			t := s.of(nodes).set(func(string) int64 { return nth }).Target
-			if s.gives("target.knobs") {
-				t.Knobs = &Knobs{}
-			}
-			if key, why := t.Contradiction(); key != "" {
-				return s.contradiction(key, "%s", why)
-			}
+	if s.gives("target.address") && s.gives("target.running") {
+		return s.contradiction("target.address", "cannot be with target.running; list every broker there")
+	}
+	for _, t := range s.variants() {
+		if s.gives("target.knobs") {
+			t.Knobs = &Knobs{}
+		}
+		if key, why := t.Contradiction(); key != "" {
+			return s.contradiction(key, "%s", why)
 		}
 	}
-	return s.kindFits()
+	if s.Target.Address != "" && len(s.faults) > 0 {
+		return s.contradiction("faults", "cannot be with target.address, whose broker gets no faults; to inject some, list the broker under target.running instead")
+	}
+	return s.workloadSupported()
 }
 
 // choices is how long the longest list of a setting is, 1 without any.
@@ -59,30 +57,6 @@ func (s Scenario) choices() int64 {
 		most = max(most, len(list))
 	}
 	return int64(most)
-}
-
-// kindFits finds what the target's kind cannot do.
-func (s Scenario) kindFits() error {
-	kind, err := target.Find(s.Target.Kind)
-	if err != nil {
-		return err
-	}
-	if client := s.most.Client; client != "" && !slices.Contains(kind.Clients, client) {
-		return s.contradiction("workload.client", "is %s, which does not speak to %s", client, kind.Name)
-	}
-	for _, path := range slices.Sorted(maps.Keys(s.file.Where)) {
-		if why := kind.Lacks[form.Pattern(path)]; why != "" {
-			return s.contradiction(path, "cannot be with %s: %s", kind.Name, why)
-		}
-		for _, setting := range kind.Settings {
-			for _, choice := range s.settings[setting.Name] {
-				if why := setting.Lacks[choice][form.Pattern(path)]; why != "" {
-					return s.contradiction(path, "cannot be with target.settings.%s %s: %s", setting.Name, choice, why)
-				}
-			}
-		}
-	}
-	return nil
 }
 
 func (s Scenario) workloadFits() error {
@@ -112,7 +86,7 @@ func (s Scenario) workloadFits() error {
 	if need += w.holding(); p.DrainWithin < need {
 		return s.contradiction("phases.drain", "is %s, but the last messages may need %s: to be sent, and then to wait until their deferral, requeue_delay or, when forgotten, msg_timeout is over", form.FormatDuration(p.DrainWithin), form.FormatDuration(need))
 	}
-	if w.Client != "" && w.Client != target.OverHTTP && s.gives("features") {
+	if w.Client != "" && w.Client != target.OverHTTP && slices.ContainsFunc(features(), func(f feature) bool { return !s.switchedOff("features." + f.name) }) {
 		return s.contradiction("features", "cannot be with workload.client: %s, which does what it always does", w.Client)
 	}
 	return firstError(s.holdingBackFits(), s.consumersKeepUp())
@@ -150,9 +124,6 @@ func (s Scenario) holdingBackFits() error {
 	for i := range s.file.Count("workload.channels") {
 		at := "workload.channels." + strconv.Itoa(i)
 		forget := s.file.Span(at + ".forget").Hi
-		if forget > 0 && s.most.Client != "" && s.most.Client != target.OverHTTP {
-			return s.contradiction(at+".forget", "is up to %s, but %s answers every delivery; leave it out", form.FormatPercent(forget), s.most.Client)
-		}
 		if forget > 0 && s.file.Span(at+".in_flight").Hi == 1 {
 			return s.contradiction(at+".forget", "is up to %s, but with in_flight: 1 a forgotten message would hold up all others; allow 2", form.FormatPercent(forget))
 		}
@@ -164,6 +135,21 @@ func (s Scenario) holdingBackFits() error {
 func (s Scenario) holdsBack() bool {
 	return slices.ContainsFunc(s.most.Producers, func(p Producer) bool { return p.DeferPermille > 0 }) ||
 		slices.ContainsFunc(s.most.Consumers, func(c Consumer) bool { return c.RequeuePermille > 0 && c.RequeueDelay >= millisecond })
+}
+
+// holdBackAdvice names the ways to hold messages back that the target supports.
+func (s Scenario) holdBackAdvice() string {
+	var ways []string
+	if s.supports(target.Defer) {
+		ways = append(ways, "workload.defer")
+	}
+	if s.supports(target.Requeue, target.RequeueDelay) {
+		ways = append(ways, "requeue and requeue_delay of a channel")
+	}
+	if len(ways) == 0 {
+		return s.Target.Kind + " cannot delay messages; leave the property out"
+	}
+	return "set " + strings.Join(ways, ", or ")
 }
 
 // acksWithin is how many messages are sent in a stretch of time at most, if
@@ -200,13 +186,17 @@ func (s Scenario) phasesFit() error {
 // judgementFits finds what is required but could not be judged or met.
 func (s Scenario) judgementFits() error {
 	if slices.Contains(s.properties, checker.NotEarly) && !s.holdsBack() {
-		return s.contradiction("properties", "contain not-early, but nothing is held back: set workload.defer, or requeue and requeue_delay of a channel")
+		return s.contradiction("properties", "contain not-early, but nothing is held back: %s", s.holdBackAdvice())
 	}
 	progress := slices.Contains(s.properties, checker.ProducerProgress) || slices.Contains(s.properties, checker.ConsumerProgress)
 	if progress && len(s.phases.Quiet) == 0 {
 		every, length := s.file.Number("phases.quiet.every"), s.file.Number("phases.quiet.for")
-		return s.contradiction("phases.chaos", "is %s and ends before the first quiet window (%s to %s), where the progress properties are judged; make it longer, make phases.quiet.every shorter or leave those properties out",
-			form.FormatDuration(s.phases.Chaos), form.FormatDuration(every), form.FormatDuration(every+length))
+		shorten := "phases.quiet.every"
+		if s.phases.Chaos <= 2*length { // every has to be longer than a window
+			shorten += " and phases.quiet.for"
+		}
+		return s.contradiction("phases.chaos", "is %s and ends before the first quiet window (%s to %s), where the progress properties are judged; make it longer, make %s shorter or leave those properties out",
+			form.FormatDuration(s.phases.Chaos), form.FormatDuration(every), form.FormatDuration(every+length), shorten)
 	}
 	if defersAll(s.file) && slices.Contains(s.properties, checker.ConsumerProgress) {
 		return s.contradiction("properties", "contain consumer-progress, but with workload.defer.share: 100%% no message waits for a consumer in a quiet window; leave it out")

@@ -62,7 +62,12 @@ func alternatives(k target.Kind) string {
 		fmt.Fprintf(&b, "#   settings.%s: %s (%s)\n", s.Name, can, s.About)
 	}
 	for _, path := range slices.Sorted(maps.Keys(k.Lacks)) {
-		fmt.Fprintf(&b, "# It cannot have %s: %s.\n", path, k.Lacks[path])
+		if strings.HasPrefix(path, "workload.") {
+			fmt.Fprintf(&b, "# It cannot have %s: %s.\n", path, k.Lacks[path])
+		}
+	}
+	if len(k.Cannot) > 0 {
+		fmt.Fprintf(&b, "# For the features and faults that it lacks, see: pestle systems capabilities %s\n", k.Name)
 	}
 	return b.String()
 }

@@ -3,9 +3,9 @@
 package scenarios
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"pestle/faults"
 	"pestle/history/random"
@@ -16,7 +16,8 @@ import (
 // plan; each draw has a stream of its own, keyed by what it is for, so that a
 // change of one key or fault line leaves the draws of the others alone.
 //
-// The error says that the faults do not fit into the chaos.
+// The error says that the faults do not fit into the chaos, or that the target cannot
+// carry the plan out (ErrUnsupported).
 func Expand(s Scenario, seed uint64) (Plan, error) {
 	s = s.of(s.nodes[stream(seed, []string{"target"}, "nodes").Below(int64(len(s.nodes)))])
 	s = s.set(func(setting string) int64 {
@@ -24,7 +25,7 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 	})
 	draw := func(of ...string) chooser {
 		return func(k form.Key) func(form.Span) int64 {
-			r := stream(seed, of, k.Path[strings.LastIndexByte(k.Path, '.')+1:])
+			r := stream(seed, of, streamOf(k.Path))
 			return func(s form.Span) int64 { return drawn(k, r, s) }
 		}
 	}
@@ -46,7 +47,7 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 		p.Target.Knobs = &Knobs{}
 		fill(s.file, "knobs", 0, p.Target.Knobs, draw("knobs"))
 	}
-	s.withFeatures(seed, &p)
+	s.withFeatures(features(), seed, &p)
 	s.phases = p.Phases
 	occurrences, err := s.place(seed, s.draw(seed), p.Phases.Quiet)
 	if err != nil {
@@ -58,6 +59,9 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 	}
 	for _, f := range p.Faults {
 		p.Phases.Chaos = max(p.Phases.Chaos, f.Anchor.At+f.For+faults.Settle) // of those that come last
+	}
+	if err := p.Supported(); err != nil {
+		return Plan{}, fmt.Errorf("%s: seed %d: %w", s.file.Where[""], seed, err)
 	}
 	return p, nil
 }

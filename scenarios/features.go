@@ -15,28 +15,36 @@ import (
 // into, in some seeds and not in others: what everybody does all the time hides
 // what only one of them would show. All that it draws goes into the plan.
 type feature struct {
-	name  string
+	name string // the key below features, and what a plan lists
+
+	// stream keys the feature's random draws. It decides what existing seeds expand to, so
+	// it never changes, even if the name does.
+	stream string
+
+	needsInFlight bool // it changes only consumers with more than one message in flight
+
 	about string
 	apply func(r *random.Stream, p *Plan)
 }
 
-// key is that of its draws.
-func (f feature) key() []string { return []string{"feature", f.name} }
+// key returns the key of the feature's random streams.
+func (f feature) key() []string { return []string{"feature", f.stream} }
 
-// features is the list of all; each is a key below features.
+// features lists all features; each is a key below features. One that not every system can
+// carry out is listed with the capabilities that it needs in target.Capabilities.
 func features() []feature {
 	return []feature{
-		{"batches", "2 to 100 messages are published at once (MPUB)", eachProducer(func(r *random.Stream, p *Producer) {
+		{name: "batches", stream: "batches", about: "2 to 100 messages are published at once (MPUB)", apply: eachProducer(func(r *random.Stream, p *Producer) {
 			p.BatchPermille, p.BatchMax = r.Between(300, 800), r.Between(2, 100)
 		})},
-		{"edges", "now and then a payload is empty, has one byte, or makes the largest message that the target takes", eachProducer(func(r *random.Stream, p *Producer) {
+		{name: "edges", stream: "edges", about: "now and then a payload is empty, has one byte, or makes the largest message that the target takes", apply: eachProducer(func(r *random.Stream, p *Producer) {
 			p.EdgePermille = r.Between(2, 20)
 		})},
-		{"mistakes", "now and then a producer publishes what has to be refused, behind messages that wait for their answer", eachProducer(func(r *random.Stream, p *Producer) {
+		{name: "mistakes", stream: "mistakes", about: "now and then a producer publishes what has to be refused, behind messages that wait for their answer", apply: eachProducer(func(r *random.Stream, p *Producer) {
 			p.Pending = max(p.Pending, int(r.Between(4, 16)))
 			p.MistakePermille = r.Between(10, 60)
 		})},
-		{"near-limits", "the target takes small messages and batches only; clients send some that are just as large as it takes, and ask for as many at once as they may", func(r *random.Stream, p *Plan) {
+		{name: "near-limits", stream: "near-limits", about: "the target takes small messages and batches only; clients send some that are just as large as it takes, and ask for as many at once as they may", apply: func(r *random.Stream, p *Plan) {
 			if !Own(p.Target) {
 				return
 			}
@@ -47,52 +55,52 @@ func features() []feature {
 				x.BatchPermille, x.BatchMax = r.Between(200, 800), r.Between(2, 10)
 			})(r, p)
 		}},
-		{noHeartbeats, "producers have turned heartbeats off, and fall silent as with silence", func(r *random.Stream, p *Plan) {
+		{name: noHeartbeats, stream: "no-heartbeats", about: "producers have turned heartbeats off, and fall silent as with silence", apply: func(r *random.Stream, p *Plan) {
 			silence(r, p)
 			eachProducer(func(_ *random.Stream, x *Producer) { x.Mute = true })(r, p)
 		}},
-		{"other-topics", "producers publish to other topics, too, which nobody reads", eachProducer(func(r *random.Stream, x *Producer) {
+		{name: "other-topics", stream: "other-topics", about: "producers publish to other topics, too, which nobody reads", apply: eachProducer(func(r *random.Stream, x *Producer) {
 			x.AsidePermille = r.Between(10, 100)
 		})},
-		{"tenants", "topics are spread over 1 to 4 groups; in simulation other users make, use, pause, empty and delete topics of their own, in the midst of faults and when a broker passes a rare point of its code", func(r *random.Stream, p *Plan) {
+		{name: "tenants", stream: "tenants", about: "topics are spread over 1 to 4 groups; in simulation other users make, use, pause, empty and delete topics of their own, in the midst of faults and when a broker passes a rare point of its code", apply: func(r *random.Stream, p *Plan) {
 			if Own(p.Target) {
 				p.Workload.Tenants, knobs(p).Groups = int(r.Between(1, maxTenants)), r.Between(1, maxGroups)
 			}
 		}},
-		{neighbours, "not in sim: at each broker another user keeps a message in an ephemeral channel, and one defers messages by hours, also by more than the broker allows", func(_ *random.Stream, p *Plan) {
+		{name: neighbours, stream: "neighbours", about: "not in sim: at each broker another user keeps a message in an ephemeral channel, and one defers messages by hours, also by more than the broker allows", apply: func(_ *random.Stream, p *Plan) {
 			p.Workload.Neighbours.Regular = true
 		}},
-		{stalledUploads, "not in sim: 100 to 200 connections send the largest batch but for its last byte, again and again", func(r *random.Stream, p *Plan) {
+		{name: stalledUploads, stream: "stalled-uploads", about: "not in sim: 100 to 200 connections send the largest batch but for its last byte, again and again", apply: func(r *random.Stream, p *Plan) {
 			p.Workload.Neighbours.Stalled = r.Between(maxStalled/2, maxStalled)
 		}},
-		{unreadBacklog, "not in sim: before the run another topic gets a thousand to 6 million messages that nobody reads, and has to keep them", func(r *random.Stream, p *Plan) {
+		{name: unreadBacklog, stream: "unread-backlog", about: "not in sim: before the run another topic gets a thousand to 6 million messages that nobody reads, and has to keep them", apply: func(r *random.Stream, p *Plan) {
 			p.Workload.Neighbours.Backlog = maxBacklog >> (2 * r.Below(7))
 		}},
-		{"large-messages", "many messages are so large that a few fill a journal file, or all that may be on its way to a client", eachProducer(func(r *random.Stream, p *Producer) {
+		{name: "large-messages", stream: "large-messages", about: "many messages are so large that a few fill a journal file, or all that may be on its way to a client", apply: eachProducer(func(r *random.Stream, p *Producer) {
 			p.MaxSize = int(r.Between(8, 24) << 10)
 		})},
-		{"stragglers", "a few messages wait for long in small journal files, while most are done with at once", func(r *random.Stream, p *Plan) {
+		{name: "stragglers", stream: "stragglers", about: "a few messages wait for long in small journal files, while most are done with at once", apply: func(r *random.Stream, p *Plan) {
 			smallFiles(r, p)
 			eachProducer(func(r *random.Stream, p *Producer) {
 				p.DeferPermille = r.Between(5, 40)
 				p.DeferMin, p.DeferMax = r.Between(4000, 8000)*millisecond, r.Between(10_000, 20_000)*millisecond
 			})(r, p)
 		}},
-		{"long-deferrals", "deferrals outlast restarts, and many end at the same moment", func(r *random.Stream, p *Plan) {
+		{name: "long-deferrals", stream: "long-deferrals", about: "deferrals outlast restarts, and many end at the same moment", apply: func(r *random.Stream, p *Plan) {
 			together := r.Between(0, 3) * second
 			eachProducer(func(r *random.Stream, p *Producer) {
 				p.DeferPermille = r.Between(50, 400)
 				p.DeferMin, p.DeferMax, p.DeferTogether = r.Between(500, 3000)*millisecond, r.Between(3000, 8000)*millisecond, together
 			})(r, p)
 		}},
-		{"far-deferrals", "a few messages are deferred for 20 minutes to an hour, which no run waits for", eachProducer(func(r *random.Stream, p *Producer) {
+		{name: "far-deferrals", stream: "far-deferrals", about: "a few messages are deferred for 20 minutes to an hour, which no run waits for", apply: eachProducer(func(r *random.Stream, p *Producer) {
 			p.FarPermille = r.Between(5, 40)
 		})},
-		{"silence", "in quiet windows producers fall silent for longer than the recovery bound, send one message, and fall silent again; after the drain nothing happens for a while", silence},
-		{patience, "clients wait for an answer longer than the target itself does", func(r *random.Stream, p *Plan) {
+		{name: "silence", stream: "silence", about: "in quiet windows producers fall silent for longer than the recovery bound, send one message, and fall silent again; after the drain nothing happens for a while", apply: silence},
+		{name: patience, stream: "patience", about: "clients wait for an answer longer than the target itself does", apply: func(r *random.Stream, p *Plan) {
 			p.Workload.Timeout, p.Workload.Tries = r.Between(5500, 8000)*millisecond, min(p.Workload.Tries, 2)
 		}},
-		{"work", "consumers take their time, and confirm in another order", func(r *random.Stream, p *Plan) {
+		{name: "work", stream: "work", about: "consumers take their time, and confirm in another order", apply: func(r *random.Stream, p *Plan) {
 			for i := range p.Workload.Consumers {
 				if c := &p.Workload.Consumers[i]; c.InFlight > 1 {
 					c.WorkPermille, c.WorkMax = r.Between(50, 200), r.Between(10, 300)*millisecond
@@ -101,48 +109,48 @@ func features() []feature {
 				}
 			}
 		}},
-		{"touches", "consumers work for longer than their lease, which is short, and extend it (TOUCH)", shortLeases(func(r *random.Stream, c *Consumer) {
+		{name: "touches", stream: "touches", needsInFlight: true, about: "consumers work for longer than their lease, which is short, and extend it (TOUCH)", apply: shortLeases(func(r *random.Stream, c *Consumer) {
 			c.TouchPermille = r.Between(50, 1000)
 		})},
-		{"late-answers", "consumers answer some deliveries only when their lease, which is short, is about to end, or has, and take nothing else now and then (RDY 0)", shortLeases(func(r *random.Stream, c *Consumer) {
+		{name: "late-answers", stream: "late-answers", needsInFlight: true, about: "consumers answer some deliveries only when their lease, which is short, is about to end, or has, and take nothing else now and then (RDY 0)", apply: shortLeases(func(r *random.Stream, c *Consumer) {
 			c.LatePermille, c.Again = r.Between(50, 500), int(r.Between(1, 4))
 			c.ReadyEvery = r.Between(200, 2000) * millisecond
 		})},
-		{"again", "messages that come again are given back or forgotten again", eachConsumer(func(r *random.Stream, c *Consumer) {
+		{name: "again", stream: "again", needsInFlight: true, about: "messages that come again are given back or forgotten again", apply: eachConsumer(func(r *random.Stream, c *Consumer) {
 			c.Again = int(r.Between(2, 5))
 			c.RequeuePermille, c.ForgetPermille = r.Between(100, maxRequeuePermille), r.Between(5, 50)
 		})},
-		{"credit", "consumers change how many messages they take at once, down to none (RDY)", eachConsumer(func(r *random.Stream, c *Consumer) {
+		{name: "credit", stream: "credit", needsInFlight: true, about: "consumers change how many messages they take at once, down to none (RDY)", apply: eachConsumer(func(r *random.Stream, c *Consumer) {
 			c.ReadyEvery = r.Between(20, 1000) * millisecond
 		})},
-		{"breaks", "consumers take nothing for a while: they say so (RDY 0), or end their subscription (CLS) and listen on", func(r *random.Stream, p *Plan) {
+		{name: "breaks", stream: "breaks", about: "consumers take nothing for a while: they say so (RDY 0), or end their subscription (CLS) and listen on", apply: func(r *random.Stream, p *Plan) {
 			for i := range p.Workload.Consumers {
 				c := &p.Workload.Consumers[i]
 				c.BreakEvery, c.BreakFor = r.Between(2000, 6000)*millisecond, r.Between(1500, 2000)*millisecond
 			}
 		}},
-		{"hang-ups", "now and then a consumer ends its connection instead of answering a message, and makes another", func(r *random.Stream, p *Plan) {
+		{name: "hang-ups", stream: "hang-ups", about: "now and then a consumer ends its connection instead of answering a message, and makes another", apply: func(r *random.Stream, p *Plan) {
 			for i := range p.Workload.Consumers {
 				c := &p.Workload.Consumers[i]
 				c.HangUpPermille = r.Between(10, 100) / int64(min(c.InFlight, 10))
 			}
 		}},
-		{"slow-readers", "consumers take many messages at once and do not read them for a while", eachConsumer(func(r *random.Stream, c *Consumer) {
+		{name: "slow-readers", stream: "slow-readers", needsInFlight: true, about: "consumers take many messages at once and do not read them for a while", apply: eachConsumer(func(r *random.Stream, c *Consumer) {
 			c.InFlight = int(r.Between(50, 1000))
 			c.DeafEvery, c.DeafFor = r.Between(4000, 9000)*millisecond, r.Between(100, 1500)*millisecond
 		})},
-		{"absent-consumers", "a channel waits for its consumers while its topic gets messages", func(r *random.Stream, p *Plan) {
+		{name: "absent-consumers", stream: "absent-consumers", about: "a channel waits for its consumers while its topic gets messages", apply: func(r *random.Stream, p *Plan) {
 			lateConsumers(r, p, 500, 6000)
 		}},
-		{"backlog", "a channel waits for its consumers so long that what it is owed fills many small journal files", func(r *random.Stream, p *Plan) {
+		{name: "backlog", stream: "backlog", about: "a channel waits for its consumers so long that what it is owed fills many small journal files", apply: func(r *random.Stream, p *Plan) {
 			smallFiles(r, p)
 			lateConsumers(r, p, 6000, 10_000)
 		}},
-		{"late-channels", "channels are made when their topic has messages already", func(r *random.Stream, p *Plan) {
+		{name: "late-channels", stream: "late-channels", about: "channels are made when their topic has messages already", apply: func(r *random.Stream, p *Plan) {
 			p.Workload.LateChannels = true
 			lateConsumers(r, p, 500, 6000)
 		}},
-		{"operators", "at the start of chaos, and after each quiet window, somebody empties a channel or the topic, or deletes it and makes it again, also when much waits there; later he may pause it until the next window, or to the end of chaos, and do some of that, or pause it once more, before it goes on", func(r *random.Stream, p *Plan) {
+		{name: operators, stream: "operators", about: "at the start of chaos, and after each quiet window, somebody empties a channel or the topic, or deletes it and makes it again, also when much waits there; later he may pause it until the next window, or to the end of chaos, and do some of that, or pause it once more, before it goes on", apply: func(r *random.Stream, p *Plan) {
 			if p.Workload.ConsumeAfterChaos {
 				return // there is no channel
 			}
@@ -162,7 +170,7 @@ func features() []feature {
 				p.Workload.Deeds = append(p.Workload.Deeds, d)
 			}
 		}},
-		{"maintenance", "an operator keeps a broker of a cluster from leading until the next quiet window, as before a restart, and then another one", func(r *random.Stream, p *Plan) {
+		{name: maintenance, stream: "maintenance", about: "an operator keeps a broker of a cluster from leading until the next quiet window, as before a restart, and then another one", apply: func(r *random.Stream, p *Plan) {
 			if !clustered(p.Target) || !Own(p.Target) {
 				return
 			}
@@ -170,7 +178,7 @@ func features() []feature {
 				p.Workload.Deeds = append(p.Workload.Deeds, Deed{Do: Drain, Channel: pick(r, brokersOf(p.Target))})
 			}
 		}},
-		{"ephemeral", "a channel that several consumers share, or one that has only one of them, lasts only as long as it has some (NSQ's #ephemeral); they leave now and then", func(r *random.Stream, p *Plan) {
+		{name: "ephemeral", stream: "ephemeral", needsInFlight: true, about: "a channel that several consumers share, or one that has only one of them, lasts only as long as it has some (NSQ's #ephemeral); they leave now and then", apply: func(r *random.Stream, p *Plan) {
 			list := p.Workload.Consumers
 			last := len(list) - 1
 			if i := slices.IndexFunc(list, func(c Consumer) bool { return c.InFlight > 1 }); i < 0 || !Own(p.Target) {
@@ -186,18 +194,18 @@ func features() []feature {
 				}
 			})(r, p)
 		}},
-		{"small-files", "journal files hold a few messages, and little stays in memory", smallFiles},
-		{"uneven-nodes", "brokers have other sizes of files and memory than each other and, in simulation, than before each restart; real ones allow other deferrals, too", func(_ *random.Stream, p *Plan) {
+		{name: "small-files", stream: "small-files", about: "journal files hold a few messages, and little stays in memory", apply: smallFiles},
+		{name: "uneven-nodes", stream: "uneven-nodes", about: "brokers have other sizes of files and memory than each other and, in simulation, than before each restart; real ones allow other deferrals, too", apply: func(_ *random.Stream, p *Plan) {
 			if Own(p.Target) {
 				knobs(p).Uneven = true
 			}
 		}},
-		{slowDisks, "the disks of the brokers take 20 ms and more for each sync, as those that turn: something is always on its way", func(_ *random.Stream, p *Plan) {
+		{name: slowDisks, stream: "slow-disks", about: "the disks of the brokers take 20 ms and more for each sync, as those that turn: something is always on its way", apply: func(_ *random.Stream, p *Plan) {
 			if Own(p.Target) && p.Target.Disk == "" {
 				p.Target.Disk = target.DiskSlow
 			}
 		}},
-		{"slow-reconnects", "clients that lost a connection take their time to come back", eachConsumer(func(r *random.Stream, c *Consumer) {
+		{name: "slow-reconnects", stream: "slow-reconnects", needsInFlight: true, about: "clients that lost a connection take their time to come back", apply: eachConsumer(func(r *random.Stream, c *Consumer) {
 			c.Reconnect = r.Between(200, 1500) * millisecond
 		})},
 	}
@@ -209,6 +217,9 @@ const maxTenants, maxGroups = 3, 4
 // No plan has both of these features.
 const noHeartbeats, patience = "no-heartbeats", "patience"
 
+// The features of an operator.
+const operators, maintenance = "operators", "maintenance"
+
 // The features that not every world can have.
 const slowDisks, neighbours, stalledUploads, unreadBacklog = "slow-disks", "neighbours", "stalled-uploads", "unread-backlog"
 
@@ -219,8 +230,9 @@ const maxBacklog, maxStalled = 6_000_000, 200
 // neighbours publish their backlog in batches.
 const backlogLog = 256 << 10
 
+// smallFiles gives small journal files to brokers of Pestle that the run starts.
 func smallFiles(r *random.Stream, p *Plan) {
-	if Own(p.Target) {
+	if Own(p.Target) && len(p.Target.Running) == 0 {
 		k := knobs(p)
 		k.FileSize, k.Cache, k.Log = minFileSize, r.Between(1, 16<<10), r.Between(4, 16)<<10
 	}
@@ -316,10 +328,11 @@ const logged = 4
 // besidePayload is more than the envelope of a message and its place in a batch take.
 const besidePayload = 256
 
-// withFeatures gives the plan what the seed has of them, and time to end it all.
-func (s Scenario) withFeatures(seed uint64, p *Plan) {
+// withFeatures applies the features that the seed draws from the list, and lengthens the
+// drain for what they hold back.
+func (s Scenario) withFeatures(list []feature, seed uint64, p *Plan) {
 	var on []feature
-	for _, f := range features() {
+	for _, f := range list {
 		if stream(seed, f.key(), "chance").Permille(s.file.Number("features." + f.name)) {
 			on = append(on, f)
 		}
@@ -330,7 +343,7 @@ func (s Scenario) withFeatures(seed uint64, p *Plan) {
 		on = slices.DeleteFunc(on, func(f feature) bool { return f.name == patience })
 	}
 	for _, f := range on {
-		f.apply(random.New(seed, "feature", f.name), p)
+		f.apply(random.New(seed, f.key()...), p)
 		p.Features = append(p.Features, f.name)
 	}
 	slices.Sort(p.Features)

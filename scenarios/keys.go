@@ -79,6 +79,8 @@ func targetKeys() []form.Key {
 		command("stop", "ends it in order, as SIGTERM does"),
 		command("pause", "lets it stand still, as SIGSTOP does"),
 		command("resume", "lets it go on, as SIGCONT does"),
+		{Path: "target.address", Shape: form.Address, About: "nsq only: TCP host:port of one nsqd that runs already; it gets no faults, not even the default ones (see running for faults)"},
+		{Path: "target.http", Shape: form.Address, About: "nsq only: HTTP host:port of the nsqd at address"},
 		{Path: "target.disk", Shape: form.Choice, Choices: []string{"honest", target.DiskSlow, target.DiskLying}, Default: "honest", About: "not in process; slow takes 20 ms and more for each sync, as a disk that turns: power losses find more that is not synced; lying acknowledges syncs it did not do: with power losses it must lose messages"},
 		{Path: "target.plant", Shape: form.Slug, About: "pestle only: bug that the program must have been built with; see pestle selftest"},
 		{Path: "target.knobs", Shape: form.Map, About: "pestle: sizes in the broker, drawn for each seed; they change when things happen, never what is promised"},
@@ -210,7 +212,7 @@ func faultKeys() []form.Key {
 		points = append(points, p.Name)
 	}
 	all := []form.Key{
-		{Path: "faults", Shape: form.List, Hi: maxFaultLines, About: "the fault mix; lines do not influence one another's draws; kills and pauses of brokers unless said otherwise"},
+		{Path: "faults", Shape: form.List, Hi: maxFaultLines, About: "the fault mix; lines do not influence one another's draws; without this key, pauses and kills of brokers and kills of consumers; [] for no faults"},
 		{Path: "faults[].name", Shape: form.Slug, About: "name that another line's after.fault can use"},
 		{Path: "faults[].kind", Shape: form.Choice, Choices: kinds, Required: true, About: "kind of failure"},
 		{Path: "faults[].target", Shape: form.Text, Hi: 2 * maxName, Required: true, About: "broker, producer, consumer, consumer-<channel>: one of them, drawn each time; or the name of one process; of a cluster also leader, follower, follower-<n>, metadata-leader, metadata-follower: who that is when the fault begins; followers, majority, brokers: so many at once"},

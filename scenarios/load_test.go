@@ -134,7 +134,7 @@ func TestContradictionsInAFile(t *testing.T) {
 		{"nothing is held back", smallest + "properties: [not-early]\n", `5:13: properties contain not-early, but nothing is held back: set workload.defer, or requeue and requeue_delay of a channel`},
 		{"consumers too slow", with(3, "  channels: [{name: all, work: 300ms}]"), `3:32: workload.channels.0.work is 300ms, so that the consumers finish about 666 messages until the drain ends, but about 2000 are sent; lower workload.producers.rate, or allow more consumers or in_flight`},
 		{"progress where all wait", with(2, "workload:\n  defer: {share: 100%, by: 1s}") + "properties: [consumer-progress]\n", `6:13: properties contain consumer-progress, but with workload.defer.share: 100% no message waits for a consumer in a quiet window; leave it out`},
-		{"go-nsq that forgets", with(3, "  client: go-nsq\n  channels: [{name: all, in_flight: 2, forget: 1%}]"), `4:48: workload.channels.0.forget is up to 1%, but go-nsq answers every delivery; leave it out`},
+		{"go-nsq that forgets", with(3, "  client: go-nsq\n  channels: [{name: all, in_flight: 2, forget: 1%}]"), `4:48: workload.channels.0.forget cannot be with workload.client go-nsq: go-nsq answers every delivery`},
 		{"go-nsq with features", with(3, "  client: go-nsq\n  channels: [{name: all}]") + "features: {work: 50%}\n", `6:12: features cannot be with workload.client: go-nsq, which does what it always does`},
 		{"go-nsq in sim", with(3, "  client: go-nsq\n  channels: [{name: all}]") + "worlds: [process, sim]\n", `3:11: workload.client cannot be with this list of worlds: the world sim has no real sockets, which go-nsq needs`},
 		{"quiet without end", with(4, "phases: {chaos: 40s, quiet: {every: 5s, for: 5s}}"), `4:46: phases.quiet.for is 5s, but a window begins every 5s; make it shorter`},
@@ -235,7 +235,7 @@ func TestSettings(t *testing.T) {
 
 		{setting: "target.durability=memroy", want: `target.durability is "memroy"; did you mean "memory"? allowed: fsync, memory`},
 		{setting: "traget.durability=memory", want: `unknown key "traget" in the scenario; did you mean "target"? allowed: name, about, control, general, worlds, target, network, workload, phases, features, few, faults, properties, claims`},
-		{setting: "target.durabilty=memory", want: `unknown key "durabilty" in target; did you mean "durability"? allowed: kind, version, nodes, durability, settings, flags, program, running, disk, plant, knobs`},
+		{setting: "target.durabilty=memory", want: `unknown key "durabilty" in target; did you mean "durability"? allowed: kind, version, nodes, durability, settings, flags, program, running, address, http, disk, plant, knobs`},
 		{setting: "phases.recovery=6s", want: `phases.recovery is 6s, but a quiet window lasts only 5s: nothing could be judged in it`},
 		{setting: "faults.1.times=3", want: `faults is a list with 1 items; "1" is none of 0..0`},
 		{setting: "faults.first.times=3", want: `faults is a list with 1 items; "first" is none of 0..0`},

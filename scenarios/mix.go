@@ -43,11 +43,13 @@ func (s Scenario) faultsFit() error {
 
 func (s Scenario) faultFits(i int, f faultLine) error {
 	spec, _ := faults.Find(faults.Kind(f.kind)) // the key table has no other kinds
+	// What no change of the line can make possible is refused first.
 	err := firstError(
+		s.runningFits(f),
+		s.lineSupported(f),
 		s.lengthFits(f, spec),
 		s.parametersFit(f, spec),
 		s.targetsFit(f, spec),
-		s.runningFits(f),
 		s.shapeFits(f),
 		s.atlasAllows(f, spec),
 	)
@@ -200,13 +202,34 @@ func (s Scenario) besideFits(f, cause faultLine) error {
 			others = without(s.candidates(f.target), brokersOf(s.Target)...)
 		}
 		if len(others) == 0 {
-			return s.contradiction(f.path+".target", "is %s, but %s holds that process for up to %s; name another, or wait longer with after.delay", f.target, cause.name, form.FormatDuration(cause.length.Hi+faults.Settle))
+			return s.contradiction(f.path+".target", "is %s, but %s holds that process for up to %s; %s", f.target, cause.name, form.FormatDuration(cause.length.Hi+faults.Settle), s.heldAdvice(f, cause))
 		}
 	}
 	if n := s.Target.Size(); s.takesAway(f) && s.takesAway(cause) && faults.Expendable(n) < 2 && cause.target != allFollowers {
-		return s.contradiction(f.path+".after.fault", "is %s, which takes a broker of %d away as this line does, and so many are not away at once; wait longer with after.delay, or say target: %s in one line", cause.name, n, mostBrokers)
+		if several(f.target) {
+			return s.contradiction(f.path+".after.fault", "is %s, which keeps a broker away for up to %s, and a fault on several brokers cannot begin during that time; %s, or remove after.fault so that the two come at different times",
+				cause.name, form.FormatDuration(cause.length.Hi+faults.Settle), waitAdvice(cause))
+		}
+		return s.contradiction(f.path+".after.fault", "is %s, which takes a broker of %d away as this line does, and so many are not away at once; %s, or say target: %s in one line that replaces both", cause.name, n, waitAdvice(cause), mostBrokers)
 	}
 	return nil
+}
+
+// heldAdvice says how f can avoid the process that the fault which it waits for holds.
+func (s Scenario) heldAdvice(f, cause faultLine) string {
+	spec, _ := faults.Find(faults.Kind(f.kind))
+	if len(spec.Roles) == 1 && (!clustered(s.Target) || several(cause.target) || s.takesAway(f) && s.takesAway(cause) && faults.Expendable(s.Target.Size()) < 2) {
+		return waitAdvice(cause) // the kind is for brokers only, and no other broker can be hit
+	}
+	return "name another, or " + waitAdvice(cause)
+}
+
+// waitAdvice says how a line can wait until the fault before it is over.
+func waitAdvice(cause faultLine) string {
+	if cause.length.Hi+faults.Settle <= maxTimeout {
+		return "wait longer with after.delay"
+	}
+	return "shorten " + cause.name + " to " + form.FormatDuration(maxTimeout-faults.Settle) + " and set after.delay to " + form.FormatDuration(maxTimeout) + ", which is the longest delay"
 }
 
 // takesAway tells whether a line takes brokers of a cluster away.

@@ -78,7 +78,15 @@ func (s Scenario) place(seed uint64, all []*occurrence, quiet []Quiet) ([]*occur
 	return stay, nil
 }
 
+// tooShort is the error for a fault that finds no place.
 func (s Scenario) tooShort(o *occurrence) error {
+	// The stretches between windows do not grow with the chaos. Only the first one and the
+	// last one, where a window is left out, can be longer.
+	every := s.file.Number("phases.quiet.every")
+	if need := reach(o.holds()); need > every && len(s.phases.Quiet) > 0 {
+		return s.contradiction("phases.quiet.every", "is %s, but %s needs %s outside the quiet windows with its %s to settle; make phases.quiet.every and phases.chaos longer, shorten the fault, or give its line when: last",
+			form.FormatDuration(every), s.describe(o), form.FormatDuration(need), form.FormatDuration(faults.Settle))
+	}
 	return s.contradiction("phases.chaos", "of %s is too short: %s needs %s with its %s to settle and finds no place outside the quiet windows; make chaos longer, or ask for fewer or shorter faults",
 		form.FormatDuration(s.phases.Chaos), s.describe(o), form.FormatDuration(reach(o.holds())), form.FormatDuration(faults.Settle))
 }

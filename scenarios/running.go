@@ -44,6 +44,9 @@ func onRunning(t Target, f faults.Fault) string {
 	if len(t.Running) == 0 {
 		return ""
 	}
+	if t.Address != "" {
+		return "but the broker at target.address gets no faults"
+	}
 	role, _ := faults.TargetRole(f.Target)
 	peer, _ := faults.TargetRole(f.Peer)
 	form, _ := faults.FindShape(f.Shape)
@@ -68,12 +71,25 @@ func onRunning(t Target, f faults.Fault) string {
 	return "which takes " + strings.Join(missing, " and ") + ": a program with its arguments"
 }
 
-// runningFits refuses a line that every seed would have.
+// runningFits refuses a line that a running cluster cannot be given. A line with a chance
+// that only lacks commands is left out of the plans instead, and Notes says so.
 func (s Scenario) runningFits(f faultLine) error {
-	if why := s.runningAllows(f); why != "" && !s.leftToChance(f) {
-		return s.contradiction(f.path+".kind", "is %s, %s", f.kind, why)
+	why := s.runningAllows(f)
+	if why == "" || f.chance == 0 || s.leftToChance(f) && s.withEveryCommand().runningAllows(f) == "" {
+		return nil
 	}
-	return nil
+	return s.contradiction(f.path+".kind", "is %s, %s", f.kind, why)
+}
+
+// withEveryCommand returns the scenario as if each running broker had all its commands.
+func (s Scenario) withEveryCommand() Scenario {
+	some := []string{"command"}
+	s.Target.Running = slices.Clone(s.Target.Running)
+	for i := range s.Target.Running {
+		n := &s.Target.Running[i]
+		n.Start, n.Kill, n.Stop, n.Pause, n.Resume = some, some, some, some, some
+	}
+	return s
 }
 
 // runningAllows says why a line cannot be on a cluster that runs already, or "".
@@ -98,6 +114,10 @@ func (s Scenario) runningAllows(f faultLine) string {
 func writeRunning(b *strings.Builder, t Target) {
 	for i, n := range t.Running {
 		fmt.Fprintf(b, "          %s runs at %s", BrokerName(i+1), n.Address)
+		if t.Address != "" {
+			b.WriteString(", and gets no faults\n")
+			continue
+		}
 		var spared []string
 		for _, k := range []faults.Kind{faults.Kill, faults.Stop, faults.Pause} {
 			if missing := lacks(t, i+1, k); len(missing) > 0 {
@@ -115,8 +135,12 @@ func writeRunning(b *strings.Builder, t Target) {
 const topicMark = "-pestle-"
 
 // Apart gives the topic a name that nobody has on a cluster that runs already, neither its
-// owner nor another run of the plan. run is different each time, and short.
+// owner nor another run of the plan. run is different each time, and short. With
+// target.address the topic keeps the name that the scenario gives it.
 func (p Plan) Apart(run string) Plan {
+	if p.Target.Address != "" {
+		return p
+	}
 	name := p.together().Workload.Topic
 	p.Workload.Topic = name[:min(len(name), maxName-len(topicMark)-len(run))] + topicMark + run
 	return p
@@ -124,7 +148,7 @@ func (p Plan) Apart(run string) Plan {
 
 // together takes that back.
 func (p Plan) together() Plan {
-	if len(p.Target.Running) > 0 {
+	if len(p.Target.Running) > 0 && p.Target.Address == "" {
 		p.Workload.Topic, _, _ = strings.Cut(p.Workload.Topic, topicMark)
 	}
 	return p

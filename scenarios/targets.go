@@ -10,6 +10,7 @@ import (
 
 	"pestle/faults"
 	"pestle/scenarios/form"
+	"pestle/systems/target"
 )
 
 // Words of a fault line's target that stand for several brokers at once.
@@ -146,6 +147,10 @@ func (s Scenario) targetWords() []string {
 		words = append(words, clusterWords()...)
 		words = append(words, selectors(s.Target, false)[1:]...)
 	}
+	words = slices.DeleteFunc(words, func(word string) bool {
+		c, selects := selectorNeed(word)
+		return selects && !s.supports(c)
+	})
 	return append(words, s.processes()...)
 }
 
@@ -153,7 +158,7 @@ func (s Scenario) targetWords() []string {
 func (s Scenario) targetsFit(f faultLine, spec faults.Spec) error {
 	path := f.path + ".target"
 	if spec.Cluster && !clustered(s.Target) {
-		return s.contradiction(f.path+".kind", "is %s, which needs other brokers beside the target: set target.nodes", f.kind)
+		return s.contradiction(f.path+".kind", "is %s, which needs other brokers beside the target: %s", f.kind, s.moreBrokers())
 	}
 	if err := s.processFits(path, f.target); err != nil {
 		return err
@@ -177,6 +182,9 @@ func (s Scenario) peerFits(f faultLine, spec faults.Spec) error {
 	if err := s.processFits(path, f.peer); err != nil {
 		return err
 	}
+	if peer, _ := spec.Param("peer"); several(f.peer) && !peer.Optional {
+		return s.contradiction(path, "is %s, but a %s has one peer; name one, such as %s", f.peer, f.kind, s.onePeer(f))
+	}
 	if several(f.peer) {
 		return s.contradiction(path, "is %s; leave it out for every other process", f.peer)
 	}
@@ -196,6 +204,14 @@ func (s Scenario) peerFits(f faultLine, spec faults.Spec) error {
 	return nil
 }
 
+// onePeer returns a word for one peer that is never the target of the line.
+func (s Scenario) onePeer(f faultLine) string {
+	if isBroker(f.target) {
+		return anyProducer
+	}
+	return anyBroker
+}
+
 // apart lists the peers that are never the target itself.
 func apart(peers []string, target string) []string {
 	return slices.DeleteFunc(without(peers), func(peer string) bool { return !faults.Apart(peer, target) })
@@ -204,7 +220,7 @@ func apart(peers []string, target string) []string {
 // processFits tells whether a word stands for processes that run during chaos.
 func (s Scenario) processFits(path, word string) error {
 	if !clustered(s.Target) && slices.Contains(clusterWords(), word) || faults.IsSelector(word) && !clustered(s.Target) {
-		return s.contradiction(path, "is %s, but the target has one broker: set target.nodes", word)
+		return s.contradiction(path, "is %s, but the target has one broker: %s", word, s.moreBrokers())
 	}
 	if len(s.candidates(word)) == 0 {
 		words := s.targetWords()
@@ -231,11 +247,11 @@ func (s Scenario) shapeFits(f faultLine) error {
 		among := s.among(form.Shape, target)
 		switch {
 		case form.Brokers && !clustered(s.Target):
-			return s.contradiction(path, "is %s, but the target has one broker: set target.nodes", f.shape)
+			return s.contradiction(path, "is %s, but the target has one broker: %s", f.shape, s.moreBrokers())
 		case form.Brokers && among == "":
 			return s.contradiction(path, "is %s, which is about brokers; the target is %s", f.shape, f.target)
 		case form.Shape == faults.Ring && among != "" && s.Target.Size() < fewestInRing:
-			return s.contradiction(path, "is %s, but of %d brokers each is beside all others; it needs %d", f.shape, s.Target.Size(), fewestInRing)
+			return s.contradiction(path, "is %s, but of %d brokers each is beside all others; it needs %d%s", f.shape, s.Target.Size(), fewestInRing, s.beyondKind(fewestInRing))
 		}
 	}
 	return nil
@@ -243,3 +259,11 @@ func (s Scenario) shapeFits(f faultLine) error {
 
 // fewestInRing is how many have to stand in a circle for some to be apart.
 const fewestInRing = 4
+
+// beyondKind returns a clause if the system cannot have so many brokers, else "".
+func (s Scenario) beyondKind(brokers int) string {
+	if kind, err := target.Find(s.Target.Kind); err == nil && slices.Max(kind.Nodes) < brokers {
+		return fmt.Sprintf(", and %s can have %d; use another shape", kind.Name, slices.Max(kind.Nodes))
+	}
+	return ""
+}

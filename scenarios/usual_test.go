@@ -41,7 +41,7 @@ func TestUsualWorlds(t *testing.T) {
 		"":                              {WorldProcess, WorldSim, WorldDocker},
 		"target: {kind: nsq}\n":         {WorldProcess, WorldDocker},
 		stuck:                           {WorldSim, WorldProcess, WorldDocker},
-		"target: {kind: nsq}\n" + stuck: {WorldProcess, WorldDocker},
+		"target: {kind: nsq}\n" + stuck: {WorldProcess},
 		"worlds: [docker]\n":            {WorldDocker},
 	} {
 		if s, err := Parse("s.yaml", []byte("name: s\n"+lines), nil); err != nil || !slices.Equal(s.Worlds, want) {

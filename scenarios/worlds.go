@@ -19,10 +19,14 @@ const (
 
 func worlds() []string { return []string{WorldSim, WorldProcess, WorldDocker} }
 
-// RunsIn says what of the plan a world cannot carry out, or nil.
+// RunsIn returns an error if the world or the target cannot carry the plan out; see also
+// Supported.
 func (p Plan) RunsIn(world string) error {
 	for _, f := range p.Faults {
 		if err := faultRunsIn(world, p.Target, f.Kind); err != nil {
+			return fmt.Errorf("fault %d of the plan: %w", f.Ref, err)
+		}
+		if err := storageFailsIn(world, p.Target, f.Kind); err != nil {
 			return fmt.Errorf("fault %d of the plan: %w", f.Ref, err)
 		}
 	}
@@ -35,17 +39,41 @@ func (p Plan) RunsIn(world string) error {
 	if err := neighboursRunIn(world, p.Target); err != nil && p.Workload.Neighbours != (target.Neighbours{}) {
 		return fmt.Errorf("neighbours of the plan: %w", err)
 	}
+	return p.Supported()
+}
+
+// RunsIn returns an error that names the line of the scenario which a world cannot carry
+// out, or nil. It does not look at the scenario's own list of worlds.
+func (s Scenario) RunsIn(world string) error {
+	if path, err := s.fits(world); err != nil {
+		return s.contradiction(path, "cannot be: %v", err)
+	}
+	for _, f := range s.faults {
+		if err := storageFailsIn(world, s.Target, faults.Kind(f.kind)); err != nil && f.chance > 0 {
+			return s.contradiction(f.path, "cannot be: %v", err)
+		}
+	}
 	return nil
 }
 
-// worldsFit holds the scenario to every world it names.
+// worldsFit checks the scenario against every world that it names, and that some world
+// can carry it out.
 func (s Scenario) worldsFit() error {
-	for _, world := range s.Worlds {
+	named := s.file.List("worlds", nil)
+	for _, world := range named {
 		if path, err := s.fits(world); err != nil {
 			return s.contradiction(path, "cannot be with this list of worlds: %v", err)
 		}
 	}
-	return nil
+	switch {
+	case len(s.Worlds) > 0:
+		return nil
+	case len(named) > 0:
+		return s.RunsIn(named[0])
+	case len(s.Target.Running) > 0:
+		return s.RunsIn(WorldProcess)
+	}
+	return fmt.Errorf("%v; and no other world can run the scenario: %v", s.RunsIn(WorldProcess), s.RunsIn(WorldDocker))
 }
 
 // fits finds what of the scenario a world cannot carry out, and its key.
@@ -72,19 +100,14 @@ func (s Scenario) fits(world string) (path string, err error) {
 	return "", nil
 }
 
-// withWorlds gives a scenario that names no world all that can carry it out, real
-// processes first, unless they are hurt by what takes root. Containers can do
-// everything.
+// withWorlds keeps the worlds that can carry the scenario out. Without a list of its own a
+// scenario prefers real processes, unless one of its faults needs root there.
 func (s Scenario) withWorlds() Scenario {
 	order := []string{WorldProcess, WorldSim, WorldDocker}
 	if slices.ContainsFunc(s.faults, func(f faultLine) bool { return !faults.BySignal(faults.Kind(f.kind)) }) {
 		order = []string{WorldSim, WorldProcess, WorldDocker}
 	}
-	for _, world := range order {
-		if _, err := s.fits(world); err == nil && !s.gives("worlds") {
-			s.Worlds = append(s.Worlds, world)
-		}
-	}
+	s.Worlds = slices.DeleteFunc(slices.Clone(s.file.List("worlds", order)), func(world string) bool { return s.RunsIn(world) != nil })
 	return s
 }
 
@@ -116,6 +139,17 @@ func faultRunsIn(world string, t Target, kind faults.Kind) error {
 	return nil
 }
 
+// storageFailsIn returns an error if a world cannot make the disk of this target fail. A
+// scenario may list such a world beside others; it is then not offered.
+func storageFailsIn(world string, t Target, kind faults.Kind) error {
+	spec, _ := faults.Find(kind) // it is known: checked before
+	onDisk := kind == faults.PowerLoss || (spec.Class == faults.OfDisk || spec.Class == faults.OfMedia) && !faults.BySignal(kind)
+	if world == WorldDocker && onDisk && !Own(t) {
+		return fmt.Errorf("the world docker injects a %s only into Pestle's own broker, not into %s; the world process can", kind, t.Kind)
+	}
+	return nil
+}
+
 // Own tells whether the target is Pestle's broker.
 func Own(t Target) bool {
 	kind, err := target.Find(t.Kind)
@@ -129,6 +163,9 @@ func targetRunsIn(world string, t Target, network bool) (path string, err error)
 	case !slices.Contains(worlds(), world):
 		return "worlds", fmt.Errorf("there is no world %q", world)
 	case world != WorldProcess && len(t.Running) > 0:
+		if t.Address != "" {
+			return "target.address", fmt.Errorf("the world %s has no way to a broker that runs already", world)
+		}
 		return "target.running", fmt.Errorf("the world %s has no way to brokers that run already", world)
 	case world == WorldSim && !Own(t):
 		return "target.kind", fmt.Errorf("the world sim runs Pestle's own broker, not %s", t.Kind)

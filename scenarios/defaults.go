@@ -1,0 +1,54 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"fmt"
+	"strings"
+
+	"pestle/scenarios/form"
+)
+
+// defaultsName is the file name under which Parse reads the default channels and faults.
+// It never appears in a message.
+const defaultsName = "what is usual"
+
+// isDefault reports whether the value at a path comes from the default channels or faults.
+func (s Scenario) isDefault(path string) bool {
+	return strings.HasPrefix(s.file.Where[path], defaultsName+":")
+}
+
+// fromCommandLine reports whether the value at a path was given with --set.
+func (s Scenario) fromCommandLine(path string) bool {
+	return strings.HasPrefix(s.file.Where[path], "--set ")
+}
+
+// written returns the path itself or the nearest mapping around it that the user wrote. The
+// empty path is the whole file.
+func (s Scenario) written(path string) string {
+	for path != "" && (!s.gives(path) || s.isDefault(path)) {
+		path = path[:max(0, strings.LastIndexByte(path, '.'))]
+	}
+	return path
+}
+
+// contradiction returns an error about the key at path. If the user did not write the key,
+// the error is placed in the user's file and says how to override the default.
+func (s Scenario) contradiction(path, format string, args ...any) error {
+	return fmt.Errorf("%s: %s %s%s", s.file.Where[s.written(path)], path, fmt.Sprintf(format, args...), s.overrideAdvice(path))
+}
+
+// overrideAdvice says that the value at a path is a default and how to override it. It
+// returns "" for a value that the user wrote, and for a missing key without a default.
+func (s Scenario) overrideAdvice(path string) string {
+	key, _ := s.file.Keys.At(form.Pattern(path))
+	if s.written(path) == path || !s.isDefault(path) && key.Default == "" {
+		return ""
+	}
+	for _, list := range []string{"workload.channels", "faults"} {
+		if strings.HasPrefix(path, list) && s.isDefault(list) {
+			return fmt.Sprintf(" (this value is a default, because the scenario has no %s; add that key, or use --set %s=VALUE)", list, path)
+		}
+	}
+	return fmt.Sprintf(" (this value is a default; set it in the scenario, or use --set %s=VALUE)", path)
+}

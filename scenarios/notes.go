@@ -1,0 +1,91 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"pestle/faults"
+	"pestle/scenarios/form"
+)
+
+// Notes returns what a user should know before the scenario runs and cannot see in its
+// file: that it uses the default faults, and which of its lines and features will not do
+// what they say. Each note is a text of one or more lines.
+func (s Scenario) Notes() (notes []string) {
+	if s.isDefault("faults") {
+		notes = s.defaultFaultsNote()
+	} else {
+		for _, f := range s.faults {
+			notes = append(notes, s.lineNotes(f)...)
+		}
+	}
+	for _, f := range features() {
+		path := "features." + f.name
+		if why := s.withoutEffect(f); why != "" && !s.switchedOff(path) {
+			notes = append(notes, s.contradiction(path, "has no effect: %s", why).Error())
+		}
+	}
+	return notes
+}
+
+// defaultFaultsNote lists the default faults that the target can be given.
+func (s Scenario) defaultFaultsNote() []string {
+	var lines []string
+	for _, f := range s.faults {
+		if !s.possible(f) {
+			continue
+		}
+		line := fmt.Sprintf("  %s a %s, up to %d times", f.kind, f.target, f.times.Hi)
+		if f.length.Hi > 0 {
+			line += ", for " + form.FormatSpan(f.length, form.FormatDuration)
+		}
+		lines = append(lines, line)
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("scenario %s has no faults key, so it uses the default faults:\n%s\nTo run without faults, write \"faults: []\" in the scenario or use --set 'faults=[]'.",
+		s.Name, strings.Join(lines, "\n"))}
+}
+
+// possible reports whether some seed can have a fault line.
+func (s Scenario) possible(f faultLine) bool {
+	return f.chance > 0 && s.of(s.nodes[0]).runningAllows(f) == ""
+}
+
+// lineNotes says where a fault line does something else than it says.
+func (s Scenario) lineNotes(f faultLine) (notes []string) {
+	note := func(key, format string, args ...any) {
+		notes = append(notes, s.contradiction(f.path+key, format, args...).Error())
+	}
+	if f.chance == 0 {
+		return nil
+	}
+	if why := s.of(s.nodes[0]).runningAllows(f); why != "" {
+		note("", "is left out of every plan: it is a %s, %s", f.kind, why)
+		return notes
+	}
+	for _, need := range f.needs(s.Target) {
+		if r, refused := s.refuses(need.capability); refused {
+			note("."+need.key, "is %s, so the line takes no effect in runs with %s: %s", need.value, r.With, r.Why)
+		}
+	}
+	if f.after != nil && f.after.point != "" && !Own(s.Target) {
+		note(".after.point", "is a place in the code of Pestle's own broker; with %s the %s comes at a drawn time instead", s.Target.Kind, faults.Kind(f.kind))
+	}
+	return notes
+}
+
+// withoutEffect says why a supported feature finds nothing to change in this workload, or "".
+func (s Scenario) withoutEffect(f feature) string {
+	switch {
+	case f.name == operators && s.most.ConsumeAfterChaos:
+		return "with workload.consume: after-chaos there is no channel during chaos"
+	case f.needsInFlight && !slices.ContainsFunc(s.most.Consumers, func(c Consumer) bool { return c.InFlight > 1 }):
+		return "it applies to consumers whose in_flight is above 1, and there are none"
+	}
+	return ""
+}

@@ -1,0 +1,286 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"pestle/faults"
+	"pestle/scenarios/form"
+	"pestle/systems/target"
+)
+
+// This file checks scenarios and plans against the capabilities that package target
+// declares. A scenario is checked for everything that any seed can draw, so that a refusal
+// does not depend on the seed and can name a line. A plan is checked by its contents, which
+// also covers plans that were stored or built by hand.
+
+// ErrUnsupported means that a plan asks for something that its system, its client or its
+// running cluster cannot carry out.
+var ErrUnsupported = errors.New("the system under test cannot carry out this plan")
+
+// variants returns the target once for each cluster size and each choice of a setting.
+// Settings limit a target independently, so not every combination is needed.
+func (s Scenario) variants() (all []Target) {
+	for _, nodes := range s.nodes {
+		for nth := range s.choices() {
+			all = append(all, s.of(nodes).set(func(string) int64 { return nth }).Target)
+		}
+	}
+	return all
+}
+
+// refuses reports whether the target of some seed lacks one of the capabilities.
+func (s Scenario) refuses(needs ...target.Capability) (target.Refusal, bool) {
+	for _, t := range s.variants() {
+		if r, refused := t.Refuses(s.most.Client, needs...); refused {
+			return r, true
+		}
+	}
+	return target.Refusal{}, false
+}
+
+// supports reports whether the target of every seed has the capabilities.
+func (s Scenario) supports(needs ...target.Capability) bool {
+	_, refused := s.refuses(needs...)
+	return !refused
+}
+
+// workloadSupported returns an error for the first client, workload key or feature that
+// the target cannot carry out.
+func (s Scenario) workloadSupported() error {
+	if why := clientRefusal(s.Target, s.most.Client); why != "" {
+		return s.contradiction("workload.client", "is %s, %s", s.most.Client, why)
+	}
+	for _, path := range slices.Sorted(maps.Keys(s.file.Where)) {
+		needs := target.Needs(form.Pattern(path))
+		if len(needs) == 0 || s.switchedOff(path) {
+			continue
+		}
+		if r, refused := s.refuses(needs...); refused {
+			return s.contradiction(path, "cannot be with %s: %s%s", r.With, r.Why, switchOff(path))
+		}
+	}
+	if path := "features." + maintenance; !s.switchedOff(path) && !slices.ContainsFunc(s.variants(), clustered) {
+		return s.contradiction(path, "needs other brokers to take the lead, but the target has one: %s", s.moreBrokers())
+	}
+	return nil
+}
+
+// clientRefusal says why a client cannot be used with the target, or "".
+func clientRefusal(t Target, client string) string {
+	kind, err := target.Find(t.Kind)
+	if err != nil || client == "" || slices.Contains(kind.Clients, client) {
+		return ""
+	}
+	return "which does not speak to " + kind.Name
+}
+
+// switchedOff reports whether a key has the value that asks for nothing, such as 0%.
+func (s Scenario) switchedOff(path string) bool {
+	switch path {
+	case "workload.consume":
+		return !s.most.ConsumeAfterChaos
+	case "workload.defer":
+		path += ".share"
+	}
+	return s.file.Span(path).Hi == 0
+}
+
+// switchOff advises how to do without a feature, also one of a built-in scenario.
+func switchOff(path string) string {
+	if !strings.HasPrefix(path, "features.") {
+		return ""
+	}
+	return "; remove it, or use --set " + path + "=0%"
+}
+
+// moreBrokers advises how to get a cluster, if the target can have one.
+func (s Scenario) moreBrokers() string {
+	kind, _ := target.Find(s.Target.Kind) // the key table has no other kinds
+	switch {
+	case slices.Max(kind.Nodes) == 1:
+		return kind.Name + " cannot have more"
+	case len(s.Target.Running) > 0:
+		return "list the others under target.running"
+	}
+	return "set target.nodes"
+}
+
+// faultNeed is a capability that one key of a fault asks for.
+type faultNeed struct {
+	key, value string
+	capability target.Capability
+}
+
+// faultNeeds lists what a fault needs of the target. The worlds carry out all other faults
+// from the outside, in the same way for every system.
+func faultNeeds(t Target, f faults.Fault) (needs []faultNeed) {
+	switch f.Kind {
+	case faults.Wipe:
+		needs = append(needs, faultNeed{"kind", string(f.Kind), target.Wipe})
+	case faults.Replace:
+		needs = append(needs, faultNeed{"kind", string(f.Kind), target.Replace})
+	}
+	for _, end := range [][2]string{{"target", f.Target}, {"peer", f.Peer}} {
+		if c, selects := selectorNeed(end[1]); selects {
+			needs = append(needs, faultNeed{end[0], end[1], c})
+		}
+	}
+	spec, _ := faults.Find(f.Kind)
+	shape, _ := faults.FindShape(f.Shape)
+	switch {
+	case spec.Among == faults.Broker:
+		needs = append(needs, faultNeed{"kind", string(f.Kind), target.PeerLinks})
+	case !isBroker(f.Target):
+	case isBroker(f.Peer):
+		needs = append(needs, faultNeed{"peer", f.Peer, target.PeerLinks})
+	case shape.Brokers, f.Shape != "" && clustered(t) && len(t.Running) == 0:
+		needs = append(needs, faultNeed{"shape", string(f.Shape), target.PeerLinks})
+	}
+	return needs
+}
+
+// selectorNeed returns what it takes to resolve a target word of a fault line or a plan.
+func selectorNeed(word string) (c target.Capability, selects bool) {
+	if !faults.IsSelector(word) && word != anyFollower && word != allFollowers && word != anyMetadata {
+		return "", false
+	}
+	if strings.HasPrefix(word, "metadata-") {
+		return target.MetadataLeader, true
+	}
+	return target.Leader, true
+}
+
+// isBroker reports whether a target word of a fault line or a plan stands for brokers.
+func isBroker(word string) bool {
+	role, _ := faults.TargetRole(word)
+	return role == faults.Broker || word == anyBroker || slices.Contains(clusterWords(), word)
+}
+
+// needs lists what the faults of a line need of a target.
+func (f faultLine) needs(t Target) []faultNeed {
+	return faultNeeds(t, faults.Fault{Kind: faults.Kind(f.kind), Target: f.target, Peer: f.peer, Shape: faults.Shape(f.shape)})
+}
+
+// lineSupported returns an error if the target cannot carry out a fault line, whatever
+// the line's chance above 0%.
+func (s Scenario) lineSupported(f faultLine) error {
+	if f.chance == 0 {
+		return nil
+	}
+	for _, need := range f.needs(s.Target) {
+		if r, refused := s.refuses(need.capability); refused && !s.tolerates(f, need, r) {
+			return s.contradiction(f.path+"."+need.key, "is %s, which cannot be with %s: %s", need.value, r.With, r.Why)
+		}
+	}
+	return nil
+}
+
+// tolerates reports whether a line stays although a setting keeps it from taking effect.
+// That is so where the scenario draws the setting and other choices support the line, and
+// where --set pins the setting of a scenario file: the plan is then one that the file could
+// have drawn itself. Notes warns of such lines.
+func (s Scenario) tolerates(f faultLine, need faultNeed, r target.Refusal) bool {
+	if !bySetting(r) {
+		return false
+	}
+	return s.fromCommandLine(r.Key) && !s.fromCommandLine(f.path) || slices.ContainsFunc(s.variants(), func(t Target) bool {
+		_, refused := t.Refuses(s.most.Client, need.capability)
+		return !refused
+	})
+}
+
+func bySetting(r target.Refusal) bool { return strings.HasPrefix(r.Key, "target.settings.") }
+
+// Supported returns an error that wraps ErrUnsupported if the plan asks for something that
+// its target cannot carry out. Expand and RunsIn call it. Validate does not, so that a stored
+// run of an earlier release can still be read and checked.
+func (p Plan) Supported() error {
+	if why := p.unsupported(); why != "" {
+		return fmt.Errorf("%w: %s", ErrUnsupported, why)
+	}
+	return nil
+}
+
+func (p Plan) unsupported() string {
+	t, client := p.Target, p.Workload.Client
+	if why := clientRefusal(t, client); why != "" {
+		return fmt.Sprintf("the client is %s, %s", client, why)
+	}
+	for _, need := range p.workloadNeeds() {
+		if r, refused := t.Refuses(client, need.capability); refused {
+			return fmt.Sprintf("%s cannot be with %s: %s", need.field, r.With, r.Why)
+		}
+	}
+	for _, f := range p.Faults {
+		if why := onRunning(t, f); why != "" {
+			return fmt.Sprintf("fault %d is a %s, %s", f.Ref, f.Kind, why)
+		}
+		for _, need := range faultNeeds(t, f) {
+			// For settings, see Scenario.tolerates.
+			if r, refused := t.Refuses(client, need.capability); refused && !bySetting(r) {
+				return fmt.Sprintf("the %s %s of fault %d cannot be with %s: %s", need.key, need.value, f.Ref, r.With, r.Why)
+			}
+		}
+	}
+	return ""
+}
+
+// planNeed is a capability that a field of a plan asks for.
+type planNeed struct {
+	field      string // as plan.json has it
+	capability target.Capability
+}
+
+// workloadNeeds lists what the plan needs of the target, apart from its faults.
+func (p Plan) workloadNeeds() (needs []planNeed) {
+	of := ""
+	need := func(field string, asked bool, list ...target.Capability) {
+		if !asked {
+			return
+		}
+		for _, c := range list {
+			needs = append(needs, planNeed{field + of, c})
+		}
+	}
+	w := p.Workload
+	need("target.knobs", p.Target.Knobs != nil, target.Tuning)
+	need("target.disk", p.Target.Disk != "", target.Tuning)
+	need("workload.tenants", w.Tenants > 0, target.Tuning)
+	need("workload.neighbours", w.Neighbours != target.Neighbours{}, target.OtherUsers)
+	need("workload.consume_after_chaos", w.ConsumeAfterChaos, target.LateSubscriber)
+	need("workload.late_channels", w.LateChannels, target.LateChannel)
+	for _, d := range w.Deeds {
+		leadership := d.Do == Drain || d.Do == Serve
+		need("the operator's "+d.Do+" in workload.deeds", leadership, target.Maintenance)
+		need("the operator's "+d.Do+" in workload.deeds", !leadership, target.Operate)
+	}
+	for _, x := range w.Producers {
+		of = " of " + x.Name
+		need("defer_permille", x.DeferPermille > 0, target.Defer)
+		need("far_permille", x.FarPermille > 0, target.Defer)
+		need("batch_permille", x.BatchPermille > 0, target.Batch)
+		need("mistake_permille", x.MistakePermille > 0, target.BadPublish)
+		need("aside_permille", x.AsidePermille > 0, target.OtherTopics)
+		need("mute", x.Mute, target.NoHeartbeats)
+	}
+	for _, c := range w.Consumers {
+		of = " of " + c.Name
+		need("the ephemeral channel", strings.HasSuffix(c.Channel, Ephemeral), target.Ephemeral)
+		need("requeue_permille", c.RequeuePermille > 0, target.Requeue)
+		need("requeue_delay", c.RequeuePermille+c.LatePermille > 0 && c.RequeueDelay > 0, target.RequeueDelay)
+		need("forget_permille", c.ForgetPermille > 0, target.Forget)
+		need("touch_permille", c.TouchPermille > 0, target.Touch, target.Forget)
+		need("late_permille", c.LatePermille > 0, target.Touch, target.Requeue)
+		need("ready_every", c.ReadyEvery > 0, target.Credit)
+		need("break_every", c.BreakEvery > 0, target.Credit, target.Unsubscribe)
+		need("hang_up_permille", c.HangUpPermille > 0, target.HangUp)
+		need("deaf_every", c.DeafEvery > 0, target.StallReads)
+	}
+	return needs
+}
