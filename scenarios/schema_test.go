@@ -283,6 +283,8 @@ func TestHandbookExamples(t *testing.T) {
 			continue
 		}
 		commands++
+		line, _, _ = strings.Cut(line, "  #")
+		line = strings.TrimSpace(line)
 		var settings []string
 		for _, part := range strings.Split(line, " --set ")[1:] {
 			settings = append(settings, strings.Trim(part, "'"))
