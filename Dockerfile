@@ -1,39 +1,64 @@
-# Pestle's broker, and every other command, in an image of one file.
+# Pestle's images. Each holds one static program and no shell.
 #
-# Offline, or quicker: build the program first, and make the image of it.
-#   CGO_ENABLED=0 GOOS=linux go build -o bin/pestle-linux-amd64 ./cmd/pestle
+#   target              contents
+#   prebuilt            the broker and every other command, from a program that you built
+#   source              the same, compiled in a container (the default)
+#   prebuilt-workload   adds the Antithesis test template; see docs/antithesis.md
+#   source-workload
+#
+# With Go on this machine (this needs no registry):
+#   CGO_ENABLED=0 GOOS=linux GOARCH=amd64 go build -o bin/pestle-linux-amd64 ./cmd/pestle
 #   docker build --target prebuilt -t pestle:dev .
 #
-# Without Go on this machine: it is built in a container.
+# Without Go:
 #   docker build --target source -t pestle:dev .
 #
-# The prebuilt stage comes first because builders without BuildKit run every
-# stage before the one that is asked for.
+# The prebuilt stages come first because builders without BuildKit run every
+# stage before the requested one. .ci/release writes the prebuilt image without a
+# Docker engine, and .ci/check-release compares it with the one built here.
 
 FROM scratch AS prebuilt
-ARG TARGETARCH=amd64
+# BuildKit sets TARGETARCH from --platform, unless this line gives it a default.
+# Other builders need --build-arg TARGETARCH=arm64 for anything but amd64.
+ARG TARGETARCH
 COPY --chown=65532:65532 compose/image/data/ /data/
-COPY compose/image/opt/ /opt/
-COPY bin/pestle-linux-${TARGETARCH} /pestle
+COPY --chown=65532:65532 compose/image/data/ /tmp/
+COPY bin/pestle-linux-${TARGETARCH:-amd64} /pestle
 USER 65532:65532
 VOLUME /data
 EXPOSE 4150 4151 4160
 ENTRYPOINT ["/pestle"]
 CMD ["broker", "--data-path=/data"]
+
+# Antithesis runs test commands in every container that has the template, so the
+# brokers' image must not have it.
+FROM prebuilt AS prebuilt-workload
+COPY compose/image/opt/ /opt/
+COPY --chown=65532:65532 compose/image/data/ /run/pestle/
+CMD ["antithesis", "setup"]
 
 FROM golang:1.26-alpine AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -o /pestle ./cmd/pestle
+# The build context has no .git: --build-arg COMMIT=$(git rev-parse HEAD) names the commit.
+ARG COMMIT
+RUN CGO_ENABLED=0 go build -trimpath -ldflags "-X pestle/campaign.stampedCommit=$COMMIT" -o /pestle ./cmd/pestle
 
-FROM scratch AS source
+FROM scratch AS compiled
 COPY --chown=65532:65532 compose/image/data/ /data/
-COPY compose/image/opt/ /opt/
+COPY --chown=65532:65532 compose/image/data/ /tmp/
 COPY --from=build /pestle /pestle
 USER 65532:65532
 VOLUME /data
 EXPOSE 4150 4151 4160
 ENTRYPOINT ["/pestle"]
 CMD ["broker", "--data-path=/data"]
+
+FROM compiled AS source-workload
+COPY compose/image/opt/ /opt/
+COPY --chown=65532:65532 compose/image/data/ /run/pestle/
+CMD ["antithesis", "setup"]
+
+FROM compiled AS source

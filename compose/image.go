@@ -12,12 +12,15 @@ import (
 	"strings"
 
 	"github.com/docker/docker/api/types/image"
+
+	"pestle/run/quiet"
 )
 
 // Where things are in a container.
 const (
-	programPath = "/pestle"
-	runPath     = "/run/pestle" // the run directory, as far as the container has it
+	programPath    = "/pestle"
+	runPath        = "/run/pestle"        // the run directory, as far as the container has it
+	stopFaultsPath = "/" + quiet.LinkName // the link to the program that workloads call to stop faults
 )
 
 // importImage makes the run's image: the program, and the places where the run
@@ -89,7 +92,9 @@ func writeImage(w io.Writer, program string) error {
 			return err
 		}
 	}
-	if err := writeLinks(archive); err != nil {
+	if err := archive.WriteHeader(&tar.Header{
+		Name: strings.TrimPrefix(stopFaultsPath, "/"), Typeflag: tar.TypeSymlink, Linkname: programPath, Mode: 0o777,
+	}); err != nil {
 		return err
 	}
 	return archive.Close()

@@ -16,9 +16,9 @@ func antithesisCommand() *cobra.Command {
 		Use:   "antithesis",
 		Short: "Be a command of an Antithesis test template (its composer starts these)",
 		Long: `The commands of the test template in /opt/antithesis/test/v1/pestle of Pestle's
-image, where links of the same names stand for them, and setup, the entry point
-of the workload's container. docs/antithesis.md tells how to use them, there and
-without the platform.
+workload image, where links of the same names run them, and setup, the entry
+point of the workload's container. docs/antithesis.md explains how to use them
+with and without the platform.
 
 Environment, with its defaults:
   PESTLE_NSQD_TCP      127.0.0.1:4150   host:port of each broker, with commas between them
