@@ -17,8 +17,9 @@ var ErrNoEngine = errors.New("no Docker engine answers")
 
 // Engine is a connection to a Docker engine. It is safe for concurrent use.
 type Engine struct {
-	api  *client.Client
-	info system.Info
+	api         *client.Client
+	info        system.Info
+	contextName string // of the Docker context that named the engine
 }
 
 // Facts are what an engine says of itself, for people.
@@ -32,23 +33,34 @@ type Facts struct {
 	StorageDriver string `json:"storage_driver"`
 	Processors    int    `json:"processors"`
 	Memory        int64  `json:"memory"` // bytes
+	Host          string `json:"host"`
+	Context       string `json:"context"` // the Docker context that named the host
+	Rootless      bool   `json:"rootless"`
 }
 
-// Connect finds the engine as Docker's own command line does, by DOCKER_HOST
-// and its companions, and agrees on a version with it. The error is ErrNoEngine
-// when none answers.
+// Connect finds the engine as the docker command does, by DOCKER_HOST or the
+// current Docker context, and negotiates an API version with it. The error is
+// ErrNoEngine when none answers.
 func Connect(ctx context.Context) (*Engine, error) {
 	ctx, cancel := context.WithTimeout(ctx, callWithin)
 	defer cancel()
-	api, err := client.NewClientWithOpts(client.FromEnv, client.WithAPIVersionNegotiation())
+	contextName, options, err := endpoint()
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrNoEngine, err)
+	}
+	api, err := client.NewClientWithOpts(append(options, client.WithAPIVersionNegotiation())...)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoEngine, err)
 	}
 	info, err := api.Info(ctx) // negotiates as a side effect
 	if err != nil {
-		return nil, errors.Join(noEngine(api.DaemonHost(), err), api.Close())
+		at := api.DaemonHost()
+		if contextName != defaultContext {
+			at += fmt.Sprintf(" (Docker context %q)", contextName)
+		}
+		return nil, errors.Join(noEngine(at, err), api.Close())
 	}
-	e := &Engine{api: api, info: info}
+	e := &Engine{api: api, info: info, contextName: contextName}
 	if info.OSType != "linux" {
 		return nil, errors.Join(fmt.Errorf("the Docker engine at %s runs %s containers; switch it to Linux containers", api.DaemonHost(), info.OSType), api.Close())
 	}
@@ -60,7 +72,7 @@ func noEngine(at string, err error) error {
 	if errors.Is(err, fs.ErrPermission) || strings.Contains(err.Error(), "permission denied") { // the client does not always wrap it
 		return fmt.Errorf("%w to this user at %s, who has no permission for it; run this as root or as a user of the group that owns it, often docker, or point DOCKER_HOST to another: %w", ErrNoEngine, at, err)
 	}
-	return fmt.Errorf("%w at %s: %w; start one (dockerd, or Docker Desktop), or point DOCKER_HOST to it", ErrNoEngine, at, err)
+	return fmt.Errorf("%w at %s: %w; start one (dockerd, which may be rootless), or point DOCKER_HOST to it", ErrNoEngine, at, err)
 }
 
 // Close ends the connection.
@@ -73,6 +85,7 @@ func (e *Engine) Facts() Facts {
 		System: e.info.OperatingSystem, Kernel: e.info.KernelVersion, Architecture: architecture(e.info.Architecture),
 		Cgroup: e.info.CgroupVersion, StorageDriver: e.info.Driver,
 		Processors: e.info.NCPU, Memory: e.info.MemTotal,
+		Host: e.api.DaemonHost(), Context: e.contextName, Rootless: e.hasSecurityOption("rootless"),
 	}
 }
 

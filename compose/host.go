@@ -168,14 +168,17 @@ func whole(ctx context.Context) (context.Context, context.CancelFunc) {
 func (h *Host) makeProject(ctx context.Context) error {
 	ctx, cancel := whole(ctx)
 	defer cancel()
+	user, err := h.engine.processUser(os.Geteuid(), os.Getegid())
+	if err != nil {
+		return err
+	}
 	run := runID(h.layout.Dir)
 	h.project = project{
 		engine: h.engine, run: run, dir: h.layout.Dir,
-		labels: h.owner.labels(run), user: userOf(os.Geteuid(), os.Getegid()),
+		labels: h.owner.labels(run), user: user,
 	}
 	p := &h.project
 	p.network = p.name("net")
-	var err error
 	if h.evidence, err = h.engine.watch(h.ctx, run, filepath.Join(h.layout.Dir, eventsName)); err != nil {
 		return err
 	}
@@ -254,7 +257,7 @@ func (h *Host) makePods(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		mounts, err := h.installedMounts()
+		mounts, err := h.installedMounts(command)
 		if err != nil {
 			return err
 		}
@@ -446,14 +449,6 @@ func runID(dir string) string {
 	}
 	sum := sha256.Sum256([]byte(dir))
 	return fmt.Sprintf("%s-%x", base, sum[:3])
-}
-
-// userOf tells who the processes run as.
-func userOf(uid, gid int) string {
-	if uid <= 0 {
-		return fmt.Sprintf("%d:%d", ordinaryUser, ordinaryUser)
-	}
-	return fmt.Sprintf("%d:%d", uid, gid)
 }
 
 // ownDirs gives the parts of the run directory that processes write to to the

@@ -31,8 +31,8 @@ var installedDirs = []string{"/bin", "/etc", "/lib", "/lib32", "/lib64", "/opt",
 // ofThisMachine is what the environment of a broker has of the harness's.
 var ofThisMachine = []string{"PATH", "JAVA_HOME", "LANG"}
 
-// installedMounts are what the containers of an installed system see.
-func (h *Host) installedMounts() ([]mount.Mount, error) {
+// installedMounts returns what the container of an installed system's command sees.
+func (h *Host) installedMounts(command systems.Command) ([]mount.Mount, error) {
 	releases, err := systems.Releases()
 	if err != nil {
 		return nil, err
@@ -41,7 +41,9 @@ func (h *Host) installedMounts() ([]mount.Mount, error) {
 		{Type: mount.TypeBind, Source: h.layout.Dir, Target: h.layout.Dir},
 		{Type: mount.TypeTmpfs, Target: "/tmp"},
 	}
-	for _, dir := range append([]string{releases}, installedDirs...) {
+	dirs := append([]string{releases}, installedDirs...)
+	dirs = append(dirs, programDirs(command.Args, append([]string{h.layout.Dir}, dirs...))...)
+	for _, dir := range dirs {
 		if _, err := os.Stat(dir); err == nil {
 			list = append(list, mount.Mount{Type: mount.TypeBind, Source: dir, Target: dir, ReadOnly: true})
 		}

@@ -124,15 +124,6 @@ func TestAnExitIsReadFromItsCode(t *testing.T) {
 	}
 }
 
-func TestProcessesRunAsNobodyOrAsTheHarness(t *testing.T) {
-	if got := userOf(0, 0); got != "65532:65532" {
-		t.Errorf("root's processes run as %s", got)
-	}
-	if got := userOf(1000, 100); got != "1000:100" {
-		t.Errorf("a user's processes run as %s", got)
-	}
-}
-
 func TestWordsOfARun(t *testing.T) {
 	r := Run{ID: "x-1", Containers: []string{"a", "b"}, Networks: []string{"n"}}
 	if got := r.Words(); got != "x-1: 2 containers, 1 network" {

@@ -18,6 +18,7 @@ import (
 
 	"pestle/faults/agent"
 	"pestle/faults/clock/vdso"
+	"pestle/history/stream"
 	"pestle/scenarios"
 	"pestle/systems"
 )
@@ -119,6 +120,7 @@ func (p *project) startAgent(ctx context.Context, pod *pod) error {
 		io.Reader
 		io.Writer
 	}{out, pod.stream.Conn}, func(a agent.Answer) { fmt.Fprintf(pod.log, "%s: %s\n", a.Op, a.Err) })
+	started := stream.Now()
 	if err := p.engine.start(ctx, made.ID); err != nil {
 		return fmt.Errorf("start its container: %w", err)
 	}
@@ -129,8 +131,21 @@ func (p *project) startAgent(ctx context.Context, pod *pod) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, callWithin)
 	defer cancel()
-	pod.report, err = pod.agent.Report(ctx)
-	return err
+	if pod.report, err = pod.agent.Report(ctx); err != nil {
+		return err
+	}
+	return sameClock(started, pod.report.At, stream.Now())
+}
+
+// sameClock checks that a time read in a container lies between two times read
+// here. Histories are merged by the monotonic clock, so a run on an engine with
+// another kernel would be judged in the wrong order.
+func sameClock(before, inContainer, after int64) error {
+	if before <= inContainer && inContainer <= after {
+		return nil
+	}
+	return errors.New("the containers do not share this machine's monotonic clock: the Docker engine runs in a virtual machine (as Docker Desktop does) or on another machine; " +
+		"choose an engine on this machine with `docker context use` or DOCKER_HOST, or use --world process")
 }
 
 // hardened adds what all containers of the run have: no privilege that is not

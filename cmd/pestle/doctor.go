@@ -16,9 +16,14 @@ func doctorCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Tell what of the Docker world works on this machine",
-		Long: `Doctor connects to the Docker engine as docker does (DOCKER_HOST), starts one
-container and asks the kernel what it can do. A run with a fault that cannot be
-carried out here leaves it out, and is inconclusive for that reason.
+		Long: `Doctor connects to the Docker engine as docker does (DOCKER_HOST, or else the
+current Docker context), starts one container and asks the kernel what it can do.
+A run with a fault that cannot be injected here leaves it out, and is
+inconclusive for that reason.
+
+The Docker world needs Linux and an engine on the same kernel, which may be
+rootless. Doctor reports an engine that cannot work: one in a virtual machine
+(Docker Desktop), on another machine, or with userns-remap.
 
 Exit codes: 0 scenarios can be run with --world docker, whether or not some
 faults are left out; 3 they cannot; 64 wrong usage.`,
@@ -65,6 +70,7 @@ func printDiagnosisJSON(out io.Writer, d compose.Diagnosis, failed error) error 
 func printDiagnosis(out io.Writer, d compose.Diagnosis, failed error) {
 	if e := d.Engine; e.Version != "" {
 		fmt.Fprintf(out, "engine   Docker %s, API %s, on %s\n", e.Version, e.API, e.System)
+		fmt.Fprintf(out, "         at %s, context %s, rootless: %s\n", e.Host, e.Context, yesNo(e.Rootless))
 		fmt.Fprintf(out, "         kernel %s %s, cgroup version %s, storage %s\n", e.Kernel, e.Architecture, e.Cgroup, e.StorageDriver)
 		fmt.Fprintf(out, "         %d processors, %.1f GiB of memory\n", e.Processors, float64(e.Memory)/(1<<30))
 	}

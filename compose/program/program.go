@@ -3,10 +3,10 @@
 // image, and with the tag chaos, for its broker has to take disk and clock
 // faults.
 //
-// The running program is taken when it is all that. Otherwise one is built from
-// the module's source, when that is at hand; the Go tool sees to it that this
-// takes a moment only when nothing has changed. It never downloads anything by
-// itself.
+// The running program is used if it is all that. Otherwise the pestle-chaos of a
+// release is used if it is installed with the running program. Otherwise one is
+// built from the module's source, if that is at hand; the Go build cache makes
+// this quick when nothing has changed.
 //
 //	path, err := program.Find(ctx, program.Wanted{Arch: "amd64", Progress: print})
 package program
@@ -49,12 +49,15 @@ func Find(ctx context.Context, w Wanted) (string, error) {
 	if unfit == nil {
 		return own, nil
 	}
+	if path, err := companion(ctx, own, w.Arch); !errors.Is(err, errNoCompanion) {
+		return path, err
+	}
 	source, err := Source()
 	if err == nil {
 		return build(ctx, source, w)
 	}
-	return "", fmt.Errorf("the containers need a program that this one is not (%w), and it cannot be built here: %w; build it in the source tree with `%s` and run that",
-		unfit, err, strings.Join(append([]string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + w.Arch, "go"}, arguments("pestle", tags())...), " "))
+	return "", fmt.Errorf("the containers need a program that this one is not (%w), and it cannot be built here: %w; put the %s of a release archive beside this program, or build it in the source tree with `%s` and run that",
+		unfit, err, companionName, strings.Join(append([]string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + w.Arch, "go"}, arguments("pestle", tags())...), " "))
 }
 
 // Unfit says why the file at path cannot be the program of containers on a

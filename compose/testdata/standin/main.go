@@ -13,6 +13,7 @@ import (
 
 	"pestle/compose/hog"
 	"pestle/faults/agent"
+	"pestle/history/stream"
 )
 
 func main() {
@@ -30,7 +31,7 @@ func main() {
 
 // obey answers every request as an agent that can do everything.
 func obey() {
-	report := agent.Answer{Op: agent.Report}
+	report := agent.Answer{Op: agent.Report, At: stream.Now()}
 	for _, name := range []string{agent.NFT, agent.Rejects, agent.Destroy, agent.NFQueue, agent.RawSock} {
 		report.Abilities = append(report.Abilities, agent.Ability{Name: name, OK: true})
 	}
