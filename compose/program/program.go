@@ -49,12 +49,16 @@ func Find(ctx context.Context, w Wanted) (string, error) {
 	if unfit == nil {
 		return own, nil
 	}
-	if path, err := companion(ctx, own, w.Arch); !errors.Is(err, errNoCompanion) {
-		return path, err
+	path, unusable := companion(ctx, own, w.Arch)
+	if unusable == nil {
+		return path, nil
 	}
 	source, err := Source()
 	if err == nil {
 		return build(ctx, source, w)
+	}
+	if !errors.Is(unusable, errNoCompanion) {
+		return "", fmt.Errorf("find the containers' program: %w", unusable)
 	}
 	return "", fmt.Errorf("the containers need a program that this one is not (%w), and it cannot be built here: %w; put the %s of a release archive beside this program, or build it in the source tree with `%s` and run that",
 		unfit, err, companionName, strings.Join(append([]string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + w.Arch, "go"}, arguments("pestle", tags())...), " "))
