@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"pestle/internal/direct"
 )
 
 const (
@@ -18,7 +20,7 @@ const (
 	maxAnswer   = 16 << 20               // bytes of an answer
 )
 
-var web = &http.Client{Timeout: callWithin}
+var web = direct.Client(callWithin)
 
 // errRefused means that a broker answered, with an error.
 var errRefused = errors.New("refused")

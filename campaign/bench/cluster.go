@@ -14,6 +14,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"pestle/internal/direct"
 )
 
 const (
@@ -186,7 +188,7 @@ func call(ctx context.Context, method, address, path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	answer, err := http.DefaultClient.Do(request)
+	answer, err := direct.Client(0).Do(request)
 	if err != nil {
 		return nil, err
 	}

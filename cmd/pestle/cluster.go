@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pestle/internal/direct"
 	"pestle/reports/page"
 )
 
@@ -182,7 +183,7 @@ func (n *clusterNode) call(ctx context.Context, method, path string) ([]byte, er
 	if err != nil {
 		return nil, fmt.Errorf("--http %q: %w", n.http, err)
 	}
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := direct.Client(0).Do(req)
 	if err != nil {
 		return nil, harness(fmt.Errorf("the node cannot be reached; name another one with --http: %w", err))
 	}

@@ -14,6 +14,7 @@ import (
 
 	"pestle/broker/core"
 	"pestle/broker/server/datadir"
+	"pestle/internal/direct"
 )
 
 // salvageBatch is how many bytes of messages, about, are published at once.
@@ -123,7 +124,7 @@ func salvageTopic(s *datadir.Salvage, t core.SalvagedTopic, to string, out io.Wr
 }
 
 func salvagePost(to, path string, query url.Values, body []byte) error {
-	resp, err := http.Post("http://"+to+path+"?"+query.Encode(), "application/octet-stream", bytes.NewReader(body))
+	resp, err := direct.Client(0).Post("http://"+to+path+"?"+query.Encode(), "application/octet-stream", bytes.NewReader(body))
 	if err != nil {
 		return err
 	}

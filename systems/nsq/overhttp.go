@@ -16,6 +16,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"pestle/internal/direct"
 	"pestle/systems/adapter"
 	"pestle/systems/target"
 	"pestle/workload"
@@ -86,8 +87,8 @@ func (p *publisher) pipe(ctx context.Context, address, topic string) {
 	_ = call(ctx, address, "/pub", url.Values{"topic": {topic}}, body) // the publish beside it tells how the broker is
 }
 
-// httpOf returns where the broker with an address of NSQ's protocol has its HTTP: at the
-// port behind it.
+// httpOf returns the HTTP address of a broker, given its TCP address. Every host provides
+// HTTP at the next port; for target.running that is a port of the harness's proxy.
 func httpOf(address string) (string, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -123,7 +124,7 @@ func call(ctx context.Context, address, path string, query url.Values, body io.R
 	if err != nil {
 		return err
 	}
-	answer, err := http.DefaultClient.Do(request)
+	answer, err := direct.Client(0).Do(request)
 	if dial, ok := errors.AsType[*net.OpError](err); ok && dial.Op == "dial" {
 		return adapter.Refused(err)
 	}

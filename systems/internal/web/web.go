@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"time"
 
+	"pestle/internal/direct"
 	"pestle/systems"
 )
 
@@ -21,7 +22,7 @@ import (
 const callWithin = time.Second
 
 // client makes the calls.
-var client = &http.Client{Timeout: callWithin}
+var client = direct.Client(callWithin)
 
 // StatusError is an answer that is no success.
 type StatusError struct {

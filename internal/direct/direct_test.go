@@ -1,0 +1,59 @@
+package direct
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// All HTTP calls of this module go to brokers or to its own agents; downloads are left to
+// go, apt, conda and Maven. So no code may use the default transport, which follows HTTP_PROXY.
+func TestNobodyUsesTheDefaultTransport(t *testing.T) {
+	inHTTP := func(e ast.Expr, names ...string) bool {
+		selector, ok := e.(*ast.SelectorExpr)
+		if !ok {
+			return false
+		}
+		pkg, ok := selector.X.(*ast.Ident)
+		return ok && pkg.Name == "http" && slices.Contains(names, selector.Sel.Name)
+	}
+	setsTransport := func(e ast.Expr) bool {
+		field, ok := e.(*ast.KeyValueExpr)
+		return ok && field.Key.(*ast.Ident).Name == "Transport"
+	}
+	files := token.NewFileSet()
+	err := filepath.WalkDir(filepath.Join("..", ".."), func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() && entry.Name() != ".." && (entry.Name() == "testdata" || strings.HasPrefix(entry.Name(), ".")) {
+			return fs.SkipDir
+		}
+		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+			return err
+		}
+		file, err := parser.ParseFile(files, path, nil, parser.SkipObjectResolution)
+		if err != nil {
+			return err
+		}
+		ast.Inspect(file, func(n ast.Node) bool {
+			usesDefault := false
+			switch n := n.(type) {
+			case *ast.SelectorExpr:
+				usesDefault = inHTTP(n, "DefaultClient", "DefaultTransport", "Get", "Head", "Post", "PostForm", "ProxyFromEnvironment")
+			case *ast.CompositeLit:
+				usesDefault = inHTTP(n.Type, "Client") && !slices.ContainsFunc(n.Elts, setsTransport)
+			}
+			if usesDefault {
+				t.Errorf("%s: this call would go through HTTP_PROXY; use direct.Client", files.Position(n.Pos()))
+			}
+			return true
+		})
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
