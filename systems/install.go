@@ -34,6 +34,9 @@ func Install(ctx context.Context, name string, i Installer, version string, prog
 			return "", fmt.Errorf("look for the newest release of %s: %w", name, err)
 		}
 	}
+	if err := CheckVersion(i, version); err != nil {
+		return "", fmt.Errorf("install %s: %w", name, err)
+	}
 	releases, err := releasesOf(name)
 	if err != nil {
 		return "", err

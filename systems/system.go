@@ -74,6 +74,14 @@ type Operated interface {
 	Operate(ctx context.Context, n Node, verb, topic, channel string) error
 }
 
+// GracefulStopper is a System whose nodes exit with an unusual code after a graceful stop.
+// Without it, SIGTERM must lead to exit code 0 or 143, or end the process as a signal.
+type GracefulStopper interface {
+	// GracefulExitCodes lists the additional codes, for the release that the run uses. They
+	// count only for a process that was sent SIGTERM, and whose log shows no crash.
+	GracefulExitCodes() []int
+}
+
 // Alone is for systems that need nothing but their nodes.
 type Alone struct{}
 

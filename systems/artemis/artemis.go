@@ -12,8 +12,10 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/Azure/go-amqp"
@@ -95,8 +97,23 @@ func (s System) Prepare(ctx context.Context, at systems.Site) error {
 		if out, err := exec.CommandContext(ctx, program, append(args, s.Flags...)...).CombinedOutput(); err != nil {
 			return fmt.Errorf("configure %s: %w: %s", n.Name, err, out)
 		}
+		if err := liftDiskLimit(filepath.Join(instanceOf(n, at), "etc/broker.xml")); err != nil {
+			return fmt.Errorf("configure %s: %w", n.Name, err)
+		}
 	}
 	return nil
+}
+
+var maxDiskUsage = regexp.MustCompile(`<max-disk-usage>[^<]*</max-disk-usage>`)
+
+// liftDiskLimit lets a broker use all of its disk. By default it blocks producers once the
+// disk is 90 % full, which would make the verdict depend on the host's other files.
+func liftDiskLimit(config string) error {
+	text, err := os.ReadFile(config)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(config, maxDiskUsage.ReplaceAll(text, []byte("<max-disk-usage>100</max-disk-usage>")), 0o644)
 }
 
 // Command implements systems.System. The script becomes the broker.

@@ -76,10 +76,30 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, er
 		p.line.Lost(life, err)
 		return nil, err
 	}
-	if _, accepted := state.(*amqp.StateAccepted); !accepted {
-		return nil, adapter.Refused(fmt.Errorf("it is %T", state))
+	if err := outcome(state); err != nil {
+		return nil, err
 	}
 	return []string{name}, nil
+}
+
+// outcome interprets how the broker settled a send. Artemis also rejects a message after an
+// exception in its journal, when the message may be stored, so only rejections that come
+// before the routing count as refusals.
+func outcome(state amqp.DeliveryState) error {
+	switch state := state.(type) {
+	case *amqp.StateAccepted:
+		return nil
+	case *amqp.StateRejected:
+		if state.Error == nil {
+			break
+		}
+		err := fmt.Errorf("rejected: %s: %s", state.Error.Condition, state.Error.Description)
+		if c := state.Error.Condition; c == amqp.ErrCondUnauthorizedAccess || c == amqp.ErrCondNotFound || c == amqp.ErrCondResourceLimitExceeded {
+			return adapter.Refused(err)
+		}
+		return err
+	}
+	return fmt.Errorf("not accepted: %T", state)
 }
 
 // read takes deliveries as they are pushed, no more than InFlight at a time.

@@ -3,6 +3,7 @@ package nats
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,12 +22,18 @@ const (
 
 	// again is the pause before a consumer asks again after an error.
 	again = 100 * time.Millisecond
-
-	// storeFailed is the code of a server that tried to store a message, and noRoom that
-	// of one whose disk or memory is used up. Part of a cluster may have it: up to 2.11 a
-	// leader finds out about its room when the others have been told to store.
-	storeFailed, noRoom jetstream.ErrorCode = 10077, 10023
 )
+
+// notStored lists the API errors after which no server has the message: a leader sends them
+// before it proposes the message, and they depend only on the message and the stream's
+// configuration. Others, such as 10002, 10023, 10063 and 10077, can come from a leader that
+// fails to apply an entry which its followers have stored.
+var notStored = []jetstream.ErrorCode{
+	10054, // the message exceeds the maximum size
+	10060, // the expected stream does not match
+	10097, // the header exceeds the maximum size
+	10109, // the stream is sealed
+}
 
 func open(config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
 	if config.Channel != "" {
@@ -90,13 +97,14 @@ func publish(ctx context.Context, js jetstream.JetStream, e workload.Effect) ([]
 	return []string{positionOf(ack.Sequence)}, nil
 }
 
-// outcome marks the errors after which nothing is stored.
+// outcome marks the errors after which the message is surely not stored. After any other
+// error the outcome is unknown.
 func outcome(err error) error {
 	answer, answered := errors.AsType[*jetstream.APIError](err)
 	switch {
 	case errors.Is(err, jetstream.ErrNoStreamResponse), // nobody was there to take it
 		errors.Is(err, nats.ErrReconnectBufExceeded), // there was no connection
-		answered && answer.ErrorCode != storeFailed && answer.ErrorCode != noRoom:
+		answered && slices.Contains(notStored, answer.ErrorCode):
 		return adapter.Refused(err)
 	}
 	return err

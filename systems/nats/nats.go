@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -35,7 +34,10 @@ type System struct {
 // Log is NATS with streams that keep what was acknowledged.
 type Log struct{ System }
 
-var _ systems.Keeper = Log{}
+var (
+	_ systems.Keeper          = Log{}
+	_ systems.GracefulStopper = System{}
+)
 
 // New returns NATS as a target says.
 func New(t target.Target) systems.System {
@@ -55,9 +57,6 @@ func (s System) Promises() systems.Promises {
 		checker.AttemptsTruthful: "NATS also counts what it has sent to a request that had ended meanwhile",
 		checker.FlowControl:      "NATS counts what is in flight to a consumer by its requests, not by its connections",
 	}
-	if strings.HasPrefix(s.Target.Version, "2.10.") || cannotSync.MatchString(s.Target.Version) {
-		not[checker.ComesBack] = "NATS before 2.11 ends with an error when it is asked to stop"
-	}
 	if s.Size() > 1 { // a new leader does not say that the one before had sent a message
 		return systems.Promises{Order: checker.OrderUndisturbed, Not: not}
 	}
@@ -65,12 +64,12 @@ func (s System) Promises() systems.Promises {
 }
 
 // Prepare implements systems.System: a server reads its configuration from a file.
-func (s System) Prepare(_ context.Context, at systems.Site) error {
+func (s System) Prepare(ctx context.Context, at systems.Site) error {
 	var routes []string
 	sync := ""
 	if s.Settings["sync_interval"] == "always" {
-		if cannotSync.MatchString(s.Target.Version) {
-			return fmt.Errorf("NATS %s cannot sync each write, which came with 2.10: set target.settings.sync_interval=2m", s.Target.Version)
+		if version := s.resolvedVersion(ctx); systems.Before(version, "2.10") {
+			return fmt.Errorf("NATS %s cannot sync each write, which came with 2.10: set target.settings.sync_interval=2m", version)
 		}
 		sync = ", sync_interval: always"
 	}
@@ -91,8 +90,30 @@ func (s System) Prepare(_ context.Context, at systems.Site) error {
 	return nil
 }
 
-// cannotSync matches the releases before 2.10.
-var cannotSync = regexp.MustCompile(`^2\.\d\.`)
+// resolvedVersion returns the version of the server that a run starts: the one that the
+// target names, else the newest installed one, else the one on PATH. It is "" if unknown.
+func (s System) resolvedVersion(ctx context.Context) string {
+	if s.Target.Version != "" {
+		return s.Target.Version
+	}
+	if dir, ok := systems.Installed(s.Kind, ""); ok {
+		return filepath.Base(dir)
+	}
+	program, err := systems.Program(s.Target, "nats-server")
+	if err != nil {
+		return ""
+	}
+	return systems.ProgramVersion(ctx, systems.Command{Args: []string{program}})
+}
+
+// GracefulExitCodes implements systems.GracefulStopper. Servers before 2.11 can exit with 1
+// after they have shut down on SIGTERM.
+func (s System) GracefulExitCodes() []int {
+	if len(s.Running) == 0 && systems.Before(s.resolvedVersion(context.Background()), "2.11") {
+		return []int{1}
+	}
+	return nil
+}
 
 func configOf(n systems.Node, at systems.Site) string { return filepath.Join(at.Dir, n.Name+".conf") }
 

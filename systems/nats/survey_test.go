@@ -48,9 +48,13 @@ func TestOutcome(t *testing.T) {
 	}{
 		{jetstream.ErrNoStreamResponse, true},
 		{nats.ErrReconnectBufExceeded, true},
-		{&jetstream.APIError{Code: 400, ErrorCode: 10054}, true}, // it is too large
-		{&jetstream.APIError{Code: 503, ErrorCode: storeFailed}, false},
-		{&jetstream.APIError{Code: 503, ErrorCode: noRoom}, false},
+		{&jetstream.APIError{Code: 400, ErrorCode: 10054}, true},  // it is too large
+		{&jetstream.APIError{Code: 503, ErrorCode: 10077}, false}, // the store failed
+		{&jetstream.APIError{Code: 503, ErrorCode: 10023}, false}, // the server has no room
+		{&jetstream.APIError{Code: 400, ErrorCode: 10002}, false}, // the account has no room
+		{&jetstream.APIError{Code: 503, ErrorCode: 10063}, false}, // sequence mismatch while applying a committed entry
+		{&jetstream.APIError{Code: 503}, false},                   // the Raft proposal failed
+		{&jetstream.APIError{Code: 400, ErrorCode: 19999}, false}, // a code of a future release
 		{nats.ErrTimeout, false},
 	} {
 		if refused := reflect.TypeOf(outcome(c.err)) == reflect.TypeOf(adapter.Refused(errors.New(""))); refused != c.refused {

@@ -48,6 +48,13 @@ func (l *link) refused(message string) bool {
 // Close implements io.Closer.
 func (l *link) Close() error { return l.conn.CloseDeadline(time.Now().Add(dialWithin)) }
 
+// call makes requests that wait for the node's answer. The library's requests take no
+// context, so call closes the connection when ctx ends first.
+func (l *link) call(ctx context.Context, requests func(*amqp091.Channel) error) error {
+	defer context.AfterFunc(ctx, func() { _ = l.Close() })() // the pending request reports the error
+	return requests(l.Channel)
+}
+
 func dial(name, address string) (*link, error) {
 	config := amqp091.Config{Heartbeat: heartbeat, Dial: amqp091.DefaultDial(dialWithin), Properties: amqp091.Table{"connection_name": name}}
 	conn, err := amqp091.DialConfig("amqp://guest:guest@"+address+"/", config)
@@ -67,12 +74,16 @@ func (s *System) open(config workload.ClientConfig, report func(workload.Event))
 		return adapter.Implementing(adapter.NewConsumer(config, report, s.read), target.Requeue)
 	}
 	p := &producer{persistent: s.Settings["messages"] == "persistent"}
-	p.line = adapter.Line[*link]{Links: adapter.NewLinks(report), Brokers: config.Brokers, Dial: func(_ context.Context, to workload.Broker) (*link, error) {
+	p.line = adapter.Line[*link]{Links: adapter.NewLinks(report), Brokers: config.Brokers, Dial: func(ctx context.Context, to workload.Broker) (*link, error) {
 		l, err := dial(config.Name, to.Address)
 		if err != nil {
 			return nil, err
 		}
-		return l, l.Confirm(false)
+		if err := l.call(ctx, func(c *amqp091.Channel) error { return c.Confirm(false) }); err != nil {
+			_ = l.Close() // err is the cause
+			return nil, err
+		}
+		return l, nil
 	}}
 	return adapter.Implementing(adapter.NewProducer(report, p.publish))
 }
@@ -122,14 +133,18 @@ func (s *System) read(ctx context.Context, c *adapter.Consumer, to workload.Brok
 		return err
 	}
 	defer l.Close()
-	if err := s.declare(l.Channel, c.Topic, c.Channel); err != nil {
-		return err
-	}
-	if err := l.Qos(c.InFlight, 0, false); err != nil {
-		return err
-	}
 	lost := l.NotifyClose(make(chan *amqp091.Error, 1))
-	deliveries, err := l.Consume(queueOf(c.Topic, c.Channel), c.Name, false, false, false, false, nil)
+	var deliveries <-chan amqp091.Delivery
+	err = l.call(ctx, func(channel *amqp091.Channel) (err error) {
+		if err := s.declare(channel, c.Topic, c.Channel); err != nil {
+			return err
+		}
+		if err := channel.Qos(c.InFlight, 0, false); err != nil {
+			return err
+		}
+		deliveries, err = channel.Consume(queueOf(c.Topic, c.Channel), c.Name, false, false, false, false, nil)
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -138,10 +153,7 @@ func (s *System) read(ctx context.Context, c *adapter.Consumer, to workload.Brok
 		select {
 		case d, more := <-deliveries:
 			if !more {
-				if why := <-lost; why != nil {
-					return why
-				}
-				return errors.New("the node has ended the subscription")
+				return whyEnded(lost)
 			}
 			c.Deliver(workload.Delivery{Position: d.MessageId, Attempts: attempts(d), Body: d.Body},
 				func(_ context.Context, e workload.Effect) error { return answer(d, e) })
@@ -150,6 +162,20 @@ func (s *System) read(ctx context.Context, c *adapter.Consumer, to workload.Brok
 			return nil
 		}
 	}
+}
+
+// whyEnded returns why a subscription's deliveries have ended. The library reports a lost
+// channel before it ends them. After basic.cancel, which a node sends when the queue is down
+// or deleted, the channel stays open and lost stays empty.
+func whyEnded(lost <-chan *amqp091.Error) error {
+	select {
+	case why := <-lost:
+		if why != nil {
+			return why
+		}
+	default:
+	}
+	return errors.New("the node has cancelled the subscription")
 }
 
 // attempts is how often a message was delivered: a quorum queue counts, a classic one

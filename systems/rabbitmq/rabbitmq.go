@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"io"
+	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
@@ -72,17 +73,21 @@ func (s *System) quorum() bool { return s.Settings["queues"] == "quorum" }
 
 // Newest implements systems.Installer.
 func (*System) Newest(ctx context.Context) (string, error) {
-	return debian.Newest(ctx, "rabbitmq-server")
+	version, err := debian.Newest(ctx, "rabbitmq-server")
+	if err != nil {
+		return "", fmt.Errorf("%w; %s", err, conda.Advice("rabbitmq", "4.2.5"))
+	}
+	return version, nil
 }
 
-// Install implements systems.Installer. What Debian does not have comes from conda-forge.
-// Debian's scripts of Erlang know where they were meant to be; here a variable that they
-// have anyway says it.
+// Install implements systems.Installer. Releases that apt does not have come from
+// conda-forge. A Debian release gets its own complete copy of Erlang, whether or not the
+// machine has one, and Erlang's scripts are changed to find it through ERL_ROOTDIR.
 func (s *System) Install(ctx context.Context, dir, version string, progress io.Writer) error {
 	if newest, err := s.Newest(ctx); err != nil || version != newest {
 		return conda.Install(ctx, filepath.Join(dir, "usr"), progress, "rabbitmq-server", version)
 	}
-	if err := debian.Unpack(ctx, dir, version, progress, "rabbitmq-server", "erlang-base"); err != nil {
+	if err := debian.Unpack(ctx, dir, version, progress, "rabbitmq-server", "erlang-*"); err != nil {
 		return err
 	}
 	for _, pattern := range []string{"bin/erl", "bin/start", "erts-*/bin/erl", "erts-*/bin/start"} {
@@ -117,10 +122,23 @@ func (s *System) release() (root, script string, err error) {
 	for _, place := range []string{"lib/rabbitmq_server-*/sbin", "sbin"} { // Debian's, and conda-forge's
 		scripts, err := filepath.Glob(filepath.Join(root, "usr/lib/rabbitmq", place, "rabbitmq-server"))
 		if err == nil && root != "" && len(scripts) > 0 {
-			return root, scripts[len(scripts)-1], nil
+			return root, scripts[len(scripts)-1], checkErlang(root)
 		}
 	}
 	return "", "", systems.Missing(s.Target)
+}
+
+// checkErlang detects an installed release whose copy of Erlang cannot boot RabbitMQ. Older
+// versions of Pestle left out the libraries that the machine already had.
+func checkErlang(root string) error {
+	has := func(library string) bool {
+		found, _ := fs.Glob(os.DirFS(root), erlang+"/lib/"+library+"-*") // the pattern is valid
+		return len(found) > 0
+	}
+	if root != "/" && has("kernel") && !has("crypto") {
+		return fmt.Errorf("%w: the Erlang in %s is incomplete; remove that directory and install the release again", systems.ErrMissing, root)
+	}
+	return nil
 }
 
 // environment is that of every program of a release.
@@ -251,7 +269,7 @@ func after(other systems.Node, begun string, args []string) []string {
 
 // Ready implements systems.System.
 func (s *System) Ready(ctx context.Context, n systems.Node) (ready bool, apart string) {
-	return s.together(ctx, n) && s.over(n, func(*amqp091.Channel) error { return nil }) == nil, ""
+	return s.together(ctx, n) && s.over(ctx, n, func(*amqp091.Channel) error { return nil }) == nil, ""
 }
 
 // together tells whether a node says that all of them run.
@@ -276,14 +294,14 @@ func ask(ctx context.Context, n systems.Node, path string, out any) error {
 	return web.Get(ctx, n, path, nil, out)
 }
 
-// over does something over a connection of its own.
-func (s *System) over(n systems.Node, do func(*amqp091.Channel) error) error {
+// over makes requests to a node over a new connection.
+func (s *System) over(ctx context.Context, n systems.Node, do func(*amqp091.Channel) error) error {
 	l, err := dial("harness", n.TCP)
 	if err != nil {
 		return err
 	}
 	defer l.Close()
-	return do(l.Channel)
+	return l.call(ctx, do)
 }
 
 // Version implements systems.System.
@@ -298,8 +316,8 @@ func (*System) Version(ctx context.Context, n systems.Node) string {
 }
 
 // Create implements systems.System.
-func (s *System) Create(_ context.Context, n systems.Node, topic, channel string) error {
-	return s.over(n, func(c *amqp091.Channel) error { return s.declare(c, topic, channel) })
+func (s *System) Create(ctx context.Context, n systems.Node, topic, channel string) error {
+	return s.over(ctx, n, func(c *amqp091.Channel) error { return s.declare(c, topic, channel) })
 }
 
 // declare makes an exchange or, where it is named, a queue that gets all of it.

@@ -59,7 +59,7 @@ func publishOver(ctx context.Context, line *adapter.Line[*stream.Conn], e worklo
 	if conn.Err() != nil {
 		line.Lost(life, conn.Err())
 	}
-	if _, told := errors.AsType[stream.Code](err); told {
+	if code, told := errors.AsType[stream.Code](err); told && code.NotStored() {
 		return adapter.Refused(err)
 	}
 	return err

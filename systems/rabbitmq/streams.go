@@ -8,7 +8,6 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 
 	"github.com/Azure/go-amqp"
@@ -32,9 +31,10 @@ type Streams struct {
 }
 
 var (
-	_ systems.System    = (*Streams)(nil)
-	_ systems.Installer = (*Streams)(nil)
-	_ systems.Keeper    = (*Streams)(nil)
+	_ systems.System         = (*Streams)(nil)
+	_ systems.Installer      = (*Streams)(nil)
+	_ systems.Keeper         = (*Streams)(nil)
+	_ systems.VersionChecker = (*Streams)(nil)
 )
 
 // NewStreams returns RabbitMQ as a target says.
@@ -53,6 +53,14 @@ func (*Streams) Promises() systems.Promises {
 // Newest implements systems.Installer. It is the newest that was run here: streams have no
 // groups in Debian's.
 func (*Streams) Newest(context.Context) (string, error) { return "4.2.5", nil }
+
+// CheckVersion implements systems.VersionChecker.
+func (*Streams) CheckVersion(version string) error {
+	if systems.Before(version, "3.11") {
+		return fmt.Errorf("RabbitMQ %s is too old: consumer groups on streams need 3.11 or later", version)
+	}
+	return nil
+}
 
 // Prepare implements systems.System.
 func (*Streams) Prepare(_ context.Context, at systems.Site) error {
@@ -84,8 +92,8 @@ func (s *Streams) Create(ctx context.Context, n systems.Node, topic, channel str
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialWithin)
 	defer cancel()
-	if version := s.Version(ctx, n); strings.HasPrefix(version, "3.9.") || strings.HasPrefix(version, "3.10.") {
-		return fmt.Errorf("%w: streams have no groups of consumers in RabbitMQ %s, but from 3.11 on", systems.ErrRefused, version)
+	if err := s.CheckVersion(s.Version(ctx, n)); err != nil {
+		return fmt.Errorf("%w: %w", systems.ErrRefused, err)
 	}
 	c, err := stream.Dial(ctx, "harness", n.TCP)
 	if err != nil {
@@ -149,6 +157,9 @@ func leaderOf(ctx context.Context, nodes []systems.Node, topic string) (leader s
 
 // left returns how many messages each group has not finished.
 func left(ctx context.Context, leader systems.Node, topic string, groups []string) (map[string]int64, error) {
+	if len(groups) == 0 {
+		return map[string]int64{}, nil
+	}
 	c, err := stream.Dial(ctx, "harness", leader.TCP)
 	if err != nil {
 		return nil, err

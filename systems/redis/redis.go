@@ -33,9 +33,10 @@ import (
 type System struct{ target.Target }
 
 var (
-	_ systems.System    = System{}
-	_ systems.Installer = System{}
-	_ systems.Keeper    = System{}
+	_ systems.System         = System{}
+	_ systems.Installer      = System{}
+	_ systems.Keeper         = System{}
+	_ systems.VersionChecker = System{}
 )
 
 // Promises implements systems.System.
@@ -51,7 +52,23 @@ func (s System) Promises() systems.Promises {
 }
 
 // Newest implements systems.Installer.
-func (System) Newest(ctx context.Context) (string, error) { return debian.Newest(ctx, "redis-server") }
+func (System) Newest(ctx context.Context) (string, error) {
+	version, err := debian.Newest(ctx, "redis-server")
+	if err != nil {
+		return "", fmt.Errorf("%w; %s", err, condaAdvice)
+	}
+	return version, nil
+}
+
+var condaAdvice = conda.Advice("redis", "8.8.0")
+
+// CheckVersion implements systems.VersionChecker.
+func (System) CheckVersion(version string) error {
+	if systems.Before(version, "6.2") {
+		return fmt.Errorf("the harness needs Redis 6.2 or later (for XAUTOCLAIM and XADD NOMKSTREAM), and this is %s; %s", version, condaAdvice)
+	}
+	return nil
+}
 
 // Install implements systems.Installer. What Debian does not have comes from conda-forge.
 func (s System) Install(ctx context.Context, dir, version string, progress io.Writer) error {

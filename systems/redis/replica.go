@@ -30,9 +30,16 @@ func place(address string) (host, port string) {
 
 func configOf(n systems.Node, at systems.Site) string { return filepath.Join(at.Dir, n.Name+".conf") }
 
-// Prepare implements systems.System: who is whose replica stands in files, for the
-// sentinel changes it.
-func (System) Prepare(_ context.Context, at systems.Site) error {
+// Prepare implements systems.System. It refuses a server that is too old. The replication
+// roles are written to files, because the sentinel changes them.
+func (s System) Prepare(ctx context.Context, at systems.Site) error {
+	server, err := s.server()
+	if err != nil {
+		return err
+	}
+	if err := s.CheckVersion(systems.ProgramVersion(ctx, server)); err != nil {
+		return fmt.Errorf("%s: %w", server.Args[0], err)
+	}
 	if len(at.Nodes) == 1 {
 		return nil
 	}

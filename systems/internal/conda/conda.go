@@ -13,6 +13,11 @@ import (
 	"os/exec"
 )
 
+// Advice tells the user how to get a release of a system when apt has no suitable one.
+func Advice(system, example string) string {
+	return fmt.Sprintf("pestle systems install %[1]s@VERSION (for example %[1]s@%[2]s) fetches a release from conda-forge, with micromamba, mamba or conda", system, example)
+}
+
 // Install puts a release of a package into a directory that is not there yet.
 func Install(ctx context.Context, dir string, progress io.Writer, pkg, version string) error {
 	for _, name := range []string{"micromamba", "mamba", "conda"} {

@@ -13,6 +13,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -45,7 +46,7 @@ func Newest(ctx context.Context, name string) (string, error) {
 func offersOf(ctx context.Context, name string) (offers []offer, err error) {
 	out, err := exec.CommandContext(ctx, "apt-cache", "madison", name).Output()
 	if err != nil {
-		return nil, fmt.Errorf("ask apt for %s, which takes a Debian system: %w", name, err)
+		return nil, fmt.Errorf("ask apt for %s, which needs Debian or Ubuntu: %w", name, err)
 	}
 	for line := range strings.Lines(string(out)) { // " name | version | where"
 		if fields := strings.Split(line, "|"); len(fields) == 3 {
@@ -70,10 +71,10 @@ func upstreamOf(full string) string {
 	return upstream
 }
 
-// Unpack lays the files of a package below dir, with those of the packages that it
-// needs and this machine lacks. Beside come packages that belong to it and are
-// wanted whether the machine has them or not.
-func Unpack(ctx context.Context, dir, version string, progress io.Writer, name string, beside ...string) error {
+// Unpack extracts a package below dir, with the dependencies that this machine lacks.
+// Dependencies whose names match a pattern in bundled (see path.Match) are extracted even
+// if the machine has them.
+func Unpack(ctx context.Context, dir, version string, progress io.Writer, name string, bundled ...string) error {
 	offers, err := offersOf(ctx, name)
 	if err != nil {
 		return err
@@ -86,18 +87,41 @@ func Unpack(ctx context.Context, dir, version string, progress io.Writer, name s
 		}
 		return fmt.Errorf("apt has no %s %s; it has %s", name, version, strings.Join(slices.Compact(all), ", "))
 	}
-	wanted := name + "=" + offers[at].full
-	out, err := exec.CommandContext(ctx, "apt-get", "--simulate", "--no-install-recommends", "install", wanted).Output()
+	packages := []string{name + "=" + offers[at].full}
+	// With an empty package database, apt lists every dependency. Its cache must not keep that view.
+	all, err := toInstall(ctx, "-o", "Dir::State::status=/dev/null", "-o", "Dir::Cache::pkgcache=", packages[0])
 	if err != nil {
-		return fmt.Errorf("ask apt what %s needs: %w", wanted, err)
+		return err
 	}
-	packages := append([]string{wanted}, beside...)
-	for line := range strings.Lines(string(out)) { // "Inst name (version …"
-		if words := strings.Fields(line); len(words) > 1 && words[0] == "Inst" && words[1] != name && !slices.Contains(beside, words[1]) {
-			packages = append(packages, words[1])
+	for _, dependency := range all {
+		if slices.ContainsFunc(bundled, func(pattern string) bool { ok, _ := path.Match(pattern, dependency); return ok }) {
+			packages = append(packages, dependency)
+		}
+	}
+	lacking, err := toInstall(ctx, packages...)
+	if err != nil {
+		return err
+	}
+	for _, dependency := range lacking {
+		if dependency != name && !slices.Contains(packages, dependency) {
+			packages = append(packages, dependency)
 		}
 	}
 	return unpack(ctx, dir, packages, progress)
+}
+
+// toInstall lists the packages that "apt-get install" would install with these arguments.
+func toInstall(ctx context.Context, args ...string) (packages []string, err error) {
+	out, err := exec.CommandContext(ctx, "apt-get", append([]string{"--simulate", "--no-install-recommends", "install"}, args...)...).CombinedOutput()
+	if err != nil {
+		return nil, fmt.Errorf("ask apt for the dependencies of %s: %w: %s", strings.Join(args, " "), err, out)
+	}
+	for line := range strings.Lines(string(out)) { // "Inst name (version …"
+		if words := strings.Fields(line); len(words) > 1 && words[0] == "Inst" {
+			packages = append(packages, words[1])
+		}
+	}
+	return packages, nil
 }
 
 func unpack(ctx context.Context, dir string, packages []string, progress io.Writer) error {

@@ -56,8 +56,11 @@ func ask(ctx context.Context, args ...string) (found about, err error) {
 	return found, nil
 }
 
+// command runs Go outside any module: the user's current directory may belong to one, whose
+// vendor folder, replacements and go.sum have nothing to do with the release.
 func command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "go", args...)
+	cmd.Dir = string(os.PathSeparator)
 	cmd.Env = append(os.Environ(), "GOFLAGS=", "GOWORK=off", "GOTOOLCHAIN=auto")
 	return cmd
 }

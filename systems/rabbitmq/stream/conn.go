@@ -33,16 +33,26 @@ type Code uint16
 
 // The codes that callers tell apart.
 const (
-	ok       Code = 1
-	NoOffset Code = 19 // none was stored
+	ok                 Code = 1
+	NoStream           Code = 2 // the stream does not exist
+	accessRefused      Code = 16
+	preconditionFailed Code = 17
+	noPublisher        Code = 18
+	NoOffset           Code = 19 // none was stored
 )
 
 func (c Code) Error() string {
-	names := map[Code]string{2: "the stream does not exist", 6: "the stream is not available", 8: "authentication failed", 16: "access refused", 17: "precondition failed", 18: "there is no such publisher", NoOffset: "no offset was stored"}
+	names := map[Code]string{NoStream: "the stream does not exist", 6: "the stream is not available", 8: "authentication failed", accessRefused: "access refused", preconditionFailed: "precondition failed", noPublisher: "there is no such publisher", NoOffset: "no offset was stored"}
 	if name := names[c]; name != "" {
 		return name
 	}
 	return "response code " + strconv.Itoa(int(c))
+}
+
+// NotStored reports whether a publish that got this code was surely rejected before it
+// reached the stream. After any other code, such as an internal error, the outcome is unknown.
+func (c Code) NotStored() bool {
+	return c == NoStream || c == accessRefused || c == preconditionFailed || c == noPublisher
 }
 
 // errMoved is why a connection is of no use any more although it works.

@@ -25,7 +25,7 @@ func (c *Conn) Publisher(ctx context.Context, stream string) (Publisher, error) 
 }
 
 // Publish sends a message, and waits until the node confirms that most copies of the
-// stream have it. A Code says that it was not stored; after any other error nobody knows.
+// stream have it. After an error the outcome is unknown, unless it is a Code whose NotStored is true.
 func (p Publisher) Publish(ctx context.Context, message []byte) error {
 	f, err := p.conn.await(ctx, publish, func(number uint64) frame {
 		return newFrame(publish).u8(p.id).u32(1).u64(number).bytes(message)
