@@ -33,7 +33,6 @@ const (
 	cycle           = 4 * time.Millisecond   // how often streams are read and the machine looked after
 	longestCycle    = time.Second            // one that took longer was none: the machine stood still
 	requestEvery    = 20 * time.Millisecond  // how often requests of quiet are looked for
-	probeEvery      = 10 * time.Millisecond  // how often a starting broker is asked whether it is ready
 	findWithin      = 5 * time.Second        // how long a broker is looked for that runs already
 	createEvery     = 20 * time.Millisecond  // pause between two tries to make a topic
 	surveyWithin    = 250 * time.Millisecond // how long a survey waits for the slowest broker
@@ -74,6 +73,10 @@ type live struct {
 	system systems.System
 	nodes  []systems.Node
 	lives  map[string]int // by process: incarnations started
+
+	probing  map[string]context.CancelFunc // by broker: ends the readiness probes of its incarnation
+	stopping map[string]bool               // processes whose incarnation was sent SIGTERM
+	graceful []int                         // the system's additional exit codes of a graceful stop
 
 	machine *run.Machine
 	fx      run.Effects
@@ -138,10 +141,14 @@ func (l *live) prepare(ctx context.Context) error {
 	if err := layout.makeDirs(); err != nil {
 		return err
 	}
-	var err error
-	if l.system, err = catalog.Open(l.Plan.Target); err != nil {
+	system, err := catalog.Open(l.Plan.Target)
+	if err != nil {
 		return err
 	}
+	if err := systems.CheckVersion(system, l.Plan.Target.Version); err != nil {
+		return fmt.Errorf("target.version: %w", err)
+	}
+	l.use(system)
 	if l.desk, err = quiet.Open(filepath.Join(l.Dir, quiet.Dir)); err != nil {
 		return err
 	}
@@ -151,7 +158,7 @@ func (l *live) prepare(ctx context.Context) error {
 	l.nodes = layout.nodes(l.Host.Address)
 	for i := range l.Plan.Target.Running {
 		if err := l.find(ctx, l.nodes[i]); err != nil {
-			return fmt.Errorf("%w; start it, or correct target.running.%d", err, i)
+			return err
 		}
 	}
 	l.machine = run.New(run.Config{Plan: l.Plan, Seed: l.Plan.Seed, Cannot: l.cannot, Blind: true})
@@ -160,24 +167,33 @@ func (l *live) prepare(ctx context.Context) error {
 	return err
 }
 
-// find makes sure that a broker is there which is said to run already.
+// use sets the system under test.
+func (l *live) use(system systems.System) {
+	l.system, l.probing, l.stopping = system, map[string]context.CancelFunc{}, map[string]bool{}
+	if stopper, ok := system.(systems.GracefulStopper); ok {
+		l.graceful = stopper.GracefulExitCodes()
+	}
+}
+
+// find checks that a broker of target.running is ready, and of a release that can work.
 func (l *live) find(ctx context.Context, n systems.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, findWithin)
 	defer cancel()
-	for {
-		if ready, _ := l.system.Ready(ctx, n); ready {
-			return nil
-		}
-		select {
-		case <-time.After(probeEvery):
-		case <-ctx.Done():
-			if errors.Is(ctx.Err(), context.Canceled) {
-				return ctx.Err()
-			}
-			why := strings.TrimPrefix(l.system.Version(l.ctx, n), "unknown: ") // who does not answer does not tell it
-			return fmt.Errorf("%s, which should run at %s, is not ready: %s", n.Name, n.TCP, why)
-		}
+	ready, _ := l.awaitReady(ctx, n)
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return ctx.Err()
 	}
+	asking, stop := context.WithTimeout(l.ctx, findWithin)
+	defer stop()
+	version := l.system.Version(asking, n)
+	if err := systems.CheckVersion(l.system, version); err != nil {
+		return fmt.Errorf("%s at %s (target.running.%d): %w", n.Name, n.TCP, n.Number-1, err)
+	}
+	if !ready {
+		why := strings.TrimPrefix(version, "unknown: ") // without an answer, the version is the error
+		return fmt.Errorf("%s, which should run at %s, is not ready: %s; start it, or correct target.running.%d", n.Name, n.TCP, why, n.Number-1)
+	}
+	return nil
 }
 
 // turn takes what has happened since the last one.

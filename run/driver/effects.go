@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -95,36 +96,29 @@ func (l *live) start(process string) {
 	}
 	l.check(l.Host.Start(process))
 	if n.Name != "" {
-		go l.probe(n, l.lives[process])
+		l.probe(n)
 		if l.lives[process] == 1 {
 			go l.meter(process)
 		}
 	}
 }
 
-// probe asks a starting broker until it is ready, or another incarnation is.
-func (l *live) probe(n systems.Node, life int) {
-	for l.ctx.Err() == nil {
-		if ready, apart := l.system.Ready(l.ctx, n); ready {
-			l.later(func() {
-				if l.lives[n.Name] == life {
-					l.inform(run.Event{Kind: run.Ready, Process: n.Name, Text: apart})
-				}
-			})
-			return
-		}
-		time.Sleep(probeEvery)
-	}
-}
-
 // signal sends a signal that is to end a process. That it has just ended by
 // itself is no error: its exit is about to be reported.
 func (l *live) signal(process string, s syscall.Signal) {
+	l.noteSignal(process, s)
 	go func() {
 		if err := l.Host.Signal(process, s); err != nil && !errors.Is(err, os.ErrProcessDone) {
 			l.later(func() { l.check(err) })
 		}
 	}()
+}
+
+// noteSignal remembers that a process is asked to stop.
+func (l *live) noteSignal(process string, s syscall.Signal) {
+	if s == syscall.SIGTERM {
+		l.stopping[process] = true
+	}
 }
 
 // signalOf returns the signal that begins a fault of the kind. Others are the
@@ -164,6 +158,7 @@ func (l *live) impose(f faults.Fault) {
 // strike sends the signal that begins or ends a fault. A process that ends shows
 // it by its exit, one that stands still by the host's word.
 func (l *live) strike(f faults.Fault, s syscall.Signal, edge Edge) {
+	l.noteSignal(f.Target, s)
 	go func() {
 		a := Actuation{Ref: f.Ref, Edge: edge, Err: l.Host.Signal(f.Target, s)}
 		l.later(func() {
@@ -214,11 +209,19 @@ func (l *live) exited(e Exit) {
 		l.check(fmt.Errorf("run %s: %w", e.Process, e.Err))
 		return
 	}
-	if l.node(e.Process).Name == "" {
+	broker := l.node(e.Process).Name != ""
+	if !broker {
 		l.check(l.inbox.close(e.Process, l.observe))
+	}
+	if stopProbing := l.probing[e.Process]; stopProbing != nil {
+		stopProbing()
 	}
 	words, crash := l.Host.LastWords(e.Process)
 	end := endOf(e, crash)
+	if end == run.ByItself && broker && l.stopping[e.Process] && slices.Contains(l.graceful, e.Code) {
+		end = run.InOrder
+	}
+	delete(l.stopping, e.Process)
 	for ref, f := range l.hurting { // one of them at most ends a process
 		if spec, _ := faults.Find(f.Kind); f.Target != e.Process || !spec.Ends {
 			continue

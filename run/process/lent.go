@@ -49,8 +49,9 @@ func (h *Host) debt(b *lent, command string, args []string) debt {
 	return d
 }
 
-// borrow takes the brokers that run already, and stands between them and the clients.
-// It returns where a client reaches a broker.
+// borrow puts the proxy between the clients and the brokers of target.running, and returns
+// the address at which a client reaches a broker. As with the brokers that Pestle starts, a
+// client that publishes over HTTP finds that at the next port.
 func (h *Host) borrow() (func(client string, broker int) string, error) {
 	for i, n := range h.layout.Plan.Target.Running {
 		b := &lent{Node: n, number: i + 1}
@@ -71,11 +72,15 @@ func (h *Host) borrow() (func(client string, broker int) string, error) {
 			if p.Role == faults.Broker {
 				continue
 			}
-			listen := fmt.Sprintf("%s:%d", loopback(os.Getpid()), tcpPort+len(at))
-			if err := h.proxy.Open(p.Name, broker.name(), listen, broker.Address); err != nil {
+			proxied := func(port int) string { return fmt.Sprintf("%s:%d", loopback(os.Getpid()), port+2*len(at)) }
+			err := h.proxy.Open(p.Name, broker.name(), proxied(tcpPort), broker.Address)
+			if err == nil && p.Role == faults.Producer && h.layout.Plan.Workload.Client == target.OverHTTP {
+				err = h.proxy.Open(p.Name, broker.name(), proxied(httpPort), broker.HTTP)
+			}
+			if err != nil {
 				return nil, err
 			}
-			at[p.Name+" "+broker.name()] = listen
+			at[p.Name+" "+broker.name()] = proxied(tcpPort)
 		}
 	}
 	return func(client string, broker int) string { return at[client+" "+scenarios.BrokerName(broker)] }, nil
@@ -179,7 +184,7 @@ func (h *Host) pause(b *lent) error {
 	if err != nil {
 		return err
 	}
-	for end := time.Now().Add(goesOn); time.Now().Before(end); {
+	for end := time.Now().Add(goesOn); time.Now().Before(end); time.Sleep(lookEvery) {
 		ctx, cancel := context.WithTimeout(context.Background(), askWithin)
 		answers, _ := system.Ready(ctx, systems.Node{Name: b.name(), Number: b.number, Endpoints: h.Address(b.number)})
 		cancel()
