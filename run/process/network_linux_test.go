@@ -1,29 +1,18 @@
 package process
 
 import (
-	"context"
 	"fmt"
 	"net"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"pestle/faults"
-	"pestle/faults/agent"
-	"pestle/faults/agent/server"
 	"pestle/run/driver"
 	"pestle/scenarios"
 )
-
-// asAgent is what the program does that a host starts as one.
-func asAgent(subnetFlag string) error {
-	subnet := agent.Subnet{Prefix: netip.MustParsePrefix(strings.TrimPrefix(subnetFlag, "--subnet="))}
-	return server.Serve(context.Background(), os.Stdin, os.Stdout, server.Options{Subnet: subnet.Prefix, Gateway: subnet.Gateway()})
-}
 
 var cut = faults.Fault{Ref: 1, Kind: faults.Cut, Target: "broker-1", Peer: "broker-2"}
 
