@@ -24,6 +24,9 @@ type taken struct {
 // the context ends. The jobs are handed out in order; took is called in the
 // order in which they were done.
 func (f *fleet) crew(ctx context.Context, workers int, jobs func(give func(job) bool), took func(job, result.Record) (more bool, err error)) error {
+	if f.recordsOnly {
+		return nil
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	open, done := make(chan job), make(chan taken)

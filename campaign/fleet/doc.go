@@ -7,7 +7,7 @@
 // it groups no failures: package result does.
 //
 //	c, err := fleet.Run(ctx, fleet.Options{
-//		Scenarios: sources, From: 1, Seeds: 2000, Parallel: runtime.NumCPU(), Dir: dir,
+//		Scenarios: sources, From: 1, Seeds: 2000, Parallel: runtime.GOMAXPROCS(0), Dir: dir,
 //		Worker: []string{os.Args[0], "campaign-worker"},
 //	})
 //	fmt.Println(c.Status, len(c.Findings))

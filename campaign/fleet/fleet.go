@@ -27,6 +27,8 @@ type Options struct {
 	Scenarios    []Source                           // each of another name
 	Settings     []string                           // overridden keys of the scenarios, path=value
 	From, Seeds  uint64                             // first seed, and how many, of each scenario
+	Shard        *result.Shard                      // the shard that these seeds are; nil: they are the whole
+	Parts        *Parts                             // with Merged: the campaigns that were copied into Dir
 	Parallel     int                                // workers, at least 1
 	Budget       time.Duration                      // what is still running then is left; 0: no bound
 	UntilFinding bool                               // stop at the first failing run
@@ -72,7 +74,7 @@ func Run(ctx context.Context, o Options) (c result.Campaign, err error) {
 		return c, err
 	}
 	f.elapsed = time.Since(f.began)
-	if f.ended != result.EndedInterrupted {
+	if f.ended != result.EndedInterrupted || f.Merged && ctx.Err() == nil {
 		if err := f.stories(ctx); err != nil {
 			return c, err
 		}
@@ -91,6 +93,10 @@ type fleet struct {
 	asked  []result.Asked
 	bounds []time.Duration // of one run, by scenario
 	ledger *ledger
+
+	// recordsOnly is set in a merge that lacks the build or the scenario files of its
+	// parts, and therefore cannot repeat their runs.
+	recordsOnly bool
 
 	records  []result.Record
 	runs     map[run]int // index of its record
@@ -118,23 +124,15 @@ func newFleet(o Options) (*fleet, error) {
 		shown: map[[2]string]bool{}, smallest: map[string]*result.Story{},
 		setup: setup{Scenarios: o.Scenarios, Settings: o.Settings, Dir: dir},
 	}
-	id := Identity{Schema: recordSchema, Pestle: campaign.Version(), Settings: append([]string{}, o.Settings...)}
-	names := map[string]bool{}
-	for _, s := range o.Scenarios {
-		if names[s.Name] {
-			return nil, fmt.Errorf("%w: two are named %s, and their runs would be too: give one another name", ErrScenarios, s.Name)
-		}
-		names[s.Name] = true
-		if err := f.ask(s); err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrScenarios, err)
-		}
-		id.Scenarios = append(id.Scenarios, sameScenario{Name: s.Name, World: s.World, Text: hashOf([]byte(s.Text))})
-	}
-	binary, err := os.ReadFile(o.Worker[0])
+	id, err := o.identity()
 	if err != nil {
-		return nil, fmt.Errorf("read Pestle's own binary: %w", err)
+		return nil, err
 	}
-	id.Binary = hashOf(binary)
+	if o.Parts != nil && id.differs(o.Parts.id) != "" {
+		id, f.asked, f.recordsOnly = o.Parts.id, askedOf(o.Parts.List[0].Campaign), true
+	} else if err := f.askAll(); err != nil {
+		return nil, err
+	}
 	var had []result.Record
 	if f.ledger, had, err = openLedger(f.Dir, id); err != nil {
 		return nil, err
@@ -144,6 +142,38 @@ func newFleet(o Options) (*fleet, error) {
 		f.take(r)
 	}
 	return f, nil
+}
+
+// identity returns the identity of the campaign that the options ask for.
+func (o Options) identity() (Identity, error) {
+	id := Identity{Schema: recordSchema, Pestle: campaign.Version(), Settings: append([]string{}, o.Settings...)}
+	for _, s := range o.Scenarios {
+		id.Scenarios = append(id.Scenarios, sameScenario{Name: s.Name, World: s.World, Text: hashOf([]byte(s.Text))})
+	}
+	binary, err := os.ReadFile(o.Worker[0])
+	if err != nil {
+		return id, fmt.Errorf("read Pestle's own binary: %w", err)
+	}
+	id.Binary = hashOf(binary)
+	return id, nil
+}
+
+// Check returns the ErrScenarios that Run would return for the scenarios, settings and
+// first seed of these options. It runs and writes nothing.
+func Check(o Options) error { return (&fleet{Options: o}).askAll() }
+
+func (f *fleet) askAll() error {
+	names := map[string]bool{}
+	for _, s := range f.Scenarios {
+		if names[s.Name] {
+			return fmt.Errorf("%w: two are named %s, and their runs would be too: give one another name", ErrScenarios, s.Name)
+		}
+		names[s.Name] = true
+		if err := f.ask(s); err != nil {
+			return fmt.Errorf("%w: %w", ErrScenarios, err)
+		}
+	}
+	return nil
 }
 
 // ask looks at a scenario's first plan, for what the plans have in common.
@@ -200,7 +230,7 @@ func (f *fleet) seeds(ctx context.Context) error {
 		}
 		return nil
 	}
-	if err := f.outdate(); err != nil {
+	if err := outdate(f.Dir); err != nil {
 		return err
 	}
 	err := f.crew(limited, f.Parallel, f.jobs, func(_ job, r result.Record) (bool, error) {
@@ -227,11 +257,11 @@ func (f *fleet) seeds(ctx context.Context) error {
 	return nil
 }
 
-// outdate removes what the campaign amounted to before: were it killed now, a gate would
-// pass the old runs and never see the new ones.
-func (f *fleet) outdate() error {
-	if err := os.Remove(filepath.Join(f.Dir, result.Name)); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("remove what the campaign amounted to before: %w", err)
+// outdate removes a campaign's earlier result before runs are added. Otherwise, if the
+// campaign were killed, a gate would pass the old runs and never see the new ones.
+func outdate(dir string) error {
+	if err := os.Remove(filepath.Join(dir, result.Name)); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("remove the campaign's earlier result: %w", err)
 	}
 	return nil
 }
@@ -315,6 +345,10 @@ func (f *fleet) summarize() result.Campaign {
 		Throughput:  result.Throughput{Workers: f.Parallel, Runs: f.progress.Now, Elapsed: int64(f.elapsed)},
 		Environment: campaign.Environment(),
 	}, f.records)
+	c.Shard = f.Shard
+	if f.Parts != nil {
+		f.Parts.describe(&c)
+	}
 	for i := range c.Findings {
 		c.Findings[i].Story = f.smallest[c.Findings[i].Fingerprint]
 	}

@@ -13,45 +13,82 @@ import (
 	"pestle/campaign/result"
 )
 
-// Merge puts the records of several campaigns into one directory, as if one machine
-// had made them all, with the runs that they kept: Run goes on from there. They must
-// be parts of one: the same program, scenarios and settings. out is new or empty.
+// Merge is ReadParts followed by CopyTo.
 func Merge(dirs []string, out string) error {
-	var id Identity
-	var all []result.Record
-	for i, dir := range dirs {
-		had, records, err := Records(dir)
-		if err != nil {
-			return err
-		}
-		if i == 0 {
-			id = *had
-		} else if why := id.differs(*had); why != "" {
-			return fmt.Errorf("%s is no part of the same campaign as %s: %s", dir, dirs[0], why)
-		}
-		all = append(all, records...)
-	}
-	slices.SortStableFunc(all, func(a, b result.Record) int {
-		return cmp.Or(cmp.Compare(a.Seed, b.Seed), cmp.Compare(a.Scenario, b.Scenario))
-	})
-	l, had, err := openLedger(out, id)
+	p, err := ReadParts(dirs)
 	if err != nil {
 		return err
 	}
-	if len(had) > 0 {
-		err = fmt.Errorf("%s has runs already: %w", out, ErrInUse)
-	}
-	for _, dir := range dirs {
-		if err == nil {
-			err = copyRuns(dir, out)
+	return p.CopyTo(out)
+}
+
+// CopyTo puts the records of the parts and the runs that they kept into one
+// directory, as if one machine had made them all; Run with Options.Parts then judges
+// them. The directory must be new, empty, or an earlier merge of the same parts.
+func (p *Parts) CopyTo(out string) (err error) {
+	for _, part := range p.List {
+		if sameDir(part.Dir, out) {
+			return fmt.Errorf("%s is one of the campaigns to merge: name another directory with --out", out)
 		}
 	}
-	for _, r := range all {
-		if err == nil {
-			err = l.add(r)
+	l, had, err := openLedger(out, p.id)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, l.close()) }()
+	missing, ok := p.recordsBeyond(had)
+	if !ok {
+		return fmt.Errorf("%s has runs already: %w", out, ErrInUse)
+	}
+	if err := outdate(out); err != nil {
+		return err
+	}
+	for _, part := range p.List {
+		if err := copyRuns(part.Dir, out); err != nil {
+			return err
 		}
 	}
-	return errors.Join(err, l.close())
+	for _, r := range missing {
+		if err := l.add(r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func sameDir(a, b string) bool {
+	first, err := os.Stat(a)
+	if err != nil {
+		return false
+	}
+	second, err := os.Stat(b)
+	return err == nil && os.SameFile(first, second)
+}
+
+// recordsBeyond returns the parts' records that are not in had, by seed. It returns
+// false if had holds a record that is in no part.
+func (p *Parts) recordsBeyond(had []result.Record) ([]result.Record, bool) {
+	type execution struct {
+		run
+		at, worked int64
+	}
+	key := func(r result.Record) execution { return execution{run{r.Scenario, r.Seed}, r.At, r.Worked} }
+	inParts := map[execution]bool{} // for each record of had
+	for _, r := range had {
+		inParts[key(r)] = false
+	}
+	var beyond []result.Record
+	for _, r := range p.records {
+		if _, there := inParts[key(r)]; there {
+			inParts[key(r)] = true
+		} else {
+			beyond = append(beyond, r)
+		}
+	}
+	slices.SortStableFunc(beyond, func(a, b result.Record) int {
+		return cmp.Or(cmp.Compare(a.Seed, b.Seed), cmp.Compare(a.Scenario, b.Scenario))
+	})
+	return beyond, !slices.ContainsFunc(had, func(r result.Record) bool { return !inParts[key(r)] })
 }
 
 // Records reads what a campaign's directory remembers: which campaign it is, and a
@@ -72,8 +109,8 @@ func Records(dir string) (*Identity, []result.Record, error) {
 	return id, records, nil
 }
 
-// copyRuns takes the run directories over that a campaign has kept, but for the
-// smallest of its findings: which runs are made small is for the whole to say.
+// copyRuns copies the run directories that a campaign kept, except the shrunk ones:
+// the merged campaign chooses which runs to shrink.
 func copyRuns(from, to string) error {
 	entries, err := os.ReadDir(filepath.Join(from, "runs"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -81,13 +118,25 @@ func copyRuns(from, to string) error {
 	}
 	for _, e := range entries {
 		target := filepath.Join(to, "runs", e.Name())
-		if _, there := os.Stat(target); err != nil || there == nil || strings.HasSuffix(e.Name(), shrunkSuffix) {
-			continue // there: a seed that two of them have
+		if err == nil && e.IsDir() && !exists(target) && !strings.HasSuffix(e.Name(), shrunkSuffix) {
+			err = copyDir(filepath.Join(from, "runs", e.Name()), target)
 		}
-		err = os.CopyFS(target, os.DirFS(filepath.Join(from, "runs", e.Name())))
 	}
 	if err != nil {
 		return fmt.Errorf("copy the runs of %s: %w", from, err)
 	}
 	return nil
+}
+
+// copyDir copies a directory under a temporary name first, so that a merge that is
+// killed does not leave half a run under the final one.
+func copyDir(from, to string) error {
+	partial := to + ".partial"
+	if err := os.RemoveAll(partial); err != nil {
+		return err
+	}
+	if err := os.CopyFS(partial, os.DirFS(from)); err != nil {
+		return err
+	}
+	return os.Rename(partial, to)
 }

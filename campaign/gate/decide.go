@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"pestle/campaign/fleet"
 	"pestle/campaign/rate"
 	"pestle/campaign/result"
 	"pestle/reports"
@@ -21,7 +22,7 @@ type Campaign struct {
 
 // Read reads the campaign in a directory.
 func Read(dir string) (Campaign, error) {
-	c, err := result.Read(dir)
+	c, err := fleet.Read(dir)
 	return Campaign{Dir: dir, Campaign: c}, err
 }
 
@@ -59,6 +60,15 @@ type Result struct {
 	File    string          `json:"file"`    // scenario that a finding was met in; else ""
 }
 
+// withNext returns what was found and, on a second line, what to do about it.
+func (r Result) withNext() string {
+	text := r.Subject + ": " + r.Text
+	if r.Next != "" {
+		text += "\nNext: " + r.Next
+	}
+	return text
+}
+
 // Decide holds campaigns to a policy on a day, of which only the date counts.
 func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
 	y, m, d := day.Date()
@@ -69,6 +79,7 @@ func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
 		g.fresh(c)
 	}
 	g.sort()
+	g.complete()
 	g.controls()
 	g.targets()
 	g.findings()
@@ -130,7 +141,7 @@ func (g *judge) fresh(c Campaign) {
 	case c.Runs.Done == 0:
 		g.note(ruleNewRun, reports.Failed, "", c.Dir, next, "no run was finished")
 	case err != nil:
-		g.note(ruleNewRun, reports.Failed, "", c.Dir, next, "nobody knows when its runs were: run it again, in a new directory")
+		g.note(ruleNewRun, reports.Failed, "", c.Dir, next, "it does not record when its runs were: run it again, in a new directory")
 	default:
 		g.hold(age <= g.MaxAge, ruleNewRun, reports.Failed, "", c.Dir, "run it again, in a new directory: "+next,
 			"its newest run is of %s, %s", newest.Format(time.DateOnly), ago(age))
@@ -181,7 +192,7 @@ func (k Control) is(s part) bool {
 // simulated ones, which go the second time as the first.
 func (g *judge) twice(s part) {
 	for _, o := range g.counted {
-		same := o.Name == s.Name && o.World == s.World && slices.Equal(o.in.Settings, s.in.Settings) &&
+		same := o.sameAs(s) &&
 			(s.World == scenarios.WorldSim || o.in.Started == s.in.Started)
 		if same && o.in.From < s.in.From+s.in.Seeds && s.in.From < o.in.From+o.in.Seeds {
 			g.note(ruleSeeds, reports.Failed, "", s.Name, "leave one of the campaigns out, or run other seeds with --from",

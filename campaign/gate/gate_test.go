@@ -141,7 +141,7 @@ func TestDecide(t *testing.T) {
 		{"yesterday's runs", policy, whole(func(c *Campaign) { c.Newest = "2026-12-16T00:00:00Z" }), 0, "", ""},
 		{"runs of before", policy, whole(func(c *Campaign) { c.Newest = "2026-12-15T23:59:59Z" }), 1, "new-run", "its newest run is of 2026-12-15, 2 days ago"},
 		{"old runs that are new enough", "max_age_days: 30\n" + policy, whole(func(c *Campaign) { c.Newest = "2026-12-01T00:00:00Z" }), 0, "", ""},
-		{"runs of nobody knows when", policy, whole(func(c *Campaign) { c.Newest = "" }), 1, "new-run", "nobody knows when"},
+		{"runs without a date", policy, whole(func(c *Campaign) { c.Newest = "" }), 1, "new-run", "it does not record when"},
 		{"the same seeds twice", policy, []Campaign{swarm(), swarm(func(c *Campaign) { c.From = 100 })}, 1, "seeds", "they would count twice"},
 		{"a campaign of real processes that is named twice", policy, []Campaign{swarm(processes("1")), swarm(processes("1"))}, 1, "seeds", "they would count twice"},
 		{"two campaigns of real processes", policy, []Campaign{swarm(processes("1")), swarm(processes("2"))}, 0, "", ""},
@@ -337,8 +337,8 @@ func TestDocumented(t *testing.T) {
 	})
 }
 
-// TestPipelines: the examples in docs/ci.md and docs/scaling.md are what GitHub,
-// GitLab and Kubernetes take, by the schemas that these programs have with them.
+// TestPipelines checks the examples in docs/ci.md and docs/scaling.md against the
+// schemas of GitHub and GitLab. TestDocumentedPipelines in cmd/pestle executes them.
 func TestPipelines(t *testing.T) {
 	gitHub := []string{"check-jsonschema", "--builtin-schema", "vendor.github-workflows"}
 	gitLab := []string{"check-jsonschema", "--builtin-schema", "vendor.gitlab-ci", "--data-transform", "gitlab-ci"}
@@ -348,11 +348,10 @@ func TestPipelines(t *testing.T) {
 	}{
 		{"ci", "GitHub Actions", gitHub},
 		{"ci", "GitLab", gitLab},
-		{"scaling", "A matrix in GitHub Actions", gitHub},
-		{"scaling", "A matrix in GitLab", gitLab},
-		{"scaling", "A Job in Kubernetes", []string{"kubernetes-validate", "--strict"}},
+		{"scaling", "GitHub Actions", gitHub},
+		{"scaling", "GitLab", gitLab},
 	} {
-		t.Run(c.part, func(t *testing.T) {
+		t.Run(c.page+"/"+c.part, func(t *testing.T) {
 			program, err := exec.LookPath(c.command[0])
 			if err != nil {
 				t.Skipf("there is no %s here; pip install %[1]s brings it", c.command[0])

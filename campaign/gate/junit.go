@@ -39,7 +39,8 @@ func JUnit(w io.Writer, d Decision) error {
 	s := suite{Name: "pestle gate " + d.Policy, Tests: len(d.Results)}
 	for _, r := range d.Results {
 		c := junitCase{Class: r.Rule, Name: r.Subject}
-		why := &reason{Message: r.Text, Text: r.Next}
+		// GitLab shows only the body, other readers only the message.
+		why := &reason{Message: r.Text, Text: r.withNext()}
 		switch r.Status {
 		case reports.Passed:
 		case reports.Failed:

@@ -22,6 +22,7 @@ const (
 	ruleControl   = "control"
 	ruleEvaluated = "evaluated"
 	ruleNewRun    = "new-run"
+	ruleComplete  = "complete"
 	ruleVersion   = "version"
 	ruleSeeds     = "seeds"
 	ruleProperty  = "property"
@@ -39,19 +40,20 @@ const (
 func Rules() []Rule {
 	return []Rule{
 		{ruleFinding, "A property is violated, and no exception allows it."},
-		{ruleControl, "A system that is known to be unsafe must be found out."},
-		{ruleEvaluated, "A rule that nothing was looked at for proves nothing."},
+		{ruleControl, "A control, which is known to be unsafe, must fail."},
+		{ruleEvaluated, "Every requirement of the policy must have runs to check it against."},
 		{ruleNewRun, "The campaign must have new runs."},
+		{ruleComplete, "A campaign must not be interrupted, and must have all its shards."},
 		{ruleVersion, "All campaigns but the controls must be of one build."},
 		{ruleSeeds, "Enough runs must have been judged."},
 		{ruleProperty, "A required property must have been judged in enough runs."},
-		{ruleExposure, "The system must have met enough messages and faults."},
-		{ruleRecovery, "After faults the system must be back in time."},
+		{ruleExposure, "The system must have been exposed to enough messages and faults."},
+		{ruleRecovery, "After faults the system must recover in time."},
 		{ruleLatency, "Under faults the system must acknowledge in time."},
 		{ruleHarness, "The harness itself must not fail."},
 		{ruleException, "A known finding is allowed for now."},
-		{ruleExpired, "An exception must be renewed or given up when its day has passed."},
-		{ruleOutgrown, "A known finding must not be met more often than was allowed."},
+		{ruleExpired, "An exception must be renewed or removed when its end date has passed."},
+		{ruleOutgrown, "A known finding must not occur more often than was allowed."},
 		{ruleUnneeded, "An exception must be deleted once its finding is gone."},
 	}
 }
@@ -172,7 +174,7 @@ func (g *judge) exposure(t Target, of []part) {
 			effective[f.Kind] += f.Effective
 		}
 	}
-	if t.Acks > 0 {
+	if t.Acks > 0 && (acks >= t.Acks || !g.unrecorded(ruleExposure, result.MeasureAcks, t, of)) {
 		g.hold(acks >= t.Acks, ruleExposure, reports.Inconclusive, t.At, t.Kind+" acks", "run more seeds",
 			"%s acknowledged, at least %s wanted", page.Counted(acks, "message"), page.Number(t.Acks))
 	}
@@ -204,6 +206,7 @@ func (g *judge) budgets(t Target, of []part) {
 	}
 	switch subject := t.Kind + " latency"; {
 	case t.Latency == 0:
+	case latency == nil && g.unrecorded(ruleLatency, result.MeasureLatency, t, of):
 	case latency == nil:
 		g.note(ruleEvaluated, reports.Failed, t.At, subject, "run a scenario with faults", unmeasured)
 	default:

@@ -16,7 +16,7 @@ import (
 // SARIF writes what is not in order for code scanning. A result has the same rule
 // and fingerprint in each decision, so that a scanner knows it again.
 func SARIF(w io.Writer, d Decision) error {
-	run := sarif.NewRunWithInformationURI("Pestle", "https://pkg.go.dev/pestle")
+	run := sarif.NewRun().WithTool(sarif.NewTool().WithDriver(sarif.NewToolComponent().WithName("Pestle")))
 	for _, r := range Rules() {
 		run.AddRule(r.Name).WithName(r.Name).WithDescription(r.About).
 			WithShortDescription(sarif.NewMultiformatMessageString().WithText(r.About))
@@ -29,12 +29,8 @@ func SARIF(w io.Writer, d Decision) error {
 		if r.Status == reports.Failed {
 			level = "error"
 		}
-		text := r.Subject + ": " + r.Text
-		if r.Next != "" {
-			text += "\nNext: " + r.Next
-		}
 		file, from := place(d, r)
-		run.CreateResultForRule(r.Rule).WithLevel(level).WithMessage(sarif.NewTextMessage(text)).
+		run.CreateResultForRule(r.Rule).WithLevel(level).WithMessage(sarif.NewTextMessage(r.withNext())).
 			WithPartialFingerprints(map[string]string{"primaryLocationLineHash": r.Identity() + ":1"}). // the one that GitHub goes by
 			AddLocation(sarif.NewLocationWithPhysicalLocation(sarif.NewPhysicalLocation().
 				WithArtifactLocation(sarif.NewSimpleArtifactLocation(file)).

@@ -3,6 +3,7 @@ package gate
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"pestle/reports"
@@ -23,8 +24,8 @@ func JSON(w io.Writer, d Decision) error {
 	return nil
 }
 
-// told is how many results the summary tells; the files have all.
-const told = 4
+// listed is how many results the summary prints; the files have all of them.
+const listed = 4
 
 // word is what people call an outcome of the gate.
 func word(o reports.Outcome) string {
@@ -50,19 +51,33 @@ func headline(d Decision) string {
 	return fmt.Sprintf("%d of %d checks of %s do not hold, over %s", wrong, len(d.Results), d.Policy, page.Counted(runs, "run"))
 }
 
-// Summary prints a decision in ten lines at most.
-func Summary(w io.Writer, d Decision) error {
+// Summary is SummaryWithReport for a decision that was not written to files.
+func Summary(w io.Writer, d Decision) error { return SummaryWithReport(w, d, "") }
+
+// SummaryWithReport prints a decision in ten lines at most: the first checks that do
+// not hold, or for a green decision the first that do. report is the file that lists all
+// checks, or "".
+func SummaryWithReport(w io.Writer, d Decision, report string) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s  %s\n", word(d.Status), page.Printable(headline(d)))
-	for i, r := range d.Results {
-		if i == told {
-			fmt.Fprintf(&b, "  … and %d more; --out DIR writes them all\n", len(d.Results)-i)
-			break
-		}
+	shown, rest := d.Results, "passed"
+	if d.Status != reports.Passed {
+		shown, rest = slices.DeleteFunc(slices.Clone(shown), func(r Result) bool { return r.Status == reports.Passed }), "did not pass"
+	}
+	for _, r := range shown[:min(len(shown), listed)] {
 		fmt.Fprintf(&b, "  %s %s: %s\n", page.Glyph(string(r.Status)), page.Printable(r.Subject), page.Printable(r.Text))
 		if r.Next != "" {
 			fmt.Fprintf(&b, "    next: %s\n", page.Printable(r.Next))
 		}
+	}
+	where := "--out DIR writes all checks to files"
+	if report != "" {
+		where = "all checks are in " + page.Printable(report)
+	}
+	if more := len(shown) - listed; more > 0 {
+		fmt.Fprintf(&b, "  … and %d more that %s; %s\n", more, rest, where)
+	} else if report != "" {
+		fmt.Fprintf(&b, "  %s\n", where)
 	}
 	if _, err := io.WriteString(w, b.String()); err != nil {
 		return fmt.Errorf("print the decision: %w", err)

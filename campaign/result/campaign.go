@@ -84,6 +84,8 @@ type Campaign struct {
 	Seeds    uint64   `json:"seeds"`    // asked for, of each scenario
 	Settings []string `json:"settings"` // overridden keys of the scenarios, path=value
 
+	Shard *Shard `json:"shard,omitempty"` // absent unless the campaign was run with --shard
+
 	Runs      Outcomes   `json:"runs"`      // over all scenarios
 	Scenarios []Scenario `json:"scenarios"` // in the order given
 
@@ -124,7 +126,17 @@ type Scenario struct {
 	Faults   []FaultCount `json:"faults"`             // by kind
 	Recovery *Recovery    `json:"recovery,omitempty"` // the slowest; absent when none was measured
 	Latency  *Latency     `json:"latency,omitempty"`  // of the slowest run; likewise
+
+	// Unrecorded lists the measurements that the release which ran the scenario did
+	// not record. Their fields above are empty, which does not mean zero.
+	Unrecorded []string `json:"unrecorded,omitempty"`
 }
+
+// Values in Scenario.Unrecorded.
+const (
+	MeasureAcks    = "acks"
+	MeasureLatency = "latency"
+)
 
 // Latency is how long a run's sends took that met a fault and were acked.
 type Latency struct {

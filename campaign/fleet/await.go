@@ -1,0 +1,70 @@
+package fleet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"pestle/campaign/result"
+)
+
+// Expected is a shard that another process is running, or will run.
+type Expected struct {
+	Dir   string
+	Shard result.Shard
+}
+
+// ErrStalled means that Await gave up.
+var ErrStalled = errors.New("no shard has made progress")
+
+// Await waits until each shard has run all its seeds, whatever their verdicts, and
+// reads them. It gives up when no shard has recorded a run for the time idle. It calls
+// waiting whenever the number of unfinished shards changes.
+func Await(ctx context.Context, shards []Expected, idle time.Duration, waiting func(pending int)) (*Parts, error) {
+	pending := slices.Clone(shards)
+	count, size, changed := 0, int64(0), time.Now()
+	for {
+		if pending = slices.DeleteFunc(pending, Expected.finished); len(pending) == 0 {
+			break
+		}
+		if len(pending) != count {
+			count, changed = len(pending), time.Now()
+			waiting(count)
+		}
+		if now := recordedBytes(pending); now != size {
+			size, changed = now, time.Now()
+		}
+		if time.Since(changed) >= idle {
+			return nil, fmt.Errorf("%w for %v: %d of %d did not finish, among them %s", ErrStalled, idle, count, len(shards), pending[0].Dir)
+		}
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(time.Second):
+		}
+	}
+	var dirs []string
+	for _, s := range shards {
+		dirs = append(dirs, s.Dir)
+	}
+	return ReadParts(dirs)
+}
+
+// finished is false for an interrupted shard, which its next process resumes.
+func (e Expected) finished() bool {
+	c, err := result.Read(e.Dir)
+	return err == nil && c.Ended == result.EndedDone && c.Shard != nil && *c.Shard == e.Shard
+}
+
+func recordedBytes(shards []Expected) (size int64) {
+	for _, s := range shards {
+		if info, err := os.Stat(filepath.Join(s.Dir, ResultsName)); err == nil {
+			size += info.Size()
+		}
+	}
+	return size
+}

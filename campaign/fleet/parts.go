@@ -1,0 +1,140 @@
+package fleet
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"pestle/campaign"
+	"pestle/campaign/result"
+)
+
+// Part is one of the campaigns that are merged.
+type Part struct {
+	Dir string
+	result.Campaign
+}
+
+// Parts are campaigns that together cover one range of seeds, without a gap, and
+// were run by the same build with the same scenarios and settings.
+type Parts struct {
+	List  []Part
+	Range result.Range
+
+	id      Identity
+	records []result.Record
+}
+
+// ReadParts reads campaigns and checks that they are the parts of one.
+func ReadParts(dirs []string) (*Parts, error) {
+	if len(dirs) == 0 {
+		return nil, errors.New("there is no campaign to merge")
+	}
+	p := &Parts{}
+	for i, dir := range dirs {
+		c, err := Read(dir)
+		if err != nil {
+			return nil, err
+		}
+		id, records, err := Records(dir)
+		if err != nil {
+			return nil, err
+		}
+		if i == 0 {
+			p.id, p.Range = *id, c.WholeRange()
+		} else if why := p.id.differs(*id); why != "" {
+			return nil, fmt.Errorf("%s is no part of the same campaign as %s: %s", dir, dirs[0], why)
+		}
+		if err := p.add(Part{Dir: dir, Campaign: c}); err != nil {
+			return nil, err
+		}
+		p.records = append(p.records, records...)
+	}
+	if err := p.checkCovered(); err != nil {
+		return nil, err
+	}
+	if p.Range.Seeds > MaxSeeds {
+		return nil, fmt.Errorf("these campaigns have %d seeds together, and one campaign holds at most %d: give them to pestle gate without merging", p.Range.Seeds, MaxSeeds)
+	}
+	return p, nil
+}
+
+// add appends a part, unless it repeats seeds of another. Only simulated campaigns
+// that are not shards may overlap in part: their runs of one seed are identical.
+func (p *Parts) add(part Part) error {
+	simulated := !slices.ContainsFunc(part.Scenarios, func(s result.Scenario) bool { return s.World != campaign.WorldSim })
+	for _, other := range p.List {
+		both, overlap := other.Range().Overlap(part.Range())
+		if overlap && (!simulated || part.Shard != nil || other.Shard != nil || other.Range() == part.Range()) {
+			return fmt.Errorf("%s and %s both have %s: name each part once, and check that every machine had its own --shard", other.Dir, part.Dir, both)
+		}
+	}
+	p.List, p.Range = append(p.List, part), p.Range.Span(part.WholeRange())
+	return nil
+}
+
+// checkCovered reports the seeds that belong to the whole and are in no part.
+func (p *Parts) checkCovered() error {
+	var have []result.Range
+	for _, part := range p.List {
+		have = append(have, part.Range())
+	}
+	gaps := p.Range.Without(have)
+	if len(gaps) == 0 {
+		return nil
+	}
+	var list []string
+	for _, gap := range gaps {
+		list = append(list, gap.String()+p.shardsOf(gap))
+	}
+	return fmt.Errorf("a part is missing: none of these campaigns has %s; run what is missing and merge all parts", strings.Join(list, " or "))
+}
+
+// shardsOf names the shards that would have run these seeds, or returns "".
+func (p *Parts) shardsOf(gap result.Range) string {
+	i := slices.IndexFunc(p.List, func(part Part) bool { return part.Shard != nil && part.Shard.Count <= MaxSeeds })
+	if i < 0 {
+		return ""
+	}
+	var missing []result.Shard
+	shard := *p.List[i].Shard
+	for shard.Index = 1; shard.Index <= shard.Count; shard.Index++ {
+		if _, overlap := shard.Range().Overlap(gap); overlap {
+			missing = append(missing, shard)
+		}
+	}
+	switch len(missing) {
+	case 0:
+		return ""
+	case 1:
+		return fmt.Sprintf(" (--shard %s)", missing[0])
+	}
+	return fmt.Sprintf(" (--shard %s to %s)", missing[0], missing[len(missing)-1])
+}
+
+// Differs says how the parts differ from the campaign that o would run: in the
+// build, the scenarios or the settings. It returns "" if they do not.
+func (p *Parts) Differs(o Options) (string, error) {
+	id, err := o.identity()
+	return id.differs(p.id), err
+}
+
+// describe corrects a summary of the parts' records with what only the parts know,
+// because the build that merges them may be newer than the one that ran them.
+func (p *Parts) describe(c *result.Campaign) {
+	first := p.List[0]
+	c.Environment = first.Environment
+	for _, part := range p.List {
+		c.Newest = max(c.Newest, part.Newest)
+	}
+	for i := range c.Scenarios {
+		s, ran := &c.Scenarios[i], first.Scenarios[i]
+		s.Unrecorded = ran.Unrecorded
+		// A record lists the properties that did not pass, so a property that its
+		// build did not know would count as passed.
+		s.Properties = slices.DeleteFunc(s.Properties, func(now result.Property) bool {
+			return !slices.ContainsFunc(ran.Properties, func(then result.Property) bool { return then.Slug == now.Slug })
+		})
+	}
+}

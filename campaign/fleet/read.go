@@ -1,0 +1,102 @@
+package fleet
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"pestle/campaign"
+	"pestle/campaign/result"
+)
+
+// Read reads the result of a campaign that has ended. The campaign.json of the
+// first release lacks the target, the faults, the slowest recovery and the time of
+// the newest run; Read derives them from the other files in the directory.
+func Read(dir string) (result.Campaign, error) {
+	if err := checkEnded(dir); err != nil {
+		return result.Campaign{}, err
+	}
+	c, err := result.Read(dir)
+	if err != nil || !slices.ContainsFunc(c.Scenarios, func(s result.Scenario) bool { return s.Target == "" }) {
+		return c, err
+	}
+	_, records, err := Records(dir)
+	if err != nil {
+		return c, err
+	}
+	derived := result.Summarize(result.About{
+		From: c.From, Seeds: c.Seeds, Scenarios: askedOf(c), Reproduce: func(int, uint64) string { return "" },
+	}, records)
+	for i := range c.Scenarios {
+		s := &c.Scenarios[i]
+		s.Target, s.Faults, s.Recovery = targetOf(dir, *s, records), derived.Scenarios[i].Faults, derived.Scenarios[i].Recovery
+		s.Unrecorded = []string{result.MeasureAcks, result.MeasureLatency}
+		if j := slices.IndexFunc(c.Recoveries, func(r result.Recovery) bool { return r.Scenario == s.Name }); j >= 0 {
+			s.Recovery = &c.Recoveries[j] // the same one, with its command
+		}
+	}
+	// The start only dates the runs if some were done after it.
+	if started, err := time.Parse(time.RFC3339, c.Started); err == nil && c.Throughput.Runs > 0 {
+		c.Newest = started.Add(time.Duration(c.Throughput.Elapsed)).UTC().Format(time.RFC3339)
+	}
+	return c, nil
+}
+
+// checkEnded explains why a path that exists has no campaign.json.
+func checkEnded(dir string) error {
+	info, err := os.Stat(dir)
+	switch {
+	case err != nil || exists(filepath.Join(dir, result.Name)):
+		return nil
+	case !info.IsDir():
+		return fmt.Errorf("%s is a file, not a campaign: name the directories that pestle campaign --out wrote", dir)
+	case exists(filepath.Join(dir, ResultsName)):
+		return fmt.Errorf("the campaign in %s has not ended: it is still running or was killed; wait for it, or run its command again to resume it", dir)
+	case exists(filepath.Join(dir, "history.db")):
+		return fmt.Errorf("%s is a folder of campaigns, not a campaign: name the directories in it, as in %s", dir, filepath.Join(dir, "*"))
+	}
+	return nil
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// targetOf finds the kind of system that a scenario of the first release ran
+// against, or returns "". That release simulated only Pestle's own broker, and kept
+// the plan of every other run.
+func targetOf(dir string, s result.Scenario, records []result.Record) string {
+	if s.World == campaign.WorldSim {
+		return "pestle"
+	}
+	for _, r := range records {
+		if r.Scenario != s.Name || r.Dir == "" {
+			continue
+		}
+		var plan struct{ Target struct{ Kind string } }
+		text, err := os.ReadFile(filepath.Join(dir, r.Dir, "plan.json"))
+		if err == nil && json.Unmarshal(text, &plan) == nil {
+			return plan.Target.Kind
+		}
+	}
+	return ""
+}
+
+// askedOf returns the scenarios of a campaign as they were asked for.
+func askedOf(c result.Campaign) []result.Asked {
+	var list []result.Asked
+	for _, s := range c.Scenarios {
+		asked := result.Asked{Name: s.Name, File: s.File, World: s.World, Target: s.Target}
+		for _, p := range s.Properties {
+			if p.Required {
+				asked.Required = append(asked.Required, p.Slug)
+			}
+		}
+		list = append(list, asked)
+	}
+	return list
+}

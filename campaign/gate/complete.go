@@ -1,0 +1,62 @@
+package gate
+
+import (
+	"slices"
+	"strings"
+
+	"pestle/campaign/result"
+	"pestle/reports"
+	"pestle/reports/page"
+)
+
+// complete reports runs that were asked for and are not there: those of an
+// interrupted campaign, and those of a shard that is missing or stopped early. Any of
+// them might have failed. Controls are exempt, because one failing run is all they need.
+func (g *judge) complete() {
+	for i, s := range g.counted {
+		c := s.in
+		stopped := c.Ended == result.EndedInterrupted || c.Shard != nil && c.Runs.Done < c.Planned()
+		if stopped && !slices.ContainsFunc(g.counted[:i], func(o part) bool { return o.in == c }) {
+			g.note(ruleComplete, reports.Inconclusive, "", c.Dir, c.Command,
+				"it is incomplete, with %s of %s", page.Number(c.Runs.Done), page.Counted(c.Planned(), "run"))
+		}
+		sameWhole := func(o part) bool { return o.sameAs(s) && o.in.Shard != nil && o.in.WholeRange() == c.WholeRange() }
+		if c.Shard != nil && !slices.ContainsFunc(g.counted[:i], sameWhole) {
+			g.allShards(s)
+		}
+	}
+}
+
+// allShards reports the seeds of a shard's whole range that no campaign has.
+func (g *judge) allShards(s part) {
+	var have []result.Range
+	for _, o := range g.counted {
+		if o.sameAs(s) {
+			have = append(have, o.in.Range())
+		}
+	}
+	var missing []string
+	for _, gap := range s.in.WholeRange().Without(have) {
+		missing = append(missing, gap.String())
+	}
+	if len(missing) > 0 {
+		g.note(ruleComplete, reports.Inconclusive, "", s.Name+" in "+s.in.Dir, "run all shards, combine them with pestle merge, and give the gate the result",
+			"it is shard %s, and no campaign has %s", s.in.Shard, strings.Join(missing, " or "))
+	}
+}
+
+// sameAs reports whether two campaigns ran the same scenario in the same way.
+func (p part) sameAs(o part) bool {
+	return p.Name == o.Name && p.World == o.World && slices.Equal(p.in.Settings, o.in.Settings)
+}
+
+// unrecorded reports a requirement that cannot be checked because an older release
+// did not record the measurement, and returns whether it did so.
+func (g *judge) unrecorded(rule, measure string, t Target, of []part) bool {
+	i := slices.IndexFunc(of, func(s part) bool { return slices.Contains(s.Unrecorded, measure) })
+	if i >= 0 {
+		g.note(rule, reports.Inconclusive, t.At, t.Kind+" "+measure, "run the campaign again in a new directory, or remove "+measure+" from the policy",
+			"%s was run by an older release, which did not record this", of[i].in.Dir)
+	}
+	return i >= 0
+}
