@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"pestle/campaign"
 	"pestle/campaign/archive"
@@ -32,7 +33,13 @@ type campaignFlags struct {
 	out          string
 	json         bool
 	shard        string
-	merged       bool // by merge: the runs are there
+
+	interruptedCode int
+	kubernetes      kubernetesFlags
+
+	part    *result.Shard // --shard, parsed; from and seeds are then those of the shard
+	parts   *fleet.Parts  // set by merge: their runs are in out, and no seed is run
+	control bool          // the findings are expected, and are not shrunk
 }
 
 func campaignCommand() *cobra.Command {
@@ -51,26 +58,27 @@ The directory remembers every seed that is done: the same command with the same
 --out goes on where it stopped, also after it was killed. Real processes run one
 at a time unless --parallel asks for more.
 
-With --shard 2/4 it runs the second quarter of the seeds; pestle merge makes one
-campaign of the four. docs/scaling.md shows that on several machines.
+With --shard 2/4 it runs the second quarter of the seeds, and pestle merge combines
+the four shards. With --kubernetes N it runs nothing, and prints a manifest: one Job
+that runs N shards, and one that merges them and runs the gate. See docs/scaling.md.
 
 Exit codes: 1 some run failed, else 2 the harness failed in some run, else 3
 some run was inconclusive or the campaign was interrupted, else 0; 64 wrong
 usage.`,
 		Example: `  pestle campaign scenarios/swarm.yaml --seeds 2000 --out campaigns/tonight
   pestle campaign swarm first-light --seeds 500 --from 10001 --budget 30m
-  pestle campaign swarm --seeds 500 --set target.durability=memory --until-finding`,
+  pestle campaign swarm --seeds 500 --set target.durability=memory --until-finding
+  pestle campaign swarm --seeds 4000 --kubernetes 4 --image pestle:dev --claim campaigns > jobs.yaml`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return runCampaign(cmd, args, f) },
 	}
 	flags := cmd.Flags()
-	flags.Uint64Var(&f.seeds, "seeds", 0, "how many seeds of each scenario")
-	flags.Uint64Var(&f.from, "from", 1, "the first seed")
-	flags.IntVar(&f.parallel, "parallel", 0, "runs at the same time (default: one per CPU in sim, else 1)")
+	f.defineRuns(flags)
+	f.kubernetes.define(flags)
+	flags.IntVar(&f.parallel, "parallel", 0, "runs at the same time (default: in sim, one for each CPU within the container's limit; else 1)")
+	flags.IntVar(&f.interruptedCode, "interrupted-code", 0, "exit with this `code` when interrupted, so that a scheduler can tell it from a verdict")
 	flags.DurationVar(&f.budget, "budget", 0, "stop after this time with what there is (30m)")
 	flags.BoolVar(&f.untilFinding, "until-finding", false, "stop at the first failing run")
-	flags.StringVar(&f.world, "world", "", "where to run: sim, process or docker (default: each scenario's first)")
-	flags.StringArrayVar(&f.set, "set", nil, "override a key of the scenarios, as path=value; may be repeated")
 	flags.StringVar(&f.shard, "shard", "", "run the `i/n`-th part of the seeds only, such as 1/4; see merge")
 	flags.StringVar(&f.out, "out", "", "the campaign's directory (default runs/campaign-<scenario>-<time>)")
 	flags.BoolVar(&f.json, "json", false, "print campaign.json as the last line on standard output")
@@ -80,8 +88,19 @@ usage.`,
 	return cmd
 }
 
+// defineRuns defines the flags that say which runs make up the campaign.
+func (f *campaignFlags) defineRuns(flags *pflag.FlagSet) {
+	flags.Uint64Var(&f.seeds, "seeds", 0, "how many seeds of each scenario, at most "+page.Number(fleet.MaxSeeds))
+	flags.Uint64Var(&f.from, "from", 1, "the first seed")
+	flags.StringVar(&f.world, "world", "", "where to run: sim, process or docker (default: each scenario's first)")
+	flags.StringArrayVar(&f.set, "set", nil, "override a key of the scenarios, as path=value; may be repeated")
+}
+
 func runCampaign(cmd *cobra.Command, args []string, f campaignFlags) error {
 	if err := f.check(); err != nil {
+		return err
+	}
+	if err := f.kubernetes.check(cmd.Flags(), f.seeds); err != nil {
 		return err
 	}
 	if err := f.cut(); err != nil {
@@ -91,24 +110,49 @@ func runCampaign(cmd *cobra.Command, args []string, f campaignFlags) error {
 	if err != nil {
 		return err
 	}
-	return f.carryOut(cmd, args, sources)
-}
-
-// carryOut runs the campaign, or what merge has left of it to do.
-func (f campaignFlags) carryOut(cmd *cobra.Command, args []string, sources []fleet.Source) error {
-	binary, err := os.Executable()
-	if err != nil {
-		return harness(fmt.Errorf("find Pestle's own binary: %w", err))
+	if f.kubernetes.shards > 0 {
+		return f.printManifest(cmd, sources)
 	}
 	if f.out == "" {
 		f.out = filepath.Join("runs", fmt.Sprintf("campaign-%s-%s", sources[0].Name, time.Now().UTC().Format("20060102-150405.000")))
+	}
+	c, err := f.carryOut(cmd, args, sources)
+	if err == nil {
+		err = tellCampaign(cmd, f, c)
+	}
+	if f.interruptedCode != 0 && cmd.Context().Err() != nil {
+		return &exitError{Code: f.interruptedCode, Err: errInterrupted}
+	}
+	return err
+}
+
+var errInterrupted = errors.New("interrupted; the same command resumes")
+
+// workerCommand returns the command line of a campaign's worker processes.
+func workerCommand() ([]string, error) {
+	binary, err := os.Executable()
+	if err != nil {
+		return nil, harness(fmt.Errorf("find Pestle's own binary: %w", err))
+	}
+	return []string{binary, workerName}, nil
+}
+
+// carryOut runs the campaign, or judges the runs that merge has copied.
+func (f campaignFlags) carryOut(cmd *cobra.Command, args []string, sources []fleet.Source) (result.Campaign, error) {
+	worker, err := workerCommand()
+	if err != nil {
+		return result.Campaign{}, err
+	}
+	shrinkFor := shrinkCPU
+	if f.control {
+		shrinkFor = 0
 	}
 	show := newDisplay(cmd.ErrOrStderr())
 	show.line("%s, %d seeds from %d, in %s", strings.Join(args, " "), f.seeds, f.from, f.out)
 	c, err := fleet.Run(cmd.Context(), fleet.Options{
 		Scenarios: sources, Settings: f.set, From: f.from, Seeds: f.seeds,
-		Parallel: f.workers(sources), Budget: f.budget, UntilFinding: f.untilFinding, Merged: f.merged,
-		Shrink: shrinkCPU, Dir: f.out, Worker: []string{binary, workerName}, Command: f.again(args),
+		Parallel: f.workers(sources), Budget: f.budget, UntilFinding: f.untilFinding, Shard: f.part, Merged: f.parts != nil, Parts: f.parts,
+		Shrink: shrinkFor, Dir: f.out, Worker: worker, Command: f.again(args),
 		Reproduce: func(s fleet.Source, seed uint64) string {
 			return reproduce(s.File, seed, runFlags{world: s.World, set: f.set})
 		},
@@ -119,15 +163,15 @@ func (f campaignFlags) carryOut(cmd *cobra.Command, args []string, sources []fle
 	})
 	show.done()
 	if errors.Is(err, fleet.ErrInUse) || errors.Is(err, fleet.ErrScenarios) {
-		return err
+		return c, err
 	}
 	if err != nil {
-		return harness(err)
+		return c, harness(err)
 	}
 	if err := remember(f.out); err != nil {
 		show.line("this campaign is not in the history yet, pestle history takes it in: %v", err)
 	}
-	return tellCampaign(cmd, f, c)
+	return c, nil
 }
 
 // remember takes a campaign into the history beside it.
@@ -151,12 +195,13 @@ func (f campaignFlags) check() error {
 		return fmt.Errorf("--parallel %d: want at least 1", f.parallel)
 	case f.budget < 0:
 		return fmt.Errorf("--budget %v: want a time such as 30m", f.budget)
+	case f.interruptedCode < 0 || f.interruptedCode > 255:
+		return fmt.Errorf("--interrupted-code %d: want an exit code from 1 to 255", f.interruptedCode)
 	}
 	return nil
 }
 
-// cut leaves of the seeds those of the shard: the i-th of n parts of equal size. 0
-// stands for n, since some who start the parts count from 1, and some from 0.
+// cut reduces the seeds to those of the shard: the i-th of n parts of equal size.
 func (f *campaignFlags) cut() error {
 	if f.shard == "" {
 		return nil
@@ -164,15 +209,23 @@ func (f *campaignFlags) cut() error {
 	part, parts, _ := strings.Cut(f.shard, "/")
 	i, err := strconv.ParseUint(part, 10, 32)
 	n, bad := strconv.ParseUint(parts, 10, 32)
-	if err == nil && i == 0 {
-		i = n
-	}
+	i = shardNumber(i, n)
 	if err != nil || bad != nil || i < 1 || i > n || n > f.seeds {
 		return fmt.Errorf("--shard %s: want one of so many parts, such as 1/4, each with a seed at least", f.shard)
 	}
-	before, after := f.seeds*(i-1)/n, f.seeds*i/n
-	f.from, f.seeds = f.from+before, after-before
+	f.part = &result.Shard{Index: i, Count: n, From: f.from, Seeds: f.seeds}
+	own := f.part.Range()
+	f.from, f.seeds = own.From, own.Seeds
 	return nil
+}
+
+// shardNumber counts shards from 1. Index 0 stands for the last shard, because some
+// schedulers count from 0 and others from 1.
+func shardNumber(index, count uint64) uint64 {
+	if index == 0 {
+		return count
+	}
+	return index
 }
 
 // sources reads the scenarios, and chooses where each runs.
@@ -206,19 +259,24 @@ func (f campaignFlags) workers(sources []fleet.Source) int {
 			return 1 // real processes share the machine's time: other runs beside would move it
 		}
 	}
-	return runtime.NumCPU()
+	return runtime.GOMAXPROCS(0) // unlike NumCPU, it respects a container's CPU limit
 }
 
-// again is the command that goes on with the campaign.
+// again returns the command that resumes the campaign.
 func (f campaignFlags) again(args []string) string {
 	line := "pestle campaign"
 	for _, arg := range args {
 		line += " " + page.QuotedPath(arg)
 	}
-	line += fmt.Sprintf(" --seeds %d", f.seeds)
-	if f.from != 1 {
-		line += fmt.Sprintf(" --from %d", f.from)
+	from, seeds, shard := f.from, f.seeds, ""
+	if f.part != nil {
+		from, seeds, shard = f.part.From, f.part.Seeds, " --shard "+f.part.String()
 	}
+	line += fmt.Sprintf(" --seeds %d", seeds)
+	if from != 1 {
+		line += fmt.Sprintf(" --from %d", from)
+	}
+	line += shard
 	if f.world != "" {
 		line += " --world " + f.world
 	}
@@ -236,6 +294,9 @@ func tellCampaign(cmd *cobra.Command, f campaignFlags, c result.Campaign) error 
 	}
 	if err := result.Summary(people, f.out, c, isTerminal(people)); err != nil {
 		return harness(err)
+	}
+	if c.Shard != nil {
+		fmt.Fprintf(people, "shard      %s, with %s; pestle merge combines all shards into the verdict of the whole\n", c.Shard, c.Range())
 	}
 	if f.json {
 		line, err := c.Line()

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,17 +22,24 @@ func gateCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "gate --policy FILE CAMPAIGN…",
 		Short: "Decide from campaigns whether a release may go out",
-		Long: `Gate holds the campaigns in these directories to a policy file: properties that
-must have been judged, how much the system must have met, budgets, runs that must
-fail, and known findings that are allowed for a while. It runs nothing.
+		Long: `Gate checks the campaigns in these directories against a policy file: properties
+that must have been judged, minimum numbers of messages and faults, time budgets,
+runs that must fail, and known findings that are allowed for a while. It runs
+nothing. history.db in the list is ignored, so that campaigns/* works. A campaign
+that was interrupted, or lacks one of its shards, is not enough evidence.
+
+The smallest policy:
+
+  targets:
+    - {kind: pestle, seeds: 100, properties: [no-data-loss]}
 
 With --out it also writes gate.json, junit.xml, gate.sarif and summary.md (for a
-pull request) into a directory. docs/ci.md shows it in GitHub Actions and GitLab.
+pull request) into a directory. docs/ci.md has every key of the policy, and
+pipelines for GitHub Actions and GitLab.
 
 Exit codes: 0 green, 1 red, 2 the harness failed in some run, 3 not enough
 evidence, 64 wrong usage.`,
 		Example: `  pestle campaign swarm --seeds 500 --out campaigns/swarm
-  pestle gate --policy docs/examples/gate.yaml campaigns/swarm
   pestle gate --policy gate.yaml campaigns/* --out gate`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -39,33 +47,15 @@ evidence, 64 wrong usage.`,
 			if err != nil {
 				return err
 			}
-			var campaigns []gate.Campaign
-			for _, dir := range args {
-				c, err := gate.Read(dir)
-				if err != nil {
-					return err
-				}
-				campaigns = append(campaigns, c)
+			dirs, err := campaignDirs(args)
+			if err != nil {
+				return err
 			}
-			d := gate.Decide(p, campaigns, time.Now().UTC())
-			if out != "" {
-				if err := writeDecision(out, d); err != nil {
-					return harness(err)
-				}
-			}
-			if err := gate.Summary(summaryOut(cmd, asJSON), d); err != nil {
-				return harness(err)
-			}
-			if asJSON {
-				if err := gate.JSON(cmd.OutOrStdout(), d); err != nil {
-					return harness(err)
-				}
-			}
-			return ended(d.Status)
+			return decide(cmd, p, slices.DeleteFunc(dirs, func(dir string) bool { return isDecisionDir(dir, out) }), out, asJSON)
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&policy, "policy", "", "the policy `file`, such as docs/examples/gate.yaml")
+	flags.StringVar(&policy, "policy", "", "the policy `file`")
 	flags.StringVar(&out, "out", "", "`directory` to write the decision into, for machines and pull requests")
 	flags.BoolVar(&asJSON, "json", false, "print the decision as the last line on standard output, as one JSON object")
 	if err := cmd.MarkFlagRequired("policy"); err != nil {
@@ -74,13 +64,46 @@ evidence, 64 wrong usage.`,
 	return cmd
 }
 
+// decide checks campaigns against a policy, prints the decision, and writes it into
+// the directory out unless that is "".
+func decide(cmd *cobra.Command, p gate.Policy, dirs []string, out string, asJSON bool) error {
+	var campaigns []gate.Campaign
+	for _, dir := range dirs {
+		c, err := gate.Read(dir)
+		if err != nil {
+			return err
+		}
+		campaigns = append(campaigns, c)
+	}
+	d := gate.Decide(p, campaigns, time.Now().UTC())
+	report := ""
+	if out != "" {
+		if err := writeDecision(out, d); err != nil {
+			return harness(err)
+		}
+		report = filepath.Join(out, decisionName)
+	}
+	if err := gate.SummaryWithReport(summaryOut(cmd, asJSON), d, report); err != nil {
+		return harness(err)
+	}
+	if asJSON {
+		if err := gate.JSON(cmd.OutOrStdout(), d); err != nil {
+			return harness(err)
+		}
+	}
+	return ended(d.Status)
+}
+
+// decisionName is the file in --out that has the whole decision.
+const decisionName = "gate.json"
+
 // writeDecision writes the forms that machines read.
 func writeDecision(dir string, d gate.Decision) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("write the decision: %w", err)
 	}
 	for name, write := range map[string]func(io.Writer, gate.Decision) error{
-		"gate.json": gate.JSON, "junit.xml": gate.JUnit, "gate.sarif": gate.SARIF, "summary.md": gate.Markdown,
+		decisionName: gate.JSON, "junit.xml": gate.JUnit, "gate.sarif": gate.SARIF, "summary.md": gate.Markdown,
 	} {
 		file, err := os.Create(filepath.Join(dir, name))
 		if err != nil {

@@ -31,7 +31,7 @@ single runs that lie elsewhere come in with --import.`,
   pestle history --compare campaigns/monday campaigns/tuesday
   pestle history campaigns --import /old/campaigns`,
 		Args: func(_ *cobra.Command, args []string) error {
-			switch {
+			switch args = historyArgs(args, compare); {
 			case compare && len(args) != 2:
 				return errors.New("--compare wants the directories of two campaigns")
 			case !compare && len(args) > 1:
@@ -41,7 +41,7 @@ single runs that lie elsewhere come in with --import.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			folder := "runs"
-			switch {
+			switch args = historyArgs(args, compare); {
 			case compare:
 				folder = filepath.Dir(filepath.Clean(args[0]))
 			case len(args) > 0:

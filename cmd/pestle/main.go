@@ -86,7 +86,7 @@ that speaks NSQ's protocol.`,
 		return fmt.Errorf("%w; %s --help tells which flags there are", err, cmd.CommandPath())
 	})
 	root.AddCommand(runCommand(), initCommand(), replayCommand(), shrinkCommand(), checkCommand(), planCommand(),
-		campaignCommand(), campaignWorkerCommand(), mergeCommand(), gateCommand(), historyCommand(), serveCommand(),
+		campaignCommand(), campaignWorkerCommand(), mergeCommand(), mergeAndGateCommand(), gateCommand(), historyCommand(), serveCommand(),
 		brokerCommand(), clusterCommand(), workloadCommand(), stopFaultsCommand(), antithesisCommand(), agentCommand(), hogCommand(), payDebtsCommand(),
 		doctorCommand(), linuxOnly(downCommand()), benchCommand(), selftestCommand(), systemsCommand(), linuxOnly(trackRecordCommand()), versionCommand())
 	addVersionFlag(root)

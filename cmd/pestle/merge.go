@@ -1,85 +1,91 @@
 package main
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"pestle/campaign/fleet"
 	"pestle/campaign/result"
+	"pestle/reports/page"
+	"pestle/scenarios"
 )
 
 func mergeCommand() *cobra.Command {
 	var f campaignFlags
 	cmd := &cobra.Command{
 		Use:   "merge CAMPAIGN… --out DIR",
-		Short: "Make one campaign of those that several machines ran",
-		Long: `Merge puts the runs of campaigns together that are parts of one, as --shard makes
-them, and judges them as a whole: the findings are those of one machine. They must
-have run the same scenarios with the same program. No seed is run again but the
-first and the shortest of each finding, to be kept and made small.
+		Short: "Combine the shards of a campaign into one campaign",
+		Long: `Merge combines the parts of a campaign, as --shard makes them, and judges them as
+a whole: the findings are those that one machine would report. All parts must
+have been run by the same build with the same scenarios and settings.
+
+A part that is missing, named twice, still running or killed is refused. If a part
+stopped before its last seed, the result cannot be a pass: resume the part, and
+run the same merge command again. history.db in the list is ignored.
 
 Exit codes are those of campaign.`,
-		Example: `  pestle campaign swarm --seeds 1000 --shard 1/2 --out one     # on one machine
-  pestle campaign swarm --seeds 1000 --shard 2/2 --out two     # on another
-  pestle merge one two --out whole`,
+		Example: `  pestle campaign swarm --seeds 1000 --shard 1/2 --out shards/1     # on one machine
+  pestle campaign swarm --seeds 1000 --shard 2/2 --out shards/2     # on another
+  pestle merge shards/* --out campaigns/swarm`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			sources, err := f.parts(args)
+			dirs, err := campaignDirs(args)
 			if err != nil {
 				return err
 			}
-			if err := fleet.Merge(args, f.out); err != nil {
+			parts, err := fleet.ReadParts(dirs)
+			if err != nil {
 				return err
 			}
-			f.merged = true
-			var names []string
-			for _, s := range sources {
-				names = append(names, s.File)
+			c, err := f.merge(cmd, parts)
+			if err != nil {
+				return err
 			}
-			return f.carryOut(cmd, names, sources)
+			return tellCampaign(cmd, f, c)
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.out, "out", "", "`directory` for the whole campaign, new or empty")
+	flags.StringVar(&f.out, "out", "", "`directory` for the merged campaign: new, empty, or an earlier merge of these parts")
 	flags.BoolVar(&f.json, "json", false, "print campaign.json as the last line on standard output")
 	if err := cmd.MarkFlagRequired("out"); err != nil {
-		panic(err) // there is the flag, a few lines above
+		panic(err) // the flag is defined a few lines above
 	}
 	return cmd
 }
 
-// parts reads what the campaigns ran, and sets the flags of the whole.
-func (f *campaignFlags) parts(dirs []string) ([]fleet.Source, error) {
-	var list []result.Campaign
-	for _, dir := range dirs {
-		c, err := result.Read(dir)
-		if err != nil {
-			return nil, err
-		}
-		list = append(list, c)
+// merge writes the campaign that the parts amount to into f.out.
+func (f campaignFlags) merge(cmd *cobra.Command, parts *fleet.Parts) (result.Campaign, error) {
+	if err := parts.CopyTo(f.out); err != nil {
+		return result.Campaign{}, err
 	}
-	slices.SortFunc(list, func(a, b result.Campaign) int { return cmp.Compare(a.From, b.From) })
-	f.from, f.set = list[0].From, list[0].Settings
-	for _, c := range list {
-		if end := f.from + f.seeds; c.From > end {
-			return nil, fmt.Errorf("the seeds %d to %d are in none of these campaigns: a part is missing", end, c.From-1)
-		}
-		f.seeds = max(f.seeds, c.From+c.Seeds-f.from)
-	}
+	warnAbout(newDisplay(cmd.ErrOrStderr()), parts)
+	first := parts.List[0]
+	f.parts, f.from, f.seeds, f.set = parts, parts.Range.From, parts.Range.Seeds, first.Settings
+	var sources []fleet.Source
 	var files []string
-	for _, s := range list[0].Scenarios {
-		files = append(files, s.File)
+	for _, s := range first.Scenarios {
+		// The text is only needed to repeat a finding's run that no part has kept. The
+		// merge does without it if the file is gone or has changed.
+		_, text, _ := scenarios.Read(s.File)
+		sources, files = append(sources, fleet.Source{Name: s.Name, File: s.File, Text: string(text), World: s.World}), append(files, s.File)
+		if strings.Contains(first.Command, " --world "+s.World) {
+			f.world = s.World
+		}
 	}
-	sources, err := f.sources(files)
-	if err == nil && sources[0].World != list[0].Scenarios[0].World {
-		f.world = list[0].Scenarios[0].World
-		sources, err = f.sources(files)
+	return f.carryOut(cmd, files, sources)
+}
+
+// warnAbout names the parts that are incomplete, and says when it is not known which
+// seeds belong to the whole.
+func warnAbout(show *display, parts *fleet.Parts) {
+	for _, p := range parts.List {
+		if p.Runs.Done < p.Planned() {
+			show.line("%s is incomplete, with %d of %s; resume it with: %s", page.Printable(p.Dir), p.Runs.Done, page.Counted(p.Planned(), "run"), page.Printable(p.Command))
+		}
 	}
-	if err != nil {
-		return nil, fmt.Errorf("merge needs the scenarios that were run: %w", err)
+	if !slices.ContainsFunc(parts.List, func(p fleet.Part) bool { return p.Shard != nil }) {
+		show.line("these campaigns do not record a whole range of seeds, so a missing first or last part cannot be detected; they have %s", parts.Range)
 	}
-	return sources, nil
 }

@@ -61,7 +61,7 @@ more, or a harmless change raises an alarm, 2 something broke, 64 wrong usage.`,
 	flags.BoolVar(&f.record, "record", false, "keep the results in the source tree, and write docs/detection.md")
 	flags.BoolVar(&f.json, "json", false, "print the results as the last line on standard output")
 	flags.DurationVar(&f.cpu, "cpu", 10*time.Minute, "processor time for each bug")
-	flags.IntVar(&f.parallel, "parallel", runtime.NumCPU(), "runs at the same time")
+	flags.IntVar(&f.parallel, "parallel", runtime.GOMAXPROCS(0), "runs at the same time")
 	flags.StringVar(&f.out, "out", "", "the directory of the results (default runs/selftest-<time>)")
 	cmd.AddCommand(selftestBuildCommand())
 	return cmd

@@ -79,7 +79,7 @@ func shrinkRun(cmd *cobra.Command, run string, f shrinkFlags) error {
 	show := newDisplay(cmd.ErrOrStderr())
 	small, err := shrink.Run(cmd.Context(), shrink.RunOptions{
 		Run: run, Out: f.out, Program: program, CPU: f.cpu, Progress: show.search,
-		Accept:  shrink.Acceptance{Runs: f.times, Hits: f.accept},
+		Accept: shrink.Acceptance{Runs: f.times, Hits: f.accept},
 	})
 	show.done()
 	switch {

@@ -1,0 +1,177 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"pestle/campaign"
+	"pestle/campaign/fleet"
+	"pestle/campaign/gate"
+	"pestle/internal/kubernetes"
+)
+
+// kubernetesFlags are the flags of `campaign` that print a Kubernetes manifest.
+type kubernetesFlags struct {
+	shards                     int
+	image, claim, name, policy string
+	wait                       time.Duration
+}
+
+// exitInterrupted is the exit code of an interrupted pod: that of a process ended by
+// SIGTERM. It differs from every verdict, so Kubernetes starts the pod again.
+const exitInterrupted = 143
+
+// defaultWait leaves a busy cluster time to schedule the shards.
+const defaultWait = time.Hour
+
+func (k *kubernetesFlags) define(flags *pflag.FlagSet) {
+	flags.IntVar(&k.shards, "kubernetes", 0, fmt.Sprintf("run nothing, and print a Kubernetes manifest that runs the campaign in `N` pods (at most %d)", kubernetes.MaxShards))
+	flags.StringVar(&k.image, "image", "", "with --kubernetes: Pestle's container `image`")
+	flags.StringVar(&k.claim, "claim", "", "with --kubernetes: `name` of the ReadWriteMany volume claim for the results")
+	flags.StringVar(&k.policy, "policy", "", "with --kubernetes: the gate's policy `file` (default: no gate; the merged verdict decides)")
+	flags.StringVar(&k.name, "name", "", "with --kubernetes: `prefix` of the Jobs' names (default pestle-<scenario>-<time>)")
+	flags.DurationVar(&k.wait, "wait", defaultWait, "with --kubernetes: give up when no shard has made progress for this long")
+}
+
+// check refuses flags that have no meaning with, or without, --kubernetes.
+func (k kubernetesFlags) check(flags *pflag.FlagSet, seeds uint64) error {
+	given := func(names ...string) string {
+		if i := slices.IndexFunc(names, flags.Changed); i >= 0 {
+			return names[i]
+		}
+		return ""
+	}
+	if !flags.Changed("kubernetes") {
+		if name := given("image", "claim", "policy", "name", "wait"); name != "" {
+			return fmt.Errorf("--%s only works with --kubernetes N", name)
+		}
+		return nil
+	}
+	switch name := given("shard", "budget", "until-finding", "interrupted-code"); {
+	case name != "":
+		return fmt.Errorf("--%s does not work with --kubernetes: each pod runs all seeds of its own shard", name)
+	case k.image == "" || k.claim == "":
+		return errors.New("--kubernetes needs --image (Pestle's container image) and --claim (a ReadWriteMany volume claim); see docs/scaling.md")
+	case k.wait <= 0:
+		return fmt.Errorf("--wait %v: want a time such as 30m", k.wait)
+	}
+	return k.checkShards("kubernetes", seeds)
+}
+
+func (k kubernetesFlags) checkShards(flag string, seeds uint64) error {
+	if most := min(seeds, kubernetes.MaxShards); k.shards < 1 || uint64(k.shards) > most {
+		return fmt.Errorf("--%s %d: want 1 to %d pods, each with at least one seed", flag, k.shards, most)
+	}
+	return nil
+}
+
+// printManifest prints the Kubernetes objects that run the campaign.
+func (f campaignFlags) printManifest(cmd *cobra.Command, sources []fleet.Source) error {
+	k := f.kubernetes
+	m := kubernetes.Campaign{
+		Name: cmp.Or(k.name, defaultJobName(sources[0].Name, time.Now())), Image: k.image, Claim: k.claim,
+		Shards: k.shards, CPUs: max(f.parallel, 1),
+	}
+	m.Dir = path.Join(kubernetes.VolumePath, path.Clean("/"+strings.TrimPrefix(cmp.Or(f.out, m.Name), kubernetes.VolumePath+"/")))
+	var err error
+	if m.Scenarios, err = f.ship(&m, sources); err != nil {
+		return err
+	}
+	common := []string{fmt.Sprintf("--seeds=%d", f.seeds), fmt.Sprintf("--from=%d", f.from), "--world=" + campaign.WorldSim}
+	for _, s := range f.set {
+		common = append(common, "--set="+s)
+	}
+	m.ShardArgs = slices.Concat([]string{"campaign"}, common, []string{fmt.Sprintf("--parallel=%d", m.CPUs), fmt.Sprintf("--interrupted-code=%d", exitInterrupted)})
+	m.GateArgs = slices.Concat([]string{mergeAndGateName}, common, []string{fmt.Sprintf("--shards=%d", k.shards), "--wait=" + k.wait.String(), "--out=" + m.Dir})
+	if k.policy != "" {
+		args, err := f.shipPolicy(&m, sources)
+		if err != nil {
+			return err
+		}
+		m.GateArgs = append(m.GateArgs, args...)
+	}
+	if f.json {
+		return m.WriteJSON(cmd.OutOrStdout())
+	}
+	return m.WriteYAML(cmd.OutOrStdout())
+}
+
+// defaultJobName is new for every manifest, because a Job cannot be changed or run again.
+func defaultJobName(scenario string, now time.Time) string {
+	const prefix = "pestle-"
+	suffix := now.UTC().Format("-20060102-150405")
+	return prefix + scenario[:min(len(scenario), kubernetes.MaxName-len(prefix)-len(suffix))] + suffix
+}
+
+// ship checks that pods can run the scenarios, and returns their names in the pods.
+// Files go into the ConfigMap; built-in scenarios are in the image.
+func (f campaignFlags) ship(m *kubernetes.Campaign, sources []fleet.Source) ([]string, error) {
+	var names []string
+	for _, s := range sources {
+		if s.World != campaign.WorldSim {
+			return nil, fmt.Errorf("%s would run in the world %s, and --kubernetes runs simulated campaigns only: add --world sim if the scenario has that world, or use --shard on your own machines", s.File, s.World)
+		}
+		name := s.File
+		if info, err := os.Stat(s.File); err == nil && !info.IsDir() {
+			name = m.AddFile(s.File, []byte(s.Text))
+		}
+		names = append(names, name)
+	}
+	return names, fleet.Check(fleet.Options{Scenarios: sources, Settings: f.set, From: f.from})
+}
+
+// shipPolicy puts the policy and the scenarios of its controls into the manifest, and
+// returns the arguments that name them.
+func (f campaignFlags) shipPolicy(m *kubernetes.Campaign, sources []fleet.Source) ([]string, error) {
+	policy, err := gate.Load(f.kubernetes.policy)
+	if err != nil {
+		return nil, err
+	}
+	text, err := os.ReadFile(f.kubernetes.policy)
+	if err != nil {
+		return nil, fmt.Errorf("read the policy: %w", err)
+	}
+	if _, err := gate.Parse(f.kubernetes.policy, text); err != nil {
+		return nil, fmt.Errorf("--policy %s must be a regular file, not a pipe: %w", f.kubernetes.policy, err)
+	}
+	args := []string{"--policy=" + m.AddFile(f.kubernetes.policy, text)}
+	for _, k := range policy.Controls {
+		name, err := f.shipControl(m, k, sources)
+		if err != nil {
+			return nil, fmt.Errorf("%s: the gate's Job cannot run this control: %w", k.At, err)
+		}
+		args = append(args, "--control="+name)
+	}
+	return args, nil
+}
+
+// shipControl finds a control's scenario among those of the campaign, in the folder
+// scenarios or in the binary, and returns its name in the pods.
+func (f campaignFlags) shipControl(m *kubernetes.Campaign, k gate.Control, sources []fleet.Source) (string, error) {
+	file := k.Scenario
+	if i := slices.IndexFunc(sources, func(s fleet.Source) bool { return s.Name == k.Scenario }); i >= 0 {
+		file = sources[i].File
+	}
+	control := controlFlags(k)
+	found, err := control.sources([]string{file})
+	if err != nil {
+		return "", err
+	}
+	if found[0].Name != k.Scenario {
+		return "", fmt.Errorf("the scenario in %s is named %s, not %s", found[0].File, found[0].Name, k.Scenario)
+	}
+	names, err := control.ship(m, found)
+	if err != nil {
+		return "", err
+	}
+	return names[0], nil
+}

@@ -1,0 +1,160 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"pestle/campaign"
+	"pestle/campaign/fleet"
+	"pestle/campaign/gate"
+	"pestle/campaign/result"
+	"pestle/internal/kubernetes"
+	"pestle/reports/page"
+)
+
+// mergeAndGateName is the command of the second Job that campaign --kubernetes prints.
+const mergeAndGateName = "merge-and-gate"
+
+// controlSeeds is how many seeds a control gets to show its violation.
+const controlSeeds = 50
+
+// mergeAndGateCommand does in one process what a pipeline does in a script: the image
+// has no shell, and a merge that finds something must not keep the gate from running.
+func mergeAndGateCommand() *cobra.Command {
+	var (
+		f        campaignFlags
+		controls []string
+	)
+	cmd := &cobra.Command{
+		Use:    mergeAndGateName + " SCENARIO… --seeds N --shards N --out DIR",
+		Short:  "Wait for the shards of a campaign, merge them and run the gate (campaign --kubernetes prints a Job for this)",
+		Hidden: true,
+		Args:   cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			err := f.mergeAndGate(cmd, args, controls)
+			if cmd.Context().Err() != nil {
+				return &exitError{Code: exitInterrupted, Err: errInterrupted}
+			}
+			return err
+		},
+	}
+	flags := cmd.Flags()
+	f.defineRuns(flags)
+	flags.IntVar(&f.kubernetes.shards, "shards", 0, "number of shards")
+	flags.DurationVar(&f.kubernetes.wait, "wait", defaultWait, "give up when no shard has made progress for this long")
+	flags.StringVar(&f.kubernetes.policy, "policy", "", "the gate's policy `file`")
+	flags.StringArrayVar(&controls, "control", nil, "the `scenario` of a control; one for each control of the policy, in its order")
+	flags.StringVar(&f.out, "out", "", "the `directory` that holds shards/0, shards/1, …")
+	return cmd
+}
+
+func (f campaignFlags) mergeAndGate(cmd *cobra.Command, args, controls []string) error {
+	if err := f.check(); err != nil {
+		return err
+	}
+	if err := f.kubernetes.checkShards("shards", f.seeds); err != nil {
+		return err
+	}
+	sources, err := f.sources(args)
+	if err != nil {
+		return err
+	}
+	var policy gate.Policy
+	if f.kubernetes.policy != "" {
+		if policy, err = gate.Load(f.kubernetes.policy); err != nil {
+			return err
+		}
+	}
+	dirs, err := f.runControls(cmd, policy.Controls, controls, sources)
+	if err != nil {
+		return err
+	}
+	parts, err := f.awaitShards(cmd, sources)
+	if err != nil {
+		return err
+	}
+	merged := campaignFlags{out: filepath.Join(f.out, "merged")}
+	c, err := merged.merge(cmd, parts)
+	if err != nil {
+		return err
+	}
+	verdict := tellCampaign(cmd, merged, c)
+	if f.kubernetes.policy == "" || cmd.Context().Err() != nil {
+		return verdict
+	}
+	fmt.Fprintln(cmd.OutOrStdout())
+	return decide(cmd, policy, append(dirs, merged.out), filepath.Join(f.out, "gate"), false)
+}
+
+// controlFlags returns the flags of the campaign that runs a control.
+func controlFlags(k gate.Control) campaignFlags {
+	f := campaignFlags{from: 1, seeds: controlSeeds, untilFinding: true, parallel: 1, world: campaign.WorldSim, control: true}
+	if k.Set != "" {
+		f.set = strings.Split(k.Set, "\n")
+	}
+	return f
+}
+
+// runControls runs the controls that the campaign itself does not cover, and returns
+// their directories.
+func (f campaignFlags) runControls(cmd *cobra.Command, controls []gate.Control, files []string, sources []fleet.Source) ([]string, error) {
+	if len(files) != len(controls) {
+		return nil, fmt.Errorf("the policy has %d controls, and --control names %d scenarios", len(controls), len(files))
+	}
+	var dirs []string
+	for i, k := range controls {
+		control := controlFlags(k)
+		if slices.Equal(control.set, f.set) && slices.ContainsFunc(sources, func(s fleet.Source) bool { return s.Name == k.Scenario }) {
+			continue
+		}
+		control.out = filepath.Join(f.out, fmt.Sprintf("control-%d", i+1))
+		found, err := control.sources(files[i : i+1])
+		if err != nil {
+			return nil, err
+		}
+		newDisplay(cmd.ErrOrStderr()).line("running a control, which must violate %s", k.Property)
+		if _, err := control.carryOut(cmd, files[i:i+1], found); err != nil {
+			return nil, err
+		}
+		dirs = append(dirs, control.out)
+	}
+	return dirs, nil
+}
+
+// awaitShards waits until every shard has ended, and refuses results that an earlier
+// campaign left in the same directory.
+func (f campaignFlags) awaitShards(cmd *cobra.Command, sources []fleet.Source) (*fleet.Parts, error) {
+	count := uint64(f.kubernetes.shards)
+	var expected []fleet.Expected
+	for index := range count {
+		expected = append(expected, fleet.Expected{
+			Dir:   kubernetes.ShardDir(f.out, strconv.FormatUint(index, 10)),
+			Shard: result.Shard{Index: shardNumber(index, count), Count: count, From: f.from, Seeds: f.seeds},
+		})
+	}
+	show := newDisplay(cmd.ErrOrStderr())
+	parts, err := fleet.Await(cmd.Context(), expected, f.kubernetes.wait, func(pending int) {
+		show.line("waiting for %d of %s", pending, page.Counted(int64(count), "shard"))
+	})
+	if errors.Is(err, fleet.ErrStalled) {
+		return nil, &exitError{Code: exitInconclusive, Err: fmt.Errorf("%w; look at the pods of the shards' Job and their logs", err)}
+	}
+	if err != nil {
+		return nil, err
+	}
+	worker, err := workerCommand()
+	if err != nil {
+		return nil, err
+	}
+	why, err := parts.Differs(fleet.Options{Scenarios: sources, Settings: f.set, Worker: worker})
+	if err == nil && why != "" {
+		err = fmt.Errorf("%s holds another campaign: %s; print the manifest again with another --name or --out", f.out, why)
+	}
+	return parts, err
+}

@@ -1,0 +1,321 @@
+package main
+
+import (
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/goccy/go-yaml"
+)
+
+// installVariable, set to 1, makes the pipelines clone and build this repository's
+// last commit. Otherwise they clone an empty one, and "go build" yields the test binary.
+const installVariable = "PESTLE_TEST_INSTALL"
+
+// TestDocumentedPipelines executes the CI examples of the docs in a repository that
+// holds only a scenario and the documented policy.
+func TestDocumentedPipelines(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs some twenty campaigns")
+	}
+	workspace := filepath.Join(t.TempDir(), "workspace") // the same for all jobs, so that Go's build cache serves
+	for _, page := range []string{"ci", "scaling"} {
+		text := string(mustRead(t, filepath.Join("..", "..", "docs", page+".md")))
+		for service, execute := range map[string]func(*ciRunner, string) bool{"GitHub Actions": (*ciRunner).gitHub, "GitLab": (*ciRunner).gitLab} {
+			pipeline := regexp.MustCompile(`--seeds \d+`).ReplaceAllString(yamlAfter(t, text, "### "+service+"\n"), "--seeds 4")
+			for durability, want := range map[string]string{"fsync": "green", "memory": "red"} {
+				t.Run(page+"/"+service+"/"+want, func(t *testing.T) {
+					r := newCIRunner(t, workspace, os.Getenv(installVariable) == "1")
+					mustWrite(t, filepath.Join(r.repository, "gate.yaml"), yamlAfter(t, text, "<!-- file: gate.yaml -->\n"))
+					mustWrite(t, filepath.Join(r.repository, "scenarios", "tiny.yaml"), tinyScenario+"target: {durability: "+durability+"}\n")
+					if green := execute(r, pipeline); green != (want == "green") {
+						t.Fatalf("the pipeline is not %s:\n%s", want, &r.log)
+					}
+					// The decision comes from the gate, and is kept whichever it is.
+					summary := string(mustRead(t, filepath.Join(r.artifacts, "results", "gate", "summary.md")))
+					if !strings.Contains(summary, "Pestle: "+want) || !strings.Contains(summary, "4 runs") || want == "red" && !strings.Contains(summary, "no-data-loss") {
+						t.Errorf("want a %s decision over 4 runs, got:\n%s", want, summary)
+					}
+				})
+			}
+		}
+	}
+}
+
+// tinyScenario passes, and loses messages in most seeds with target.durability=memory.
+const tinyScenario = `name: tiny
+worlds: [sim]
+workload:
+  producers: {count: 1, rate: 50/s, pending: 4}
+  payload: 100..200
+  send: {timeout: 400ms, tries: 4, backoff: 50ms}
+  channels:
+    - {name: ordered, consumers: 1, in_flight: 1}
+  msg_timeout: 2s
+phases: {warm_up: {acks: 10, within: 60s}, chaos: 2s, recovery: 30s, drain: 60s}
+faults:
+  - {name: absence, kind: kill, target: consumer-ordered, for: 500ms}
+  - {kind: kill, target: broker, for: 100ms, after: {fault: absence, delay: 300ms}}
+properties: [no-data-corruption, no-phantom-messages, no-data-loss]
+`
+
+// yamlAfter returns the first YAML block after a line of a page.
+func yamlAfter(t *testing.T, page, line string) string {
+	t.Helper()
+	_, rest, _ := strings.Cut(page, line)
+	_, rest, _ = strings.Cut(rest, "```yaml\n")
+	block, _, ok := strings.Cut(rest, "```\n")
+	if !ok {
+		t.Fatalf("there is no YAML block after %q", line)
+	}
+	return block
+}
+
+func mustRead(t *testing.T, path string) []byte {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
+}
+
+func mustWrite(t *testing.T, path, text string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// ciRunner emulates as much of a CI service as the examples use. Every job starts in an
+// empty workspace, and only artifacts get from one job to the next.
+type ciRunner struct {
+	t                                *testing.T
+	workspace, repository, artifacts string
+	source                           string // git URL of Pestle
+	path                             string // PATH of the jobs
+	log                              strings.Builder
+}
+
+func newCIRunner(t *testing.T, workspace string, install bool) *ciRunner {
+	r := &ciRunner{t: t, workspace: workspace, repository: t.TempDir(), artifacts: t.TempDir(), path: os.Getenv("PATH")}
+	source, err := filepath.Abs(filepath.Join("..", ".."))
+	r.check(err)
+	if !install {
+		source = t.TempDir()
+		mustWrite(t, filepath.Join(source, "go.mod"), "module pestle\n")
+		mustWrite(t, filepath.Join(source, "go"), `#!/bin/sh -e
+test "$1 $2 $4 $6" = "build -C -o ./cmd/pestle"
+cd "$3"
+test -e go.mod
+printf '#!/bin/sh\nexec pestle "$@"\n' > "$5"
+chmod +x "$5"
+`)
+		r.path = source + string(os.PathListSeparator) + r.path
+		r.startJob()
+		if !r.shell(`cd "$SOURCE"; chmod +x go; git init -q; git add go.mod
+			git -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit -qm empty`, map[string]string{"SOURCE": source}) {
+			t.Fatal(&r.log)
+		}
+	}
+	r.source = "file://" + source
+	return r
+}
+
+func (r *ciRunner) check(err error) {
+	r.t.Helper()
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func (r *ciRunner) startJob() {
+	r.check(os.RemoveAll(r.workspace))
+	r.check(os.Mkdir(r.workspace, 0o755))
+}
+
+// shell runs a script in the workspace, and reports whether it succeeded.
+func (r *ciRunner) shell(script string, variables map[string]string) bool {
+	cmd := exec.CommandContext(r.t.Context(), "bash", "-e", "-c", script)
+	cmd.Dir, cmd.Env = r.workspace, append(os.Environ(), "GOFLAGS=", "PATH="+r.path)
+	for name, value := range variables {
+		cmd.Env = append(cmd.Env, name+"="+value)
+	}
+	output, err := cmd.CombinedOutput()
+	fmt.Fprintf(&r.log, "$ %s\n%s(error: %v)\n", script, output, err)
+	return err == nil
+}
+
+// copy copies a file or a tree, keeping only the permissions in mask. A missing
+// source is no error, as for an artifact.
+func (r *ciRunner) copy(from, to string, mask fs.FileMode) {
+	if _, err := os.Stat(from); err != nil {
+		return
+	}
+	r.check(filepath.Walk(from, func(path string, info fs.FileInfo, err error) error {
+		if err != nil || info.IsDir() {
+			return err
+		}
+		target := to + strings.TrimPrefix(path, from)
+		mustWrite(r.t, target, string(mustRead(r.t, path)))
+		return os.Chmod(target, info.Mode()&mask)
+	}))
+}
+
+type gitHubJob struct {
+	Needs, If string
+	Strategy  struct{ Matrix map[string][]int }
+	Steps     []struct {
+		Uses, Run, If string
+		With          map[string]string
+	}
+}
+
+// gitHub executes a workflow, and reports whether all its jobs succeeded.
+func (r *ciRunner) gitHub(text string) bool {
+	var workflow struct {
+		Env  map[string]string
+		Jobs map[string]gitHubJob
+	}
+	r.check(yaml.Unmarshal([]byte(strings.ReplaceAll(text, "${{ vars.PESTLE_REPOSITORY }}", r.source)), &workflow))
+	workflow.Env["GITHUB_STEP_SUMMARY"] = filepath.Join(r.t.TempDir(), "summary")
+	succeeded := map[string]bool{"": true}
+	var execute func(name string) bool
+	execute = func(name string) bool {
+		if ok, done := succeeded[name]; done {
+			return ok
+		}
+		job, known := workflow.Jobs[name]
+		if !known {
+			r.t.Fatalf("there is no job %s", name)
+		}
+		ok := execute(job.Needs) || job.If == "always()"
+		if ok && job.Strategy.Matrix == nil {
+			ok = r.gitHubSteps(job, workflow.Env, strings.NewReplacer())
+		} else if ok {
+			for key, values := range job.Strategy.Matrix {
+				for _, value := range values {
+					ok = r.gitHubSteps(job, workflow.Env, strings.NewReplacer("${{ matrix."+key+" }}", strconv.Itoa(value))) && ok
+				}
+			}
+		}
+		succeeded[name] = ok
+		return ok
+	}
+	for name := range workflow.Jobs {
+		execute(name)
+	}
+	return !slices.Contains(slices.Collect(maps.Values(succeeded)), false)
+}
+
+func (r *ciRunner) gitHubSteps(job gitHubJob, env map[string]string, matrix *strings.Replacer) bool {
+	r.startJob()
+	ok := true
+	for _, step := range job.Steps {
+		if !ok && step.If != "always()" {
+			continue
+		}
+		with := func(key string) string { return matrix.Replace(step.With[key]) }
+		switch action, _, _ := strings.Cut(step.Uses, "@"); action {
+		case "":
+			ok = r.shell(matrix.Replace(step.Run), env) && ok
+		case "actions/checkout":
+			r.startJob() // it empties the workspace
+			r.copy(r.repository, r.workspace, 0o777)
+		case "actions/setup-go", "github/codeql-action/upload-sarif":
+			mustRead(r.t, filepath.Join(r.workspace, with("go-version-file")+with("sarif_file")))
+		case "actions/upload-artifact":
+			r.upload(with("name"), strings.Fields(with("path")))
+		case "actions/download-artifact":
+			found, err := filepath.Glob(filepath.Join(r.artifacts, with("name")+with("pattern")))
+			r.check(err)
+			for _, artifact := range found {
+				to := filepath.Join(r.workspace, with("path"))
+				if len(found) > 1 {
+					to = filepath.Join(to, filepath.Base(artifact))
+				}
+				r.copy(artifact, to, 0o666)
+			}
+		default:
+			r.t.Fatalf("the action %s is not emulated", step.Uses)
+		}
+	}
+	return ok
+}
+
+// upload stores paths as GitHub does: a single directory is the artifact's root.
+func (r *ciRunner) upload(name string, paths []string) {
+	for _, path := range paths {
+		from, to := filepath.Join(r.workspace, path), filepath.Join(r.artifacts, name)
+		if info, err := os.Stat(from); len(paths) > 1 || err == nil && !info.IsDir() {
+			to = filepath.Join(to, path)
+		}
+		r.copy(from, to, 0o666)
+	}
+}
+
+type gitLabJob struct {
+	Stage     string
+	Parallel  int
+	Script    []string
+	Artifacts struct {
+		When  string
+		Paths []string
+	}
+}
+
+// gitLab executes a pipeline stage by stage, and reports whether all its jobs succeeded.
+func (r *ciRunner) gitLab(text string) bool {
+	var settings struct {
+		Stages    []string
+		Variables map[string]string
+	}
+	var jobs map[string]yaml.RawMessage
+	r.check(yaml.Unmarshal([]byte(text), &settings))
+	r.check(yaml.Unmarshal([]byte(text), &jobs))
+	settings.Variables["PESTLE_REPOSITORY"] = r.source
+	for _, stage := range append(settings.Stages, "") {
+		earlier, ok := r.t.TempDir(), true
+		r.copy(filepath.Join(r.artifacts, "results"), earlier, 0o777)
+		for name, source := range jobs {
+			if slices.Contains([]string{"stages", "default", "variables"}, name) {
+				continue
+			}
+			var job gitLabJob
+			r.check(yaml.Unmarshal(source, &job))
+			for index := 1; job.Stage == stage && index <= max(job.Parallel, 1); index++ {
+				settings.Variables["CI_NODE_INDEX"], settings.Variables["CI_NODE_TOTAL"] = strconv.Itoa(index), strconv.Itoa(job.Parallel)
+				ok = r.gitLabScript(job, settings.Variables, earlier) && ok
+			}
+		}
+		if !ok {
+			return false
+		}
+	}
+	return true
+}
+
+// gitLabScript runs one job on top of the artifacts of the earlier stages.
+func (r *ciRunner) gitLabScript(job gitLabJob, variables map[string]string, earlier string) bool {
+	r.startJob()
+	r.copy(r.repository, r.workspace, 0o777)
+	r.copy(earlier, r.workspace, 0o777)
+	ok := r.shell(strings.Join(job.Script, "\n"), variables)
+	for _, path := range job.Artifacts.Paths {
+		if path = os.Expand(path, func(name string) string { return variables[name] }); ok || job.Artifacts.When == "always" {
+			r.copy(filepath.Join(r.workspace, path), filepath.Join(r.artifacts, "results", path), 0o777)
+		}
+	}
+	return ok
+}
