@@ -25,7 +25,7 @@ func Gaps(plan scenarios.Plan, world string) (gaps []Gap) {
 		}
 	}
 	if len(plan.Faults) == 0 {
-		needs("faults: [{kind: kill, target: broker, times: 3, for: 500ms}]", "nothing is broken, and what holds on a sunny day says little",
+		needs(someFaults(plan.Target), "the plan has no faults, and this property counts only under faults",
 			checker.MessageOrdering, checker.ProducerProgress, checker.ConsumerProgress)
 		return gaps
 	}
@@ -34,4 +34,16 @@ func Gaps(plan scenarios.Plan, world string) (gaps []Gap) {
 		needs("workload.channels: [{name: ordered, consumers: 1}]", "every channel has several consumers, and only one alone sees an order", checker.MessageOrdering)
 	}
 	return gaps
+}
+
+// someFaults returns a line with faults that the target can be given.
+func someFaults(t scenarios.Target) string {
+	const byProxy = "faults: [{kind: silence, target: broker, times: 3, for: 1500ms}]"
+	switch {
+	case t.Address != "":
+		return byProxy + ", and list the broker under target.running instead of target.address"
+	case len(t.Running) > 0: // it may have no commands
+		return byProxy
+	}
+	return "faults: [{kind: kill, target: broker, times: 3, for: 500ms}]"
 }

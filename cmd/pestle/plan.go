@@ -46,6 +46,9 @@ plan.json, and the timetable to standard error.`,
 			if _, err := fmt.Fprint(people, plan.Timetable()); err != nil {
 				return harness(err)
 			}
+			if err := writeNotes(people, scenario); err != nil {
+				return err
+			}
 			return foresee(people, plan, scenario.Worlds[0])
 		},
 	}

@@ -20,7 +20,7 @@ func systemsCommand() *cobra.Command {
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(systemsListCommand(), linuxOnly(systemsInstallCommand()))
+	cmd.AddCommand(systemsListCommand(), systemsCapabilitiesCommand(), linuxOnly(systemsInstallCommand()))
 	return cmd
 }
 

@@ -169,29 +169,28 @@ func (t Target) Refuses(client string, needs ...Capability) (Refusal, bool) {
 	for _, c := range needs {
 		for _, s := range k.Settings {
 			if why := s.Cannot[settings[s.Name]][c]; why != "" {
-				key := "target.settings." + s.Name
-				return Refusal{key, key + " " + settings[s.Name], why}, true
+				return bySetting(s, settings[s.Name], why), true
 			}
 		}
-		if why := RunningCannot()[c]; why != "" && len(t.Running) > 0 {
-			return Refusal{"target.running", "target.running", why}, true
+		if why := runningCannot()[c]; why != "" && len(t.Running) > 0 {
+			return byRunning(why), true
 		}
-		if why := ClientCannot(client)[c]; why != "" {
-			return Refusal{"workload.client", "workload.client " + client, why}, true
+		if why := clientCannot(client)[c]; why != "" {
+			return byClient(client, why), true
 		}
 	}
 	return Refusal{}, false
 }
 
-// RunningCannot returns what is unsupported for any cluster that Pestle does not start.
-func RunningCannot() Reasons {
+// runningCannot returns what is unsupported for any cluster that Pestle does not start.
+func runningCannot() Reasons {
 	return Reasons{}.
 		and("it needs brokers that Pestle starts itself", Tuning, OtherUsers, Wipe, Replace).
 		and("these brokers reach one another without Pestle's proxy", PeerLinks)
 }
 
-// ClientCannot returns what a client of Kind.Clients does not support, whatever the system.
-func ClientCannot(client string) Reasons {
+// clientCannot returns what a client of Kind.Clients does not support, whatever the system.
+func clientCannot(client string) Reasons {
 	switch client {
 	case goNSQ:
 		return Reasons{Forget: "go-nsq answers every delivery"}.
@@ -200,4 +199,39 @@ func ClientCannot(client string) Reasons {
 		return Reasons{NoHeartbeats: "HTTP producers have no heartbeats"}
 	}
 	return nil
+}
+
+// Limits lists the settings, clients and kinds of cluster with which a system loses a
+// capability that it otherwise has.
+func (k Kind) Limits(c Capability) (limits []Refusal) {
+	if !slices.Contains(k.Can, c) {
+		return nil
+	}
+	for _, s := range k.Settings {
+		for _, choice := range s.Choices {
+			if why := s.Cannot[choice][c]; why != "" {
+				limits = append(limits, bySetting(s, choice, why))
+			}
+		}
+	}
+	if why := runningCannot()[c]; why != "" {
+		limits = append(limits, byRunning(why))
+	}
+	for _, client := range k.Clients {
+		if why := clientCannot(client)[c]; why != "" {
+			limits = append(limits, byClient(client, why))
+		}
+	}
+	return limits
+}
+
+func bySetting(s Setting, choice, why string) Refusal {
+	key := "target.settings." + s.Name
+	return Refusal{key, key + " " + choice, why}
+}
+
+func byRunning(why string) Refusal { return Refusal{"target.running", "target.running", why} }
+
+func byClient(client, why string) Refusal {
+	return Refusal{"workload.client", "workload.client " + client, why}
 }

@@ -2,6 +2,7 @@ package target
 
 import (
 	"maps"
+	"slices"
 	"testing"
 )
 
@@ -29,5 +30,31 @@ func TestKinds(t *testing.T) {
 		if key, _ := wrong.Contradiction(); key != "target.settings.strange" {
 			t.Errorf("%s with a strange setting: contradiction about %q", k.Name, key)
 		}
+	}
+}
+
+// A new system, or a new capability, has to be declared one way or the other.
+func TestEveryCapabilityIsDeclared(t *testing.T) {
+	for _, k := range Kinds() {
+		for _, c := range Capabilities() {
+			if can, why := slices.Contains(k.Can, c.Name), k.Cannot[c.Name]; can == (why != "") {
+				t.Errorf("%s: %s has to be in Can, or in Cannot with a reason, and not in both", k.Name, c.Name)
+			}
+		}
+		if declared := len(k.Can) + len(k.Cannot); declared != len(Capabilities()) {
+			t.Errorf("%s declares %d capabilities; there are %d", k.Name, declared, len(Capabilities()))
+		}
+	}
+}
+
+// Go callers read the scenario keys that a kind or a setting rules out from Lacks.
+func TestLacksFollowsTheDeclaration(t *testing.T) {
+	k, _ := Find("nats")
+	if k.Lacks["workload.defer"] != k.Cannot[Defer] || k.Lacks["features.hang-ups"] == "" || k.Lacks["features.touches"] != "" {
+		t.Errorf("nats lacks %v", k.Lacks)
+	}
+	retention := k.Settings[slices.IndexFunc(k.Settings, func(s Setting) bool { return s.Name == "retention" })]
+	if got := slices.Sorted(maps.Keys(retention.Lacks["interest"])); !slices.Equal(got, []string{"features.late-channels", "workload.consume"}) {
+		t.Errorf("retention interest lacks %v", got)
 	}
 }

@@ -104,6 +104,9 @@ func Run(t *testing.T, system systems.System, nodes int, back workload.EffectKin
 	consumer.stop()
 	producer.publish(6)
 	s.readBack(6)
+	if !testing.Short() { // it waits for delays and a lease
+		s.capabilities(producer)
+	}
 }
 
 // readBack has a system that keeps messages show them.

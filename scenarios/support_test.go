@@ -1,0 +1,297 @@
+package scenarios
+
+import (
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"pestle/faults"
+	"pestle/scenarios/form/formtest"
+	"pestle/systems/target"
+)
+
+func parseLines(lines string, settings ...string) (Scenario, error) {
+	return Parse("s.yaml", []byte("name: s\n"+lines+"\n"), settings)
+}
+
+func mustParse(t *testing.T, lines string, settings ...string) Scenario {
+	t.Helper()
+	s, err := parseLines(lines, settings...)
+	if err != nil {
+		t.Fatalf("%s\n%v", lines, err)
+	}
+	return s
+}
+
+const (
+	runningRedis  = "target: {kind: redis, running: [{address: \"127.0.0.1:1\"}]}\n"
+	runningPestle = "target: {running: [{address: \"127.0.0.1:1\", http: \"127.0.0.1:2\"}]}\n"
+	oneNSQD       = "target: {kind: nsq, address: \"127.0.0.1:1\", http: \"127.0.0.1:2\"}\n"
+	killMetadata  = "faults: [{kind: kill, target: metadata-leader, for: 1s}]"
+)
+
+// Package catalog pairs every system with every feature and fault kind. These are the
+// refusals that depend on more than the system.
+func TestRefusals(t *testing.T) {
+	for _, c := range []struct{ name, lines, setting, want string }{
+		{"a feature", "target: {kind: kafka}\nfeatures: {hang-ups: 30%}", "",
+			"s.yaml:3:22: features.hang-ups cannot be with kafka: Pestle's client for this system cannot close a connection instead of answering a delivery; remove it, or use --set features.hang-ups=0%"},
+		{"a feature by --set", "target: {kind: nats}", "features.tenants=1%", "--set features.tenants=1%: features.tenants cannot be with nats"},
+		{"a system by --set", "features: {again: 1%}", "target.kind=redis", "s.yaml:2:19: features.again cannot be with redis"},
+		{"a drawn setting", "target: {kind: nats, settings: {retention: [limits, interest]}}\nfeatures: {late-channels: 1%}", "",
+			"s.yaml:3:27: features.late-channels cannot be with target.settings.retention interest"},
+		{"a client", "workload: {client: http}\nfeatures: {no-heartbeats: 1%}", "", "s.yaml:3:27: features.no-heartbeats cannot be with workload.client http"},
+		{"a client of another system", "target: {kind: redis}\nworkload: {client: http}", "", "s.yaml:3:20: workload.client is http, which does not speak to redis"},
+		{"maintenance without a cluster", "features: {maintenance: 1%}", "", "s.yaml:2:25: features.maintenance needs other brokers to take the lead, but the target has one: set target.nodes"},
+		{"sizes of a running broker", runningPestle + "features: {small-files: 1%}", "", "s.yaml:3:25: features.small-files cannot be with target.running"},
+		{"a fault in a mix", "target: {kind: nats, nodes: 3}\nfew: {faults: 0..1}\nfaults: [{kind: replace, target: broker, for: 1s, chance: 1%}]", "",
+			"s.yaml:4:17: faults.0.kind is replace, which cannot be with nats: Pestle does not replace servers of NATS"},
+		{"a selector", "target: {kind: nsq, nodes: 3}\nfaults: [{kind: kill, target: followers, for: 1s}]", "", "s.yaml:3:31: faults.0.target is followers, which cannot be with nsq"},
+		{"a link between brokers", "target: {kind: nsq, nodes: 3}\nfaults: [{kind: cut, target: broker-1, peer: broker-2, for: 1s}]", "", "s.yaml:3:46: faults.0.peer is broker-2, which cannot be with nsq"},
+		{"a selector and a setting", "target: {kind: kafka, nodes: 3, settings: {controller: apart}}\n" + killMetadata, "",
+			"s.yaml:3:31: faults.0.target is metadata-leader, which cannot be with target.settings.controller apart"},
+		{"a chance on a running cluster", runningRedis + "faults: [{kind: disk-full, target: broker, for: 1s, chance: 1%}]", "",
+			"s.yaml:3:17: faults.0.kind is disk-full, which Pestle cannot do to the brokers of target.running"},
+		{"no world for a running cluster", runningRedis + "faults: [{kind: loss, target: producer, for: 1s, rate: 5%}]", "", "faults.0 cannot be: the proxy"},
+		{"a foreign disk in containers", "target: {kind: redis}\nworlds: [docker]\nfaults: [{kind: power-loss, target: broker, for: 1s}]", "",
+			"faults.0 cannot be: the world docker injects a power-loss only into Pestle's own broker, not into redis; the world process can"},
+		{"no world for two faults", "target: {kind: redis}\nfaults: [{kind: power-loss, target: broker, for: 1s}, {kind: out-of-memory, target: broker, for: 1s}]", "", "no other world can run the scenario"},
+
+		{"address without http", "target: {kind: nsq, address: \"a:1\"}", "", "s.yaml:2:30: target.address needs target.http beside it"},
+		{"http without address", "target: {kind: nsq, http: \"a:1\"}", "", "s.yaml:2:27: target.http needs target.address beside it"},
+		{"address of another kind", oneNSQD, "target.kind=redis", "target.address is for kind nsq; list the running brokers of redis under target.running"},
+		{"address and flags", oneNSQD, "target.flags=[-x]", "target.flags is for brokers that Pestle starts; those of target.address run already"},
+		{"address and running", oneNSQD, `target.running=[{address: "a:1", http: "a:2"}]`, "target.address cannot be with target.running"},
+		{"address and faults", oneNSQD + "faults: [{kind: kill, target: producer, for: 1s}]", "", "s.yaml:3:9: faults cannot be with target.address"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			if _, err := parseLines(c.lines, strings.FieldsFunc(c.setting, func(r rune) bool { return r == '\n' })...); err == nil || !strings.Contains(err.Error(), c.want) {
+				t.Errorf("got %v\nwant %s", err, c.want)
+			}
+		})
+	}
+}
+
+// What asks for nothing needs no capability, so that --set can switch a key or a line off.
+func TestSwitchedOffIsAccepted(t *testing.T) {
+	s := mustParse(t, `target: {kind: rabbitmq, nodes: 3}
+workload: {consume: always, defer: {share: 0%, by: 1s}, channels: [{name: a, forget: 0%}]}
+features: {hang-ups: 0%}
+faults: [{kind: replace, target: broker, for: 1s, chance: 0%}]`)
+	if p := expand(t, s, 1); len(p.Features)+len(p.Faults) > 0 {
+		t.Errorf("the plan has %v and %v", p.Features, p.Faults)
+	}
+}
+
+func TestCapabilitiesNameKeys(t *testing.T) {
+	for _, c := range target.Capabilities() {
+		for _, path := range c.Keys {
+			if _, known := keys().At(path); !known {
+				t.Errorf("%s is needed by %s, which is no key", c.Name, path)
+			}
+		}
+	}
+}
+
+// Features that work without small files do not size the files of a running broker.
+func TestBacklogOnARunningBroker(t *testing.T) {
+	if err := expand(t, mustParse(t, runningPestle+"features: {backlog: 100%, stragglers: 100%}"), 1).Validate(); err != nil {
+		t.Error(err)
+	}
+}
+
+// A stored plan that its system cannot carry out can be read, but not run.
+func TestUnsupportedPlanIsReadButNotRun(t *testing.T) {
+	good := expand(t, mustParse(t, "target: {kind: nats, nodes: 3}\nfaults: [{kind: kill, target: broker-1, for: 1s}]"), 1)
+	for want, change := range map[string]func(*Plan){
+		"the kind replace of fault 1 cannot be with nats":            func(p *Plan) { p.Faults[0].Kind = faults.Replace },
+		"hang_up_permille of consumer-ordered-1 cannot be with nats": func(p *Plan) { p.Workload.Consumers[0].HangUpPermille = 10 },
+		"the client is go-nsq, which does not speak to nats":         func(p *Plan) { p.Workload.Client = "go-nsq" },
+	} {
+		p, _ := ParsePlan(good.Canonical())
+		change(&p)
+		stored, err := ParsePlan(p.Canonical())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := stored.RunsIn(WorldProcess); !errors.Is(err, ErrUnsupported) || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v\nwant %s", err, want)
+		}
+	}
+}
+
+// A Go caller can change the target after the scenario was checked.
+func TestExpandChecksThePlan(t *testing.T) {
+	s := mustParse(t, "features: {hang-ups: 100%}")
+	s.Target = Target{Kind: "redis"}.Complete()
+	if _, err := Expand(s, 1); !errors.Is(err, ErrUnsupported) {
+		t.Errorf("Expand returns %v", err)
+	}
+}
+
+// A listed world that cannot fail a foreign disk is not offered; the others stay.
+func TestWorldThatIsNotOffered(t *testing.T) {
+	s := mustParse(t, "target: {kind: redis}\nworlds: [process, docker]\nfaults: [{kind: disk-full, target: broker, for: 1s}]")
+	if err := s.RunsIn(WorldDocker); !slices.Equal(s.Worlds, []string{WorldProcess}) || err == nil || !strings.HasPrefix(err.Error(), "s.yaml:4:") {
+		t.Errorf("it runs in %v; in docker: %v", s.Worlds, err)
+	}
+	if expand(t, s, 1).RunsIn(WorldDocker) == nil {
+		t.Error("its plan runs in docker")
+	}
+}
+
+// Each refusal gives advice, and following the advice gives a scenario that expands.
+func TestAdviceCanBeFollowed(t *testing.T) {
+	const (
+		first    = "target: {nodes: 3}\nphases: {chaos: 10m, quiet: {every: 4m, for: 10s}}\nfaults:\n  - {name: first, kind: stop, target: broker-1, for: 22s}\n"
+		majority = first + "  - {kind: stop, target: majority, for: 25s, after: {fault: first, delay: 15s}}"
+	)
+	for _, c := range []struct {
+		name, lines, advice, never string
+		followed                   []string
+	}{
+		{"a majority after a stop", majority, "wait longer with after.delay", "target: majority", []string{"faults.1.after.delay=23s"}},
+		{"… or without it", majority, "remove after.fault", "target: majority", []string{"faults.1={kind: stop, target: majority, for: 25s}"}},
+		{"a delay beyond its limit", strings.Replace(majority, "22s", "90s", 1), "shorten first to 59s and set after.delay to 1m", "wait longer", []string{"faults.0.for=59s", "faults.1.after.delay=1m"}},
+		{"no other broker", "faults: [{name: a, kind: pause, target: broker, for: 1s}, {kind: disk-full, target: broker, for: 1s, after: {fault: a}}]",
+			"wait longer with after.delay", "name another", []string{"faults.1.after.delay=2s"}},
+		{"a required peer", "target: {nodes: 3}\nfaults: [{kind: cut, target: leader, peer: brokers, for: 1s}]", "such as producer", "leave it out", []string{"faults.0.peer=producer"}},
+		{"a system without a cluster", "target: {kind: beanstalkd}\nfaults: [{kind: kill, target: brokers, for: 1s}]", "beanstalkd cannot have more", "target.nodes", []string{"faults.0.target=broker"}},
+		{"one running broker", runningRedis + "faults: [{kind: silence, target: leader, for: 1s}]", "list the others under target.running", "target.nodes",
+			[]string{`target.running=[{address: "a:1"}, {address: "b:1"}]`}},
+		{"more nodes would not help", "target: {kind: nats}\nfaults: [{kind: replace, target: broker, for: 1s}]", "does not replace", "target.nodes", []string{"faults=[]"}},
+		{"a ring", "target: {kind: nats, nodes: 3}\nfaults: [{kind: partition, shape: ring, target: broker, for: 1s}]", "use another shape", "target.nodes", []string{"faults.0.shape=bridge"}},
+		{"allowed targets", "target: {kind: nsq, nodes: 3}\nfaults: [{kind: kill, target: leadr, for: 1s}]", "majority", "leader", []string{"faults.0.target=majority"}},
+		{"not-early on a log", "target: {kind: kafka}\nproperties: [not-early]", "leave the property out", "workload.defer", []string{"properties=[no-data-loss]"}},
+		{"not-early without deferrals", "target: {kind: nats}\nproperties: [not-early]", "set requeue and requeue_delay", "workload.defer",
+			[]string{"workload.channels.1.requeue=1%", "workload.channels.1.requeue_delay=1s"}},
+		{"a fault longer than any gap", "faults: [{kind: pause, target: broker, for: 40s}]", "when: last", "make chaos longer", []string{"faults.0.when=last"}},
+		{"a chaos shorter than two windows", "phases: {chaos: 10s}\nfaults: []", "phases.quiet.every and phases.quiet.for", "every shorter", []string{"phases.quiet={every: 5s, for: 3s}"}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s, err := parseLines(c.lines)
+			if err == nil {
+				_, err = Expand(s, 1)
+			}
+			if err == nil || !strings.Contains(err.Error(), c.advice) || strings.Contains(err.Error(), c.never) {
+				t.Errorf("got %v\nwant the advice %q, and not %q", err, c.advice, c.never)
+			}
+			expand(t, mustParse(t, c.lines, c.followed...), 1)
+		})
+	}
+}
+
+// An error about a value that the user never wrote is placed in the user's file.
+func TestErrorsAboutDefaults(t *testing.T) {
+	for _, c := range []struct{ lines, setting, begins, ends string }{
+		{"workload: {producers: {count: 8, rate: 5000/s, pending: 100}}", "about=x", "s.yaml:2:12: workload.channels.1.work is 100ms",
+			"(this value is a default, because the scenario has no workload.channels; add that key, or use --set workload.channels.1.work=VALUE)"},
+		{"about: x", "workload.consume=after-chaos", "s.yaml:1:1: workload.channels are 2",
+			"(this value is a default, because the scenario has no workload.channels; add that key, or use --set workload.channels=VALUE)"},
+		{"about: x", "faults.0.kind=reset", "s.yaml:1:1: faults.0.for is not for a reset",
+			"(this value is a default, because the scenario has no faults; add that key, or use --set faults.0.for=VALUE)"},
+		{"phases: {quiet: {every: 10s}}", "about=x", "s.yaml:2:18: phases.quiet.for is 12s",
+			"(this value is a default; set it in the scenario, or use --set phases.quiet.for=VALUE)"},
+		{"about: x", "workload.channels.1.work=10s", "--set workload.channels.1.work=10s: workload.channels.1.work is 10s", "in_flight"},
+	} {
+		_, err := parseLines(c.lines, c.setting)
+		if err == nil || !strings.HasPrefix(err.Error(), c.begins) || !strings.HasSuffix(err.Error(), c.ends) {
+			t.Errorf("got %v\nwant %s … %s", err, c.begins, c.ends)
+		}
+	}
+}
+
+func TestNotes(t *testing.T) {
+	const kafka = "target: {kind: kafka, nodes: 3, settings: {controller: [brokers, apart]}}\n" + killMetadata
+	for _, c := range []struct{ name, lines, setting, want string }{
+		{"default faults", "about: x", "about=x", `scenario s has no faults key, so it uses the default faults:
+  pause a broker, up to 5 times, for 1200ms..1500ms
+  kill a consumer, up to 5 times, for 500ms..700ms
+  kill a broker, up to 3 times, for 200ms..500ms
+To run without faults, write "faults: []" in the scenario or use --set 'faults=[]'.`},
+		{"default faults without commands", runningRedis, "about=x", "default faults:\n  kill a consumer, up to 5 times, for 500ms..700ms\n  silence a broker"},
+		{"no faults", "faults: []", "about=x", ""},
+		{"no faults by --set", "about: x", "faults=[]", ""},
+		{"an address", oneNSQD, "about=x", ""},
+		{"a missing command", runningRedis + "faults: [{kind: kill, target: broker, for: 1s, chance: 50%}]", "about=x", "faults.0 is left out of every plan: it is a kill, which takes target.running.0.kill"},
+		{"a drawn setting", kafka, "about=x", "s.yaml:3:31: faults.0.target is metadata-leader, so the line takes no effect in runs with target.settings.controller apart"},
+		{"a pinned setting", kafka, "target.settings.controller=apart", "takes no effect"},
+		{"a point of another broker", "target: {kind: nsq}\nfaults: [{kind: kill, target: broker, for: 1s, after: {point: ack}}]", "about=x", "with nsq the kill comes at a drawn time instead"},
+		{"a feature without consumers for it", "faults: []\nworkload: {channels: [{name: a}]}", "features.again=5%", "features.again has no effect"},
+	} {
+		if got := strings.Join(mustParse(t, c.lines, c.setting).Notes(), "\n"); !strings.Contains(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("%s: got\n%s\nwant\n%s", c.name, got, c.want)
+		}
+	}
+}
+
+// target.address names an nsqd that runs already. It gets no faults, and its topic keeps
+// its name.
+func TestAddress(t *testing.T) {
+	s := mustParse(t, oneNSQD)
+	p := expand(t, s, 1)
+	if n := p.Target.Running; len(n) != 1 || n[0].Address != "127.0.0.1:1" || n[0].HTTP != "127.0.0.1:2" || len(p.Faults) > 0 || !slices.Equal(s.Worlds, []string{WorldProcess}) {
+		t.Errorf("running %v, %d faults, worlds %v", n, len(p.Faults), s.Worlds)
+	}
+	if topic := p.Apart("x").Workload.Topic; topic != "orders" {
+		t.Errorf("the topic is %s", topic)
+	}
+}
+
+// Plans for NSQ that release 65b9c6a stored are read as they are: they have no settings.
+func TestPlansOf65b9c6a(t *testing.T) {
+	for name, running := range map[string]int{"address": 1, "nsq-safe": 0} {
+		stored, err := os.ReadFile("testdata/65b9c6a-" + name + ".json")
+		if err != nil {
+			t.Fatal(err)
+		}
+		p, err := ParsePlan(stored)
+		if err == nil {
+			err = p.RunsIn(WorldProcess)
+		}
+		if err != nil || string(p.Canonical()) != string(stored) || len(p.Target.Running) != running {
+			t.Errorf("%s: %v\n%s", name, err, p.Canonical())
+		}
+	}
+}
+
+// The tables of capabilities in the docs are the declaration's.
+func TestDocumentedInCapabilities(t *testing.T) {
+	formtest.Same(t, *update, "../docs/capabilities.md", func(old []byte) []byte {
+		return formtest.Fill(t, formtest.Fill(t, old, "meanings", capabilityMeanings()), "systems", capabilityMatrix())
+	})
+}
+
+func capabilityMeanings() []byte {
+	text := "\n| capability | meaning | scenario keys that need it |\n|---|---|---|\n"
+	for _, c := range target.Capabilities() {
+		text += "| `" + string(c.Name) + "` | " + c.About + " | "
+		if len(c.Keys) > 0 {
+			text += "`" + strings.Join(c.Keys, "`, `") + "` "
+		}
+		text += "|\n"
+	}
+	return []byte(text + "\n")
+}
+
+func capabilityMatrix() []byte {
+	text := "\n| capability |"
+	for _, k := range target.Kinds() {
+		text += " " + k.Name + " |"
+	}
+	text += " not with |\n|---|" + strings.Repeat("---|", len(target.Kinds())+1) + "\n"
+	for _, c := range target.Capabilities() {
+		text += "| `" + string(c.Name) + "` |"
+		var limits []string
+		for _, k := range target.Kinds() {
+			text += map[bool]string{true: " yes |", false: " – |"}[slices.Contains(k.Can, c.Name)]
+			for _, r := range k.Limits(c.Name) {
+				limits = append(limits, "`"+r.With+"`")
+			}
+		}
+		text += " " + strings.Join(distinct(limits), ", ") + " |\n"
+	}
+	return []byte(text + "\n")
+}

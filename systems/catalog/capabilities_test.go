@@ -1,0 +1,374 @@
+package catalog_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"pestle/faults"
+	"pestle/scenarios"
+	"pestle/systems"
+	"pestle/systems/adapter"
+	"pestle/systems/catalog"
+	"pestle/systems/nsq/client"
+	"pestle/systems/target"
+	"pestle/workload"
+)
+
+// These tests pair every system with every feature and every fault kind. A pair must be
+// refused when the scenario is loaded exactly if the adapter does not implement it. What an
+// adapter implements is found out from the adapter, not from the declaration in package
+// target: the real workload is stepped through a plan with the feature, and the system's real
+// clients are asked about every effect. Package systemtest checks on real brokers that the
+// effects which a client accepts do what they say.
+
+// subject is a system with one of its clients.
+type subject struct {
+	*testing.T
+	systems.System
+	target             target.Target
+	client             string
+	producer, consumer workload.Client
+}
+
+// probe reports whether an adapter implements what is not an effect of a client.
+type probe func(subject) bool
+
+func always(subject) bool { return true }
+
+func only(kinds ...string) probe {
+	return func(s subject) bool { return slices.Contains(kinds, s.target.Kind) }
+}
+
+func except(kinds ...string) probe { return func(s subject) bool { return !only(kinds...)(s) } }
+
+func implements[I any](s subject) bool {
+	_, ok := s.System.(I)
+	return ok
+}
+
+// mutes reports whether producers use the one client that reads ClientConfig.Mute.
+func mutes(s subject) bool {
+	_, ok := s.producer.(*client.Sockets)
+	return ok
+}
+
+// takesKnobs reports whether the sizes of a plan reach the command line of a broker.
+func takesKnobs(s subject) bool {
+	tuned := s.target
+	tuned.Knobs = &target.Knobs{FileSize: 123456, Cache: 1}
+	system, _ := catalog.Open(tuned)
+	node := systems.Node{Name: "broker-1", Number: 1, Endpoints: systems.Endpoints{TCP: "127.0.0.1:1", HTTP: "127.0.0.1:2", Peer: "127.0.0.1:3"}}
+	command, _ := system.Command(node, systems.Site{Dir: s.TempDir(), Nodes: []systems.Node{node}})
+	return strings.Contains(strings.Join(command.Args, " "), "123456")
+}
+
+// drains reports whether the adapter addresses the cluster, and not a channel, when it is to
+// keep a broker from leading.
+func drains(s subject) bool {
+	system, ok := s.System.(systems.Operated)
+	if !ok {
+		return false
+	}
+	var asked atomic.Bool
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		asked.Store(strings.HasPrefix(r.URL.Path, "/cluster/"))
+	}))
+	defer server.Close()
+	node := systems.Node{Endpoints: systems.Endpoints{Call: server.Listener.Addr().String()}}
+	return system.Operate(s.Context(), node, scenarios.Drain, "orders", "broker-1") == nil && asked.Load()
+}
+
+// replaces reports whether the adapter tries to replace a node.
+func replaces(s subject) bool {
+	ctx, cancel := context.WithCancel(s.Context())
+	cancel()
+	return !errors.Is(s.Replace(ctx, nil, systems.Node{}, systems.Node{}), systems.ErrRefused)
+}
+
+func hasCluster(s subject) bool { return s.target.Nodes > 1 }
+
+// featureProbes has what each feature needs beside its effects.
+var featureProbes = map[string]probe{
+	"batches": always, "edges": always, "mistakes": always, "other-topics": always, "large-messages": always,
+	"stragglers": always, "long-deferrals": always, "far-deferrals": always, "silence": always, "patience": always,
+	"work": always, "touches": always, "late-answers": always, "again": always, "credit": always, "breaks": always,
+	"hang-ups": always, "slow-readers": always, "absent-consumers": always, "backlog": always, "slow-reconnects": always,
+
+	"no-heartbeats": mutes,
+	"near-limits":   takesKnobs, "tenants": takesKnobs, "small-files": takesKnobs, "uneven-nodes": takesKnobs, "slow-disks": takesKnobs,
+	"neighbours": implements[systems.Shared], "stalled-uploads": implements[systems.Shared], "unread-backlog": implements[systems.Shared],
+	"operators":   implements[systems.Operated],
+	"maintenance": drains,
+
+	// Only a real broker could show these.
+	"ephemeral":     only("pestle"),
+	"late-channels": except("activemq", "rabbitmq"),
+}
+
+// faultProbes has the parameters of each fault kind and what it needs of the adapter. The
+// worlds carry most kinds out from the outside.
+var faultProbes = map[faults.Kind]struct {
+	parameters string
+	probe      probe
+}{
+	faults.Kill: {"for: 1s", always}, faults.Stop: {"for: 1s", always}, faults.Pause: {"for: 1s", always},
+	faults.PowerLoss: {"for: 1s", always}, faults.OutOfMemory: {"for: 1s", always}, faults.CPUSlow: {"for: 1s, factor: 2", always},
+	faults.DiskFull: {"for: 1s", always}, faults.DiskSlow: {"for: 1s, factor: 2", always}, faults.DiskStuck: {"for: 1s", always},
+	faults.DiskReadError: {"for: 1s, rate: 5%", always}, faults.DiskWriteShort: {"for: 1s, count: 1", always}, faults.FsyncError: {"for: 1s, count: 1", always},
+	faults.BitRot: {"for: 1s, count: 1", always}, faults.MisdirectedWrite: {"for: 1s, rate: 5%", always}, faults.LostWrite: {"for: 1s, rate: 5%", always},
+	faults.Cut: {"for: 1s, peer: producer", always}, faults.Clog: {"for: 1s, bytes_per_second: 1KiB", always}, faults.Jam: {"for: 1s", always},
+	faults.Latency: {"for: 1s, delay: 10ms", always}, faults.Loss: {"for: 1s, rate: 5%", always}, faults.Reorder: {"for: 1s, rate: 5%, delay: 10ms", always},
+	faults.Duplicate: {"for: 1s, rate: 5%", always}, faults.Refuse: {"for: 1s", always}, faults.Reset: {"times: 1", always},
+	faults.HalfOpen: {"for: 1s", always}, faults.Silence: {"for: 1s", always},
+	faults.ClockJump: {"for: 1s, offset: 1s", always}, faults.ClockDrift: {"for: 1s, drift: 100ppm", always}, faults.ClockFreeze: {"for: 1s", always},
+
+	faults.Replace: {"for: 1s", replaces},
+
+	// Only real brokers could show these. The brokers of NSQ send each other nothing, and
+	// Kafka's do not start on a directory that is not formatted.
+	faults.Partition: {"for: 1s, shape: isolate", except("nsq")},
+	faults.Corrupt:   {"for: 1s, rate: 5%", func(s subject) bool { return hasCluster(s) && except("nsq")(s) }},
+	faults.Wipe:      {"for: 1s", func(s subject) bool { return hasCluster(s) && except("kafka")(s) }},
+}
+
+// eachSubject runs a test for every system with each of its clients, at up to three nodes.
+func eachSubject(t *testing.T, test func(s subject)) {
+	for _, kind := range target.Kinds() {
+		for _, name := range append([]string{""}, kind.Clients...) {
+			t.Run(strings.TrimSuffix(kind.Name+" "+name, " "), func(t *testing.T) {
+				s := subject{T: t, client: name, target: target.Target{Kind: kind.Name, Nodes: min(3, slices.Max(kind.Nodes))}.Complete()}
+				var err error
+				if s.System, err = catalog.Open(s.target); err != nil {
+					t.Fatal(err)
+				}
+				s.producer = s.connect(workload.ClientConfig{Name: "producer-1"})
+				s.consumer = s.connect(workload.ClientConfig{Name: "consumer-a-1", Topic: "orders", Channel: "a", InFlight: 1, MsgTimeout: 5e9})
+				test(s)
+			})
+		}
+	}
+}
+
+// connect makes a real client for a broker that never answers.
+func (s subject) connect(config workload.ClientConfig) workload.Client {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		s.Fatal(err)
+	}
+	config.Brokers = []workload.Broker{{Name: "broker-1", Address: listener.Addr().String()}}
+	if config.Channel == "" { // some producers connect before they return
+		listener.Close()
+	}
+	c, err := s.Connect(s.client, config, func(workload.Event) {})
+	if err != nil {
+		s.Fatal(err)
+	}
+	s.Cleanup(func() {
+		listener.Close()
+		c.Stop()
+	})
+	return c
+}
+
+// carries reports whether the subject's clients accept all the effects.
+func (s subject) carries(effects []workload.Effect) bool {
+	for _, e := range effects {
+		c := s.consumer
+		if e.Kind == workload.FxSend || e.Kind == workload.FxMistake || e.Kind == workload.FxAside {
+			c = s.producer
+		}
+		if limited, ok := c.(workload.Limited); ok {
+			if limited.Check(e) != nil {
+				return false
+			}
+		} else if _, native := c.(*client.Sockets); !native {
+			s.Fatalf("%T does not say which effects it implements; wrap it with adapter.Implementing", c)
+		}
+	}
+	return true
+}
+
+// load loads a scenario for the subject whose fourth line is given.
+func (s subject) load(line string) (scenarios.Scenario, error) {
+	return load(s.target, s.client, line)
+}
+
+func load(t target.Target, client, line string) (scenarios.Scenario, error) {
+	if client == "" {
+		client = "pestle"
+	}
+	source := fmt.Sprintf("name: pair\ntarget: {kind: %s, nodes: %d}\nworkload: {client: %s, channels: [{name: a, consumers: 2, in_flight: 2}]}\n%s\nproperties: [no-data-corruption]\n",
+		t.Kind, t.Nodes, client, line)
+	return scenarios.Parse("pair.yaml", []byte(source), nil)
+}
+
+// expect checks that a line is refused, with its place, unless it is implemented.
+func (s subject) expect(line string, implemented bool) {
+	s.Helper()
+	scenario, err := s.load(line)
+	switch {
+	case err == nil && !implemented:
+		s.Errorf("%s is accepted, but the adapter does not implement it", line)
+	case err != nil && implemented:
+		s.Errorf("%s is implemented, but refused: %v", line, err)
+	case err != nil && !strings.HasPrefix(err.Error(), "pair.yaml:4:"):
+		s.Errorf("the refusal of %s does not name its line: %v", line, err)
+	case err == nil:
+		plan, err := scenarios.Expand(scenario, 1)
+		if err == nil {
+			err = plan.RunsIn(scenario.Worlds[0])
+		}
+		if err != nil {
+			s.Errorf("%s is accepted, but its plan is not: %v", line, err)
+		}
+	}
+}
+
+// featureNames reads the features from the scenario schema, which follows the key table.
+func featureNames(t *testing.T) []string {
+	var schema struct {
+		Properties struct {
+			Features struct{ Properties map[string]any }
+		}
+	}
+	data, err := os.ReadFile("../../scenarios/schema.json")
+	if err == nil {
+		err = json.Unmarshal(data, &schema)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return slices.Sorted(maps.Keys(schema.Properties.Features.Properties))
+}
+
+// planWith returns a plan for Pestle's own broker, which supports everything.
+func planWith(t *testing.T, line string) scenarios.Plan {
+	scenario, err := load(target.Target{Kind: "pestle", Nodes: 3}, "", line)
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan, err := scenarios.Expand(scenario, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return plan
+}
+
+// effectsOf steps the plan's clients through some minutes of simulated time in which every
+// send is acked and messages keep coming. It returns one effect of each sort that they ask for.
+func effectsOf(t *testing.T, plan scenarios.Plan) []workload.Effect {
+	sorts := map[string]workload.Effect{}
+	for _, name := range []string{"producer-1", "consumer-a-2"} {
+		config, err := plan.Client(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if producer, ok := config.(workload.ProducerConfig); ok { // sizes cost time, and change no effect's sort
+			producer.MinSize, producer.MaxSize, producer.EdgePermille = 1, 1, 0
+			config = producer
+		}
+		m, _, err := config.Resume(nil, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		pending := []workload.Event{{Kind: workload.EvStart}}
+		for step := uint64(1); step <= 600; step++ {
+			var fx workload.Effects
+			for _, e := range pending {
+				m.Step(int64(step)*500e6, e, &fx)
+			}
+			body, _ := workload.Message{ID: workload.ID{Producer: 1, Counter: step}, Topic: plan.Workload.Topic}.Encode()
+			pending = []workload.Event{{Kind: workload.EvDelivery, Delivery: workload.Delivery{Token: step, Position: fmt.Sprint(step), Attempts: 1, Body: body}}}
+			for _, e := range fx.List {
+				for _, one := range e.Sends {
+					pending = append(pending, workload.Event{Kind: workload.EvAck, ID: one.ID, Try: one.Try})
+				}
+				if e.Kind != workload.FxState && e.Kind != workload.FxHistory {
+					sorts[fmt.Sprint(e.Kind, adapter.Needs(e))] = e
+				}
+			}
+		}
+	}
+	return slices.Collect(maps.Values(sorts))
+}
+
+func TestEverySystemWithEveryFeature(t *testing.T) {
+	names := featureNames(t)
+	if want := slices.Sorted(maps.Keys(featureProbes)); !slices.Equal(names, want) {
+		t.Fatalf("the features are %v, but featureProbes has %v; a new one also needs its capabilities in package target", names, want)
+	}
+	plans, effects := map[string]scenarios.Plan{}, map[string][]workload.Effect{}
+	for _, name := range names {
+		plans[name] = planWith(t, "features: {"+name+": 100%}")
+		effects[name] = effectsOf(t, plans[name])
+	}
+	eachSubject(t, func(s subject) {
+		for _, name := range names {
+			implemented := s.carries(effects[name]) && featureProbes[name](s)
+			// With go-nsq a scenario has no features: it is there to show its default behaviour.
+			s.expect("features: {"+name+": 0.1%}", implemented && s.client != "go-nsq")
+
+			// The same holds for a plan that no scenario has made.
+			plan := plans[name]
+			knobs, disk := plan.Target.Knobs, plan.Target.Disk
+			plan.Target, plan.Workload.Client, plan.Features = s.target, s.client, nil
+			if name != "stragglers" && name != "backlog" { // which leave the files of other systems alone
+				plan.Target.Knobs, plan.Target.Disk = knobs, disk
+			}
+			if err := plan.Supported(); (err == nil) != implemented {
+				s.Errorf("a plan with %s: implemented is %v, but Supported returns %v", name, implemented, err)
+			}
+		}
+	})
+}
+
+func TestEverySystemWithEveryFaultKind(t *testing.T) {
+	eachSubject(t, func(s subject) {
+		if s.client != "" {
+			return
+		}
+		for _, spec := range faults.Kinds() {
+			fault, listed := faultProbes[spec.Kind]
+			if !listed {
+				s.Fatalf("faultProbes has no %s; if not every system can be given it, it also needs a capability in package target", spec.Kind)
+			}
+			s.expect(fmt.Sprintf("faults: [{kind: %s, target: broker, chance: 30%%, %s}]", spec.Kind, fault.parameters), fault.probe(s))
+		}
+	})
+}
+
+// The declaration and the clients agree on each sort of effect, also where a key of the
+// workload asks for it and no feature does.
+func TestClientsImplementWhatIsDeclared(t *testing.T) {
+	effects := []workload.Effect{
+		{Kind: workload.FxSend, Sends: make([]workload.Send, 2)},
+		{Kind: workload.FxSend, Sends: make([]workload.Send, 1), Delay: 1e6},
+		{Kind: workload.FxRequeue, Delay: 1e6},
+	}
+	for kind := workload.FxSend; kind < workload.FxDone; kind++ {
+		e := workload.Effect{Kind: kind}
+		if kind != workload.FxSend && kind != workload.FxFinish && len(adapter.Needs(e)) == 0 {
+			t.Errorf("adapter.Needs does not know effects of kind %d", kind)
+		}
+		effects = append(effects, e)
+	}
+	eachSubject(t, func(s subject) {
+		for _, e := range effects {
+			refusal, refused := s.target.Refuses(s.client, adapter.Needs(e)...)
+			if carries := s.carries([]workload.Effect{e}); carries == refused {
+				s.Errorf("%v: the client accepts it: %v; the declaration refuses it: %v %s", adapter.Needs(e), carries, refused, refusal.Why)
+			}
+		}
+	})
+}
