@@ -1,0 +1,21 @@
+// Package compat tests that programs written against a release keep working, and that
+// the data a release stored still opens.
+//
+//	go test ./internal/compat -compat        # check the working tree against every release
+//	go run ./internal/compat/record COMMIT   # add a release
+//
+// The recorder builds a release once and saves what it observes under
+// testdata/releases/COMMIT. The tests need neither that build nor the git history.
+//
+//	facts.txt     what a program can rely on: commands, flags, keys, defaults, plan
+//	              hashes, exit codes, JSON fields, routes and metrics, one per line
+//	scenarios.tgz the release's scenario files
+//	stored.tgz    run, campaign and broker directories and the history.db that it wrote
+//	causes.tgz    for each cause of a violation, its fingerprint and a history that shows it
+//	api.tgz       type information of the public Go packages
+//
+// The same code (Observe) collects the facts from a release and from the working tree.
+// The working tree may add facts. It may not lose or change one, unless
+// exceptions_test.go lists the difference with a reason. An exception that matches no
+// difference fails the suite too.
+package compat

@@ -1,0 +1,37 @@
+package compat
+
+// exceptions are the differences from a release that are accepted. docs/upgrading.md
+// explains each to users.
+var exceptions = []exception{
+	{"65b9c6a", []string{
+		"flag pestle broker --tls-cert type",
+		"flag pestle broker --tls-key type",
+		"flag pestle broker --tls-root-ca-file type",
+	}, "They had no effect and are now refused. They return with TLS itself."},
+	{"65b9c6a", []string{
+		"stored broker data",
+	}, "The journal's format changed, and there is no migration yet."},
+	{"65b9c6a", []string{
+		"scenario-key .worlds default",
+		"scenario-key .target.knobs.cache default",
+		"scenario-key .phases.warm_up.within default",
+		"scenario-key .phases.quiet.every default",
+		"scenario-key .phases.quiet.for default",
+		"scenario-key .phases.recovery default",
+		"scenario-key .phases.drain default",
+		"plan inputs/minimal.yaml",
+	}, "Where the releases disagree on a default, that of 4a60afa stands."},
+	{"65b9c6a", []string{
+		"plan 65b9c6a/everything.yaml",
+		"plan 65b9c6a/swarm.yaml",
+		"plan 65b9c6a/targets/nsq-safe.yaml",
+		"plan 65b9c6a/targets/nsq-unsafe.yaml",
+	}, "4a60afa expands these files differently. Its facts hold the hashes that stand."},
+	{"65b9c6a", []string{
+		"fingerprint 139fe18d",
+		"fingerprint 165865a8",
+	}, "4a60afa gave these causes other fingerprints, which new reports print. The old ones are still checked in waivers and in history."},
+	{"65b9c6a", []string{
+		"cause 9e2466e1",
+	}, "This history misses the recovery bound only before 4a60afa added twice the boot time to it. The history of 4a60afa checks the same fingerprint."},
+}

@@ -1,0 +1,101 @@
+package compat
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+)
+
+// Facts maps something that a program can rely on, such as "flag run --seed default",
+// to its value. The first word of a key is the kind of fact.
+type Facts map[string]string
+
+// present is the value of a fact that only has to exist.
+const present = "yes"
+
+// Difference is a broken promise.
+type Difference struct{ Key, Detail string }
+
+// Lost lists the facts that are missing or have another value in now, sorted by key.
+func (f Facts) Lost(now Facts) []Difference {
+	var list []Difference
+	for _, key := range slices.Sorted(maps.Keys(f)) {
+		switch value, ok := now[key]; {
+		case !ok:
+			list = append(list, Difference{key, fmt.Sprintf("is gone (was %q)", f[key])})
+		case value != f[key]:
+			list = append(list, Difference{key, fmt.Sprintf("was %q and is now %q", f[key], value)})
+		}
+	}
+	return list
+}
+
+// Write saves the facts as sorted lines of key, tab and value.
+func (f Facts) Write(path string) error {
+	var text strings.Builder
+	for _, key := range slices.Sorted(maps.Keys(f)) {
+		if strings.ContainsAny(key+f[key], "\t\n") {
+			return fmt.Errorf("the fact %q contains a tab or a newline", key)
+		}
+		fmt.Fprintf(&text, "%s\t%s\n", key, f[key])
+	}
+	return os.WriteFile(path, []byte(text.String()), 0o644)
+}
+
+// ReadFacts reads a file that Write saved.
+func ReadFacts(path string) (Facts, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	f := Facts{}
+	for line := range strings.Lines(string(text)) {
+		key, value, ok := strings.Cut(strings.TrimRight(line, "\r\n"), "\t")
+		if !ok {
+			return nil, fmt.Errorf("%s:%d: no tab between key and value", path, len(f)+1)
+		}
+		f[key] = value
+	}
+	return f, nil
+}
+
+// addFields adds the path and the type of every field in a JSON document.
+func (f Facts) addFields(name string, document []byte) error {
+	var v any
+	if err := json.Unmarshal(document, &v); err != nil {
+		return fmt.Errorf("%s is not JSON: %w", name, err)
+	}
+	f.addField("json "+name+" ", v)
+	return nil
+}
+
+func (f Facts) addField(path string, v any) {
+	switch v := v.(type) {
+	case map[string]any:
+		f[path+"{}"] = "object"
+		for key, item := range v {
+			switch slug, named := v["slug"].(string); {
+			case key == "exposure" && named: // each property has its own exposure keys
+				f.addField(path+".exposure("+slug+")", item)
+			case key == "not_passed": // its keys are data: they depend on the run
+				f[path+"."+key+"{}"] = "object"
+			default:
+				f.addField(path+"."+key, item)
+			}
+		}
+	case []any:
+		f[path] = "array"
+		for _, item := range v {
+			f.addField(path+"[]", item)
+		}
+	case string:
+		f[path] = "string"
+	case float64:
+		f[path] = "number"
+	case bool:
+		f[path] = "boolean"
+	}
+}

@@ -1,0 +1,74 @@
+package compat
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+func keys(list []Difference) (keys []string) {
+	for _, d := range list {
+		keys = append(keys, d.Key)
+	}
+	return keys
+}
+
+func fieldsOf(t *testing.T, document string) Facts {
+	t.Helper()
+	f := Facts{}
+	if err := f.addFields("doc", []byte(document)); err != nil {
+		t.Fatal(err)
+	}
+	return f
+}
+
+func TestOnlyLostAndChangedFieldsAreDifferences(t *testing.T) {
+	release := fieldsOf(t, `{"seed":1,"status":"pass","properties":[{"slug":"a","exposure":{"acked":1}},{"slug":"b","exposure":{"acked":2}}]}`)
+	now := fieldsOf(t, `{"seed":"1","new":true,"status":"fail","properties":[{"slug":"a","exposure":{}},{"slug":"b","exposure":{"acked":0}}]}`)
+	want := []string{"json doc .properties[].exposure(a).acked", "json doc .seed"}
+	if diff := cmp.Diff(want, keys(release.Lost(now))); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestAStructMayBeRenamedButKeepsItsFields(t *testing.T) {
+	release := Facts{"json-struct a.Old x": present, "json-struct a.Old y": present}
+	for name, c := range map[string]struct {
+		now  Facts
+		lost int
+	}{
+		"renamed":                    {Facts{"json-struct b.New x": present, "json-struct b.New y": present}, 0},
+		"renamed, a field dropped":   {Facts{"json-struct b.New x": present}, 2},
+		"another struct has a field": {Facts{"json-struct a.Old x": present, "json-struct b.New x": present, "json-struct b.New y": present}, 1},
+	} {
+		c.now.followRenames(release)
+		if lost := release.Lost(c.now); len(lost) != c.lost {
+			t.Errorf("%s: lost %v, want %d", name, lost, c.lost)
+		}
+	}
+}
+
+func TestFactsSurviveWritingAndReading(t *testing.T) {
+	path, want := filepath.Join(t.TempDir(), "facts.txt"), Facts{"flag run --seed default": `"1"`, "empty": ""}
+	if err := want.Write(path); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := ReadFacts(path); err != nil || !cmp.Equal(got, want) {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
+func TestExceptionsCoverOnlyWhatTheyNameAndMustBeNeeded(t *testing.T) {
+	list := []exception{
+		{"r1", []string{"flag broker --tls-cert *", "flag broker --restored *"}, "a reason"},
+		{"r2", []string{"flag run --seed type"}, "a reason"},
+	}
+	unexcused, unneeded := applyExceptions(list, "r1", []Difference{{Key: "flag broker --tls-cert type"}, {Key: "flag run --seed type"}})
+	if diff := cmp.Diff([]string{"flag run --seed type"}, keys(unexcused)); diff != "" {
+		t.Error(diff)
+	}
+	if diff := cmp.Diff([]string{"flag broker --restored *"}, unneeded); diff != "" {
+		t.Error(diff)
+	}
+}

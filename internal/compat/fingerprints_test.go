@@ -1,0 +1,110 @@
+package compat
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"pestle/campaign/result"
+	"pestle/checker"
+	"pestle/history"
+)
+
+// checkFingerprints has today's checker judge the history of each cause. The finding
+// that results must have the release's fingerprint, a waiver with that fingerprint must
+// cover it, and pestle history must take the two for one finding.
+func (r *release) checkFingerprints(t *testing.T) {
+	causes := must(readCauses(r.unpack(t, "causes.tgz")))(t)
+	var violations []any
+	for _, c := range causes {
+		violations = append(violations, r.violationNow(t, c))
+	}
+	dir := r.unpack(t, "stored.tgz")
+	const template = "campaigns/red/results.ndjson"
+	if err := writeFile(filepath.Join(dir, template), must(os.ReadFile(filepath.Join(r.session, template)))(t)); err != nil {
+		t.Fatal(err)
+	}
+	fingerprints := must(campaignOf(r.now, dir, "every-cause/today", violations))(t)
+
+	policy := "targets: [{kind: pestle, seeds: 1, properties: [no-data-corruption]}]\nallowed:\n"
+	for i, c := range causes {
+		if fingerprints[i] != c.Fingerprint {
+			r.broken("fingerprint "+c.Fingerprint, "%s is now %q", c, fingerprints[i])
+		}
+		policy += fmt.Sprintf("  - {finding: %q, scenario: compat, owner: a, reason: b, until: fixed, one_in: %d}\n", c.Fingerprint, len(causes))
+	}
+	if err := writeFile(filepath.Join(dir, "waivers.yaml"), []byte(policy)); err != nil {
+		t.Fatal(err)
+	}
+	r.checkWaivers(t, dir, causes)
+
+	if out, ok := r.run(dir, "history every-cause --json", 0); ok {
+		met := 0
+		for _, line := range decode[[]historyLine](t, out.JSON()) {
+			for _, f := range line.Findings {
+				if met++; f.First == f.Last {
+					r.broken("history of "+f.Fingerprint, "only the campaign %q has this finding of %s", f.First, f.Property)
+				}
+			}
+		}
+		if met < len(causes) {
+			r.broken("history of every cause", "%d findings, want %d", met, len(causes))
+		}
+	}
+}
+
+// checkWaivers expects that the gate applies every waiver and reports no other finding.
+func (r *release) checkWaivers(t *testing.T, dir string, causes []Cause) {
+	out := r.now.Run(dir, "gate --policy waivers.yaml every-cause/today --json")
+	type decision struct {
+		Results []struct{ Rule, Subject, Text string }
+	}
+	applied := 0
+	for _, d := range decode[decision](t, out.JSON()).Results {
+		if d.Rule == "finding" || strings.HasPrefix(d.Rule, "exception-") {
+			r.broken("waiver "+d.Subject, "%s: %s", d.Rule, d.Text)
+		} else if d.Rule == "exception" {
+			applied++
+		}
+	}
+	if applied != len(causes) {
+		r.broken("waiver of every cause", "%d of %d applied: %v", applied, len(causes), out)
+	}
+}
+
+// violationNow returns the violation that today's checker finds in the history of a cause.
+func (r *release) violationNow(t *testing.T, c Cause) result.Violation {
+	recorded := result.Violation{Property: c.Property, Cause: c.Cause}
+	if c.Events == nil {
+		return recorded
+	}
+	check := checker.New(decode[checker.Config](t, c.Config))
+	for _, e := range decode[[]history.Event](t, c.Events) {
+		if err := check.Observe(&e); err != nil {
+			r.broken("cause "+c.Fingerprint, "%s: its history is refused: %v", c, err)
+			return recorded
+		}
+	}
+	var found []result.Violation
+	for _, p := range check.Verdict().Properties {
+		for _, v := range p.Violations {
+			if p.Slug == c.Property {
+				one := decode[result.Violation](t, must(json.Marshal(v))(t)) // the fields that both have
+				one.Property = p.Slug
+				found = append(found, one)
+			}
+		}
+	}
+	if len(found) == 0 {
+		r.broken("cause "+c.Fingerprint, "%s: its history no longer violates the property", c)
+		return recorded
+	}
+	// A history may show several causes of one property.
+	successor := checker.IdentifyCause(c.Property, "", c.Cause)
+	i := slices.IndexFunc(found, func(v result.Violation) bool { return v.Code == successor.Code })
+	return found[max(i, 0)]
+}

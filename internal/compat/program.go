@@ -1,0 +1,93 @@
+package compat
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+// commandLimit ends a command that hangs. None needs more than a few seconds of CPU time.
+const commandLimit = 5 * time.Minute
+
+// Program is a build of pestle, of a release or of the working tree.
+type Program struct {
+	Path     string // the executable
+	Source   string // the root of the module that it was built from
+	Testdata string // this package's testdata directory
+}
+
+// Build compiles cmd/pestle of a source tree into dir. The files in testdata/probe are
+// added to the build, so that the program can describe what --help does not show.
+func Build(source, testdata, dir string) (Program, error) {
+	p := Program{Path: filepath.Join(dir, "pestle"), Source: source, Testdata: testdata}
+	files := map[string]string{"cmd/pestle/compat_probe.go": filepath.Join(testdata, "probe", "probe.go")}
+	if exists(filepath.Join(source, "campaign", "gate")) {
+		files["cmd/pestle/compat_probe_policy.go"] = filepath.Join(testdata, "probe", "policy.go")
+	}
+	return p, goWithOverlay(source, dir, files, nil, "build", "-buildvcs=false", "-o", p.Path, "./cmd/pestle")
+}
+
+// goWithOverlay runs a go command in source as if some of its files were replaced or added.
+func goWithOverlay(source, scratch string, files map[string]string, env []string, verb string, args ...string) error {
+	replace := map[string]string{}
+	for name, with := range files {
+		replace[filepath.Join(source, name)] = with
+	}
+	text, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		return err
+	}
+	overlay := filepath.Join(scratch, "overlay.json")
+	if err = os.WriteFile(overlay, text, 0o644); err != nil {
+		return err
+	}
+	cmd := exec.Command("go", append([]string{verb, "-overlay", overlay}, args...)...)
+	cmd.Dir, cmd.Env = source, append(os.Environ(), env...)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("go %s in %s: %w\n%s", verb, source, err, out)
+	}
+	return nil
+}
+
+// Output is how a command ended.
+type Output struct {
+	Code           int // -1: it did not start, or a signal ended it
+	Stdout, Stderr string
+}
+
+// JSON returns the last line of standard output, which --json fills.
+func (o Output) JSON() []byte {
+	text := strings.TrimSuffix(o.Stdout, "\n")
+	return []byte(text[strings.LastIndexByte(text, '\n')+1:])
+}
+
+// String returns the exit code and the end of the output, for a failure message.
+func (o Output) String() string {
+	end := func(s string) string { return strings.TrimSpace(s[max(0, len(s)-300):]) }
+	return fmt.Sprintf("exit code %d\n%s\n%s", o.Code, end(o.Stdout), end(o.Stderr))
+}
+
+// Run runs the program in dir. The arguments are separated by spaces.
+func (p Program) Run(dir, arguments string) Output {
+	ctx, cancel := context.WithTimeout(context.Background(), commandLimit)
+	defer cancel()
+	var stdout, stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, p.Path, strings.Fields(arguments)...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &stdout, &stderr
+	if err := cmd.Run(); err != nil && !errors.As(err, new(*exec.ExitError)) {
+		return Output{Code: -1, Stderr: err.Error()}
+	}
+	return Output{cmd.ProcessState.ExitCode(), stdout.String(), stderr.String()}
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}

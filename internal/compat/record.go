@@ -1,0 +1,113 @@
+package compat
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+)
+
+// processRuns are recorded with real processes. They take real time, so they are not
+// part of the session, which every check repeats.
+var processRuns = []struct {
+	arguments string
+	code      int
+}{
+	{"run kill.yaml --world process --out process-pass", 0},
+	{"run kill.yaml --world process --set target.durability=memory --out process-fail", 1},
+}
+
+// Record builds the release whose source tree is in source, and saves what the suite
+// needs of it in testdata/releases/name. scratch is an empty directory.
+func Record(source, testdata, name, scratch string, progress func(step string)) error {
+	out := filepath.Join(testdata, "releases", name)
+	if err := os.MkdirAll(out, 0o755); err != nil {
+		return err
+	}
+	if err := pack(filepath.Join(out, "scenarios.tgz"), filepath.Join(source, "scenarios"), isScenario); err != nil {
+		return err
+	}
+	progress("building")
+	p, err := Build(source, testdata, scratch)
+	if err != nil {
+		return err
+	}
+	progress("running its commands and servers")
+	facts, err := Observe(p, scratch)
+	if err != nil {
+		return err
+	}
+	// A release promises nothing about the files that it refuses.
+	maps.DeleteFunc(facts, func(key, value string) bool {
+		return strings.HasPrefix(key, "plan ") && strings.Contains(value, "refused") || key == "exit pestle plan running.yaml" && value != "0"
+	})
+	stored := filepath.Join(scratch, "stored")
+	progress("running real processes")
+	for _, run := range processRuns {
+		if facts["flag pestle run --shrink type"] != "" {
+			run.arguments += " --shrink 0"
+		}
+		if result := p.Run(stored, run.arguments); result.Code != run.code {
+			return fmt.Errorf("pestle %s should exit %d: %v", run.arguments, run.code, result)
+		}
+	}
+	progress("collecting the causes of violations")
+	if err = recordCauses(p, scratch, filepath.Join(out, "causes.tgz")); err != nil {
+		return err
+	}
+	progress("exporting the Go API")
+	api := filepath.Join(scratch, "api")
+	if err = recordAPI(source, api); err != nil {
+		return err
+	}
+	return errors.Join(
+		pack(filepath.Join(out, "api.tgz"), api, everything),
+		pack(filepath.Join(out, "stored.tgz"), stored, worthStoring),
+		facts.Write(filepath.Join(out, "facts.txt")),
+	)
+}
+
+// worthStoring leaves out the large files that no command reads back.
+func worthStoring(name string) bool {
+	switch {
+	case name == "campaigns/red/report.html": // for serve
+		return true
+	case strings.HasPrefix(name, "again/"), strings.Contains(name, "/others/"), strings.HasPrefix(name, "process-") && strings.Contains(name, "/data/"):
+		return false
+	}
+	return path.Ext(name) != ".html" && path.Ext(name) != ".jsonl"
+}
+
+// recordCauses saves each cause with the fingerprint that the release gives it.
+func recordCauses(p Program, scratch, file string) error {
+	causes, err := findCauses(p, scratch)
+	if err != nil {
+		return err
+	}
+	var violations []any
+	for _, c := range causes {
+		violations = append(violations, map[string]string{"property": c.Property, "cause": c.Cause})
+	}
+	fingerprints, err := campaignOf(p, filepath.Join(scratch, "stored"), "every-cause/release", violations)
+	if err != nil {
+		return err
+	}
+	dir := filepath.Join(scratch, "fingerprints")
+	for i, c := range causes {
+		if c.Fingerprint = fingerprints[i]; c.Fingerprint == "" {
+			return fmt.Errorf("the release made no finding of %s", c)
+		}
+		text, err := json.Marshal(c)
+		if err != nil {
+			return err
+		}
+		if err := writeFile(filepath.Join(dir, c.Fingerprint+".json"), text); err != nil {
+			return err
+		}
+	}
+	return pack(file, dir, everything)
+}

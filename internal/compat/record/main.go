@@ -1,0 +1,52 @@
+// Command record adds a release to the compatibility suite. Run it in the root of a
+// clone, on an idle machine, and commit what it writes under internal/compat/testdata.
+//
+//	go run ./internal/compat/record 4a60afa
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+
+	"pestle/internal/compat"
+)
+
+func main() {
+	if len(os.Args) != 2 || !regexp.MustCompile(`^\w[\w.-]*$`).MatchString(os.Args[1]) {
+		fmt.Fprintln(os.Stderr, "usage: go run ./internal/compat/record COMMIT")
+		os.Exit(64)
+	}
+	if err := record(os.Args[1]); err != nil {
+		fmt.Fprintln(os.Stderr, "record:", err)
+		os.Exit(1)
+	}
+}
+
+func record(commit string) (err error) {
+	testdata, err := filepath.Abs(filepath.Join("internal", "compat", "testdata"))
+	if err != nil {
+		return err
+	}
+	if _, err = os.Stat(testdata); err != nil {
+		return fmt.Errorf("run this in the root of the repository: %w", err)
+	}
+	scratch, err := os.MkdirTemp("", "pestle-record-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
+	source, tar := filepath.Join(scratch, "source"), filepath.Join(scratch, "source.tar")
+	for _, line := range [][]string{
+		{"git", "archive", "--prefix=source/", "--output", tar, commit},
+		{"tar", "-xf", tar, "-C", scratch},
+	} {
+		if out, err := exec.Command(line[0], line[1:]...).CombinedOutput(); err != nil {
+			return fmt.Errorf("extract %s: %w: %s", commit, err, out)
+		}
+	}
+	return compat.Record(source, testdata, commit, scratch, func(step string) { fmt.Fprintf(os.Stderr, "%s: %s\n", commit, step) })
+}

@@ -1,0 +1,59 @@
+package compat
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// schemaNode is the part of JSON Schema that scenarios/schema.json uses.
+type schemaNode struct {
+	Description string
+	Properties  map[string]schemaNode
+	Required    []string
+	Items       *schemaNode
+	Enum        []any
+	AnyOf       []schemaNode
+	OneOf       []schemaNode
+}
+
+// addSchema adds the scenario keys with their defaults and the words that they accept,
+// which include the names of properties, faults, features, claims and points. A test of
+// package scenarios keeps the schema equal to the loader's table of keys.
+func (f Facts) addSchema(source string) error {
+	text, err := os.ReadFile(filepath.Join(source, "scenarios", "schema.json"))
+	if err != nil {
+		return err
+	}
+	var root schemaNode
+	if err := json.Unmarshal(text, &root); err != nil {
+		return fmt.Errorf("scenarios/schema.json: %w", err)
+	}
+	f.addKey("scenario-key ", root)
+	return nil
+}
+
+func (f Facts) addKey(key string, n schemaNode) {
+	if _, value, ok := strings.Cut(n.Description, "; default "); ok {
+		f[key+" default"] = value
+	}
+	for _, word := range n.Enum {
+		f[fmt.Sprint(key, " accepts ", word)] = present
+	}
+	for name, child := range n.Properties {
+		f[key+"."+name] = present
+		if !slices.Contains(n.Required, name) {
+			f[key+"."+name+" optional"] = present
+		}
+		f.addKey(key+"."+name, child)
+	}
+	if n.Items != nil {
+		f.addKey(key+"[]", *n.Items)
+	}
+	for _, form := range slices.Concat(n.AnyOf, n.OneOf) {
+		f.addKey(key, form)
+	}
+}

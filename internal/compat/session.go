@@ -1,0 +1,129 @@
+package compat
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// session is a user's commands, in order. Each exit code is a fact, and so is each
+// field that --json prints. A release skips the commands and flags that it lacks.
+// Append to the list: changing a line requires recording the releases again.
+var session = []string{
+	"version",
+	"no-such-command",
+	"run",
+	"run kill.yaml --no-such-flag",
+	"run no-such-scenario",
+	"run kill.yaml --set no.such=key",
+	"run kill.yaml --plant no-such-bug",
+	"run kill.yaml --world sim --plant ack-before-fsync --out planted",
+	"plan kill.yaml --json",
+	"plan minimal.yaml --json",
+	"plan running.yaml",
+	"run kill.yaml --world sim --out sim-pass --json",
+	"run kill.yaml --world sim --set target.durability=memory --shrink=0 --out sim-fail --json",
+	"run kill.yaml --world sim --set target.nodes=3 --out cluster-pass --json",
+	"run kill.yaml --world sim --set target.nodes=3 --set target.durability=memory --set faults.1.target=brokers --shrink=0 --out cluster-fail --json",
+	"run calm.yaml --out sim-inconclusive --json",
+	"check sim-pass --json",
+	"check sim-fail --json",
+	"check sim-inconclusive",
+	"check no-such-run",
+	"check malformed.ndjson",
+	"replay sim-pass --out again/pass --json",
+	"replay sim-fail --out again/fail --json",
+	"shrink sim-fail --out again/small --json",
+	"campaign kill.yaml --world sim --seeds 2 --out campaigns/green --json",
+	"campaign kill.yaml --world sim --seeds 2 --set target.durability=memory --out campaigns/red --json",
+	"campaign kill.yaml --world sim --seeds 2 --shard=1/2 --out shards/one",
+	"campaign kill.yaml --world sim --seeds 2 --shard=2/2 --out shards/two",
+	"merge shards/one shards/two --out again/whole --json",
+	"gate --policy gate.yaml campaigns/green campaigns/red --out decision --json",
+	"gate --policy strict.yaml campaigns/red --json",
+	"gate --policy no-such-policy campaigns/green",
+	"history campaigns --json",
+	"history --compare campaigns/green campaigns/red --json",
+	"init pestle",
+	"systems list",
+}
+
+// outputs are the directories of the session whose files are facts.
+var outputs = []string{"sim-pass", "sim-fail", "again/small", "campaigns/green", "campaigns/red", "again/whole", "decision"}
+
+func (f Facts) addSession(p Program, dir string) error {
+	var errs []error
+	for _, line := range session {
+		name, _, _ := strings.Cut(line, " ")
+		if f["command pestle "+name] == "" && name != "no-such-command" || strings.Contains(line, "shards/") && f["command pestle merge"] == "" {
+			continue
+		}
+		// Shrinking is only turned off to save time, so a release may lack the flag.
+		arguments := line
+		if f["flag pestle run --shrink type"] == "" {
+			arguments = strings.ReplaceAll(line, "--shrink=0", "")
+		}
+		out := p.Run(dir, arguments)
+		f["exit pestle "+line] = strconv.Itoa(out.Code)
+		if strings.HasSuffix(line, "--json") {
+			if err := f.addFields("pestle "+name, out.JSON()); err != nil {
+				errs = append(errs, fmt.Errorf("pestle %s: %w: %v", line, err, out))
+			}
+		}
+	}
+	for _, name := range outputs {
+		errs = append(errs, f.addFiles(dir, name))
+	}
+	return errors.Join(errs...)
+}
+
+// addFiles adds the files of an output directory, and the fields of those with JSON.
+func (f Facts) addFiles(root, dir string) error {
+	var errs []error
+	for _, pattern := range []string{"*.*", "history/*", "state/*", "logs/*"} {
+		paths, _ := filepath.Glob(filepath.Join(root, dir, pattern)) // it fails only for a malformed pattern
+		for _, path := range paths {
+			name := strings.TrimPrefix(path, filepath.Join(root, dir)+"/")
+			if !strings.HasSuffix(dir, "small") || !strings.Contains(name, "/") { // which processes remain depends on the search
+				f["file "+dir+"/"+name] = present
+			}
+			errs = append(errs, f.addFile(path, name))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+var numbers = regexp.MustCompile(`\b[0-9a-f]*[0-9][0-9a-f]*\b`)
+
+func (f Facts) addFile(path, name string) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	switch filepath.Ext(name) {
+	case ".json", ".sarif":
+		return f.addFields(name, text)
+	case ".state":
+		for line := range strings.Lines(string(text)) {
+			f["state-line "+numbers.ReplaceAllString(strings.TrimSpace(line), "N")] = present
+		}
+	case ".ndjson", ".jsonl":
+		for line := range strings.Lines(string(text)) {
+			var event struct{ Ev string }
+			if json.Unmarshal([]byte(line), &event) == nil && strings.HasPrefix(name, "history/") {
+				err = f.addFields("history-line("+event.Ev+")", []byte(line))
+			} else {
+				err = f.addFields(name, []byte(line))
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,91 @@
+package compat
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+const structKind = "json-struct "
+
+// privateJSON are the directories and files whose JSON is no promise: it passes between
+// processes of one build, or is another system's. Some exist only in older releases.
+var privateJSON = []string{
+	"antithesis", "campaign/conductor", "campaign/fleet/protocol.go", "campaign/process",
+	"faults/agent", "faults/clock", "faults/control", "faults/disk", "internal/compat", "run", "sim",
+	"systems/artemis", "systems/internal", "systems/kafka", "systems/nats", "systems/nsq", "systems/pestle", "systems/rabbitmq",
+	"workload/antithesis", "workload/client", "workload/driver",
+}
+
+// addStructs adds the JSON fields that the source declares. Sample output alone would
+// miss the fields that are omitted when empty, and those of commands too slow to run.
+func (f Facts) addStructs(source string) error {
+	return fs.WalkDir(os.DirFS(source), ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && (entry.Name() == "testdata" || name != "." && name[0] == '.' || slices.Contains(privateJSON, name)):
+			return fs.SkipDir
+		case path.Ext(name) != ".go" || strings.HasSuffix(name, "_test.go") || slices.Contains(privateJSON, name):
+			return nil
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(source, name), nil, parser.SkipObjectResolution)
+		if err != nil {
+			return err
+		}
+		for node := range ast.Preorder(file) {
+			if spec, ok := node.(*ast.TypeSpec); ok {
+				f.addTags(structKind+path.Dir(name)+"."+spec.Name.Name, spec.Type)
+			}
+		}
+		return nil
+	})
+}
+
+func (f Facts) addTags(key string, typ ast.Expr) {
+	for node := range ast.Preorder(typ) {
+		if field, ok := node.(*ast.Field); ok && field.Tag != nil {
+			tag := reflect.StructTag(strings.Trim(field.Tag.Value, "`")).Get("json")
+			if name, _, _ := strings.Cut(tag, ","); name != "" && name != "-" {
+				f[key+" "+name] = present
+			}
+		}
+	}
+}
+
+// structs returns the JSON fields of each struct.
+func (f Facts) structs() map[string][]string {
+	fields := map[string][]string{}
+	for key := range f {
+		if rest, ok := strings.CutPrefix(key, structKind); ok {
+			name, field, _ := strings.Cut(rest, " ")
+			fields[name] = append(fields[name], field)
+		}
+	}
+	return fields
+}
+
+// followRenames lets a struct of a release that has since been renamed or moved count
+// as present, if one struct in f has all its fields. JSON does not show the Go name.
+func (f Facts) followRenames(release Facts) {
+	now := f.structs()
+	for name, fields := range release.structs() {
+		if now[name] != nil {
+			continue
+		}
+		for _, candidate := range now {
+			if !slices.ContainsFunc(fields, func(field string) bool { return !slices.Contains(candidate, field) }) {
+				for _, field := range fields {
+					f[structKind+name+" "+field] = present
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,63 @@
+// This file is added to a release's package checker while its tests run. The recorder
+// renames the original Observe and Verdict; these wrappers save, for each cause of a
+// violation, the shortest history that showed it.
+package checker
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"pestle/history"
+)
+
+const compatLongest = 5000 // events
+
+var (
+	compatLock     sync.Mutex
+	compatShortest = map[string]int{}
+)
+
+// EVENT is replaced by the parameter's type in the release.
+func (c *Checker) Observe(e EVENT) error {
+	err := c.compatObserve(e)
+	if err != nil || len(c.compatEvents) >= compatLongest {
+		c.compatUnusable = true
+	} else {
+		c.compatEvents = append(c.compatEvents, compatCopy(e))
+	}
+	return err
+}
+
+func compatCopy(e any) history.Event {
+	if p, ok := e.(*history.Event); ok {
+		return *p
+	}
+	return e.(history.Event)
+}
+
+func (c *Checker) Verdict() Verdict {
+	v := c.compatVerdict()
+	compatLock.Lock()
+	defer compatLock.Unlock()
+	for _, p := range v.Properties {
+		for _, violation := range p.Violations {
+			key := p.Slug + "\n" + violation.Cause
+			if n, seen := compatShortest[key]; c.compatUnusable || seen && n <= len(c.compatEvents) {
+				continue
+			}
+			compatShortest[key] = len(c.compatEvents)
+			text, err := json.Marshal(map[string]any{"Property": p.Slug, "Cause": violation.Cause, "Config": c.cfg, "Events": c.compatEvents})
+			if err == nil {
+				err = os.WriteFile(filepath.Join(os.Getenv("COMPAT_CAUSES"), fmt.Sprintf("%x.json", sha256.Sum256([]byte(key)))), text, 0o644)
+			}
+			if err != nil {
+				panic(err)
+			}
+		}
+	}
+	return v
+}
