@@ -175,10 +175,11 @@ func resolving(tries int, timeout, backoff int64) int64 {
 func (s Scenario) phasesFit() error {
 	every, length := s.file.Number("phases.quiet.every"), s.file.Number("phases.quiet.for")
 	if length >= every {
-		return s.contradiction("phases.quiet.for", "is %s, but a window begins every %s; make it shorter", form.FormatDuration(length), form.FormatDuration(every))
+		return s.contradiction("phases.quiet.for", "is %s, but a window begins every %s; make it shorter%s", form.FormatDuration(length), form.FormatDuration(every), s.defaultAdvice("phases.quiet.every", ", or set a longer phases.quiet.every, which has its default"))
 	}
 	if recovery := s.phases.Recovery; recovery >= length && len(s.phases.Quiet) > 0 {
-		return s.contradiction("phases.recovery", "is %s, but a quiet window lasts only %s: nothing could be judged in it", form.FormatDuration(recovery), form.FormatDuration(length))
+		return s.contradiction("phases.recovery", "is %s, but a quiet window lasts only %s: nothing could be judged in it%s", form.FormatDuration(recovery), form.FormatDuration(length),
+			s.defaultAdvice("phases.quiet.for", "; that is the default, so set a longer phases.quiet.for, and a phases.quiet.every above it"))
 	}
 	return nil
 }

@@ -52,3 +52,12 @@ func (s Scenario) overrideAdvice(path string) string {
 	}
 	return fmt.Sprintf(" (this value is a default; set it in the scenario, or use --set %s=VALUE)", path)
 }
+
+// defaultAdvice returns the advice if the scenario leaves a key at its default, else "". It
+// is for errors about one key whose other side the user never wrote.
+func (s Scenario) defaultAdvice(path, advice string) string {
+	if s.gives(path) {
+		return ""
+	}
+	return advice
+}

@@ -205,7 +205,7 @@ func (s Scenario) besideFits(f, cause faultLine) error {
 			return s.contradiction(f.path+".target", "is %s, but %s holds that process for up to %s; %s", f.target, cause.name, form.FormatDuration(cause.length.Hi+faults.Settle), s.heldAdvice(f, cause))
 		}
 	}
-	if n := s.Target.Size(); s.takesAway(f) && s.takesAway(cause) && faults.Expendable(n) < 2 && cause.target != allFollowers {
+	if n := s.Target.Size(); s.tooManyAway(f, cause) {
 		if several(f.target) {
 			return s.contradiction(f.path+".after.fault", "is %s, which keeps a broker away for up to %s, and a fault on several brokers cannot begin during that time; %s, or remove after.fault so that the two come at different times",
 				cause.name, form.FormatDuration(cause.length.Hi+faults.Settle), waitAdvice(cause))
@@ -215,11 +215,20 @@ func (s Scenario) besideFits(f, cause faultLine) error {
 	return nil
 }
 
+// tooManyAway reports whether f and the fault that it waits for would together take more
+// brokers away than the cluster can spare.
+func (s Scenario) tooManyAway(f, cause faultLine) bool {
+	return s.takesAway(f) && s.takesAway(cause) && faults.Expendable(s.Target.Size()) < 2 && cause.target != allFollowers
+}
+
 // heldAdvice says how f can avoid the process that the fault which it waits for holds.
 func (s Scenario) heldAdvice(f, cause faultLine) string {
 	spec, _ := faults.Find(faults.Kind(f.kind))
-	if len(spec.Roles) == 1 && (!clustered(s.Target) || several(cause.target) || s.takesAway(f) && s.takesAway(cause) && faults.Expendable(s.Target.Size()) < 2) {
-		return waitAdvice(cause) // the kind is for brokers only, and no other broker can be hit
+	switch allHeld := !clustered(s.Target) || several(cause.target); {
+	case allHeld && len(spec.Roles) == 1: // the kind is for brokers only
+		return waitAdvice(cause)
+	case !allHeld && s.tooManyAway(f, cause): // another broker would be refused as well
+		return waitAdvice(cause)
 	}
 	return "name another, or " + waitAdvice(cause)
 }

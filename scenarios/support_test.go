@@ -157,6 +157,7 @@ func TestAdviceCanBeFollowed(t *testing.T) {
 		{"a delay beyond its limit", strings.Replace(majority, "22s", "90s", 1), "shorten first to 59s and set after.delay to 1m", "wait longer", []string{"faults.0.for=59s", "faults.1.after.delay=1m"}},
 		{"no other broker", "faults: [{name: a, kind: pause, target: broker, for: 1s}, {kind: disk-full, target: broker, for: 1s, after: {fault: a}}]",
 			"wait longer with after.delay", "name another", []string{"faults.1.after.delay=2s"}},
+		{"another broker is one too many", first + "  - {kind: kill, target: broker-1, for: 1s, after: {fault: first}}", "wait longer with after.delay", "name another", []string{"faults.1.after.delay=23s"}},
 		{"a required peer", "target: {nodes: 3}\nfaults: [{kind: cut, target: leader, peer: brokers, for: 1s}]", "such as producer", "leave it out", []string{"faults.0.peer=producer"}},
 		{"a system without a cluster", "target: {kind: beanstalkd}\nfaults: [{kind: kill, target: brokers, for: 1s}]", "beanstalkd cannot have more", "target.nodes", []string{"faults.0.target=broker"}},
 		{"one running broker", runningRedis + "faults: [{kind: silence, target: leader, for: 1s}]", "list the others under target.running", "target.nodes",
@@ -194,6 +195,8 @@ func TestErrorsAboutDefaults(t *testing.T) {
 			"(this value is a default, because the scenario has no faults; add that key, or use --set faults.0.for=VALUE)"},
 		{"phases: {quiet: {every: 10s}}", "about=x", "s.yaml:2:18: phases.quiet.for is 12s",
 			"(this value is a default; set it in the scenario, or use --set phases.quiet.for=VALUE)"},
+		{"phases: {quiet: {for: 30s}}", "about=x", "s.yaml:2:23: phases.quiet.for is 30s", "set a longer phases.quiet.every, which has its default"},
+		{"phases: {recovery: 20s}", "about=x", "s.yaml:2:20: phases.recovery is 20s", "that is the default, so set a longer phases.quiet.for, and a phases.quiet.every above it"},
 		{"about: x", "workload.channels.1.work=10s", "--set workload.channels.1.work=10s: workload.channels.1.work is 10s", "in_flight"},
 	} {
 		_, err := parseLines(c.lines, c.setting)

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -106,7 +107,7 @@ func runCampaign(cmd *cobra.Command, args []string, f campaignFlags) error {
 	if err := f.cut(); err != nil {
 		return err
 	}
-	sources, err := f.sources(args)
+	sources, err := f.sources(cmd.ErrOrStderr(), args)
 	if err != nil {
 		return err
 	}
@@ -228,8 +229,8 @@ func shardNumber(index, count uint64) uint64 {
 	return index
 }
 
-// sources reads the scenarios, and chooses where each runs.
-func (f campaignFlags) sources(args []string) ([]fleet.Source, error) {
+// sources reads the scenarios, chooses where each runs, and prints their notes.
+func (f campaignFlags) sources(notes io.Writer, args []string) ([]fleet.Source, error) {
 	var list []fleet.Source
 	for _, arg := range args {
 		file, text, err := scenarios.Read(arg)
@@ -240,7 +241,7 @@ func (f campaignFlags) sources(args []string) ([]fleet.Source, error) {
 		if err != nil {
 			return nil, err
 		}
-		world, err := chooseWorld(f.world, s.Worlds)
+		world, err := announce(notes, f.world, s)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path"
 	"slices"
@@ -162,7 +163,7 @@ func (f campaignFlags) shipControl(m *kubernetes.Campaign, k gate.Control, sourc
 		file = sources[i].File
 	}
 	control := controlFlags(k)
-	found, err := control.sources([]string{file})
+	found, err := control.sources(io.Discard, []string{file})
 	if err != nil {
 		return "", err
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -61,7 +62,7 @@ func (f campaignFlags) mergeAndGate(cmd *cobra.Command, args, controls []string)
 	if err := f.kubernetes.checkShards("shards", f.seeds); err != nil {
 		return err
 	}
-	sources, err := f.sources(args)
+	sources, err := f.sources(cmd.ErrOrStderr(), args)
 	if err != nil {
 		return err
 	}
@@ -114,7 +115,7 @@ func (f campaignFlags) runControls(cmd *cobra.Command, controls []gate.Control, 
 			continue
 		}
 		control.out = filepath.Join(f.out, fmt.Sprintf("control-%d", i+1))
-		found, err := control.sources(files[i : i+1])
+		found, err := control.sources(io.Discard, files[i:i+1])
 		if err != nil {
 			return nil, err
 		}
