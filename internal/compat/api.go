@@ -50,4 +50,3 @@ func recordAPI(source, dir string) error {
 	}
 	return nil
 }
-

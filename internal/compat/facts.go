@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -16,6 +17,19 @@ type Facts map[string]string
 // present is the value of a fact that only has to exist.
 const present = "yes"
 
+// Endings of the keys whose value is a limit. A limit may be relaxed or removed.
+const (
+	atLeast = " at least"
+	atMost  = " at most"
+)
+
+// relaxed reports whether key is a limit that allows all that it used to.
+func relaxed(key, then, now string) bool {
+	a, _ := strconv.ParseFloat(then, 64)
+	b, err := strconv.ParseFloat(now, 64)
+	return strings.HasSuffix(key, atLeast) && (err != nil || b <= a) || strings.HasSuffix(key, atMost) && (err != nil || b >= a)
+}
+
 // Difference is a broken promise.
 type Difference struct{ Key, Detail string }
 
@@ -24,6 +38,7 @@ func (f Facts) Lost(now Facts) []Difference {
 	var list []Difference
 	for _, key := range slices.Sorted(maps.Keys(f)) {
 		switch value, ok := now[key]; {
+		case relaxed(key, f[key], value):
 		case !ok:
 			list = append(list, Difference{key, fmt.Sprintf("is gone (was %q)", f[key])})
 		case value != f[key]:

@@ -32,6 +32,14 @@ func TestOnlyLostAndChangedFieldsAreDifferences(t *testing.T) {
 	}
 }
 
+func TestALimitMayOnlyBeRelaxed(t *testing.T) {
+	release := Facts{"a at least": "1", "a at most": "10", "b at least": "1", "b at most": "10", "c at most": "10"}
+	now := Facts{"a at least": "0", "a at most": "100", "b at least": "2", "b at most": "9"}
+	if diff := cmp.Diff([]string{"b at least", "b at most"}, keys(release.Lost(now))); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestAStructMayBeRenamedButKeepsItsFields(t *testing.T) {
 	release := Facts{"json-struct a.Old x": present, "json-struct a.Old y": present}
 	for name, c := range map[string]struct {

@@ -18,9 +18,12 @@ type schemaNode struct {
 	Enum        []any
 	AnyOf       []schemaNode
 	OneOf       []schemaNode
+
+	Minimum, MinItems, MinLength json.Number
+	Maximum, MaxItems, MaxLength json.Number
 }
 
-// addSchema adds the scenario keys with their defaults and the words that they accept,
+// addSchema adds the scenario keys with their defaults, limits and accepted words,
 // which include the names of properties, faults, features, claims and points. A test of
 // package scenarios keeps the schema equal to the loader's table of keys.
 func (f Facts) addSchema(source string) error {
@@ -39,6 +42,14 @@ func (f Facts) addSchema(source string) error {
 func (f Facts) addKey(key string, n schemaNode) {
 	if _, value, ok := strings.Cut(n.Description, "; default "); ok {
 		f[key+" default"] = value
+	}
+	for limit, value := range map[string]json.Number{
+		" value" + atLeast: n.Minimum, " items" + atLeast: n.MinItems, " length" + atLeast: n.MinLength,
+		" value" + atMost: n.Maximum, " items" + atMost: n.MaxItems, " length" + atMost: n.MaxLength,
+	} {
+		if value != "" {
+			f[key+limit] = value.String()
+		}
 	}
 	for _, word := range n.Enum {
 		f[fmt.Sprint(key, " accepts ", word)] = present
