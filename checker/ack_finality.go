@@ -217,9 +217,9 @@ func (p *ackFinality) delivered(which func(broker int) bool) bool {
 }
 
 func (p *ackFinality) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{
-		"finishes proven durable": p.proven,
-		"finishes proven durable before their broker ended or another took over": p.before,
+	j := judgement{findings: p.clone(), exposure: counts{
+		"durable-finishes":                 p.proven,
+		"durable-finishes-before-failover": p.before,
 	}}
 	switch {
 	case p.proven == 0:

@@ -58,7 +58,7 @@ func (p *ackPositionOrder) acked(by *producer, place place, sent int64, e *histo
 }
 
 func (p *ackPositionOrder) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{"acks with one before them": p.judged}}
+	j := judgement{findings: p.clone(), exposure: counts{"acks-compared": p.judged}}
 	switch {
 	case len(p.producers) == 0:
 		p.unseen(&j, noPositions)

@@ -89,7 +89,7 @@ func (d disobedience) judge(found *findings) {
 }
 
 func (p *administration) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{"pauses": p.paused, "channels emptied or deleted": p.emptied}}
+	j := judgement{findings: p.clone(), exposure: counts{"pauses": p.paused, "channels-discarded": p.emptied}}
 	for _, d := range p.pending {
 		d.judge(&j.findings)
 	}

@@ -60,10 +60,10 @@ func (p *attemptsTruthful) passed() { p.exempt += p.pending.settle(p.run, &p.fin
 
 func (p *attemptsTruthful) judge() judgement {
 	j := judgement{findings: p.clone()}
-	j.exposure = Exposure{
-		"first deliveries counted":      p.first,
-		"later deliveries counted":      p.again,
-		"deliveries exempt for a fault": p.exempt + p.pending.judge(p.run, &j.findings),
+	j.exposure = counts{
+		"first-deliveries":  p.first,
+		"redeliveries":      p.again,
+		"deliveries-exempt": p.exempt + p.pending.judge(p.run, &j.findings),
 	}
 	if p.again == 0 {
 		j.missing = append(j.missing, "no message came again while nothing was wrong")

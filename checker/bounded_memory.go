@@ -58,8 +58,8 @@ func (p *boundedMemory) tooMuch(broker int, e *history.Event) *Violation {
 }
 
 func (p *boundedMemory) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{
-		"quiet points compared with the first": p.points, "bytes more than at the first, at most": p.most, "entries in tables, at most": p.entries,
+	j := judgement{findings: p.clone(), exposure: counts{
+		"memory-samples": p.points, "max-growth-bytes": p.most, "max-table-entries": p.entries,
 	}}
 	for _, last := range p.above {
 		if last != nil && p.latest-last.T < samePoint {

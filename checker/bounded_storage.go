@@ -66,8 +66,8 @@ func (r *run) needed() (needed, going int64) {
 }
 
 func (p *boundedStorage) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{
-		"looks at the files of a broker": p.looked, "bytes beyond what was needed, at most": p.most,
+	j := judgement{findings: p.clone(), exposure: counts{
+		"storage-samples": p.looked, "max-excess-bytes": p.most,
 	}}
 	switch {
 	case p.looked == 0:

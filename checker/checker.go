@@ -84,7 +84,7 @@ func New(cfg Config) *Checker {
 	c.corruption.run = c.run
 	c.phantoms = noPhantomMessages{run: c.run, early: &c.early}
 	c.ordering.run = c.run
-	c.loss = noDataLoss{run: c.run, drain: &c.drain, back: &c.back, during: make([]int64, len(c.faults.kinds))}
+	c.loss = noDataLoss{run: c.run, drain: &c.drain, back: &c.back, ordering: &c.ordering, during: make([]int64, len(c.faults.kinds))}
 	c.producing = producerProgress{run: c.run, each: make([]windowSends, len(c.producers))}
 	c.consuming = consumerProgress{run: c.run, each: make([]windowStream, len(c.streams))}
 	c.guarantee.run = c.run
@@ -199,11 +199,12 @@ func (c *Checker) judgeEvent(e *history.Event) error {
 // Verdict judges what was observed so far. It changes nothing: more events may
 // follow. Equal histories give equal verdicts.
 func (c *Checker) Verdict() Verdict {
+	loss := c.loss.judge()
 	judgements := []judgement{ // in catalog order
 		c.corruption.judge(),
 		c.phantoms.judge(),
 		c.ordering.judge(),
-		c.loss.judge(),
+		loss,
 		c.producing.judge(),
 		c.consuming.judge(),
 		c.guarantee.judge(),
@@ -211,7 +212,7 @@ func (c *Checker) Verdict() Verdict {
 		c.drain.judge(),
 		c.flow.judge(),
 		c.holding.judge(),
-		c.places.judge(),
+		c.places.judge(loss.findings.total > 0),
 		c.storing.judge(),
 		c.polling.judge(),
 		c.committing.judge(),

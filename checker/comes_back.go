@@ -130,7 +130,7 @@ func (p *comesBack) failed(broker int, e *history.Event) {
 }
 
 func (p *comesBack) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{"brokers ready again after a fault had ended them": p.ready}}
+	j := judgement{findings: p.clone(), exposure: counts{"brokers-recovered": p.ready}}
 	for broker := range p.brokers {
 		if p.overdue(broker) {
 			p.tooLate(&j.findings, p.late(broker, "was not ready by "+p.at(p.now)))

@@ -84,9 +84,9 @@ func (p *commitMonotonic) judgePosition(s *stream, place place, e *history.Event
 }
 
 func (p *commitMonotonic) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{
-		"positions committed":          p.committed,
-		"consumers that went on there": p.resumed,
+	j := judgement{findings: p.clone(), exposure: counts{
+		"positions-committed": p.committed,
+		"consumers-resumed":   p.resumed,
 	}}
 	switch {
 	case p.committed == 0:

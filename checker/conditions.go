@@ -280,6 +280,8 @@ func (c *Checker) survey(e *history.Event) error {
 			c.loss.stored++
 		}
 		m.arrivals[s.slot].stored = e.T
+	} else if _, topic := p.facts(counter); topic >= 0 {
+		p.folded[counter/blockSize][counter%blockSize].inBatch = 0 // a folded message cannot record that it is stored
 	}
 	return nil
 }
@@ -313,6 +315,7 @@ func (c *Checker) administer(e *history.Event) {
 		c.obeying.operated(&t.pausedAt, e)
 		if e.What == history.NoteDeleted {
 			t.logs = nil // its positions begin anew
+			c.places.deleted(t)
 		}
 	}
 	first := !slices.ContainsFunc(t.streams, func(s *stream) bool { return s.there })
@@ -351,7 +354,7 @@ func (c *Checker) threwAway(s *stream, e *history.Event) {
 		held = 0
 	}
 	c.exempt(s, held)
-	c.threw = e.T + 1
+	c.threw, s.discardedAt = e.T+1, e.T+1
 	if s.emptiedAt = 0; e.Channel == "" || held > 0 {
 		return // what the topic keeps to itself is another matter
 	}

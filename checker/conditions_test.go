@@ -134,7 +134,7 @@ func TestExposureOfCleanRun(t *testing.T) {
 		MessageOrdering: {"first deliveries compared": 18, "faults that separated an ordered pair": 3,
 			"messages that came back to their consumer after its connection was lost": 0},
 		NoDataLoss: {
-			"messages acked": 17, "messages seen still stored": 0,
+			"messages acked": 17, "messages seen still stored": 0, "acked messages passed over so far": 0,
 			"channels proven drained":                         2,
 			"acked messages in flight or stored during kill":  5,
 			"acked messages in flight or stored during pause": 2,
@@ -554,7 +554,7 @@ func TestDrainThatTheConsumersHeldUp(t *testing.T) {
 func TestNeighboursAreExposure(t *testing.T) {
 	p := invariants{run: &run{}}
 	p.watch(&history.Event{Text: history.InvariantNeighbours})
-	if j := p.judge(); j.blind != "" || len(j.missing) > 0 || j.exposure["looks at what its neighbours were promised"] != 1 {
+	if j := p.judge(); j.blind != "" || len(j.missing) > 0 || j.exposure["neighbour-checks"] != 1 {
 		t.Errorf("judged %+v", j)
 	}
 }

@@ -50,4 +50,14 @@ type Config struct {
 	// Unpromised names properties the target does not promise, with the reason
 	// shown to people; they are judged not-applicable.
 	Unpromised map[string]string
+
+	// AtomicBatches says that a channel receives all messages of one request or none.
+	AtomicBatches bool
+	// BatchesByTime is for a history that does not number its batches: messages that one
+	// producer attempted at the same instant, and that were acked at the same instant,
+	// count as one request.
+	BatchesByTime bool
+	// UniquePositions says that a topic never gives one position to two messages. Positions
+	// in a log ("<partition>/<offset>") are always checked.
+	UniquePositions bool
 }

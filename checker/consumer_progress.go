@@ -321,7 +321,7 @@ func (p *consumerProgress) stalled(s *stream, partition int, quarter gap) Violat
 }
 
 func (p *consumerProgress) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{"quiet windows after a fault": p.windows}}
+	j := judgement{findings: p.clone(), exposure: counts{"quiet-windows": p.windows}}
 	var messages, backlogs int64
 	for _, s := range p.streams {
 		w := &p.each[s.index]
@@ -331,8 +331,8 @@ func (p *consumerProgress) judge() judgement {
 			j.missing = append(j.missing, fmt.Sprintf("%s had no message of its own and no backlog in any quiet window", s))
 		}
 	}
-	j.exposure["messages of a window consumed in time"] = messages
-	j.exposure["windows that a backlog outlasted"] = backlogs
+	j.exposure["messages-in-time"] = messages
+	j.exposure["windows-with-backlog"] = backlogs
 	if p.windows == 0 {
 		j.missing = append(j.missing, p.noWindow())
 	}

@@ -39,6 +39,8 @@ func (c *Checker) consume(e *history.Event, malformed bool) error {
 	default:
 		if isLog {
 			c.placing.consumed(m, place, e)
+		} else if !malformed && m.topic == s.topic {
+			c.places.consumed(m, e)
 		}
 		c.judgeConsume(m, s, by, e, malformed)
 	}
@@ -307,7 +309,7 @@ func (c *Checker) reopen(p *producer, counter uint64, t *topic, facts foldedFact
 	sent := c.origin + int64(facts.sent)*sentUnit
 	m := &message{
 		messageID: messageID{producer: p, counter: counter}, topic: t,
-		reopened: true, covered: true, kept: facts.kept, sumPrint: facts.sum,
+		reopened: true, covered: true, kept: facts.kept, sumPrint: facts.sum, inBatch: facts.inBatch,
 		acked: 1, ackedLast: sent + noticeLag, tries: []try{{at: sent, outcome: acked}}, // hardly later
 	}
 	if facts.position == 0 { // no channel had to get it

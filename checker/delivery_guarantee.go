@@ -40,6 +40,7 @@ type deliveryGuarantee struct {
 	copies     int64 // positions beyond the first of an id
 	duplicates int64 // second and later consumes of one id on one stream
 	explained  int64 // those of them that are accounted for
+	atRisk     int64 // consumes of a message that a fault or a resend could have duplicated
 }
 
 // appeared judges the position of a consumed message on the publishing side.
@@ -100,6 +101,9 @@ func (p *deliveryGuarantee) refusedSeen(m *message, e *history.Event) {
 // that the stream consumed the id before.
 func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *consumer, conn *connection, e *history.Event, again bool) {
 	p.consumed++
+	if len(m.tries)-m.failed > 1 || p.faults.touched(m.firstAttempt()) {
+		p.atRisk++
+	}
 	if !again {
 		return
 	}
@@ -145,21 +149,30 @@ func (p *deliveryGuarantee) passed() {
 func (p *deliveryGuarantee) judge() judgement {
 	j := judgement{findings: p.clone()}
 	explained := p.explained + p.pending.judge(p.run, &j.findings) + p.failover.judge(p.run, &j.findings)
-	j.exposure = Exposure{
-		"messages consumed":         p.consumed,
-		"retries":                   p.retries,
-		"second positions of an id": p.copies,
-		"duplicates consumed":       p.duplicates,
-		"duplicates explained":      explained,
+	j.exposure = counts{
+		"messages-consumed":    p.consumed,
+		"retries":              p.retries,
+		"extra-copies":         p.copies,
+		"duplicates":           p.duplicates,
+		"duplicates-explained": explained,
+		"deliveries-at-risk":   p.atRisk,
 	}
 	if p.consumed == 0 {
 		j.missing = append(j.missing, "no message was consumed")
 	}
-	if !p.cfg.AtMostOnce && p.retries == 0 {
-		j.missing = append(j.missing, "no send was retried")
-	}
-	if !p.cfg.AtMostOnce && explained == 0 {
-		j.missing = append(j.missing, "no duplicate was seen and explained")
+	// A target that had an occasion to duplicate a message and did not has passed.
+	if !p.cfg.AtMostOnce && p.atRisk == 0 && explained == 0 {
+		j.missing = append(j.missing, "nothing could have caused a duplicate: no consumed message was sent twice, delivered again or in flight during a fault")
 	}
 	return j
+}
+
+// touched reports that a fault of the plan was in effect at some time from since to now.
+func (l *faultLog) touched(since int64) bool {
+	for i := range l.kinds {
+		if k := &l.kinds[i]; k.effective > 0 && k.touched(since) {
+			return true
+		}
+	}
+	return false
 }

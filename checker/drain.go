@@ -100,7 +100,7 @@ func (p *drain) end(now int64) {
 }
 
 func (p *drain) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{"channels drained": p.drained}}
+	j := judgement{findings: p.clone(), exposure: counts{"channels-drained": p.drained}}
 	switch {
 	case len(p.streams) == 0:
 		j.missing = append(j.missing, "the plan has no channel")

@@ -39,9 +39,9 @@ func (p *exclusiveDelivery) begins(s *stream, by *consumer, place place, e *hist
 }
 
 func (p *exclusiveDelivery) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{
-		"partitions given to a consumer":  p.given,
-		"partitions given to another one": p.moved,
+	j := judgement{findings: p.clone(), exposure: counts{
+		"partitions-assigned":   p.given,
+		"partitions-reassigned": p.moved,
 	}}
 	switch {
 	case p.given == 0:

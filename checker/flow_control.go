@@ -93,10 +93,10 @@ func (p *flowControl) judge() judgement {
 	for _, x := range p.overruns {
 		p.judgeOverrun(x, &j.findings)
 	}
-	j.exposure = Exposure{
-		"deliveries counted by their client": p.counted,
-		"deliveries that filled the window":  p.full,
-		"deliveries after RDY had changed":   p.lowered,
+	j.exposure = counts{
+		"deliveries-counted":          p.counted,
+		"deliveries-at-limit":         p.full,
+		"deliveries-after-rdy-change": p.lowered,
 	}
 	switch {
 	case p.counted == 0:

@@ -34,10 +34,10 @@ func (p *invariants) broken(e *history.Event) {
 }
 
 func (p *invariants) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{"clusters watched from inside": p.watched}}
+	j := judgement{findings: p.clone(), exposure: counts{"clusters-watched": p.watched}}
 	switch {
 	case p.asked > 0:
-		j.exposure = Exposure{"looks at what its neighbours were promised": p.asked}
+		j.exposure = counts{"neighbour-checks": p.asked}
 	case p.watched > 0:
 	case p.now == 0:
 		j.missing = append(j.missing, "nothing was seen at all")

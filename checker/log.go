@@ -57,7 +57,13 @@ func (p place) seen(id string) (known, other bool) {
 		b = &[blockSize]uint32{}
 		p.holds[p.offset/blockSize] = b
 	}
-	here, print := &b[p.offset%blockSize], max(contested+1, uint32(fingerprint(id)))
+	return occupy(&b[p.offset%blockSize], id)
+}
+
+// occupy records a message in the slot of a position. It reports whether a message
+// was known to be there, and whether that was another one.
+func occupy(here *uint32, id string) (known, other bool) {
+	print := max(contested+1, uint32(fingerprint(id)))
 	switch *here {
 	case 0:
 		*here = print

@@ -117,6 +117,7 @@ type message struct {
 
 	deferral int64  // how long the target was asked to hold it back, ns
 	sumPrint uint32 // of a message that was folded, instead of size and sum
+	inBatch  uint32 // its counter minus that of the first message of its batch, plus 1; 0: it is not checked as part of one
 
 	tries                  []try
 	acked, failed, unknown int   // tries by outcome

@@ -127,6 +127,20 @@ func (p *messageOrdering) separate(o *partitionOrder, m *message) {
 	}
 }
 
+// passedOver reports whether s has received a message that was sent after m was
+// acked. It is asked about messages that s has not received.
+func (p *messageOrdering) passedOver(m *message, s *stream) bool {
+	if int(s.index) >= len(p.streams) || m.deferral > 0 {
+		return false
+	}
+	for _, o := range p.streams[s.index] {
+		if m.ackedWhole(o.attempted) {
+			return true
+		}
+	}
+	return false
+}
+
 func (p *messageOrdering) orderOf(s *stream, index int) *partitionOrder {
 	for len(p.streams) <= int(s.index) {
 		p.streams = append(p.streams, nil)
@@ -138,10 +152,10 @@ func (p *messageOrdering) orderOf(s *stream, index int) *partitionOrder {
 }
 
 func (p *messageOrdering) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{
-		"first deliveries compared":                                               p.judged,
-		"faults that separated an ordered pair":                                   p.separated,
-		"messages that came back to their consumer after its connection was lost": p.kept,
+	j := judgement{findings: p.clone(), exposure: counts{
+		"first-deliveries":                p.judged,
+		"faults-between-ordered-messages": p.separated,
+		"redeliveries-after-disconnect":   p.kept,
 	}}
 	p.returned.judge(p.run, &j.findings)
 	for _, x := range p.suspects {

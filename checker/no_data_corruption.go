@@ -55,11 +55,11 @@ func (p *noDataCorruption) malformed(m *message, e *history.Event) {
 }
 
 func (p *noDataCorruption) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{
-		"messages checked":              p.checked,
-		"messages without a checksum":   p.uncheckable,
-		"messages of the least sizes":   p.small,
-		"messages of the largest sizes": p.large,
+	j := judgement{findings: p.clone(), exposure: counts{
+		"messages-checked":          p.checked,
+		"messages-without-checksum": p.uncheckable,
+		"smallest-messages":         p.small,
+		"largest-messages":          p.large,
 	}}
 	switch {
 	case p.checked == 0:

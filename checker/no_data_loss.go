@@ -43,12 +43,13 @@ import (
 type noDataLoss struct {
 	*run
 	findings
-	drain  *drain
-	back   *comesBack
-	acked  int64
-	stored int64
-	kept   int64   // messages that were read back
-	during []int64 // acked messages in flight or stored during each fault kind
+	drain    *drain
+	back     *comesBack
+	ordering *messageOrdering
+	acked    int64
+	stored   int64
+	kept     int64   // messages that were read back
+	during   []int64 // acked messages in flight or stored during each fault kind
 }
 
 // ending is what is known of the end of a stream.
@@ -175,12 +176,18 @@ func (p *noDataLoss) readBack(t *topic, now int64) {
 func (p *noDataLoss) judge() judgement {
 	found := p.clone()
 	during := append([]int64(nil), p.during...)
+	var passedOver int64
 	for m := p.waiting.first; m != nil; m = m.next {
 		p.through(m, during)
+		for _, s := range m.topic.streams {
+			if a := &m.arrivals[s.slot]; a.owed() && !a.consumed && a.stored == 0 && p.ordering.passedOver(m, s) {
+				passedOver++
+			}
+		}
 	}
-	exposure := Exposure{"messages acked": p.acked, "messages seen still stored": p.stored}
+	exposure := counts{"messages-acked": p.acked, "messages-stored": p.stored, "messages-passed-over": passedOver}
 	if p.kept > 0 {
-		exposure["messages read back"] = p.kept
+		exposure["messages-read-back"] = p.kept
 	}
 	var missing []string
 	if p.acked == 0 {
@@ -199,7 +206,10 @@ func (p *noDataLoss) judge() judgement {
 			missing = append(missing, p.unproven(s))
 		}
 	}
-	exposure["channels proven drained"] = drained
+	if found.total == 0 { // a loss that is reported already may have torn a batch too
+		p.tornBatches(&found)
+	}
+	exposure["channels-proven-drained"] = drained
 	if len(p.streams) == 0 {
 		missing = append(missing, "the plan has no channel")
 	}
@@ -208,7 +218,7 @@ func (p *noDataLoss) judge() judgement {
 		if !slices.ContainsFunc(p.topics, func(t *topic) bool { return !t.read }) {
 			during[i] = max(during[i], kind.acked) // a log stores what was consumed, too
 		}
-		exposure["acked messages in flight or stored during "+kind.name] = during[i]
+		exposure["acked-during-"+kind.name] = during[i]
 		if kind.effective > 0 && during[i] == 0 {
 			missing = append(missing, fmt.Sprintf("no acked message was in flight or stored during a %s", kind.name))
 		}

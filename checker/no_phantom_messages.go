@@ -31,7 +31,7 @@ func (p *noPhantomMessages) phantom(code string, e *history.Event) Violation {
 }
 
 func (p *noPhantomMessages) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{"messages consumed": p.consumed}}
+	j := judgement{findings: p.clone(), exposure: counts{"messages-consumed": p.consumed}}
 	for i := range p.early.held {
 		if h := &p.early.held[i]; !h.attempted {
 			j.findings.add(p.phantom(causeNeverSent, &h.event))

@@ -98,10 +98,10 @@ func (p *notEarly) judge() judgement {
 	j := judgement{findings: p.clone()}
 	excused := p.pending.judge(p.run, &j.findings)
 	exempt, returned := p.exempt+excused, p.returned-excused
-	j.exposure = Exposure{
-		"deferred deliveries judged":                     p.deferred,
-		"deliveries after a delayed requeue judged":      returned,
-		"deliveries exempt for a wrong clock or a fault": exempt,
+	j.exposure = counts{
+		"deferred-deliveries": p.deferred,
+		"requeued-deliveries": returned,
+		"deliveries-exempt":   exempt,
 	}
 	if p.deferred+returned == 0 {
 		j.missing = append(j.missing, "nothing that was to be held back was delivered and could be judged")

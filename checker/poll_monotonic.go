@@ -78,7 +78,7 @@ func (p *pollMonotonic) skipped(g gapInLog) {
 }
 
 func (p *pollMonotonic) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{"messages read in turn": p.read}}
+	j := judgement{findings: p.clone(), exposure: counts{"messages-read": p.read}}
 	for _, g := range p.gaps {
 		if _, found := g.log.firstIn(g.from, g.to); found {
 			j.findings.add(g.breach)

@@ -1,17 +1,35 @@
 package checker
 
-import "pestle/history"
+import (
+	"slices"
+	"strings"
 
-// positionConsistency: a position of a log holds one message, for every reader and
-// for ever.
+	"pestle/history"
+)
+
+// positionConsistency: a position holds one message, for every reader and for ever.
 //
 // An ack may say where its message is, and each consume does. Whoever comes second
 // is judged by who was there first. Which message that was is known by four bytes:
 // two of the same print can hide a violation, and never make one up.
+//
+// Positions that are not in a log are checked only with Config.UniquePositions. A
+// target may reuse those after their topic was deleted or after a fault destroyed
+// stored data. If an acked message was lost, the loss is reported instead.
 type positionConsistency struct {
 	*run
 	findings
 	known, compared int64
+
+	recent recentPositions // those that are not in a log
+	reused []reuse         // the first conflicts among them
+	reuses int64           // all of those conflicts
+}
+
+// reuse is a position outside a log that held a second message.
+type reuse struct {
+	topic     *topic
+	violation Violation
 }
 
 // holds notes that the event's message is at a place.
@@ -21,6 +39,38 @@ func (p *positionConsistency) holds(place place, e *history.Event) {
 		p.add(breach(e, causePositionConflict,
 			"%s was at %s at %s, where another message had been before", e.ID, place, p.run.at(e.T)))
 	}
+	p.count(known)
+}
+
+// consumed checks the position of a delivery that is not in a log.
+func (p *positionConsistency) consumed(m *message, e *history.Event) {
+	t := m.topic
+	if !p.cfg.UniquePositions || m.firstAttempt() < t.deletedAt || strings.HasSuffix(t.name, "#ephemeral") {
+		return // the message may belong to an earlier topic of that name
+	}
+	known, other := occupy(p.recent.slot(t, e.Pos), e.ID)
+	p.count(known)
+	if !other || p.troubles.since(anyBroker, p.origin, harmed) {
+		return
+	}
+	if p.reuses++; len(p.reused) < MaxViolations {
+		p.reused = append(p.reused, reuse{t, breach(e, causePositionConflict,
+			"%s was consumed from position %.80q of %s at %s, where another message had been before", e.ID, e.Pos, t.name, p.run.at(e.T))})
+	}
+}
+
+// deleted withdraws the topic's latest conflicts: the topic may have been created
+// again, and may have delivered, before its deletion was recorded.
+func (p *positionConsistency) deleted(t *topic) {
+	t.deletedAt = p.now + 1
+	before := len(p.reused)
+	p.reused = slices.DeleteFunc(p.reused, func(r reuse) bool { return r.topic == t && r.violation.T >= p.now-failoverLag })
+	if len(p.reused) < before {
+		p.reuses = int64(len(p.reused)) // those that were only counted are later still
+	}
+}
+
+func (p *positionConsistency) count(known bool) {
 	if known {
 		p.compared++
 	} else {
@@ -28,15 +78,21 @@ func (p *positionConsistency) holds(place place, e *history.Event) {
 	}
 }
 
-func (p *positionConsistency) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{
-		"positions known":           p.known,
-		"positions seen once again": p.compared,
+func (p *positionConsistency) judge(dataLost bool) judgement {
+	j := judgement{findings: p.clone(), exposure: counts{
+		"positions-known":    p.known,
+		"positions-compared": p.compared,
 	}}
+	if !dataLost {
+		for _, r := range p.reused {
+			j.findings.add(r.violation)
+		}
+		j.findings.total += p.reuses - int64(len(p.reused))
+	}
 	switch {
 	case p.known == 0:
 		p.unseen(&j, noLog)
-	case p.compared == 0:
+	case p.compared == 0 && p.logs > 0:
 		j.missing = append(j.missing, "no position was seen twice")
 	}
 	return j

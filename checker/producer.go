@@ -27,6 +27,7 @@ type producer struct {
 	openTries int     // tries of this incarnation without an outcome
 	before    uint64  // counter of the last message that the incarnations before have sent; 0: none
 	sentinel  uint64  // counter of its last message of the run; 0: not known
+	request   request // the last one that it began
 }
 
 // connected notes that it has a connection to the broker, or has none any more.
@@ -84,6 +85,7 @@ type foldedFacts struct {
 	position uint64 // fingerprint; 0: no channel had to get it
 	sum      uint32 // low half of the fingerprint of its checksum
 	sent     uint32 // when, since the first event, in sentUnit, rounded down
+	inBatch  uint32 // as in message
 	topic    uint8  // index of the topic + 1; 0: it is not folded
 	rest     rest
 	kept     bool   // it was read back from the topic after the drain
@@ -105,7 +107,7 @@ func (p *producer) fold(m *message, origin int64) {
 		b = &block{}
 		p.folded[m.counter/blockSize] = b
 	}
-	facts := foldedFacts{sum: m.sumPrint, sent: uint32(sent), topic: uint8(m.topic.index) + 1, rest: m.rest(), kept: m.kept}
+	facts := foldedFacts{sum: m.sumPrint, sent: uint32(sent), topic: uint8(m.topic.index) + 1, rest: m.rest(), kept: m.kept, inBatch: m.inBatch}
 	if !m.reopened {
 		facts.sum = uint32(fingerprint(m.sum))
 	}

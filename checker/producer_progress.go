@@ -152,7 +152,7 @@ func (p *producerProgress) calmed() {
 }
 
 func (p *producerProgress) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{"quiet windows after a fault": p.windows}}
+	j := judgement{findings: p.clone(), exposure: counts{"quiet-windows": p.windows}}
 	var total int64
 	for i, producer := range p.producers {
 		total += p.each[i].counts
@@ -160,7 +160,7 @@ func (p *producerProgress) judge() judgement {
 			j.missing = append(j.missing, producer.name+" started no send early enough in any quiet window")
 		}
 	}
-	j.exposure["windows with sends, over all producers"] = total
+	j.exposure["windows-with-sends"] = total
 	if p.windows == 0 {
 		j.missing = append(j.missing, p.noWindow())
 	}

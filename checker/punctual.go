@@ -54,9 +54,9 @@ func (p *punctual) consumed(m *message, d *delivery, s *stream, conn *connection
 }
 
 func (p *punctual) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{
-		"messages held back that came in time":      p.inTime,
-		"late ones exempt for a fault or a backlog": p.exempt,
+	j := judgement{findings: p.clone(), exposure: counts{
+		"delayed-in-time": p.inTime,
+		"late-exempt":     p.exempt,
 	}}
 	if p.inTime+p.total == 0 {
 		j.missing = append(j.missing, "nothing that was held back came while it could be judged")

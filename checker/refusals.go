@@ -133,7 +133,7 @@ func (p *refusals) passed() {
 }
 
 func (p *refusals) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{"sends refused": p.refused, "sends without an answer": p.unanswered, "connections of consumers that ended": p.ended}}
+	j := judgement{findings: p.clone(), exposure: counts{"sends-refused": p.refused, "sends-unanswered": p.unanswered, "consumer-disconnects": p.ended}}
 	if p.now == 0 {
 		j.missing = append(j.missing, "nothing was seen at all")
 	}

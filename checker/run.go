@@ -35,6 +35,7 @@ type run struct {
 	starved  starvation
 	nobody   consumer // who had what is not known any more
 	sent     sent     // what was asked for last
+	batched  bool     // a request had several messages
 
 	threw int64 // when somebody emptied or deleted a channel last, plus 1; 0: never
 
@@ -45,11 +46,12 @@ type run struct {
 
 // topic is one topic and the streams that read it.
 type topic struct {
-	name    string
-	index   int
-	streams []*stream
-	sent    int64 // when the last attempt was started
-	logs    []*log
+	name      string
+	index     int
+	streams   []*stream
+	sent      int64 // when the last attempt was started
+	logs      []*log
+	deletedAt int64 // when it was last deleted, plus 1; 0: never
 
 	pausedAt int64  // since when it is paused, plus 1; 0: it is not
 	read     bool   // it was read back to its end
@@ -82,6 +84,8 @@ type stream struct {
 	firstReader int64 // when a consumer was first connected, plus 1; 0: it is not known
 	pausedAt    int64 // since when the channel itself is paused, plus 1; 0: it is not
 	emptiedAt   int64 // when all that it held was thrown away last, plus 1; 0: never
+
+	discardedAt int64 // when it or its topic was last emptied or deleted, plus 1; 0: never
 
 	came   int64 // when something last came
 	newest int64 // latest first attempt of what came

@@ -191,6 +191,8 @@ func set(e *history.Event, settings []string) error {
 			e.Try = n
 		case "attempts":
 			e.Attempts = n
+		case "batch":
+			e.Batch = n
 		case "held":
 			e.Held = n
 		case "defer": // ms

@@ -38,6 +38,7 @@ func (c *Checker) attempt(e *history.Event) error {
 		c.claims.retried++
 		c.guarantee.retries++
 	}
+	c.joinBatch(m, e)
 	m.tries = append(m.tries, try{at: e.T})
 	m.topic.sent = e.T
 	p.openTries++
@@ -111,6 +112,7 @@ func (c *Checker) ended(e *history.Event, how outcome) error {
 	if e.Topic != "" && e.Topic != m.topic.name {
 		return fmt.Errorf("it was sent to topic %q, not %q", m.topic.name, e.Topic)
 	}
+	c.answerBatch(m, how, e)
 	if how == acked {
 		p.heard = e.T
 	}

@@ -53,20 +53,22 @@ func breach(e *history.Event, code, text string, args ...any) Violation {
 	return Violation{ID: e.ID, Channel: e.Channel, Pos: e.Pos, T: e.T, Code: code, Detail: fmt.Sprintf(text, args...)}
 }
 
-// Exposure is how much was really tested, by name: "messages consumed",
-// "pairs separated by a fault"… Zero-valued entries are listed too.
+// Exposure is how much was really tested, by the legacy keys of the counters,
+// such as "messages consumed". The keys are frozen; new code reads
+// Property.Counts. Counters that are zero are listed too.
 type Exposure map[string]int64
 
 // Property is the judgement of one property.
 type Property struct {
-	Slug       string      `json:"slug"`
-	Class      Class       `json:"class"`
-	Required   bool        `json:"required"` // counts for the run's status
-	Status     Status      `json:"status"`
-	Reason     string      `json:"reason,omitempty"` // why inconclusive or not applicable
-	Exposure   Exposure    `json:"exposure"`
-	Total      int64       `json:"violations_total"`
-	Violations []Violation `json:"violations"`
+	Slug       string           `json:"slug"`
+	Class      Class            `json:"class"`
+	Required   bool             `json:"required"` // counts for the run's status
+	Status     Status           `json:"status"`
+	Reason     string           `json:"reason,omitempty"` // why inconclusive or not applicable
+	Exposure   Exposure         `json:"exposure"`
+	Counters   map[string]int64 `json:"counters,omitempty"` // the exposure by code; older files lack it, see Counts
+	Total      int64            `json:"violations_total"`
+	Violations []Violation      `json:"violations"`
 }
 
 // Claim is a reachability claim: something the run must have met at least
@@ -109,7 +111,7 @@ func (f *findings) clone() findings {
 // counts.
 type judgement struct {
 	findings findings
-	exposure Exposure
+	exposure counts
 	missing  []string // each a clause: what was not seen; empty: the exposure is met
 	blind    string   // why this run could not see it at all; empty: it could
 }
@@ -122,10 +124,11 @@ func settle(entry Entry, cfg *Config, j judgement) Property {
 		Class:      entry.Class,
 		Required:   slices.Contains(cfg.Required, entry.Slug),
 		Status:     Pass,
-		Exposure:   j.exposure,
+		Counters:   j.exposure,
 		Total:      j.findings.total,
 		Violations: j.findings.list,
 	}
+	p.Exposure = legacyExposure(p.Counts())
 	if len(cfg.Required) == 0 {
 		p.Required = slices.Contains(Core(), entry.Slug)
 	}

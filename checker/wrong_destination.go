@@ -44,7 +44,7 @@ func (p *wrongDestination) judgeMessage(m *message, e *history.Event) {
 }
 
 func (p *wrongDestination) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: Exposure{"messages whose partition was compared with their ack's": p.judged}}
+	j := judgement{findings: p.clone(), exposure: counts{"partitions-compared": p.judged}}
 	if p.judged == 0 {
 		p.unseen(&j, noPositions)
 	}

@@ -1,0 +1,170 @@
+package checker
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"pestle/history"
+)
+
+// A target with Config.AtomicBatches gives a channel all messages of one request or
+// none of them. That also holds where the channel is not owed the messages: when it
+// was created while the request was under way, or when the request was never acked.
+//
+// A message only records its place in its batch, which survives folding. The batches
+// are put together again when the verdict is drawn, so they take no memory of their own.
+
+// request is a send of one or more messages by one producer.
+type request struct {
+	number int // history.Event.Batch
+	at     int64
+	topic  *topic
+	first  uint64 // counters of its first and last message so far
+	last   uint64
+
+	ackedAt int64 // when a message of this producer was last acked
+}
+
+// joinBatch records in which batch a try of m is sent. A message that is retried
+// in a different batch is not checked.
+func (r *run) joinBatch(m *message, e *history.Event) {
+	if !r.cfg.AtomicBatches {
+		return
+	}
+	q := &m.producer.request
+	same := e.Batch == q.number && m.topic == q.topic && m.counter > q.last && m.counter-q.first < math.MaxUint32
+	if e.Batch == 0 {
+		same = same && e.T == q.at && m.counter == q.last+1
+	}
+	if !same {
+		q.number, q.at, q.topic, q.first = e.Batch, e.T, m.topic, m.counter
+	}
+	q.last = m.counter
+	place := uint32(m.counter-q.first) + 1
+	// A line that was rebuilt from a state file has no checksum, and not its own time.
+	byTime := r.cfg.BatchesByTime && len(m.tries) == 0 && e.Sum != "" && e.Defer == 0
+	if e.Batch == 0 && !byTime || len(m.tries) > 0 && m.inBatch != place {
+		place = 0
+	}
+	m.inBatch = place
+	r.batched = r.batched || place > 1
+}
+
+// answerBatch takes m out of a batch that was inferred from times, unless m is acked
+// at the same instant as the message before it.
+func (r *run) answerBatch(m *message, how outcome, e *history.Event) {
+	if !r.cfg.BatchesByTime {
+		return
+	}
+	q := &m.producer.request
+	if how != acked || m.inBatch > 1 && e.T != q.ackedAt {
+		m.inBatch = 0
+	}
+	if how == acked {
+		q.ackedAt = e.T
+	}
+}
+
+// member is a message of a batch, open or folded.
+type member struct {
+	messageID
+	first uint64 // counter of the first message of its batch
+	topic *topic
+	sent  int64
+	tries int
+	acked bool
+
+	open   *message // nil: it is folded
+	missed uint16   // of a folded one, see foldedFacts
+}
+
+// reached reports that the channel consumed the message or still stores it.
+func (m member) reached(s *stream) bool {
+	if m.open == nil {
+		return m.missed>>s.slot&1 == 0
+	}
+	a := &m.open.arrivals[s.slot]
+	return a.consumed || a.stored > 0
+}
+
+// eachMember calls do for the producer's messages that were sent in a batch, in the
+// order of their counters.
+func (r *run) eachMember(p *producer, do func(member)) {
+	open := slices.Sorted(maps.Keys(p.open))
+	openUpTo := func(counter uint64) {
+		for ; len(open) > 0 && open[0] <= counter; open = open[1:] {
+			if m := p.open[open[0]]; m.inBatch > 0 {
+				do(member{messageID: m.messageID, first: m.counter + 1 - uint64(m.inBatch), topic: m.topic,
+					sent: m.firstAttempt(), tries: len(m.tries), acked: m.acked > 0, open: m})
+			}
+		}
+	}
+	for _, number := range slices.Sorted(maps.Keys(p.folded)) {
+		for i, facts := range p.folded[number] {
+			if counter := number*blockSize + uint64(i); facts.topic > 0 && facts.inBatch > 0 && !facts.kept {
+				openUpTo(counter)
+				do(member{messageID: messageID{p, counter}, first: counter + 1 - uint64(facts.inBatch), topic: r.topics[facts.topic-1],
+					sent: r.origin + int64(facts.sent)*sentUnit, tries: 1, acked: true, missed: facts.missed})
+			}
+		}
+	}
+	openUpTo(math.MaxUint64)
+}
+
+// tornBatches adds a violation for each batch of which a channel got only a part.
+func (p *noDataLoss) tornBatches(found *findings) {
+	if !p.batched || p.lostAll > 0 {
+		return
+	}
+	// A channel is checked once nothing more can arrive on it. An ephemeral one may
+	// have been dropped in the middle of a batch.
+	endedAt := make([]int64, len(p.streams))
+	for _, s := range p.streams {
+		if why, since, left := p.over(s); why != "" && (left == 0 || p.proven(s)) && !s.ephemeral {
+			endedAt[s.index] = since
+		}
+	}
+	for _, by := range p.producers {
+		var batch []member
+		p.eachMember(by, func(m member) {
+			if len(batch) > 0 && m.first != batch[0].first {
+				p.checkBatch(batch, endedAt, found)
+				batch = batch[:0]
+			}
+			batch = append(batch, m)
+		})
+		p.checkBatch(batch, endedAt, found)
+	}
+}
+
+func (p *noDataLoss) checkBatch(batch []member, endedAt []int64, found *findings) {
+	if len(batch) < 2 || slices.ContainsFunc(batch, func(m member) bool { return m.tries != batch[0].tries }) {
+		return // a retry of some messages may have delivered those alone
+	}
+	first := batch[0]
+	for _, s := range first.topic.streams {
+		ended := endedAt[s.index]
+		// An unacked batch may still be arriving, and a fault that destroys stored
+		// data may take a part of it without breaking a promise.
+		unsure := !first.acked && (s.came > ended || p.troubles.since(anyBroker, first.sent, harmed))
+		if ended <= first.sent || s.discardedAt > first.sent || unsure {
+			continue
+		}
+		var got, missed *member
+		for i := range batch {
+			if m := &batch[i]; m.reached(s) {
+				got = cmp.Or(got, m)
+			} else {
+				missed = cmp.Or(missed, m)
+			}
+		}
+		if got != nil && missed != nil {
+			found.add(Violation{ID: missed.String(), Channel: s.channel, T: ended, Code: causeBatchTorn,
+				Detail: fmt.Sprintf("%s and %s were sent in one batch at %s; %s received the former, and had not received the latter when it was drained at %s",
+					got, missed, p.at(first.sent), s, p.at(ended))})
+		}
+	}
+}

@@ -1,0 +1,56 @@
+package checker
+
+import (
+	"slices"
+	"testing"
+)
+
+// Each released counter keeps its code and its legacy key, also after all labels
+// are reworded, and is found in a verdict that was stored without codes.
+func TestReleasedCountersKeepTheirCodesAndKeys(t *testing.T) {
+	reworded := Counters()
+	for i := range reworded {
+		reworded[i].Label = "in other words: " + reworded[i].Label
+	}
+	rows := releasedRows(t, "released-counters.tsv", 3)
+	if len(rows) != len(reworded) {
+		t.Errorf("testdata/released-counters.tsv has %d counters, Counters has %d", len(rows), len(reworded))
+	}
+	for _, row := range rows {
+		slug, code, key := row[0], row[1], row[2]
+		forms := []Property{{Slug: slug, Counters: counts{code: 7}}, {Slug: slug, Exposure: Exposure{key: 7}}}
+		if key == "-" {
+			forms, key = forms[:1], ""
+		}
+		for _, p := range forms {
+			if got := p.countsIn(reworded); len(got) != 1 || got[0].Code != code || got[0].LegacyKey != key || got[0].Label == code || p.Count(code) != 7 {
+				t.Errorf("%+v is read as %+v, want the code %q and the key %q", p, got, code, key)
+			}
+		}
+	}
+}
+
+func TestEveryReportedCounterIsListed(t *testing.T) {
+	for _, p := range judge(t, testConfig(), clean.events(t)).Properties {
+		for _, c := range p.Counts() {
+			if c.LegacyKey == "" && !slices.Contains(Counters(), c.Counter) {
+				t.Errorf("%s reports the counter %q, which Counters does not list", p.Slug, c.Code)
+			}
+		}
+	}
+}
+
+func TestAMessageIsPassedOverUntilItArrives(t *testing.T) {
+	const overtaken script = `
+		0   h  phase boot
+		100 p1 attempt 1
+		101 p1 ack 1
+		110 p1 attempt 2
+		111 p1 ack 2
+		120 o1 consume p1-2 @2`
+	for want, s := range []script{overtaken.edit(t, "+ 130 o1 consume p1-1 @1"), overtaken} {
+		if got := judge(t, testConfig(), s.events(t)).property(t, NoDataLoss).Exposure["acked messages passed over so far"]; got != int64(want) {
+			t.Errorf("%d messages are passed over, want %d", got, want)
+		}
+	}
+}

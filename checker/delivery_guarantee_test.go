@@ -1,0 +1,32 @@
+package checker
+
+import "testing"
+
+// A run needs an occasion for a duplicate, not a duplicate.
+func TestDeliveryGuaranteePassesWithoutADuplicate(t *testing.T) {
+	const once script = `
+		0   h  phase boot
+		100 p1 attempt 1
+		200 p1 ack 1
+		500 o1 consume p1-1 @1`
+	for _, test := range []struct {
+		name  string
+		edits []string
+		want  Status
+	}{
+		{"nothing happened", nil, Inconclusive},
+		{"a resend that the target deduplicated", []string{"+ 110 p1 unknown 1", "+ 120 p1 attempt 1"}, Pass},
+		{"a resend after a certain refusal", []string{"+ 110 p1 fail 1", "+ 120 p1 attempt 1"}, Inconclusive},
+		{"a fault while the message was stored", []string{"+ 300 h fault kill broker-1 effective 1", "+ 400 h fault kill broker-1 ended 1"}, Pass},
+		{"a fault before it was sent", []string{"+ 10 h fault kill broker-1 effective 1", "+ 20 h fault kill broker-1 ended 1"}, Inconclusive},
+		{"a fault after it was consumed", []string{"+ 600 h fault kill broker-1 effective 1", "+ 700 h fault kill broker-1 ended 1"}, Inconclusive},
+		{"a duplicate without a reason", []string{"+ 600 o1 consume p1-1 @2"}, Fail},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			v := judge(t, testConfig(), once.edit(t, test.edits...).events(t))
+			if v.property(t, DeliveryGuarantee).Status != test.want {
+				t.Errorf("want %s\n%s", test.want, explain(v))
+			}
+		})
+	}
+}

@@ -1,0 +1,46 @@
+package checker
+
+import "strings"
+
+// recentPositions remembers which message is at the positions that are not in a
+// log. Its memory is bounded: it holds two generations of recentGroups groups,
+// about 14 MB, and forgets the older one when the newer one is full.
+//
+// Positions that differ only in a last hexadecimal digit share a group. So it
+// remembers at least the last million consecutive hexadecimal positions, and at
+// least the last 65,536 positions of any form.
+type recentPositions struct {
+	newer, older map[positionGroup]*[16]uint32
+}
+
+const recentGroups = 1 << 16
+
+type positionGroup struct {
+	topic     int
+	deletedAt int64  // a topic that was deleted begins anew
+	stem      uint64 // fingerprint of the position without that digit
+}
+
+// slot returns where the message at a position of a topic is recorded.
+func (r *recentPositions) slot(t *topic, pos string) *uint32 {
+	key, digit := positionGroup{t.index, t.deletedAt, 0}, -1
+	if pos != "" {
+		digit = strings.IndexByte("0123456789abcdef", pos[len(pos)-1])
+	}
+	if digit < 0 {
+		key.stem, digit = ^fingerprint(pos), 0
+	} else {
+		key.stem = fingerprint(pos[:len(pos)-1])
+	}
+	group := r.newer[key]
+	if group == nil {
+		if group = r.older[key]; group == nil {
+			group = new([16]uint32)
+		}
+		if r.newer == nil || len(r.newer) == recentGroups {
+			r.older, r.newer = r.newer, map[positionGroup]*[16]uint32{}
+		}
+		r.newer[key] = group
+	}
+	return &group[digit]
+}
