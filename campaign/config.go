@@ -84,6 +84,7 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		promises := system.Promises()
 		c.Order = promises.Order
 		c.Available = promises.Available && load.Client == "" // other clients wait long for a broker that hangs
+		c.AtomicBatches, c.UniquePositions = promises.AtomicBatches, promises.UniquePositions
 		maps.Copy(c.Unpromised, promises.Not)
 	}
 	if world != scenarios.WorldSim {

@@ -162,7 +162,7 @@ func (p *noDataLoss) checkBatch(batch []member, endedAt []int64, found *findings
 			}
 		}
 		if got != nil && missed != nil {
-			found.add(Violation{ID: missed.String(), Channel: s.channel, T: ended, Code: causeBatchTorn,
+			found.add(Violation{ID: missed.String(), Channel: s.channel, T: ended, Code: CauseBatchTorn,
 				Detail: fmt.Sprintf("%s and %s were sent in one batch at %s; %s received the former, and had not received the latter when it was drained at %s",
 					got, missed, p.at(first.sent), s, p.at(ended))})
 		}

@@ -63,7 +63,7 @@ func TestAChannelGetsAllOfABatchOrNone(t *testing.T) {
 			got := ""
 			for _, x := range v.property(t, NoDataLoss).Violations {
 				got += x.ID
-				if x.Code != causeBatchTorn || x.Channel != "shared" {
+				if x.Code != CauseBatchTorn || x.Channel != "shared" {
 					t.Errorf("unexpected violation %+v", x)
 				}
 			}

@@ -20,7 +20,6 @@ const (
 	causeMissingOnReadBack         = "missing-on-read-back"
 	causeAckedMessageLost          = "acked-message-lost"
 	causeRequeuedMessageLost       = "requeued-message-lost"
-	causeBatchTorn                 = "batch-torn"
 	causeNoAckInQuietWindow        = "no-ack-in-quiet-window"
 	causeNoAckWhileAvailable       = "no-ack-while-available"
 	causeBacklogStalled            = "backlog-stalled"
@@ -59,6 +58,10 @@ const (
 	causeBrokerNotReady            = "broker-not-ready"
 )
 
+// CauseBatchTorn is the code of the one violation of no-data-loss whose message need
+// not have been acked.
+const CauseBatchTorn = "batch-torn"
+
 // Cause is one way in which a property can be violated. Only Text may change
 // from one release to the next.
 type Cause struct {
@@ -88,7 +91,7 @@ func Causes() []Cause {
 		{NoDataLoss, causeMissingOnReadBack, "9fa31025", nil, "acked and consumed, and gone when the topic was read back"},
 		{NoDataLoss, causeAckedMessageLost, "2347772a", []string{"139fe18d"}, "acked but neither consumed nor stored by the end of the drain"},
 		{NoDataLoss, causeRequeuedMessageLost, "1b9faaf1", []string{"165865a8"}, "given back by its consumer and not delivered again by the end of the drain"},
-		{NoDataLoss, causeBatchTorn, "756ea8ea", nil, "a channel received only a part of a batch"},
+		{NoDataLoss, CauseBatchTorn, "756ea8ea", nil, "a channel received only a part of a batch"},
 		{ProducerProgress, causeNoAckInQuietWindow, "c8b7cbb8", nil, "no ack within the recovery bound of a quiet window"},
 		{ProducerProgress, causeNoAckWhileAvailable, "93484049", nil, "no ack within the recovery bound while the target had to work"},
 		{ConsumerProgress, causeBacklogStalled, "9e2466e1", nil, "backlog of a quiet window not consumed in one of its quarters"},

@@ -31,7 +31,7 @@ var plain = map[string]string{
 	checker.BoundedMemory:     "A broker holds more and more memory although nothing is left to remember",
 	checker.BoundedStorage:    "A broker keeps more and more files although little in them is needed",
 
-	checker.PositionConsistency: "One position of a log held two messages",
+	checker.PositionConsistency: "One position held two messages",
 	checker.AckPositionOrder:    "Message ID was stored before one that had been acknowledged earlier",
 	checker.PollMonotonic:       "A consumer read a log backwards, or went past message ID",
 	checker.CommitMonotonic:     "A consumer group forgot how far it had read",
@@ -81,6 +81,10 @@ func (t *teller) what(slug string, v checker.Violation) string {
 	words := plain[slug]
 	switch slug {
 	case checker.NoDataLoss:
+		if v.Code == checker.CauseBatchTorn {
+			words = "Channel " + v.Channel + " got a part of a batch, but not message " + v.ID
+			return page.Clip(words) + "."
+		}
 		words = cmp.Or(t.acker, "The target") + " acknowledged message ID, and "
 		if _, came := t.got[v.Channel]; v.Channel != "" && !came {
 			words += "channel " + v.Channel + " never got it"

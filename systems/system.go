@@ -98,6 +98,12 @@ type Promises struct {
 	// minority of its nodes still does nothing. Else the bound begins when the fault ends.
 	Available bool
 	Not       map[string]string // properties that it does not promise → why, as a clause
+
+	// AtomicBatches says that a channel receives all messages of one request or none.
+	AtomicBatches bool
+	// UniquePositions says that a topic never gives one position to two messages, even
+	// after a crash. Positions in a log ("<partition>/<offset>") are always checked.
+	UniquePositions bool
 }
 
 // Command is a program with its arguments, and what its environment has beside

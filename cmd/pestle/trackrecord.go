@@ -181,7 +181,7 @@ func runSeed(cmd *cobra.Command, scenario string, set []string, seed uint64) (pl
 			err = harness(errors.New("interrupted: the table has no line of this bug yet"))
 		}
 		if err != nil || slices.ContainsFunc(result.File.Properties, func(p checker.Property) bool {
-			return p.Slug == checker.NoDataLoss && p.Exposure["messages acked"] >= plan.Phases.WarmUpAcks
+			return p.Slug == checker.NoDataLoss && p.Count("messages-acked") >= plan.Phases.WarmUpAcks
 		}) {
 			break
 		}

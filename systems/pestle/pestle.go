@@ -33,8 +33,10 @@ var (
 func New(t target.Target) System { return System{nsq.System{Target: t}, new(mark)} }
 
 // Promises implements systems.System.
-func (System) Promises() systems.Promises {
-	return systems.Promises{Order: checker.OrderPartition, Available: true}
+func (s System) Promises() systems.Promises {
+	// A broker that does not sync may lose the end of its log, and then reuses its positions.
+	durable := s.Target.Durability != "memory"
+	return systems.Promises{Order: checker.OrderPartition, Available: true, AtomicBatches: durable, UniquePositions: durable}
 }
 
 // Command implements systems.System.
