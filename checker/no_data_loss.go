@@ -40,6 +40,8 @@ import (
 //
 // Without that an unseen message is no loss yet. A corrupted delivery is a
 // delivery: it breaks no-data-corruption, not this.
+//
+// A channel also gets all of an atomic batch or none of it; see batches.go.
 type noDataLoss struct {
 	*run
 	findings

@@ -178,16 +178,42 @@ func overall(cfg *Config, properties []Property, claims []Claim, broken []string
 		case p.Required && p.Status == Fail:
 			return Fail, strings.Join(broken, "; ")
 		case p.Required && p.Status == Inconclusive:
-			missing = append(missing, p.Slug+": "+p.Reason)
+			missing = append(missing, p.missingClause())
 		}
 	}
 	for _, name := range cfg.Claims {
 		if !slices.ContainsFunc(claims, func(c Claim) bool { return c.Name == name && c.Reached }) {
-			missing = append(missing, fmt.Sprintf("claim %s was not reached", name))
+			missing = append(missing, unreachedClause(name))
 		}
 	}
 	if len(missing) > 0 {
 		return Inconclusive, strings.Join(missing, "; ")
 	}
 	return Pass, ""
+}
+
+func (p Property) missingClause() string { return p.Slug + ": " + p.Reason }
+
+func unreachedClause(claim string) string { return "claim " + claim + " was not reached" }
+
+// Missing splits the reason of an inconclusive verdict into clauses: first what
+// concerns the run as a whole, then one for each required property that is
+// inconclusive, beginning with its slug and a colon, and one for each required claim
+// that was not reached.
+func (v Verdict) Missing() []string {
+	var list []string
+	for _, p := range v.Properties {
+		if p.Required && p.Status == Inconclusive {
+			list = append(list, p.missingClause())
+		}
+	}
+	for _, c := range v.Claims {
+		if c.Required && !c.Reached {
+			list = append(list, unreachedClause(c.Name))
+		}
+	}
+	if whole := strings.TrimSuffix(strings.TrimSuffix(v.Reason, strings.Join(list, "; ")), "; "); whole != "" {
+		list = append([]string{whole}, list...)
+	}
+	return list
 }

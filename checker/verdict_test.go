@@ -2,6 +2,7 @@ package checker
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -127,5 +128,13 @@ func TestCatalogAndFilesAgree(t *testing.T) {
 		if v.Claims[i].Name != name {
 			t.Errorf("claim %d is %s, want %s", i, v.Claims[i].Name, name)
 		}
+	}
+}
+
+func TestMissingSplitsTheReason(t *testing.T) {
+	v := judge(t, testConfig(), script("0 h phase boot").events(t))
+	missing := v.Missing()
+	if strings.Join(missing, "; ") != v.Reason || len(missing) != 1+len(Core())+len(ClaimNames()) {
+		t.Errorf("%q is split into %q", v.Reason, missing)
 	}
 }
