@@ -148,8 +148,8 @@ func (p *noDataLoss) checkBatch(batch []member, endedAt []int64, found *findings
 	for _, s := range first.topic.streams {
 		ended := endedAt[s.index]
 		// An unacked batch may still be arriving, and a fault that destroys stored
-		// data may take a part of it without breaking a promise.
-		unsure := !first.acked && (s.came > ended || p.troubles.since(anyBroker, first.sent, harmed))
+		// data may take a part of any batch.
+		unsure := !first.acked && s.came > ended || p.troubles.since(anyBroker, first.sent, harmed)
 		if ended <= first.sent || s.discardedAt > first.sent || unsure {
 			continue
 		}
