@@ -88,11 +88,11 @@ func appendString(dst []byte, s string) []byte {
 	return append(dst, '"')
 }
 
-// ParseLine reads one line, with or without its newline. It takes keys in any
-// order and JSON's white space, but nothing else that AppendLine would not
-// write: an unknown or repeated key, a value of another type, an unknown ev,
-// a negative number and a missing seq, t, src or ev are errors that name the
-// key.
+// ParseLine reads one line, with or without its newline. It accepts any JSON
+// spelling of an event: keys in any order, white space, escapes, null for an absent
+// field, and whole numbers such as 1.0 or 1e9. Keys that start with "x-" are ignored.
+// An unknown or repeated key, a value of another type, an unknown ev, a negative
+// number and a missing seq, t, src or ev are errors that name the key.
 func ParseLine(line []byte) (Event, error) {
 	o, err := read(line)
 	return o.event, err
@@ -104,7 +104,8 @@ type object struct {
 	line   []byte
 	rest   []byte // what of it was not read yet
 	event  Event
-	seen   uint32 // bits of the keys that were there
+	seen   uint32 // bits of the keys that had a value
+	null   uint32 // bits of the keys that were null
 	values []span // those that differ from line to line, in order
 }
 
@@ -128,6 +129,9 @@ func read(line []byte) (object, error) {
 // keys are the line's keys in the order of Event's fields.
 const keys = "seq t src ev id try topic channel consumer pos attempts size sum defer batch held what target peer edge ref text"
 
+// kinds lists the values of "ev" for error messages.
+const kinds = "attempt, ack, fail, unknown, consume, finish, requeue, touch, phase, fault, note"
+
 // Bits of the keys: numbers and then texts that differ from line to line, and the others.
 const (
 	bitSeq = 1 << iota
@@ -149,7 +153,10 @@ const (
 
 func (o *object) read() error {
 	if !o.take('{') {
-		return fmt.Errorf("not a JSON object: %s", excerpt(o.rest))
+		if len(o.rest) > 0 && o.rest[0] == '[' {
+			return fmt.Errorf("not a JSON object: %s starts an array; write one object per line, without brackets or commas between them", excerpt(o.rest))
+		}
+		return fmt.Errorf("not a JSON object: %s; write one JSON object per line", excerpt(o.rest))
 	}
 	for first := true; !o.take('}'); first = false {
 		if !first && !o.take(',') {
@@ -160,14 +167,14 @@ func (o *object) read() error {
 			return fmt.Errorf("key: %w", err)
 		}
 		if !o.take(':') {
-			return fmt.Errorf("key %q: want : before %s", key, excerpt(o.rest))
+			return fmt.Errorf("key %.40q: want : before %s", key, excerpt(o.rest))
 		}
 		if err := o.value(key); err != nil {
-			return fmt.Errorf("key %q: %w", key, err)
+			return fmt.Errorf("key %.40q: %w", key, err)
 		}
 	}
 	if o.space(); len(o.rest) > 0 {
-		return fmt.Errorf("something follows the object: %s", excerpt(o.rest))
+		return fmt.Errorf("something follows the object: %s; write one object per line, without a comma after it", excerpt(o.rest))
 	}
 	return nil
 }
@@ -176,13 +183,13 @@ func (o *object) complete() error {
 	e := &o.event
 	switch {
 	case o.seen&bitSeq == 0:
-		return fmt.Errorf(`key "seq" is missing`)
+		return fmt.Errorf(`key "seq" is missing; number the lines of each src from 1`)
 	case o.seen&bitT == 0:
-		return fmt.Errorf(`key "t" is missing`)
+		return fmt.Errorf(`key "t" is missing; write the time in nanoseconds`)
 	case o.seen&bitSrc == 0:
-		return fmt.Errorf(`key "src" is missing`)
+		return fmt.Errorf(`key "src" is missing; write the name of the process that recorded the event`)
 	case o.seen&bitEv == 0:
-		return fmt.Errorf(`key "ev" is missing`)
+		return fmt.Errorf(`key "ev" is missing; write one of %s`, kinds)
 	case e.Seq == 0:
 		return fmt.Errorf(`key "seq": 0, but lines are counted from 1`)
 	case e.Src == "":
@@ -192,19 +199,24 @@ func (o *object) complete() error {
 	case Attempt, Ack, Fail, Unknown, Consume, Finish, Requeue, Touch, Phase, Fault, Note:
 		return nil
 	}
-	return fmt.Errorf(`key "ev": unknown event %q`, e.Ev)
+	return fmt.Errorf(`key "ev": unknown event %.40q; write one of %s`, e.Ev, kinds)
 }
 
 func (o *object) value(key []byte) (err error) {
 	bit, text, count := o.field(key)
 	switch {
+	case bit == 0 && bytes.HasPrefix(key, []byte("x-")):
+		return o.skip()
 	case bit == 0:
-		return fmt.Errorf("unknown; a line has %s", keys)
-	case o.seen&bit != 0:
+		return fmt.Errorf(`unknown; a line has %s; start a key of your own with "x-" to have it ignored`, keys)
+	case (o.seen|o.null)&bit != 0:
 		return fmt.Errorf("given twice")
 	}
+	if o.word("null") {
+		o.null |= bit
+		return nil
+	}
 	o.seen |= bit
-	o.space()
 	from := len(o.line) - len(o.rest)
 	e := &o.event
 	var n uint64
@@ -286,31 +298,11 @@ func (o *object) field(key []byte) (bit uint32, text *string, count *int) {
 	return 0, nil, nil
 }
 
-func (o *object) number(most uint64) (uint64, error) {
-	o.space()
-	end, n := 0, uint64(0)
-	for ; end < len(o.rest) && o.rest[end] >= '0' && o.rest[end] <= '9'; end++ {
-		digit := uint64(o.rest[end] - '0')
-		if n > (most-digit)/10 {
-			return 0, fmt.Errorf("%s is more than %d", o.rest[:len(o.rest)-len(bytes.TrimLeft(o.rest, "0123456789"))], most)
-		}
-		n = 10*n + digit
-	}
-	if end == 0 || end > 1 && o.rest[0] == '0' {
-		return 0, fmt.Errorf("want a whole number ≥ 0, not %s", excerpt(o.rest))
-	}
-	if end < len(o.rest) && bytes.IndexByte([]byte(" \t\r\n,}"), o.rest[end]) < 0 {
-		return 0, fmt.Errorf("want a whole number ≥ 0, not %s", excerpt(o.rest))
-	}
-	o.rest = o.rest[end:]
-	return n, nil
-}
-
 // token reads a string. It is valid until the line is overwritten.
 func (o *object) token() ([]byte, error) {
 	o.space()
 	if len(o.rest) == 0 || o.rest[0] != '"' {
-		return nil, fmt.Errorf("want a string, not %s", excerpt(o.rest))
+		return nil, fmt.Errorf("want a string, not %s; strings need double quotes", excerpt(o.rest))
 	}
 	plain := true
 	for i := 1; i < len(o.rest); i++ {
@@ -322,7 +314,10 @@ func (o *object) token() ([]byte, error) {
 				return token[1:i], nil
 			}
 			if !utf8.Valid(token) {
-				return nil, fmt.Errorf("string %s is not UTF-8", excerpt(token))
+				return nil, fmt.Errorf("string %s is not UTF-8; save the file as UTF-8", excerpt(token))
+			}
+			if at := bytes.IndexFunc(token, func(r rune) bool { return r < ' ' }); at >= 0 {
+				return nil, fmt.Errorf(`string %s contains a control character; write it as \u%04x`, excerpt(token), token[at])
 			}
 			var s string
 			if err := json.Unmarshal(token, &s); err != nil {

@@ -50,6 +50,17 @@ func TestParseLineTakesEquivalentJSON(t *testing.T) {
 	}
 }
 
+func TestParseLineTakesNullsWholeFloatsAndOwnKeys(t *testing.T) {
+	const line = `{"seq":1.0,"t":1.700000000123456789e18,"src":"p","ev":"ack","id":null,"try":null,"size":0.0,"ref":300E-2,"x-host":"a","x-n":-1.5,"x-ok":true}`
+	var p Parser
+	for range 2 { // the second time, the parser knows the shape of the line
+		var got Event
+		if err := p.Parse([]byte(line), &got); err != nil || got != (Event{Seq: 1, T: 1700000000123456789, Src: "p", Ev: Ack, Ref: 3}) {
+			t.Errorf("got %+v, %v", got, err)
+		}
+	}
+}
+
 func TestParseLineNamesTheDamage(t *testing.T) {
 	for _, c := range []struct{ line, want string }{
 		{``, `not a JSON object: the end of the line`},
@@ -67,6 +78,11 @@ func TestParseLineNamesTheDamage(t *testing.T) {
 		{`{"seq":"1"}`, `key "seq": want a whole number ≥ 0, not "\"1\"}"`},
 		{`{"seq":-1}`, `key "seq": want a whole number ≥ 0, not "-1}"`},
 		{`{"seq":1.5}`, `key "seq": want a whole number`},
+		{`{"seq":1e-1}`, `key "seq": want a whole number`},
+		{`{"seq":1e99}`, `key "seq": 1e99 is more than`},
+		{`{"seq":1,"t":null,"src":"p","ev":"ack"}`, `key "t" is missing`},
+		{`{"id":null,"id":"a"}`, `key "id": given twice`},
+		{"{\"id\":\"a\tb\"}", `contains a control character; write it as \u0009`},
 		{`{"seq":01}`, `key "seq": want a whole number`},
 		{`{"seq":18446744073709551616}`, `key "seq": 18446744073709551616 is more than 18446744073709551615`},
 		{`{"t":9223372036854775808}`, `key "t": 9223372036854775808 is more than 9223372036854775807`},
@@ -160,6 +176,7 @@ func FuzzParseLine(f *testing.F) {
 	f.Add([]byte(`{"seq":1,"t":1,"src":"p","ev":"requeue","defer":50000000,"held":3}`))
 	f.Add([]byte(`{"seq":1,"t":1,"src":"p","ev":"ack","ref":`))
 	f.Add([]byte("{\"src\":\"\\"))
+	f.Add([]byte(`{"seq":1.0,"t":1.5e3,"src":"p","ev":"ack","id":null,"x-a":-2}`))
 	f.Fuzz(func(t *testing.T, line []byte) {
 		e, err := ParseLine(line)
 		if err != nil {

@@ -19,7 +19,7 @@ type Sequence struct {
 // Check accepts e as the next line of the stream, or says why it cannot be.
 func (s *Sequence) Check(e *Event) error {
 	if s.any && !s.last.Before(e) {
-		return fmt.Errorf("line %d of %s (t %d) does not come after line %d of %s (t %d): lines of one stream are in order of t, src, seq",
+		return fmt.Errorf("seq %d of %.80q (t %d) does not come after seq %d of %.80q (t %d): sort the lines by t, then src, then seq, and remove repeated lines",
 			e.Seq, e.Src, e.T, s.last.Seq, s.last.Src, s.last.T)
 	}
 	had := s.last.Seq
@@ -31,7 +31,7 @@ func (s *Sequence) Check(e *Event) error {
 		had = s.seqs[e.Src]
 	}
 	if e.Seq <= had {
-		return fmt.Errorf("line %d of %s comes after its line %d: a source counts its lines upwards", e.Seq, e.Src, had)
+		return fmt.Errorf("seq %d of %.80q comes after its seq %d: each src must number its lines upwards", e.Seq, e.Src, had)
 	}
 	s.last.T, s.last.Src, s.last.Seq, s.any = e.T, e.Src, e.Seq, true
 	return nil

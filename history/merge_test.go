@@ -95,11 +95,11 @@ func TestMergerRefuses(t *testing.T) {
 		"an unknown stream": {func(*Merger) {}, at(1, 1, "c"), `history stream "c" is not among those merged`},
 		"a closed stream":   {func(m *Merger) { m.Close("a") }, at(1, 1, "a"), `history stream "a" got line 1 after it was closed`},
 		"time going back": {func(m *Merger) { _ = m.Push("a", at(1, 5, "a")) }, at(2, 4, "a"),
-			`line 2 of a (t 4) does not come after line 1 of a (t 5)`},
+			`seq 2 of "a" (t 4) does not come after seq 1 of "a" (t 5)`},
 		"a line twice": {func(m *Merger) { _ = m.Push("a", at(1, 5, "a")) }, at(1, 5, "a"),
-			`line 1 of a (t 5) does not come after line 1 of a (t 5)`},
+			`seq 1 of "a" (t 5) does not come after seq 1 of "a" (t 5)`},
 		"a count going back": {func(m *Merger) { _ = m.Push("a", at(2, 5, "a")) }, at(1, 6, "a"),
-			`line 1 of a comes after its line 2`},
+			`seq 1 of "a" comes after its seq 2`},
 		"an event older than one released": {func(m *Merger) {
 			m.Close("a")
 			_ = m.Push("b", at(1, 10, "b"))

@@ -7,9 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
-	"slices"
-	"strings"
 
 	"pestle/history"
 )
@@ -87,133 +84,24 @@ func (t *Tail) Close() error {
 	return t.file.Close()
 }
 
-// ReadFile returns the events of one file. A torn last line is left out; any
-// other damage is an error that names file and line.
+// ReadFile returns the events of a file whose writer may be running, or may start
+// again. Like Tail and OpenWriter, it leaves out whatever follows the last newline. Any
+// other damage is an error that names the file and line. To judge a history that is no
+// longer written, use OpenFile.
 func ReadFile(path string) (events []history.Event, err error) {
-	err = WalkFile(path, func(e *history.Event) error {
-		events = append(events, *e)
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	return events, nil
-}
-
-// WalkFile hands the events that ReadFile returns to do, one after the other. An
-// error of do ends it.
-func WalkFile(path string, do func(*history.Event) error) error {
 	if _, err := os.Stat(path); err != nil {
-		return fmt.Errorf("read history: %w", err)
+		return nil, fmt.Errorf("read history: %w", err)
 	}
-	return walk([]string{path}, do)
-}
-
-// ErrNone means that a directory has no history: it is no run's, or one that
-// ended before its first line.
-var ErrNone = errors.New("there is no history/*.ndjson")
-
-// ReadDir returns the events of every history/*.ndjson of a run directory, in
-// the order of history.Event.Before. It is ErrNone when there is no such file.
-func ReadDir(run string) (merged []history.Event, err error) {
-	err = Walk(run, func(e *history.Event) error {
-		merged = append(merged, *e)
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	return merged, nil
-}
-
-// Walk hands the events that ReadDir returns to do, one after the other, and holds
-// only the next ones of each file. An error of do ends it.
-func Walk(run string, do func(*history.Event) error) error {
-	paths, err := filepath.Glob(filepath.Join(escapeGlob(run), "history", "*.ndjson"))
-	if err != nil {
-		return fmt.Errorf("read histories of %s: %w", run, err)
-	}
-	if len(paths) == 0 {
-		return fmt.Errorf("read histories of %s: %w: name a run directory", run, ErrNone)
-	}
-	return walk(paths, do)
-}
-
-func walk(paths []string, do func(*history.Event) error) error {
-	type source struct {
-		more <-chan batch
-		next []history.Event
-		t    int64 // of the first of them: the events themselves are another processor's work
-	}
-	stop := make(chan struct{})
-	defer close(stop)
-	var sources []source // that have more
-	for _, path := range paths {
-		s := source{more: readAhead(path, stop)}
-		first := <-s.more
-		if first.err != nil {
-			return first.err
+	t := NewTail(path)
+	defer func() { _ = t.Close() }() // only read: nothing can be lost
+	for {
+		more, err := t.Read()
+		if err != nil {
+			return nil, err
 		}
-		if s.next = first.events; len(s.next) > 0 {
-			s.t = s.next[0].T
-			sources = append(sources, s)
+		if len(more) == 0 {
+			return events, nil
 		}
+		events = append(events, more...)
 	}
-	for len(sources) > 0 {
-		first := 0
-		for i := range sources {
-			if s, t := &sources[i], sources[first].t; s.t < t || s.t == t && s.next[0].Before(&sources[first].next[0]) {
-				first = i
-			}
-		}
-		s := &sources[first]
-		if err := do(&s.next[0]); err != nil {
-			return err
-		}
-		if s.next = s.next[1:]; len(s.next) == 0 {
-			more := <-s.more
-			if more.err != nil {
-				return more.err
-			}
-			if s.next = more.events; len(s.next) == 0 {
-				sources = slices.Delete(sources, first, first+1)
-				continue
-			}
-		}
-		s.t = s.next[0].T
-	}
-	return nil
-}
-
-// batch is what one Read returns.
-type batch struct {
-	events []history.Event
-	err    error
-}
-
-// readAhead reads a file to its end, a batch ahead of who takes them: parsing is half
-// of the work of a judgement. The last batch is empty, or an error.
-func readAhead(path string, stop <-chan struct{}) <-chan batch {
-	batches := make(chan batch)
-	go func() {
-		t := NewTail(path)
-		defer func() { _ = t.Close() }() // only read: nothing can be lost
-		for {
-			events, err := t.Read()
-			select {
-			case batches <- batch{events, err}:
-			case <-stop:
-				return
-			}
-			if err != nil || len(events) == 0 {
-				return
-			}
-		}
-	}()
-	return batches
-}
-
-// escapeGlob takes the meaning away from pattern characters in a path.
-func escapeGlob(path string) string {
-	return strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace(path)
 }

@@ -14,8 +14,8 @@
 //
 //	events, err := stream.ReadDir("run") // every history/*.ndjson, in one order
 //
-// A line counts once its newline is written; what follows the last newline is
-// a torn line.
+// While a file is being written, a line counts once its newline is there. In a saved
+// history, a complete last line counts without one, and a torn line is reported.
 package stream
 
 import "golang.org/x/sys/unix"

@@ -60,7 +60,7 @@ func TestReadFile(t *testing.T) {
 		"damage in the middle":     {line1 + line2[:20] + "\n" + line3, nil, `:2: key: the string`},
 		"damage in the last line":  {line1 + "{}\n", nil, `:2: key "seq" is missing`},
 		"an empty line":            {line1 + "\n" + line2, nil, `:2: not a JSON object`},
-		"lines out of order":       {line2 + line1, nil, `:2: line 1 of p (t 10) does not come after line 2 of p (t 20)`},
+		"lines out of order":       {line2 + line1, nil, `:2: seq 1 of "p" (t 10) does not come after seq 2 of "p" (t 20)`},
 		"a line without any end":   {line1 + strings.Repeat("x", history.MaxLine), nil, `:2: the line is longer than 16384 bytes`},
 		"more than one read takes": {many(5000), count(5000), ""},
 	} {
