@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -25,31 +26,70 @@ import (
 //
 // What only the live run could know (that a process died, that it was
 // interrupted) is taken from the directory's verdict.json, where there is one.
+//
+// Inspect also returns what was wrong with the files.
 func Check(path string) (Result, error) {
+	found, err := Inspect(path)
+	return found.Result, err
+}
+
+// Inspection is the result of Check together with what was wrong with the files.
+type Inspection struct {
+	Result
+
+	// Warnings describe lines that were not judged. Each starts with the file and line.
+	Warnings []string
+	// Invalid names the file and line of an event that cannot be true, such as the ack
+	// of a message that was never sent. The outcome is then reports.HarnessError.
+	Invalid error
+}
+
+// Inspect is Check with the details of an Inspection. Every error is about the input:
+// it is missing, unreadable or malformed.
+func Inspect(path string) (Inspection, error) {
 	info, err := os.Stat(path)
-	if err != nil {
-		return Result{}, fmt.Errorf("check: %w", err)
-	}
-	if !info.IsDir() {
+	switch {
+	case err != nil:
+		return Inspection{}, fmt.Errorf("check: %w", err)
+	case !info.IsDir():
 		return checkFile(path)
+	case !IsRunDir(path):
+		return Inspection{}, fmt.Errorf("check: the directory %s has no %s; name the directory of one run, or a history file", path, driver.PlanName)
 	}
+	return checkRun(path)
+}
+
+// IsRunDir reports whether path is the directory of a run, complete or not.
+func IsRunDir(path string) bool {
+	return slices.ContainsFunc([]string{driver.PlanName, reports.VerdictName, "history"}, func(name string) bool {
+		_, err := os.Stat(filepath.Join(path, name))
+		return err == nil
+	})
+}
+
+// checkRun judges a run directory.
+func checkRun(path string) (Inspection, error) {
 	plan, err := scenarios.ReadPlan(filepath.Join(path, driver.PlanName))
 	if err != nil {
-		return Result{}, fmt.Errorf("check %s: %w", path, err)
+		return Inspection{}, fmt.Errorf("check %s: %w", path, err)
 	}
 	run, untested, err := remembered(path, plan)
 	if err != nil {
-		return Result{}, err
+		return Inspection{}, err
 	}
 	if untested != "" {
 		verdict := checker.New(Config(plan, run.World)).Verdict()
 		verdict.Status, verdict.Reason = checker.Inconclusive, untested
-		return newResult(path, run, verdict, reports.NewTally(plan)), nil
+		return Inspection{Result: newResult(path, run, verdict, reports.NewTally(plan))}, nil
 	}
 	if err := complete(path, plan, run); err != nil {
-		return Result{}, err
+		return Inspection{}, err
 	}
-	return judge(path, run, plan, Config(plan, run.World), func(do func(*history.Event) error) error { return stream.Walk(path, do) })
+	saved, err := stream.OpenRun(path)
+	if err != nil {
+		return Inspection{}, err
+	}
+	return judge(path, run, plan, Config(plan, run.World), saved)
 }
 
 // complete tells what a run directory lacks of its history. A run that reached its
@@ -99,14 +139,17 @@ func remembered(dir string, plan scenarios.Plan) (run reports.Run, untested stri
 }
 
 // checkFile judges a bare history.
-func checkFile(path string) (Result, error) {
-	walk := func(do func(*history.Event) error) error { return stream.WalkFile(path, do) }
-	config, err := inferred(walk)
+func checkFile(path string) (Inspection, error) {
+	saved, err := stream.OpenFile(path)
 	if err != nil {
-		return Result{}, err
+		return Inspection{}, err
+	}
+	config, err := inferred(saved.Walk)
+	if err != nil {
+		return Inspection{}, err
 	}
 	run := reports.Run{ID: filepath.Base(path), World: "history", Command: "pestle check " + page.QuotedPath(path)}
-	return judge("", run, scenarios.Plan{}, config, walk)
+	return judge("", run, scenarios.Plan{}, config, saved)
 }
 
 // inferred is the configuration that a history alone suggests: the streams,
@@ -168,8 +211,10 @@ func (g *guess) observe(e *history.Event) {
 			g.born[e.Src] = g.early(e.T)
 			g.silent = append(g.silent, e.Src)
 		}
-	case e.Ev == history.Consume || e.What == history.NoteCreated && e.Channel != "":
+	case e.What == history.NoteCreated && e.Channel != "":
 		g.stream(e.Topic, e.Channel, e.Consumer, g.early(e.T))
+	case e.Ev == history.Consume:
+		g.stream(e.Topic, e.Channel, cmp.Or(e.Consumer, e.Src), g.early(e.T))
 		if strings.Contains(e.Pos, "/") {
 			c.Unpromised = notOfLogs
 		}
@@ -235,26 +280,50 @@ func with(list []string, name string) []string {
 	return append(list, name)
 }
 
-// judge runs the checker over a whole history, which walk hands out. The error is one
-// of reading it; that it cannot be true is part of the result.
-func judge(dir string, run reports.Run, plan scenarios.Plan, config checker.Config, walk func(func(*history.Event) error) error) (Result, error) {
+// judge runs the checker over a saved history. dir is empty for a history without its
+// run. The error is one of reading; an event that cannot be true is part of the result.
+func judge(dir string, run reports.Run, plan scenarios.Plan, config checker.Config, saved *stream.Saved) (Inspection, error) {
 	check, tally := checker.New(config), reports.NewTally(plan)
-	var wrong error
-	err := walk(func(e *history.Event) error {
+	var found Inspection
+	var invalid error
+	empty := true
+	err := saved.Walk(func(e *history.Event) error {
+		empty = false
 		tally.Observe(e)
-		if wrong == nil {
-			wrong = check.Observe(e)
+		if invalid == nil {
+			if err := check.Observe(e); err != nil {
+				what := strings.Join(strings.Fields(string(e.Ev)+" "+e.What+" "+e.ID), " ")
+				invalid = fmt.Errorf("%s: invalid event %.120q: %w", saved.Place(), what, cmp.Or(errors.Unwrap(err), err))
+			}
 		}
 		return nil
 	})
 	if err != nil {
-		return Result{}, err
+		return Inspection{}, err
 	}
-	if wrong != nil {
-		run.HarnessError = wrong.Error()
+	verdict := check.Verdict()
+	for _, place := range saved.Torn() {
+		warning := fmt.Sprintf("%s: the last line is cut off and was not judged", place)
+		found.Warnings = append(found.Warnings, warning)
+		// A process of a run records an event before it acts on it, so a torn line hides
+		// nothing. No such thing is known about a file from elsewhere.
+		if dir == "" && verdict.Status != checker.Fail {
+			verdict.Status, verdict.Reason = checker.Inconclusive, warning+"; complete or delete it"
+		}
+	}
+	switch {
+	case empty && dir == "" && len(found.Warnings) == 0:
+		verdict.Reason = "the file is empty: it has no events"
+	case invalid == nil:
+	case run.HarnessError != "": // the live run reported it
+	case verdict.Status == checker.Fail:
+		found.Warnings = append(found.Warnings, invalid.Error()+"; only the lines before it were judged")
+	default:
+		found.Invalid, run.HarnessError = invalid, invalid.Error()
 	}
 	run.Failovers = failovers(run.World, tally)
-	return newResult(dir, run, check.Verdict(), tally), nil
+	found.Result = newResult(dir, run, verdict, tally)
+	return found, nil
 }
 
 func newResult(dir string, run reports.Run, verdict checker.Verdict, tally *reports.Tally) Result {

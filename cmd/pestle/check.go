@@ -1,35 +1,95 @@
 package main
 
 import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+
 	"github.com/spf13/cobra"
 
 	"pestle/campaign"
+	"pestle/checker"
+	"pestle/reports"
+	"pestle/reports/document"
+	"pestle/reports/page"
+	"pestle/scenarios"
 )
+
+// unreadableInput is the status in check's JSON line when nothing could be judged.
+const unreadableInput reports.Outcome = "invalid-input"
 
 func checkCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "check RUN|FILE",
-		Short: "Judge a saved run again, from its plan and history",
+		Short: "Judge a saved run again, or a history file",
 		Long: `Check reads plan.json and history/*.ndjson of a run directory and judges them as
-the live run did, or judges one file that holds a history in merged order. It
-writes nothing.
+the live run did. It also judges a single history file, which any program can
+write: see docs/file-formats.md. It writes nothing.
 
-Exit codes are those of run; damaged files are a failure of the harness (2).`,
+A last line that is cut off is reported with a warning. A run directory can still
+pass with one; a history file cannot.
+
+Exit codes: 0 pass, 1 violation, 3 inconclusive, 2 the run directory is damaged or
+the run had a harness error, 64 the history file is missing or malformed.`,
 		Example: `  pestle check runs/first-light-7
-  pestle check runs/first-light-7 --json | tail -n 1`,
+  pestle check runs/first-light-7 --json | tail -n 1
+  pestle check my-history.ndjson`,
 		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			result, err := campaign.Check(args[0])
-			if err != nil {
-				return harness(err)
-			}
-			if err := tell(cmd, result, asJSON); err != nil {
-				return err
-			}
-			return ended(result.Outcome)
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return checkPath(cmd, args[0], asJSON) },
 	}
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the verdict as the last line on standard output, as one JSON object")
 	return cmd
+}
+
+// checkLine is what check prints with --json: the verdict, and what was wrong with the
+// files.
+type checkLine struct {
+	reports.VerdictFile
+	InvalidInput bool     `json:"invalid_input,omitempty"`
+	Warnings     []string `json:"warnings,omitempty"`
+}
+
+func checkPath(cmd *cobra.Command, path string, asJSON bool) error {
+	found, err := campaign.Inspect(path)
+	line := checkLine{VerdictFile: found.File, Warnings: found.Warnings}
+	if err != nil {
+		line.VerdictFile = reports.NewVerdictFile(reports.Run{}, checker.Verdict{}, reports.NewTally(scenarios.Plan{}))
+		line.Status = unreadableInput
+	}
+	end := ended(found.Outcome)
+	summary := summaryOut(cmd, asJSON)
+	if problem := cmp.Or(err, found.Invalid); problem != nil {
+		failure := badInput(path, problem)
+		line.ExitCode, line.Reason, line.InvalidInput, end = failure.Code, failure.Error(), true, failure
+	} else if err := reports.Summary(summary, found.Dir, found.Run, found.Verdict, isTerminal(summary)); err != nil {
+		return harness(err)
+	}
+	for _, warning := range found.Warnings {
+		fmt.Fprintf(summary, "warning    %s\n", page.Printable(warning))
+	}
+	if asJSON {
+		text, err := document.Line(line)
+		if err == nil {
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s\n", text)
+		}
+		if err != nil {
+			return harness(err)
+		}
+	}
+	return end
+}
+
+// badInput is the error for files that cannot be judged. A history file is the user's
+// input, like a scenario. The files of a run directory were written by Pestle.
+func badInput(path string, problem error) *exitError {
+	text := page.Printable(problem.Error())
+	if campaign.IsRunDir(path) {
+		return &exitError{Code: exitHarness, Err: errors.New("the run directory has a damaged or missing file: " + text)}
+	}
+	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
+		text += " (the history format is described in docs/file-formats.md)"
+	}
+	return &exitError{Code: exitUsage, Err: errors.New(text)}
 }
