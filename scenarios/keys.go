@@ -28,7 +28,7 @@ func topKeys() []form.Key {
 func scenarioKeys() []form.Key {
 	return []form.Key{
 		{Path: "name", Shape: form.Slug, Required: true, About: "name of the scenario; runs and reports carry it"},
-		{Path: "about", Shape: form.Text, Hi: 200, About: "one sentence for people: what the scenario is for"},
+		{Path: "about", Shape: form.Text, Hi: 2000, About: "for people: what the scenario is for"},
 		{Path: "control", Shape: form.Text, Hi: 200, About: "of one that shows a known bug: the setting, as after --set, with which it has to pass"},
 		{Path: "general", Shape: form.Text, Hi: 200, About: "likewise: a scenario that was not made for the bug, and finds it as well when its target is this one"},
 		{Path: "worlds", Shape: form.Choices, Lo: 1, Choices: worlds(), About: "worlds it can run in, the preferred one first; all that can carry it out unless said otherwise"},

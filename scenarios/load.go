@@ -7,8 +7,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
+	"pestle/internal/textfile"
 	"pestle/scenarios/form"
 	"pestle/systems/target"
 )
@@ -80,6 +84,9 @@ func Read(scenario string) (file string, source []byte, err error) {
 	}
 	if source, err := inBinary.ReadFile(scenario + ".yaml"); err == nil {
 		return scenario, source, nil
+	}
+	if info, err := os.Stat(scenario); err == nil && info.IsDir() {
+		return scenario, nil, fmt.Errorf("read scenario: %s is a directory; name a scenario file", scenario)
 	}
 	return scenario, nil, unknown(scenario)
 }
@@ -167,7 +174,7 @@ func Parse(file string, source []byte, settings []string) (Scenario, error) {
 
 // set replaces or adds one value, written path=value.
 func set(root *form.Node, setting string) error {
-	where := "--set " + setting
+	where := "--set " + shown(setting)
 	path, text, ok := strings.Cut(setting, "=")
 	if !ok || path == "" {
 		return fmt.Errorf("%s: write --set path=value, such as --set target.durability=memory", where)
@@ -177,6 +184,18 @@ func set(root *form.Node, setting string) error {
 		return err
 	}
 	return form.Override(root, path, value)
+}
+
+// shown returns a setting as errors name it: on one line, and cut if it is long.
+func shown(setting string) string {
+	const most = 200
+	if utf8.RuneCountInString(setting) > most {
+		setting = fmt.Sprintf("%.*s…", most, setting)
+	}
+	if strings.ContainsFunc(setting, unicode.IsControl) || !utf8.ValidString(setting) {
+		return strconv.Quote(setting)
+	}
+	return setting
 }
 
 // withUsual gives a scenario what it leaves out.
@@ -202,9 +221,13 @@ func ReadPlan(path string) (Plan, error) {
 	if err != nil {
 		return Plan{}, fmt.Errorf("read plan: %w", err)
 	}
-	p, err := ParsePlan(data)
+	text, err := textfile.Decode(data)
 	if err != nil {
 		return Plan{}, fmt.Errorf("%s: %w", path, err)
+	}
+	p, err := ParsePlan(text)
+	if err != nil {
+		return Plan{}, fmt.Errorf("%s: %w", path, textfile.LocateJSON(text, err))
 	}
 	return p, nil
 }

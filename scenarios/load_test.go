@@ -35,8 +35,8 @@ func TestMistakesInAFile(t *testing.T) {
 		{"key twice", smallest + "name: other\n", `5:1: key "name" stands twice in the scenario, first at s.yaml:1:1`},
 		{"key missing", with(1, ""), `2:1: key "name" is missing in the scenario; write 1 to 64 of a-z, 0-9 and '-', beginning with a letter`},
 		{"key missing in a list", smallest + "faults:\n  - {target: broker, for: 1s}\n", `6:6: key "kind" is missing in faults.0; write one of ` + strings.Join(keyChoices("faults[].kind"), ", ")},
-		{"key without value", smallest + "about:\n", `5:1: key "about" has no value; leave it out to get its default`},
-		{"key that is no word", smallest + "1: x\n", `5:1: a key has to be a plain word`},
+		{"key without value", smallest + "about:\n", `5:1: key "about" has no value; write one, or leave the key out to get its default`},
+		{"key that is no word", smallest + "[a]: x\n", `5:1: a key must be a word, not a list or a mapping`},
 
 		// Types.
 		{"list for a mapping", with(4, "phases: [40s]"), `4:9: phases is a list; write a mapping of keys`},
@@ -50,23 +50,23 @@ func TestMistakesInAFile(t *testing.T) {
 		{"text for a list", smallest + "worlds: process\n", `5:9: worlds is "process"; write a list of sim, process, docker`},
 
 		// Units.
-		{"duration without unit", with(4, "phases: {chaos: 40}"), `4:17: phases.chaos is "40"; write a whole number with its unit us, ms, s, m or h such as 300ms, 1s..24h`},
-		{"duration with another unit", with(4, "phases: {chaos: 40sec}"), `4:17: phases.chaos is "40sec"; write a whole number with its unit us, ms, s, m or h such as 300ms, 1s..24h`},
-		{"range for a single duration", with(4, "phases: {chaos: 40s..50s}"), `4:17: phases.chaos is "40s..50s"; write a whole number with its unit us, ms, s, m or h such as 300ms, 1s..24h`},
-		{"range with one unit", smallest + "faults:\n  - {kind: kill, target: broker, for: 100..200ms}\n", `6:39: faults.0.for is "100..200ms"; write a whole number with its unit us, ms, s, m or h such as 300ms or a range such as 300ms..2s, 0s..10m`},
+		{"duration without unit", with(4, "phases: {chaos: 40}"), `4:17: phases.chaos is "40"; write a duration in us, ms, s, m or h such as 300ms, 1.5s or 1m30s, 1s..24h`},
+		{"duration with another unit", with(4, "phases: {chaos: 40sec}"), `4:17: phases.chaos is "40sec"; write a duration in us, ms, s, m or h such as 300ms, 1.5s or 1m30s, 1s..24h`},
+		{"range for a single duration", with(4, "phases: {chaos: 40s..50s}"), `4:17: phases.chaos is "40s..50s"; write a duration in us, ms, s, m or h such as 300ms, 1.5s or 1m30s, 1s..24h`},
+		{"range with one unit", smallest + "faults:\n  - {kind: kill, target: broker, for: 100..200ms}\n", `6:39: faults.0.for is "100..200ms"; write a duration in us, ms, s, m or h such as 300ms, 1.5s or 1m30s, or a range such as 300ms..2s, 0s..10m`},
 		{"rate without unit", with(2, "workload:\n  producers: {rate: 80}"), `3:21: workload.producers.rate is "80"; write whole messages per second such as 80/s or a range such as 20/s..80/s, 1/s..10000/s`},
 		{"share without percent", with(3, "  channels: [{name: all, requeue: 1}]"), `3:35: workload.channels.0.requeue is "1"; write a percentage such as 1% or 0.5% or a range such as 0.5%..20%, 0%..50%`},
 		{"share finer than permille", with(3, "  channels: [{name: all, requeue: 0.25%}]"), `3:35: workload.channels.0.requeue is "0.25%"; write a percentage such as 1% or 0.5% or a range such as 0.5%..20%, 0%..50%`},
 
 		{"bytes with another unit", with(2, "workload:\n  payload: 1KB"), `3:12: workload.payload is "1KB"; write a number of bytes such as 100 or 64KiB or a range such as 100..1099, 1..900000`},
 		{"drift without unit", smallest + "faults:\n  - {kind: clock-drift, target: broker, for: 1s, drift: 200}\n", `6:57: faults.0.drift is "200"; write parts per million such as 200ppm or a range such as -200ppm..200ppm, -100000ppm..100000ppm`},
-		{"offset without unit", smallest + "faults:\n  - {kind: clock-jump, target: broker, for: 1s, offset: -2}\n", `6:57: faults.0.offset is "-2"; write a whole number with its unit us, ms, s, m or h such as 300ms or -2s or a range such as -2s..2s, -24h..24h`},
+		{"offset without unit", smallest + "faults:\n  - {kind: clock-jump, target: broker, for: 1s, offset: -2}\n", `6:57: faults.0.offset is "-2"; write a duration in us, ms, s, m or h such as 300ms or -1.5s, or a range such as -2s..2s, -24h..24h`},
 		{"range for a chance", smallest + "faults:\n  - {kind: kill, target: broker, for: 1s, chance: 10%..20%}\n", `6:51: faults.0.chance is "10%..20%"; write a percentage such as 1% or 0.5%, 0%..100%`},
 
 		// Ranges.
 		{"number too large", with(2, "workload:\n  producers: {count: 65}"), `3:22: workload.producers.count is 65; allowed: 1..64`},
 		{"duration too short", with(2, "workload:\n  msg_timeout: 999ms"), `3:16: workload.msg_timeout is 999ms; allowed: 1s..15m`},
-		{"duration too long to count", with(4, "phases: {chaos: 999999999999999h}"), `4:17: phases.chaos is "999999999999999h"; write a whole number with its unit us, ms, s, m or h such as 300ms, 1s..24h`},
+		{"duration too long to count", with(4, "phases: {chaos: 999999999999999h}"), `4:17: phases.chaos is "999999999999999h"; write a duration in us, ms, s, m or h such as 300ms, 1.5s or 1m30s, 1s..24h`},
 		{"one end out of range", with(2, "workload:\n  payload: 0..100"), `3:12: workload.payload is 0..100; allowed: 1..900000`},
 		{"range upside down", with(2, "workload:\n  payload: 100..1"), `3:12: workload.payload is 100..1, a range that ends before it begins`},
 		{"list too short", with(3, "  channels: []"), `3:13: workload.channels has 0 items; allowed: 1..16`},
@@ -84,14 +84,12 @@ func TestMistakesInAFile(t *testing.T) {
 		{"command", smallest + "target: {running: [{address: \"a:1\", kill: docker kill a}]}\n", `5:43: target.running.0.kill is "docker kill a"; write a list with a program and its arguments such as [docker, kill, kafka-1]`},
 
 		// YAML.
-		{"empty file", "", `1:1: nothing there`},
-		{"comment only", "# nothing\n", `1:1: nothing there`},
+		{"empty file", "", `1:1: the input is empty, or has only comments`},
+		{"comment only", "# nothing\n", `1:1: the input is empty, or has only comments`},
 		{"no mapping", "- a\n", `1:1: a scenario is a mapping of keys such as ` + strings.Join(keys().Children(""), ", ")},
-		{"syntax", "name: [a\n", `1:7: no valid YAML: sequence end token ']' not found`},
-		{"anchor", with(1, "name: &n small\nabout: *n"), `1:7: anchors, aliases, tags and merge keys are not for this file; write the value out`},
-		{"tag", with(1, "name: !!str small"), `1:7: anchors, aliases, tags and merge keys are not for this file; write the value out`},
-		{"two documents", smallest + "---\nname: other\n", `6:5: a second YAML document; write one`},
-		{"too deep", "a: " + strings.Repeat("[", 20) + strings.Repeat("]", 20), `1:19: nested deeper than any key`},
+		{"syntax", "name: [a\n", `1:7: invalid YAML: the input ends before this list or mapping is closed`},
+		{"two documents", smallest + "---\nname: other\n", `6:1: a second YAML document starts here; a file holds one, so remove the --- before it or split the file`},
+		{"too deep", "a: " + strings.Repeat("[", 20) + strings.Repeat("]", 20), `1:20: lists and mappings are nested more than 16 levels deep`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := Parse("s.yaml", []byte(c.source), nil)
@@ -242,8 +240,8 @@ func TestSettings(t *testing.T) {
 		{setting: "name.first=x", want: `name is a value and has no key "first"`},
 		{setting: "phases.chaos", want: `write --set path=value, such as --set target.durability=memory`},
 		{setting: "=40s", want: `write --set path=value, such as --set target.durability=memory`},
-		{setting: "phases.chaos=", want: `nothing there`},
-		{setting: "phases.chaos=[", want: `no valid YAML: sequence end token ']' not found`},
+		{setting: "phases.chaos=", want: `the input is empty, or has only comments`},
+		{setting: "phases.chaos=[", want: `invalid YAML: the input ends before this list or mapping is closed`},
 		{setting: strings.Repeat("a.", 20) + "b=1", want: `the path is longer than any key`},
 	} {
 		t.Run(c.setting, func(t *testing.T) {
@@ -346,6 +344,7 @@ func FuzzParse(f *testing.F) {
 	}
 	f.Add([]byte(smallest))
 	f.Add([]byte("a: &b [*b]\n? {c: d}\n: - e\n  - |\n   f\n"))
+	f.Add([]byte("\ufeff%YAML 1.2\r\n---\r\nx-k: &k {kind: kill, target: broker, for: 0.5s}\r\nname: a\r\nfaults: [*k, {<<: [*k], times: 2}]\r\n---\r\n"))
 	f.Fuzz(func(t *testing.T, source []byte) {
 		s, err := Parse("s.yaml", source, nil)
 		if err != nil {

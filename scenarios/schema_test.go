@@ -44,7 +44,7 @@ func TestDocumentedInFaults(t *testing.T) {
 // The forms of values as regular expressions, for editors.
 const (
 	numberForm   = `(0|[1-9][0-9]*)`
-	durationForm = numberForm + `(us|ms|s|m|h)`
+	durationForm = `([0-9]+(\.[0-9]+)?(us|µs|ms|s|m|h))+`
 	sizeForm     = numberForm + `(KiB|MiB|GiB)?`
 	rateForm     = numberForm + `/s`
 	percentForm  = numberForm + `(\.[0-9])?%`
@@ -114,6 +114,9 @@ func mappingSchema(pattern string) object {
 		}
 	}
 	out := object{{"type", "object"}, {"additionalProperties", false}}
+	if pattern == "" {
+		out = append(out, field{"patternProperties", object{{"^x-", object{{"description", "ignored; a place to define anchors"}}}}})
+	}
 	if required != nil {
 		out = append(out, field{"required", required})
 	}
@@ -189,6 +192,7 @@ func TestFormsAgree(t *testing.T) {
 	texts := []string{
 		"0", "5", "05", "-5", "+5", "2..5", "2..", "..5", "1..2..3", "1.5", "1_000", "5 ", "",
 		"300ms", "300ms..2s", "300..2s", "2s", "2us", "2m", "2h", "2d", "2", "02s", "1.5s", "1m30s", "s",
+		"1m05.5s", "1.5s..1m30s", "1m30", "1m 30s", ".5s", "1.s", "1.2.3s", "1s...5s", "250µs", "5ns", "-1m30s", "1m-30s",
 		"80/s", "80/m", "20/s..80/s", "20..80/s", "1%..5.5%", "1..5%", "64KiB", "64KiB..1MiB", "0..1MiB", "1GiB", "1KB", "1 KiB", "KiB",
 		"-2s", "-2s..2s", "2s..-2s", "--2s", "-s", "500ppm", "-500ppm..500ppm", "500", "-ppm", "1.5ppm", "/s", "1%", "0.5%", "0.25%", ".5%", "1.%", "%", "01%",
 	}

@@ -183,23 +183,13 @@ func bindException(v form.Values, at string) (Exception, error) {
 	return e, nil
 }
 
-// lines tells which lines of the file an item has.
+// lines names the lines of the file that an item occupies.
 func lines(v form.Values, at string) string {
-	first, last := 0, 0
-	for path, where := range v.Where {
-		if path != at && !strings.HasPrefix(path, at+".") {
-			continue
-		}
-		n := line(where)
-		if first == 0 || n < first {
-			first = n
-		}
-		last = max(last, n)
+	span := v.Lines(at)
+	if span.Lo == span.Hi {
+		return fmt.Sprintf("line %d", span.Lo)
 	}
-	if first == last {
-		return fmt.Sprintf("line %d", first)
-	}
-	return fmt.Sprintf("lines %d to %d", first, last)
+	return fmt.Sprintf("lines %d to %d", span.Lo, span.Hi)
 }
 
 // line returns the line of a position.

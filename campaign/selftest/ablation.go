@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/goccy/go-yaml"
+	"go.yaml.in/yaml/v4"
 
 	"pestle/checker"
 	"pestle/scenarios"
@@ -32,7 +32,7 @@ func Ablations(source string) ([]Ablation, error) {
 		Properties []string
 	}
 	if err == nil {
-		err = yaml.Unmarshal(text, &s)
+		err = yaml.Load(text, &s)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the faults of %s: %w", file, err)

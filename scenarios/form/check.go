@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 )
 
 // value is one checked value of the file, in the terms of its shape.
 type value struct {
-	span  Span     // numbers: in ns, permille, bytes …
+	span  Span     // numbers: in ns, permille, bytes …; mappings: the lines in the file
 	text  string   // text, names and choices
 	list  []string // lists of texts
 	set   []int64  // numbers of a set
@@ -41,15 +43,24 @@ func Check(table Table, root *Node, whole string) (Values, error) {
 // the same with [] for each position in a list.
 func (v Values) mapping(n *Node, path, pattern string) error {
 	for i, e := range n.keys {
+		if path == "" && strings.HasPrefix(e.name, extensionPrefix) {
+			continue
+		}
 		k, ok := v.Keys.At(Join(pattern, e.name))
-		if !ok {
-			allowed := v.Keys.Children(pattern)
-			return fmt.Errorf("%s: unknown key %q in %s%s allowed: %s", e.where, e.name, v.called(path), OrSemicolon(DidYouMean(e.name, allowed)), strings.Join(allowed, ", "))
+		// The table also has paths such as target.kind, which are not keys of this mapping.
+		if !ok || strings.ContainsAny(e.name, ".[") {
+			return v.unknown(e, path, pattern)
 		}
 		for _, before := range n.keys[:i] {
 			if before.name == e.name {
 				return fmt.Errorf("%s: key %q stands twice in %s, first at %s", e.where, e.name, v.called(path), before.where)
 			}
+		}
+		switch {
+		case e.value.kind == null && k.Required:
+			return fmt.Errorf("%s: key %q is required and has no value; write %s", e.where, e.name, k.Wanted())
+		case e.value.kind == null:
+			return fmt.Errorf("%s: key %q has no value; write one, or leave the key out to get its default", e.where, e.name)
 		}
 		if err := v.key(e.value, Join(path, e.name), k); err != nil {
 			return err
@@ -64,6 +75,21 @@ func (v Values) mapping(n *Node, path, pattern string) error {
 	return nil
 }
 
+// unknown is the error for a key that the table does not have.
+func (v Values) unknown(e entry, path, pattern string) error {
+	allowed := v.Keys.Children(pattern)
+	hint := DidYouMean(e.name, allowed)
+	switch {
+	case strings.Contains(e.name, ":"):
+		hint = "; put a space after the colon;"
+	case strings.Contains(e.name, ".") && e.name[0] != '.':
+		hint = "; in a file, write nested keys instead of a path with dots;"
+	case hint == "" && path == "" && e.value.hasAnchor:
+		hint = fmt.Sprintf("; to define anchors under a key of your own, start its name with %q;", extensionPrefix)
+	}
+	return fmt.Errorf("%s: unknown key %s in %s%s allowed: %s", e.where, quote(e.name), v.called(path), OrSemicolon(hint), strings.Join(allowed, ", "))
+}
+
 // key checks the value of one key and notes it.
 func (v Values) key(n *Node, path string, k Key) error {
 	v.Where[path] = n.where
@@ -72,7 +98,7 @@ func (v Values) key(n *Node, path string, k Key) error {
 		if n.kind != mapping {
 			return wrong(n, path, k)
 		}
-		v.of[path] = value{}
+		v.of[path] = value{span: n.lines}
 		return v.mapping(n, path, k.Path)
 	case List:
 		if n.kind != sequence {
@@ -132,7 +158,7 @@ func texts(n *Node, path string, k Key) ([]string, error) {
 		case item.kind != scalar || item.number && k.Shape != Command:
 			return nil, wrong(item, path, k)
 		case k.Shape == Choices && !slices.Contains(k.Choices, item.text):
-			return nil, fmt.Errorf("%s: %s: unknown %q%s allowed: %s", item.where, path, item.text, OrSemicolon(DidYouMean(item.text, k.Choices)), strings.Join(k.Choices, ", "))
+			return nil, fmt.Errorf("%s: %s: unknown %s%s allowed: %s", item.where, path, quote(item.text), OrSemicolon(DidYouMean(item.text, k.Choices)), strings.Join(k.Choices, ", "))
 		case k.Shape == Choices && slices.Contains(list, item.text):
 			return nil, fmt.Errorf("%s: %s: %q stands there twice", item.where, path, item.text)
 		case k.Shape == Flags && !ValidFlag(item.text), k.Shape == Command && !ValidWord(item.text):
@@ -168,6 +194,10 @@ func numbersOf(n *Node, path string, k Key) ([]int64, error) {
 
 // single checks one scalar.
 func single(n *Node, path string, k Key) (value, error) {
+	// Block scalars can bring line breaks at either end.
+	trimmed := *n
+	trimmed.text = strings.Trim(n.text, "\n")
+	n = &trimmed
 	parse, isNumber := Reader(k.Shape)
 	if isNumber {
 		// A quoted number is a text; a quoted 300ms is what it is unquoted.
@@ -179,20 +209,20 @@ func single(n *Node, path string, k Key) (value, error) {
 			return value{}, wrong(n, path, k)
 		}
 		if s.Lo > s.Hi {
-			return value{}, fmt.Errorf("%s: %s is %s, a range that ends before it begins", n.where, path, n.text)
+			return value{}, fmt.Errorf("%s: %s is %.64s, a range that ends before it begins", n.where, path, n.text)
 		}
 		if s.Lo < k.Lo || s.Hi > k.Hi {
-			return value{}, fmt.Errorf("%s: %s is %s; allowed: %s", n.where, path, n.text, k.Bounds())
+			return value{}, fmt.Errorf("%s: %s is %.64s; allowed: %s", n.where, path, n.text, k.Bounds())
 		}
 		return value{span: s}, nil
 	}
 	if n.number {
-		return value{}, fmt.Errorf("%s: %s is %s, which YAML takes for a number or truth value; write it in quotes", n.where, path, n.text)
+		return value{}, fmt.Errorf("%s: %s is %.64s, which YAML takes for a number or truth value; write it in quotes", n.where, path, n.text)
 	}
 	ok := true
 	switch k.Shape {
 	case Text:
-		ok = n.text != "" && int64(len(n.text)) <= k.Hi && !strings.ContainsAny(n.text, "\x00\n\r\x1b")
+		return freeText(n, path, k)
 	case Name:
 		ok = ValidTopic(n.text)
 	case Slug:
@@ -201,13 +231,34 @@ func single(n *Node, path string, k Key) (value, error) {
 		ok = ValidAddress(n.text)
 	case Choice:
 		if !slices.Contains(k.Choices, n.text) {
-			return value{}, fmt.Errorf("%s: %s is %q%s allowed: %s", n.where, path, n.text, OrSemicolon(DidYouMean(n.text, k.Choices)), strings.Join(k.Choices, ", "))
+			return value{}, fmt.Errorf("%s: %s is %s%s allowed: %s", n.where, path, quote(n.text), OrSemicolon(DidYouMean(n.text, k.Choices)), strings.Join(k.Choices, ", "))
 		}
 	}
 	if !ok {
 		return value{}, wrong(n, path, k)
 	}
 	return value{text: n.text}, nil
+}
+
+// freeText checks a Text. Its lines are joined with spaces, because reports print it
+// on one line.
+func freeText(n *Node, path string, k Key) (value, error) {
+	text := n.text
+	if strings.ContainsAny(text, "\r\n") {
+		text = strings.Join(strings.Fields(text), " ")
+	}
+	for _, c := range text {
+		if unicode.IsControl(c) && c != '\t' {
+			return value{}, fmt.Errorf("%s: %s contains the control character %U; remove it", n.where, path, c)
+		}
+	}
+	switch {
+	case text == "":
+		return value{}, fmt.Errorf("%s: %s is empty; write %s", n.where, path, k.Wanted())
+	case int64(len(text)) > k.Hi:
+		return value{}, fmt.Errorf("%s: %s is too long: it has %d bytes, and at most %d are allowed", n.where, path, len(text), k.Hi)
+	}
+	return value{text: text}, nil
 }
 
 // Reader returns how values of a shape with numbers in it are read.
@@ -248,18 +299,32 @@ func Reader(s Shape) (func(string) (Span, bool), bool) {
 
 // wrong is the error for a value of another type or form than the key's.
 func wrong(n *Node, path string, k Key) error {
-	found := fmt.Sprintf("%q", n.text)
+	found := quote(n.text)
 	switch n.kind {
 	case mapping:
 		found = "a mapping"
 	case sequence:
 		found = "a list"
+	case null:
+		found = "empty"
 	case scalar:
-		if len(n.text) > MaxName {
-			found = fmt.Sprintf("%q…", n.text[:MaxName])
+		if most := k.Shape.longest(); most > 0 && len(n.text) > most {
+			return fmt.Errorf("%s: %s is too long: %s has %d bytes, and at most %d are allowed", n.where, path, found, len(n.text), most)
+		}
+		if at := strings.IndexFunc(n.text, unicode.IsControl); at >= 0 {
+			c, _ := utf8.DecodeRuneInString(n.text[at:])
+			found += fmt.Sprintf(", with the control character %U", c)
 		}
 	}
 	return fmt.Errorf("%s: %s is %s; write %s", n.where, path, found, k.Wanted())
+}
+
+// quote shows a user's text in an error message: escaped, and cut if it is long.
+func quote(text string) string {
+	if utf8.RuneCountInString(text) > MaxName {
+		return fmt.Sprintf("%.*q…", MaxName, text)
+	}
+	return strconv.Quote(text)
 }
 
 // Join returns the path of a key below another; "" is the top.

@@ -16,7 +16,13 @@ func Override(root *Node, path string, value *Node) error {
 	if len(words) > maxDepth {
 		return fmt.Errorf("%s: the path is longer than any key", where)
 	}
+	if strings.HasPrefix(path, extensionPrefix) {
+		return fmt.Errorf("%s: keys that start with %s are ignored, and aliases are already expanded; set the key that uses the value", where, extensionPrefix)
+	}
 	for i, word := range words {
+		if at.kind == null {
+			at.kind = mapping
+		}
 		done := strings.Join(words[:i], ".")
 		last := i == len(words)-1
 		switch at.kind {
@@ -51,6 +57,31 @@ func (n *Node) Complete(from *Node) {
 			n.keys = append(n.keys, e)
 		}
 	}
+}
+
+// merge applies a YAML merge key: n gets the keys that it lacks from a mapping, or
+// from a list of mappings of which the earlier ones win. Values are not merged.
+func (n *Node) merge(from *Node) error {
+	sources := []*Node{from}
+	if from.kind == sequence {
+		sources = from.items
+	}
+	taken := map[string]bool{}
+	marked := 0
+	for _, source := range sources {
+		if source.kind != mapping {
+			return fmt.Errorf("%s: the merge key << takes a mapping or a list of mappings, such as <<: *name", source.where)
+		}
+		for ; marked < len(n.keys); marked++ {
+			taken[n.keys[marked].name] = true
+		}
+		for _, e := range source.keys {
+			if !taken[e.name] {
+				n.keys = append(n.keys, e)
+			}
+		}
+	}
+	return nil
 }
 
 // At returns the value of a mapping's key, or nil.

@@ -14,7 +14,7 @@ type Shape uint8
 const (
 	Map        Shape = iota // mapping with keys of its own
 	List                    // list of mappings
-	Text                    // any words, on one line
+	Text                    // any words; line breaks are read as spaces
 	Name                    // topic or channel
 	Slug                    // name of a scenario or fault line
 	Choice                  // one of Key.Choices
@@ -26,7 +26,7 @@ const (
 	Number                  // whole number
 	Numbers                 // whole number or range of them
 	Sizes                   // number of bytes, with or without a unit, or range of them
-	Duration                // whole number with a unit
+	Duration                // numbers with units: 300ms, 12.5s, 1m30s
 	Durations               // duration or range of them
 	Offsets                 // durations that may be negative
 	Rates                   // whole number of messages per second or range of them
@@ -120,6 +120,20 @@ func (s Shape) Format() func(int64) string {
 	return nil
 }
 
+// longest returns how many bytes one word of the shape may have, or 0 if the shape
+// has no limit of its own.
+func (s Shape) longest() int {
+	switch s {
+	case Name, Slug:
+		return MaxName
+	case Flags:
+		return MaxFlag
+	case Command:
+		return MaxWord
+	}
+	return 0
+}
+
 // Wanted says in words how the key's value is written.
 func (k Key) Wanted() string {
 	switch k.Shape {
@@ -154,11 +168,11 @@ func (k Key) Wanted() string {
 	case Sizes:
 		return "a number of bytes such as 100 or 64KiB or a range such as 100..1099, " + k.Bounds()
 	case Duration:
-		return "a whole number with its unit us, ms, s, m or h such as 300ms, " + k.Bounds()
+		return "a duration in us, ms, s, m or h such as 300ms, 1.5s or 1m30s, " + k.Bounds()
 	case Durations:
-		return "a whole number with its unit us, ms, s, m or h such as 300ms or a range such as 300ms..2s, " + k.Bounds()
+		return "a duration in us, ms, s, m or h such as 300ms, 1.5s or 1m30s, or a range such as 300ms..2s, " + k.Bounds()
 	case Offsets:
-		return "a whole number with its unit us, ms, s, m or h such as 300ms or -2s or a range such as -2s..2s, " + k.Bounds()
+		return "a duration in us, ms, s, m or h such as 300ms or -1.5s, or a range such as -2s..2s, " + k.Bounds()
 	case Rates:
 		return "whole messages per second such as 80/s or a range such as 20/s..80/s, " + k.Bounds()
 	case Percent:

@@ -18,8 +18,17 @@ const (
 	MaxWord = 4096 // a program or one argument of it
 )
 
-// maxDepth is deeper than any key, and shallow enough for the recursion.
-const maxDepth = 16
+// Limits of one YAML document. docs/file-formats.md lists them.
+const (
+	maxDepth       = 16      // nested lists and mappings; more than any key needs
+	maxValues      = 100_000 // keys, values and items, after aliases are expanded
+	maxText        = 4 << 20 // bytes of keys and values, after aliases are expanded
+	maxPunctuation = 60_000  // see source.checkPunctuation
+)
+
+// extensionPrefix starts the top-level keys that are ignored. They are a place to
+// define anchors.
+const extensionPrefix = "x-"
 
 // Node is the part of YAML that files are made of: scalars as they are written,
 // lists, and mappings with their keys in order.
@@ -31,6 +40,9 @@ type Node struct {
 	keys   []entry
 	items  []*Node
 	where  string // file:line:column, or the --set it comes from
+
+	hasAnchor bool // the node or one inside it defines an anchor
+	lines     Span // mapping: its first and last line; those of the alias if it is one
 }
 
 type nodeKind uint8
@@ -39,6 +51,7 @@ const (
 	scalar nodeKind = iota
 	mapping
 	sequence
+	null // an empty value, ~ or null
 )
 
 // entry is one key of a mapping.

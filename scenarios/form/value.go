@@ -4,6 +4,7 @@ package form
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -27,20 +28,49 @@ type unit struct {
 	size int64
 }
 
+// durationUnits lists ms before m, so that the first prefix that matches is right.
 func durationUnits() []unit {
-	return []unit{{"ms", Millisecond}, {"us", 1000}, {"s", Second}, {"m", Minute}, {"h", Hour}}
+	return []unit{{"ms", Millisecond}, {"us", Microsecond}, {"µs", Microsecond}, {"s", Second}, {"m", Minute}, {"h", Hour}}
 }
 
-// parseDuration reads a whole number with its unit: 250us, 300ms, 2s, 5m, 1h.
-func parseDuration(s string) (int64, bool) {
-	for _, u := range durationUnits() {
-		if n, ok := strings.CutSuffix(s, u.name); ok {
-			if v, ok := ParseInt(n); ok && v <= (1<<62)/u.size {
-				return v * u.size, true
-			}
+// parseDuration reads one or more numbers with units, such as 250us, 12.5s or 1m30s.
+// Each must be a whole number of microseconds, which is the resolution of a plan.
+func parseDuration(s string) (total int64, ok bool) {
+	for {
+		rest := strings.TrimLeft(s, "0123456789.")
+		units := durationUnits()
+		i := slices.IndexFunc(units, func(u unit) bool { return strings.HasPrefix(rest, u.name) })
+		if i < 0 {
+			return 0, false
+		}
+		part, ok := scale(s[:len(s)-len(rest)], units[i].size)
+		if !ok || part%Microsecond != 0 || part > 1<<62-total {
+			return 0, false
+		}
+		total += part
+		if s = rest[len(units[i].name):]; s == "" {
+			return total, true
 		}
 	}
-	return 0, false
+}
+
+// scale multiplies a decimal number such as 12.5 by size. It fails if the product is
+// not whole, or is too large.
+func scale(decimal string, size int64) (int64, bool) {
+	whole, fraction, dot := strings.Cut(decimal, ".")
+	n, err := strconv.ParseInt(whole, 10, 64)
+	if err != nil || n >= (1<<62)/size || dot && fraction == "" {
+		return 0, false
+	}
+	n *= size
+	for _, digit := range strings.TrimRight(fraction, "0") {
+		if digit == '.' || size%10 != 0 {
+			return 0, false
+		}
+		size /= 10
+		n += int64(digit-'0') * size
+	}
+	return n, true
 }
 
 // FormatDuration writes nanoseconds as parseDuration reads them, in the

@@ -1,6 +1,9 @@
 package form
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 func TestDurations(t *testing.T) {
 	for _, c := range []struct {
@@ -20,9 +23,18 @@ func TestDurations(t *testing.T) {
 		{"s", 0, false},
 		{"-2s", 0, false},
 		{"+2s", 0, false},
-		{"1.5s", 0, false},
-		{"1m30s", 0, false},
-		{"02s", 0, false},
+		{"12.5s", 12_500 * Millisecond, true},
+		{"0.001ms", Microsecond, true},
+		{"1.50000000000000000000h", 90 * Minute, true},
+		{"0.0005ms", 0, false}, // finer than a plan
+		{"1.s", 0, false},
+		{".5s", 0, false},
+		{"1.2.3s", 0, false},
+		{"1m30", 0, false},
+		{"1000000h1000000h", 0, false},
+		{"1m30s", 90 * Second, true},
+		{"1h2m3.5s4ms5µs", Hour + 2*Minute + 3504*Millisecond + 5*Microsecond, true},
+		{"1m05s", 65 * Second, true},
 		{"2 s", 0, false},
 		{"2S", 0, false},
 		{"1_000ms", 0, false},
@@ -142,7 +154,7 @@ func TestSuggestions(t *testing.T) {
 }
 
 func FuzzValues(f *testing.F) {
-	for _, seed := range []string{"300ms..2s", "80/s", "0.5%", "100..1099", "-2s..2s", "64KiB..1MiB", "-200ppm", "9223372036854775807h", "..", "1..2..3"} {
+	for _, seed := range []string{"300ms..2s", "1.5s..1m30s", "80/s", "0.5%", "100..1099", "-2s..2s", "64KiB..1MiB", "-200ppm", "9223372036854775807h", "..", "1..2..3"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
@@ -150,6 +162,12 @@ func FuzzValues(f *testing.F) {
 			again, ok := parseSpan(FormatSpan(s, FormatDuration), parseDuration)
 			if !ok || again != s || s.Lo < 0 || s.Hi < 0 {
 				t.Errorf("%q is %v, written %s, read back %v", text, s, FormatSpan(s, FormatDuration), again)
+			}
+		}
+		if ns, ok := parseDuration(text); ok {
+			// The standard library rounds long fractions.
+			if want, err := time.ParseDuration(text); err != nil || (want-time.Duration(ns)).Abs() >= time.Microsecond {
+				t.Errorf("%q is %d ns; time.ParseDuration gives %v, %v", text, ns, want, err)
 			}
 		}
 		if s, ok := parseSpan(text, signed(parsePPM)); ok {

@@ -57,6 +57,9 @@ func (v Values) SpanOf(path string, k Key) Span {
 // Number returns a number the file gives, or the key's default.
 func (v Values) Number(path string) int64 { return v.Span(path).Lo }
 
+// Lines returns the first and last line of a mapping in the file.
+func (v Values) Lines(path string) Span { return v.of[path].span }
+
 // Contradiction is the error for a value that does not go with others. It names
 // the place of the key, or of the nearest mapping around it when the file leaves
 // it out.

@@ -4,31 +4,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
-	"github.com/goccy/go-yaml"
-	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/parser"
-	"github.com/goccy/go-yaml/token"
+	"go.yaml.in/yaml/v4"
+
+	"pestle/internal/textfile"
 )
 
 // ReadBounded reads a file of at most limit bytes; it never holds more.
-func ReadBounded(path string, limit int64) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, limit+1))
-	if err != nil {
-		return nil, err
-	}
-	if int64(len(data)) > limit {
-		return nil, fmt.Errorf("%s has more than %d bytes", path, limit)
-	}
-	return data, nil
-}
+func ReadBounded(path string, limit int64) ([]byte, error) { return textfile.Read(path, limit) }
 
 // Read reads a file's source and checks it; whole is what the file is, such as
 // policy.
@@ -45,92 +29,107 @@ func In(file string) func(line, column int) string {
 	return func(line, column int) string { return fmt.Sprintf("%s:%d:%d", file, line, column) }
 }
 
-// Parse reads one YAML document. place gives the words for a position.
-func Parse(source []byte, place func(line, column int) string) (*Node, error) {
-	file, err := parser.ParseBytes(source, 0, parser.AllowDuplicateMapKey())
+// Parse reads one YAML document, and expands its aliases and merge keys. Empty
+// documents before and after it are ignored. place formats a position for errors.
+func Parse(data []byte, place func(line, column int) string) (*Node, error) {
+	src, err := newSource(data, place)
 	if err != nil {
-		return nil, syntaxError(err, place)
+		return nil, err
 	}
-	if len(file.Docs) > 1 {
-		at := file.Docs[1].GetToken()
-		return nil, fmt.Errorf("%s: a second YAML document; write one", spot(at, place))
+	root, err := onlyDocument(src)
+	for budget := repairBudget - len(data); budget > 0 && src.repair(err); budget -= len(data) + 1<<10 {
+		root, err = onlyDocument(src)
 	}
-	if len(file.Docs) == 0 || file.Docs[0].Body == nil {
-		return nil, fmt.Errorf("%s: nothing there", place(1, 1))
+	if problem := (*yaml.LoadError)(nil); errors.As(err, &problem) {
+		return nil, src.syntaxError(problem)
 	}
-	return convert(file.Docs[0].Body, place, maxDepth)
+	if err != nil {
+		return nil, err
+	}
+	e := expander{src: src, open: map[*yaml.Node]bool{}}
+	return e.node(root, 1)
 }
 
-// syntaxError turns the parser's error, which is a picture of the source, into
-// one line.
-func syntaxError(err error, place func(line, column int) string) error {
-	var y yaml.Error
-	if errors.As(err, &y) {
-		return fmt.Errorf("%s: no valid YAML: %s", spot(y.GetToken(), place), y.GetMessage())
-	}
-	first, _, _ := strings.Cut(err.Error(), "\n")
-	return fmt.Errorf("%s: no valid YAML: %s", place(1, 1), first)
-}
-
-func spot(t *token.Token, place func(line, column int) string) string {
-	if t == nil || t.Position == nil {
-		return place(1, 1)
-	}
-	return place(t.Position.Line, t.Position.Column)
-}
-
-func convert(n ast.Node, place func(line, column int) string, depth int) (*Node, error) {
-	where := spot(n.GetToken(), place)
-	if depth == 0 {
-		return nil, fmt.Errorf("%s: nested deeper than any key", where)
-	}
-	switch n := n.(type) {
-	case *ast.MappingNode:
-		if len(n.Values) > 0 {
-			where = spot(n.Values[0].Key.GetToken(), place)
+// onlyDocument returns the root of the one document that is not empty.
+func onlyDocument(src *source) (root *yaml.Node, err error) {
+	defer func() {
+		// The library panics when its own assertions fail. That is still about the input.
+		if problem := recover(); problem != nil {
+			root, err = nil, src.errorAt(1, 1, "invalid YAML: %v", problem)
 		}
-		return convertMapping(n.Values, where, place, depth)
-	case *ast.MappingValueNode:
-		return convertMapping([]*ast.MappingValueNode{n}, spot(n.Key.GetToken(), place), place, depth)
-	case *ast.SequenceNode:
-		out := &Node{kind: sequence, where: where}
-		for _, v := range n.Values {
-			item, err := convert(v, place, depth-1)
-			if err != nil {
-				return nil, err
-			}
-			out.items = append(out.items, item)
-		}
-		return out, nil
-	case *ast.StringNode:
-		quoted := n.Token.Type == token.SingleQuoteType || n.Token.Type == token.DoubleQuoteType
-		return &Node{text: n.Value, quoted: quoted, where: where}, nil
-	case *ast.LiteralNode:
-		return &Node{text: strings.TrimSuffix(n.Value.Value, "\n"), quoted: true, where: where}, nil
-	case *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode, *ast.InfinityNode, *ast.NanNode:
-		return &Node{text: n.GetToken().Value, number: true, where: where}, nil
-	case *ast.NullNode:
-		return nil, fmt.Errorf("%s: no value", where)
+	}()
+	loader, err := yaml.NewLoader(strings.NewReader(src.readable()), yaml.WithPlugin(depthLimit{}))
+	if err != nil {
+		return nil, fmt.Errorf("start the YAML parser: %w", err)
 	}
-	return nil, fmt.Errorf("%s: anchors, aliases, tags and merge keys are not for this file; write the value out", where)
-}
-
-func convertMapping(values []*ast.MappingValueNode, where string, place func(line, column int) string, depth int) (*Node, error) {
-	out := &Node{kind: mapping, where: where}
-	for _, v := range values {
-		at := spot(v.Key.GetToken(), place)
-		name, ok := v.Key.(*ast.StringNode)
-		if !ok {
-			return nil, fmt.Errorf("%s: a key has to be a plain word", at)
-		}
-		if _, empty := v.Value.(*ast.NullNode); empty {
-			return nil, fmt.Errorf("%s: key %q has no value; leave it out to get its default", at, name.Value)
-		}
-		value, err := convert(v.Value, place, depth-1)
-		if err != nil {
+	for {
+		var document yaml.Node
+		switch err := loader.Load(&document); {
+		case errors.Is(err, io.EOF) && root == nil:
+			return nil, src.errorAt(1, 1, "the input is empty, or has only comments")
+		case errors.Is(err, io.EOF):
+			return root, nil
+		case err != nil:
 			return nil, err
 		}
-		out.keys = append(out.keys, entry{name: name.Value, where: at, value: value})
+		switch n := document.Content[0]; {
+		case isNull(n) && n.Value == "":
+		case root != nil:
+			return nil, src.errorAt(n.Line, n.Column, "a second YAML document starts here; a file holds one, so remove the --- before it or split the file")
+		default:
+			root = n
+		}
 	}
-	return out, nil
+}
+
+var errTooDeep = fmt.Errorf("lists and mappings are nested more than %d levels deep", maxDepth)
+
+// depthLimit stops the parser as soon as the nesting is too deep.
+type depthLimit struct{}
+
+func (depthLimit) CheckDepth(depth int, _ *yaml.DepthContext) error {
+	if depth > maxDepth {
+		return errTooDeep
+	}
+	return nil
+}
+
+// CheckAlias accepts everything: the library does not expand aliases here, the
+// expander does.
+func (depthLimit) CheckAlias(int, int) error { return nil }
+
+// syntaxError turns an error of the parser into one line, with the likely cause.
+func (s *source) syntaxError(problem *yaml.LoadError) error {
+	at, opened := problem.Mark, problem.ContextMark
+	if problem.Message == errTooDeep.Error() {
+		return s.errorAt(at.Line, at.Column, "%v", errTooDeep)
+	}
+	if name, ok := strings.CutPrefix(problem.Message, "unknown anchor '"); ok {
+		name = strings.TrimSuffix(name, "' referenced")
+		return s.errorAt(at.Line, at.Column, "the alias %s has no anchor; define %s earlier in the file, or quote the text", quote("*"+name), quote("&"+name))
+	}
+	// The parser notices a missing colon, quote or bracket only later.
+	what := problem.Message
+	switch context := problem.ContextMsg; {
+	case strings.HasSuffix(context, "simple key"):
+		at, what = opened, "this line is not of the form \"key: value\""
+	case strings.HasSuffix(context, "quoted scalar") && strings.HasPrefix(what, "found unexpected"):
+		at, what = opened, "this quote is never closed"
+	case strings.Contains(context, "flow") && at.Line >= len(s.lines) && at.Column == 1:
+		at, what = opened, "the input ends before this list or mapping is closed"
+	case strings.Contains(context, "flow") && at.Line > opened.Line:
+		what += fmt.Sprintf(" for the bracket in line %d, column %d", opened.Line, opened.Column)
+	case strings.HasPrefix(what, "mapping values are not allowed"):
+		what += `; check the indentation, and quote a text that contains ": "`
+	case strings.HasSuffix(what, "cannot start any token"):
+		what += "; quote a text that starts with a special character"
+	case strings.HasPrefix(context, "while parsing a block"):
+		what += "; check the indentation and the quotes"
+	}
+	for _, line := range []int{at.Line, problem.Mark.Line} {
+		if err := s.invisibleCause(line); err != nil {
+			return err
+		}
+	}
+	return s.errorAt(at.Line, at.Column, "invalid YAML: %s", what)
 }

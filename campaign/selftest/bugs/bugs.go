@@ -14,7 +14,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/goccy/go-yaml"
+	"go.yaml.in/yaml/v4"
 )
 
 //go:embed list.yaml *.patch
@@ -46,7 +46,7 @@ func All() ([]Bug, error) {
 	text, err := files.ReadFile("list.yaml")
 	var list []Bug
 	if err == nil {
-		err = yaml.UnmarshalWithOptions(text, &list, yaml.Strict())
+		err = yaml.Load(text, &list, yaml.WithKnownFields())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the list of bugs: %w", err)

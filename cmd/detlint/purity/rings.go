@@ -39,7 +39,7 @@ var Pestle = Rings{
 	{Path: "pestle/history"},
 	{Path: "pestle/run"},
 	{Path: "pestle/scenarios", Drivers: []string{"load.go"}},
-	{Path: "pestle/scenarios/form", Drivers: []string{"yaml.go"}},
+	{Path: "pestle/scenarios/form", Drivers: []string{"expand.go", "repair.go", "source.go", "yaml.go"}},
 	{Path: "pestle/sim", Drivers: []string{"run.go"}}, // lends a run the chance of the process, see pestle/sim/chance
 	{Path: "pestle/faults/clock/skew"},
 	{Path: "pestle/sim/disk"},
