@@ -15,6 +15,7 @@ import (
 	"syscall"
 
 	"pestle/campaign/result"
+	"pestle/internal/textfile"
 )
 
 // ResultsName is the file of the records in a campaign's directory.
@@ -119,9 +120,8 @@ func (l *ledger) load(dir string, id Identity) ([]result.Record, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", l.file.Name(), err)
 	}
-	// Behind the last whole line is what a killed campaign was writing.
-	if err := l.file.Truncate(whole); err != nil {
-		return nil, fmt.Errorf("cut the torn last line off %s: %w", l.file.Name(), err)
+	if err := l.prepareToAppend(whole); err != nil {
+		return nil, fmt.Errorf("prepare %s for more results: %w", l.file.Name(), err)
 	}
 	if had == nil {
 		if err := send(l.file, id); err != nil {
@@ -135,17 +135,50 @@ func (l *ledger) load(dir string, id Identity) ([]result.Record, error) {
 	return records, nil
 }
 
-// readResults reads the file up to its last whole line, which ends at whole.
-// The identity is nil when not even that line is there.
+// prepareToAppend leaves the first whole bytes of the file's text, in UTF-8 and with a
+// final newline. That removes the torn line of a killed campaign, whose seed then runs
+// again, and undoes what an editor did to the encoding.
+func (l *ledger) prepareToAppend(whole int64) error {
+	saved, err := os.ReadFile(l.file.Name())
+	if err != nil {
+		return err
+	}
+	text, err := textfile.Decode(saved)
+	if err != nil {
+		return err
+	}
+	text = text[:whole:whole]
+	if whole > 0 && text[whole-1] != '\n' {
+		text = append(text, '\n')
+	}
+	same := 0
+	for same < min(len(saved), len(text)) && saved[same] == text[same] {
+		same++
+	}
+	if err := l.file.Truncate(int64(same)); err != nil {
+		return err
+	}
+	_, err = l.file.Write(text[same:])
+	return err
+}
+
+// readResults reads the identity and the records. It skips blank lines and a torn last
+// line; a complete last line needs no newline. whole is the length of the decoded text
+// without the torn line. The identity is nil when the file has no complete line.
 func readResults(file io.Reader) (id *Identity, records []result.Record, whole int64, err error) {
-	in := bufio.NewReaderSize(file, result.MaxRecord+1)
+	in := bufio.NewReaderSize(textfile.NewReader(file), result.MaxRecord+1)
 	for number := 1; ; number++ {
 		text, err := in.ReadSlice('\n')
 		switch {
-		case errors.Is(err, io.EOF):
+		case errors.Is(err, io.EOF) && !json.Valid(text):
 			return id, records, whole, nil
-		case err != nil:
+		case errors.Is(err, bufio.ErrBufferFull):
+			return nil, nil, 0, fmt.Errorf("line %d is longer than %d bytes", number, result.MaxRecord)
+		case err != nil && !errors.Is(err, io.EOF):
 			return nil, nil, 0, fmt.Errorf("line %d: %w", number, err)
+		case len(bytes.TrimSpace(text)) == 0:
+			whole += int64(len(text))
+			continue
 		}
 		if id == nil {
 			if id, err = parseIdentity(text); err != nil {

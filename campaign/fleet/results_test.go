@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"pestle/campaign/result"
+	"pestle/internal/textfile/texttest"
 	"pestle/reports"
 )
 
@@ -73,9 +74,34 @@ func TestTornLine(t *testing.T) {
 			t.Fatal(err)
 		}
 		shut(t, l)
-		want := max(0, strings.Count(string(whole[:cut]), "\n")-1)
+		want := max(0, strings.Count(string(whole[:cut+1]), "\n")-1) // a line that lacks only its newline counts
 		if again := reopen(t, dir); len(records) != want || len(again) != want+1 || again[want].Seed != 9 {
 			t.Fatalf("cut after %d bytes: %d records, want %d; with another one %+v", cut, len(records), want, again)
+		}
+	}
+}
+
+// A file that an editor saved again keeps all its records, and takes new ones.
+func TestResultsSavedAgain(t *testing.T) {
+	dir, path := written(t, 1, 2)
+	whole, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, form := range texttest.Forms(strings.Replace(string(whole), "\n", "\n \n", 1)) {
+		if err := os.WriteFile(path, []byte(form), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		l, records, err := openLedger(dir, sampleIdentity())
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if err := l.add(result.Record{Scenario: "tiny", Seed: 9, Outcome: reports.Passed}); err != nil {
+			t.Fatal(err)
+		}
+		shut(t, l)
+		if again := reopen(t, dir); len(records) != 2 || len(again) != 3 {
+			t.Errorf("%s: %d records, and %d after adding one", name, len(records), len(again))
 		}
 	}
 }

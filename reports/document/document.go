@@ -14,6 +14,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"pestle/internal/textfile"
 )
 
 // Most is how many bytes a file that is read may have.
@@ -52,16 +54,20 @@ func Read[T any](path string, schema int) (v T, err error) {
 	return Decode[T](data, schema)
 }
 
-// Decode reads a value whose key "schema" is this one.
+// Decode reads a value whose key "schema" is this one. An editor may have saved the
+// file again, with a byte order mark or other line endings.
 func Decode[T any](data []byte, schema int) (v T, err error) {
 	if len(data) > Most {
 		return v, fmt.Errorf("it is longer than %d bytes", Most)
+	}
+	if data, err = textfile.Decode(data); err != nil {
+		return v, err
 	}
 	var head struct {
 		Schema int `json:"schema"`
 	}
 	if err := json.Unmarshal(data, &head); err != nil {
-		return v, err
+		return v, textfile.LocateJSON(data, err)
 	}
 	// Another schema may have any keys: its number is told before they are.
 	if head.Schema != schema {
@@ -69,5 +75,6 @@ func Decode[T any](data []byte, schema int) (v T, err error) {
 	}
 	dec := json.NewDecoder(bytes.NewReader(data))
 	dec.DisallowUnknownFields()
-	return v, dec.Decode(&v)
+	err = dec.Decode(&v)
+	return v, textfile.LocateJSON(data, err)
 }
