@@ -162,6 +162,9 @@ func (o *object) read() error {
 		if !first && !o.take(',') {
 			return fmt.Errorf("want , or } before %s", excerpt(o.rest))
 		}
+		if !first && o.take('}') {
+			return fmt.Errorf("a comma stands before the closing }; remove it")
+		}
 		key, err := o.token()
 		if err != nil {
 			return fmt.Errorf("key: %w", err)

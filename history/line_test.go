@@ -97,7 +97,7 @@ func TestParseLineNamesTheDamage(t *testing.T) {
 		{"{\"src\":\"\xff\"}", `key "src": string "\"\xff\"" is not UTF-8`},
 		{`{"src":"a" "ev":"ack"}`, `want , or } before "\"ev\":\"ack\"}"`},
 		{`{"src","ev"}`, `key "src": want : before`},
-		{`{"seq":1,}`, `key: want a string, not "}"`},
+		{`{"seq":1,}`, `a comma stands before the closing }`},
 		{`{"seq":1,"t":1,"src":"p","ev":"ack"}{`, `something follows the object: "{"`},
 		{`{"seq":1,"t":1,"src":"p","ev":"ack"`, `want , or } before the end of the line`},
 		{strings.Repeat(" ", MaxLine+1), `line of 16385 bytes: at most 16384 are allowed`},

@@ -3,7 +3,6 @@ package form
 import (
 	"slices"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v4"
@@ -134,7 +133,7 @@ func (e *expander) mapping(out *Node, n *yaml.Node, depth int) error {
 		if err != nil {
 			return err
 		}
-		if c, _ := utf8.DecodeRuneInString(key.text); c > unicode.MaxASCII && unicode.Is(unicode.Zs, c) {
+		if c, _ := utf8.DecodeRuneInString(key.text); isSpecialSpace(c) {
 			return e.errorAt(pair[0], specialSpace, c)
 		}
 		isMerge := pair[0].Tag == "!!merge"

@@ -99,7 +99,7 @@ func (s *source) readable() string {
 			b.WriteByte('\n')
 		}
 		// YAML allows tabs on blank lines and before comments, but the parser does not always.
-		if rest := strings.TrimLeft(line, " \t"); rest == "" || rest[0] == '#' && line[0] == '\t' {
+		if rest := strings.TrimSpace(line); rest == "" || rest[0] == '#' && line[0] == '\t' {
 			line = rest
 		}
 		// The parser accepts only this version number. Nothing in these files depends on it.
@@ -164,7 +164,7 @@ func (s *source) invisibleCause(line int) error {
 		if c == '\t' {
 			return s.errorAt(line, column, "a tab is used for indentation; YAML allows only spaces there")
 		}
-		if c > unicode.MaxASCII && unicode.Is(unicode.Zs, c) {
+		if isSpecialSpace(c) {
 			return s.errorAt(line, column, specialSpace, c)
 		}
 		if c != ' ' && c != '-' {
@@ -173,6 +173,20 @@ func (s *source) invisibleCause(line int) error {
 	}
 	return s.unreadableIn(line, 1)
 }
+
+// specialSpaceAfterKey returns an error for the first key, up to a line, whose colon is
+// followed by a special space. The parser reads such a line as text, and fails later.
+func (s *source) specialSpaceAfterKey(last int) error {
+	for i, line := range s.lines[:min(max(last, 0), len(s.lines))] {
+		key, rest, _ := strings.Cut(line, ":")
+		if c, _ := utf8.DecodeRuneInString(rest); isSpecialSpace(c) && !strings.Contains(key, "#") {
+			return s.errorAt(i+1, utf8.RuneCountInString(key)+2, "the special space %U follows a key; replace it with a plain space", c)
+		}
+	}
+	return nil
+}
+
+func isSpecialSpace(c rune) bool { return c > unicode.MaxASCII && unicode.Is(unicode.Zs, c) }
 
 // endOfBlock returns the last line of a block mapping whose keys start in a column. It
 // searches from the line in which the last value starts, which may be a multi-line text.

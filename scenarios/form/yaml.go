@@ -1,6 +1,7 @@
 package form
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -121,6 +122,8 @@ func (s *source) syntaxError(problem *yaml.LoadError) error {
 		what += fmt.Sprintf(" for the bracket in line %d, column %d", opened.Line, opened.Column)
 	case strings.HasPrefix(what, "mapping values are not allowed"):
 		what += `; check the indentation, and quote a text that contains ": "`
+	case at.Line >= 1 && at.Line <= len(s.lines) && strings.HasPrefix(s.lines[at.Line-1], "```"):
+		what = "this line is a Markdown code fence; remove it"
 	case strings.HasSuffix(what, "cannot start any token"):
 		what += "; quote a text that starts with a special character"
 	case strings.HasPrefix(context, "while parsing a block"):
@@ -131,5 +134,5 @@ func (s *source) syntaxError(problem *yaml.LoadError) error {
 			return err
 		}
 	}
-	return s.errorAt(at.Line, at.Column, "invalid YAML: %s", what)
+	return cmp.Or(s.specialSpaceAfterKey(at.Line), s.errorAt(at.Line, at.Column, "invalid YAML: %s", what))
 }
