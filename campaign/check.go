@@ -130,7 +130,7 @@ func remembered(dir string, plan scenarios.Plan) (run reports.Run, untested stri
 	run.Command, run.Started, run.Elapsed = old.Command, old.Started, old.Elapsed
 	run.World, run.Noise, run.TraceHash = old.World, old.Noise, old.TraceHash
 	run.Environment, run.Partial, run.HarnessError = old.Environment, old.Partial, old.HarnessError
-	run.LeftOut = old.LeftOut
+	run.LeftOut, run.Timeline = old.LeftOut, old.Timeline
 	// The clock of a simulated run begins at 0, and such a run always begins.
 	if old.Status == reports.Inconclusive && old.Origin == 0 && old.World != WorldSim {
 		untested = old.Reason

@@ -48,6 +48,8 @@ type Options struct {
 
 	Until sim.Limit    // sim: where to stop; zero: at the end
 	Log   func(string) // sim: gets every event and effect in words; nil: nobody wants them
+
+	Observe func(history.Moment) // sim: gets the same as Log, as typed moments; may be nil
 }
 
 // Result is what a run amounts to.
@@ -139,6 +141,9 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 		}
 	}
 	run.Failovers = failovers(run.World, extract.Tally)
+	if story, ok := reports.NewStory(run, verdict, extract.Lines); ok {
+		run.Timeline = story.Timeline()
+	}
 	if err := writeFaults(dir, run.FaultLog); err != nil {
 		return Result{}, first(run, err)
 	}
@@ -198,7 +203,7 @@ func first(run reports.Run, err error) error {
 func environment(target string) reports.Environment {
 	return reports.Environment{
 		Go: runtime.Version(), OS: runtime.GOOS, Arch: runtime.GOARCH, CPUs: runtime.NumCPU(),
-		Pestle: release, Target: target,
+		Pestle: release, Target: target, Build: buildID(),
 	}
 }
 

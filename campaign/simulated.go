@@ -19,7 +19,7 @@ func runSim(ctx context.Context, plan scenarios.Plan, o Options, check *checker.
 	var interrupted error
 	events := 0
 	result, err := sim.Run(sim.Options{
-		Plan: plan, Noise: o.Noise, Until: o.Until, Log: o.Log,
+		Plan: plan, Noise: o.Noise, Until: o.Until, Log: o.Log, Observe: o.Observe,
 		Sink: func(e *history.Event) error {
 			if events++; events%1024 == 0 && ctx.Err() != nil {
 				interrupted = ctx.Err()

@@ -27,9 +27,9 @@ func moments(plan scenarios.Plan, o Options, verdict checker.Verdict, events []h
 	}
 	again, err := sim.Run(sim.Options{
 		Plan: plan, Noise: o.Noise, Until: o.Until,
-		Log: func(line string) {
+		Observe: func(m history.Moment) {
 			for _, s := range stories {
-				s.Line(line)
+				s.Observe(m)
 			}
 		},
 	})

@@ -3,7 +3,6 @@ package reports
 import (
 	"pestle/history"
 	"pestle/scenarios"
-	"pestle/sim"
 )
 
 // Failovers lists the kills of the leader that took effect in a merged history.
@@ -14,7 +13,7 @@ func Failovers(plan scenarios.Plan, events []history.Event) []Failover {
 }
 
 // moments returns Moments, or Story for a program that still sets that field.
-func (r Run) moments() []sim.Moment {
+func (r Run) moments() []history.Moment {
 	if len(r.Moments) == 0 {
 		return r.Story
 	}

@@ -35,7 +35,8 @@
 //	failovers      of each kill of the leader: fault, process, first_ack; absent without any
 //	properties     slug, class, required, status, reason, exposure, violations_total, violations
 //	claims         name, count, reached
-//	environment    go, os, arch, cpus, pestle, target
+//	timeline       the steps that led to a violation: see TimelineEvent; absent without one
+//	environment    go, os, arch, cpus, pestle, target, build
 //
 // # report.html
 //

@@ -1,11 +1,11 @@
 package reports
 
 import (
+	"fmt"
 	"slices"
-	"strings"
 
 	"pestle/faults"
-	"pestle/sim"
+	"pestle/history"
 )
 
 // holder is a broker with a message.
@@ -13,10 +13,17 @@ type holder struct{ broker, id string }
 
 // holding is how a broker holds a message.
 type holding struct {
-	how   held
-	from  string // the broker that it got it from; "": a client
-	token string // of the sync that the written message waits for; "": none was asked for
-	place string // where it was written last
+	how     held
+	from    string // the broker that it got it from; "": a client
+	syncing bool   // a sync was requested after it was written
+	token   uint64 // of that sync
+	place   *place // where it was written last; nil if it was not
+}
+
+// place is a position in a broker's journal.
+type place struct {
+	file   uint64
+	offset int64
 }
 
 type held int
@@ -28,35 +35,34 @@ const (
 	onDisk
 )
 
-// inside tells what only a simulation sees: on whose disk a message is, which broker
-// passed it on in vain, and who led.
-func (t *teller) inside(moments []sim.Moment, troubles []trouble) {
+// inside adds the steps that only a simulation can see: which disks hold a message, where
+// its replication failed, and which broker led.
+func (t *teller) inside(moments []history.Moment, troubles []trouble) {
 	type way struct{ from, to string }
 	tells, arrived := map[uint64]way{}, map[way]bool{}
-	var passed []sim.Moment // the first one of each way
+	var passed []history.Moment // the first one of each way
 	var led []Step
 	for _, m := range moments {
 		if role, _ := faults.RoleOf(m.Who); role != faults.Broker || m.T > t.proven {
 			continue
 		}
-		words := strings.Fields(m.What)
 		var ids []string
 		for _, id := range t.ids {
-			if slices.Contains(words, id) {
+			if m.Involves(id) {
 				ids = append(ids, id)
 			}
 		}
-		switch what := m.What; {
-		case strings.HasPrefix(what, "end "):
+		switch {
+		case m.Code == history.MomentProcessEnded:
 			t.ended(m, slices.ContainsFunc(troubles, func(f trouble) bool {
 				return f.kind == string(faults.PowerLoss) && f.from == m.T && f.links[0][0] == m.Who
 			}))
-		case strings.HasPrefix(what, "effect sync "), strings.HasPrefix(what, "event synced "):
-			t.sync(m, words)
-		case sim.Leads(what):
-			led = append(led, Step{T: m.T, At: []string{m.Who}, Look: "note", Text: m.Who + " leads group " + strings.TrimSuffix(words[3], ":") + " from now on"})
-		case strings.HasPrefix(what, "effect tell ") && len(ids) > 0:
-			w := way{m.Who, words[2]}
+		case m.Code == history.MomentSyncRequested, m.Code == history.MomentSyncFinished:
+			t.sync(m)
+		case m.Code == history.MomentLeaderElected:
+			led = append(led, newStep(m.T, StepLeaderElected, []string{m.Who}, fmt.Sprintf("%s leads group %d from now on", m.Who, m.Group)))
+		case m.Code == history.MomentPeerSent && len(ids) > 0:
+			w := way{m.Who, m.Peer}
 			if _, known := arrived[w]; !known {
 				arrived[w] = false
 				passed = append(passed, m)
@@ -70,14 +76,14 @@ func (t *teller) inside(moments []sim.Moment, troubles []trouble) {
 			for _, id := range ids {
 				h := holder{m.Who, id}
 				now := t.holds[h]
-				writes := strings.HasPrefix(what, "effect write ")
+				writes := m.Code == history.MomentWriteRequested
 				if writes {
-					place := strings.Join(words[:6], " ")
-					if now.place != "" && now.place != place && !t.twice {
+					at := place{m.File, m.Offset}
+					if now.place != nil && *now.place != at && !t.twice {
 						t.twice = true
-						t.add(m.T, "bad", m.Who, "", "%s writes %s a second time", m.Who, t.name(id))
+						t.add(m.T, StepStoredTwice, m.Who, "", "%s writes %s a second time", m.Who, t.name(id))
 					}
-					now.place = place
+					now.place = &at
 				}
 				switch {
 				case writes && now.how < onDisk:
@@ -91,44 +97,44 @@ func (t *teller) inside(moments []sim.Moment, troubles []trouble) {
 	}
 	for _, m := range passed {
 		if w := tells[m.Event]; !arrived[w] {
-			t.add(m.T, "bad", w.from, "", "%s passes it on to %s, where it does not arrive", w.from, w.to)
+			t.add(m.T, StepNotReplicated, w.from, "", "%s passes it on to %s, where it does not arrive", w.from, w.to)
 		}
 	}
 	t.leaders(led, len(troubles) <= few)
 }
 
-// sync tells which messages are on a broker's disk once the sync is done that was
-// asked for after they were written.
-func (t *teller) sync(m sim.Moment, words []string) {
+// sync follows a broker's syncs. A message is on its disk once the first sync requested
+// after the write has succeeded.
+func (t *teller) sync(m history.Moment) {
 	for _, id := range t.ids {
 		h := holder{m.Who, id}
 		now := t.holds[h]
 		switch {
 		case now.how != written:
 			continue
-		case words[0] == "effect" && now.token == "":
-			now.token = words[len(words)-1]
-		case words[0] == "event" && words[len(words)-1] == now.token: // behind that of a failed one stands why
+		case m.Code == history.MomentSyncRequested && !now.syncing:
+			now.syncing, now.token = true, m.Token
+		case m.Code == history.MomentSyncFinished && now.syncing && m.Token == now.token && !m.Failed:
 			now.how = onDisk
 			from, to := now.from, m.Who
 			if from == "" {
 				from, to = to, ""
 			}
-			t.add(m.T, "stored", from, to, "%s has %s on its disk", m.Who, t.name(id))
+			t.add(m.T, StepStored, from, to, "%s has %s on its disk", m.Who, t.name(id))
 		}
 		t.holds[h] = now
 	}
 }
 
-// ended tells which messages a broker did not keep.
-func (t *teller) ended(m sim.Moment, power bool) {
+// ended adds a step for each message that a broker lost when its process ended.
+func (t *teller) ended(m history.Moment, power bool) {
 	for _, id := range t.ids {
 		h := holder{m.Who, id}
 		switch now := t.holds[h]; {
 		case now.how == inMemory:
-			t.add(m.T, "bad", m.Who, "", "%s had %s in its memory only", m.Who, t.name(id))
+			t.add(m.T, StepLostInMemory, m.Who, "", "%s had %s in its memory only", m.Who, t.name(id))
 		case now.how == written && power:
-			t.add(m.T, "bad", m.Who, "", "%s had not synced %s to its disk yet", m.Who, t.name(id))
+			t.add(m.T, StepLostUnsynced, m.Who, "", "%s had not synced %s to its disk yet", m.Who, t.name(id))
 		default:
 			continue
 		}
@@ -140,7 +146,7 @@ func (t *teller) ended(m sim.Moment, power bool) {
 // under way; of a broker alone it is no news.
 func (t *teller) leaders(led []Step, all bool) {
 	alone := !slices.ContainsFunc(led, func(s Step) bool { return s.At[0] != led[0].At[0] })
-	if alone && !slices.ContainsFunc(t.steps, func(s Step) bool { return side(s.To) == 1 && s.To != "" && s.Look == "stored" }) {
+	if alone && !slices.ContainsFunc(t.steps, func(s Step) bool { return side(s.To) == 1 && s.To != "" && s.Code == StepStored }) {
 		return
 	}
 	for i, s := range led {

@@ -6,7 +6,7 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
-	"pestle/sim"
+	"pestle/history"
 )
 
 // Run is what the reports have to know of a run beyond its plan, history and
@@ -25,10 +25,11 @@ type Run struct {
 	TraceHash string // sim: hash of every event and effect, 16 hex digits
 
 	Environment Environment
-	FaultLog    []faults.Entry // faults.ndjson, in any order; the report takes lateness and notes from it
-	Failovers   []Failover     // see the function of that name
-	Moments     []sim.Moment   // sim: what happened to the messages that Told names, in order; empty for none
-	Smallest    *Smallest      // of the runs that fail for the same reason; nil: none was looked for, or found
+	FaultLog    []faults.Entry   // faults.ndjson, in any order; the report takes lateness and notes from it
+	Failovers   []Failover       // see the function of that name
+	Moments     []history.Moment // sim: what happened to the messages that Told names, in order; empty for none
+	Timeline    []TimelineEvent  // of the run's own Story; empty if nothing was violated
+	Smallest    *Smallest        // of the runs that fail for the same reason; nil: none was looked for, or found
 
 	HarnessError string // what broke in the harness itself; empty when nothing did
 	Partial      bool   // interrupted before its end: a pass would prove nothing
@@ -40,7 +41,7 @@ type Run struct {
 	// Story is used when Moments is empty.
 	//
 	// Deprecated: Use Moments.
-	Story []sim.Moment
+	Story []history.Moment
 }
 
 // Environment is where a run ran. Unknown values are empty or 0.
@@ -51,6 +52,9 @@ type Environment struct {
 	CPUs   int    `json:"cpus"`
 	Pestle string `json:"pestle"` // version of Pestle
 	Target string `json:"target"` // version of the system under test
+
+	// Build identifies Pestle's binary: its SHA-256, in hex. Runs of older releases have none.
+	Build string `json:"build,omitempty"`
 }
 
 // Outcome is what one run amounts to: the verdict, unless the harness broke

@@ -38,6 +38,11 @@ type Step struct {
 	To   string   // the process that something got to from the first of them; "": it stayed
 	Look string   // attempt, ack, consume, stored, bad, fault, healed, note or proof
 	Text string
+	Code StepCode
+}
+
+func newStep(t int64, code StepCode, at []string, text string) Step {
+	return Step{T: t, At: at, Look: code.look(), Text: text, Code: code}
 }
 
 // Smallest is the smallest run that fails for the same reason as another one.
@@ -126,7 +131,7 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 	t.steps = slices.DeleteFunc(t.steps, func(s Step) bool { return s.T > v.T })
 	slices.SortStableFunc(t.steps, func(a, b Step) int { return cmp.Compare(a.T, b.T) })
 	s = Story{What: t.what(slug, v), IDs: t.ids, Left: max(0, len(t.steps)-maxSteps)}
-	s.Steps = append(t.steps[s.Left:], Step{T: v.T, At: t.culprits, Look: "proof", Text: "here it is proven: " + v.Detail})
+	s.Steps = append(t.steps[s.Left:], newStep(v.T, StepViolation, t.culprits, "here it is proven: "+v.Detail))
 	if len(troubles) <= few {
 		for i := range troubles {
 			s.Faults = append(s.Faults, "a "+troubles[i].name()+t.fromAck(troubles[i].from))
@@ -171,8 +176,9 @@ type teller struct {
 	twice    bool // it was told that a broker wrote a message twice
 }
 
-func (t *teller) add(at int64, look, in, to, format string, args ...any) {
-	s := Step{T: at, Look: look, To: to, Text: fmt.Sprintf(format, args...)}
+func (t *teller) add(at int64, code StepCode, in, to, format string, args ...any) {
+	s := newStep(at, code, nil, fmt.Sprintf(format, args...))
+	s.To = to
 	if in != "" {
 		s.At = []string{in}
 	} else if to != "" {
@@ -207,9 +213,14 @@ func (t *teller) clients(events []history.Event) {
 			} else {
 				ended[e.Target] = why
 			}
-			t.add(e.T, "fault", e.Target, "", "%s %s%s", e.Target, map[string]string{
-				history.NoteExited: "ends by itself", history.NoteCrashed: "crashes", history.NoteAbsent: "does not get ready",
-			}[e.What], why)
+			code, what := StepExited, "ends by itself"
+			switch e.What {
+			case history.NoteCrashed:
+				code, what = StepCrashed, "crashes"
+			case history.NoteAbsent:
+				code, what = StepNotReady, "does not get ready"
+			}
+			t.add(e.T, code, e.Target, "", "%s %s%s", e.Target, what, why)
 		}
 		if e.What == history.NoteInvariant && e.T == t.proven {
 			t.culprits = []string{e.Target}
@@ -220,27 +231,27 @@ func (t *teller) clients(events []history.Event) {
 		name := t.name(e.ID)
 		switch e.Ev {
 		case history.Attempt:
-			t.add(e.T, "attempt", e.Src, serving[e.Src], "%s sends %s%s", e.Src, name, again("try", e.Try))
+			t.add(e.T, StepSent, e.Src, serving[e.Src], "%s sends %s%s", e.Src, name, again("try", e.Try))
 		case history.Ack:
 			t.acked, t.acker = e.T, serving[e.Src]
-			t.add(e.T, "ack", t.acker, e.Src, "%s has the acknowledgement of %s from %s", e.Src, name, cmp.Or(t.acker, "the target"))
+			t.add(e.T, StepAcked, t.acker, e.Src, "%s has the acknowledgement of %s from %s", e.Src, name, cmp.Or(t.acker, "the target"))
 		case history.Fail:
-			t.add(e.T, "bad", e.Src, "", "%s cannot send %s: %s", e.Src, name, e.Text)
+			t.add(e.T, StepSendRefused, e.Src, "", "%s cannot send %s: %s", e.Src, name, e.Text)
 		case history.Unknown:
-			t.add(e.T, "bad", e.Src, "", "%s does not learn what became of %s: %s", e.Src, name, e.Text)
+			t.add(e.T, StepSendUnknown, e.Src, "", "%s does not learn what became of %s: %s", e.Src, name, e.Text)
 		case history.Consume:
 			copied := ""
 			if from, before := t.got[e.Channel+" "+e.ID]; before && from != e.Pos {
 				copied = "another copy of "
 			}
 			t.got[e.Channel], t.got[e.Channel+" "+e.ID] = e.Pos, e.Pos
-			t.add(e.T, "consume", e.Target, e.Src, "%s gets %s%s%s", e.Src, copied, name, again("delivery", e.Attempts))
+			t.add(e.T, StepDelivered, e.Target, e.Src, "%s gets %s%s%s", e.Src, copied, name, again("delivery", e.Attempts))
 		case history.Finish:
-			t.add(e.T, "note", e.Src, e.Target, "%s is done with %s", e.Src, name)
+			t.add(e.T, StepFinished, e.Src, e.Target, "%s is done with %s", e.Src, name)
 		case history.Requeue:
-			t.add(e.T, "note", e.Src, e.Target, "%s gives %s back", e.Src, name)
+			t.add(e.T, StepRequeued, e.Src, e.Target, "%s gives %s back", e.Src, name)
 		case history.Note:
-			t.add(e.T, "note", e.Src, "", "%s", noteWords(e))
+			t.add(e.T, StepNote, e.Src, "", "%s", noteWords(e))
 		}
 	}
 }
@@ -248,7 +259,7 @@ func (t *teller) clients(events []history.Event) {
 // reached tells where the sends went that waited for a connection.
 func (t *teller) reached(e *history.Event) {
 	for i := range t.steps {
-		if s := &t.steps[i]; s.Look == "attempt" && s.To == "" && s.At[0] == e.Src {
+		if s := &t.steps[i]; s.Code == StepSent && s.To == "" && s.At[0] == e.Src {
 			s.To = e.Target
 		}
 	}
@@ -281,9 +292,9 @@ func (t *teller) trouble(f *trouble, all bool) {
 	}
 	what := f.name()
 	spec, _ := faults.Find(faults.Kind(f.kind))
-	t.steps = append(t.steps, Step{T: f.from, At: f.processes(), Look: "fault", Text: what + ": " + spec.Does})
+	t.steps = append(t.steps, newStep(f.from, StepFaultBegan, f.processes(), what+": "+spec.Does))
 	if f.to > f.from {
-		t.steps = append(t.steps, Step{T: f.to, At: f.processes(), Look: "healed", Text: "the " + what + " is over"})
+		t.steps = append(t.steps, newStep(f.to, StepFaultEnded, f.processes(), "the "+what+" is over"))
 	}
 }
 

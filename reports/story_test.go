@@ -14,7 +14,6 @@ import (
 
 	"pestle/checker"
 	"pestle/history"
-	"pestle/sim"
 )
 
 // clusterRun is one of three brokers: broker-2 acknowledges what only its own disk
@@ -37,19 +36,17 @@ func clusterRun() (Run, checker.Verdict, []history.Event) {
 		fault(70*ms, "wipe", history.EdgeEnded, "broker-2", "", 2),
 		{T: 90 * ms, Src: "consumer-a-1", Ev: history.Consume, ID: "producer-1-8", Target: "broker-1", Channel: "a"},
 	}
-	moment := func(event uint64, at int64, who, what string, from uint64) sim.Moment {
-		return sim.Moment{Event: event, T: at, Who: who, What: what, From: from}
-	}
-	run := Run{Moments: []sim.Moment{
-		moment(1, 1*ms, "broker-2", "effect log group 1: this node leads it in term 1", 0),
-		moment(2, 41*ms, "broker-2", "network connection 1 brings 300 bytes producer-1-7", 0),
-		moment(3, 41*ms, "broker-2", "effect tell broker-1 300 bytes producer-1-7", 0),
-		moment(4, 41*ms, "broker-2", "effect write file 1 at 0 300 bytes producer-1-7", 0),
-		moment(5, 41*ms, "broker-2", "event synced token 3", 0), // asked for before the write
-		moment(6, 41*ms, "broker-2", "effect sync file 1, token 4", 0),
-		moment(7, 43*ms, "broker-2", "event synced token 4", 0),
-		moment(8, 50*ms, "broker-2", "end 1", 0),
-		moment(9, 55*ms, "broker-1", "effect log group 1: this node leads it in term 2", 0),
+	const id = "producer-1-7"
+	run := Run{Moments: []history.Moment{
+		{Event: 1, T: 1 * ms, Who: "broker-2", Code: history.MomentLeaderElected, Group: 1},
+		{Event: 2, T: 41 * ms, Who: "broker-2", Code: history.MomentDataReceived, Messages: id},
+		{Event: 3, T: 41 * ms, Who: "broker-2", Code: history.MomentPeerSent, Peer: "broker-1", Messages: id},
+		{Event: 4, T: 41 * ms, Who: "broker-2", Code: history.MomentWriteRequested, File: 1, Messages: id},
+		{Event: 5, T: 41 * ms, Who: "broker-2", Code: history.MomentSyncFinished, Token: 3}, // requested before the write
+		{Event: 6, T: 41 * ms, Who: "broker-2", Code: history.MomentSyncRequested, Token: 4},
+		{Event: 7, T: 43 * ms, Who: "broker-2", Code: history.MomentSyncFinished, Token: 4},
+		{Event: 8, T: 50 * ms, Who: "broker-2", Code: history.MomentProcessEnded},
+		{Event: 9, T: 55 * ms, Who: "broker-1", Code: history.MomentLeaderElected, Group: 1},
 	}}
 	verdict := checker.Verdict{Status: checker.Fail, Properties: []checker.Property{
 		{Slug: checker.NoDataLoss, Required: true, Total: 1, Violations: []checker.Violation{{ID: "producer-1-7", Channel: "a", T: 95 * ms, Cause: "acked and lost", Detail: "producer-1-7 is gone"}}},
@@ -81,6 +78,14 @@ It takes a partition between broker-2 and broker-1, broker-3, 14.0 ms before the
 	if diff := cmp.Diff(want, Smallest{Story: s, Faults: 2}.Text()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
+	var codes []string
+	for _, e := range s.Timeline() {
+		codes = append(codes, string(e.Code))
+	}
+	const wantCodes = "leader-elected fault-effective sent not-replicated stored acked fault-effective leader-elected fault-ended fault-ended violation"
+	if got := strings.Join(codes, " "); got != wantCodes {
+		t.Errorf("the codes of the timeline are %s, want %s", got, wantCodes)
+	}
 	if lanes := strings.Join(s.Lanes, " "); lanes != "producer-1 broker-1 broker-2 broker-3" {
 		t.Errorf("the lanes are %s", lanes)
 	}
@@ -92,16 +97,20 @@ It takes a partition between broker-2 and broker-1, broker-3, 14.0 ms before the
 // What a broker had not put on its disk is gone with its power, and what it had not
 // written at all is gone with its process.
 func TestStoryOfWhatABrokerDidNotKeep(t *testing.T) {
-	for _, row := range []struct{ fault, what, want string }{
-		{"power-loss", "effect write file 1 at 0 300 bytes producer-1-7", "broker-2 had not synced the message to its disk yet"},
-		{"kill", "effect write file 1 at 0 300 bytes producer-1-7", ""},
-		{"kill", "event timer", "broker-2 had the message in its memory only"},
+	for _, row := range []struct {
+		fault string
+		what  history.MomentCode
+		want  string
+	}{
+		{"power-loss", history.MomentWriteRequested, "broker-2 had not synced the message to its disk yet"},
+		{"kill", history.MomentWriteRequested, ""},
+		{"kill", history.MomentBrokerEvent, "broker-2 had the message in its memory only"},
 	} {
 		run, verdict, events := clusterRun()
-		run.Moments = []sim.Moment{
-			{Event: 1, T: 1, Who: "broker-2", What: "network connection 1 brings 300 bytes producer-1-7"},
-			{Event: 2, T: 2, Who: "broker-2", What: row.what},
-			{Event: 3, T: 50 * millisecond, Who: "broker-2", What: "end 1"},
+		run.Moments = []history.Moment{
+			{Event: 1, T: 1, Who: "broker-2", Code: history.MomentDataReceived, Messages: "producer-1-7"},
+			{Event: 2, T: 2, Who: "broker-2", Code: row.what, Messages: "producer-1-7"},
+			{Event: 3, T: 50 * millisecond, Who: "broker-2", Code: history.MomentProcessEnded},
 		}
 		for i := range events {
 			if events[i].Ref == 2 {
@@ -125,8 +134,10 @@ func TestStoryOfWhatABrokerDidNotKeep(t *testing.T) {
 func TestStoryOfAMessageWrittenTwice(t *testing.T) {
 	run, verdict, events := clusterRun()
 	run.Moments = nil
-	for i, what := range []string{"write file 1 at 0", "write file 1 at 0", "write file 1 at 300", "write file 1 at 600"} {
-		run.Moments = append(run.Moments, sim.Moment{Event: uint64(i + 1), T: int64(i), Who: "broker-1", What: "effect " + what + " 300 bytes producer-1-7"})
+	for i, offset := range []int64{0, 0, 300, 600} {
+		run.Moments = append(run.Moments, history.Moment{
+			Event: uint64(i + 1), T: int64(i), Who: "broker-1", Code: history.MomentWriteRequested, File: 1, Offset: offset, Messages: "producer-1-7",
+		})
 	}
 	s, _ := NewStory(run, verdict, events)
 	if s.Steps[0].T != 2 || s.Steps[0].Text != "broker-1 writes the message a second time" || s.Steps[1].Look == "bad" {

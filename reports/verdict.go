@@ -44,6 +44,7 @@ type VerdictFile struct {
 	Failovers   []Failover         `json:"failovers,omitempty"`
 	Properties  []checker.Property `json:"properties"`
 	Claims      []checker.Claim    `json:"claims"`
+	Timeline    []TimelineEvent    `json:"timeline,omitempty"`
 	Environment Environment        `json:"environment"`
 }
 
@@ -74,7 +75,11 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Failovers:    run.Failovers,
 		Properties:   make([]checker.Property, len(verdict.Properties)),
 		Claims:       append([]checker.Claim{}, verdict.Claims...),
+		Timeline:     run.Timeline,
 		Environment:  run.Environment,
+	}
+	if outcome != Failed {
+		file.Timeline = nil // a saved run may be judged differently now
 	}
 	// Readers index into lists and objects: an absent one is empty, not null.
 	for i, p := range verdict.Properties {

@@ -55,7 +55,7 @@ func bisect(a, b Options, source *lots) (Divergence, error) {
 }
 
 func checkpoints(o Options, source *lots) (Result, error) {
-	o.Sink, o.Log = nil, nil
+	o.Sink, o.Log, o.Observe = nil, nil, nil
 	return simulate(o, source)
 }
 
@@ -99,9 +99,9 @@ func stretch(o Options, from uint64, source *lots) (tracedList, error) {
 	if err != nil {
 		return nil, err
 	}
-	w.log = func(line string) {
+	w.observe = func(m Moment) {
 		if n := w.trace.events; n > from && n <= from+CheckpointEvery {
-			list = append(list, traced{w.trace.sum(), line})
+			list = append(list, traced{w.trace.sum(), m.String()})
 		}
 	}
 	w.conduct()

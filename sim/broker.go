@@ -10,6 +10,7 @@ import (
 	"pestle/broker/core"
 	"pestle/broker/nsq"
 	"pestle/broker/step"
+	"pestle/history"
 	"pestle/history/random"
 	"pestle/run"
 	"pestle/sim/disk"
@@ -143,7 +144,8 @@ func (b *broker) recovers(now int64, r *core.Recovery) bool {
 	}
 	err := r.Load(files, func(file uint64, size int64) ([]byte, error) {
 		content, _ := b.disk.Content(file)
-		b.sayData(now, b.name, "recover", file, 0, content[:size])
+		b.trace.bytes(content[:size])
+		b.traceMoment(now, b.name, Moment{Code: history.MomentFileRecovered, What: fmt.Sprintf("recover %d %d bytes", file, size)}, "", file)
 		return content[:size], nil
 	})
 	if err == nil {
@@ -327,7 +329,7 @@ func (b *broker) exit(now int64, why string) {
 
 func (b *broker) note(now int64, text string) {
 	b.log = fmt.Appendf(b.log, "%d.%06d %s\n", now/second, now%second/microsecond, text)
-	b.say(now, b.name, text, 0, 0)
+	b.traceMoment(now, b.name, Moment{Code: history.MomentLogLine, What: text}, "", 0)
 }
 
 // lastWords are the end of its log.

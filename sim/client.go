@@ -60,7 +60,8 @@ func (c *client) boot(now int64) {
 		return
 	}
 	for _, e := range lacking { // a kill left them out
-		c.say(now, c.name, "history "+historyWords(e), 0, 0)
+		c.hashHistory(&e)
+		c.traceMoment(now, c.name, historyMoment(&e), "", 0)
 		c.write(now, e)
 	}
 	c.mailbox, c.first, c.busy, c.done = nil, 0, false, false

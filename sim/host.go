@@ -127,7 +127,7 @@ func (w *world) carryOut(now int64, e *run.Effect) {
 // sayLine traces what the harness writes down of phases and faults.
 func (w *world) sayLine(now int64, e *history.Event) {
 	if e.Ev != history.Note {
-		w.say(now, cmp.Or(e.Target, scenarios.Harness), e.What+" "+e.Edge, uint64(e.Ref), 0)
+		w.traceMoment(now, cmp.Or(e.Target, scenarios.Harness), harnessMoment(e), e.What, uint64(e.Ref))
 	}
 }
 

@@ -18,6 +18,9 @@ type Options struct {
 	Until Limit                      // where to stop; zero: at the end
 	Log   func(line string)          // gets every event and effect in words; nil: nobody wants them, and the run is many times faster
 
+	// Observe gets the same as Log, as typed moments. It slows the run down as much.
+	Observe func(Moment)
+
 	// Statistics gets what each broker answers when it is asked for its
 	// statistics, once a second; now is virtual. nil: nobody wants them, and a
 	// broker alone is not asked.

@@ -5,6 +5,7 @@ import (
 
 	"pestle/faults"
 	"pestle/faults/clock/skew"
+	"pestle/history"
 	"pestle/history/random"
 	"pestle/run"
 	"pestle/sim/network"
@@ -109,7 +110,7 @@ func (p *process) start(now int64) {
 	if p.stream != 0 {
 		p.record.open(p.stream)
 	}
-	p.say(now, p.name, "start", uint64(p.lives), 0)
+	p.traceMoment(now, p.name, Moment{Code: history.MomentProcessStarted, What: "start " + strconv.Itoa(p.lives)}, "", uint64(p.lives))
 	p.post(now+p.noise.Between(2*millisecond, 20*millisecond), evBoot, 0)
 }
 
@@ -149,7 +150,7 @@ func (p *process) finish(now int64, power bool, how run.End, words string) {
 	if p.stream != 0 {
 		p.record.close(p.stream)
 	}
-	p.say(now, p.name, "end", uint64(p.lives), 0)
+	p.traceMoment(now, p.name, Moment{Code: history.MomentProcessEnded, What: "end " + strconv.Itoa(p.lives)}, "", uint64(p.lives))
 	p.inform(run.Event{Kind: run.Exited, Process: p.name, End: how, Text: words})
 }
 

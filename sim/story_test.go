@@ -1,78 +1,100 @@
 package sim
 
 import (
-	"strings"
 	"testing"
+
+	"pestle/broker/step"
+	"pestle/history"
+	"pestle/sim/disk"
 )
 
-// A message's way through a cluster: each broker's disk is told until its own
-// sync, and what is told knows who told it.
-func TestStoryInACluster(t *testing.T) {
-	log := []struct {
-		line  string
-		about bool
-		from  uint64
-	}{
-		{"1 0.000000010 broker-1 effect tell broker-2 300 bytes producer-1-4", true, 0},
-		{"2 0.000000010 broker-1 effect tell broker-3 300 bytes producer-1-4", true, 0},
-		{"3 0.000000010 broker-1 effect write file 1 at 616480 416 bytes producer-1-4", true, 0},
-		{"4 0.000000010 broker-1 effect sync file 1, token 14", true, 0},
-		{"5 0.000000011 broker-3 event told 300 bytes producer-1-4", true, 2},
-		{"6 0.000000011 broker-3 effect write file 1 at 616480 416 bytes producer-1-4", true, 0},
-		{"7 0.000000012 broker-1 disk sync of file 1 at 0 is done", true, 0},
-		{"8 0.000000012 broker-1 event synced token 14", true, 0},
-		{"9 0.000000013 broker-2 effect sync file 1, token 9", false, 0},
-		{"10 0.000000013 broker-3 effect sync file 1, token 9", true, 0},
-		{"11 0.000000014 broker-2 event told 300 bytes producer-1-4", true, 1},
-		{"12 0.000000014 broker-3 event told 40 bytes", false, 0},
-	}
-	story := NewStory("producer-1-4")
-	for _, l := range log {
-		if got := story.Line(l.line); got != l.about {
-			t.Errorf("%q: part of the story %v, want %v", l.line, got, l.about)
-		} else if got && story.Moments[len(story.Moments)-1].From != l.from {
-			t.Errorf("%q: from event %d, want %d", l.line, story.Moments[len(story.Moments)-1].From, l.from)
+// storyRow is a moment, whether it belongs to the story, and which event sent it.
+type storyRow struct {
+	moment  Moment
+	belongs bool
+	from    uint64
+}
+
+const followed = "producer-1-4"
+
+// checkStory numbers the moments from 1. None has a description: a story needs none.
+func checkStory(t *testing.T, rows []storyRow) {
+	t.Helper()
+	story := NewStory(followed)
+	for i, row := range rows {
+		row.moment.Event = uint64(i + 1)
+		if got := story.Observe(row.moment); got != row.belongs {
+			t.Errorf("event %d (%s): part of the story %v, want %v", i+1, row.moment.Code, got, row.belongs)
+		} else if got && story.Moments[len(story.Moments)-1].From != row.from {
+			t.Errorf("event %d: from event %d, want %d", i+1, story.Moments[len(story.Moments)-1].From, row.from)
 		}
 	}
 }
 
-// A message's story has what names it, its way onto the disk, what its
-// position names, and the turns of the processes; arrivals know their sends.
+// Each broker's disk is followed until its own sync, and data from a peer knows its sender.
+func TestStoryInACluster(t *testing.T) {
+	checkStory(t, []storyRow{
+		{Moment{Who: "broker-1", Code: history.MomentPeerSent, Peer: "broker-2", Size: 300, Messages: followed}, true, 0},
+		{Moment{Who: "broker-1", Code: history.MomentPeerSent, Peer: "broker-3", Size: 300, Messages: followed}, true, 0},
+		{Moment{Who: "broker-1", Code: history.MomentWriteRequested, Messages: followed}, true, 0},
+		{Moment{Who: "broker-1", Code: history.MomentSyncRequested, Token: 14}, true, 0},
+		{Moment{Who: "broker-3", Code: history.MomentPeerReceived, Size: 300, Messages: followed}, true, 2},
+		{Moment{Who: "broker-3", Code: history.MomentWriteRequested, Messages: followed}, true, 0},
+		{Moment{Who: "broker-1", Code: history.MomentDiskSynced}, true, 0},
+		{Moment{Who: "broker-1", Code: history.MomentSyncFinished, Token: 14}, true, 0},
+		{Moment{Who: "broker-2", Code: history.MomentSyncRequested, Token: 9}, false, 0},
+		{Moment{Who: "broker-3", Code: history.MomentSyncRequested, Token: 9}, true, 0},
+		{Moment{Who: "broker-2", Code: history.MomentPeerReceived, Size: 300, Messages: followed}, true, 1},
+		{Moment{Who: "broker-3", Code: history.MomentPeerReceived, Size: 40}, false, 0},
+	})
+}
+
 func TestStoryOfOneMessage(t *testing.T) {
-	log := []struct {
-		line  string
-		about bool
-		from  uint64
-	}{
-		{"1 0.000000000 broker-1 start 1", true, 0},
-		{"2 0.000000010 producer-1 effect history attempt producer-1-4", true, 0},
-		{"3 0.000000011 producer-1 effect history attempt producer-1-42", false, 0},
-		{"4 0.000000012 producer-1 effect send producer-1-4 try 1", true, 0},
-		{"5 0.000000020 broker-1 network connection 2 brings 328 bytes producer-1-4", true, 4},
-		{"6 0.000000020 broker-1 effect write file 1 at 616480 416 bytes producer-1-4", true, 0},
-		{"7 0.000000020 broker-1 effect sync file 1, token 14", true, 0},
-		{"8 0.000000021 broker-1 event connection 3 took 10 bytes", false, 0},
-		{"9 0.000000025 broker-1 disk sync of file 1 at 0 is done", true, 0},
-		{"10 0.000000025 broker-1 event synced token 14", true, 0},
-		{"11 0.000000026 broker-1 effect sync file 1, token 15", false, 0},
-		{"12 0.000000026 broker-1 effect send on connection 9 347 bytes producer-1-4", true, 0},
-		{"13 0.000000030 consumer-a-1 network connection 9 brings 347 bytes producer-1-4", true, 12},
-		{"14 0.000000030 consumer-a-1 event delivery 00001000000002b4 attempts 1 313 bytes producer-1-4", true, 0},
-		{"15 0.000000031 consumer-a-1 effect finish 00001000000002b4", true, 0},
-		{"16 1.000000000 broker-1 kill effective 3", true, 0},
-		{"17 1.100000000 broker-1 start 2", true, 0},
-		{"no line of a log", false, 0},
+	checkStory(t, []storyRow{
+		{Moment{Who: "broker-1", Code: history.MomentProcessStarted}, true, 0},
+		{Moment{Who: "producer-1", Code: history.MomentHistoryLine, Messages: followed}, true, 0},
+		{Moment{Who: "producer-1", Code: history.MomentHistoryLine, Messages: followed + "2"}, false, 0},
+		{Moment{Who: "producer-1", Code: history.MomentPublishSent, Messages: "producer-1-3 " + followed}, true, 0},
+		{Moment{Who: "broker-1", Code: history.MomentDataReceived, Conn: 2, Messages: followed}, true, 4},
+		{Moment{Who: "broker-1", Code: history.MomentWriteRequested, Messages: followed}, true, 0},
+		{Moment{Who: "broker-1", Code: history.MomentSyncRequested, Token: 14}, true, 0},
+		{Moment{Who: "broker-1", Code: history.MomentBrokerEvent}, false, 0},
+		{Moment{Who: "broker-1", Code: history.MomentDiskSynced}, true, 0},
+		{Moment{Who: "broker-1", Code: history.MomentSyncFinished, Token: 14}, true, 0},
+		{Moment{Who: "broker-1", Code: history.MomentSyncRequested, Token: 15}, false, 0},
+		{Moment{Who: "broker-1", Code: history.MomentDataSent, Conn: 9, Messages: followed}, true, 0},
+		{Moment{Who: "consumer-a-1", Code: history.MomentDataReceived, Conn: 9, Messages: followed}, true, 12},
+		{Moment{Who: "consumer-a-1", Code: history.MomentDelivered, Position: "2b4", Messages: followed}, true, 0},
+		{Moment{Who: "consumer-a-1", Code: history.MomentHistoryLine, Position: "2b4"}, true, 0},
+		{Moment{Who: "broker-1", Code: history.MomentFaultEffective}, true, 0},
+		{Moment{Who: "broker-1", Code: history.MomentLogLine, What: "start of " + followed}, false, 0},
+	})
+}
+
+func TestTraceHashDependsOnBehaviourNotOnWording(t *testing.T) {
+	type happening struct {
+		text, replyCode, peer, invariant string
+		level                            step.Level
+		diskFailed                       bool
 	}
-	story := NewStory("producer-1-4")
-	for _, l := range log {
-		if got := story.Line(l.line); got != l.about {
-			t.Errorf("%q: part of the story %v, want %v", l.line, got, l.about)
-		} else if got && story.Moments[len(story.Moments)-1].From != l.from {
-			t.Errorf("%q: from event %d, want %d", l.line, story.Moments[len(story.Moments)-1].From, l.from)
+	hash := func(h happening) uint64 {
+		b := &broker{process: &process{world: &world{trace: newTrace()}, name: "broker-1"}}
+		b.traceEffect(1, b.process, &step.Effect{Kind: step.FxLog, Level: h.level, Text: h.text})
+		b.traceEffect(1, b.process, &step.Effect{Kind: step.FxExit, Text: h.text})
+		b.traceEffect(1, b.process, &step.Effect{Kind: step.FxReply, Reply: &step.Reply{Code: h.replyCode, Text: h.text}})
+		b.traceEffect(1, b.process, &step.Effect{Kind: step.FxTell, Text: h.peer})
+		b.traceDisk(1, b.process, &step.Effect{Kind: step.FxSync}, &disk.Outcome{Failed: h.diskFailed, Text: h.text})
+		b.traceMoment(1, b.name, Moment{Code: history.MomentInvariantBroken, What: h.text}, h.invariant, 0)
+		b.note(1, h.text)
+		return b.trace.sum()
+	}
+	base := hash(happening{text: "one wording"})
+	if hash(happening{text: "quite another wording"}) != base {
+		t.Error("rewording a message changes the trace hash")
+	}
+	for _, h := range []happening{{replyCode: "TOPIC_NOT_FOUND"}, {peer: "broker-2"}, {invariant: "order"}, {level: step.Error}, {diskFailed: true}} {
+		if hash(h) == base {
+			t.Errorf("%+v does not change the trace hash", h)
 		}
-	}
-	last := story.Moments[len(story.Moments)-1]
-	if last.Event != 17 || last.T != 1_100_000_000 || last.Who != "broker-1" || !strings.HasPrefix(last.What, "start") {
-		t.Errorf("the last moment is %+v", last)
 	}
 }

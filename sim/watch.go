@@ -116,7 +116,7 @@ func (w *world) breached(now int64, target string, found *invariant.Breach) bool
 		w.watch.breach = found
 	}
 	text := found.Name + ": " + found.Detail
-	w.say(now, target, "breaks the invariant "+text, 0, 0)
+	w.traceMoment(now, target, Moment{Code: history.MomentInvariantBroken, What: "breaks the invariant " + text}, found.Name, 0)
 	w.note(history.Event{Ev: history.Note, What: history.NoteInvariant, Target: target, Text: text})
 	return true
 }

@@ -8,140 +8,11 @@ import (
 
 	"pestle/broker/step"
 	"pestle/history"
-	"pestle/sim/disk"
 	"pestle/sim/network"
 	"pestle/workload"
 )
 
-// The kinds of what goes into the trace.
-const (
-	traceSaid uint64 = iota + 1
-	traceCoreEvent
-	traceCoreEffect
-	traceClientEvent
-	traceClientEffect
-	traceNetwork
-	traceDisk
-)
-
-// line writes one line of the log: number, virtual time, who, what.
-func (w *world) line(now int64, who, what string) {
-	w.log(fmt.Sprintf("%d %d.%09d %s %s", w.trace.events, now/second, now%second, who, what))
-}
-
-// say traces something that happens seldom.
-func (w *world) say(now int64, who, what string, a, b uint64) {
-	w.sayData(now, who, what, a, b, nil)
-}
-
-func (w *world) sayData(now int64, who, what string, a, b uint64, data []byte) {
-	w.trace.words(traceSaid, uint64(now), a, b)
-	w.trace.text(who)
-	w.trace.text(what)
-	w.trace.bytes(data)
-	w.trace.end()
-	if w.log == nil {
-		return
-	}
-	if a != 0 || b != 0 {
-		what += " " + strconv.FormatUint(a, 10)
-	}
-	if data != nil {
-		what += fmt.Sprintf(" %d bytes", len(data))
-	}
-	w.line(now, who, what)
-}
-
-func (w *world) traceEvent(now int64, p *process, ev *step.Event) {
-	w.steps++
-	failed := uint64(0)
-	if ev.Failed {
-		failed = 1
-	}
-	w.trace.words(traceCoreEvent|uint64(p.host)<<8|uint64(ev.Kind)<<40|failed<<48, uint64(now), uint64(ev.Conn), ev.Token^uint64(ev.N)<<32)
-	if len(ev.Data) > 0 {
-		w.trace.bytes(ev.Data)
-	}
-	if r := ev.Request; r != nil {
-		w.trace.words(uint64(r.ID), uint64(r.Kind))
-	}
-	w.trace.end()
-	if w.log != nil {
-		w.line(now, p.name, "event "+eventWords(ev))
-	}
-}
-
-func (w *world) traceEffect(now int64, p *process, e *step.Effect) {
-	w.trace.words(traceCoreEffect|uint64(p.host)<<8|uint64(e.Kind)<<40|e.Node<<48, uint64(now), uint64(e.Conn), e.Token,
-		e.File<<48^uint64(e.Offset)<<20^uint64(e.N))
-	if len(e.Data) > 0 {
-		w.trace.bytes(e.Data)
-	}
-	if e.Text != "" {
-		w.trace.text(e.Text)
-	}
-	w.trace.end()
-	if w.log != nil {
-		w.line(now, p.name, "effect "+coreEffectWords(e))
-	}
-}
-
-func (w *world) traceNotice(now int64, p *process, n *network.Notice) {
-	w.trace.words(traceNetwork|uint64(p.host)<<8|uint64(n.Kind)<<40, uint64(now), uint64(n.Conn), uint64(len(n.Data))<<32|uint64(n.N))
-	if p.stream != 0 && len(n.Data) > 0 { // a broker's are hashed as the event of its core
-		w.trace.bytes(n.Data)
-	}
-	w.trace.end()
-	if w.log != nil {
-		w.line(now, p.name, "network "+noticeWords(n))
-	}
-}
-
-func (w *world) traceDisk(now int64, p *process, e *step.Effect, out *disk.Outcome) {
-	w.trace.words(traceDisk|uint64(p.host)<<8|uint64(e.Kind)<<40, uint64(now), e.File, uint64(e.Offset))
-	w.trace.text(out.Text)
-	w.trace.end()
-	if w.log == nil {
-		return
-	}
-	how := "is done"
-	if out.Failed {
-		how = "fails: " + out.Text
-	}
-	w.line(now, p.name, fmt.Sprintf("disk %s of file %d at %d %s", effectWord(e.Kind), e.File, e.Offset, how))
-}
-
-func (w *world) traceClientEvent(now int64, p *process, e *workload.Event) {
-	w.steps++
-	w.trace.words(traceClientEvent|uint64(p.host)<<8|uint64(e.Kind)<<40, uint64(now),
-		uint64(e.ID.Producer)<<48^e.ID.Counter, uint64(e.Try)<<32^e.Delivery.Token)
-	w.trace.end()
-	if w.log != nil {
-		w.line(now, p.name, "event "+clientEventWords(e))
-	}
-}
-
-func (w *world) traceClientEffect(now int64, p *process, e *workload.Effect) {
-	w.trace.words(traceClientEffect|uint64(p.host)<<8|uint64(e.Kind)<<40, uint64(now), uint64(e.Deadline), uint64(e.Count)<<32^e.Token)
-	switch e.Kind {
-	case workload.FxSend:
-		for _, s := range e.Sends {
-			w.trace.words(uint64(s.ID.Producer)<<48^s.ID.Counter, uint64(s.Try))
-		}
-	case workload.FxState:
-		w.trace.bytes(e.Line)
-	case workload.FxHistory:
-		w.trace.text(string(e.History.Ev))
-		w.trace.text(e.History.ID)
-		w.trace.text(e.History.What)
-		w.trace.text(e.History.Pos)
-		w.trace.text(e.History.Sum)
-	}
-	w.trace.end()
-	if w.log != nil {
-		w.line(now, p.name, "effect "+clientEffectWords(e))
-	}
-}
+// This file describes events and effects for people. No program reads these texts.
 
 func eventWords(ev *step.Event) string {
 	end := ""
@@ -336,18 +207,5 @@ func historyWords(e history.Event) string {
 
 // dataWords describes bytes by their number and the messages in them.
 func dataWords(p []byte) string {
-	const mark = "PSTL\x01" // an envelope: see package workload
-	words := strconv.Itoa(len(p)) + " bytes"
-	for rest := p; ; {
-		i := bytes.Index(rest, []byte(mark))
-		if i < 0 || i+len(mark) >= len(rest) {
-			return words
-		}
-		rest = rest[i+len(mark):]
-		if n := int(rest[0]); len(rest) > n {
-			if id, err := workload.ParseID(string(rest[1 : 1+n])); err == nil {
-				words += " " + id.String()
-			}
-		}
-	}
+	return strings.TrimSpace(strconv.Itoa(len(p)) + " bytes " + messagesIn(p))
 }

@@ -35,10 +35,10 @@ const epoch = 1_750_000_000 * second
 
 // world is one run.
 type world struct {
-	plan  scenarios.Plan
-	seed  uint64 // of everything the plan leaves open
-	until Limit
-	log   func(string)
+	plan    scenarios.Plan
+	seed    uint64 // of everything the plan leaves open
+	until   Limit
+	observe func(Moment) // nil if nobody watches
 
 	statistics func(int64, string, *step.Stats)
 	frames     func() string                               // where the program is; nil: nobody can tell
@@ -78,7 +78,7 @@ func simulate(o Options, source *lots) (Result, error) {
 
 func newWorld(o Options, source *lots) (*world, error) {
 	w := &world{
-		plan: o.Plan, seed: random.Mix(o.Plan.Seed ^ random.Mix(o.Noise)), until: o.Until, log: o.Log,
+		plan: o.Plan, seed: random.Mix(o.Plan.Seed ^ random.Mix(o.Noise)), until: o.Until, observe: observer(o),
 		statistics: o.Statistics, frames: o.frames, footprint: o.footprint, lots: source, trace: newTrace(),
 	}
 	if w.until.Time == 0 {

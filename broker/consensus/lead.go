@@ -50,7 +50,7 @@ func (c *Consensus) noteLead(now step.Time, s *Replica, fx *step.Effects) {
 	if st.Leader && open != 0 && !s.Leads {
 		s.Leads = true
 		fx.Point(step.PointLeadGained)
-		fx.Log(step.Info, "group %d: this node leads it in term %d", s.ID, open)
+		fx.LogLead(s.ID, open)
 		s.settled, s.past, s.recent = 0, 0, 0
 		if s.ID != 0 {
 			s.Clock.Lead(now, c.Group(s.ID).LogTime, open)

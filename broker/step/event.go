@@ -97,6 +97,7 @@ type Effect struct {
 	N       int64
 	Data    []byte
 	Level   Level
+	Leads   uint32 // FxLog: the data group that this node now leads, if the line reports that; else 0
 	Text    string
 	Request RequestID
 	Reply   *Reply

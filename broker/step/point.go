@@ -201,6 +201,11 @@ func (p Point) String() string {
 // Point reports that a point is passed.
 func (fx *Effects) Point(p Point) { fx.Points = append(fx.Points, p) }
 
+// LogLead logs that this node now leads a group.
+func (fx *Effects) LogLead(group uint32, term uint64) {
+	fx.Add(Effect{Kind: FxLog, Level: Info, Leads: group, Text: fmt.Sprintf("group %d: this node leads it in term %d", group, term)})
+}
+
 // Log adds one line for the operator.
 func (fx *Effects) Log(level Level, format string, args ...any) {
 	fx.Add(Effect{Kind: FxLog, Level: level, Text: fmt.Sprintf(format, args...)})

@@ -119,7 +119,7 @@ func (f *fleet) shrinkOne(ctx context.Context, finding result.Finding, doing str
 		report = small.Report
 	}
 	return &result.Story{
-		Dir: to, Command: report.Command, Told: report.Told, TraceHash: report.TraceHash,
+		Dir: to, Command: report.Command, Told: report.Told, Timeline: report.Timeline, TraceHash: report.TraceHash,
 		Faults: report.After.Faults, Messages: report.After.Messages,
 		WasFaults: report.Before.Faults, WasMessages: report.Before.Messages,
 	}

@@ -226,6 +226,8 @@ type Story struct {
 	Messages  int    `json:"messages"` // that its producers send
 	TraceHash string `json:"trace_hash"`
 
+	Timeline []reports.TimelineEvent `json:"timeline,omitempty"` // the steps that lead to the violation
+
 	WasFaults   int `json:"was_faults"` // before it was shrunk
 	WasMessages int `json:"was_messages"`
 

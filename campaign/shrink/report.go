@@ -31,6 +31,7 @@ const ReportSchema = 1
 //	detail        its first violation in the smallest run, in one sentence
 //	worth         that is what comes of the run's failure, with a fault of its own; absent: it is the failure
 //	told          what happens in that run and which faults it takes, in two sentences
+//	timeline      the steps of that run that lead to the violation, each with a stable code
 //	plan_hash     of the smallest plan
 //	noise         under which it fails
 //	trace_hash    of that run; absent outside sim
@@ -66,6 +67,8 @@ type Report struct {
 	Others      []ReportOther `json:"others"`
 	Broken      int           `json:"broken"`
 	BrokenFirst string        `json:"broken_first,omitempty"`
+
+	Timeline []reports.TimelineEvent `json:"timeline,omitempty"`
 }
 
 // ReportOther is a failure met on the way.

@@ -150,7 +150,7 @@ func (o RunOptions) tell(done *Shrunk, want Fingerprint) error {
 		Faults: done.After.Faults, Messages: done.After.Messages, WasFaults: done.Before.Faults, WasMessages: done.Before.Messages,
 		Worth: done.Worth,
 	}
-	done.Report.Told = story.What + " " + s.Takes()
+	done.Report.Told, done.Report.Timeline = story.What+" "+s.Takes(), story.Timeline()
 	if len(story.IDs) > 0 && done.TraceHash != "" {
 		s.Command += " --message " + page.Quoted(story.IDs[0])
 	}

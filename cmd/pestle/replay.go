@@ -39,8 +39,11 @@ func replayCommand() *cobra.Command {
 		Long: `Replay takes the plan of a run directory and carries it out again, in the same
 world, into a new run directory.
 
-A simulated run is repeated bit for bit: another trace hash than the recorded
-one is a failure of the harness (2), or of another build. Real processes never
+The build that recorded a simulated run repeats it bit for bit; a different trace
+hash is a failure of the harness (exit code 2). Another build replays it from its
+plan, says that the build differs, and exits by the new verdict.
+
+Real processes never
 interleave twice alike: with --times the line at the end tells in how many of
 the runs it failed, and between which rates the true one lies (95 %).`,
 		Example: `  pestle replay runs/first-light-7
@@ -93,7 +96,7 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	o := campaign.Options{
 		World: recorded.World, Noise: recorded.Noise, Dir: f.out, Command: page.ReplayCommand(run), Until: until,
 	}
-	o.Log = lookInside(cmd.OutOrStdout(), f)
+	o.Observe = lookInside(cmd.OutOrStdout(), f)
 	worst, n := reports.Passed, 0
 	var failed, judged int64
 	for n < f.times && cmd.Context().Err() == nil {
@@ -108,7 +111,7 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 		if result.Outcome == reports.Failed {
 			failed++
 		}
-		if err := sameTrace(recorded, result, f.until != ""); err != nil {
+		if err := compareTraces(summaryOut(cmd, f.json), recorded, result.Run); err != nil {
 			return err
 		}
 		worst = campaign.Worse(worst, result.Outcome)
@@ -122,30 +125,61 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	return ended(worst)
 }
 
-// lookInside prints what --log or --message ask for; nil when they are not
-// given.
-func lookInside(out io.Writer, f replayFlags) func(string) {
+// lookInside prints the moments that --log or --message ask for. It is nil if neither
+// is given.
+func lookInside(out io.Writer, f replayFlags) func(sim.Moment) {
 	switch {
 	case f.message != "":
 		story := sim.NewStory(f.message)
-		return func(line string) {
-			if story.Line(line) {
-				fmt.Fprintln(out, line)
+		return func(m sim.Moment) {
+			if story.Observe(m) {
+				fmt.Fprintln(out, m)
 			}
 		}
 	case f.log != "":
-		return func(line string) { fmt.Fprintln(out, line) }
+		return func(m sim.Moment) { fmt.Fprintln(out, m) }
 	}
 	return nil
 }
 
-// sameTrace tells a simulated run that was not repeated bit for bit.
-func sameTrace(recorded reports.VerdictFile, result campaign.Result, cut bool) error {
-	if cut || recorded.TraceHash == "" || recorded.Partial || result.Run.Partial || recorded.TraceHash == result.Run.TraceHash {
+// compareTraces compares the replay of a simulated run with the recorded run. The same
+// build must give the same trace. Another build need not, and out says so.
+func compareTraces(out io.Writer, recorded reports.VerdictFile, replayed reports.Run) error {
+	if recorded.TraceHash == "" {
 		return nil
 	}
-	return harness(fmt.Errorf("the replay has the trace %s, the recorded run %s (pestle %s, %s): another build of Pestle, or it is not deterministic",
-		result.Run.TraceHash, recorded.TraceHash, recorded.Environment.Pestle, recorded.Environment.Go))
+	complete := !recorded.Partial && !replayed.Partial
+	was, now := recorded.Environment, replayed.Environment
+	if was.Build != "" && was.Build == now.Build {
+		if !complete || recorded.TraceHash == replayed.TraceHash {
+			return nil
+		}
+		why := "the simulation is not deterministic"
+		if recorded.PlanHash != replayed.PlanHash {
+			why = driver.PlanName + " was changed after the run"
+		}
+		return harness(fmt.Errorf("the replay has the trace %s, but this same build recorded %s: %s",
+			replayed.TraceHash, page.Printable(recorded.TraceHash), why))
+	}
+	trace := "its trace hash may differ"
+	switch {
+	case !complete:
+	case recorded.TraceHash == replayed.TraceHash:
+		trace = "its trace hash is the same"
+	default:
+		trace = fmt.Sprintf("its trace hash differs from the recorded %s (recorded status: %s)", recorded.TraceHash, recorded.Status)
+	}
+	note := fmt.Sprintf("note: another build of Pestle recorded this run (%s; this is %s). It was replayed from its plan, and %s.",
+		buildName(was), buildName(now), trace)
+	fmt.Fprintln(out, page.Printable(note))
+	return nil
+}
+
+func buildName(e reports.Environment) string {
+	if e.Build == "" {
+		return e.Pestle + " without a build id"
+	}
+	return fmt.Sprintf("%s, build %.12s", e.Pestle, e.Build)
 }
 
 // limit reads --until: a virtual time, or a number of events.
