@@ -80,6 +80,7 @@ func checkRun(path string) (Inspection, error) {
 	if untested != "" {
 		verdict := checker.New(Config(plan, run.World)).Verdict()
 		verdict.Status, verdict.Reason = checker.Inconclusive, untested
+		run.Faults = reports.NewFaultSummary(plan.Faults, nil, nil)
 		return Inspection{Result: newResult(path, run, verdict, reports.NewTally(plan))}, nil
 	}
 	if err := complete(path, plan, run); err != nil {
@@ -322,6 +323,7 @@ func judge(dir string, run reports.Run, plan scenarios.Plan, config checker.Conf
 		found.Invalid, run.HarnessError = invalid, invalid.Error()
 	}
 	run.Failovers = failovers(run.World, tally)
+	run.Faults = savedFaultSummary(dir, plan, tally, check)
 	found.Result = newResult(dir, run, verdict, tally)
 	return found, nil
 }

@@ -114,6 +114,7 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	run.Elapsed = int64(time.Since(began))
 	run.Environment = environment(how.target)
 	run.Partial, run.LeftOut, run.FaultLog, run.TraceHash = how.interrupted, how.leftOut, how.faults, how.traceHash
+	run.Faults = reports.NewFaultSummary(plan.Faults, how.faults, check.ContradictedFaults())
 	return conclude(o, run, plan, check.Verdict(), err)
 }
 

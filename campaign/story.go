@@ -79,6 +79,6 @@ func Retell(dir string, smallest reports.Smallest) error {
 	if err != nil {
 		return err
 	}
-	run.Failovers, run.Smallest = saved.Failovers, &smallest
+	run.Failovers, run.Faults, run.Smallest = saved.Failovers, saved.FaultSummary, &smallest
 	return reports.WriteHTML(dir, run, plan, saved.Verdict(), extract)
 }

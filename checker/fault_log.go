@@ -21,6 +21,8 @@ type faultLog struct {
 	byRef  map[int][]*fault // by number in the plan; an empty list has ended
 	active int
 
+	contradicted []int // numbers of the faults that have ended and were contradicted
+
 	kinds         []faultKind // those of the plan, in its order
 	effective     int64       // faults that took effect
 	lastEffective int64
@@ -65,6 +67,9 @@ func (c *Checker) fault(e *history.Event) error {
 		return fmt.Errorf("a fault needs a kind and a target")
 	case e.Edge == history.EdgeEnded:
 		c.faults.byRef[e.Ref] = nil
+		if allContradicted(list, c.now) {
+			c.faults.contradicted = append(c.faults.contradicted, e.Ref)
+		}
 		for _, f := range list {
 			c.endFault(f)
 		}

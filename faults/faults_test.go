@@ -126,8 +126,8 @@ func TestJournalLines(t *testing.T) {
 			`{"ref":3,"kind":"kill","target":"broker-1","asked":1,"effective":2,"ended":30,"lateness":1}`,
 		},
 		{
-			Entry{Ref: 1, Kind: Pause, Target: "producer-2", Asked: Never, Effective: Never, Ended: Never, Note: "its trigger did not come"},
-			`{"ref":1,"kind":"pause","target":"producer-2","asked":-1,"effective":-1,"ended":-1,"lateness":0,"note":"its trigger did not come"}`,
+			Entry{Ref: 1, Kind: Pause, Target: "producer-2", Asked: Never, Effective: Never, Ended: Never, Reason: ReasonTriggerNotReached, Note: ReasonTriggerNotReached.Sentence()},
+			`{"ref":1,"kind":"pause","target":"producer-2","asked":-1,"effective":-1,"ended":-1,"lateness":0,"reason":"trigger-not-reached","note":"its trigger was never reached"}`,
 		},
 	} {
 		if got := string(AppendEntry(nil, c.entry)); got != c.line+"\n" {

@@ -19,6 +19,7 @@ import (
 //	ended      when nothing was done to the target any more: its process was
 //	           started again, its disk, clock or network healed
 //	lateness   ns from the moment it was due to the moment it took effect
+//	reason     why it did not take effect, as a Reason; absent if it did
 //	note       for people: what shows that it happened, or why it did not
 //
 // The times are nanoseconds since the start of chaos, as in the plan; -1
@@ -31,6 +32,7 @@ type Entry struct {
 	Effective int64  `json:"effective"`
 	Ended     int64  `json:"ended"`
 	Lateness  int64  `json:"lateness"`
+	Reason    Reason `json:"reason,omitempty"`
 	Note      string `json:"note,omitempty"`
 }
 

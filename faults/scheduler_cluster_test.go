@@ -36,7 +36,7 @@ func TestSchedulerOfACluster(t *testing.T) {
 			name:   "a target without a leader to the end says so",
 			faults: []Fault{at(1000, Kill, Leader, 200)},
 			steps:  []step{{1000, "lead 0", ""}, {1000, "due", ""}, {19_900, "due", ""}},
-			notes:  []string{"there was nobody that its selector stands for"},
+			notes:  []string{ReasonNoSelectorMatch.Sentence()},
 		},
 		{
 			name:   "the process that a selector stood for is held, and the word is free",
@@ -59,7 +59,7 @@ func TestSchedulerOfACluster(t *testing.T) {
 				{1100, "ended 3", ""}, {1100, "due", "5"}, {1100, "seeks", "false"},
 				{1400, "ended 1", ""}, {1400, "due", ""}, {1400, "ended 5", ""}, {1400, "due", "2"},
 			},
-			notes: []string{"", "", "it changed nothing", "too many brokers were away", "it changed nothing", ""},
+			notes: []string{"", "", ReasonNoEffect.Sentence(), ReasonTooManyAway.Sentence(), ReasonNoEffect.Sentence(), ""},
 		},
 		{
 			name: "a broker is restarted on a rotten disk",

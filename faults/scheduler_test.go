@@ -92,7 +92,7 @@ func TestScheduler(t *testing.T) {
 			name:   "one that cannot be over before the end of chaos is dropped",
 			faults: []Fault{at(19_000, Kill, "broker-1", 600), at(19_000, Kill, "producer-1", 601)},
 			steps:  []step{{19_000, "next", "19000"}, {19_000, "due", "1"}, {19_000, "next", "-"}, {19_500, "due", ""}},
-			notes:  []string{"", "no room before the end of chaos"},
+			notes:  []string{"", ReasonNoTimeLeft.Sentence()},
 		},
 		{
 			name:   "acks and attempts are counted from the start of chaos",
@@ -116,7 +116,7 @@ func TestScheduler(t *testing.T) {
 				{200, "journal-sync 1", ""}, {200, "next", "200"}, {200, "due", "1"}, {200, "journal-sync 9", ""},
 				{300, "ack 1", ""}, {300, "due", ""}, {300, "next", "350"}, {350, "due", "3"},
 			},
-			notes: []string{"", "its trigger did not come", ""},
+			notes: []string{"", ReasonTriggerNotReached.Sentence(), ""},
 		},
 		{
 			name: "brokers that are still being started are away",
@@ -129,7 +129,7 @@ func TestScheduler(t *testing.T) {
 				{0, "due", "1"}, {10, "took 1", ""}, {200, "due", ""}, {200, "ended 1", ""}, {200, "away 1", ""}, {200, "due", ""},
 				{500, "due", "3"}, {510, "ended 3", ""}, {510, "away 0", ""}, {510, "due", "2"},
 			},
-			notes: []string{"", "", "it changed nothing"},
+			notes: []string{"", "", ReasonNoEffect.Sentence()},
 		},
 		{
 			name:   "what is left out takes with it what waits for it",
@@ -154,20 +154,20 @@ func TestScheduler(t *testing.T) {
 			name:   "it does not come when the other could not be carried out",
 			faults: []Fault{at(1000, Pause, "broker-1", 800), after(Event{Fault: 1}, Kill, "producer-1", 100)},
 			steps:  []step{{1000, "due", "1"}, {1200, "ended 1", ""}, {19_000, "due", ""}},
-			notes:  []string{"it changed nothing", "its trigger did not come"},
+			notes:  []string{ReasonNoEffect.Sentence(), ReasonTriggerNotReached.Sentence()},
 		},
 		{
 			name:   "what was never due says why",
 			faults: []Fault{at(1000, Kill, "broker-1", 100), at(2000, Kill, "broker-1", 100), at(8000, Kill, "producer-1", 100)},
 			steps:  []step{{1000, "due", "1"}, {3000, "due", ""}},
-			notes:  []string{"", "its target was still under another fault", "not due yet"},
+			notes:  []string{"", ReasonTargetBusy.Sentence(), ReasonNotDue.Sentence()},
 		},
 		{
 			name:   "nothing is due after chaos",
 			faults: []Fault{at(1000, Kill, "broker-1", 100)},
 			chaos:  2000,
 			steps:  []step{{2000, "next", "-"}, {2000, "due", ""}},
-			notes:  []string{"no room before the end of chaos"},
+			notes:  []string{ReasonNoTimeLeft.Sentence()},
 		},
 		{name: "no faults", steps: []step{{0, "next", "-"}, {20_000, "due", ""}}},
 	})
@@ -312,7 +312,7 @@ func TestEntriesTellWhatHappened(t *testing.T) {
 	want := []Entry{
 		{Ref: 1, Kind: Kill, Target: "broker-1", Asked: 1002 * millisecond, Effective: 1010 * millisecond, Ended: 1400 * millisecond, Lateness: 10 * millisecond},
 		{Ref: 2, Kind: Pause, Target: "broker-1", Asked: 1400 * millisecond, Effective: 1401 * millisecond, Ended: Never, Lateness: 301 * millisecond},
-		{Ref: 3, Kind: Stop, Target: "producer-1", Asked: 1451 * millisecond, Effective: Never, Ended: 1460 * millisecond, Note: "it changed nothing"},
+		{Ref: 3, Kind: Stop, Target: "producer-1", Asked: 1451 * millisecond, Effective: Never, Ended: 1460 * millisecond, Reason: ReasonNoEffect, Note: ReasonNoEffect.Sentence()},
 	}
 	if got := s.Entries(); !slices.Equal(got, want) {
 		t.Errorf("entries\n got %+v\nwant %+v", got, want)

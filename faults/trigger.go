@@ -67,6 +67,7 @@ type item struct {
 	effective int64
 	ended     int64
 	note      string // for the journal
+	reason    Reason // why it was missed, where its state does not show that
 }
 
 type state uint8
@@ -99,9 +100,11 @@ func New(faults []Fault, quiet []Window, chaos int64) *Scheduler {
 // LeaveOut takes a fault out of the schedule, and whatever waits for it.
 func (s *Scheduler) LeaveOut(ref int, why string) {
 	s.items[ref-1].state, s.items[ref-1].note = dropped, "left out: "+why
+	s.items[ref-1].reason = ReasonUnsupported
 	for i := range s.items {
 		if it := &s.items[i]; it.state == waiting && it.fault.Anchor.After.Fault == ref {
 			it.state, it.note = dropped, fmt.Sprintf("left out: it waits for fault %d, which is left out", ref)
+			it.reason = ReasonTriggerNotReached
 		}
 	}
 }
@@ -280,6 +283,12 @@ func (s *Scheduler) Ended(ref int, now int64, note string) {
 	it.state, it.ended, it.note = over, now, note
 }
 
+// Missed is Ended for a fault that could not be injected, with the reason.
+func (s *Scheduler) Missed(ref int, now int64, reason Reason) {
+	s.Ended(ref, now, reason.Sentence())
+	s.items[ref-1].reason = reason
+}
+
 func (s *Scheduler) underway(ref int, now int64) *item {
 	s.tick(now)
 	if ref < 1 || ref > len(s.items) || s.items[ref-1].state != underway {
@@ -365,23 +374,31 @@ func (s *Scheduler) entry(it *item) Entry {
 	}
 	if it.effective != Never {
 		e.Lateness = it.effective - it.due
+		return e
 	}
-	switch {
-	case it.note != "":
-	case it.state == waiting:
-		e.Note = "its trigger did not come"
-	case it.state == armed && it.due <= s.now && s.crowded(it.fault):
-		e.Note = "too many brokers were away"
-	case it.state != over && it.unfound:
-		e.Note = "there was nobody that its selector stands for"
-	case it.state == armed && s.busy(it.fault):
-		e.Note = "its target was still under another fault"
-	case it.state == armed && it.due > s.now:
-		e.Note = "not due yet"
-	case it.state == over && it.effective == Never:
-		e.Note = "it changed nothing"
-	case it.state == armed, it.state == dropped:
-		e.Note = "no room before the end of chaos"
+	if e.Reason = s.whyMissed(it); e.Note == "" && it.state != underway {
+		e.Note = e.Reason.Sentence()
 	}
 	return e
+}
+
+// whyMissed returns why a fault has not taken effect so far.
+func (s *Scheduler) whyMissed(it *item) Reason {
+	switch {
+	case it.reason != "":
+		return it.reason
+	case it.state == waiting:
+		return ReasonTriggerNotReached
+	case it.state == underway, it.state == over:
+		return ReasonNoEffect
+	case it.state == armed && it.due <= s.now && s.crowded(it.fault):
+		return ReasonTooManyAway
+	case it.unfound:
+		return ReasonNoSelectorMatch
+	case it.state == armed && s.busy(it.fault):
+		return ReasonTargetBusy
+	case it.state == armed && it.due > s.now:
+		return ReasonNotDue
+	}
+	return ReasonNoTimeLeft
 }

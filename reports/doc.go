@@ -24,6 +24,7 @@
 //	status         pass, fail, inconclusive or harness-error
 //	exit_code      0, 1, 3 or 2, in that order
 //	reason         why the status is not pass; absent otherwise
+//	caveat         what a failed run did not test well; absent otherwise
 //	run scenario seed plan_hash world command
 //	started        UTC, as text; elapsed in nanoseconds
 //	origin         CLOCK_MONOTONIC of the first history line: violations' t minus origin is the time into the run
@@ -32,6 +33,7 @@
 //	harness_error  absent when the harness did its work
 //	totals         attempts, acks, … counted over the history
 //	faults         fault kind → times it took effect
+//	fault_summary  how many planned faults took effect: see FaultSummary; absent without a plan
 //	failovers      of each kill of the leader: fault, process, first_ack; absent without any
 //	properties     slug, class, required, status, reason, exposure, violations_total, violations
 //	claims         name, count, reached

@@ -27,12 +27,13 @@ type fault struct {
 	Late     string // how late it came, in words
 	Note     string // what the actuation journal adds
 
+	missed           bool // by the run's FaultSummary, which also knows contradicted faults
 	effective, ended bool
 	from, to         int64 // CLOCK_MONOTONIC ns, where effective and ended
 }
 
 // Never tells whether the fault did not take effect.
-func (f fault) Never() bool { return !f.effective }
+func (f fault) Never() bool { return !f.effective || f.missed }
 
 // on tells whether the fault was on at some time between from and to.
 func (f *fault) on(from, to int64) bool {
@@ -43,7 +44,7 @@ func (f *fault) on(from, to int64) bool {
 // journal say of them. The history tells when a fault was on, since the
 // checker judges by it; the journal adds lateness and notes. A fault that the
 // plan does not know is listed too.
-func faultRows(plan scenarios.Plan, log []faults.Entry, events []history.Event) []fault {
+func faultRows(plan scenarios.Plan, run Run, events []history.Event) []fault {
 	byRef := map[int]*fault{}
 	var list []*fault
 	row := func(ref int, kind, target string) *fault {
@@ -72,21 +73,27 @@ func faultRows(plan scenarios.Plan, log []faults.Entry, events []history.Event) 
 			f.to, f.ended = e.T, true
 		}
 	}
-	for _, e := range log {
+	for _, e := range run.FaultLog {
 		f := row(e.Ref, string(e.Kind), e.Target)
 		f.Note = page.Clip(e.Note)
 		if f.effective && e.Effective != faults.Never {
 			f.Late = page.Span(e.Lateness)
 		}
 	}
+	if run.Faults != nil {
+		for _, m := range run.Faults.Missed {
+			f := row(m.Ref, m.Kind, m.Target)
+			f.missed, f.Note = true, page.Clip(m.Detail)
+		}
+	}
 	rows := make([]fault, len(list))
 	for i, f := range list {
 		f.Happened, f.Length = "never took effect", "–"
-		if f.effective {
+		if !f.Never() {
 			f.Happened = page.Clock(f.from - events[0].T)
 			f.Length = "until the end of the run"
 		}
-		if f.effective && f.ended {
+		if !f.Never() && f.ended {
 			f.Length = page.Span(f.to - f.from)
 		}
 		rows[i] = *f

@@ -45,6 +45,8 @@ type view struct {
 	Word     string
 	Glyph    string
 	Headline string
+	Caveat   string // what a failed run did not test well
+	Warning  string // most planned faults of a passed run were missed
 	Commands []fact // to be typed next
 	Tiles    []tile
 
@@ -83,7 +85,7 @@ type exposed struct {
 func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x *Extract, files []file) ([]byte, error) {
 	events := x.Lines
 	outcome := string(run.Outcome(verdict))
-	rows := faultRows(plan, run.FaultLog, events)
+	rows := faultRows(plan, run, events)
 	v := view{
 		Look: page.NewLook(),
 		Run:  run, Outcome: outcome, Word: page.StatusWord(outcome), Glyph: page.Glyph(outcome), Headline: page.Clip(headline(run, verdict)),
@@ -93,6 +95,10 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		Faults: rows[:min(len(rows), maxFaultRows)], MoreFaults: max(0, len(rows)-maxFaultRows),
 		Facts: facts(run, plan),
 		Files: files,
+	}
+	v.Caveat = page.Clip(run.caveat(verdict))
+	if outcome == string(Passed) {
+		v.Warning = run.Faults.warning()
 	}
 	anchors := map[string]string{}
 	var found []finding
@@ -165,7 +171,7 @@ func statement(slug string) string {
 func tiles(t Totals, events []history.Event, rows []fault) []tile {
 	hit := int64(0)
 	for _, f := range rows {
-		if f.effective {
+		if !f.Never() {
 			hit++
 		}
 	}

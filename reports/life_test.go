@@ -14,7 +14,7 @@ import (
 )
 
 func lives(s *synthetic) []group {
-	return newFindings(s.plan, s.verdict, s.events, faultRows(s.plan, s.run.FaultLog, s.events))
+	return newFindings(s.plan, s.verdict, s.events, faultRows(s.plan, s.run, s.events))
 }
 
 // transcript writes a life as the page shows it.
@@ -186,7 +186,7 @@ func TestFaultRowsOfSelectors(t *testing.T) {
 		{T: boot + 5*second, Src: "harness", Ev: history.Fault, What: "kill", Target: "broker-3", Edge: history.EdgeEffective, Ref: 1},
 	}
 	var got []string
-	for _, f := range faultRows(plan, nil, events) {
+	for _, f := range faultRows(plan, Run{}, events) {
 		got = append(got, strings.Join([]string{fmt.Sprint(f.Ref), f.Target, f.Asked, f.Happened}, " | "))
 	}
 	want := []string{
@@ -203,7 +203,7 @@ func TestFaultRows(t *testing.T) {
 	s := newSynthetic()
 	s.events = append(s.events, history.Event{T: boot + 43*second, Src: "harness", Ev: history.Fault, What: "pause", Target: "broker-9", Edge: history.EdgeEffective, Ref: 40})
 	var got []string
-	for _, f := range faultRows(s.plan, s.run.FaultLog, s.events) {
+	for _, f := range faultRows(s.plan, s.run, s.events) {
 		got = append(got, strings.Join([]string{fmt.Sprint(f.Ref), f.Kind, f.Target, f.Asked, f.Happened, f.Late, f.Length, f.Note}, " | "))
 	}
 	want := []string{

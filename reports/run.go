@@ -26,6 +26,7 @@ type Run struct {
 
 	Environment Environment
 	FaultLog    []faults.Entry   // faults.ndjson, in any order; the report takes lateness and notes from it
+	Faults      *FaultSummary    // what became of the planned faults; nil for a history without a plan
 	Failovers   []Failover       // see the function of that name
 	Moments     []history.Moment // sim: what happened to the messages that Told names, in order; empty for none
 	Timeline    []TimelineEvent  // of the run's own Story; empty if nothing was violated
@@ -94,9 +95,6 @@ func (r Run) Reason(v checker.Verdict) string {
 		return r.HarnessError
 	case Failed:
 		why := failedWords(v)
-		if v.Reason != "" {
-			why += "; " + v.Reason
-		}
 		if r.HarnessError != "" {
 			why += "; then the harness itself failed: " + r.HarnessError
 		}
@@ -113,6 +111,15 @@ func (r Run) Reason(v checker.Verdict) string {
 		return "nothing was judged"
 	}
 	return strings.Join(why, "; ")
+}
+
+// caveat says what a failed run did not test well, such as a kind of fault that never
+// took effect. That is no violation, so it is not part of the reason.
+func (r Run) caveat(v checker.Verdict) string {
+	if r.Outcome(v) != Failed {
+		return ""
+	}
+	return v.Reason
 }
 
 // ExitCode is the code the command ends with.

@@ -37,10 +37,17 @@ func Summary(w io.Writer, dir string, run Run, verdict checker.Verdict, color bo
 	outcome := string(run.Outcome(verdict))
 	fmt.Fprintf(&b, "\n%s  %s\n", paint(outcome, strings.ToUpper(page.StatusWord(outcome))), page.Printable(headline(run, verdict)))
 	if run.PlanHash == "" {
-		fmt.Fprintf(&b, "%s, a history without its plan\n\n", page.Printable(run.ID))
+		fmt.Fprintf(&b, "%s, a history without its plan\n", page.Printable(run.ID))
 	} else {
-		fmt.Fprintf(&b, "%s, seed %d, world %s, plan %s, %s\n\n", page.Printable(run.Scenario), run.Seed, page.Printable(run.World), shortHash(run.PlanHash), page.Span(run.Elapsed))
+		fmt.Fprintf(&b, "%s, seed %d, world %s, plan %s, %s\n", page.Printable(run.Scenario), run.Seed, page.Printable(run.World), shortHash(run.PlanHash), page.Span(run.Elapsed))
 	}
+	if run.Faults != nil {
+		b.WriteString(run.Faults.Text())
+	}
+	if caveat := run.caveat(verdict); caveat != "" {
+		fmt.Fprintf(&b, "Not tested well in this run: %s.\n", page.Printable(caveat))
+	}
+	b.WriteByte('\n')
 
 	if run.Smallest != nil {
 		b.WriteString(run.Smallest.Text())
@@ -78,6 +85,9 @@ func Summary(w io.Writer, dir string, run Run, verdict checker.Verdict, color bo
 	}
 
 	b.WriteByte('\n')
+	if warning := run.Faults.warning(); warning != "" && outcome == string(Passed) {
+		fmt.Fprintf(&b, "%s    %s\n", paint(string(Inconclusive), "warning"), warning)
+	}
 	if dir != "" {
 		fmt.Fprintf(&b, "report     %s\n", page.Path(filepath.Join(dir, ReportName)))
 	}

@@ -13,7 +13,7 @@ import (
 
 func TestTimelineOfASmallRun(t *testing.T) {
 	s := small()
-	list := faultRows(s.plan, s.run.FaultLog, s.events)
+	list := faultRows(s.plan, s.run, s.events)
 	s.events = append(s.events, history.Event{T: boot + 2_500*millisecond, Src: "harness", Ev: history.Note, What: history.NoteExited, Target: "broker-1", Text: "exit status 2"})
 	s.sort()
 	got := newTimeline(s.extract(), list, nil)

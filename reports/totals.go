@@ -26,6 +26,7 @@ type Tally struct {
 	Faults    map[string]int64 // those that took effect, by kind
 	Origin    int64            // time of the first line
 	failovers failovers
+	effective map[int]bool // faults, by their numbers in the plan
 
 	any  bool
 	sent ids
@@ -33,7 +34,7 @@ type Tally struct {
 
 // NewTally returns a Tally of a run of the plan, still empty.
 func NewTally(plan scenarios.Plan) *Tally {
-	return &Tally{Faults: map[string]int64{}, failovers: newFailovers(plan), sent: ids{}}
+	return &Tally{Faults: map[string]int64{}, failovers: newFailovers(plan), effective: map[int]bool{}, sent: ids{}}
 }
 
 // Count is the Tally of a whole history.
@@ -44,6 +45,9 @@ func Count(plan scenarios.Plan, events []history.Event) *Tally {
 	}
 	return t
 }
+
+// TookEffect reports whether the history shows an effect of the fault with this number.
+func (t *Tally) TookEffect(ref int) bool { return t.effective[ref] }
 
 // Failovers lists the kills of the leader that took effect, in order.
 func (t *Tally) Failovers() []Failover { return t.failovers.list }
@@ -74,6 +78,7 @@ func (t *Tally) Observe(e *history.Event) {
 	case history.Fault:
 		if e.Edge == history.EdgeEffective {
 			t.Faults[e.What]++
+			t.effective[e.Ref] = true
 		}
 	}
 }

@@ -23,6 +23,7 @@ type VerdictFile struct {
 	Status   Outcome `json:"status"`
 	ExitCode int     `json:"exit_code"`
 	Reason   string  `json:"reason,omitempty"`
+	Caveat   string  `json:"caveat,omitempty"`
 
 	Run          string   `json:"run"`
 	Scenario     string   `json:"scenario"`
@@ -39,13 +40,14 @@ type VerdictFile struct {
 	LeftOut      []string `json:"left_out,omitempty"`
 	HarnessError string   `json:"harness_error,omitempty"`
 
-	Totals      Totals             `json:"totals"`
-	Faults      map[string]int64   `json:"faults"`
-	Failovers   []Failover         `json:"failovers,omitempty"`
-	Properties  []checker.Property `json:"properties"`
-	Claims      []checker.Claim    `json:"claims"`
-	Timeline    []TimelineEvent    `json:"timeline,omitempty"`
-	Environment Environment        `json:"environment"`
+	Totals       Totals             `json:"totals"`
+	Faults       map[string]int64   `json:"faults"`
+	FaultSummary *FaultSummary      `json:"fault_summary,omitempty"`
+	Failovers    []Failover         `json:"failovers,omitempty"`
+	Properties   []checker.Property `json:"properties"`
+	Claims       []checker.Claim    `json:"claims"`
+	Timeline     []TimelineEvent    `json:"timeline,omitempty"`
+	Environment  Environment        `json:"environment"`
 }
 
 // NewVerdictFile gathers verdict.json.
@@ -56,6 +58,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Status:       outcome,
 		ExitCode:     outcome.ExitCode(),
 		Reason:       run.Reason(verdict),
+		Caveat:       run.caveat(verdict),
 		Run:          run.ID,
 		Scenario:     run.Scenario,
 		Seed:         run.Seed,
@@ -72,6 +75,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Origin:       tally.Origin,
 		Totals:       tally.Totals,
 		Faults:       tally.Faults,
+		FaultSummary: run.Faults,
 		Failovers:    run.Failovers,
 		Properties:   make([]checker.Property, len(verdict.Properties)),
 		Claims:       append([]checker.Claim{}, verdict.Claims...),
@@ -96,7 +100,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 
 // Verdict is the checker's part of the file.
 func (f VerdictFile) Verdict() checker.Verdict {
-	v := checker.Verdict{Status: checker.Status(f.Status), Properties: f.Properties, Claims: f.Claims}
+	v := checker.Verdict{Status: checker.Status(f.Status), Reason: f.Caveat, Properties: f.Properties, Claims: f.Claims}
 	if f.Status == HarnessError {
 		v.Status = checker.Inconclusive
 	}

@@ -60,14 +60,14 @@ func headline(run Run, v checker.Verdict) string {
 	case Inconclusive:
 		return "Not enough was tested: " + strings.TrimRight(run.Reason(v), ".") + "."
 	}
-	held, required := 0, 0
+	required := 0
 	for _, p := range v.Properties {
 		if p.Required && p.Status != checker.NotApplicable {
 			required++
-			if p.Status == checker.Pass {
-				held++
-			}
 		}
+	}
+	if warning := run.Faults.warning(); warning != "" {
+		return fmt.Sprintf("All %d required properties hold, but %s.", required, warning)
 	}
 	return fmt.Sprintf("All %d required properties hold, each with enough exposure to say so.", required)
 }

@@ -93,7 +93,7 @@ func (m *Machine) begin(f faults.Fault) {
 	a := &action{fault: f, on: p, since: m.awake(), began: never, gone: never, cut: never}
 	a.spec, _ = faults.Find(f.Kind) // the plan's kinds are known
 	if p.lives == 0 || p.out || !p.running && (a.spec.Ends || f.Kind == faults.Pause) {
-		m.scheduler.Ended(f.Ref, m.planTime(m.now), "its target was not there to be hit")
+		m.scheduler.Missed(f.Ref, m.planTime(m.now), faults.ReasonTargetAbsent)
 		return
 	}
 	if a.spec.Ends {
@@ -191,15 +191,15 @@ func (m *Machine) heard(ev *Event) {
 	case Lifted:
 		a.lifted = true
 	case Missed:
-		m.giveUp(a, "its target was not there to be hit")
+		m.giveUp(a, faults.ReasonTargetAbsent)
 	}
 }
 
 // giveUp goes on without a fault that was to end a process and has not.
-func (m *Machine) giveUp(a *action, why string) {
+func (m *Machine) giveUp(a *action, why faults.Reason) {
 	a.on.asked = false
 	m.actions = slices.DeleteFunc(m.actions, func(other *action) bool { return other == a })
-	m.scheduler.Ended(a.fault.Ref, m.planTime(m.now), why)
+	m.scheduler.Missed(a.fault.Ref, m.planTime(m.now), why)
 }
 
 // touched notes that a fault has changed something, once for each process or

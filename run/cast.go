@@ -225,7 +225,7 @@ func (m *Machine) supervise(p *process) {
 			m.fail(p.Name + " was killed and does not end")
 			return
 		}
-		m.giveUp(a, "it changed nothing")
+		m.giveUp(a, faults.ReasonNoEffect)
 	case !p.ready && !p.out && m.over(p.since, readyWithin):
 		if p.Role != faults.Broker {
 			m.fail(p.Name + " does not begin")

@@ -1,7 +1,6 @@
 package fleet
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,7 +9,6 @@ import (
 	"pestle/campaign/result"
 	"pestle/campaign/shrink"
 	"pestle/checker"
-	"pestle/faults"
 	"pestle/history"
 	"pestle/history/random"
 	"pestle/history/stream"
@@ -34,11 +32,11 @@ func simulate(plan scenarios.Plan) result.Record {
 		w.observe(*e)
 		return check.Observe(e)
 	}})
-	run := reports.Run{FaultLog: first.Faults}
+	run := reports.Run{Faults: reports.NewFaultSummary(plan.Faults, first.Faults, check.ContradictedFaults())}
 	if err != nil {
 		run.HarnessError = err.Error()
 	}
-	r := judged(check.Verdict(), run, plan, &w)
+	r := judged(check.Verdict(), run, &w)
 	r.TraceHash, r.Events, r.Elapsed = traceText(first.TraceHash), first.Events, first.Elapsed
 	for _, p := range first.Points {
 		if p.Times > 0 {
@@ -92,7 +90,7 @@ func firstDifference(plan scenarios.Plan) string {
 }
 
 // judged is the record of a verdict.
-func judged(v checker.Verdict, run reports.Run, plan scenarios.Plan, w *watch) result.Record {
+func judged(v checker.Verdict, run reports.Run, w *watch) result.Record {
 	r := result.Record{
 		Outcome: run.Outcome(v), Judged: true, Error: run.HarnessError,
 		Recovery: w.recovery, Acks: w.acks, Latency: w.latency(),
@@ -118,7 +116,9 @@ func judged(v checker.Verdict, run reports.Run, plan scenarios.Plan, w *watch) r
 			r.Claims = append(r.Claims, c.Name)
 		}
 	}
-	r.Faults = countFaults(plan.Faults, run.FaultLog)
+	if run.Faults != nil {
+		r.SetFaults(run.Faults)
+	}
 	return r
 }
 
@@ -142,30 +142,6 @@ func missing(v checker.Verdict, run reports.Run) []string {
 	if len(list) == 0 {
 		list = []string{run.Reason(v)}
 	}
-	return list
-}
-
-// countFaults says what became of a plan's faults, by kind, in the order of
-// their names.
-func countFaults(planned []faults.Fault, entries []faults.Entry) []result.FaultCount {
-	var list []result.FaultCount
-	at := func(kind faults.Kind) *result.FaultCount {
-		i := slices.IndexFunc(list, func(c result.FaultCount) bool { return c.Kind == string(kind) })
-		if i < 0 {
-			i = len(list)
-			list = append(list, result.FaultCount{Kind: string(kind)})
-		}
-		return &list[i]
-	}
-	for _, f := range planned {
-		at(f.Kind).Planned++
-	}
-	for _, e := range entries {
-		if e.Effective != faults.Never {
-			at(e.Kind).Effective++
-		}
-	}
-	slices.SortFunc(list, func(a, b result.FaultCount) int { return cmp.Compare(a.Kind, b.Kind) })
 	return list
 }
 

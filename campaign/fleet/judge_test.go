@@ -74,11 +74,13 @@ func TestJudged(t *testing.T) {
 		},
 		Claims: []checker.Claim{{Name: "gave-up", Required: true}, {Name: "retried", Reached: true}, {Name: "resumed"}},
 	}
-	planned := []faults.Fault{{Kind: faults.Reset}, {Kind: faults.Kill}, {Kind: faults.Kill}}
-	happened := []faults.Entry{{Kind: faults.Kill, Effective: 5}, {Kind: faults.Kill, Effective: faults.Never}, {Kind: faults.Reset, Effective: faults.Never}}
-	got := judged(verdict, reports.Run{FaultLog: happened}, scenarios.Plan{Faults: planned}, &watch{})
+	planned := []faults.Fault{{Ref: 1, Kind: faults.Reset}, {Ref: 2, Kind: faults.Kill}, {Ref: 3, Kind: faults.Kill}}
+	happened := []faults.Entry{
+		{Ref: 1, Effective: faults.Never, Reason: faults.ReasonNoEffect}, {Ref: 2, Effective: 5}, {Ref: 3, Effective: faults.Never, Reason: faults.ReasonNoEffect},
+	}
+	got := judged(verdict, reports.Run{Faults: reports.NewFaultSummary(planned, happened, nil)}, &watch{})
 	want := result.Record{
-		Outcome: reports.Inconclusive, Judged: true,
+		Outcome: reports.Inconclusive, Judged: true, MissedFaults: map[faults.Reason]int64{faults.ReasonNoEffect: 2},
 		Missing: []string{"the warm-up never ended", "no-data-loss: drain not proven; seen too little", "claim gave-up was not reached"},
 		NotPassed: map[string]checker.Status{
 			"message-ordering": checker.NotApplicable, "no-data-loss": checker.Inconclusive, "consumer-progress": checker.Fail,
@@ -93,7 +95,7 @@ func TestJudged(t *testing.T) {
 	verdict.Status, verdict.Reason = checker.Fail, ""
 	verdict.Properties[3].Required = true
 	verdict.Properties[3].Violations = []checker.Violation{{Cause: "late", T: 70, Detail: "a"}, {Cause: "late", T: 80}, {Cause: "stuck", T: 75, Detail: "b"}}
-	got = judged(verdict, reports.Run{}, scenarios.Plan{}, &watch{origin: 50})
+	got = judged(verdict, reports.Run{}, &watch{origin: 50})
 	violations := []result.Violation{
 		{Property: "consumer-progress", Cause: "late", At: 20, Detail: "a"},
 		{Property: "consumer-progress", Cause: "stuck", At: 25, Detail: "b"},
@@ -102,7 +104,7 @@ func TestJudged(t *testing.T) {
 		t.Errorf("failed: outcome %s\n%s", got.Outcome, diff)
 	}
 
-	got = judged(verdict, reports.Run{HarnessError: "no disk"}, scenarios.Plan{}, &watch{})
+	got = judged(verdict, reports.Run{HarnessError: "no disk"}, &watch{})
 	if got.Outcome != reports.Failed || got.Error != "no disk" {
 		t.Errorf("a violation, then a broken harness: %+v", got)
 	}

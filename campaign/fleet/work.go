@@ -140,7 +140,7 @@ func (b *bench) carryOut(ctx context.Context, plan scenarios.Plan, j job) (resul
 	if err := w.history(filepath.Join(b.Dir, j.Keep)); err != nil && carried.Outcome != reports.HarnessError {
 		return result.Record{}, err
 	}
-	r := judged(carried.Verdict, carried.Run, plan, &w)
+	r := judged(carried.Verdict, carried.Run, &w)
 	r.Elapsed, r.Dir, r.Version = carried.Run.Elapsed, j.Keep, carried.Run.Environment.Target
 	return r, nil
 }

@@ -47,6 +47,20 @@ type Judged struct {
 	Runs   int64  `json:"runs"`
 	Newest string `json:"newest"` // UTC: when its newest run ended; "" when that is not known
 	Pestle string `json:"pestle"` // version
+
+	FaultsPlanned    int64  `json:"faults_planned"`
+	FaultsTookEffect int64  `json:"faults_took_effect"`
+	Warning          string `json:"warning,omitempty"` // most planned faults of a scenario did not take effect
+}
+
+func newJudged(c Campaign) Judged {
+	j := Judged{Dir: c.Dir, Runs: c.Runs.Done, Newest: c.Newest, Pestle: c.Environment.Pestle, Warning: c.FaultWarning()}
+	for _, s := range c.Scenarios {
+		totals := s.FaultTotals()
+		j.FaultsPlanned += totals.Planned
+		j.FaultsTookEffect += totals.TookEffect
+	}
+	return j
 }
 
 // Result is what came of one rule for one thing.
@@ -75,7 +89,7 @@ func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
 	g := &judge{Policy: p, campaigns: campaigns, met: map[int]rate.Rate{}, day: time.Date(y, m, d, 0, 0, 0, 0, time.UTC)}
 	decision := Decision{Schema: Schema, Policy: p.File, Day: g.day.Format(time.DateOnly), Campaigns: []Judged{}}
 	for _, c := range campaigns {
-		decision.Campaigns = append(decision.Campaigns, Judged{Dir: c.Dir, Runs: c.Runs.Done, Newest: c.Newest, Pestle: c.Environment.Pestle})
+		decision.Campaigns = append(decision.Campaigns, newJudged(c))
 		g.fresh(c)
 	}
 	g.sort()

@@ -51,6 +51,20 @@ func headline(d Decision) string {
 	return fmt.Sprintf("%d of %d checks of %s do not hold, over %s", wrong, len(d.Results), d.Policy, page.Counted(runs, "run"))
 }
 
+// faultLine says how many planned faults took effect in the campaigns, with their warnings.
+func faultLine(d Decision) string {
+	var sum reports.FaultSummary
+	var warnings []string
+	for _, c := range d.Campaigns {
+		sum.Planned += c.FaultsPlanned
+		sum.TookEffect += c.FaultsTookEffect
+		if c.Warning != "" {
+			warnings = append(warnings, c.Warning)
+		}
+	}
+	return strings.Join(append([]string{page.UpperFirst(sum.Total()) + "."}, warnings...), " ")
+}
+
 // Summary is SummaryWithReport for a decision that was not written to files.
 func Summary(w io.Writer, d Decision) error { return SummaryWithReport(w, d, "") }
 
@@ -60,6 +74,9 @@ func Summary(w io.Writer, d Decision) error { return SummaryWithReport(w, d, "")
 func SummaryWithReport(w io.Writer, d Decision, report string) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s  %s\n", word(d.Status), page.Printable(headline(d)))
+	if d.Status == reports.Passed { // a green gate must not hide that little was tested
+		fmt.Fprintf(&b, "%s\n", page.Printable(faultLine(d)))
+	}
 	shown, rest := d.Results, "passed"
 	if d.Status != reports.Passed {
 		shown, rest = slices.DeleteFunc(slices.Clone(shown), func(r Result) bool { return r.Status == reports.Passed }), "did not pass"
@@ -89,6 +106,7 @@ func SummaryWithReport(w io.Writer, d Decision, report string) error {
 func Markdown(w io.Writer, d Decision) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "### Pestle: %s\n\n%s\n\n", strings.ToLower(word(d.Status)), page.MarkdownCell(page.UpperFirst(headline(d)))+".")
+	fmt.Fprintf(&b, "%s\n\n", page.MarkdownCell(faultLine(d)))
 	b.WriteString("| | what | found | next |\n|---|---|---|---|\n")
 	held := 0
 	for _, r := range d.Results {

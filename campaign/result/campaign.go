@@ -89,6 +89,8 @@ type Campaign struct {
 	Runs      Outcomes   `json:"runs"`      // over all scenarios
 	Scenarios []Scenario `json:"scenarios"` // in the order given
 
+	FaultSummary reports.FaultSummary `json:"fault_summary"` // over all judged runs
+
 	Findings      []Finding `json:"findings"`       // most runs first
 	Inconclusive  []Reason  `json:"inconclusive"`   // most runs first
 	HarnessErrors []Reason  `json:"harness_errors"` // most runs first; divergences among them

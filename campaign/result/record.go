@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"pestle/checker"
+	"pestle/faults"
 	"pestle/reports"
 )
 
@@ -40,6 +41,8 @@ type Record struct {
 	Recovery *Slowest     `json:"recovery,omitempty"`
 	Acks     int64        `json:"acks,omitempty"`    // messages that the target acknowledged
 	Latency  int64        `json:"latency,omitempty"` // ns: of the sends that met a fault and were acked, 99 in 100 took no longer
+
+	MissedFaults map[faults.Reason]int64 `json:"missed_faults,omitempty"` // planned faults that did not take effect, by reason
 
 	Dir string `json:"dir,omitempty"` // run directory, relative to the campaign's; "" where none is kept
 }

@@ -60,6 +60,7 @@ func Summarize(about About, records []Record) Campaign {
 	for _, scenario := range c.Scenarios {
 		c.Runs.add(scenario.Runs)
 	}
+	c.FaultSummary = faultSummary(s.records)
 	c.Findings = s.findings()
 	c.Inconclusive = s.reasons(func(r *Record) []string { return r.Missing })
 	c.HarnessErrors = s.reasons(func(r *Record) []string {

@@ -51,12 +51,16 @@ func headline(b *strings.Builder, c Campaign, color bool) {
 		reason = c.Bound.Text
 	}
 	fmt.Fprintf(b, "\n%s  %s\n", word, page.Printable(reason))
+	if warning := c.FaultWarning(); warning != "" {
+		fmt.Fprintf(b, "%s\n", page.Printable(warning))
+	}
 	ended := map[Ended]string{
 		EndedDone: "all of them", EndedBudget: "the time was up", EndedFinding: "stopped at the first failure", EndedInterrupted: "interrupted",
 	}[c.Ended]
 	fmt.Fprintf(b, "%s of %s (%s), %s a minute with %s\n",
 		page.Counted(c.Runs.Done, "run"), page.Number(int64(c.Seeds)*int64(len(c.Scenarios))), ended,
 		page.Number(c.Throughput.PerMinute), page.Counted(int64(c.Throughput.Workers), "worker"))
+	b.WriteString(c.FaultSummary.Text())
 }
 
 // table prints what came of one scenario, property by property.

@@ -43,9 +43,12 @@ func runCommand() *cobra.Command {
 recorded history and writes everything into a run directory. Open report.html
 there.
 
-When it fails, the smallest run that fails for the same reason is looked for in
-simulation, and the report begins with its story. Of several seeds this is done for
-the first one that fails.
+The summary says how many of the planned faults took effect, and why the others
+did not.
+
+If the run fails and the simulator can run its plan, Pestle searches in simulation
+for the smallest run that fails for the same reason, and the report begins with
+its timeline. With several seeds it does this for the first one that fails.
 
 Exit codes: 0 all required properties pass, 1 violation, 2 the harness itself
 failed, 3 inconclusive, 64 wrong usage. Over several seeds the worst counts:
@@ -76,6 +79,7 @@ failed, 3 inconclusive, 64 wrong usage. Over several seeds the worst counts:
 			}
 			worst := reports.Passed
 			var failovers []reports.Failover
+			var planned reports.FaultSummary
 			for seed := first; ; seed++ {
 				plan, err := scenarios.Expand(scenario, seed)
 				if err != nil {
@@ -97,9 +101,13 @@ failed, 3 inconclusive, 64 wrong usage. Over several seeds the worst counts:
 				}
 				worst = campaign.Worse(worst, result.Outcome)
 				failovers = append(failovers, result.Run.Failovers...)
+				planned.Add(result.Run.Faults.Kinds, result.Run.Faults.Reasons)
 				if seed == last {
+					if first != last {
+						fmt.Fprintf(summaryOut(cmd, f.json), "\nseeds %d to %d: %s", first, last, planned.Text())
+					}
 					if words := reports.FailoverWords(failovers); words != "" && first != last {
-						fmt.Fprintf(summaryOut(cmd, f.json), "\nseeds %d to %d: first ack after %s\n", first, last, words)
+						fmt.Fprintf(summaryOut(cmd, f.json), "seeds %d to %d: first ack after %s\n", first, last, words)
 					}
 					return ended(worst)
 				}
@@ -200,7 +208,7 @@ func runPlan(cmd *cobra.Command, plan scenarios.Plan, o campaign.Options, asJSON
 	}
 	result.Dir = dir // as the user named it
 	if result.Outcome == reports.Failed && search > 0 && cmd.Context().Err() == nil {
-		explain(cmd.Context(), show, &result, search)
+		explain(cmd.Context(), show, plan, &result, search)
 	}
 	return result, tell(cmd, result, asJSON)
 }
@@ -208,9 +216,13 @@ func runPlan(cmd *cobra.Command, plan scenarios.Plan, o campaign.Options, asJSON
 // smallestName is the directory of the smallest run in that of the run that failed.
 const smallestName = "smallest"
 
-// explain looks for the smallest run that fails as the result does. That there is
-// none changes nothing of the result.
-func explain(ctx context.Context, show *display, result *campaign.Result, cpu time.Duration) {
+// explain searches in simulation for the smallest run that fails like the result. It does
+// nothing if the simulator cannot run the plan, as with any system but Pestle's broker.
+// The outcome stays the same whether or not it finds one.
+func explain(ctx context.Context, show *display, plan scenarios.Plan, result *campaign.Result, cpu time.Duration) {
+	if plan.RunsIn(campaign.WorldSim) != nil {
+		return
+	}
 	show.line("%s", page.Printable(result.File.Reason))
 	show.line("looking in simulation for the smallest run that fails like this, for %s of CPU time at most; Ctrl-C ends the search", cpu)
 	small, err := shrink.Run(ctx, shrink.RunOptions{
@@ -218,8 +230,6 @@ func explain(ctx context.Context, show *display, result *campaign.Result, cpu ti
 	})
 	show.done()
 	switch {
-	case errors.Is(err, campaign.ErrWorld):
-		show.line("simulation cannot run this: %v", err)
 	case errors.Is(err, shrink.ErrNoFailure):
 		show.line("this plan does not fail in simulation: its cause is not simulated, or is rare. To see how often it fails here, run: %s --times 10", page.ReplayCommand(result.Dir))
 	case err != nil:

@@ -1,0 +1,30 @@
+package checker
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestAPauseDuringWhichTheBrokerAcksIsContradicted(t *testing.T) {
+	const pause = "+ 6400 h fault pause broker-1 effective 9"
+	for name, c := range map[string]struct {
+		edits []string
+		want  []int
+	}{
+		"the broker is silent": {[]string{pause, "+ 6401 h fault pause broker-1 ended 9"}, nil},
+		"it acks, and the pause ends": {[]string{
+			pause, "+ 7500 p1 attempt 90", "+ 7501 p1 ack 90", "+ 8600 h fault pause broker-1 ended 9",
+		}, []int{9}},
+		"it acks, and the pause never ends": {[]string{pause, "+ 7500 p1 attempt 90", "+ 7501 p1 ack 90"}, []int{9}},
+	} {
+		check := New(testConfig())
+		for _, e := range clean.edit(t, c.edits...).events(t) {
+			if err := check.Observe(&e); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := check.ContradictedFaults(); !slices.Equal(got, c.want) {
+			t.Errorf("%s: contradicted %v, want %v", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,85 @@
+package faults
+
+import "strings"
+
+// Reason is the stable code for why a planned fault did not take effect.
+type Reason string
+
+// The reasons. Programs read them from verdict.json, so a value never changes.
+const (
+	ReasonTriggerNotReached Reason = "trigger-not-reached"
+	ReasonTooManyAway       Reason = "too-many-brokers-away"
+	ReasonNoSelectorMatch   Reason = "no-selector-match"
+	ReasonTargetBusy        Reason = "target-busy"
+	ReasonTargetAbsent      Reason = "target-absent"
+	ReasonNoTimeLeft        Reason = "no-time-left"
+	ReasonNotDue            Reason = "not-due"
+	ReasonNoEffect          Reason = "no-effect"
+	ReasonContradicted      Reason = "target-kept-working"
+	ReasonUnsupported       Reason = "unsupported"
+	ReasonChaosNotStarted   Reason = "chaos-not-started"
+	ReasonUnknown           Reason = "unknown"
+)
+
+// Sentence explains the reason to people. Its wording may change.
+func (r Reason) Sentence() string {
+	switch r {
+	case ReasonTriggerNotReached:
+		return "its trigger was never reached"
+	case ReasonTooManyAway:
+		return "too many other brokers were down"
+	case ReasonNoSelectorMatch:
+		return "no process matched its target selector"
+	case ReasonTargetBusy:
+		return "its target was still under another fault"
+	case ReasonTargetAbsent:
+		return "its target was not running"
+	case ReasonNoTimeLeft:
+		return "it did not fit into the rest of the chaos phase"
+	case ReasonNotDue:
+		return "the chaos phase ended before it was due"
+	case ReasonNoEffect:
+		return "it was injected but affected nothing"
+	case ReasonContradicted:
+		return "it was injected, but the history shows that its target kept working"
+	case ReasonUnsupported:
+		return "it cannot be injected in this world"
+	case ReasonChaosNotStarted:
+		return "the run ended before the chaos phase began"
+	}
+	return "the reason was not recorded"
+}
+
+// WhyMissed returns why the fault did not take effect, or "" if it did.
+func (e Entry) WhyMissed() Reason {
+	switch {
+	case e.Effective != Never:
+		return ""
+	case e.Reason != "":
+		return e.Reason
+	}
+	// Journals of older releases have only a note. These are the texts they wrote.
+	switch e.Note {
+	case "its trigger did not come":
+		return ReasonTriggerNotReached
+	case "too many brokers were away":
+		return ReasonTooManyAway
+	case "there was nobody that its selector stands for":
+		return ReasonNoSelectorMatch
+	case "its target was still under another fault":
+		return ReasonTargetBusy
+	case "its target was not there to be hit":
+		return ReasonTargetAbsent
+	case "no room before the end of chaos":
+		return ReasonNoTimeLeft
+	case "not due yet":
+		return ReasonNotDue
+	}
+	switch {
+	case e.Asked != Never:
+		return ReasonNoEffect
+	case strings.HasPrefix(e.Note, "left out: "):
+		return ReasonUnsupported
+	}
+	return ReasonUnknown
+}
