@@ -148,7 +148,7 @@ func newFleet(o Options) (*fleet, error) {
 func (o Options) identity() (Identity, error) {
 	id := Identity{Schema: recordSchema, Pestle: campaign.Version(), Settings: append([]string{}, o.Settings...)}
 	for _, s := range o.Scenarios {
-		id.Scenarios = append(id.Scenarios, sameScenario{Name: s.Name, World: s.World, Text: hashOf([]byte(s.Text))})
+		id.Scenarios = append(id.Scenarios, sameScenario{Name: s.Name, World: s.World, Text: hashOf([]byte(s.Text)), File: s.File})
 	}
 	binary, err := os.ReadFile(o.Worker[0])
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"pestle/campaign/result"
 	"pestle/campaign/shrink"
 	"pestle/reports"
+	"pestle/reports/page"
 )
 
 // stories makes of each finding what people can look at: run directories of the
@@ -119,7 +120,7 @@ func (f *fleet) shrinkOne(ctx context.Context, finding result.Finding, doing str
 		report = small.Report
 	}
 	return &result.Story{
-		Dir: to, Command: report.Command, Told: report.Told, Timeline: report.Timeline, TraceHash: report.TraceHash,
+		Dir: to, Command: page.ReplayCommand(out), Told: report.Told, Timeline: report.Timeline, TraceHash: report.TraceHash,
 		Faults: report.After.Faults, Messages: report.After.Messages,
 		WasFaults: report.Before.Faults, WasMessages: report.Before.Messages,
 	}

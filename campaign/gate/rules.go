@@ -64,9 +64,9 @@ const goneBelow = 50_000
 
 func (g *judge) controls() {
 	for _, k := range g.Controls {
-		name, set := k.Scenario, ""
+		name := k.Scenario
 		if k.Set != "" {
-			name, set = name+" with "+k.Set, " --set "+k.Set
+			name += " with " + k.Set
 		}
 		judged, caught, next := int64(0), int64(0), ""
 		for _, s := range g.unsafe {
@@ -78,12 +78,28 @@ func (g *judge) controls() {
 			next = s.in.Command
 		}
 		if judged == 0 {
-			g.note(ruleEvaluated, reports.Failed, k.At, "control "+name, "pestle campaign "+k.Scenario+" --seeds 50"+set+" --until-finding --out control", "it was not run")
+			g.note(ruleEvaluated, reports.Failed, k.At, "control "+name, g.controlCommand(k), "it was not run")
 			continue
 		}
 		g.hold(caught > 0, ruleControl, reports.Failed, k.At, "control "+name, "find out why before you trust the rest: "+next,
 			"%s was found violated in %d of %s", k.Property, caught, page.Counted(judged, "run"))
 	}
+}
+
+// controlCommand is the command that runs a control. A policy names the scenario, so
+// its file is taken from a campaign that ran the same scenario, if there is one.
+func (g *judge) controlCommand(k Control) string {
+	file := k.Scenario
+	for _, s := range slices.Concat(g.unsafe, g.counted) {
+		if s.Name == k.Scenario && s.File != "" {
+			file = s.File
+		}
+	}
+	command := "pestle campaign " + page.QuotedPath(file) + " --seeds 50"
+	if k.Set != "" {
+		command += " --set " + page.Quoted(k.Set)
+	}
+	return command + " --until-finding --out control"
 }
 
 // property returns what a scenario's runs say of a property.
