@@ -20,6 +20,8 @@ const (
 	causeMissingOnReadBack         = "missing-on-read-back"
 	causeAckedMessageLost          = "acked-message-lost"
 	causeRequeuedMessageLost       = "requeued-message-lost"
+	causeTopicVanished             = "topic-vanished"
+	causeChannelVanished           = "channel-vanished"
 	causeNoAckInQuietWindow        = "no-ack-in-quiet-window"
 	causeNoAckWhileAvailable       = "no-ack-while-available"
 	causeBacklogStalled            = "backlog-stalled"
@@ -92,6 +94,8 @@ func Causes() []Cause {
 		{NoDataLoss, causeAckedMessageLost, "2347772a", []string{"139fe18d"}, "acked but neither consumed nor stored by the end of the drain"},
 		{NoDataLoss, causeRequeuedMessageLost, "1b9faaf1", []string{"165865a8"}, "given back by its consumer and not delivered again by the end of the drain"},
 		{NoDataLoss, CauseBatchTorn, "756ea8ea", nil, "a channel received only a part of a batch"},
+		{NoDataLoss, causeTopicVanished, "bae96755", nil, "a topic or stream no longer exists"},
+		{NoDataLoss, causeChannelVanished, "fda944a3", nil, "a channel, queue or consumer group no longer exists"},
 		{ProducerProgress, causeNoAckInQuietWindow, "c8b7cbb8", nil, "no ack within the recovery bound of a quiet window"},
 		{ProducerProgress, causeNoAckWhileAvailable, "93484049", nil, "no ack within the recovery bound while the target had to work"},
 		{ConsumerProgress, causeBacklogStalled, "9e2466e1", nil, "backlog of a quiet window not consumed in one of its quarters"},

@@ -189,6 +189,10 @@ func (c *Checker) note(e *history.Event) error {
 		c.kept(e)
 	case history.NoteReadBack:
 		c.loss.readBack(c.topicNamed(e.Topic), e.T)
+	case history.NoteLogged:
+		c.loss.vanishings.logged(e)
+	case history.NoteVanished:
+		return c.vanished(e)
 	case history.NoteUnreadable:
 		c.topicNamed(e.Topic).unread = e.Topic + " could not be read back to its end: " + e.Text
 	case history.NoteCreated, history.NoteEmptied, history.NoteDeleted, history.NotePaused, history.NoteResumed:

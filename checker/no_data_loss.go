@@ -52,6 +52,8 @@ type noDataLoss struct {
 	stored   int64
 	kept     int64   // messages that were read back
 	during   []int64 // acked messages in flight or stored during each fault kind
+
+	vanishings vanishings
 }
 
 // ending is what is known of the end of a stream.
@@ -225,6 +227,7 @@ func (p *noDataLoss) judge() judgement {
 			missing = append(missing, fmt.Sprintf("no acked message was in flight or stored during a %s", kind.name))
 		}
 	}
+	p.addVanished(&found)
 	return judgement{findings: found, exposure: exposure, missing: missing}
 }
 

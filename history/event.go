@@ -124,6 +124,8 @@ const (
 	NoteKept         = "kept"         // ID was read back at Pos of Topic, after the drain
 	NoteReadBack     = "read-back"    // Topic was read back to its end: it holds nothing but what was kept
 	NoteUnreadable   = "unreadable"   // Topic could not be read back to its end; Text says why
+	NoteVanished     = "vanished"     // after the drain, every broker says that Topic, or its Channel, no longer exists; Text is the evidence
+	NoteLogged       = "logged"       // Text is a line of the log of Target that may explain the vanished notes that follow
 	NoteCreated      = "created"      // Topic, or its Channel, was made
 	NoteEmptied      = "emptied"      // what Topic, or its Channel, held was thrown away
 	NoteDeleted      = "deleted"      // Topic, or its Channel, is gone with what it held

@@ -1,0 +1,89 @@
+package checker
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"pestle/faults"
+	"pestle/history"
+)
+
+// vanishings are the topics and channels that the brokers no longer had after the drain. The
+// harness writes such a note only if every broker agrees. Each is a violation of no-data-loss,
+// with two exceptions:
+//
+//   - It was meant to go: an operator of the plan deleted it, or it is an ephemeral channel.
+//   - A fault destroyed a broker's data, and no message was lost, because the clients created
+//     the topic or channel again.
+//
+// As for any other loss, settings that keep nothing on disk are no excuse.
+type vanishings struct {
+	list   []vanishing
+	quoted string // the first log line that may explain them
+}
+
+type vanishing struct {
+	Violation
+	streams []*stream // that it affects
+}
+
+// logged takes a line of a broker's log.
+func (v *vanishings) logged(e *history.Event) {
+	if v.quoted == "" {
+		v.quoted = "; " + e.Target + " logged: " + e.Text
+	}
+}
+
+// vanished takes the note that a topic or a channel no longer exists.
+func (c *Checker) vanished(e *history.Event) error {
+	code, name := causeTopicVanished, "topic "+e.Topic
+	if e.Channel != "" {
+		code, name = causeChannelVanished, "channel "+e.Topic+"/"+e.Channel
+	}
+	streams := slices.DeleteFunc(slices.Clone(c.streams), func(s *stream) bool {
+		return s.topic.name != e.Topic || e.Channel != "" && s.channel != e.Channel
+	})
+	if len(streams) == 0 {
+		return fmt.Errorf("the plan has no %s", name)
+	}
+	deleted := !slices.ContainsFunc(streams, func(s *stream) bool { return !s.gone })
+	if deleted || e.Channel != "" && streams[0].ephemeral {
+		return nil
+	}
+	v := &c.loss.vanishings
+	detail := fmt.Sprintf("%s has vanished: every broker says so at %s, and the plan did not delete it", name, c.at(e.T))
+	if e.Text != "" {
+		detail += " (" + e.Text + ")"
+	}
+	if len(v.list) < MaxViolations {
+		v.list = append(v.list, vanishing{Violation{Channel: strings.Clone(e.Channel), T: e.T, Code: code, Detail: detail + v.quoted}, streams})
+	}
+	return nil
+}
+
+// addVanished adds the vanished topics and channels to the lost messages. They come first,
+// because they explain those, and a verdict keeps only the first violations.
+func (p *noDataLoss) addVanished(found *findings) {
+	harmless := found.total == 0 && p.dataDestroyed()
+	var list []Violation
+	for _, v := range p.vanishings.list {
+		if !harmless || slices.ContainsFunc(v.streams, func(s *stream) bool { return !p.proven(s) }) {
+			list = append(list, v.Violation)
+		}
+	}
+	found.total += int64(len(list))
+	list = append(list, found.list...)
+	found.list = list[:min(len(list), MaxViolations)]
+}
+
+// dataDestroyed reports whether a fault has removed or damaged what a broker had stored.
+func (p *noDataLoss) dataDestroyed() bool {
+	return p.faults.kind(string(faults.Wipe)).effective > 0 || p.faults.kind(string(faults.Replace)).effective > 0 ||
+		p.troubles.since(anyBroker, p.origin, harmed)
+}
+
+// Vanished reports whether the violation is a topic or channel that no longer exists.
+func (v Violation) Vanished() bool {
+	return v.Code == causeTopicVanished || v.Code == causeChannelVanished
+}
