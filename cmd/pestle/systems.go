@@ -49,18 +49,25 @@ func presence(k target.Kind) (string, error) {
 	if versions := systems.Versions(k.Name); len(versions) > 0 {
 		return strings.Join(versions, ", "), nil
 	}
-	system, err := catalog.Open(target.Target{Kind: k.Name}.Complete())
-	if err != nil {
-		return "", err
-	}
-	somewhere := systems.Node{Name: "broker-1", Number: 1, Endpoints: systems.Endpoints{TCP: "127.0.0.1:1", HTTP: "127.0.0.1:1", Peer: "127.0.0.1:1"}}
-	switch _, err := system.Command(somewhere, systems.Site{Nodes: []systems.Node{somewhere}}); {
+	switch err := checkInstalled(target.Target{Kind: k.Name}); {
 	case errors.Is(err, systems.ErrMissing):
 		return "no", nil
 	case err != nil:
 		return "", err
 	}
 	return "yes", nil
+}
+
+// checkInstalled returns systems.ErrMissing if a target's broker could not be started here.
+// It starts nothing.
+func checkInstalled(t target.Target) error {
+	system, err := catalog.Open(t.Complete())
+	if err != nil {
+		return err
+	}
+	somewhere := systems.Node{Name: "broker-1", Number: 1, Endpoints: systems.Endpoints{TCP: "127.0.0.1:1", HTTP: "127.0.0.1:1", Peer: "127.0.0.1:1"}}
+	_, err = system.Command(somewhere, systems.Site{Nodes: []systems.Node{somewhere}})
+	return err
 }
 
 func systemsInstallCommand() *cobra.Command {

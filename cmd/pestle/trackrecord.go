@@ -38,9 +38,11 @@ that mends the bug, one run after the other, and writes into a table in how many
 runs the bug was there. A run counts when it violates the property that the scenario
 names. Where that says so, a general scenario, which was not made for the bug, gets the
 same target, and runs seed after seed until one fails that does not with that setting. Lines
-of bugs that are not named stay as they are.`,
+of bugs that are not named stay as they are.
+
+The default file is in Pestle's source tree. Elsewhere, name one with --file.`,
 		Example: `  pestle track-record                       # all, five seeds each: an hour
-  pestle track-record nats-6888 --seeds 1..20`,
+  pestle track-record nats-6888 --seeds 1..20 --file record.md`,
 		RunE: func(cmd *cobra.Command, names []string) error {
 			first, last, err := seedRange(seeds)
 			if err != nil {
@@ -52,6 +54,12 @@ of bugs that are not named stay as they are.`,
 						names = append(names, bug)
 					}
 				}
+			}
+			if err := prepareTable(file, cmd.Flags().Changed("file")); err != nil {
+				return err
+			}
+			if err := checkBugs(names); err != nil {
+				return err
 			}
 			for _, name := range names {
 				row, err := showBug(cmd, name, first, last)
@@ -66,8 +74,33 @@ of bugs that are not named stay as they are.`,
 		},
 	}
 	cmd.Flags().StringVar(&seeds, "seeds", "1..5", "`range` of seeds")
-	cmd.Flags().StringVar(&file, "file", "docs/track-record.md", "file with the table")
+	cmd.Flags().StringVar(&file, "file", "docs/track-record.md", "file with the table; one that you name is created if it is missing")
 	return cmd
+}
+
+// checkBugs checks, before any run, that the bugs exist and that their releases are installed.
+// A missing release would be recorded as a bug that never showed.
+func checkBugs(names []string) error {
+	var missing []error
+	for _, name := range names {
+		bug, err := scenarios.Load(knownBugs+name, nil)
+		if err != nil {
+			return err
+		}
+		control, err := scenarios.Load(knownBugs+name, []string{bug.Control})
+		if err != nil {
+			return err
+		}
+		for _, t := range slices.CompactFunc([]scenarios.Target{bug.Target, control.Target}, func(a, b scenarios.Target) bool { return a.Version == b.Version }) {
+			if err := checkInstalled(t); err != nil {
+				missing = append(missing, fmt.Errorf("%s: %w", name, err))
+			}
+		}
+	}
+	if len(missing) > 0 {
+		return harness(errors.Join(missing...))
+	}
+	return nil
 }
 
 // showBug runs a scenario as it is and with what mends it, and what is to find the bug
@@ -189,17 +222,44 @@ func runSeed(cmd *cobra.Command, scenario string, set []string, seed uint64) (pl
 	return plan, result, err
 }
 
-// writeRow puts a line into the table of a file, in place of the one about the same
-// bug.
-func writeRow(file, row string) error {
-	old, err := os.ReadFile(file)
-	if err != nil {
-		return err
+// prepareTable checks, before any run, that the results can be written to a file. It creates
+// a missing file if the user has named it.
+func prepareTable(file string, named bool) error {
+	f, err := os.OpenFile(file, os.O_WRONLY, 0)
+	switch {
+	case errors.Is(err, os.ErrNotExist) && !named:
+		return fmt.Errorf("there is no %s here; run this command in Pestle's source tree, or name a file for the table with --file", file)
+	case errors.Is(err, os.ErrNotExist):
+		err = os.WriteFile(file, []byte(tableBegins+tableHead+tableEnds), 0o644)
+	case err == nil:
+		err = f.Close()
 	}
-	before, rest, begins := strings.Cut(string(old), tableBegins)
+	if err != nil {
+		return fmt.Errorf("--file: %w", err)
+	}
+	_, _, _, err = readTable(file)
+	return err
+}
+
+// readTable splits a file at the two lines that enclose its table.
+func readTable(file string) (before, table, after string, err error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return "", "", "", err
+	}
+	before, rest, begins := strings.Cut(string(text), tableBegins)
 	table, after, ends := strings.Cut(rest, tableEnds)
 	if !begins || !ends {
-		return fmt.Errorf("%s has no lines %q and %q, between which the table stands", file, tableBegins, tableEnds)
+		return "", "", "", fmt.Errorf("%s has no place for the table; add the lines %q and %q", file, strings.TrimSpace(tableBegins), strings.TrimSpace(tableEnds))
+	}
+	return before, table, after, nil
+}
+
+// writeRow puts a row into the table of a file, and replaces the row of the same bug.
+func writeRow(file, row string) error {
+	before, table, after, err := readTable(file)
+	if err != nil {
+		return err
 	}
 	subject := func(row string) string { bug, _, _ := strings.Cut(row, "]"); return bug }
 	rows := slices.DeleteFunc(strings.SplitAfter(strings.TrimPrefix(table, tableHead), "\n"), func(other string) bool {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -35,5 +36,16 @@ func TestAGeneralScenarioKeepsItsFlags(t *testing.T) {
 	general, err := scenarios.Load(bug.General, settingsOf(bug.Target))
 	if got := general.Target; err != nil || got.Version != bug.Target.Version || len(got.Flags) == 0 {
 		t.Errorf("its target is %+v, error %v; want the bug's release and its own flags", got, err)
+	}
+}
+
+func TestTrackRecordCreatesANamedFile(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "record.md")
+	const row = "| [a](a.yaml): 5 of 5 |\n"
+	if err := errors.Join(prepareTable(file, true), writeRow(file, row), prepareTable(file, true)); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := os.ReadFile(file); err != nil || string(got) != tableBegins+tableHead+row+tableEnds {
+		t.Errorf("the file says %q, error %v", got, err)
 	}
 }
