@@ -11,7 +11,7 @@ import (
 
 // defaultsName is the file name under which Parse reads the default channels and faults.
 // It never appears in a message.
-const defaultsName = "what is usual"
+const defaultsName = "built-in defaults"
 
 // isDefault reports whether the value at a path comes from the default channels or faults.
 func (s Scenario) isDefault(path string) bool {

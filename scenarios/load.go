@@ -207,7 +207,7 @@ func withUsual(root *form.Node) error {
 	if root.At("target").At("running") != nil {
 		rest += usualWay
 	}
-	usual, err := form.Parse([]byte(rest), form.In("what is usual"))
+	usual, err := form.Parse([]byte(rest), form.In(defaultsName))
 	if err != nil {
 		return err
 	}
