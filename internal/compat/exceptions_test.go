@@ -34,4 +34,16 @@ var exceptions = []exception{
 	{"65b9c6a", []string{
 		"cause 9e2466e1",
 	}, "This history misses the recovery bound only before 4a60afa added twice the boot time to it. The history of 4a60afa checks the same fingerprint."},
+
+	{"4a60afa", []string{
+		"exit pestle check malformed.ndjson",
+		"exit pestle check no-such-run",
+	}, "A corrected result: a malformed or missing input is the user's mistake (64), not a failure of the harness (2)."},
+	{"65b9c6a", []string{
+		"exit pestle check malformed.ndjson",
+		"exit pestle check no-such-run",
+	}, "The same corrected result."},
+	{"4a60afa", []string{
+		"json gate.sarif .runs[].tool.driver.informationUri",
+	}, "A corrected result: this optional field linked to a page that cannot exist."},
 }
