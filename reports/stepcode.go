@@ -24,6 +24,7 @@ const (
 	StepNotReplicated StepCode = "not-replicated"
 	StepLostInMemory  StepCode = "lost-in-memory"
 	StepLostUnsynced  StepCode = "lost-unsynced"
+	StepLogged        StepCode = "broker-logged"
 	StepViolation     StepCode = "violation"
 )
 

@@ -74,9 +74,12 @@ func (s Smallest) Text() string {
 	return fmt.Sprintf("%s\n%s\n\n%s\n\n", page.Printable(s.Story.What), page.Printable(s.Takes()), strings.Join(s.Story.Lines(), "\n"))
 }
 
-// Subject returns the violation that a report tells of, with its property's slug: a
-// loss of data before all, else the one proven first. ok is false when there is none.
+// Subject returns the violation that a report is about, with its property's slug: a vanished
+// topic or channel, else a lost message, else the one proven first. ok is false if there is none.
 func Subject(verdict checker.Verdict) (slug string, first checker.Violation, ok bool) {
+	if v, ok := vanishedIn(verdict); ok {
+		return checker.NoDataLoss, v, true
+	}
 	least := 0
 	for _, p := range verdict.Properties {
 		weight := 1
@@ -128,9 +131,13 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 		t.trouble(&troubles[i], len(troubles) <= few)
 	}
 	t.inside(run.moments(), troubles)
+	what := t.what(slug, v)
+	if v.Vanished() {
+		what = t.vanished(v, events)
+	}
 	t.steps = slices.DeleteFunc(t.steps, func(s Step) bool { return s.T > v.T })
 	slices.SortStableFunc(t.steps, func(a, b Step) int { return cmp.Compare(a.T, b.T) })
-	s = Story{What: t.what(slug, v), IDs: t.ids, Left: max(0, len(t.steps)-maxSteps)}
+	s = Story{What: what, IDs: t.ids, Left: max(0, len(t.steps)-maxSteps)}
 	s.Steps = append(t.steps[s.Left:], newStep(v.T, StepViolation, t.culprits, "here it is proven: "+v.Detail))
 	if len(troubles) <= few {
 		for i := range troubles {
