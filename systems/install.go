@@ -34,6 +34,9 @@ func Install(ctx context.Context, name string, i Installer, version string, prog
 			return "", fmt.Errorf("look for the newest release of %s: %w", name, err)
 		}
 	}
+	if strings.ContainsAny(version, `/\`) || strings.HasPrefix(version, ".") { // it names a directory
+		return "", fmt.Errorf("install %s: %q is not a version; write one such as 4.0.0", name, version)
+	}
 	if err := CheckVersion(i, version); err != nil {
 		return "", fmt.Errorf("install %s: %w", name, err)
 	}

@@ -56,3 +56,12 @@ func TestInstall(t *testing.T) {
 		t.Error("a release was found that nobody installed")
 	}
 }
+
+func TestInstallRefusesAPathAsVersion(t *testing.T) {
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	for _, version := range []string{"..", "../redis/7.0.0", "2/10"} {
+		if dir, err := Install(t.Context(), "nats", &installer{}, version, io.Discard); err == nil {
+			t.Errorf("%q is installed at %s", version, dir)
+		}
+	}
+}

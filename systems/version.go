@@ -21,12 +21,19 @@ type VersionChecker interface {
 }
 
 // CheckVersion returns the error of a VersionChecker for a release, and nil for any other system.
+// The error matches ErrMissing: no usable release is there, so nothing can be tested.
 func CheckVersion(system any, version string) error {
 	if checker, ok := system.(VersionChecker); ok {
-		return checker.CheckVersion(version)
+		if err := checker.CheckVersion(version); err != nil {
+			return unusableError{err}
+		}
 	}
 	return nil
 }
+
+type unusableError struct{ error }
+
+func (e unusableError) Unwrap() []error { return []error{e.error, ErrMissing} }
 
 var (
 	leadingNumbers = regexp.MustCompile(`^\d+(\.\d+)*`)

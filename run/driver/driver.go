@@ -87,6 +87,8 @@ type live struct {
 	moveIn     sync.Once
 	neighbours systems.Neighbours // nil: none have settled
 	replaced   []systems.Node
+	sighted    []string         // the topic ("") and the channels that a broker has shown to exist, sorted
+	logMarks   map[string]int64 // by broker: the size of its log when the first of them was shown
 
 	inbox    *inbox
 	diary    *diary

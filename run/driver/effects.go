@@ -22,7 +22,8 @@ import (
 func (l *live) carryOut(e *run.Effect) {
 	switch e.Kind {
 	case run.Write:
-		if e.Line.Ev == history.Phase && e.Line.What == history.PhaseVerify {
+		verify := e.Line.Ev == history.Phase && e.Line.What == history.PhaseVerify
+		if verify {
 			l.readBack()
 			l.visit()
 		}
@@ -31,6 +32,9 @@ func (l *live) carryOut(e *run.Effect) {
 			e.Line.Text += "; its log ends: " + words
 		}
 		l.check(l.diary.note(e.Line))
+		if verify {
+			l.noteVanished()
+		}
 	case run.Start:
 		l.start(e.Process)
 	case run.Stop:
@@ -270,6 +274,9 @@ func (l *live) create(nodes []systems.Node, channels []string) {
 				return
 			}
 			time.Sleep(createEvery)
+		}
+		if inventory, ok := l.system.(systems.Inventory); ok {
+			go l.sight(inventory, nodes, channel)
 		}
 	}
 	created := run.Event{Kind: run.Created}

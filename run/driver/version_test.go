@@ -27,8 +27,8 @@ func (unsupported) CheckVersion(version string) error {
 
 func TestRunningBrokerOfUnsupportedReleaseIsRefused(t *testing.T) {
 	l := &live{system: unsupported{}, ctx: t.Context()}
-	if err := l.find(t.Context(), systems.Node{Name: "broker-1"}); !errors.Is(err, errTooOld) {
-		t.Errorf("the error is %v, want %v", err, errTooOld)
+	if err := l.find(t.Context(), systems.Node{Name: "broker-1"}); !errors.Is(err, errTooOld) || !errors.Is(err, systems.ErrMissing) {
+		t.Errorf("the error is %v, want %v as a kind of ErrMissing", err, errTooOld)
 	}
 }
 

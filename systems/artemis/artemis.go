@@ -107,7 +107,8 @@ func (s System) Prepare(ctx context.Context, at systems.Site) error {
 var maxDiskUsage = regexp.MustCompile(`<max-disk-usage>[^<]*</max-disk-usage>`)
 
 // liftDiskLimit lets a broker use all of its disk. By default it blocks producers once the
-// disk is 90 % full, which would make the verdict depend on the host's other files.
+// disk is 90 % full, which would make the verdict depend on the host's other files. It still
+// blocks them on a disk that is completely full, as under the disk-full fault.
 func liftDiskLimit(config string) error {
 	text, err := os.ReadFile(config)
 	if err != nil {
@@ -155,21 +156,12 @@ func queueOf(topic, channel string) string { return topic + "." + channel }
 func (System) Survey(ctx context.Context, nodes []systems.Node, topic string) history.Survey {
 	found := history.Survey{}
 	for _, n := range nodes {
-		var answer string
-		if ask(ctx, n, "listQueues", &answer, "", 1, 1000) != nil {
-			continue
-		}
-		var list struct {
-			Data []struct {
-				Name string      `json:"name"`
-				Left json.Number `json:"messageCount"` // with those that are in flight
-			} `json:"data"`
-		}
-		if json.Unmarshal([]byte(answer), &list) != nil {
+		queues, err := listQueues(ctx, n)
+		if err != nil {
 			continue
 		}
 		found.Leader, found.Metadata, found.Left = n.Name, n.Name, map[string]int64{}
-		for _, q := range list.Data {
+		for _, q := range queues {
 			if channel, ok := strings.CutPrefix(q.Name, queueOf(topic, "")); ok {
 				if left, err := q.Left.Int64(); err == nil {
 					found.Left[channel] = left

@@ -77,6 +77,11 @@ func TestOneNode(t *testing.T) {
 	if err := s.Create(t.Context(), nodes[0], "orders", "shared"); err != nil {
 		t.Fatal(err)
 	}
+	for topic, exists := range map[string]bool{"orders": true, "other": false} {
+		if evidence, err := s.Missing(t.Context(), nodes[0], topic, ""); err != nil || (evidence == "") != exists {
+			t.Errorf("topic %s: evidence of absence %q, error %v; it exists: %t", topic, evidence, err, exists)
+		}
+	}
 	p, c := connect(t, s, nodes, "producer-1", ""), connect(t, s, nodes, "consumer-shared-1", "shared")
 	const messages = 20
 	for i := range messages {

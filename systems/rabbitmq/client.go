@@ -136,7 +136,7 @@ func (s *System) read(ctx context.Context, c *adapter.Consumer, to workload.Brok
 	lost := l.NotifyClose(make(chan *amqp091.Error, 1))
 	var deliveries <-chan amqp091.Delivery
 	err = l.call(ctx, func(channel *amqp091.Channel) (err error) {
-		if err := s.declare(channel, c.Topic, c.Channel); err != nil {
+		if err := s.declare(channel, c.Topic, c.Channel, false); err != nil {
 			return err
 		}
 		if err := channel.Qos(c.InFlight, 0, false); err != nil {

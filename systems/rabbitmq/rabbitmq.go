@@ -317,17 +317,21 @@ func (*System) Version(ctx context.Context, n systems.Node) string {
 
 // Create implements systems.System.
 func (s *System) Create(ctx context.Context, n systems.Node, topic, channel string) error {
-	return s.over(ctx, n, func(c *amqp091.Channel) error { return s.declare(c, topic, channel) })
+	return s.over(ctx, n, func(c *amqp091.Channel) error { return s.declare(c, topic, channel, true) })
 }
 
-// declare makes an exchange or, where it is named, a queue that gets all of it.
-func (s *System) declare(c *amqp091.Channel, topic, channel string) error {
-	if err := c.ExchangeDeclare(topic, amqp091.ExchangeFanout, true, false, false, false, nil); err != nil || channel == "" {
+// declare creates an exchange and, if channel is not "", a queue that gets all of it. Originals
+// carry the marker.
+func (s *System) declare(c *amqp091.Channel, topic, channel string, original bool) error {
+	how := amqp091.Table{}
+	if original {
+		how[marker] = true
+	}
+	if err := c.ExchangeDeclare(topic, amqp091.ExchangeFanout, true, false, false, false, how); err != nil || channel == "" {
 		return err
 	}
-	var how amqp091.Table
 	if s.quorum() {
-		how = amqp091.Table{"x-queue-type": "quorum", "x-quorum-initial-group-size": s.Copies()}
+		how["x-queue-type"], how["x-quorum-initial-group-size"] = "quorum", s.Copies()
 	}
 	if _, err := c.QueueDeclare(queueOf(topic, channel), true, false, false, false, how); err != nil {
 		return err

@@ -171,7 +171,7 @@ func (s System) Connect(_ string, config workload.ClientConfig, report func(work
 // so a topic gets a group that nobody reads.
 func (System) Create(ctx context.Context, n systems.Node, topic, channel string) error {
 	if channel == "" {
-		channel = "none"
+		channel = markerGroup
 	}
 	return ask(n, func(c *redis.Client) error { return join(ctx, c, topic, channel) })
 }

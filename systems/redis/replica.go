@@ -37,7 +37,7 @@ func (s System) Prepare(ctx context.Context, at systems.Site) error {
 	if err != nil {
 		return err
 	}
-	if err := s.CheckVersion(systems.ProgramVersion(ctx, server)); err != nil {
+	if err := systems.CheckVersion(s, systems.ProgramVersion(ctx, server)); err != nil {
 		return fmt.Errorf("%s: %w", server.Args[0], err)
 	}
 	if len(at.Nodes) == 1 {

@@ -66,6 +66,8 @@ func Run(t *testing.T, system systems.System, nodes int, back workload.EffectKin
 		s.eventually("make a channel", func(ctx context.Context) error { return system.Create(ctx, s.Nodes[0], "orders", "shared") })
 	}
 
+	s.inventory()
+
 	producer := s.connect(workload.ClientConfig{Name: "producer-1", Channels: []string{"shared"}, MsgTimeout: int64(5 * time.Second)})
 	for counter := uint64(1); counter <= 4; counter++ {
 		producer.publish(counter)
@@ -104,8 +106,35 @@ func Run(t *testing.T, system systems.System, nodes int, back workload.EffectKin
 	consumer.stop()
 	producer.publish(6)
 	s.readBack(6)
+	s.inventory()
 	if !testing.Short() { // it waits for delays and a lease
 		s.capabilities(producer)
+	}
+}
+
+// inventory checks that each node of a systems.Inventory tells what was created from what was not.
+func (s *site) inventory() {
+	s.Helper()
+	inventory, ok := s.System.(systems.Inventory)
+	if !ok {
+		return
+	}
+	for _, c := range []struct {
+		topic, channel string
+		exists         bool
+	}{{"orders", "", true}, {"orders", "shared", true}, {"other", "", false}, {"orders", "other", false}} {
+		for _, n := range s.Nodes {
+			s.eventually("look for "+c.topic+"/"+c.channel, func(ctx context.Context) error {
+				evidence, err := inventory.Missing(ctx, n, c.topic, c.channel)
+				if errors.Is(err, errors.ErrUnsupported) {
+					return nil
+				}
+				if err == nil && (evidence == "") != c.exists {
+					err = fmt.Errorf("%s gives the evidence %q; it exists: %t", n.Name, evidence, c.exists)
+				}
+				return err
+			})
+		}
 	}
 }
 

@@ -183,6 +183,28 @@ func TestGroup(t *testing.T) {
 	}
 }
 
+// A node that ends a subscription keeps the connection open. The subscriber must not go on waiting.
+func TestSubscriptionEndedByTheNode(t *testing.T) {
+	for want, notice := range map[error]frame{
+		errMoved:    newFrame(metadataUpdate).u16(6).text("orders"),
+		errReplaced: newFrame(consumerUpdate).u32(4).u8(0).u8(0),
+	} {
+		conn := dial(t, node(t, func(command uint16, _ fields) []frame {
+			if command == subscribe {
+				return []frame{notice}
+			}
+			return []frame{}
+		}))
+		s, err := conn.Join(t.Context(), "orders", "shared")
+		if err == nil {
+			_, err = s.Next(t.Context())
+		}
+		if !errors.Is(err, want) {
+			t.Errorf("the error is %v, want %v", err, want)
+		}
+	}
+}
+
 func FuzzFrame(f *testing.F) {
 	f.Add([]byte(newFrame(publishConfirm).u8(0).u32(1).u64(1))[4:])
 	f.Add([]byte(newFrame(publishError).u8(0).u32(1).u64(1).u16(18))[4:])

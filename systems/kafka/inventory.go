@@ -1,0 +1,37 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/segmentio/kafka-go"
+
+	"pestle/systems"
+)
+
+var _ systems.Inventory = (*System)(nil)
+
+// Missing implements systems.Inventory. It lists all topics, because a broker may create the
+// one that it is asked about. A missing group proves nothing: a group exists only while it has
+// members or committed offsets.
+func (*System) Missing(ctx context.Context, n systems.Node, topic, channel string) (evidence string, err error) {
+	if channel != "" {
+		return "", errors.ErrUnsupported
+	}
+	brokers, partitions, err := look(ctx, n)
+	switch {
+	case err != nil:
+		return "", err
+	case slices.ContainsFunc(partitions, func(p kafka.Partition) bool { return p.Topic == topic }):
+		return "", nil
+	case !has(brokers, n):
+		return "", errors.New("the broker has not caught up with the cluster's metadata")
+	}
+	return "the cluster's metadata has no such topic", nil
+}
+
+// LossKeywords implements systems.Inventory.
+func (*System) LossKeywords() []string {
+	return []string{"stray", "scheduled for deletion", "found a corrupted", "found invalid messages"}
+}

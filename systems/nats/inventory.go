@@ -1,0 +1,47 @@
+package nats
+
+import (
+	"context"
+	"errors"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"pestle/systems"
+	"pestle/workload"
+)
+
+var _ systems.Inventory = System{}
+
+// Missing implements systems.Inventory. In a cluster only a leader answers "not found". A
+// stream whose servers are down, or a cluster without a leader, gives another error or none.
+func (System) Missing(ctx context.Context, n systems.Node, topic, channel string) (evidence string, err error) {
+	conn, err := connect("harness", []workload.Broker{{Name: n.Name, Address: n.TCP}}, nil)
+	if err != nil {
+		return "", err
+	}
+	defer conn.Close()
+	js, err := jetstream.New(conn)
+	if err != nil {
+		return "", err
+	}
+	if channel == "" {
+		_, err = js.Stream(ctx, topic)
+	} else {
+		_, err = js.Consumer(ctx, topic, channel)
+	}
+	switch {
+	case errors.Is(err, jetstream.ErrStreamNotFound):
+		return `JetStream answers "stream not found"`, nil
+	case errors.Is(err, jetstream.ErrConsumerNotFound):
+		return `JetStream answers "consumer not found"`, nil
+	}
+	return "", err
+}
+
+// LossKeywords implements systems.Inventory.
+func (System) LossKeywords() []string {
+	return []string{
+		"detected orphaned stream", "detected orphaned consumer", "snapshot corrupt", "corrupt wal", "assignment corrupt",
+		"metafile", "error recreating stream", "proposing to delete consumer",
+	}
+}

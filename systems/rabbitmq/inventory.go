@@ -1,0 +1,69 @@
+package rabbitmq
+
+import (
+	"context"
+	"errors"
+
+	"pestle/systems"
+	"pestle/systems/rabbitmq/stream"
+)
+
+var (
+	_ systems.Inventory = (*System)(nil)
+	_ systems.Inventory = (*Streams)(nil)
+)
+
+// marker is an argument with which only Create declares exchanges and queues. Consumers declare
+// them too, so one without it has replaced the original. RabbitMQ stores arguments that it does
+// not know, and ignores them when it compares declarations.
+const marker = "pestle-original"
+
+// Missing implements systems.Inventory. The lists also have the queues whose nodes are down.
+func (*System) Missing(ctx context.Context, n systems.Node, topic, channel string) (evidence string, err error) {
+	kind, name := "exchange", topic
+	if channel != "" {
+		kind, name = "queue", queueOf(topic, channel)
+	}
+	var list []struct {
+		Name      string         `json:"name"`
+		Vhost     string         `json:"vhost"`
+		Arguments map[string]any `json:"arguments"`
+	}
+	if err := ask(ctx, n, "/api/"+kind+"s", &list); err != nil {
+		return "", err
+	}
+	for _, one := range list {
+		switch {
+		case one.Name != name || one.Vhost != "/":
+		case one.Arguments == nil:
+			return "", errors.New("the node does not show the arguments of " + name)
+		case one.Arguments[marker] == nil:
+			return "the " + kind + " " + name + " is a new one, which a consumer declared", nil
+		default:
+			return "", nil
+		}
+	}
+	return "there is no " + kind + " " + name, nil
+}
+
+// LossKeywords implements systems.Inventory.
+func (*System) LossKeywords() []string {
+	return []string{"is empty. assuming we need to", "deleting queue", "deleting stream", "failed to recover", "inconsistent_database"}
+}
+
+// Missing implements systems.Inventory. A stream without a leader is "not available", which is
+// an error here. RabbitMQ does not list the groups of a stream.
+func (*Streams) Missing(ctx context.Context, n systems.Node, topic, channel string) (evidence string, err error) {
+	if channel != "" {
+		return "", errors.ErrUnsupported
+	}
+	c, err := stream.Dial(ctx, "harness", n.TCP)
+	if err != nil {
+		return "", err
+	}
+	defer c.Close()
+	if _, err = c.Copies(ctx, topic); errors.Is(err, stream.NoStream) {
+		return stream.NoStream.Error(), nil
+	}
+	return "", err
+}

@@ -1,0 +1,51 @@
+package redis
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/redis/go-redis/v9"
+
+	"pestle/systems"
+)
+
+var _ systems.Inventory = System{}
+
+// markerGroup is the group that Create gives each stream, and that nobody reads. A consumer
+// creates a missing stream together with its own group, but not with this one.
+const markerGroup = "none"
+
+// Missing implements systems.Inventory.
+func (System) Missing(ctx context.Context, n systems.Node, topic, channel string) (evidence string, err error) {
+	err = ask(n, func(c *redis.Client) error {
+		role, err := roleOf(ctx, c)
+		if err != nil {
+			return err
+		}
+		if role["role"] != primary && role["master_link_status"] != "up" {
+			return errors.New("the replica is not in sync")
+		}
+		groups, err := c.XInfoGroups(ctx, topic).Result()
+		has := func(name string) bool {
+			return slices.ContainsFunc(groups, func(g redis.XInfoGroup) bool { return g.Name == name })
+		}
+		switch {
+		case redis.HasErrorPrefix(err, "no such key"):
+			evidence = "there is no such stream"
+		case err != nil:
+			return err
+		case channel == "" && !has(markerGroup):
+			evidence = "the stream of that name is a new one, which a consumer created"
+		case channel != "" && !has(channel):
+			evidence = "the stream has no such group"
+		}
+		return nil
+	})
+	return evidence, err
+}
+
+// LossKeywords implements systems.Inventory.
+func (System) LossKeywords() []string {
+	return []string{"flushing old data", "truncating the aof", "keys loaded: 0,", "creating aof base file"}
+}
