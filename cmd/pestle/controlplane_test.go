@@ -122,9 +122,15 @@ func (c *controlPlane) start(name string, args ...string) {
 	})
 }
 
+func (c *controlPlane) kubectl(args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(c.t.Context(), filepath.Join(c.programs, "kubectl"), append([]string{"--kubeconfig=kubeconfig", "--cache-dir=cache"}, args...)...)
+	cmd.Dir = c.dir
+	return cmd
+}
+
 func (c *controlPlane) apply(manifest []byte) {
-	cmd := exec.Command(filepath.Join(c.programs, "kubectl"), "--kubeconfig=kubeconfig", "--cache-dir=cache", "apply", "--validate=strict", "--warnings-as-errors", "-f", "-")
-	cmd.Dir, cmd.Stdin = c.dir, bytes.NewReader(manifest)
+	cmd := c.kubectl("apply", "--validate=strict", "--warnings-as-errors", "-f", "-")
+	cmd.Stdin = bytes.NewReader(manifest)
 	if output, err := cmd.CombinedOutput(); err != nil {
 		c.t.Fatalf("kubectl apply: %v\n%s\n%s", err, output, manifest)
 	}
@@ -173,6 +179,7 @@ type kubeObject struct {
 		Template struct{ Spec podSpec }
 	}
 	Status struct {
+		Failed        int
 		FailedIndexes string
 		Conditions    []struct{ Type, Status string }
 	}

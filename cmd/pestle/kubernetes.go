@@ -18,6 +18,7 @@ import (
 	"pestle/campaign/fleet"
 	"pestle/campaign/gate"
 	"pestle/internal/kubernetes"
+	"pestle/scenarios/form"
 )
 
 // kubernetesFlags are the flags of `campaign` that print a Kubernetes manifest.
@@ -133,16 +134,13 @@ func (f campaignFlags) ship(m *kubernetes.Campaign, sources []fleet.Source) ([]s
 // shipPolicy puts the policy and the scenarios of its controls into the manifest, and
 // returns the arguments that name them.
 func (f campaignFlags) shipPolicy(m *kubernetes.Campaign, sources []fleet.Source) ([]string, error) {
-	policy, err := gate.Load(f.kubernetes.policy)
-	if err != nil {
-		return nil, err
-	}
-	text, err := os.ReadFile(f.kubernetes.policy)
+	text, err := form.ReadBounded(f.kubernetes.policy, kubernetes.MaxFiles)
 	if err != nil {
 		return nil, fmt.Errorf("read the policy: %w", err)
 	}
-	if _, err := gate.Parse(f.kubernetes.policy, text); err != nil {
-		return nil, fmt.Errorf("--policy %s must be a regular file, not a pipe: %w", f.kubernetes.policy, err)
+	policy, err := gate.Parse(f.kubernetes.policy, text)
+	if err != nil {
+		return nil, err
 	}
 	args := []string{"--policy=" + m.AddFile(f.kubernetes.policy, text)}
 	for _, k := range policy.Controls {

@@ -92,14 +92,22 @@ func TestKubernetesCluster(t *testing.T) {
 	failing := []string{"--seeds=60", "--set=target.durability=memory", "--set=about=costs $$5 in $(JOB_COMPLETION_INDEX)"}
 	node.apply(pestleIn(t, dir, exitPass, manifestArgs("red", failing...)...))
 	node.apply(pestleIn(t, dir, exitPass, manifestArgs("green", "--seeds=6", "--json")...))
+	waiting := node.kubectl("wait", "--for=jsonpath={.status.conditions[0].status}=True", "--timeout=4m", "job/red-gate", "job/green-gate")
+	if err := waiting.Start(); err != nil {
+		t.Fatal(err)
+	}
 
 	for name, want := range map[string]string{"green-shards": "Complete", "green-gate": "Complete", "red-gate": "Failed"} {
 		if _, end := node.await(name); end != want {
 			t.Errorf("the Job %s is %s, want %s", name, end, want)
 		}
 	}
-	if job, _ := node.await("red-shards"); job.Status.FailedIndexes != "0-2" {
-		t.Errorf("the failed indexes are %q; every shard has the finding", job.Status.FailedIndexes)
+	if err := waiting.Wait(); err != nil {
+		t.Errorf("the documented kubectl wait: %v", err)
+	}
+	// Every shard has the finding. The deleted pod counts as a failure too, and the evicted one does not.
+	if job, _ := node.await("red-shards"); job.Status.FailedIndexes != "0-2" || job.Status.Failed != 4 {
+		t.Errorf("%d failed pods and the failed indexes %q, want 4 and 0-2", job.Status.Failed, job.Status.FailedIndexes)
 	}
 	if diff := cmp.Diff(map[string]int{"0": 1, "1": 2, "2": 2}, pods); diff != "" {
 		t.Errorf("pods of each index (-want +got):\n%s", diff)

@@ -35,7 +35,9 @@ func TestDocumentedPipelines(t *testing.T) {
 				t.Run(page+"/"+service+"/"+want, func(t *testing.T) {
 					r := newCIRunner(t, workspace, os.Getenv(installVariable) == "1")
 					mustWrite(t, filepath.Join(r.repository, "gate.yaml"), yamlAfter(t, text, "<!-- file: gate.yaml -->\n"))
-					mustWrite(t, filepath.Join(r.repository, "scenarios", "tiny.yaml"), tinyScenario+"target: {durability: "+durability+"}\n")
+					// With this chance only the last seed, and so only one shard, can lose messages.
+					scenario := strings.Replace(tinyScenario, "target: broker,", "target: broker, chance: 55%,", 1)
+					mustWrite(t, filepath.Join(r.repository, "scenarios", "tiny.yaml"), scenario+"target: {durability: "+durability+"}\n")
 					if green := execute(r, pipeline); green != (want == "green") {
 						t.Fatalf("the pipeline is not %s:\n%s", want, &r.log)
 					}
@@ -50,7 +52,7 @@ func TestDocumentedPipelines(t *testing.T) {
 	}
 }
 
-// tinyScenario passes, and loses messages in most seeds with target.durability=memory.
+// tinyScenario passes, and loses messages with target.durability=memory.
 const tinyScenario = `name: tiny
 worlds: [sim]
 workload:
