@@ -108,7 +108,7 @@ func judged(v checker.Verdict, run reports.Run, w *watch) result.Record {
 	}
 	for _, s := range shrink.Symptoms(v) {
 		r.Violations = append(r.Violations, result.Violation{
-			Property: s.Property, Cause: s.Cause, At: s.Violation.T - w.origin, Detail: s.Violation.Detail,
+			Property: s.Property, Cause: s.Cause, Code: s.Violation.Code, At: s.Violation.T - w.origin, Detail: s.Violation.Detail,
 		})
 	}
 	for _, c := range v.Claims {

@@ -133,5 +133,5 @@ func shrunk(dir string, want shrink.Fingerprint) (r shrink.Report, done bool) {
 	if err != nil || json.Unmarshal(text, &r) != nil {
 		return r, false
 	}
-	return r, r.Schema == shrink.ReportSchema && (r.Worth || r.Property == want.Property && r.Cause == want.Cause)
+	return r, r.Schema == shrink.ReportSchema && (r.Worth || shrink.NewFingerprint(r.Property, r.Code, r.Cause) == want)
 }

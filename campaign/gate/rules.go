@@ -246,7 +246,7 @@ func (g *judge) findings() {
 				for _, s := range f.AlsoSeen {
 					here := s.Scenario == w.Scenario || slices.Contains(s.Scenarios, w.Scenario)
 					if known && here && safety(s.Property) {
-						fingerprint := checker.IdentifyCause(s.Property, "", s.Cause).Fingerprint
+						fingerprint := checker.IdentifyCause(s.Property, s.Code, s.Cause).Fingerprint
 						g.finding(c, w.Scenario, fingerprint, s.Property, s.Cause, rate.Of(s.Runs, f.Rate.N), s.Command)
 					}
 				}

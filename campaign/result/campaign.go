@@ -161,10 +161,11 @@ type Property struct {
 
 // Finding is one distinct failure.
 type Finding struct {
-	Fingerprint string        `json:"fingerprint"` // 8 hex digits, of property and cause
+	Fingerprint string        `json:"fingerprint"` // 8 hex digits, see checker.Cause
 	Property    string        `json:"property"`    // slug
 	Class       checker.Class `json:"class"`
 	Cause       string        `json:"cause"`
+	Code        string        `json:"code,omitempty"` // of the cause; older files lack it
 
 	Rate     rate.Rate `json:"rate"`      // of runs filed under it, over all judged runs
 	PerWhere []Where   `json:"scenarios"` // where it was met, in the order of the scenarios
@@ -178,12 +179,17 @@ type Finding struct {
 // Worst is what the smallest run of the finding has to show, for nothing persuades like
 // it: a loss of data where some run has one, else the finding itself.
 func (f Finding) Worst() (property, cause string) {
+	worst := f.worst()
+	return worst.property, worst.cause
+}
+
+func (f Finding) worst() fingerprint {
 	for _, s := range f.AlsoSeen {
 		if s.Property == checker.NoDataLoss && s.Alone == 0 && f.Property != checker.NoDataLoss {
-			return s.Property, s.Cause
+			return fingerprint{s.Property, s.Code, s.Cause}
 		}
 	}
-	return f.Property, f.Cause
+	return fingerprint{f.Property, f.Code, f.Cause}
 }
 
 // Where is how often a finding was met in one scenario.
@@ -196,6 +202,7 @@ type Where struct {
 type Symptom struct {
 	Property string `json:"property"`
 	Cause    string `json:"cause"`
+	Code     string `json:"code,omitempty"` // of the cause; older files lack it
 	Runs     int64  `json:"runs"`
 	Alone    int64  `json:"alone"`    // of them, without the finding's own
 	Scenario string `json:"scenario"` // of the first such run

@@ -184,7 +184,7 @@ func (g group) alsoSeen() []Symptom {
 		if f == g.fingerprint {
 			continue
 		}
-		s := Symptom{Property: f.property, Cause: f.cause}
+		s := Symptom{Property: f.property, Cause: f.cause, Code: f.code}
 		for _, r := range g.runs {
 			if !shows(r, f) {
 				continue

@@ -207,13 +207,11 @@ func (s *summary) findings() []Finding {
 			return cmp.Compare(s.index[a.Scenario], s.index[b.Scenario])
 		})
 		f := Finding{
-			Fingerprint: g.name(), Property: g.property, Class: classOf(g.property), Cause: g.cause,
+			Fingerprint: g.name(), Property: g.property, Class: classOf(g.property), Cause: g.cause, Code: g.code,
 			Rate: rate.Of(int64(len(g.runs)), judged), PerWhere: []Where{}, AlsoSeen: g.alsoSeen(),
 			First: s.example(g, first),
 		}
-		var worst Violation
-		worst.Property, worst.Cause = f.Worst()
-		f.Shortest = s.example(g, shortest(showing(clear, worst.fingerprint())))
+		f.Shortest = s.example(g, shortest(showing(clear, f.worst())))
 		for i, seen := range f.AlsoSeen {
 			f.AlsoSeen[i].Command = s.Reproduce(s.index[seen.Scenario], seen.Seed)
 		}

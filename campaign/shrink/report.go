@@ -28,6 +28,7 @@ const ReportSchema = 1
 //	run           the run directory that was shrunk, as it was named
 //	property      slug of the property that fails
 //	cause         why, in the checker's words
+//	code          the stable code of that cause; older files lack it
 //	detail        its first violation in the smallest run, in one sentence
 //	worth         that is what comes of the run's failure, with a fault of its own; absent: it is the failure
 //	told          what happens in that run and which faults it takes, in two sentences
@@ -50,6 +51,7 @@ type Report struct {
 	Run         string        `json:"run"`
 	Property    string        `json:"property"`
 	Cause       string        `json:"cause"`
+	Code        string        `json:"code,omitempty"`
 	Detail      string        `json:"detail"`
 	Worth       bool          `json:"worth,omitempty"`
 	Told        string        `json:"told"`
@@ -75,6 +77,7 @@ type Report struct {
 type ReportOther struct {
 	Property string `json:"property"`
 	Cause    string `json:"cause"`
+	Code     string `json:"code,omitempty"`
 	Detail   string `json:"detail"`
 	Dir      string `json:"dir,omitempty"` // its run directory, relative to the report's; absent outside sim, where it need not fail again
 }
@@ -82,14 +85,14 @@ type ReportOther struct {
 func newReport(run, command, world string, r Result) Report {
 	report := Report{
 		Schema: ReportSchema, Run: run,
-		Property: r.Symptom.Property, Cause: r.Symptom.Cause, Detail: r.Symptom.Violation.Detail, Worth: r.Worth,
+		Property: r.Symptom.Property, Cause: r.Symptom.Cause, Code: r.Symptom.Violation.Code, Detail: r.Symptom.Violation.Detail, Worth: r.Worth,
 		PlanHash: r.Plan.Hash(), Noise: r.Noise, TraceHash: r.TraceHash, Command: command,
 		Before: r.Before, After: r.After,
 		Runs: r.Runs, Candidates: r.Candidates, Repeated: r.Repeated, CPU: int64(r.CPU), Complete: r.Complete,
 		Others: []ReportOther{}, Broken: r.Broken, BrokenFirst: r.BrokenFirst,
 	}
 	for i, o := range r.Others {
-		other := ReportOther{Property: o.Property, Cause: o.Cause, Detail: o.Violation.Detail}
+		other := ReportOther{Property: o.Property, Cause: o.Cause, Code: o.Violation.Code, Detail: o.Violation.Detail}
 		if world == campaign.WorldSim {
 			other.Dir = filepath.Join(OthersName, fmt.Sprint(i+1))
 		}
