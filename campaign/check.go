@@ -158,6 +158,7 @@ func checkFile(path string) (Inspection, error) {
 // once.
 func inferred(walk func(func(*history.Event) error) error) (checker.Config, error) {
 	g := guess{born: map[string]int64{}, away: map[string]int64{}, config: checker.Config{
+		AtomicBatches: true, BatchesByTime: true, UniquePositions: true,
 		Order: checker.OrderPartition, Recovery: 5_000_000_000, Memory: moreMemory(scenarios.Plan{}), Storage: moreStorage(scenarios.Plan{}), // the plan would say it
 	}}
 	err := walk(func(e *history.Event) error {
@@ -201,6 +202,7 @@ func (g *guess) observe(e *history.Event) {
 	switch {
 	case e.Ev == history.Attempt:
 		c.MaxTries = max(c.MaxTries, e.Try)
+		c.BatchesByTime = c.BatchesByTime && e.Batch == 0
 		c.Producers = with(c.Producers, e.Src)
 		if g.topic == "" {
 			g.topic = e.Topic
@@ -217,7 +219,7 @@ func (g *guess) observe(e *history.Event) {
 	case e.Ev == history.Consume:
 		g.stream(e.Topic, e.Channel, cmp.Or(e.Consumer, e.Src), g.early(e.T))
 		if strings.Contains(e.Pos, "/") {
-			c.Unpromised = notOfLogs
+			c.Unpromised, c.AtomicBatches = notOfLogs, false // a batch may span partitions
 		}
 	case e.What == history.NoteAssigned:
 		g.stream(e.Topic, e.Channel, e.Src, g.early(e.T))
