@@ -45,7 +45,7 @@ func TestNumbersInABrowser(t *testing.T) {
 				if p.Total > 0 {
 					want = append(want, fmt.Sprintf("%d violated", p.Total))
 				}
-				want = append(want, exposureWords(p.Exposure)...)
+				want = append(want, exposureWords(p)...)
 				for _, text := range want {
 					if !strings.Contains(rows[i], text) {
 						t.Errorf("row %d is %q, without %q", i, rows[i], text)

@@ -151,8 +151,8 @@ func viewProperty(p checker.Property, anchor string) propertyView {
 		Status: string(p.Status), Word: page.StatusWord(string(p.Status)), Glyph: page.Glyph(string(p.Status)),
 		Reason: page.Clip(p.Reason), Violations: p.Total, Anchor: anchor,
 	}
-	for _, name := range exposureNames(p.Exposure) {
-		v.Exposure = append(v.Exposure, exposed{Count: page.Number(p.Exposure[name]), Name: name, Missing: p.Exposure[name] == 0 && p.Status == checker.Inconclusive})
+	for _, c := range p.Counts() {
+		v.Exposure = append(v.Exposure, exposed{Count: page.Number(c.Value), Name: c.Label, Missing: c.Value == 0 && p.Status == checker.Inconclusive})
 	}
 	return v
 }

@@ -2,7 +2,6 @@ package reports
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"pestle/checker"
@@ -17,21 +16,11 @@ const (
 	minute      = 60 * second
 )
 
-// exposureNames lists an exposure's names in a fixed order.
-func exposureNames(e checker.Exposure) []string {
-	names := make([]string, 0, len(e))
-	for name := range e {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names
-}
-
-// exposureWords lists an exposure as "1,204 messages consumed".
-func exposureWords(e checker.Exposure) []string {
-	words := exposureNames(e)
-	for i, name := range words {
-		words[i] = page.Number(e[name]) + " " + name
+// exposureWords lists a property's counters as "1,204 messages consumed".
+func exposureWords(p checker.Property) []string {
+	var words []string
+	for _, c := range p.Counts() {
+		words = append(words, page.Number(c.Value)+" "+c.Label)
 	}
 	return words
 }

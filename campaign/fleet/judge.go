@@ -3,7 +3,6 @@ package fleet
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"pestle/campaign"
 	"pestle/campaign/result"
@@ -124,21 +123,7 @@ func judged(v checker.Verdict, run reports.Run, w *watch) result.Record {
 
 // missing lists why a run is inconclusive, a clause for each property and claim.
 func missing(v checker.Verdict, run reports.Run) []string {
-	var list []string
-	for _, p := range v.Properties {
-		if p.Required && p.Status == checker.Inconclusive {
-			list = append(list, p.Slug+": "+p.Reason)
-		}
-	}
-	for _, c := range v.Claims {
-		if c.Required && !c.Reached {
-			list = append(list, "claim "+c.Name+" was not reached")
-		}
-	}
-	// What makes the run as a whole too weak stands before these.
-	if whole := strings.TrimSuffix(strings.TrimSuffix(v.Reason, strings.Join(list, "; ")), "; "); whole != "" {
-		list = append([]string{whole}, list...)
-	}
+	list := v.Missing()
 	if len(list) == 0 {
 		list = []string{run.Reason(v)}
 	}
