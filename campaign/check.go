@@ -129,6 +129,7 @@ func remembered(dir string, plan scenarios.Plan) (run reports.Run, untested stri
 			dir, driver.PlanName, run.PlanHash, old.PlanHash)
 	}
 	run.Command, run.Started, run.Elapsed = old.Command, old.Started, old.Elapsed
+	run.Settings, run.Shrunk = old.Settings, old.Shrunk
 	run.World, run.Noise, run.TraceHash = old.World, old.Noise, old.TraceHash
 	run.Environment, run.Partial, run.HarnessError = old.Environment, old.Partial, old.HarnessError
 	run.LeftOut, run.Timeline = old.LeftOut, old.Timeline

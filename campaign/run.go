@@ -38,11 +38,12 @@ const (
 
 // Options say where and how to run a plan.
 type Options struct {
-	World    string // WorldSim, WorldProcess or WorldDocker
-	Noise    uint64 // sim: seed of what the plan leaves open
-	Dir      string // run directory; must not exist, or be empty
-	Command  string // the line that reproduces the run, for the reports
-	Program  string // process, docker: Pestle's own binary
+	World    string  // WorldSim, WorldProcess or WorldDocker
+	Noise    uint64  // sim: seed of what the plan leaves open
+	Dir      string  // run directory; must not exist, or be empty
+	Command  string  // the line that reproduces the run, for the reports
+	Lineage  Lineage // recorded in the verdict; a replay or a shrunk run passes that of its original
+	Program  string  // process, docker: Pestle's own binary
 	Progress func(driver.Progress)
 	Line     func(string) // docker: gets a line for people when something takes long; nil: nobody wants them
 
@@ -98,7 +99,7 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	check := checker.New(Config(plan, o.World))
 	run := reports.Run{
 		ID: filepath.Base(o.Dir), Scenario: plan.Scenario, Seed: plan.Seed, PlanHash: plan.Hash(),
-		World: o.World, Noise: o.Noise, Command: o.Command,
+		World: o.World, Noise: o.Noise, Command: o.Command, Settings: o.Lineage.Settings, Shrunk: o.Lineage.Shrunk,
 		Started: began.UTC().Format(time.RFC3339),
 	}
 	var how carried

@@ -26,6 +26,8 @@
 //	reason         why the status is not pass; absent otherwise
 //	caveat         what a failed run did not test well; absent otherwise
 //	run scenario seed plan_hash world command
+//	settings       the --set arguments of the run, or of the run that it was replayed or shrunk from
+//	shrunk         shrinking changed the plan; absent otherwise
 //	started        UTC, as text; elapsed in nanoseconds
 //	origin         CLOCK_MONOTONIC of the first history line: violations' t minus origin is the time into the run
 //	partial        the run was interrupted
@@ -35,7 +37,7 @@
 //	faults         fault kind → times it took effect
 //	fault_summary  how many planned faults took effect: see FaultSummary; absent without a plan
 //	failovers      of each kill of the leader: fault, process, first_ack; absent without any
-//	properties     slug, class, required, status, reason, exposure, violations_total, violations
+//	properties     slug, class, required, status, reason, exposure, counters, violations_total, violations; see docs/codes.md
 //	claims         name, count, reached
 //	timeline       the steps that led to a violation: see TimelineEvent; absent without one
 //	environment    go, os, arch, cpus, pestle, target, build

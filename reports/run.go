@@ -24,6 +24,9 @@ type Run struct {
 
 	TraceHash string // sim: hash of every event and effect, 16 hex digits
 
+	Settings []string // the --set arguments of the run or of its original, as path=value; nil: not recorded
+	Shrunk   bool     // its plan was changed by shrinking
+
 	Environment Environment
 	FaultLog    []faults.Entry   // faults.ndjson, in any order; the report takes lateness and notes from it
 	Faults      *FaultSummary    // what became of the planned faults; nil for a history without a plan

@@ -33,6 +33,8 @@ type VerdictFile struct {
 	Noise        uint64   `json:"noise"`
 	TraceHash    string   `json:"trace_hash,omitempty"`
 	Command      string   `json:"command"`
+	Settings     []string `json:"settings,omitzero"`
+	Shrunk       bool     `json:"shrunk,omitempty"`
 	Started      string   `json:"started"`
 	Elapsed      int64    `json:"elapsed"`
 	Origin       int64    `json:"origin"`
@@ -67,6 +69,8 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Noise:        run.Noise,
 		TraceHash:    run.TraceHash,
 		Command:      run.Command,
+		Settings:     run.Settings,
+		Shrunk:       run.Shrunk,
 		Started:      run.Started,
 		Elapsed:      run.Elapsed,
 		Partial:      run.Partial,

@@ -10,6 +10,9 @@ import (
 	"path/filepath"
 
 	_ "modernc.org/sqlite" // the driver, without C
+
+	"pestle/campaign/fleet"
+	"pestle/reports"
 )
 
 // Name is the archive's file, beside the campaigns.
@@ -34,7 +37,7 @@ CREATE TABLE run (
 	seed       INTEGER NOT NULL,  -- its 64 bits
 	world      TEXT NOT NULL,
 	outcome    TEXT NOT NULL,
-	plan       TEXT NOT NULL,     -- hash
+	plan       TEXT NOT NULL,     -- hash; of a single run also its noise, and whether it was shrunk
 	at         INTEGER NOT NULL,  -- UTC seconds, 0 where nobody wrote it down
 	version    TEXT NOT NULL,     -- of the system under test
 	not_passed TEXT NOT NULL,     -- JSON: property → status
@@ -137,12 +140,23 @@ func (a *Archive) Take(folder string) error {
 	return errors.Join(wrong...)
 }
 
+// stampOf identifies the content of a file that was taken in. Earlier releases
+// recorded no settings for replays and shrunk runs; the prefix has single runs that
+// they took in read again.
+func stampOf(info fs.FileInfo) string {
+	stamp := fmt.Sprint(info.Size(), " ", info.ModTime().UnixNano())
+	if info.Name() == reports.VerdictName {
+		return "2 " + stamp
+	}
+	return stamp
+}
+
 // take takes one directory in, and tells whether it is a campaign's or a run's.
 func (a *Archive) take(dir string) (bool, error) {
 	for _, kind := range []struct {
 		file string
 		read func(dir string) (taken, error)
-	}{{"results.ndjson", readCampaign}, {"verdict.json", readRun}} {
+	}{{fleet.ResultsName, readCampaign}, {reports.VerdictName, readRun}} {
 		info, err := os.Stat(filepath.Join(dir, kind.file))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
@@ -150,7 +164,7 @@ func (a *Archive) take(dir string) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		stamp := fmt.Sprint(info.Size(), " ", info.ModTime().UnixNano())
+		stamp := stampOf(info)
 		known := 0
 		if err := a.db.QueryRow("SELECT count(*) FROM campaign WHERE dir = ? AND stamp = ?", filepath.Base(dir), stamp).Scan(&known); err != nil {
 			return false, err

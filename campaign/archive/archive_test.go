@@ -51,7 +51,7 @@ func TestStates(t *testing.T) {
 		{"a broken harness is no clean run", clean(9) + "x " + clean(35) + "!!!", "x rare 1/10 +35, 1 more"},
 		{"new ones first", "ab..b ..a..c", "c new 1/11 +0; a ongoing 2/8 +3; b rare 2/5 +6"},
 	} {
-		_, findings := judge(history(c.runs))
+		_, findings := judge(history(c.runs), nil)
 		var got []string
 		for _, f := range findings {
 			text := fmt.Sprintf("%s %s %d/%d +%d", f.Fingerprint, f.State, f.Met, f.Of, f.Clean)
@@ -74,7 +74,7 @@ func TestRepeatedRunsAreNotClean(t *testing.T) {
 			runs[i].same = fmt.Sprint(i % 4)
 		}
 	}
-	_, findings := judge(runs)
+	_, findings := judge(runs, nil)
 	if f := findings[0]; f.Clean != 7 {
 		t.Errorf("%d clean runs, want the 3 of the first campaign and 4 others", f.Clean)
 	}
@@ -82,7 +82,7 @@ func TestRepeatedRunsAreNotClean(t *testing.T) {
 	for i := range runs {
 		runs[i].simulated = false
 	}
-	if _, findings = judge(runs); findings[0].Clean != 11 {
+	if _, findings = judge(runs, nil); findings[0].Clean != 11 {
 		t.Errorf("%d clean runs of real processes, want all 11", findings[0].Clean)
 	}
 }
@@ -105,8 +105,8 @@ func TestDifference(t *testing.T) {
 	}
 }
 
-// campaign writes the records of a campaign of swarm as its directory has them.
-func campaign(t *testing.T, dir string, at int64, records ...result.Record) {
+// writeCampaign writes the records of a campaign of swarm as its directory has them.
+func writeCampaign(t *testing.T, dir string, at int64, records ...result.Record) {
 	t.Helper()
 	text := []byte(`{"schema":1,"pestle":"1.0","binary":"aa","settings":["a=b"],"scenarios":[{"name":"swarm","world":"sim","text":"bb"}]}` + "\n")
 	for i, r := range records {
@@ -168,18 +168,18 @@ func TestTake(t *testing.T) {
 		}
 	}
 	expect("an empty folder", "")
-	campaign(t, night, 10, pass)
+	writeCampaign(t, night, 10, pass)
 	expect("one run", "swarm --set a=b sim: 1 in 1, newest 1 of night")
-	campaign(t, night, 10, pass, fail)
+	writeCampaign(t, night, 10, pass, fail)
 	expect("it went on", "swarm --set a=b sim: 2 in 1, newest 2 of night; new no-data-loss lost")
 	expect("nothing new", "swarm --set a=b sim: 2 in 1, newest 2 of night; new no-data-loss lost")
-	campaign(t, night, 20, fail)
+	writeCampaign(t, night, 20, fail)
 	expect("another one in its place", "swarm --set a=b sim: 3 in 2, newest 1 of night; ongoing no-data-loss lost")
 	if err := os.RemoveAll(night); err != nil {
 		t.Fatal(err)
 	}
 	expect("its directory is gone", "swarm --set a=b sim: 3 in 2, newest 1 of night; ongoing no-data-loss lost")
-	campaign(t, filepath.Join(folder, "empty"), 30)
+	writeCampaign(t, filepath.Join(folder, "empty"), 30)
 	expect("a campaign without a run", "swarm --set a=b sim: 3 in 2, newest 1 of night; ongoing no-data-loss lost")
 }
 
@@ -193,7 +193,7 @@ func TestTakeFilesAgain(t *testing.T) {
 		records []result.Record
 		want    string
 	}{{[]result.Record{both}, "torn"}, {[]result.Record{both, loss, loss}, "lost"}} {
-		campaign(t, filepath.Join(folder, "night"), 10, c.records...)
+		writeCampaign(t, filepath.Join(folder, "night"), 10, c.records...)
 		if err := a.Take(folder); err != nil {
 			t.Fatal(err)
 		}
@@ -207,7 +207,7 @@ func TestTakeFilesAgain(t *testing.T) {
 // What cannot be read is told, and the rest comes in.
 func TestTakeTellsWhatIsBroken(t *testing.T) {
 	folder := t.TempDir()
-	campaign(t, filepath.Join(folder, "b"), 10, result.Record{Outcome: reports.Passed})
+	writeCampaign(t, filepath.Join(folder, "b"), 10, result.Record{Outcome: reports.Passed})
 	if err := os.Mkdir(filepath.Join(folder, "a"), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -238,7 +238,7 @@ func TestTakeIsKilled(t *testing.T) {
 	for i := range records {
 		records[i] = result.Record{Outcome: reports.Passed}
 	}
-	campaign(t, filepath.Join(folder, "night"), 10, records...)
+	writeCampaign(t, filepath.Join(folder, "night"), 10, records...)
 	victim := exec.Command(os.Args[0], "-test.run=^TestTakeIsKilled$")
 	victim.Env = append(os.Environ(), folderToTake+"="+folder)
 	if err := victim.Start(); err != nil {

@@ -1,9 +1,14 @@
 package archive
 
 import (
+	"database/sql"
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 
+	"pestle/campaign/fleet"
 	"pestle/campaign/rate"
 	"pestle/reports"
 )
@@ -28,21 +33,42 @@ type Different struct {
 	Word        string    `json:"word"` // more, less, or same: no difference that chance would not make
 }
 
-// Compare holds two campaigns, named by their directories, against each other, in
-// what both ran. Their settings may differ.
+// campaignIn returns the id of the campaign that is in a directory. If the directory
+// is gone, it is the campaign that was last taken in under that name.
+func (a *Archive) campaignIn(dir string) (id int64, err error) {
+	stamp := ""
+	for _, name := range []string{reports.VerdictName, fleet.ResultsName} {
+		if info, err := os.Stat(filepath.Join(dir, name)); err == nil {
+			stamp = stampOf(info)
+		}
+	}
+	err = a.db.QueryRow("SELECT id FROM campaign WHERE dir = ? ORDER BY stamp = ? DESC, id DESC LIMIT 1", filepath.Base(dir), stamp).Scan(&id)
+	if errors.Is(err, sql.ErrNoRows) {
+		return 0, fmt.Errorf("the history of %s has no campaign %s", a.folder, filepath.Base(dir))
+	}
+	if err != nil {
+		return 0, fmt.Errorf("read the history: %w", err)
+	}
+	return id, nil
+}
+
+// Compare compares two campaigns, named by their directories, in the scenarios that
+// both ran. Their settings may differ.
 func (a *Archive) Compare(first, second string) ([]Change, error) {
 	var sides [2][]Line
+	var ids [2]int64
 	for i, dir := range []string{first, second} {
-		rows, err := a.db.Query(`SELECT DISTINCT scenario, settings, world FROM run JOIN campaign ON campaign.id = run.campaign WHERE dir = ?`, dir)
+		var err error
+		if ids[i], err = a.campaignIn(dir); err != nil {
+			return nil, err
+		}
+		rows, err := a.db.Query(`SELECT DISTINCT scenario, settings, world FROM run JOIN campaign ON campaign.id = run.campaign WHERE campaign = ?`, ids[i])
 		if err != nil {
 			return nil, fmt.Errorf("read the history: %w", err)
 		}
 		sides[i], err = all(rows, func(l *Line) []any { return []any{&l.Scenario, &l.Settings, &l.World} })
 		if err != nil {
 			return nil, err
-		}
-		if len(sides[i]) == 0 {
-			return nil, fmt.Errorf("the history of %s has no campaign %s", a.folder, dir)
 		}
 	}
 	var changes []Change
@@ -51,11 +77,11 @@ func (a *Archive) Compare(first, second string) ([]Change, error) {
 		if i < 0 {
 			continue
 		}
-		one, err := a.runs(l, first)
+		one, err := a.runs(l, ids[0])
 		if err != nil {
 			return nil, err
 		}
-		other, err := a.runs(sides[1][i], second)
+		other, err := a.runs(sides[1][i], ids[1])
 		if err != nil {
 			return nil, err
 		}

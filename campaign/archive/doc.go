@@ -23,8 +23,9 @@
 //	new       met in the newest campaign, and never before
 //	ongoing   met in the newest campaign, and before
 //	rare      not met in the newest campaign, and too few runs were clean since
-//	resolved  so many runs were clean since that it is gone with 95 %
+//	resolved  so many runs were clean since that the chance of it being present is 5 % or less
 //
-// A simulated run that goes again as it went, with the same program and plan, says
-// nothing new, and does not count as clean.
+// A run is clean if it was conclusive and the finding's property held in it. A
+// repetition of a simulated run, a copy of a run and a shrunk run add no evidence and
+// are not counted. A replay and a shrunk run belong to the line of their original.
 package archive

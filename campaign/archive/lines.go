@@ -3,6 +3,7 @@ package archive
 import (
 	"cmp"
 	"database/sql"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,6 +36,9 @@ type Line struct {
 	Newest    Part      `json:"newest"`
 	Parts     []Part    `json:"parts"`    // of each campaign, oldest first
 	Findings  []Finding `json:"findings"` // new ones first, then as the states stand above
+
+	Repeats  int64 `json:"repeats"`         // runs that repeat or were shrunk from another one, and add no evidence
+	Distinct int64 `json:"distinct_passed"` // passed runs that are no repeats
 }
 
 // Part is what one campaign says of a line.
@@ -59,7 +63,7 @@ type Finding struct {
 
 	Met   int64 `json:"met"`   // runs that showed it
 	Of    int64 `json:"of"`    // runs until it was last met
-	Clean int64 `json:"clean"` // runs since then
+	Clean int64 `json:"clean"` // runs since then that were conclusive and in which its property held
 	Still int64 `json:"still"` // how likely it is still there, in parts per million
 	More  int64 `json:"more"`  // clean runs until it counts as gone; 0: it does
 
@@ -81,45 +85,75 @@ type run struct {
 	latency   int64
 	met       []string // fingerprints
 	simulated bool
+	shrunk    bool
+	repeat    bool // see markRepeats
+	notPassed map[string]checker.Status
 }
 
-// judge tells what became of the findings of a line. Its runs are in the order of
-// time.
-func judge(runs []run) (parts []Part, findings []Finding) {
-	last := runs[len(runs)-1].campaign
+// markRepeats marks the runs that add no evidence to those before them: a simulated
+// run that repeats one of the same program and plan with the same result, and a copy
+// of a real run, such as a shard's run in a merged campaign.
+func markRepeats(runs []run) {
 	known := map[string]bool{}
-	counted := int64(0)
-	place, until, in := map[string]int{}, map[string]int64{}, map[string]map[int64]bool{}
+	for i := range runs {
+		r := &runs[i]
+		key := r.same + " " + string(r.outcome)
+		if !r.simulated {
+			key += fmt.Sprint(" ", r.part.At)
+		}
+		r.repeat = known[key] && (r.simulated || r.part.At != 0)
+		known[key] = true
+	}
+}
+
+// isSample reports whether the run is a new, judged run of its scenario. A shrunk run
+// is not: it was chosen because it fails.
+func (r run) isSample() bool { return !r.repeat && !r.shrunk && r.outcome != reports.HarnessError }
+
+// clears reports whether the run is evidence that a violation of the property is gone.
+func (r run) clears(property string) bool {
+	status := r.notPassed[property]
+	return r.isSample() && r.outcome != reports.Inconclusive && status != checker.Fail && status != checker.Inconclusive
+}
+
+// judge works out what became of the findings of a line, whose runs are in the order
+// of time. causes has the cause of each fingerprint.
+func judge(runs []run, causes map[string]checker.Cause) (parts []Part, findings []Finding) {
+	markRepeats(runs)
+	last := runs[len(runs)-1].campaign
+	samples := int64(0)
+	place, in := map[string]int{}, map[string]map[int64]bool{}
 	for i, r := range runs {
 		if i == 0 || r.campaign != runs[i-1].campaign {
 			parts = append(parts, Part{})
 		}
 		parts[len(parts)-1] = parts[len(parts)-1].add(r)
-		if r.outcome == reports.HarnessError {
-			continue
-		}
-		again := r.simulated && known[r.same]
-		known[r.same] = true
-		if !again {
-			counted++
+		if r.isSample() {
+			samples++
 		}
 		for _, name := range r.met {
-			i, ok := place[name]
-			if !ok {
+			i, known := place[name]
+			if !known {
 				i = len(findings)
 				place[name], in[name] = i, map[int64]bool{}
-				findings = append(findings, Finding{Fingerprint: name, First: r.part.Dir})
+				c := causes[name]
+				findings = append(findings, Finding{Fingerprint: name, Property: c.Property, Cause: c.Text, Code: c.Code, First: r.part.Dir})
 			}
-			if !again {
-				findings[i].Met++
+			f := &findings[i]
+			if r.isSample() || !known {
+				f.Met++
 			}
-			findings[i].Last, until[name] = r.part.Dir, counted
+			f.Last, f.Of, f.Clean = r.part.Dir, max(samples, f.Met), 0
 			in[name][r.campaign] = true
+		}
+		for i := range findings {
+			if f := &findings[i]; r.clears(f.Property) && !slices.Contains(r.met, f.Fingerprint) {
+				f.Clean++
+			}
 		}
 	}
 	for i := range findings {
 		f := &findings[i]
-		f.Of, f.Clean = until[f.Fingerprint], counted-until[f.Fingerprint]
 		f.Still = rate.Still(f.Met, f.Of, f.Clean)
 		switch met := in[f.Fingerprint]; {
 		case met[last] && len(met) == 1:
@@ -154,7 +188,21 @@ func (p Part) add(r run) Part {
 	return p
 }
 
-// Lines tells of all runs, the line with the newest run first.
+// count adds a run to the line's totals.
+func (l *Line) count(r run) {
+	l.Runs++
+	if r.repeat || r.shrunk {
+		l.Repeats++
+	}
+	if r.outcome == reports.Passed {
+		l.Passed++
+		if r.isSample() {
+			l.Distinct++
+		}
+	}
+}
+
+// Lines returns all lines, the line with the newest run first.
 func (a *Archive) Lines() ([]Line, error) {
 	rows, err := a.db.Query(`SELECT DISTINCT scenario, settings, world FROM run JOIN campaign ON campaign.id = run.campaign`)
 	if err != nil {
@@ -166,25 +214,24 @@ func (a *Archive) Lines() ([]Line, error) {
 	}
 	for i := range lines {
 		l := &lines[i]
-		runs, err := a.runs(*l, "")
+		runs, err := a.runs(*l, 0)
 		if err != nil {
 			return nil, err
 		}
+		causes := map[string]checker.Cause{}
 		for _, r := range runs {
-			l.Runs++
-			if r.outcome == reports.Passed {
-				l.Passed++
+			for _, name := range r.met {
+				if _, known := causes[name]; !known {
+					if causes[name], err = a.cause(name); err != nil {
+						return nil, err
+					}
+				}
 			}
 		}
-		l.Parts, l.Findings = judge(runs)
+		l.Parts, l.Findings = judge(runs, causes)
 		l.Newest, l.Campaigns = l.Parts[len(l.Parts)-1], len(l.Parts)
-		for j := range l.Findings {
-			f := &l.Findings[j]
-			cause, err := a.cause(f.Fingerprint)
-			if err != nil {
-				return nil, err
-			}
-			f.Property, f.Code, f.Cause = cause.Property, cause.Code, cause.Text
+		for _, r := range runs {
+			l.count(r)
 		}
 	}
 	slices.SortFunc(lines, func(a, b Line) int {
@@ -193,30 +240,33 @@ func (a *Archive) Lines() ([]Line, error) {
 	return lines, nil
 }
 
-// runs reads the runs of a line in the order of time; of one campaign only, if dir
-// names its directory.
-func (a *Archive) runs(l Line, dir string) ([]run, error) {
-	rows, err := a.db.Query(`SELECT campaign, dir, pestle, version, build || plan, outcome, at, recovery, latency,
+// runs reads the runs of a line in the order of time; those of one campaign only,
+// unless campaign is 0.
+func (a *Archive) runs(l Line, campaign int64) ([]run, error) {
+	rows, err := a.db.Query(`SELECT campaign, dir, pestle, version, build || plan, outcome, at, recovery, latency, not_passed,
 			(SELECT coalesce(group_concat(fingerprint), '') FROM met WHERE met.campaign = run.campaign AND met.scenario = run.scenario AND met.seed = run.seed)
 		FROM run JOIN campaign ON campaign.id = run.campaign
 			JOIN (SELECT campaign AS of, max(at) AS newest FROM run GROUP BY campaign) ON of = run.campaign
-		WHERE scenario = ? AND settings = ? AND world = ? AND (? = '' OR dir = ?)
+		WHERE scenario = ? AND settings = ? AND world = ? AND (? = 0 OR campaign = ?)
 		ORDER BY newest, campaign, at, seed`,
-		l.Scenario, l.Settings, l.World, dir, dir)
+		l.Scenario, l.Settings, l.World, campaign, campaign)
 	if err != nil {
 		return nil, fmt.Errorf("read the history: %w", err)
 	}
 	type row struct {
 		run
-		met string
+		statuses, met string
 	}
 	list, err := all(rows, func(r *row) []any {
-		return []any{&r.campaign, &r.part.Dir, &r.part.Pestle, &r.part.Version, &r.same, &r.outcome, &r.part.At, &r.recovery, &r.latency, &r.met}
+		return []any{&r.campaign, &r.part.Dir, &r.part.Pestle, &r.part.Version, &r.same, &r.outcome, &r.part.At, &r.recovery, &r.latency, &r.statuses, &r.met}
 	})
 	var runs []run
 	for _, r := range list {
 		r.run.met = currentFingerprints(r.met)
-		r.simulated = l.World == scenarios.WorldSim
+		r.simulated, r.shrunk = l.World == scenarios.WorldSim, strings.HasSuffix(r.same, shrunkSuffix)
+		if err := json.Unmarshal([]byte(r.statuses), &r.notPassed); err != nil {
+			return nil, fmt.Errorf("read the history: a run of %s: %w", r.part.Dir, err)
+		}
 		runs = append(runs, r.run)
 	}
 	return runs, err

@@ -21,7 +21,7 @@ func TestARewordedCauseIsOneFinding(t *testing.T) {
 	for _, onlyRows := range []bool{false, true} {
 		folder := t.TempDir()
 		a := opened(t, folder)
-		campaign(t, filepath.Join(folder, "old"), 10, failing(formerSentence, ""))
+		writeCampaign(t, filepath.Join(folder, "old"), 10, failing(formerSentence, ""))
 		if onlyRows {
 			if err := a.Take(folder); err != nil {
 				t.Fatal(err)
@@ -33,7 +33,7 @@ func TestARewordedCauseIsOneFinding(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		campaign(t, filepath.Join(folder, "new"), 20, failing("any other words", "acked-message-lost"))
+		writeCampaign(t, filepath.Join(folder, "new"), 20, failing("any other words", "acked-message-lost"))
 		if err := a.Take(folder); err != nil {
 			t.Fatal(err)
 		}

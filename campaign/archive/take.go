@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"database/sql"
 	"encoding/hex"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"pestle/campaign"
 	"pestle/campaign/fleet"
 	"pestle/campaign/result"
 	"pestle/checker"
@@ -18,6 +20,13 @@ import (
 
 // errNotYet means that a campaign has no run that is done.
 var errNotYet = errors.New("no run is done")
+
+// unknownSettings stands in place of the settings of a replay or a shrunk run of an
+// older release whose original is gone.
+const unknownSettings = "(settings unknown)"
+
+// shrunkSuffix ends the plan column of a run whose plan was shrunk.
+const shrunkSuffix = "/shrunk"
 
 // taken is what a directory holds.
 type taken struct {
@@ -42,13 +51,23 @@ func readCampaign(dir string) (taken, error) {
 	first := records[0]
 	t := taken{
 		// The time that the first run took tells two campaigns of the same seeds apart.
-		mark:   markOf(*id, first.Scenario, first.Seed, first.At, first.Worked),
+		mark:   markOf(identityText(id), first.Scenario, first.Seed, first.At, first.Worked),
 		pestle: id.Pestle, build: id.Binary, settings: asFlags(id.Settings), world: map[string]string{}, records: records,
 	}
 	for _, s := range id.Scenarios {
 		t.world[s.Name] = s.World
 	}
 	return t, nil
+}
+
+// identityText is the identity of a campaign as its mark includes it. The form is
+// frozen: with another mark, a campaign in an existing file would be counted twice.
+func identityText(id *fleet.Identity) string {
+	var scenarios []string
+	for _, s := range id.Scenarios {
+		scenarios = append(scenarios, fmt.Sprintf("{%s %s %s}", s.Name, s.World, s.Text))
+	}
+	return fmt.Sprintf("{%d %s %s %v %v}", id.Schema, id.Pestle, id.Binary, id.Settings, scenarios)
 }
 
 func asFlags(settings []string) string {
@@ -81,11 +100,19 @@ func readRun(dir string) (taken, error) {
 		}
 	}
 	t := taken{
-		mark: markOf(v.Run, v.Started, v.PlanHash, v.TraceHash), pestle: v.Environment.Pestle, build: v.Environment.Pestle,
+		mark: markOf(v.Run, v.Started, v.PlanHash, v.TraceHash), pestle: v.Environment.Pestle, build: cmp.Or(v.Environment.Build, v.Environment.Pestle),
 		world: map[string]string{v.Scenario: v.World}, records: []result.Record{r},
 	}
-	if _, settings, ok := strings.Cut(v.Command, " --set "); ok {
-		t.settings = "--set " + settings
+	lineage := campaign.LineageOf(dir, v)
+	if t.settings = asFlags(lineage.Settings); lineage.Settings == nil {
+		t.settings = unknownSettings
+	}
+	// The plan column identifies what was run, so that repetitions are recognized.
+	if v.Noise != 0 {
+		t.records[0].PlanHash += fmt.Sprint("/", v.Noise)
+	}
+	if lineage.Shrunk {
+		t.records[0].PlanHash += shrunkSuffix
 	}
 	return t, nil
 }
@@ -94,7 +121,7 @@ func readRun(dir string) (taken, error) {
 func (t taken) write(tx *sql.Tx, dir, stamp string) error {
 	var id int64
 	if err := tx.QueryRow(`INSERT INTO campaign (mark, dir, stamp, pestle, build, settings) VALUES (?, ?, ?, ?, ?, ?)
-		ON CONFLICT (mark) DO UPDATE SET dir = excluded.dir, stamp = excluded.stamp RETURNING id`,
+		ON CONFLICT (mark) DO UPDATE SET dir = excluded.dir, stamp = excluded.stamp, settings = excluded.settings RETURNING id`,
 		t.mark, dir, stamp, t.pestle, t.build, t.settings).Scan(&id); err != nil {
 		return err
 	}

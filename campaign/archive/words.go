@@ -3,9 +3,11 @@ package archive
 import (
 	"fmt"
 	"io"
+	"math"
 	"strings"
 	"time"
 
+	"pestle/campaign/rate"
 	"pestle/reports/page"
 )
 
@@ -21,14 +23,28 @@ func Summary(w io.Writer, lines []Line) error {
 		}
 		fmt.Fprintf(&b, "%s in %s", page.Printable(strings.TrimSpace(l.Scenario+" "+l.Settings)), l.World)
 		fmt.Fprintf(&b, ": %s in %s, the newest %s%s\n", page.Counted(l.Runs, "run"), page.Counted(int64(l.Campaigns), "campaign"), page.Printable(l.Newest.Dir), on(l.Newest.At))
+		if l.Repeats > 0 {
+			fmt.Fprintf(&b, "  not counted below: %s (replayed, shrunk or copied)\n", page.Counted(l.Repeats, "run"))
+		}
 		if len(l.Findings) == 0 {
-			fmt.Fprintf(&b, "  nothing was ever found: with 95 %% fewer than 3 in %s fail\n", page.Counted(max(3, l.Passed), "run"))
+			fmt.Fprintf(&b, "  %s\n", l.withoutFindings())
 		}
 		for _, f := range l.Findings {
 			fmt.Fprintf(&b, "  %-8s  %s  %s: %s\n            %s\n", f.State, f.Fingerprint, f.Property, page.Printable(f.Cause), f.words())
 		}
 	}
 	return printed(w, b.String())
+}
+
+// withoutFindings says what the runs of a line without a finding prove.
+func (l Line) withoutFindings() string {
+	if l.Distinct == 0 {
+		return "no finding, but no run passed either, so this proves nothing"
+	}
+	// The failure rate at which so many runs would all pass in 5 % of cases.
+	bound := 1 - math.Pow(0.05, 1/float64(l.Distinct))
+	return fmt.Sprintf("no finding in %s: the failure rate is at most %s (95 %% confidence)",
+		page.Counted(l.Distinct, "passed run"), page.Share(int64(math.Ceil(bound*rate.Million))))
 }
 
 func on(at int64) string {
@@ -38,17 +54,19 @@ func on(at int64) string {
 	return " of " + time.Unix(at, 0).UTC().Format(time.DateOnly)
 }
 
-// words tells how often it was met, and how sure it is that it is gone.
+// words says how often the finding was met and, if the newest campaign did not meet
+// it, how likely it is that it is gone.
 func (f Finding) words() string {
 	text := fmt.Sprintf("met in %s of %s", page.Number(f.Met), page.Counted(f.Of, "run"))
 	if f.First != f.Last {
 		text += fmt.Sprintf(", first in %s, last in %s", page.Printable(f.First), page.Printable(f.Last))
 	}
-	if f.Clean > 0 {
-		text += fmt.Sprintf("; %s since: still there with %s", page.Counted(f.Clean, "clean run"), page.Share(f.Still))
+	if f.State == New || f.State == Ongoing {
+		return text
 	}
-	if f.Clean > 0 && f.More > 0 {
-		text += fmt.Sprintf(", %s more to be sure", page.Number(f.More))
+	text += fmt.Sprintf("; %s since, so the estimated chance that it is still present is %s", page.Counted(f.Clean, "clean run"), page.Share(f.Still))
+	if f.More > 0 {
+		text += fmt.Sprintf("; it counts as resolved after %s", page.Counted(f.More, "more clean run"))
 	}
 	return text
 }

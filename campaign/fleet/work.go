@@ -124,7 +124,10 @@ func (b *bench) inDir(ctx context.Context, plan scenarios.Plan, j job, world str
 	if err := os.RemoveAll(dir); err != nil {
 		return campaign.Result{}, fmt.Errorf("remove what is left of a run that did not end: %w", err)
 	}
-	return campaign.Run(ctx, plan, campaign.Options{World: world, Dir: dir, Command: j.Command, Program: b.program})
+	return campaign.Run(ctx, plan, campaign.Options{
+		World: world, Dir: dir, Command: j.Command, Program: b.program,
+		Lineage: campaign.Lineage{Settings: append([]string{}, b.Settings...)},
+	})
 }
 
 // carryOut runs a plan in the process world.

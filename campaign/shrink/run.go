@@ -95,17 +95,19 @@ func Run(ctx context.Context, o RunOptions) (Shrunk, error) {
 	if err != nil {
 		return Shrunk{}, err
 	}
-	return o.write(ctx, result, search)
+	lineage := campaign.LineageOf(o.Run, recorded)
+	lineage.Shrunk = true
+	return o.write(ctx, result, search, lineage)
 }
 
 // write carries the smallest plan out once more, into its run directory.
-func (o RunOptions) write(ctx context.Context, r Result, search Options) (Shrunk, error) {
+func (o RunOptions) write(ctx context.Context, r Result, search Options, lineage campaign.Lineage) (Shrunk, error) {
 	ctx = context.WithoutCancel(ctx) // an end asked for ends the search, not what is kept of it
 	done := Shrunk{Result: r, Report: newReport(o.Run, o.Command(o.Out), search.World, r)}
 	var err error
 	for range search.Accept.Runs {
 		done.Final, err = campaign.Run(ctx, r.Plan, campaign.Options{
-			World: search.World, Noise: r.Noise, Dir: o.Out, Command: done.Report.Command, Program: o.Program,
+			World: search.World, Noise: r.Noise, Dir: o.Out, Command: done.Report.Command, Program: o.Program, Lineage: lineage,
 		})
 		if err != nil {
 			return done, err
@@ -126,7 +128,7 @@ func (o RunOptions) write(ctx context.Context, r Result, search Options) (Shrunk
 		}
 		dir := filepath.Join(o.Out, done.Report.Others[i].Dir)
 		_, err := campaign.Run(ctx, other.Plan, campaign.Options{
-			World: done.Final.Run.World, Noise: other.Noise, Dir: dir, Command: o.Command(dir), Program: o.Program,
+			World: done.Final.Run.World, Noise: other.Noise, Dir: dir, Command: o.Command(dir), Program: o.Program, Lineage: lineage,
 		})
 		if err != nil {
 			return done, fmt.Errorf("keep another failure met on the way: %w", err)

@@ -19,9 +19,11 @@ func historyCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history [FOLDER]",
 		Short: "Tell what became of the findings of earlier campaigns",
-		Long: `History tells of each scenario which findings are new, ongoing, rare (not met in
-the newest campaign, and too few runs were clean since) or resolved, how likely each
-is still there, and how many clean runs it takes to be sure.
+		Long: `History lists the findings of each scenario as new, ongoing, rare (not met in the
+newest campaign, and too few runs were clean since) or resolved. For the last two it
+estimates the chance that the bug is still present. A run is clean if it was conclusive
+and the finding's property held. Replays and shrunk runs are listed with the settings
+of their original.
 
 FOLDER is where the campaigns lie, runs unless said otherwise. Their runs are kept
 in its history.db, also when a campaign's directory is removed later. Campaigns and
@@ -82,7 +84,7 @@ single runs that lie elsewhere come in with --import.`,
 }
 
 func tellChanges(cmd *cobra.Command, a *archive.Archive, first, second string, asJSON bool) error {
-	changes, err := a.Compare(filepath.Base(first), filepath.Base(second))
+	changes, err := a.Compare(first, second)
 	if err != nil {
 		return err
 	}

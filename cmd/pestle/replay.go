@@ -96,6 +96,9 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	o := campaign.Options{
 		World: recorded.World, Noise: recorded.Noise, Dir: f.out, Command: page.ReplayCommand(run), Until: until,
 	}
+	if recorded.Command != "" { // without a verdict the settings are not known
+		o.Lineage = campaign.LineageOf(run, recorded)
+	}
 	o.Observe = lookInside(cmd.OutOrStdout(), f)
 	worst, n := reports.Passed, 0
 	var failed, judged int64

@@ -92,6 +92,7 @@ failed, 3 inconclusive, 64 wrong usage. Over several seeds the worst counts:
 				}
 				result, err := runPlan(cmd, plan, campaign.Options{
 					World: world, Noise: f.noise, Dir: f.out, Command: reproduce(args[0], seed, f),
+					Lineage: campaign.Lineage{Settings: append([]string{}, f.set...)},
 				}, f.json, f.shrink)
 				if err != nil {
 					return err

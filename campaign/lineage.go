@@ -1,0 +1,132 @@
+package campaign
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"pestle/reports"
+)
+
+// Lineage says what a run has in common with its scenario. A replay and a shrunk
+// run inherit it from the run that they were made from.
+type Lineage struct {
+	// Settings are the --set arguments with which the scenario was loaded, as
+	// path=value. They are empty if there were none, and nil if they are not known.
+	Settings []string
+	// Shrunk says that shrinking changed the plan: no seed of the scenario expands to it.
+	Shrunk bool
+}
+
+// maxDerivations bounds how many replays and shrinks are followed back to a run.
+const maxDerivations = 16
+
+// LineageOf returns the lineage of the run in dir, whose verdict is v.
+//
+// Older releases did not record it. For their runs it is recovered from the command
+// in the verdict and, for a replay or a shrunk run, from the run that it was made
+// from, as long as that directory can be found.
+func LineageOf(dir string, v reports.VerdictFile) Lineage {
+	var l Lineage
+	for range maxDerivations {
+		l.Shrunk = l.Shrunk || v.Shrunk
+		if v.Settings != nil {
+			l.Settings = v.Settings
+			return l
+		}
+		words := shellWords(v.Command)
+		if len(words) < 3 || words[1] != "replay" {
+			l.Settings = settingsIn(words)
+			return l
+		}
+		source, shrunk := shrunkFrom(dir)
+		if l.Shrunk = l.Shrunk || shrunk; !shrunk {
+			source = words[2]
+		}
+		var found bool
+		if dir, v, found = findSource(dir, v, source, shrunk); !found {
+			break
+		}
+	}
+	return l
+}
+
+// shrunkFrom returns the run directory that the run in dir was shrunk from, if any.
+// The other failures that shrinking met are two levels below its report.
+func shrunkFrom(dir string) (source string, shrunk bool) {
+	if parent := filepath.Dir(filepath.Clean(dir)); filepath.Base(parent) == "others" {
+		dir = filepath.Dir(parent)
+	}
+	var report struct {
+		Run string `json:"run"`
+	}
+	data, err := os.ReadFile(filepath.Join(dir, "shrink.json"))
+	if err != nil || json.Unmarshal(data, &report) != nil {
+		return "", false
+	}
+	return report.Run, true
+}
+
+// findSource finds the run that the one in dir was made from. Its path was relative
+// to a working directory that was not recorded, and the runs may have been moved
+// together, so each ending of the path is tried below each parent of dir.
+func findSource(dir string, v reports.VerdictFile, path string, shrunk bool) (string, reports.VerdictFile, bool) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return "", v, false
+	}
+	candidates := []string{path}
+	for rest, more := filepath.ToSlash(path), true; more; _, rest, more = strings.Cut(rest, "/") {
+		for parent := dir; parent != filepath.Dir(parent); {
+			parent = filepath.Dir(parent)
+			candidates = append(candidates, filepath.Join(parent, rest))
+		}
+	}
+	for _, candidate := range candidates {
+		if absolute, err := filepath.Abs(candidate); err != nil || absolute == dir {
+			continue
+		}
+		source, err := reports.ReadVerdict(candidate)
+		if err == nil && source.Scenario == v.Scenario && source.Seed == v.Seed && (shrunk || source.PlanHash == v.PlanHash) {
+			return candidate, source, true
+		}
+	}
+	return "", v, false
+}
+
+// settingsIn returns the --set arguments of a command; it is never nil.
+func settingsIn(words []string) []string {
+	settings := []string{}
+	for i := 1; i < len(words); i++ {
+		if words[i-1] == "--set" {
+			settings = append(settings, words[i])
+		}
+	}
+	return settings
+}
+
+// shellWords splits a command that Pestle printed. Its arguments are quoted with
+// single quotes, and with a backslash outside them.
+func shellWords(command string) []string {
+	var words []string
+	var word []byte
+	begun, quoted := false, false
+	for i := 0; i < len(command); i++ {
+		switch c := command[i]; {
+		case c == '\'':
+			begun, quoted = true, !quoted
+		case c == '\\' && !quoted && i+1 < len(command):
+			i++
+			begun, word = true, append(word, command[i])
+		case c != ' ' || quoted:
+			begun, word = true, append(word, c)
+		case begun:
+			words, word, begun = append(words, string(word)), nil, false
+		}
+	}
+	if begun {
+		words = append(words, string(word))
+	}
+	return words
+}
