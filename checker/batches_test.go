@@ -49,6 +49,7 @@ func TestAChannelGetsAllOfABatchOrNone(t *testing.T) {
 		{"the rest is still stored", []string{noSecond, "+ 9099 h stored shared p1-2"}, nil, ""},
 		{"the channel was not drained", []string{noSecond, "- 9100 h drained shared"}, nil, ""},
 		{"the target does not promise it", []string{noSecond}, func(c *Config) { c.AtomicBatches = false }, ""},
+		{"one number in two incarnations", []string{noFirst, "- 100 p1 attempt 2 batch=7", "+ 101 p1 started 2", "+ 102 p1 attempt 2 batch=7"}, nil, ""},
 		{"two requests at one instant", unnumbered, nil, ""},
 		{"a batch known by its times", unnumbered, byTime, "producer-1-1"},
 		{"two requests with separate acks", and(unnumbered, "- 110 p1 ack 2", "+ 111 p1 ack 2"), byTime, ""},

@@ -67,6 +67,7 @@ func (p *producer) underWay() (list []uint64) {
 // started begins another incarnation, which sends nothing of what the ones before have sent.
 func (p *producer) started() {
 	p.openTries, p.brokers = 0, nil
+	p.request = request{} // it may number its batches from the start again
 	//det:orderfree the largest is the same in any order
 	for counter := range p.open {
 		p.before = max(p.before, counter)
