@@ -306,6 +306,7 @@ func judge(dir string, run reports.Run, plan scenarios.Plan, config checker.Conf
 		return Inspection{}, err
 	}
 	verdict := check.Verdict()
+	run.Faults, found.Warnings = savedFaultSummary(dir, plan, tally, check)
 	for _, place := range saved.Torn() {
 		warning := fmt.Sprintf("%s: the last line is cut off and was not judged", place)
 		found.Warnings = append(found.Warnings, warning)
@@ -326,7 +327,6 @@ func judge(dir string, run reports.Run, plan scenarios.Plan, config checker.Conf
 		found.Invalid, run.HarnessError = invalid, invalid.Error()
 	}
 	run.Failovers = failovers(run.World, tally)
-	run.Faults = savedFaultSummary(dir, plan, tally, check)
 	found.Result = newResult(dir, run, verdict, tally)
 	return found, nil
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"pestle/checker"
+	"pestle/faults"
 	"pestle/internal/textfile/texttest"
 	"pestle/reports"
 	"pestle/run/driver"
@@ -98,7 +99,8 @@ func TestCheckReadsARunThatWasSavedAgain(t *testing.T) {
 	if err := reports.WriteVerdict(dir, reports.VerdictFile{Schema: 1, World: WorldSim, PlanHash: plan.Hash()}); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{driver.PlanName, reports.VerdictName, "history/producer-1.ndjson"} {
+	writeText(t, filepath.Join(dir, FaultsName), "\n"+string(faults.AppendEntry(nil, faults.Entry{Ref: 1, Kind: plan.Faults[0].Kind})))
+	for _, name := range []string{driver.PlanName, reports.VerdictName, FaultsName, "history/producer-1.ndjson"} {
 		path := filepath.Join(dir, name)
 		for form, text := range texttest.Forms(readText(t, path)) {
 			writeText(t, path, text)
@@ -106,5 +108,15 @@ func TestCheckReadsARunThatWasSavedAgain(t *testing.T) {
 				t.Errorf("%s, %s: error %v, warnings %q", name, form, err, found.Warnings)
 			}
 		}
+	}
+}
+
+func TestCheckWarnsOfADamagedFaultJournal(t *testing.T) {
+	dir := t.TempDir()
+	savedRun(t, dir, "first-light")
+	writeText(t, filepath.Join(dir, FaultsName), "\n"+`{"ref":1,`)
+	found, err := Inspect(dir)
+	if err != nil || len(found.Warnings) != 1 || !strings.Contains(found.Warnings[0], FaultsName+":2: ") {
+		t.Errorf("error %v, warnings %q; want one about line 2", err, found.Warnings)
 	}
 }

@@ -22,6 +22,9 @@ func TestCheckJudgesABareHistory(t *testing.T) {
 		t.Fatal(err)
 	}
 	judged := slices.DeleteFunc(clean.Verdict.Properties, func(p checker.Property) bool {
+		if p.Slug == checker.PositionConsistency {
+			return true // its history is histories/two-messages-at-one-position.ndjson
+		}
 		return p.Status == checker.NotApplicable && p.Slug != checker.Administration // nobody paused anything in the clean one
 	})
 	saved, err := filepath.Glob("../checker/testdata/*.ndjson")

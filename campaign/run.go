@@ -1,7 +1,6 @@
 package campaign
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -242,19 +241,4 @@ func writeFaults(dir string, entries []faults.Entry) error {
 		return fmt.Errorf("write the actuation journal: %w", err)
 	}
 	return nil
-}
-
-func readFaults(dir string) (entries []faults.Entry, err error) {
-	text, err := os.ReadFile(filepath.Join(dir, FaultsName))
-	if err != nil {
-		return nil, fmt.Errorf("read the actuation journal: %w", err)
-	}
-	for line := range bytes.Lines(text) {
-		e, err := faults.ParseEntry(line)
-		if err != nil {
-			return nil, fmt.Errorf("read %s of %s: line %d: %w", FaultsName, dir, len(entries)+1, err)
-		}
-		entries = append(entries, e)
-	}
-	return entries, nil
 }
