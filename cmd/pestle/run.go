@@ -73,7 +73,7 @@ failed, 3 inconclusive, 64 wrong usage. Over several seeds the worst counts:
 			if err != nil {
 				return err
 			}
-			world, err := chooseWorld(f.world, scenario.Worlds)
+			world, err := announce(cmd.ErrOrStderr(), f.world, scenario)
 			if err != nil {
 				return err
 			}
@@ -201,7 +201,7 @@ func runPlan(cmd *cobra.Command, plan scenarios.Plan, o campaign.Options, asJSON
 	}
 	result, err := campaign.Run(cmd.Context(), plan, o)
 	show.done()
-	if errors.Is(err, campaign.ErrInUse) || errors.Is(err, campaign.ErrWorld) || errors.Is(err, campaign.ErrProgram) {
+	if errors.Is(err, campaign.ErrInUse) || errors.Is(err, campaign.ErrWorld) || errors.Is(err, campaign.ErrProgram) || errors.Is(err, scenarios.ErrUnsupported) {
 		return result, err
 	}
 	if err != nil {
