@@ -28,7 +28,11 @@ func TestHTTPClientReachesRunningBrokers(t *testing.T) {
 		plan.Target.Running = append(plan.Target.Running, target.Node{Address: tcp.Listener.Addr().String(), HTTP: api.Listener.Addr().String()})
 	}
 	h := NewHost(os.Args[0])
-	defer h.Close()
+	defer func() {
+		if err := h.Close(); err != nil {
+			t.Error(err)
+		}
+	}()
 	h.layout = driver.Layout{Plan: plan, Processes: scenarios.Cast(plan)}
 	reach, err := h.borrow()
 	if err != nil {
