@@ -23,7 +23,7 @@ func (noRequeues) Check(e workload.Effect) error {
 // The process fails before its history records what its client cannot do.
 func TestUnsupportedEffectEndsTheProcess(t *testing.T) {
 	control, harness := io.Pipe()
-	defer harness.Close()
+	defer func() { _ = harness.Close() }()
 	o := options(t.TempDir(), "consumer-shared-1", control)
 	o.Connect = func(name string, config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
 		c, err := connect(name, config, report)
@@ -33,7 +33,7 @@ func TestUnsupportedEffectEndsTheProcess(t *testing.T) {
 		t.Fatalf("Run returns %v", err)
 	}
 	tail := stream.NewTail(historyPath(o.Dir, o.Name))
-	defer tail.Close()
+	defer func() { _ = tail.Close() }()
 	events, err := tail.Read()
 	if err != nil || len(events) == 0 {
 		t.Fatalf("%d events: %v", len(events), err)
