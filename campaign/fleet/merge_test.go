@@ -36,7 +36,10 @@ func mergeReleased(t *testing.T, names ...string) (merged, first result.Campaign
 func TestMergeShardsOfAnotherBuild(t *testing.T) {
 	c, first := mergeReleased(t, "4a60afa-shard-2", "4a60afa-shard-1")
 	if c.Status != reports.Failed || c.Runs.Failed != 2 || len(c.Findings) != 1 || c.Findings[0].Fingerprint != first.Findings[0].Fingerprint {
-		t.Errorf("%s with %+v and the findings %+v; want the shards' finding in 2 runs", c.Status, c.Runs, c.Findings)
+		t.Fatalf("%s with %+v and the findings %+v; want the shards' finding in 2 runs", c.Status, c.Runs, c.Findings)
+	}
+	if story := c.Findings[0].Story; story == nil || !strings.Contains(story.Error, "was not kept") {
+		t.Errorf("the smallest run is %+v; testdata has no run to shrink, and the finding should say so", story)
 	}
 	if c.Environment != first.Environment {
 		t.Errorf("the environment is %+v, want that of the shards", c.Environment)

@@ -32,6 +32,10 @@ func (f *fleet) stories(ctx context.Context) error {
 		if f.Scenarios[f.place(finding.Shortest.Scenario)].World != campaign.WorldSim {
 			continue // hours of real runs: pestle shrink does it when it is worth them
 		}
+		if finding.Shortest.Dir == "" {
+			f.smallest[finding.Fingerprint] = &result.Story{Error: "its run was not kept; repeat it with its command, which also shrinks it"}
+			continue
+		}
 		doing := fmt.Sprintf("shrink finding %d of %d, %s", i+1, len(findings), finding.Property)
 		f.smallest[finding.Fingerprint] = f.shrinkOne(ctx, finding, doing)
 	}
