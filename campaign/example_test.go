@@ -39,7 +39,7 @@ faults:
 	if err != nil {
 		log.Fatal(err)
 	}
-	defer os.RemoveAll(dir)
+	defer func() { _ = os.RemoveAll(dir) }()
 
 	result, err := campaign.Run(context.Background(), plan, campaign.Options{World: campaign.WorldSim, Dir: dir})
 	fmt.Println("run:", result.Outcome, err)

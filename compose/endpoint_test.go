@@ -73,7 +73,7 @@ func TestConnectFollowsDockerContexts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer e.Close()
+			defer func() { _ = e.Close() }()
 			if got := e.Facts().Version; got != c.engine {
 				t.Errorf("connected to the engine %q, want %q", got, c.engine)
 			}

@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
-
-	"pestle/broker/server/datadir"
 )
 
 // syncs is how many times the disk is timed at once.
@@ -30,8 +28,8 @@ func timeDisk(dir string, size int) (*hdrhistogram.Histogram, error) {
 		if _, err := f.Write(block); err != nil {
 			return nil, fmt.Errorf("time the disk: %w", err)
 		}
-		if err := datadir.SyncData(f); err != nil {
-			return nil, fmt.Errorf("time the disk: %w", err)
+		if err := syncData(f); err != nil {
+			return nil, fmt.Errorf("time the disk: sync %s: %w", f.Name(), err)
 		}
 		record(times, time.Since(began))
 	}

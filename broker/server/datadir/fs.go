@@ -137,7 +137,7 @@ func (f osFile) Size() (int64, error) {
 	return info.Size(), nil
 }
 
-func (f osFile) Sync() error { return SyncData(f.File) }
+func (f osFile) Sync() error { return syncData(f.File) }
 
 // ignoringEINTR calls a system call on f's descriptor again while a signal
 // interrupts it.

@@ -8,11 +8,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// SyncData makes the data and the size of a file durable. On macOS fsync leaves
+// syncData makes the data and the size of a file durable. On macOS fsync leaves
 // them in the drive's cache, and only F_FULLFSYNC flushes that. Unlike
 // os.File.Sync, this never falls back to fsync: an acknowledged message must
 // survive a power loss.
-func SyncData(f *os.File) error {
+func syncData(f *os.File) error {
 	err := ignoringEINTR(f, func(fd int) error {
 		_, err := unix.FcntlInt(uintptr(fd), unix.F_FULLFSYNC, 0)
 		return err
@@ -27,7 +27,7 @@ func SyncData(f *os.File) error {
 }
 
 // syncDir makes the entries of a directory durable.
-func syncDir(dir *os.File) error { return SyncData(dir) }
+func syncDir(dir *os.File) error { return syncData(dir) }
 
 // Reserve allocates the space and then sets the size, which F_PREALLOCATE does not change.
 func (f osFile) Reserve(size int64) error {

@@ -7,9 +7,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// SyncData makes the data and the size of a file durable, but not its times:
+// syncData makes the data and the size of a file durable, but not its times:
 // fdatasync costs one device flush where fsync may cost two.
-func SyncData(f *os.File) error {
+func syncData(f *os.File) error {
 	if err := ignoringEINTR(f, unix.Fdatasync); err != nil {
 		return fmt.Errorf("fdatasync %s: %w", f.Name(), err)
 	}

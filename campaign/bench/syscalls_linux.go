@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"os"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -15,3 +16,6 @@ func sleepInKernel(d time.Duration) {
 	t := unix.NsecToTimespec(int64(d))
 	_ = unix.Nanosleep(&t, nil) // the caller checks the time
 }
+
+// syncData makes a file's data durable with the same call as the broker.
+func syncData(f *os.File) error { return unix.Fdatasync(int(f.Fd())) }
