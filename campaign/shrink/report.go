@@ -15,8 +15,9 @@ import (
 
 // Names of the files that shrinking adds to the run directory of its result.
 const (
-	ReportName = "shrink.json"
-	OthersName = "others" // a folder of run directories: 1, 2, …
+	ReportName   = "shrink.json"
+	SequenceName = "sequence.txt" // the violation and the steps that lead to it, as text
+	OthersName   = "others"       // a folder of run directories: 1, 2, …
 )
 
 // ReportSchema is the version of shrink.json's format.
@@ -119,7 +120,7 @@ func (r Report) write(dir string) error {
 // it.
 func (s Shrunk) Tell(out io.Writer, dir string) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n%s\n\n%s", s.Symptom.Fingerprint, page.Printable(s.Symptom.Violation.Detail), s.Smallest.Text())
+	b.WriteString(s.sequence())
 	fmt.Fprintf(&b, "  faults     %5d → %d\n", s.Before.Faults, s.After.Faults)
 	fmt.Fprintf(&b, "  messages   %5d → %d\n", s.Before.Messages, s.After.Messages)
 	fmt.Fprintf(&b, "  producers  %5d → %d\n", s.Before.Producers, s.After.Producers)
@@ -145,4 +146,9 @@ func (s Shrunk) Tell(out io.Writer, dir string) error {
 	fmt.Fprintf(&b, "report     %s\nrepeat     %s\n", page.Path(filepath.Join(dir, reports.ReportName)), s.Report.Command)
 	_, err := io.WriteString(out, b.String())
 	return err
+}
+
+// sequence returns the violation of the smallest run and the steps that lead to it.
+func (s Shrunk) sequence() string {
+	return fmt.Sprintf("%s\n%s\n\n%s", s.Symptom.Fingerprint, page.Printable(s.Symptom.Violation.Detail), s.Smallest.Text())
 }

@@ -137,6 +137,9 @@ func (o RunOptions) write(ctx context.Context, r Result, search Options, lineage
 	if err := o.tell(&done, search.Want); err != nil {
 		return done, err
 	}
+	if err := os.WriteFile(filepath.Join(o.Out, SequenceName), []byte(done.sequence()), 0o644); err != nil {
+		return done, fmt.Errorf("write the steps of the smallest run: %w", err)
+	}
 	return done, done.Report.write(o.Out)
 }
 

@@ -33,7 +33,8 @@ violation, faults, clients, messages, and makes the numbers small and round. A
 candidate counts when it breaks the same property for the same cause; in the
 simulated world under one of twenty noises, elsewhere in --accept of --times
 runs. What is left becomes a run directory of its own, with the search in
-shrink.json. Its report, and that of the run, begin with the story of the failure.
+shrink.json. Its report, and that of the run, begin with the story of the failure,
+which sequence.txt holds as text.
 
 The same simulated run and the same Pestle give the same result, unless the CPU
 time runs out first.
