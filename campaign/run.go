@@ -49,7 +49,7 @@ type Options struct {
 	Until sim.Limit    // sim: where to stop; zero: at the end
 	Log   func(string) // sim: gets every event and effect in words; nil: nobody wants them
 
-	Observe func(history.Moment) // sim: gets the same as Log, as typed moments; may be nil
+	Observe func(sim.Moment) // sim: gets the same as Log, as typed moments; may be nil
 }
 
 // Result is what a run amounts to.

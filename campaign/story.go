@@ -27,7 +27,7 @@ func moments(plan scenarios.Plan, o Options, verdict checker.Verdict, events []h
 	}
 	again, err := sim.Run(sim.Options{
 		Plan: plan, Noise: o.Noise, Until: o.Until,
-		Observe: func(m history.Moment) {
+		Observe: func(m sim.Moment) {
 			for _, s := range stories {
 				s.Observe(m)
 			}

@@ -3,6 +3,7 @@ package reports
 import (
 	"pestle/history"
 	"pestle/scenarios"
+	"pestle/sim"
 )
 
 // Failovers lists the kills of the leader that took effect in a merged history.
@@ -13,7 +14,7 @@ func Failovers(plan scenarios.Plan, events []history.Event) []Failover {
 }
 
 // moments returns Moments, or Story for a program that still sets that field.
-func (r Run) moments() []history.Moment {
+func (r Run) moments() []sim.Moment {
 	if len(r.Moments) == 0 {
 		return r.Story
 	}

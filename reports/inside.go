@@ -6,6 +6,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/sim"
 )
 
 // holder is a broker with a message.
@@ -37,10 +38,10 @@ const (
 
 // inside adds the steps that only a simulation can see: which disks hold a message, where
 // its replication failed, and which broker led.
-func (t *teller) inside(moments []history.Moment, troubles []trouble) {
+func (t *teller) inside(moments []sim.Moment, troubles []trouble) {
 	type way struct{ from, to string }
 	tells, arrived := map[uint64]way{}, map[way]bool{}
-	var passed []history.Moment // the first one of each way
+	var passed []sim.Moment // the first one of each way
 	var led []Step
 	for _, m := range moments {
 		if role, _ := faults.RoleOf(m.Who); role != faults.Broker || m.T > t.proven {
@@ -105,7 +106,7 @@ func (t *teller) inside(moments []history.Moment, troubles []trouble) {
 
 // sync follows a broker's syncs. A message is on its disk once the first sync requested
 // after the write has succeeded.
-func (t *teller) sync(m history.Moment) {
+func (t *teller) sync(m sim.Moment) {
 	for _, id := range t.ids {
 		h := holder{m.Who, id}
 		now := t.holds[h]
@@ -127,7 +128,7 @@ func (t *teller) sync(m history.Moment) {
 }
 
 // ended adds a step for each message that a broker lost when its process ended.
-func (t *teller) ended(m history.Moment, power bool) {
+func (t *teller) ended(m sim.Moment, power bool) {
 	for _, id := range t.ids {
 		h := holder{m.Who, id}
 		switch now := t.holds[h]; {

@@ -6,7 +6,7 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
-	"pestle/history"
+	"pestle/sim"
 )
 
 // Run is what the reports have to know of a run beyond its plan, history and
@@ -28,12 +28,12 @@ type Run struct {
 	Shrunk   bool     // its plan was changed by shrinking
 
 	Environment Environment
-	FaultLog    []faults.Entry   // faults.ndjson, in any order; the report takes lateness and notes from it
-	Faults      *FaultSummary    // what became of the planned faults; nil for a history without a plan
-	Failovers   []Failover       // see the function of that name
-	Moments     []history.Moment // sim: what happened to the messages that Told names, in order; empty for none
-	Timeline    []TimelineEvent  // of the run's own Story; empty if nothing was violated
-	Smallest    *Smallest        // of the runs that fail for the same reason; nil: none was looked for, or found
+	FaultLog    []faults.Entry  // faults.ndjson, in any order; the report takes lateness and notes from it
+	Faults      *FaultSummary   // what became of the planned faults; nil for a history without a plan
+	Failovers   []Failover      // see the function of that name
+	Moments     []sim.Moment    // sim: what happened to the messages that Told names, in order; empty for none
+	Timeline    []TimelineEvent // of the run's own Story; empty if nothing was violated
+	Smallest    *Smallest       // of the runs that fail for the same reason; nil: none was looked for, or found
 
 	HarnessError string // what broke in the harness itself; empty when nothing did
 	Partial      bool   // interrupted before its end: a pass would prove nothing
@@ -45,7 +45,7 @@ type Run struct {
 	// Story is used when Moments is empty.
 	//
 	// Deprecated: Use Moments.
-	Story []history.Moment
+	Story []sim.Moment
 }
 
 // Environment is where a run ran. Unknown values are empty or 0.

@@ -2,9 +2,6 @@ package sim
 
 import "pestle/history"
 
-// Moment is one event inside a simulated run.
-type Moment = history.Moment
-
 // Story follows one message through a run: client, network, journal and delivery, and
 // what happens to the processes meanwhile. Give it every moment of Options.Observe.
 type Story struct {
