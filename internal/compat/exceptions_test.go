@@ -46,4 +46,10 @@ var exceptions = []exception{
 	{"4a60afa", []string{
 		"json gate.sarif .runs[].tool.driver.informationUri",
 	}, "A corrected result: this optional field linked to a page that cannot exist."},
+	{"65b9c6a", []string{
+		"stored verdict delivery-guarantee from inconclusive to pass in *",
+	}, "A corrected result: a target that had an occasion to duplicate a message and did not has passed."},
+	{"4a60afa", []string{
+		"stored verdict position-consistency from not-applicable to pass in *",
+	}, "The property now also covers queues."},
 }

@@ -2,6 +2,7 @@ package compat
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -40,7 +41,7 @@ func (r *release) checkRuns(t *testing.T) {
 	for _, run := range []string{"process-pass", "process-fail", "sim-pass", "sim-fail", "sim-inconclusive", "cluster-pass", "cluster-fail"} {
 		then := readJSON[verdict](t, dir, run, "verdict.json")
 		if out, ok := r.run(dir, "check "+run+" --json", then.ExitCode); ok {
-			r.compareVerdicts("stored verdict "+run, then, decode[verdict](t, out.JSON()))
+			r.compareVerdicts(run, then, decode[verdict](t, out.JSON()))
 		}
 		replay := func(codes ...int) {
 			out, ok := r.run(dir, "replay "+run+" --out replayed-"+run+" --json", codes...)
@@ -64,14 +65,14 @@ func (r *release) checkRuns(t *testing.T) {
 	})
 }
 
-func (r *release) compareVerdicts(key string, then, now verdict) {
+func (r *release) compareVerdicts(run string, then, now verdict) {
 	statuses := map[string]string{}
 	for _, p := range now.Properties {
 		statuses[p.Slug] = p.Status
 	}
 	for _, p := range then.Properties {
 		if statuses[p.Slug] != p.Status {
-			r.broken(key+" "+p.Slug, "was %q and is now %q", p.Status, statuses[p.Slug])
+			r.broken(fmt.Sprintf("stored verdict %s from %s to %s in %s", p.Slug, p.Status, statuses[p.Slug], run), "pestle check judges it differently")
 		}
 	}
 	for name := range now.Totals {
@@ -80,7 +81,7 @@ func (r *release) compareVerdicts(key string, then, now verdict) {
 		}
 	}
 	if then.PlanHash != now.PlanHash || !reflect.DeepEqual(then.Totals, now.Totals) {
-		r.broken(key, "was plan %s with %v, and is now plan %s with %v", then.PlanHash, then.Totals, now.PlanHash, now.Totals)
+		r.broken("stored totals "+run, "was plan %s with %v, and is now plan %s with %v", then.PlanHash, then.Totals, now.PlanHash, now.Totals)
 	}
 }
 
