@@ -34,7 +34,7 @@ func quotedWithPrintf(arg string) string {
 		switch char := rest[:size]; {
 		case char == "\n":
 			b.WriteString(`\n`)
-		case printable(char) && !strings.Contains(`\'!`, char):
+		case printable(char) && !strings.ContainsAny(char, `\'!`):
 			b.WriteString(char)
 		default:
 			for _, c := range []byte(char) {
