@@ -74,9 +74,12 @@ type carried struct {
 // The error is nil unless not even a verdict could be written: a failing
 // harness is part of the result. It is ErrWorld when the plan is for another
 // world, ErrProgram when it is for another build, and ErrInUse when the
-// directory holds something.
+// directory holds something. It is scenarios.ErrUnsupported when the system under
+// test cannot carry the plan out.
 func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
-	if err := plan.RunsIn(o.World); err != nil {
+	if err := plan.RunsIn(o.World); errors.Is(err, scenarios.ErrUnsupported) {
+		return Result{}, err
+	} else if err != nil {
 		return Result{}, fmt.Errorf("%w: %w", ErrWorld, err)
 	}
 	if err := platform.RequireWorld(o.World); err != nil {
