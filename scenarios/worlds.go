@@ -73,7 +73,7 @@ func (s Scenario) worldsFit() error {
 	case len(s.Target.Running) > 0:
 		return s.RunsIn(WorldProcess)
 	}
-	return fmt.Errorf("%v; and no other world can run the scenario: %v", s.RunsIn(WorldProcess), s.RunsIn(WorldDocker))
+	return fmt.Errorf("%w; and no other world can run the scenario: %w", s.RunsIn(WorldProcess), s.RunsIn(WorldDocker))
 }
 
 // fits finds what of the scenario a world cannot carry out, and its key.
