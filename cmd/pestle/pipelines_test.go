@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/goccy/go-yaml"
+	"go.yaml.in/yaml/v4"
 )
 
 // installVariable, set to 1, makes the pipelines clone and build this repository's
@@ -283,7 +283,7 @@ func (r *ciRunner) gitLab(text string) bool {
 		Stages    []string
 		Variables map[string]string
 	}
-	var jobs map[string]yaml.RawMessage
+	var jobs map[string]yaml.Node
 	r.check(yaml.Unmarshal([]byte(text), &settings))
 	r.check(yaml.Unmarshal([]byte(text), &jobs))
 	settings.Variables["PESTLE_REPOSITORY"] = r.source
@@ -295,7 +295,7 @@ func (r *ciRunner) gitLab(text string) bool {
 				continue
 			}
 			var job gitLabJob
-			r.check(yaml.Unmarshal(source, &job))
+			r.check(source.Decode(&job))
 			for index := 1; job.Stage == stage && index <= max(job.Parallel, 1); index++ {
 				settings.Variables["CI_NODE_INDEX"], settings.Variables["CI_NODE_TOTAL"] = strconv.Itoa(index), strconv.Itoa(job.Parallel)
 				ok = r.gitLabScript(job, settings.Variables, earlier) && ok
