@@ -53,6 +53,12 @@ step_purity() {
 	go vet -vettool="$tmp/detlint" ./...
 }
 
+step darwin 'every package and test compiles for macOS and passes go vet'
+step_darwin() {
+	need_go
+	CGO_ENABLED=0 GOOS=darwin GOARCH=arm64 go vet -trimpath ./...
+}
+
 step test "the README's test command: go test ./..."
 step_test() {
 	need_go
@@ -78,12 +84,34 @@ step_race() {
 	go test -race -run Hash ./sim
 }
 
+step compat 'commands, files, JSON fields, fingerprints and Go APIs of the earlier releases still work'
+step_compat() {
+	need_go
+	go test -count 1 -timeout 15m ./internal/compat -compat
+}
+
 step docs 'the shell commands of the README and the guides run as pasted'
 step_docs() {
 	need_root
 	need_go
 	need_programs ip:iproute2 curl:curl jq:jq git:git
 	go test -tags docs -count 1 -parallel 4 -run TestPages ./internal/doctest
+}
+
+step kubernetes 'a sharded campaign survives an eviction on a real Job controller'
+step_kubernetes() {
+	need_go
+	need_kubernetes
+	PESTLE_TEST_KUBERNETES=$kubernetes_bin go test -count 1 -run '^TestKubernetesCluster$' ./cmd/pestle
+}
+
+step release 'the archive, the .deb and the image for this machine build and run'
+step_release() {
+	need_go
+	need_programs git:git dpkg-deb:dpkg
+	need_docker_engine
+	.ci/release --platforms host "$tmp/dist"
+	.ci/check-release "$tmp/dist"
 }
 
 step go-nsq "the go-nsq client's own test suite against the broker"
