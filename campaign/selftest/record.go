@@ -126,6 +126,8 @@ func (r Record) page(list []bugs.Bug) string {
 
 What the harness finds of mistakes that were made in the broker on purpose, each of one to a few lines, as engineers make them. Only a violation counts. The descriptions and the patches are in [campaign/selftest/bugs](../campaign/selftest/bugs); this page is written by `+"`pestle selftest --record`"+`. Bugs that are not measured yet stand at the end and count nowhere: while there are many, the table is no detection rate.
 
+These bugs were known while the checks were written, so the figure below overstates what campaigns find in new code. In a blind trial at commit 4a60afa, a model that had read the broker but not the harness planted 20 bugs. The scenarios everything and swarm found 4 of them within 100 s of CPU time each, and 7 within about 600 s. That sample is small and leans towards subtle bugs.
+
 The newest figures are of %s, %s, with `+"`%s`"+`. Those of bugs that were left out then are older.
 
 | class | bugs | found | missed | by the broker's own tests |
