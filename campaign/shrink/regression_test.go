@@ -55,7 +55,7 @@ func TestWrongRegressions(t *testing.T) {
 		{"unknown key", `"fixed":false`, `"fixd":true`, `regression: json: unknown field "fixd"`},
 		{"no cause", `"cause":"acked but gone",`, ``, "regression: property and cause are missing"},
 		{"plan", `"tries":4`, `"tries":0`, "regression: plan: workload: tries is 0, allowed is 1..100"},
-		{"two values", "}\n", "}\n{}", "regression: invalid character '{' after top-level value"},
+		{"two values", "}\n", "}\n{}", "regression: line 2, column 1: invalid character '{' after top-level value"},
 	} {
 		if !strings.Contains(good, c.old) {
 			t.Fatalf("%s: no %s in %s", c.name, c.old, good)
