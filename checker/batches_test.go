@@ -47,6 +47,7 @@ func TestAChannelGetsAllOfABatchOrNone(t *testing.T) {
 		{"half of it was sent again alone", and(unacked, "+ 111 p1 attempt 1", "+ 112 p1 ack 1"), nil, ""},
 		{"the rest was thrown away", []string{noSecond, "+ 130 h emptied shared"}, nil, ""},
 		{"the rest is still stored", []string{noSecond, "+ 9099 h stored shared p1-2"}, nil, ""},
+		{"the rest is still stored, after the batch was folded", []string{noFirst, noSecond, "+ 7000 h tick", "+ 8000 s1 consume p1-1 @1", "+ 9099 h stored shared p1-2"}, nil, ""},
 		{"the channel was not drained", []string{noSecond, "- 9100 h drained shared"}, nil, ""},
 		{"the target does not promise it", []string{noSecond}, func(c *Config) { c.AtomicBatches = false }, ""},
 		{"one number in two incarnations", []string{noFirst, "- 100 p1 attempt 2 batch=7", "+ 101 p1 started 2", "+ 102 p1 attempt 2 batch=7"}, nil, ""},

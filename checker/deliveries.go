@@ -40,7 +40,7 @@ func (c *Checker) consume(e *history.Event, malformed bool) error {
 		if isLog {
 			c.placing.consumed(m, place, e)
 		} else if !malformed && m.topic == s.topic {
-			c.places.consumed(m, e)
+			c.places.outsideLog(m, e)
 		}
 		c.judgeConsume(m, s, by, e, malformed)
 	}

@@ -1,6 +1,10 @@
 package checker
 
-import "pestle/history"
+import (
+	"strings"
+
+	"pestle/history"
+)
 
 // noDataCorruption: a message is delivered exactly as it was published.
 //
@@ -19,11 +23,21 @@ type noDataCorruption struct {
 	small, large         int64 // checked near the ends of the size menu
 }
 
+// sameContent reports whether an event has the checksum and size that m was sent with.
+// The case of hexadecimal digits does not matter, and a size of 0 was not recorded.
+func (m *message) sameContent(e *history.Event) bool {
+	sameSum := m.sum == e.Sum || strings.EqualFold(m.sum, e.Sum)
+	return sameSum && (m.size == e.Size || m.size == 0 || e.Size == 0)
+}
+
+// sumPrint is what a folded message keeps of its checksum.
+func sumPrint(sum string) uint32 { return uint32(fingerprint(strings.ToLower(sum))) }
+
 func (p *noDataCorruption) consumed(m *message, e *history.Event) {
 	sent := m.sum
-	same := sent == e.Sum && m.size == e.Size
+	same := m.sameContent(e)
 	if m.reopened {
-		sent, same = "another one", m.sumPrint == uint32(fingerprint(e.Sum))
+		sent, same = "another one", m.sumPrint == sumPrint(e.Sum)
 	}
 	if sent == "" || e.Sum == "" {
 		p.uncheckable++

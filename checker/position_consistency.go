@@ -42,8 +42,8 @@ func (p *positionConsistency) holds(place place, e *history.Event) {
 	p.count(known)
 }
 
-// consumed checks the position of a delivery that is not in a log.
-func (p *positionConsistency) consumed(m *message, e *history.Event) {
+// outsideLog checks the position of an ack or a delivery that is not in a log.
+func (p *positionConsistency) outsideLog(m *message, e *history.Event) {
 	t := m.topic
 	if !p.cfg.UniquePositions || m.firstAttempt() < t.deletedAt || strings.HasSuffix(t.name, "#ephemeral") {
 		return // the message may belong to an earlier topic of that name
@@ -55,7 +55,7 @@ func (p *positionConsistency) consumed(m *message, e *history.Event) {
 	}
 	if p.reuses++; len(p.reused) < MaxViolations {
 		p.reused = append(p.reused, reuse{t, breach(e, causePositionConflict,
-			"%s was consumed from position %.80q of %s at %s, where another message had been before", e.ID, e.Pos, t.name, p.run.at(e.T))})
+			"%s was at position %.80q of %s at %s, where another message had been before", e.ID, e.Pos, t.name, p.run.at(e.T))})
 	}
 }
 

@@ -26,6 +26,7 @@ func TestAPositionOutsideALogHoldsOneMessage(t *testing.T) {
 	}{
 		{"two messages", nil, true, Fail},
 		{"on different channels", []string{"- 103 s1 consume p1-1 @1", "- 9002 o1 consume p1-2 @1"}, true, Fail},
+		{"named by an ack", []string{"- 9001 p1 ack 2", "- 9002 o1 consume p1-2 @1", "- 9003 s1 consume p1-2 @1", "+ 9001 p1 ack 2 pos=" + position("@1")}, true, Fail},
 		{"after a kill", []string{"+ 200 h fault kill broker-1 effective 1", "+ 300 h fault kill broker-1 ended 1"}, true, Fail},
 		{"long before the topic is deleted", []string{"+ 20000 h deleted ordered channel="}, true, Fail},
 		{"in different partitions", []string{"- 9002 o1 consume p1-2 @1", "- 9003 s1 consume p1-2 @1", "+ 9002 o1 consume p1-2 @2:1"}, true, Pass},

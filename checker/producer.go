@@ -110,7 +110,7 @@ func (p *producer) fold(m *message, origin int64) {
 	}
 	facts := foldedFacts{sum: m.sumPrint, sent: uint32(sent), topic: uint8(m.topic.index) + 1, rest: m.rest(), kept: m.kept, inBatch: m.inBatch}
 	if !m.reopened {
-		facts.sum = uint32(fingerprint(m.sum))
+		facts.sum = sumPrint(m.sum)
 	}
 	if len(m.positions) > 0 {
 		facts.position = m.positions[0]

@@ -82,7 +82,7 @@ func retryable(m *message, e *history.Event) error {
 		return fmt.Errorf("its topic was %q and is %q", m.topic.name, e.Topic)
 	case m.deferral != e.Defer:
 		return fmt.Errorf("its deferral was %d ns and is %d ns", m.deferral, e.Defer)
-	case m.sum != "" && e.Sum != "" && (m.sum != e.Sum || m.size != e.Size):
+	case m.sum != "" && e.Sum != "" && !m.sameContent(e):
 		return fmt.Errorf("its content was %d bytes, checksum %.16q, and is %d bytes, checksum %.16q", m.size, m.sum, e.Size, e.Sum)
 	}
 	return nil
@@ -137,6 +137,8 @@ func (c *Checker) ended(e *history.Event, how outcome) error {
 			c.places.holds(place, e)
 			c.storing.acked(p, place, m.begun(), e) // a log that knows the id names the copy of an earlier try
 			c.placing.acked(m, place, e)
+		} else if e.Pos != "" {
+			c.places.outsideLog(m, e)
 		}
 	case failed:
 		m.failed++
