@@ -29,8 +29,9 @@ type unit struct {
 }
 
 // durationUnits lists ms before m, so that the first prefix that matches is right.
+// The micro sign and the Greek letter mu look alike, so both are accepted.
 func durationUnits() []unit {
-	return []unit{{"ms", Millisecond}, {"us", Microsecond}, {"µs", Microsecond}, {"s", Second}, {"m", Minute}, {"h", Hour}}
+	return []unit{{"ms", Millisecond}, {"us", Microsecond}, {"µs", Microsecond}, {"\u03bcs", Microsecond}, {"s", Second}, {"m", Minute}, {"h", Hour}}
 }
 
 // parseDuration reads one or more numbers with units, such as 250us, 12.5s or 1m30s.

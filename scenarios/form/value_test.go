@@ -34,6 +34,7 @@ func TestDurations(t *testing.T) {
 		{"1000000h1000000h", 0, false},
 		{"1m30s", 90 * Second, true},
 		{"1h2m3.5s4ms5µs", Hour + 2*Minute + 3504*Millisecond + 5*Microsecond, true},
+		{"5\u03bcs", 5 * Microsecond, true}, // the Greek letter, which looks like the micro sign
 		{"1m05s", 65 * Second, true},
 		{"2 s", 0, false},
 		{"2S", 0, false},
