@@ -3,6 +3,7 @@ package fleet
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"pestle/campaign"
 	"pestle/campaign/result"
+	"pestle/internal/textfile"
 )
 
 // Read reads the result of a campaign that has ended. The campaign.json of the
@@ -43,6 +45,20 @@ func Read(dir string) (result.Campaign, error) {
 		c.Newest = started.Add(time.Duration(c.Throughput.Elapsed)).UTC().Format(time.RFC3339)
 	}
 	return c, nil
+}
+
+// ReadIdentity reads which campaign a directory holds, without reading all its records.
+func ReadIdentity(dir string) (*Identity, error) {
+	file, err := os.Open(filepath.Join(dir, ResultsName))
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	var id Identity
+	if err := json.NewDecoder(io.LimitReader(textfile.NewReader(file), result.MaxRecord)).Decode(&id); err != nil {
+		return nil, fmt.Errorf("read %s: %w", file.Name(), err)
+	}
+	return &id, nil
 }
 
 // checkEnded explains why a path that exists has no campaign.json.

@@ -20,18 +20,26 @@ func (g *judge) complete() {
 			g.note(ruleComplete, reports.Inconclusive, "", c.Dir, c.Command,
 				"it is incomplete, with %s of %s", page.Number(c.Runs.Done), page.Counted(c.Planned(), "run"))
 		}
-		sameWhole := func(o part) bool { return o.sameAs(s) && o.in.Shard != nil && o.in.WholeRange() == c.WholeRange() }
+		sameWhole := func(o part) bool {
+			return o.sameAs(s) && s.originDiffers(o) == "" && o.in.Shard != nil && o.in.WholeRange() == c.WholeRange()
+		}
 		if c.Shard != nil && !slices.ContainsFunc(g.counted[:i], sameWhole) {
 			g.allShards(s)
 		}
 	}
 }
 
-// allShards reports the seeds of a shard's whole range that no campaign has.
+// allShards reports the seeds of a shard's whole range that no campaign has. As in
+// a merge, runs of another binary or another scenario file do not fill a gap.
 func (g *judge) allShards(s part) {
 	var have []result.Range
+	unfit := ""
 	for _, o := range g.counted {
-		if o.sameAs(s) {
+		switch why := s.originDiffers(o); {
+		case !o.sameAs(s):
+		case why != "":
+			unfit = "; " + o.in.Dir + " was run with " + why
+		default:
 			have = append(have, o.in.Range())
 		}
 	}
@@ -41,7 +49,7 @@ func (g *judge) allShards(s part) {
 	}
 	if len(missing) > 0 {
 		g.note(ruleComplete, reports.Inconclusive, "", s.Name+" in "+s.in.Dir, "run all shards, combine them with pestle merge, and give the gate the result",
-			"it is shard %s, and no campaign has %s", s.in.Shard, strings.Join(missing, " or "))
+			"it is shard %s, and no campaign has %s%s", s.in.Shard, strings.Join(missing, " or "), unfit)
 	}
 }
 

@@ -18,12 +18,16 @@ import (
 type Campaign struct {
 	Dir string
 	result.Campaign
+
+	origin origin
 }
 
 // Read reads the campaign in a directory.
 func Read(dir string) (Campaign, error) {
-	c, err := fleet.Read(dir)
-	return Campaign{Dir: dir, Campaign: c}, err
+	read, err := fleet.Read(dir)
+	c := Campaign{Dir: dir, Campaign: read}
+	c.origin = originOf(c)
+	return c, err
 }
 
 // Schema is the version of a decision's JSON, which docs/gate.schema.json describes.
@@ -50,11 +54,12 @@ type Judged struct {
 
 	FaultsPlanned    int64  `json:"faults_planned"`
 	FaultsTookEffect int64  `json:"faults_took_effect"`
-	Warning          string `json:"warning,omitempty"` // most planned faults of a scenario did not take effect
+	Warning          string `json:"warning,omitempty"` // most planned faults of a scenario did not take effect, or another binary ran it
 }
 
-func newJudged(c Campaign) Judged {
-	j := Judged{Dir: c.Dir, Runs: c.Runs.Done, Newest: c.Newest, Pestle: c.Environment.Pestle, Warning: c.FaultWarning()}
+func (g *judge) newJudged(c *Campaign) Judged {
+	j := Judged{Dir: c.Dir, Runs: c.Runs.Done, Newest: c.Newest, Pestle: c.Environment.Pestle}
+	j.Warning = strings.TrimSpace(c.FaultWarning() + " " + g.warnings[c])
 	for _, s := range c.Scenarios {
 		totals := s.FaultTotals()
 		j.FaultsPlanned += totals.Planned
@@ -86,13 +91,15 @@ func (r Result) withNext() string {
 // Decide holds campaigns to a policy on a day, of which only the date counts.
 func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
 	y, m, d := day.Date()
-	g := &judge{Policy: p, campaigns: campaigns, met: map[int]rate.Rate{}, day: time.Date(y, m, d, 0, 0, 0, 0, time.UTC)}
+	g := &judge{Policy: p, campaigns: campaigns, met: map[int]rate.Rate{}, metIn: map[int][]part{}, warnings: map[*Campaign]string{}, day: time.Date(y, m, d, 0, 0, 0, 0, time.UTC)}
 	decision := Decision{Schema: Schema, Policy: p.File, Day: g.day.Format(time.DateOnly), Campaigns: []Judged{}}
 	for _, c := range campaigns {
-		decision.Campaigns = append(decision.Campaigns, newJudged(c))
 		g.fresh(c)
 	}
 	g.sort()
+	for i := range campaigns {
+		decision.Campaigns = append(decision.Campaigns, g.newJudged(&campaigns[i]))
+	}
 	g.complete()
 	g.controls()
 	g.targets()
@@ -122,6 +129,8 @@ type judge struct {
 	counted   []part            // scenarios that are no control
 	unsafe    []part            // those that are
 	met       map[int]rate.Rate // exceptions whose finding was met, by index
+	metIn     map[int][]part    // where it was met
+	warnings  map[*Campaign]string
 	results   []Result
 }
 
@@ -157,7 +166,7 @@ func (g *judge) fresh(c Campaign) {
 	case err != nil:
 		g.note(ruleNewRun, reports.Failed, "", c.Dir, next, "it does not record when its runs were: run it again, in a new directory")
 	default:
-		g.hold(age <= g.MaxAge, ruleNewRun, reports.Failed, "", c.Dir, "run it again, in a new directory: "+next,
+		g.hold(age <= g.MaxAge, ruleNewRun, reports.Failed, "", c.Dir, "move the directory away, or the campaign only resumes; then run: "+next,
 			"its newest run is of %s, %s", newest.Format(time.DateOnly), ago(age))
 	}
 }
@@ -186,20 +195,15 @@ func (g *judge) sort() {
 			g.twice(s)
 			g.counted = append(g.counted, s)
 		}
-		if before == len(g.counted) {
-			continue
-		}
-		// What another build was found to do says nothing about this one.
-		if first := g.counted[0].in; c.Environment.Pestle != first.Environment.Pestle {
-			g.note(ruleVersion, reports.Failed, "", c.Dir, "run both with the program that is to go out",
-				"it was run by %s, but %s by %s", c.Environment.Pestle, first.Dir, first.Environment.Pestle)
+		if before < len(g.counted) {
+			g.sameBuild(c, g.counted[0].in)
 		}
 	}
 }
 
 // is tells whether a scenario was run as this control.
 func (k Control) is(s part) bool {
-	return k.Scenario == s.Name && strings.Join(s.in.Settings, "\n") == k.Set
+	return k.Scenario == s.Name && (slices.Equal(s.in.Settings, k.Settings()) || strings.Join(s.in.Settings, "\n") == k.Set)
 }
 
 // twice finds runs that are in two campaigns: a campaign that is named twice, and

@@ -45,8 +45,14 @@ type Fault struct {
 type Control struct {
 	At       string
 	Scenario string
-	Set      string // the campaign's only setting, path=value; "" for none
+	Set      string // what the campaign had after its first --set; "" for none
 	Property string // that must be violated
+}
+
+// Settings returns the control's settings, each as path=value. In Set they are
+// separated by " --set " or by line breaks.
+func (k Control) Settings() []string {
+	return strings.FieldsFunc(strings.ReplaceAll(k.Set, " --set ", "\n"), func(r rune) bool { return r == '\n' })
 }
 
 // Exception allows a finding for a while.

@@ -2,6 +2,7 @@ package gate
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -87,19 +88,25 @@ func (g *judge) controls() {
 }
 
 // controlCommand is the command that runs a control. A policy names the scenario, so
-// its file is taken from a campaign that ran the same scenario, if there is one.
+// its file and world are taken from a campaign that ran the same scenario, if there is
+// one. The result goes next to the other campaigns, where their pattern matches it.
 func (g *judge) controlCommand(k Control) string {
-	file := k.Scenario
+	file, world, folder := k.Scenario, "", "."
 	for _, s := range slices.Concat(g.unsafe, g.counted) {
+		folder = filepath.Dir(filepath.Clean(s.in.Dir))
 		if s.Name == k.Scenario && s.File != "" {
-			file = s.File
+			file, world = s.File, " --world "+page.Quoted(s.World)
 		}
 	}
-	command := "pestle campaign " + page.QuotedPath(file) + " --seeds 50"
-	if k.Set != "" {
-		command += " --set " + page.Quoted(k.Set)
+	command := "pestle campaign " + page.QuotedPath(file) + " --seeds 50" + world
+	for _, setting := range k.Settings() {
+		command += " --set " + page.Quoted(setting)
 	}
-	return command + " --until-finding --out control"
+	name := "control"
+	if len(g.Controls) > 1 {
+		name += fmt.Sprint("-", slices.Index(g.Controls, k)+1)
+	}
+	return command + " --until-finding --out " + page.Quoted(filepath.Join(folder, name))
 }
 
 // property returns what a scenario's runs say of a property.
@@ -237,7 +244,7 @@ func (g *judge) findings() {
 		c := &g.campaigns[i]
 		for _, f := range c.Findings {
 			for _, w := range f.PerWhere {
-				if !g.counts(c, w.Scenario) {
+				if len(g.partsOf(c, w.Scenario)) == 0 {
 					continue
 				}
 				known := g.finding(c, w.Scenario, checker.CurrentFingerprint(f.Fingerprint), f.Property, f.Cause, w.Rate, example(f, w.Scenario).Command)
@@ -263,9 +270,9 @@ func example(f result.Finding, scenario string) result.Example {
 	return f.First
 }
 
-// counts tells whether a scenario of a campaign is no control.
-func (g *judge) counts(c *Campaign, scenario string) bool {
-	return slices.ContainsFunc(g.counted, func(s part) bool { return s.in == c && s.Name == scenario })
+// partsOf returns the scenario of that name in a campaign, unless it is a control.
+func (g *judge) partsOf(c *Campaign, scenario string) []part {
+	return slices.DeleteFunc(slices.Clone(g.counted), func(s part) bool { return s.in != c || s.Name != scenario })
 }
 
 func safety(slug string) bool {
@@ -279,6 +286,7 @@ func (g *judge) finding(c *Campaign, scenario, fingerprint, property, cause stri
 	for i, e := range g.Allowed {
 		if e.Scenario == scenario && checker.CurrentFingerprint(e.Finding) == fingerprint {
 			g.met[i], allowed = rate.Of(g.met[i].K+met.K, g.met[i].N+met.N), true
+			g.metIn[i] = append(g.metIn[i], g.partsOf(c, scenario)...)
 		}
 	}
 	if allowed {
@@ -300,31 +308,37 @@ func (g *judge) finding(c *Campaign, scenario, fingerprint, property, cause stri
 // exceptions looks at each: whether it may still be there, and has to be.
 func (g *judge) exceptions() {
 	for i, e := range g.Allowed {
-		clean := int64(0)
+		judged, clean := int64(0), int64(0)
+		met, isMet := g.met[i]
 		for _, s := range g.counted {
-			if s.Name == e.Scenario {
-				clean += s.judged()
+			if s.Name != e.Scenario {
+				continue
+			}
+			judged += s.judged()
+			clean += s.judged() - s.Runs.Inconclusive // those may have missed the finding
+			// The rate includes the shards and other seed ranges that did not meet it.
+			if slices.ContainsFunc(g.metIn[i], s.sameAs) && !slices.Contains(g.metIn[i], s) {
+				met = rate.Of(met.K, met.N+s.judged())
 			}
 		}
-		met, isMet := g.met[i]
 		subject, remove := e.Scenario+" "+e.Finding, "delete "+e.Lines+" of "+g.File
 		where := fmt.Sprintf("met in %d of %s", met.K, page.Counted(met.N, "run"))
 		if !isMet {
 			where = "not met in " + page.Counted(clean, "run")
 		}
 		switch {
-		case clean == 0:
+		case judged == 0:
 			g.note(ruleEvaluated, reports.Failed, e.At, "exception "+subject, "run the scenario, or "+remove, "its scenario was not run")
 		case !isMet && rate.Still(1, e.OneIn, clean) <= goneBelow:
 			g.note(ruleUnneeded, reports.Failed, e.At, subject, remove, "%s, so that it is gone: the exception is not needed any more", where)
 		case !e.Until.IsZero() && g.day.After(e.Until):
-			g.note(ruleExpired, reports.Failed, e.At, subject, "mend it, or agree with "+e.Owner+" on another day",
+			g.note(ruleExpired, reports.Failed, e.At, subject, "fix it, or agree with "+e.Owner+" on another day",
 				"%s, and was allowed until %s (%s)", where, e.Until.Format(time.DateOnly), e.Reason)
 		case isMet && met.Low > rate.Million/e.OneIn:
 			g.note(ruleOutgrown, reports.Failed, e.At, subject, "see whether another bug looks the same, then set one_in",
 				"%s, and was allowed as one in %s", where, page.Number(e.OneIn))
 		case isMet:
-			g.note(ruleException, reports.Passed, e.At, subject, "", "%s; %s mends it: %s", where, e.Owner, e.Reason)
+			g.note(ruleException, reports.Passed, e.At, subject, "", "%s; %s will fix it: %s", where, e.Owner, e.Reason)
 		default:
 			g.note(ruleException, reports.Passed, e.At, subject, "", "%s; it counts as gone after %s", where,
 				page.Counted(rate.Clean(1, e.OneIn, goneBelow), "clean run"))

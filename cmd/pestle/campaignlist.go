@@ -31,17 +31,24 @@ func campaignDirs(args []string) ([]string, error) {
 	return dirs, nil
 }
 
-// isDecisionDir reports whether dir is where the gate writes its decision (out) and
-// holds nothing of a campaign. A pattern matches it when the gate runs a second time.
+// isDecisionDir reports whether dir holds nothing of a campaign, and is where the gate
+// writes its decision (out) or wrote an earlier one. A pattern matches it when the gate
+// runs a second time.
 func isDecisionDir(dir, out string) bool {
-	has := func(name string) bool {
-		_, err := os.Stat(filepath.Join(dir, name))
-		return err == nil
-	}
-	return out != "" && filepath.Clean(dir) == filepath.Clean(out) && has(decisionName) && !has(result.Name) && !has(fleet.ResultsName)
+	return (isSameFile(dir, out) || hasFile(dir, decisionName)) && !hasFile(dir, result.Name) && !hasFile(dir, fleet.ResultsName)
 }
 
-// historyArgs makes a pattern such as campaigns/* work for history: it stands for the
+// isSameFile reports whether two paths lead to one existing file or directory.
+func isSameFile(a, b string) bool {
+	first, err := os.Stat(a)
+	if err != nil {
+		return false
+	}
+	second, err := os.Stat(b)
+	return err == nil && os.SameFile(first, second)
+}
+
+// historyArgs makes a pattern such as campaigns/* work for history and serve: it stands for the
 // campaigns with --compare, and for their folder otherwise.
 func historyArgs(args []string, compare bool) []string {
 	if !slices.ContainsFunc(args, isHistoryFile) {

@@ -43,6 +43,9 @@ evidence, 64 wrong usage.`,
   pestle gate --policy gate.yaml campaigns/* --out gate`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := removeDecision(out); err != nil {
+				return harness(err)
+			}
 			p, err := gate.Load(policy)
 			if err != nil {
 				return err
@@ -97,14 +100,31 @@ func decide(cmd *cobra.Command, p gate.Policy, dirs []string, out string, asJSON
 // decisionName is the file in --out that has the whole decision.
 const decisionName = "gate.json"
 
+// decisionFiles are the files in --out, and what writes each.
+var decisionFiles = map[string]func(io.Writer, gate.Decision) error{
+	decisionName: gate.JSON, "junit.xml": gate.JUnit, "gate.sarif": gate.SARIF, "summary.md": gate.Markdown,
+}
+
+// removeDecision removes an earlier decision. If this gate ends without one, a
+// pipeline would otherwise publish the old, perhaps green, reports.
+func removeDecision(dir string) error {
+	if dir == "" || !hasFile(dir, decisionName) {
+		return nil
+	}
+	for name := range decisionFiles {
+		if err := os.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return fmt.Errorf("remove the earlier decision: %w", err)
+		}
+	}
+	return nil
+}
+
 // writeDecision writes the forms that machines read.
 func writeDecision(dir string, d gate.Decision) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("write the decision: %w", err)
 	}
-	for name, write := range map[string]func(io.Writer, gate.Decision) error{
-		decisionName: gate.JSON, "junit.xml": gate.JUnit, "gate.sarif": gate.SARIF, "summary.md": gate.Markdown,
-	} {
+	for name, write := range decisionFiles {
 		file, err := os.Create(filepath.Join(dir, name))
 		if err != nil {
 			return fmt.Errorf("write the decision: %w", err)

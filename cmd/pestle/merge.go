@@ -35,7 +35,7 @@ Exit codes are those of campaign.`,
 			if err != nil {
 				return err
 			}
-			parts, err := fleet.ReadParts(dirs)
+			parts, err := readParts(dirs, f.out)
 			if err != nil {
 				return err
 			}
@@ -53,6 +53,18 @@ Exit codes are those of campaign.`,
 		panic(err) // the flag is defined a few lines above
 	}
 	return cmd
+}
+
+// readParts reads the campaigns to merge into out. When a merge is run again, its
+// pattern may match out too, which is ignored if the others are a complete set of shards.
+func readParts(dirs []string, out string) (*fleet.Parts, error) {
+	others := slices.DeleteFunc(slices.Clone(dirs), func(dir string) bool { return isSameFile(dir, out) })
+	if len(others) < len(dirs) {
+		if parts, err := fleet.ReadParts(others); err == nil && parts.List[0].Shard != nil {
+			return parts, nil
+		}
+	}
+	return fleet.ReadParts(dirs)
 }
 
 // merge writes the campaign that the parts amount to into f.out.

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -95,11 +94,7 @@ func (f campaignFlags) mergeAndGate(cmd *cobra.Command, args, controls []string)
 
 // controlFlags returns the flags of the campaign that runs a control.
 func controlFlags(k gate.Control) campaignFlags {
-	f := campaignFlags{from: 1, seeds: controlSeeds, untilFinding: true, parallel: 1, world: campaign.WorldSim, control: true}
-	if k.Set != "" {
-		f.set = strings.Split(k.Set, "\n")
-	}
-	return f
+	return campaignFlags{from: 1, seeds: controlSeeds, untilFinding: true, parallel: 1, world: campaign.WorldSim, set: k.Settings(), control: true}
 }
 
 // runControls runs the controls that the campaign itself does not cover, and returns

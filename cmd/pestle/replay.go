@@ -77,6 +77,9 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	case f.log != "" && f.log != "debug":
 		return fmt.Errorf("--log %s: want debug, or leave it out", f.log)
 	}
+	if err := checkRunDir(run); err != nil {
+		return err
+	}
 	plan, err := scenarios.ReadPlan(filepath.Join(run, driver.PlanName))
 	if err != nil {
 		return err

@@ -33,10 +33,12 @@ proxy speak TLS where others can listen.`,
 		Example: `  pestle serve
   pestle serve campaigns --listen 127.0.0.1:9000
   ` + tokenVariable + `=$(cat token) pestle serve campaigns --listen :8080`,
-		Args: cobra.MaximumNArgs(1),
+		Args: func(cmd *cobra.Command, args []string) error {
+			return cobra.MaximumNArgs(1)(cmd, historyArgs(args, false))
+		},
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			folder, token := "runs", os.Getenv(tokenVariable)
-			if len(args) > 0 {
+			if args = historyArgs(args, false); len(args) > 0 {
 				folder = args[0]
 			}
 			listener, err := net.Listen("tcp", listen)

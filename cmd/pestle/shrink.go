@@ -66,6 +66,9 @@ func shrinkRun(cmd *cobra.Command, run string, f shrinkFlags) error {
 	case f.times < 0 || f.accept < 0 || f.accept > f.times:
 		return fmt.Errorf("--times %d --accept %d: want at least one to fail, and not more than there are", f.times, f.accept)
 	}
+	if err := checkRunDir(run); err != nil {
+		return err
+	}
 	if f.out == "" {
 		whole, err := filepath.Abs(run) // "." has a name, too
 		if err != nil {

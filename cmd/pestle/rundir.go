@@ -1,0 +1,29 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"pestle/campaign/fleet"
+	"pestle/run/driver"
+)
+
+// checkRunDir explains why a path that exists is not a run's directory.
+func checkRunDir(path string) error {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil || hasFile(path, driver.PlanName):
+		return nil
+	case !info.IsDir():
+		return fmt.Errorf("%s is a file, not a run: name the directory that holds the run's %s", path, driver.PlanName)
+	case hasFile(path, fleet.ResultsName):
+		return fmt.Errorf("%s is a campaign, not a run: name one of the runs that it kept, in %s", path, filepath.Join(path, "runs"))
+	}
+	return nil
+}
+
+func hasFile(dir, name string) bool {
+	_, err := os.Stat(filepath.Join(dir, name))
+	return err == nil
+}
