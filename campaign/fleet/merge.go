@@ -44,7 +44,7 @@ func (p *Parts) CopyTo(out string) (err error) {
 		return err
 	}
 	for _, part := range p.List {
-		if err := copyRuns(part.Dir, out); err != nil {
+		if err := p.copyRuns(part.Dir, out); err != nil {
 			return err
 		}
 	}
@@ -111,15 +111,15 @@ func Records(dir string) (*Identity, []result.Record, error) {
 
 // copyRuns copies the run directories that a campaign kept, except the shrunk ones:
 // the merged campaign chooses which runs to shrink.
-func copyRuns(from, to string) error {
+func (p *Parts) copyRuns(from, to string) error {
 	entries, err := os.ReadDir(filepath.Join(from, "runs"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	for _, e := range entries {
-		target := filepath.Join(to, "runs", e.Name())
-		if err == nil && e.IsDir() && !exists(target) && !strings.HasSuffix(e.Name(), shrunkSuffix) {
-			err = copyDir(filepath.Join(from, "runs", e.Name()), target)
+		source, target := filepath.Join(from, "runs", e.Name()), filepath.Join(to, "runs", e.Name())
+		if err == nil && e.IsDir() && !exists(target) && !p.leftOut[source] && !strings.HasSuffix(e.Name(), shrunkSuffix) {
+			err = copyDir(source, target)
 		}
 	}
 	if err != nil {

@@ -3,6 +3,7 @@ package fleet
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -24,6 +25,7 @@ type Parts struct {
 
 	id      Identity
 	records []result.Record
+	leftOut map[string]bool // paths of runs whose seeds are outside their part's range
 }
 
 // ReadParts reads campaigns and checks that they are the parts of one.
@@ -31,7 +33,7 @@ func ReadParts(dirs []string) (*Parts, error) {
 	if len(dirs) == 0 {
 		return nil, errors.New("there is no campaign to merge")
 	}
-	p := &Parts{}
+	p := &Parts{leftOut: map[string]bool{}}
 	for i, dir := range dirs {
 		c, err := Read(dir)
 		if err != nil {
@@ -49,7 +51,14 @@ func ReadParts(dirs []string) (*Parts, error) {
 		if err := p.add(Part{Dir: dir, Campaign: c}); err != nil {
 			return nil, err
 		}
-		p.records = append(p.records, records...)
+		for _, r := range records {
+			// The directory may have run other seeds earlier, which are now another part's.
+			if r.Seed < c.From || r.Seed-c.From >= c.Seeds {
+				p.leftOut[filepath.Join(dir, runDir(r.Scenario, r.Seed))] = true
+				continue
+			}
+			p.records = append(p.records, r)
+		}
 	}
 	if err := p.checkCovered(); err != nil {
 		return nil, err

@@ -7,21 +7,25 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"pestle/campaign"
 	"pestle/campaign/result"
 	"pestle/internal/textfile"
+	"pestle/reports/page"
 )
 
 // Read reads the result of a campaign that has ended. The campaign.json of the
 // first release lacks the target, the faults, the slowest recovery and the time of
-// the newest run; Read derives them from the other files in the directory.
+// the newest run; Read derives them from the other files in the directory. The command
+// resumes the campaign in dir, even if it was run elsewhere.
 func Read(dir string) (result.Campaign, error) {
 	if err := checkEnded(dir); err != nil {
 		return result.Campaign{}, err
 	}
 	c, err := result.Read(dir)
+	c.Command = withOut(c.Command, dir)
 	if err != nil || !slices.ContainsFunc(c.Scenarios, func(s result.Scenario) bool { return s.Target == "" }) {
 		return c, err
 	}
@@ -45,6 +49,24 @@ func Read(dir string) (result.Campaign, error) {
 		c.Newest = started.Add(time.Duration(c.Throughput.Elapsed)).UTC().Format(time.RFC3339)
 	}
 	return c, nil
+}
+
+// withOut replaces the directory in a campaign's command, which ends with its --out.
+func withOut(command, dir string) string {
+	const flag = " --out "
+	quoted := false
+	for i := 0; i < len(command); i++ {
+		switch {
+		case command[i] == '\'':
+			quoted = !quoted
+		case quoted:
+		case command[i] == '\\':
+			i++
+		case strings.HasPrefix(command[i:], flag):
+			return command[:i] + flag + page.Quoted(dir)
+		}
+	}
+	return command
 }
 
 // ReadIdentity reads which campaign a directory holds, without reading all its records.

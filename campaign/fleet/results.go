@@ -83,6 +83,9 @@ type ledger struct {
 // empty one, and returns those that are there. The error is ErrInUse when the
 // directory is another's.
 func openLedger(dir string, id Identity) (*ledger, []result.Record, error) {
+	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
+		return nil, nil, fmt.Errorf("%s is a file: %w", dir, ErrInUse)
+	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, nil, fmt.Errorf("make the campaign's directory: %w", err)
 	}
