@@ -2,30 +2,52 @@ package step
 
 import "pestle/broker/nsq"
 
-// Durability says what a proposal waits for before it is committed.
+// Durability selects what must happen to a proposal before it is committed.
 type Durability uint8
 
-// The durabilities. Memory is the control that a test of durability must
-// catch: a crash loses what was acknowledged since the last MiB was written.
+// The durability modes. Memory is unsafe on purpose, so that durability tests have a
+// failure to detect: a crash loses the messages acknowledged since the last MiB was
+// written.
 const (
-	Fsync  Durability = iota // the sync of its batch
-	Memory                   // nothing: bytes gather in memory and are written a MiB at a time, or at a graceful stop
+	Fsync Durability = iota // Commit after the proposal's batch is synced.
+	// Memory commits at once. Bytes are buffered and written one MiB at a time, or at a
+	// graceful stop.
+	Memory
 )
 
-// Config is fixed for the life of a node. Zero fields take the defaults named.
+// Config holds the settings of a node, which are fixed while it runs. A zero field takes
+// the default that its comment gives.
 type Config struct {
-	Limits     nsq.Limits // nsq.DefaultLimits
+	Limits     nsq.Limits // Protocol limits. Default: nsq.DefaultLimits.
 	Durability Durability
-	FileSize   int64  // of a journal file in bytes; 16 MiB. An entry or checkpoint that is larger makes its file grow
-	CacheBytes int64  // bodies kept in memory; 16 MiB. Others are read back from the journal
-	DataGroups uint32 // groups that partitions of a new cluster are spread over; 1
-	Salt       uint64 // random, another in each life of a node: what a client must not guess, see package journal
+	// FileSize is the size of a journal file in bytes. A larger entry or checkpoint makes
+	// its file grow. Default: 16 MiB.
+	FileSize int64
+	// CacheBytes limits the message bodies kept in memory. Other bodies are read back from
+	// the journal. Default: 16 MiB.
+	CacheBytes int64
+	// DataGroups is the number of Raft groups over which a new cluster spreads its
+	// partitions. Default: 1.
+	DataGroups uint32
+	// Salt is a random number that differs each time the node starts. Clients must not be
+	// able to guess it; see package journal.
+	Salt uint64
 
-	Node     uint64   // this node's id; 1
-	Cluster  []Member // who a new cluster begins with, this node among them; this node alone. Without effect once the journal has a membership
-	Join     bool     // a node with an empty journal waits to be added to a running cluster (ReqReplace) instead of beginning with Cluster, which says where the others are
-	Tick     int64    // ns between two ticks of raft; 25 ms. No leader is missed after 16 to 32 of them
-	LogBytes int64    // entries kept in memory for followers that lag, per group; 8 MiB. Who lags further gets a snapshot; a node without others keeps at most 64 KiB
+	Node uint64 // This node's ID. Default: 1.
+	// Cluster lists the initial members of a new cluster, including this node. It has no
+	// effect once the journal holds a membership. Default: this node alone.
+	Cluster []Member
+	// Join makes a node with an empty journal wait to be added to a running cluster
+	// (ReqReplace) instead of starting a new one. Cluster then only gives the addresses of
+	// the other nodes.
+	Join bool
+	// Tick is the interval between Raft ticks, in ns. A follower starts an election after
+	// 16 to 32 ticks without a leader. Default: 25 ms.
+	Tick int64
+	// LogBytes limits the entries that each group keeps in memory for lagging followers. A
+	// follower that lags further gets a snapshot. A node without peers keeps at most 64
+	// KiB. Default: 8 MiB.
+	LogBytes int64
 }
 
 const (
@@ -35,7 +57,7 @@ const (
 	defaultTick       = 25 * Millisecond
 )
 
-// WithDefaults fills in the fields that are zero.
+// WithDefaults returns cfg with its zero fields set to their defaults.
 func (cfg Config) WithDefaults() Config {
 	if cfg.Limits == (nsq.Limits{}) {
 		cfg.Limits = nsq.DefaultLimits()

@@ -1,44 +1,47 @@
 package step
 
-// Timed is what a deadline wakes up.
+// Timed is the callback of a Deadline.
 type Timed interface {
-	// Expire is called once the deadline has passed; it is no longer set then.
+	// Expire is called once the deadline has passed. The deadline is already unset at that
+	// point.
 	Expire(now Time, fx *Effects)
 }
 
-// Deadline is one point in monotonic time at which something is to happen. It
-// is part of what it wakes. The zero value is not set.
+// Deadline is a timer in monotonic time. It is stored as a field of the value whose
+// callback it runs. The zero value is unset.
 type Deadline struct {
-	At    int64  // ns
-	seq   uint64 // breaks ties: first set, first due
+	At    int64  // Monotonic time at which the deadline is due, in ns.
+	seq   uint64 // Breaks ties: the deadline that was set first is due first.
 	index int
 	What  Timed
 
-	length     int64     // that its line is for; 0: it is in none
-	next, prev *Deadline // in the line
+	length     int64     // Duration of the deadline's queue (see Deadlines), in ns; 0 if it is in no queue.
+	next, prev *Deadline // Neighbours in that queue.
 }
 
-// Before orders deadlines by their time, and by when they were set.
+// Before reports whether d is due before o. Deadlines with equal times are ordered by when
+// they were set.
 func (d *Deadline) Before(o *Deadline) bool {
 	return d.At < o.At || d.At == o.At && d.seq < o.seq
 }
 
-// Place is where the heap keeps the index.
+// Place returns the field in which the heap stores the deadline's position.
 func (d *Deadline) Place() *int { return &d.index }
 
-// IsSet reports that the deadline is to come.
+// IsSet reports whether the deadline is pending.
 func (d *Deadline) IsSet() bool { return d.index != 0 || d.prev != nil }
 
-// Deadlines holds all that are set. Those that are the same time ahead when they
-// are set stand in one line, and only the first of each line is in the heap: most
-// are cancelled before they are due, and then cost next to nothing.
+// Deadlines holds all pending deadlines. Deadlines that were set with the same duration
+// form a FIFO queue, and only the head of each queue is in the heap. Most deadlines are
+// cancelled before they are due, and so cost almost nothing.
 type Deadlines struct {
 	heap Heap[*Deadline]
-	last map[int64]*Deadline // of each line, by its length in ns
+	last map[int64]*Deadline // Tail of each queue, keyed by the queue's duration in ns.
 	seq  uint64
 }
 
-// After makes d due in so many ns. Now must never be less than at the last call.
+// After makes d due length ns after now. The value of now must never decrease between
+// calls.
 func (s *Deadlines) After(d *Deadline, now Time, length int64, what Timed) {
 	s.Cancel(d)
 	s.seq++
@@ -54,7 +57,7 @@ func (s *Deadlines) After(d *Deadline, now Time, length int64, what Timed) {
 	s.last[length] = d
 }
 
-// Set makes d due at a monotonic time, instead of when it was due before.
+// Set makes d due at the given monotonic time, replacing any earlier setting.
 func (s *Deadlines) Set(d *Deadline, at int64, what Timed) {
 	if d.IsSet() && d.At == at {
 		return
@@ -65,7 +68,7 @@ func (s *Deadlines) Set(d *Deadline, at int64, what Timed) {
 	s.heap.Push(d)
 }
 
-// Cancel forgets a deadline, if it is set.
+// Cancel unsets d. It does nothing if d is not set.
 func (s *Deadlines) Cancel(d *Deadline) {
 	if !d.IsSet() {
 		return
@@ -90,7 +93,8 @@ func (s *Deadlines) Cancel(d *Deadline) {
 	d.length, d.next, d.prev = 0, nil, nil
 }
 
-// Passed takes out the first deadline that is due at a monotonic time.
+// Passed removes and returns the earliest deadline if it is due at the given monotonic
+// time.
 func (s *Deadlines) Passed(mono int64) (*Deadline, bool) {
 	if s.heap.Len() == 0 || s.heap.Top().At > mono {
 		return nil, false
@@ -100,7 +104,7 @@ func (s *Deadlines) Passed(mono int64) (*Deadline, bool) {
 	return d, true
 }
 
-// Next returns when the first deadline is due.
+// Next returns the time of the earliest deadline, or false if no deadline is set.
 func (s *Deadlines) Next() (int64, bool) {
 	if s.heap.Len() == 0 {
 		return 0, false

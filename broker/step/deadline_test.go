@@ -7,8 +7,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Deadlines come out by time, and those of one time in the order they were
-// set, whether they stand in a line or not and whatever was cancelled in between.
+// Deadlines expire in time order, and those with equal times in the order in which they
+// were set. This holds for both Set and After, whichever deadlines are cancelled in
+// between.
 func TestDeadlines(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		var s Deadlines

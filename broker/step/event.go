@@ -1,38 +1,42 @@
 package step
 
-// Time is what a driver hands to every Step: two clocks, in nanoseconds.
+// Time holds the two clock readings that the driver passes to every Step, in nanoseconds.
 type Time struct {
-	Mono int64 // never goes back while the node runs; drives leases, heartbeats and other deadlines
-	Wall int64 // since the Unix epoch; may jump either way; only stamps messages and bridges restarts
+	// Mono never decreases while the node runs. It drives leases, heartbeats and other
+	// deadlines.
+	Mono int64
+	// Wall is the time since the Unix epoch, and may jump in either direction. It is used
+	// only to timestamp messages and to measure downtime across restarts.
+	Wall int64
 }
 
-// Millisecond is one in the unit of all times here.
-const Millisecond = 1_000_000 // ns
+// Millisecond is one millisecond in nanoseconds, the unit of all times in the broker.
+const Millisecond = 1_000_000
 
-// ConnID names a client connection. The driver chooses it and never uses one
-// twice in an incarnation.
+// ConnID identifies a client connection. The driver assigns it and never reuses an ID while
+// the node runs.
 type ConnID uint64
 
-// RequestID names a Request (an HTTP call). The driver chooses it.
+// RequestID identifies a Request (an HTTP call). The driver assigns it.
 type RequestID uint64
 
-// EventKind says which fields of an Event are set.
+// EventKind is the type of an Event. It determines which fields are set.
 type EventKind uint8
 
 // The events a driver reports.
 const (
-	EvOpened  EventKind = iota + 1 // Conn was accepted; Text is the remote address
-	EvData                         // Conn sent Data; Data is the driver's again after Step
-	EvSent                         // N more bytes of Conn's FxSend effects were taken by the network
-	EvRefused                      // no more of Conn's input follows, for a reason that Text tells its client
-	EvClosed                       // Conn is gone, by the peer, by an error or after an FxClose
-	EvTimer                        // NextDeadline has passed
-	EvCreated                      // FxCreate or FxRecycle Token is done, or FxCreate failed (Text is the reason)
-	EvSynced                       // FxSync Token is done, or failed: every earlier FxWrite of that file is durable, or not
-	EvRead                         // FxRead Token is done (Data, which is the driver's again after Step), or failed
-	EvRequest                      // Request arrived
-	EvTold                         // Data arrived from another node of the cluster, as one FxTell there sent it; it may be lost, late, double or out of order
-	EvStop                         // a graceful stop was asked for: no new connections follow
+	EvOpened  EventKind = iota + 1 // Conn was accepted. Text is the remote address.
+	EvData                         // Conn sent Data. The driver may reuse Data after Step.
+	EvSent                         // The network accepted N more bytes of Conn's FxSend effects.
+	EvRefused                      // The driver reads no more from Conn. Text is the reason to send to the client.
+	EvClosed                       // Conn was closed by the client, by an error or by an FxClose.
+	EvTimer                        // The time returned by NextDeadline has passed.
+	EvCreated                      // The FxCreate or FxRecycle with this Token completed, or FxCreate failed (Text is the reason).
+	EvSynced                       // The FxSync with this Token completed or failed. On success, every earlier FxWrite to the file is durable.
+	EvRead                         // The FxRead with this Token returned Data or failed. The driver may reuse Data after Step.
+	EvRequest                      // Request arrived.
+	EvTold                         // Data arrived from another node's FxTell. Frames may be lost, delayed, duplicated or reordered.
+	EvStop                         // A graceful stop was requested. No new connections follow.
 )
 
 // Event is one input of the core.
@@ -49,34 +53,39 @@ type Event struct {
 
 // Member is one node of a cluster.
 type Member struct {
-	ID      uint64 // from 1; used once: a node that lost its data comes back under a new one
-	Address string // where other nodes reach it; the driver's to understand
-	Learner bool   // it gets everything and has no vote yet
+	ID      uint64 // Starts at 1 and is never reused: a node that lost its data rejoins under a new ID.
+	Address string // Address at which other nodes reach this node. Only the driver interprets it.
+	Learner bool   // The node receives all entries but cannot vote yet.
 }
 
-// EffectKind says which fields of an Effect are set.
+// EffectKind is the type of an Effect. It determines which fields are set.
 type EffectKind uint8
 
-// The effects a driver carries out. Writes and syncs are carried out in the order
-// they were issued, one after another, and so are, beside them, create, recycle
-// and remove; all others at once.
+// The effects that a driver performs. Writes and syncs run one at a time, in the order in
+// which they were issued. Creates, recycles and removes do the same in a second,
+// independent queue. All other effects run immediately.
 const (
-	FxSend    EffectKind = iota + 1 // queue Data on Conn; the driver owns Data
-	FxClose                         // close Conn after what is queued on it was sent
-	FxCreate                        // make journal file File of N bytes, zero-filled, sync it and its directory; answer EvCreated
-	FxRecycle                       // make journal file From, which nothing needs, file File with Data at its start, never both and never without Data; answer EvCreated
-	FxWrite                         // write Data at Offset of File
-	FxSync                          // make File's writes durable; answer EvSynced
-	FxRemove                        // delete File
-	FxRead                          // read N bytes at Offset of File; answer EvRead
-	FxReply                         // answer Request with Reply
-	FxTell                          // send Data to node Node, which is reached at address Text; it may be dropped, and must be when it would have to wait for long; Data is there until Reset
-	FxLog                           // Text is one line for the operator; Level tells its weight
-	FxExit                          // the process must end now, non-zero, writing and acknowledging nothing more; Text is the reason
-	FxStopped                       // the graceful stop is complete
+	FxSend   EffectKind = iota + 1 // Queue Data on Conn. The driver takes ownership of Data.
+	FxClose                        // Close Conn after its queued data is sent.
+	FxCreate                       // Create journal file File with N zero bytes, sync it and its directory, then report EvCreated.
+	// FxRecycle turns the unneeded journal file From into File, with Data at its start,
+	// then reports EvCreated. The file must never exist under both names, nor as File
+	// without Data.
+	FxRecycle
+	FxWrite  // Write Data at Offset of File.
+	FxSync   // Make the writes to File durable, then report EvSynced.
+	FxRemove // Delete File.
+	FxRead   // Read N bytes at Offset of File, then report EvRead.
+	FxReply  // Respond to Request with Reply.
+	// FxTell sends Data to the peer Node at address Text. The driver may drop the frame,
+	// and must drop it rather than block for long. Data is valid until Effects.Reset.
+	FxTell
+	FxLog     // Log the line Text at severity Level.
+	FxExit    // Exit now with a non-zero status, without further writes or acknowledgements. Text is the reason.
+	FxStopped // The graceful stop is complete.
 )
 
-// Level is the weight of a log line.
+// Level is the severity of a log line.
 type Level uint8
 
 // Levels of FxLog.
@@ -91,30 +100,31 @@ type Effect struct {
 	Kind    EffectKind
 	Conn    ConnID
 	Token   uint64
-	File    uint64 // journal file sequence number
-	From    uint64 // FxRecycle: that of the file so far
+	File    uint64 // Sequence number of the journal file.
+	From    uint64 // For FxRecycle, the sequence number of the file to reuse.
 	Offset  int64
 	N       int64
 	Data    []byte
 	Level   Level
-	Leads   uint32 // FxLog: the data group that this node now leads, if the line reports that; else 0
+	Leads   uint32 // For an FxLog that announces leadership, the data group that this node now leads; otherwise 0.
 	Text    string
 	Request RequestID
 	Reply   *Reply
 	Node    uint64
 }
 
-// Effects collects what one or more Steps want done. Drivers reuse it.
+// Effects collects the output of one or more Steps. Drivers reuse it.
 type Effects struct {
 	List   []Effect
-	Points []Point // passed, in order; for who wants to know, there is nothing to carry out
-	Spans  []Span  // measured; likewise
+	Points []Point // Points that were passed, in order. They are informational and need no action.
+	Spans  []Span  // Latency measurements. They are informational and need no action.
 
-	Frames []byte // the Data of all FxTell
-	Spare  []byte // Data of an FxWrite that was carried out, if the driver has no more use for it
+	Frames []byte // Buffer that backs the Data of all FxTell effects.
+	Spare  []byte // Buffer of a completed FxWrite, which the driver has returned for reuse.
 }
 
-// Room returns memory to append so many bytes to, for an FxWrite.
+// Room returns an empty buffer with capacity for size bytes, for use in an FxWrite. It
+// reuses Spare if possible.
 func (fx *Effects) Room(size int64) []byte {
 	if int64(cap(fx.Spare)) < size {
 		return make([]byte, 0, size)
@@ -127,46 +137,46 @@ func (fx *Effects) Room(size int64) []byte {
 // Reset empties the lists and keeps their memory.
 func (fx *Effects) Reset() {
 	fx.List, fx.Points, fx.Spans, fx.Frames = fx.List[:0], fx.Points[:0], fx.Spans[:0], fx.Frames[:0]
-	if cap(fx.Frames) > framesKept {
+	if cap(fx.Frames) > maxRetainedFrameBytes {
 		fx.Frames = nil
 	}
 }
 
-// framesKept is how much memory is kept for the next frames, in bytes.
-const framesKept = 1 << 20
+// maxRetainedFrameBytes is the largest Frames buffer that Reset keeps for reuse.
+const maxRetainedFrameBytes = 1 << 20
 
 // Add appends one effect.
 func (fx *Effects) Add(e Effect) { fx.List = append(fx.List, e) }
 
-// Reply answers a request with nothing but a code; see Reply.
+// Reply adds a response to a request that has only a code and a text; see the type Reply.
 func (fx *Effects) Reply(id RequestID, code, text string) {
 	fx.Add(Effect{Kind: FxReply, Request: id, Reply: &Reply{Code: code, Text: text}})
 }
 
-// RequestKind is the verb of a Request.
+// RequestKind is the operation that a Request asks for.
 type RequestKind uint8
 
-// Verbs of the HTTP interface. The driver has parsed and checked the syntax
-// of the call; the core checks names and limits.
+// The operations of the HTTP interface. The driver has already parsed the call and checked
+// its syntax; the core checks names and limits.
 const (
-	ReqPublish       RequestKind = iota + 1 // Topic, Bodies (all or none), DeferMS
-	ReqCreateTopic                          // Topic
-	ReqCreateChannel                        // Topic, Channel
-	ReqDelete                               // Topic, or its Channel if that is set: it is no more, nor what only it needed
-	ReqEmpty                                // likewise: what waits there is forgotten
-	ReqPause                                // likewise: the channel delivers nothing, or the topic's channels get nothing new
-	ReqResume                               // likewise: the opposite
-	ReqStats                                // Topic and Channel filter; empty: all
-	ReqRead                                 // Topic, Offset, Count: stored messages up to the commit point, from any node
-	ReqTransfer                             // Group, Node: that node shall lead it. Group 0 is the metadata; AllGroups: every one
-	ReqDrain                                // Node leads nothing any more, and is to be stopped; Undo: it may lead again
-	ReqReplace                              // Node is replaced by NewNode at Address, which was started to join; NewNode 0: Node is removed
+	ReqPublish       RequestKind = iota + 1 // Publish Bodies atomically to Topic, deferred by DeferMS.
+	ReqCreateTopic                          // Create Topic.
+	ReqCreateChannel                        // Create Channel on Topic.
+	ReqDelete                               // Delete Topic, or only Channel if it is set, and the messages that nothing else needs.
+	ReqEmpty                                // Discard the waiting messages of Topic, or of Channel if it is set.
+	ReqPause                                // Pause Channel (it delivers nothing) or, if that is empty, Topic (its channels get no new messages).
+	ReqResume                               // Undo ReqPause.
+	ReqStats                                // Return statistics, filtered by Topic and Channel if they are set.
+	ReqRead                                 // Read up to Count committed messages of Topic from Offset. Any node can respond.
+	ReqTransfer                             // Transfer leadership of Group (0 for the metadata, or AllGroups) to Node.
+	ReqDrain                                // Move all leadership off Node so that it can be stopped. With Undo, let it lead again.
+	ReqReplace                              // Replace Node with the joining node NewNode at Address. If NewNode is 0, only remove Node.
 )
 
 // AllGroups as Request.Group means every group.
 const AllGroups = 1<<32 - 1
 
-// Request is a call from outside the NSQ connections.
+// Request is a call that does not arrive on an NSQ connection, such as an HTTP call.
 type Request struct {
 	ID      RequestID
 	Kind    RequestKind
@@ -174,8 +184,8 @@ type Request struct {
 	Channel string
 	Bodies  [][]byte
 	DeferMS int64
-	Offset  uint64 // of the first message wanted
-	Count   int    // messages wanted at most
+	Offset  uint64 // Offset of the first message to read.
+	Count   int    // Maximum number of messages to read.
 	Group   uint32
 	Node    uint64
 	NewNode uint64
@@ -183,30 +193,30 @@ type Request struct {
 	Undo    bool
 }
 
-// Reply answers a Request.
+// Reply is the response to a Request.
 type Reply struct {
-	Code  string // empty: done; else an NSQ HTTP error code such as TOPIC_NOT_FOUND
-	Text  string // for people, with a Code
+	Code  string // Empty on success; otherwise an NSQ HTTP error code such as TOPIC_NOT_FOUND.
+	Text  string // Human-readable explanation of Code.
 	Stats *Stats
-	Read  []StoredMessage // in order; messages that every channel has finished are left out
+	Read  []StoredMessage // Result of ReqRead, in offset order, without messages that every channel has finished.
 }
 
-// StoredMessage is one message as it is stored.
+// StoredMessage is one message returned by ReqRead.
 type StoredMessage struct {
 	Offset uint64
-	Log    int64 // log time of its publish, ns
+	Log    int64 // Time of the publish on the group's replicated clock (log time), in ns.
 	Body   []byte
 }
 
-// QuorumState is what a node can say of one group.
+// QuorumState is a node's view of the health of one Raft group.
 type QuorumState uint8
 
-// The quorum states; the table of their transitions is in quorum.go.
+// The quorum states. Package quorum has the table of their transitions.
 const (
-	Healthy  QuorumState = iota // a leader, and every voter keeps up
-	Degraded                    // a leader and a majority, but some voter does not keep up
-	ReadOnly                    // no majority: publishes are refused, what is committed can be read
-	Electing                    // no leader known, for less time than it takes to give up on one
+	Healthy  QuorumState = iota // The group has a leader, and every voter keeps up.
+	Degraded                    // The group has a leader and a majority, but a voter lags or is unreachable.
+	ReadOnly                    // The group has no majority. Publishes are refused; committed messages can be read.
+	Electing                    // No leader is known, but not yet for long enough to become ReadOnly.
 )
 
 // String returns the state's name as /stats and the logs give it.
@@ -223,7 +233,7 @@ func (q QuorumState) String() string {
 	}
 }
 
-// Role is what a node is in a group.
+// Role is a node's Raft role in a group.
 type Role uint8
 
 // The roles.
@@ -248,66 +258,67 @@ func (r Role) String() string {
 	}
 }
 
-// GroupStats is what a node knows of one group.
+// GroupStats is a node's view of one Raft group.
 type GroupStats struct {
-	Group   uint32 // 0: the metadata
+	Group   uint32 // Group 0 holds the metadata.
 	Role    Role
 	State   QuorumState
 	Term    uint64
-	Lead    uint64 // node that leads it; 0: none known
-	First   uint64 // index of the first entry in memory
+	Lead    uint64 // ID of the leader; 0 if none is known.
+	First   uint64 // Index of the first entry in memory.
 	Commit  uint64
 	Applied uint64
 	Last    uint64
-	Peers   []PeerStats // only its leader knows
+	Peers   []PeerStats // Progress of the other nodes. Set only on the leader.
 }
 
-// PeerStats is how far another node has come in a group.
+// PeerStats is the replication progress of another node in a group.
 type PeerStats struct {
 	Node    uint64
-	Match   uint64 // index up to which it has everything on disk
-	Active  bool   // heard of within an election timeout
+	Match   uint64 // Highest index up to which the peer's log is durable.
+	Active  bool   // A frame from the peer arrived within the last election timeout.
 	Learner bool
 }
 
 // Stats is one consistent snapshot of the node.
 type Stats struct {
-	Health     string // "OK", or why publishes are refused or soon may be
-	StartWall  int64  // ns since the epoch
+	Health     string // "OK", or the reason why publishes are refused or soon may be.
+	StartWall  int64  // Start time of the node, in ns since the Unix epoch.
 	Node       uint64
-	Cluster    []Member     // as the metadata say
-	Draining   []uint64     // nodes that are not to lead
-	Groups     []GroupStats // by group, 0 first
-	Quarantine string       // why this node takes part in nothing and how to replace it; empty: it does
+	Cluster    []Member     // Members of the cluster according to the metadata.
+	Draining   []uint64     // IDs of the drained nodes, which should not lead.
+	Groups     []GroupStats // Indexed by group ID.
+	Quarantine string       // Why the node is quarantined and how to replace it; empty if it is not quarantined.
 	Topics     []TopicStats
 	Producers  []ClientStats
 }
 
-// TopicStats counts one topic. Depth is what no channel has got: all that is
-// stored when there is no channel, and what has come since the topic was paused.
+// TopicStats holds the counters of one topic. Depth counts the messages that no channel has
+// received: all stored messages if the topic has no channel, or else those published since
+// the topic was paused.
 type TopicStats struct {
 	Name         string
-	Group        uint32 // that its partition is in
+	Group        uint32 // Raft group that holds the topic's partition.
 	Paused       bool
-	Leads        bool // this node leads that group: only then InFlight and Deferred of its channels are known
+	Leads        bool // This node leads Group. Only the leader knows the channels' InFlight and Deferred.
 	Channels     []ChannelStats
 	Depth        int64
-	MessageCount int64 // publishes since the topic was created, over restarts
+	MessageCount int64 // Messages published since the topic was created, across restarts.
 	MessageBytes int64
 }
 
-// ChannelStats counts one channel. Depth excludes what is in flight or
-// deferred, as in NSQ.
+// ChannelStats holds the counters of one channel. As in NSQ, Depth excludes messages that
+// are in flight or deferred.
 type ChannelStats struct {
 	Name          string
 	Paused        bool
 	Depth         int64
 	InFlight      int64
 	Deferred      int64
-	MessageCount  int64 // since it was created or emptied
+	MessageCount  int64 // Messages received since the channel was created or emptied.
 	RequeueCount  int64
 	TimeoutCount  int64
-	FinishedBelow int64 // ack floor: every offset below it is finished
+	FinishedBelow int64 // Ack floor: every offset below this one is finished.
 	Clients       []ClientStats
 }
 

@@ -1,23 +1,23 @@
 package step
 
-// Ranked is an element of a heap: it has a total order and remembers where in
-// the heap it is, so that it can be taken out from the middle.
+// Ranked is an element of a Heap. Elements have a total order and store their own position,
+// so that they can be removed from the middle of the heap.
 type Ranked[T any] interface {
 	Before(other T) bool
-	Place() *int // 1 + its index; 0: it is in no heap
+	Place() *int // Points to the element's index plus 1, or to 0 if it is in no heap.
 }
 
-// Heap is a binary heap. The order in which equal inputs come out depends on
-// nothing but them: before must be a total order.
+// Heap is a binary min-heap. Before must be a total order, so that the order in which
+// elements are popped depends only on the elements.
 type Heap[T Ranked[T]] struct{ list []T }
 
-// Len is how many elements there are.
+// Len returns the number of elements.
 func (h *Heap[T]) Len() int { return len(h.list) }
 
-// Top is the first element; the heap must not be empty.
+// Top returns the smallest element. The heap must not be empty.
 func (h *Heap[T]) Top() T { return h.list[0] }
 
-// Push adds an element that is in no heap.
+// Push adds x, which must not be in any heap.
 func (h *Heap[T]) Push(x T) {
 	if *x.Place() != 0 {
 		panic("step: an element is pushed on a heap twice")
@@ -27,14 +27,14 @@ func (h *Heap[T]) Push(x T) {
 	h.up(len(h.list) - 1)
 }
 
-// Pop takes the first element out; there must be one.
+// Pop removes and returns the smallest element. The heap must not be empty.
 func (h *Heap[T]) Pop() T {
 	x := h.list[0]
 	h.Remove(x)
 	return x
 }
 
-// Remove takes an element out, wherever it is.
+// Remove removes x from any position in the heap.
 func (h *Heap[T]) Remove(x T) {
 	i, last := *x.Place()-1, len(h.list)-1
 	h.swap(i, last)

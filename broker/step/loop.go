@@ -1,38 +1,38 @@
 package step
 
-// Loop is what the layers of one node share while it takes its steps: what it is
-// made with, how far its life is, the time, and what is to happen later.
+// Loop is the state that all layers of a node share: the configuration, the lifecycle
+// phase, the current time and the pending deadlines.
 type Loop struct {
 	Config     Config
-	Now        Time // of the step that is being taken
+	Now        Time // Time of the current step.
 	Deadlines  Deadlines
-	Recovered  bool   // the journal is durable up to its end: clients are served
-	Ticks      uint64 // of Config.Tick, while there are other nodes
+	Recovered  bool   // Recovery is complete: the whole journal is durable and clients are served.
+	Ticks      uint64 // Number of Config.Tick intervals so far. It advances only if the node has peers.
 	Stopping   Phase
-	Quarantine string // why the node takes part in nothing; empty: it does
+	Quarantine string // Why the node is quarantined (excluded from Raft); empty if it is not.
 	Exited     bool
 
 	lastToken uint64
 }
 
-// Phase is how far a graceful stop has come.
+// Phase is the progress of a graceful stop.
 type Phase uint8
 
-// The phases.
+// The phases of a graceful stop, in order.
 const (
 	Serving  Phase = iota
-	Draining       // no publishes, no deliveries; ledgers and proposals are on their way
-	Closing        // the last mark is on its way
+	Draining       // Publishes and deliveries have stopped; ledger entries and proposals are still being committed.
+	Closing        // The journal's final mark is being synced.
 	Stopped
 )
 
-// Token returns a number that the node has not used in this life.
+// Token returns a number that is unique since the node started.
 func (l *Loop) Token() uint64 {
 	l.lastToken++
 	return l.lastToken
 }
 
-// Exit ends the node: nothing is done after it.
+// Exit tells the driver to terminate the node. The node ignores all later events.
 func (l *Loop) Exit(fx *Effects, reason string) {
 	l.Exited = true
 	fx.Add(Effect{Kind: FxExit, Text: reason})

@@ -2,11 +2,11 @@ package step
 
 import "fmt"
 
-// Point is a place in the core that a fault can wait for. Steps report each
-// time they pass one in Effects.Points; nothing else follows from it.
+// Point is a named place in the core's code on which a fault can be triggered. A step
+// records each point that it passes in Effects.Points. Passing a point has no other effect.
 type Point uint8
 
-// The points; String says when each is passed.
+// The points. The comments in String say when each one is passed.
 const (
 	PointJournalWrite Point = iota
 	PointJournalSync
@@ -68,137 +68,137 @@ const (
 	PointLearnerAsked
 	PointVoterAsked
 	PointRemovalAsked
-	PointCount // how many there are
+	PointCount // Number of points.
 )
 
-// String returns the point's name, which stays.
+// String returns the point's name, which is stable across releases.
 func (p Point) String() string {
 	switch p {
-	case PointJournalWrite: // bytes go to the journal file, not synced yet
+	case PointJournalWrite: // Bytes are written to the journal file but not yet synced.
 		return "journal-write"
-	case PointJournalSync: // a sync of the journal is complete
+	case PointJournalSync: // A sync of the journal completed.
 		return "journal-sync"
-	case PointAck: // a publish is acknowledged
+	case PointAck: // A publish is acknowledged.
 		return "ack"
-	case PointDelivery: // a message is sent to a consumer for the first time
+	case PointDelivery: // A message is delivered to a consumer for the first time.
 		return "delivery"
-	case PointRedelivery: // a message is sent to a consumer again
+	case PointRedelivery: // A message is delivered to a consumer again.
 		return "redelivery"
-	case PointLeaseExpired: // a delivery was neither finished nor given back in time
+	case PointLeaseExpired: // A delivery was neither finished nor requeued in time.
 		return "lease-expired"
-	case PointRequeueDue: // the delay of a message given back is over
+	case PointRequeueDue: // The delay of a requeued message has elapsed.
 		return "requeue-due"
-	case PointDeferralDue: // the delay that a message was published with is over
+	case PointDeferralDue: // The delay of a deferred publish has elapsed.
 		return "deferral-due"
-	case PointConsumerLost: // the connection of a consumer with messages in flight is gone
+	case PointConsumerLost: // A consumer with messages in flight disconnected.
 		return "consumer-lost"
-	case PointLedgerWritten: // a ledger entry is committed
+	case PointLedgerWritten: // A ledger entry (the progress of a channel) is committed.
 		return "ledger-written"
-	case PointFileRotated: // the journal goes on in a new file
+	case PointFileRotated: // The journal switches to a new file.
 		return "file-rotated"
-	case PointFileRemoved: // the oldest journal file is removed
+	case PointFileRemoved: // The oldest journal file is removed.
 		return "file-removed"
-	case PointFileRecycled: // the oldest journal file becomes the next one
+	case PointFileRecycled: // The oldest journal file is reused as the next one.
 		return "file-recycled"
-	case PointBodyMoved: // a message that kept the oldest journal file is in another one
+	case PointBodyMoved: // Compaction moved a message out of the oldest journal file.
 		return "body-moved"
-	case PointCheckpointWritten: // the batch that a file begins with goes to it
+	case PointCheckpointWritten: // The first batch of a new file, with its checkpoints, is written.
 		return "checkpoint-written"
-	case PointRecoveryTornTail: // recovery found a torn tail and cuts it off
+	case PointRecoveryTornTail: // Recovery found a torn tail and truncates it.
 		return "recovery-torn-tail"
-	case PointRecoveryRewrite: // recovery writes again what may not be durable
+	case PointRecoveryRewrite: // Recovery rewrites data that may not be durable.
 		return "recovery-rewrite"
-	case PointReadBack: // a body was read back from the journal
+	case PointReadBack: // A message body was read back from the journal.
 		return "read-back"
-	case PointPageRead: // a page of the index was asked of the disk
+	case PointPageRead: // An index page was requested from the disk.
 		return "page-read"
-	case PointPublishRefusedFull: // a publish is refused because the disk is full
+	case PointPublishRefusedFull: // A publish is refused because the disk is full.
 		return "publish-refused-full"
-	case PointLogTrimmed: // the oldest entries leave memory: who lacks them gets a snapshot
+	case PointLogTrimmed: // The oldest entries leave memory; a node that lacks them now needs a snapshot.
 		return "log-trimmed"
-	case PointMembersChanged: // a change of who is in a group is applied
+	case PointMembersChanged: // A membership change is applied.
 		return "members-changed"
-	case PointTailTruncated: // entries that were never committed give way to a new leader's
+	case PointTailTruncated: // Uncommitted entries are overwritten by those of a new leader.
 		return "tail-truncated"
-	case PointLeadLost: // the node leads a group no longer
+	case PointLeadLost: // The node loses the leadership of a group.
 		return "lead-lost"
-	case PointLeadGained: // the node leads a group, and everything before is applied
+	case PointLeadGained: // The node leads a group and has applied all entries of earlier terms.
 		return "lead-gained"
-	case PointLeaderKnown: // the node learns who leads a group
+	case PointLeaderKnown: // The node learns which node leads a group.
 		return "leader-known"
-	case PointLeadMoved: // a leader asks another node to take over
+	case PointLeadMoved: // A leader starts a leadership transfer.
 		return "lead-moved"
-	case PointTimeoutNow: // a leader tells its successor to stand for election
+	case PointTimeoutNow: // A leader tells its successor to start an election.
 		return "timeout-now"
-	case PointPreVoteAsked: // a node asks whether it would be elected
+	case PointPreVoteAsked: // A node requests a pre-vote.
 		return "pre-vote-asked"
-	case PointVoteAsked: // a node stands for election
+	case PointVoteAsked: // A node requests a vote.
 		return "vote-asked"
-	case PointVoteGranted: // a vote is durable and given
+	case PointVoteGranted: // A vote is durable and is sent to the candidate.
 		return "vote-granted"
-	case PointLongerLogLoses: // a node with more entries of an older term asks for a vote
+	case PointLongerLogLoses: // A candidate with a longer log but an older last term requests a vote.
 		return "longer-log-loses"
-	case PointAppendReceived: // entries of a leader arrive
+	case PointAppendReceived: // Entries arrive from a leader.
 		return "append-received"
-	case PointAppendRejected: // entries of a leader do not fit what is there
+	case PointAppendRejected: // A follower rejects entries that do not match its log.
 		return "append-rejected"
-	case PointForwarded: // a proposal goes to another node, which leads
+	case PointForwarded: // A proposal is forwarded to the leader.
 		return "forwarded"
-	case PointForwardedAgain: // it was not answered and goes again
+	case PointForwardedAgain: // A forwarded proposal got no response and is resent.
 		return "forwarded-again"
-	case PointForwardedTwice: // a leader gets a proposal that it has
+	case PointForwardedTwice: // A leader receives a duplicate of a forwarded proposal.
 		return "forwarded-twice"
-	case PointProposedAgain: // a proposal that an earlier leader lost goes to a new one
+	case PointProposedAgain: // A proposal that an earlier leader lost is submitted to the new leader.
 		return "proposed-again"
-	case PointSnapshotSent: // a node that lags too far is sent a snapshot
+	case PointSnapshotSent: // A node that lags too far is sent a snapshot.
 		return "snapshot-sent"
-	case PointSnapshotReceived: // a node learns that it needs a snapshot
+	case PointSnapshotReceived: // A node learns that it needs a snapshot.
 		return "snapshot-received"
-	case PointBodiesFetched: // messages for a snapshot are written to the journal
+	case PointBodiesFetched: // Messages fetched for a snapshot are written to the journal.
 		return "bodies-fetched"
-	case PointFetchedAgain: // a part of a snapshot did not come and is asked for again
+	case PointFetchedAgain: // A part of a snapshot did not arrive and is requested again.
 		return "fetched-again"
-	case PointSnapshotInstalled: // the state of a snapshot takes the place of the node's own
+	case PointSnapshotInstalled: // A snapshot replaces the node's own state.
 		return "snapshot-installed"
-	case PointSnapshotLost: // a node that was sent a snapshot is not heard of
+	case PointSnapshotLost: // A node that was sent a snapshot has stopped responding.
 		return "snapshot-lost"
-	case PointNodeMet: // the node remembers another one
+	case PointNodeMet: // The node records the instance number of a new peer.
 		return "node-met"
-	case PointNodeBorn: // enough nodes have remembered a new one
+	case PointNodeBorn: // A new node is bootstrapped: enough peers have recorded its instance number.
 		return "node-born"
-	case PointImpostor: // a node shows itself under an id that belongs to another instance
+	case PointImpostor: // A node uses an ID that belongs to another instance.
 		return "impostor"
-	case PointQuarantined: // a node takes part in nothing any more
+	case PointQuarantined: // A node enters quarantine and stops taking part in Raft.
 		return "quarantined"
-	case PointReadOnly: // a node gives up on a quorum
+	case PointReadOnly: // A group becomes read-only because it has no quorum.
 		return "read-only"
-	case PointDegraded: // a leader sees a voter that does not keep up
+	case PointDegraded: // A leader sees a voter that does not keep up.
 		return "degraded"
-	case PointElecting: // a node knows no leader any more
+	case PointElecting: // A node no longer knows a leader.
 		return "electing"
-	case PointHealthyAgain: // a quorum is whole again
+	case PointHealthyAgain: // A group returns to the healthy state.
 		return "healthy-again"
-	case PointRefusedReadOnly: // a client is refused for want of a quorum; nothing was written
+	case PointRefusedReadOnly: // A request is refused because there is no quorum; nothing was written.
 		return "refused-read-only"
-	case PointQuorumLost: // a client has waited too long; what it asked for may yet happen
+	case PointQuorumLost: // A request timed out waiting for a quorum; it may still take effect.
 		return "quorum-lost"
-	case PointConsumerSentAway: // a node that leads no longer closes the connection of a consumer
+	case PointConsumerSentAway: // A node that lost leadership disconnects a consumer.
 		return "consumer-sent-away"
-	case PointRepairAsked: // a leader cannot read a message and asks another node for it
+	case PointRepairAsked: // A leader cannot read a message and requests it from another node.
 		return "repair-asked"
-	case PointRepaired: // it has it
+	case PointRepaired: // The leader received the message that it could not read.
 		return "repaired"
-	case PointLearnerAsked: // a leader asks for a new node to learn
+	case PointLearnerAsked: // A leader proposes to add a new node as a learner.
 		return "learner-asked"
-	case PointVoterAsked: // a learner has caught up and a leader asks for its vote
+	case PointVoterAsked: // A leader proposes to promote a caught-up learner to voter.
 		return "voter-asked"
-	case PointRemovalAsked: // a leader asks for a replaced node to be let go
+	case PointRemovalAsked: // A leader proposes to remove a replaced node.
 		return "removal-asked"
 	}
 	panic("step: there is no such point")
 }
 
-// Point reports that a point is passed.
+// Point records that the step passed p.
 func (fx *Effects) Point(p Point) { fx.Points = append(fx.Points, p) }
 
 // LogLead logs that this node now leads a group.
@@ -206,7 +206,7 @@ func (fx *Effects) LogLead(group uint32, term uint64) {
 	fx.Add(Effect{Kind: FxLog, Level: Info, Leads: group, Text: fmt.Sprintf("group %d: this node leads it in term %d", group, term)})
 }
 
-// Log adds one line for the operator.
+// Log adds a line to the operator's log.
 func (fx *Effects) Log(level Level, format string, args ...any) {
 	fx.Add(Effect{Kind: FxLog, Level: level, Text: fmt.Sprintf(format, args...)})
 }

@@ -1,27 +1,26 @@
 package step
 
-// Segment is a part of the way of a publish through the leader of its group.
-// The rest of the way, from the socket to the core and back, is the driver's
-// to measure.
+// Segment is one stage in the latency of a publish at the leader of its group. The driver
+// measures the remaining stages, from the socket to the core and back.
 type Segment uint8
 
-// The segments. Network and Follower are those of the first follower that has
-// the entry.
+// The latency segments. SegmentNetwork and SegmentFollower are measured for the first
+// follower that acknowledges the entry.
 const (
-	SegmentAppend   Segment = iota // into the leader's journal, until the sync is complete
-	SegmentNetwork                 // to a follower and back
-	SegmentFollower                // in the follower, until its sync is complete
-	SegmentCommit                  // from the last of those that a majority takes until it is applied
-	SegmentCount                   // how many there are
+	SegmentAppend   Segment = iota // Append to the leader's journal, until the sync completes.
+	SegmentNetwork                 // Network round trip to the follower.
+	SegmentFollower                // Time spent in the follower, until its sync completes.
+	SegmentCommit                  // From the later of the leader's sync and the follower's acknowledgement until the entry is applied.
+	SegmentCount                   // Number of segments.
 )
 
-// String returns the segment's name as it is in metrics.
+// String returns the segment's name as it appears in metrics.
 func (s Segment) String() string {
 	return [...]string{"append", "network", "follower", "commit"}[s]
 }
 
-// Span is how long a segment took for one publish. Of those that are on their
-// way at the same time one is followed.
+// Span is the duration of one segment for one publish. Of several concurrent publishes,
+// only one is measured.
 type Span struct {
 	Segment Segment
 	NS      int64
