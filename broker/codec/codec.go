@@ -1,12 +1,12 @@
-// Package codec reads and writes the fields of which entries, frames between
-// nodes and records are made: uvarints, fixed numbers, and bytes behind their
-// length. It knows none of these, and trusts no length before the bytes are there.
+// Package codec encodes and decodes the primitive fields of log entries, peer frames and
+// journal records: uvarints, fixed-width numbers and length-prefixed bytes. It knows
+// nothing about those formats, and checks every length against the remaining input.
 //
 //	dst := codec.AppendWord(codec.AppendUint(nil, 7), "orders")
 //
 //	d := codec.Decoder{In: dst}
 //	partition, topic := d.Uint32(), d.Word()
-//	err := d.End() // of whatever was wrong first
+//	err := d.End() // the first error, if any
 //
 //det:ring0
 package codec
@@ -18,19 +18,19 @@ import (
 	"math"
 )
 
-// maxWord is the longest name an entry may carry, in bytes.
+// maxWord is the maximum length of a topic or channel name in an entry, in bytes.
 const maxWord = 64
 
 var errShort = errors.New("it ends too early")
 
-// Decoder reads fields from In, which is what is left of the input. After the first error everything it returns is
-// zero, and err stays.
+// Decoder reads fields from In, the remaining input. After the first error, every read
+// returns a zero value and Err keeps that error.
 type Decoder struct {
 	In  []byte
 	Err error
 }
 
-// Fail notes what is wrong with the input: the first one counts.
+// Fail records err unless an error is already recorded, and discards the remaining input.
 func (d *Decoder) Fail(err error) {
 	if d.Err == nil {
 		d.Err = err
@@ -38,7 +38,7 @@ func (d *Decoder) Fail(err error) {
 	d.In = nil
 }
 
-// End returns the error met so far; bytes left over are one.
+// End returns the first decoding error. Unread input also counts as an error.
 func (d *Decoder) End() error {
 	if d.Err == nil && len(d.In) > 0 {
 		d.Fail(fmt.Errorf("%d bytes follow its end", len(d.In)))
@@ -68,7 +68,7 @@ func (d *Decoder) Uint() uint64 {
 	return x
 }
 
-// Int reads a number that is not negative.
+// Int reads a uvarint that must fit in an int64.
 func (d *Decoder) Int() int64 {
 	x := d.Uint()
 	if x > math.MaxInt64 {
@@ -110,10 +110,10 @@ func (d *Decoder) Fixed64() uint64 {
 	return x
 }
 
-// Bytes reads a length and so many bytes; they share the input.
+// Bytes reads a length-prefixed byte slice. The result aliases the input.
 func (d *Decoder) Bytes() []byte { return d.Take(d.Uint()) }
 
-// Take reads so many bytes; they share the input.
+// Take reads n bytes. The result aliases the input.
 func (d *Decoder) Take(n uint64) []byte {
 	if n > uint64(len(d.In)) {
 		d.Fail(errShort)
@@ -127,7 +127,7 @@ func (d *Decoder) Take(n uint64) []byte {
 // Word reads the name of a topic or channel.
 func (d *Decoder) Word() string { return d.Text(maxWord) }
 
-// Text reads a string of at most so many bytes.
+// Text reads a length-prefixed string and fails if it is longer than most bytes.
 func (d *Decoder) Text(most int) string {
 	b := d.Bytes()
 	if len(b) > most {
@@ -137,8 +137,8 @@ func (d *Decoder) Text(most int) string {
 	return string(b)
 }
 
-// Count reads how many elements follow, each of at least size bytes, so that
-// nothing is allocated for elements that cannot be there.
+// Count reads an element count, where each element takes at least size bytes. It fails if
+// the remaining input is too short, so that a corrupt count cannot cause a huge allocation.
 func (d *Decoder) Count(size int) int {
 	n := d.Uint()
 	if n > uint64(len(d.In)/size) {
@@ -151,7 +151,7 @@ func (d *Decoder) Count(size int) int {
 // AppendUint appends a uvarint.
 func AppendUint(dst []byte, x uint64) []byte { return binary.AppendUvarint(dst, x) }
 
-// AppendInt appends a number that must not be negative.
+// AppendInt appends x as a uvarint. It panics if x is negative.
 func AppendInt(dst []byte, x int64) []byte {
 	if x < 0 {
 		panic(fmt.Sprintf("codec: an entry cannot hold the negative number %d", x))
@@ -159,12 +159,12 @@ func AppendInt(dst []byte, x int64) []byte {
 	return binary.AppendUvarint(dst, uint64(x))
 }
 
-// AppendWord appends a string with its length before it.
+// AppendWord appends a length-prefixed string.
 func AppendWord(dst []byte, s string) []byte {
 	return append(AppendUint(dst, uint64(len(s))), s...)
 }
 
-// Bit is 1 for what is so.
+// Bit returns 1 for true and 0 for false.
 func Bit(is bool) uint64 {
 	if is {
 		return 1
