@@ -1,4 +1,5 @@
-// Package quorum is the table of what a node can say of a group's quorum:
+// Package quorum is the state machine for a node's view of a group's quorum. Each row is a
+// state, each column an observation (a Sign), and a dot means no change:
 //
 //	             lag        caught up   no leader   leader     waited
 //	healthy      degraded   ·           electing    ·          read-only
@@ -6,27 +7,27 @@
 //	electing     ·          ·           ·           healthy    read-only
 //	read-only    ·          ·           ·           healthy    ·
 //
-// lag and caught up are for the leader to see; waited: no leader was known, or
-// nothing was committed that waits, for patienceTicks. Read-only ends by
-// itself, as soon as there is a leader under which something is committed.
+// Only the leader can observe whether followers lag. "Waited" means that for
+// consensus.patienceTicks no leader was known, or pending entries were not committed. The
+// read-only state ends automatically as soon as a leader commits an entry.
 package quorum
 
 import "pestle/broker/step"
 
-// Sign is what is seen at a tick.
+// Sign is an observation about a group, made on a tick.
 type Sign uint8
 
-// The signs, as the table names them.
+// The signs, which are the columns of the table in the package comment.
 const (
 	Lag Sign = iota
 	CaughtUp
 	NoLeader
 	Leader
 	Waited
-	signs // how many there are
+	signs // Number of signs.
 )
 
-// After is the state that a sign leads to.
+// After returns the state that follows q when sign is observed.
 func After(q step.QuorumState, sign Sign) step.QuorumState {
 	switch sign {
 	case Lag:

@@ -6,10 +6,10 @@ import (
 	"pestle/broker/step"
 )
 
-// The table of quorum states has an answer to every sign, no state without a
-// way back to health, and none that cannot be reached.
+// Every transition matches the documented table, and every state can be reached from every
+// other state.
 func TestQuorumTable(t *testing.T) {
-	want := map[step.QuorumState][signs]step.QuorumState{ // lag, caught up, no leader, leader, waited
+	want := map[step.QuorumState][signs]step.QuorumState{ // Columns: lag, caught up, no leader, leader, waited.
 		step.Healthy:  {step.Degraded, step.Healthy, step.Electing, step.Healthy, step.ReadOnly},
 		step.Degraded: {step.Degraded, step.Healthy, step.Electing, step.Degraded, step.ReadOnly},
 		step.Electing: {step.Electing, step.Electing, step.Electing, step.Healthy, step.ReadOnly},
