@@ -7,15 +7,16 @@ import (
 	"pestle/broker/step"
 )
 
-// Probe follows one publish through the log of a group that this node leads.
+// Probe measures the latency of one publish at a time in a group that this node leads.
 type Probe struct {
-	index   uint64 // 0: none
-	begun   int64  // monotonic times
+	index   uint64 // Log index of the measured entry; 0 if the probe is idle.
+	begun   int64  // Monotonic time of the append. The next two fields are monotonic times too.
 	durable int64
 	acked   int64
 }
 
-// Follow begins with the first publish of entries that get their place, if it follows none.
+// Follow starts to measure the first publish among newly appended entries, unless a
+// measurement is in progress.
 func (p *Probe) Follow(now step.Time, entries []*pb.Entry) {
 	if p.index != 0 {
 		return
@@ -28,7 +29,7 @@ func (p *Probe) Follow(now step.Time, entries []*pb.Entry) {
 	}
 }
 
-// Synced sees that the leader's own journal has entries up to an index.
+// Synced tells the probe that the leader's journal is durable up to the index upTo.
 func (p *Probe) Synced(now step.Time, upTo uint64, fx *step.Effects) {
 	if p.index != 0 && p.durable == 0 && upTo >= p.index {
 		p.durable = now.Mono
@@ -36,7 +37,9 @@ func (p *Probe) Synced(now step.Time, upTo uint64, fx *step.Effects) {
 	}
 }
 
-// Answered sees that a follower's journal has them; it says how long it took.
+// Answered tells the probe about a Raft message from a follower, and measures the first
+// acknowledgement of the entry. The took argument is the time that the follower spent on
+// the append, in ns.
 func (p *Probe) Answered(now step.Time, m *pb.Message, took int64, fx *step.Effects) {
 	if p.index == 0 || p.acked != 0 || m.GetType() != pb.MsgAppResp || m.GetReject() || m.GetIndex() < p.index {
 		return
@@ -46,7 +49,7 @@ func (p *Probe) Answered(now step.Time, m *pb.Message, took int64, fx *step.Effe
 	fx.Measure(step.SegmentNetwork, now.Mono-p.begun-took)
 }
 
-// Applied ends it.
+// Applied ends the measurement once the measured entry is applied.
 func (p *Probe) Applied(now step.Time, index uint64, fx *step.Effects) {
 	if p.index == 0 || index < p.index {
 		return

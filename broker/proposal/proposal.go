@@ -1,6 +1,6 @@
-// Package proposal holds the entries that a node wants in the log of a group and
-// that have not come back: in their order, with who waits for each. How they get
-// into the log is for package consensus to say.
+// Package proposal tracks a node's pending proposals: the entries that it wants in a
+// group's log and that are not applied yet. It keeps them in order, each with its waiters.
+// Package consensus gets them into the log.
 //
 //det:ring0
 package proposal
@@ -13,47 +13,47 @@ import (
 	"pestle/broker/step"
 )
 
-// Proposal is an entry that its group has not ordered yet.
+// Proposal is an entry that its group has not committed yet.
 type Proposal struct {
 	Group     uint32
 	Kind      uint8
-	Payload   []byte // the end of data, once it is proposed
-	Data      []byte // the entry
-	Ticket    uint64 // comes back with the outcome
-	Essential bool   // never refused: it frees messages
-	InTerm    uint64 // the term it is for; 0: any
+	Payload   []byte // The entry's payload. Once proposed, it is a suffix of Data.
+	Data      []byte // The encoded entry, including its header.
+	Ticket    uint64 // Identifies the proposal when its entry is applied.
+	Essential bool   // The entry frees messages, so it is never refused for lack of space.
+	InTerm    uint64 // The only term in which the proposal is valid; 0 for any term.
 
-	Partition uint32   // of a publish …
-	Delay     int64    // … and that of its messages, ns
-	Waiting   []Waiter // who is told that it is committed, or refused
+	Partition uint32   // For a publish, the target partition.
+	Delay     int64    // For a publish, the deferral of its messages, in ns.
+	Waiting   []Waiter // Waiters to notify when the proposal is committed or refused.
 
-	Term      uint64 // it was handed to the leader of this term; 0: to none
-	Seq       uint64 // its number there, from 1; 0: that was this node
-	Accepted  bool   // and that has taken it
-	Abandoned bool   // nobody waits for it: it is not handed in again
+	Term      uint64 // Term of the leader to which the proposal was submitted; 0 if not yet submitted.
+	Seq       uint64 // Sequence number under which it was forwarded, from 1; 0 if this node was the leader.
+	Accepted  bool   // The leader has acknowledged the forwarded proposal.
+	Abandoned bool   // The proposal has no waiters left and is not resubmitted in a new term.
 }
 
-// Waiter is who waits for an entry. It embeds a Share.
+// Waiter receives the result of a proposal. Implementations embed a Share.
 type Waiter interface {
-	Committed(fx *step.Effects)           // it is applied
-	Failed(why string, fx *step.Effects)  // it is in no log and never will be, or did nothing
-	Unknown(why string, fx *step.Effects) // nobody can tell
-	GiveUp(fx *step.Effects)              // no entry will come any more
+	Committed(fx *step.Effects)           // The entry was committed and applied.
+	Failed(why string, fx *step.Effects)  // The entry is in no log and never will be, or it had no effect.
+	Unknown(why string, fx *step.Effects) // The outcome of the entry cannot be determined.
+	GiveUp(fx *step.Effects)              // The node will apply no more entries, so the waiter must stop waiting.
 
-	Part() *Share // what Share has
+	Part() *Share // Implemented by the embedded Share.
 }
 
-// Share is a part in an entry.
+// Share links a Waiter to its proposal and, for a publish, to its messages in the payload.
 type Share struct {
-	Entry *Proposal // the last one that was proposed for it; nil: none
-	from  int       // of a publish: where its messages begin in the entry …
-	upTo  int       // … and end
+	Entry *Proposal // The waiter's most recent proposal, or nil.
+	from  int       // For a publish, the start of the waiter's messages in the payload, in bytes.
+	upTo  int       // For a publish, the end of the waiter's messages in the payload, in bytes.
 }
 
 // Part returns the Share.
 func (s *Share) Part() *Share { return s }
 
-// Add adds messages to an entry, and who waits for them.
+// Add appends message bodies to a publish proposal and registers w as their waiter.
 func (p *Proposal) Add(w Waiter, bodies [][]byte) {
 	head := len(p.Data) - len(p.Payload)
 	s := w.Part()
@@ -66,11 +66,12 @@ func (p *Proposal) Add(w Waiter, bodies [][]byte) {
 	p.Waiting = append(p.Waiting, w)
 }
 
-// Hold makes data the entry, of which the last size bytes are the payload.
+// Hold sets p.Data to data and p.Payload to its last size bytes.
 func (p *Proposal) Hold(data []byte, size int) { p.Data, p.Payload = data, data[len(data)-size:] }
 
-// cut takes somebody's messages out of an entry that nobody has got.
-func (p *Proposal) cut(s *Share) {
+// removeShare removes one waiter's messages from a proposal that has not been submitted
+// yet.
+func (p *Proposal) removeShare(s *Share) {
 	size := len(p.Payload) - (s.upTo - s.from)
 	head := len(p.Data) - len(p.Payload)
 	p.Hold(slices.Delete(p.Data, head+s.from, head+s.upTo), size)
@@ -82,25 +83,26 @@ func (p *Proposal) cut(s *Share) {
 	}
 }
 
-// List are the proposals of one group that have not come back.
+// List holds the pending proposals of one group.
 type List struct {
-	All     []*Proposal // as they were handed in, and so by ticket
-	Handed  int         // so many of them went to the leader of the term open
-	LastSeq uint64      // of the last one that went to another node in that term …
-	Known   uint64      // … and so many of them, from the first on, were answered
-	Sent    int         // ticks since those that were not taken went out again
+	All     []*Proposal // All pending proposals, in the order proposed, which is also ticket order.
+	Handed  int         // Number of proposals at the start of All that were submitted in the current term.
+	LastSeq uint64      // Sequence number of the last proposal forwarded in the current term.
+	Known   uint64      // The leader has responded to all forwarded proposals up to this sequence number.
+	Sent    int         // Ticks since unacknowledged proposals were last resent.
 
-	Gathering map[uint32]*Proposal // by partition: a publish that nobody has got yet, and that others may join
-	Usual     int                  // bytes of the last one, for which the next one has room
+	Gathering map[uint32]*Proposal // By partition, the unsubmitted publish proposal that further publishes can join.
+	Usual     int                  // Payload size of the last closed publish proposal, used to preallocate the next.
 }
 
-// find returns where in the list a ticket is; false: nowhere.
+// find returns the index in All of the proposal with the given ticket, or false if there is
+// none.
 func (o *List) find(ticket uint64) (int, bool) {
 	return slices.BinarySearchFunc(o.All, ticket, func(p *Proposal, ticket uint64) int { return cmp.Compare(p.Ticket, ticket) })
 }
 
-// Remove strikes off what has come back, or never will, and returns it; nil: it
-// is not there.
+// Remove removes and returns the proposal with the given ticket, once it is applied or
+// never will be. It returns nil if there is no such proposal.
 func (o *List) Remove(ticket uint64) *Proposal {
 	i, found := o.find(ticket)
 	if !found {
@@ -109,7 +111,7 @@ func (o *List) Remove(ticket uint64) *Proposal {
 	p := o.All[i]
 	o.Close(p)
 	if i == 0 {
-		o.All[0], o.All = nil, o.All[1:] // the usual case
+		o.All[0], o.All = nil, o.All[1:] // The common case.
 	} else {
 		o.All = slices.Delete(o.All, i, i+1)
 	}
@@ -119,7 +121,7 @@ func (o *List) Remove(ticket uint64) *Proposal {
 	return p
 }
 
-// Close lets no more publishes join an entry.
+// Close prevents further publishes from joining p.
 func (o *List) Close(p *Proposal) {
 	if o.Gathering[p.Partition] == p {
 		o.Usual = len(p.Payload)
@@ -127,8 +129,8 @@ func (o *List) Close(p *Proposal) {
 	}
 }
 
-// NewTerm begins anew with the leader of another term: nobody needs to hand in
-// what nobody waits for.
+// NewTerm resets the list so that all proposals are resubmitted to the leader of a new
+// term. It drops proposals that are abandoned or valid only in another term.
 func (o *List) NewTerm(term uint64) {
 	o.Handed, o.LastSeq, o.Known, o.Sent = 0, 0, 0, 0
 	o.All = slices.DeleteFunc(o.All, func(p *Proposal) bool {
@@ -136,9 +138,9 @@ func (o *List) NewTerm(term uint64) {
 	})
 }
 
-// Withdraw ends somebody's wait for an entry, and reports whether their part
-// surely is in no log and never will be. An entry that makes something stays:
-// others wait for it too.
+// Withdraw removes w from the waiters of its proposal. It reports whether w's part of the
+// proposal is certain never to enter a log. A proposal that other waiters share, such as
+// the creation of a topic, stays in the list.
 func (o *List) Withdraw(w Waiter) (never bool) {
 	s := w.Part()
 	p := s.Entry
@@ -147,21 +149,21 @@ func (o *List) Withdraw(w Waiter) (never bool) {
 	}
 	p.Waiting = slices.DeleteFunc(p.Waiting, func(other Waiter) bool { return other == w })
 	if p.Term == 0 {
-		p.cut(s)
+		p.removeShare(s)
 	}
 	if len(p.Waiting) > 0 {
 		return p.Term == 0
 	}
 	if i, found := o.find(p.Ticket); found && i < o.Handed {
-		p.Abandoned = true // the next one has a higher number
+		p.Abandoned = true // Keep it in the list, because removing it would leave a gap in the sequence numbers.
 	} else {
 		o.Remove(p.Ticket)
 	}
 	return p.Term == 0
 }
 
-// ForwardedAs returns what went to the leader of the term open under a number;
-// nil: it has come back.
+// ForwardedAs returns the proposal that was forwarded with sequence number seq in the
+// current term, or nil if it is no longer pending.
 func (o *List) ForwardedAs(seq uint64) *Proposal {
 	i, found := slices.BinarySearchFunc(o.All[:o.Handed], seq, func(p *Proposal, seq uint64) int { return cmp.Compare(p.Seq, seq) })
 	if !found {

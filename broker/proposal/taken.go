@@ -2,26 +2,26 @@ package proposal
 
 import "slices"
 
-// Taken is what a leader has taken of the proposals that another node forwards to it, in
-// its term. They are numbered from 1.
+// Taken is a leader's record of the proposals that one node has forwarded to it in the
+// current term. Their sequence numbers start at 1.
 type Taken struct {
-	Last    uint64 // that was answered
+	Last    uint64 // Sequence number of the last proposal that was accepted or refused.
 	refused []refusal
 }
 
-// refusal is a proposal that was not taken, until its node knows. It is refused
-// again when it comes again: others that were behind it may have been taken.
+// refusal records a refused proposal until its sender confirms the response. A duplicate
+// must be refused again, because later proposals may have been accepted in the meantime.
 type refusal struct {
 	seq uint64
 	why string
 }
 
-// Refuse notes that the next proposal is not taken.
+// Refuse records that the next proposal, seq, was refused.
 func (t *Taken) Refuse(seq uint64, why string) {
 	t.Last, t.refused = seq, append(t.refused, refusal{seq, why})
 }
 
-// WhyNot is why a proposal was refused; empty: it was taken.
+// WhyNot returns the reason why a proposal was refused, or "" if it was accepted.
 func (t *Taken) WhyNot(seq uint64) string {
 	for _, r := range t.refused {
 		if r.seq == seq {
@@ -31,7 +31,7 @@ func (t *Taken) WhyNot(seq uint64) string {
 	return ""
 }
 
-// Forget lets go of the refusals that their node knows of.
+// Forget discards the refusals up to sequence number known, which the sender has confirmed.
 func (t *Taken) Forget(known uint64) {
 	t.refused = slices.DeleteFunc(t.refused, func(r refusal) bool { return r.seq <= known })
 }
