@@ -2,46 +2,51 @@ package replica
 
 import "pestle/broker/step"
 
-// Clock is a group's log time, with which its leader stamps entries: it
-// never goes back while a node leads. Others follow it by what they apply, also
-// when they had thought it later: what the next leader defers counts from the
-// stamps of this one. An entry may come to them long after it was stamped, so they
-// follow the leader's heartbeats, too. One that takes over goes on where it was, late by
-// the way of a message and never early.
+// Clock tracks a group's log time, the clock with which the leader timestamps entries. It
+// never goes back while a node leads.
 //
-// What it applies last before that may have been stamped long ago: perhaps nobody has led
-// for an hour. So the clock remembers the present, too: what it was when a leader told it,
-// or when this node led or began its life.
+// A follower sets its clock from each entry that it applies, even if that moves the clock
+// back, because the next leader must measure deferrals against the current leader's
+// timestamps. An entry can arrive long after it was stamped, so followers also set the
+// clock from the leader's heartbeats. A new leader continues from its own clock, which may
+// be late by one network delay but is never early.
+//
+// The last entry that a node applies before it leads may be very old, for example after an
+// hour without a leader. The clock therefore also saves the current log time whenever a
+// leader reports it, and when this node becomes leader or starts.
 type Clock struct {
-	Log  int64 // log time …
-	Mono int64 // … at this monotonic time
+	Log  int64 // Log time at the monotonic time Mono, in ns.
+	Mono int64 // Monotonic time at which Log was set, in ns.
 
-	present int64  // how far log time was ahead of the monotonic one …
-	term    uint64 // … in this term
+	savedOffset int64  // Log time minus monotonic time, as last saved by Keep.
+	term        uint64 // Term in which savedOffset was saved.
 }
 
-// At is the log time at a step's time.
+// At returns the log time that corresponds to now.
 func (k Clock) At(now step.Time) int64 { return k.Log + now.Mono - k.Mono }
 
-// MonoAt is the monotonic time at a log time.
+// MonoAt converts a log time to monotonic time.
 func (k Clock) MonoAt(log int64) int64 { return k.Mono + log - k.Log }
 
-// Hear takes over what another leader says.
+// Hear sets the clock to a log time received from the leader.
 func (k *Clock) Hear(now step.Time, log int64) { k.Log, k.Mono = log, now.Mono }
 
-// Keep remembers the clock as the present in a term.
-func (k *Clock) Keep(term uint64) { k.present, k.term = k.Log-k.Mono, term }
+// Keep saves the clock's reading as the best known current time in the given term. Lead
+// never starts from an earlier time.
+func (k *Clock) Keep(term uint64) { k.savedOffset, k.term = k.Log-k.Mono, term }
 
-// Follow takes over the stamp of an entry. A later leader counts by its own clock.
+// Follow sets the clock to the timestamp of an applied entry. If the entry is from a newer
+// term, it also saves the reading, because each leader's own clock is authoritative.
 func (k *Clock) Follow(now step.Time, log int64, term uint64) {
 	if k.Hear(now, log); term > k.term {
 		k.Keep(term)
 	}
 }
 
-// Lead lets the clock go on as that of the leader of a term, from no earlier than the last
-// stamp: no node could apply a ledger entry that is older than the one before.
+// Lead starts the clock for this node's leadership in a term. The clock starts no earlier
+// than stamp, the last applied timestamp, because no node can apply a ledger entry that is
+// older than the previous one.
 func (k *Clock) Lead(now step.Time, stamp int64, term uint64) {
-	k.Hear(now, max(k.At(now), k.present+now.Mono, stamp))
+	k.Hear(now, max(k.At(now), k.savedOffset+now.Mono, stamp))
 	k.Keep(term)
 }

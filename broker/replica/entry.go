@@ -10,15 +10,14 @@ import (
 	"pestle/broker/journal"
 )
 
-// Kinds of entries that are this package's own. The others are the caller's,
-// from 2 to 31.
+// The entry kinds that this package defines. Kinds 2 to 31 belong to the caller.
 const (
-	KindEmpty uint8 = 0 // the first entry of a leader
-	KindConf  uint8 = 1 // a change of the members
+	KindEmpty uint8 = 0 // The empty entry with which a leader starts its term.
+	KindConf  uint8 = 1 // A membership change.
 )
 
-// Origin says whose proposal an entry is: the node, the life it was in, and
-// the number it gave it there.
+// Origin identifies the proposal from which an entry came: the proposing node, that node's
+// incarnation (Life), and the ticket number that it gave the proposal.
 type Origin struct {
 	Node   uint64
 	Life   uint64
@@ -32,10 +31,10 @@ type Entry struct {
 	Kind    uint8
 	Origin  Origin
 	Payload []byte
-	Where   journal.Position // of Payload in this node's journal
+	Where   journal.Position // Position of Payload in this node's journal.
 }
 
-// EncodeEntry returns the bytes of an entry that is to be proposed.
+// EncodeEntry encodes an entry for Group.Propose.
 func EncodeEntry(kind uint8, o Origin, payload []byte) []byte {
 	data := make([]byte, 0, 1+2*binary.MaxVarintLen64+8+len(payload))
 	data = binary.AppendUvarint(append(data, kind), o.Node)
@@ -43,8 +42,8 @@ func EncodeEntry(kind uint8, o Origin, payload []byte) []byte {
 	return append(binary.AppendUvarint(data, o.Ticket), payload...)
 }
 
-// cutHeader returns what stands before the payload, and how long it is.
-func cutHeader(data []byte) (kind uint8, o Origin, size int, err error) {
+// decodeHeader decodes the header of an entry and returns the header's size in bytes.
+func decodeHeader(data []byte) (kind uint8, o Origin, size int, err error) {
 	if len(data) == 0 {
 		return KindEmpty, Origin{}, 0, nil
 	}
@@ -61,7 +60,7 @@ func cutHeader(data []byte) (kind uint8, o Origin, size int, err error) {
 	return kind, Origin{Node: node, Life: life, Ticket: ticket}, 1 + n + 8 + t, nil
 }
 
-// ToRecord is the record that an entry becomes in the journal.
+// ToRecord converts a Raft entry to a journal record.
 func ToRecord(group uint32, e *pb.Entry) journal.Record {
 	r := journal.Record{Group: group, Index: e.GetIndex(), Term: e.GetTerm()}
 	switch {
@@ -78,33 +77,34 @@ func FromRecord(r journal.Record) *pb.Entry {
 	e := &pb.Entry{Index: new(r.Index), Term: new(r.Term), Type: pb.EntryNormal.Enum()}
 	switch {
 	case r.Kind == KindConf:
-		e.Type, e.Data = pb.EntryConfChangeV2.Enum(), bytes.Clone(r.Payload) // the journal's memory is written to later
+		e.Type, e.Data = pb.EntryConfChangeV2.Enum(), bytes.Clone(r.Payload) // Copy, because the journal's buffer is modified later.
 	case r.Kind != KindEmpty:
 		e.Data = append([]byte{r.Kind}, r.Payload...)
 	}
 	return e
 }
 
-// ReadRecord returns the entry whose record's payload stands at a position.
+// ReadRecord decodes the entry in a journal record. The record's payload is at position
+// where.
 func ReadRecord(r journal.Record, where journal.Position) (Entry, error) {
 	return decode(FromRecord(r), where)
 }
 
-// decode turns an entry into what the caller applies; record is where its
-// record's payload stands.
+// decode converts a Raft entry to an Entry. The record argument is the journal position of
+// its record's payload.
 func decode(e *pb.Entry, record journal.Position) (Entry, error) {
 	out := Entry{Index: e.GetIndex(), Term: e.GetTerm(), Where: record}
 	if e.GetType() != pb.EntryNormal {
 		out.Kind, out.Payload = KindConf, e.GetData()
 		return out, nil
 	}
-	kind, origin, size, err := cutHeader(e.GetData())
+	kind, origin, size, err := decodeHeader(e.GetData())
 	if err != nil {
 		return Entry{}, err
 	}
 	out.Kind, out.Origin, out.Payload = kind, origin, e.GetData()[size:]
 	if size > 0 {
-		out.Where.Offset += int64(size - 1) // the kind stands in the record's header
+		out.Where.Offset += int64(size - 1) // The kind byte is stored in the record's header, not in its payload.
 	}
 	return out, nil
 }

@@ -14,8 +14,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// An entry comes out of the log, and out of the journal, as it went in; and its
-// payload stands in the record where it says.
+// An entry survives a round trip through the log and through the journal, and Entry.Where
+// points at its payload in the record.
 func TestEntriesComeOutAsTheyWentIn(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		kind := rapid.Uint8Range(2, 31).Draw(rt, "kind")
@@ -38,14 +38,14 @@ func TestEntriesComeOutAsTheyWentIn(t *testing.T) {
 		}
 		size := len(e.Data) - len(payload)
 		for n := 1; n < size; n++ {
-			if _, _, _, err := cutHeader(e.Data[:n]); err == nil {
+			if _, _, _, err := decodeHeader(e.Data[:n]); err == nil {
 				rt.Fatalf("%d of %d bytes of a header are one", n, size)
 			}
 		}
 	})
 }
 
-// What raft itself puts into the log comes out of the journal too.
+// The entries that Raft itself creates also survive a round trip through the journal.
 func TestEntriesOfRaft(t *testing.T) {
 	for name, e := range map[string]*pb.Entry{
 		"the first of a leader":         {Index: new(uint64(5)), Term: new(uint64(2)), Type: pb.EntryNormal.Enum()},
@@ -58,7 +58,7 @@ func TestEntriesOfRaft(t *testing.T) {
 	}
 }
 
-// The bytes of an entry stay: they are in journals.
+// The encoding of entries must not change, because existing journals contain it.
 func TestGoldenEntry(t *testing.T) {
 	got := hex.EncodeToString(EncodeEntry(8, Origin{Node: 3, Life: 0x0102030405060708, Ticket: 300}, []byte("xy")))
 	if want := "0803" + "0807060504030201" + "ac02" + "7879"; got != want {
@@ -66,7 +66,7 @@ func TestGoldenEntry(t *testing.T) {
 	}
 }
 
-// Whatever an entry holds, it is read or an error.
+// Decoding arbitrary bytes as an entry succeeds or returns an error, and never panics.
 func FuzzEntry(f *testing.F) {
 	f.Add(EncodeEntry(8, Origin{Node: 3, Life: 9, Ticket: 300}, []byte("xy")))
 	f.Add([]byte{})

@@ -7,66 +7,66 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 )
 
-// Config is fixed for the life of a Group.
+// Config holds the settings of a Group, which do not change after New.
 type Config struct {
-	Node  uint64 // this node's id, from 1
+	Node  uint64 // This node's ID, at least 1.
 	Group uint32
-	Log   *Log // what the journal holds; the Group's from then on, but for Put, Move and Trim
+	Log   *Log // The log recovered from the journal. The Group owns it; the caller may still call Put, Move and Trim.
 
-	// Applied is the index up to which the caller's state goes.
+	// Applied is the index of the last entry that the caller has applied.
 	Applied uint64
 
-	// Private reports that nobody waits for entries of a kind but the node that
-	// proposed them.
+	// Private reports whether only the proposing node waits for entries of the given kind.
+	// Other followers need not learn of their commit at once.
 	Private func(kind uint8) bool
 }
 
-// Ticks of the protocol.
+// Raft timeouts, in ticks.
 const (
-	ElectionTicks  = 16 // a follower that hears nothing for so many, and up to twice as many, stands for election
+	ElectionTicks  = 16 // A follower starts an election after one to two times this many ticks without a leader.
 	HeartbeatTicks = 3
 )
 
 const (
-	maxMessage     = 1 << 20 // bytes of entries in one message to a follower, but for a single larger entry
-	maxInflight    = 64      // messages to a follower that it has not answered …
-	maxUnanswered  = 4 << 20 // … and bytes in them: a leader encodes so many at once, and does nothing else
+	maxMessage     = 1 << 20 // Maximum bytes of entries in one message to a follower, unless a single entry is larger.
+	maxInflight    = 64      // Maximum number of unacknowledged messages per follower.
+	maxUnanswered  = 4 << 20 // Maximum bytes in those messages. The leader may encode this much at once, blocking all other work.
 	maxUncommitted = 64 << 20
 )
 
 // Group is one node's copy of a replicated log.
 type Group struct {
-	cfg     Config
-	node    *raft.RawNode
-	applied uint64
-	broken  string
-	stirred bool // something was done since Next had nothing: to ask raft for news of it takes longer
+	cfg         Config
+	node        *raft.RawNode
+	applied     uint64
+	broken      string
+	mayHaveWork bool // Raft was called since Next last found no work. Checking this is cheaper than asking Raft.
 
-	news   []news // for each other node
-	wanted uint64 // the last entry that all of them may wait for
+	notices []commitNotice // One for each other node.
+	wanted  uint64         // Index of the last entry whose commit any node may be waiting for.
 }
 
-// Work is what a Group wants done.
+// Work is the output of a Group, which the caller must process.
 type Work struct {
-	Messages  []*pb.Message // for other nodes, at once
-	Append    *Append       // nil: nothing
-	Committed []*pb.Entry   // to be applied in this order
+	Messages  []*pb.Message // Messages to send to other nodes immediately.
+	Append    *Append       // Data to write to the journal, or nil.
+	Committed []*pb.Entry   // Entries to apply, in order.
 	done      []*pb.Message
 }
 
-// Append is for the journal, behind everything that came before of this group.
+// Append is data to write to the journal, after all earlier appends of the same group.
 type Append struct {
-	Hard      *Hard        // nil: as it was, or nothing that must be durable
-	Snapshot  *pb.Snapshot // nil: none; else instead of everything before it
+	Hard      *Hard        // New hard state; nil if the term and the vote are unchanged.
+	Snapshot  *pb.Snapshot // Snapshot that replaces all earlier entries, or nil.
 	Entries   []*pb.Entry
-	Responses []*pb.Message // once all that and everything before it is durable
+	Responses []*pb.Message // Messages to deliver once this append and all earlier ones are durable.
 }
 
-// New returns a Group that goes on where its Log ends.
+// New returns a Group that resumes from the end of cfg.Log.
 func New(cfg Config) (*Group, error) {
 	log := cfg.Log
 	log.Hard.Commit = min(max(log.Hard.Commit, cfg.Applied), log.Last())
-	g := &Group{cfg: cfg, applied: cfg.Applied, stirred: true}
+	g := &Group{cfg: cfg, applied: cfg.Applied, mayHaveWork: true}
 	node, err := raft.NewRawNode(&raft.Config{
 		ID:                        cfg.Node,
 		ElectionTick:              ElectionTicks,
@@ -92,12 +92,12 @@ func New(cfg Config) (*Group, error) {
 	return g, nil
 }
 
-// Broken says why the Group can no longer go on: what it has and what another
-// node says cannot both be true. Empty: it can.
+// Broken returns the reason why the Group has stopped, or "" if it is healthy. A Group
+// stops when its log contradicts a message from another node.
 func (g *Group) Broken() string { return g.broken }
 
-// guard runs what may find that the log is broken: raft says so to its logger,
-// or where it has none with a text of its own.
+// guard calls do unless the group is broken. If Raft panics over a violated invariant,
+// through its logger or with a plain string, guard recovers and marks the group as broken.
 func (g *Group) guard(do func()) {
 	defer func() {
 		switch p := recover().(type) {
@@ -110,27 +110,29 @@ func (g *Group) guard(do func()) {
 			panic(p)
 		}
 	}()
-	if g.stirred = true; g.broken == "" {
+	if g.mayHaveWork = true; g.broken == "" {
 		do()
 	}
 }
 
-// Campaign stands for election at once.
+// Campaign starts an election immediately.
 func (g *Group) Campaign() { g.guard(func() { _ = g.node.Campaign() }) }
 
-// Step takes a message of another node. What is out of place is dropped.
+// Step passes a message from another node to Raft, which drops stale or unexpected
+// messages.
 func (g *Group) Step(m *pb.Message) { g.guard(func() { _ = g.node.Step(m) }) }
 
-// Respond takes one of an Append's Responses that is for this node.
+// Respond passes to Raft a message from Append.Responses that is addressed to this node.
 func (g *Group) Respond(m *pb.Message) { g.guard(func() { _ = g.node.Step(m) }) }
 
-// Propose hands in an entry; false: not now.
+// Propose proposes an entry. It returns false if Raft cannot accept the entry now.
 func (g *Group) Propose(data []byte) (ok bool) {
 	g.guard(func() { ok = g.node.Propose(data) == nil })
 	return ok
 }
 
-// ProposeConf hands in a change of the members; false: not now.
+// ProposeConf proposes a membership change. It returns false if Raft cannot accept the
+// change now.
 func (g *Group) ProposeConf(change pb.ConfChangeType, node uint64) (ok bool) {
 	g.guard(func() {
 		ok = g.node.ProposeConfChange(&pb.ConfChangeV2{
@@ -140,21 +142,21 @@ func (g *Group) ProposeConf(change pb.ConfChangeType, node uint64) (ok bool) {
 	return ok
 }
 
-// Transfer asks another node to take over.
+// Transfer starts a leadership transfer to another node.
 func (g *Group) Transfer(to uint64) { g.guard(func() { g.node.TransferLeader(to) }) }
 
-// SnapshotFailed reports that a node will not get the snapshot sent to it.
+// SnapshotFailed tells Raft that a node will not receive the snapshot that was sent to it.
 func (g *Group) SnapshotFailed(node uint64) {
 	g.guard(func() { g.node.ReportSnapshot(node, raft.SnapshotFailure) })
 }
 
-// Pending reports that Next has something.
-func (g *Group) Pending() bool { return g.stirred && g.broken == "" && g.node.HasReady() }
+// Pending reports whether Next has work to return.
+func (g *Group) Pending() bool { return g.mayHaveWork && g.broken == "" && g.node.HasReady() }
 
-// Next returns the next thing to do. Applied must be called before it is asked
-// again.
+// Next returns the pending work, or false if there is none. The caller must call Applied
+// before it calls Next again.
 func (g *Group) Next() (w Work, ok bool) {
-	if !g.stirred {
+	if !g.mayHaveWork {
 		return w, false
 	}
 	g.guard(func() {
@@ -162,7 +164,7 @@ func (g *Group) Next() (w Work, ok bool) {
 			w = g.work(g.node.Ready())
 		}
 	})
-	g.stirred = ok
+	g.mayHaveWork = ok
 	return w, ok && g.broken == ""
 }
 
@@ -175,7 +177,7 @@ func (g *Group) work(rd raft.Ready) Work {
 		case raft.LocalApplyThread:
 			w.Committed, w.done = m.GetEntries(), m.GetResponses()
 		default:
-			if !g.holds(m) {
+			if !g.delayIfCommitOnly(m) {
 				w.Messages = append(w.Messages, m)
 			}
 		}
@@ -186,7 +188,7 @@ func (g *Group) work(rd raft.Ready) Work {
 func (g *Group) append(m *pb.Message) *Append {
 	a := &Append{Entries: m.GetEntries(), Responses: m.GetResponses()}
 	for _, e := range a.Entries {
-		g.expect(e)
+		g.recordWaiters(e)
 	}
 	log := g.cfg.Log
 	if m.Term != nil {
@@ -202,7 +204,7 @@ func (g *Group) append(m *pb.Message) *Append {
 	return a
 }
 
-// Applied reports that a Work's Committed are applied.
+// Applied tells Raft that the caller has applied w.Committed.
 func (g *Group) Applied(w Work) {
 	if n := len(w.Committed); n > 0 {
 		g.applied = w.Committed[n-1].GetIndex()
@@ -212,16 +214,16 @@ func (g *Group) Applied(w Work) {
 	}
 }
 
-// Installed reports that the state goes up to a snapshot's index now.
+// Installed tells the Group that the caller has installed snapshot s.
 func (g *Group) Installed(s *pb.Snapshot) {
 	g.applied = s.GetMetadata().GetIndex()
 	g.cfg.Log.Conf = ConfOf(s.GetMetadata().GetConfState())
 }
 
-// Decode returns what a committed entry says.
+// Decode converts a committed Raft entry to an Entry.
 func (g *Group) Decode(e *pb.Entry) (Entry, error) { return g.cfg.Log.Entry(e.GetIndex()) }
 
-// ApplyConf applies a change of the members.
+// ApplyConf applies a committed membership change.
 func (g *Group) ApplyConf(e Entry) error {
 	change, err := decodeConf(e.Payload)
 	if err == nil {
@@ -238,21 +240,21 @@ func (g *Group) ApplyConf(e Entry) error {
 	return nil
 }
 
-// Status is where a Group stands.
+// Status is the current Raft state of a Group.
 type Status struct {
 	Term    uint64
-	Vote    uint64 // node that this one votes for in Term; 0: none yet
-	Lead    uint64 // 0: none known
-	Leader  bool   // this node
-	Elects  bool   // it stands for election
+	Vote    uint64 // ID of the node that this node voted for in Term; 0 if none.
+	Lead    uint64 // ID of the leader; 0 if none is known.
+	Leader  bool   // This node is the leader.
+	Elects  bool   // This node is a candidate or pre-candidate.
 	Learner bool
 	Commit  uint64
 	Applied uint64
-	Last    uint64 // entry with a place in the journal
-	Moving  bool   // the lead is being handed over
+	Last    uint64 // Index of the last entry put into the journal.
+	Moving  bool   // A leadership transfer is in progress.
 }
 
-// Status returns where the Group stands.
+// Status returns the current Raft state of the Group.
 func (g *Group) Status() Status {
 	s := g.node.BasicStatus()
 	learner := false
@@ -267,16 +269,16 @@ func (g *Group) Status() Status {
 	}
 }
 
-// Peer is how far another node has come, as its leader knows.
+// Peer is the leader's view of another node's replication progress.
 type Peer struct {
 	Node    uint64
 	Match   uint64
 	Learner bool
-	Behind  bool // it is being sent a snapshot
+	Behind  bool // The peer is being sent a snapshot.
 }
 
-// Peers returns how far the other nodes have come, in the order of their ids;
-// only the leader knows.
+// Peers returns the replication progress of the other nodes, ordered by ID. The result is
+// meaningful only on the leader.
 func (g *Group) Peers() []Peer {
 	var list []Peer
 	for _, id := range g.memberIDs() {
@@ -284,14 +286,15 @@ func (g *Group) Peers() []Peer {
 			list = append(list, Peer{Node: id})
 		}
 	}
-	g.node.WithProgress(g.fill(list))
+	g.node.WithProgress(g.progressVisitor(list))
 	return list
 }
 
-// logger drops what raft has to tell, but for what ends it.
+// logger discards Raft's log output. It turns Fatal and Panic calls into a panic with a
+// violation.
 type logger struct{}
 
-// violation is what raft says when its assumptions do not hold.
+// violation is the panic value for a violated Raft invariant.
 type violation string
 
 func (logger) Debug(...any)            {}

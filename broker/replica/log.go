@@ -10,18 +10,19 @@ import (
 	"pestle/broker/journal"
 )
 
-// Hard is what must be durable before a node answers for it.
+// Hard is Raft's hard state, which must be durable before the node sends a message that
+// depends on it.
 type Hard struct {
 	Term   uint64
-	Vote   uint64 // node that got the vote of Term; 0: none
+	Vote   uint64 // ID of the node that this node voted for in Term; 0 if none.
 	Commit uint64
 }
 
-// Conf is who the members of a group are.
+// Conf is the membership of a group.
 type Conf struct {
 	Voters         []uint64
 	Learners       []uint64
-	VotersOutgoing []uint64 // of the configuration that is being left
+	VotersOutgoing []uint64 // During joint consensus, the voters of the old configuration.
 	LearnersNext   []uint64
 	AutoLeave      bool
 }
@@ -33,7 +34,7 @@ func (c Conf) toState() *pb.ConfState {
 	}
 }
 
-// ConfOf is who raft says the members are.
+// ConfOf converts Raft's ConfState to a Conf.
 func ConfOf(s *pb.ConfState) Conf {
 	return Conf{
 		Voters: slices.Clone(s.GetVoters()), Learners: slices.Clone(s.GetLearners()),
@@ -42,52 +43,53 @@ func ConfOf(s *pb.ConfState) Conf {
 	}
 }
 
-// Has reports whether a node is a member in any way.
+// Has reports whether a node is a voter or a learner, in the current or the outgoing
+// configuration.
 func (c Conf) Has(node uint64) bool {
 	return slices.Contains(c.Voters, node) || slices.Contains(c.Learners, node) ||
 		slices.Contains(c.VotersOutgoing, node) || slices.Contains(c.LearnersNext, node)
 }
 
-// isAlone reports that there is nobody else who could need entries.
+// isAlone reports whether the group has a single member, so that no other node can need its
+// entries.
 func (c Conf) isAlone() bool {
 	return len(c.Voters) == 1 && len(c.Learners)+len(c.VotersOutgoing)+len(c.LearnersNext) == 0
 }
 
-// The entry where every log of a new cluster begins: who is in it is no entry, so
-// a node that comes later has to get it with a snapshot.
+// The index and term at which every log of a new cluster starts. The initial membership is
+// not a log entry, so a node that joins later must get it from a snapshot.
 const (
 	FirstIndex = 1
 	FirstTerm  = 1
 )
 
-// Log is the part of a replicated log that this node keeps in memory: what has
-// a place in its journal, from some index on. The zero value is that of a node
-// that has never heard of the group.
+// Log is the in-memory suffix of a replicated log. Every entry in it has been put into the
+// journal. The zero value is the log of a node that knows nothing about the group.
 type Log struct {
 	Hard Hard
 	Conf Conf
 
-	base     uint64 // index before the first entry
+	base     uint64 // Index just before the first entry.
 	baseTerm uint64
 	entries  []*pb.Entry
-	where    []journal.Position // of their records' payloads
-	size     int64              // bytes of memory the entries take, about
+	where    []journal.Position // Journal position of each entry's record payload.
+	size     int64              // Approximate memory used by the entries, in bytes.
 }
 
-// Reset forgets all entries: the log goes on behind an index.
+// Reset discards all entries. The log continues after the given index and term.
 func (l *Log) Reset(index, term uint64) {
 	l.base, l.baseTerm = index, term
 	l.entries, l.where, l.size = nil, nil, 0
 	l.Hard.Commit = max(l.Hard.Commit, index)
 }
 
-// Base is the index before the first entry, and its term.
+// Base returns the index just before the first entry, and the term at that index.
 func (l *Log) Base() (index, term uint64) { return l.base, l.baseTerm }
 
-// Last is the index of the last entry.
+// Last returns the index of the last entry.
 func (l *Log) Last() uint64 { return l.base + uint64(len(l.entries)) }
 
-// Term returns the term of an index from Base to Last.
+// Term returns the term at index, or false if index is outside the range from Base to Last.
 func (l *Log) Term(index uint64) (uint64, bool) {
 	switch {
 	case index == l.base:
@@ -98,8 +100,9 @@ func (l *Log) Term(index uint64) (uint64, bool) {
 	return l.entries[index-l.base-1].GetTerm(), true
 }
 
-// Put gives an entry its place: after those before it, instead of itself and
-// all behind it, if there are any. An error says that it leaves a gap.
+// Put adds an entry and its journal position to the log. If the log already has that index,
+// Put first discards the old entry and all later ones. It returns an error if the entry
+// would leave a gap or is not after Base.
 func (l *Log) Put(e *pb.Entry, where journal.Position) error {
 	at := e.GetIndex()
 	if at <= l.base || at > l.Last()+1 {
@@ -120,29 +123,31 @@ func (l *Log) truncate(from uint64) {
 	for _, e := range l.entries[keep:] {
 		l.size -= sizeOf(e)
 	}
-	// Raft may still hold slices of what is dropped: a new array for what follows.
+	// Raft may still hold slices of the dropped entries, so force the next append to
+	// allocate a new array.
 	l.entries = l.entries[:keep:keep]
 	l.where = l.where[:keep]
 }
 
-// sizeOf is about what an entry takes in memory, in bytes.
+// sizeOf returns the approximate memory used by an entry, in bytes.
 func sizeOf(e *pb.Entry) int64 { return int64(len(e.GetData())) + 128 }
 
-// Move notes that an entry stands somewhere else from now on.
+// Move updates the journal position of the entry at index.
 func (l *Log) Move(index uint64, where journal.Position) { l.where[index-l.base-1] = where }
 
-// Record returns the journal record of an index behind Base.
+// Record returns the journal record of the entry at index, which must be after Base.
 func (l *Log) Record(group uint32, index uint64) journal.Record {
 	return ToRecord(group, l.entries[index-l.base-1])
 }
 
-// Entry returns what an index behind Base says.
+// Entry decodes the entry at index, which must be after Base.
 func (l *Log) Entry(index uint64) (Entry, error) {
 	return decode(l.entries[index-l.base-1], l.where[index-l.base-1])
 }
 
-// Settled is how far the log must be committed, whatever was noted of it: a leader proposes a
-// change of the members only once it has applied the one before.
+// Settled returns the index of the second-to-last membership change, or 0. That entry must
+// be committed regardless of the recorded commit index, because a leader proposes a
+// membership change only after it has applied the previous one.
 func (l *Log) Settled() (index uint64) {
 	last := uint64(0)
 	for _, e := range l.entries {
@@ -153,14 +158,15 @@ func (l *Log) Settled() (index uint64) {
 	return index
 }
 
-// Size is about how many bytes of memory the entries take.
+// Size returns the approximate memory used by the entries, in bytes.
 func (l *Log) Size() int64 { return l.size }
 
-// aloneBytes is what the log of a member without others may take in memory.
+// aloneBytes is the memory limit for the log of a group with a single member.
 const aloneBytes = 64 << 10
 
-// Trim drops entries up to an index when all take much more than limit bytes,
-// until they take no more.
+// Trim drops the oldest entries, but none after upTo, until the log fits in limit bytes. It
+// does nothing until the log exceeds the limit by a quarter. It reports whether it dropped
+// any entry.
 func (l *Log) Trim(limit int64, upTo uint64) (trimmed bool) {
 	n := 0
 	if l.Conf.isAlone() {
@@ -182,7 +188,7 @@ func (l *Log) Trim(limit int64, upTo uint64) (trimmed bool) {
 	return true
 }
 
-// storage shows a Log to raft.
+// storage adapts a Log to the raft.Storage interface.
 type storage struct {
 	log     *Log
 	applied *uint64
@@ -212,7 +218,7 @@ func (s storage) Entries(lo, hi, limit uint64) ([]*pb.Entry, error) {
 	return list[:n:n], nil
 }
 
-// entryOverhead is about what an entry's other fields take on the wire.
+// entryOverhead is the approximate encoded size of an entry without its data, in bytes.
 const entryOverhead = 16
 
 func (s storage) Term(index uint64) (uint64, error) {
@@ -229,7 +235,8 @@ func (s storage) Term(index uint64) (uint64, error) {
 func (s storage) FirstIndex() (uint64, error) { return s.log.base + 1, nil }
 func (s storage) LastIndex() (uint64, error)  { return s.log.Last(), nil }
 
-// Snapshot only says that one is needed: the state is the callers' to carry.
+// Snapshot returns a snapshot without data, which only tells the follower that it needs
+// one. The caller of this package transfers the state.
 func (s storage) Snapshot() (*pb.Snapshot, error) {
 	term, ok := s.log.Term(*s.applied)
 	if !ok {
@@ -238,8 +245,8 @@ func (s storage) Snapshot() (*pb.Snapshot, error) {
 	return Snapshot(*s.applied, term, s.log.Conf), nil
 }
 
-// Snapshot is raft's word for a state that goes up to an entry, with the members
-// as of then and without the state.
+// Snapshot returns a Raft snapshot that has only metadata: the index and term of its last
+// entry, and the membership at that entry.
 func Snapshot(index, term uint64, conf Conf) *pb.Snapshot {
 	return &pb.Snapshot{Metadata: &pb.SnapshotMetadata{Index: new(index), Term: new(term), ConfState: conf.toState()}}
 }

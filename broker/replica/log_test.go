@@ -11,8 +11,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// naive is a log as simple as it can be: everything it ever held, and where it
-// begins.
+// naive is the simplest possible model of a Log: all entries that it ever held, and the
+// index at which it starts.
 type naive struct {
 	base, baseTerm uint64
 	terms          []uint64
@@ -53,8 +53,8 @@ func (n *naive) trim(limit int64, upTo uint64) bool {
 	return trimmed
 }
 
-// The log is what a list of entries would be, whatever is done to it; and what
-// was handed out stays as it was.
+// After any sequence of operations, the Log agrees with a plain list of entries, and slices
+// that it returned earlier are unchanged.
 func TestLogIsAList(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		l, n := &Log{}, &naive{}
@@ -140,7 +140,8 @@ func TestLogIsAList(t *testing.T) {
 	})
 }
 
-// Entries are kept for others: a member without any needs few.
+// Entries stay in memory only for other nodes, so the log of a single member is trimmed to
+// a small size.
 func TestALogOfOne(t *testing.T) {
 	for _, c := range []struct {
 		conf  Conf

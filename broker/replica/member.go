@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// memberIDs returns who takes part in any way, ascending.
+// memberIDs returns the IDs of all voters and learners, in ascending order.
 func (g *Group) memberIDs() []uint64 {
 	c := g.cfg.Log.Conf
 	ids := slices.Concat(c.Voters, c.Learners, c.VotersOutgoing, c.LearnersNext)
@@ -18,8 +18,9 @@ func (g *Group) memberIDs() []uint64 {
 	return slices.Compact(ids)
 }
 
-// Held is the last entry that a leader had when it was elected, or has written
-// since. It is ahead of the journal while that is slow. 0: the node does not lead.
+// Held returns the leader's own match index: the last entry that it had when it was elected
+// or has written since. While the journal is slow, this can be ahead of the journal. It
+// returns 0 if the node is not the leader.
 func (g *Group) Held() (last uint64) {
 	g.node.WithProgress(func(id uint64, _ raft.ProgressType, p tracker.Progress) {
 		if id == g.cfg.Node {
@@ -29,8 +30,9 @@ func (g *Group) Held() (last uint64) {
 	return last
 }
 
-// fill returns a visitor that completes what list says of its nodes.
-func (g *Group) fill(list []Peer) func(uint64, raft.ProgressType, tracker.Progress) {
+// progressVisitor returns a callback for RawNode.WithProgress that fills in the progress of
+// each peer in list.
+func (g *Group) progressVisitor(list []Peer) func(uint64, raft.ProgressType, tracker.Progress) {
 	return func(id uint64, kind raft.ProgressType, p tracker.Progress) {
 		for i := range list {
 			if list[i].Node == id {
@@ -43,7 +45,8 @@ func (g *Group) fill(list []Peer) func(uint64, raft.ProgressType, tracker.Progre
 	}
 }
 
-// maxConf bounds a change of the members in bytes: a few node ids.
+// maxConf is the maximum encoded size of a membership change, in bytes. A valid change
+// holds only a few node IDs.
 const maxConf = 1 << 10
 
 func decodeConf(data []byte) (*pb.ConfChangeV2, error) {
@@ -65,7 +68,7 @@ func decodeConf(data []byte) (*pb.ConfChangeV2, error) {
 	return change, nil
 }
 
-// ApplyConf applies a committed change of the members to Conf, without raft.
+// ApplyConf applies a committed membership change to l.Conf without involving Raft.
 func (l *Log) ApplyConf(e Entry) error {
 	change, err := decodeConf(e.Payload)
 	if err != nil {
@@ -77,7 +80,7 @@ func (l *Log) ApplyConf(e Entry) error {
 	return nil
 }
 
-// apply makes one simple change; the lists stay ascending.
+// apply applies a single membership change and keeps the lists sorted.
 func (c *Conf) apply(change pb.ConfChangeType, node uint64) {
 	without := func(list []uint64) []uint64 {
 		return slices.DeleteFunc(slices.Clone(list), func(id uint64) bool { return id == node })

@@ -13,8 +13,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The members are what raft makes of the same changes, also of one that raft
-// does not make: the last voter cannot go.
+// Log.ApplyConf yields the same membership as Raft for any sequence of changes. Raft does
+// not allow the last voter to be removed.
 func TestMembersAreThoseOfRaft(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		conf := Conf{Voters: []uint64{1, 2, 3}}
@@ -30,7 +30,7 @@ func TestMembersAreThoseOfRaft(t *testing.T) {
 			change := &pb.ConfChangeSingle{Type: kind.Enum(), NodeId: new(node)}
 			next, nextProgress, err := confchange.Changer{Tracker: tracked, LastIndex: 1}.Simple(change)
 			if err != nil {
-				continue // raft would panic
+				continue // Raft would panic.
 			}
 			cfg, progress = next, nextProgress
 			payload, err := proto.Marshal(&pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{change}})
@@ -54,7 +54,7 @@ func TestMembersAreThoseOfRaft(t *testing.T) {
 	})
 }
 
-// A change that is none, has several parts, or is too long, is an error.
+// A membership change that is malformed, has several parts or is too long is an error.
 func TestChangesThatAreNone(t *testing.T) {
 	two, err := proto.Marshal(&pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{{NodeId: new(uint64(1))}, {NodeId: new(uint64(2))}}})
 	if err != nil {

@@ -10,7 +10,8 @@ import (
 	"pestle/broker/codec"
 )
 
-// A message between nodes, numbers as uvarints:
+// The flags of an encoded Raft message. The encoding is as follows, with numbers as
+// uvarints:
 //
 //	type, 1 byte · flags, 1 byte (1: reject, 2: a snapshot follows)
 //	from · to · term · log term · index · commit · vote · reject hint
@@ -22,7 +23,7 @@ const (
 	flagSnapshot = 2
 )
 
-// AppendMessage appends m, which must be one for another node.
+// AppendMessage appends the encoding of m, which must be addressed to another node.
 func AppendMessage(dst []byte, m *pb.Message) []byte {
 	flags := byte(0)
 	if m.GetReject() {
@@ -56,8 +57,8 @@ func appendBytes(dst, b []byte) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(b))), b...)
 }
 
-// AppendConf appends who the members are: four lists, each a number and so
-// many ids, and one byte that says whether the last change ends by itself.
+// AppendConf appends the encoding of a membership: four lists, each a count followed by the
+// node IDs, and one byte for AutoLeave.
 func AppendConf(dst []byte, c Conf) []byte {
 	for _, list := range [...][]uint64{c.Voters, c.Learners, c.VotersOutgoing, c.LearnersNext} {
 		dst = binary.AppendUvarint(dst, uint64(len(list)))
@@ -79,8 +80,8 @@ func DecodeConf(in *codec.Decoder) Conf {
 	return c
 }
 
-// DecodeMessage reads a message of another node. Its context shares in; its
-// entries do not. An error says what is wrong with it.
+// DecodeMessage decodes a message from another node, or returns an error that describes why
+// it is malformed. The message's Context aliases in; its entries are copies.
 func DecodeMessage(in []byte) (*pb.Message, error) {
 	d := decoder{codec.Decoder{In: in}}
 	kind, flags := pb.MessageType(d.Byte()), d.Byte()
@@ -112,7 +113,7 @@ func DecodeMessage(in []byte) (*pb.Message, error) {
 	return m, nil
 }
 
-// fromPeer reports whether one node says such a thing to another.
+// fromPeer reports whether messages of this type are sent between nodes.
 func fromPeer(kind pb.MessageType) bool {
 	switch kind {
 	case pb.MsgApp, pb.MsgAppResp, pb.MsgVote, pb.MsgVoteResp, pb.MsgPreVote, pb.MsgPreVoteResp,
@@ -122,7 +123,7 @@ func fromPeer(kind pb.MessageType) bool {
 	return false
 }
 
-// decoder reads a message.
+// decoder decodes the parts of a Raft message.
 type decoder struct{ codec.Decoder }
 
 func (d *decoder) entry() *pb.Entry {
@@ -131,7 +132,8 @@ func (d *decoder) entry() *pb.Entry {
 	if d.Err == nil && kind != pb.EntryNormal && kind != pb.EntryConfChangeV2 {
 		d.Fail(fmt.Errorf("an entry has type %d, which there is not", kind))
 	}
-	// A log keeps some entries for long, and must not keep their frame with them.
+	// Copy the data: the log keeps entries for a long time, and they must not keep the
+	// whole frame alive.
 	e.Type, e.Data = kind.Enum(), slices.Clone(d.Bytes())
 	if len(e.Data) == 0 {
 		e.Data = nil

@@ -55,7 +55,7 @@ func anyMessage(rt *rapid.T) *pb.Message {
 	return m
 }
 
-// same reports whether two messages say the same: what is empty is not there.
+// same reports whether two messages are equal, treating empty fields as absent.
 func same(a, b *pb.Message) bool {
 	clean := func(m *pb.Message) *pb.Message {
 		m = proto.CloneOf(m)
@@ -72,8 +72,7 @@ func same(a, b *pb.Message) bool {
 	return proto.Equal(clean(a), clean(b))
 }
 
-// A message comes out as it went in; cut off anywhere, or with anything behind
-// it, it is an error.
+// A message survives an encoding round trip. Any truncation or trailing byte is an error.
 func TestMessagesComeOutAsTheyWentIn(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		m := anyMessage(rt)
@@ -93,8 +92,8 @@ func TestMessagesComeOutAsTheyWentIn(t *testing.T) {
 	})
 }
 
-// The bytes of messages stay: nodes of two versions must understand each other
-// while one after another is replaced.
+// The encoding of messages must not change, because nodes of two versions talk to each
+// other during a rolling upgrade.
 func TestGoldenMessages(t *testing.T) {
 	for name, test := range map[string]struct {
 		message *pb.Message
@@ -127,7 +126,7 @@ func TestGoldenMessages(t *testing.T) {
 	}
 }
 
-// An entry that stays in memory does not keep the frame it came in.
+// A decoded entry has its own copy of its data, so it does not keep the frame alive.
 func TestEntriesHaveBytesOfTheirOwn(t *testing.T) {
 	frame := AppendMessage(nil, &pb.Message{Type: pb.MsgApp.Enum(), Entries: []*pb.Entry{{Type: pb.EntryNormal.Enum(), Data: []byte("kept")}}})
 	m, err := DecodeMessage(frame)
@@ -140,7 +139,7 @@ func TestEntriesHaveBytesOfTheirOwn(t *testing.T) {
 	}
 }
 
-// What a message says of how much follows is not believed before it is there.
+// The decoder rejects counts and lengths that exceed the remaining input.
 func TestCountsAreNotBelieved(t *testing.T) {
 	head := []byte{byte(pb.MsgApp), 0, 1, 1, 1, 1, 1, 1, 1, 1}
 	huge := []byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f}
@@ -163,8 +162,8 @@ func TestCountsAreNotBelieved(t *testing.T) {
 	}
 }
 
-// Whatever arrives is a message that says the same when it is written again,
-// or an error.
+// Arbitrary input either fails to decode or yields a message that survives another encoding
+// round trip.
 func FuzzMessage(f *testing.F) {
 	f.Add(AppendMessage(nil, &pb.Message{Type: pb.MsgApp.Enum(), Entries: []*pb.Entry{{Data: []byte("x"), Type: pb.EntryNormal.Enum()}}}))
 	f.Add(AppendMessage(nil, &pb.Message{Type: pb.MsgSnap.Enum(), Snapshot: &pb.Snapshot{Metadata: &pb.SnapshotMetadata{ConfState: Conf{Voters: []uint64{1}}.toState()}}}))
