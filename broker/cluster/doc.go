@@ -1,6 +1,6 @@
-// Package cluster is what a node knows of the others: who is a member, which
-// instance of a node it has met, who was heard of lately; and the frames in which
-// nodes talk. It knows nothing of what the items in a frame say.
+// Package cluster tracks a node's peers: which nodes are members, which instance of each
+// node it has seen, and which nodes were recently active. It also encodes the frames that
+// nodes exchange, but does not interpret the items in them.
 //
 //	p := cluster.New(loop, shared, writer)
 //	p.Send(node, cluster.Raft, body)

@@ -12,45 +12,70 @@ import (
 	"pestle/broker/step"
 )
 
-// What one node tells another is a frame: everything that came up for it in
-// one step, so that the heartbeats of all groups are one. Numbers are uvarints
-// where no width is given, else little-endian.
+// A frame carries all items that one node sends to another in one step, so the heartbeats
+// of all groups travel together. Numbers with a stated width are little-endian; all others
+// are uvarints.
 //
 //	magic, 1 byte · version, 1 byte
-//	cluster of the sender, 8 bytes; 0: it joins, and does not know
-//	from · instance of the sender, 8 bytes
-//	to · instance by which the sender durably knows the receiver, 8 bytes; 0: it does not
-//	length and bytes of the sender's address · 1 if it knows the cluster to have begun, 2 if it cannot make its next journal file, and 4 if it will need that soon
+//	sender's cluster ID, 8 bytes; 0 if the sender is joining and does not know it
+//	from · sender's instance number, 8 bytes
+//	to · receiver's instance number as the sender has durably recorded it, 8 bytes; 0 if unknown
+//	length and bytes of the sender's address
+//	flags: 1 if the sender knows that the cluster has started, 2 if it cannot create its next journal file, 4 if it will need that file soon
 //	items, each: kind, 1 byte · length · bytes
-//	CRC-32C of all before it, 4 bytes
+//	CRC-32C of all preceding bytes, 4 bytes
 const (
 	frameMagic   = 'P'
 	frameVersion = 3
 )
 
-// The kinds of items. Hello, Welcome and Retired are this package's own.
+// The kinds of items in a frame, each with the fields of its body. Hello, Welcome and
+// Retired concern node identity, which this package manages.
 const (
-	Hello      = 1  // nothing: the sender wants to be remembered
-	Raft       = 2  // group · ns: that an answer to entries took, or a heartbeat's log time · message, see package replica
-	Forward    = 3  // group · term · number · number up to which all were answered · life, 8 bytes · ticket · kind, 1 byte · essential, 1 byte · payload
-	Taken      = 4  // group · term · number · life, 8 bytes · why it was refused; nothing: it was not
-	Fetch      = 6  // group · partition · first offset · offset behind the last · bytes wanted at most · 1 byte if messages that cannot be read are wanted too
-	Messages   = 7  // group · first offset · offset behind the last that is covered · entry by which those that are missing were finished · see AppendCopies
-	Transfer   = 8  // group · node that is to lead
-	Welcome    = 9  // nothing: the answer to Hello; the frame's head says it all
-	Retired    = 10 // nothing: the receiver is no member of any group any more
-	AskState   = 11 // group · index of a state, 0: a new one · bytes of it that are there
-	GroupState = 12 // group · index · term · members · chain, 8 bytes · size of the state · bytes before these · bytes
+	// Hello asks the receiver to record the sender's instance number. It has no body.
+	Hello = 1
+	// Raft carries a Raft message: group · ns (the time taken to acknowledge entries, or a
+	// heartbeat's log time) · message (see package replica).
+	Raft = 2
+	// Forward carries a proposal to the leader: group · term · sequence number · sequence
+	// number up to which all responses arrived · incarnation, 8 bytes · ticket · kind, 1
+	// byte · essential, 1 byte · payload.
+	Forward = 3
+	// Taken is the response to Forward: group · term · sequence number · incarnation, 8
+	// bytes · reason for the refusal, empty if the proposal was accepted.
+	Taken = 4
+	// Fetch requests stored messages: group · partition · first offset · end offset
+	// (exclusive) · maximum bytes · one extra byte if unreadable messages are wanted too.
+	Fetch = 6
+	// Messages is the response to Fetch: group · first offset · end offset (exclusive) ·
+	// index of the entry by which the omitted messages were finished · messages (see
+	// state.AppendCopies).
+	Messages = 7
+	// Transfer requests a leadership transfer: group · ID of the new leader.
+	Transfer = 8
+	// Welcome is the response to Hello. It has no body, because the frame header carries
+	// the instance numbers.
+	Welcome = 9
+	// Retired tells the receiver that it is no longer a member of any group. It has no
+	// body.
+	Retired = 10
+	// AskState requests a piece of a snapshot's state: group · index of the state, or 0 for
+	// a new one · bytes received so far.
+	AskState = 11
+	// GroupState is the response to AskState: group · index · term · members · chain, 8
+	// bytes · total size of the state · offset of this piece · bytes.
+	GroupState = 12
 )
 
-// Send adds one item to what a node is sent at the end of the step.
+// Send queues one item for a node. Flush sends it at the end of the step.
 func (p *Peers) Send(to uint64, kind byte, body []byte) {
 	p.Compose(to, kind, len(body), func(dst []byte) []byte { return append(dst, body...) })
 }
 
-// Compose is Send for a body of about so many bytes, which is made in its place.
+// Compose is like Send, but the body callback appends the body directly to the output
+// buffer. The size argument is an estimate of the body's length.
 func (p *Peers) Compose(to uint64, kind byte, size int, body func(dst []byte) []byte) {
-	const width = 4 // of the length, a uvarint that is filled up: enough for any frame
+	const width = 4 // Bytes of the length field, a padded uvarint. Four are enough for any frame.
 	dst := append(slices.Grow(p.out[to], 1+width+size), kind, 0, 0, 0, 0)
 	from := len(dst)
 	dst = body(dst)
@@ -62,17 +87,20 @@ func (p *Peers) Compose(to uint64, kind byte, size int, body func(dst []byte) []
 	p.out[to] = dst
 }
 
-// Flush sends what was gathered. A node in quarantine says nothing, also not what
-// it has put off until now, nor does one that would have another instance number after a
-// loss of power. Begun says whether it knows the cluster to have begun.
+// Flush sends the queued items as frames. The begun argument says whether this node knows
+// that the cluster has started.
+//
+// A quarantined node discards its items, including those queued earlier. So does a new node
+// whose identity is not durable yet, because a power loss would give it a different
+// instance number.
 func (p *Peers) Flush(begun bool, fx *step.Effects) {
-	const first = 1 // batch of the journal
-	if p.Quarantine != "" || p.newborn && !p.writer.IsDurable(first) && !p.writer.Memory() {
+	const first = 1 // The journal's first batch, which holds the identity.
+	if p.Quarantine != "" || p.freshIdentity && !p.writer.IsDurable(first) && !p.writer.Memory() {
 		clear(p.out)
 	}
 	for _, to := range slices.Sorted(maps.Keys(p.out)) {
 		address := p.addressOf(to)
-		if address == "" { // it would pile up, and what matters is sent again
+		if address == "" { // Drop the items so that they do not pile up. Important ones are resent.
 			delete(p.out, to)
 			continue
 		}
@@ -86,18 +114,18 @@ func (p *Peers) Flush(begun bool, fx *step.Effects) {
 			fx.Add(step.Effect{Kind: step.FxTell, Node: to, Text: address, Data: slices.Clip(fx.Frames[from:])})
 			items = items[n:]
 		}
-		p.out[to] = p.out[to][:0] // a frame has a copy
-		if cap(p.out[to]) > frameKept {
+		p.out[to] = p.out[to][:0] // The frames hold copies of the items.
+		if cap(p.out[to]) > maxRetainedItemBytes {
 			delete(p.out, to)
 		}
 	}
 }
 
-// frameKept is how much memory is kept for the next items to a node, in bytes.
-const frameKept = 640 << 10
+// maxRetainedItemBytes is the largest per-node item buffer that Flush keeps for reuse.
+const maxRetainedItemBytes = 640 << 10
 
-// frameBytes is how long the items of one frame are at most, but for a single
-// longer one.
+// frameBytes is the maximum total size of the items in one frame, unless a single item is
+// larger.
 const frameBytes = 4 << 20
 
 // cutItems returns how many bytes of the items go into the next frame.
@@ -116,8 +144,8 @@ func cutItems(items []byte) (n int) {
 	return n
 }
 
-// addressOf is where a node is reached: as the metadata say, or the
-// configuration, or itself.
+// addressOf returns a node's address. It tries the metadata, then the configuration, then
+// the address in the node's last frame.
 func (p *Peers) addressOf(node uint64) string {
 	if m := p.Meta.Member(node); m != nil && m.Address != "" {
 		return m.Address
@@ -130,7 +158,8 @@ func (p *Peers) addressOf(node uint64) string {
 	return p.addresses[node]
 }
 
-// Frame is what one node sends another at a time.
+// Frame is one message from one node to another. See frameMagic for its fields and
+// encoding.
 type Frame struct {
 	Cluster        uint64
 	From, Instance uint64
@@ -141,7 +170,7 @@ type Frame struct {
 	Items          []byte
 }
 
-// Append appends the frame's bytes.
+// Append appends the frame's encoding to data.
 func (f Frame) Append(data []byte) []byte {
 	from := len(data)
 	data = append(slices.Grow(data, 64+len(f.Items)), frameMagic, frameVersion)
@@ -152,7 +181,7 @@ func (f Frame) Append(data []byte) []byte {
 	return binary.LittleEndian.AppendUint32(data, crc32.Checksum(data[from:], crc32.MakeTable(crc32.Castagnoli)))
 }
 
-// DecodeFrame reads what Append has made.
+// DecodeFrame decodes a frame that Frame.Append encoded.
 func DecodeFrame(in []byte) (Frame, error) {
 	if len(in) < 2+4 || in[0] != frameMagic || in[1] != frameVersion {
 		return Frame{}, fmt.Errorf("it does not begin like one of version %d", frameVersion)

@@ -14,43 +14,44 @@ import (
 	"pestle/broker/step"
 )
 
-// A node id is used once. Whoever votes or acknowledges under an id must still
-// have what it said under it before, so a node that has lost its data must not
-// go on as if it had just been made. It cannot know that by itself; the others
-// can. Each node has a random instance number of its own, made with its journal
-// and kept there, and remembers durably which instance it met under which id.
-// A new node is born, and only then takes part in anything, when more than half
-// of the others have remembered it: of any two such halves one node is in both,
-// so that a second instance of an id meets somebody who knows the first. A
-// cluster therefore begins only when nearly all of its nodes are there: of
-// three all, of five four.
+// A node ID is never reused. A node that votes or acknowledges entries must remember
+// everything that it promised under its ID, so a node that has lost its data must not
+// continue as if it were new. It cannot detect the loss itself, but its peers can.
 //
-// A frame counts only if its sender is one of the nodes that this one knows to
-// be in the cluster, or names the cluster: a node that was away while others
-// were replaced does not know the new ones. Only members are told its name.
+// Each node has a random instance number, which is created with its journal and stored
+// there. Each node also durably records the instance number that it has seen for every
+// other ID. A new node is bootstrapped ("born") when more than half of the other nodes have
+// recorded it, and only then takes part in Raft. Any two such majorities overlap, so a
+// second instance of an ID always meets a node that knows the first. A new cluster
+// therefore starts only when nearly all of its nodes are up: three of three, or four of
+// five.
+//
+// A frame is accepted only if its sender is a known member or the frame carries the
+// cluster's ID. The second case is needed because a node that was down during replacements
+// does not know the new members. Only members are told the cluster's ID.
 
-// Identity is who this node is, and whom it has met. It is part of every
-// journal file's head.
+// Identity holds this node's identity and the instance numbers that it has recorded for its
+// peers. Every journal file starts with a copy.
 type Identity struct {
 	Node     uint64
 	Instance uint64
-	Cluster  uint64 // follows from the nodes it began with; 0: this one joins, and was not told yet
+	Cluster  uint64 // Cluster ID, derived from the initial members; 0 while a joining node has not learned it.
 	Born     bool
-	Known    map[uint64]Acquaintance // by node
+	Known    map[uint64]Acquaintance // Recorded peer instances, by node ID.
 
-	// Quarantine says why this node takes part in nothing; empty: it does. It may be the
-	// only one that knows: those whom it contradicted can end, and a restart must not let
-	// it vote for a leader that lacks what it has lost.
+	// Quarantine is the reason why the node is quarantined, or empty. It is persisted
+	// because the peers that revealed the problem may exit, and a restart must not let this
+	// node vote for a leader that lacks the entries that this node lost.
 	Quarantine string
 }
 
-// Acquaintance is another node's instance.
+// Acquaintance is the recorded instance number of another node.
 type Acquaintance struct {
 	instance uint64
-	batch    uint64 // of this node's journal that says so; 0: durable for long
+	batch    uint64 // Journal batch that records the instance; 0 if it was recovered from the journal.
 }
 
-// Record is what the journal says of it.
+// Record encodes the identity as a journal record.
 func (id *Identity) Record() journal.Record {
 	payload := binary.LittleEndian.AppendUint64(codec.AppendUint([]byte{state.Version}, id.Node), id.Instance)
 	payload = binary.LittleEndian.AppendUint64(payload, id.Cluster)
@@ -66,7 +67,7 @@ func (id *Identity) Record() journal.Record {
 	return journal.Record{Kind: state.RecordIdentity, Payload: payload}
 }
 
-// DecodeIdentity reads what Record has made.
+// DecodeIdentity decodes the payload of a record that Identity.Record created.
 func DecodeIdentity(in []byte) (Identity, error) {
 	d := state.NewDecoder(in)
 	id := Identity{Node: d.Uint(), Instance: d.Fixed64(), Cluster: d.Fixed64(), Born: d.Uint() != 0, Known: map[uint64]Acquaintance{}}
@@ -81,9 +82,9 @@ func DecodeIdentity(in []byte) (Identity, error) {
 	return id, d.Err
 }
 
-// believes reports whether the sender of a frame is of this cluster. A node that
-// joins learns its name from the first one that its configuration has.
-func (p *Peers) believes(f Frame) bool {
+// isFromCluster reports whether the sender of a frame belongs to this cluster. A joining
+// node adopts the cluster ID from the first frame sent by a node in its configuration.
+func (p *Peers) isFromCluster(f Frame) bool {
 	id := &p.Identity
 	listed := p.Meta.Member(f.From) != nil || slices.ContainsFunc(p.Config.Cluster, func(m step.Member) bool { return m.ID == f.From })
 	if listed && id.Cluster == 0 {
@@ -92,10 +93,10 @@ func (p *Peers) believes(f Frame) bool {
 	return listed || f.Cluster != 0 && f.Cluster == id.Cluster
 }
 
-// meet notes under which instance another node shows itself, and reports
-// whether that is the one it is known by, durably. Of a stranger it may be
-// false for now.
-func (p *Peers) meet(node, instance uint64, fx *step.Effects) bool {
+// recordInstance records a peer's instance number on first contact. It reports whether
+// instance matches the durably recorded number. For a new peer, it returns false until the
+// record is durable.
+func (p *Peers) recordInstance(node, instance uint64, fx *step.Effects) bool {
 	known, met := p.Identity.Known[node]
 	if !met {
 		known = Acquaintance{instance: instance, batch: p.writer.Batch}
@@ -109,7 +110,7 @@ func (p *Peers) meet(node, instance uint64, fx *step.Effects) bool {
 	return known.instance == instance && p.writer.IsDurable(known.batch)
 }
 
-// InstanceOf is what this node durably knows another one by; 0: nothing.
+// InstanceOf returns the durably recorded instance number of a node, or 0 if there is none.
 func (p *Peers) InstanceOf(node uint64) uint64 {
 	if a, ok := p.Identity.Known[node]; ok && p.writer.IsDurable(a.batch) {
 		return a.instance
@@ -117,9 +118,9 @@ func (p *Peers) InstanceOf(node uint64) uint64 {
 	return 0
 }
 
-// Introduce tells the others of a node that is not born yet.
+// Introduce sends Hello to the other nodes while this node is not yet bootstrapped.
 func (p *Peers) Introduce() {
-	if p.Identity.Born || p.bornIn != 0 {
+	if p.Identity.Born || p.bootstrapBatch != 0 {
 		return
 	}
 	for _, m := range p.Config.Cluster {
@@ -129,10 +130,10 @@ func (p *Peers) Introduce() {
 	}
 }
 
-// remembered notes that another node has remembered this one. When enough have,
-// it is written down that this one is born.
-func (p *Peers) remembered(node uint64) {
-	if p.Identity.Born || p.bornIn != 0 {
+// addVoucher notes that a peer has recorded this node's instance number. Once a majority of
+// the peers have, it writes to the journal that this node is bootstrapped.
+func (p *Peers) addVoucher(node uint64) {
+	if p.Identity.Born || p.bootstrapBatch != 0 {
 		return
 	}
 	p.vouchers[node] = true
@@ -151,25 +152,27 @@ func (p *Peers) remembered(node uint64) {
 	born := p.Identity
 	born.Born = true
 	if batch := p.writer.Batch; p.writer.PutUrgent(born.Record()) {
-		p.bornIn = batch
+		p.bootstrapBatch = batch
 	}
 }
 
-// Birth reports that the node may take part from now on: that is durable.
+// Birth marks the node as bootstrapped once the journal record that says so is durable. It
+// returns true only on that transition, after which the node may take part in Raft.
 func (p *Peers) Birth(fx *step.Effects) bool {
-	if p.bornIn == 0 || !p.writer.IsDurable(p.bornIn) {
+	if p.bootstrapBatch == 0 || !p.writer.IsDurable(p.bootstrapBatch) {
 		return false
 	}
-	p.bornIn, p.Identity.Born = 0, true
+	p.bootstrapBatch, p.Identity.Born = 0, true
 	fx.Point(step.PointNodeBorn)
 	fx.Log(step.Info, "node %d takes part in the cluster now", p.Config.Node)
 	return true
 }
 
-// doubted is called when another node knows this one as another instance: what
-// was said under its id is lost. That is no loss before the cluster has begun; but
-// it cannot begin then, and no node knows of all others that they have nothing.
-func (p *Peers) doubted(f Frame, fx *step.Effects) {
+// handleInstanceMismatch quarantines a node that is not yet bootstrapped when a peer knows
+// its ID under another instance number, which means that the node has lost its data. Before
+// the cluster has started, no real data is lost. The node is quarantined even then, because
+// the cluster cannot start and no node can be sure that all others are empty.
+func (p *Peers) handleInstanceMismatch(f Frame, fx *step.Effects) {
 	if p.Identity.Born {
 		return
 	}
@@ -181,15 +184,15 @@ func (p *Peers) doubted(f Frame, fx *step.Effects) {
 	p.EnterQuarantine(why, fmt.Sprintf("if pestle cluster status shows TERM %d for every group at every other node, the cluster has not begun: stop all nodes, empty their data directories and start them again; else %s", replica.FirstTerm, p.replacement()), fx)
 }
 
-// replacement says how to replace this node.
+// replacement returns instructions for the operator on how to replace this node.
 func (p *Peers) replacement() string {
 	return fmt.Sprintf("start a new node under a new id with --join and run pestle cluster replace %d --new ID --address HOST:PORT", p.Config.Node)
 }
 
-// Begin makes the identity of a node whose journal is empty.
+// Begin creates the identity of a node whose journal is empty.
 func (p *Peers) Begin() {
 	p.Identity = Identity{Node: p.Config.Node, Instance: max(p.Config.Salt, 1), Known: map[uint64]Acquaintance{}}
-	p.newborn = true
+	p.freshIdentity = true
 	if p.Config.Join {
 		return
 	}

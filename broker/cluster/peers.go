@@ -7,26 +7,26 @@ import (
 	"pestle/broker/storage"
 )
 
-// Peers is what a node knows of the others, and has to tell them.
+// Peers holds a node's view of the other nodes and the items queued for them.
 type Peers struct {
 	*step.Loop
 	*state.Shared
 	writer *storage.Writer
 
-	Identity Identity
-	newborn  bool            // it was made in this life
-	bornIn   uint64          // batch that says that the node is born; 0: none on its way
-	vouchers map[uint64]bool // nodes that have remembered this one, before it is born
+	Identity       Identity
+	freshIdentity  bool            // Identity was created by this incarnation, not recovered from the journal.
+	bootstrapBatch uint64          // Journal batch that records the node as bootstrapped; 0 if none is pending.
+	vouchers       map[uint64]bool // Peers that have recorded this node's instance number during bootstrap.
 
-	stranger  uint64 // the last node that was not believed
+	stranger  uint64 // ID of the last sender rejected as not in the cluster, to avoid repeated warnings.
 	addresses map[uint64]string
-	heard     map[uint64]uint64 // by node: tick at which it was heard of last
-	Full      map[uint64]bool   // nodes that cannot make their next journal file
-	Short     map[uint64]bool   // nodes that wait for it with little room left
-	out       map[uint64][]byte // items for the next frame to a node
+	heard     map[uint64]uint64 // Tick of the last frame received from each node.
+	Full      map[uint64]bool   // Nodes that cannot create their next journal file.
+	Short     map[uint64]bool   // Nodes that are waiting for their next journal file and have little room left.
+	out       map[uint64][]byte // Encoded items for the next frame to each node.
 }
 
-// New returns the peers of a node that knows none.
+// New returns the Peers of a node that knows no other node yet.
 func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer) *Peers {
 	return &Peers{
 		Loop: loop, Shared: shared, writer: writer,
@@ -37,18 +37,19 @@ func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer) *Peers {
 // Exist reports whether there are other nodes.
 func (p *Peers) Exist() bool { return p.Config.Join || len(p.Meta.Members) > 1 }
 
-// Active reports that a node was heard of within an election timeout.
+// Active reports whether a frame from the node arrived within the last election timeout.
 func (p *Peers) Active(node uint64) bool {
 	at, ever := p.heard[node]
 	return ever && p.Ticks-at < replica.ElectionTicks
 }
 
-// IsFull reports that a node cannot make its next journal file, and soon takes no publish.
+// IsFull reports whether a node cannot create its next journal file, and so will soon
+// refuse publishes.
 func (p *Peers) IsFull(node uint64) bool {
 	return p.Full[node] || node == p.Config.Node && p.writer.Why != ""
 }
 
-// Others is how many voters are there, without this node and some others.
+// Others returns the number of active voters, excluding this node and the nodes in without.
 func (p *Peers) Others(voters []uint64, without map[uint64]bool) (n int) {
 	for _, id := range voters {
 		if id != p.Config.Node && p.Active(id) && !without[id] {
@@ -58,9 +59,9 @@ func (p *Peers) Others(voters []uint64, without map[uint64]bool) (n int) {
 	return n
 }
 
-// Receive takes a frame of another node and returns its items, if they count.
-// One that makes no sense is dropped with a line for the operator: whatever it
-// was is sent again. The node may be in quarantine then.
+// Receive validates a frame from another node and returns its sender and items, or 0 and
+// nil if the frame is rejected. A malformed frame is logged and dropped, which is safe
+// because senders retry. Receive may put this node into quarantine.
 func (p *Peers) Receive(data []byte, fx *step.Effects) (from uint64, items []byte) {
 	f, err := DecodeFrame(data)
 	if err != nil {
@@ -71,7 +72,7 @@ func (p *Peers) Receive(data []byte, fx *step.Effects) (from uint64, items []byt
 		fx.Log(step.Warn, "node %d sends to node %d, which this one is not, at this one's address; look at the addresses of the cluster", f.From, f.To)
 		return 0, nil
 	}
-	if !p.believes(f) {
+	if !p.isFromCluster(f) {
 		if p.stranger != f.From {
 			p.stranger = f.From
 			fx.Log(step.Warn, "node %d at %s is not in this cluster, and what it sends is dropped; if it is to be, add it with pestle cluster replace", f.From, f.Address)
@@ -79,7 +80,7 @@ func (p *Peers) Receive(data []byte, fx *step.Effects) (from uint64, items []byt
 		return 0, nil
 	}
 	if f.Known != 0 && f.Known != p.Identity.Instance {
-		p.doubted(f, fx)
+		p.handleInstanceMismatch(f, fx)
 		return 0, nil
 	}
 	p.addresses[f.From], p.heard[f.From] = f.Address, p.Ticks
@@ -89,8 +90,8 @@ func (p *Peers) Receive(data []byte, fx *step.Effects) (from uint64, items []byt
 	if delete(p.Short, f.From); f.Short {
 		p.Short[f.From] = true
 	}
-	if !p.meet(f.From, f.Instance, fx) {
-		// It is told by which instance it is known here, if it is.
+	if !p.recordInstance(f.From, f.Instance, fx) {
+		// If the sender's ID is recorded under another instance number, tell the sender.
 		if p.InstanceOf(f.From) != 0 {
 			fx.Point(step.PointImpostor)
 			p.Send(f.From, Hello, nil)
@@ -98,14 +99,14 @@ func (p *Peers) Receive(data []byte, fx *step.Effects) (from uint64, items []byt
 		return 0, nil
 	}
 	if f.Known != 0 {
-		p.remembered(f.From)
+		p.addVoucher(f.From)
 	}
 	return f.From, f.Items
 }
 
-// EnterQuarantine ends this node's part in the cluster: it still answers what it
-// can, and neither votes nor acknowledges anything. Without a remedy it is to be
-// replaced.
+// EnterQuarantine stops this node from taking part in the cluster. The node still responds
+// to the requests that it can, but neither votes nor acknowledges entries. If remedy is
+// empty, the operator is advised to replace the node.
 func (p *Peers) EnterQuarantine(why, remedy string, fx *step.Effects) {
 	if p.Quarantine != "" {
 		return
@@ -113,23 +114,24 @@ func (p *Peers) EnterQuarantine(why, remedy string, fx *step.Effects) {
 	if remedy == "" {
 		remedy = p.replacement()
 	}
-	if p.Quarantine = why + "; " + remedy; p.Exist() && !p.writer.Memory() { // with Memory nothing is promised over a loss of power
+	if p.Quarantine = why + "; " + remedy; p.Exist() && !p.writer.Memory() { // Memory durability promises nothing across a power loss.
 		p.Identity.Quarantine = p.Quarantine
-		p.writer.PutUrgent(p.Identity.Record()) // else the next file begins with it
+		p.writer.PutUrgent(p.Identity.Record()) // If this fails, the next journal file starts with the record.
 	}
-	p.announce(fx)
+	p.logQuarantine(fx)
 }
 
-// StayInQuarantine goes on with that of an earlier life; false: there is none.
+// StayInQuarantine resumes a quarantine that was recorded before the restart. It reports
+// whether there was one.
 func (p *Peers) StayInQuarantine(fx *step.Effects) bool {
 	if p.Quarantine = p.Identity.Quarantine; p.Quarantine == "" {
 		return false
 	}
-	p.announce(fx)
+	p.logQuarantine(fx)
 	return true
 }
 
-func (p *Peers) announce(fx *step.Effects) {
+func (p *Peers) logQuarantine(fx *step.Effects) {
 	fx.Point(step.PointQuarantined)
 	fx.Log(step.Error, "quarantine: %s", p.Quarantine)
 }
