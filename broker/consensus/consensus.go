@@ -8,7 +8,7 @@ import (
 	"pestle/broker/storage"
 )
 
-// Consensus is a node's part in its groups.
+// Consensus runs all Raft groups of one node.
 type Consensus struct {
 	*step.Loop
 	*state.Shared
@@ -16,43 +16,45 @@ type Consensus struct {
 	peers  *cluster.Peers
 	above  Above
 
-	Replicas []*Replica // by group
+	Replicas []*Replica // Indexed by group ID.
 	queue    []unplaced
 	unsynced []unsynced
-	queued   int64 // bytes of the entries in queue that have no place
-	handed   int64 // bytes of entries that went to a group in this step and are not in queue yet
+	queued   int64 // Bytes of the entries in queue that are not in the journal yet.
+	handed   int64 // Bytes of the entries passed to Raft in this step that are not in queue yet.
 
-	ticker  step.Deadline
-	woke    int64        // monotonic time at which the node went on after it had stood still: what comes then may be old
-	forFile []forward    // wait for the next journal file: one of each node and group
-	copies  []state.Copy // memory for those that come
+	ticker       step.Deadline
+	resumedAt    int64        // Monotonic time at which the node last resumed after a long pause. Messages received just after it may be stale.
+	awaitingFile []forward    // Forwarded proposals that wait for the next journal file, at most one per sender and group.
+	copies       []state.Copy // Scratch buffer for decoding fetched messages.
 }
 
-// Above is who uses a Consensus and is told what comes of it.
+// Above is the set of callbacks through which a Consensus notifies the layer above it.
 type Above interface {
-	// Applied is called when a committed entry is part of the state.
+	// Applied is called after a committed entry has been applied to the state.
 	Applied(now step.Time, s *Replica, o Outcome, fx *step.Effects)
-	// Gained is called when the node leads a group from now on, Lost when it does no
-	// longer.
+	// Gained is called when the node becomes the leader of a group, and Lost when it stops
+	// being the leader.
 	Gained(now step.Time, s *Replica)
 	Lost(s *Replica, fx *step.Effects)
-	// Replaced is called when a snapshot has taken the place of a group's state.
+	// Replaced is called after a snapshot has replaced a group's state.
 	Replaced(s *Replica, fx *step.Effects)
-	// Repaired is called when a message of a group can be read again.
+	// Repaired is called when an unreadable message of a group has been restored from
+	// another node.
 	Repaired(s *Replica)
-	// Refused is called when an entry is in no log and never will be. Who waits for
-	// it was told.
+	// Refused is called when a proposal is in no log and never will be. Its waiters have
+	// already been notified.
 	Refused(kind uint8, why string, fx *step.Effects)
-	// StoodDown is called when the node takes part in nothing any more.
+	// StoodDown is called when the node enters quarantine and stops taking part in all
+	// groups.
 	StoodDown(fx *step.Effects)
 }
 
-// New returns that of a node that is in no group yet.
+// New returns the Consensus of a node that is in no group yet.
 func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, peers *cluster.Peers, above Above) *Consensus {
 	return &Consensus{Loop: loop, Shared: shared, writer: writer, peers: peers, above: above}
 }
 
-// Begin makes the state of a node whose journal is empty.
+// Begin creates the initial state of a node whose journal is empty.
 func (c *Consensus) Begin() {
 	if c.Config.Join {
 		c.peers.Begin()

@@ -8,15 +8,16 @@ import (
 	"pestle/broker/storage"
 )
 
-// fetch is an answer in the making to another node.
+// fetch is a response to another node's request for messages, while the messages are being
+// read from disk.
 type fetch struct {
 	*storage.Fetch
 	to    uint64
-	lossy bool // messages that cannot be read are wanted too
+	lossy bool // The requester also accepts unreadable messages, with zeros for their bodies.
 }
 
-// receiveFetch answers with the messages of a partition from one offset on: as many
-// as are asked for, up to the first that cannot be read.
+// receiveFetch handles a request for a range of a partition's messages. It starts to read
+// them, and answerFetch sends the response.
 func (c *Consensus) receiveFetch(from uint64, group uint32, d *codec.Decoder, fx *step.Effects) error {
 	f := &fetch{Fetch: c.writer.NewFetch(group, d.Uint32()), to: from}
 	f.From, f.UpTo, f.Bytes, f.Most = d.Uint(), d.Uint(), min(d.Uint(), pieceBytes), pieceMessages
@@ -30,7 +31,7 @@ func (c *Consensus) receiveFetch(from uint64, group uint32, d *codec.Decoder, fx
 		u.silent = 0
 	}
 	if p == nil && s.Leads {
-		c.answerFetch(f) // its topic was deleted
+		c.answerFetch(f) // The partition's topic was deleted.
 		return nil
 	}
 	if p == nil || f.From >= min(f.UpTo, p.Next) {
@@ -41,8 +42,8 @@ func (c *Consensus) receiveFetch(from uint64, group uint32, d *codec.Decoder, fx
 	return nil
 }
 
-// answerFetch sends the messages, up to the first that cannot be read, or with zeros in the
-// place of such.
+// answerFetch sends the fetched messages. It stops at the first unreadable message, unless
+// f.lossy is set; then it sends zeros for each unreadable body.
 func (c *Consensus) answerFetch(f *fetch) {
 	size := 64
 	for i := range f.Items {
@@ -57,10 +58,10 @@ func (c *Consensus) answerFetch(f *fetch) {
 		size += len(x.Content) + state.CopyOverhead
 	}
 	if f.UpTo <= f.From {
-		return // who asked will ask somebody else
+		return // The requester will retry with another node.
 	}
 	s := c.Replicas[f.Group]
-	whole := max(s.Applied, s.whole) // what is not stored was finished before this entry
+	whole := max(s.Applied, s.whole) // Messages missing from the response were finished by this entry or an earlier one.
 	c.peers.Compose(f.to, cluster.Messages, size, func(body []byte) []byte {
 		body = codec.AppendUint(codec.AppendUint(body, uint64(f.Group)), f.From)
 		body = codec.AppendUint(codec.AppendUint(body, f.UpTo), whole)

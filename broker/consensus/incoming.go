@@ -16,58 +16,61 @@ import (
 	"pestle/broker/step"
 )
 
-// incoming is a snapshot on its way in: first the state, then the messages that
-// this node lacks for it. One piece is asked for at a time, and the next when it is
-// durable. Pieces are small, because publishes wait behind them. After a few there is a pause
-// as long as they took: clients' traffic has most of the link, of the disks and of the processors.
+// incoming is a snapshot that this node is fetching: first the state, then the messages
+// that the state needs and the node lacks.
+//
+// The node requests one piece at a time, and requests the next when the last is durable.
+// Pieces are small because publishes queue up after them. After a few pieces the node
+// pauses for as long as they took, which leaves most of the network, disk and CPU capacity
+// to clients.
 type incoming struct {
-	needed *pb.Message // that a snapshot is needed (MsgSnap)
-	source uint64      // node that is asked for messages
-	waited int         // ticks since something was asked for
-	asked  int         // times that messages were asked for in vain, see lossy
+	needed *pb.Message // The MsgSnap that announced the snapshot.
+	source uint64      // ID of the node from which messages are requested.
+	waited int         // Ticks since the last request.
+	asked  int         // Number of message requests that got no response; see lossy.
 
-	index, term uint64 // of the entry that the state goes up to; 0: none yet
-	size        uint64 // of the state; as much of it is here as state has
+	index, term uint64 // Last entry that the state includes; 0 until a piece of the state arrives.
+	size        uint64 // Total size of the state in bytes. State holds the part received so far.
 	groupState
-	parts []*state.Partition // that the state has …
-	at    int                // … of which those before this one lack nothing
+	parts []*state.Partition // Partitions of the received state.
+	at    int                // Index into parts of the first partition that may still lack messages.
 
-	Fetched    map[uint32]*fetchedPart // by partition
-	piece      *piece                  // waits for its place in the journal
-	batch      uint64                  // that the last piece is in; 0: it is durable
-	sincePause int                     // bytes of messages that came since the last pause …
-	busy       int                     // … and the ticks that they took
-	pause      int                     // ticks that are left of one
-	record     *journal.Record         // of the whole, once raft has it; nil before
+	Fetched    map[uint32]*fetchedPart // Messages fetched so far, by partition ID.
+	piece      *piece                  // Received piece that is not in the journal yet, or nil.
+	batch      uint64                  // Journal batch that holds the last piece; 0 once it is durable.
+	sincePause int                     // Bytes of messages received since the last pause.
+	busy       int                     // Ticks spent fetching since the last pause.
+	pause      int                     // Ticks left in the current pause.
+	record     *journal.Record         // Journal record of the complete snapshot; nil until the snapshot is passed to Raft.
 }
 
-// fetchedPart is what was fetched of a partition.
+// fetchedPart holds the messages fetched so far for one partition.
 type fetchedPart struct {
 	Log  index.Index
-	next uint64 // offset to go on from
+	next uint64 // Next offset to request.
 }
 
-// piece is an answer with messages.
+// piece is one response to a request for messages.
 type piece struct {
 	partition uint32
-	upTo      uint64 // there are no others below this offset
-	payload   []byte // see AppendCopies; nil: no messages
+	upTo      uint64 // The piece covers all requested offsets below this one.
+	payload   []byte // Messages encoded by state.AppendCopies; nil if there are none.
 }
 
-// snapshotNeeded begins to fetch a snapshot, or goes on, with what it has, under
-// the leader that tells of it.
+// snapshotNeeded handles a MsgSnap. It starts to fetch a snapshot, or continues a fetch in
+// progress with the leader that sent m.
 func (c *Consensus) snapshotNeeded(s *Replica, m *pb.Message, fx *step.Effects) {
 	if c.Installing(s) {
 		return
 	}
 	if m.GetSnapshot().GetMetadata().GetIndex() <= s.Applied || m.GetTerm() < s.Log.Hard.Term {
-		s.Group.Step(m) // which answers that it is not needed
+		s.Group.Step(m) // Raft responds that the snapshot is not needed.
 		return
 	}
 	fx.Point(step.PointSnapshotReceived)
 	if a := s.Incoming; a != nil {
 		if a.record == nil && a.needed.GetTerm() != m.GetTerm() {
-			a.index, a.size, a.State = 0, 0, nil // this leader may not have all of it, nor what it had itself before a restart
+			a.index, a.size, a.State = 0, 0, nil // Refetch the state: the leader of the new term may lack the old one, even if it is the same node after a restart.
 		}
 		a.needed = m
 		return
@@ -76,8 +79,8 @@ func (c *Consensus) snapshotNeeded(s *Replica, m *pb.Message, fx *step.Effects) 
 	c.fetchNext(s)
 }
 
-// Installing reports that a snapshot of the group is on its way into the
-// journal.
+// Installing reports whether a snapshot of the group is being written to the journal and is
+// not durable yet.
 func (c *Consensus) Installing(s *Replica) bool {
 	for i := range c.queue {
 		if c.queue[i].replica == s && c.queue[i].Snapshot != nil {
@@ -92,7 +95,7 @@ func (c *Consensus) Installing(s *Replica) bool {
 	return false
 }
 
-// abandon gives up on a snapshot and on what was kept for it.
+// abandon cancels the incoming snapshot and discards the messages fetched for it.
 func (c *Consensus) abandon(s *Replica) {
 	for _, id := range slices.Sorted(maps.Keys(s.Incoming.Fetched)) {
 		c.writer.Forget(&s.Incoming.Fetched[id].Log, 0, index.End)
@@ -100,12 +103,12 @@ func (c *Consensus) abandon(s *Replica) {
 	s.Incoming = nil
 }
 
-// complete reports that the whole state is here.
+// complete reports whether the whole state has been received.
 func (a *incoming) complete() bool { return a.index != 0 && uint64(len(a.State)) == a.size }
 
-// fetchNext asks for the next piece, if none is on its way into the journal.
-// When nothing is missing it asks for what follows the state: the leader answers
-// with nothing when its log does.
+// fetchNext requests the next piece, unless the fetch is paused or a piece is still being
+// written to the journal. When no messages are missing, it asks the leader for more state.
+// An empty response means that the leader's log continues where the state ends.
 func (c *Consensus) fetchNext(s *Replica) {
 	a := s.Incoming
 	a.waited = 0
@@ -125,13 +128,13 @@ func (c *Consensus) fetchNext(s *Replica) {
 	c.peers.Send(a.needed.GetFrom(), cluster.AskState, codec.AppendUint(codec.AppendUint(codec.AppendUint(nil, uint64(s.ID)), a.index), uint64(len(a.State))))
 }
 
-// lossy reports that messages are taken without their bodies, which nobody can read. This node
-// would never be one of the cluster else. A node that has them again will be asked when they
-// are to be delivered.
+// lossy reports whether so many requests have failed that the node accepts messages without
+// their bodies, which no peer can read. Otherwise the node could never catch up. When such
+// a message is due for delivery, its body is requested from the other nodes again.
 func (a *incoming) lossy() bool { return a.asked >= fetchAsks }
 
-// missing returns the next offsets of a partition that the state needs and this
-// node has not got; from is not below to: there are none.
+// missing returns the next range of offsets that the state needs and this node lacks. If
+// nothing is missing, from is not less than to.
 func (c *Consensus) missing(s *Replica) (partition uint32, from, to uint64) {
 	a := s.Incoming
 	for ; a.complete() && a.at < len(a.parts); a.at++ {
@@ -150,8 +153,9 @@ func (c *Consensus) missing(s *Replica) (partition uint32, from, to uint64) {
 	return 0, 0, 0
 }
 
-// receiveState takes a piece of the state, from the leader that was asked: what one that is
-// gone has sent may hold messages that nobody else has.
+// receiveState handles a piece of the state. It accepts pieces only from the leader that
+// announced the snapshot, because a former leader's state may refer to messages that no
+// other node has.
 func (c *Consensus) receiveState(from uint64, group uint32, d *codec.Decoder, fx *step.Effects) error {
 	index, term := d.Uint(), d.Uint()
 	g := groupState{conf: replica.DecodeConf(d), chain: d.Fixed64()}
@@ -167,7 +171,7 @@ func (c *Consensus) receiveState(from uint64, group uint32, d *codec.Decoder, fx
 	switch {
 	case index == a.index && a.complete() && at == a.size:
 		if _, from, to := c.missing(s); from < to || a.piece != nil || a.batch != 0 {
-			return nil // an answer of long ago
+			return nil // The response is stale.
 		}
 		record := a.groupState.record(state.RecordSnapshot, group, a.index, a.term)
 		a.record = &record
@@ -183,7 +187,7 @@ func (c *Consensus) receiveState(from uint64, group uint32, d *codec.Decoder, fx
 	}
 	a.State = append(a.State, d.In...)
 	if a.complete() {
-		if err := a.read(group); err != nil {
+		if err := a.parseState(group); err != nil {
 			a.index, a.size, a.State = 0, 0, nil
 			return fmt.Errorf("the state of group %d: %w", group, err)
 		}
@@ -192,8 +196,8 @@ func (c *Consensus) receiveState(from uint64, group uint32, d *codec.Decoder, fx
 	return nil
 }
 
-// read looks at a state that is complete.
-func (a *incoming) read(group uint32) error {
+// parseState validates the completely received state and extracts its partitions.
+func (a *incoming) parseState(group uint32) error {
 	if group == 0 {
 		_, err := state.LoadMetadata(a.State)
 		return err
@@ -205,7 +209,8 @@ func (a *incoming) read(group uint32) error {
 	return err
 }
 
-// message is what raft is told: as if the leader had sent the state as it is now.
+// message returns the MsgSnap to pass to Raft, as if the leader had sent the fetched state
+// in one message.
 func (a *incoming) message() *pb.Message {
 	return &pb.Message{
 		Type: pb.MsgSnap.Enum(), From: new(a.needed.GetFrom()), To: new(a.needed.GetTo()), Term: new(a.needed.GetTerm()),
@@ -213,8 +218,8 @@ func (a *incoming) message() *pb.Message {
 	}
 }
 
-// receiveMessages takes messages: for a snapshot, or one that this node, which
-// leads, cannot read.
+// receiveMessages handles fetched messages. They belong either to an incoming snapshot or
+// to the repair of a message that this node, as leader, cannot read.
 func (c *Consensus) receiveMessages(group uint32, d *codec.Decoder, fx *step.Effects) error {
 	from, upTo, whole := d.Uint(), d.Uint(), d.Uint()
 	if d.Err != nil || group == 0 || group >= uint32(len(c.Replicas)) {
@@ -233,7 +238,7 @@ func (c *Consensus) receiveMessages(group uint32, d *codec.Decoder, fx *step.Eff
 	}
 	if a == nil {
 		for _, x := range list {
-			c.repaired(s, partition, x, fx)
+			c.finishRepair(s, partition, x, fx)
 		}
 		return nil
 	}
@@ -241,7 +246,7 @@ func (c *Consensus) receiveMessages(group uint32, d *codec.Decoder, fx *step.Eff
 		return nil
 	}
 	if wants, next, to := c.missing(s); wants != partition || next != from || upTo <= from || upTo > to {
-		return nil // an answer of long ago
+		return nil // The response is stale.
 	}
 	a.whole = max(a.whole, whole)
 	a.asked = min(a.asked, fetchAsks-fetchAsksNext)
@@ -252,7 +257,7 @@ func (c *Consensus) receiveMessages(group uint32, d *codec.Decoder, fx *step.Eff
 	return nil
 }
 
-// placePieces puts the messages that arrived into the journal.
+// placePieces puts the received snapshot pieces into the journal.
 func (c *Consensus) placePieces(fx *step.Effects) {
 	for _, s := range c.Replicas {
 		if s.Incoming == nil || s.Incoming.piece == nil {
@@ -275,7 +280,7 @@ func (c *Consensus) placePieces(fx *step.Effects) {
 				w.WantsFile = true
 				continue
 			}
-			_, c.copies, _ = state.DecodeCopies(x.payload, where, c.copies) // it could be read when it came
+			_, c.copies, _ = state.DecodeCopies(x.payload, where, c.copies) // The payload was validated on arrival.
 			for _, m := range c.copies {
 				f.Log.Put(m.Message)
 				w.Pin(m.Message)
@@ -293,7 +298,7 @@ func (c *Consensus) placePieces(fx *step.Effects) {
 	}
 }
 
-// piecesDurable asks for what follows the pieces that are durable now.
+// piecesDurable continues each snapshot fetch whose last piece has become durable.
 func (c *Consensus) piecesDurable() {
 	for _, s := range c.Replicas {
 		if a := s.Incoming; a != nil && a.batch != 0 && c.writer.IsDurable(a.batch) {
@@ -305,19 +310,20 @@ func (c *Consensus) piecesDurable() {
 	}
 }
 
-// burstBytes is how much comes between two pauses: three pieces, which are seldom full.
+// burstBytes is the amount of data fetched between two pauses. It amounts to three pieces,
+// because pieces are seldom full.
 const burstBytes = 5 * pieceBytes / 2
 
 const (
-	pieceShare    = 8   // a piece takes no more than this part of a journal file, but for one larger message
-	fetchTicks    = 12  // until a piece is asked for again, of another node
-	roomTicks     = 400 // that a piece waits for room in the journal
-	fetchAsks     = 200 // times that nodes which are there are asked for messages, in a minute, until those are lost that cannot be read …
-	fetchAsksNext = 10  // … and for the next ones
+	pieceShare    = 8   // A piece is at most 1/pieceShare of a journal file, unless it is a single larger message.
+	fetchTicks    = 12  // Ticks before an unanswered request is retried with another node.
+	roomTicks     = 400 // Ticks for which a piece may wait for room in the journal.
+	fetchAsks     = 200 // Unanswered requests to live nodes (one minute's worth) before unreadable bodies are given up.
+	fetchAsksNext = 10  // Like fetchAsks, for each later range of the same snapshot.
 )
 
-// fetchAgain asks somebody else for what does not come. A snapshot that the log
-// has overtaken is let go.
+// fetchAgain retries a timed-out snapshot request with another node. It abandons the
+// snapshot if the log has caught up with it.
 func (c *Consensus) fetchAgain(s *Replica, fx *step.Effects) {
 	a := s.Incoming
 	if a == nil || c.Installing(s) {
@@ -333,7 +339,7 @@ func (c *Consensus) fetchAgain(s *Replica, fx *step.Effects) {
 		}
 		return
 	}
-	if a.piece != nil && a.waited >= roomTicks { // a later state may do without it
+	if a.piece != nil && a.waited >= roomTicks { // A newer state may not need this piece.
 		a.piece, a.index, a.size, a.State = nil, 0, 0, nil
 		c.fetchNext(s)
 	}
@@ -344,12 +350,13 @@ func (c *Consensus) fetchAgain(s *Replica, fx *step.Effects) {
 	if c.peers.Active(a.source) {
 		a.asked++
 	}
-	a.source = c.nextOf(a.needed.GetSnapshot().GetMetadata().GetConfState().GetVoters(), a.source)
+	a.source = c.nextVoter(a.needed.GetSnapshot().GetMetadata().GetConfState().GetVoters(), a.source)
 	c.fetchNext(s)
 }
 
-// nextOf is the next voter but this node, round and round; 0: there is none.
-func (c *Consensus) nextOf(voters []uint64, after uint64) uint64 {
+// nextVoter returns the voter that follows after in round-robin order, skipping this node.
+// It returns 0 if there is no other voter.
+func (c *Consensus) nextVoter(voters []uint64, after uint64) uint64 {
 	others := slices.DeleteFunc(slices.Sorted(slices.Values(voters)), func(id uint64) bool { return id == c.Config.Node })
 	if len(others) == 0 {
 		return 0

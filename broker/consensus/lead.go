@@ -11,20 +11,25 @@ import (
 )
 
 const (
-	firstTicks  = 4   // between two attempts to become the first leader of all
-	memberTicks = 20  // between two looks at who should be a member
-	settleTicks = 120 // the node that should lead has to keep up for so long before it does
-	nearlyThere = 64  // entries that a learner may lack and get the vote, once it has some: else it may hear nothing
-	lagTicks    = 40  // a follower that lacks what was applied so long ago, or up to twice as long, does not keep up
+	firstTicks  = 4   // Ticks between attempts to become a new group's first leader.
+	memberTicks = 20  // Ticks between membership checks.
+	settleTicks = 120 // Ticks for which the preferred leader must keep up before it gets the leadership.
+	// maxPromotionLag is the number of entries that a node may lack and still be promoted
+	// to voter or leader. A learner must also have at least one entry, which proves that it
+	// receives messages.
+	maxPromotionLag = 64
+	// lagTicks defines lag: a follower lags if it lacks entries that were applied between
+	// lagTicks and 2*lagTicks ago.
+	lagTicks = 40
 
-	// hangTicks is how long a leader waits for its disk: no longer than the others
-	// would for a leader that is silent.
+	// hangTicks is how long a leader waits for its disk before it transfers leadership. It
+	// is no longer than the followers would wait for a silent leader.
 	hangTicks = 3 * replica.ElectionTicks / 2
 )
 
-// noteLead sees who leads a group now, and opens or ends this node's own
-// term as leader.
-func (c *Consensus) noteLead(now step.Time, s *Replica, fx *step.Effects) {
+// updateLeader refreshes the replica's view of the leader, and starts or ends this node's
+// own leadership.
+func (c *Consensus) updateLeader(now step.Time, s *Replica, fx *step.Effects) {
 	st := s.Group.Status()
 	open := uint64(0)
 	if st.Lead != 0 && s.appliedTerm == st.Term {
@@ -42,8 +47,8 @@ func (c *Consensus) noteLead(now step.Time, s *Replica, fx *step.Effects) {
 	if s.Lead, s.Serving = st.Lead, open; s.Lead != c.Config.Node {
 		s.laggards = nil
 	}
-	if open != 0 && open != s.last {
-		s.last = open
+	if open != 0 && open != s.lastServing {
+		s.lastServing = open
 		clear(s.Streams)
 		s.Proposed.NewTerm(open)
 	}
@@ -59,13 +64,14 @@ func (c *Consensus) noteLead(now step.Time, s *Replica, fx *step.Effects) {
 	}
 }
 
-// tickTimer is due at each tick while the node has others to watch.
+// tickTimer runs the periodic work of all groups. It fires on every tick while the node has
+// peers.
 type tickTimer struct{ c *Consensus }
 
 func (t tickTimer) Expire(now step.Time, fx *step.Effects) {
 	c := t.c
 	if now.Mono > c.ticker.At+replica.ElectionTicks*c.Config.Tick {
-		c.woke = now.Mono
+		c.resumedAt = now.Mono
 	}
 	c.SetTick(now)
 	if c.Quarantine != "" {
@@ -74,7 +80,7 @@ func (t tickTimer) Expire(now step.Time, fx *step.Effects) {
 	c.Ticks++
 	c.Birth(fx)
 	c.peers.Introduce()
-	if c.Retired(c.Config.Node) { // nobody speaks to it any more
+	if c.Retired(c.Config.Node) { // No peer sends to a retired node any more.
 		c.leave("", fx)
 		return
 	}
@@ -86,30 +92,30 @@ func (t tickTimer) Expire(now step.Time, fx *step.Effects) {
 			c.sendRaft(s, m, fx)
 		}
 		if s.Applied == replica.FirstIndex && s.Lead == 0 && c.Ticks%firstTicks == 0 && c.preferred(s) == c.Config.Node {
-			s.Group.Campaign() // nobody else has been there long enough to do it
+			s.Group.Campaign() // No other node has run long enough to start an election.
 		}
-		c.repeat(s, fx)
-		c.watch(now, s, fx)
+		c.resendForwards(s, fx)
+		c.updateQuorum(now, s, fx)
 		c.fetchAgain(s, fx)
-		c.repairAgain(s)
+		c.retryRepairs(s)
 		c.watchLaggards(s, fx)
 		if s.Leads {
-			c.oversee(s, fx)
-		} else if c.Hangs() > 0 && s.Group.Status().Leader { // the others have elected it, and its first entry waits for the disk
+			c.tickLeader(s, fx)
+		} else if c.Hangs() > 0 && s.Group.Status().Leader { // The node was elected, but its first entry is stuck on the disk.
 			c.handOver(s, s.Group.Peers(), fx)
 		}
 	}
 }
 
-// SetTick makes the next tick due, while there are other nodes.
+// SetTick schedules the next tick if the node has peers.
 func (c *Consensus) SetTick(now step.Time) {
 	if c.peers.Exist() {
 		c.Deadlines.Set(&c.ticker, now.Mono+c.Config.Tick, tickTimer{c})
 	}
 }
 
-// oversee is what a leader looks after.
-func (c *Consensus) oversee(s *Replica, fx *step.Effects) {
+// tickLeader does a leader's periodic work: membership changes and leadership transfer.
+func (c *Consensus) tickLeader(s *Replica, fx *step.Effects) {
 	peers := s.Group.Peers()
 	if c.Ticks%memberTicks == 0 {
 		c.reconcile(s, peers, fx)
@@ -117,10 +123,10 @@ func (c *Consensus) oversee(s *Replica, fx *step.Effects) {
 	c.handOver(s, peers, fx)
 }
 
-// reconcile takes the next step that brings the members of a group nearer to
-// those that the metadata ask for: whoever is new learns first, then gets the
-// vote, and only for one who has it somebody who has left is removed. One that does
-// not come, or takes long, holds up nobody else.
+// reconcile takes one step to bring a group's Raft membership closer to the membership in
+// the metadata. A new node is first added as a learner and then promoted to voter. A
+// retired voter is removed only after its replacement can vote. A new node that is slow or
+// never starts does not block other changes.
 func (c *Consensus) reconcile(s *Replica, peers []replica.Peer, fx *step.Effects) {
 	conf := s.Log.Conf
 	if len(conf.VotersOutgoing) > 0 {
@@ -140,7 +146,7 @@ func (c *Consensus) reconcile(s *Replica, peers []replica.Peer, fx *step.Effects
 			return
 		}
 		for _, p := range peers {
-			if p.Node == m.ID && c.peers.Active(p.Node) && !p.Behind && p.Match > 0 && p.Match+nearlyThere >= s.Applied {
+			if p.Node == m.ID && c.peers.Active(p.Node) && !p.Behind && p.Match > 0 && p.Match+maxPromotionLag >= s.Applied {
 				fx.Point(step.PointVoterAsked)
 				s.Group.ProposeConf(pb.ConfChangeAddNode, m.ID)
 				return
@@ -156,15 +162,16 @@ func (c *Consensus) reconcile(s *Replica, peers []replica.Peer, fx *step.Effects
 			s.Group.ProposeConf(pb.ConfChangeRemoveNode, m.ID)
 			return
 		}
-		if to := c.successor(s, peers); to != 0 { // a leader does not remove itself
+		if to := c.successor(s, peers); to != 0 { // A leader does not remove itself.
 			s.Group.Transfer(to)
 		}
 		return
 	}
 }
 
-// handOver gives the lead to the node that should have it, once that has kept
-// up for a while.
+// handOver transfers leadership if necessary. If this node should not lead, it transfers at
+// once to the best successor. Otherwise it transfers to the preferred leader once that node
+// has kept up for settleTicks.
 func (c *Consensus) handOver(s *Replica, peers []replica.Peer, fx *step.Effects) {
 	want, leaving := c.preferred(s), c.leaving(c.Config.Node) || c.peers.IsFull(c.Config.Node) && 2*c.peers.Others(s.Log.Conf.Voters, c.peers.Full) > len(s.Log.Conf.Voters)
 	if leaving {
@@ -179,7 +186,7 @@ func (c *Consensus) handOver(s *Replica, peers []replica.Peer, fx *step.Effects)
 	}
 	ready := false
 	for _, p := range peers {
-		ready = ready || p.Node == want && c.keepsUp(s, p) && p.Match+nearlyThere >= s.Applied
+		ready = ready || p.Node == want && c.keepsUp(s, p) && p.Match+maxPromotionLag >= s.Applied
 	}
 	if want == c.Config.Node || !ready {
 		s.settled = 0
@@ -192,18 +199,18 @@ func (c *Consensus) handOver(s *Replica, peers []replica.Peer, fx *step.Effects)
 	}
 }
 
-// keepsUp reports, at a leader, that another node has all that was applied a
-// while ago. How many entries it lacks says little: under load hundreds are
-// applied while they are on their way to it.
+// keepsUp reports whether a follower has all entries that the leader had applied at least
+// lagTicks ago. The number of missing entries would be a poor measure: under load, hundreds
+// are applied while they are in transit to the follower.
 func (c *Consensus) keepsUp(s *Replica, p replica.Peer) bool {
 	return c.peers.Active(p.Node) && !p.Behind && p.Match >= s.past
 }
 
-// preferred is the voter that should lead a group, so that the groups are spread over
-// the nodes; 0: whoever does.
+// preferred returns the voter that should lead a group so that leadership is spread over
+// the nodes. It returns 0 if there is no preference.
 func (c *Consensus) preferred(s *Replica) uint64 {
 	places := c.Meta.Places()
-	if len(places) == 0 { // the cluster begins
+	if len(places) == 0 { // The cluster is new.
 		places = slices.Sorted(slices.Values(s.Log.Conf.Voters))
 	}
 	if len(places) == 0 {
@@ -216,8 +223,8 @@ func (c *Consensus) preferred(s *Replica) uint64 {
 	return id
 }
 
-// leaving reports that a node is not to lead: it is drained, replaced, or this
-// one, which is stopping or has a disk that hangs.
+// leaving reports whether a node should not lead: it is drained or replaced, or it is this
+// node and is stopping or has a hung disk.
 func (c *Consensus) leaving(node uint64) bool {
 	if node == c.Config.Node && (c.Stopping != step.Serving || c.Hangs() > 0) {
 		return true
@@ -226,8 +233,8 @@ func (c *Consensus) leaving(node uint64) bool {
 	return m != nil && (m.Draining || m.Retired)
 }
 
-// Hangs returns for how long the disk has not answered, in ns; 0 while that is
-// no longer than a slow one may take.
+// Hangs returns how long the disk has been unresponsive, in ns. It returns 0 until the wait
+// reaches hangTicks, because the disk may only be slow.
 func (c *Consensus) Hangs() int64 {
 	if waits := c.writer.Waits(); waits >= hangTicks*c.Config.Tick {
 		return waits
@@ -235,8 +242,8 @@ func (c *Consensus) Hangs() int64 {
 	return 0
 }
 
-// aboutToLead reports that this node stands for election or has won it, and that the others
-// are a majority without it.
+// aboutToLead reports whether this node is a candidate or has won the election, while the
+// other active voters form a majority without it.
 func (c *Consensus) aboutToLead(s *Replica) bool {
 	if s.Group == nil || c.Quarantine != "" {
 		return false
@@ -245,8 +252,7 @@ func (c *Consensus) aboutToLead(s *Replica) bool {
 	return (st.Elects || st.Leader) && 2*c.peers.Others(voters, nil) > len(voters)
 }
 
-// successorOf is the voter that has come furthest, of those that may lead; 0:
-// none.
+// successorOf returns the eligible voter with the most complete log, or 0 if there is none.
 func (c *Consensus) successorOf(s *Replica) uint64 { return c.successor(s, s.Group.Peers()) }
 
 func (c *Consensus) successor(s *Replica, peers []replica.Peer) (best uint64) {

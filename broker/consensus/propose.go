@@ -11,48 +11,47 @@ import (
 	"pestle/broker/storage"
 )
 
-// Everything that changes is a proposal. One that is handed in here either
-// comes back as an outcome, once it is committed and everything before it
-// applied, or is refused, and then is in no log and never will be, or this
-// node stops to wait for it. How it gets into the log is decided by who leads
-// its group:
+// Every change starts as a proposal, which ends in one of three ways. It is committed and
+// applied, and yields an Outcome. It is refused, and then is in no log and never will be.
+// Or this node stops waiting for it. Two rules govern how a proposal reaches the log:
 //
-//   - a proposal goes to the leader of a term only once the first entry of that
-//     term is applied here. Whatever was handed to an earlier leader and has
-//     not come back by then never will, for a later entry is committed in front
-//     of it; so it is handed in again, and is in the log once;
-//   - to another node proposals go numbered, and it takes them in this order
-//     and only in the term they are for, so that repeating one is harmless and
-//     those of one connection stay in order.
+//   - A proposal is submitted to the leader of a term only after the first entry of that
+//     term is applied here. A proposal that went to an earlier leader and has not been
+//     applied by then never will be, because an entry of a later term is already committed.
+//     It can therefore be resubmitted and still appears in the log only once.
+//   - Proposals forwarded to another node carry sequence numbers. The leader accepts them
+//     only in order and only in the term for which they were sent. Resending is therefore
+//     harmless, and the proposals of one connection stay in order.
 //
-// Publishes that wait for a partition at the same time share an entry. Each
-// keeps its own deadline and gets its own answer.
+// Concurrent publishes to one partition share an entry. Each publish keeps its own deadline
+// and gets its own response.
 
-// Outcome is a committed entry.
+// Outcome describes a committed entry and the result of applying it.
 type Outcome struct {
 	Group   uint32
 	Kind    uint8
 	index   uint64
 	term    uint64
 	Payload []byte
-	where   journal.Position  // of the payload
-	Topic   string            // of the metadata: that it concerns
-	Done    state.Applied     // of other groups: what came of it
-	Ticket  uint64            // of the proposal, if that was this node's in this life …
-	Waiting []proposal.Waiter // … and who waits for it
+	where   journal.Position  // Position of Payload in the journal.
+	Topic   string            // For a metadata entry, the topic that it concerns.
+	Done    state.Applied     // For a data group's entry, the result of applying it.
+	Ticket  uint64            // The proposal's ticket, if this incarnation of this node proposed the entry.
+	Waiting []proposal.Waiter // The proposal's waiters, if Ticket is set.
 }
 
-// Answer tells who waits for the entry that it is committed.
+// Answer notifies the entry's waiters that it is committed.
 func (o Outcome) Answer(fx *step.Effects) {
 	for _, w := range o.Waiting {
 		w.Committed(fx)
 	}
 }
 
-// stream names where forwarded proposals come from.
-type stream struct{ node, life uint64 }
+// stream identifies the sender of forwarded proposals: one incarnation of one node.
+type stream struct{ node, incarnation uint64 }
 
-// Propose hands in an entry.
+// Propose queues a proposal and returns the queued copy. HandInAll submits it to the
+// leader.
 func (c *Consensus) Propose(p proposal.Proposal) *proposal.Proposal {
 	p.Ticket = c.Token()
 	c.encode(&p)
@@ -65,8 +64,8 @@ func (c *Consensus) encode(p *proposal.Proposal) {
 	p.Hold(replica.EncodeEntry(p.Kind, replica.Origin{Node: c.Config.Node, Life: c.Config.Salt, Ticket: p.Ticket}, p.Payload), len(p.Payload))
 }
 
-// EntryFor returns the publish entry that messages of so many bytes can join:
-// one that waits for the partition, or else a new one.
+// EntryFor returns a publish proposal to which size bytes of messages can be added. It
+// reuses the partition's open proposal if possible, and otherwise queues a new one.
 func (c *Consensus) EntryFor(t *state.Topic, delay int64, size int) *proposal.Proposal {
 	o := &c.Replica(t.Group).Proposed
 	p := o.Gathering[t.Partition]
@@ -80,38 +79,43 @@ func (c *Consensus) EntryFor(t *state.Topic, delay int64, size int) *proposal.Pr
 	return p
 }
 
-// A publish entry is as large as a single publish, or else has at most
-// maxGathered bytes and this part of a journal file: none goes on in the next.
+// An entry that batches several publishes is limited to maxGathered bytes and to
+// 1/gatheredShare of a journal file, because an entry cannot span files. A single publish
+// may be larger.
 const (
 	maxGathered   = 256 << 10
 	gatheredShare = 16
 )
 
-// Admits reports whether the journal has room for a proposal, when this node
-// leads its group; what frees messages may use the reserve.
+// Admits decides whether the journal has room for a proposal of the given size. It admits
+// everything if this node does not lead the group. Essential proposals, which free
+// messages, may use the reserved space and are always admitted.
 func (c *Consensus) Admits(group uint32, size int, essential bool) storage.Admission {
 	s := c.Replica(group)
 	switch {
 	case !s.Leads || essential:
 		return storage.Admitted
-	case c.crowded(s):
+	case c.quorumNeedsFullNode(s):
 		return storage.Full
 	case len(c.peers.Short) > 0 && 2*(1+c.peers.Others(s.Log.Conf.Voters, c.peers.Short)) <= len(s.Log.Conf.Voters):
-		return storage.Wait // or what is on its way to them would take the room of what frees messages
+		return storage.Wait // Otherwise entries in transit would fill the space that those followers reserve for essential proposals.
 	}
 	return c.writer.Admits(c.queued + c.handed + journal.RecordSize(size))
 }
 
-// ReserveParts is how little an entry may settle that uses the reserve, see package storage.
+// ReserveParts returns n such that an entry that uses the journal's reserved space must
+// settle at least 1/n of its source's remaining work; see storage.Writer.ReserveParts.
 func (c *Consensus) ReserveParts(sources int) int64 { return c.writer.ReserveParts(sources) }
 
-// crowded reports that entries need a node whose journal has no next file. What room it
-// has left is for those that free messages: a follower cannot take them and leave others.
-func (c *Consensus) crowded(s *Replica) bool {
+// quorumNeedsFullNode reports whether a majority requires a follower that cannot create its
+// next journal file. That follower's remaining space must be kept for entries that free
+// messages, and only the leader can do so: a follower cannot accept some entries and skip
+// others.
+func (c *Consensus) quorumNeedsFullNode(s *Replica) bool {
 	return len(c.peers.Full) > 0 && 2*(1+c.peers.Others(s.Log.Conf.Voters, c.peers.Full)) <= len(s.Log.Conf.Voters)
 }
 
-// FullText says why Admits answers Full.
+// FullText returns the reason why Admits returns storage.Full.
 func (c *Consensus) FullText() string {
 	if c.writer.Why == "" {
 		return "the journals of other nodes are full, and without them there is no majority"
@@ -119,14 +123,14 @@ func (c *Consensus) FullText() string {
 	return "the journal is full and its next file cannot be made: " + c.writer.Why
 }
 
-// HandInAll hands what is outstanding to whoever leads.
+// HandInAll submits the queued proposals of every group to the group's leader.
 func (c *Consensus) HandInAll(fx *step.Effects) {
 	for _, s := range c.Replicas {
-		c.handIn(s, true, fx)
+		c.submit(s, true, fx)
 	}
 }
 
-func (c *Consensus) handIn(s *Replica, gather bool, fx *step.Effects) {
+func (c *Consensus) submit(s *Replica, gather bool, fx *step.Effects) {
 	o := &s.Proposed
 	for c.Quarantine == "" && s.Serving != 0 && o.Handed < len(o.All) {
 		p := o.All[o.Handed]
@@ -136,14 +140,14 @@ func (c *Consensus) handIn(s *Replica, gather bool, fx *step.Effects) {
 		if p.Term != 0 {
 			fx.Point(step.PointProposedAgain)
 		}
-		if !c.handInOne(s, p, fx) {
+		if !c.submitOne(s, p, fx) {
 			return
 		}
 	}
 }
 
-// handInOne hands in the next one; false: not now.
-func (c *Consensus) handInOne(s *Replica, p *proposal.Proposal, fx *step.Effects) bool {
+// submitOne submits p, the group's next queued proposal. It returns false if p has to wait.
+func (c *Consensus) submitOne(s *Replica, p *proposal.Proposal, fx *step.Effects) bool {
 	if !s.Leads {
 		o := &s.Proposed
 		o.LastSeq++
@@ -160,13 +164,13 @@ func (c *Consensus) handInOne(s *Replica, p *proposal.Proposal, fx *step.Effects
 		return false
 	case storage.Full:
 		s.Proposed.Remove(p.Ticket)
-		c.refused(p, c.FullText(), fx)
+		c.notifyRefused(p, c.FullText(), fx)
 		return true
 	case storage.Admitted:
 	}
 	before := p.Kind
 	if p.Kind, p.Payload = c.Meta.Overtaken(p.Kind, p.Payload); p.Term != 0 || p.Kind != before {
-		c.encode(p) // an earlier leader's log may share what it was
+		c.encode(p) // Encode into a new buffer: the log of an earlier term may still refer to the old one.
 	}
 	state.Stamp(p.Kind, p.Payload, s.Clock.At(c.Now))
 	if !s.Group.Propose(p.Data) {
@@ -179,14 +183,15 @@ func (c *Consensus) handInOne(s *Replica, p *proposal.Proposal, fx *step.Effects
 	return true
 }
 
-// repeat sends again, after a while, what the leader has not taken.
-func (c *Consensus) repeat(s *Replica, fx *step.Effects) {
+// resendForwards resends, every resendTicks, the forwarded proposals that the leader has
+// not acknowledged.
+func (c *Consensus) resendForwards(s *Replica, fx *step.Effects) {
 	o := &s.Proposed
-	if o.Sent++; s.Leads || s.Serving == 0 || o.Sent < repeatTicks {
+	if o.Sent++; s.Leads || s.Serving == 0 || o.Sent < resendTicks {
 		return
 	}
 	o.Sent = 0
-	for size, i := 0, 0; i < len(o.All) && size < repeatBytes; i++ {
+	for size, i := 0, 0; i < len(o.All) && size < resendBytes; i++ {
 		if p := o.All[i]; p.Term == s.Serving && p.Seq != 0 && !p.Accepted {
 			size += len(p.Payload)
 			fx.Point(step.PointForwardedAgain)
@@ -196,20 +201,21 @@ func (c *Consensus) repeat(s *Replica, fx *step.Effects) {
 }
 
 const (
-	repeatTicks = 8       // that a forwarded proposal waits for its answer
-	repeatBytes = 1 << 20 // sent again at once, about: the first are taken first
+	resendTicks = 8       // Ticks for which a forwarded proposal waits for a response before it is resent.
+	resendBytes = 1 << 20 // Approximate limit on the bytes resent at once. The oldest proposals go first.
 )
 
-// forwarded takes a proposal of another node, if this one leads in the term it
-// is for and it is the next one. That node knows what became of all up to known.
-func (c *Consensus) forwarded(now step.Time, f forward, fx *step.Effects) {
+// handleForward handles a proposal forwarded by another node. It accepts the proposal only
+// if this node leads in the proposal's term and the proposal is next in sequence. The
+// sender already knows the results of its proposals up to f.known.
+func (c *Consensus) handleForward(now step.Time, f forward, fx *step.Effects) {
 	from, seq, p := f.from, f.seq, f.Proposal
 	s := c.Replica(p.Group)
 	if s.Group == nil || !s.Leads || s.Serving != f.term {
-		return // whoever sent it learns of the new leader and hands it in again
+		return // The sender will learn of the new leader and resubmit.
 	}
-	if c.handIn(s, false, fx); s.Proposed.Handed < len(s.Proposed.All) {
-		return // this node's own wait, and nothing overtakes a ledger entry
+	if c.submit(s, false, fx); s.Proposed.Handed < len(s.Proposed.All) {
+		return // This node's own proposals are waiting, and nothing may overtake a ledger entry among them.
 	}
 	t := s.Streams[from]
 	if t == nil {
@@ -218,7 +224,7 @@ func (c *Consensus) forwarded(now step.Time, f forward, fx *step.Effects) {
 	}
 	switch {
 	case seq > t.Last+1:
-		return // one before it was lost, and will come again
+		return // An earlier proposal was lost and will be resent.
 	case seq <= t.Last:
 		fx.Point(step.PointForwardedTwice)
 		c.sendTaken(s, from, seq, t.WhyNot(seq))
@@ -237,7 +243,7 @@ func (c *Consensus) forwarded(now step.Time, f forward, fx *step.Effects) {
 	switch c.Admits(p.Group, len(p.Payload), p.Essential) {
 	case storage.Wait:
 		c.writer.Await(fx)
-		c.keepForFile(f)
+		c.holdUntilNextFile(f)
 		return
 	case storage.Full:
 		refuse(c.FullText())
@@ -245,7 +251,7 @@ func (c *Consensus) forwarded(now step.Time, f forward, fx *step.Effects) {
 	case storage.Admitted:
 	}
 	p.Kind, p.Payload = c.Meta.Overtaken(p.Kind, p.Payload)
-	data := replica.EncodeEntry(p.Kind, replica.Origin{Node: from.node, Life: from.life, Ticket: p.Ticket}, p.Payload)
+	data := replica.EncodeEntry(p.Kind, replica.Origin{Node: from.node, Life: from.incarnation, Ticket: p.Ticket}, p.Payload)
 	state.Stamp(p.Kind, data[len(data)-len(p.Payload):], s.Clock.At(now))
 	if s.Group.Propose(data) {
 		c.handed += journal.RecordSize(len(data))
@@ -254,37 +260,38 @@ func (c *Consensus) forwarded(now step.Time, f forward, fx *step.Effects) {
 	}
 }
 
-// forward is a proposal as another node hands it in.
+// forward is a proposal received from another node.
 type forward struct {
 	proposal.Proposal
 	from             stream
 	term, seq, known uint64
 }
 
-// keepForFile keeps a forward until the next journal file is there. Were it to come again
-// only, it could find that file full each time.
-func (c *Consensus) keepForFile(f forward) {
+// holdUntilNextFile queues a forwarded proposal until the next journal file exists. Relying
+// on the sender's retries could starve the proposal: each retry might find the file full.
+func (c *Consensus) holdUntilNextFile(f forward) {
 	same := func(other forward) bool { return other.from == f.from && other.Group == f.Group }
-	c.forFile = append(slices.DeleteFunc(c.forFile, same), f)
+	c.awaitingFile = append(slices.DeleteFunc(c.awaitingFile, same), f)
 }
 
-// FileCreated takes what has waited for a journal file.
+// FileCreated retries the forwarded proposals that were waiting for a new journal file.
 func (c *Consensus) FileCreated(now step.Time, fx *step.Effects) {
-	kept := c.forFile
-	c.forFile = nil
+	kept := c.awaitingFile
+	c.awaitingFile = nil
 	for _, f := range kept {
-		c.forwarded(now, f, fx)
+		c.handleForward(now, f, fx)
 	}
 }
 
-// answered takes a leader's word on a proposal: it is taken, or why not.
-func (c *Consensus) answered(s *Replica, term, seq uint64, why string, fx *step.Effects) {
+// handleForwardResponse handles the leader's response to a forwarded proposal. An empty why
+// means that the proposal was accepted; otherwise why is the reason for the refusal.
+func (c *Consensus) handleForwardResponse(s *Replica, term, seq uint64, why string, fx *step.Effects) {
 	o := &s.Proposed
-	if p := o.ForwardedAs(seq); s.Leads || term != s.last || seq == 0 || p == nil {
+	if p := o.ForwardedAs(seq); s.Leads || term != s.lastServing || seq == 0 || p == nil {
 		return
 	} else if p.Accepted = true; why != "" {
 		o.Remove(p.Ticket)
-		c.refused(p, why, fx)
+		c.notifyRefused(p, why, fx)
 	}
 	for o.Known < o.LastSeq {
 		if p := o.ForwardedAs(o.Known + 1); p != nil && !p.Accepted {
@@ -294,8 +301,9 @@ func (c *Consensus) answered(s *Replica, term, seq uint64, why string, fx *step.
 	}
 }
 
-// refused tells who waits for an entry that it will not come.
-func (c *Consensus) refused(p *proposal.Proposal, why string, fx *step.Effects) {
+// notifyRefused notifies a proposal's waiters, and the layer above, that the proposal will
+// never be committed.
+func (c *Consensus) notifyRefused(p *proposal.Proposal, why string, fx *step.Effects) {
 	for _, w := range p.Waiting {
 		if p.Kind == state.KindPublish {
 			fx.Point(step.PointPublishRefusedFull)
@@ -305,7 +313,7 @@ func (c *Consensus) refused(p *proposal.Proposal, why string, fx *step.Effects) 
 	c.above.Refused(p.Kind, why, fx)
 }
 
-// Withdraw ends somebody's wait for an entry, see outstanding.
+// Withdraw removes w from the waiters of its proposal; see proposal.List.Withdraw.
 func (c *Consensus) Withdraw(group uint32, w proposal.Waiter) (never bool) {
 	return c.Replica(group).Proposed.Withdraw(w)
 }

@@ -9,15 +9,17 @@ import (
 	"pestle/broker/step"
 )
 
-// Birth lets the node take part in its groups, once it may.
+// Birth starts the node's Raft groups once the node is bootstrapped; see
+// cluster.Peers.Birth.
 func (c *Consensus) Birth(fx *step.Effects) {
 	if c.peers.Birth(fx) {
-		c.takePart()
+		c.startGroups()
 	}
 }
 
-// takePart lets the node take part in its groups.
-func (c *Consensus) takePart() {
+// startGroups starts Raft for every group that is not running yet. The node campaigns at
+// once if it is the only voter, or the preferred leader of a new group.
+func (c *Consensus) startGroups() {
 	for _, s := range c.Replicas {
 		if s.Group != nil {
 			continue
@@ -30,24 +32,27 @@ func (c *Consensus) takePart() {
 	}
 }
 
-// Begun reports whether this node has seen anything of the cluster's life.
+// Begun reports whether this node has seen any activity in the cluster: a term or an
+// applied entry beyond the initial one.
 func (c *Consensus) Begun() bool {
 	return slices.ContainsFunc(c.Replicas, func(s *Replica) bool { return s.Log.Hard.Term > replica.FirstTerm || s.Applied > replica.FirstIndex })
 }
 
-// EnterQuarantine ends this node's part in the cluster.
+// EnterQuarantine stops this node from taking part in the cluster, for the given reason.
 func (c *Consensus) EnterQuarantine(why string, fx *step.Effects) {
 	c.peers.EnterQuarantine(why, "", fx)
 	c.standDown(fx)
 }
 
-// leave is for a node that was replaced; who says so, if it does not know by itself.
+// leave quarantines this node because it was replaced or removed. If another node reported
+// that, who is a suffix for the log message that names the other node.
 func (c *Consensus) leave(who string, fx *step.Effects) {
 	c.peers.EnterQuarantine(fmt.Sprintf("node %d was replaced or removed%s", c.Config.Node, who), "stop it for ever, nobody needs its data", fx)
 	c.standDown(fx)
 }
 
-// standDown is what follows from a quarantine.
+// standDown gives up all leadership and fails all pending proposals after the node has
+// entered quarantine.
 func (c *Consensus) standDown(fx *step.Effects) {
 	for _, s := range c.Replicas {
 		if s.Leads {

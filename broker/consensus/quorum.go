@@ -6,24 +6,24 @@ import (
 	"pestle/broker/step"
 )
 
-// patienceTicks is how long a node goes on to hope: more than two elections
-// take.
+// patienceTicks is how long a group may go without a leader or without progress before it
+// becomes read-only. It is longer than two elections take.
 const patienceTicks = 4 * replica.ElectionTicks
 
-// watched is what a node can say of one group, see package quorum.
-type watched struct {
+// quorumStatus is a node's view of one group's quorum; see package quorum.
+type quorumStatus struct {
 	State  step.QuorumState
-	Waited int // ticks without a leader, or without progress of what waits
+	Waited int // Consecutive ticks without a leader, or with pending entries and no commit.
 	commit uint64
 }
 
-// watch looks at a group at each tick.
-func (c *Consensus) watch(_ step.Time, s *Replica, fx *step.Effects) {
+// updateQuorum updates a group's quorum state and logs any change. It runs on every tick.
+func (c *Consensus) updateQuorum(_ step.Time, s *Replica, fx *step.Effects) {
 	if c.Ticks%lagTicks == 0 {
 		s.past, s.recent = s.recent, s.Applied
 	}
 	before := s.Quorum.State
-	for _, sign := range c.signs(s) {
+	for _, sign := range c.quorumSigns(s) {
 		s.Quorum.State = quorum.After(s.Quorum.State, sign)
 	}
 	if s.Quorum.State == before {
@@ -45,7 +45,7 @@ func (c *Consensus) watch(_ step.Time, s *Replica, fx *step.Effects) {
 	fx.Log(level, "group %d: %s, was %s", s.ID, s.Quorum.State, before)
 }
 
-func (c *Consensus) signs(s *Replica) []quorum.Sign {
+func (c *Consensus) quorumSigns(s *Replica) []quorum.Sign {
 	q, st := &s.Quorum, s.Group.Status()
 	waits := st.Lead == 0 || s.Serving == 0 || s.Leads && s.stalled(st)
 	if st.Commit > q.commit || !waits {
@@ -72,16 +72,16 @@ func (c *Consensus) signs(s *Replica) []quorum.Sign {
 	return []quorum.Sign{quorum.Leader, quorum.CaughtUp}
 }
 
-// stalled reports that a leader has entries that are not committed.
+// stalled reports whether the leader has uncommitted entries.
 func (s *Replica) stalled(st replica.Status) bool { return st.Last > st.Commit }
 
-// The codes of what a client is denied for want of a quorum.
+// Error codes for requests that fail because there is no quorum.
 const (
-	CodeReadOnly   = "READ_ONLY_DEGRADED" // nothing was written
-	CodeQuorumLost = "QUORUM_LOST"        // it may have been written, or be written yet
+	CodeReadOnly   = "READ_ONLY_DEGRADED" // Nothing was written.
+	CodeQuorumLost = "QUORUM_LOST"        // The request may have been written, or may still be.
 )
 
-// Refusal says why a change of a group is denied at once, if it is.
+// Refusal reports whether changes to a group must be refused immediately, and why.
 func (c *Consensus) Refusal(group uint32) (why string, refused bool) {
 	if c.Quarantine != "" {
 		return "this node is in quarantine: " + c.Quarantine, true

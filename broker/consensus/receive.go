@@ -15,7 +15,7 @@ import (
 	"pestle/broker/step"
 )
 
-// Receive takes a frame of another node.
+// Receive handles a frame from another node.
 func (c *Consensus) Receive(now step.Time, data []byte, fx *step.Effects) {
 	if !c.Recovered || c.Quarantine != "" {
 		return
@@ -44,9 +44,9 @@ func (c *Consensus) Receive(now step.Time, data []byte, fx *step.Effects) {
 	}
 }
 
-// Retired reports that a node was replaced and that no group needs it any more. All
-// groups must have just the members that there are: in one that this node has not
-// followed yet the other may have got its place since.
+// Retired reports whether a node was replaced and no group needs it any more. This requires
+// every group's membership to match the metadata: in a group where this node lags, the
+// retired node may have been added without this node knowing yet.
 func (c *Consensus) Retired(node uint64) bool {
 	if m := c.Meta.Member(node); m == nil || !m.Retired || uint32(len(c.Replicas)) <= c.Meta.Groups {
 		return false
@@ -93,7 +93,7 @@ func (c *Consensus) receiveItem(now step.Time, from uint64, kind byte, body []by
 	case cluster.Taken:
 		term, seq, life := d.Uint(), d.Uint(), d.Fixed64()
 		if d.Err == nil && life == c.Config.Salt {
-			c.answered(c.Replica(group), term, seq, string(d.In), fx)
+			c.handleForwardResponse(c.Replica(group), term, seq, string(d.In), fx)
 		}
 	case cluster.Fetch:
 		return c.receiveFetch(from, group, &d, fx)
@@ -137,8 +137,8 @@ func (c *Consensus) sendRaft(s *Replica, m *pb.Message, fx *step.Effects) {
 	switch {
 	case m.GetType() == pb.MsgHeartbeat:
 		ns = s.Clock.At(c.Now)
-	case m.GetType() == pb.MsgAppResp && s.asked != 0:
-		ns, s.asked = c.Now.Mono-s.asked, 0
+	case m.GetType() == pb.MsgAppResp && s.appendArrivedAt != 0:
+		ns, s.appendArrivedAt = c.Now.Mono-s.appendArrivedAt, 0
 	}
 	size := 64
 	for _, e := range m.GetEntries() {
@@ -169,21 +169,21 @@ func (c *Consensus) receiveRaft(from uint64, group uint32, ns int64, body []byte
 		c.snapshotNeeded(s, m, fx)
 		return nil
 	case pb.MsgApp:
-		if !c.takes(s, m) {
+		if !c.hasRoomFor(s, m) {
 			return nil
 		}
 		if len(m.GetEntries()) > 0 {
 			fx.Point(step.PointAppendReceived)
-			if s.asked == 0 {
-				s.asked = c.Now.Mono
+			if s.appendArrivedAt == 0 {
+				s.appendArrivedAt = c.Now.Mono
 			}
 		}
 	case pb.MsgTimeoutNow:
-		if c.Now.Mono < c.woke+replica.ElectionTicks*c.Config.Tick && c.woke != 0 {
-			return nil // others have led for long: nobody needs another election
+		if c.Now.Mono < c.resumedAt+replica.ElectionTicks*c.Config.Tick && c.resumedAt != 0 {
+			return nil // This node just resumed from a pause, so the request is probably stale and would cause a needless election.
 		}
 		if c.Stopping != step.Serving {
-			return nil // it would be elected as it ends
+			return nil // The node would be elected just as it exits.
 		}
 	case pb.MsgVote, pb.MsgPreVote:
 		if term, ok := s.Log.Term(s.Log.Last()); ok && m.GetLogTerm() < term && m.GetIndex() > s.Log.Last() {
@@ -193,17 +193,19 @@ func (c *Consensus) receiveRaft(from uint64, group uint32, ns int64, body []byte
 	s.probe.Answered(c.Now, m, ns, fx)
 	s.Group.Step(m)
 	if m.GetType() == pb.MsgHeartbeat && group != 0 && s.Group.Status().Lead == from {
-		s.Clock.Hear(c.Now, max(ns, c.Group(group).LogTime)) // it may have been on its way for long
+		s.Clock.Hear(c.Now, max(ns, c.Group(group).LogTime)) // The heartbeat may have been delayed.
 		s.Clock.Keep(m.GetTerm())
 	}
 	return nil
 }
 
-// takes reports that there is room for what a leader sends; else that is dropped as if it were
-// lost. A node that cannot make its next journal file takes no publishes that the others can do
-// without. It keeps room for a snapshot, by which it learns that it needs them no more: else
-// nothing would ever free its disk.
-func (c *Consensus) takes(s *Replica, m *pb.Message) bool {
+// hasRoomFor reports whether the journal has room for the entries in a leader's MsgApp. If
+// not, the caller drops the message as if it were lost.
+//
+// A node that cannot create its next journal file declines publishes that the other nodes
+// can commit without it. It keeps room for a snapshot, from which it learns which messages
+// are finished. Without that room, it could never free its disk.
+func (c *Consensus) hasRoomFor(s *Replica, m *pb.Message) bool {
 	if c.writer.Why == "" {
 		return true
 	}
@@ -217,17 +219,18 @@ func (c *Consensus) takes(s *Replica, m *pb.Message) bool {
 		return true
 	}
 	if m.GetIndex() > s.Log.Last() && c.queued+c.handed == 0 {
-		return true // raft finds that entries are missing before it, and says so
+		return true // Raft will reject the append, because earlier entries are missing.
 	}
-	if s.halted != m.GetCommit() {
-		s.halted, s.haltedAt = m.GetCommit(), c.Ticks
+	if s.declinedCommit != m.GetCommit() {
+		s.declinedCommit, s.declinedSince = m.GetCommit(), c.Ticks
 	}
 	last := m.GetEntries()[len(m.GetEntries())-1].GetIndex()
-	return last > s.halted && c.Ticks-s.haltedAt >= needTicks && c.writer.Fits(size, 0)
+	return last > s.declinedCommit && c.Ticks-s.declinedSince >= needTicks && c.writer.Fits(size, 0)
 }
 
-// needTicks is how long nothing is committed until a publish is taken that was declined: the
-// others cannot do without this node.
+// needTicks is how long the commit index must stall before a nearly full follower accepts
+// publishes that it has declined. The stall shows that the other nodes have no majority
+// without it.
 const needTicks = 20
 
 func (c *Consensus) sendForward(s *Replica, p *proposal.Proposal) {
@@ -246,12 +249,13 @@ func (c *Consensus) receiveForward(now step.Time, from uint64, group uint32, d *
 		return d.Err
 	}
 	f.Payload = d.In
-	c.forwarded(now, f, fx)
+	c.handleForward(now, f, fx)
 	return nil
 }
 
-// sendTaken tells whose proposal it was that this leader has taken it, or why not.
+// sendTaken responds to the sender of a forwarded proposal. An empty why means that the
+// proposal was accepted; otherwise why is the reason for the refusal.
 func (c *Consensus) sendTaken(s *Replica, from stream, seq uint64, why string) {
 	body := codec.AppendUint(codec.AppendUint(codec.AppendUint(nil, uint64(s.ID)), s.Serving), seq)
-	c.peers.Send(from.node, cluster.Taken, append(binary.LittleEndian.AppendUint64(body, from.life), why...))
+	c.peers.Send(from.node, cluster.Taken, append(binary.LittleEndian.AppendUint64(body, from.incarnation), why...))
 }

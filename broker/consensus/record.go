@@ -9,11 +9,11 @@ import (
 	"pestle/broker/state"
 )
 
-// hardSize is the longest RecordHard in bytes.
+// hardSize is the maximum size of a RecordHard payload, in bytes.
 const hardSize = 1 + 3*binary.MaxVarintLen64
 
-// hardRecord says what a node stands by in a group: its term and vote, and how
-// far it knows the log to be committed.
+// hardRecord returns the journal record of a group's Raft hard state: the term, the vote
+// and the commit index.
 func (c *Consensus) hardRecord(s *Replica, h replica.Hard, commit uint64) journal.Record {
 	payload := codec.AppendUint(codec.AppendUint(codec.AppendUint([]byte{state.Version}, h.Term), h.Vote), commit)
 	return journal.Record{Group: s.ID, Kind: state.RecordHard, Term: h.Term, Payload: payload}

@@ -10,21 +10,22 @@ import (
 	"pestle/broker/step"
 )
 
-// A leader whose journal gives back something else than a message, or nothing,
-// gets the body from another node. Until it has it nothing of the channel is
-// delivered: it would overtake. What it gets it keeps in memory until every
+// When a leader's journal returns a corrupt message body, or none, the leader fetches the
+// body from another node. Until the body arrives, the channel delivers nothing, because
+// later messages would overtake it. The leader keeps the fetched body in memory until every
 // channel has finished the message.
 
-// repair is a body that is asked for.
+// repair is a pending request for the body of an unreadable message.
 type repair struct {
 	partition uint32
 	offset    uint64
 	source    uint64
-	waited    int // ticks since it was asked for
+	waited    int // Ticks since the last request.
 }
 
-// StartRepair asks for a body, if there is anybody to ask; false: there is not, or all
-// others are there and were asked for long enough.
+// StartRepair requests the body of m from another node. It returns false if there is no
+// other voter, or if all voters are reachable and long is set, meaning that the repair has
+// been tried for long enough.
 func (c *Consensus) StartRepair(group, partition uint32, m index.Message, long bool, fx *step.Effects) bool {
 	s := c.Replica(group)
 	away := func(node uint64) bool { return node != c.Config.Node && !c.peers.Active(node) }
@@ -45,13 +46,14 @@ func (c *Consensus) StartRepair(group, partition uint32, m index.Message, long b
 
 func (c *Consensus) askRepair(s *Replica, r *repair) {
 	r.waited = 0
-	r.source = c.nextOf(s.Log.Conf.Voters, r.source)
+	r.source = c.nextVoter(s.Log.Conf.Voters, r.source)
 	body := codec.AppendUint(codec.AppendUint(nil, uint64(s.ID)), uint64(r.partition))
 	c.peers.Send(r.source, cluster.Fetch, codec.AppendUint(codec.AppendUint(codec.AppendUint(body, r.offset), r.offset+1), 0))
 }
 
-// repairAgain asks the next node for bodies that did not come.
-func (c *Consensus) repairAgain(s *Replica) {
+// retryRepairs retries timed-out repairs with the next node, and drops the repairs that are
+// no longer needed.
+func (c *Consensus) retryRepairs(s *Replica) {
 	kept := s.repairs[:0]
 	for _, r := range s.repairs {
 		if _, stored := c.stillStored(s, r); !s.Leads || !stored {
@@ -66,7 +68,8 @@ func (c *Consensus) repairAgain(s *Replica) {
 	s.repairs = kept
 }
 
-// stillStored returns the message that a repair is for.
+// stillStored returns the message that r repairs, or false if the message is no longer
+// stored.
 func (c *Consensus) stillStored(s *Replica, r *repair) (index.Message, bool) {
 	p := c.Group(s.ID).Partition(r.partition)
 	if p == nil {
@@ -75,14 +78,14 @@ func (c *Consensus) stillStored(s *Replica, r *repair) (index.Message, bool) {
 	return p.Messages.At(r.offset)
 }
 
-// repaired takes a body that was asked for.
-func (c *Consensus) repaired(s *Replica, partition uint32, x state.Copy, fx *step.Effects) {
+// finishRepair stores the fetched body x if it matches a pending repair.
+func (c *Consensus) finishRepair(s *Replica, partition uint32, x state.Copy, fx *step.Effects) {
 	for i, r := range s.repairs {
 		m, stored := c.stillStored(s, r)
 		if r.partition != partition || r.offset != x.Offset || !stored {
 			continue
 		}
-		if m.Unread != nil { // nor can its page be read
+		if m.Unread != nil { // The message's index page is unreadable too.
 			m.LogTime, m.Size, m.Sum, m.Unread = x.LogTime, x.Size, x.Sum, nil
 		}
 		if !m.Matches(x.Content) {

@@ -9,9 +9,9 @@ import (
 	"pestle/broker/step"
 )
 
-// Replay takes a record of a journal that an earlier life has left. The
-// checkpoints of the oldest file, which come first, are the state to begin with;
-// later ones repeat what the records before them say.
+// Replay processes one journal record during recovery. The checkpoints of the oldest file,
+// for which first is true, provide the initial state. Later checkpoints only repeat the
+// result of the records before them.
 func (c *Consensus) Replay(file uint64, record journal.Record, first bool) error {
 	s := c.Replica(record.Group)
 	switch record.Kind {
@@ -21,13 +21,13 @@ func (c *Consensus) Replay(file uint64, record journal.Record, first bool) error
 			return err
 		}
 		commit := h.Commit
-		h.Commit = max(h.Commit, s.Applied) // it may be older than a snapshot that was on its way
+		h.Commit = max(h.Commit, s.Applied) // The record may be older than a snapshot that was being installed.
 		s.Log.Hard = h
 		return c.ApplyUpTo(s, commit)
 	case state.RecordCheckpoint:
-		return c.checkpoint(s, record, first)
+		return c.replayCheckpoint(s, record, first)
 	case state.RecordSnapshot:
-		return c.snapshot(s, record)
+		return c.replaySnapshot(s, record)
 	}
 	if record.Index <= s.Applied {
 		return fmt.Errorf("entry %d of group %d comes after it was committed", record.Index, record.Group)
@@ -35,7 +35,8 @@ func (c *Consensus) Replay(file uint64, record journal.Record, first bool) error
 	return s.Log.Put(replica.FromRecord(record), journal.Position{File: file, Offset: record.At})
 }
 
-// ApplyUpTo applies what is known to be committed.
+// ApplyUpTo applies a group's entries up to index during recovery. The entries must be
+// committed.
 func (c *Consensus) ApplyUpTo(s *Replica, index uint64) error {
 	if index > s.Log.Last() {
 		return fmt.Errorf("entry %d of group %d is committed and the last one here is %d", index, s.ID, s.Log.Last())
@@ -48,9 +49,9 @@ func (c *Consensus) ApplyUpTo(s *Replica, index uint64) error {
 		if err != nil {
 			return err
 		}
-		s.note(e)
+		s.markApplied(e)
 	}
-	s.Log.Hard.Commit = max(s.Log.Hard.Commit, s.Applied) // more may be known than was noted
+	s.Log.Hard.Commit = max(s.Log.Hard.Commit, s.Applied) // The applied index may exceed the recorded commit index.
 	s.Log.Trim(c.Config.LogBytes, s.Applied)
 	return nil
 }
@@ -69,7 +70,7 @@ func (c *Consensus) replayEntry(s *Replica, e replica.Entry) error {
 	return err
 }
 
-func (c *Consensus) checkpoint(s *Replica, record journal.Record, first bool) error {
+func (c *Consensus) replayCheckpoint(s *Replica, record journal.Record, first bool) error {
 	st, err := DecodeGroupState(record.Payload)
 	if err != nil {
 		return err
@@ -86,8 +87,8 @@ func (c *Consensus) checkpoint(s *Replica, record journal.Record, first bool) er
 	return nil
 }
 
-// snapshot goes over to the state of a snapshot.
-func (c *Consensus) snapshot(s *Replica, record journal.Record) error {
+// replaySnapshot replaces a group's state with the snapshot in record.
+func (c *Consensus) replaySnapshot(s *Replica, record journal.Record) error {
 	st, err := DecodeGroupState(record.Payload)
 	if err == nil && record.Index < s.Applied {
 		err = fmt.Errorf("the snapshot of group %d goes up to entry %d, and %d are applied", s.ID, record.Index, s.Applied)
@@ -108,9 +109,9 @@ func (c *Consensus) restore(s *Replica, record journal.Record, st groupState) er
 	return nil
 }
 
-// SetClocks lets every group's log time go on where it was: by as much as the
-// node ran on behind the last entry that tells it, and by what the wall clock
-// says that it was away.
+// SetClocks restores each group's log time after a restart. It takes the timestamp of the
+// group's last entry and adds the time since that entry was written: the time for which the
+// node kept running, plus the downtime according to the wall clock.
 func (c *Consensus) SetClocks() {
 	for _, s := range c.Replicas {
 		if s.ID == 0 {
@@ -135,7 +136,8 @@ func (c *Consensus) SetClocks() {
 	}
 }
 
-// Start lets the node take part: the journal is durable up to its end.
+// Start starts the node's Raft groups after recovery, once the whole journal is durable.
+// The groups stay stopped if the node is quarantined or not yet bootstrapped.
 func (c *Consensus) Start(now step.Time, fx *step.Effects) {
 	for _, s := range c.Replicas {
 		if s.Clock == (replica.Clock{}) {
@@ -148,11 +150,12 @@ func (c *Consensus) Start(now step.Time, fx *step.Effects) {
 	if c.peers.StayInQuarantine(fx) {
 		c.standDown(fx)
 	} else if c.peers.Identity.Born {
-		c.takePart()
+		c.startGroups()
 	}
 	c.SetTick(now)
 }
 
-// IsWhole reports that every message that the state needs is here; else some are
-// missing that entries to come finish.
+// IsWhole reports whether the node has every message that its state needs. After a
+// snapshot, messages that later entries finish may be missing until those entries are
+// applied.
 func (s *Replica) IsWhole() bool { return s.Applied >= s.whole }

@@ -16,52 +16,54 @@ import (
 	"pestle/broker/storage"
 )
 
-// Replica is this node's place in one group: its copy of the group's log, and
-// what it knows of who leads it.
+// Replica is this node's state in one Raft group: its copy of the log and its view of the
+// leader.
 type Replica struct {
 	ID    uint32
 	Log   *replica.Log
-	Group *replica.Group // nil until the node may take part
+	Group *replica.Group // The Raft state machine; nil until the node may take part.
 
-	Applied     uint64 // index up to which the state goes …
-	appliedTerm uint64 // … and the term of the entry there
-	Chain       uint64 // hash over everything applied: nodes that have applied the same have the same
-	whole       uint64 // see groupState
+	Applied     uint64 // Index of the last applied entry.
+	appliedTerm uint64 // Term of the last applied entry.
+	Chain       uint64 // Running hash of all applied entries. It is equal on nodes that applied the same entries.
+	whole       uint64 // See groupState.whole.
 
-	Lead    uint64 // node that leads; 0: none known
-	Serving uint64 // term of lead, when its first entry is applied here: nothing of an earlier one can follow; 0: none
-	last    uint64 // what open was last, but for 0
-	Leads   bool   // this node leads, in the term open
+	Lead uint64 // ID of the leader; 0 if none is known.
+	// Serving is the leader's term once the first entry of that term is applied here, and 0
+	// otherwise. After that entry, no entry of an earlier term can be applied.
+	Serving     uint64
+	lastServing uint64 // Most recent non-zero value of Serving.
+	Leads       bool   // This node is the leader of term Serving.
 
-	Clock    replica.Clock
-	Proposed proposal.List
-	Streams  map[stream]*proposal.Taken // forwarded proposals taken in the term open, by where they come from
-	Incoming *incoming                  // a snapshot on its way in
-	laggards map[uint64]*laggard        // by node
-	repairs  []*repair
-	Quorum   watched
-	probe    proposal.Probe
-	asked    int64 // monotonic time at which entries came that are not answered yet; 0: none
+	Clock           replica.Clock
+	Proposed        proposal.List
+	Streams         map[stream]*proposal.Taken // Forwarded proposals handled in term Serving, by sender.
+	Incoming        *incoming                  // Snapshot that is being fetched, or nil.
+	laggards        map[uint64]*laggard        // Followers that catch up from a snapshot, by node ID.
+	repairs         []*repair
+	Quorum          quorumStatus
+	probe           proposal.Probe
+	appendArrivedAt int64 // Monotonic time at which the oldest unacknowledged entries arrived; 0 if there are none.
 
-	halted   uint64 // commit index of the leader when entries were declined last, see takes …
-	haltedAt uint64 // … and the tick since which it is that
+	declinedCommit uint64 // The leader's commit index when this node last declined entries; see hasRoomFor.
+	declinedSince  uint64 // Tick at which declinedCommit last changed.
 
-	placed  uint64 // batch that has the last record of this group
-	noted   uint64 // commit index that the journal holds
-	settled int    // ticks in a row in which the node that should lead could
-	past    uint64 // what applied was lagTicks to 2*lagTicks ago, while this node leads …
-	recent  uint64 // … and since
+	placed         uint64 // Journal batch that holds this group's last record.
+	recordedCommit uint64 // Commit index last recorded in the journal.
+	settled        int    // Consecutive ticks for which the preferred leader has been ready to take over.
+	past           uint64 // On the leader, the value of Applied between lagTicks and 2*lagTicks ago.
+	recent         uint64 // The latest sample of Applied. It becomes past after lagTicks.
 
-	GaveTerm uint64 // of the last vote that was given to another node in this life; 0: none was …
-	Gave     uint64 // … which one that is
+	GaveTerm uint64 // Term of the last vote granted to another node since this node started; 0 if none.
+	Gave     uint64 // ID of the node that received the vote of GaveTerm.
 }
 
-// Replica returns the node's place in a group; it is made when it is not there.
+// Replica returns the node's replica of a group, creating it if necessary.
 func (c *Consensus) Replica(id uint32) *Replica {
 	for uint32(len(c.Replicas)) <= id {
 		s := &Replica{ID: uint32(len(c.Replicas)), Log: &replica.Log{}, Streams: map[stream]*proposal.Taken{}}
 		s.Proposed = proposal.List{Gathering: map[uint32]*proposal.Proposal{}}
-		if c.Recovered { // of a node that has just joined
+		if c.Recovered { // The node has just joined the cluster.
 			s.Clock = replica.Clock{Log: c.writer.LogTime(c.Now), Mono: c.Now.Mono}
 			s.Quorum.State = step.Electing
 		}
@@ -70,36 +72,36 @@ func (c *Consensus) Replica(id uint32) *Replica {
 	return c.Replicas[id]
 }
 
-// join lets the node take part in a group.
+// join starts the Raft state machine of a group.
 func (c *Consensus) join(s *Replica) {
 	group, err := replica.New(replica.Config{
 		Node: c.Config.Node, Group: s.ID, Log: s.Log, Applied: s.Applied,
 		Private: func(kind uint8) bool { return kind == state.KindPublish || kind == state.KindLedger },
 	})
 	if err != nil {
-		panic("consensus: " + err.Error()) // the configuration is ours
+		panic("consensus: " + err.Error()) // The configuration is built here, so an error is a bug.
 	}
 	s.Group = group
 }
 
-// unplaced is an append that waits for its place in the journal.
+// unplaced is a Raft append whose records are not all in the journal yet.
 type unplaced struct {
 	*replica.Append
 	replica *Replica
-	next    int // record that comes next
+	next    int // Position of the next record to write; see nextRecord.
 }
 
-// unsynced is what has to wait until a batch is durable.
+// unsynced holds actions that must wait until a journal batch is durable.
 type unsynced struct {
 	replica   *Replica
 	batch     uint64
-	upTo      uint64 // last entry that is durable then
+	upTo      uint64 // Last entry that is durable once the batch is.
 	responses []*pb.Message
-	installed *pb.Snapshot // takes effect then
+	installed *pb.Snapshot // Snapshot to install once the batch is durable, or nil.
 }
 
-// Run carries out what the groups want, and reports whether that was
-// anything.
+// Run processes the pending Raft output of all groups: it sends messages, queues appends
+// and applies committed entries. It reports whether there was any output.
 func (c *Consensus) Run(now step.Time, fx *step.Effects) (moved bool) {
 	for _, s := range c.Replicas {
 		if c.Quarantine != "" {
@@ -129,10 +131,10 @@ func (c *Consensus) Run(now step.Time, fx *step.Effects) (moved bool) {
 				}
 			}
 			s.Group.Applied(w)
-			if s.Log.Trim(c.Config.LogBytes, c.unneeded(s)) {
+			if s.Log.Trim(c.Config.LogBytes, c.trimLimit(s)) {
 				fx.Point(step.PointLogTrimmed)
 			}
-			c.noteLead(now, s, fx)
+			c.updateLeader(now, s, fx)
 		}
 		if s.Group != nil && s.Group.Broken() != "" {
 			c.EnterQuarantine(fmt.Sprintf("what this node has of group %d contradicts what another node has: %s", s.ID, s.Group.Broken()), fx)
@@ -143,15 +145,15 @@ func (c *Consensus) Run(now step.Time, fx *step.Effects) (moved bool) {
 	return moved
 }
 
-// closeBehind is how many entries a follower that keeps up may lack: what is on
-// its way to it, and not durable there yet.
+// closeBehind is the number of entries that a follower may lack and still count as caught
+// up. It allows for entries that are in transit or not yet durable on the follower.
 const closeBehind = 16
 
-// unneeded is the index up to which entries may leave memory. Those that are on
-// their way to a follower stay, however large they are: else it would be sent a
-// snapshot, and could not tell the outcome of what it had handed in. For nodes
-// that catch up behind a snapshot stay lessonBytes more.
-func (c *Consensus) unneeded(s *Replica) uint64 {
+// trimLimit returns the index up to which entries may be dropped from memory. Entries in
+// transit to a follower are kept regardless of their size. Otherwise the follower would
+// need a snapshot and could not learn the outcome of its forwarded proposals. For followers
+// that catch up from a snapshot, up to catchUpBytes more are kept.
+func (c *Consensus) trimLimit(s *Replica) uint64 {
 	upTo := s.Applied
 	if s.Lead != c.Config.Node || s.Log.Size() <= c.Config.LogBytes {
 		return upTo
@@ -177,7 +179,7 @@ func (c *Consensus) applyEntry(now step.Time, s *Replica, raw *pb.Entry, fx *ste
 		c.cannotApply(Outcome{Group: s.ID, index: raw.GetIndex()}, err, fx)
 		return
 	}
-	s.note(e)
+	s.markApplied(e)
 	s.probe.Applied(now, e.Index, fx)
 	o := Outcome{Group: s.ID, Kind: e.Kind, index: e.Index, term: e.Term, Payload: e.Payload, where: e.Where}
 	if e.Origin.Node == c.Config.Node && e.Origin.Life == c.Config.Salt {
@@ -191,7 +193,7 @@ func (c *Consensus) applyEntry(now step.Time, s *Replica, raw *pb.Entry, fx *ste
 	case replica.KindConf:
 		fx.Point(step.PointMembersChanged)
 		fx.Log(step.Info, "group %d: its members are %v now, and it teaches %v", s.ID, s.Log.Conf.Voters, s.Log.Conf.Learners)
-		c.writer.PutUrgent(c.hardRecord(s, s.Log.Hard, s.Applied)) // or a restart would bring back the members before
+		c.writer.PutUrgent(c.hardRecord(s, s.Log.Hard, s.Applied)) // Without this record, a restart would restore the old membership.
 	default:
 		if err := c.apply(now, s, &o); err != nil {
 			c.cannotApply(o, err, fx)
@@ -201,7 +203,7 @@ func (c *Consensus) applyEntry(now step.Time, s *Replica, raw *pb.Entry, fx *ste
 	}
 }
 
-// apply makes an entry part of the state.
+// apply applies an entry to the replicated state.
 func (c *Consensus) apply(now step.Time, s *Replica, o *Outcome) (err error) {
 	if s.ID == 0 {
 		o.Topic, err = c.Meta.Apply(o.Kind, o.Payload)
@@ -214,26 +216,26 @@ func (c *Consensus) apply(now step.Time, s *Replica, o *Outcome) (err error) {
 		return nil
 	}
 	if log := state.StampOf(o.Kind, o.Payload); log != 0 {
-		s.Clock.Follow(now, max(log, c.Group(s.ID).LogTime), o.term) // a ledger entry may have waited for long
+		s.Clock.Follow(now, max(log, c.Group(s.ID).LogTime), o.term) // A ledger entry may carry an old timestamp.
 	}
 	return nil
 }
 
-// note moves the seat over an entry.
-func (s *Replica) note(e replica.Entry) {
+// markApplied advances the replica's applied index, term and hash past e.
+func (s *Replica) markApplied(e replica.Entry) {
 	s.Applied, s.appliedTerm = e.Index, e.Term
-	s.Chain = link(s.Chain, e)
+	s.Chain = extendChain(s.Chain, e)
 }
 
-// link extends the hash over what was applied.
-func link(chain uint64, e replica.Entry) uint64 {
+// extendChain adds e to the running hash of applied entries.
+func extendChain(chain uint64, e replica.Entry) uint64 {
 	d := state.Digest(chain)
 	d.Add(e.Index, e.Term, uint64(e.Kind), uint64(journal.Sum(e.Payload)))
 	return uint64(d)
 }
 
-// place gives appends their places, in their order, as far as the file has
-// room.
+// place puts the queued appends into the journal, in order, while the current file has
+// room. It reports whether any Raft responses were released.
 func (c *Consensus) place(fx *step.Effects) (released bool) {
 	n := 0
 	for n < len(c.queue) && c.placeOne(&c.queue[n], fx, &released) {
@@ -248,7 +250,7 @@ func (c *Consensus) place(fx *step.Effects) (released bool) {
 func (c *Consensus) placeOne(p *unplaced, fx *step.Effects, released *bool) (whole bool) {
 	s, w := p.replica, c.writer
 	for {
-		record, more := c.recordOf(p)
+		record, more := c.nextRecord(p)
 		if !more {
 			break
 		}
@@ -266,13 +268,13 @@ func (c *Consensus) placeOne(p *unplaced, fx *step.Effects, released *bool) (who
 	return true
 }
 
-// whenDurable keeps something back until its batch is durable, or hands it on at once
-// when that is so.
+// whenDurable holds h until its batch is durable. If the batch is durable already and
+// nothing earlier of the group is held, it releases h at once and returns true.
 func (c *Consensus) whenDurable(h unsynced, fx *step.Effects) (released bool) {
 	if c.writer.IsDurable(h.batch) || c.writer.Memory() {
 		h.batch = 0
 	}
-	if h.batch == 0 && !c.waits(h.replica) {
+	if h.batch == 0 && !c.hasUnsynced(h.replica) {
 		c.release(h, fx)
 		return true
 	}
@@ -280,9 +282,9 @@ func (c *Consensus) whenDurable(h unsynced, fx *step.Effects) (released bool) {
 	return false
 }
 
-// waits reports whether something of the group is held: what comes later must
+// hasUnsynced reports whether any action of the group waits for a sync. Later actions must
 // not overtake it.
-func (c *Consensus) waits(s *Replica) bool {
+func (c *Consensus) hasUnsynced(s *Replica) bool {
 	for i := range c.unsynced {
 		if c.unsynced[i].replica == s {
 			return true
@@ -291,10 +293,14 @@ func (c *Consensus) waits(s *Replica) bool {
 	return false
 }
 
-// recordOf returns the next record of an append: first a snapshot, behind a note
-// of what was applied before it, since messages of that stay; then the entries,
-// and last the vote, whose commit index they carry.
-func (c *Consensus) recordOf(p *unplaced) (journal.Record, bool) {
+// nextRecord returns the next journal record of an append, or false if none is left. The
+// records come in this order:
+//
+//   - if there is a snapshot, the applied index and then the snapshot, because the messages
+//     applied before the snapshot are kept;
+//   - the entries;
+//   - the hard state, which comes last because its commit index can refer to the entries.
+func (c *Consensus) nextRecord(p *unplaced) (journal.Record, bool) {
 	i := p.next
 	if p.Snapshot != nil {
 		switch i {
@@ -319,7 +325,7 @@ func (c *Consensus) placedRecord(p *unplaced, where journal.Position, fx *step.E
 	if p.Snapshot != nil {
 		switch i {
 		case 0:
-			s.noted = s.Applied
+			s.recordedCommit = s.Applied
 			return
 		case 1:
 			s.Log.Reset(p.Snapshot.GetMetadata().GetIndex(), p.Snapshot.GetMetadata().GetTerm())
@@ -329,7 +335,7 @@ func (c *Consensus) placedRecord(p *unplaced, where journal.Position, fx *step.E
 		i -= 2
 	}
 	if i == len(p.Entries) {
-		s.noted = s.Applied
+		s.recordedCommit = s.Applied
 		return
 	}
 	e := p.Entries[i]
@@ -342,10 +348,11 @@ func (c *Consensus) placedRecord(p *unplaced, where journal.Position, fx *step.E
 	}
 }
 
-// release hands on what was held.
+// release performs the actions in h: it installs the snapshot, if any, and sends the Raft
+// responses.
 func (c *Consensus) release(h unsynced, fx *step.Effects) {
 	if h.installed != nil {
-		c.installed(h.replica, h.installed, fx)
+		c.installSnapshot(h.replica, h.installed, fx)
 	}
 	h.replica.probe.Synced(c.Now, h.upTo, fx)
 	for _, m := range h.responses {
@@ -357,7 +364,7 @@ func (c *Consensus) release(h unsynced, fx *step.Effects) {
 	}
 }
 
-// Synced hands on what is durable now.
+// Synced releases the actions whose journal batches have become durable.
 func (c *Consensus) Synced(fx *step.Effects) {
 	n := 0
 	for n < len(c.unsynced) && c.writer.IsDurable(c.unsynced[n].batch) {
@@ -370,19 +377,21 @@ func (c *Consensus) Synced(fx *step.Effects) {
 	c.piecesDurable()
 }
 
-// Write puts what waits into the journal.
+// Write puts pending records into the journal. It reports whether any Raft responses were
+// released.
 func (c *Consensus) Write(now step.Time, fx *step.Effects) (released bool) {
 	if c.writer.Turn(fx) {
 		c.PlaceHead()
 	}
-	c.noteCommits()
+	c.recordCommits()
 	released = c.place(fx)
 	c.placePieces(fx)
 	c.writer.Write(now, len(c.queue) > 0, !released, fx)
 	return released
 }
 
-// PlaceHead puts what the node knows at the beginning of a journal file.
+// PlaceHead writes the records with which a journal file starts: the node's identity, the
+// listing of messages, and each group's checkpoint, hard state and unapplied entries.
 func (c *Consensus) PlaceHead() {
 	w := c.writer
 	w.PutHead(c.peers.Identity.Record())
@@ -393,11 +402,12 @@ func (c *Consensus) PlaceHead() {
 		for i := s.Applied + 1; i <= s.Log.Last(); i++ {
 			s.Log.Move(i, w.PutHead(s.Log.Record(s.ID, i)))
 		}
-		s.placed, s.noted = w.Batch, s.Applied
+		s.placed, s.recordedCommit = w.Batch, s.Applied
 	}
 }
 
-// Indexes yields all that the node has, those for a snapshot to come first.
+// Indexes yields every message index of the node. Within a group, the indexes fetched for a
+// pending snapshot come first.
 func (c *Consensus) Indexes(yield func(storage.Key, *index.Index) bool) {
 	more := true
 	for _, s := range c.Replicas[1:] {
@@ -412,25 +422,25 @@ func (c *Consensus) Indexes(yield func(storage.Key, *index.Index) bool) {
 	}
 }
 
-// noteCommits writes down how far the groups are committed, when a file can be
-// removed as soon as that is durable.
-func (c *Consensus) noteCommits() {
+// recordCommits writes each group's commit index to the journal if the oldest file can be
+// removed as soon as those records are durable.
+func (c *Consensus) recordCommits() {
 	w := c.writer
 	if !w.Freeable(int64(len(c.Replicas)) * journal.RecordSize(hardSize)) {
 		return
 	}
 	last := uint64(0)
 	for _, s := range c.Replicas {
-		if s.noted < s.Applied {
+		if s.recordedCommit < s.Applied {
 			w.Put(c.hardRecord(s, s.Log.Hard, s.Applied))
-			s.placed, s.noted = w.Batch, s.Applied
+			s.placed, s.recordedCommit = w.Batch, s.Applied
 		}
 		last = max(last, s.placed)
 	}
 	w.Freed(last)
 }
 
-// Pending reports that a group wants something.
+// Pending reports whether any group has Raft output for Run to process.
 func (c *Consensus) Pending() bool {
 	for _, s := range c.Replicas {
 		if c.Quarantine == "" && s.Group != nil && s.Group.Pending() {
@@ -440,7 +450,8 @@ func (c *Consensus) Pending() bool {
 	return false
 }
 
-// Unfinished is how many entries of this node are on their way.
+// Unfinished returns the number of this node's pending proposals plus the appends that are
+// not in the journal yet.
 func (c *Consensus) Unfinished() (n int) {
 	for _, s := range c.Replicas {
 		n += len(s.Proposed.All)
@@ -448,8 +459,9 @@ func (c *Consensus) Unfinished() (n int) {
 	return n + len(c.queue)
 }
 
-// cannotApply ends the part of a node whose state is another than that of the
-// node that proposed an entry.
+// cannotApply handles a committed entry that fails to apply, which means that this node's
+// state has diverged from the proposer's. The node enters quarantine, or exits if it has no
+// peers.
 func (c *Consensus) cannotApply(o Outcome, err error, fx *step.Effects) {
 	why := fmt.Sprintf("entry %d of group %d is committed and cannot be applied: %v", o.index, o.Group, err)
 	if !c.peers.Exist() {
@@ -462,8 +474,8 @@ func (c *Consensus) cannotApply(o Outcome, err error, fx *step.Effects) {
 	}
 }
 
-// Idle reports that nothing of this node's is on its way, and that nobody else
-// could lead what it leads, or is about to.
+// Idle reports whether the node can stop cleanly: it has no pending proposals or syncs, it
+// leads no group that another node could take over, and it is not about to become a leader.
 func (c *Consensus) Idle() bool {
 	for _, s := range c.Replicas {
 		if s.Leads && c.peers.Exist() && c.successorOf(s) != 0 {

@@ -17,38 +17,38 @@ import (
 	"pestle/broker/step"
 )
 
-// A node that lacks more than the leader keeps in memory is told so by raft's
-// snapshot message, which has no state in it. The node then asks for what it
-// lacks, piece by piece (incoming.go), and the others answer:
+// A follower that needs entries that the leader no longer has in memory receives Raft's
+// snapshot message, which carries no state. The follower then requests the missing data
+// piece by piece (see incoming.go):
 //
-//   - the leader with the state: channels, what they have finished, where each
-//     partition ends;
-//   - any node with messages of a partition, in the order of their offsets. What
-//     the node has from before it keeps, so only those behind are asked for.
+//   - The leader sends the state: the channels, the messages that they have finished, and
+//     the end of each partition.
+//   - Any node sends the messages of a partition, in offset order. The follower keeps the
+//     messages that it already has and requests only later ones.
 //
-// The leader keeps its log from the state on. When more was written meanwhile
-// than it keeps for that, it makes a new state at the end, and the node asks for
-// the messages behind those that it has got: each round has less to bring.
+// The leader retains its log from the state's index on. If the log outgrows the retention
+// limit during the transfer, the leader ends the transfer with a newer state, and the
+// follower requests the additional messages. Each round has less to transfer.
 //
-// Messages come as they are when they are asked for. Those that all channels
-// have finished since the state are not among them, and the entries that say so
-// follow the state: up to whole, such a message is missing here.
+// Messages are read when they are requested. A message that all channels have finished
+// since the state was taken is therefore left out, and the follower lacks it until it has
+// applied the entries up to groupState.whole, which finish it.
 
 const (
-	pieceBytes    = 1 << 17  // of a state or of messages that are sent at once, but for one larger message
-	pieceMessages = 512      // sent at once
-	catchUpBytes  = 32 << 20 // entries that a leader keeps for nodes that catch up, beside LogBytes
-	snapshotTicks = 80       // a node that needs a snapshot and asks for nothing for so long has to be told again
+	pieceBytes    = 1 << 17  // Maximum bytes of state or messages in one response, unless a single message is larger.
+	pieceMessages = 512      // Maximum number of messages in one response.
+	catchUpBytes  = 32 << 20 // Bytes of entries that a leader keeps, beyond LogBytes, for followers that are catching up.
+	snapshotTicks = 80       // Ticks without a request from a follower before the snapshot is announced to it again.
 )
 
-// groupState is the whole state of a group after some entry, without its
-// messages. In the journal it is: the members (replica.AppendConf) · chain, 8
-// bytes · whole · the state.
+// groupState is the complete state of a group after a given entry, without the messages.
+// Its journal encoding is: membership (replica.AppendConf) · chain, 8 bytes · whole ·
+// State.
 type groupState struct {
 	conf  replica.Conf
 	chain uint64
-	whole uint64 // index of the entry up to which messages may be missing that were finished meanwhile
-	State []byte // see metadata.checkpoint and Group.checkpoint
+	whole uint64 // Until the entry with this index is applied, messages finished during the snapshot transfer may be missing.
+	State []byte // Encoded by state.Metadata.Checkpoint or state.Group.Checkpoint.
 }
 
 func (c *Consensus) stateOf(s *Replica) groupState {
@@ -67,7 +67,7 @@ func (g groupState) record(kind uint8, group uint32, index, term uint64) journal
 	return journal.Record{Group: group, Kind: kind, Index: index, Term: term, Payload: append(payload, g.State...)}
 }
 
-// DecodeGroupState reads a checkpoint or a snapshot from its record.
+// DecodeGroupState decodes the payload of a checkpoint or snapshot record.
 func DecodeGroupState(in []byte) (groupState, error) {
 	d := state.NewDecoder(in)
 	g := groupState{conf: replica.DecodeConf(d), chain: d.Fixed64(), whole: d.Uint()}
@@ -75,18 +75,18 @@ func DecodeGroupState(in []byte) (groupState, error) {
 	return g, d.Err
 }
 
-// laggard is a node that needs a snapshot of a group that this node leads, or that
-// has it and lacks what came since. A new leader may need one for its majority
-// before it can do anything else.
+// laggard is the leader's record of a follower that needs a snapshot, or that has installed
+// one and is still catching up. A new leader may need such a follower for its majority
+// before it can commit anything.
 type laggard struct {
-	silent int    // ticks since it asked for something
-	index  uint64 // of the entry that the state goes up to; 0: it has not asked for one
+	silent int    // Ticks since the follower's last request.
+	index  uint64 // Last entry included in the state being sent; 0 until the follower requests a state.
 	term   uint64
 	groupState
 }
 
-// receiveAskState answers with the next piece of a group's state, or with the first
-// one of a new state when the log does not go on where the old one ends.
+// receiveAskState responds with the next piece of a group's state. If the log no longer
+// continues where that state ends, it takes a new state and responds with the first piece.
 func (c *Consensus) receiveAskState(from uint64, group uint32, d *codec.Decoder, fx *step.Effects) error {
 	index, have := d.Uint(), d.Uint()
 	if d.Err != nil || group >= uint32(len(c.Replicas)) || c.Replicas[group].Lead != c.Config.Node || !c.Replicas[group].Log.Conf.Has(from) {
@@ -122,7 +122,9 @@ func (s *Replica) laggard(node uint64) *laggard {
 	return s.laggards[node]
 }
 
-// watchLaggards looks after the nodes that catch up.
+// watchLaggards runs on every tick of a leader. It stops tracking followers that have
+// caught up or are unreachable, and reports a failed snapshot to Raft when a follower stops
+// requesting pieces.
 func (c *Consensus) watchLaggards(s *Replica, fx *step.Effects) {
 	if s.Lead != c.Config.Node {
 		return
@@ -144,8 +146,8 @@ func (c *Consensus) watchLaggards(s *Replica, fx *step.Effects) {
 	}
 }
 
-// load makes a state that of a group. Of the messages that the node has those
-// stay that the state needs.
+// load replaces a group's state with st. It keeps the stored messages that the new state
+// needs and discards the rest.
 func (c *Consensus) load(s *Replica, st groupState) error {
 	if s.ID == 0 {
 		m, err := state.LoadMetadata(st.State)
@@ -169,9 +171,9 @@ func (c *Consensus) load(s *Replica, st groupState) error {
 	return nil
 }
 
-// installed lets the state of a snapshot take the place of the node's own, now
-// that it is durable.
-func (c *Consensus) installed(s *Replica, snap *pb.Snapshot, fx *step.Effects) {
+// installSnapshot replaces the group's state with the fetched snapshot, which is now
+// durable.
+func (c *Consensus) installSnapshot(s *Replica, snap *pb.Snapshot, fx *step.Effects) {
 	a := s.Incoming
 	s.Incoming = nil
 	if err := c.load(s, a.groupState); err != nil {
@@ -180,7 +182,7 @@ func (c *Consensus) installed(s *Replica, snap *pb.Snapshot, fx *step.Effects) {
 	for _, id := range slices.Sorted(maps.Keys(a.Fetched)) {
 		c.writer.TakeOver(c.Group(s.ID).Partition(id), &a.Fetched[id].Log)
 	}
-	c.loseSight(s, fx)
+	c.abandonUncertainProposals(s, fx)
 	s.Applied, s.appliedTerm = snap.GetMetadata().GetIndex(), snap.GetMetadata().GetTerm()
 	s.Group.Installed(snap)
 	fx.Point(step.PointSnapshotInstalled)
@@ -193,17 +195,20 @@ func (c *Consensus) installed(s *Replica, snap *pb.Snapshot, fx *step.Effects) {
 	c.above.Replaced(s, fx)
 }
 
-// loseSight gives up on what was handed in and must not come twice: whether the snapshot
-// holds it cannot be seen. Nor must a topic that was made and deleted since; who still
-// wants it asks anew. What the leader has not taken yet keeps its number, or it would take
-// nothing behind it.
-func (c *Consensus) loseSight(s *Replica, fx *step.Effects) {
+// abandonUncertainProposals gives up on submitted proposals that must not be applied twice,
+// because the node cannot tell whether the snapshot includes them. These are publishes, and
+// creations of topics and channels, which may have been deleted since. Their waiters are
+// told that the outcome is unknown, and may retry.
+//
+// A forwarded proposal that the leader has not acknowledged keeps its sequence number.
+// Otherwise the leader would accept no later proposal.
+func (c *Consensus) abandonUncertainProposals(s *Replica, fx *step.Effects) {
 	for _, p := range slices.Clone(s.Proposed.All) {
 		once := p.Kind == state.KindPublish || p.Kind == state.KindTopicCreate || p.Kind == state.KindChannelCreate
 		if p.Term == 0 || !once {
 			continue
 		}
-		if p.Abandoned = true; p.Term != s.last || p.Seq == 0 || p.Accepted {
+		if p.Abandoned = true; p.Term != s.lastServing || p.Seq == 0 || p.Accepted {
 			s.Proposed.Remove(p.Ticket)
 		}
 		for _, w := range p.Waiting {
