@@ -6,10 +6,11 @@ import (
 	"pestle/broker/step"
 )
 
-// above is what the core makes of the news of its consensus.
+// above implements the consensus.Above callbacks by passing each event to the client and
+// delivery layers.
 type above struct{ *Core }
 
-// Gained begins what only the leader of a group does.
+// Gained starts the work that only a group's leader does.
 func (c above) Gained(now step.Time, s *consensus.Replica) {
 	if s.ID == 0 {
 		c.clients.Reopen()
@@ -18,15 +19,15 @@ func (c above) Gained(now step.Time, s *consensus.Replica) {
 	c.delivery.Gained(now, s.ID)
 }
 
-// Lost ends it.
+// Lost stops delivery for a data group that this node no longer leads.
 func (c above) Lost(s *consensus.Replica, fx *step.Effects) {
 	if s.ID != 0 {
 		c.delivery.Lost(s.ID, fx)
 	}
 }
 
-// Replaced gives the channels of a new state their node's part: the consumers of
-// one that is there no more have to go.
+// Replaced rebuilds the node's local channel state after a snapshot has replaced a group's
+// state. Consumers of channels that no longer exist are disconnected.
 func (c above) Replaced(s *consensus.Replica, fx *step.Effects) {
 	if s.ID == 0 {
 		c.clients.WorkAnew(c.Now, fx)
@@ -37,20 +38,22 @@ func (c above) Replaced(s *consensus.Replica, fx *step.Effects) {
 	for _, p := range c.Group(s.ID).Partitions {
 		c.delivery.OpenChannels(c.Now, p)
 	}
-	// Only now: who waits for a topic's name is served by its newest partition, and the
-	// one of a deleted topic of that name may stand before it.
+	// Resume waiting operations only after all channels are open. An operation uses the
+	// newest partition with its topic's name, and the partition of a deleted topic with the
+	// same name may come earlier in the list.
 	for _, p := range c.Group(s.ID).Partitions {
 		c.clients.DropStray(s.ID, p)
 		c.clients.WorkOn(c.Now, p.Topic, fx)
 	}
 }
 
-// Repaired lets the channels go on that waited for a body.
+// Repaired resumes the channels that were waiting for a repaired message body.
 func (c above) Repaired(s *consensus.Replica) {
 	c.delivery.Repaired(s.ID)
 }
 
-// Applied does this node's part of a committed entry.
+// Applied performs the local side effects of a committed entry, such as responding to
+// clients and starting deliveries.
 func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome, fx *step.Effects) {
 	if o.Group == 0 {
 		switch {
@@ -97,8 +100,8 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 	}
 }
 
-// Refused refuses whoever waits for a topic when an entry that makes something is
-// not to be had: they ask again.
+// Refused fails all operations that wait for a topic or channel when an entry that would
+// create one is refused. Their clients are expected to retry.
 func (c above) Refused(kind uint8, why string, fx *step.Effects) {
 	switch kind {
 	case state.KindPublish, state.KindMembers, state.KindDelete, state.KindControl:
@@ -107,7 +110,8 @@ func (c above) Refused(kind uint8, why string, fx *step.Effects) {
 	c.clients.RefuseWaiting(why, fx)
 }
 
-// StoodDown answers everybody who waits for a topic.
+// StoodDown fails all operations that wait for a topic, because the node has entered
+// quarantine.
 func (c above) StoodDown(fx *step.Effects) {
 	c.clients.GiveUpWaiting(fx)
 }

@@ -13,11 +13,13 @@ import (
 	"pestle/sim/footprint"
 )
 
-// paged lets a few hundred messages be a backlog on disk, with one page in memory.
+// paged returns a configuration in which a few hundred messages already form an on-disk
+// backlog, with one index page in memory.
 func paged() step.Config { return step.Config{FileSize: 16 << 10, CacheBytes: 1, LogBytes: 4 << 10} }
 
-// pile publishes numbered messages of 100 bytes to topic t, ten at a time.
-func pile(r *rig, settle func(), count int) (bodies []string) {
+// publishBacklog publishes count numbered messages of 100 bytes to topic t, ten at a time,
+// and returns their bodies.
+func publishBacklog(r *rig, settle func(), count int) (bodies []string) {
 	p := r.dial()
 	for len(bodies) < count {
 		var some [][]byte
@@ -32,7 +34,7 @@ func pile(r *rig, settle func(), count int) (bodies []string) {
 	return bodies
 }
 
-// drained finishes messages until none comes, and returns them.
+// drained finishes messages until no more arrive, and returns their bodies.
 func drained(c *connection) (bodies []string) {
 	for some := finishAll(c); len(some) > 0; some = finishAll(c) {
 		bodies = append(bodies, some...)
@@ -40,7 +42,7 @@ func drained(c *connection) (bodies []string) {
 	return bodies
 }
 
-// pageOf returns the page of a message that has no slot.
+// pageOf returns the on-disk index page of a message whose index entry is not in memory.
 func pageOf(r *rig, offset uint64) *index.Page {
 	r.t.Helper()
 	m, _ := r.core.Group(1).Partitions[0].Messages.At(offset)
@@ -50,7 +52,7 @@ func pageOf(r *rig, offset uint64) *index.Page {
 	return m.Unread
 }
 
-// flip turns a bit in copies of a page, or turns it back.
+// flip flips one bit in the given copies of an index page. A second call undoes it.
 func flip(r *rig, p *index.Page, copies ...int) {
 	for _, i := range copies {
 		r.peek(p.At[i], p.Size)[p.Size/2] ^= 1
@@ -60,9 +62,9 @@ func flip(r *rig, p *index.Page, copies ...int) {
 func TestABacklogCostsNeitherMemoryNorTimeAtAStart(t *testing.T) {
 	const more = 30_000
 	r := newRig(t, step.Config{FileSize: 128 << 10, CacheBytes: 1, LogBytes: 1})
-	pile(r, r.settle, 5000)
+	publishBacklog(r, r.settle, 5000)
 	before, _ := footprint.Of(r.core, "pestle/broker")
-	pile(r, r.settle, more)
+	publishBacklog(r, r.settle, more)
 	if after, _ := footprint.Of(r.core, "pestle/broker"); after-before > more {
 		t.Errorf("%d messages more take %d bytes", more, after-before)
 	}
@@ -78,27 +80,27 @@ func TestABacklogCostsNeitherMemoryNorTimeAtAStart(t *testing.T) {
 	}
 }
 
-// What a consumer gives back and what is next in the log are in two pages, of which memory
-// holds one.
+// A backlog is delivered in order when the requeued messages and the next new messages are
+// in different index pages and only one page fits in memory.
 func TestABacklogComesInOrderWithOnePageInMemory(t *testing.T) {
 	r := newRig(t, paged())
 	c := r.consumer("t", "ch", 0)
 	r.consumer("t", "slow", 0)
-	want := pile(r, r.settle, 1000)
+	want := publishBacklog(r, r.settle, 1000)
 	c.Ready(400)
 	if n := len(c.deliveries()); n != 400 {
 		t.Fatalf("%d messages are in flight", n)
 	}
 	c.hangUp()
 	wantBodies(t, drained(r.consumer("t", "ch", 7)), want...)
-	pageOf(r, 0) // the other channel needs it, and no memory
+	pageOf(r, 0) // The other channel still needs message 0, but its index entry must not stay in memory.
 	r.restart()
 	wantBodies(t, drained(r.consumer("t", "slow", 7)), want...)
 }
 
 func TestTheLogIsReadAcrossPages(t *testing.T) {
 	r := newRig(t, paged())
-	want := pile(r, r.settle, 1000)
+	want := publishBacklog(r, r.settle, 1000)
 	for from := 0; from < len(want); from += 50 {
 		var got []string
 		for _, m := range r.request(step.Request{Kind: step.ReqRead, Topic: "t", Offset: uint64(from), Count: 50}).Read {
@@ -110,7 +112,7 @@ func TestTheLogIsReadAcrossPages(t *testing.T) {
 
 func TestADamagedPageHasASecondCopy(t *testing.T) {
 	r := newRig(t, paged())
-	want := pile(r, r.settle, 1000)
+	want := publishBacklog(r, r.settle, 1000)
 	flip(r, pageOf(r, 200), 0)
 	r.restart()
 	wantBodies(t, drained(r.consumer("t", "ch", 7)), want...)
@@ -119,10 +121,11 @@ func TestADamagedPageHasASecondCopy(t *testing.T) {
 	}
 }
 
-// The bodies are whole, so they are neither passed over nor written over.
+// When both copies of an index page are unreadable, the message bodies are still intact, so
+// the node neither skips nor overwrites them.
 func TestALostPageKeepsItsMessages(t *testing.T) {
 	r := newRig(t, paged())
-	want := pile(r, r.settle, 600)
+	want := publishBacklog(r, r.settle, 600)
 	page := pageOf(r, 200)
 	flip(r, page, 0, 1)
 	c := r.consumer("t", "ch", 7)
@@ -139,7 +142,8 @@ func TestALostPageKeepsItsMessages(t *testing.T) {
 	wantBodies(t, append(got, drained(c)...), want...)
 }
 
-// passThrough fills so many files with messages that are finished at once.
+// passThrough fills the given number of journal files with messages that are finished
+// immediately.
 func passThrough(r *rig, files uint64) {
 	p, c := r.dial(), r.consumer("other", "ch", 10)
 	for end := r.core.writer.Current().Seq + files; r.core.writer.Current().Seq < end; r.pass(ledgerDelay) {
@@ -150,7 +154,7 @@ func passThrough(r *rig, files uint64) {
 
 func TestABacklogMovesAndLeavesMemoryAgain(t *testing.T) {
 	r := newRig(t, paged())
-	want := pile(r, r.settle, 400)
+	want := publishBacklog(r, r.settle, 400)
 	passThrough(r, 30)
 	if p := pageOf(r, 10); p.At[0].File < 10 || r.disk[1] != nil {
 		t.Errorf("message 10 is listed in file %d, and there are %d files", p.At[0].File, len(r.disk))
@@ -163,7 +167,7 @@ func TestABacklogMovesAndLeavesMemoryAgain(t *testing.T) {
 func TestAnEmptiedBacklogFreesItsFilesUnread(t *testing.T) {
 	r := newRig(t, paged())
 	r.consumer("t", "ch", 0).hangUp()
-	pile(r, r.settle, 5000)
+	publishBacklog(r, r.settle, 5000)
 	r.request(step.Request{Kind: step.ReqEmpty, Topic: "t", Channel: "ch"})
 	r.pass(second)
 	if n := r.points[step.PointPageRead]; len(r.disk) > 3 || n > 0 || r.core.writer.Needed != 0 {
@@ -175,7 +179,7 @@ func TestALeaderGetsTheMessagesOfALostPageFromOthers(t *testing.T) {
 	c := newCluster(t, 3, paged())
 	leader := c.leader(1)
 	r := c.nodes[leader]
-	want := pile(r, func() { c.pass(ledgerDelay) }, 1000)
+	want := publishBacklog(r, func() { c.pass(ledgerDelay) }, 1000)
 	flip(r, pageOf(r, 200), 0, 1)
 	consumer, got := c.consumer(leader, 7), []string{}
 	for range 3 {
@@ -191,9 +195,9 @@ func TestABacklogIsCopiedFromPagesToPages(t *testing.T) {
 	away := c.other(leader)
 	c.kill(away)
 	c.pass(3 * second)
-	pile(c.nodes[leader], func() { c.pass(ledgerDelay) }, 1500)
+	publishBacklog(c.nodes[leader], func() { c.pass(ledgerDelay) }, 1500)
 	lost := pageOf(c.nodes[leader], 200)
-	flip(c.nodes[leader], lost, 0, 1) // the third node has these
+	flip(c.nodes[leader], lost, 0, 1) // The third node can supply these messages.
 	r := c.start(away)
 	c.pass(10 * second)
 	flip(c.nodes[leader], lost, 0, 1)
@@ -215,8 +219,8 @@ func TestTinyMessagesLeaveMemoryToo(t *testing.T) {
 	r.restart()
 }
 
-// A file that is larger than usual takes as many messages as a file may, and the next one
-// has their listing (seed 29002718 of everything).
+// An oversized journal file holds no more messages than the listing in the next file can
+// describe. (Found by seed 29002718 of the everything scenario.)
 func TestTheListingOfAFullFileFits(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 256 << 10, CacheBytes: 1})
 	r.cfg.FileSize = 16 << 10
@@ -237,8 +241,9 @@ func TestCopiesOfAPageShareNoBlockOfTheDisk(t *testing.T) {
 	}
 }
 
-// A message was fetched for a snapshot that was given up, and came by the log a file later.
-// A start that went back to the copy would leave it in no listing.
+// A message is fetched for a snapshot that is then abandoned, and arrives through the log
+// one file later. Recovery must use the later position, because the earlier copy is in no
+// listing.
 func TestAPublishCountsBeforeAnEarlierCopy(t *testing.T) {
 	r := newRig(t, paged())
 	r.dial().publish("t", "first")
@@ -248,8 +253,8 @@ func TestAPublishCountsBeforeAnEarlierCopy(t *testing.T) {
 	passThrough(r, 1)
 	r.dial().publish("t", "second")
 	r.restart()
-	r.restart() // which knows that it is committed
-	want := append([]string{"first", "second"}, pile(r, r.settle, 1000)...)
+	r.restart() // After this restart, the node knows that the publish is committed.
+	want := append([]string{"first", "second"}, publishBacklog(r, r.settle, 1000)...)
 	r.restart()
 	wantBodies(t, drained(r.consumer("t", "ch", 7)), want...)
 }
@@ -258,7 +263,7 @@ func TestTheLeadGoesAndReturnsWhileAPageIsRead(t *testing.T) {
 	c := newCluster(t, 3, paged())
 	leader := c.leader(1)
 	r := c.nodes[leader]
-	want := pile(r, func() { c.pass(ledgerDelay) }, 600)
+	want := publishBacklog(r, func() { c.pass(ledgerDelay) }, 600)
 	c.consumer(leader, 0).Ready(7)
 	r.talk()
 	slow := r.reads

@@ -10,7 +10,7 @@ import (
 	"pestle/broker/storage"
 )
 
-// together lets what several clients have to say arrive at once.
+// together passes the pending output of several clients to the core in one batch.
 func (r *rig) together(clients ...*connection) {
 	r.fx.Reset()
 	for _, c := range clients {
@@ -20,8 +20,8 @@ func (r *rig) together(clients ...*connection) {
 	r.collect()
 }
 
-// Publishes that arrive together take one entry, one write and one sync, and each
-// is answered.
+// Publishes that arrive together share one entry, one write and one sync, and each gets its
+// own response.
 func TestWhatArrivesTogetherIsOneEntry(t *testing.T) {
 	r := newRig(t, step.Config{})
 	a, b := r.dial(), r.dial()
@@ -43,8 +43,8 @@ func TestWhatArrivesTogetherIsOneEntry(t *testing.T) {
 	wantBodies(t, finishAll(r.consumer("t", "ch", 10)), "first", "a1", "a2", "b1", "b2")
 }
 
-// Only publishes of the same partition and deferral share an entry, of a bounded
-// size.
+// Publishes share an entry only if they have the same partition and deferral and fit within
+// the size limit.
 func TestWhatDoesNotShareAnEntry(t *testing.T) {
 	for name, test := range map[string]struct {
 		say     func(*connection)
@@ -71,8 +71,8 @@ func TestWhatDoesNotShareAnEntry(t *testing.T) {
 	}
 }
 
-// The deadline of one publish is not that of those it shares an entry with, and
-// what was refused is not stored.
+// Publishes that share an entry each keep their own deadline, and a refused publish is not
+// stored.
 func TestEachPublishHasItsOwnDeadline(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "first")
@@ -82,12 +82,12 @@ func TestEachPublishHasItsOwnDeadline(t *testing.T) {
 	c.kill(lead)
 	c.cut = func(_, _ uint64) bool { return true }
 	for r.core.consensus.Replicas[1].Serving != 0 {
-		c.pass(25 * step.Millisecond) // until it is known that nobody leads
+		c.pass(25 * step.Millisecond) // Wait until the node knows that there is no leader.
 	}
 	early, late, last := r.dial(), r.dial(), r.dial()
 	early.MultiPublish("t", [][]byte{[]byte("early-1"), []byte("early-2")})
 	c.settle()
-	r.core.consensus.Replicas[1].Quorum.Waited = -1000 // it goes on to hope
+	r.core.consensus.Replicas[1].Quorum.Waited = -1000 // Keep the group from becoming read-only.
 	c.pass(2 * second)
 	late.Publish("t", []byte("late"))
 	last.Publish("t", []byte("last"))
@@ -110,7 +110,7 @@ func TestEachPublishHasItsOwnDeadline(t *testing.T) {
 	wantBodies(t, c.finishAll(c.consumer(c.leader(1), 10)), "first", "late", "last")
 }
 
-// Who shares an entry that is refused is refused with it, each in its own words.
+// When a shared entry is refused, each publish in it gets the error for its own command.
 func TestARefusedEntryRefusesEach(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 16 << 10})
 	r.noRoom = true
@@ -130,8 +130,8 @@ func TestARefusedEntryRefusesEach(t *testing.T) {
 	}
 }
 
-// A node that learns that it is in quarantine answers at once who waits there:
-// what it had handed on is unknown, what it had not is refused.
+// A node that enters quarantine responds to all waiting publishes at once. Those that it
+// had forwarded get an unknown outcome, and the others are refused.
 func TestQuarantineAnswersWhoWaits(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "first")
@@ -153,14 +153,14 @@ func TestQuarantineAnswersWhoWaits(t *testing.T) {
 	}
 }
 
-// A publish that waits for its topic to be made keeps its body, whatever its
-// client sends next.
+// A publish that waits for its topic to be created keeps its body, whatever the client
+// sends next.
 func TestAPublishThatWaitsKeepsItsBody(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "first")
 	at := c.other(c.leader(0))
 	p := c.nodes[at].dial()
-	p.Publish("t", make([]byte, 1000)) // makes room for what comes
+	p.Publish("t", make([]byte, 1000)) // Grow the input buffer, so that later commands reuse it.
 	c.pass(second)
 	p.Publish("new", []byte("waits"))
 	c.nodes[at].talk()
@@ -175,8 +175,8 @@ func TestAPublishThatWaitsKeepsItsBody(t *testing.T) {
 	}
 }
 
-// A body that waits for its delivery keeps nothing else in memory: not the entry
-// that it is from, nor the frame that brought it.
+// A cached message body does not alias the frame in which it arrived, so it does not keep
+// the frame in memory.
 func TestABodyKeepsNothingElseInMemory(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "first")
@@ -197,8 +197,8 @@ func TestABodyKeepsNothingElseInMemory(t *testing.T) {
 	}
 }
 
-// What is published while a sync runs shares the next one. It does not wait for a slow
-// disk: the other nodes are a majority.
+// Publishes that arrive during a sync share the next sync. They do not wait for a slow disk
+// on the leader, because the other nodes form a majority.
 func TestPublishesGatherForTheNextSync(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "first")
@@ -235,7 +235,8 @@ func TestPublishesGatherForTheNextSync(t *testing.T) {
 	c.same()
 }
 
-// What the node holds of publishes is counted until they are answered, whatever the answer is.
+// The bytes of a publish count as unanswered until it gets a response, whether success or
+// failure.
 func TestUnansweredPublishesAreCounted(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "first")

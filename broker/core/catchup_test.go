@@ -9,9 +9,8 @@ import (
 	"pestle/broker/step"
 )
 
-// much publishes so many messages of a size at once, at the leader, and lets
-// nobody wait for them.
-func (l *lagging) much(n, size int) {
+// publishBurst publishes n messages of the given size at the leader, all at once.
+func (l *lagging) publishBurst(n, size int) {
 	l.t.Helper()
 	p := l.nodes[l.lead].dial()
 	p.MultiPublish("t", slices.Repeat([][]byte{bytes.Repeat([]byte{'m'}, size)}, n))
@@ -20,14 +19,13 @@ func (l *lagging) much(n, size int) {
 	p.hangUp()
 }
 
-// However much waits, it comes in pieces that leave room for others on the link
-// and in the journal, and for publishes between them, and in no more of them than
-// it takes.
+// A large snapshot arrives in pieces that are small enough to leave room for publishes on
+// the network and in the journal, and in no more pieces than necessary.
 func TestSnapshotComesInPieces(t *testing.T) {
 	const messages = 200_000
 	l := newLagging(t, step.Config{FileSize: 16 << 20}, 100)
 	for range 10 {
-		l.much(messages/10, 10)
+		l.publishBurst(messages/10, 10)
 	}
 	longest, asked, atOnce, before := 0, 0, 0, int64(0)
 	l.carry = func(_ uint64, told []step.Effect) []step.Effect {
@@ -59,11 +57,12 @@ func TestSnapshotComesInPieces(t *testing.T) {
 	}
 }
 
-// The pause after much that came is no longer because the disk hung meanwhile.
+// A disk that hangs during a snapshot transfer does not lengthen the pause between bursts
+// of pieces.
 func TestCatchesUpWithADiskThatHung(t *testing.T) {
 	l := newLagging(t, step.Config{FileSize: 16 << 20}, 100)
 	for range 10 {
-		l.much(1000, 1000)
+		l.publishBurst(1000, 1000)
 	}
 	r := l.start(l.away)
 	for r.hung = false; !r.hung; r.hung = r.points[step.PointBodiesFetched] > 3 {
@@ -81,9 +80,9 @@ func TestCatchesUpWithADiskThatHung(t *testing.T) {
 	l.same()
 }
 
-// A node that comes back gets to where its leader is, although that writes more
-// than its log keeps while a frame is on its way. When it is more than the leader
-// keeps for nodes that catch up, the state is made anew.
+// A returning node catches up even if the leader writes more than LogBytes while each frame
+// is in transit. If the leader writes more than it retains for catching up, it sends a
+// newer state.
 func TestCatchesUpWithALeaderThatGoesOn(t *testing.T) {
 	for name, beyond := range map[string]bool{"more than LogBytes": false, "more than is kept for such nodes": true} {
 		t.Run(name, func(t *testing.T) {
@@ -132,11 +131,11 @@ func TestCatchesUpWithALeaderThatGoesOn(t *testing.T) {
 	}
 }
 
-// What was fetched under one leader counts under the next.
+// Messages fetched for a snapshot under one leader are kept when the leader changes.
 func TestCatchesUpWithAnotherLeader(t *testing.T) {
 	l := newLagging(t, step.Config{FileSize: 64 << 10}, 1000)
 	for range 8 {
-		l.much(20, 1000)
+		l.publishBurst(20, 1000)
 	}
 	r := l.start(l.away)
 	for r.points[step.PointBodiesFetched] < 5 {
@@ -155,20 +154,21 @@ func TestCatchesUpWithAnotherLeader(t *testing.T) {
 	}
 }
 
-// The state of a leader that is gone may hold a message that no other node has applied.
-// The next leader can apply it only when the node that catches up is its majority.
+// A node catches up even if the snapshot state from a dead leader includes a message that
+// no other node has applied. The next leader needs the lagging node for its majority before
+// it can apply that message.
 func TestCatchesUpWithALeaderThatHasAppliedLess(t *testing.T) {
 	l := newLagging(t, step.Config{FileSize: 64 << 10}, 1000)
 	for range 8 {
-		l.much(20, 1000)
+		l.publishBurst(20, 1000)
 	}
-	l.pass(100 * step.Millisecond) // until that has applied all
+	l.pass(100 * step.Millisecond) // Wait until the next leader has applied everything.
 	next := l.other(l.lead, l.away)
 	before := l.nodes[next].core.View(1)
-	l.cut = func(from, to uint64) bool { // it gets the last message, and does not hear that it is committed
+	l.cut = func(from, to uint64) bool { // The next leader gets the last message but not its commit.
 		return from == l.lead && to == next && l.nodes[next].core.View(1).Last > before.Last
 	}
-	l.much(1, 1000)
+	l.publishBurst(1, 1000)
 	r := l.start(l.away)
 	for r.points[step.PointBodiesFetched] < 5 {
 		l.step()
@@ -184,16 +184,17 @@ func TestCatchesUpWithALeaderThatHasAppliedLess(t *testing.T) {
 	l.same()
 }
 
-// … and what that leader has sent of its state may come behind the word of the next one.
+// A node catches up even if a dead leader's snapshot state arrives after the next leader
+// has announced its own snapshot.
 func TestCatchesUpWithAStateThatComesLate(t *testing.T) {
 	l := newLagging(t, step.Config{FileSize: 64 << 10}, 1000)
-	l.pass(100 * step.Millisecond) // until the next leader has applied all
+	l.pass(100 * step.Millisecond) // Wait until the next leader has applied everything.
 	next := l.other(l.lead, l.away)
 	before := l.nodes[next].core.View(1)
-	l.cut = func(from, to uint64) bool { // it gets the last message, and does not hear that it is committed
+	l.cut = func(from, to uint64) bool { // The next leader gets the last message but not its commit.
 		return from == l.lead && to == next && l.nodes[next].core.View(1).Last > before.Last
 	}
-	l.much(1, 1000)
+	l.publishBurst(1, 1000)
 	var late []step.Effect
 	l.carry = func(by uint64, told []step.Effect) []step.Effect {
 		return slices.DeleteFunc(told, func(e step.Effect) bool {
@@ -222,11 +223,12 @@ func TestCatchesUpWithAStateThatComesLate(t *testing.T) {
 	l.same()
 }
 
-// … nor may the same leader have applied it when it starts again.
+// A node catches up even if the leader restarts during the transfer and has then applied
+// less than the state that it sent.
 func TestCatchesUpWithALeaderThatStartsAgain(t *testing.T) {
 	l := newLagging(t, step.Config{FileSize: 64 << 10}, 1000)
 	for range 8 {
-		l.much(20, 1000)
+		l.publishBurst(20, 1000)
 	}
 	r := l.start(l.away)
 	for r.points[step.PointBodiesFetched] < 3 {
@@ -245,7 +247,8 @@ func TestCatchesUpWithALeaderThatStartsAgain(t *testing.T) {
 	l.same()
 }
 
-// What comes up for a node in one step is cut into frames between its items.
+// When one step produces too much data for one frame, it is split into several frames at
+// item boundaries.
 func TestMuchIsSentInSeveralFrames(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	core, sizes := c.nodes[1].core, []int{10, (4 << 20) / 2, (4 << 20) / 2, 2 * (4 << 20), 0, 10}
@@ -263,7 +266,7 @@ func TestMuchIsSentInSeveralFrames(t *testing.T) {
 	}
 }
 
-// What is for a node that nobody can reach yet is not kept: it would pile up.
+// Items for a node with no known address are dropped, so that they do not pile up.
 func TestNothingIsKeptForANodeWithoutAddress(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	core := c.nodes[1].core
@@ -278,12 +281,12 @@ func TestNothingIsKeptForANodeWithoutAddress(t *testing.T) {
 	}
 }
 
-// A leader does nothing else while it encodes entries. All that it had kept during a long copy
-// took about as long as the others wait for its heartbeat.
+// A long log is sent to a follower in limited batches. Encoding blocks the leader, and
+// encoding the whole retained log at once would take about as long as an election timeout.
 func TestALongLogIsSentBitByBit(t *testing.T) {
 	l := newLagging(t, step.Config{FileSize: 64 << 20, LogBytes: 32 << 20}, 100)
 	for range 200 {
-		l.much(1, 100<<10)
+		l.publishBurst(1, 100<<10)
 	}
 	most := 0
 	l.carry = func(_ uint64, told []step.Effect) []step.Effect {

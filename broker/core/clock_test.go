@@ -6,9 +6,9 @@ import (
 	"pestle/broker/step"
 )
 
-// A node that was started again may have lost its last entry to an older one of another
-// leader, which its clock does not know. It must not lead behind that: no node could apply
-// its next ledger entry.
+// A restarted node's last entry may be overwritten by an entry of an older term whose
+// timestamp is ahead of the node's clock. If the node then leads, its clock must not be
+// earlier than that timestamp, or no node could apply its next ledger entry.
 func TestClockIsNotBehindTheLog(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a", "b")
@@ -17,7 +17,7 @@ func TestClockIsNotBehindTheLog(t *testing.T) {
 	y := c.other(old, x)
 	cl := c.consumer(old, 1)
 	c.kill(x)
-	c.pass(50 * second) // no longer than a lease
+	c.pass(50 * second) // Less than a lease.
 	c.now.Wall -= 50 * second
 	c.start(x)
 	c.pass(second)
@@ -25,25 +25,25 @@ func TestClockIsNotBehindTheLog(t *testing.T) {
 	c.cut = func(from, to uint64) bool { return from == old }
 	last := c.nodes[old].core.View(1).Last
 	cl.Finish(cl.deliveries()[0].ID)
-	c.pass(ledgerDelay)                  // the ledger entry comes to nobody
-	c.cut = func(from, to uint64) bool { // nor does the first one of the next leader
+	c.pass(ledgerDelay)                  // The ledger entry reaches no follower.
+	c.cut = func(from, to uint64) bool { // The next leader's first entry is lost too.
 		return from == old || from == x && c.nodes[x].core.consensus.Replicas[1].Group.Status().Leader
 	}
-	c.stand(x)
+	c.elect(x)
 	if a, b := c.nodes[old].core.View(1).Last, c.nodes[x].core.View(1).Last; a != last+1 || b != last+1 {
 		t.Fatalf("the last entries are %d and %d, want %d twice", a, b, last+1)
 	}
 	c.kill(x)
-	c.pass(second) // until the old leader has given up
+	c.pass(second) // Wait until the old leader steps down.
 	c.cut = nil
 	c.start(x)
-	c.stand(old)
-	c.pass(c.cfg.WithDefaults().Tick) // tells what is committed, and no log time yet
+	c.elect(old)
+	c.pass(c.cfg.WithDefaults().Tick) // Node x learns the commit index, but not yet the log time.
 	if c.nodes[x].core.View(1).Applied != last+2 {
 		t.Fatalf("node %d has applied %d entries, want %d", x, c.nodes[x].core.View(1).Applied, last+2)
 	}
 	c.kill(old)
-	c.stand(x)
+	c.elect(x)
 	wantBodies(t, c.finishAll(c.consumer(x, 10)), "b")
 	for _, id := range []uint64{x, y} {
 		if why := c.nodes[id].core.Quarantined(); why != "" {
@@ -52,8 +52,9 @@ func TestClockIsNotBehindTheLog(t *testing.T) {
 	}
 }
 
-// What was in the log when a leader lost its majority is applied when there is one again. It
-// does not tell the present: else what is deferred would come as late as nobody has led.
+// Log time keeps running while a group has no leader. An old entry that commits when the
+// majority returns must not set the clock back, or deferred messages would be late by the
+// length of the outage.
 func TestClockGoesOnWhileNobodyLeads(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -65,14 +66,15 @@ func TestClockGoesOnWhileNobodyLeads(t *testing.T) {
 	c.publish(lead, "", "b")
 	c.pass(60 * second)
 	c.start(x)
-	c.stand(lead)
+	c.elect(lead)
 	if late := before.At(c.now) - c.nodes[lead].core.consensus.Replicas[1].Clock.At(c.now); late != 0 {
 		t.Errorf("the log time of the leader is %d ms late", late/step.Millisecond)
 	}
 }
 
-// stand lets a node be elected in group 1, at once if the others let it.
-func (c *rigs) stand(id uint64) {
+// elect makes a node campaign in group 1 until it wins. Time passes only if the first
+// attempts fail.
+func (c *rigs) elect(id uint64) {
 	c.t.Helper()
 	r := c.nodes[id]
 	for n := 0; !r.core.consensus.Replicas[1].Group.Status().Leader; n++ {

@@ -12,38 +12,38 @@ import (
 	"pestle/history/random"
 )
 
-// chance is where the consensus library draws its election timeouts from: the
-// same in each run of a test.
-type chance struct{ *random.Stream }
+// seededReader is the source of randomness for Raft's election timeouts. It yields the same
+// bytes in every run of a test.
+type seededReader struct{ *random.Stream }
 
-func (c chance) Read(p []byte) (int, error) {
+func (c seededReader) Read(p []byte) (int, error) {
 	for i := range p {
 		p[i] = byte(c.Uint64())
 	}
 	return len(p), nil
 }
 
-// What package consensus goes by.
+// Copies of unexported constants of package consensus.
 const (
 	gatheredShare = 16
 	pieceBytes    = 1 << 17
 	pieceMessages = 512
 	pieceShare    = 8
-	repeatBytes   = 1 << 20
+	resendBytes   = 1 << 20
 )
 
-// rigs is several rigs that tell each other. Messages arrive in the order
-// they were sent, but for what cut keeps back.
+// rigs is a test cluster of connected rigs. Frames arrive in the order in which they were
+// sent, unless cut or carry interferes.
 type rigs struct {
 	t     testing.TB
-	nodes map[uint64]*rig // that are up
+	nodes map[uint64]*rig // Running nodes, by ID.
 	cfg   step.Config
 	now   step.Time
-	cut   func(from, to uint64) bool                          // nil: nothing
-	twice bool                                                // every frame comes twice
-	carry func(from uint64, told []step.Effect) []step.Effect // what of it arrives now, in which order; nil: everything
-	disks map[uint64]*rig                                     // of all that ever were
-	over  func() bool                                         // nothing happens any more; nil: it goes on
+	cut   func(from, to uint64) bool                          // Reports whether frames on a link are dropped; nil drops none.
+	twice bool                                                // Deliver every frame twice.
+	carry func(from uint64, told []step.Effect) []step.Effect // Returns the frames to deliver now, in order; nil delivers all.
+	disks map[uint64]*rig                                     // Every node ever created, including stopped ones, by ID.
+	over  func() bool                                         // If set, the nodes stop working once it returns true.
 	salt  uint64
 }
 
@@ -59,17 +59,17 @@ func newCluster(t testing.TB, n int, cfg step.Config) *rigs {
 	return c
 }
 
-// boot starts a node that has never been.
+// boot creates a new node with an empty disk and starts it.
 func (c *rigs) boot(id uint64, cfg step.Config) *rig {
 	r := c.add(id, cfg)
 	r.start()
 	return r
 }
 
-// add makes a node that has never been, and does not start it.
+// add creates a new node with an empty disk but does not start it.
 func (c *rigs) add(id uint64, cfg step.Config) *rig {
-	if c.salt == 0 { // the first node
-		rand.Reader = chance{random.New(1)}
+	if c.salt == 0 { // Seed the randomness when the first node is added.
+		rand.Reader = seededReader{random.New(1)}
 	}
 	cfg.Node = id
 	if cfg.FileSize == 0 {
@@ -85,23 +85,23 @@ func (c *rigs) add(id uint64, cfg step.Config) *rig {
 	return r
 }
 
-// kill ends a node, and start begins its next life.
+// kill terminates a node as SIGKILL would. The start method restarts it.
 func (c *rigs) kill(id uint64) {
 	c.nodes[id].kill()
-	c.nodes[id].told = nil
+	c.nodes[id].outbox = nil
 	delete(c.nodes, id)
 }
 
 func (c *rigs) start(id uint64) *rig {
 	c.t.Helper()
 	r := c.disks[id]
-	r.now, r.told = c.now, nil
+	r.now, r.outbox = c.now, nil
 	c.nodes[id] = r
 	r.start()
 	return r
 }
 
-// settle works until nothing is outstanding anywhere.
+// settle runs all nodes and delivers their frames until no work is left.
 func (c *rigs) settle() {
 	c.t.Helper()
 	for n := 0; ; n++ {
@@ -114,8 +114,8 @@ func (c *rigs) settle() {
 			for !(c.over != nil && c.over()) && r.work() {
 				moved = true
 			}
-			told := r.told
-			r.told = nil
+			told := r.outbox
+			r.outbox = nil
 			if c.carry != nil {
 				told = c.carry(id, told)
 			}
@@ -137,7 +137,7 @@ func (c *rigs) settle() {
 	}
 }
 
-// pass lets time pass everywhere.
+// pass advances the time of all nodes by ns, running every deadline on the way.
 func (c *rigs) pass(ns int64) {
 	c.t.Helper()
 	end := c.now.Mono + ns
@@ -165,7 +165,7 @@ func (c *rigs) pass(ns int64) {
 	}
 }
 
-// leader is the node that leads a group.
+// leader returns the ID of a group's leader. It fails the test if there is none.
 func (c *rigs) leader(group uint32) uint64 {
 	c.t.Helper()
 	for _, id := range slices.Sorted(maps.Keys(c.nodes)) {
@@ -186,7 +186,7 @@ func (c *rigs) other(than ...uint64) uint64 {
 	return 0
 }
 
-// publish publishes at a node and checks the answer.
+// publish publishes each body at a node and checks that the response starts with want.
 func (c *rigs) publish(at uint64, want string, bodies ...string) {
 	c.t.Helper()
 	p := c.nodes[at].dial()
@@ -199,7 +199,7 @@ func (c *rigs) publish(at uint64, want string, bodies ...string) {
 	}
 }
 
-// consumer subscribes at a node.
+// consumer connects to a node and subscribes to channel ch of topic t.
 func (c *rigs) consumer(at uint64, ready int64) *connection {
 	cl := c.nodes[at].dial()
 	cl.Subscribe("t", "ch")
@@ -223,7 +223,7 @@ func (c *rigs) finishAll(cl *connection) (bodies []string) {
 	}
 }
 
-// same checks that all nodes have applied the same, and hold the same.
+// same checks that all running nodes have applied the same entries and hold the same state.
 func (c *rigs) same() {
 	c.t.Helper()
 	ids := slices.Sorted(maps.Keys(c.nodes))

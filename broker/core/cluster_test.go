@@ -11,7 +11,7 @@ import (
 	"pestle/broker/step"
 )
 
-// Any node takes a publish; the one that leads delivers it.
+// Any node accepts a publish, and the leader delivers it.
 func TestAnyNodeServes(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	for id := range uint64(3) {
@@ -23,8 +23,8 @@ func TestAnyNodeServes(t *testing.T) {
 	c.same()
 }
 
-// The next leader goes on where the one before stopped: what was finished stays
-// finished, what was in flight comes again with one attempt more.
+// A new leader continues where the previous one stopped: finished messages stay finished,
+// and in-flight messages are redelivered with the attempt count increased by one.
 func TestNextLeaderGoesOn(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a", "b", "c", "d")
@@ -51,7 +51,8 @@ func TestNextLeaderGoesOn(t *testing.T) {
 	c.same()
 }
 
-// A leader that is cut off cannot acknowledge, and sends its consumers away.
+// A leader that is cut off from its followers acknowledges nothing and disconnects its
+// consumers.
 func TestLeaderCutOff(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -78,8 +79,8 @@ func TestLeaderCutOff(t *testing.T) {
 	wantBodies(t, c.finishAll(cl), "a", "b")
 }
 
-// Two of three nodes down: the third refuses, tells what it knows, and goes on
-// by itself when another one is back.
+// With two of three nodes down, the third refuses publishes but still serves queries. It
+// recovers automatically when another node returns.
 func TestTwoDown(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -102,8 +103,8 @@ func TestTwoDown(t *testing.T) {
 	c.same()
 }
 
-// A node that was away for more than the others keep in memory gets a snapshot,
-// and can lead from it.
+// A node that missed more entries than its peers keep in memory gets a snapshot, and can
+// then become the leader.
 func TestCatchUpBySnapshot(t *testing.T) {
 	c := newCluster(t, 3, step.Config{LogBytes: 2 << 10, FileSize: 16 << 10, CacheBytes: 1})
 	c.publish(1, "OK", "first")
@@ -123,7 +124,7 @@ func TestCatchUpBySnapshot(t *testing.T) {
 	}
 	c.same()
 	c.kill(away)
-	c.start(away) // from its journal
+	c.start(away) // The node now recovers the snapshot from its own journal.
 	c.pass(2 * second)
 	c.same()
 	c.nodes[lead].request(step.Request{Kind: step.ReqTransfer, Group: 1, Node: away})
@@ -134,8 +135,8 @@ func TestCatchUpBySnapshot(t *testing.T) {
 	wantBodies(t, c.finishAll(c.consumer(away, 1000)), append([]string{"first"}, want...)...)
 }
 
-// TestNoSnapshotForWhoKeepsUp: an entry larger than all that is kept in memory
-// reaches a follower as an entry, also when its frame is lost.
+// An entry that is larger than LogBytes reaches a follower through the log and not through
+// a snapshot, even if its frame is lost.
 func TestNoSnapshotForWhoKeepsUp(t *testing.T) {
 	c := newCluster(t, 3, step.Config{LogBytes: 1 << 10})
 	c.publish(1, "OK", "first")
@@ -153,8 +154,8 @@ func TestNoSnapshotForWhoKeepsUp(t *testing.T) {
 	}
 }
 
-// A node that has lost its data does not come back under its id; a new one takes
-// its place, and the old id is let go.
+// A node that has lost its data cannot rejoin under its old ID. A new node replaces it, and
+// the old ID is removed.
 func TestWipedAndReplaced(t *testing.T) {
 	c := newCluster(t, 3, step.Config{LogBytes: 2 << 10})
 	c.publish(1, "OK", "a", "b", "c")
@@ -187,24 +188,25 @@ func TestWipedAndReplaced(t *testing.T) {
 			t.Errorf("group %d has %+v", g, conf)
 		}
 	}
-	// Should the old one come back with its data, it is told.
+	// If the old node returns with its data, it learns that it was replaced.
 	old := c.start(gone)
 	c.pass(3 * second)
 	if why := old.core.Quarantined(); !strings.Contains(why, "was replaced or removed") {
 		t.Errorf("a node that was replaced comes back: %q", why)
 	}
 	c.kill(gone)
-	// With the new node one more may be lost.
+	// With the new node, the cluster again tolerates one failure.
 	c.kill(c.other(4))
 	c.pass(3 * second)
 	c.publish(4, "OK", "e")
 }
 
-// A group whose leader is fine keeps it while another node is replaced or drained.
+// A group with a healthy leader keeps that leader while another node is replaced or
+// drained.
 func TestOthersKeepTheirLead(t *testing.T) {
 	c := newCluster(t, 3, step.Config{DataGroups: 4})
 	c.pass(5 * second)
-	const gone, next = 1, 4 // the first of the list: all behind it could move up
+	const gone, next = 1, 4 // Replace the first member, because that could shift the positions of all others.
 	kept, terms := map[uint32]uint64{}, map[uint32]uint64{}
 	for g := range c.nodes[2].core.GroupCount() {
 		if lead := c.leader(uint32(g)); lead != gone {
@@ -237,8 +239,8 @@ func TestOthersKeepTheirLead(t *testing.T) {
 	}
 }
 
-// Of two nodes that are to come one never does. The other takes its place all the same,
-// and the cluster bears the next loss.
+// If one of two replacement nodes never starts, the other still joins, and the cluster
+// survives the next failure.
 func TestOneOfTwoReplacementsComes(t *testing.T) {
 	c := newCluster(t, 5, step.Config{})
 	c.publish(1, "OK", "a")
@@ -256,7 +258,8 @@ func TestOneOfTwoReplacementsComes(t *testing.T) {
 	c.publish(1, "OK", "b")
 }
 
-// A stop hands over first: no publish is refused for longer than that takes.
+// A graceful stop first transfers leadership, so publishes are refused for no longer than
+// the transfer takes.
 func TestRollingRestart(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -274,7 +277,7 @@ func TestRollingRestart(t *testing.T) {
 	c.same()
 }
 
-// The parts of a publish's way are measured, and fit together.
+// The latency segments of a publish are measured and are consistent with each other.
 func TestSpans(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	lead := c.leader(1)
@@ -283,7 +286,7 @@ func TestSpans(t *testing.T) {
 	r := c.nodes[lead]
 	p := r.dial()
 	p.Publish("t", []byte("b"))
-	for range 40 { // a hundred microseconds between any two things that happen
+	for range 40 { // Let 100 µs pass between any two events.
 		for _, id := range slices.Sorted(maps.Keys(c.nodes)) {
 			n := c.nodes[id]
 			n.now.Mono = c.now.Mono
@@ -294,8 +297,8 @@ func TestSpans(t *testing.T) {
 				}
 			}
 			n.fx.Spans = nil
-			told := n.told
-			n.told = nil
+			told := n.outbox
+			n.outbox = nil
 			for _, e := range told {
 				to := c.nodes[e.Node]
 				to.now.Mono = c.now.Mono
@@ -319,7 +322,8 @@ func TestSpans(t *testing.T) {
 	}
 }
 
-// What the leader's disk has spoilt comes from another node, in its order.
+// A leader fetches a message that is corrupt on its own disk from another node, and
+// delivers it in order.
 func TestLeaderRepairsWhatItCannotRead(t *testing.T) {
 	for name, bad := range map[string]func(data []byte) (failed bool){
 		"rot":        func(data []byte) bool { data[0] ^= 1; return false },
@@ -329,7 +333,7 @@ func TestLeaderRepairsWhatItCannotRead(t *testing.T) {
 			c := newCluster(t, 3, step.Config{})
 			c.publish(1, "OK", "a", "b", "c")
 			r := c.nodes[c.leader(1)]
-			r.forget()
+			r.evictBodies()
 			r.badRead = func(_ uint64, _ int64, data []byte) bool {
 				return string(data) == "b" && bad(data)
 			}
@@ -343,8 +347,8 @@ func TestLeaderRepairsWhatItCannotRead(t *testing.T) {
 	}
 }
 
-// Statistics that are asked for in the step in which a leader gives up fit
-// together. (Found by seed 395 of everything.)
+// Statistics are consistent even if they are requested in the step in which the leader
+// steps down. (Found by seed 395 of the everything scenario.)
 func TestStatsWhileTheLeadIsLost(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -355,7 +359,7 @@ func TestStatsWhileTheLeadIsLost(t *testing.T) {
 		due, _ := r.core.NextDeadline()
 		c.now.Mono = max(due, c.now.Mono)
 		r.now = c.now
-		s := r.request(step.Request{Kind: step.ReqStats}).Stats // comes with what is due
+		s := r.request(step.Request{Kind: step.ReqStats}).Stats // The request shares its step with the expired deadlines.
 		if s.Topics[0].Leads && s.Groups[s.Topics[0].Group].Role != step.Leader {
 			t.Fatalf("it leads a topic and is %s of its group", s.Groups[1].Role)
 		}
@@ -366,14 +370,14 @@ func TestStatsWhileTheLeadIsLost(t *testing.T) {
 	t.Error("the leader never gives up")
 }
 
-// A cluster that has not begun does not look healthy.
+// A cluster that is not bootstrapped yet does not report itself as healthy.
 func TestBeforeBirth(t *testing.T) {
 	c := &rigs{t: t, nodes: map[uint64]*rig{}, disks: map[uint64]*rig{}, now: step.Time{Mono: 1e9, Wall: 1_700_000_000e9}}
 	for id := uint64(1); id <= 3; id++ {
 		c.cfg.Cluster = append(c.cfg.Cluster, step.Member{ID: id, Address: fmt.Sprintf("node-%d", id)})
 	}
 	c.boot(1, c.cfg)
-	c.boot(2, c.cfg) // one of three is missing: nobody is born
+	c.boot(2, c.cfg) // One of three nodes is missing, so no node can bootstrap.
 	c.pass(second)
 	for _, g := range c.nodes[1].core.Stats().Groups {
 		if g.State != step.Electing || g.Lead != 0 {
@@ -385,8 +389,8 @@ func TestBeforeBirth(t *testing.T) {
 	c.publish(1, "OK", "a")
 }
 
-// A node that lost its data before the cluster has begun keeps it from beginning;
-// what it says to do about that works.
+// A node that loses its data before the cluster is bootstrapped blocks the bootstrap, and
+// the remedy that it prints works.
 func TestWipedBeforeBirth(t *testing.T) {
 	c := &rigs{t: t, nodes: map[uint64]*rig{}, disks: map[uint64]*rig{}, now: step.Time{Mono: 1e9, Wall: 1_700_000_000e9}}
 	for id := uint64(1); id <= 3; id++ {
@@ -419,15 +423,15 @@ func TestWipedBeforeBirth(t *testing.T) {
 	c.publish(2, "OK", "a")
 
 	c.kill(2)
-	c.boot(2, c.cfg) // the others have data now
+	c.boot(2, c.cfg) // The other nodes have data now.
 	c.pass(2 * second)
 	if q := c.nodes[2].core.Quarantined(); q == "" || strings.Contains(q, "empty") {
 		t.Errorf("a node that was wiped later says %q", q)
 	}
 }
 
-// A data directory is one node's, and what is wrong with it is not mended with
-// a copy.
+// A node refuses to start from another node's data directory, and the error does not advise
+// restoring a copy.
 func TestAnotherNodesJournal(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	r := c.nodes[2]
@@ -443,7 +447,7 @@ func TestAnotherNodesJournal(t *testing.T) {
 	}
 }
 
-// Who was replaced once is not replaced again.
+// A node that was already replaced cannot be replaced again.
 func TestReplacedTwice(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	lead := c.leader(0)
@@ -463,14 +467,14 @@ func TestReplacedTwice(t *testing.T) {
 	}
 }
 
-// A cluster that keeps its messages in memory is one all the same: who is in it
-// is durable, and what it acknowledged goes with the power.
+// With Memory durability, the cluster's membership is still durable, but a power loss
+// discards acknowledged messages.
 func TestClusterInMemory(t *testing.T) {
 	c := newCluster(t, 3, step.Config{Durability: step.Memory})
 	c.publish(1, "OK", "a")
 	for id := range uint64(3) {
 		c.nodes[id+1].powerLoss(func(int) int { return 0 })
-		c.nodes[id+1].told = nil
+		c.nodes[id+1].outbox = nil
 		delete(c.nodes, id+1)
 	}
 	for id := range uint64(3) {
@@ -484,7 +488,8 @@ func TestClusterInMemory(t *testing.T) {
 	}
 }
 
-// A body in memory keeps neither the frame nor the entry that brought it.
+// Each cached body has its own allocation, so it keeps neither its frame nor its entry in
+// memory.
 func TestABodyKeepsNothingElse(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -495,7 +500,7 @@ func TestABodyKeepsNothingElse(t *testing.T) {
 			m, _ := n.core.Group(1).Partitions[0].Messages.At(offset)
 			return uintptr(unsafe.Pointer(unsafe.SliceData(m.Body)))
 		}
-		for i := range uint64(59) { // what was allocated by itself has 4096 bytes
+		for i := range uint64(59) { // A separately allocated body takes 4096 bytes.
 			if next := at(i+2) - at(i+1); at(i+1) == 0 || next < 4096 {
 				t.Errorf("node %d: bodies %d and %d are %d bytes apart", id, i+1, i+2, next)
 			}

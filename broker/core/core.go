@@ -10,10 +10,10 @@ import (
 	"pestle/broker/storage"
 )
 
-// Core is one node's broker. It comes out of a Recovery.
+// Core is the state machine of one broker node. Recovery.Finish creates it.
 type Core struct {
 	*step.Loop
-	*state.Shared // changed only by what is committed
+	*state.Shared // Replicated state. Only committed entries change it.
 
 	writer    *storage.Writer
 	peers     *cluster.Peers
@@ -21,25 +21,25 @@ type Core struct {
 	delivery  *delivery.Delivery
 	clients   *client.Clients
 
-	// This node's own; a restart begins without it.
-	curious []*step.Request // asked for statistics in this step
+	// The remaining fields are local to this node and do not survive a restart.
+	statsRequests []*step.Request // ReqStats requests to answer at the end of this step.
 
-	patience  step.Deadline // of a stop
-	hurry     bool          // it has passed
-	startWall int64
+	stopDeadline step.Deadline // Limits how long a graceful stop waits.
+	stopTimedOut bool          // Set once stopDeadline has passed.
+	startWall    int64
 }
 
-// Ready reports that recovery is complete and clients are served.
+// Ready reports whether recovery is complete and clients are served.
 func (c *Core) Ready() bool { return c.Recovered }
 
-// NextDeadline returns the monotonic time at which the core wants to be
-// stepped with EvTimer, if nothing else happens before; false: never. Ask
-// again after each Step.
+// NextDeadline returns the monotonic time at which the driver must call Step with EvTimer
+// if no other event arrives first. It returns false if no deadline is set. The result can
+// change with every Step.
 func (c *Core) NextDeadline() (mono int64, ok bool) { return c.Deadlines.Next() }
 
-// Unparsed returns how many bytes of a connection's input wait for the rest of
-// their command, or for their turn, and how many that command has announced.
+// Unparsed returns the number of buffered input bytes of a connection, which wait for the
+// rest of their command or for their turn, and the size that the command has announced.
 func (c *Core) Unparsed(id step.ConnID) (held, announced int64) { return c.clients.Unparsed(id) }
 
-// Unanswered returns how many bytes of publishes wait for their answer.
+// Unanswered returns the total size of the publishes that wait for a response, in bytes.
 func (c *Core) Unanswered() int64 { return c.clients.Unanswered }

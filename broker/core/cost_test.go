@@ -9,15 +9,15 @@ import (
 	"pestle/broker/step"
 )
 
-// cost is what publishes take in a cluster of three without any fault.
+// cost counts the resources that publishes use in a fault-free cluster of three nodes.
 type cost struct {
-	messages, bytes int // between nodes
-	syncs           int // on all disks
-	ways            int // between nodes, one after another, until the last answer: two are a round trip
+	messages, bytes int // Frames sent between nodes, and their total size.
+	syncs           int // Syncs on all disks together.
+	hops            int // Sequential network hops until the last response. Two hops are one round trip.
 }
 
-// publishes lets a client at a node publish so many messages of 100 bytes at
-// once, while no time passes: no heartbeat is among what is counted.
+// publishes publishes count messages of 100 bytes at one node, all at once, and returns
+// their cost. No time passes, so the cost includes no heartbeats.
 func (c *rigs) publishes(at uint64, count int) (x cost) {
 	for _, r := range c.nodes {
 		x.syncs -= r.points[step.PointJournalSync]
@@ -32,13 +32,13 @@ func (c *rigs) publishes(at uint64, count int) (x cost) {
 			r := c.nodes[id]
 			for r.work() {
 			}
-			told, r.told = append(told, r.told...), nil
+			told, r.outbox = append(told, r.outbox...), nil
 		}
 		if len(told) == 0 {
 			break
 		}
-		if len(p.notices) <= count { // the first one answers IDENTIFY
-			x.ways++
+		if len(p.notices) <= count { // The first notice is the response to IDENTIFY.
+			x.hops++
 		}
 		for _, e := range told {
 			x.messages++
@@ -55,7 +55,8 @@ func (c *rigs) publishes(at uint64, count int) (x cost) {
 	return x
 }
 
-// A change that makes publishes dearer shows here. go test -v prints the table.
+// This test fails if a change makes publishes more expensive. Run go test -v to print the
+// costs.
 func TestCostOfAPublish(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "first")
@@ -72,15 +73,15 @@ func TestCostOfAPublish(t *testing.T) {
 		{"at a follower", c.other(lead), 64, cost{7, 20870, 3, 4}},
 	} {
 		got := c.publishes(test.at, test.count)
-		t.Logf("%2d %s: %d messages, %d bytes, %d syncs, %d round trips", test.count, test.where, got.messages, got.bytes, got.syncs, got.ways/2)
+		t.Logf("%2d %s: %d messages, %d bytes, %d syncs, %d round trips", test.count, test.where, got.messages, got.bytes, got.syncs, got.hops/2)
 		if got != test.want {
 			t.Errorf("%d %s: %+v, want %+v", test.count, test.where, got, test.want)
 		}
 	}
 }
 
-// That a publish is committed is told at once where somebody waits for it, and with
-// the next tick elsewhere.
+// The node at which a client waits for a publish learns of the commit immediately. Other
+// followers learn of it on the next tick.
 func TestWhoHearsOfACommit(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "first")

@@ -13,7 +13,7 @@ import (
 
 const second = 1000 * step.Millisecond
 
-// finishAll finishes what came and returns the bodies.
+// finishAll finishes the messages delivered so far and returns their bodies.
 func finishAll(c *connection) []string {
 	var bodies []string
 	for _, n := range c.deliveries() {
@@ -31,7 +31,7 @@ func wantBodies(t *testing.T, got []string, want ...string) {
 	}
 }
 
-// The transcripts of delivery: what clients do, and what comes of it.
+// Each case scripts some client commands and checks the resulting deliveries.
 func TestDelivery(t *testing.T) {
 	for name, transcript := range map[string]func(t *testing.T, r *rig){
 		"the first channel of a topic gets what was stored before it": func(t *testing.T, r *rig) {
@@ -316,8 +316,9 @@ func TestDelivery(t *testing.T) {
 	}
 }
 
-// A message may wait for an hour while others pass it by. Who leads next, and who reads the
-// log, must not look at each of these: one by one they would take hours here.
+// One message may stay unfinished for an hour while many later ones are finished. Neither a
+// new leader nor a read of the log may visit those finished offsets one by one, which would
+// take hours in this test.
 func TestMuchIsFinishedBehindAMessage(t *testing.T) {
 	r := newRig(t, step.Config{})
 	r.consumer("t", "ch", 0).hangUp()
@@ -339,8 +340,9 @@ func TestMuchIsFinishedBehindAMessage(t *testing.T) {
 	c.want("late/1")
 }
 
-// Millions may wait for their time. A new leader gives them their places in several steps,
-// or the others would take it for dead; until then it cannot know which message is next.
+// A channel may have millions of deferred messages. A new leader schedules them over
+// several steps, so that its followers do not time out. Until it is done, it cannot know
+// which message is next.
 func TestManyDeferredMessagesHoldUpNoLeader(t *testing.T) {
 	const count = 25_000
 	r := newRig(t, step.Config{FileSize: 1 << 20})
@@ -371,7 +373,7 @@ func TestAttemptsStopAtTheLargestNumber(t *testing.T) {
 	c := r.consumer("t", "ch", 1)
 	r.dial().publish("t", "a")
 	id := c.deliveries()[0].ID
-	r.core.delivery.Channels[1].Items[0].Attempts = state.MaxAttempts - 2 // rather than deliver it so often
+	r.core.delivery.Channels[1].Items[0].Attempts = state.MaxAttempts - 2 // Skip ahead instead of delivering the message that many times.
 	for _, want := range []uint16{state.MaxAttempts - 1, state.MaxAttempts, state.MaxAttempts} {
 		c.Requeue(id, 0)
 		if n := c.deliveries()[0]; n.Attempts != want {
@@ -381,8 +383,8 @@ func TestAttemptsStopAtTheLargestNumber(t *testing.T) {
 	}
 }
 
-// A client that takes nothing holds what fits its window; the others get the
-// rest, and it is closed after one heartbeat interval.
+// A consumer that reads nothing holds only the messages that fit in its send window. Other
+// consumers get the rest, and the stuck one is closed after one heartbeat interval.
 func TestStuckClient(t *testing.T) {
 	r := newRig(t, step.Config{})
 	stuck := r.consumer("t", "ch", 2500)
@@ -410,7 +412,8 @@ func TestStuckClient(t *testing.T) {
 	}
 }
 
-// A client that only talks is not listened to for ever.
+// The broker does not keep serving a client that sends commands but never reads the
+// responses.
 func TestClientThatReadsNothing(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 64 << 20})
 	p := r.dial()
@@ -456,7 +459,7 @@ func TestHeartbeats(t *testing.T) {
 	}
 }
 
-// A client whose SUB waits for a leader lives as long as it answers.
+// A client whose SUB waits for a leader stays connected as long as it answers heartbeats.
 func TestHeartbeatsWhileSubWaits(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.kill(2)
@@ -472,7 +475,7 @@ func TestHeartbeatsWhileSubWaits(t *testing.T) {
 	}
 }
 
-// Nothing wakes a node that has nothing to do but heartbeats.
+// An idle node wakes up only for heartbeats.
 func TestIdleNodeIsSilent(t *testing.T) {
 	r := newRig(t, step.Config{})
 	c := r.consumer("t", "ch", 10)
@@ -504,7 +507,7 @@ func TestEphemeralChannel(t *testing.T) {
 	other.Subscribe("t", "ch#ephemeral")
 	other.Ready(1)
 	r.settle()
-	again.hangUp() // not the last one
+	again.hangUp() // Another consumer remains.
 	other.want("b/2")
 	r.restart()
 	r.pass(clientPatience)
@@ -513,7 +516,7 @@ func TestEphemeralChannel(t *testing.T) {
 	}
 }
 
-// A client that comes while the channel is going gets a new one.
+// A client that subscribes while an ephemeral channel is being deleted gets a new channel.
 func TestEphemeralChannelComesBack(t *testing.T) {
 	r := newRig(t, step.Config{})
 	first := r.consumer("t", "ch#ephemeral", 1)
@@ -583,8 +586,8 @@ func TestStatsAreOneSnapshot(t *testing.T) {
 	}
 }
 
-// A consumer that is refused for good loses what it holds at once, whether or not it reads
-// its error and goes.
+// A consumer that gets a fatal error loses its in-flight messages immediately, even if it
+// neither reads the error nor disconnects.
 func TestRefusedConsumerLetsGo(t *testing.T) {
 	r := newRig(t, step.Config{})
 	r.dial().publish("t", "a")

@@ -12,7 +12,7 @@ import (
 	"pestle/broker/step"
 )
 
-// Files follow one another, and go when nothing in them is needed.
+// The journal rotates to new files, and drops old files once no message in them is needed.
 func TestFilesComeAndGo(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	c := r.consumer("t", "ch", 100)
@@ -40,9 +40,9 @@ func TestFilesComeAndGo(t *testing.T) {
 	}
 }
 
-// A file that nothing needs becomes the next one. What it held before is behind
-// what is new in it: a power loss at any step must bring nothing of that back,
-// nor lose what was acknowledged.
+// An unneeded journal file is recycled as the next one, so its old content follows the new
+// data. A power loss at any step must neither revive the old content nor lose an
+// acknowledged message.
 func TestFilesAreUsedAgain(t *testing.T) {
 	const stories = 2000
 	for stop := range stories {
@@ -94,7 +94,8 @@ func TestEntryLargerThanAFile(t *testing.T) {
 	}
 }
 
-// A full disk refuses publishes, goes on delivering, and heals by itself.
+// With a full disk, the node refuses publishes but keeps delivering. It recovers
+// automatically when space is available.
 func TestDiskFull(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 8 << 10})
 	c := r.consumer("t", "ch", 1000)
@@ -121,14 +122,14 @@ func TestDiskFull(t *testing.T) {
 	if reply := r.request(step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: [][]byte{[]byte(strings.Repeat("x", 100))}}); reply.Code != "EXITING" {
 		t.Errorf("over HTTP: %+v", reply)
 	}
-	second := r.consumer("t", "ch", 0) // subscribing to what exists needs no room
+	second := r.consumer("t", "ch", 0) // Subscribing to an existing channel needs no disk space.
 	if second.gone {
 		t.Error("a consumer is refused")
 	}
 	if n := len(finishAll(c)); n != acked {
 		t.Errorf("%d delivered, %d acknowledged", n, acked)
 	}
-	r.pass(2000 * step.Millisecond) // there is room for the ledger
+	r.pass(2000 * step.Millisecond) // The ledger entry still fits.
 	if s := r.stats("t", "ch"); s.FinishedBelow != int64(acked) {
 		t.Errorf("finished below %d, want %d", s.FinishedBelow, acked)
 	}
@@ -144,11 +145,11 @@ func TestDiskFull(t *testing.T) {
 		t.Errorf("logs: %q", r.logs)
 	}
 	r.restart()
-	r.consumer("t", "ch", 10).want("again/1") // the ledger does not know of the delivery yet
+	r.consumer("t", "ch", 10).want("again/1") // The earlier delivery was not in the ledger yet.
 }
 
-// Who finishes one message now and then frees a full disk too: what is written down of it
-// must not use up the room that is left before the oldest file can go.
+// A consumer that finishes only one message at a time can still free a full disk. Its
+// ledger entries must not use up the remaining space before the oldest file can be removed.
 func TestSlowConsumerFreesAFullDisk(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 32 << 10})
 	c, p := r.consumer("t", "ch", 0), r.dial()
@@ -166,8 +167,8 @@ func TestSlowConsumerFreesAFullDisk(t *testing.T) {
 	r.dial().publish("t", "again")
 }
 
-// Once there is room again, what was finished meanwhile is written down with the next change:
-// who sees new messages counts on it.
+// Once disk space is available again, the next ledger entry records the messages that were
+// finished while the disk was full. A consumer that sees new messages relies on this.
 func TestFinishesOfAFullDiskAreWrittenWithTheNext(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 8 << 10})
 	c, p := r.consumer("t", "ch", 0), r.dial()
@@ -175,7 +176,7 @@ func TestFinishesOfAFullDiskAreWrittenWithTheNext(t *testing.T) {
 		p.Publish("t", []byte(strings.Repeat("x", 100)))
 	}
 	r.noRoom = false
-	r.pass(500 * step.Millisecond) // half of the time until the file is tried again
+	r.pass(500 * step.Millisecond) // Half of the interval between attempts to create the file.
 	c.Ready(1)
 	finished := int64(0)
 	for ; !r.logged("publishes are accepted again"); finished++ {
@@ -190,8 +191,8 @@ func TestFinishesOfAFullDiskAreWrittenWithTheNext(t *testing.T) {
 	}
 }
 
-// When it is the disks of the followers that are full, they keep room for what frees
-// messages all the same, and heal by it.
+// Followers with full disks still keep room for the entries that free messages, and recover
+// through them.
 func TestDisksOfFollowersFull(t *testing.T) {
 	c := newCluster(t, 3, step.Config{FileSize: 32 << 10})
 	c.publish(1, "OK", "first")
@@ -223,7 +224,8 @@ func TestDisksOfFollowersFull(t *testing.T) {
 	c.publish(lead, "OK", "again")
 }
 
-// It may take them long to find out, while much is published.
+// Followers with full disks also recover if they detect the problem late, under a heavy
+// publish load.
 func TestDisksOfFollowersFullUnderLoad(t *testing.T) {
 	c := newCluster(t, 3, step.Config{FileSize: 32 << 10})
 	c.publish(1, "OK", "first")
@@ -246,8 +248,8 @@ func TestDisksOfFollowersFullUnderLoad(t *testing.T) {
 	c.publish(lead, "OK", "again")
 }
 
-// One that has declined publishes takes them when another node is lost: without it nothing more
-// could be committed.
+// A follower that has declined publishes for lack of space accepts them when another node
+// fails, because nothing could be committed without it.
 func TestFollowerWithAFullDiskIsNeeded(t *testing.T) {
 	c := newCluster(t, 3, step.Config{FileSize: 32 << 10})
 	c.publish(1, "OK", "first")
@@ -264,7 +266,8 @@ func TestFollowerWithAFullDiskIsNeeded(t *testing.T) {
 	c.publish(lead, "OK", "again")
 }
 
-// A leader whose disk is full hands over while a majority has room: nobody is refused.
+// A leader with a full disk transfers leadership as long as a majority has space, so no
+// publish is refused.
 func TestLeaderWithAFullDiskHandsOver(t *testing.T) {
 	c := newCluster(t, 3, step.Config{FileSize: 32 << 10})
 	c.publish(1, "OK", "first")
@@ -276,8 +279,8 @@ func TestLeaderWithAFullDiskHandsOver(t *testing.T) {
 	}
 }
 
-// A follower with a full disk comes back by itself when what it holds is finished, whether the
-// others still have the entries that it could not take or not.
+// A follower with a full disk recovers automatically once its messages are finished,
+// whether or not the other nodes still have the entries that it declined.
 func TestFollowerWithAFullDiskComesBack(t *testing.T) {
 	for _, late := range []int64{0, 15 * second} {
 		c := newCluster(t, 3, step.Config{FileSize: 32 << 10, LogBytes: 8 << 10})
@@ -299,7 +302,7 @@ func TestFollowerWithAFullDiskComesBack(t *testing.T) {
 	}
 }
 
-// What waits for the next file is refused when it cannot be made.
+// Publishes that wait for the next journal file are refused if the file cannot be created.
 func TestDiskFullRefusesWhatWaits(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 8 << 10})
 	p := r.dial()
@@ -330,8 +333,8 @@ func TestFirstFileCannotBeMade(t *testing.T) {
 	}
 }
 
-// Bodies that are not in memory are read back, in order, and others wait for
-// them.
+// Bodies that are not in memory are read from the journal and delivered in order. Later
+// messages wait for them.
 func TestBodiesAreReadBack(t *testing.T) {
 	r := newRig(t, step.Config{CacheBytes: 300})
 	p := r.dial()
@@ -347,7 +350,8 @@ func TestBodiesAreReadBack(t *testing.T) {
 	}
 }
 
-// What is deferred for long takes no memory meanwhile, and comes whole.
+// A message with a long deferral is evicted from memory while it waits, and is delivered
+// intact.
 func TestLongDeferralsLeaveMemory(t *testing.T) {
 	r := newRig(t, step.Config{})
 	p := r.dial()
@@ -389,8 +393,8 @@ func TestMemoryIsGivenBack(t *testing.T) {
 	}
 }
 
-// The last records of a file are covered by a mark, like those before them by
-// the next batch.
+// A full file ends with a mark that protects its last records, just as each earlier batch
+// is protected by the next batch.
 func TestFullFileEndsWithAMark(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	for range 50 {
@@ -416,7 +420,7 @@ func TestDamagedBodyIsNotDelivered(t *testing.T) {
 	r := newRig(t, step.Config{})
 	r.dial().publish("t", "a", "b", "c")
 	r.restart()
-	r.forget()
+	r.evictBodies()
 	r.badRead = func(_ uint64, _ int64, data []byte) bool {
 		if string(data) == "b" {
 			data[0] = 'B'
@@ -435,14 +439,13 @@ func TestDamagedBodyIsNotDelivered(t *testing.T) {
 	}
 }
 
-// Nothing overtakes a message that cannot be read: neither what was to follow
-// on the same connection nor what is published meanwhile. (Found by seed 32 of
-// the swarm scenario.)
+// No message overtakes an unreadable one, whether it was already queued for the same
+// connection or is published later. (Found by seed 32 of the swarm scenario.)
 func TestFailedReadIsTriedAgain(t *testing.T) {
 	r := newRig(t, step.Config{})
 	r.dial().publish("t", "a", "b")
 	r.restart()
-	r.forget()
+	r.evictBodies()
 	fails := 2
 	r.badRead = func(_ uint64, _ int64, data []byte) bool {
 		if string(data) != "a" {
@@ -463,28 +466,30 @@ func TestFailedReadIsTriedAgain(t *testing.T) {
 	}
 }
 
-// A place on the disk that can never be read again does not hold back the rest for ever.
+// A message that is permanently unreadable is eventually skipped, so that it does not block
+// the channel forever.
 func TestUnreadableBodyIsGivenUp(t *testing.T) {
 	r := newRig(t, step.Config{})
 	r.dial().publish("t", "a", "b", "c")
 	r.restart()
-	r.forget()
+	r.evictBodies()
 	r.badRead = func(_ uint64, _ int64, data []byte) bool { return string(data) == "b" }
 	c := r.consumer("t", "ch", 10)
 	wantBodies(t, finishAll(c), "a")
-	r.pass(600 * second) // as long as a disk fails that recovers
+	r.pass(600 * second) // A temporary disk failure may last this long.
 	c.want()
 	r.pass(310 * second)
 	wantBodies(t, finishAll(c), "c")
 }
 
-// Nor does a message that no node of a cluster can read. One that is away may have it.
+// A message that no node of the cluster can read is eventually skipped, but not while a
+// node that may have it is down.
 func TestBodyThatNobodyHasIsGivenUp(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	publish := func(bodies ...string) {
 		c.publish(1, "OK", bodies...)
 		for _, r := range c.nodes {
-			r.forget()
+			r.evictBodies()
 		}
 	}
 	for _, r := range c.nodes {
@@ -501,7 +506,7 @@ func TestBodyThatNobodyHasIsGivenUp(t *testing.T) {
 	c.kill(away)
 	c.pass(1000 * second)
 	wantBodies(t, c.finishAll(cl))
-	c.start(away) // with what it reads at its start in memory
+	c.start(away) // Recovery reads the body into the node's cache.
 	c.pass(2 * second)
 	wantBodies(t, c.finishAll(cl), "b", "c")
 	cl.Ready(0)
@@ -513,12 +518,12 @@ func TestBodyThatNobodyHasIsGivenUp(t *testing.T) {
 	wantBodies(t, c.finishAll(cl), "d")
 }
 
-// A connection that goes while its bodies are being read loses nothing.
+// No message is lost if a consumer disconnects while its bodies are being read from disk.
 func TestDisconnectDuringRead(t *testing.T) {
 	r := newRig(t, step.Config{})
 	r.dial().publish("t", "a", "b")
 	r.restart()
-	r.forget()
+	r.evictBodies()
 	c := r.dial()
 	c.Subscribe("t", "ch")
 	c.Ready(2)
@@ -530,12 +535,12 @@ func TestDisconnectDuringRead(t *testing.T) {
 	r.consumer("t", "ch", 2).want("a/1", "b/1")
 }
 
-// What is being read when RDY falls is not sent any more.
+// Messages that are being read from disk when the consumer lowers RDY are not sent.
 func TestReadyFallsDuringRead(t *testing.T) {
 	r := newRig(t, step.Config{})
 	r.dial().publish("t", "a", "b", "c")
 	r.restart()
-	r.forget()
+	r.evictBodies()
 	c := r.dial()
 	c.Subscribe("t", "ch")
 	c.Ready(3)
@@ -551,7 +556,7 @@ func TestCloseDuringRead(t *testing.T) {
 	r := newRig(t, step.Config{})
 	r.dial().publish("t", "a", "b")
 	r.restart()
-	r.forget()
+	r.evictBodies()
 	c := r.dial()
 	c.Subscribe("t", "ch")
 	c.Ready(2)
@@ -564,14 +569,14 @@ func TestCloseDuringRead(t *testing.T) {
 	c.want()
 }
 
-// Every byte of what was acknowledged may rot, and a node must not start from
-// it as if nothing had been.
+// If any byte of acknowledged data is corrupted, the node must not start as if nothing had
+// happened.
 func TestRotIsARefusalToStart(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	c := r.consumer("t", "ch", 1)
 	r.dial().publish("t", "a", "b")
 	finishAll(c)
-	r.pass(second) // the idle mark protects the last batch
+	r.pass(second) // The mark that an idle node writes protects the last batch.
 	r.kill()
 	w := r.core.writer
 	end := w.At
@@ -592,8 +597,8 @@ func TestRotIsARefusalToStart(t *testing.T) {
 	}
 }
 
-// A loss of power may come long after the last message: what protects that one is
-// durable by then.
+// Corruption of the last message is also detected after a much later power loss, because
+// the mark that protects the message is durable by then.
 func TestRotIsARefusalToStartAfterALossOfPower(t *testing.T) {
 	r := newRig(t, step.Config{})
 	r.consumer("t", "ch", 0).hangUp()
@@ -620,8 +625,8 @@ func TestOldestFilesMissing(t *testing.T) {
 	}
 }
 
-// A power loss while the last batch is written leaves any part of it; then
-// it is cut off with one line, and whatever was acknowledged stays.
+// A power loss may leave any prefix of the last batch. Recovery truncates the torn batch,
+// logs one line, and keeps all acknowledged messages.
 func TestTornTailAtEveryByte(t *testing.T) {
 	size := 1
 	for keep := 0; keep < size; keep++ {
@@ -633,27 +638,27 @@ func TestTornTailAtEveryByte(t *testing.T) {
 			r.work()
 		}
 		size = len(r.changes[0].Data)
-		r.work() // the write, and no sync
+		r.work() // Perform the write, but not the sync.
 		r.powerLoss(func(int) int { return keep })
 		r.start()
 		if keep >= journal.BatchHeaderSize && keep < size-8 && !r.logged("unfinished write") {
 			t.Errorf("%d of %d bytes: no line says what was cut off: %q", keep, size, r.logs)
 		}
 		got := fmt.Sprint(r.consumer("t", "ch", 10).got())
-		if got != "[acknowledged/1]" && keep < size-4 { // the last bytes are padding, zeros before and after
+		if got != "[acknowledged/1]" && keep < size-4 { // The last bytes are zero padding, so losing them changes nothing.
 			t.Fatalf("%d of %d bytes: got %s", keep, size, got)
 		}
 		r.restart()
-		r.forget()
+		r.evictBodies()
 	}
 	if size < 100 {
 		t.Fatalf("the batch had %d bytes", size)
 	}
 }
 
-// Followers whose files were made before files became larger have less room in them than they
-// are to leave free: they make the next ones at once, for their leader waits for that (seed
-// 10100382 of everything).
+// After FileSize is raised, a follower's old, smaller file has less room than the follower
+// must keep free. It creates the next file at once, because its leader waits for that.
+// (Found by seed 10100382 of the everything scenario.)
 func TestSmallFilesFromBeforeStopNobody(t *testing.T) {
 	c := newCluster(t, 3, step.Config{FileSize: 64 << 10})
 	c.publish(1, "OK", "first")

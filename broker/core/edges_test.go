@@ -10,7 +10,7 @@ import (
 	"pestle/broker/step"
 )
 
-// A machine whose clock says that it is before 1970 has a broker all the same.
+// The broker works even if the wall clock is before 1970.
 func TestWallClockBeforeTheEpoch(t *testing.T) {
 	r := &rig{
 		t: t, cfg: step.Config{FileSize: 64 << 10}, now: step.Time{Mono: 1e9, Wall: -5 * second},
@@ -22,7 +22,7 @@ func TestWallClockBeforeTheEpoch(t *testing.T) {
 	r.consumer("t", "ch", 1).want("a/1")
 }
 
-// A number of groups that a restart would refuse is refused at the first start.
+// A number of groups that recovery would reject is already rejected at the first start.
 func TestTooManyGroups(t *testing.T) {
 	r := &rig{t: t, cfg: step.Config{DataGroups: state.MaxGroups + 1}}
 	if err := r.tryStart(); err == nil || !strings.Contains(err.Error(), "at most 255 data groups") {
@@ -30,9 +30,9 @@ func TestTooManyGroups(t *testing.T) {
 	}
 }
 
-// Between a channel's creation and its place in the partition the disk may be
-// full and the topic's other channel go. What is published then is the new
-// channel's, and its file goes when that has finished it.
+// A full disk can delay the opening of a new channel until the topic's only other channel
+// is gone. Messages published in that interval belong to the new channel, and their file is
+// removed once that channel has finished them.
 func TestChannelOpensOnAPartitionThatLostItsOthers(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	other := r.consumer("t", "other#ephemeral", 0)
@@ -52,8 +52,8 @@ func TestChannelOpensOnAPartitionThatLostItsOthers(t *testing.T) {
 	}
 }
 
-// A topic's first channel is the first on the partition too, though its
-// opening was refused and another came meanwhile.
+// The channel that was created first is also opened first on the partition, even if its
+// opening was refused and another channel was created in the meantime.
 func TestChannelsOpenInTheOrderOfTheirCreation(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	p := r.dial()
@@ -65,8 +65,8 @@ func TestChannelsOpenInTheOrderOfTheirCreation(t *testing.T) {
 	r.consumer("t", "first", 1).want("a/1")
 }
 
-// refuseChannelOpen lets a SUB come to the point where its channel is created,
-// and has the channel-open that follows refused as on a full disk.
+// refuseChannelOpen runs a SUB until its channel is created, and then makes the
+// channel-open entry fail as it would on a full disk.
 func refuseChannelOpen(r *rig, name string) {
 	r.t.Helper()
 	w := r.core.writer

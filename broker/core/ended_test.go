@@ -7,8 +7,8 @@ import (
 	"pestle/broker/step"
 )
 
-// An entry that opens a channel may come when that is deleted: nobody knows of the channel,
-// and it must not take what is stored for the next one.
+// A channel-open entry may arrive after its channel was deleted. It must not create a
+// hidden channel that takes the messages stored for the topic's next channel.
 func TestChannelIsOpenedAfterItsEnd(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -25,8 +25,9 @@ func TestChannelIsOpenedAfterItsEnd(t *testing.T) {
 	c.same()
 }
 
-// ends has a group forget what ended before.
-func (c *rigs) ends(at uint64) {
+// deleteManyTopics creates and deletes so many topics that a group forgets all earlier
+// deletions.
+func (c *rigs) deleteManyTopics(at uint64) {
 	c.t.Helper()
 	for i := range 257 {
 		c.manage(at, step.Request{Kind: step.ReqCreateTopic, Topic: fmt.Sprint(i)})
@@ -34,23 +35,24 @@ func (c *rigs) ends(at uint64) {
 	}
 }
 
-// … however much has ended since.
+// A late channel-open entry is harmless even if so many deletions followed that the group
+// has forgotten the channel's deletion.
 func TestChannelIsOpenedLongAfterItsEnd(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
-	c.cut = func(from, to uint64) bool { return from == 3 && to == 2 } // node 2 leads the messages
+	c.cut = func(from, to uint64) bool { return from == 3 && to == 2 } // Node 2 leads the data group.
 	c.nodes[3].dial().Subscribe("t", "ch")
 	c.pass(50 * step.Millisecond)
 	c.manage(1, step.Request{Kind: step.ReqDelete, Topic: "t", Channel: "ch"})
-	c.ends(1)
+	c.deleteManyTopics(1)
 	c.cut = nil
 	c.pass(second)
 	wantBodies(t, c.finishAll(c.consumer(c.leader(1), 10)), "a")
 	c.same()
 }
 
-// Who subscribes at a node that has not heard that the channel is deleted does not wait there for
-// ever.
+// A client that subscribes at a node that has not yet learned of the channel's deletion is
+// disconnected, and does not wait forever.
 func TestSubscribedAfterTheEnd(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -68,11 +70,12 @@ func TestSubscribedAfterTheEnd(t *testing.T) {
 	}
 }
 
-// A node that has not heard that a topic is deleted must not acknowledge what goes with it.
+// A node that has not yet learned of a topic's deletion must not acknowledge a publish that
+// would be deleted with the topic.
 func TestTopicIsOpenedAfterItsEnd(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
-	c.cut = func(from, to uint64) bool { return from != 2 && to != 2 } // node 1 leads the metadata
+	c.cut = func(from, to uint64) bool { return from != 2 && to != 2 } // Node 1 leads the metadata group.
 	c.nodes[1].request(step.Request{Kind: step.ReqDelete, Topic: "t"})
 	c.pass(50 * step.Millisecond)
 	p := c.nodes[3].dial()
@@ -86,13 +89,14 @@ func TestTopicIsOpenedAfterItsEnd(t *testing.T) {
 	c.same()
 }
 
-// … however much has ended since.
+// A node that missed a topic's deletion does not acknowledge a publish to it, even if so
+// many deletions followed that the group has forgotten that one.
 func TestTopicIsOpenedLongAfterItsEnd(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
-	c.cut = func(from, to uint64) bool { return from != 2 && to != 2 } // node 1 leads the metadata
+	c.cut = func(from, to uint64) bool { return from != 2 && to != 2 } // Node 1 leads the metadata group.
 	c.manage(1, step.Request{Kind: step.ReqDelete, Topic: "t"})
-	c.ends(1)
+	c.deleteManyTopics(1)
 	p := c.nodes[3].dial()
 	p.Publish("t", []byte("b"))
 	c.pass(second)
@@ -103,11 +107,12 @@ func TestTopicIsOpenedLongAfterItsEnd(t *testing.T) {
 	c.same()
 }
 
-// What is published when somebody was told that a topic is deleted does not go with it.
-func TestDeletedWhenThePartitionIs(t *testing.T) {
+// A topic's deletion is acknowledged only after its partition is deleted, so a message
+// published after the acknowledgement is not deleted with it.
+func TestDeleteWaitsForThePartition(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
-	c.cut = func(from, to uint64) bool { return from != 3 && to != 3 } // nodes 1 and 2 lead the metadata and the messages
+	c.cut = func(from, to uint64) bool { return from != 3 && to != 3 } // Node 1 leads the metadata group, and node 2 the data group.
 	r := c.nodes[1]
 	r.request(step.Request{Kind: step.ReqDelete, Topic: "t"})
 	c.pass(second)
@@ -122,11 +127,12 @@ func TestDeletedWhenThePartitionIs(t *testing.T) {
 	c.same()
 }
 
-// Who leads the metadata next may learn only later of a channel that nobody has closed.
+// A new metadata leader closes a deleted channel on its partition, even if it learns only
+// later that the channel is still open there.
 func TestNextLeaderClosesDeletedChannel(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
-	lags := func(from, to uint64) bool { return from == 2 && to == 3 } // node 2 leads the messages
+	lags := func(from, to uint64) bool { return from == 2 && to == 3 } // Node 2 leads the data group.
 	c.cut = lags
 	c.nodes[2].dial().Subscribe("t", "ch")
 	c.pass(100 * step.Millisecond)
@@ -134,7 +140,7 @@ func TestNextLeaderClosesDeletedChannel(t *testing.T) {
 	c.nodes[1].request(step.Request{Kind: step.ReqDelete, Topic: "t", Channel: "ch"})
 	c.settle()
 	c.kill(1)
-	c.pass(400 * step.Millisecond) // node 2 has waited long enough for node 1
+	c.pass(400 * step.Millisecond) // Let node 2's wait for node 1 time out.
 	c.cut = nil
 	c.nodes[3].core.consensus.Replicas[0].Group.Campaign()
 	c.nodes[3].step(step.Event{Kind: step.EvTimer})
@@ -149,8 +155,8 @@ func TestNextLeaderClosesDeletedChannel(t *testing.T) {
 	}
 }
 
-// A node that had a topic made, and learns by a snapshot that others have deleted it since,
-// makes it again when somebody publishes.
+// A node creates a topic and then receives a snapshot in which the topic is already
+// deleted. The next publish at that node creates the topic again.
 func TestTopicIsMadeAgainBehindSnapshot(t *testing.T) {
 	c := newCluster(t, 3, step.Config{LogBytes: 1 << 10})
 	c.cut = func(_, to uint64) bool { return to == 3 }
@@ -168,7 +174,9 @@ func TestTopicIsMadeAgainBehindSnapshot(t *testing.T) {
 	c.publish(3, "OK", "b")
 }
 
-// … and does not when nobody waits for it any more, under no later leader.
+// A node creates a topic and then receives a snapshot in which the topic is already
+// deleted. If no client waits for the topic, the node does not create it again, even after
+// a leader change.
 func TestTopicIsNotMadeAgainForNobody(t *testing.T) {
 	c := newCluster(t, 3, step.Config{LogBytes: 1 << 10})
 	lead := c.leader(0)

@@ -9,7 +9,7 @@ import (
 	"pestle/broker/step"
 )
 
-// ephemeralAt is a client of an ephemeral channel at a node.
+// ephemeralAt connects to a node and subscribes to the ephemeral channel of topic t.
 func (c *rigs) ephemeralAt(node uint64, ready int64) *connection {
 	cl := c.nodes[node].dial()
 	cl.Subscribe("t", "ch#ephemeral")
@@ -18,7 +18,7 @@ func (c *rigs) ephemeralAt(node uint64, ready int64) *connection {
 	return cl
 }
 
-// wantChannels checks how many channels the topic has, as every node says.
+// wantChannels checks that every node reports the wanted number of channels for the topic.
 func (c *rigs) wantChannels(when string, want int) {
 	c.t.Helper()
 	c.pass(100 * step.Millisecond)
@@ -30,8 +30,8 @@ func (c *rigs) wantChannels(when string, want int) {
 	}
 }
 
-// Whoever leads the metadata: an ephemeral channel stays while it has clients
-// anywhere, and goes with the last of them.
+// An ephemeral channel exists while it has a client at any node, and is deleted when the
+// last client leaves, whichever node leads the metadata group.
 func TestEphemeralChannelOfACluster(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a", "b", "c")
@@ -57,8 +57,8 @@ func TestEphemeralChannelOfACluster(t *testing.T) {
 	c.same()
 }
 
-// Clients that a node sends away, as another one leads the topic now, find
-// their channel when they come back, whatever was published meanwhile.
+// When a leader change disconnects the clients of an ephemeral channel, the channel is kept
+// until they reconnect, with the messages published in the meantime.
 func TestEphemeralChannelWaitsForItsClients(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -71,7 +71,7 @@ func TestEphemeralChannelWaitsForItsClients(t *testing.T) {
 		t.Fatal("the client was not sent away: nothing was tested")
 	}
 	c.publish(lead, "OK", "b")
-	c.pass(clientPatience / 2) // the lead is back where it was
+	c.pass(clientPatience / 2) // Leadership has returned to the original node.
 	consumer = c.ephemeralAt(lead, 1)
 	if got := fmt.Sprint(c.finishAll(consumer)); got != "[b]" {
 		t.Errorf("the client got %s", got)
@@ -82,8 +82,8 @@ func TestEphemeralChannelWaitsForItsClients(t *testing.T) {
 	c.wantChannels("with no client", 0)
 }
 
-// The clients of a node that ends come back soon, or not at all; those of one
-// that is replaced do not.
+// An ephemeral channel survives while the node of its only client is down. It is deleted
+// when that node is replaced, or when the client does not reconnect soon after a restart.
 func TestEphemeralChannelOfANodeThatEnds(t *testing.T) {
 	for _, replaced := range []bool{false, true} {
 		t.Run(fmt.Sprint("replaced: ", replaced), func(t *testing.T) {
@@ -107,12 +107,12 @@ func TestEphemeralChannelOfANodeThatEnds(t *testing.T) {
 	}
 }
 
-// A channel may go while its messages are read from the disk for a client.
+// A channel can be deleted while its messages are being read from disk for a client.
 func TestChannelGoesWhileBodiesAreRead(t *testing.T) {
 	r := newRig(t, step.Config{})
 	r.dial().publish("t", "a", "b", "c")
 	c := r.consumer("t", "ch", 0)
-	r.forget()
+	r.evictBodies()
 	c.Ready(2)
 	for len(r.reads) == 0 {
 		if !r.work() {
@@ -121,7 +121,7 @@ func TestChannelGoesWhileBodiesAreRead(t *testing.T) {
 	}
 	r.core.clients.ProposeClose(r.core.Meta.ByName["t"], r.core.delivery.Channels[1].State.ID)
 	reads := r.reads
-	r.reads = nil // a slow disk
+	r.reads = nil // Simulate a slow disk.
 	r.dial().publish("t", "d")
 	r.reads = reads
 	r.settle()
@@ -130,8 +130,8 @@ func TestChannelGoesWhileBodiesAreRead(t *testing.T) {
 	}
 }
 
-// What a node has said before it was killed does not end what it has joined
-// since, however late it arrives.
+// A channel-leave entry from before a node was killed does not cancel a subscription that
+// the node made after its restart, however late the entry arrives.
 func TestLateLeaveOfAnEarlierLife(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -161,8 +161,8 @@ func TestLateLeaveOfAnEarlierLife(t *testing.T) {
 	}
 }
 
-// An ephemeral topic goes with its last channel, however that goes, and is made anew for who
-// comes later.
+// An ephemeral topic is deleted with its last channel, however that channel is removed. A
+// later client creates the topic again.
 func TestEphemeralTopic(t *testing.T) {
 	r := newRig(t, step.Config{})
 	for name, end := range map[string]func(*connection){

@@ -10,9 +10,9 @@ import (
 	"pestle/broker/step"
 )
 
-// A leader whose disk hangs goes on to send and to count the others' copies, but
-// applies nothing. It gives up its groups, and does not get them back before the
-// disk answers.
+// A leader whose disk hangs still replicates entries and counts its followers'
+// acknowledgements, but applies nothing. It gives up its groups and does not lead them
+// again until the disk responds.
 func TestLeaderWhoseDiskHangs(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -21,7 +21,7 @@ func TestLeaderWhoseDiskHangs(t *testing.T) {
 	hung := c.nodes[lead]
 	hung.hung = true
 	p := hung.dial()
-	p.Publish("t", []byte("b")) // a disk with nothing to do does not show that it hangs
+	p.Publish("t", []byte("b")) // An idle disk would not reveal that it hangs.
 	c.pass(800 * step.Millisecond)
 	if now := c.leader(1); now == lead || now == 0 {
 		t.Fatalf("after 800 ms group 1 is led by node %d, and the disk of node %d hangs", now, lead)
@@ -48,7 +48,8 @@ func TestLeaderWhoseDiskHangs(t *testing.T) {
 	c.same()
 }
 
-// A disk can hang when there is nothing to write before the next file is made.
+// A hung disk is also detected when the node has nothing to write until the next journal
+// file is created.
 func TestDiskHangsWhileFileIsMade(t *testing.T) {
 	c := newCluster(t, 3, step.Config{FileSize: 16 << 10})
 	c.publish(1, "OK", "a")
@@ -69,13 +70,13 @@ func TestDiskHangsWhileFileIsMade(t *testing.T) {
 	c.publish(c.other(lead), "OK", strings.Repeat("b", 1000))
 }
 
-// A node whose disk hangs can be elected, for the others vote for it, and could serve
-// nothing before the disk answers. It gives up what it has hardly got.
+// A node whose disk hangs can still win an election, but cannot serve anything until the
+// disk responds. It gives up the leadership again.
 func TestDiskHangsWhileThereIsNoLeader(t *testing.T) {
 	for _, since := range []int64{800 * step.Millisecond, 0} {
 		c := newCluster(t, 3, step.Config{})
 		c.publish(1, "OK", "a")
-		for range 20 { // each time another one may be the first to stand
+		for range 20 { // A different node may campaign first in each round.
 			lead := c.leader(1)
 			hung := c.nodes[c.other(lead)]
 			hung.hung = true
@@ -93,7 +94,8 @@ func TestDiskHangsWhileThereIsNoLeader(t *testing.T) {
 	}
 }
 
-// Nobody can take over from a node alone; it says what is wrong.
+// A single node whose disk hangs has no successor, so it reports the problem in its health
+// status.
 func TestNodeAloneWhoseDiskHangs(t *testing.T) {
 	r := newRig(t, step.Config{})
 	r.dial().publish("t", "a")
@@ -110,8 +112,8 @@ func TestNodeAloneWhoseDiskHangs(t *testing.T) {
 	}
 }
 
-// A follower that is some milliseconds behind keeps up, however many entries
-// that are; one that lacks what was applied long ago does not.
+// A follower that lags by a few milliseconds counts as keeping up, however many entries it
+// lacks. A follower that lacks entries applied long ago does not.
 func TestDegradedIsAMatterOfTime(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -123,7 +125,7 @@ func TestDegradedIsAMatterOfTime(t *testing.T) {
 		for range 400 {
 			p.Publish("t", []byte("x"))
 		}
-		c.pass(50 * step.Millisecond) // two ticks in which it lacks 400 entries
+		c.pass(50 * step.Millisecond) // For two ticks, the follower lacks 400 entries.
 		c.nodes[slow].hung = false
 		c.pass(10 * step.Millisecond)
 	}
@@ -138,8 +140,8 @@ func TestDegradedIsAMatterOfTime(t *testing.T) {
 	}
 }
 
-// A node that stood still finds what others have sent it meanwhile. That it was once
-// asked to lead is no news: another one has led for long.
+// A node that resumes after a pause receives the frames sent in the meantime. It ignores an
+// old leadership transfer, because another node has long been the leader.
 func TestAnOldRequestToLeadIsIgnored(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "first")
@@ -173,13 +175,14 @@ func TestAnOldRequestToLeadIsIgnored(t *testing.T) {
 	c.same()
 }
 
-// A node that stops would be elected just as it ends, and leave its group without a leader
-// (seed 26101037 of everything).
-func TestWhoStopsTakesNoLead(t *testing.T) {
+// A stopping node ignores a leadership transfer. Otherwise it would be elected just as it
+// exits, leaving the group without a leader. (Found by seed 26101037 of the everything
+// scenario.)
+func TestStoppingNodeIgnoresLeadershipTransfer(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "first")
 	c.pass(10 * second)
-	asked, lead := c.leader(0), c.nodes[c.leader(1)] // it has a group to hand over first
+	asked, lead := c.leader(0), c.nodes[c.leader(1)] // The asked node must first hand over group 0, which delays its stop.
 	term, before := lead.core.View(1).Term, lead.points[step.PointTimeoutNow]
 	c.nodes[asked].step(step.Event{Kind: step.EvStop})
 	lead.core.consensus.Replicas[1].Group.Transfer(asked)
@@ -192,7 +195,8 @@ func TestWhoStopsTakesNoLead(t *testing.T) {
 	}
 }
 
-// A node that is told to stop in the middle of its election sees it through, and hands over.
+// A node that is asked to stop during its own election completes the election and then
+// transfers leadership.
 func TestACandidateThatStopsLeavesALeader(t *testing.T) {
 	for name, moment := range map[string]func(replica.Status) bool{
 		"it asks for votes": func(s replica.Status) bool { return s.Elects },

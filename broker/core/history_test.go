@@ -14,70 +14,72 @@ import (
 	"pestle/history/random"
 )
 
-// action is one thing that happens to a node; what a and b mean is the kind's.
+// action is one randomly drawn test step. The meaning of a and b depends on kind.
 type action struct{ kind, a, b int }
 
-// story is a node under clients and crashes, and what may be expected of it.
-type story struct {
+// nodeModel drives one node with clients and crashes, and tracks what the clients may
+// observe.
+type nodeModel struct {
 	*rig
-	producers []*connection
-	consumers []*connection
-	sent      map[string]*sent                   // by body
-	tickets   map[*connection]map[uint64][]*sent // publishes that are not answered
-	at        map[nsq.MessageID]string           // the one body of each id, for ever
-	views     map[string]*view                   // by channel
-	subs      map[*connection]*subscription
-	crashes   int
-	calm      bool // the disk has room, and has had since the last look
+	producers   []*connection
+	consumers   []*connection
+	sent        map[string]*sent                   // Published messages, by body.
+	tickets     map[*connection]map[uint64][]*sent // Unanswered publishes, by connection and ticket.
+	at          map[nsq.MessageID]string           // Body seen for each message ID, which must never change.
+	views       map[string]*view                   // Client observations, by channel name.
+	subs        map[*connection]*subscription
+	crashes     int
+	diskHealthy bool // The disk has not been full since the last restart.
 }
 
 // sent is one message that a producer sent.
 type sent struct {
-	body    string
-	notDue  int64 // wall time before which it must not be delivered
-	later   bool  // deferred
-	acked   bool
-	refused bool
-	id      nsq.MessageID
-	Keep    bool // seen, with id
+	body      string
+	notDue    int64 // Wall time before which the message must not be delivered.
+	later     bool  // The message was published with a deferral.
+	acked     bool
+	refused   bool
+	id        nsq.MessageID
+	delivered bool // The message was delivered, and id is set.
 }
 
 // view is what the clients of one channel have seen.
 type view struct {
 	name  string
 	seen  map[string]*seen
-	first uint64 // offset above that of the last first delivery; of channel one, which has one consumer
+	first uint64 // One past the highest offset delivered so far. Tracked only for channel "one", which has a single consumer.
 }
 
-// seen is what happened to one message on one channel.
+// seen is the delivery history of one message on one channel.
 type seen struct {
 	attempts uint16
-	recorded uint16 // attempts that are in the ledger
-	crashes  int    // at the last delivery
-	since    int64  // when it was
+	recorded uint16 // Attempt count known to be in the ledger.
+	crashes  int    // Number of crashes before the last delivery.
+	since    int64  // Monotonic time of the last delivery.
 	finished bool
-	finishAt int         // crashes at the FIN
-	by       *connection // who sent it last: the refusal of another's late FIN says nothing about it
-	final    bool        // its FIN is in the ledger
+	finishAt int         // Number of crashes before the FIN.
+	by       *connection // Consumer that sent the last FIN. A rejected late FIN from another consumer does not undo it.
+	final    bool        // The FIN is in the ledger.
 	notUntil int64
-	requeued int // crashes at the REQ
+	requeued int // Number of crashes before the REQ.
 }
 
-// subscription is one consumer and what it holds.
+// subscription is one consumer and the messages that it holds.
 type subscription struct {
 	view  *view
 	ready int64
 	held  []held
-	late  map[nsq.MessageID]bool // finished after the lease
+	late  map[nsq.MessageID]bool // Messages that were finished after their lease expired.
 }
 
-// held is a message in flight, or one whose lease has run out.
+// held is a delivered message that the consumer has not finished or requeued. Its lease may
+// have expired.
 type held struct {
 	nsq.Notice
 	since int64
 }
 
-// inFlight counts what is held under a lease.
+// inFlight returns the number of held messages whose lease has not expired.
 func (sub *subscription) inFlight(now int64) int64 {
 	n := int64(0)
 	for _, h := range sub.held {
@@ -90,10 +92,10 @@ func (sub *subscription) inFlight(now int64) int64 {
 
 func (h held) expired(now int64) bool { return now-h.since >= 60*second }
 
-func newStory(t testing.TB, cfg step.Config) *story {
-	s := &story{
+func newNodeModel(t testing.TB, cfg step.Config) *nodeModel {
+	s := &nodeModel{
 		rig: newRig(t, cfg), sent: map[string]*sent{}, tickets: map[*connection]map[uint64][]*sent{},
-		at: map[nsq.MessageID]string{}, views: map[string]*view{}, subs: map[*connection]*subscription{}, calm: true,
+		at: map[nsq.MessageID]string{}, views: map[string]*view{}, subs: map[*connection]*subscription{}, diskHealthy: true,
 	}
 	for _, name := range []string{"one", "two"} {
 		s.views[name] = &view{name: name, seen: map[string]*seen{}}
@@ -105,19 +107,19 @@ func newStory(t testing.TB, cfg step.Config) *story {
 	return s
 }
 
-// observe checks everything a client learns against what may be.
-func (s *story) observe(c *connection, n nsq.Notice) {
+// observe checks a notice that a client received against the model.
+func (s *nodeModel) observe(c *connection, n nsq.Notice) {
 	switch n.Kind {
 	case nsq.NoticePublished, nsq.NoticeRefused:
 		for _, m := range s.tickets[c][n.Ticket] {
 			m.acked = n.Kind == nsq.NoticePublished
-			m.refused = !m.acked && !strings.Contains(n.Text, "QUORUM_LOST") // that one may be stored yet
-			if m.refused && m.Keep {
+			m.refused = !m.acked && !strings.Contains(n.Text, "QUORUM_LOST") // After QUORUM_LOST, the message may still be stored.
+			if m.refused && m.delivered {
 				s.t.Fatalf("%s is refused and was delivered", m.body)
 			}
 		}
 		if n.Kind == nsq.NoticeRefused {
-			// Those behind it are neither acknowledged nor refused.
+			// The connection's later publishes are neither acknowledged nor refused.
 			c.gone = true
 			s.arrived = append(s.arrived, step.Event{Kind: step.EvClosed, Conn: c.id})
 		}
@@ -129,8 +131,9 @@ func (s *story) observe(c *connection, n nsq.Notice) {
 	}
 }
 
-// failed accepts that a FIN comes too late, and nothing else.
-func (s *story) failed(c *connection, n nsq.Notice) {
+// failed handles an error from the broker. Only the rejection of a late FIN is allowed; any
+// other error fails the test.
+func (s *nodeModel) failed(c *connection, n nsq.Notice) {
 	sub := s.subs[c]
 	for id := range sub.late {
 		if n.Code == nsq.CodeFinFailed && strings.HasPrefix(n.Text, "FIN "+id.String()) {
@@ -143,7 +146,7 @@ func (s *story) failed(c *connection, n nsq.Notice) {
 	s.t.Fatalf("connection %d: %s %s", c.id, n.Code, n.Text)
 }
 
-func (s *story) delivered(c *connection, n nsq.Notice) {
+func (s *nodeModel) delivered(c *connection, n nsq.Notice) {
 	sub := s.subs[c]
 	body := string(n.Body)
 	m := s.sent[body]
@@ -153,17 +156,17 @@ func (s *story) delivered(c *connection, n nsq.Notice) {
 	if m.refused {
 		s.t.Fatalf("%s was refused and is delivered", body)
 	}
-	if m.Keep && m.id != n.ID {
+	if m.delivered && m.id != n.ID {
 		s.t.Fatalf("%s is stored twice: %s and %s", body, m.id, n.ID)
 	}
 	if known, ok := s.at[n.ID]; ok && known != body {
 		s.t.Fatalf("%s holds %s and %s", n.ID, known, body)
 	}
-	m.Keep, m.id, s.at[n.ID] = true, n.ID, body
+	m.delivered, m.id, s.at[n.ID] = true, n.ID, body
 	if s.now.Wall < m.notDue {
 		s.t.Fatalf("%s comes %d ns before it is due", body, m.notDue-s.now.Wall)
 	}
-	sub.held = slices.DeleteFunc(sub.held, func(h held) bool { return h.ID == n.ID }) // its lease has run out
+	sub.held = slices.DeleteFunc(sub.held, func(h held) bool { return h.ID == n.ID }) // Drop an earlier delivery whose lease has expired.
 	sub.held = append(sub.held, held{n, s.now.Mono})
 	if in := sub.inFlight(s.now.Mono); in > sub.ready {
 		s.t.Fatalf("%d messages in flight, RDY is %d", in, sub.ready)
@@ -171,7 +174,7 @@ func (s *story) delivered(c *connection, n nsq.Notice) {
 	s.deliveredOn(sub.view, m, n)
 }
 
-func (s *story) deliveredOn(v *view, m *sent, n nsq.Notice) {
+func (s *nodeModel) deliveredOn(v *view, m *sent, n nsq.Notice) {
 	x := v.seen[m.body]
 	if x == nil {
 		x = &seen{}
@@ -195,8 +198,8 @@ func (s *story) deliveredOn(v *view, m *sent, n nsq.Notice) {
 	x.attempts, x.crashes, x.finished, x.since = n.Attempts, s.crashes, false, s.now.Mono
 }
 
-// act does one action.
-func (s *story) act(a action) {
+// act performs one action.
+func (s *nodeModel) act(a action) {
 	switch a.kind % actions {
 	case 0, 1:
 		s.publishSome(a)
@@ -229,7 +232,7 @@ func (s *story) act(a action) {
 	case 13:
 		s.restartGracefully(a)
 	}
-	s.calm = s.calm && !s.noRoom && s.core.writer.Why == ""
+	s.diskHealthy = s.diskHealthy && !s.noRoom && s.core.writer.Why == ""
 	if s.exited != "" {
 		s.t.Fatalf("the node ends: %s", s.exited)
 	}
@@ -237,7 +240,7 @@ func (s *story) act(a action) {
 
 const actions = 14
 
-func (s *story) publishSome(a action) {
+func (s *nodeModel) publishSome(a action) {
 	if len(s.producers) < 2 {
 		c := s.dial()
 		s.tickets[c] = map[uint64][]*sent{}
@@ -276,7 +279,7 @@ func (s *story) publishSome(a action) {
 	s.tickets[c][ticket] = messages
 }
 
-func (s *story) subscribe(a action) {
+func (s *nodeModel) subscribe(a action) {
 	v := s.views[[]string{"one", "two", "two"}[a.a%3]]
 	n := 0
 	for _, c := range s.consumers {
@@ -288,7 +291,7 @@ func (s *story) subscribe(a action) {
 		return
 	}
 	if v.name == "one" {
-		s.settle() // the one before it is surely gone
+		s.settle() // Make sure that the previous consumer has disconnected.
 	}
 	c := s.dial()
 	s.subs[c] = &subscription{view: v, ready: int64(a.b % 5), late: map[nsq.MessageID]bool{}}
@@ -297,8 +300,9 @@ func (s *story) subscribe(a action) {
 	c.Ready(s.subs[c].ready)
 }
 
-// holder is a consumer that holds something, and one thing it holds.
-func (s *story) holder(a action) (*connection, held, bool) {
+// takeHeld picks a consumer that holds a message, and removes and returns one of its
+// messages.
+func (s *nodeModel) takeHeld(a action) (*connection, held, bool) {
 	for i := range s.consumers {
 		c := s.consumers[(a.a+i)%len(s.consumers)]
 		sub := s.subs[c]
@@ -313,8 +317,8 @@ func (s *story) holder(a action) (*connection, held, bool) {
 	return nil, held{}, false
 }
 
-func (s *story) finishOne(a action) {
-	c, h, ok := s.holder(a)
+func (s *nodeModel) finishOne(a action) {
+	c, h, ok := s.takeHeld(a)
 	if !ok {
 		return
 	}
@@ -329,8 +333,8 @@ func (s *story) finishOne(a action) {
 	s.answerNow(c)
 }
 
-func (s *story) requeueOne(a action) {
-	c, h, ok := s.holder(a)
+func (s *nodeModel) requeueOne(a action) {
+	c, h, ok := s.takeHeld(a)
 	if !ok || h.expired(s.now.Mono) {
 		return
 	}
@@ -341,7 +345,7 @@ func (s *story) requeueOne(a action) {
 	s.answerNow(c)
 }
 
-func (s *story) setReady(a action) {
+func (s *nodeModel) setReady(a action) {
 	for i := range s.consumers {
 		c := s.consumers[(a.a+i)%len(s.consumers)]
 		if !c.gone {
@@ -353,15 +357,15 @@ func (s *story) setReady(a action) {
 	}
 }
 
-// answerNow brings what a consumer says to the node before anything else, so
-// that the story knows what the node knows.
-func (s *story) answerNow(c *connection) {
+// answerNow passes a consumer's commands to the node immediately, so that the model and the
+// node stay in step.
+func (s *nodeModel) answerNow(c *connection) {
 	if out := c.TakeOutput(); !c.gone && len(out) > 0 {
 		s.step(step.Event{Kind: step.EvData, Conn: c.id, Data: out})
 	}
 }
 
-func (s *story) disconnect(a action) {
+func (s *nodeModel) disconnect(a action) {
 	all := append(append([]*connection{}, s.producers...), s.consumers...)
 	if len(all) > 0 {
 		if c := all[a.a%len(all)]; !c.gone {
@@ -371,8 +375,8 @@ func (s *story) disconnect(a action) {
 	}
 }
 
-// sweep forgets the consumers that are gone.
-func (s *story) sweep() {
+// sweep removes disconnected consumers from the model.
+func (s *nodeModel) sweep() {
 	var there []*connection
 	for _, c := range s.consumers {
 		if !c.gone {
@@ -382,18 +386,19 @@ func (s *story) sweep() {
 	s.consumers = there
 }
 
-// ledgersAreFinal notes that so much time has passed that every FIN so far is
-// in the ledger.
-func (s *story) ledgersAreFinal(passed int64) {
+// ledgersAreFinal marks every FIN so far as recorded in the ledger, if enough time has
+// passed and the disk has room.
+func (s *nodeModel) ledgersAreFinal(passed int64) {
 	s.sweep()
-	if passed <= ledgerDelay || !s.calm {
+	if passed <= ledgerDelay || !s.diskHealthy {
 		return
 	}
 	s.allIsRecorded(s.now.Mono - ledgerDelay)
 }
 
-// allIsRecorded notes that the ledger has everything up to a time.
-func (s *story) allIsRecorded(until int64) {
+// allIsRecorded marks all FINs, and the deliveries before the time until, as recorded in
+// the ledger.
+func (s *nodeModel) allIsRecorded(until int64) {
 	for _, name := range slices.Sorted(maps.Keys(s.views)) {
 		for _, x := range s.views[name].seen {
 			if x.crashes == s.crashes && x.since < until {
@@ -404,7 +409,7 @@ func (s *story) allIsRecorded(until int64) {
 	}
 }
 
-func (s *story) crash(a action) {
+func (s *nodeModel) crash(a action) {
 	s.crashes++
 	if a.a%2 == 0 {
 		s.kill()
@@ -415,7 +420,7 @@ func (s *story) crash(a action) {
 	s.afterCrash(int64(a.b%50) * step.Millisecond)
 }
 
-func (s *story) restartGracefully(a action) {
+func (s *nodeModel) restartGracefully(a action) {
 	s.noRoom = false
 	s.pass(1000 * step.Millisecond)
 	s.step(step.Event{Kind: step.EvStop})
@@ -424,23 +429,23 @@ func (s *story) restartGracefully(a action) {
 		s.t.Fatalf("a graceful stop does not come to its end: stopped %v, %d disk effects left", s.stopped, len(s.changes))
 	}
 	s.allIsRecorded(s.now.Mono)
-	s.crashes++ // for what a new life may do; finished messages are final
+	s.crashes++ // Count the restart as a crash for the model. Finished messages are already final.
 	s.powerLoss(func(int) int { return 0 })
 	s.afterCrash(int64(a.b%50) * step.Millisecond)
 }
 
-func (s *story) afterCrash(down int64) {
+func (s *nodeModel) afterCrash(down int64) {
 	s.producers, s.consumers = nil, nil
 	s.tickets, s.subs = map[*connection]map[uint64][]*sent{}, map[*connection]*subscription{}
 	s.elapse(down)
 	s.noRoom = false
-	s.calm = true
+	s.diskHealthy = true
 	s.start()
 }
 
-// drain heals everything, and then every acknowledged message must have come
-// and been finished on both channels.
-func (s *story) drain() {
+// drain heals all faults, consumes both channels, and checks that every acknowledged
+// message was delivered and finished on both.
+func (s *nodeModel) drain() {
 	s.crash(action{a: 0, b: 1})
 	s.pass(second)
 	for _, name := range []string{"one", "two"} {
@@ -472,8 +477,8 @@ func (s *story) drain() {
 }
 
 func play(t testing.TB, cfg step.Config, actions []action) (uint64, int) {
-	s := newStory(t, cfg)
-	s.unlisted = cfg.FileSize < 8<<10 // a listing can take half of a smaller file, and is left out
+	s := newNodeModel(t, cfg)
+	s.unlisted = cfg.FileSize < 8<<10 // In a smaller file, the listing can take half of the space and is then omitted.
 	for _, a := range actions {
 		s.act(a)
 	}
@@ -481,12 +486,15 @@ func play(t testing.TB, cfg step.Config, actions []action) (uint64, int) {
 	return s.trace, s.effects
 }
 
-// Whatever clients do, and wherever crashes fall: what is acknowledged is
-// delivered until finished, what is refused never, first deliveries keep the
-// order of a channel with one consumer, RDY is never exceeded, nothing comes
-// early, what is finished and in the ledger never comes again. And the same
-// events give the same bytes.
-func TestStories(t *testing.T) {
+// For any sequence of client actions and crashes:
+//
+//   - an acknowledged message is delivered until it is finished, and a refused message is
+//     never delivered;
+//   - on a channel with one consumer, first deliveries are in order;
+//   - RDY is never exceeded, and no message is delivered early;
+//   - a message whose FIN is in the ledger is never delivered again;
+//   - the same events produce byte-identical effects.
+func TestRandomActionsOnOneNode(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		cfg := step.Config{
 			FileSize:   rapid.SampledFrom([]int64{1 << 10, 2 << 10, 8 << 10}).Draw(rt, "file size"),
@@ -507,7 +515,8 @@ func TestStories(t *testing.T) {
 	})
 }
 
-// failer is a testing.TB that fails the rapid run, which shrinks it.
+// failer is a testing.TB that reports failures to rapid, so that rapid can shrink the
+// failing case.
 type failer struct {
 	testing.TB
 	rt *rapid.T

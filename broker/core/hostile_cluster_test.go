@@ -18,14 +18,14 @@ import (
 	"pestle/history/random"
 )
 
-// network loses, doubles, delays and reorders what nodes tell each other.
+// network drops, duplicates, delays and reorders the frames between nodes.
 type network struct {
 	*rigs
 	draw   *random.Stream
-	loss   int64 // of a thousand frames
+	loss   int64 // Frames dropped per thousand. The next two fields use the same unit.
 	double int64
 	late   int64
-	most   int64 // ns that a frame is late at most
+	most   int64 // Maximum delay of a frame, in ns.
 	away   []frameOnItsWay
 }
 
@@ -62,15 +62,15 @@ func (n *network) carry(from uint64, told []step.Effect) (now []step.Effect) {
 	return now
 }
 
-// ordeal is a cluster under everything that may happen to it, and what its
-// producers were told.
-type ordeal struct {
+// faultyCluster is a cluster under random faults, with a record of the responses that its
+// producers received.
+type faultyCluster struct {
 	*network
-	producers map[uint64]*producer // by node
+	producers map[uint64]*producer // Producer connections, by node ID.
 	sent      int
-	since     map[uint32]int64 // monotonic time at which a body was sent, by its sum
+	since     map[uint32]int64 // Monotonic send time of each body, by checksum.
 	bodies    map[string]*sentBody
-	lists     [][]*sentBody // by connection, in the order they were sent
+	lists     [][]*sentBody // Messages of each connection, in the order sent.
 }
 
 type producer struct {
@@ -79,16 +79,16 @@ type producer struct {
 	byTicket map[uint64]*sentBody
 }
 
-// sentBody is one message and its answer.
+// sentBody is one published message and its outcome.
 type sentBody struct {
 	body     string
 	acked    bool
-	unwanted bool // refused: it is nowhere
-	finished bool // perhaps: it may be gone
+	unwanted bool // The publish was refused, so no node may store it.
+	finished bool // A FIN was sent, so the message may be gone.
 }
 
-func newOrdeal(t testing.TB, cfg step.Config, seed uint64) *ordeal {
-	o := &ordeal{producers: map[uint64]*producer{}, since: map[uint32]int64{}, bodies: map[string]*sentBody{}}
+func newFaultyCluster(t testing.TB, cfg step.Config, seed uint64) *faultyCluster {
+	o := &faultyCluster{producers: map[uint64]*producer{}, since: map[uint32]int64{}, bodies: map[string]*sentBody{}}
 	o.network = &network{rigs: newCluster(t, 3, cfg), draw: random.New(seed)}
 	for id := range uint64(3) {
 		o.publish(id+1, "OK", fmt.Sprint("first-", id))
@@ -98,11 +98,11 @@ func newOrdeal(t testing.TB, cfg step.Config, seed uint64) *ordeal {
 	return o
 }
 
-// act does one thing; what a and b mean is the kind's.
-func (o *ordeal) act(a action) {
+// act performs one action. The meaning of a.a and a.b depends on a.kind.
+func (o *faultyCluster) act(a action) {
 	id := uint64(a.a%3) + 1
 	r := o.nodes[id]
-	switch a.kind % ordealActions {
+	switch a.kind % faultActions {
 	case 0, 1, 2:
 		if r != nil {
 			o.send(id, 1+a.b%4)
@@ -110,10 +110,10 @@ func (o *ordeal) act(a action) {
 	case 3:
 		o.pass(int64(a.b%300) * step.Millisecond)
 	case 4:
-		o.jostle(a.b % 200)
+		o.stepRandomNodes(a.b % 200)
 	case 5:
 		if r != nil {
-			o.hear()
+			o.collectResponses()
 			o.rigs.kill(id)
 			delete(o.producers, id)
 		}
@@ -123,7 +123,7 @@ func (o *ordeal) act(a action) {
 		for i := range 3 * (a.a % 10) {
 			if at := uint64(i%3) + 1; o.nodes[at] != nil {
 				o.send(at, 1)
-				o.jostle(int(o.draw.Below(6)))
+				o.stepRandomNodes(int(o.draw.Below(6)))
 			}
 		}
 		for id := range uint64(3) {
@@ -138,7 +138,7 @@ func (o *ordeal) act(a action) {
 		}
 	case 8:
 		o.cut = func(from, to uint64) bool { return from == id || to == id }
-		if a.b%3 == 0 { // one way only
+		if a.b%3 == 0 { // Cut only the outgoing direction.
 			o.cut = func(from, _ uint64) bool { return from == id }
 		}
 	case 9:
@@ -156,26 +156,26 @@ func (o *ordeal) act(a action) {
 			o.consume(r, int64(1+a.b%9))
 		}
 	}
-	o.hear()
+	o.collectResponses()
 	o.check()
 }
 
-const ordealActions = 15
+const faultActions = 15
 
-func (o *ordeal) powerLoss(id uint64) {
+func (o *faultyCluster) powerLoss(id uint64) {
 	r := o.nodes[id]
 	if r == nil {
 		return
 	}
-	o.hear()
+	o.collectResponses()
 	r.powerLoss(func(size int) int { return int(o.draw.Below(int64(size) + 1)) })
-	r.told = nil
+	r.outbox = nil
 	delete(o.nodes, id)
 	delete(o.producers, id)
 }
 
-// send publishes a few messages on one connection.
-func (o *ordeal) send(at uint64, n int) {
+// send publishes n messages on one connection to a node.
+func (o *faultyCluster) send(at uint64, n int) {
 	p := o.producers[at]
 	if p == nil || p.gone {
 		p = &producer{connection: o.nodes[at].dial(), byTicket: map[uint64]*sentBody{}}
@@ -195,8 +195,8 @@ func (o *ordeal) send(at uint64, n int) {
 	o.lists[len(o.lists)-1] = p.sent
 }
 
-// hear takes the answers that have come.
-func (o *ordeal) hear() {
+// collectResponses records the publish responses that have arrived.
+func (o *faultyCluster) collectResponses() {
 	for _, id := range slices.Sorted(maps.Keys(o.producers)) {
 		p := o.producers[id]
 		for _, n := range p.notices {
@@ -212,9 +212,9 @@ func (o *ordeal) hear() {
 	}
 }
 
-// consume takes some messages at a node, if it leads, finishes some of them and
-// requeues others.
-func (o *ordeal) consume(r *rig, ready int64) {
+// consume receives some messages at a node, if it is the leader. It finishes some of them
+// and requeues the others.
+func (o *faultyCluster) consume(r *rig, ready int64) {
 	cl := r.dial()
 	cl.Subscribe("t", "ch")
 	cl.Ready(ready)
@@ -235,9 +235,9 @@ func (o *ordeal) consume(r *rig, ready int64) {
 	}
 }
 
-// jostle does single things at random nodes, so that the next crash finds
-// everything under way.
-func (o *ordeal) jostle(n int) {
+// stepRandomNodes performs n single units of work at random nodes, so that the next crash
+// interrupts operations in progress.
+func (o *faultyCluster) stepRandomNodes(n int) {
 	for range n {
 		if len(o.nodes) == 0 {
 			return
@@ -246,8 +246,8 @@ func (o *ordeal) jostle(n int) {
 		id := ids[o.draw.Below(int64(len(ids)))]
 		r := o.nodes[id]
 		r.work()
-		told := r.told
-		r.told = nil
+		told := r.outbox
+		r.outbox = nil
 		for _, e := range o.network.carry(id, told) {
 			if to := o.nodes[e.Node]; to != nil && (o.cut == nil || !o.cut(id, e.Node)) {
 				to.step(step.Event{Kind: step.EvTold, Data: e.Data})
@@ -256,8 +256,8 @@ func (o *ordeal) jostle(n int) {
 	}
 }
 
-// check looks at what must hold after every step.
-func (o *ordeal) check() {
+// check verifies the invariants that must hold after every action.
+func (o *faultyCluster) check() {
 	for _, id := range slices.Sorted(maps.Keys(o.nodes)) {
 		r := o.nodes[id]
 		if r.exited != "" {
@@ -267,13 +267,13 @@ func (o *ordeal) check() {
 			o.t.Fatalf("node %d: %s", id, why)
 		}
 		checkLive(o.t, r)
-		o.notHurried(r)
+		o.checkLogTime(r)
 	}
 }
 
-// notHurried checks that the log time of a leader has run no faster than time
-// since each message was sent: what is deferred counts by it.
-func (o *ordeal) notHurried(r *rig) {
+// checkLogTime checks that the leader's log time has not run faster than real time since
+// any message was sent. Deferrals are measured in log time.
+func (o *faultyCluster) checkLogTime(r *rig) {
 	s := r.core.consensus.Replicas[1]
 	if !s.Leads {
 		return
@@ -288,7 +288,8 @@ func (o *ordeal) notHurried(r *rig) {
 	}
 }
 
-// checkLive counts anew what each journal file is kept for.
+// checkLive recounts the live messages in each journal file and compares the result with
+// the writer's counters.
 func checkLive(t testing.TB, r *rig) {
 	w := r.core.writer
 	live := map[uint64]int64{}
@@ -315,8 +316,8 @@ func checkLive(t testing.TB, r *rig) {
 	}
 }
 
-// heal lets everything recover, and looks at what has become of it.
-func (o *ordeal) heal() {
+// heal removes all faults, lets the cluster recover and checks the final state.
+func (o *faultyCluster) heal() {
 	o.cut, o.rigs.carry = nil, nil
 	for id := range uint64(3) {
 		if o.nodes[id+1] == nil {
@@ -324,7 +325,7 @@ func (o *ordeal) heal() {
 		}
 	}
 	o.pass(12 * second)
-	o.hear()
+	o.collectResponses()
 	o.check()
 	for id := range uint64(3) {
 		o.publish(id+1, "OK", fmt.Sprint("last-", id))
@@ -342,12 +343,12 @@ func (o *ordeal) heal() {
 				o.t.Fatalf("group %d: the state of node %d is another than that of node 1", i+1, id)
 			}
 		}
-		o.Keep(id)
+		o.checkStored(id)
 	}
 }
 
-// Keep checks what a node has stored against what producers were told.
-func (o *ordeal) Keep(id uint64) {
+// checkStored checks a node's stored messages against the responses that the producers received.
+func (o *faultyCluster) checkStored(id uint64) {
 	at, bodies := map[string]int{}, o.bodiesAt(id)
 	for i, b := range bodies {
 		if _, twice := at[b]; twice {
@@ -373,7 +374,7 @@ func (o *ordeal) Keep(id uint64) {
 	}
 }
 
-func (o *ordeal) bodiesAt(id uint64) (bodies []string) {
+func (o *faultyCluster) bodiesAt(id uint64) (bodies []string) {
 	from := uint64(0)
 	for {
 		reply := o.nodes[id].request(step.Request{Kind: step.ReqRead, Topic: "t", Offset: from, Count: maxRead})
@@ -387,11 +388,14 @@ func (o *ordeal) bodiesAt(id uint64) (bodies []string) {
 	}
 }
 
-// Whatever happens to nodes, disks and frames: a publish is stored once if it
-// was acknowledged, never if it was refused, at most once else, in the order of
-// its connection; no leader's log time runs fast; and all nodes come to the same
-// state.
-func TestOrdeals(t *testing.T) {
+// Under any faults of nodes, disks and frames:
+//
+//   - an acknowledged publish is stored exactly once, a refused one never, and any other at
+//     most once;
+//   - the publishes of one connection are stored in order;
+//   - no leader's log time runs fast;
+//   - all nodes reach the same state.
+func TestRandomFaultsInACluster(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		cfg := step.Config{
 			FileSize:   rapid.SampledFrom([]int64{4 << 10, 16 << 10}).Draw(rt, "file size"),
@@ -400,12 +404,12 @@ func TestOrdeals(t *testing.T) {
 		}
 		list := rapid.SliceOfN(rapid.Custom(func(rt *rapid.T) action {
 			return action{
-				kind: rapid.IntRange(0, ordealActions-1).Draw(rt, "kind"),
+				kind: rapid.IntRange(0, faultActions-1).Draw(rt, "kind"),
 				a:    rapid.IntRange(0, 999).Draw(rt, "a"),
 				b:    rapid.IntRange(0, 999).Draw(rt, "b"),
 			}
 		}), 20, 100).Draw(rt, "actions")
-		o := newOrdeal(failer{t, rt}, cfg, rapid.Uint64().Draw(rt, "seed"))
+		o := newFaultyCluster(failer{t, rt}, cfg, rapid.Uint64().Draw(rt, "seed"))
 		for _, a := range list {
 			o.act(a)
 		}

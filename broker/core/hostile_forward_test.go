@@ -17,7 +17,7 @@ func (c *rigs) isolate(node uint64) {
 	c.cut = func(from, to uint64) bool { return from == node || to == node }
 }
 
-// answers takes what a client got and counts what begins with prefix.
+// answers consumes a client's notices and counts those that start with prefix.
 func answers(cl *connection, prefix string) (n int) {
 	for _, line := range cl.got() {
 		if strings.HasPrefix(line, prefix) {
@@ -41,7 +41,7 @@ func itemKinds(data []byte) (kinds []byte) {
 	return kinds
 }
 
-// A topic that could not be made in time is made for who asks next.
+// If the creation of a topic times out, the next request for the topic creates it.
 func TestTopicIsMadeAfterItWasGivenUp(t *testing.T) {
 	for name, leads := range map[string]bool{"a follower wanted it": false, "a leader without a majority took it": true} {
 		t.Run(name, func(t *testing.T) {
@@ -53,7 +53,7 @@ func TestTopicIsMadeAfterItWasGivenUp(t *testing.T) {
 			}
 			c.isolate(node)
 			for !leads && c.nodes[node].core.consensus.Replicas[0].Serving != 0 {
-				c.pass(25 * step.Millisecond) // until it is known that nobody leads
+				c.pass(25 * step.Millisecond) // Wait until the node knows that there is no leader.
 			}
 			p := c.nodes[node].dial()
 			p.Publish("new", []byte("b"))
@@ -74,8 +74,7 @@ func TestTopicIsMadeAfterItWasGivenUp(t *testing.T) {
 	}
 }
 
-// A forwarded publish that was lost is sent again also while others follow it
-// all the time.
+// A lost forwarded publish is resent even while new publishes keep being forwarded.
 func TestLostForwardUnderLoad(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "first")
@@ -94,8 +93,8 @@ func TestLostForwardUnderLoad(t *testing.T) {
 	}
 }
 
-// A large publish is forwarded to a leader whose journal file never has room for
-// it when it comes again: it waits there for the next file.
+// A large forwarded publish waits at the leader for the next journal file. Retries alone
+// would never find enough room in the current file.
 func TestALargeForwardWaitsForAFile(t *testing.T) {
 	c := newCluster(t, 3, step.Config{FileSize: 16 << 10})
 	c.publish(1, "OK", "first")
@@ -112,8 +111,8 @@ func TestALargeForwardWaitsForAFile(t *testing.T) {
 	}
 }
 
-// A publish that was forwarded and lost holds up nothing that is forwarded
-// behind a snapshot.
+// A lost forwarded publish does not block the publishes that the follower forwards after it
+// has installed a snapshot.
 func TestForwardsGoOnBehindASnapshot(t *testing.T) {
 	c := newCluster(t, 3, step.Config{LogBytes: 2 << 10, FileSize: 16 << 10})
 	c.publish(1, "OK", "first")
@@ -144,8 +143,8 @@ func TestForwardsGoOnBehindASnapshot(t *testing.T) {
 	c.same()
 }
 
-// However much waits for a leader that does not hear, what is sent again fits
-// into a frame; and all of it arrives once the leader hears.
+// However many forwarded publishes wait for an unreachable leader, each resend fits in one
+// frame. All of them arrive once the leader is reachable.
 func TestMuchIsForwardedAgain(t *testing.T) {
 	c := newCluster(t, 3, step.Config{FileSize: 1 << 20})
 	c.publish(1, "OK", "first")
@@ -167,7 +166,7 @@ func TestMuchIsForwardedAgain(t *testing.T) {
 		clients = append(clients, p)
 	}
 	c.pass(second)
-	if most := repeatBytes + 300<<10; largest == 0 || largest > most {
+	if most := resendBytes + 300<<10; largest == 0 || largest > most {
 		t.Errorf("a frame of %d bytes, want at most %d", largest, most)
 	}
 	c.carry = nil
@@ -180,12 +179,13 @@ func TestMuchIsForwardedAgain(t *testing.T) {
 	c.same()
 }
 
-// What the leader finds invalid is refused, and holds up nothing behind it.
+// The leader refuses an invalid forwarded publish, and later publishes are not blocked by
+// it.
 func TestAnInvalidForwardIsRefused(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "first")
 	from := c.other(c.leader(1))
-	c.nodes[from].core.Config.Limits.MaxDeferMS *= 2 // as in a rolling change
+	c.nodes[from].core.Config.Limits.MaxDeferMS *= 2 // As during a rolling configuration change.
 	p, other := c.nodes[from].dial(), c.nodes[from].dial()
 	p.DeferredPublish("t", c.cfg.WithDefaults().Limits.MaxDeferMS+1, []byte("for too long"))
 	other.Publish("t", []byte("behind it"))
@@ -196,8 +196,8 @@ func TestAnInvalidForwardIsRefused(t *testing.T) {
 	other.want("OK")
 }
 
-// A refusal that was lost on its way is one when the publish comes again, also
-// when others behind it were taken.
+// If the leader's refusal is lost, the resent publish is refused again, even if later
+// publishes were accepted.
 func TestALostRefusalIsRepeated(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "first")
@@ -230,8 +230,8 @@ func TestALostRefusalIsRepeated(t *testing.T) {
 	}
 }
 
-// A leader may apply later than others, when its own disk is the slowest: what is
-// forwarded for a partition that it does not have yet is taken all the same.
+// A leader with the slowest disk may apply entries later than its followers. It still
+// accepts a forwarded publish for a partition that it has not opened yet.
 func TestAForwardIsAheadOfTheLeader(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "first")

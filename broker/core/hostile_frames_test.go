@@ -14,14 +14,14 @@ import (
 	"pestle/history/random"
 )
 
-// overheard is one frame that nodes have told each other, without its checksum.
-type overheard struct {
+// capturedFrame is a frame that one node sent to another, without its checksum.
+type capturedFrame struct {
 	to    uint64
 	frame []byte
-	items int // where they begin
+	items int // Offset of the items in frame.
 }
 
-func overhear(e step.Effect) overheard {
+func captureFrame(e step.Effect) capturedFrame {
 	frame := bytes.Clone(e.Data[:len(e.Data)-4])
 	d := codec.Decoder{In: frame[2:]}
 	d.Uint()
@@ -29,13 +29,13 @@ func overhear(e step.Effect) overheard {
 	d.Uint()
 	d.Fixed64()
 	d.Bytes()
-	return overheard{e.Node, frame, len(frame) - len(d.In)}
+	return capturedFrame{e.Node, frame, len(frame) - len(d.In)}
 }
 
-// errand runs a cluster through everything that has an item of its own: what is
-// forwarded, a snapshot with bodies, other leaders, a node that is replaced.
-// Each frame passes by.
-func errand(t testing.TB, pass func(step.Effect) step.Effect) *rigs {
+// runAllItemKinds runs a cluster through a script that uses every kind of frame item:
+// forwarding, a snapshot with bodies, leader changes and a node replacement. Every frame
+// goes through the pass callback.
+func runAllItemKinds(t testing.TB, pass func(step.Effect) step.Effect) *rigs {
 	c := newCluster(t, 3, step.Config{LogBytes: 1 << 10, FileSize: 16 << 10, CacheBytes: 1})
 	c.carry = func(_ uint64, told []step.Effect) []step.Effect {
 		for i := range told {
@@ -69,23 +69,24 @@ func errand(t testing.TB, pass func(step.Effect) step.Effect) *rigs {
 	return c
 }
 
-// eavesdrop returns a few frames of each make-up.
-func eavesdrop(t testing.TB) (*rigs, []overheard) {
-	var heard []overheard
+// sampleFrames runs runAllItemKinds and returns up to three frames for each combination of
+// receiver and item kinds.
+func sampleFrames(t testing.TB) (*rigs, []capturedFrame) {
+	var heard []capturedFrame
 	seen := map[string]int{}
-	c := errand(t, func(e step.Effect) step.Effect {
+	c := runAllItemKinds(t, func(e step.Effect) step.Effect {
 		if kinds := fmt.Sprint(e.Node, string(itemKinds(e.Data))); seen[kinds] < 3 {
 			seen[kinds]++
-			heard = append(heard, overhear(e))
+			heard = append(heard, captureFrame(e))
 		}
 		return e
 	})
 	return c, heard
 }
 
-// tell hands a frame to a node and lets everything come of it that will; it
-// must not panic.
-func (c *rigs) tell(to uint64, frame []byte) {
+// injectFrame passes a frame to a node and lets the cluster process it. It fails the test
+// on a panic.
+func (c *rigs) injectFrame(to uint64, frame []byte) {
 	defer func() {
 		if p := recover(); p != nil {
 			c.t.Fatalf("frame %x to node %d: panic: %v\n%s", frame, to, p, debug.Stack())
@@ -95,15 +96,15 @@ func (c *rigs) tell(to uint64, frame []byte) {
 	c.pass(100 * step.Millisecond)
 }
 
-// A frame that was damaged on its way changes nothing.
+// A frame that was corrupted or truncated in transit is logged and has no other effect.
 func TestDamagedFrames(t *testing.T) {
-	c, heard := eavesdrop(t)
+	c, heard := sampleFrames(t)
 	for _, h := range heard {
 		r := c.nodes[h.to]
 		if r == nil {
-			continue // it was replaced
+			continue // The receiver was replaced.
 		}
-		lines, told, changes := len(r.logs), len(r.told), len(r.changes)
+		lines, told, changes := len(r.logs), len(r.outbox), len(r.changes)
 		frame := sealFrame(bytes.Clone(h.frame))
 		for i := range frame {
 			bad := bytes.Clone(frame)
@@ -111,22 +112,22 @@ func TestDamagedFrames(t *testing.T) {
 			r.step(step.Event{Kind: step.EvTold, Data: bad})
 			r.step(step.Event{Kind: step.EvTold, Data: frame[:i]})
 		}
-		if len(r.logs)-lines != 2*len(frame) || len(r.told) != told || len(r.changes) != changes {
-			t.Fatalf("damaged frames: %d of %d are told of; %d answers, %d writes", len(r.logs)-lines, 2*len(frame), len(r.told)-told, len(r.changes)-changes)
+		if len(r.logs)-lines != 2*len(frame) || len(r.outbox) != told || len(r.changes) != changes {
+			t.Fatalf("damaged frames: %d of %d are told of; %d answers, %d writes", len(r.logs)-lines, 2*len(frame), len(r.outbox)-told, len(r.changes)-changes)
 		}
 	}
 	c.publish(1, "OK", "last")
 	c.same()
 }
 
-// Frames that come late, again, and out of order are harmless.
+// Delayed, duplicated and reordered frames are harmless.
 func TestFramesComeAgain(t *testing.T) {
-	c, heard := eavesdrop(t)
+	c, heard := sampleFrames(t)
 	for _, h := range slices.Backward(heard) {
 		if c.nodes[h.to] == nil {
-			continue // it was replaced
+			continue // The receiver was replaced.
 		}
-		c.tell(h.to, h.frame)
+		c.injectFrame(h.to, h.frame)
 		if why := c.nodes[h.to].core.Quarantined(); why != "" {
 			t.Fatalf("items %v of long ago: %s", itemKinds(sealFrame(bytes.Clone(h.frame))), why)
 		}
@@ -139,7 +140,8 @@ func TestFramesComeAgain(t *testing.T) {
 	c.same()
 }
 
-// lenient is a testing.TB for a cluster of which anything may become.
+// lenient is a testing.TB that ignores test failures, for a cluster that is allowed to
+// break.
 type lenient struct{ testing.TB }
 
 type gaveUp struct{}
@@ -149,8 +151,8 @@ func (lenient) Fatal(...any)          { panic(gaveUp{}) }
 func (lenient) Fatalf(string, ...any) { panic(gaveUp{}) }
 func (lenient) Errorf(string, ...any) {}
 
-// tampered runs the errand with the items of one frame changed; no node may
-// panic, whatever else becomes of it.
+// tampered runs runAllItemKinds with the items of frame number at changed, and returns the
+// number of frames. The cluster may break, but no node may panic.
 func tampered(t testing.TB, at int, change func(items []byte) []byte) (frames int) {
 	var bad []byte
 	defer func() {
@@ -158,12 +160,12 @@ func tampered(t testing.TB, at int, change func(items []byte) []byte) (frames in
 			t.Errorf("items %x: panic: %v\n%s", bad, p, debug.Stack())
 		}
 	}()
-	errand(lenient{t}, func(e step.Effect) step.Effect {
+	runAllItemKinds(lenient{t}, func(e step.Effect) step.Effect {
 		if frames++; frames > 20_000 {
-			panic(gaveUp{}) // two nodes contradict each other, on and on
+			panic(gaveUp{}) // Two nodes are in an endless disagreement.
 		}
 		if frames-1 == at {
-			h := overhear(e)
+			h := captureFrame(e)
 			bad = change(h.frame[h.items:])
 			e.Data = sealFrame(append(h.frame[:h.items:h.items], bad...))
 		}
@@ -172,9 +174,8 @@ func tampered(t testing.TB, at int, change func(items []byte) []byte) (frames in
 	return frames
 }
 
-// A frame of which one byte is another, and the checksum made anew, makes no
-// node panic.
-func TestItemsThatCannotBe(t *testing.T) {
+// A frame with one changed byte and a valid checksum makes no node panic.
+func TestMalformedItemsCauseNoPanic(t *testing.T) {
 	draw := random.New(1)
 	frames := tampered(t, -1, nil)
 	for range 100 {
@@ -190,15 +191,15 @@ func TestItemsThatCannotBe(t *testing.T) {
 	}
 }
 
-// Whatever a node is told under another one's name, it does not panic.
+// No frame makes a node panic, even if it carries a real peer's identity.
 func FuzzFrame(f *testing.F) {
-	_, heard := eavesdrop(f)
+	_, heard := sampleFrames(f)
 	for n, h := range heard {
 		f.Add(uint16(n), h.frame[h.items:])
 	}
 	f.Fuzz(func(t *testing.T, n uint16, items []byte) {
 		tampered(t, int(n), func([]byte) []byte { return items })
 		c := newCluster(t, 3, step.Config{})
-		c.tell(1, items)
+		c.injectFrame(1, items)
 	})
 }

@@ -16,7 +16,7 @@ import (
 	"pestle/broker/step"
 )
 
-// frameFrom is a frame as a node would send it that is none of the cluster's.
+// frameFrom builds a frame as a node outside the cluster would send it.
 func frameFrom(from, instance, to, known uint64, items ...[]byte) []byte {
 	var data []byte
 	for _, item := range items {
@@ -29,8 +29,7 @@ func sealFrame(data []byte) []byte {
 	return binary.LittleEndian.AppendUint32(data, crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)))
 }
 
-// A node in quarantine says nothing any more under its id, also not what it has
-// put off until it is durable.
+// A quarantined node sends no more frames, not even responses that were waiting for a sync.
 func TestQuarantineIsSilent(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -39,10 +38,10 @@ func TestQuarantineIsSilent(t *testing.T) {
 	r := c.nodes[node]
 	p := c.nodes[lead].dial()
 	p.Publish("t", []byte("b"))
-	for len(r.changes) == 0 { // until the entry is on its way into the journal
+	for len(r.changes) == 0 { // Run until the entry's journal write is pending.
 		c.step()
 	}
-	r.told = nil
+	r.outbox = nil
 	r.core.consensus.EnterQuarantine("a test wants it", &r.fx)
 	c.carry = func(from uint64, told []step.Effect) []step.Effect {
 		for _, e := range told {
@@ -66,8 +65,8 @@ func TestQuarantineIsSilent(t *testing.T) {
 	}
 }
 
-// A node that knows nothing yet of a group does not tell another that no group
-// needs it.
+// A node that knows nothing about a group yet does not tell another node that it is
+// retired.
 func TestNoGroupNeedsIt(t *testing.T) {
 	c := newCluster(t, 3, step.Config{DataGroups: 2})
 	c.publish(1, "OK", "a")
@@ -104,12 +103,12 @@ func TestNoGroupNeedsIt(t *testing.T) {
 	}
 }
 
-// Only who a new node's configuration names can attest that it is new.
+// Only the nodes in a new node's configuration count towards its bootstrap majority.
 func TestStrangersAttestNothing(t *testing.T) {
 	r := newRig(t, step.Config{Node: 1, Cluster: []step.Member{{ID: 1, Address: "a", Learner: false}, {ID: 2, Address: "b", Learner: false}, {ID: 3, Address: "c", Learner: false}}})
 	instance := r.core.peers.Identity.Instance
 	for node := uint64(7); node < 12; node++ {
-		for range 2 { // to be met, and then to attest
+		for range 2 { // The first frame registers the sender, and the second vouches for the node.
 			r.step(step.Event{Kind: step.EvTold, Data: frameFrom(node, node, 1, instance, []byte{cluster.Welcome})})
 			r.settle()
 		}
@@ -130,8 +129,7 @@ func TestStrangersAttestNothing(t *testing.T) {
 	}
 }
 
-// Two nodes under one id: the second is not listened to, and what the first
-// does goes on.
+// If two nodes use the same ID, the second is ignored and the first keeps working.
 func TestTwoNodesWithOneID(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -146,18 +144,18 @@ func TestTwoNodesWithOneID(t *testing.T) {
 		twin.now = c.now
 		twin.step(step.Event{Kind: step.EvTimer})
 		twin.settle()
-		for _, e := range twin.told {
+		for _, e := range twin.outbox {
 			if to := c.nodes[e.Node]; to != nil && e.Node != 2 {
 				to.step(step.Event{Kind: step.EvTold, Data: e.Data})
-				// Node 2's address may be the twin's.
-				for _, back := range to.told {
+				// Node 2's address may lead to the twin.
+				for _, back := range to.outbox {
 					if back.Node == 2 {
 						twin.step(step.Event{Kind: step.EvTold, Data: back.Data})
 					}
 				}
 			}
 		}
-		twin.told = nil
+		twin.outbox = nil
 	}
 	if twin.core.peers.Identity.Born || !strings.Contains(twin.core.Quarantined(), "an id is used once") {
 		t.Errorf("the twin of node 2 takes part: %q", twin.core.Quarantined())
@@ -166,8 +164,8 @@ func TestTwoNodesWithOneID(t *testing.T) {
 	c.same()
 }
 
-// Whoever is not the receiver's peer changes nothing, and no storm of them
-// grows what a node keeps.
+// Frames from nodes outside the cluster have no effect, and a flood of them does not grow
+// the receiver's state.
 func TestFramesOfStrangers(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -203,8 +201,8 @@ func TestFramesOfStrangers(t *testing.T) {
 	c.same()
 }
 
-// Whoever is new is remembered also when the journal file has no room for it
-// and nothing else goes on.
+// A new peer's instance number is recorded even if the current journal file is full and the
+// node is otherwise idle.
 func TestNodeIsMetWhenTheFileIsFull(t *testing.T) {
 	r := newCluster(t, 3, step.Config{FileSize: 4 << 10}).nodes[1]
 	for node := uint64(4); node < 60; node++ {

@@ -14,20 +14,20 @@ import (
 	"pestle/broker/step"
 )
 
-// kept is what a node's journal holds, file by file.
-type kept struct {
+// savedJournal is the content of a node's journal, file by file.
+type savedJournal struct {
 	cfg   step.Config
-	files []keptFile
+	files []savedFile
 }
 
-type keptFile struct {
+type savedFile struct {
 	seq     uint64
 	batches []journal.Batch
 }
 
-// keptByAll is the journals of a cluster in which a node was away for longer
-// than the others keep: every kind of record is in them.
-func keptByAll(t testing.TB) (list []kept) {
+// sampleJournals returns the journals of a cluster in which one node needed a snapshot.
+// Together they contain every kind of record.
+func sampleJournals(t testing.TB) (list []savedJournal) {
 	c := newCluster(t, 3, step.Config{LogBytes: 2 << 10, FileSize: 8 << 10})
 	c.publish(1, "OK", "first")
 	lead := c.leader(1)
@@ -47,21 +47,21 @@ func keptByAll(t testing.TB) (list []kept) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(c.nodes)) {
 		r := c.nodes[id]
-		k, reader := kept{cfg: r.cfg}, journal.Reader{}
+		k, reader := savedJournal{cfg: r.cfg}, journal.Reader{}
 		for _, seq := range slices.Sorted(maps.Keys(r.disk)) {
 			batches, err := reader.Feed(seq, bytes.Clone(r.disk[seq].cached))
 			if err != nil {
 				t.Fatal(err)
 			}
-			k.files = append(k.files, keptFile{seq, batches})
+			k.files = append(k.files, savedFile{seq, batches})
 		}
 		list = append(list, k)
 	}
 	return list
 }
 
-// records is how many records there are.
-func (k kept) records() (n int) {
+// records returns the number of records in the journal.
+func (k savedJournal) records() (n int) {
 	for _, f := range k.files {
 		for _, b := range f.batches {
 			n += len(b.Records)
@@ -70,8 +70,8 @@ func (k kept) records() (n int) {
 	return n
 }
 
-// replay recovers from the journal with one record changed; it must not panic.
-func (k kept) replay(t testing.TB, at int, change func(*journal.Record)) (err error) {
+// replay recovers from the journal with one record changed. It fails the test on a panic.
+func (k savedJournal) replay(t testing.TB, at int, change func(*journal.Record)) (err error) {
 	var changed journal.Record
 	defer func() {
 		if p := recover(); p != nil {
@@ -101,9 +101,9 @@ func (k kept) replay(t testing.TB, at int, change func(*journal.Record)) (err er
 	return r.c.checkWhole()
 }
 
-// Whatever a record says, a node starts or says why it does not.
-func TestRecordsThatCannotBe(t *testing.T) {
-	for _, k := range keptByAll(t) {
+// Whatever a journal record contains, the node either starts or returns an error.
+func TestMalformedRecordsCauseNoPanic(t *testing.T) {
+	for _, k := range sampleJournals(t) {
 		if err := k.replay(t, -1, nil); err != nil {
 			t.Fatalf("the journal as it is: %v", err)
 		}
@@ -133,11 +133,11 @@ func TestRecordsThatCannotBe(t *testing.T) {
 	}
 }
 
-// The note of how far a group is committed that was on its way to the disk when
-// a snapshot was may be behind it and older: that is no way back.
+// A hard-state record may follow a snapshot in the journal and still carry an older commit
+// index. Recovery must not move the commit index back.
 func TestCommitNoteOlderThanASnapshot(t *testing.T) {
 	noted := 0
-	for _, k := range keptByAll(t) {
+	for _, k := range sampleJournals(t) {
 		r := NewRecovery(k.cfg)
 		for _, f := range k.files {
 			batches := slices.Clone(f.batches)
@@ -170,7 +170,7 @@ func TestCommitNoteOlderThanASnapshot(t *testing.T) {
 }
 
 func FuzzRecords(f *testing.F) {
-	list := keptByAll(f)
+	list := sampleJournals(f)
 	for n, k := range list {
 		at := 0
 		for _, file := range k.files {

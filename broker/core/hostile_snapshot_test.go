@@ -12,7 +12,8 @@ import (
 	"pestle/broker/step"
 )
 
-// lagging is a cluster of which one node has missed more than the others keep.
+// lagging is a cluster in which one node has missed more entries than the others keep in
+// memory.
 type lagging struct {
 	*rigs
 	lead, away uint64
@@ -38,7 +39,7 @@ func newLagging(t *testing.T, cfg step.Config, size int) *lagging {
 	return l
 }
 
-// more publishes more bodies at the leader.
+// more publishes n more messages of the given size at the leader.
 func (l *lagging) more(n, size int) {
 	l.t.Helper()
 	for range n {
@@ -48,8 +49,9 @@ func (l *lagging) more(n, size int) {
 	}
 }
 
-// lose drops what has an item of a kind, as long as it is wanted.
-func (l *lagging) lose(kind byte, from ...uint64) {
+// dropFrames drops every frame that contains an item of the given kind, until l.carry is
+// reset. If from is given, only frames from those nodes are dropped.
+func (l *lagging) dropFrames(kind byte, from ...uint64) {
 	l.carry = func(by uint64, told []step.Effect) []step.Effect {
 		return slices.DeleteFunc(told, func(e step.Effect) bool {
 			return slices.Contains(itemKinds(e.Data), kind) && (len(from) == 0 || slices.Contains(from, by))
@@ -57,8 +59,8 @@ func (l *lagging) lose(kind byte, from ...uint64) {
 	}
 }
 
-// whole checks that the node that was away has everything, and can read it.
-func (l *lagging) whole() {
+// checkCaughtUp checks that the lagging node has all messages and can read them.
+func (l *lagging) checkCaughtUp() {
 	l.t.Helper()
 	l.carry = nil
 	l.pass(8 * second)
@@ -90,7 +92,7 @@ func (l *lagging) whole() {
 	}
 }
 
-// Bodies for a snapshot come, whatever happens meanwhile.
+// The messages of a snapshot arrive despite various faults during the transfer.
 func TestFetchingBodies(t *testing.T) {
 	for name, test := range map[string]struct {
 		cfg  step.Config
@@ -99,12 +101,12 @@ func TestFetchingBodies(t *testing.T) {
 	}{
 		"nothing happens": {do: func(l *lagging) { l.start(l.away) }},
 		"answers are lost for a while": {do: func(l *lagging) {
-			l.lose(cluster.Messages)
+			l.dropFrames(cluster.Messages)
 			l.start(l.away)
 			l.pass(2 * second)
 		}},
 		"the source dies": {do: func(l *lagging) {
-			l.lose(cluster.Messages)
+			l.dropFrames(cluster.Messages)
 			l.start(l.away)
 			l.pass(second)
 			l.kill(l.lead)
@@ -113,7 +115,7 @@ func TestFetchingBodies(t *testing.T) {
 			l.start(l.lead)
 		}},
 		"a newer snapshot comes": {do: func(l *lagging) {
-			l.lose(cluster.Messages)
+			l.dropFrames(cluster.Messages)
 			l.start(l.away)
 			l.pass(second)
 			l.more(40, 100)
@@ -133,7 +135,7 @@ func TestFetchingBodies(t *testing.T) {
 				l.step()
 			}
 			r.powerLoss(func(n int) int { return n / 2 })
-			r.told = nil
+			r.outbox = nil
 			l.start(l.away)
 		}},
 		"bodies rot at the first source": {cfg: step.Config{CacheBytes: 1}, do: func(l *lagging) {
@@ -153,19 +155,19 @@ func TestFetchingBodies(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := newLagging(t, test.cfg, max(test.size, 100))
 			test.do(l)
-			l.whole()
+			l.checkCaughtUp()
 		})
 	}
 }
 
-// step does one thing at each node.
+// step performs one unit of work at each node.
 func (c *rigs) step() {
 	busy := false
 	for _, id := range slices.Sorted(maps.Keys(c.nodes)) {
 		r := c.nodes[id]
 		busy = r.work() || busy
-		told := r.told
-		r.told = nil
+		told := r.outbox
+		r.outbox = nil
 		for _, e := range told {
 			if to := c.nodes[e.Node]; to != nil && (c.cut == nil || !c.cut(id, e.Node)) {
 				to.step(step.Event{Kind: step.EvTold, Data: e.Data})
@@ -184,11 +186,11 @@ func (c *rigs) step() {
 	}
 }
 
-// A message that every channel has finished between the snapshot and the fetch
-// is not missed.
+// A snapshot completes even if all channels finish one of its messages before that message
+// is fetched.
 func TestFinishedWhileItIsFetched(t *testing.T) {
 	l := newLagging(t, step.Config{}, 100)
-	l.lose(cluster.Messages)
+	l.dropFrames(cluster.Messages)
 	l.start(l.away)
 	l.pass(second)
 	for _, cn := range l.nodes[l.lead].clients {
@@ -212,8 +214,8 @@ func TestFinishedWhileItIsFetched(t *testing.T) {
 	l.same()
 }
 
-// A message that nobody can read keeps no node out of the cluster, and is there again when
-// somebody can.
+// A message that no node can read does not block a snapshot. The message is available again
+// once any node can read it.
 func TestBodyThatNobodyCanReadHoldsUpNoSnapshot(t *testing.T) {
 	l := newLagging(t, step.Config{CacheBytes: 1}, 100)
 	lost := []byte(l.bodies[7])
@@ -231,8 +233,8 @@ func TestBodyThatNobodyCanReadHoldsUpNoSnapshot(t *testing.T) {
 	wantBodies(t, l.finishAll(l.consumer(l.away, 1000)), l.bodies...)
 }
 
-// A snapshot whose bodies are complete only when the log has come by another
-// way is let go, with all that it keeps.
+// If the log catches up before a snapshot's messages have arrived, the snapshot is
+// abandoned and its data is released.
 func TestSnapshotThatIsNotNeededAnyMore(t *testing.T) {
 	l := newLagging(t, step.Config{LogBytes: 8 << 10}, 100)
 	// The third node keeps much more of the log.
@@ -241,7 +243,7 @@ func TestSnapshotThatIsNotNeededAnyMore(t *testing.T) {
 	l.disks[third].cfg.LogBytes = 1 << 20
 	l.start(third)
 	l.pass(2 * second)
-	l.lose(cluster.Messages)
+	l.dropFrames(cluster.Messages)
 	l.start(l.away)
 	l.pass(second)
 	if l.nodes[l.away].core.consensus.Replicas[1].Incoming == nil {
@@ -250,11 +252,11 @@ func TestSnapshotThatIsNotNeededAnyMore(t *testing.T) {
 	l.nodes[l.lead].request(step.Request{Kind: step.ReqTransfer, Group: 1, Node: third})
 	l.pass(3 * second)
 	l.lead = l.leader(1)
-	l.whole()
+	l.checkCaughtUp()
 }
 
-// The log time of a node that got a snapshot and is started again is not ahead
-// of its leader's: nothing that is deferred comes early.
+// After a node installs a snapshot and restarts, its log time is not ahead of the leader's,
+// so no deferred message is delivered early.
 func TestClockBehindASnapshot(t *testing.T) {
 	l := newLagging(t, step.Config{}, 100)
 	l.pass(600 * second)
@@ -273,10 +275,10 @@ func TestClockBehindASnapshot(t *testing.T) {
 	}
 }
 
-// Who hears of old messages only now does not take their time for the present: what is
-// deferred would come as late as the node was away, once it leads.
+// A returning node does not take the timestamps of old entries for the current time.
+// Otherwise, once it leads, deferred messages would be late by the length of its absence.
 func TestClockOfWhoWasAway(t *testing.T) {
-	for _, logBytes := range []int64{2 << 10, 1 << 20} { // with a snapshot, and without
+	for _, logBytes := range []int64{2 << 10, 1 << 20} { // With a snapshot, and without.
 		l := newLagging(t, step.Config{LogBytes: logBytes}, 100)
 		l.pass(60 * second)
 		l.start(l.away)
@@ -288,9 +290,10 @@ func TestClockOfWhoWasAway(t *testing.T) {
 	}
 }
 
-// … also when it leads before the next heartbeat.
+// A returning node has the correct log time even if it becomes leader before the next
+// heartbeat.
 func TestClockOfWhoLeadsAtOnce(t *testing.T) {
-	for _, logBytes := range []int64{2 << 10, 1 << 20} { // with a snapshot, and without
+	for _, logBytes := range []int64{2 << 10, 1 << 20} { // With a snapshot, and without.
 		l := newLagging(t, step.Config{LogBytes: logBytes}, 100)
 		l.pass(60 * second)
 		r, before := l.start(l.away), l.nodes[l.lead].core
@@ -298,7 +301,7 @@ func TestClockOfWhoLeadsAtOnce(t *testing.T) {
 			l.pass(step.Millisecond)
 		}
 		l.kill(l.lead)
-		l.stand(l.away)
+		l.elect(l.away)
 		late := before.consensus.Replicas[1].Clock.At(l.now) - r.core.consensus.Replicas[1].Clock.At(l.now)
 		if late < 0 || late > 100*step.Millisecond {
 			t.Errorf("with %d bytes of log the node is %d ms late", logBytes, late/step.Millisecond)

@@ -11,7 +11,7 @@ import (
 	"pestle/broker/step"
 )
 
-// manage makes a call at a node and wants it done.
+// manage sends an admin request to a node and checks that it succeeds.
 func (c *rigs) manage(at uint64, q step.Request) {
 	c.t.Helper()
 	r := c.nodes[at]
@@ -23,7 +23,8 @@ func (c *rigs) manage(at uint64, q step.Request) {
 	}
 }
 
-// backlog says what a topic and its channels hold, as a node tells it.
+// backlog describes the messages in topic t and its channels, according to one node's
+// statistics.
 func (c *rigs) backlog(at uint64) string {
 	s := c.nodes[at].core.stats("t", "")
 	if len(s.Topics) == 0 {
@@ -37,8 +38,8 @@ func (c *rigs) backlog(at uint64) string {
 	return line
 }
 
-// What is done to topics and channels is done at every node, whichever is asked,
-// and outlasts a change of the leader and a restart.
+// Admin operations on topics and channels take effect on every node, whichever node
+// receives them, and survive a leader change and a restart.
 func TestTopicsAndChannelsAreManaged(t *testing.T) {
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
@@ -119,8 +120,8 @@ func TestTopicsAndChannelsAreManaged(t *testing.T) {
 	}
 }
 
-// A consumer whose channel is emptied stays, has nothing in flight and gets what
-// comes next.
+// When a channel is emptied, its consumer stays connected, has nothing in flight, and
+// receives later messages.
 func TestEmptyUnderDelivery(t *testing.T) {
 	r := newRig(t, step.Config{})
 	cl, p := r.consumer("t", "ch", 2), r.dial()
@@ -134,7 +135,7 @@ func TestEmptyUnderDelivery(t *testing.T) {
 	r.hung = true
 	r.request(step.Request{Kind: step.ReqEmpty, Topic: "t", Channel: "ch"})
 	cl.Finish(held[0].ID)
-	r.pass(100 * step.Millisecond) // what the ledger says of it comes behind the emptying
+	r.pass(100 * step.Millisecond) // The ledger entry for the message is ordered after the emptying.
 	r.hung = false
 	r.settle()
 	if reply := r.replies[r.lastReq]; reply == nil || reply.Code != "" {
@@ -154,8 +155,8 @@ func TestEmptyUnderDelivery(t *testing.T) {
 	wantBodies(t, finishAll(r.consumer("t", "ch", 10)), "d")
 }
 
-// One unread channel fills the disk for all topics. To delete it makes room,
-// also when there is none left.
+// One unconsumed channel can fill the disk for all topics. Deleting or emptying it frees
+// space, even if the disk is completely full.
 func TestDeletingMakesRoom(t *testing.T) {
 	for _, q := range []step.Request{
 		{Kind: step.ReqDelete, Topic: "t", Channel: "ch"}, {Kind: step.ReqEmpty, Topic: "t", Channel: "ch"}, {Kind: step.ReqDelete, Topic: "t"},
@@ -189,8 +190,8 @@ func TestDeletingMakesRoom(t *testing.T) {
 	}
 }
 
-// What is under way for a topic while it is deleted is refused or done anew, and
-// stops nobody.
+// A publish that races with the deletion of its topic is either refused or retried, and
+// blocks no other client.
 func TestPublishWhileItsTopicIsDeleted(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -220,7 +221,8 @@ func TestPublishWhileItsTopicIsDeleted(t *testing.T) {
 	}
 }
 
-// A crash between the entry of the metadata and that of the partition is made good.
+// A deletion completes even if the node crashes between the metadata entry and the
+// partition's entry.
 func TestDeletionCutShort(t *testing.T) {
 	r := newRig(t, step.Config{})
 	r.dial().publish("t", "a")
@@ -240,8 +242,8 @@ func TestDeletionCutShort(t *testing.T) {
 	}
 }
 
-// A node that is being sent a snapshot does not wait for messages of a topic that
-// is deleted meanwhile.
+// A node that is fetching a snapshot does not wait for the messages of a topic that is
+// deleted during the transfer.
 func TestDeletedWhileItIsFetched(t *testing.T) {
 	c := newCluster(t, 3, step.Config{LogBytes: 2 << 10, FileSize: 16 << 10})
 	c.publish(1, "OK", "first")
@@ -285,8 +287,8 @@ func TestManagingWhatIsNotThere(t *testing.T) {
 	}
 }
 
-// What a paused topic holds is its own: it outlives the last channel, and the next
-// one gets it.
+// Messages held by a paused topic survive the deletion of its last channel, and go to the
+// next channel.
 func TestPausedTopicKeepsWhatItHolds(t *testing.T) {
 	r := newRig(t, step.Config{})
 	do := func(kind step.RequestKind, channel string) {
@@ -327,9 +329,10 @@ func TestPausedTopicKeepsWhatItHolds(t *testing.T) {
 	cl.want("d/1")
 }
 
-// What a node answers to be there is there, also when it has not heard yet that it was
-// deleted: what is published next would not be kept for the channel.
-func TestMadeWhereItsEndIsNotKnown(t *testing.T) {
+// After a node acknowledges the creation of a topic or channel, it exists, even if the node
+// had missed an earlier deletion. Otherwise later publishes would not be kept for the
+// channel.
+func TestCreateAtANodeThatMissedTheDeletion(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
 	lead := c.leader(0)

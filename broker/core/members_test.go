@@ -9,7 +9,8 @@ import (
 	"pestle/broker/step"
 )
 
-// replace lets a new node take the place of one that is down. It is told of some that are up.
+// replace replaces the stopped node old with the new node next, whose configuration lists
+// the running nodes up.
 func (c *rigs) replace(old, next uint64, up ...uint64) {
 	c.t.Helper()
 	address := fmt.Sprint("node-", next)
@@ -22,8 +23,9 @@ func (c *rigs) replace(old, next uint64, up ...uint64) {
 	c.manage(up[0], step.Request{Kind: step.ReqReplace, Node: old, NewNode: next, Address: address})
 }
 
-// apart cuts some nodes off from the others, and looks that none of them leads.
-func (c *rigs) apart(nodes ...uint64) {
+// checkMinority partitions the given nodes from the others, starts those that are down, and
+// checks that none of them becomes a leader.
+func (c *rigs) checkMinority(nodes ...uint64) {
 	c.t.Helper()
 	c.cut = func(from, to uint64) bool { return slices.Contains(nodes, from) != slices.Contains(nodes, to) }
 	for _, id := range nodes {
@@ -43,8 +45,8 @@ func (c *rigs) apart(nodes ...uint64) {
 	}
 }
 
-// A node that starts again knows that another one was replaced. The two are no majority, and the
-// others go on without them.
+// A restarted node remembers that another node was replaced. It cannot form a majority with
+// the replaced node, and the remaining members continue without both.
 func TestRestartKeepsTheMembers(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -53,16 +55,17 @@ func TestRestartKeepsTheMembers(t *testing.T) {
 	c.pass(10 * second)
 	c.publish(1, "OK", "b")
 	c.kill(1)
-	c.apart(1, 3)
+	c.checkMinority(1, 3)
 	c.publish(2, "OK", "c")
 	c.cut = nil
 	c.pass(6 * second)
-	c.kill(3) // it was told
+	c.kill(3) // Node 3 has learned that it was replaced.
 	c.same()
 	wantBodies(t, c.finishAll(c.consumer(c.leader(1), 10)), "a", "b", "c")
 }
 
-// … so that it needs only one of those that are left, which lacks something.
+// A restarted node remembers a replacement, so it can form a majority with the new member
+// alone, even if that member lags.
 func TestRestartWithOneOfTheMembers(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -80,7 +83,8 @@ func TestRestartWithOneOfTheMembers(t *testing.T) {
 	wantBodies(t, c.finishAll(c.consumer(c.leader(1), 10)), "a", "b", "c")
 }
 
-// … also when it ends before it hears that what it has just got is committed.
+// A restarted node does not use an outdated membership, even if it was killed before it
+// learned that the latest membership changes were committed.
 func TestRestartSettlesTheMembers(t *testing.T) {
 	c := newCluster(t, 5, step.Config{})
 	c.publish(1, "OK", "a")
@@ -97,10 +101,10 @@ func TestRestartSettlesTheMembers(t *testing.T) {
 		c.step()
 	}
 	c.kill(1)
-	c.apart(1, 4, 5)
+	c.checkMinority(1, 4, 5)
 }
 
-// A node that is killed in the middle of a replacement goes on with it.
+// A node that is killed during a replacement continues the replacement after its restart.
 func TestKilledDuringAReplacement(t *testing.T) {
 	for id := uint64(1); id <= 2; id++ {
 		c := newCluster(t, 3, step.Config{})
@@ -108,7 +112,7 @@ func TestKilledDuringAReplacement(t *testing.T) {
 		c.kill(3)
 		c.replace(3, 4, 1, 2)
 		r := c.nodes[id]
-		for written := false; !written; { // the change, and not synced
+		for written := false; !written; { // Run until the membership change is written but not synced.
 			c.step()
 			log := r.core.consensus.Replicas[1].Log
 			e, err := log.Entry(log.Last())
@@ -122,8 +126,8 @@ func TestKilledDuringAReplacement(t *testing.T) {
 	}
 }
 
-// A new node that hears nothing, since its address is wrong, gets no vote: the others would be no
-// majority any more.
+// A new node that receives nothing, for example because its address is wrong, is not
+// promoted to voter. Promoting it could cost the cluster its majority.
 func TestDeafNodeGetsNoVote(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")

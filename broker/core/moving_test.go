@@ -14,14 +14,15 @@ import (
 	"pestle/broker/step"
 )
 
-// What package storage goes by.
+// Copies of unexported constants of package storage.
 const (
 	moveFiles = 4
 	moveMost  = 64
 	indexCost = 64
 )
 
-// pass so much through a topic of its own that so many files are begun.
+// traffic publishes and consumes messages on a separate topic until the journal has started
+// the given number of new files.
 func (r *rig) traffic(files uint64) {
 	r.t.Helper()
 	c, p := r.consumer("traffic", "ch", 100), r.dial()
@@ -34,7 +35,7 @@ func (r *rig) traffic(files uint64) {
 	r.pass(second)
 }
 
-// bodies drains a channel and returns the bodies in the order they came.
+// bodies drains a channel and returns the bodies in delivery order.
 func (r *rig) bodies(topic, channel string) (list []string) {
 	r.t.Helper()
 	c := r.consumer(topic, channel, 1)
@@ -49,8 +50,8 @@ func (r *rig) bodies(topic, channel string) (list []string) {
 	}
 }
 
-// A few messages that nobody takes do not hold the journal back: they move on,
-// over and over, and are there whenever somebody comes, after any restart.
+// A few unconsumed messages do not keep old journal files alive. Compaction moves them
+// forward repeatedly, and they can be consumed at any time, even after a restart.
 func TestNeededMessagesMove(t *testing.T) {
 	for name, slow := range map[string]bool{"a slow channel": true, "a topic without channels": false} {
 		t.Run(name, func(t *testing.T) {
@@ -81,14 +82,14 @@ func TestNeededMessagesMove(t *testing.T) {
 			c.hangUp()
 			r.pass(second)
 			r.restart()
-			r.restart() // the journal knows that it is finished
+			r.restart() // The journal records that the message is finished.
 			if got, left := r.core.writer.Needed, int64(len(want[1])+len(want[2])+2*indexCost); got != left {
 				t.Errorf("%d bytes count as needed, want %d", got, left)
 			}
 			if got := r.bodies("kept", "slow"); !slices.Equal(got, want[1:]) {
 				t.Errorf("there are %q", got)
 			}
-			late := state.Copy{Content: []byte(want[0])} // on its way when it was finished
+			late := state.Copy{Content: []byte(want[0])} // A copy that was in progress when the message was finished.
 			late.Size, late.Sum = uint32(len(want[0])), journal.Sum(late.Content)
 			r.core.writer.Put(journal.Record{Group: 1, Kind: state.RecordMessages, Payload: state.AppendCopies(nil, 1, []state.Copy{late})})
 			r.dial().publish("traffic", "x")
@@ -100,7 +101,7 @@ func TestNeededMessagesMove(t *testing.T) {
 	}
 }
 
-// What is to be moved is listed once for each file, not for each round.
+// Compaction lists the messages to move once per file, not once per round.
 func TestManyMessagesMove(t *testing.T) {
 	if testing.Short() {
 		t.Skip("the race detector takes ten times as long")
@@ -115,7 +116,7 @@ func TestManyMessagesMove(t *testing.T) {
 	}
 	c := r.consumer("traffic", "ch", 100)
 	var before, after runtime.MemStats
-	for r.points[step.PointBodyMoved] == 0 { // the first brings all
+	for r.points[step.PointBodyMoved] == 0 { // The first round lists all messages.
 		runtime.ReadMemStats(&before)
 		p.publish("traffic", strings.Repeat("x", 50_000))
 		finishAll(c)
@@ -124,13 +125,13 @@ func TestManyMessagesMove(t *testing.T) {
 	if got := r.points[step.PointBodyMoved]; got != messages {
 		t.Fatalf("%d messages were moved", got)
 	}
-	// 74,000 bytes are the rig's, which copies a file for each write.
+	// The rig accounts for 74,000 of these bytes, because it copies a file on each write.
 	if each := (after.TotalAlloc - before.TotalAlloc) / messages; each > 100_000 {
 		t.Errorf("to move a message takes %d bytes", each)
 	}
 }
 
-// Traffic may end while messages move: the rest of them follow all the same.
+// Compaction moves the remaining messages even if traffic stops in the middle.
 func TestMovesGoOnWithoutTraffic(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 16 << 10})
 	r.consumer("kept", "slow", 0).hangUp()
@@ -147,7 +148,7 @@ func TestMovesGoOnWithoutTraffic(t *testing.T) {
 	}
 }
 
-// What a message was published with moves along.
+// A deferred message keeps its deferral when compaction moves it.
 func TestDeferredMessageMoves(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	c := r.consumer("kept", "ch", 0)
@@ -168,7 +169,7 @@ func TestDeferredMessageMoves(t *testing.T) {
 	}
 }
 
-// Much that is needed stays where it is.
+// Compaction does not move a large backlog.
 func TestBacklogIsNotMoved(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	r.consumer("t", "slow", 0).hangUp()
@@ -182,7 +183,7 @@ func TestBacklogIsNotMoved(t *testing.T) {
 	}
 }
 
-// A power loss at any step of a move loses nothing and brings nothing twice.
+// A power loss at any step of a compaction neither loses nor duplicates a message.
 func TestPowerLossDuringMoves(t *testing.T) {
 	const stories = 3000
 	for stop := 0; stop < stories; stop += 3 {
@@ -193,7 +194,7 @@ func TestPowerLossDuringMoves(t *testing.T) {
 			want = append(want, fmt.Sprintf("%d %s", i, strings.Repeat("k", 50)))
 		}
 		r.dial().publish("kept", want...)
-		r.forget()
+		r.evictBodies()
 		c, p := r.consumer("t", "ch", 100), r.dial()
 		for n := 0; n < stop && r.points[step.PointBodyMoved] < 9; n++ {
 			if !r.work() {
@@ -214,13 +215,13 @@ func TestPowerLossDuringMoves(t *testing.T) {
 	t.Fatalf("the story does not end within %d steps", stories)
 }
 
-// A message may move while it is being read for a delivery, and what is read
-// then be anything: it is read again, where it is now.
+// Compaction may move a message while it is being read for delivery, so the read may return
+// garbage. The message is then read again from its new position.
 func TestMoveDuringRead(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	r.consumer("kept", "ch", 0).hangUp()
 	r.dial().publish("kept", "kept")
-	r.forget()
+	r.evictBodies()
 	late := r.consumer("kept", "ch", 0)
 	late.Ready(1)
 	for len(r.reads) == 0 {
@@ -236,11 +237,11 @@ func TestMoveDuringRead(t *testing.T) {
 	late.want("kept/1")
 }
 
-// Nor is it read in its new place before it is there.
+// A moved message is not read from its new position before it has been written there.
 func TestReadDuringMove(t *testing.T) {
 	for stop := 0; ; stop++ {
 		r := newRig(t, step.Config{FileSize: 4 << 10})
-		r.hasty = true
+		r.readsFirst = true
 		r.consumer("kept", "ch", 0).hangUp()
 		r.dial().publish("kept", "kept")
 		c, p := r.consumer("t", "ch", 100), r.dial()
@@ -248,7 +249,7 @@ func TestReadDuringMove(t *testing.T) {
 			p.publish("t", strings.Repeat("x", 300))
 			finishAll(c)
 		}
-		r.forget()
+		r.evictBodies()
 		for n := 0; n < stop && r.points[step.PointBodyMoved] == 0; n++ {
 			if !r.work() {
 				finishAll(c)
@@ -256,7 +257,7 @@ func TestReadDuringMove(t *testing.T) {
 			}
 		}
 		over := r.points[step.PointBodyMoved] > 0
-		r.forget()
+		r.evictBodies()
 		r.consumer("kept", "ch", 1).want("kept/1")
 		if over {
 			return
@@ -264,12 +265,13 @@ func TestReadDuringMove(t *testing.T) {
 	}
 }
 
-// One that cannot be read keeps its file and is tried again with the next.
+// A message that compaction cannot read keeps its file alive, and is retried with the next
+// file.
 func TestUnreadableMessageStays(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	r.consumer("kept", "ch", 0).hangUp()
 	r.dial().publish("kept", "kept")
-	r.forget()
+	r.evictBodies()
 	healthy := bytes.Clone(r.disk[1].cached)
 	at := bytes.Index(healthy, []byte("kept\x00"))
 	for i := bytes.LastIndex(healthy, []byte("kept")); i >= at; i-- {
@@ -292,13 +294,14 @@ func TestUnreadableMessageStays(t *testing.T) {
 	}
 }
 
-// One that can never be read again does not keep all files for ever. It moves as it is, and
-// no start takes it for something else.
+// A permanently unreadable message does not keep all journal files alive forever.
+// Compaction moves it in its damaged form, and recovery never mistakes it for an intact
+// message.
 func TestUnreadableMessageKeepsNoFilesForEver(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	r.consumer("kept", "ch", 0).hangUp()
 	r.dial().publish("kept", "lost", "kept")
-	r.forget()
+	r.evictBodies()
 	r.badRead = func(_ uint64, _ int64, data []byte) bool { return string(data) == "lost" }
 	for range 4 {
 		r.traffic(10)
@@ -311,8 +314,8 @@ func TestUnreadableMessageKeepsNoFilesForEver(t *testing.T) {
 	wantBodies(t, finishAll(r.consumer("kept", "ch", 10)), "kept")
 }
 
-// What a snapshot brought moves like the rest, also when the place that the
-// snapshot's record names is gone at the next start.
+// Messages that arrived with a snapshot are compacted like any others, and the node can
+// restart after their original file is gone.
 func TestMessagesOfASnapshotMove(t *testing.T) {
 	c := newCluster(t, 3, step.Config{LogBytes: 2 << 10, FileSize: 8 << 10})
 	lead := c.leader(1)
@@ -320,8 +323,8 @@ func TestMessagesOfASnapshotMove(t *testing.T) {
 	c.consumer(lead, 0).hangUp()
 	c.publish(lead, "OK", "kept")
 	c.kill(away)
-	// Their bodies fill a file, before the snapshot is written down, and keep
-	// that of the snapshot.
+	// These bodies fill a file before the snapshot record is written, and keep the
+	// snapshot's file alive.
 	for range 60 {
 		c.publish(lead, "OK", strings.Repeat("k", 150))
 	}
@@ -335,7 +338,7 @@ func TestMessagesOfASnapshotMove(t *testing.T) {
 	if m, _ := r.core.Group(1).Partitions[0].Messages.At(0); m.Where.File >= snapshot {
 		t.Fatalf("the message is in file %d, and the snapshot in %d", m.Where.File, snapshot)
 	}
-	// The story ends when the message's file is gone.
+	// Stop the cluster as soon as the message's original file is gone.
 	c.over = func() bool { return r.disk[1] == nil }
 	late := c.consumer(lead, 100)
 	for i := 0; !c.over(); i++ {

@@ -8,7 +8,7 @@ import (
 	"pestle/broker/step"
 )
 
-// Each story passes the points named, as often as it says.
+// Each case passes the listed points the given number of times.
 func TestPoints(t *testing.T) {
 	type count map[step.Point]int
 	for name, test := range map[string]struct {
@@ -30,7 +30,7 @@ func TestPoints(t *testing.T) {
 				r.request(step.Request{Kind: step.ReqCreateTopic, Topic: "t"})
 				r.request(step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: [][]byte{{1}, {2}}})
 			},
-			want: count{step.PointAck: 1, step.PointJournalWrite: 6, step.PointJournalSync: 7}, // the first is of the file's header,
+			want: count{step.PointAck: 1, step.PointJournalWrite: 6, step.PointJournalSync: 7}, // The first one is for the file header.
 		},
 		"requeues and deferrals": {
 			story: func(r *rig) {
@@ -87,7 +87,7 @@ func TestPoints(t *testing.T) {
 				for len(r.changes) < 2 {
 					r.work()
 				}
-				r.work() // the write
+				r.work() // Perform the write.
 				r.powerLoss(func(size int) int { return size / 2 })
 				r.start()
 			},
@@ -97,7 +97,7 @@ func TestPoints(t *testing.T) {
 			story: func(r *rig) {
 				r.dial().publish("t", "a")
 				r.restart()
-				r.forget()
+				r.evictBodies()
 				r.consumer("t", "ch", 1)
 			},
 			want: count{step.PointRecoveryTornTail: 0, step.PointRecoveryRewrite: 1, step.PointReadBack: 1},

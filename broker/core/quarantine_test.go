@@ -12,8 +12,8 @@ import (
 	"pestle/broker/step"
 )
 
-// A node that has lost what it had acknowledged must not elect a leader that lacks it too,
-// also when it is started again and nobody is left who knows.
+// A node that has lost acknowledged entries must not elect a leader that also lacks them,
+// even after it restarts and no running node knows of the loss.
 func TestQuarantineOutlastsRestart(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -45,8 +45,8 @@ func TestQuarantineOutlastsRestart(t *testing.T) {
 	wantBodies(t, c.finishAll(c.consumer(c.leader(1), 10)), "a", "b")
 }
 
-// A node that is new must not be met under an instance number that it would lose with its
-// power: the cluster could not begin.
+// A new node does not announce its instance number until the number is durable. Otherwise a
+// power loss would change it, and the cluster could not bootstrap.
 func TestNodeIsMetWhenItsInstanceIsDurable(t *testing.T) {
 	c := &rigs{t: t, nodes: map[uint64]*rig{}, disks: map[uint64]*rig{}, now: step.Time{Mono: 1e9, Wall: 1_700_000_000e9}}
 	for id := uint64(1); id <= 3; id++ {
@@ -70,8 +70,8 @@ func TestNodeIsMetWhenItsInstanceIsDurable(t *testing.T) {
 	c.publish(3, "OK", "a")
 }
 
-// A node that is replaced while it is at work hears nothing any more, and must not call
-// that healthy.
+// A node that is replaced while it runs receives no more frames. It must not report itself
+// as healthy.
 func TestNodeKnowsThatItIsReplaced(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -79,7 +79,7 @@ func TestNodeKnowsThatItIsReplaced(t *testing.T) {
 	cfg.Join = true
 	cfg.Cluster = append(slices.Clone(cfg.Cluster), step.Member{ID: 4, Address: "node-4"})
 	c.boot(4, cfg)
-	c.cut = func(from, _ uint64) bool { // the last that it says is lost, or it would be told
+	c.cut = func(from, _ uint64) bool { // Drop node 3's last frames, or a peer would tell it that it is retired.
 		return from == 3 && !slices.ContainsFunc(c.nodes[3].core.consensus.Replicas, func(s *consensus.Replica) bool { return s.Log.Conf.Has(3) })
 	}
 	c.manage(1, step.Request{Kind: step.ReqReplace, Node: 3, NewNode: 4, Address: "node-4"})
@@ -90,7 +90,8 @@ func TestNodeKnowsThatItIsReplaced(t *testing.T) {
 	c.publish(4, "OK", "b")
 }
 
-// It may have stood still meanwhile, so that it is time to write a mark, too.
+// A replaced node records its quarantine durably even if it was paused long enough that an
+// idle mark is due in the same step.
 func TestNodeThatStoodStillKnowsThatItIsReplaced(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -118,9 +119,10 @@ func TestNodeThatStoodStillKnowsThatItIsReplaced(t *testing.T) {
 	}
 }
 
-// A node that follows the metadata, but not yet a group that another one has come into
-// meanwhile, does not send that one away: it may be the only one that has its messages.
-func TestWhoLagsSendsNobodyAway(t *testing.T) {
+// A node that is up to date in the metadata group but lags in a data group does not tell a
+// newer member of that data group that it is retired. That member may be the only node that
+// has the group's messages.
+func TestLaggingNodeRetiresNoMember(t *testing.T) {
 	l := newLagging(t, step.Config{}, 100)
 	cfg := l.cfg
 	cfg.Join, cfg.Cluster = true, slices.Clone(cfg.Cluster)
@@ -134,14 +136,14 @@ func TestWhoLagsSendsNobodyAway(t *testing.T) {
 	third := l.other(l.lead, l.away)
 	replace(third, 4)
 	l.kill(third)
-	l.lose(cluster.Messages)
-	replace(4, 5) // which gets the metadata only
+	l.dropFrames(cluster.Messages)
+	replace(4, 5) // Node 5 receives only the metadata.
 	l.start(l.away)
 	l.pass(5 * second)
 	if !l.nodes[4].core.consensus.Replicas[1].Log.Conf.Has(4) || l.nodes[l.away].core.consensus.Replicas[0].Log.Conf.Has(4) {
 		t.Fatal("node 4 is not on its way out: nothing is tested")
 	}
-	l.kill(l.lead) // now it asks the node that was away for its vote
+	l.kill(l.lead) // Node 4 now asks the lagging node for its vote.
 	l.pass(2 * second)
 	l.start(l.lead)
 	l.pass(2 * second)

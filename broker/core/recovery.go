@@ -17,51 +17,51 @@ import (
 	"pestle/broker/storage"
 )
 
-// Recovery builds a Core from what an earlier one left in the journal.
+// Recovery builds a Core from the journal that the node's previous incarnation left.
 //
 //	r := core.NewRecovery(cfg)
-//	sync the directory, so that no file goes with the power that was just found
+//	// Sync the directory, so that a power loss cannot remove a file that was just found.
 //	err := r.Load(files, read)
 //	c, err := r.Finish(now, &fx)
 //
-// An error means that the node must not start; it says why and what to do.
+// An error means that the node must not start. It gives the reason and the remedy.
 //
-// Of a long journal only the last files are read whole: each begins with all that the
-// node knew then, and with a list of the messages in the file before it. Whatever is
-// wrong with that, the whole journal is read, and decides.
+// Of a long journal, only the last files are read in full. This is enough because each file
+// starts with the node's complete state and a listing of the messages in the previous file.
+// If this shortcut fails for any reason, the whole journal is read instead.
 type Recovery struct {
 	cfg    step.Config
 	c      *Core
 	reader journal.Reader
 	tail   journal.Tail
 	failed error
-	found  map[storage.Key]*index.Index // messages whose publish is not read
+	found  map[storage.Key]*index.Index // Messages found in listings or copies, rather than in their publish entry.
 
-	files    int    // that were read whole
-	before   File   // the last of those before them; none: there are none
-	foreign  bool   // the journal is another node's
-	damage   error  // why a file cannot be read; nil: it can, and when what it says is wrong the node must not start
-	unlisted string // why the whole journal was read although it is long; empty: it was not
+	files    int    // Number of files read in full.
+	before   File   // Last file that was not read in full; zero if there is none.
+	foreign  bool   // The journal belongs to another node.
+	damage   error  // Why a file is unreadable, or nil. If a readable file has invalid content, the node must not start.
+	unlisted string // Why a long journal had to be read in full; empty if it did not.
 
-	passedOver string // what is wrong with files that are not needed; empty: nothing that is known
+	ignoredDamage string // Description of damage that was ignored because its files are not needed; empty if none.
 }
 
-// File is a journal file as a start finds it.
+// File describes a journal file found at startup.
 type File struct {
 	Number uint64
-	Size   int64 // bytes
+	Size   int64 // In bytes.
 }
 
-// NewRecovery begins the life of a node.
+// NewRecovery returns a Recovery for a node that is starting with the given configuration.
 func NewRecovery(cfg step.Config) *Recovery {
 	r := &Recovery{cfg: cfg.WithDefaults()}
-	r.begin()
-	r.failed = check(r.cfg)
+	r.reset()
+	r.failed = validateConfig(r.cfg)
 	return r
 }
 
-// begin forgets all that was read.
-func (r *Recovery) begin() {
+// reset discards everything read so far and starts again with an empty Core.
+func (r *Recovery) reset() {
 	loop := &step.Loop{Config: r.cfg}
 	shared := &state.Shared{Meta: state.NewMetadata()}
 	c := &Core{
@@ -76,8 +76,8 @@ func (r *Recovery) begin() {
 	*r = Recovery{cfg: r.cfg, c: c, found: map[storage.Key]*index.Index{}}
 }
 
-// check looks whether a configuration can be one.
-func check(cfg step.Config) error {
+// validateConfig returns an error if cfg is invalid.
+func validateConfig(cfg step.Config) error {
 	if cfg.DataGroups > state.MaxGroups {
 		return fmt.Errorf("a node has at most %d data groups, not %d; lower Config.DataGroups", state.MaxGroups, cfg.DataGroups)
 	}
@@ -94,14 +94,15 @@ func check(cfg step.Config) error {
 	return nil
 }
 
-// Load reads the journal: files are all there are, in ascending order, and read returns
-// the first size bytes of one, which are the Recovery's from then on.
+// Load reads the journal. The files argument lists all journal files in ascending order.
+// The read callback returns the first size bytes of a file, and the Recovery takes
+// ownership of them.
 func (r *Recovery) Load(files []File, read func(file uint64, size int64) ([]byte, error)) error {
 	if r.failed != nil {
 		return r.failed
 	}
 	if recent := len(files) - recentFiles; recent > 0 {
-		err := r.list(files[:recent+1], read)
+		err := r.loadListings(files[:recent+1], read)
 		if err == nil {
 			err = r.load(files[recent:], read)
 		}
@@ -111,7 +112,7 @@ func (r *Recovery) Load(files []File, read func(file uint64, size int64) ([]byte
 		if err == nil {
 			return nil
 		}
-		r.begin()
+		r.reset()
 		r.unlisted = err.Error()
 	}
 	if r.LoadWhole(files, read) != nil && r.damage != nil {
@@ -120,14 +121,15 @@ func (r *Recovery) Load(files []File, read func(file uint64, size int64) ([]byte
 	return r.failed
 }
 
-// loadNeeded starts from a damaged journal when the damage is in files that nothing needs
-// any more: they wait to be used again, and the file behind them has all that the node knew.
+// loadNeeded tries to recover from a damaged journal by skipping its oldest files. This
+// succeeds if the skipped files hold no live message and only wait to be recycled, because
+// the next file starts with the node's complete state.
 func (r *Recovery) loadNeeded(files []File, read func(file uint64, size int64) ([]byte, error)) {
 	failed := r.failed
-	damage, _, _ := strings.Cut(r.damage.Error(), ";") // without what to do when the node does not start
+	damage, _, _ := strings.Cut(r.damage.Error(), ";") // Drop the advice, which applies only if the node cannot start.
 	for skip := max(1, len(files)-recentFiles+1); skip < len(files); skip++ {
-		r.begin()
-		err := r.list(files[:skip+1], read)
+		r.reset()
+		err := r.loadListings(files[:skip+1], read)
 		if err == nil {
 			err = r.load(files[skip:], read)
 		}
@@ -136,25 +138,27 @@ func (r *Recovery) loadNeeded(files []File, read func(file uint64, size int64) (
 		}
 		needed := func(f *storage.File) bool { return f.Live > 0 }
 		if err == nil && !slices.ContainsFunc(r.c.writer.Files[:skip], needed) {
-			r.passedOver = damage
+			r.ignoredDamage = damage
 			return
 		}
 	}
-	r.begin()
+	r.reset()
 	r.failed = failed
 }
 
-// recentFiles are read whole: the last one may be empty, and the one before it may have
-// no beginning yet. What they hold of the groups' logs is there for who lacks it.
+// recentFiles is the number of newest files that are read in full. The last file may be
+// empty, and the one before it may not have its checkpoints yet. The log entries in these
+// files are available to lagging followers.
 const recentFiles = 3
 
-// Unlisted says why the whole journal was read although it is long; empty: it was not.
+// Unlisted returns the reason why a long journal had to be read in full, or "" if it did
+// not.
 func (r *Recovery) Unlisted() string { return r.unlisted }
 
-// Partly reports that some files were not read whole.
+// Partly reports whether any file was not read in full.
 func (r *Recovery) Partly() bool { return r.before != (File{}) }
 
-// LoadWhole is Load that reads everything: what comes of it is the same.
+// LoadWhole is like Load but reads every file in full. The resulting state is the same.
 func (r *Recovery) LoadWhole(files []File, read func(file uint64, size int64) ([]byte, error)) error {
 	if r.failed == nil {
 		r.failed = r.advise(r.load(files, read))
@@ -162,12 +166,13 @@ func (r *Recovery) LoadWhole(files []File, read func(file uint64, size int64) ([
 	return r.failed
 }
 
-// headStart is so much of a file as mostly tells how long the list in it is.
+// headStart is the size of the first read of a file, in bytes. It is usually enough to
+// learn the length of the file's listing.
 const headStart = 1 << 10
 
-// list reads how files begin, but for the last, which is read whole, and the first:
-// what was before that is gone.
-func (r *Recovery) list(files []File, read func(file uint64, size int64) ([]byte, error)) error {
+// loadListings reads the message listing at the start of each file. It skips the last file,
+// which is read in full later, and the first, whose listing describes a file that is gone.
+func (r *Recovery) loadListings(files []File, read func(file uint64, size int64) ([]byte, error)) error {
 	for i, f := range files[:len(files)-1] {
 		if i == 0 {
 			r.passOver(f)
@@ -189,13 +194,14 @@ func (r *Recovery) list(files []File, read func(file uint64, size int64) ([]byte
 	return nil
 }
 
-// passOver goes on behind a file that is not read whole.
+// passOver registers a file that is not read in full.
 func (r *Recovery) passOver(f File) {
 	r.c.writer.PassOver(f.Number, f.Size)
 	r.before = f
 }
 
-// keepListing notes what a file says of the messages in the one before it.
+// keepListing records the listing at the start of a file, which describes the messages in
+// the previous file.
 func (r *Recovery) keepListing(file uint64, head journal.Batch) error {
 	if b := r.before; file != b.Number+1 || head.Durable.File != b.Number || head.Durable.Offset > b.Size {
 		return fmt.Errorf("journal file %d does not go on where file %d ends, which has %d bytes", file, b.Number, b.Size)
@@ -205,12 +211,12 @@ func (r *Recovery) keepListing(file uint64, head journal.Batch) error {
 	}
 	return r.c.writer.ReadListing(file, head.Records[1], func(key storage.Key, l *index.Index) {
 		found := r.foundOf(key)
-		l.Spans(func(lo, hi uint64) { found.Forget(lo, hi, nil, nil) }) // they have moved
+		l.Spans(func(lo, hi uint64) { found.Forget(lo, hi, nil, nil) }) // These messages have moved, so forget their old positions.
 		found.Adopt(l)
 	})
 }
 
-// checkListed looks whether all messages are there that the state needs.
+// checkListed returns an error if any message that the state needs was not found.
 func (r *Recovery) checkListed() error {
 	for i, g := range r.c.Groups {
 		for _, p := range g.Partitions {
@@ -222,7 +228,7 @@ func (r *Recovery) checkListed() error {
 	return nil
 }
 
-// load reads files whole.
+// load reads and replays the given files in full.
 func (r *Recovery) load(files []File, read func(file uint64, size int64) ([]byte, error)) error {
 	for _, f := range files {
 		data, err := read(f.Number, f.Size)
@@ -241,7 +247,8 @@ func (r *Recovery) load(files []File, read func(file uint64, size int64) ([]byte
 	if r.tail, err = r.reader.Finish(); err != nil {
 		return err
 	}
-	// Members of long ago could elect this node, and others at the same time another one.
+	// Apply the membership changes that must be committed. Otherwise an outdated membership
+	// could elect this node while the current one elects another.
 	for _, s := range r.c.consensus.Replicas {
 		if err := r.c.consensus.ApplyUpTo(s, s.Log.Settled()); err != nil {
 			return err
@@ -251,8 +258,9 @@ func (r *Recovery) load(files []File, read func(file uint64, size int64) ([]byte
 	return r.c.checkWhole()
 }
 
-// advise says what is to be done in a cluster about a journal from which a node
-// cannot start: a copy of it would be another life of an id.
+// advise adds a remedy to a recovery error. A cluster node must be replaced rather than
+// restored from a backup, because a restored node would have forgotten promises made under
+// its ID.
 func (r *Recovery) advise(err error) error {
 	switch {
 	case err == nil:
@@ -292,8 +300,8 @@ func (r *Recovery) replay(file uint64, size int64, batches []journal.Batch) erro
 	return nil
 }
 
-// replayRecord takes a record. The checkpoints of the oldest file are the state
-// to begin with; later ones repeat what the records before them say.
+// replayRecord processes one journal record. The checkpoints of the oldest file provide the
+// initial state. Later checkpoints only repeat the result of the records before them.
 func (r *Recovery) replayRecord(file uint64, stamp int64, record journal.Record, first bool) (err error) {
 	c := r.c
 	if record.Group > state.MaxGroups {
@@ -314,14 +322,14 @@ func (r *Recovery) replayRecord(file uint64, stamp int64, record journal.Record,
 		}
 		return err
 	case state.RecordMessages:
-		return r.messages(record.Group, record.Payload, journal.Position{File: file, Offset: record.At})
+		return r.recordCopies(record.Group, record.Payload, journal.Position{File: file, Offset: record.At})
 	}
 	return c.consensus.Replay(file, record, first)
 }
 
-// messages notes where messages stand that came without their publish. Whether
-// they are needed is only known at the end.
-func (r *Recovery) messages(group uint32, payload []byte, at journal.Position) error {
+// recordCopies records the positions of messages that were copied into the journal outside
+// their publish entry. Whether they are still needed is known only at the end of recovery.
+func (r *Recovery) recordCopies(group uint32, payload []byte, at journal.Position) error {
 	partition, list, err := state.DecodeCopies(payload, at, nil)
 	if err == nil && group == 0 {
 		err = fmt.Errorf("a message is of the metadata")
@@ -342,15 +350,17 @@ func (r *Recovery) foundOf(key storage.Key) *index.Index {
 	return r.found[key]
 }
 
-// findMessages lets messages be where they are listed, or were written without their
-// publish. One that is not known to be committed yet will bring its own place.
+// findMessages merges the message positions from listings and copies into the partitions'
+// indexes. A message that is not yet known to be committed gets its position when its entry
+// is applied.
 func (r *Recovery) findMessages() {
 	c := r.c
 	for _, key := range slices.Sorted(maps.Keys(r.found)) {
 		group, partition := key.Split()
 		if p, found := c.Group(group).Partition(partition), r.found[key]; p != nil {
 			p.Messages.Each(func(m index.Message) {
-				// A copy for a snapshot that was given up is in no listing: a later start would miss it.
+				// Ignore an older copy. A copy from an abandoned snapshot is in no listing,
+				// so a later recovery would miss it.
 				if x, there := found.At(m.Offset); there && x.Where.Before(m.Where) {
 					found.Forget(m.Offset, m.Offset+1, nil, nil)
 				}
@@ -362,8 +372,8 @@ func (r *Recovery) findMessages() {
 	}
 }
 
-// Finish returns the Core. What it has to do before it can serve is in fx;
-// from now on it wants to be stepped.
+// Finish returns the recovered Core, and appends to fx the effects that must complete
+// before it can serve clients. From then on, the driver must call Step.
 func (r *Recovery) Finish(now step.Time, fx *step.Effects) (*Core, error) {
 	if r.failed != nil {
 		return nil, r.failed
@@ -373,8 +383,8 @@ func (r *Recovery) Finish(now step.Time, fx *step.Effects) (*Core, error) {
 	if r.unlisted != "" {
 		fx.Log(step.Warn, "the whole journal was read, which takes longer: %s", r.unlisted)
 	}
-	if r.passedOver != "" {
-		fx.Log(step.Warn, "the journal is damaged where nothing is needed any more, and the node starts without that; look at the disk: %s", r.passedOver)
+	if r.ignoredDamage != "" {
+		fx.Log(step.Warn, "the journal is damaged where nothing is needed any more, and the node starts without that; look at the disk: %s", r.ignoredDamage)
 	}
 	c.writer.Resume(now, r.tail, fx)
 	if r.files == 0 {
@@ -385,8 +395,8 @@ func (r *Recovery) Finish(now step.Time, fx *step.Effects) (*Core, error) {
 	return c, nil
 }
 
-// recovered begins to serve: the journal is durable up to its end.
-func (c *Core) recovered(now step.Time, fx *step.Effects) {
+// startServing starts to serve clients, once the whole journal is durable.
+func (c *Core) startServing(now step.Time, fx *step.Effects) {
 	if c.writer.IsEmpty() {
 		c.consensus.PlaceHead()
 	}
@@ -404,12 +414,12 @@ func (c *Core) recovered(now step.Time, fx *step.Effects) {
 	c.clients.Start(now, fx)
 }
 
-// checkWhole looks whether every message that some channel needs is there: a
-// file that was taken away at the front of the journal leaves no other trace.
+// checkWhole returns an error if a message that a channel needs is missing. This is the
+// only way to detect that the oldest journal files were deleted.
 func (c *Core) checkWhole() error {
 	for i, g := range c.Groups {
 		if !c.consensus.Replica(uint32(i + 1)).IsWhole() {
-			continue // entries to come say which were finished
+			continue // Later entries will finish the missing messages.
 		}
 		for _, p := range g.Partitions {
 			first := p.Messages.First(p.Next)

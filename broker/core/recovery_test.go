@@ -13,8 +13,8 @@ import (
 	"pestle/broker/step"
 )
 
-// A power loss may leave the file that was just begun torn, and one behind it
-// empty. A crash while they are taken away leaves no hole in the journal.
+// A power loss may leave the newest file torn and the file after it empty. A crash while
+// recovery removes them leaves no gap in the journal.
 func TestCrashWhileEmptyFilesAreRemoved(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	p := r.dial()
@@ -22,7 +22,7 @@ func TestCrashWhileEmptyFilesAreRemoved(t *testing.T) {
 		p.publish("t", strings.Repeat("x", 100))
 	}
 	r.kill()
-	clear(r.disk[2].cached[100:]) // its first batch is torn
+	clear(r.disk[2].cached[100:]) // Tear the file's first batch.
 	r.disk[3] = &diskFile{cached: make([]byte, 4<<10), durable: make([]byte, 4<<10)}
 	for first := true; ; first = false {
 		if err := r.tryStart(); err != nil {
@@ -34,16 +34,15 @@ func TestCrashWhileEmptyFilesAreRemoved(t *testing.T) {
 			}
 			break
 		}
-		r.work() // one removal, then the next crash
+		r.work() // Perform one removal, then crash again.
 		r.kill()
 	}
 	r.settle()
 	r.dial().publish("t", "goes on")
 }
 
-// A mark protects the last batch when nothing follows it for a while, also
-// where it is the last that its file has room for and where the file had to
-// grow for it.
+// When the journal is idle, a mark is written to protect the last batch. This also works if
+// the batch fills its file or made the file grow.
 func TestLastBatchIsProtectedAtTheEndOfAFile(t *testing.T) {
 	for name, size := range map[string]func(r *rig) int{
 		"the file is full": func(r *rig) int {
@@ -75,8 +74,8 @@ func TestLastBatchIsProtectedAtTheEndOfAFile(t *testing.T) {
 	}
 }
 
-// What a disk spoils is mostly a sector, not a bit, and the end of the last batch and the
-// mark behind it stand in the same one.
+// Disks usually corrupt a whole sector rather than a bit. Damage to the last batch is
+// detected even if the mark after it is in the same sector.
 func TestLastBatchIsProtectedWhenItsMarkIsDamagedWithIt(t *testing.T) {
 	for _, sector := range []int64{512, 4096} {
 		r := newRig(t, step.Config{})
@@ -91,19 +90,19 @@ func TestLastBatchIsProtectedWhenItsMarkIsDamagedWithIt(t *testing.T) {
 	}
 }
 
-// A file of which everything is finished may wait long until it is used again. Damage in it
-// costs nothing, and stops nobody.
+// A file whose messages are all finished may wait a long time to be recycled. Damage in
+// such a file loses nothing and does not prevent a start.
 func TestDamageWhereNothingIsNeededStopsNobody(t *testing.T) {
 	for _, finished := range []bool{false, true} {
 		r := newRig(t, step.Config{FileSize: 16 << 10})
 		p, cl := r.dial(), r.consumer("t", "ch", 100)
 		fill := func(until func() bool) {
 			for !until() {
-				p.publish("t", strings.Repeat("x", 2500)) // too few for pages: all files are alike
+				p.publish("t", strings.Repeat("x", 2500)) // Too few messages for index pages, so all files are alike.
 			}
 		}
 		fill(func() bool { return r.core.writer.Current().Seq == 2 })
-		finishAll(cl) // the first file is smaller than others, and never used again
+		finishAll(cl) // The first file is smaller than the others and is never recycled.
 		r.pass(second)
 		fill(func() bool { return r.core.writer.Current().Seq == 3 && r.disk[4] != nil })
 		if finished {
@@ -130,15 +129,15 @@ func TestDamageWhereNothingIsNeededStopsNobody(t *testing.T) {
 	}
 }
 
-// publishSize is how many bytes the record of one message of n bytes takes.
+// publishSize returns the size of the journal record for one message of n bytes.
 func publishSize(n int) int64 {
 	e := state.AppendMessage(state.PublishHead(1, 0), make([]byte, n))
 	origin := replica.Origin{Node: 1, Life: 1, Ticket: 1}
 	return journal.RecordSize(len(replica.EncodeEntry(state.KindPublish, origin, e)) - 1)
 }
 
-// A node that is started again and again does not fill its journal: its
-// elections go with the files they are in.
+// Repeated restarts do not fill the journal, because files that hold only election records
+// are removed.
 func TestRestartsDoNotFillTheJournal(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	r.dial().publish("t", "a")
@@ -156,7 +155,8 @@ func TestRestartsDoNotFillTheJournal(t *testing.T) {
 	}
 }
 
-// An answer does not wait for the next file, which is made beside the syncs.
+// A publish response does not wait for the next journal file, which is created concurrently
+// with the syncs.
 func TestNextFileIsMadeBesideTheSyncs(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	p := r.dial()
@@ -174,9 +174,9 @@ func TestNextFileIsMadeBesideTheSyncs(t *testing.T) {
 	p.publish("t", strings.Repeat("x", 1000), strings.Repeat("x", 1000))
 }
 
-// A file that was made ahead is kept over a restart: a full disk may not give
-// its place again. One that is too short was left half made, and one that was
-// written to is torn.
+// A preallocated file is kept across a restart, because a full disk may not grant the space
+// again. A file that is too short counts as half created, and one that was written to
+// counts as torn.
 func TestFileMadeAheadIsKept(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(f *diskFile)
@@ -212,8 +212,8 @@ func TestFileMadeAheadIsKept(t *testing.T) {
 	}
 }
 
-// A full disk without even the room for what consumers finished does not hold
-// up a graceful stop: what cannot be written is delivered again.
+// A graceful stop completes even if the disk has no room to record finished messages. Those
+// messages are delivered again after the restart.
 func TestGracefulStopOnAFullDisk(t *testing.T) {
 	for _, durability := range []step.Durability{step.Fsync, step.Memory} {
 		r := newRig(t, step.Config{FileSize: 4 << 10, Durability: durability})
@@ -221,7 +221,7 @@ func TestGracefulStopOnAFullDisk(t *testing.T) {
 		p := r.dial()
 		p.publish("t", "a")
 		r.noRoom = true
-		for range 100 { // which uses up the reserve
+		for range 100 { // Use up the reserved space.
 			r.request(step.Request{Kind: step.ReqResume, Topic: "t", Channel: "ch"})
 		}
 		finishAll(c)
@@ -242,8 +242,8 @@ func TestGracefulStopOnAFullDisk(t *testing.T) {
 	}
 }
 
-// Messages of which a list takes as much as they do are not listed: each file would
-// be larger than the one before.
+// Messages whose listing would be as large as the messages themselves are not listed.
+// Otherwise each file would be larger than the one before.
 func TestFilesOfTinyMessagesDoNotGrow(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 16 << 10})
 	r.unlisted = true
@@ -265,8 +265,8 @@ func TestFilesOfTinyMessagesDoNotGrow(t *testing.T) {
 	}
 }
 
-// Whatever is damaged in a file that a start does not read whole, the node has all
-// messages or does not start: none goes without a word.
+// With any damage in a file that recovery does not read in full, the node either has all
+// messages or refuses to start. No message is lost silently.
 func TestDamagedLists(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	r.consumer("t", "ch", 0)
@@ -305,7 +305,7 @@ func TestDamagedLists(t *testing.T) {
 	}
 }
 
-// A list that lacks a message in the middle is found out, and every file is read.
+// Recovery detects a listing that lacks a message in the middle, and then reads every file.
 func TestListThatLacksAMessage(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	r.consumer("t", "ch", 0)

@@ -97,7 +97,7 @@ func TestRestart(t *testing.T) {
 			c.want("OK")
 			r.kill()
 			r.now.Wall += 5 * second
-			r.now.Mono = 17 // another boot
+			r.now.Mono = 17 // Simulate a reboot, which resets the monotonic clock.
 			r.start()
 			r.consumer("t", "ch", 1).want("late/1")
 		},
@@ -163,7 +163,7 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// Nothing is answered before what was recovered is durable again.
+// The node sends no response until the recovered data is durable again.
 func TestServesOnlyWhenDurable(t *testing.T) {
 	r := newRig(t, step.Config{})
 	r.dial().publish("t", "a")
@@ -196,8 +196,8 @@ func TestServesOnlyWhenDurable(t *testing.T) {
 	}
 }
 
-// A crash may leave what was not synced readable and not durable: it is
-// written again before anyone hears of it.
+// After a crash, unsynced data may be readable but not durable. Recovery rewrites it before
+// any client can see it.
 func TestRewritesWhatMayNotBeDurable(t *testing.T) {
 	r := newRig(t, step.Config{})
 	p := r.dial()
@@ -208,7 +208,7 @@ func TestRewritesWhatMayNotBeDurable(t *testing.T) {
 	}
 	batch := r.changes[0]
 	batch.Data = bytes.Clone(batch.Data)
-	r.work() // the write, and no sync
+	r.work() // Perform the write, but not the sync.
 	r.kill()
 	if err := r.tryStart(); err != nil {
 		t.Fatal(err)
@@ -221,15 +221,15 @@ func TestRewritesWhatMayNotBeDurable(t *testing.T) {
 	}
 }
 
-// What happens while a ledger entry is on its way is in the next one, though
-// nothing else happens.
+// A FIN that arrives while a ledger entry is pending is recorded in the next ledger entry,
+// even if the node is otherwise idle.
 func TestLedgerGoesOnAfterItsCommit(t *testing.T) {
 	r := newRig(t, step.Config{})
 	c := r.consumer("t", "ch", 1)
 	r.dial().publish("t", "a")
 	id := c.deliveries()[0].ID
 	r.elapse(ledgerDelay)
-	r.step(step.Event{Kind: step.EvTimer}) // the delivery is proposed
+	r.step(step.Event{Kind: step.EvTimer}) // This proposes the ledger entry for the delivery.
 	c.Finish(id)
 	r.talk()
 	r.elapse(ledgerDelay)
@@ -240,7 +240,8 @@ func TestLedgerGoesOnAfterItsCommit(t *testing.T) {
 	}
 }
 
-// An answer waits for its sync, and what arrives meanwhile shares the next.
+// A publish response waits for its sync, and publishes that arrive in the meantime share
+// the next sync.
 func TestGroupCommit(t *testing.T) {
 	r := newRig(t, step.Config{})
 	p := r.dial()
@@ -309,7 +310,7 @@ func TestMemoryAcknowledgesAtOnceAndForgets(t *testing.T) {
 
 func TestMemoryWritesInLargePieces(t *testing.T) {
 	r := newRig(t, step.Config{Durability: step.Memory, FileSize: 4 << 20, CacheBytes: 100 << 10})
-	r.hasty = true // what is not written yet must not be read back
+	r.readsFirst = true // The core must not read back data that is not written yet.
 	c := r.consumer("t", "ch", 2000)
 	p := r.dial()
 	for range 100 {
@@ -377,7 +378,7 @@ func TestStopBeforeReady(t *testing.T) {
 	}
 }
 
-// The same events give the same effects, to the byte.
+// The same events produce byte-identical effects.
 func TestSameInputSameBytes(t *testing.T) {
 	run := func() (uint64, int) {
 		r := newRig(t, step.Config{FileSize: 8 << 10, CacheBytes: 200})

@@ -14,23 +14,22 @@ import (
 	"pestle/broker/step"
 )
 
-// What package delivery goes by.
+// Copies of unexported constants of package delivery.
 const (
 	clientPatience = 120 * second
 	ledgerDelay    = 20 * step.Millisecond
 	readRetry      = second
 )
 
-// What package client goes by.
+// Copies of unexported constants of package client.
 const (
 	maxRead      = 64
 	maxUnread    = 1 << 20
 	outputWindow = 64 << 10
 )
 
-// rig is a driver of the core with a clock that stands still unless moved, a
-// disk that crashes when told, and clients that are nsq.Client sessions. It
-// does one effect at a time.
+// rig is a test driver for one Core. Its clock advances and its disk crashes only on
+// request, and its clients are nsq.Client sessions. It performs one effect at a time.
 type rig struct {
 	t    testing.TB
 	cfg  step.Config
@@ -38,19 +37,19 @@ type rig struct {
 	now  step.Time
 	fx   step.Effects
 
-	disk    map[uint64]*diskFile
-	changes []step.Effect // disk effects not carried out yet
-	making  []step.Effect // FxCreate that take their time
-	reads   []step.Effect
-	arrived []step.Event // what the network has to report
-	noRoom  bool         // FxCreate fails …
-	slow    bool         // … after a while, when this is false again
-	hung    bool         // disk effects wait
-	hasty   bool         // reads are carried out before earlier writes
-	badRead func(file uint64, offset int64, data []byte) (failed bool)
+	disk       map[uint64]*diskFile
+	changes    []step.Effect // Disk effects that are not performed yet.
+	making     []step.Effect // FxCreate effects held back by slow.
+	reads      []step.Effect
+	arrived    []step.Event // Network events that are not passed to the core yet.
+	noRoom     bool         // Make FxCreate fail.
+	slow       bool         // Hold back FxCreate effects until this is false again.
+	hung       bool         // Hold back disk effects, as a hung disk would.
+	readsFirst bool         // Perform reads ahead of earlier writes.
+	badRead    func(file uint64, offset int64, data []byte) (failed bool)
 
 	clients map[step.ConnID]*connection
-	watch   func(*connection, nsq.Notice) // takes the notices instead of their client
+	watch   func(*connection, nsq.Notice) // If set, receives all notices instead of the connections.
 	lastID  step.ConnID
 	replies map[step.RequestID]*step.Reply
 	lastReq step.RequestID
@@ -58,28 +57,29 @@ type rig struct {
 	exited  string
 	stopped bool
 	points  [step.PointCount]int
-	told    []step.Effect // FxTell that nobody has taken
-	trace   uint64        // hash of every effect
+	outbox  []step.Effect // FxTell effects that are not delivered yet.
+	trace   uint64        // Running hash of all effects.
 	effects int
 
-	unlisted bool // messages are so small that files do not begin with a list of them
+	unlisted bool // The test expects files without a message listing, because its messages are tiny.
 }
 
-// diskFile is one file with what a power loss would leave of it.
+// diskFile is one simulated file: its content in the page cache, and the content that would
+// survive a power loss.
 type diskFile struct {
 	cached   []byte
 	durable  []byte
 	unsynced []step.Effect
 }
 
-// connection is one as its client sees it.
+// connection is the client side of a connection to the rig's node.
 type connection struct {
 	*nsq.Client
 	r       *rig
 	id      step.ConnID
-	gone    bool // closed, by either side
-	stuck   bool // takes no output: EvSent never comes
-	silent  bool // answers nothing
+	gone    bool // Either side has closed the connection.
+	stuck   bool // The client reads nothing, so the core never gets EvSent.
+	silent  bool // The client sends nothing.
 	notices []nsq.Notice
 }
 
@@ -95,7 +95,7 @@ func newRig(t testing.TB, cfg step.Config) *rig {
 	return r
 }
 
-// start begins a life of the node from what is on the disk.
+// start starts the node from the content of its disk.
 func (r *rig) start() {
 	r.t.Helper()
 	if err := r.tryStart(); err != nil {
@@ -105,7 +105,7 @@ func (r *rig) start() {
 }
 
 func (r *rig) tryStart() error {
-	r.cfg.Salt++ // another in each life
+	r.cfg.Salt++ // Each incarnation needs a different salt.
 	recovery := NewRecovery(r.cfg)
 	if err := recovery.Load(r.files(), r.content); err != nil {
 		return err
@@ -121,14 +121,15 @@ func (r *rig) tryStart() error {
 	return nil
 }
 
-// sameAsWhole looks whether a start that reads the whole journal makes the same of it.
+// sameAsWhole checks that a recovery that reads the whole journal reaches the same state as
+// core.
 func (r *rig) sameAsWhole(core *Core, unlisted string) {
 	r.t.Helper()
 	var fx step.Effects
 	recovery := NewRecovery(r.cfg)
 	err := recovery.LoadWhole(r.files(), r.content)
 	if err != nil {
-		return // what is damaged may be in a file that is not read
+		return // The damage may be in a file that the fast recovery skips.
 	}
 	if unlisted != "" && !r.unlisted {
 		r.t.Errorf("the whole journal is read without need: %s", unlisted)
@@ -150,7 +151,7 @@ func (r *rig) sameAsWhole(core *Core, unlisted string) {
 	}
 }
 
-// files lists the journal as a start finds it.
+// files lists the journal files for Recovery.Load.
 func (r *rig) files() (list []File) {
 	for _, seq := range slices.Sorted(maps.Keys(r.disk)) {
 		list = append(list, File{Number: seq, Size: int64(len(r.disk[seq].cached))})
@@ -158,17 +159,17 @@ func (r *rig) files() (list []File) {
 	return list
 }
 
-// content returns the beginning of a journal file.
+// content returns the first size bytes of a journal file.
 func (r *rig) content(file uint64, size int64) ([]byte, error) {
 	return bytes.Clone(r.disk[file].cached[:size]), nil
 }
 
-// peek returns what stands at a place of the journal.
+// peek returns size bytes at a journal position, without copying them.
 func (r *rig) peek(at journal.Position, size int64) []byte {
 	return r.disk[at.File].cached[at.Offset:][:size]
 }
 
-// step hands in one event and sorts the effects.
+// step passes one event to the core and queues the resulting effects by kind.
 func (r *rig) step(ev step.Event) {
 	r.fx.Reset()
 	r.core.Step(r.now, ev, &r.fx)
@@ -183,7 +184,7 @@ func (r *rig) collect() {
 		r.points[p]++
 	}
 	for _, e := range r.fx.List {
-		r.note(e)
+		r.addToTrace(e)
 		switch e.Kind {
 		case step.FxSend:
 			r.receive(e)
@@ -198,7 +199,7 @@ func (r *rig) collect() {
 			r.reads = append(r.reads, e)
 		case step.FxTell:
 			e.Data = bytes.Clone(e.Data)
-			r.told = append(r.told, e)
+			r.outbox = append(r.outbox, e)
 		case step.FxReply:
 			r.replies[e.Request] = e.Reply
 		case step.FxLog:
@@ -211,8 +212,8 @@ func (r *rig) collect() {
 	}
 }
 
-// note mixes an effect into the trace.
-func (r *rig) note(e step.Effect) {
+// addToTrace mixes an effect into the trace hash.
+func (r *rig) addToTrace(e step.Effect) {
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%d %d %d %d %d %d %d %d %q %x", r.trace, e.Kind, e.Conn, e.Token, e.File, e.Offset, e.N, e.Level, e.Text, e.Data)
 	r.trace = h.Sum64()
@@ -242,7 +243,7 @@ func (r *rig) receive(e step.Effect) {
 	}
 }
 
-// work does one thing that is outstanding and reports whether there was one.
+// work performs one pending unit of work and reports whether there was any.
 func (r *rig) work() bool {
 	switch {
 	case r.exited != "":
@@ -258,7 +259,7 @@ func (r *rig) work() bool {
 		e := r.making[0]
 		r.making = r.making[1:]
 		r.change(e)
-	case len(r.changes) > 0 && !r.hung && (!r.hasty || len(r.reads) == 0):
+	case len(r.changes) > 0 && !r.hung && (!r.readsFirst || len(r.reads) == 0):
 		e := r.changes[0]
 		r.changes = r.changes[1:]
 		r.change(e)
@@ -272,7 +273,8 @@ func (r *rig) work() bool {
 	return true
 }
 
-// talk lets the first client that has something to say say it.
+// talk passes the output of the first client that has any to the core, and reports whether
+// there was one.
 func (r *rig) talk() bool {
 	for _, id := range slices.Sorted(maps.Keys(r.clients)) {
 		c := r.clients[id]
@@ -329,7 +331,8 @@ func (f *diskFile) write(e step.Effect) {
 	f.unsynced = append(f.unsynced, e)
 }
 
-// scribbled spoils memory that is the driver's again: the core must not need it.
+// scribbled overwrites a buffer that the driver may reuse, to prove that the core no longer
+// needs it.
 func scribbled(data []byte) []byte {
 	for i := range data {
 		data[i] = 0xa5
@@ -359,7 +362,7 @@ func (r *rig) read(e step.Effect) {
 	scribbled(data)
 }
 
-// settle works until nothing is outstanding.
+// settle calls work until no work is left.
 func (r *rig) settle() {
 	r.t.Helper()
 	for n := 0; r.work(); n++ {
@@ -369,7 +372,7 @@ func (r *rig) settle() {
 	}
 }
 
-// pass lets time pass, with every deadline on its way, and everything settle.
+// pass advances time by ns, running every deadline on the way and all resulting work.
 func (r *rig) pass(ns int64) {
 	r.t.Helper()
 	r.settle()
@@ -389,7 +392,7 @@ func (r *rig) pass(ns int64) {
 	r.elapse(end - r.now.Mono)
 }
 
-// elapse moves the clocks.
+// elapse advances both clocks without stepping the core.
 func (r *rig) elapse(ns int64) {
 	if ns > 0 {
 		r.now.Mono += ns
@@ -397,8 +400,8 @@ func (r *rig) elapse(ns int64) {
 	}
 }
 
-// kill ends the node as SIGKILL does: what was written stays, what was not is
-// gone, and so are the connections.
+// kill terminates the node as SIGKILL would. Completed writes survive; pending writes and
+// all connections are lost.
 func (r *rig) kill() {
 	r.hangUpAll()
 	for _, f := range r.disk {
@@ -406,8 +409,8 @@ func (r *rig) kill() {
 	}
 }
 
-// powerLoss also loses what was not synced, or parts of it: keep says how many
-// of so many bytes of a write are left.
+// powerLoss is like kill, but also loses unsynced data. The keep callback returns how many
+// bytes of an unsynced write of the given size survive.
 func (r *rig) powerLoss(keep func(size int) int) {
 	r.hangUpAll()
 	for _, seq := range slices.Sorted(maps.Keys(r.disk)) {
@@ -428,8 +431,8 @@ func (r *rig) hangUpAll() {
 	r.clients = map[step.ConnID]*connection{}
 }
 
-// forget drops the bodies that are in memory.
-func (r *rig) forget() {
+// evictBodies drops all message bodies from the node's cache.
+func (r *rig) evictBodies() {
 	for _, g := range r.core.Groups {
 		for _, p := range g.Partitions {
 			for o := range p.Next {
@@ -441,7 +444,7 @@ func (r *rig) forget() {
 	}
 }
 
-// restart is a kill and a new life, without time passing.
+// restart kills the node and starts it again, without advancing time.
 func (r *rig) restart() {
 	r.t.Helper()
 	r.kill()
@@ -473,7 +476,7 @@ func (c *connection) hangUp() {
 	c.r.arrived = append(c.r.arrived, step.Event{Kind: step.EvClosed, Conn: c.id})
 }
 
-// publish sends and waits for the answer, which must be OK.
+// publish publishes each body and checks that the response is OK.
 func (c *connection) publish(topic string, bodies ...string) {
 	c.r.t.Helper()
 	for _, body := range bodies {
@@ -485,7 +488,7 @@ func (c *connection) publish(topic string, bodies ...string) {
 	}
 }
 
-// got takes the notices that came: one line for each.
+// got consumes the notices received so far and returns one line for each.
 func (c *connection) got() []string {
 	c.r.settle()
 	var lines []string
@@ -514,8 +517,8 @@ func describe(n nsq.Notice) string {
 	return fmt.Sprintf("notice %d", n.Kind)
 }
 
-// want checks the notices that came since the last look, separated by spaces:
-// OK, body/attempts for a message, or what describe says.
+// want checks the notices received since the last check. Each expected line is
+// OK, body/attempts for a message, or the result of describe.
 func (c *connection) want(lines ...string) {
 	c.r.t.Helper()
 	c.r.settle()
@@ -526,7 +529,7 @@ func (c *connection) want(lines ...string) {
 			got = append(got, line)
 		}
 		if len(got) == len(lines) && len(lines) == 1 && lines[0] == "OK" {
-			rest = c.notices[i+1:] // one answer at a time
+			rest = c.notices[i+1:] // Consume only one response at a time.
 			break
 		}
 	}
@@ -536,7 +539,7 @@ func (c *connection) want(lines ...string) {
 	}
 }
 
-// deliveries takes the messages that came.
+// deliveries consumes and returns the messages delivered so far.
 func (c *connection) deliveries() []nsq.Notice {
 	c.r.settle()
 	var list, rest []nsq.Notice
@@ -551,7 +554,7 @@ func (c *connection) deliveries() []nsq.Notice {
 	return list
 }
 
-// request makes an HTTP call and returns its reply, nil while there is none.
+// request makes an HTTP call and returns its reply, or nil if there is no reply yet.
 func (r *rig) request(q step.Request) *step.Reply {
 	r.lastReq++
 	q.ID = r.lastReq
@@ -560,7 +563,7 @@ func (r *rig) request(q step.Request) *step.Reply {
 	return r.replies[q.ID]
 }
 
-// stats is the one channel asked for.
+// stats returns the statistics of one channel.
 func (r *rig) stats(topic, channel string) step.ChannelStats {
 	r.t.Helper()
 	reply := r.request(step.Request{Kind: step.ReqStats, Topic: topic, Channel: channel})

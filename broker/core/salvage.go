@@ -12,47 +12,48 @@ import (
 	"pestle/broker/state"
 )
 
-// Salvage finds what a journal still has of its messages when a node cannot start
-// from it: what is damaged costs itself, and that some others in its file are
-// taken for unfinished that are not.
+// Salvage extracts the surviving messages from a journal that is too damaged for a node to
+// start. The damaged records are lost, and some finished messages in the same file may be
+// reported as unfinished.
 //
 //	var s core.Salvage
 //	for each journal file, in ascending order { s.Feed(number, salts, content) }
-//	for _, t := range s.Topics() { … } // the bodies of their messages are still in the files
+//	for _, t := range s.Topics() { … } // the message bodies are still in the files
 type Salvage struct {
 	groups  map[uint32]*salvagedGroup
 	damages []string
 	logTime int64
 }
 
-// salvagedGroup is a data group as far as it can be followed.
+// salvagedGroup is the part of a data group's state that can be reconstructed.
 type salvagedGroup struct {
-	state *state.Group // nil: a gap hides what became of it, until the next checkpoint
-	index uint64       // of the last entry
-	last  *state.Group // the last state there was
+	state *state.Group // Current state; nil from a gap in the journal until the next checkpoint.
+	index uint64       // Index of the last entry seen.
+	last  *state.Group // Most recent non-nil value of state.
 	loose []SalvagedMessage
-	ahead map[uint32][]state.Copy // by partition: for a snapshot to come
+	ahead map[uint32][]state.Copy // Messages fetched for a snapshot that comes later in the journal, by partition.
 }
 
-// SalvagedTopic is what is left of a topic.
+// SalvagedTopic is the surviving data of a topic.
 type SalvagedTopic struct {
 	Name     string
-	Channels []string          // but for ephemeral ones
-	Messages []SalvagedMessage // that some channel has not finished, as far as can be told, in their order
+	Channels []string          // Names of the channels, excluding ephemeral ones.
+	Messages []SalvagedMessage // Messages that are not known to be finished by every channel, in order.
 }
 
-// SalvagedMessage says where a message is.
+// SalvagedMessage locates a message in the journal files.
 type SalvagedMessage struct {
-	Delay int64 // ns from the journal's end until it is to be delivered; 0: at once
+	Delay int64 // Deferral remaining at the end of the journal, in ns; 0 for none.
 	Where journal.Position
 	Size  int64
-	Sum   uint32 // journal.Sum of its body
+	Sum   uint32 // Checksum of the body (journal.Sum).
 
 	partition uint32
 	due       int64
 }
 
-// Feed takes the whole content of one file. Salts are those of the other files.
+// Feed processes the whole content of one journal file. The salts argument holds the salts
+// of the other files.
 func (s *Salvage) Feed(file uint64, salts []uint64, data []byte) {
 	if s.groups == nil {
 		s.groups = map[uint32]*salvagedGroup{}
@@ -64,15 +65,15 @@ func (s *Salvage) Feed(file uint64, salts []uint64, data []byte) {
 		} else if run[0].At != first {
 			s.damages = append(s.damages, fmt.Sprintf("journal file %d is damaged before offset %d", file, run[0].At-journal.RecordHeaderSize))
 		}
-		s.lose()
+		s.markGap()
 		for _, r := range run {
 			s.record(file, r)
 		}
 	}
 }
 
-// lose gives up on following the groups: some entry is missing.
-func (s *Salvage) lose() {
+// markGap marks the state of every group as unknown, because entries may be missing.
+func (s *Salvage) markGap() {
 	for _, id := range slices.Sorted(maps.Keys(s.groups)) {
 		s.groups[id].state = nil
 	}
@@ -90,10 +91,10 @@ func (s *Salvage) record(file uint64, r journal.Record) {
 	at := journal.Position{File: file, Offset: r.At}
 	switch r.Kind {
 	case state.RecordCheckpoint, state.RecordSnapshot:
-		s.checkpoint(g, r)
+		s.loadCheckpoint(g, r)
 	case state.RecordMessages:
 		if partition, list, err := state.DecodeCopies(r.Payload, at, nil); err == nil {
-			g.found(partition, list)
+			g.addCopies(partition, list)
 		}
 	case state.KindPublish, state.KindLedger, state.KindPartitionOpen, state.KindChannelOpen, state.KindChannelClose, state.KindControl:
 		if e, err := replica.ReadRecord(r, at); err == nil {
@@ -102,9 +103,9 @@ func (s *Salvage) record(file uint64, r journal.Record) {
 	}
 }
 
-// checkpoint goes on from the state that a file begins with. What it says of
-// messages is in the files before.
-func (s *Salvage) checkpoint(g *salvagedGroup, r journal.Record) {
+// loadCheckpoint continues from the state in a checkpoint or snapshot record. The record
+// holds no messages, so they are carried over from the previous state.
+func (s *Salvage) loadCheckpoint(g *salvagedGroup, r journal.Record) {
 	st, err := consensus.DecodeGroupState(r.Payload)
 	if err != nil {
 		return
@@ -128,13 +129,13 @@ func (s *Salvage) checkpoint(g *salvagedGroup, r journal.Record) {
 	ahead := g.ahead
 	g.ahead = nil
 	for _, id := range slices.Sorted(maps.Keys(ahead)) {
-		g.found(id, ahead[id])
+		g.addCopies(id, ahead[id])
 	}
 }
 
 func (s *Salvage) entry(g *salvagedGroup, e replica.Entry) {
 	if e.Index <= g.index {
-		return // a file repeats what was not applied yet
+		return // A new file repeats the entries that were not applied yet.
 	}
 	g.index = e.Index
 	s.logTime = max(s.logTime, state.StampOf(e.Kind, e.Payload))
@@ -152,8 +153,9 @@ func (s *Salvage) entry(g *salvagedGroup, e replica.Entry) {
 	}
 }
 
-// found takes messages that were written without their publish, or once more.
-func (g *salvagedGroup) found(id uint32, list []state.Copy) {
+// addCopies adds messages that were copied into the journal outside their publish entry, by
+// a snapshot or by compaction.
+func (g *salvagedGroup) addCopies(id uint32, list []state.Copy) {
 	var p *state.Partition
 	if g.last != nil {
 		p = g.last.Partition(id)
@@ -171,11 +173,11 @@ func (g *salvagedGroup) found(id uint32, list []state.Copy) {
 	}
 }
 
-// Damages says what could not be read, one line each.
+// Damages returns one line of description for each damaged region.
 func (s *Salvage) Damages() []string { return s.damages }
 
-// Topics returns what is left. A topic of which nothing tells the name, or that it
-// was deleted, is not there.
+// Topics returns the salvaged topics. It omits a topic if no surviving record gives its
+// name, or if a record shows that it was deleted.
 func (s *Salvage) Topics() (list []SalvagedTopic) {
 	for _, id := range slices.Sorted(maps.Keys(s.groups)) {
 		g := s.groups[id]

@@ -11,7 +11,8 @@ import (
 	"pestle/broker/step"
 )
 
-// salvage reads what is left of a rig's disk: the bodies of each topic.
+// salvage runs Salvage on the rig's disk and returns the surviving bodies of each topic,
+// and the damage found.
 func (r *rig) salvage() (left map[string][]string, damaged int, damages []string) {
 	var s Salvage
 	var salts []uint64
@@ -38,7 +39,7 @@ func (r *rig) salvage() (left map[string][]string, damaged int, damages []string
 	return left, damaged, s.Damages()
 }
 
-// Wherever a journal is damaged, what is intact can be had from it.
+// Wherever a journal is damaged, its intact messages can be salvaged.
 func TestSalvage(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 16 << 10})
 	cl, p := r.consumer("t", "ch", 1), r.dial()
@@ -50,7 +51,7 @@ func TestSalvage(t *testing.T) {
 		want = append(want, body)
 	}
 	for _, n := range cl.deliveries() {
-		cl.Finish(n.ID) // for one channel only
+		cl.Finish(n.ID) // Finish the message on only one channel.
 	}
 	p.publish("done", "a")
 	wantBodies(t, finishAll(r.consumer("done", "ch", 1)), "a")
@@ -68,7 +69,7 @@ func TestSalvage(t *testing.T) {
 			f.cached[at] ^= 1
 			if r.tryStart() == nil {
 				f.cached[at] ^= 1
-				continue // nothing is there, or it passes for an unfinished write
+				continue // The damage hit unused space or looks like a torn write.
 			}
 			refused++
 			left, _, damages := r.salvage()
@@ -89,7 +90,8 @@ func TestSalvage(t *testing.T) {
 	}
 }
 
-// A young journal has one file, and no other one tells the salt when its header is damaged.
+// Salvage works when the journal's only file has a damaged header, so that no other file
+// can supply the salt.
 func TestSalvageOfTheOnlyFileWithoutItsHeader(t *testing.T) {
 	r := newRig(t, step.Config{})
 	r.consumer("t", "ch", 0)
@@ -107,7 +109,7 @@ func TestSalvageOfTheOnlyFileWithoutItsHeader(t *testing.T) {
 	wantBodies(t, left["t"], "a", "b")
 
 	file := r.disk[1].cached
-	for at := range 4 << 10 { // nothing is left that tells the salt
+	for at := range 4 << 10 { // Destroy everything that could reveal the salt.
 		file[at] = 0xa5
 	}
 	for at := 4 << 10; at < len(file); at++ {

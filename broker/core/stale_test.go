@@ -6,12 +6,12 @@ import (
 	"pestle/broker/step"
 )
 
-// A node that has led the metadata and has not heard yet that another one does sees
-// topics and channels that are newer than all it knows. It must not take them for deleted.
+// A deposed metadata leader that still believes that it leads may see partitions and
+// channels that its metadata does not have yet. It must not treat them as deleted.
 
 func TestStaleLeaderDropsNoNewTopic(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
-	c.cut = func(from, to uint64) bool { return from == 1 || from == 3 && to == 1 } // node 1 hears only node 2
+	c.cut = func(from, to uint64) bool { return from == 1 || from == 3 && to == 1 } // Node 1 receives frames only from node 2.
 	c.replaceLeader(1, 3)
 	c.publish(2, "OK", "a")
 	c.pass(2 * second)
@@ -23,7 +23,7 @@ func TestStaleLeaderDropsNoNewTopic(t *testing.T) {
 func TestStaleLeaderClosesNoNewChannel(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
-	var late []step.Effect // from node 3 to node 1
+	var late []step.Effect // Delayed frames from node 3 to node 1.
 	mute := false
 	c.carry = func(from uint64, told []step.Effect) (now []step.Effect) {
 		for _, e := range told {
@@ -36,7 +36,7 @@ func TestStaleLeaderClosesNoNewChannel(t *testing.T) {
 		}
 		return now
 	}
-	c.nodes[1].request(step.Request{Kind: step.ReqDrain, Node: 3, Undo: true}) // a leader looks at all channels after it
+	c.nodes[1].request(step.Request{Kind: step.ReqDrain, Node: 3, Undo: true}) // After this entry, the leader checks all channels.
 	c.settle()
 	mute = true
 	c.replaceLeader(1, 3)
@@ -50,8 +50,8 @@ func TestStaleLeaderClosesNoNewChannel(t *testing.T) {
 	wantBodies(t, c.finishAll(c.consumer(c.leader(1), 10)), "a")
 }
 
-// replaceLeader lets a node lead the metadata while the old leader, which does not hear
-// it, believes that it does.
+// replaceLeader makes node by the leader of the metadata group, while node old, which gets
+// no frames from it, still believes that it leads.
 func (c *rigs) replaceLeader(old, by uint64) {
 	c.t.Helper()
 	for !c.nodes[by].core.View(0).Leads {

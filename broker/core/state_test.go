@@ -22,10 +22,11 @@ func TestNoPartitionIDLeft(t *testing.T) {
 	p.want("E_PUB_FAILED no partition id is left for another topic")
 }
 
-// A checkpoint holds the whole state: loaded and written again it is the same.
+// A checkpoint holds the complete state: loading it and encoding it again yields the same
+// bytes.
 func TestCheckpointIsTheState(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		s := newStory(failer{t, rt}, step.Config{DataGroups: 3})
+		s := newNodeModel(failer{t, rt}, step.Config{DataGroups: 3})
 		for _, a := range rapid.SliceOfN(rapid.Custom(func(rt *rapid.T) action {
 			return action{rapid.IntRange(0, 9).Draw(rt, "kind"), rapid.IntRange(0, 99).Draw(rt, "a"), rapid.IntRange(0, 99).Draw(rt, "b")}
 		}), 1, 60).Draw(rt, "actions") {
@@ -46,7 +47,7 @@ func TestCheckpointIsTheState(t *testing.T) {
 	})
 }
 
-// What replay makes of a journal is what its writer had.
+// Replaying a journal reproduces the state of the node that wrote it.
 func TestReplayMakesTheSameState(t *testing.T) {
 	s := newRig(t, step.Config{FileSize: 2 << 10})
 	c := s.consumer("t", "ch", 10)

@@ -9,7 +9,7 @@ import (
 	"pestle/broker/step"
 )
 
-// health says why publishes are refused, or soon may be, or OK.
+// health returns "OK", or the reason why publishes are refused or soon may be.
 func (c *Core) health() string {
 	if !c.Recovered {
 		return "recovering: the journal is not durable yet"
@@ -34,7 +34,7 @@ func (c *Core) health() string {
 	return "OK"
 }
 
-// clusterStats says who is in the cluster and where the groups stand.
+// clusterStats adds the cluster's members and the status of each group to s.
 func (c *Core) clusterStats(s *step.Stats) {
 	for _, m := range c.Meta.Members {
 		if m.Retired {
@@ -62,11 +62,12 @@ func (c *Core) clusterStats(s *step.Stats) {
 	}
 }
 
-// stats is a snapshot between two steps, so that its numbers fit together.
+// stats returns the node's statistics. It must be called between steps, so that the numbers
+// are consistent.
 func (c *Core) stats(topicName, channelName string) *step.Stats {
 	s := &step.Stats{Health: c.health(), StartWall: c.startWall, Node: c.Config.Node, Quarantine: c.Quarantine}
 	if !c.Recovered {
-		return s // what was recovered is shown once it is durable
+		return s // The recovered state is reported only once it is durable.
 	}
 	c.clusterStats(s)
 	for _, t := range c.Meta.Topics {
@@ -99,12 +100,12 @@ func (c *Core) topicStats(t *state.Topic, channelName string) step.TopicStats {
 	return s
 }
 
-// answerCurious answers those who asked for statistics, at the end of a step:
-// only then what it has changed fits together.
-func (c *Core) answerCurious(fx *step.Effects) {
-	for _, r := range c.curious {
+// answerStatsRequests responds to the pending ReqStats requests. It runs at the end of a
+// step, when the state is consistent.
+func (c *Core) answerStatsRequests(fx *step.Effects) {
+	for _, r := range c.statsRequests {
 		fx.Add(step.Effect{Kind: step.FxReply, Request: r.ID, Reply: &step.Reply{Stats: c.stats(r.Topic, r.Channel)}})
 	}
-	clear(c.curious)
-	c.curious = c.curious[:0]
+	clear(c.statsRequests)
+	c.statsRequests = c.statsRequests[:0]
 }

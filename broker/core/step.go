@@ -6,15 +6,15 @@ import (
 	"pestle/broker/step"
 )
 
-// Step takes one event and appends what is to be done about it.
+// Step processes one event and appends the resulting effects to fx.
 func (c *Core) Step(now step.Time, ev step.Event, fx *step.Effects) {
 	c.Take(now, ev, fx)
 	c.Settle(now, fx)
 }
 
-// Take takes one event of several that have arrived. Settle must follow the last
-// of them, at the same time, before anything that is in fx is done. Deadlines
-// that have passed are served first, whatever the event.
+// Take processes one event of a batch. After the last event, the driver must call Settle
+// with the same time before it performs any effect in fx. Expired deadlines run before the
+// event.
 func (c *Core) Take(now step.Time, ev step.Event, fx *step.Effects) {
 	if c.Exited || c.Stopping == step.Stopped {
 		return
@@ -55,7 +55,7 @@ func (c *Core) handle(now step.Time, ev step.Event, fx *step.Effects) {
 		c.delivery.BodyRead(now, ev, fx)
 	case step.EvRequest:
 		if ev.Request.Kind == step.ReqStats {
-			c.curious = append(c.curious, ev.Request)
+			c.statsRequests = append(c.statsRequests, ev.Request)
 			return
 		}
 		c.clients.Requested(now, ev.Request, fx)
@@ -68,9 +68,9 @@ func (c *Core) handle(now step.Time, ev step.Event, fx *step.Effects) {
 	}
 }
 
-// Settle carries what was taken through to its end: what is committed is applied,
-// what can be delivered is, what is to be proposed is, until nothing moves.
-// Publishes that arrived together share an entry, a write and a sync.
+// Settle completes the work that Take started. It applies committed entries, delivers
+// messages and submits proposals until there is no more progress. Publishes that arrived in
+// one batch share an entry, a write and a sync.
 func (c *Core) Settle(now step.Time, fx *step.Effects) {
 	if c.Exited || c.Stopping == step.Stopped {
 		return
@@ -87,7 +87,7 @@ func (c *Core) Settle(now step.Time, fx *step.Effects) {
 			c.delivery.ProposeAllLedgers(now)
 		}
 		c.consensus.HandInAll(fx)
-		released := !c.consensus.Pending() && c.consensus.Write(now, fx) // else more shares the sync
+		released := !c.consensus.Pending() && c.consensus.Write(now, fx) // While Raft has more output, delay the write so that more entries share the sync.
 		c.writer.Retire(fx)
 		c.writer.Compact(fx)
 		moved = c.clients.HangUpRefused(now, fx) || moved
@@ -96,8 +96,8 @@ func (c *Core) Settle(now step.Time, fx *step.Effects) {
 		}
 	}
 	c.writer.Cache.Trim()
-	c.answerCurious(fx)
-	c.goOnStopping(now, fx)
+	c.answerStatsRequests(fx)
+	c.advanceStop(now, fx)
 	c.clients.FlushAll(now, fx)
 	c.peers.Flush(c.consensus.Begun(), fx)
 }
@@ -113,48 +113,46 @@ func (c *Core) synced(now step.Time, ev step.Event, fx *step.Effects) {
 		return
 	}
 	if !c.Recovered {
-		c.recovered(now, fx)
+		c.startServing(now, fx)
 		return
 	}
 	c.consensus.Synced(fx)
 	c.consensus.Birth(fx)
 }
 
-// stop begins a graceful stop. Other nodes take over first what this one
-// leads.
+// stop starts a graceful stop. The node first transfers its leadership to other nodes.
 func (c *Core) stop(now step.Time, fx *step.Effects) {
 	if c.Stopping != step.Serving {
 		return
 	}
 	c.Stopping = step.Draining
 	c.clients.Stop(fx)
-	c.Deadlines.Set(&c.patience, now.Mono+stopPatience, stopTimer{c})
+	c.Deadlines.Set(&c.stopDeadline, now.Mono+stopTimeout, stopTimer{c})
 }
 
-// stopPatience is how long a stop waits for what other nodes, or a full disk,
-// have to do with it.
-const stopPatience = 2000 * step.Millisecond
+// stopTimeout is how long a graceful stop waits for other nodes or for a full disk.
+const stopTimeout = 2000 * step.Millisecond
 
-// stopTimer is due when a stop waits no longer.
+// stopTimer fires when a graceful stop has waited for stopTimeout.
 type stopTimer struct{ c *Core }
 
 func (t stopTimer) Expire(_ step.Time, fx *step.Effects) {
 	c := t.c
-	c.hurry = true
+	c.stopTimedOut = true
 	if n := c.consensus.Unfinished(); n > 0 {
 		fx.Log(step.Warn, "stopping: %d entries are not written or not committed: what consumers finished last may be delivered again", n)
 	}
 }
 
-// goOnStopping takes the next step of a graceful stop when it is time: first
-// what was proposed comes back, ledgers too; then one durable mark; then the
-// connections are closed.
-func (c *Core) goOnStopping(now step.Time, fx *step.Effects) {
+// advanceStop moves a graceful stop to its next phase when possible. The stop first waits
+// for all proposals, including ledger entries, then syncs a final mark to the journal, and
+// then closes the connections.
+func (c *Core) advanceStop(now step.Time, fx *step.Effects) {
 	if !c.Recovered || c.writer.Syncing() {
 		return
 	}
-	if c.Stopping == step.Draining && c.writer.Idle() && (c.hurry || c.consensus.Idle()) {
-		c.Deadlines.Cancel(&c.patience)
+	if c.Stopping == step.Draining && c.writer.Idle() && (c.stopTimedOut || c.consensus.Idle()) {
+		c.Deadlines.Cancel(&c.stopDeadline)
 		c.writer.Close(now, fx)
 		c.Stopping = step.Closing
 	}

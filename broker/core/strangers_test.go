@@ -13,14 +13,14 @@ import (
 	"pestle/broker/step"
 )
 
-// A node that was never in the cluster deposes nobody, and sends nobody away.
+// A node that was never in the cluster can neither depose a leader nor retire a member.
 func TestStrangerIsNotBelieved(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
 	lead := c.leader(1)
 	later := &pb.Message{Type: new(pb.MsgHeartbeat), From: new(uint64(77)), To: new(lead), Term: new(uint64(1000))}
 	heartbeat := append([]byte{cluster.Raft}, replica.AppendMessage(codec.AppendInt(codec.AppendUint(nil, 1), 0), later)...)
-	for range 2 { // to be met, and then to be believed
+	for range 2 { // A real peer's first frame would register it, and its second would be accepted.
 		c.nodes[lead].step(step.Event{Kind: step.EvTold, Data: frameFrom(77, 77, lead, 0, heartbeat)})
 		c.settle()
 		for _, id := range slices.Sorted(maps.Keys(c.nodes)) {
@@ -36,8 +36,8 @@ func TestStrangerIsNotBelieved(t *testing.T) {
 	}
 }
 
-// A node that was away while another was replaced learns of the new one from
-// nobody else than that, if it leads.
+// A node that was down during a replacement accepts the new member as its leader, even
+// though it learns of that member only from the member itself.
 func TestNewNodeLeadsOneThatWasAway(t *testing.T) {
 	c := newCluster(t, 5, step.Config{})
 	c.publish(1, "OK", "a")

@@ -8,30 +8,31 @@ import (
 	"pestle/broker/step"
 )
 
-// GroupView is where a node stands in a group, for whoever compares nodes. It
-// is cheap enough to be asked after every step.
+// GroupView is a node's Raft state in one group, for checkers that compare nodes. It is
+// cheap enough to compute after every step.
 type GroupView struct {
 	Role     step.Role
 	Term     uint64
-	Lead     uint64 // 0: none known
-	Leads    bool   // it acts as leader: everything of earlier terms is applied
+	Lead     uint64 // ID of the leader; 0 if none is known.
+	Leads    bool   // The node is the leader and has applied all entries of earlier terms.
 	Commit   uint64
-	Agreed   uint64 // term of the entry at Commit; 0: the node does not have it
+	Agreed   uint64 // Term of the entry at Commit; 0 if the node does not have that entry.
 	Applied  uint64
-	Last     uint64 // of the entries with a place in the journal …
-	LastTerm uint64 // … and its term
-	Held     uint64 // of a leader, the last entry that it had when it was elected, or has written since; else 0
-	Chain    uint64 // hash over all entries up to Applied: equal on nodes that have applied the same
-	Whole    bool   // every message that the state needs is here; else some are missing that entries behind Applied finish
-	Vote     uint64 // node that it votes for in Term; 0: none yet
-	GaveTerm uint64 // term of the last vote that it has given to another node in this life; 0: none
-	Gave     uint64 // that node
+	Last     uint64 // Index of the last entry put into the journal.
+	LastTerm uint64 // Term of the entry at Last.
+	Held     uint64 // On a leader, the last entry that it had when elected or has written since; otherwise 0.
+	Chain    uint64 // Hash of all entries up to Applied. It is equal on nodes that applied the same entries.
+	Whole    bool   // The node has every message that its state needs. If false, entries after Applied finish the missing ones.
+	Vote     uint64 // ID of the node that this node voted for in Term; 0 if none.
+	GaveTerm uint64 // Term of the last vote granted to another node since this node started; 0 if none.
+	Gave     uint64 // ID of the node that received the vote of GaveTerm.
 }
 
-// GroupCount is how many groups the node knows, the metadata's included.
+// GroupCount returns the number of groups that the node knows, including the metadata
+// group.
 func (c *Core) GroupCount() int { return len(c.consensus.Replicas) }
 
-// View returns where the node stands in a group, which must be below GroupCount.
+// View returns the node's Raft state in a group. The group ID must be less than GroupCount.
 func (c *Core) View(group uint32) GroupView {
 	s := c.consensus.Replicas[group]
 	v := GroupView{Applied: s.Applied, Chain: s.Chain, Whole: s.IsWhole(), Last: s.Log.Last(), Commit: s.Log.Hard.Commit, Term: s.Log.Hard.Term, Leads: s.Leads, Vote: s.Log.Hard.Vote, GaveTerm: s.GaveTerm, Gave: s.Gave}
@@ -45,18 +46,19 @@ func (c *Core) View(group uint32) GroupView {
 	return v
 }
 
-// Voters lists who has a vote in a group, as far as the node knows. The list is
-// the core's.
+// Voters returns the voters of a group according to this node. The caller must not modify
+// the slice.
 func (c *Core) Voters(group uint32) []uint64 { return c.consensus.Replicas[group].Log.Conf.Voters }
 
-// LogTime returns what the node takes for the log time of a data group, and the
-// latest that an entry carries which it has applied.
+// LogTime returns the current log time of a data group according to this node, and the
+// latest timestamp of any applied entry.
 func (c *Core) LogTime(group uint32) (now, applied int64) {
 	return c.consensus.Replicas[group].Clock.At(c.Now), c.Group(group).LogTime
 }
 
-// Stored tells the checksum of each message of a data group that is stored behind
-// next, which has by partition where the last call ended.
+// Stored calls each with the checksum of every message that a data group has stored since
+// the previous call. The next map holds the next offset of each partition, and Stored
+// updates it.
 func (c *Core) Stored(group uint32, next map[uint32]uint64, each func(sum uint32)) {
 	for _, p := range c.Group(group).Partitions {
 		for o := next[p.ID]; o < p.Next; o++ {
@@ -68,9 +70,9 @@ func (c *Core) Stored(group uint32, next map[uint32]uint64, each func(sum uint32
 	}
 }
 
-// State is a hash over the replicated state of a group, of what is in memory and
-// not of how it is written down: equal on nodes that have applied the same, and
-// are whole. It takes a look at each message that is stored.
+// State returns a hash of a group's replicated state, independent of the journal layout.
+// The hash is equal on nodes that have applied the same entries and lack no messages
+// (GroupView.Whole). It visits every stored message.
 func (c *Core) State(group uint32, read index.Reader) uint64 {
 	if group == 0 {
 		return c.Meta.Sum()
@@ -78,16 +80,16 @@ func (c *Core) State(group uint32, read index.Reader) uint64 {
 	return c.Group(group).Sum(read)
 }
 
-// Body is where a message's body has to be durable.
+// Body is the journal location at which a message body must be durable.
 type Body struct {
 	Where journal.Position
 	Size  int64
-	Sum   uint32 // journal.Sum of it
-	Lost  bool   // the node has given it up: the journal gave back something else
+	Sum   uint32 // Checksum of the body (journal.Sum).
+	Lost  bool   // The node read the body back and found it corrupt.
 }
 
-// Bodies lists the messages of a data group whose bodies are not in memory. For one whose
-// page read does not return it lists that.
+// Bodies returns the locations of a data group's message bodies that are not in memory. If
+// read cannot return a message's index page, the location of that page is listed instead.
 func (c *Core) Bodies(group uint32, read index.Reader) (list []Body) {
 	for _, p := range c.Group(group).Partitions {
 		p.Messages.Inspect(read, func(m index.Message) {
@@ -101,7 +103,7 @@ func (c *Core) Bodies(group uint32, read index.Reader) (list []Body) {
 	return list
 }
 
-// Sums lists the checksums of the messages that are stored of a topic.
+// Sums returns the checksums of a topic's stored messages.
 func (c *Core) Sums(topic string, read index.Reader) (list []uint32) {
 	if t := c.Meta.ByName[topic]; t != nil && c.PartitionOf(t) != nil {
 		c.PartitionOf(t).Messages.Inspect(read, func(m index.Message) { list = append(list, m.Sum) })
@@ -109,7 +111,8 @@ func (c *Core) Sums(topic string, read index.Reader) (list []uint32) {
 	return list
 }
 
-// Surplus finds a message of a data group that is stored, and that no channel needs.
+// Surplus looks for a stored message of a data group that no channel needs, and returns the
+// first.
 func (c *Core) Surplus(group uint32) (topic string, offset uint64, found bool) {
 	for _, p := range c.Group(group).Partitions {
 		p.Messages.Each(func(m index.Message) {
@@ -121,8 +124,8 @@ func (c *Core) Surplus(group uint32) (topic string, offset uint64, found bool) {
 	return topic, offset, found
 }
 
-// Stray names a topic of which the node has messages, and which was deleted; empty: there
-// is none.
+// Stray returns the name of a deleted topic whose partition the node still has, or "" if
+// there is none.
 func (c *Core) Stray() string {
 	for _, g := range c.Groups {
 		for _, p := range g.Partitions {
@@ -134,8 +137,9 @@ func (c *Core) Stray() string {
 	return ""
 }
 
-// Idle says what the node has to do for a channel, and leaves undone; empty: nothing.
-// After a step there never is anything: each step goes on until nothing moves.
+// Idle describes work that the node could do for a channel but has left undone, or returns
+// "". After a step the result must be "", because each step runs until there is no more
+// progress.
 func (c *Core) Idle() string {
 	if !c.Recovered || c.Stopping != step.Serving || c.Quarantine != "" || c.Exited {
 		return ""
@@ -143,8 +147,8 @@ func (c *Core) Idle() string {
 	return c.delivery.Idle()
 }
 
-// Miscounted says which number of the node's deliveries or files differs from the messages
-// that are there; empty: none. It looks at each message that waits.
+// Miscounted describes a delivery or file counter that disagrees with the stored messages,
+// or returns "". It visits every waiting message.
 func (c *Core) Miscounted() string {
 	return cmp.Or(c.delivery.Miscounted(), c.writer.Miscounted(c.consensus.Indexes))
 }
@@ -161,14 +165,15 @@ func roleOf(leader, elects, learner bool) step.Role {
 	return step.Follower
 }
 
-// Finished counts the messages that are finished, by channel that the node delivers:
-// those that its consumers have finished, and those of which the log says it.
+// Finished returns two counts of finished messages for each channel that the node delivers:
+// done counts the messages that consumers have finished, and written counts those recorded
+// as finished in the log.
 func (c *Core) Finished() (done, written map[uint32]int64) { return c.delivery.Finished() }
 
 // TakesPart reports whether the node votes and acknowledges.
 func (c *Core) TakesPart() bool { return c.peers.Identity.Born && c.Quarantine == "" }
 
-// Quarantined says why the node takes part in nothing; empty: it does.
+// Quarantined returns the reason why the node is quarantined, or "" if it is not.
 func (c *Core) Quarantined() string { return c.Quarantine }
 
 // Stats returns one consistent snapshot, as ReqStats does.
