@@ -7,11 +7,14 @@ import (
 	"pestle/broker/codec"
 )
 
-// Deletion takes a topic, or one of its channels, out of the metadata. It does
-// nothing when there is none.
+// Deletion is the entry that removes a topic, or one of its channels, from the metadata. It
+// has no effect if the topic or channel does not exist.
 type Deletion struct {
-	Partition uint32 // of the topic: a later one of its name has another
-	Channel   uint32 // 0: the topic itself
+	// Partition identifies the topic. A topic that is recreated under the same name gets a
+	// new partition ID.
+	Partition uint32
+	// Channel is the ID of the channel to delete, or 0 to delete the topic.
+	Channel uint32
 }
 
 // Encode returns the payload of the entry.
@@ -26,20 +29,20 @@ func DecodeDeletion(in []byte) (Deletion, error) {
 	return e, d.End()
 }
 
-// Control changes a partition or a channel of it. It does nothing when there is
-// none.
+// Control is the entry that drops, empties, pauses or resumes a partition or one of its
+// channels. It has no effect if the target does not exist.
 type Control struct {
 	Verb      uint8
 	Partition uint32
-	Channel   uint32 // 0: the partition itself
+	Channel   uint32 // ID of the target channel, or 0 to target the partition
 }
 
-// The verbs of a control.
+// The values of Control.Verb.
 const (
-	ControlDrop   = 1 // the partition goes, with everything in it
-	ControlEmpty  = 2 // what waits is forgotten: for the channel, or for channels to come
-	ControlPause  = 3 // the channel delivers nothing, or the channels get nothing new
-	ControlResume = 4 // the opposite
+	ControlDrop   = 1 // delete the partition with all its channels and messages
+	ControlEmpty  = 2 // discard the backlog of the channel, or the partition's messages that no channel has received
+	ControlPause  = 3 // stop the channel's deliveries, or stop passing the partition's new messages to channels
+	ControlResume = 4 // undo ControlPause
 )
 
 // Encode returns the payload of the entry.
@@ -57,8 +60,8 @@ func DecodeControl(in []byte) (Control, error) {
 	return e, d.End()
 }
 
-// remove enacts a deletion and returns the name of the topic; empty: there is
-// none.
+// remove applies a Deletion. It returns the name of the affected topic, or "" if the topic
+// does not exist.
 func (m *Metadata) remove(e Deletion) string {
 	i := slices.IndexFunc(m.Topics, func(t *Topic) bool { return t.Partition == e.Partition })
 	if i < 0 {
@@ -73,20 +76,20 @@ func (m *Metadata) remove(e Deletion) string {
 	return t.Name
 }
 
-// End is the offset up to which channels get messages: a topic that is paused
-// keeps what comes to itself.
+// End returns the offset below which messages are visible to channels. A paused topic
+// withholds the messages that were published after the pause.
 func (p *Partition) End() uint64 {
 	if p.Paused {
-		return p.held
+		return p.pausedAt
 	}
 	return p.Next
 }
 
-// control enacts a control entry. The messages that it has taken from all
-// channels begin at the offset returned.
+// control applies a Control entry. The result's From is the partition's End before the
+// entry, which is the first offset that emptying or resuming the partition affects.
 func (g *Group) control(e Control) Applied {
 	if e.Verb == ControlDrop {
-		g.end(place{e.Partition, 0})
+		g.markEnded(channelKey{e.Partition, 0})
 	}
 	p := g.Partition(e.Partition)
 	if p == nil {
@@ -107,9 +110,9 @@ func (g *Group) control(e Control) Applied {
 	case ControlEmpty:
 		g.emptyPartition(p)
 	case ControlPause:
-		p.Paused, p.held = true, p.End()
+		p.Paused, p.pausedAt = true, p.End()
 	case ControlResume:
-		p.Paused, p.held = false, 0
+		p.Paused, p.pausedAt = false, 0
 	}
 	return done
 }
@@ -127,7 +130,7 @@ func (g *Group) controlChannel(p *Partition, ch *Channel, verb uint8) {
 	}
 }
 
-// emptyPartition forgets what no channel has got.
+// emptyPartition discards the messages that no channel has received yet.
 func (g *Group) emptyPartition(p *Partition) {
 	if len(p.Channels) == 0 {
 		g.Keep.Forget(&p.Messages, p.KeepFrom, p.Next)
@@ -139,6 +142,6 @@ func (g *Group) emptyPartition(p *Partition) {
 		g.Keep.Forget(&p.Messages, from, p.Next)
 	}
 	if p.Paused {
-		p.held = p.Next
+		p.pausedAt = p.Next
 	}
 }

@@ -8,21 +8,22 @@ import (
 	"pestle/broker/journal"
 )
 
-// Copy is a message with its body, as it goes from node to node, and
-// into a journal in which its publish is not or not any more.
+// Copy is a message together with its body. Copies are sent between nodes, and are written
+// to a journal that lacks the original publish entry or is about to drop it.
 type Copy struct {
 	index.Message
 	Content []byte
 }
 
-// CopyOverhead is about what a Copy takes on its way beside its body, in bytes.
+// CopyOverhead is the approximate encoded size of a Copy without its body, in bytes.
 const CopyOverhead = 24
 
-const maxListed = 4096 // copies that room is made for at once
+const maxPreallocated = 4096 // most copies that DecodeCopies preallocates
 
-// AppendCopies appends messages of one partition, in the order of their
-// offsets: the version, the partition, and of each message the gap to the offset
-// before · log time · due time · size · CRC-32C of the body, 4 bytes · the body.
+// AppendCopies encodes messages of one partition, which must be sorted by offset, and
+// appends them to dst. The encoding is the version and the partition, and then for each
+// message: the gap from the previous offset, log time, due time, size, CRC-32C of the body
+// (4 bytes) and body.
 func AppendCopies(dst []byte, partition uint32, list []Copy) []byte {
 	dst = codec.AppendUint(append(dst, Version), uint64(partition))
 	from := uint64(0)
@@ -35,8 +36,8 @@ func AppendCopies(dst []byte, partition uint32, list []Copy) []byte {
 	return dst
 }
 
-// DecodeCopies appends to a list, which may be nil, what AppendCopies wrote and stands at a
-// place in the journal.
+// DecodeCopies decodes the output of AppendCopies and appends the messages to list, which
+// may be nil. at is the position of the input in the journal.
 func DecodeCopies(in []byte, at journal.Position, list []Copy) (partition uint32, copies []Copy, err error) {
 	d := NewDecoder(in)
 	partition = d.Uint32()
@@ -50,7 +51,7 @@ func DecodeCopies(in []byte, at journal.Position, list []Copy) (partition uint32
 			break
 		}
 		if cap(list) == 0 {
-			list = make([]Copy, 0, min(len(in)/(int(x.Size)+CopyOverhead), maxListed)+1)
+			list = make([]Copy, 0, min(len(in)/(int(x.Size)+CopyOverhead), maxPreallocated)+1)
 		}
 		list, from = append(list, x), x.Offset+1
 	}

@@ -9,7 +9,7 @@ import (
 	"pestle/broker/journal"
 )
 
-// Digest is a hash over numbers in their order.
+// Digest is an order-sensitive hash of a sequence of numbers.
 type Digest uint64
 
 // Add extends the hash.
@@ -20,21 +20,21 @@ func (d *Digest) Add(list ...uint64) {
 	}
 }
 
-func (d *Digest) word(s string) { d.Add(uint64(len(s)), uint64(journal.Sum([]byte(s)))) }
+func (d *Digest) addString(s string) { d.Add(uint64(len(s)), uint64(journal.Sum([]byte(s)))) }
 
-// Sum is a hash over the state in memory, not over how it is written down.
+// Sum returns a hash of the in-memory metadata, independent of the checkpoint encoding.
 func (m *Metadata) Sum() uint64 {
 	var d Digest
 	d.Add(uint64(m.Groups), uint64(m.Partitions), uint64(m.channels))
 	for _, x := range m.Members {
 		d.Add(x.ID, codec.Bit(x.Retired), codec.Bit(x.Draining))
-		d.word(x.Address)
+		d.addString(x.Address)
 	}
 	for _, t := range m.Topics {
-		d.word(t.Name)
+		d.addString(t.Name)
 		d.Add(uint64(t.Partition), uint64(t.Group), uint64(len(t.Channels)))
 		for _, ch := range t.Channels {
-			d.word(ch.Name)
+			d.addString(ch.Name)
 			d.Add(uint64(ch.ID), uint64(len(ch.joins)))
 			for _, j := range ch.joins {
 				d.Add(j.node, j.Life, uint64(j.Number))
@@ -44,15 +44,16 @@ func (m *Metadata) Sum() uint64 {
 	return uint64(d)
 }
 
-// Sum is a hash over the state in memory, with a look at each message that is stored.
+// Sum returns a hash of the group's in-memory state, including the index entry of every
+// stored message.
 func (g *Group) Sum(read index.Reader) uint64 {
 	var d Digest
 	d.Add(uint64(g.LogTime))
 	for _, p := range g.Partitions {
-		d.word(p.Topic)
-		d.Add(uint64(p.ID), p.Next, uint64(p.Bytes), p.KeepFrom, codec.Bit(p.Paused), p.held, uint64(len(p.Channels)))
+		d.addString(p.Topic)
+		d.Add(uint64(p.ID), p.Next, uint64(p.Bytes), p.KeepFrom, codec.Bit(p.Paused), p.pausedAt, uint64(len(p.Channels)))
 		for _, ch := range p.Channels {
-			d.word(ch.Name)
+			d.addString(ch.Name)
 			d.Add(uint64(ch.ID), codec.Bit(ch.Paused), ch.Start, ch.Watermark, uint64(ch.AsOf), uint64(len(ch.Attempts)), uint64(len(ch.Due)))
 			for _, s := range ch.Finished.Spans() {
 				d.Add(s.Lo, s.Hi)

@@ -8,26 +8,26 @@ import (
 	"pestle/broker/journal"
 )
 
-// Kinds of entries, which are the journal's record kinds too; the first two are
-// those of package replica. What an entry holds is one version byte and then the
-// fields of its struct in order: numbers as uvarints, names and bodies with their
-// length before them.
+// The kinds of log entries, which are also the kinds of their journal records. Kinds 0 and
+// 1 belong to package replica. An entry's payload is one version byte followed by the
+// fields of its struct in order. Numbers are uvarints, and names and bodies are prefixed
+// with their length.
 const (
-	KindTopicCreate   = 2 // group 0
-	KindChannelCreate = 3 // group 0
-	KindChannelLeave  = 4 // group 0
+	KindTopicCreate   = 2 // for the metadata group
+	KindChannelCreate = 3 // for the metadata group
+	KindChannelLeave  = 4 // for the metadata group
 	KindPartitionOpen = 5
 	KindChannelOpen   = 6
 	KindChannelClose  = 7
 	KindPublish       = 8
 	KindLedger        = 9
-	KindMembers       = 10 // group 0
-	KindDelete        = 11 // group 0; see control.go
-	KindControl       = 12 // see control.go
+	KindMembers       = 10 // for the metadata group
+	KindDelete        = 11 // for the metadata group; the payload is a Deletion
+	KindControl       = 12 // the payload is a Control
 )
 
-// TopicCreate makes a topic of one partition. It does nothing when there is
-// one of the name.
+// TopicCreate is the entry that creates a topic with one partition. It has no effect if a
+// topic of that name exists.
 type TopicCreate struct{ Name string }
 
 // Encode returns the payload of the entry.
@@ -39,20 +39,20 @@ func decodeTopicCreate(in []byte) (TopicCreate, error) {
 	return e, d.End()
 }
 
-// MembersChange changes who is in the cluster, or who may lead. It does nothing
-// when that is so already.
+// MembersChange is the entry that replaces or removes a node, or changes whether the node
+// may be a leader. Applying it a second time has no effect.
 type MembersChange struct {
 	Verb    uint8
 	Node    uint64
-	NewNode uint64 // MemberReplace: who comes instead; 0: nobody
-	Address string // of NewNode
+	NewNode uint64 // for MemberReplace: ID of the replacement, or 0 to only remove Node
+	Address string // network address of NewNode
 }
 
-// The verbs of a MembersChange.
+// The values of MembersChange.Verb.
 const (
 	MemberReplace = 1
 	MemberDrain   = 2
-	MemberServe   = 3 // the opposite
+	MemberServe   = 3 // undoes MemberDrain
 )
 
 // Encode returns the payload of the entry.
@@ -70,9 +70,10 @@ func decodeMembersChange(in []byte) (MembersChange, error) {
 	return e, d.End()
 }
 
-// ChannelCreate gives a channel its id and its place in the topic's order,
-// unless the topic has one of the name. An ephemeral one is joined by the node,
-// unless it has been in that life.
+// ChannelCreate is the entry that adds a channel to a topic, unless a channel of that name
+// exists. It assigns the channel's ID and its position among the topic's channels. If the
+// channel is ephemeral, Node also joins it, unless Node has already joined in the
+// incarnation that Life identifies.
 type ChannelCreate struct {
 	Topic, Name string
 	Node, Life  uint64
@@ -90,8 +91,9 @@ func decodeChannelCreate(in []byte) (ChannelCreate, error) {
 	return e, d.End()
 }
 
-// ChannelLeave ends a node's join of an ephemeral channel, which goes when no
-// other node has joined it. It does nothing when there is no such join.
+// ChannelLeave is the entry that ends a node's join of an ephemeral channel. The channel is
+// deleted if no other node has joined it. The entry has no effect if the join does not
+// exist.
 type ChannelLeave struct {
 	Topic         string
 	Channel, Join uint32
@@ -110,8 +112,8 @@ func DecodeChannelLeave(in []byte) (ChannelLeave, error) {
 	return e, d.End()
 }
 
-// PartitionOpen makes a partition in the group it is proposed to. It does
-// nothing when the group has it.
+// PartitionOpen is the entry that creates a partition in a data group. It has no effect if
+// the group already has the partition.
 type PartitionOpen struct {
 	Partition uint32
 	Topic     string
@@ -128,8 +130,9 @@ func decodePartitionOpen(in []byte) (PartitionOpen, error) {
 	return e, d.End()
 }
 
-// ChannelOpen starts a channel in a partition: the first one at the beginning of
-// what is stored, any other behind it. It does nothing when the partition has it.
+// ChannelOpen is the entry that adds a channel to a partition. The first channel starts at
+// the oldest stored message, and later channels start after the newest. The entry has no
+// effect if the partition already has the channel.
 type ChannelOpen struct {
 	Partition uint32
 	Channel   uint32
@@ -148,8 +151,9 @@ func decodeChannelOpen(in []byte) (ChannelOpen, error) {
 	return e, d.End()
 }
 
-// ChannelClose ends a channel in a partition; what only it needed is
-// forgotten. It does nothing when the partition has no such channel.
+// ChannelClose is the entry that removes a channel from a partition and discards the
+// messages that only this channel needed. It has no effect if the partition has no such
+// channel.
 type ChannelClose struct{ Partition, Channel uint32 }
 
 // Encode returns the payload of the entry.
@@ -163,23 +167,26 @@ func decodeChannelClose(in []byte) (ChannelClose, error) {
 	return e, d.End()
 }
 
-// publish stores messages: what one or more PUBs, MPUBs or DPUBs that waited for
-// the partition at the same time had, in their order. The log time stands first,
-// in 8 bytes, for the leader to write. The messages go on to the entry's end;
-// each has its length, the CRC-32C of its body (4 bytes) and its body.
+// publish is the entry that stores messages. It batches, in order, one or more PUB, MPUB or
+// DPUB commands that were pending for the partition at the same time. The log time comes
+// first and has a fixed 8 bytes, so that the leader can fill it in. The messages run to the
+// end of the entry, each encoded as its length, the CRC-32C of its body (4 bytes) and its
+// body.
 type publish struct {
 	Partition uint32
-	LogTime   int64 // log time at which the leader took it, ns: the messages' timestamp
-	delay     int64 // that long after it they are delivered, ns; 0: at once
+	LogTime   int64 // log time when the leader accepted the entry, in ns; the messages' timestamp
+	delay     int64 // time from LogTime until delivery, in ns; 0 means no delay
 	count     uint64
 	entry     []byte
-	first     int // where in it the messages begin
+	first     int // byte offset of the first message in entry
 }
 
-// publishBody is where a publish goes on behind its log time.
+// publishBody is the byte offset in a publish entry of the fields after the version and log
+// time.
 const publishBody = 1 + 8
 
-// Due is the log time before which the messages are not delivered; 0: at once.
+// Due returns the earliest log time at which the messages may be delivered, or 0 if they
+// are not deferred.
 func (e publish) Due() int64 {
 	if e.delay == 0 {
 		return 0
@@ -191,17 +198,18 @@ func (e publish) Due() int64 {
 type published struct {
 	Body []byte
 	Sum  uint32
-	At   int // where the body stands in the entry
+	At   int // byte offset of the body in the entry
 }
 
-// PublishHead begins a publish entry, which AppendMessage goes on with.
+// PublishHead returns the header of a publish entry. AppendMessage adds the messages to it.
 func PublishHead(partition uint32, delay int64) []byte {
 	dst := append(make([]byte, 0, 256), Version)
 	dst = binary.LittleEndian.AppendUint64(dst, 0)
 	return codec.AppendInt(codec.AppendUint(dst, uint64(partition)), delay)
 }
 
-// MessageHead is the most that an entry has in front of a body, in bytes.
+// MessageHead is the maximum size in bytes of the length and checksum that precede each
+// body in a publish entry.
 const MessageHead = binary.MaxVarintLen32 + 4
 
 // AppendMessage adds a message to a publish entry.
@@ -210,7 +218,8 @@ func AppendMessage(dst, body []byte) []byte {
 	return append(dst, body...)
 }
 
-// DecodePublish leaves the bodies where they are in the entry.
+// DecodePublish decodes a publish entry. It does not copy the bodies: the result refers to
+// the input.
 func DecodePublish(in []byte) (publish, error) {
 	d := NewDecoder(in)
 	e := publish{LogTime: int64(d.Fixed64()), Partition: d.Uint32(), delay: d.Int()}
@@ -226,7 +235,7 @@ func DecodePublish(in []byte) (publish, error) {
 	return e, d.End()
 }
 
-// Messages yields them in their order.
+// Messages yields the entry's messages in order.
 func (e *publish) Messages(yield func(published) bool) {
 	for d := (codec.Decoder{In: e.entry[e.first:]}); len(d.In) > 0 && yield(e.next(&d)); {
 	}
@@ -239,19 +248,19 @@ func (e *publish) next(rest *codec.Decoder) published {
 	return published{Body: rest.Take(size), Sum: sum, At: at}
 }
 
-// Ledger is what happened on one channel of a partition since its last
-// ledger entry.
+// Ledger is the entry that records a channel's delivery progress: the messages delivered,
+// finished and requeued since the channel's previous ledger entry.
 type Ledger struct {
 	Partition uint32
 	Channel   uint32
-	AsOf      int64      // log time at which it was proposed, ns
-	Watermark uint64     // every message that was delivered once has a lower offset
-	Finished  []Span     // ascending, as gaps and lengths
-	Attempts  []Attempts // ascending, as gaps; only where 2 or more
-	Due       []DueTime  // ascending, as gaps; of what was requeued
+	AsOf      int64      // log time when the entry was proposed, in ns
+	Watermark uint64     // every message delivered so far has an offset below this
+	Finished  []Span     // newly finished offsets, ascending; encoded as gaps and lengths
+	Attempts  []Attempts // delivery counts of 2 or more, by ascending offset; offsets are encoded as gaps
+	Due       []DueTime  // due times of requeued messages, by ascending offset; offsets are encoded as gaps
 }
 
-// Attempts is how often a message was delivered.
+// Attempts records how many times the message at an offset was delivered.
 type Attempts struct {
 	Offset uint64
 	Count  uint16
@@ -309,8 +318,8 @@ func decodeSpans(d *codec.Decoder) []Span {
 	return spans
 }
 
-// offset reads one of an ascending list of offsets, of which from-1 was the
-// last.
+// decodeOffset reads the next offset of an ascending, gap-encoded list. from is the
+// previous offset plus 1.
 func decodeOffset(d *codec.Decoder, from uint64) uint64 {
 	o := from + d.Uint()
 	if d.Err == nil && (o < from || o >= MaxOffset) {
@@ -366,31 +375,32 @@ func decodeDueTimes(d *codec.Decoder) []DueTime {
 	return list
 }
 
-// Kinds of records that are no entries. What they hold begins with a version
-// byte, like an entry.
+// The kinds of journal records that are not log entries. Like an entry, each payload starts
+// with a version byte.
 const (
-	RecordCheckpoint = 32 // a group's whole state, see groupState
-	RecordHard       = 33 // term, vote and commit index of a group
-	RecordSnapshot   = 34 // the same, from another node: what the node had before gives way
-	RecordMessages   = 35 // messages from another node, or whose file is to go, see AppendCopies
-	RecordIdentity   = 36 // who this node is, and whom it has met
-	RecordListing    = 37 // which messages are in the file before, see package storage
-	RecordPages      = 38 // where exactly, see package index
+	RecordCheckpoint = 32 // a group's whole state; see Group.Checkpoint
+	RecordHard       = 33 // Raft hard state of a group: term, vote and commit index
+	RecordSnapshot   = 34 // a group's whole state, received from another node; replaces the local state
+	RecordMessages   = 35 // messages fetched from another node or moved by compaction; see AppendCopies
+	RecordIdentity   = 36 // this node's identity and the peers that it has met
+	RecordListing    = 37 // directory of the messages in the previous journal file; see package storage
+	RecordPages      = 38 // index pages with the exact positions of the listed messages; see package index
 )
 
-// Stamp gives an entry the log time at which the leader took it.
+// Stamp writes into a publish entry the log time at which the leader accepted it. Other
+// kinds of entries are left unchanged.
 func Stamp(kind uint8, payload []byte, log int64) {
 	if kind == KindPublish && len(payload) >= publishBody {
 		binary.LittleEndian.PutUint64(payload[1:], uint64(log))
 	}
 }
 
-// IsStamped reports that records of a kind carry the log time of their group.
+// IsStamped reports whether records of the given kind carry their group's log time.
 func IsStamped(kind uint8) bool {
 	return kind == KindPublish || kind == KindLedger || kind == RecordSnapshot
 }
 
-// StampOf is the log time that an entry carries; 0: none.
+// StampOf returns the log time that an entry carries, or 0 if it carries none.
 func StampOf(kind uint8, payload []byte) int64 {
 	switch kind {
 	case KindPublish:
@@ -405,13 +415,14 @@ func StampOf(kind uint8, payload []byte) int64 {
 	return 0
 }
 
-// MaxAddress is the longest address of a node in bytes.
+// MaxAddress is the maximum length of a node's address, in bytes.
 const MaxAddress = 255
 
-// CheckEntry looks whether an entry of another node is one at all: what is
-// committed must be one. The partition that it is for may not be here yet: that is
-// in the log before it, and a leader whose disk is slow applies later than others.
-// Longest is that of a deferral in ns.
+// CheckEntry validates an entry that another node has forwarded, so that a malformed entry
+// is never committed. longest is the maximum delay of a deferred publish, in ns.
+//
+// It does not check that the entry's partition exists. The partition may be opened by an
+// earlier entry that a leader with a slow disk has not applied yet.
 func CheckEntry(group uint32, kind uint8, payload []byte, longest int64) error {
 	var err error
 	switch kind {
@@ -451,7 +462,7 @@ func CheckEntry(group uint32, kind uint8, payload []byte, longest int64) error {
 // Version is the first byte of every entry.
 const Version = 3
 
-// NewDecoder begins to read a payload behind its version.
+// NewDecoder checks the payload's version byte and returns a decoder positioned after it.
 func NewDecoder(in []byte) *codec.Decoder {
 	d := &codec.Decoder{In: in}
 	if v := d.Byte(); d.Err == nil && v != Version {

@@ -13,7 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// The bytes of the entries are fixed: journals outlive programs.
+// The encoding of entries must not change, because newer binaries read existing journals.
 func TestBytesOfEntries(t *testing.T) {
 	for _, test := range []struct {
 		name  string
@@ -78,7 +78,7 @@ func TestEntriesThatAreNoEntries(t *testing.T) {
 	}
 }
 
-// Entries that cannot be true are refused by the state they meet.
+// Applying an entry that is inconsistent with the state returns an error.
 func TestEntriesThatCannotBeTrue(t *testing.T) {
 	g := &Group{Keep: Nowhere{}}
 	apply := func(kind uint8, e interface{ Encode() []byte }) error {
@@ -93,8 +93,8 @@ func TestEntriesThatCannotBeTrue(t *testing.T) {
 		apply(KindChannelOpen, ChannelOpen{1, 1, "ch"}),
 		apply(KindPublish, three),
 		apply(KindLedger, Ledger{Partition: 1, Channel: 1, AsOf: 5, Watermark: 5, Finished: []Span{{4, 5}}}),
-		apply(KindLedger, Ledger{Partition: 1, Channel: 9}),               // closed meanwhile
-		apply(KindPublish, publishOf{Partition: 2, bodies: three.bodies}), // dropped meanwhile, and so are these
+		apply(KindLedger, Ledger{Partition: 1, Channel: 9}),               // for a closed channel, so ignored
+		apply(KindPublish, publishOf{Partition: 2, bodies: three.bodies}), // this entry and the following ones are for a dropped partition, so ignored
 		apply(KindLedger, Ledger{Partition: 2}),
 		apply(KindChannelOpen, ChannelOpen{Partition: 2}),
 		apply(KindChannelClose, ChannelClose{2, 1}),
@@ -124,7 +124,7 @@ func TestEntriesThatCannotBeTrue(t *testing.T) {
 	}
 }
 
-// Entries are idempotent where a crash may have them proposed again.
+// Entries that may be proposed again after a crash are idempotent.
 func TestMakingTwice(t *testing.T) {
 	m := NewMetadata()
 	m.Groups = 1
@@ -171,7 +171,7 @@ func TestMakingTwice(t *testing.T) {
 	}
 }
 
-// publishOf is what a publish entry is made of.
+// publishOf holds the fields from which a test encodes a publish entry.
 type publishOf struct {
 	Partition      uint32
 	LogTime, delay int64
@@ -224,7 +224,8 @@ func FuzzEntries(f *testing.F) {
 	})
 }
 
-// reloads reports whether a state is loaded, and written again as it was.
+// reloads reports whether a group checkpoint can be loaded and then encodes to the same
+// bytes.
 func reloads(shared []byte) bool {
 	g, err := LoadGroup(shared, Nowhere{})
 	return err == nil && bytes.Equal(g.Checkpoint(), shared)

@@ -7,17 +7,19 @@ import (
 	"pestle/broker/nsq"
 )
 
-// IsEphemeral reports that a channel goes with its last client, or a topic with its last
-// channel.
+// IsEphemeral reports whether name is that of an ephemeral channel or topic. An ephemeral
+// channel is deleted when its last client leaves, and an ephemeral topic when its last
+// channel is deleted.
 func IsEphemeral(name string) bool { return strings.HasSuffix(name, nsq.EphemeralSuffix) }
 
-// Join is a node that has clients of an ephemeral channel.
+// Join records that a node has clients on an ephemeral channel.
 type Join struct {
 	node, Life uint64
 	Number     uint32
 }
 
-// JoinOf returns a node's join; its number is 0 when there is none.
+// JoinOf returns the given node's join of the channel. Its Number is 0 if the node has not
+// joined.
 func (ch ChannelInfo) JoinOf(node uint64) Join {
 	for _, j := range ch.joins {
 		if j.node == node {
@@ -27,7 +29,8 @@ func (ch ChannelInfo) JoinOf(node uint64) Join {
 	return Join{}
 }
 
-// leave ends joins. An ephemeral channel that has no other goes.
+// leave removes the joins for which ends returns true, and deletes the ephemeral channels
+// that have no join left.
 func (m *Metadata) leave(t *Topic, ends func(Join) bool) {
 	for i := range t.Channels {
 		t.Channels[i].joins = slices.DeleteFunc(t.Channels[i].joins, ends)
@@ -35,7 +38,8 @@ func (m *Metadata) leave(t *Topic, ends func(Join) bool) {
 	m.removeChannels(t, func(ch ChannelInfo) bool { return IsEphemeral(ch.Name) && len(ch.joins) == 0 })
 }
 
-// removeChannels removes some channels of a topic, and an ephemeral topic with the last one.
+// removeChannels removes the topic's channels for which goes returns true. An ephemeral
+// topic is removed together with its last channel.
 func (m *Metadata) removeChannels(t *Topic, goes func(ChannelInfo) bool) {
 	had := len(t.Channels)
 	if t.Channels = slices.DeleteFunc(t.Channels, goes); had > 0 && len(t.Channels) == 0 && IsEphemeral(t.Name) {

@@ -8,26 +8,26 @@ import (
 	"pestle/broker/codec"
 )
 
-// Metadata is the replicated state of group 0: which topics and channels
-// there are, and in which order they came to be.
+// Metadata is the replicated state of group 0: the cluster's members, and its topics and
+// channels in order of creation.
 type Metadata struct {
-	Groups     uint32 // data groups of the cluster; 0: this node does not know yet
+	Groups     uint32 // number of data groups in the cluster, or 0 if this node does not know it yet
 	Members    []member
-	Partitions uint32 // given out so far; ids count from 1
-	channels   uint32 // ids and numbers of joins given out so far; they count from 1
+	Partitions uint32 // number of partition IDs allocated so far; IDs start at 1
+	channels   uint32 // last value of the counter, starting at 1, that channel IDs and join numbers share
 	Topics     []*Topic
 	ByName     map[string]*Topic
 }
 
-// member is a node of the cluster, now or once.
+// member is a current or former node of the cluster.
 type member struct {
 	ID       uint64
 	Address  string
-	Retired  bool // it was replaced or removed, for ever
-	Draining bool // it is not to lead
+	Retired  bool // the node was permanently replaced or removed
+	Draining bool // the node should not be a leader
 }
 
-// Member returns a node; nil: it was never in the cluster.
+// Member returns the node with the given ID, or nil if it has never been in the cluster.
 func (m *Metadata) Member(id uint64) *member {
 	for i := range m.Members {
 		if m.Members[i].ID == id {
@@ -37,15 +37,16 @@ func (m *Metadata) Member(id uint64) *member {
 	return nil
 }
 
-// AddMember adds a node; the list stays ascending.
+// AddMember adds a node and keeps Members sorted by ID.
 func (m *Metadata) AddMember(id uint64, address string) {
 	i, _ := slices.BinarySearchFunc(m.Members, id, func(x member, id uint64) int { return cmp.Compare(x.ID, id) })
 	m.Members = slices.Insert(m.Members, i, member{ID: id, Address: address})
 }
 
-// Places lists the nodes of the cluster so that a new one stands where the one was that it
-// has replaced: no group loses its leader that did not have that one. Ids grow with time,
-// as a rule.
+// Places returns the IDs of the current nodes, ordered so that a replacement takes the
+// position of the node that it replaced. As a result, only groups that the replaced node
+// led get a different leader. It assumes that newer nodes have higher IDs, as they usually
+// do.
 func (m *Metadata) Places() []uint64 {
 	count := 0
 	var places []uint64
@@ -63,7 +64,7 @@ func (m *Metadata) Places() []uint64 {
 	return places[:count]
 }
 
-// ChangeMembers enacts a change of the members.
+// ChangeMembers applies a MembersChange entry.
 func (m *Metadata) ChangeMembers(e MembersChange) {
 	old := m.Member(e.Node)
 	if old == nil {
@@ -77,7 +78,7 @@ func (m *Metadata) ChangeMembers(e MembersChange) {
 			return
 		}
 		old.Retired = true
-		for _, t := range slices.Clone(m.Topics) { // some may go
+		for _, t := range slices.Clone(m.Topics) { // cloned because leave may delete ephemeral topics
 			m.leave(t, func(j Join) bool { return j.node == e.Node })
 		}
 		if e.NewNode != 0 {
@@ -86,11 +87,11 @@ func (m *Metadata) ChangeMembers(e MembersChange) {
 	}
 }
 
-// Topic is one entry of the metadata.
+// Topic is the metadata of one topic.
 type Topic struct {
 	Name      string
 	Partition uint32
-	Group     uint32 // which the partition is in
+	Group     uint32 // ID of the data group that holds the partition
 	Channels  []ChannelInfo
 }
 
@@ -98,16 +99,17 @@ type Topic struct {
 type ChannelInfo struct {
 	ID    uint32
 	Name  string
-	joins []Join // of an ephemeral one, at least one
+	joins []Join // nodes that have joined an ephemeral channel; never empty for such a channel
 }
 
-// NewMetadata returns the state of a cluster that has not begun.
+// NewMetadata returns the empty metadata of a cluster that is not bootstrapped yet.
 func NewMetadata() *Metadata { return &Metadata{ByName: map[string]*Topic{}} }
 
-// Full reports that no partition id is left: a message id has 20 bits for it.
+// Full reports whether all partition IDs are used up. A message ID has 20 bits for the
+// partition.
 func (m *Metadata) Full() bool { return m.Partitions >= MaxPartition }
 
-// Channel returns the channel of a name.
+// Channel returns the topic's channel with the given name, and whether it exists.
 func (t *Topic) Channel(name string) (ChannelInfo, bool) {
 	for _, ch := range t.Channels {
 		if ch.Name == name {
@@ -117,23 +119,24 @@ func (t *Topic) Channel(name string) (ChannelInfo, bool) {
 	return ChannelInfo{}, false
 }
 
-// Has reports that a topic has the channel of an id.
+// Has reports whether the topic has a channel with the given ID.
 func (t *Topic) Has(id uint32) bool {
 	return slices.ContainsFunc(t.Channels, func(ch ChannelInfo) bool { return ch.ID == id })
 }
 
-// Dropped reports that the topic of a partition is deleted. One that was given out later
-// than these metadata know is that of a topic to come: who led them may not have heard yet
-// that another node does.
+// Dropped reports whether the partition's topic has been deleted. A partition ID that this
+// metadata has not allocated yet does not count as deleted. It belongs to a newer topic:
+// this node may be a deposed leader of group 0 that has not heard from its successor yet.
 func (m *Metadata) Dropped(p *Partition) bool {
 	t := m.ByName[p.Topic]
 	return p.ID <= m.Partitions && (t == nil || t.Partition != p.ID)
 }
 
-// Closed is Dropped for a channel of a topic.
+// Closed reports whether the channel with the given ID has been deleted from t. As in
+// Dropped, an ID that is not allocated yet does not count as deleted.
 func (m *Metadata) Closed(t *Topic, id uint32) bool { return id <= m.channels && !t.Has(id) }
 
-// Apply enacts one entry and returns the name of the topic it concerns.
+// Apply applies one entry and returns the name of the affected topic.
 func (m *Metadata) Apply(kind uint8, payload []byte) (string, error) {
 	switch kind {
 	case KindTopicCreate:
@@ -185,7 +188,7 @@ func (m *Metadata) createTopic(e TopicCreate) {
 	m.add(&Topic{Name: e.Name, Partition: m.Partitions, Group: m.GroupOf(m.Partitions)})
 }
 
-// GroupOf is the data group that a partition is in.
+// GroupOf returns the ID of the data group that holds the partition.
 func (m *Metadata) GroupOf(partition uint32) uint32 { return 1 + partition%m.Groups }
 
 func (m *Metadata) add(t *Topic) {
@@ -196,10 +199,10 @@ func (m *Metadata) add(t *Topic) {
 func (m *Metadata) createChannel(e ChannelCreate) {
 	t := m.ByName[e.Topic]
 	if t == nil {
-		return // it was deleted meanwhile
+		return // the topic was deleted after the entry was proposed
 	}
 	if x := m.Member(e.Node); x != nil && x.Retired {
-		return // it would never leave
+		return // a retired node would never leave the channel
 	}
 	i := slices.IndexFunc(t.Channels, func(ch ChannelInfo) bool { return ch.Name == e.Name })
 	if i < 0 {
@@ -221,7 +224,7 @@ func (m *Metadata) leaveChannel(e ChannelLeave) {
 	}
 }
 
-// Checkpoint is the whole state as an entry.
+// Checkpoint returns an encoding of the whole metadata, which LoadMetadata decodes.
 func (m *Metadata) Checkpoint() []byte {
 	dst := codec.AppendUint(codec.AppendUint([]byte{Version}, uint64(m.Partitions)), uint64(m.channels))
 	dst = codec.AppendUint(codec.AppendUint(dst, uint64(m.Groups)), uint64(len(m.Members)))
@@ -281,5 +284,5 @@ func LoadMetadata(in []byte) (*Metadata, error) {
 	return m, nil
 }
 
-// MaxGroups bounds the data groups of a node.
+// MaxGroups is the maximum number of data groups.
 const MaxGroups = 255

@@ -5,19 +5,19 @@ import (
 	"sort"
 )
 
-// Span is the offsets lo ≤ x < hi.
+// Span is the half-open range of offsets Lo ≤ x < Hi.
 type Span struct{ Lo, Hi uint64 }
 
-// Offsets is a set of message offsets, kept as ascending spans that neither
-// overlap nor touch. There are a million when as many messages wait for their time
-// among others that are finished. So they stand in blocks, and to add one moves only
-// those of its own block.
-type Offsets struct{ blocks [][]Span } // none is empty
+// Offsets is a set of message offsets, stored as ascending spans that neither overlap nor
+// touch. There can be a million spans when deferred messages alternate with finished ones.
+// The spans are therefore split into blocks, so that an insertion shifts only the spans of
+// one block.
+type Offsets struct{ blocks [][]Span } // no block is empty
 
-// blockSpans is how many spans a block has at most.
+// blockSpans is the maximum number of spans in a block.
 const blockSpans = 512
 
-// offsetsOf returns the set of some spans, which are its own from then on.
+// offsetsOf builds a set from spans and takes ownership of the slice.
 func offsetsOf(spans []Span) (s Offsets) {
 	for block := range slices.Chunk(spans, blockSpans) {
 		s.blocks = append(s.blocks, block)
@@ -25,7 +25,7 @@ func offsetsOf(spans []Span) (s Offsets) {
 	return s
 }
 
-// Spans returns all spans, for reading.
+// Spans returns all spans in ascending order. The caller must not modify them.
 func (s *Offsets) Spans() []Span {
 	if len(s.blocks) == 1 {
 		return s.blocks[0]
@@ -33,8 +33,8 @@ func (s *Offsets) Spans() []Span {
 	return slices.Concat(s.blocks...)
 }
 
-// find returns the block, and the place in it, of the first span that ends behind o;
-// the number of blocks when there is none.
+// find locates the first span that ends after o, and returns its block and its index in
+// that block. If there is no such span, b is the number of blocks.
 func (s *Offsets) find(o uint64) (b, i int) {
 	b = sort.Search(len(s.blocks), func(b int) bool { return s.blocks[b][len(s.blocks[b])-1].Hi > o })
 	if b < len(s.blocks) {
@@ -43,7 +43,7 @@ func (s *Offsets) find(o uint64) (b, i int) {
 	return b, i
 }
 
-// after returns the first span that ends behind o; nil: there is none.
+// after returns the first span that ends after o, or nil if there is none.
 func (s *Offsets) after(o uint64) *Span {
 	if b, i := s.find(o); b < len(s.blocks) {
 		return &s.blocks[b][i]
@@ -62,7 +62,7 @@ func (s *Offsets) overlaps(x Span) bool {
 	return next != nil && next.Lo < x.Hi
 }
 
-// Add puts the offsets of x, none of which may be in the set, into it.
+// Add inserts the offsets of x. It panics if x is empty or overlaps the set.
 func (s *Offsets) Add(x Span) {
 	if x.Lo >= x.Hi || s.overlaps(x) {
 		panic("state: a span is empty or already in the set")
@@ -94,7 +94,7 @@ func (s *Offsets) Add(x Span) {
 	}
 }
 
-// insert puts a span into its place, and halves a block that gets too long.
+// insert puts x at index i of block b, and splits the block in half if it grows too long.
 func (s *Offsets) insert(b, i int, x Span) {
 	switch {
 	case len(s.blocks) == 0:
@@ -119,7 +119,8 @@ func (s *Offsets) Next(o uint64) uint64 {
 	return o
 }
 
-// nextIn returns the first offset ≥ o that is in the set; none when there is none.
+// nextIn returns the first offset ≥ o that is in the set. If there is no such offset, it
+// returns the argument none.
 func (s *Offsets) nextIn(o, none uint64) uint64 {
 	if x := s.after(o); x != nil {
 		return max(o, x.Lo)

@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The set of offsets against a map.
+// TestOffsets compares Offsets with a map as the model.
 func TestOffsets(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		var set Offsets
@@ -49,9 +49,9 @@ func TestOffsets(t *testing.T) {
 	})
 }
 
-// Half a million messages may wait for their time among others that are finished, and
-// then be finished in any order: each takes as little as the first. When all spans behind
-// it had to move, this test took a quarter of an hour.
+// Half a million deferred messages alternate with finished ones, and are then finished in
+// scattered order. Every insertion must stay cheap: if it shifted all later spans, this
+// test would take a quarter of an hour.
 func TestOffsetsInAnyOrder(t *testing.T) {
 	const half, stride = 1 << 19, 1_000_003
 	var set Offsets
@@ -75,7 +75,7 @@ func TestOffsetsInAnyOrder(t *testing.T) {
 	}
 }
 
-// What a partition does not need, span by span and message by message.
+// Unneeded, which works on spans, must agree with Needs, which checks single messages.
 func TestUnneeded(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		offset := func(label string) uint64 { return rapid.Uint64Range(0, 40).Draw(rt, label) }

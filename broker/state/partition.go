@@ -10,34 +10,37 @@ import (
 	"pestle/broker/journal"
 )
 
-// The bounds that the protocol's message ids and counts set.
+// Limits that follow from the sizes of the message ID and the attempt count in NSQ's
+// protocol.
 const (
-	MaxPartition = 1<<20 - 1 // a message id has 20 bits for the partition …
-	MaxOffset    = 1 << 44   // … and 44 for the offset
-	MaxAttempts  = 1<<16 - 1 // the protocol has 16 bits; the count stays there
+	MaxPartition = 1<<20 - 1 // a message ID has 20 bits for the partition
+	MaxOffset    = 1 << 44   // a message ID has 44 bits for the offset
+	MaxAttempts  = 1<<16 - 1 // the attempt count has 16 bits and saturates at this value
 )
 
-// Keeper learns which messages the replicated state holds, to hold what they
-// need on this node.
+// Keeper manages the node-local resources of messages, such as journal files and cached
+// bodies. A Group calls it whenever a message is stored or discarded.
 type Keeper interface {
-	Keep(l *index.Index, m index.Message, body []byte) // which l has got
-	Forget(l *index.Index, lo, hi uint64)              // takes the offsets from lo to below hi out of l
+	// Keep is called after m was added to the index l.
+	Keep(l *index.Index, m index.Message, body []byte)
+	// Forget must remove the offsets in [lo, hi) from the index l.
+	Forget(l *index.Index, lo, hi uint64)
 }
 
-// Nowhere keeps nothing for the messages of a group.
+// Nowhere is a Keeper that holds no resources for messages.
 type Nowhere struct{}
 
 // Keep does nothing.
 func (Nowhere) Keep(*index.Index, index.Message, []byte) {}
 
-// Forget takes messages out of their index.
+// Forget removes the offsets in [lo, hi) from the index.
 func (Nowhere) Forget(l *index.Index, lo, hi uint64) { l.Forget(lo, hi, nil, nil) }
 
 // Group is the replicated state of one group of partitions.
 type Group struct {
-	LogTime    int64        // latest log time that an entry carries, ns
-	Partitions []*Partition // by id, ascending
-	ended      []place      // the last ones that went, see end
+	LogTime    int64        // highest log time of any applied entry, in ns
+	Partitions []*Partition // sorted by ID
+	ended      []channelKey // most recently deleted partitions and channels; see markEnded
 	Keep       Keeper
 }
 
@@ -46,29 +49,31 @@ type Partition struct {
 	ID       uint32
 	Topic    string
 	Next     uint64 // offset of the next message
-	Bytes    int64  // of all bodies ever stored
-	KeepFrom uint64 // without channels, every message from here on is stored for the first to come
-	Paused   bool   // channels get nothing new …
-	held     uint64 // … from this offset on
+	Bytes    int64  // total size of all bodies ever stored
+	KeepFrom uint64 // while there is no channel, messages from this offset on are kept for the first channel
+	Paused   bool   // new messages are withheld from the channels
+	pausedAt uint64 // while Paused, the offset of the first withheld message
 	Channels []*Channel
 	Messages index.Index
 }
 
-// Channel is the replicated part of a channel: what has been finished,
-// and what a new owner has to know about the rest.
+// Channel is the replicated state of a channel: the finished offsets, and the attempt
+// counts and due times that a new leader needs to deliver the remaining messages.
 type Channel struct {
 	ID        uint32
 	Name      string
-	Paused    bool   // it delivers nothing
-	Start     uint64 // offset of the first message it gets
-	Watermark uint64 // see ledger
-	AsOf      int64  // see ledger
+	Paused    bool   // delivery to consumers is paused
+	Start     uint64 // offset of the first message that the channel receives
+	Watermark uint64 // every message delivered so far has an offset below this
+	AsOf      int64  // log time of the channel's latest ledger entry, in ns
 	Finished  Offsets
-	Attempts  map[uint64]uint16 // of unfinished messages, where 2 or more
-	Due       map[uint64]int64  // of unfinished messages that were requeued, or published with a delay and delivered
+	Attempts  map[uint64]uint16 // delivery counts of unfinished messages by offset; only counts of 2 or more
+	// Due holds, by offset, the due times of unfinished messages that were requeued, or
+	// were published with a delay and have been delivered.
+	Due map[uint64]int64
 }
 
-// Partition returns the partition of an id; nil: the group has none.
+// Partition returns the partition with the given ID, or nil if the group does not have it.
 func (g *Group) Partition(id uint32) *Partition {
 	i := searchPartition(g.Partitions, id)
 	if i < len(g.Partitions) && g.Partitions[i].ID == id {
@@ -77,7 +82,8 @@ func (g *Group) Partition(id uint32) *Partition {
 	return nil
 }
 
-// searchPartition returns where in list id is or would be.
+// searchPartition returns the index in the sorted list at which the partition id is, or
+// would be inserted.
 func searchPartition(list []*Partition, id uint32) int {
 	lo, hi := 0, len(list)
 	for lo < hi {
@@ -90,7 +96,7 @@ func searchPartition(list []*Partition, id uint32) int {
 	return lo
 }
 
-// Channel returns the channel of an id; nil: the partition has none.
+// Channel returns the channel with the given ID, or nil if the partition does not have it.
 func (p *Partition) Channel(id uint32) *Channel {
 	for _, ch := range p.Channels {
 		if ch.ID == id {
@@ -105,18 +111,18 @@ func (ch *Channel) Unfinished(offset uint64) bool {
 	return offset >= ch.Start && !ch.Finished.contains(offset)
 }
 
-// Floor is the ack floor: every offset below it is finished, or was before
-// the channel's time.
+// Floor returns the ack floor: every offset below it is finished or precedes the channel's
+// Start.
 func (ch *Channel) Floor() uint64 { return ch.Finished.Next(ch.Start) }
 
-// Applied is what an entry did.
+// Applied is the result of applying an entry to a Group.
 type Applied struct {
 	Partition *Partition
-	From      uint64 // offset of the first message it stored
+	From      uint64 // offset of the first message that a publish stored or a control entry affected
 }
 
-// Apply enacts one entry. where is the place of the payload in the journal. An
-// entry for a partition that was dropped meanwhile does nothing.
+// Apply applies one entry. where is the position of the payload in the journal. An entry
+// for a partition that has been dropped has no effect.
 func (g *Group) Apply(kind uint8, payload []byte, where journal.Position) (Applied, error) {
 	switch kind {
 	case KindPartitionOpen:
@@ -148,7 +154,7 @@ func (g *Group) Apply(kind uint8, payload []byte, where journal.Position) (Appli
 		if err != nil {
 			return Applied{}, fmt.Errorf("ledger entry: %w", err)
 		}
-		return g.settle(e)
+		return g.applyLedger(e)
 	case KindControl:
 		e, err := DecodeControl(payload)
 		if err != nil {
@@ -160,7 +166,7 @@ func (g *Group) Apply(kind uint8, payload []byte, where journal.Position) (Appli
 }
 
 func (g *Group) openPartition(e PartitionOpen) *Partition {
-	if g.hasEnded(place{e.Partition, 0}) {
+	if g.hasEnded(channelKey{e.Partition, 0}) {
 		return nil
 	}
 	i := searchPartition(g.Partitions, e.Partition)
@@ -176,7 +182,7 @@ func (g *Group) openPartition(e PartitionOpen) *Partition {
 
 func (g *Group) openChannel(e ChannelOpen) Applied {
 	p := g.Partition(e.Partition)
-	if p == nil || p.Channel(e.Channel) != nil || g.hasEnded(place{e.Partition, e.Channel}) {
+	if p == nil || p.Channel(e.Channel) != nil || g.hasEnded(channelKey{e.Partition, e.Channel}) {
 		return Applied{Partition: p}
 	}
 	ch := &Channel{
@@ -191,7 +197,7 @@ func (g *Group) openChannel(e ChannelOpen) Applied {
 }
 
 func (g *Group) closeChannel(e ChannelClose) Applied {
-	g.end(place{e.Partition, e.Channel})
+	g.markEnded(channelKey{e.Partition, e.Channel})
 	p := g.Partition(e.Partition)
 	if p == nil {
 		return Applied{}
@@ -202,7 +208,7 @@ func (g *Group) closeChannel(e ChannelClose) Applied {
 		}
 		p.Channels = append(p.Channels[:i], p.Channels[i+1:]...)
 		if len(p.Channels) == 0 {
-			p.KeepFrom = p.End() // a topic that is paused keeps the others for a channel to come
+			p.KeepFrom = p.End() // a paused topic keeps its withheld messages for the next channel
 		}
 		g.release(p, ch.Floor(), p.Next)
 		break
@@ -210,15 +216,16 @@ func (g *Group) closeChannel(e ChannelClose) Applied {
 	return Applied{Partition: p}
 }
 
-// release forgets the messages from lo to below hi that no channel needs any more.
-// Some may be unknown: in a replay their file can be gone, and after a snapshot the
-// node may never have got them, since the entries that let them go come later.
+// release discards the messages in [lo, hi) that no channel needs any more. Some of them
+// may be missing from the index. During replay their journal file can be gone, and after a
+// snapshot the node may never have received them, because the entries that release them
+// come later in the log.
 func (g *Group) release(p *Partition, lo, hi uint64) {
 	p.Unneeded(lo, hi, func(lo, hi uint64) { g.Keep.Forget(&p.Messages, lo, hi) })
 }
 
-// Unneeded calls do with the spans of offsets, from lo to below hi, at which the partition
-// needs no message. A nil partition needs none.
+// Unneeded calls do for each span of offsets within [lo, hi) in which the partition needs
+// no message. A nil partition needs no messages at all.
 func (p *Partition) Unneeded(lo, hi uint64, do func(lo, hi uint64)) {
 	for p != nil && lo < hi {
 		needed := p.NextNeeded(lo)
@@ -235,7 +242,8 @@ func (p *Partition) Unneeded(lo, hi uint64, do func(lo, hi uint64)) {
 	}
 }
 
-// neededUpTo returns where the offsets end that some channel needs with the one given.
+// neededUpTo returns the end of the longest run of offsets, starting at offset, that a
+// single channel still needs.
 func (p *Partition) neededUpTo(offset uint64) uint64 {
 	if len(p.Channels) == 0 {
 		return p.Next
@@ -256,9 +264,9 @@ func (p *Partition) Lacks() int64 {
 	return int64(needed) - int64(p.Messages.Count())
 }
 
-// Needs reports whether a message is stored for a channel, or for one to come.
-// Channels get messages in their order, so that the last one is the likeliest to
-// need it still.
+// Needs reports whether an existing or future channel needs the message at offset. It
+// checks the newest channel first, because channels are served in order and the last is the
+// most likely to still need the message.
 func (p *Partition) Needs(offset uint64) bool {
 	for _, ch := range slices.Backward(p.Channels) {
 		if ch.Unfinished(offset) {
@@ -268,8 +276,8 @@ func (p *Partition) Needs(offset uint64) bool {
 	return len(p.Channels) == 0 && offset >= p.KeepFrom
 }
 
-// NextNeeded returns the first offset from one on that is needed; next when none
-// is.
+// NextNeeded returns the first offset ≥ from whose message is still needed, or p.Next if
+// there is none.
 func (p *Partition) NextNeeded(from uint64) uint64 {
 	if len(p.Channels) == 0 {
 		return min(max(from, p.KeepFrom), p.Next)
@@ -282,7 +290,7 @@ func (p *Partition) NextNeeded(from uint64) uint64 {
 }
 
 func (g *Group) publish(e publish, where journal.Position) (Applied, error) {
-	g.LogTime = max(g.LogTime, e.LogTime) // also when its topic is gone: clocks follow it
+	g.LogTime = max(g.LogTime, e.LogTime) // even if the topic is deleted, because the group's clocks follow LogTime
 	p := g.Partition(e.Partition)
 	if p == nil {
 		return Applied{}, nil
@@ -308,8 +316,8 @@ func (g *Group) publish(e publish, where journal.Position) (Applied, error) {
 	return Applied{Partition: p, From: from}, nil
 }
 
-// settle enacts a ledger entry.
-func (g *Group) settle(e Ledger) (Applied, error) {
+// applyLedger applies a Ledger entry.
+func (g *Group) applyLedger(e Ledger) (Applied, error) {
 	g.LogTime = max(g.LogTime, e.AsOf)
 	p := g.Partition(e.Partition)
 	if p == nil {
@@ -317,7 +325,7 @@ func (g *Group) settle(e Ledger) (Applied, error) {
 	}
 	ch := p.Channel(e.Channel)
 	if ch == nil || e.Watermark <= ch.Start {
-		return Applied{Partition: p}, nil // it was closed or emptied meanwhile
+		return Applied{Partition: p}, nil // the channel was closed or emptied after the entry was proposed
 	}
 	if err := ch.check(e, p.Next); err != nil {
 		return Applied{}, fmt.Errorf("ledger entry of channel %d, partition %d: %w", e.Channel, e.Partition, err)
@@ -340,7 +348,8 @@ func (g *Group) settle(e Ledger) (Applied, error) {
 	return Applied{Partition: p}, nil
 }
 
-// check looks whether an entry can be true.
+// check returns an error if a ledger entry is inconsistent with the channel's state. next
+// is the partition's next offset.
 func (ch *Channel) check(e Ledger, next uint64) error {
 	if e.Watermark < ch.Watermark || e.Watermark > next || e.AsOf < ch.AsOf {
 		return fmt.Errorf("watermark %d of log time %d follows %d of %d, where %d messages are stored", e.Watermark, e.AsOf, ch.Watermark, ch.AsOf, next)
@@ -363,13 +372,14 @@ func (ch *Channel) check(e Ledger, next uint64) error {
 	return nil
 }
 
-// Checkpoint is the whole state as an entry.
+// Checkpoint returns an encoding of the group's state without its messages, which LoadGroup
+// decodes.
 func (g *Group) Checkpoint() []byte {
 	dst := codec.AppendUint(codec.AppendInt([]byte{Version}, g.LogTime), uint64(len(g.Partitions)))
 	for _, p := range g.Partitions {
 		dst = codec.AppendWord(codec.AppendUint(dst, uint64(p.ID)), p.Topic)
 		dst = codec.AppendUint(codec.AppendInt(codec.AppendUint(dst, p.Next), p.Bytes), p.KeepFrom)
-		dst = codec.AppendUint(codec.AppendUint(dst, codec.Bit(p.Paused)), p.held)
+		dst = codec.AppendUint(codec.AppendUint(dst, codec.Bit(p.Paused)), p.pausedAt)
 		dst = codec.AppendUint(dst, uint64(len(p.Channels)))
 		for _, ch := range p.Channels {
 			dst = ch.Encode(dst)
@@ -381,7 +391,7 @@ func (g *Group) Checkpoint() []byte {
 	return dst
 }
 
-// Encode appends the channel as a checkpoint has it.
+// Encode appends the channel's checkpoint encoding to dst.
 func (ch *Channel) Encode(dst []byte) []byte {
 	dst = codec.AppendUint(codec.AppendWord(codec.AppendUint(dst, uint64(ch.ID)), ch.Name), codec.Bit(ch.Paused))
 	dst = codec.AppendInt(codec.AppendUint(codec.AppendUint(dst, ch.Start), ch.Watermark), ch.AsOf)
@@ -397,13 +407,14 @@ func (ch *Channel) Encode(dst []byte) []byte {
 	return appendDueTimes(appendAttempts(dst, counts), due)
 }
 
-// LoadGroup reads what Checkpoint wrote. The messages are the caller's to bring.
+// LoadGroup decodes the output of Group.Checkpoint. A checkpoint has no messages, so the
+// caller must restore them.
 func LoadGroup(in []byte, keep Keeper) (*Group, error) {
 	g := &Group{Keep: keep}
 	d := NewDecoder(in)
 	g.LogTime = d.Int()
 	for range d.Count(8) {
-		p := &Partition{ID: d.Uint32(), Topic: d.Word(), Next: d.Uint(), Bytes: d.Int(), KeepFrom: d.Uint(), Paused: d.Uint() != 0, held: d.Uint()}
+		p := &Partition{ID: d.Uint32(), Topic: d.Word(), Next: d.Uint(), Bytes: d.Int(), KeepFrom: d.Uint(), Paused: d.Uint() != 0, pausedAt: d.Uint()}
 		if last := len(g.Partitions); last > 0 && g.Partitions[last-1].ID >= p.ID {
 			d.Fail(fmt.Errorf("its partitions are out of order"))
 		}
@@ -413,7 +424,7 @@ func LoadGroup(in []byte, keep Keeper) (*Group, error) {
 		g.Partitions = append(g.Partitions, p)
 	}
 	for len(d.In) > 0 && d.Err == nil {
-		g.ended = append(g.ended, place{d.Uint32(), d.Uint32()})
+		g.ended = append(g.ended, channelKey{d.Uint32(), d.Uint32()})
 	}
 	if err := d.End(); err != nil {
 		return nil, fmt.Errorf("checkpoint of a data group: %w", err)

@@ -2,14 +2,14 @@ package state
 
 import "fmt"
 
-// Shared is all the state that a node shares with the others.
+// Shared is a node's copy of all replicated state: the metadata and the data groups.
 type Shared struct {
 	Meta   *Metadata
 	Groups []*Group // group g is Groups[g-1]
-	Keeper Keeper   // of what their messages have on this node
+	Keeper Keeper   // manages this node's storage for the messages of all groups
 }
 
-// Group returns a data group; it is made when it is not there.
+// Group returns the data group with the given ID, creating it if necessary.
 func (s *Shared) Group(id uint32) *Group {
 	for uint32(len(s.Groups)) < id {
 		s.Groups = append(s.Groups, &Group{Keep: s.Keeper})
@@ -22,7 +22,7 @@ func (s *Shared) PartitionOf(t *Topic) *Partition {
 	return s.Group(t.Group).Partition(t.Partition)
 }
 
-// GroupOf is the group that a partition is in.
+// GroupOf returns the ID of the group that contains the partition.
 func (s *Shared) GroupOf(p *Partition) uint32 {
 	for i, g := range s.Groups {
 		if g.Partition(p.ID) == p {

@@ -1,0 +1,48 @@
+package state
+
+import "slices"
+
+// channelKey identifies a channel of a partition, or the partition itself if channel is 0.
+type channelKey struct{ partition, channel uint32 }
+
+// maxEnded is the number of deleted partitions and channels that a group remembers.
+const maxEnded = 256
+
+// markEnded records that a partition or channel is permanently deleted, so that a late
+// entry that opens it is ignored. Such an entry can come from a node that has not seen the
+// deletion yet, or could not reach the leader earlier. If it were applied, an orphaned
+// channel would take the backlog meant for the next channel, and an orphaned partition
+// would accept messages that are then dropped with it.
+func (g *Group) markEnded(x channelKey) {
+	if !g.hasEnded(x) {
+		g.ended = append(g.ended, x)
+		g.ended = slices.Delete(g.ended, 0, max(0, len(g.ended)-maxEnded))
+	}
+}
+
+// Ended reports whether this group has applied the given deletion of a topic or channel.
+func (g *Group) Ended(e Deletion) bool {
+	return g.hasEnded(channelKey{e.Partition, 0}) || g.hasEnded(channelKey{e.Partition, e.Channel})
+}
+
+func (g *Group) hasEnded(x channelKey) bool { return slices.Contains(g.ended, x) }
+
+// Overtaken guards against reopening a deleted partition or channel. If the entry opens one
+// that the metadata has deleted, Overtaken returns the entry that drops or closes it
+// instead. It returns any other entry unchanged. The group's own guard is not enough,
+// because a group remembers only its most recent deletions.
+func (m *Metadata) Overtaken(kind uint8, payload []byte) (uint8, []byte) {
+	switch kind {
+	case KindPartitionOpen:
+		e, err := decodePartitionOpen(payload)
+		if err == nil && m.Dropped(&Partition{ID: e.Partition, Topic: e.Topic}) {
+			return KindControl, Control{Verb: ControlDrop, Partition: e.Partition}.Encode()
+		}
+	case KindChannelOpen:
+		e, err := decodeChannelOpen(payload)
+		if err == nil && e.Channel <= m.channels && !slices.ContainsFunc(m.Topics, func(t *Topic) bool { return t.Has(e.Channel) }) {
+			return KindChannelClose, ChannelClose{e.Partition, e.Channel}.Encode()
+		}
+	}
+	return kind, payload
+}
