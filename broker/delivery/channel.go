@@ -12,32 +12,34 @@ import (
 	"pestle/broker/step"
 )
 
-// Channel is this node's part of a channel: who consumes it here and, while
-// the node leads its group, what is being delivered. That follows from the
-// replicated state and the connections, and is built anew whenever the node gains the lead.
+// Channel is the node-local state of a channel: its consumers on this node and, while the
+// node leads the channel's group, the deliveries in progress. The delivery state is rebuilt
+// from the replicated state and the connections whenever the node becomes the leader.
 type Channel struct {
-	core      *Delivery
-	State     *state.Channel
-	part      *state.Partition
-	group     uint32
-	leads     bool             // the node delivers; all that follows, but for the consumers, is meaningless else
-	cursor    uint64           // every message below it was delivered once, or waits in a heap, or is finished
-	recovered uint64           // messages below it were delivered before the node led, if they were eligible then
-	Items     map[uint64]*item // by offset: in flight, or ready and not in the order of the log
-	ready     step.Heap[*item] // may be delivered
-	deferred  deferredHeap     // become items when they are due
-	unparked  state.Span       // what was published with a delay has no place yet in these offsets, see parkSome
-	due       step.Deadline    // of the first deferred one
-	retry     step.Deadline    // set: a body could not be read, and nothing is delivered until then
-	locating  bool             // nor while the page of the next message is read
+	core  *Delivery
+	State *state.Channel
+	part  *state.Partition
+	group uint32
+	// leads is true while this node delivers the channel's messages. Otherwise the delivery
+	// fields below are meaningless; consumers is always valid.
+	leads     bool
+	cursor    uint64           // every message below this offset was delivered before, is in a heap, or is finished
+	recovered uint64           // watermark when this node became leader; eligible messages below it were already delivered
+	Items     map[uint64]*item // messages that are in flight or in the ready heap, by offset
+	ready     step.Heap[*item] // messages that can be delivered now, outside of log order
+	deferred  deferredHeap     // messages that are not due yet; each becomes an item when it is due
+	unparked  state.Span       // offsets not yet scanned for deferred messages; see parkSome
+	due       step.Deadline    // fires when the first deferred message is due
+	retry     step.Deadline    // set after a failed read; delivery is suspended until it fires
+	locating  bool             // delivery is suspended while the next message's index page is read
 	inFlight  int64
-	done      int64 // messages finished, also those that the ledger does not say yet
+	done      int64 // number of finished messages, including those not yet in a ledger entry
 
 	consumers []*Consumer
-	turn      int // whose turn it is
+	turn      int // index of the next consumer in round-robin order
 	awake     bool
-	Leaving   uint32        // the join of an ephemeral channel that this node has proposed to end; 0: none
-	empty     step.Deadline // when it is looked whether an ephemeral channel has clients here
+	Leaving   uint32        // number of the ephemeral channel's join that this node has proposed to end, or 0
+	empty     step.Deadline // fires to check whether an ephemeral channel still has clients on this node
 
 	pending ledgerPending
 
@@ -45,7 +47,8 @@ type Channel struct {
 	timeouts int64
 }
 
-// OpenChannels gives every channel of a partition its node's part.
+// OpenChannels creates the node-local state for each of the partition's channels that lacks
+// it.
 func (c *Delivery) OpenChannels(now step.Time, p *state.Partition) {
 	for _, shared := range p.Channels {
 		if c.Channels[shared.ID] == nil {
@@ -64,8 +67,9 @@ func (c *Delivery) openChannel(now step.Time, shared *state.Channel, p *state.Pa
 	}
 }
 
-// startDelivery begins when the node leads: what the state says is unfinished waits for
-// its delivery. parkSome must follow.
+// startDelivery initializes a channel's delivery state when this node becomes the leader.
+// Every message that is unfinished in the replicated state will be delivered. The caller
+// must call parkSome afterwards.
 func (c *Delivery) startDelivery(now step.Time, ch *Channel) {
 	shared := ch.State
 	ch.leads = true
@@ -79,9 +83,9 @@ func (c *Delivery) startDelivery(now step.Time, ch *Channel) {
 	c.unparked = append(c.unparked, ch)
 }
 
-// stopDelivery ends when it leads no longer. What is in flight is for the next leader to
-// deliver again, so its consumers' connections are closed: none of them takes
-// for finished what this node can no longer write down.
+// stopDelivery discards a channel's delivery state when this node loses leadership. The
+// next leader will redeliver the messages in flight. The consumers are disconnected, so
+// that none believes it has finished a message when this node can no longer record that.
 func (c *Delivery) stopDelivery(ch *Channel, fx *step.Effects) {
 	if ch == nil || !ch.leads {
 		return
@@ -102,7 +106,7 @@ func (c *Delivery) cancelDelivery(ch *Channel) {
 	c.Deadlines.Cancel(&ch.pending.timer)
 }
 
-// DropChannels forgets the channels that the partition no longer has.
+// DropChannels discards the node-local state of channels that the partition no longer has.
 func (c *Delivery) DropChannels(p *state.Partition, fx *step.Effects) {
 	for _, id := range slices.Sorted(maps.Keys(c.Channels)) {
 		if ch := c.Channels[id]; ch.part == p && p.Channel(id) == nil {
@@ -111,7 +115,7 @@ func (c *Delivery) DropChannels(p *state.Partition, fx *step.Effects) {
 	}
 }
 
-// dropChannel forgets a channel, and sends away who still waits for it here.
+// dropChannel discards a channel's node-local state and disconnects its consumers.
 func (c *Delivery) dropChannel(ch *Channel, fx *step.Effects) {
 	for _, cn := range slices.Clone(ch.consumers) {
 		cn.Client.HangUp(fx)
@@ -121,19 +125,18 @@ func (c *Delivery) dropChannel(ch *Channel, fx *step.Effects) {
 	delete(c.Channels, ch.State.ID)
 }
 
-// park lets a message that is not delivered in the order of the log wait for a
-// log time of its own.
+// park schedules a message for delivery at the log time eligible, instead of in log order.
 func (c *Delivery) park(now step.Time, ch *Channel, offset uint64, eligible int64) {
 	c.enqueue(now, ch, offset, eligible, ch.deliveredBefore(offset))
 }
 
-// parkFrom parks what was published with a delay, from an offset on.
+// parkFrom schedules every message at or after offset from that was published with a delay.
 func (c *Delivery) parkFrom(now step.Time, ch *Channel, from uint64) {
 	c.parkIn(now, ch, &state.Span{Lo: from, Hi: ch.part.End()}, math.MaxInt)
 }
 
-// parkIn parks so many of the messages in a span that were published with a delay, and
-// returns how many more it could have. The span is what is left.
+// parkIn schedules the messages in a span that were published with a delay, up to a budget
+// of most messages. It advances the span past them and returns the unused budget.
 func (c *Delivery) parkIn(now step.Time, ch *Channel, in *state.Span, most int) int {
 	ch.part.Messages.Deferred(in.Lo, func(m index.Message) bool {
 		if m.Offset >= in.Hi || most == 0 {
@@ -143,7 +146,7 @@ func (c *Delivery) parkIn(now step.Time, ch *Channel, in *state.Span, most int) 
 			c.park(now, ch, m.Offset, m.Due)
 		}
 		if ch.State.Finished.Next(ch.cursor) == m.Offset {
-			ch.cursor = m.Offset + 1 // else it would have to pass them one by one, and at once
+			ch.cursor = m.Offset + 1 // otherwise atCursor would have to skip all of them in a single step
 		}
 		in.Lo = m.Offset + 1
 		most--
@@ -152,15 +155,17 @@ func (c *Delivery) parkIn(now step.Time, ch *Channel, in *state.Span, most int) 
 	return most
 }
 
-// parkedAtOnce takes a few milliseconds.
-const parkedAtOnce = 10_000
+// parkBatch is the number of deferred messages that parkSome schedules per step. That takes
+// a few milliseconds.
+const parkBatch = 10_000
 
-// parkSome parks the next messages of the channels whose delivery begins, and those that
-// follow soon. There may be millions, and to park them all at once would take a new leader
-// so long that it loses the lead again. Until all of a channel are parked it delivers
-// nothing, since one of them may be the next.
+// parkSome schedules the next batch of deferred messages for channels whose delivery is
+// starting, and sets a timer for the following batch. There may be millions, and scheduling
+// them all in one step would stall a new leader long enough to lose leadership. A channel
+// delivers nothing until all its deferred messages are scheduled, because any of them may
+// be the next to deliver.
 func (c *Delivery) parkSome(now step.Time) {
-	for most := parkedAtOnce; len(c.unparked) > 0; c.unparked = c.unparked[1:] {
+	for most := parkBatch; len(c.unparked) > 0; c.unparked = c.unparked[1:] {
 		ch := c.unparked[0]
 		if most = c.parkIn(now, ch, &ch.unparked, most); most == 0 {
 			c.Deadlines.Set(&c.parking, now.Mono+1, parkTimer{c})
@@ -172,13 +177,13 @@ func (c *Delivery) parkSome(now step.Time) {
 	c.unparked = nil
 }
 
-// parkTimer is due when the next messages are to be parked.
+// parkTimer fires when parkSome should schedule the next batch of deferred messages.
 type parkTimer struct{ c *Delivery }
 
 func (t parkTimer) Expire(now step.Time, _ *step.Effects) { t.c.parkSome(now) }
 
-// deliveredBefore is how often a message was delivered before the node's last
-// start, as far as the ledger says.
+// deliveredBefore returns how many times a message was delivered before this node became
+// the leader, according to the ledger.
 func (ch *Channel) deliveredBefore(offset uint64) uint16 {
 	if n, ok := ch.State.Attempts[offset]; ok {
 		return n
@@ -187,12 +192,13 @@ func (ch *Channel) deliveredBefore(offset uint64) uint16 {
 		return 1
 	}
 	if m, _ := ch.part.Messages.At(offset); offset >= ch.recovered || m.Due != 0 {
-		return 0 // see noteDelivery
+		return 0 // a delivered message with a delay would be in State.Due; see noteDelivery
 	}
 	return 1
 }
 
-// enqueue puts a message where it waits for its delivery.
+// enqueue adds a message to the deferred heap if it is not eligible yet, and otherwise to
+// the ready heap.
 func (c *Delivery) enqueue(now step.Time, ch *Channel, offset uint64, eligible int64, attempts uint16) {
 	if eligible > c.clock(ch).At(now) {
 		ch.deferred.push(newDeferred(eligible, offset, attempts))
@@ -204,7 +210,8 @@ func (c *Delivery) enqueue(now step.Time, ch *Channel, offset uint64, eligible i
 	c.makeReady(it)
 }
 
-// setDue makes the channel's deadline that of its first deferred message.
+// setDue sets the channel's due timer to the time of its first deferred message, or cancels
+// the timer if there is none.
 func (c *Delivery) setDue(ch *Channel) {
 	if len(ch.deferred) == 0 {
 		c.Deadlines.Cancel(&ch.due)
@@ -213,7 +220,7 @@ func (c *Delivery) setDue(ch *Channel) {
 	c.Deadlines.Set(&ch.due, c.clock(ch).MonoAt(ch.deferred[0].at), ch)
 }
 
-// clock is the log time of a channel's group.
+// clock returns the log-time clock of the channel's group.
 func (c *Delivery) clock(ch *Channel) replica.Clock { return c.consensus.Replicas[ch.group].Clock }
 
 // Expire is called when the first deferred message is due.
@@ -243,7 +250,7 @@ func (ch *Channel) removeConsumer(cn *Consumer) {
 	}
 }
 
-// Wake notes that a channel may have something to deliver.
+// Wake marks a channel so that the next Run checks it for deliverable messages.
 func (c *Delivery) Wake(ch *Channel) {
 	if ch != nil && !ch.awake {
 		ch.awake = true
@@ -251,9 +258,10 @@ func (c *Delivery) Wake(ch *Channel) {
 	}
 }
 
-// Run delivers what can be delivered.
+// Run delivers messages on every woken channel until the channel runs out of messages or of
+// ready consumers.
 func (c *Delivery) Run(now step.Time, fx *step.Effects) {
-	for i := 0; i < len(c.awake); i++ { // it may grow meanwhile
+	for i := 0; i < len(c.awake); i++ { // the loop body may append to c.awake
 		ch := c.awake[i]
 		ch.awake = false
 		for c.Stopping == step.Serving && ch.leads && !ch.State.Paused && !ch.isHeldUp() && ch.isParked() {
@@ -273,14 +281,15 @@ func (c *Delivery) Run(now step.Time, fx *step.Effects) {
 	c.awake = c.awake[:0]
 }
 
-// isHeldUp reports that the channel waits for the disk, or for another node.
+// isHeldUp reports whether delivery is suspended until a disk read or a repair from another
+// node completes.
 func (ch *Channel) isHeldUp() bool { return ch.retry.IsSet() || ch.locating }
 
-// isParked reports that all messages of the channel have their place.
+// isParked reports whether parkSome has scheduled all of the channel's deferred messages.
 func (ch *Channel) isParked() bool { return ch.unparked == state.Span{} }
 
-// nextConsumer returns the next connection that may get a message, in turn,
-// nil when none may.
+// nextConsumer returns the next consumer in round-robin order that can accept a message, or
+// nil if there is none.
 func (c *Delivery) nextConsumer(ch *Channel) *Consumer {
 	for range ch.consumers {
 		if ch.turn >= len(ch.consumers) {
@@ -294,9 +303,9 @@ func (c *Delivery) nextConsumer(ch *Channel) *Consumer {
 	return nil
 }
 
-// take returns the message to deliver next: the one that was eligible first,
-// and of those the one that was published first. It is nil when there is none, or
-// a page has to be read first.
+// take removes and returns the next message to deliver: the one that became eligible first,
+// with ties broken by offset. It returns nil if there is no such message, or if an index
+// page must be read first.
 func (ch *Channel) take(fx *step.Effects) *item {
 	m, waits := ch.atCursor()
 	for ch.ready.Len() > 0 {
@@ -306,7 +315,7 @@ func (ch *Channel) take(fx *step.Effects) *item {
 			delete(ch.Items, ch.ready.Pop().offset)
 			continue
 		}
-		if ch.locates(top, fx) || ch.locates(m, fx) {
+		if ch.loadPageIfNeeded(top, fx) || ch.loadPageIfNeeded(m, fx) {
 			return nil
 		}
 		if !waits || it.eligible < m.LogTime || it.eligible == m.LogTime && it.offset < m.Offset {
@@ -314,7 +323,7 @@ func (ch *Channel) take(fx *step.Effects) *item {
 		}
 		break
 	}
-	if !waits || ch.locates(m, fx) {
+	if !waits || ch.loadPageIfNeeded(m, fx) {
 		return nil
 	}
 	it := &item{ch: ch, offset: m.Offset, eligible: m.LogTime, Attempts: ch.deliveredBefore(m.Offset)}
@@ -323,8 +332,9 @@ func (ch *Channel) take(fx *step.Effects) *item {
 	return it
 }
 
-// locates reads the page of a message, if that is needed, and reports whether it is.
-func (ch *Channel) locates(m index.Message, fx *step.Effects) bool {
+// loadPageIfNeeded reports whether the message's index page is missing from memory. If so,
+// it starts reading the page and suspends delivery until the read completes.
+func (ch *Channel) loadPageIfNeeded(m index.Message, fx *step.Effects) bool {
 	if m.Unread == nil {
 		return false
 	}
@@ -343,32 +353,33 @@ func (ch *Channel) locates(m index.Message, fx *step.Effects) bool {
 	return true
 }
 
-// apart reports that the order of the log does not decide when a message is
-// delivered.
-func (ch *Channel) apart(m index.Message) bool {
+// outOfLogOrder reports whether a message is scheduled separately from the cursor, because
+// it is deferred, requeued, in flight or in the ready heap.
+func (ch *Channel) outOfLogOrder(m index.Message) bool {
 	_, requeued := ch.State.Due[m.Offset]
 	return requeued || m.Due != 0 || ch.Items[m.Offset] != nil
 }
 
-// atCursor moves the cursor to the next message that the order of the log
-// decides about, and returns it; false when there is none.
+// atCursor advances the cursor to the next message that is delivered in log order, and
+// returns that message. It returns false if there is none.
 func (ch *Channel) atCursor() (index.Message, bool) {
 	for {
-		// A new leader begins at the first message that is not finished. Millions behind it may
-		// be: to look at each would take it so long that it loses the lead again.
+		// Skip finished messages a span at a time. A new leader starts at the first
+		// unfinished message, and millions after it may be finished. Checking each of them
+		// would stall the node long enough to lose leadership.
 		ch.cursor = ch.State.Finished.Next(ch.cursor)
 		if ch.cursor >= ch.part.End() {
 			return index.Message{}, false
 		}
-		if m, stored := ch.part.Messages.At(ch.cursor); stored && !m.Corrupt && !ch.apart(m) {
+		if m, stored := ch.part.Messages.At(ch.cursor); stored && !m.Corrupt && !ch.outOfLogOrder(m) {
 			return m, true
 		}
 		ch.cursor++
 	}
 }
 
-// Published does this node's part of a publish: its messages wait in every
-// channel, and it is acknowledged.
+// Published handles an applied publish entry. It makes the new messages available to every
+// channel and acknowledges the publish.
 func (c *Delivery) Published(now step.Time, done state.Applied, o consensus.Outcome, fx *step.Effects) {
 	p := done.Partition
 	if p == nil {
@@ -392,11 +403,12 @@ func (c *Delivery) Published(now step.Time, done state.Applied, o consensus.Outc
 	o.Answer(fx)
 }
 
-// Controlled does this node's part of a control entry.
+// Controlled updates the node-local channels after a Control entry was applied, and
+// responds to the request.
 func (c *Delivery) Controlled(now step.Time, done state.Applied, o consensus.Outcome, fx *step.Effects) {
 	e, err := state.DecodeControl(o.Payload)
 	if err != nil {
-		panic("delivery: " + err.Error()) // it was applied a moment ago
+		panic("delivery: " + err.Error()) // unreachable: the same payload was just applied
 	}
 	if p := done.Partition; p != nil {
 		c.DropChannels(p, fx)
@@ -407,7 +419,7 @@ func (c *Delivery) Controlled(now step.Time, done state.Applied, o consensus.Out
 			}
 			switch {
 			case e.Verb == state.ControlEmpty && e.Channel != 0:
-				c.deliverAnew(now, ch)
+				c.restartDelivery(now, ch)
 			case e.Verb == state.ControlEmpty:
 				ch.done += int64(p.End() - done.From)
 			case e.Verb == state.ControlResume && e.Channel == 0:
@@ -419,9 +431,9 @@ func (c *Delivery) Controlled(now step.Time, done state.Applied, o consensus.Out
 	o.Answer(fx)
 }
 
-// deliverAnew begins the delivery of a channel again. Its consumers stay, and
-// have nothing in flight.
-func (c *Delivery) deliverAnew(now step.Time, ch *Channel) {
+// restartDelivery rebuilds a channel's delivery state from the replicated state. The
+// consumers stay connected and have no messages in flight afterwards.
+func (c *Delivery) restartDelivery(now step.Time, ch *Channel) {
 	for _, cn := range ch.consumers {
 		c.TakeBackUnsent(cn, 0)
 		for cn.first != nil {
@@ -434,7 +446,7 @@ func (c *Delivery) deliverAnew(now step.Time, ch *Channel) {
 	c.parkSome(now)
 }
 
-// Stats counts the channel.
+// Stats returns the statistics of the channel and its consumers.
 func (ch *Channel) Stats() step.ChannelStats {
 	all, done := int64(ch.part.End()-ch.State.Start), ch.done
 	if !ch.leads {
@@ -460,18 +472,20 @@ func (ch *Channel) Stats() step.ChannelStats {
 	return s
 }
 
-// overdue reports that a deferred message is due, at a log time, and not ready.
+// overdue reports whether, at log time now, a message has been due for at least a
+// millisecond and is still in the deferred heap.
 func (ch *Channel) overdue(now int64) bool {
 	return len(ch.deferred) > 0 && ch.deferred[0].at+step.Millisecond <= now
 }
 
-// waits reports that a message is ready for whoever has credit.
-func (ch *Channel) waits() bool {
+// hasDeliverable reports whether the channel has a message that a ready consumer could
+// receive now.
+func (ch *Channel) hasDeliverable() bool {
 	if ch.ready.Len() > 0 && !ch.ready.Top().message().Corrupt {
 		return true
 	}
 	for o := ch.cursor; o < ch.part.End(); o++ {
-		if m, stored := ch.part.Messages.At(o); stored && !m.Corrupt && !ch.apart(m) && ch.State.Unfinished(o) {
+		if m, stored := ch.part.Messages.At(o); stored && !m.Corrupt && !ch.outOfLogOrder(m) && ch.State.Unfinished(o) {
 			return true
 		}
 	}

@@ -5,17 +5,17 @@ import (
 	"pestle/broker/step"
 )
 
-// Consumer is what a client has to do with a channel.
+// Consumer is the state of one client's subscription to a channel.
 type Consumer struct {
 	Client   Client
-	Channel  *Channel // subscribed to; nil: none
-	Ready    int64    // RDY
+	Channel  *Channel // subscribed channel, or nil
+	Ready    int64    // the client's RDY count: the most messages it accepts in flight
 	InFlight int64
-	first    *item   // in flight, in order of delivery
-	last     *item   //
-	outbox   []*item // delivered, and their bodies not yet in memory, or behind such
-	owed     int64   // bytes of messages in outbox
-	Framed   int64   // bytes that the client was handed and has not sent yet
+	first    *item   // head of the list of in-flight messages, in delivery order
+	last     *item   // tail of the list of in-flight messages
+	outbox   []*item // in-flight messages not yet passed to the client, because the first one's body is being read
+	owed     int64   // total size of the messages in outbox, in bytes
+	Framed   int64   // bytes passed to the Client that it has not flushed to the network yet
 
 	Delivered int64
 	Finished  int64
@@ -24,24 +24,25 @@ type Consumer struct {
 
 // Client is the connection of a consumer.
 type Client interface {
-	// Takes reports that one more message may go to it when so many bytes are on their way.
+	// Takes reports whether the connection can accept another message, given that owed
+	// bytes are already queued for it.
 	Takes(owed int64) bool
-	// Message sends one.
+	// Message sends a message to the client.
 	Message(log int64, attempts uint16, id nsq.MessageID, body []byte)
-	// Timeout is how long it may take for a message, in ns.
+	// Timeout returns the time that the client has to finish a message, in ns.
 	Timeout() int64
-	// HangUp closes it.
+	// HangUp closes the connection.
 	HangUp(fx *step.Effects)
-	// Stats describes it.
+	// Stats returns the connection's statistics.
 	Stats() step.ClientStats
 }
 
-// hasCredit reports whether one more message may go to the consumer.
+// hasCredit reports whether the consumer can accept another message.
 func (cn *Consumer) hasCredit() bool {
 	return cn.InFlight < cn.Ready && cn.Client.Takes(cn.owed+cn.Framed)
 }
 
-// hold puts an item at the end of the connection's list.
+// hold appends an item to the consumer's list of in-flight messages.
 func (cn *Consumer) hold(it *item) {
 	it.prev, it.next = cn.last, nil
 	if cn.last != nil {
@@ -72,14 +73,15 @@ func (ch *Channel) Join(cn *Consumer) {
 	ch.consumers = append(ch.consumers, cn)
 }
 
-// SetReady notes how many messages a consumer can take, its RDY.
+// SetReady sets the consumer's RDY count, the maximum number of messages that it accepts in
+// flight.
 func (c *Delivery) SetReady(cn *Consumer, n int64) {
 	cn.Ready = n
 	c.TakeBackUnsent(cn, n)
 	c.Wake(cn.Channel)
 }
 
-// Leave takes a consumer off its channel and gives back what it held.
+// Leave unsubscribes a consumer and requeues its in-flight messages.
 func (c *Delivery) Leave(cn *Consumer, fx *step.Effects) {
 	if cn.Channel == nil {
 		return
@@ -91,7 +93,7 @@ func (c *Delivery) Leave(cn *Consumer, fx *step.Effects) {
 	ch.removeConsumer(cn)
 	c.TakeBackUnsent(cn, 0)
 	for cn.first != nil {
-		c.giveBack(cn.first)
+		c.requeueInPlace(cn.first)
 	}
 	cn.Channel = nil
 	c.Wake(ch)

@@ -1,22 +1,22 @@
 package delivery
 
-// deferred is a message that is due at a log time. Many may wait, so it takes 16
-// bytes, none of them a pointer.
+// deferred is a message that becomes due at the log time at. There can be millions, so it
+// takes only 16 bytes and has no pointers.
 type deferred struct {
-	at   int64
-	what uint64 // its offset, and the deliveries so far in the last 16 bits
+	at     int64
+	packed uint64 // message offset in the high 48 bits, delivery count in the low 16 bits
 }
 
 func newDeferred(at int64, offset uint64, attempts uint16) deferred {
 	return deferred{at, offset<<16 | uint64(attempts)}
 }
 
-func (x deferred) offset() uint64   { return x.what >> 16 } // below state.MaxOffset, 44 bits
-func (x deferred) attempts() uint16 { return uint16(x.what) }
+func (x deferred) offset() uint64   { return x.packed >> 16 } // offsets need only 44 bits; see state.MaxOffset
+func (x deferred) attempts() uint16 { return uint16(x.packed) }
 
-func (x deferred) before(y deferred) bool { return x.at < y.at || x.at == y.at && x.what < y.what }
+func (x deferred) before(y deferred) bool { return x.at < y.at || x.at == y.at && x.packed < y.packed }
 
-// deferredHeap is a binary heap: the first is due first.
+// deferredHeap is a binary min-heap of deferred messages, ordered by due time.
 type deferredHeap []deferred
 
 func (h *deferredHeap) push(x deferred) {

@@ -10,26 +10,26 @@ import (
 	"pestle/broker/storage"
 )
 
-// Delivery is what a node delivers of the channels whose groups it leads.
+// Delivery delivers the messages of the channels whose groups this node leads.
 type Delivery struct {
 	*step.Loop
 	*state.Shared
 	writer    *storage.Writer
 	consensus *consensus.Consensus
 
-	Channels map[uint32]*Channel // by id
-	reads    map[uint64]*item    // by token: deliveries that wait for their body
-	awake    []*Channel          // may have something to deliver
-	unparked []*Channel          // see parkSome …
-	parking  step.Deadline       // … which goes on then
+	Channels map[uint32]*Channel // node-local state of every channel, by channel ID
+	reads    map[uint64]*item    // deliveries whose body is being read, by read token
+	awake    []*Channel          // channels that Run must check for deliverable messages
+	unparked []*Channel          // channels whose deferred messages parkSome has yet to schedule
+	parking  step.Deadline       // fires when parkSome should continue
 }
 
-// New returns that of a node that has no channel yet.
+// New returns a Delivery with no channels.
 func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, consensus *consensus.Consensus) *Delivery {
 	return &Delivery{Loop: loop, Shared: shared, writer: writer, consensus: consensus, Channels: map[uint32]*Channel{}, reads: map[uint64]*item{}}
 }
 
-// Gained begins the delivery of a group's channels.
+// Gained starts delivery on a group's channels after this node became the group's leader.
 func (c *Delivery) Gained(now step.Time, group uint32) {
 	for _, p := range c.Group(group).Partitions {
 		for _, shared := range p.Channels {
@@ -39,7 +39,7 @@ func (c *Delivery) Gained(now step.Time, group uint32) {
 	c.parkSome(now)
 }
 
-// Lost ends it.
+// Lost stops delivery on a group's channels after this node lost the group's leadership.
 func (c *Delivery) Lost(group uint32, fx *step.Effects) {
 	for _, p := range c.Group(group).Partitions {
 		for _, shared := range p.Channels {
@@ -48,8 +48,8 @@ func (c *Delivery) Lost(group uint32, fx *step.Effects) {
 	}
 }
 
-// Replaced gives the channels of a group their place in its new state. The
-// consumers of one that is there no more have to go.
+// Replaced points a group's channels at the new state after a snapshot replaced the old
+// one. Channels that the new state lacks are dropped, and their consumers are disconnected.
 func (c *Delivery) Replaced(group uint32, fx *step.Effects) {
 	for _, id := range slices.Sorted(maps.Keys(c.Channels)) {
 		ch := c.Channels[id]
@@ -65,7 +65,8 @@ func (c *Delivery) Replaced(group uint32, fx *step.Effects) {
 	}
 }
 
-// Repaired lets the channels of a group go on that waited for a body.
+// Repaired resumes delivery on the group's channels that were waiting for an unreadable
+// body to be repaired.
 func (c *Delivery) Repaired(group uint32) {
 	for _, id := range slices.Sorted(maps.Keys(c.Channels)) {
 		if ch := c.Channels[id]; ch.leads && ch.group == group {
@@ -75,11 +76,12 @@ func (c *Delivery) Repaired(group uint32) {
 	}
 }
 
-// Finished counts the messages that are finished, by channel that the node delivers:
-// those that its consumers have finished, and those of which the log says it.
+// Finished returns the number of finished messages, by channel ID, for the channels that
+// this node delivers. done counts all that consumers have finished, and written counts
+// those recorded in the replicated log.
 func (c *Delivery) Finished() (done, written map[uint32]int64) {
 	done, written = map[uint32]int64{}, map[uint32]int64{}
-	//det:orderfree they are put into maps
+	//det:orderfree the loop only fills maps
 	for id, ch := range c.Channels {
 		if ch.leads {
 			done[id], written[id] = ch.done, ch.State.Finished.Count()
@@ -88,14 +90,14 @@ func (c *Delivery) Finished() (done, written map[uint32]int64) {
 	return done, written
 }
 
-// Idle says what a channel could do, and has no timer or answer to wake it for; empty:
-// nothing.
+// Idle detects lost wake-ups. It describes work that a channel has pending although no
+// timer or outstanding request will trigger it, or returns "" if there is none.
 func (c *Delivery) Idle() string {
 	for _, g := range c.Groups {
 		for _, p := range g.Partitions {
 			for _, shared := range p.Channels {
 				ch := c.Channels[shared.ID]
-				if ch.leads && !shared.Paused && ch.isParked() && (ch.overdue(c.clock(ch).At(c.Now)) || !ch.isHeldUp() && slices.ContainsFunc(ch.consumers, (*Consumer).hasCredit) && ch.waits()) {
+				if ch.leads && !shared.Paused && ch.isParked() && (ch.overdue(c.clock(ch).At(c.Now)) || !ch.isHeldUp() && slices.ContainsFunc(ch.consumers, (*Consumer).hasCredit) && ch.hasDeliverable()) {
 					return "a message for " + p.Topic + "/" + shared.Name + " that is due, or that a consumer is ready for"
 				}
 				if ch.locating && !c.writer.Reading() {

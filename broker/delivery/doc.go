@@ -1,16 +1,18 @@
-// Package delivery is what a node delivers of the channels whose groups it leads:
-// which message goes next and to whom, for how long they may keep it, and what a
-// successor must know of that, the ledger.
+// Package delivery delivers messages to consumers, for the channels whose groups this node
+// leads. It chooses the next message and its consumer, times the consumer's lease on the
+// message, and replicates its progress in ledger entries so that the next leader can
+// continue.
 //
-// A channel is a cursor over its partition's log and the set of what is finished.
-// Next is always the message that was eligible first: since its publish; a
-// deferred or requeued one since it is due; one whose lease ran out since then;
-// and what a disconnect or a restart gives back as if it had never been taken.
+// A channel is a cursor over its partition's log plus the set of finished offsets. The next
+// message is always the one that became eligible first. A message becomes eligible when it
+// is published, when its deferral or requeue delay ends, or when its lease expires. A
+// message that returns because of a disconnect or a restart keeps its place, as if it had
+// never been delivered.
 //
-//	d := delivery.New(loop, shared, consensus)
-//	d.Gained(now, group) // the node leads it
+//	d := delivery.New(loop, shared, writer, consensus)
+//	d.Gained(now, group) // the node became the group's leader
 //	d.SetReady(&consumer, 10)
-//	d.Run(now, fx)       // delivers what can be delivered
+//	d.Run(now, fx)       // delivers messages to ready consumers
 //	d.Finish(now, &consumer, id)
 //
 //det:ring0

@@ -6,26 +6,30 @@ import (
 	"pestle/broker/step"
 )
 
-// An ephemeral channel lasts as long as it has clients, and these may be at any
-// node. So the metadata say which nodes have some: a node joins the channel
-// before its first client gets it, and leaves it when its last one has gone;
-// the channel goes with the last node. Joins are numbered, and a node leaves by
-// its number: what comes late, or twice, does not end a later join. One of an
-// earlier life may be about to end, so that each life of a node joins anew.
+// An ephemeral channel exists as long as it has clients on any node, so the metadata
+// records which nodes have clients. A node joins the channel before its first client
+// subscribes, and leaves after its last client has gone. The channel is deleted when the
+// last node leaves.
+//
+// Joins are numbered and a leave names its join, so a late or duplicate leave cannot end a
+// later join. Each incarnation of a node joins again, because a leave from the previous
+// incarnation may still be pending.
 
-// clientPatience is how long a node waits for clients that it has sent away, or
-// left behind when it ended: go-nsq comes back after a minute.
-const clientPatience = 120_000 * step.Millisecond
+// reconnectGrace is how long a node keeps an ephemeral channel for clients that it
+// disconnected or lost in a restart. go-nsq reconnects after a minute.
+const reconnectGrace = 120_000 * step.Millisecond
 
-// Joined returns a channel of a topic, once it is one that clients of this node
-// can have.
+// Joined returns the topic's channel with the given name, and whether this node's clients
+// can subscribe to it. The channel must exist and, if it is ephemeral, this incarnation of
+// the node must have joined it.
 func (c *Delivery) Joined(t *state.Topic, name string) (info state.ChannelInfo, ok bool) {
 	info, exists := t.Channel(name)
 	j := info.JoinOf(c.Config.Node)
 	return info, exists && (!state.IsEphemeral(name) || j.Number != 0 && j.Life == c.Config.Salt)
 }
 
-// LeaveEmpty leaves an ephemeral channel that has no client at this node.
+// LeaveEmpty proposes that this node leave an ephemeral channel, if the channel has no
+// consumers here.
 func (c *Delivery) LeaveEmpty(ch *Channel) {
 	t := c.Meta.ByName[ch.part.Topic]
 	if t == nil || len(ch.consumers) > 0 {
@@ -41,14 +45,16 @@ func (c *Delivery) LeaveEmpty(ch *Channel) {
 	c.consensus.Propose(proposal.Proposal{Kind: state.KindChannelLeave, Payload: e.Encode(), Essential: true})
 }
 
-// awaitClients gives clients the time to come, or to come back.
+// awaitClients starts the grace period in which clients can connect or reconnect to an
+// ephemeral channel before this node leaves it.
 func (c *Delivery) awaitClients(ch *Channel) {
 	if state.IsEphemeral(ch.State.Name) {
-		c.Deadlines.Set(&ch.empty, c.Now.Mono+clientPatience, emptyTimer{c, ch})
+		c.Deadlines.Set(&ch.empty, c.Now.Mono+reconnectGrace, emptyTimer{c, ch})
 	}
 }
 
-// emptyTimer is due when an ephemeral channel should have clients again.
+// emptyTimer fires at the end of an ephemeral channel's grace period. The node then leaves
+// the channel if it has no consumers.
 type emptyTimer struct {
 	c  *Delivery
 	ch *Channel

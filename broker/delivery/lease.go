@@ -10,16 +10,16 @@ import (
 	"pestle/broker/step"
 )
 
-// readRetry is the wait before a body that could not be read is tried again.
-// Nothing else of the channel is delivered meanwhile: it would overtake.
+// readRetry is the delay before a failed read of a body is retried. The channel delivers no
+// other message meanwhile, to preserve the order.
 const readRetry = 1000 * step.Millisecond
 
-// readTries is how many reads in a row fail until a body is taken for damaged: a disk that
-// fails for a quarter of an hour does so at this place for ever, and all that follows
-// would wait.
+// readTries is the number of consecutive failed reads after which a body is considered
+// corrupt. A read that has failed for a quarter of an hour is unlikely ever to succeed, and
+// it blocks all later messages.
 const readTries = 900
 
-// itemState says where an item is.
+// itemState says whether an item is ready for delivery or in flight.
 type itemState uint8
 
 const (
@@ -27,33 +27,34 @@ const (
 	itemInFlight
 )
 
-// item is a message that has left the order of its channel's log: it is in
-// flight, or came back from it, or was due at a time of its own. A message that
-// just waits, for its turn or for its time, has none.
+// item tracks a message that the channel's cursor no longer covers: the message is in
+// flight, has returned from a consumer, or was deferred and is now due. A message that is
+// still waiting in the log or in the deferred heap has no item.
 type item struct {
 	ch       *Channel
 	offset   uint64
-	eligible int64  // log time: which of several ready ones goes first
-	Attempts uint16 // deliveries so far; stays at MaxAttempts
+	eligible int64  // log time when the message became deliverable; orders the ready heap
+	Attempts uint16 // number of deliveries so far; saturates at state.MaxAttempts
 	state    itemState
-	index    int // in the heap it is in
+	index    int // position in the ready heap
 
-	// What the index said of the message last: its page may leave memory at any time.
+	// A copy of the message's index entry, because its index page may be evicted at any
+	// time.
 	where     journal.Position
 	logTime   int64
 	size, sum uint32
 
-	// A delivery. It begins when the connection is chosen; the lease, when the
-	// message is handed to its session.
-	holder     *Consumer // has it in flight, or had it last when its lease ran out
-	next, prev *item     // in flight to the same connection
-	framed     bool      // handed to the session
-	owed       int64     // bytes that it counts for in the connection's owed until then
+	// The current delivery. It starts when a consumer is chosen, but the lease starts only
+	// when the message is passed to that consumer's session.
+	holder     *Consumer // consumer that has the message in flight, or had it when the lease expired
+	next, prev *item     // links in the holder's list of in-flight messages
+	framed     bool      // the message was passed to the holder's session
+	owed       int64     // bytes that the message adds to the holder's owed while it is in the outbox
 	reading    uint64
-	from       journal.Position // that it is read from
-	failed     uint16           // so many reads in a row
-	body       []byte           // read from the journal; nil: in memory, or not there yet
-	started    int64            // monotonic time the lease began
+	from       journal.Position // journal position of the outstanding read of the body
+	failed     uint16           // number of consecutive failed reads of the body
+	body       []byte           // the body while the message is in the outbox; nil until it has been read
+	started    int64            // monotonic time when the lease started
 	lease      step.Deadline
 }
 
@@ -76,7 +77,8 @@ func (it *item) message() index.Message {
 	return m
 }
 
-// deliver puts an item in flight to a connection.
+// deliver marks an item as in flight to a consumer, and sends it as soon as its body is in
+// memory.
 func (c *Delivery) deliver(now step.Time, it *item, cn *Consumer, fx *step.Effects) {
 	ch, m := it.ch, it.message()
 	if it.Attempts < state.MaxAttempts {
@@ -97,10 +99,10 @@ func (c *Delivery) deliver(now step.Time, it *item, cn *Consumer, fx *step.Effec
 	if it.body == nil {
 		c.readBody(it, fx)
 	}
-	c.frame(now, cn, fx)
+	c.flushOutbox(now, cn, fx)
 }
 
-// readBody asks for the body of a delivery.
+// readBody starts reading an item's body from the journal.
 func (c *Delivery) readBody(it *item, fx *step.Effects) {
 	m := it.message()
 	it.reading, it.from = c.Token(), m.Where
@@ -108,10 +110,10 @@ func (c *Delivery) readBody(it *item, fx *step.Effects) {
 	fx.Add(step.Effect{Kind: step.FxRead, File: m.Where.File, Offset: m.Where.Offset, N: int64(m.Size), Token: it.reading})
 }
 
-// frame hands the first messages of the outbox to the session, as far as
-// their bodies are there: one that is being read holds up those behind it, or
-// they would overtake it.
-func (c *Delivery) frame(now step.Time, cn *Consumer, fx *step.Effects) {
+// flushOutbox passes messages from the consumer's outbox to its session and starts their
+// leases. To preserve the order, it stops at the first message whose body is still being
+// read.
+func (c *Delivery) flushOutbox(now step.Time, cn *Consumer, fx *step.Effects) {
 	n := 0
 	for _, it := range cn.outbox {
 		if it.body == nil {
@@ -139,22 +141,23 @@ func (it *item) id() nsq.MessageID {
 	return nsq.ID(uint64(it.ch.part.ID)<<44 | it.offset)
 }
 
-// BodyRead goes on with a delivery whose body was read from the journal.
+// BodyRead continues a delivery after the read of its body from the journal has completed
+// or failed.
 func (c *Delivery) BodyRead(now step.Time, ev step.Event, fx *step.Effects) {
 	it := c.reads[ev.Token]
 	if it == nil {
-		return // it is not for a delivery, or that was given up meanwhile
+		return // the read was not for a delivery, or the delivery was canceled
 	}
 	delete(c.reads, ev.Token)
 	it.reading = 0
 	cn, m := it.holder, it.message()
 	switch {
-	case m.Body != nil: // another node has sent it meanwhile
+	case m.Body != nil: // another node sent the body during the read
 		it.body, it.failed = m.Body, 0
-	case m.Unread != nil: // it was moved meanwhile, and that long ago
+	case m.Unread != nil: // the message was moved during the read, and its new index page is not in memory
 		c.TakeBackUnsent(cn, 0)
 	case (ev.Failed || !m.Matches(ev.Data)) && m.Where != it.from:
-		c.readBody(it, fx) // it was moved meanwhile, and the file may be another one
+		c.readBody(it, fx) // the message was moved during the read, and its old file may have been recycled
 	case (ev.Failed || !m.Matches(ev.Data)) && c.consensus.StartRepair(it.ch.group, it.ch.part.ID, m, it.failed >= readTries, fx):
 		it.failed = min(it.failed+1, readTries)
 		fx.Log(step.Error, "message %s cannot be read at offset %d of journal file %d (%d bytes): it is fetched from another node", it.id(), m.Where.Offset, m.Where.File, m.Size)
@@ -175,11 +178,11 @@ func (c *Delivery) BodyRead(now step.Time, ev step.Event, fx *step.Effects) {
 		fx.Point(step.PointReadBack)
 		it.body, it.failed = append([]byte(nil), ev.Data...), 0
 	}
-	c.frame(now, cn, fx)
+	c.flushOutbox(now, cn, fx)
 	c.Wake(it.ch)
 }
 
-// retryTimer is due when a channel may try again what it could not read.
+// retryTimer fires when a channel should retry a failed read.
 type retryTimer struct {
 	c  *Delivery
 	ch *Channel
@@ -187,7 +190,7 @@ type retryTimer struct {
 
 func (t retryTimer) Expire(_ step.Time, _ *step.Effects) { t.c.Wake(t.ch) }
 
-// endFlight takes an item out of flight.
+// endFlight removes an item from its consumer's in-flight list and cancels its lease.
 func (c *Delivery) endFlight(it *item) {
 	it.holder.release(it)
 	it.holder.InFlight--
@@ -196,8 +199,8 @@ func (c *Delivery) endFlight(it *item) {
 	c.Wake(it.ch)
 }
 
-// undeliver takes back a delivery that the session has not got: it does not
-// count.
+// undeliver cancels a delivery that has not reached the consumer's session. The delivery
+// does not count as an attempt.
 func (c *Delivery) undeliver(it *item) {
 	cn := it.holder
 	if it.framed {
@@ -226,8 +229,8 @@ func (c *Delivery) undeliver(it *item) {
 	}
 }
 
-// TakeBackUnsent returns what a connection was to get and its session has not
-// got, the newest first, as far as it leaves more in flight than allowed.
+// TakeBackUnsent requeues messages from the consumer's outbox, newest first, until at most
+// allowed messages are in flight or the outbox is empty.
 func (c *Delivery) TakeBackUnsent(cn *Consumer, allowed int64) {
 	for len(cn.outbox) > 0 && cn.InFlight > allowed {
 		it := cn.outbox[len(cn.outbox)-1]
@@ -236,9 +239,9 @@ func (c *Delivery) TakeBackUnsent(cn *Consumer, allowed int64) {
 	}
 }
 
-// giveBack returns a message whose connection is gone. It keeps its place: it
-// goes before what became eligible later.
-func (c *Delivery) giveBack(it *item) {
+// requeueInPlace requeues an in-flight message whose consumer has disconnected. The message
+// keeps its eligibility time, so it precedes messages that became eligible later.
+func (c *Delivery) requeueInPlace(it *item) {
 	c.endFlight(it)
 	it.holder = nil
 	c.makeReady(it)
@@ -250,8 +253,8 @@ func (c *Delivery) makeReady(it *item) {
 	c.Wake(it.ch)
 }
 
-// Expire is called when the lease runs out. The holder may still finish the
-// message as long as nobody else gets it.
+// Expire requeues the message when its lease expires. The previous holder can still finish
+// the message until it is delivered to another consumer.
 func (it *item) Expire(now step.Time, fx *step.Effects) {
 	c := it.ch.core
 	fx.Point(step.PointLeaseExpired)
@@ -261,8 +264,8 @@ func (it *item) Expire(now step.Time, fx *step.Effects) {
 	c.makeReady(it)
 }
 
-// heldBy returns the item that an id names, if the connection was the last to
-// get it.
+// heldBy returns the item with the given message ID if cn was the last consumer to receive
+// it, and nil otherwise.
 func (c *Delivery) heldBy(cn *Consumer, id nsq.MessageID) *item {
 	position, ok := id.Position()
 	if !ok || cn.Channel == nil || position>>44 != uint64(cn.Channel.part.ID) {
@@ -275,8 +278,9 @@ func (c *Delivery) heldBy(cn *Consumer, id nsq.MessageID) *item {
 	return it
 }
 
-// Finish notes that a message is done on its channel. A lease that has run
-// out does not matter unless the message went to someone since.
+// Finish handles FIN: it marks a message as finished on the consumer's channel, and reports
+// whether the consumer held the message. An expired lease is accepted unless the message
+// has since gone to another consumer.
 func (c *Delivery) Finish(now step.Time, cn *Consumer, id nsq.MessageID) bool {
 	it := c.heldBy(cn, id)
 	if it == nil {
@@ -294,7 +298,8 @@ func (c *Delivery) Finish(now step.Time, cn *Consumer, id nsq.MessageID) bool {
 	return true
 }
 
-// Requeue gives a message back, to be delivered delayMS from now.
+// Requeue handles REQ: it schedules a message for redelivery in delayMS milliseconds. It
+// reports whether the message was in flight to the consumer.
 func (c *Delivery) Requeue(now step.Time, cn *Consumer, id nsq.MessageID, delayMS int64) bool {
 	it := c.heldBy(cn, id)
 	if it == nil || it.state != itemInFlight {
@@ -311,8 +316,9 @@ func (c *Delivery) Requeue(now step.Time, cn *Consumer, id nsq.MessageID, delayM
 	return true
 }
 
-// Extend gives the holder more time: its timeout from now, but no more in all
-// than the longest lease.
+// Extend handles TOUCH: it restarts the lease with the consumer's timeout, but limits the
+// total lease to the maximum message timeout. It reports whether the message was in flight
+// to the consumer.
 func (c *Delivery) Extend(now step.Time, cn *Consumer, id nsq.MessageID) bool {
 	it := c.heldBy(cn, id)
 	if it == nil || it.state != itemInFlight {

@@ -12,18 +12,23 @@ import (
 )
 
 const (
-	ledgerDelay = 20 * step.Millisecond // a change is proposed that long after it …
-	ledgerMost  = 32                    // … or when so many are gathered
+	ledgerDelay      = 20 * step.Millisecond // delay from the first pending change until a ledger entry is proposed
+	ledgerMaxChanges = 32                    // number of pending changes that triggers a ledger entry without the delay
 
-	scarceDelay = 1000 * step.Millisecond // on a full disk: between a change and its entry, and two looks whether that is worth its room
+	// fullDiskDelay applies while the journal is full. It is the minimum delay before a
+	// change is proposed, and the interval between checks of worthJournalSpace.
+	fullDiskDelay = 1000 * step.Millisecond
 )
 
-// ledgerPending is what happened on a channel since its last ledger entry was
-// proposed.
+// ledgerPending collects a channel's deliveries, finishes and requeues since its last
+// ledger entry was proposed.
 type ledgerPending struct {
-	changes   int
-	since     int64  // monotonic time of the first of them
-	proposed  uint64 // ticket of the last entry, which is not committed yet: one at a time, what comes meanwhile gathers; 0: it is
+	changes int
+	since   int64 // monotonic time of the first pending change
+	// proposed is the ticket of the channel's uncommitted ledger entry, or 0 if there is
+	// none. Only one entry is outstanding at a time, and further changes accumulate
+	// meanwhile.
+	proposed  uint64
 	watermark uint64
 	finished  state.Offsets
 	attempts  map[uint64]uint16
@@ -35,8 +40,8 @@ func newLedgerPending(watermark uint64) ledgerPending {
 	return ledgerPending{watermark: watermark, attempts: map[uint64]uint16{}, due: map[uint64]int64{}}
 }
 
-// noteAttempts records how often a message was delivered, where that is not
-// plain from the watermark.
+// noteAttempts records a message's delivery count if it is 2 or more. The watermark already
+// implies the first delivery.
 func (l *ledgerPending) noteAttempts(it *item) {
 	if it.Attempts < 2 {
 		delete(l.attempts, it.offset)
@@ -45,9 +50,10 @@ func (l *ledgerPending) noteAttempts(it *item) {
 	l.attempts[it.offset] = it.Attempts
 }
 
-// noteDelivery records a delivery. The watermark does not tell the first one of a message
-// that was published with a delay: it may be passed long before, or while that waits for a
-// consumer. So it counts as if it were requeued for the time at which it was due.
+// noteDelivery records a delivery for the next ledger entry. The watermark cannot show the
+// first delivery of a message that was published with a delay, because it may pass that
+// offset long before the message is delivered. Such a message is therefore recorded as if
+// it had been requeued for its due time.
 func (c *Delivery) noteDelivery(now step.Time, it *item, due int64) {
 	l := &it.ch.pending
 	l.watermark = max(l.watermark, it.offset+1)
@@ -61,7 +67,7 @@ func (c *Delivery) noteDelivery(now step.Time, it *item, due int64) {
 func (c *Delivery) noteFinished(now step.Time, it *item) {
 	l := &it.ch.pending
 	l.finished.Add(state.Span{Lo: it.offset, Hi: it.offset + 1})
-	delete(l.attempts, it.offset) // that it is finished says all
+	delete(l.attempts, it.offset) // a finished message needs no attempt count or due time
 	delete(l.due, it.offset)
 	c.noteChange(now, it.ch)
 }
@@ -77,12 +83,12 @@ func (c *Delivery) noteChange(now step.Time, ch *Channel) {
 		ch.pending.since = now.Mono
 		c.Deadlines.Set(&ch.pending.timer, now.Mono+ledgerDelay, ledgerTimer{c, ch})
 	}
-	if ch.pending.changes >= ledgerMost || now.Mono >= ch.pending.since+ledgerDelay { // it has waited for room
+	if ch.pending.changes >= ledgerMaxChanges || now.Mono >= ch.pending.since+ledgerDelay { // overdue if the entry was waiting for journal space
 		c.proposeLedger(now, ch)
 	}
 }
 
-// ledgerTimer is due when a channel's changes have waited long enough.
+// ledgerTimer fires when a channel's pending changes should be proposed as a ledger entry.
 type ledgerTimer struct {
 	c  *Delivery
 	ch *Channel
@@ -90,16 +96,16 @@ type ledgerTimer struct {
 
 func (t ledgerTimer) Expire(now step.Time, _ *step.Effects) { t.c.proposeLedger(now, t.ch) }
 
-// proposeLedger proposes what is pending, unless the last entry is still on
-// its way; then its commit does.
+// proposeLedger proposes a ledger entry with the channel's pending changes. If the previous
+// entry is not committed yet, it does nothing, and LedgerCommitted proposes them later.
 func (c *Delivery) proposeLedger(now step.Time, ch *Channel) {
 	l := &ch.pending
 	if !ch.leads || l.changes == 0 || l.proposed != 0 || c.Stopping > step.Draining {
 		return
 	}
-	if !c.worthItsRoom(now, ch) {
+	if !c.worthJournalSpace(now, ch) {
 		if !l.timer.IsSet() {
-			c.Deadlines.Set(&l.timer, now.Mono+scarceDelay, ledgerTimer{c, ch})
+			c.Deadlines.Set(&l.timer, now.Mono+fullDiskDelay, ledgerTimer{c, ch})
 		}
 		return
 	}
@@ -122,35 +128,39 @@ func (c *Delivery) proposeLedger(now step.Time, ch *Channel) {
 	}).Ticket
 }
 
-// worthItsRoom reports that a ledger entry finishes enough for what it takes. On a full disk
-// there is room for few, and the oldest file is free only when all in it is finished: a slow
-// consumer would use up the room before, and nothing could free any more.
-func (c *Delivery) worthItsRoom(now step.Time, ch *Channel) bool {
+// worthJournalSpace reports whether a ledger entry would finish enough messages to justify
+// its space in the journal. That is always so unless the journal is full. A full journal
+// has room for few entries, and its oldest file is freed only when all messages in it are
+// finished. Without this check, a slow consumer would use up the room first, and no file
+// could ever be freed.
+func (c *Delivery) worthJournalSpace(now step.Time, ch *Channel) bool {
 	if c.Stopping != step.Serving || c.consensus.Admits(ch.group, 0, false) != storage.Full {
 		return true
 	}
 	finished := ch.pending.finished.Count()
 	left := int64(ch.part.End()-ch.State.Start) - ch.done
-	return finished > 0 && now.Mono-ch.pending.since >= scarceDelay && finished*c.consensus.ReserveParts(len(c.Channels)) >= finished+left
+	return finished > 0 && now.Mono-ch.pending.since >= fullDiskDelay && finished*c.consensus.ReserveParts(len(c.Channels)) >= finished+left
 }
 
-// LedgerCommitted lets the next entry of the channel go.
+// LedgerCommitted handles a committed ledger entry, which allows the channel to propose its
+// next one.
 func (c *Delivery) LedgerCommitted(now step.Time, o consensus.Outcome) {
 	e, err := state.DecodeLedger(o.Payload)
 	if err != nil {
-		panic("delivery: " + err.Error()) // it was applied a moment ago
+		panic("delivery: " + err.Error()) // unreachable: the same payload was just applied
 	}
 	ch := c.Channels[e.Channel]
 	if ch == nil || !ch.leads || o.Ticket == 0 || o.Ticket != ch.pending.proposed {
-		return // closed meanwhile, or another leader's
+		return // the channel was closed, or another leader proposed the entry
 	}
 	ch.pending.proposed = 0
-	if ch.pending.changes >= ledgerMost || ch.pending.changes > 0 && !ch.pending.timer.IsSet() {
+	if ch.pending.changes >= ledgerMaxChanges || ch.pending.changes > 0 && !ch.pending.timer.IsSet() {
 		c.proposeLedger(now, ch)
 	}
 }
 
-// ProposeAllLedgers proposes all that is pending, at a stop.
+// ProposeAllLedgers proposes the pending changes of every channel. It is called during
+// shutdown.
 func (c *Delivery) ProposeAllLedgers(now step.Time) {
 	for _, id := range slices.Sorted(maps.Keys(c.Channels)) {
 		c.proposeLedger(now, c.Channels[id])

@@ -6,8 +6,9 @@ import (
 	"slices"
 )
 
-// Miscounted says which number that is kept as messages come and go differs from the
-// messages that are there; empty: none. It looks at each message that waits.
+// Miscounted checks the channels' running counters against a full recount, which visits
+// every unfinished message. It describes the first mismatch, or returns "" if there is
+// none.
 func (c *Delivery) Miscounted() string {
 	for _, id := range slices.Sorted(maps.Keys(c.Channels)) {
 		if ch := c.Channels[id]; ch.leads {
@@ -40,15 +41,15 @@ func (ch *Channel) miscounted() string {
 	if inFlight != ch.inFlight {
 		return fmt.Sprintf("%d messages are in flight; counted are %d", inFlight, ch.inFlight)
 	}
-	// Whatever is not finished has one place: it is an item, deferred, or waits for its
-	// turn. What was given up as damaged has none.
+	// Every unfinished message must be in exactly one place: in Items, in the deferred
+	// heap, or in the log ahead of the cursor. A corrupt message is in none of them.
 	places := int64(len(ch.Items) + len(ch.deferred))
 	for o := ch.State.Floor(); o < ch.part.End(); o = ch.State.Finished.Next(o + 1) {
 		m, stored := ch.part.Messages.At(o)
 		switch {
 		case !stored || m.Corrupt:
 			return ""
-		case o >= ch.cursor && !ch.apart(m), m.Due != 0 && ch.unparked.Lo <= o && o < ch.unparked.Hi && ch.State.Due[o] == 0:
+		case o >= ch.cursor && !ch.outOfLogOrder(m), m.Due != 0 && ch.unparked.Lo <= o && o < ch.unparked.Hi && ch.State.Due[o] == 0:
 			places++
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"pestle/broker/state"
 )
 
-// Each number that is wrong is named.
+// Each kind of wrong counter is detected and named in the result.
 func TestMiscounted(t *testing.T) {
 	for want, change := range map[string]func(*Channel, *Consumer){
 		"":                                    func(*Channel, *Consumer) {},
