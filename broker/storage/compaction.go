@@ -7,64 +7,67 @@ import (
 	"pestle/broker/step"
 )
 
-// A message that is still needed keeps its journal file, and with it every
-// later one. When most of what the files hold is not needed any more, what is
-// needed in the oldest is written once more at the end of the journal: the body
-// and all that its publish said, since that goes with the file. The message is
-// in its new place once that is durable.
+// A live message prevents the removal of its journal file and of every later file. When
+// most of the journal is garbage, compaction rewrites the oldest file's live messages at
+// the end of the journal. It copies each body along with the metadata from its publish
+// entry, which is removed with the old file. The index switches to the copy once the copy
+// is durable.
 
 const (
-	moveFiles = 4         // with so many files or fewer nothing is moved
-	moveShare = 4         // nor while more than 1 of so many bytes is needed
-	moveMost  = 64        // messages moved at once …
-	moveBytes = 256 << 10 // … and bytes of them, but for one larger
-	indexCost = 64        // bytes that a message is counted with beside its body
+	moveFiles = 4         // compaction runs only if the journal has more files than this
+	moveShare = 4         // compaction runs only if less than 1/moveShare of the journal is live
+	moveMost  = 64        // most messages moved in one round
+	moveBytes = 256 << 10 // most bytes moved in one round, unless a single message is larger
+	indexCost = 64        // bytes that each message adds to Needed on top of its body
 
-	// A message that cannot be read is tried again with each file that follows. After so many
-	// times, and so long, it moves as damaged as it is: else it would keep all files for ever.
-	moveTries    = 8
-	movePatience = 900_000 * step.Millisecond
+	// Moving an unreadable message is retried once per new journal file. After moveTries
+	// attempts and moveTimeout, the message is moved in its damaged state. Otherwise it
+	// would keep every later file forever.
+	moveTries   = 8
+	moveTimeout = 900_000 * step.Millisecond
 )
 
-// burdened reports that the files hold little that is needed.
-func (w *Writer) burdened() bool {
+// needsCompaction reports whether the journal has many files and consists mostly of
+// garbage.
+func (w *Writer) needsCompaction() bool {
 	return len(w.Files) > moveFiles && int64(len(w.Files)-1)*w.Config.FileSize > moveShare*w.Needed
 }
 
 // compaction moves messages out of the oldest journal file.
 type compaction struct {
-	file    uint64      // the oldest file when todo was made; 0: it is to be made anew
-	todo    []place     // messages in it
-	reads   int         // outstanding
-	written []relocated // in their new place, which is not durable yet
-	stalled uint64      // the file that was written to when no more could be moved: the next one is waited for
+	file    uint64       // file that todo was built for, or 0 if todo must be rebuilt
+	todo    []messageKey // messages in the oldest file that remain to be moved
+	reads   int          // number of outstanding reads
+	written []relocated  // messages whose copy is written but not durable yet
+	stalled uint64       // file that was current when compaction stalled; it resumes in the next file
 
-	unread uint64         // a file of which not all messages can be read …
-	since  int64          // … since this monotonic time …
-	tries  int            // … in so many tries
-	lost   map[place]bool // messages that have moved without their body
+	unread uint64              // file that has an unreadable message
+	since  int64               // monotonic time of the first failed read from that file
+	tries  int                 // number of failed attempts to move that file's messages
+	lost   map[messageKey]bool // messages that were moved without an intact body
 }
 
-// place names a message.
-type place struct {
+// messageKey identifies a message by group, partition and offset.
+type messageKey struct {
 	group, partition uint32
 	offset           uint64
 }
 
-// relocated is a message on its way.
+// relocated is a message that compaction is moving.
 type relocated struct {
 	group, partition uint32
-	index.Message    // with its new place, once it has one
+	index.Message    // its Where is the new position once the copy has been written
 	from             journal.Position
-	batch            uint64 // that its new place is in
+	batch            uint64 // number of the batch that contains the copy
 }
 
-// Compact moves the next messages, when those before are in their new place.
+// Compact starts moving the next messages out of the oldest file, if the journal needs
+// compaction and the previous round is durable.
 func (w *Writer) Compact(fx *step.Effects) {
 	v := &w.compaction
-	w.moved(fx)
+	w.finishMoves(fx)
 	if v.reads > 0 || len(v.written) > 0 || w.Stopping != step.Serving || w.Quarantine != "" ||
-		v.stalled == w.Current().Seq || !w.burdened() || w.Files[0].Live == 0 {
+		v.stalled == w.Current().Seq || !w.needsCompaction() || w.Files[0].Live == 0 {
 		return
 	}
 	oldest := w.Files[0].Seq
@@ -83,7 +86,7 @@ func (w *Writer) Compact(fx *step.Effects) {
 			continue
 		}
 		if m.Unread != nil && found == 0 {
-			w.locate(m.Unread, fx)
+			w.loadPageForMove(m.Unread, fx)
 			return
 		}
 		if m.Unread != nil || found == moveMost || found > 0 && size+int64(m.Size) > moveBytes {
@@ -101,13 +104,13 @@ func (w *Writer) Compact(fx *step.Effects) {
 		w.read(m.Where, int64(m.Size), fx, func(ev step.Event, _ *step.Effects) { w.moveRead(x, ev) })
 	}
 	if found == 0 {
-		w.stall() // a snapshot needs it, or it cannot be read
+		w.stall() // the remaining messages belong to a snapshot or cannot be read
 	}
 }
 
-// locate reads the page of the next message to move. When that is lost the file stays: the
-// bodies in it can be salvaged.
-func (w *Writer) locate(p *index.Page, fx *step.Effects) {
+// loadPageForMove reads the index page of the next message to move. If the page is
+// unreadable, the oldest file is kept so that its bodies can be salvaged.
+func (w *Writer) loadPageForMove(p *index.Page, fx *step.Effects) {
 	w.compaction.reads++
 	w.LoadPage(p, fx, func(*step.Effects) {
 		if w.compaction.reads--; !p.IsLoaded() && w.Files[0].Seq == w.compaction.file {
@@ -116,28 +119,29 @@ func (w *Writer) locate(p *index.Page, fx *step.Effects) {
 	})
 }
 
-// stall lets what is left in the oldest file wait for the next one.
+// stall suspends compaction until the journal switches to the next file.
 func (w *Writer) stall() { w.compaction.stalled, w.compaction.file = w.Current().Seq, 0 }
 
 // messagesIn lists the messages in the oldest journal file.
-func (w *Writer) messagesIn(file uint64) (list []place) {
+func (w *Writer) messagesIn(file uint64) (list []messageKey) {
 	for i, g := range w.Groups {
 		for _, p := range g.Partitions {
 			for _, offset := range p.Messages.InFile(file) {
-				list = append(list, place{uint32(i + 1), p.ID, offset})
+				list = append(list, messageKey{uint32(i + 1), p.ID, offset})
 			}
 		}
 	}
 	return list
 }
 
-// moveRead writes a message that was read.
+// moveRead handles the completed read of a body that is being moved. It writes the copy, or
+// stalls compaction if the read failed and is worth retrying.
 func (w *Writer) moveRead(x relocated, ev step.Event) {
 	w.compaction.reads--
 	body := ev.Data
 	if ev.Failed || !x.Matches(body) {
-		at := place{x.group, x.partition, x.Offset}
-		if !x.Corrupt && !w.compaction.lost[at] && !w.hopeless(x.from.File) {
+		at := messageKey{x.group, x.partition, x.Offset}
+		if !x.Corrupt && !w.compaction.lost[at] && !w.retriesExhausted(x.from.File) {
 			w.stall()
 			return
 		}
@@ -149,9 +153,9 @@ func (w *Writer) moveRead(x relocated, ev step.Event) {
 	w.move(x, body)
 }
 
-// hopeless notes that a message of a file cannot be read, and reports whether that is so for
-// good.
-func (w *Writer) hopeless(file uint64) bool {
+// retriesExhausted records a failed read of a message in file, and reports whether
+// compaction should stop retrying.
+func (w *Writer) retriesExhausted(file uint64) bool {
 	v := &w.compaction
 	if v.unread != file {
 		v.unread, v.since, v.tries = file, w.Now.Mono, 0
@@ -159,10 +163,11 @@ func (w *Writer) hopeless(file uint64) bool {
 	if v.stalled != w.Current().Seq {
 		v.tries++
 	}
-	return v.tries > moveTries && w.Now.Mono-v.since >= movePatience
+	return v.tries > moveTries && w.Now.Mono-v.since >= moveTimeout
 }
 
-// move writes a message at the end of the journal.
+// move appends a copy of a message to the journal, or stalls compaction if there is no
+// room.
 func (w *Writer) move(x relocated, body []byte) {
 	v := &w.compaction
 	payload := state.AppendCopies(nil, x.partition, []state.Copy{{Message: x.Message, Content: body}})
@@ -184,8 +189,8 @@ func (w *Writer) move(x relocated, body []byte) {
 	v.written = append(v.written, x)
 }
 
-// moved lets messages be where they were moved to, once that is durable.
-func (w *Writer) moved(fx *step.Effects) {
+// finishMoves points the index at the copies of moved messages that have become durable.
+func (w *Writer) finishMoves(fx *step.Effects) {
 	v, n := &w.compaction, 0
 	for _, x := range v.written {
 		if !w.IsDurable(x.batch) {
@@ -198,7 +203,7 @@ func (w *Writer) moved(fx *step.Effects) {
 		}
 		w.Use(x.Where.File, -1, -int64(x.Size))
 		if !stored || m.Where.File != x.from.File {
-			continue // it was finished, or is another place's
+			continue // the message was finished or relocated in the meantime
 		}
 		fx.Point(step.PointBodyMoved)
 		x.Corrupt = m.Corrupt

@@ -1,15 +1,15 @@
-// Package storage is what a node keeps on its disk: the files of its journal. A
-// Writer puts records into batches, says when they are durable, makes files
-// ahead and recycles them, and copies what is still needed out of the oldest. It
-// is the keeper of the replicated state, and so knows which messages need a file.
+// Package storage manages a node's journal files. A Writer groups records into batches,
+// tracks when they are durable, preallocates and recycles files, and compacts the journal
+// by copying live messages out of the oldest file. The Writer is also the state.Keeper of
+// the replicated state, so it knows which messages are live in each file.
 //
 //	w := storage.New(loop, shared)
-//	where, ok := w.Put(record) // ok: it is in the batch w.Batch
+//	where, ok := w.Put(record) // if ok, the record is in batch number w.Batch
 //	w.Write(now, false, true, fx)
-//	w.IsDurable(batch) // after the sync has ended
+//	w.IsDurable(batch) // true once the batch's sync has completed
 //
-// The bytes are those of package journal; carrying them to the disk is the
-// driver's.
+// Package journal defines the file format. This package does no I/O itself: it emits
+// effects, which the driver performs.
 //
 //det:ring0
 package storage

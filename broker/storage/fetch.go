@@ -7,33 +7,36 @@ import (
 	"pestle/broker/step"
 )
 
-// Fetch is a number of messages of a partition whose bodies are wanted.
+// Fetch is a request to read a range of a partition's messages, with their bodies.
 type Fetch struct {
-	Group      uint32
-	Partition  uint32
-	From, UpTo uint64 // offsets; when it is done, nothing but Items is stored below UpTo
-	Most       int    // messages at most …
-	Bytes      uint64 // … and bytes of them, but for one larger
-	Intact     bool   // those that are known to be corrupt are left out
+	Group     uint32
+	Partition uint32
+	// From and UpTo are the half-open range of offsets to read. UpTo is lowered if the
+	// fetch stops early, so that Items covers the whole range.
+	From, UpTo uint64
+	Most       int    // maximum number of messages
+	Bytes      uint64 // maximum total size of the bodies, unless a single body is larger
+	Intact     bool   // omit messages that are known to be corrupt
 
-	Items []state.Copy           // that have no Content are not there
-	Done  func(fx *step.Effects) // is called when all are there that can be
+	Items []state.Copy           // the result; Content is nil if a body could not be read
+	Done  func(fx *step.Effects) // called when all reads have completed or failed
 
-	size uint64 // bytes of Items
-	left int    // reads outstanding
-	read []byte // what was read
+	size uint64 // total size of the bodies in Items
+	left int    // number of outstanding reads
+	read []byte // buffer for the data read from the journal
 }
 
-// fetchRead is a part of a journal file that is read for them.
+// fetchRead is one disk read for a Fetch. It covers the bodies of consecutive items.
 type fetchRead struct {
 	*Fetch
-	first, last int // items whose bodies are in it
+	first, last int // indexes in Items of the first and last body that the read covers
 	from        journal.Position
 }
 
-const readGap = 4 << 10 // bytes between two bodies that are read along with them
+const readGap = 4 << 10 // largest gap in bytes between two bodies that are fetched with a single read
 
-// NewFetch returns one for messages of a partition.
+// NewFetch returns an empty Fetch for a partition, reusing released buffers if there are
+// any.
 func (w *Writer) NewFetch(group, partition uint32) *Fetch {
 	f := w.spare
 	if w.spare = nil; f == nil {
@@ -43,16 +46,17 @@ func (w *Writer) NewFetch(group, partition uint32) *Fetch {
 	return f
 }
 
-// Release takes back the memory of a Fetch that nobody needs any more.
+// Release lets NewFetch reuse the buffers of f. The caller must not use f afterwards.
 func (w *Writer) Release(f *Fetch) {
-	const most = 2 << 20 // bytes that are kept
+	const most = 2 << 20 // read buffers of this many bytes or more are not reused
 	if clear(f.Items); cap(f.read) < most {
 		w.spare = &Fetch{Items: f.Items[:0], read: f.read[:0]}
 	}
 }
 
-// LoadPage reads a page of the index, from its second place if need be. Unless neither has it,
-// its messages are not Unread from the call of then to the end of that step.
+// LoadPage reads an index page into the cache, falling back to the page's second copy, and
+// calls then. If either copy was readable, the page stays in memory at least until the end
+// of the step in which then is called.
 func (w *Writer) LoadPage(p *index.Page, fx *step.Effects, then func(fx *step.Effects)) {
 	loads := func(ev step.Event) bool { return !ev.Failed && w.Cache.Load(p, ev.Data) }
 	fx.Point(step.PointPageRead)
@@ -64,7 +68,7 @@ func (w *Writer) LoadPage(p *index.Page, fx *step.Effects, then func(fx *step.Ef
 		w.read(p.At[1], p.Size, fx, func(ev step.Event, fx *step.Effects) {
 			if loads(ev) {
 				fx.Log(step.Warn, "the index cannot be read at offset %d of journal file %d (%d bytes), and its second copy is taken: look at the disk", p.At[0].Offset, p.At[0].File, p.Size)
-			} else if p.At[0].File > w.Files[0].Seq { // else nobody needs it any more
+			} else if p.At[0].File > w.Files[0].Seq { // otherwise the page's file was retired, and the page is not needed
 				fx.Log(step.Error, "neither copy of the index can be read at offsets %d and %d of journal file %d: its messages wait, and keep all files from theirs on; if this goes on, replace this node of a cluster, or stop a broker alone and run pestle broker salvage", p.At[0].Offset, p.At[1].Offset, p.At[0].File)
 			}
 			then(fx)
@@ -72,10 +76,13 @@ func (w *Writer) LoadPage(p *index.Page, fx *step.Effects, then func(fx *step.Ef
 	})
 }
 
-// Fetch finds the messages, up to the first whose page cannot be read, and their bodies.
+// Fetch collects the requested messages, reads their bodies and calls f.Done. It stops at
+// the first message whose index page cannot be read.
 func (w *Writer) Fetch(f *Fetch, fx *step.Effects) { w.collect(f, f.From, nil, fx) }
 
-// collect adds the messages from an offset on. Tried is the page that was just read for it.
+// collect adds the messages at or after offset from to f.Items, loading index pages as
+// needed, and then reads the bodies. tried is the page whose load was just attempted, or
+// nil.
 func (w *Writer) collect(f *Fetch, from uint64, tried *index.Page, fx *step.Effects) {
 	var unread index.Message
 	if p := w.Group(f.Group).Partition(f.Partition); p != nil {
@@ -102,15 +109,15 @@ func (w *Writer) collect(f *Fetch, from uint64, tried *index.Page, fx *step.Effe
 	w.readBodies(f, fx)
 }
 
-// readBodies reads those that are not in memory. Those that stand close together are read
-// at once.
+// readBodies reads the bodies of f.Items that are not in memory. Bodies that are close
+// together in a file share one read.
 func (w *Writer) readBodies(f *Fetch, fx *step.Effects) {
 	for i := 0; i < len(f.Items); i++ {
-		if !w.missing(&f.Items[i]) {
+		if !w.needsRead(&f.Items[i]) {
 			continue
 		}
 		first, end := i, endOf(&f.Items[i])
-		for i+1 < len(f.Items) && w.missing(&f.Items[i+1]) {
+		for i+1 < len(f.Items) && w.needsRead(&f.Items[i+1]) {
 			next := &f.Items[i+1]
 			if gap := next.Where.Offset - end; next.Where.File != f.Items[first].Where.File || gap < 0 || gap > readGap {
 				break
@@ -125,12 +132,13 @@ func (w *Writer) readBodies(f *Fetch, fx *step.Effects) {
 	}
 }
 
-// missing reports that a body is to be read from the journal, and can be.
-func (w *Writer) missing(x *state.Copy) bool {
+// needsRead reports whether a message's body is not in memory and can be read from the
+// journal.
+func (w *Writer) needsRead(x *state.Copy) bool {
 	return x.Content == nil && !x.Corrupt && w.Readable(x.Where)
 }
 
-// endOf is where the body ends in its file.
+// endOf returns the file offset just after the message's body.
 func endOf(x *state.Copy) int64 { return x.Where.Offset + int64(x.Size) }
 
 func (w *Writer) readFor(f *Fetch, first, last int, fx *step.Effects) {
@@ -139,10 +147,10 @@ func (w *Writer) readFor(f *Fetch, first, last int, fx *step.Effects) {
 	w.read(r.from, endOf(&f.Items[last])-r.from.Offset, fx, func(ev step.Event, fx *step.Effects) { w.fetched(r, ev, fx) })
 }
 
-// fetched takes what was read for a Fetch.
+// fetched handles a completed read for a Fetch, and calls Done after the last one.
 func (w *Writer) fetched(r fetchRead, ev step.Event, fx *step.Effects) {
 	r.left--
-	if ev.Failed && r.first < r.last { // it may be one of them only
+	if ev.Failed && r.first < r.last { // retry each body separately, since only one may be unreadable
 		for i := r.first; i <= r.last; i++ {
 			w.readFor(r.Fetch, i, i, fx)
 		}
@@ -159,7 +167,7 @@ func (w *Writer) fetched(r fetchRead, ev step.Event, fx *step.Effects) {
 		}
 		if p := w.Group(r.Group).Partition(r.Partition); p != nil {
 			if m, stored := p.Messages.At(x.Offset); stored && m.Unread == nil && m.Where != x.Where && w.Readable(m.Where) {
-				x.Where = m.Where // it was moved meanwhile, and the file may be another one
+				x.Where = m.Where // the message was moved during the read, and its old file may have been recycled
 				w.readFor(r.Fetch, i, i, fx)
 			}
 		}

@@ -7,27 +7,30 @@ import (
 )
 
 const (
-	createRetry    = 1000 * step.Millisecond // until a file that could not be made is tried again
-	createPatience = 2000 * step.Millisecond // that a file may take when records wait for it
-	sizeSteps      = 8                       // a file is so many times this part of the usual size, or more
+	createRetry = 1000 * step.Millisecond // delay before a failed file creation is retried
+	createGrace = 2000 * step.Millisecond // time that records may wait for the next file before the disk counts as slow
+	sizeSteps   = 8                       // file sizes are rounded up to a multiple of FileSize/sizeSteps
 )
 
-// CreateAhead asks for the next file once half of the current one is used, or others wait for
-// it: a small one that was made before FileSize was raised has little room from the beginning.
+// CreateAhead requests the next file once the current file is half full or nearly out of
+// room. The second case matters for a small file from before FileSize was raised, which has
+// little room from the start.
 func (w *Writer) CreateAhead(fx *step.Effects) {
-	if 2*(w.At+w.openLen) >= w.Current().Size || 2*w.Current().Live >= w.mostMessages() || w.Short() {
+	if 2*(w.At+w.openLen) >= w.Current().Size || 2*w.Current().Live >= w.maxMessages() || w.Short() {
 		w.Create(fx)
 	}
 }
 
-// Await is Create for records that can go nowhere else.
+// Await is like Create, for when records are blocked until the next file exists. It also
+// records when the wait began.
 func (w *Writer) Await(fx *step.Effects) {
-	if w.Create(fx); w.lacking == 0 && w.creating != 0 {
-		w.lacking = w.Now.Mono
+	if w.Create(fx); w.blockedSince == 0 && w.creating != 0 {
+		w.blockedSince = w.Now.Mono
 	}
 }
 
-// Create asks for the next file, if it is neither there nor asked for.
+// Create requests the next journal file, unless it exists, is being created or is waiting
+// for a retry.
 func (w *Writer) Create(fx *step.Effects) {
 	if w.next != nil || w.creating != 0 || w.retry.IsSet() {
 		return
@@ -37,40 +40,41 @@ func (w *Writer) Create(fx *step.Effects) {
 		return
 	}
 	w.creating = w.Token()
-	w.making = &File{Seq: w.Current().Seq + 1, Size: w.nextSize()}
-	fx.Add(step.Effect{Kind: step.FxCreate, File: w.making.Seq, N: w.making.Size, Token: w.creating})
+	w.pendingFile = &File{Seq: w.Current().Seq + 1, Size: w.nextSize()}
+	fx.Add(step.Effect{Kind: step.FxCreate, File: w.pendingFile.Seq, N: w.pendingFile.Size, Token: w.creating})
 }
 
-// nextSize is how large the next file is to be: what it begins with may be
-// twice as much as what this one does. In steps, so that a file can follow one
-// that began with a little less.
+// nextSize returns the size of the next file, which allows for a checkpoint twice as large
+// as the current one. The size is rounded up, so that a retired file can be recycled even
+// if the checkpoint has grown a little.
 func (w *Writer) nextSize() int64 {
 	stride := w.Config.FileSize / sizeSteps
 	return (w.Config.FileSize + 2*w.checkpointLen + stride - 1) / stride * stride
 }
 
-// recycle makes the recyclable file the next one: no zeros have to be written for it.
+// recycle reuses the retired file as the next file, which avoids filling a new file with
+// zeros.
 func (w *Writer) recycle(fx *step.Effects) {
 	from := w.recyclable
 	w.creating, w.recyclable = w.Token(), nil
-	w.making = &File{Seq: w.Current().Seq + 1, Size: from.Size}
+	w.pendingFile = &File{Seq: w.Current().Seq + 1, Size: from.Size}
 	fx.Point(step.PointFileRecycled)
-	fx.Add(step.Effect{Kind: step.FxRecycle, From: from.Seq, File: w.making.Seq, Data: w.header(w.making), Token: w.creating})
+	fx.Add(step.Effect{Kind: step.FxRecycle, From: from.Seq, File: w.pendingFile.Seq, Data: w.header(w.pendingFile), Token: w.creating})
 }
 
-// Created notes how an FxCreate went.
+// Created handles the completion of an FxCreate or FxRecycle.
 func (w *Writer) Created(now step.Time, ev step.Event, fx *step.Effects) {
 	if ev.Token != w.creating {
 		panic(fmt.Sprintf("storage: a file is created that was not asked for: token %d, not %d", ev.Token, w.creating))
 	}
-	w.creating, w.lacking = 0, 0
+	w.creating, w.blockedSince = 0, 0
 	if len(w.Files) == 0 {
 		if ev.Failed {
 			w.Exit(fx, "the first journal file cannot be made: "+ev.Text)
 			return
 		}
-		w.enter(w.making, fx)
-		w.making = nil
+		w.enter(w.pendingFile, fx)
+		w.pendingFile = nil
 		return
 	}
 	if ev.Failed {
@@ -85,15 +89,16 @@ func (w *Writer) Created(now step.Time, ev step.Event, fx *step.Effects) {
 		fx.Log(step.Info, "the next journal file was made: publishes are accepted again")
 	}
 	w.Why = ""
-	w.next, w.making = w.making, nil
+	w.next, w.pendingFile = w.pendingFile, nil
 }
 
-// createTimer is due when a failed FxCreate is to be tried again.
+// createTimer fires when a failed FxCreate should be retried.
 type createTimer struct{ w *Writer }
 
 func (t createTimer) Expire(_ step.Time, fx *step.Effects) { t.w.Create(fx) }
 
-// Close ends the journal, of which everything was written, with a durable mark.
+// Close ends the journal with a mark and syncs it. All records must have been written
+// already.
 func (w *Writer) Close(now step.Time, fx *step.Effects) {
 	if w.IsEmpty() {
 		return // nothing was ever written to the journal
@@ -106,11 +111,10 @@ func (w *Writer) Close(now step.Time, fx *step.Effects) {
 	}
 }
 
-// Retire puts the oldest files aside that nothing needs any more, once the
-// journal is durable without them: the next file with the state it begins with,
-// and that the entries by which the last messages were finished are committed.
-// The newest of them is kept for the file to come: an older one would leave a
-// hole in the journal.
+// Retire drops the oldest files that have no live messages. It waits until the journal can
+// be recovered without them: the following file's checkpoint must be durable, and so must
+// the commit of the entries that finished their last messages. The newest retired file is
+// kept for recycling, since keeping an older one would leave a gap in the file numbers.
 func (w *Writer) Retire(fx *step.Effects) {
 	for len(w.Files) > 1 && w.Files[0].Live == 0 && w.Files[0].noted {
 		if w.durable.File < w.Files[1].Seq || w.durableBatch < w.Files[0].freed {
@@ -118,16 +122,17 @@ func (w *Writer) Retire(fx *step.Effects) {
 		}
 		w.dropRecyclable(fx)
 		w.recyclable, w.Files = w.Files[0], w.Files[1:]
-		if !w.suits(w.recyclable) {
+		if !w.canRecycle(w.recyclable) {
 			w.dropRecyclable(fx)
 		}
 		w.recycleNext(fx)
 	}
 }
 
-// suits reports that a file has about the size that the next one is to have. On a full disk
-// a smaller one does: somebody else may take the room that its removal leaves.
-func (w *Writer) suits(f *File) bool {
+// canRecycle reports whether a retired file has about the right size to become the next
+// file. On a full disk a smaller file is accepted, because another process might take the
+// space that removing it would free.
+func (w *Writer) canRecycle(f *File) bool {
 	least := w.nextSize()
 	if w.Why != "" {
 		least -= w.Config.FileSize / 4
@@ -135,7 +140,7 @@ func (w *Writer) suits(f *File) bool {
 	return least <= f.Size && f.Size <= 2*w.nextSize()
 }
 
-// dropRecyclable removes the file that was kept.
+// dropRecyclable removes the file that was kept for recycling, if there is one.
 func (w *Writer) dropRecyclable(fx *step.Effects) {
 	if w.recyclable == nil {
 		return
@@ -145,11 +150,11 @@ func (w *Writer) dropRecyclable(fx *step.Effects) {
 	w.recyclable = nil
 }
 
-// recycleNext makes the recyclable file the next one as soon as there is one, if
-// there is no next.
+// recycleNext recycles the retired file immediately if there is no next file and none is
+// being created.
 func (w *Writer) recycleNext(fx *step.Effects) {
 	if w.recyclable != nil && w.next == nil && w.creating == 0 {
-		w.Deadlines.Cancel(&w.retry) // it takes no room
+		w.Deadlines.Cancel(&w.retry) // recycling needs no free disk space, so do not wait for the retry
 		w.recycle(fx)
 	}
 }

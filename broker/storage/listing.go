@@ -11,37 +11,39 @@ import (
 	"pestle/broker/state"
 )
 
-// A journal file begins with a listing of the messages in the one before it: a
-// RecordListing, and behind it twice a RecordPages unless that would be empty. The first has
-// the version · the number of data groups, and of each Stamps · the bytes of the pages ·
-// the directory, see index.Listing.
+// Each journal file starts with a listing of the messages in the previous file: one
+// RecordListing, followed by two copies of a RecordPages if there are any pages. The
+// RecordListing holds the version, the number of data groups, each group's value in Stamps,
+// the size of the pages in bytes, and the directory (see index.Listing).
 
-// listingQuarters bounds a listing, in quarters of a file's usual size: else each file could
-// be larger than the one before. Without it messages keep their slots, and a start reads the
-// whole journal. That of mostMessages can take more than two; it takes a file that is not
-// much larger than a publish of tiny messages to need more than three.
+// listingQuarters is the maximum size of a listing, in quarters of the configured file
+// size. Without a limit, each file could be larger than the one before. A larger listing is
+// omitted: its messages keep their index slots in memory, and a restart reads the whole
+// journal. The listing of maxMessages messages can exceed two quarters. It exceeds three
+// only if the file is not much larger than a single publish of tiny messages.
 const listingQuarters = 3
 
-const diskBlock = 4 << 10 // bytes that a disk spoils at once
+const diskBlock = 4 << 10 // size in bytes of the unit in which a disk corrupts data
 
-// Key names the index of a partition.
+// Key identifies a partition's index by its group and partition IDs.
 type Key uint64
 
-// KeyOf returns that of a partition in a group.
+// KeyOf returns the Key of a partition in a group.
 func KeyOf(group, partition uint32) Key { return Key(group)<<32 | Key(partition) }
 
 // Split is the inverse of KeyOf.
 func (k Key) Split() (group, partition uint32) { return uint32(k >> 32), uint32(k) }
 
-// PutListing puts the listing into the head of a file. Of two messages at one offset the one
-// counts that comes later. The listings before are durable, and their slots leave memory.
+// PutListing adds the listing of the previous file to the start of the current file. If two
+// indexes have a message at the same offset, the later one wins. Earlier listings are
+// durable by now, so the index slots that they cover are dropped from memory.
 func (w *Writer) PutListing(indexes iter.Seq2[Key, *index.Index]) {
 	var x index.Listing
 	for key, l := range indexes {
 		l.Shed(w.Use)
 		x.Add(l, uint64(key), w.Current().Seq-1)
 	}
-	if len(x.Pages) > 0 { // no block of the disk is to have both copies of one
+	if len(x.Pages) > 0 { // pad, so that the two copies of a page never share a disk block
 		x.Pages = append(x.Pages, make([]byte, min(diskBlock, w.Config.FileSize/32))...)
 	}
 	if int64(len(x.Directory)+2*len(x.Pages)) > listingQuarters*w.Config.FileSize/4 {
@@ -58,8 +60,8 @@ func (w *Writer) PutListing(indexes iter.Seq2[Key, *index.Index]) {
 	}
 }
 
-// ReadListing takes the Stamps of a RecordListing in a file, and calls do, unless it is nil,
-// for each index in it.
+// ReadListing decodes a RecordListing from the given file. It restores Stamps and, unless
+// do is nil, calls do for each index in the listing.
 func (w *Writer) ReadListing(file uint64, r journal.Record, do func(Key, *index.Index)) error {
 	d := state.NewDecoder(r.Payload)
 	groups := d.Uint()

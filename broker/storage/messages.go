@@ -10,34 +10,39 @@ import (
 	"pestle/broker/step"
 )
 
-// soon is the delay, in ns, up to which a message is kept in memory for its delivery.
-const soon = 10_000 * step.Millisecond
+// maxCachedDelay is the longest publish delay, in ns, for which a message's body is cached
+// until delivery.
+const maxCachedDelay = 10_000 * step.Millisecond
 
-// Keep holds what a message of the replicated state needs here.
+// Keep implements state.Keeper. It counts a newly stored message as live in its journal
+// file, and caches the body unless delivery is far in the future.
 func (w *Writer) Keep(l *index.Index, m index.Message, body []byte) {
 	w.Pin(m)
-	if m.Due > m.LogTime+soon && m.Where.Before(w.durable) {
-		return // it is read back when its time comes
+	if m.Due > m.LogTime+maxCachedDelay && m.Where.Before(w.durable) {
+		return // the body is read from the journal when the message is due
 	}
 	if w.Recovered && body != nil {
-		// It must not keep its entry in memory, nor the frame that brought it.
+		// Clone the body, so that the cache does not retain the whole entry or network
+		// frame.
 		w.Cache.Add(l, m.Offset, bytes.Clone(body), w.durable)
 	}
 }
 
-// Forget takes the offsets from lo to below hi out of an index, and lets go of what their
-// messages have here.
+// Forget implements state.Keeper. It removes the offsets in [lo, hi) from an index, evicts
+// their cached bodies and lowers the live counts of their files.
 func (w *Writer) Forget(l *index.Index, lo, hi uint64) { l.Forget(lo, hi, &w.Cache, w.Use) }
 
-// Replace lets m, without a body, take the place of the message at its offset.
+// Replace stores m in the index in place of the message at the same offset. The body is not
+// cached.
 func (w *Writer) Replace(l *index.Index, m index.Message) {
 	w.Forget(l, m.Offset, m.Offset+1)
 	l.Put(m)
 	w.Pin(m)
 }
 
-// TakeOver makes messages that keep their files part of a partition, as far as it needs them
-// and has none at their offsets. The others are forgotten; all are when it is nil.
+// TakeOver moves messages from l into a partition's index. They must already be counted as
+// live. Messages that the partition does not need or already has are discarded, and all are
+// discarded if p is nil.
 func (w *Writer) TakeOver(p *state.Partition, l *index.Index) {
 	forget := func(lo, hi uint64) { w.Forget(l, lo, hi) }
 	if p.Unneeded(0, index.End, forget); p != nil {
@@ -46,10 +51,12 @@ func (w *Writer) TakeOver(p *state.Partition, l *index.Index) {
 	}
 }
 
-// Pin counts a message that keeps its file.
+// Pin counts a message as live in its journal file, which prevents the file from being
+// retired.
 func (w *Writer) Pin(m index.Message) { w.Use(m.Where.File, 1, int64(m.Size)) }
 
-// Use counts messages that keep a file, see index.Usage.
+// Use adjusts a file's count of live messages and the journal's live bytes. It is an
+// index.Usage.
 func (w *Writer) Use(file uint64, messages, bytes int64) {
 	i := file - w.Files[0].Seq
 	if i >= uint64(len(w.Files)) {
@@ -63,9 +70,10 @@ func (w *Writer) Use(file uint64, messages, bytes int64) {
 	w.Needed += bytes + messages*indexCost
 }
 
-// Miscounted names a file that is kept for another number of messages than the indexes have
-// in it, with those that are moving there, or says that moving waits for reads that nobody has
-// asked for; empty: all is right.
+// Miscounted checks the Writer's counters. Each file's live count must equal its messages
+// in the indexes plus those being moved into it, and compaction must not wait for more
+// reads than are outstanding. It describes the first mismatch, or returns "" if there is
+// none.
 func (w *Writer) Miscounted(indexes iter.Seq2[Key, *index.Index]) string {
 	if w.compaction.reads > len(w.reads) {
 		return fmt.Sprintf("the reads for messages that move: it waits for %d, and has asked for %d", w.compaction.reads, len(w.reads))

@@ -9,8 +9,8 @@ import (
 	"pestle/broker/step"
 )
 
-// Found takes a file that an earlier life of the node has left, in ascending
-// order, with the batches that are in it.
+// Found registers an existing journal file and its batches during recovery. Files must be
+// registered in ascending order.
 func (w *Writer) Found(file uint64, size int64, batches []journal.Batch) error {
 	if len(w.Files) == 0 {
 		if records := batches[0].Records; len(records) == 0 || records[0].Kind != state.RecordIdentity {
@@ -26,16 +26,18 @@ func (w *Writer) Found(file uint64, size int64, batches []journal.Batch) error {
 	return nil
 }
 
-// PassOver takes a file that is not read whole: those that follow say what is in it.
+// PassOver registers an existing journal file that recovery does not read in full, because
+// listings in later files describe its contents.
 func (w *Writer) PassOver(file uint64, size int64) {
 	w.Files = append(w.Files, &File{Seq: file, Size: size})
 }
 
-// Resume goes on behind the files that were found, and first makes them durable;
-// with none it begins a journal.
+// Resume prepares to append after the recovered files, and first syncs them. If no files
+// were recovered, it starts a new journal.
 func (w *Writer) Resume(now step.Time, tail journal.Tail, fx *step.Effects) {
 	w.monoBase, w.logBase, w.wallBase = now.Mono, max(0, now.Wall), now.Wall-now.Mono
-	// The last goes first: a crash in between must leave no hole.
+	// Remove the newest empty file first, so that a crash in between leaves no gap in the
+	// file numbers.
 	empty := tail.Empty
 	if tail.Spare >= w.Config.FileSize {
 		w.next = &File{Seq: empty[0], Size: tail.Spare}
@@ -46,8 +48,8 @@ func (w *Writer) Resume(now step.Time, tail journal.Tail, fx *step.Effects) {
 	}
 	if tail.End == (journal.Position{}) {
 		w.creating = w.Token()
-		w.making = &File{Seq: 1, Size: w.Config.FileSize}
-		fx.Add(step.Effect{Kind: step.FxCreate, File: w.making.Seq, N: w.making.Size, Token: w.creating})
+		w.pendingFile = &File{Seq: 1, Size: w.Config.FileSize}
+		fx.Add(step.Effect{Kind: step.FxCreate, File: w.pendingFile.Seq, N: w.pendingFile.Size, Token: w.creating})
 		return
 	}
 	w.logBase = tail.LogTime + max(0, now.Wall-tail.WallTime)

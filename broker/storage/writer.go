@@ -10,103 +10,108 @@ import (
 )
 
 const (
-	idleMark     = 50 * step.Millisecond   // after the last sync, with nothing to write: see package journal
-	idleSync     = 1000 * step.Millisecond // after the mark, with nothing to write
-	clockStep    = 1000 * step.Millisecond // by which the wall clock may be off when the node ends
-	memoryGather = 1 << 20                 // bytes that Memory gathers before it writes
-	maxReserve   = 256 << 10               // bytes kept for ledger entries when no next file can be made …
-	reserveShare = 8                       // … or this part of a file, if that is less
-	smallEntry   = 192                     // bytes that a ledger entry takes, with its batch and a mark
-	logOfMany    = 16                      // natural logarithm of 9 million
-	sealed       = 2 * journal.MarkSize    // bytes at the end of a file for an idle mark and the last one
+	idleMark     = 50 * step.Millisecond   // idle time after a sync before a mark is written; see package journal
+	idleSync     = 1000 * step.Millisecond // idle time after a mark before the mark is synced
+	clockStep    = 1000 * step.Millisecond // smallest wall clock jump that WatchClock records in the journal
+	memoryGather = 1 << 20                 // bytes buffered before a write with Memory durability
+	maxReserve   = 256 << 10               // most bytes reserved for ledger entries when no next file can be created
+	reserveShare = 8                       // the reserve is also at most 1/reserveShare of a file
+	smallEntry   = 192                     // size in bytes of a typical ledger entry, including its batch header and a mark
+	logBacklog   = 16                      // natural logarithm of a backlog of 9 million messages; see ReserveParts
+	sealSize     = 2 * journal.MarkSize    // bytes reserved at the end of a file for an idle mark and the final mark
 )
 
 // File is one file of this node's journal.
 type File struct {
-	Seq   uint64 // its number
-	salt  uint64 // see package journal
-	Size  int64  // bytes; what is written beyond makes the file grow
-	Live  int64  // stored messages whose body is in it
-	noted bool   // since live last became 0, it was written down how far the groups are committed …
-	freed uint64 // … in this batch or before
+	Seq   uint64 // sequence number of the file
+	salt  uint64 // random value included in the file's checksums; see package journal
+	Size  int64  // allocated size in bytes; writing past it grows the file
+	Live  int64  // number of stored messages whose body is in this file
+	noted bool   // the groups' commit indexes were written after Live last dropped to 0
+	freed uint64 // batch that must be durable before the file is retired; valid if noted
 }
 
-// Writer appends batches to the journal files and keeps them coming: it makes
-// the next one ahead, goes over to it when the current one is full, and takes
-// the oldest for the next when nothing in it is needed, or removes it.
+// Writer appends batches to the journal and manages its files. It creates the next file in
+// advance and switches to it when the current file is full. Once the oldest file has no
+// live messages, the Writer recycles or removes it.
 type Writer struct {
 	*step.Loop
 	*state.Shared
 
-	Cache  index.Cache // bodies
-	Files  []*File     // ascending; the last one is written to
-	At     int64       // where in it the open batch begins
-	Batch  uint64      // number of the open batch, from 1
-	Needed int64       // bytes of the messages that keep files, about
-	Why    string      // why the next file cannot be made; empty: it can
+	Cache  index.Cache // message bodies and index pages held in memory
+	Files  []*File     // oldest first; the last file is being written
+	At     int64       // offset in the current file at which the open batch starts
+	Batch  uint64      // number of the open batch; batches are numbered from 1
+	Needed int64       // approximate size of all live messages, in bytes
+	Why    string      // error text from the failed creation of the next file, or empty
 
-	// WantsFile is set when what comes with no entry, bodies of a snapshot or who
-	// was met, waits for the next file.
+	// WantsFile is set when a record that is not a log entry, such as a snapshot's message
+	// bodies or the node's identity, is waiting for the next file.
 	WantsFile bool
 
 	open    []journal.Record
 	openLen int64 // bytes of the open batch, header included
-	urgent  bool  // the open batch says who the node is or whom it met: with Memory too that must be durable
+	urgent  bool  // the open batch has an identity record, which must be synced even with Memory durability
 
-	recyclable *File  // the last one that nothing needed any more, to become the next when that is wanted; nil: none
-	next       *File  // made, not yet written to
-	creating   uint64 // token of an outstanding FxCreate; 0: none
-	making     *File  // what it makes
-	retry      step.Deadline
-	lacking    int64 // monotonic time since when records wait for the next file; 0: none does
+	recyclable   *File  // most recently retired file, kept for reuse as the next file, or nil
+	next         *File  // file that has been created but not written to yet
+	creating     uint64 // token of the outstanding FxCreate or FxRecycle, or 0
+	pendingFile  *File  // file that is being created or recycled
+	retry        step.Deadline
+	blockedSince int64 // monotonic time since when records have been waiting for the next file, or 0
 
 	durable      journal.Position
 	durableBatch uint64 // number of the last batch that is durable
-	syncing      uint64 // token of the outstanding FxSync; 0: none
-	asked        int64  // monotonic time at which that was asked for
+	syncing      uint64 // token of the outstanding FxSync, or 0
+	syncStarted  int64  // monotonic time when the outstanding sync was requested
 	syncUpTo     journal.Position
-	syncBatch    uint64 // number of the last batch it covers
-	marked       bool   // the last batch written is a mark
-	sealing      bool   // the current file got its last batch
+	syncBatch    uint64 // number of the last batch that the outstanding sync covers
+	marked       bool   // the last batch written is a mark, a batch without records
+	sealing      bool   // the current file's final batch has been written
 	idle         step.Deadline
-	gathered     step.Deadline // see Gathers
+	gathered     step.Deadline // fires when publishes should stop waiting for the sync; see Gathers
 
-	checkpointLen int64 // bytes of the checkpoint the current file begins with
+	checkpointLen int64 // size in bytes of the checkpoint at the start of the current file
 
-	reads      map[uint64]func(step.Event, *step.Effects) // by token: who waits for an FxRead
-	spare      *Fetch                                     // see Release; nil: none
+	reads      map[uint64]func(step.Event, *step.Effects) // callbacks of the outstanding FxRead effects, by token
+	spare      *Fetch                                     // released Fetch whose buffers NewFetch reuses, or nil
 	compaction compaction
 
-	Stamps   [state.MaxGroups + 1]int64 // by group: the node's log time of the last record that carries the group's; 0: there is none
-	logBase  int64                      // the node's log time at monoBase
+	// Stamps holds, for each group, the node's log time when it last wrote a record that
+	// carries the group's log time, or 0 if it has written none.
+	Stamps   [state.MaxGroups + 1]int64
+	logBase  int64 // the node's log time at monoBase
 	monoBase int64
-	wallBase int64 // how far the wall clock was ahead of the monotonic one at the last batch
+	wallBase int64 // wall clock minus monotonic clock when the last batch was written
 }
 
-// New returns the writer of a node whose state is in shared; it keeps what the
-// messages of that have here.
+// New returns a Writer for the replicated state in shared, and installs it as
+// shared.Keeper.
 func New(loop *step.Loop, shared *state.Shared) *Writer {
 	w := &Writer{Loop: loop, Shared: shared, Batch: 1, reads: map[uint64]func(step.Event, *step.Effects){}, Cache: index.Cache{Limit: loop.Config.CacheBytes}}
-	w.compaction.lost = map[place]bool{}
+	w.compaction.lost = map[messageKey]bool{}
 	shared.Keeper = w
 	return w
 }
 
-// Memory reports that nothing waits for the disk.
+// Memory reports whether the node runs with Memory durability, in which acknowledgements do
+// not wait for the disk.
 func (w *Writer) Memory() bool { return w.Config.Durability == step.Memory }
 
-// LogTime is the node's own clock that journal batches are stamped with: it
-// never goes back, and counts on over a restart by as much wall time as has
-// passed, if it has. Each group has one of its own.
+// LogTime returns the node's log time, with which journal batches are stamped. This clock
+// never goes backwards. Across a restart it advances by the elapsed wall time, if that is
+// positive. Each group has a separate log time of its own.
 func (w *Writer) LogTime(now step.Time) int64 { return w.logBase + now.Mono - w.monoBase }
 
-// IsDurable reports that nothing of a batch can be lost any more.
+// IsDurable reports whether the batch with the given number has been synced to disk.
 func (w *Writer) IsDurable(batch uint64) bool { return batch <= w.durableBatch }
 
-// Readable reports that what stands at a position is durable: a read finds it.
+// Readable reports whether the data at a position is durable, and can therefore be read
+// back.
 func (w *Writer) Readable(where journal.Position) bool { return where.Before(w.durable) }
 
-// Read takes what was read from a file, if it was asked for here.
+// Read passes the result of a disk read to its callback. It ignores reads that the Writer
+// did not request.
 func (w *Writer) Read(ev step.Event, fx *step.Effects) {
 	if then := w.reads[ev.Token]; then != nil {
 		delete(w.reads, ev.Token)
@@ -114,51 +119,53 @@ func (w *Writer) Read(ev step.Event, fx *step.Effects) {
 	}
 }
 
-// read asks for so many bytes of the journal.
+// read requests size bytes of the journal at a position, and calls then with the result.
 func (w *Writer) read(at journal.Position, size int64, fx *step.Effects, then func(step.Event, *step.Effects)) {
 	token := w.Token()
 	w.reads[token] = then
 	fx.Add(step.Effect{Kind: step.FxRead, File: at.File, Offset: at.Offset, N: size, Token: token})
 }
 
-// Reading reports that some read is outstanding.
+// Reading reports whether any of the Writer's reads is outstanding.
 func (w *Writer) Reading() bool { return len(w.reads) > 0 }
 
-// Current is the file that is written to.
+// Current returns the journal file that is being written.
 func (w *Writer) Current() *File { return w.Files[len(w.Files)-1] }
 
-// end is where the last batch written ends.
+// end returns the position just after the last batch written.
 func (w *Writer) end() journal.Position {
 	return journal.Position{File: w.Current().Seq, Offset: w.At}
 }
 
-// Room is how many bytes of records the current file still takes.
+// Room returns how many more bytes of records fit in the current file.
 func (w *Writer) Room() int64 {
-	if w.next != nil && w.Current().Live >= w.mostMessages() {
+	if w.next != nil && w.Current().Live >= w.maxMessages() {
 		return 0
 	}
-	room := w.Current().Size - w.At - sealed
+	room := w.Current().Size - w.At - sealSize
 	return room - max(w.openLen, journal.BatchHeaderSize)
 }
 
-// mostMessages is about how many a file takes, however small they are: the next one needs
-// room for their listing.
-func (w *Writer) mostMessages() int64 { return w.Config.FileSize / 48 }
+// maxMessages returns the approximate limit on messages per file. It applies however small
+// the messages are, because the next file needs room for their listing.
+func (w *Writer) maxMessages() int64 { return w.Config.FileSize / 48 }
 
-// reserve is the room that only what frees messages may use when there is no
-// next file.
+// reserve returns the number of bytes that are set aside, while there is no next file, for
+// records that free messages.
 func (w *Writer) reserve() int64 { return min(w.Config.FileSize/reserveShare, maxReserve) }
 
-// ReserveParts is for what may use the reserve, of so many sources: when each entry settles at
-// least one of so many parts of what its source has left, all is settled before the room ends.
+// ReserveParts limits the use of the reserve when it is shared by the given number of
+// sources, such as channels. It returns n such that, if every entry finishes at least 1/n
+// of its source's remaining messages, all messages are finished before the reserve runs
+// out.
 func (w *Writer) ReserveParts(sources int) int64 {
-	return max(2, w.reserve()/int64(smallEntry*logOfMany*sources))
+	return max(2, w.reserve()/int64(smallEntry*logBacklog*sources))
 }
 
-// Put adds a record to the open batch and returns where its payload stands;
-// false when the file has no room for it. A record that is too large for any
-// file makes a fresh one grow; the body of a message, which comes at any time,
-// whichever there is.
+// Put adds a record to the open batch and returns the position of its payload. It returns
+// false if the current file has no room. A fresh file grows to fit a record of any size. A
+// RecordMessages larger than half a file can arrive at any time, so it grows the current
+// file even if that is not fresh.
 func (w *Writer) Put(r journal.Record) (journal.Position, bool) {
 	size := journal.RecordSize(len(r.Payload))
 	grows := w.fresh() || r.Kind == state.RecordMessages && 2*size > w.Config.FileSize
@@ -177,12 +184,12 @@ func (w *Writer) Put(r journal.Record) (journal.Position, bool) {
 	return where, true
 }
 
-// fresh reports that the current file has nothing but its checkpoint.
+// fresh reports whether the current file contains nothing but its checkpoint.
 func (w *Writer) fresh() bool {
 	return w.At == journal.FileHeaderSize && w.openLen <= max(w.checkpointLen, journal.BatchHeaderSize)
 }
 
-// write issues the open batch.
+// write encodes the open batch and emits the effect that writes it to the current file.
 func (w *Writer) write(now step.Time, fx *step.Effects) {
 	f, from := w.Current(), w.At
 	data := journal.AppendBatch(fx.Room(max(w.openLen, journal.MarkSize)), f.salt, w.end(), journal.Batch{
@@ -207,11 +214,12 @@ func (w *Writer) write(now step.Time, fx *step.Effects) {
 	fx.Add(step.Effect{Kind: step.FxWrite, File: f.Seq, Offset: from, Data: data})
 }
 
-// Writable reports that the open batch waits for nothing: with no sync under way
-// no later event would write it.
+// Writable reports whether the open batch has records and should be written now. With no
+// sync in progress, no later event would trigger the write.
 func (w *Writer) Writable() bool { return len(w.open) > 0 && w.syncing == 0 && !w.Memory() }
 
-// mark issues a batch without records, and a witness if the file has room for it.
+// mark writes a batch without records, followed by a witness if the file has room. Package
+// journal describes marks and witnesses.
 func (w *Writer) mark(now step.Time, fx *step.Effects) {
 	if len(w.open) > 0 {
 		panic("storage: a mark would overtake records")
@@ -224,32 +232,33 @@ func (w *Writer) mark(now step.Time, fx *step.Effects) {
 	}
 }
 
-// sync makes all that was written durable. There must be none outstanding.
+// sync requests an fsync of everything written so far. It panics if a sync is already
+// outstanding.
 func (w *Writer) sync(fx *step.Effects) {
 	if w.syncing != 0 {
 		panic("storage: two syncs of the journal at once")
 	}
-	w.syncing, w.asked = w.Token(), w.Now.Mono
+	w.syncing, w.syncStarted = w.Token(), w.Now.Mono
 	w.syncUpTo, w.syncBatch = w.end(), w.Batch-1
 	fx.Add(step.Effect{Kind: step.FxSync, File: w.Current().Seq, Token: w.syncing})
 	w.CreateAhead(fx)
 }
 
-// Waits returns for how long the disk has not answered, in ns; 0: nothing is
-// asked of it. A file that is awaited may take its time.
+// Waits returns how long the Writer has been waiting for the disk, in ns, or 0 if it is not
+// waiting. A wait for the next file counts only beyond createGrace.
 func (w *Writer) Waits() int64 {
 	switch {
 	case w.syncing != 0:
-		return w.Now.Mono - w.asked
-	case w.lacking != 0:
-		return max(0, w.Now.Mono-w.lacking-createPatience)
+		return w.Now.Mono - w.syncStarted
+	case w.blockedSince != 0:
+		return max(0, w.Now.Mono-w.blockedSince-createGrace)
 	}
 	return 0
 }
 
-// Gathers reports that publishes are to wait for the sync that is under way, so that
-// more of them share the next one. When this disk is slow they do not, since other
-// nodes are a majority without it: the core is stepped then.
+// Gathers reports whether publishes should wait for the sync in progress, so that more of
+// them share the next sync. They wait at most gatherFor, because the other nodes can form a
+// majority without this node's slow disk. A timer steps the core when that time is up.
 func (w *Writer) Gathers() bool {
 	left := gatherFor - w.Waits()
 	if w.syncing == 0 || left <= 0 {
@@ -259,15 +268,17 @@ func (w *Writer) Gathers() bool {
 	return true
 }
 
-// gatherFor is a few times what a good disk needs for a sync.
+// gatherFor is the longest time that publishes wait for a sync in progress. It is a few
+// times the sync latency of a good disk.
 const gatherFor = step.Millisecond
 
-// gatherTimer is due when publishes wait no longer. To step the core is enough.
+// gatherTimer fires when publishes should stop waiting for a sync. Its Expire does nothing,
+// because the step of the core that it causes is enough.
 type gatherTimer struct{}
 
 func (gatherTimer) Expire(step.Time, *step.Effects) {}
 
-// Synced notes how a sync went. One that failed ends the node.
+// Synced handles the completion of a sync. If the sync failed, the node exits.
 func (w *Writer) Synced(now step.Time, ev step.Event, fx *step.Effects) {
 	if ev.Token != w.syncing {
 		panic(fmt.Sprintf("storage: sync %d ends and %d is outstanding", ev.Token, w.syncing))
@@ -285,17 +296,17 @@ func (w *Writer) Synced(now step.Time, ev step.Event, fx *step.Effects) {
 	}
 }
 
-// idleTimer is due when nothing followed a sync for a while. The mark has its
-// place: a file's last records leave sealed bytes free, or had to make it grow
-// anyway. The next batch's sync covers it; when none comes it gets one of its own,
-// or a loss of power would take it away, and rot in the last batch would then pass
-// for a torn write.
+// idleTimer fires when nothing was written for a while after a sync, and writes a mark.
+// There is always room for the mark: a file's last records either leave sealSize bytes free
+// or had to grow the file anyway. The next batch's sync covers the mark. If no batch
+// follows, the timer fires again and syncs it. Otherwise a power loss could drop the mark,
+// and corruption in the last batch would then look like a torn write.
 type idleTimer struct{ w *Writer }
 
 func (t idleTimer) Expire(now step.Time, fx *step.Effects) {
 	w := t.w
 	if len(w.open) > 0 {
-		return // another deadline of this step has brought records, which are written at its end
+		return // another timer in this step added records, which are written at the end of the step
 	}
 	if !w.marked {
 		w.mark(now, fx)
@@ -305,9 +316,9 @@ func (t idleTimer) Expire(now step.Time, fx *step.Effects) {
 	}
 }
 
-// WatchClock has a mark written when the wall clock was set since the last batch. The next
-// life takes what that clock says since then for the time that it was away, and would deliver
-// deferred messages early.
+// WatchClock schedules a new mark if the wall clock has jumped since the last batch. After
+// a restart, the node computes its downtime from the wall time in the last batch. Without
+// the mark it would count the jump as downtime and deliver deferred messages early.
 func (w *Writer) WatchClock(now step.Time) {
 	off := now.Wall - now.Mono - w.wallBase
 	if max(off, -off) < clockStep || !w.marked || !w.Idle() || w.syncing != 0 || w.durable != w.end() || w.Room() < 0 || w.Memory() {
@@ -317,7 +328,8 @@ func (w *Writer) WatchClock(now step.Time) {
 	w.Deadlines.Set(&w.idle, now.Mono, idleTimer{w})
 }
 
-// seal gives the current file its last batch, once a next file is there.
+// seal writes and syncs the current file's final mark. If the next file does not exist yet,
+// seal requests it instead.
 func (w *Writer) seal(now step.Time, fx *step.Effects) {
 	if w.next == nil {
 		w.Await(fx)
@@ -331,24 +343,25 @@ func (w *Writer) seal(now step.Time, fx *step.Effects) {
 	w.sync(fx)
 }
 
-// Turn goes on in the next file, once the sealed one is durable. Whoever calls
-// it then puts what the file is to begin with, by PutHead.
+// Turn switches to the next file once the sealed file is durable, and reports whether it
+// did. The caller must then add the new file's initial records with PutHead.
 func (w *Writer) Turn(fx *step.Effects) (turned bool) {
 	if !w.sealing || w.durable != w.end() {
 		return false
 	}
-	w.moved(fx) // what the next file says of this one is where its messages are
+	w.finishMoves(fx) // first, so that the next file's listing has the messages' current positions
 	w.enter(w.next, fx)
 	w.next, w.sealing, w.WantsFile = nil, false, false
 	fx.Point(step.PointFileRotated)
 	return true
 }
 
-// IsEmpty reports that the current file has nothing but its header.
+// IsEmpty reports whether the current file contains only its header.
 func (w *Writer) IsEmpty() bool { return w.At == journal.FileHeaderSize }
 
-// PutHead is Put for the records that a file begins with: it can be read without
-// those before it, but for the bodies in them.
+// PutHead is like Put, for the checkpoint records at the start of a file. They allow the
+// file to be replayed without the earlier files, except for the message bodies in those
+// files.
 func (w *Writer) PutHead(r journal.Record) journal.Position {
 	w.checkpointLen = journal.RecordSize(len(r.Payload)) + max(w.openLen, journal.BatchHeaderSize)
 	where, ok := w.Put(r)
@@ -358,8 +371,9 @@ func (w *Writer) PutHead(r journal.Record) journal.Position {
 	return where
 }
 
-// PutUrgent is Put for what says who the node is or whom it met. When there is no
-// room it has to be tried again, in the next file.
+// PutUrgent is like Put, for a record of the node's identity and known peers, which is
+// synced even with Memory durability. If it returns false, the caller must retry in the
+// next file.
 func (w *Writer) PutUrgent(r journal.Record) bool {
 	_, ok := w.Put(r)
 	w.urgent = w.urgent || ok
@@ -367,16 +381,17 @@ func (w *Writer) PutUrgent(r journal.Record) bool {
 	return ok
 }
 
-// Write issues what can be written now. Waits says that some record found no room
-// in the file, and settled that there is nothing else to do before.
+// Write writes and syncs the open batch if it can, or seals a full file. waits means that a
+// record did not fit in the current file. settled means that the caller has nothing left to
+// do before the file is sealed.
 func (w *Writer) Write(now step.Time, waits, settled bool, fx *step.Effects) {
 	waits = waits || w.WantsFile
 	if w.Memory() {
-		w.gather(now, waits, settled, fx)
+		w.writeBuffered(now, waits, settled, fx)
 		return
 	}
 	switch {
-	case w.syncing != 0: // what got a place gathers for the next batch
+	case w.syncing != 0: // records accumulate in the open batch until the sync completes
 	case len(w.open) > 0:
 		w.write(now, fx)
 		w.sync(fx)
@@ -385,8 +400,9 @@ func (w *Writer) Write(now step.Time, waits, settled bool, fx *step.Effects) {
 	}
 }
 
-// gather is Write with Memory: batches are written when they are large.
-func (w *Writer) gather(now step.Time, waits, settled bool, fx *step.Effects) {
+// writeBuffered implements Write for Memory durability, which normally writes a batch only
+// once it is large.
+func (w *Writer) writeBuffered(now step.Time, waits, settled bool, fx *step.Effects) {
 	if len(w.open) > 0 && (waits || w.urgent || w.Stopping != step.Serving || w.openLen >= memoryGather) {
 		w.write(now, fx)
 	}
@@ -398,21 +414,23 @@ func (w *Writer) gather(now step.Time, waits, settled bool, fx *step.Effects) {
 	}
 }
 
-// Idle reports that nothing waits to be written.
+// Idle reports whether the open batch is empty.
 func (w *Writer) Idle() bool { return len(w.open) == 0 }
 
-// Syncing reports that a sync is outstanding.
+// Syncing reports whether a sync is outstanding.
 func (w *Writer) Syncing() bool { return w.syncing != 0 }
 
-// Freeable reports that the oldest file can go once it is durable how far the
-// groups are committed, for which there is room: that takes so many bytes. Freed
-// must follow, with the batch that says so.
+// Freeable reports whether the oldest file has no live messages and the current file has
+// room for size bytes, which the caller needs to record the groups' commit indexes. The
+// oldest file can be retired once those records are durable. The caller must then call
+// Freed with their batch.
 func (w *Writer) Freeable(size int64) bool {
 	return len(w.Files) > 1 && w.Files[0].Live == 0 && !w.Files[0].noted && !w.sealing && w.Room() >= size
 }
 
-// Freed notes the last batch that the oldest file waits for, and all behind it that are
-// needed as little: on a quiet node no later step would look at them.
+// Freed records the batch that must be durable before the oldest file is retired. It does
+// the same for the following files that have no live messages, because on an idle node no
+// later step would check them.
 func (w *Writer) Freed(batch uint64) {
 	for _, f := range w.Files[:len(w.Files)-1] {
 		if f.Live > 0 {
@@ -422,28 +440,28 @@ func (w *Writer) Freed(batch uint64) {
 	}
 }
 
-// Short reports that the next file is not there and will be needed soon. It may turn out that
-// it cannot be made.
+// Short reports whether the current file is nearly full and the next file does not exist
+// yet. Creating that file may still fail.
 func (w *Writer) Short() bool { return w.next == nil && w.Room() < 2*w.reserve() }
 
-// Fits reports whether what another node has sent may take so many bytes. While no next file can
-// be made it has to leave so many halves of the reserve.
+// Fits reports whether size bytes received from another node may be written. While the next
+// file cannot be created, the write must leave halves × reserve/2 bytes free.
 func (w *Writer) Fits(size, halves int64) bool {
 	return w.next != nil || w.Why == "" || w.Room()-size >= halves*w.reserve()/2
 }
 
-// Admission says what becomes of a record.
+// Admission says whether the journal can accept a record now, later or not at all.
 type Admission uint8
 
-// The admissions.
+// The results of Writer.Admits.
 const (
 	Admitted Admission = iota
-	Wait               // until the next file is made
-	Full               // it cannot be made
+	Wait               // no room until the next file has been created
+	Full               // no room, and the next file cannot be created
 )
 
-// Admits reports whether the journal has room for so many bytes of records. What
-// frees messages need not ask: it may use the reserve.
+// Admits returns whether the journal has room for size bytes of records without using the
+// reserve. Records that free messages may use the reserve, and need not call it.
 func (w *Writer) Admits(size int64) Admission {
 	switch {
 	case w.next != nil || w.Room()-size >= w.reserve():
@@ -454,19 +472,19 @@ func (w *Writer) Admits(size int64) Admission {
 	return Wait
 }
 
-// enter goes over to a file and gives it its header, which must be durable
-// before anything else is in the file.
+// enter makes f the current file, and writes and syncs its header. The header must be
+// durable before anything else is written to the file.
 func (w *Writer) enter(f *File, fx *step.Effects) {
 	f.salt = w.Config.Salt
 	w.Files = append(w.Files, f)
 	w.At, w.checkpointLen = journal.FileHeaderSize, 0
 	fx.Add(step.Effect{Kind: step.FxWrite, File: f.Seq, Data: w.header(f)})
-	w.syncing, w.asked = w.Token(), w.Now.Mono
+	w.syncing, w.syncStarted = w.Token(), w.Now.Mono
 	w.syncUpTo, w.syncBatch = w.durable, w.Batch-1
 	fx.Add(step.Effect{Kind: step.FxSync, File: f.Seq, Token: w.syncing})
 }
 
-// header is what a file begins with, which it does before it has any batch.
+// header returns the encoded file header of f.
 func (w *Writer) header(f *File) []byte {
 	return journal.AppendFileHeader(nil, f.Seq, w.Config.Salt)
 }
