@@ -6,25 +6,26 @@ import (
 	"pestle/broker/journal"
 )
 
-// Cache keeps bodies in memory for their delivery, up to a size: the newest,
-// because whoever keeps up with the publishers wants those, and whoever does
-// not reads the journal anyway. Beside them it keeps the pages that were read last.
+// Cache keeps message bodies in memory for delivery, up to a size limit. It keeps the
+// newest, because consumers that keep up with the publishers need those, and lagging
+// consumers read from the journal anyway. It also holds the most recently read index pages.
 type Cache struct {
-	Limit, Size int64    // bytes
-	queue       []cached // the oldest first; some have no body any more
-	live        int      // how many have one
+	Limit, Size int64    // maximum and current size of the cached bodies, in bytes
+	queue       []cached // cached bodies, oldest first; includes stale entries whose body was dropped
+	live        int      // number of queue entries that still have a body
 
-	pages     []*Page // that are loaded, the oldest first
+	pages     []*Page // loaded index pages, oldest first
 	pageBytes int64
 }
 
 const (
-	bodyCost  = 96      // bytes that a body in memory takes beside its own
-	pageCost  = 4 << 10 // and a page
-	pageShare = 4       // pages take this part of the limit more
+	bodyCost  = 96      // memory overhead of a cached body, in bytes
+	pageCost  = 4 << 10 // memory overhead of a loaded page, in bytes
+	pageShare = 4       // pages may use Limit/pageShare bytes on top of the limit
 )
 
-// Load keeps what was read of a page, until Trim at least; false: it is something else.
+// Load caches data as the contents of page p, at least until the next Trim. It returns
+// false if data does not match the page's size and checksum.
 func (c *Cache) Load(p *Page, data []byte) bool {
 	if p.loaded == nil {
 		if p.loaded = p.parse(data); p.loaded == nil {
@@ -35,7 +36,8 @@ func (c *Cache) Load(p *Page, data []byte) bool {
 	return true
 }
 
-// Trim lets go of the oldest pages above their share, but for the last one.
+// Trim evicts the oldest pages until the rest fit in their share of the limit. It always
+// keeps the newest page.
 func (c *Cache) Trim() {
 	for len(c.pages) > 1 && c.pageBytes > c.Limit/pageShare {
 		p := c.pages[0]
@@ -44,14 +46,14 @@ func (c *Cache) Trim() {
 	}
 }
 
-// cached is a place for a body.
+// cached identifies a cached body by its chunk and slot number.
 type cached struct {
 	*chunk
 	slot int
 }
 
-// has reports that a body is there that may be let go.
-func (x cached) has() bool {
+// evictable reports whether the slot has a body in memory that is not pinned.
+func (x cached) evictable() bool {
 	return x.bodies != nil && x.bodies[x.slot] != nil && x.chunk.slot[x.slot].flag&slotPinned == 0
 }
 
@@ -63,8 +65,9 @@ func (c *chunk) keep(at uint64, body []byte) {
 	c.kept++
 }
 
-// Add keeps the body of a message that has none, and lets go of the oldest ones
-// above the limit. What is not durable cannot be read back and stays.
+// Add caches the body of a message that has none in memory, and evicts the oldest bodies
+// while the cache is over its limit. Bodies that are not durable yet are never evicted,
+// because they cannot be read back.
 func (c *Cache) Add(l *Index, offset uint64, body []byte, durable journal.Position) {
 	in, _ := l.slotAt(offset)
 	in.keep(offset, body)
@@ -73,38 +76,39 @@ func (c *Cache) Add(l *Index, offset uint64, body []byte, durable journal.Positi
 	c.live++
 	n := 0
 	for _, x := range c.queue {
-		if x.has() {
+		if x.evictable() {
 			s := &x.chunk.slot[x.slot]
 			where := journal.Position{File: s.file, Offset: int64(s.at)}
 			if c.Size+bodyCost*int64(c.live) <= c.Limit || !where.Before(durable) {
 				break
 			}
-			c.let(x)
+			c.evict(x)
 		}
 		n++
 	}
 	clear(c.queue[:n])
 	if c.queue = c.queue[n:]; len(c.queue) > 2*c.live+chunkSize {
-		c.queue = slices.DeleteFunc(c.queue, func(x cached) bool { return !x.has() })
+		c.queue = slices.DeleteFunc(c.queue, func(x cached) bool { return !x.evictable() })
 	}
 }
 
-// Pin keeps the body of a message, which has a slot and no body, until it is forgotten.
+// Pin keeps a message's body in memory until the message is removed from the index. The
+// message must have a slot and no cached body.
 func (c *Cache) Pin(l *Index, offset uint64, body []byte) {
 	in, s := l.slotAt(offset)
 	in.keep(offset, body)
 	s.flag |= slotPinned
 }
 
-// drop lets go of the body of a message, if it is in memory.
+// drop evicts the body of a message, if it is in memory.
 func (c *Cache) drop(in *chunk, offset uint64) {
 	if in.bodies != nil && in.bodies[offset%chunkSize] != nil {
-		c.let(cached{in, int(offset % chunkSize)})
+		c.evict(cached{in, int(offset % chunkSize)})
 	}
 }
 
-func (c *Cache) let(x cached) {
-	if x.has() {
+func (c *Cache) evict(x cached) {
+	if x.evictable() {
 		c.Size -= int64(len(x.bodies[x.slot]))
 		c.live--
 	}

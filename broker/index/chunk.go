@@ -5,14 +5,14 @@ import (
 	"encoding/binary"
 )
 
-const chunkSize = 64 // messages; an idle topic costs one chunk
+const chunkSize = 64 // slots per chunk; an idle topic costs one chunk
 
-// slot is what the index keeps of a message.
+// slot is the index entry of one message.
 type slot struct {
 	log  int64
 	due  int64
 	file uint64
-	at   uint64 // offset in the file
+	at   uint64 // offset of the body in the journal file
 	size uint32
 	sum  uint32
 	flag uint8
@@ -21,45 +21,45 @@ type slot struct {
 // The flags of a slot.
 const (
 	slotUsed    = 1 << iota
-	slotCorrupt // see message
+	slotCorrupt // see Message.Corrupt
 	slotPinned  // the body came from another node and stays in memory
-	slotFile    // packed only, as those that follow: its file is not the expected one …
-	slotDue     // … or its due time
-	slotSize    // … or its size
-	slotLog     // … or its log time
-	slotAt      // … or its place in the file
+	slotFile    // packed form only: the file differs from the prediction
+	slotDue     // packed form only: the due time differs from the prediction
+	slotSize    // packed form only: the size differs from the prediction
+	slotLog     // packed form only: the log time differs from the prediction
+	slotAt      // packed form only: the file offset differs from the prediction
 )
 
-// chunk is a run of index entries that is dropped as a whole. While nobody looks at
-// it and no body of it is in memory, it is packed: 5 bytes for a message like the one
-// before, so that many that wait take little memory.
+// chunk holds the slots of chunkSize consecutive offsets, and is freed as a whole. A chunk
+// that is not in use and has no cached body is packed. A message that resembles its
+// predecessor then takes 5 bytes, so a large backlog needs little memory.
 type chunk struct {
-	slot   *[chunkSize]slot // nil: they are packed
+	slot   *[chunkSize]slot // unpacked slots, or nil while the chunk is packed
 	packed []byte
-	bodies *[chunkSize][]byte // in memory; nil: none is
-	base   uint64             // offset of the first slot, a multiple of chunkSize
-	oldest uint64             // no message is in a journal file before this one …
-	newest uint64             // … or behind this one
-	used   uint64             // a bit for each slot that has a message
-	kept   uint8              // how many bodies are in memory
-	defers bool               // some may have been published with a delay
-	listed bool               // some may be in a page as well
+	bodies *[chunkSize][]byte // cached bodies by slot, or nil if there are none
+	base   uint64             // message offset of the first slot, a multiple of chunkSize
+	oldest uint64             // lower bound on the journal file numbers of the messages
+	newest uint64             // upper bound on the journal file numbers of the messages
+	used   uint64             // bitmap of the slots that hold a message
+	kept   uint8              // number of cached bodies
+	defers bool               // the chunk may have messages that were published with a delay
+	listed bool               // some slots may also be stored in a page, so Shed can drop them
 }
 
 func (c *chunk) has(offset uint64) bool { return c.used>>(offset%chunkSize)&1 != 0 }
 
-// usualPacked is how many bytes mostly do for packed slots.
+// usualPacked is a buffer size, in bytes, that is enough for most packed chunks.
 const usualPacked = 8 + 16*chunkSize
 
-// pack keeps the chunk's slots as bytes.
+// pack stores slots in the chunk in packed form, and frees the unpacked array.
 func (c *chunk) pack(slots *[chunkSize]slot) {
 	c.packed, c.slot = bytes.Clone(packSlots(make([]byte, 0, usualPacked), slots)), nil
 }
 
-// packSlots appends which slots are used, 8 bytes, and then of each of these the
-// flags · the sum, 4 bytes · how far file, due time, size, log time and place are from
-// where one would expect them after the slot before, each if the flags say that it is
-// elsewhere.
+// packSlots appends the packed encoding of slots to dst. It starts with an 8-byte bitmap of
+// the used slots. Each used slot then has its flags, its checksum (4 bytes), and the
+// differences of its file, due time, size, log time and file offset from the values
+// predicted from the previous slot. A difference is present only if its flag is set.
 func packSlots(dst []byte, slots *[chunkSize]slot) []byte {
 	var used uint64
 	for i := range slots {
@@ -90,9 +90,9 @@ func packSlots(dst []byte, slots *[chunkSize]slot) []byte {
 	return dst
 }
 
-// look returns the slots for reading: those of a packed chunk in a place that the
-// caller has for them.
-func (c *chunk) look(unpacked *[chunkSize]slot) *[chunkSize]slot {
+// readSlots returns the chunk's slots for reading. A packed chunk stays packed and is
+// decoded into the caller's buffer.
+func (c *chunk) readSlots(unpacked *[chunkSize]slot) *[chunkSize]slot {
 	if c.slot != nil {
 		return c.slot
 	}
@@ -100,7 +100,7 @@ func (c *chunk) look(unpacked *[chunkSize]slot) *[chunkSize]slot {
 	return unpacked
 }
 
-// unpackSlots reads what packSlots wrote; false: it did not.
+// unpackSlots decodes the output of packSlots and reports whether the input was valid.
 func unpackSlots(in []byte, slots *[chunkSize]slot) (valid bool) {
 	if len(in) < 8 {
 		return false
@@ -139,11 +139,11 @@ func unpackSlots(in []byte, slots *[chunkSize]slot) (valid bool) {
 	return len(in) == 0
 }
 
-// expected is what a slot is like when it goes on as those before it did: of the same
-// size and time, and as far behind the body before as that was behind its own.
+// expected predicts the next slot for the packed encoding. The prediction has the same
+// file, size and times as the previous slot, and the same gap between bodies.
 type expected struct {
 	slot
-	end, gap uint64 // of the body before: where it ends, and how far it began behind another one
+	end, gap uint64 // file offset where the previous body ends, and the gap that preceded that body
 }
 
 func (x *expected) after(s *slot) {

@@ -8,27 +8,28 @@ import (
 	"pestle/broker/journal"
 )
 
-// End is behind every offset.
+// End is greater than every message offset.
 const End = 1 << 62
 
-// hotChunks is how many chunks without a body in memory stay as they are for a
-// while after somebody has looked at them.
+// hotChunks is the number of recently used chunks that stay unpacked even though they have
+// no cached body.
 const hotChunks = 4
 
-// Index finds the messages of a partition by their offset. The zero value has none.
+// Index looks up a partition's messages by offset. The zero value is an empty index.
 type Index struct {
 	segments segments
-	chunks   []*chunk // by base; only the last may be empty
-	hot      []*chunk // that are not packed, and some that have gone
+	chunks   []*chunk // sorted by base; only the last may be empty
+	hot      []*chunk // unpacked chunks, oldest first; may include chunks removed from the index
 }
 
-// find returns where the chunk of an offset is, or would be.
+// find returns the position in l.chunks at which the chunk for offset is, or would be
+// inserted.
 func (l *Index) find(offset uint64) (i int, found bool) {
 	base := offset - offset%chunkSize
 	if len(l.chunks) == 0 {
 		return 0, false
 	}
-	// Mostly none is missing in between.
+	// Fast path: the chunks usually have no gaps, so the position can be computed.
 	if first := l.chunks[0].base; base >= first {
 		if i := (base - first) / chunkSize; i < uint64(len(l.chunks)) && l.chunks[i].base == base {
 			return int(i), true
@@ -37,8 +38,8 @@ func (l *Index) find(offset uint64) (i int, found bool) {
 	return slices.BinarySearchFunc(l.chunks, base, func(c *chunk, base uint64) int { return cmp.Compare(c.base, base) })
 }
 
-// slotAt returns the chunk and the slot of a message; nil: it has none. The slot is
-// good until the next call.
+// slotAt returns the chunk and slot of the message at offset, or nils if it has no slot.
+// The slot pointer is valid until the next call.
 func (l *Index) slotAt(offset uint64) (*chunk, *slot) {
 	i, found := l.find(offset)
 	if !found || !l.chunks[i].has(offset) {
@@ -49,7 +50,7 @@ func (l *Index) slotAt(offset uint64) (*chunk, *slot) {
 	return c, &c.slot[offset%chunkSize]
 }
 
-// open unpacks a chunk, and packs others that have been open for longer.
+// open unpacks a chunk. If too many chunks are unpacked, it packs the oldest ones.
 func (l *Index) open(c *chunk) {
 	if c.slot != nil {
 		return
@@ -62,7 +63,7 @@ func (l *Index) open(c *chunk) {
 	l.hot = append(l.hot, c)
 	for range min(2, len(l.hot)-hotChunks) {
 		switch cold := l.hot[0]; {
-		case cold.bodies != nil: // the cache looks at it
+		case cold.bodies != nil: // the cache needs this chunk's slots unpacked
 			l.hot = append(l.hot[1:], cold)
 		default:
 			cold.pack(cold.slot)
@@ -71,7 +72,7 @@ func (l *Index) open(c *chunk) {
 	}
 }
 
-// At returns the message at an offset; false: it is not stored (any more).
+// At returns the message at offset, and whether the index has it.
 func (l *Index) At(offset uint64) (m Message, stored bool) {
 	if c, s := l.slotAt(offset); s != nil {
 		return c.message(offset, s), true
@@ -82,8 +83,7 @@ func (l *Index) At(offset uint64) (m Message, stored bool) {
 	return Message{}, false
 }
 
-// Put stores m, without its body, in the place of another one at its offset if
-// there is one.
+// Put stores m without its body, replacing any message at the same offset.
 func (l *Index) Put(m Message) {
 	l.segments.cut(m.Offset, m.Offset+1, nil)
 	l.putSlot(m.Offset, slotOf(&m))
@@ -105,7 +105,8 @@ func (l *Index) putSlot(offset uint64, s slot) {
 	c.newest = max(c.newest, s.file)
 }
 
-// insert puts a chunk into its place, where there is none, and returns that.
+// insert adds a new chunk at position i of l.chunks and returns its final position. When
+// appending, it replaces an empty last chunk.
 func (l *Index) insert(i int, c *chunk) int {
 	if last := len(l.chunks) - 1; i > last && i > 0 && l.chunks[last].used == 0 {
 		l.chunks, i = l.chunks[:last], last
@@ -114,8 +115,8 @@ func (l *Index) insert(i int, c *chunk) int {
 	return i
 }
 
-// Adopt takes all messages of another index, which has no body in memory and none at an
-// offset of this one, and is empty then.
+// Adopt moves all messages from other into l, leaving other empty. other must have no
+// cached bodies and no offsets in common with l.
 func (l *Index) Adopt(other *Index) {
 	for s := range other.segments.from(0) {
 		l.segments.add(s)
@@ -127,7 +128,7 @@ func (l *Index) Adopt(other *Index) {
 		case c.used == 0:
 		case found:
 			l.chunks[i].listed = l.chunks[i].listed || c.listed
-			for j, s := range c.look(&unpacked) {
+			for j, s := range c.readSlots(&unpacked) {
 				if s.flag&slotUsed != 0 {
 					l.putSlot(c.base+uint64(j), s)
 				}
@@ -142,8 +143,8 @@ func (l *Index) Adopt(other *Index) {
 	*other = Index{}
 }
 
-// Spans calls do with spans, from lo to below hi, that together are the offsets of all
-// messages. They may overlap.
+// Spans calls do with ranges [lo, hi) that together cover exactly the stored offsets. The
+// ranges may overlap.
 func (l *Index) Spans(do func(lo, hi uint64)) {
 	for s := range l.segments.from(0) {
 		do(s.lo, s.hi)
@@ -158,7 +159,8 @@ func (l *Index) Spans(do func(lo, hi uint64)) {
 	}
 }
 
-// First returns the lowest offset that is stored, or else none.
+// First returns the lowest stored offset. If the index is empty, it returns the argument
+// none.
 func (l *Index) First(none uint64) uint64 {
 	l.From(0, func(m Message) bool { none = m.Offset; return false })
 	return none
@@ -169,11 +171,13 @@ func (l *Index) Each(do func(Message)) {
 	l.From(0, func(m Message) bool { do(m); return true })
 }
 
-// Reader returns so many bytes of the journal at once; nil: they are not there.
+// Reader synchronously reads size bytes of the journal at a position. It returns nil if
+// they are unavailable.
 type Reader func(at journal.Position, size int64) []byte
 
-// Inspect is Each for who looks at a node from outside: pages are read as they are needed,
-// and not kept. A message is Unread when either copy of its page is not there.
+// Inspect is like Each, for code that examines a node from outside. It reads index pages on
+// demand and does not cache them. A message has Unread set if either copy of its page is
+// unreadable.
 func (l *Index) Inspect(read Reader, do func(Message)) {
 	var last *Page
 	var in *pageSlots
@@ -190,7 +194,8 @@ func (l *Index) Inspect(read Reader, do func(Message)) {
 	})
 }
 
-// From is Each from an offset on, until do returns false.
+// From calls do for each stored message at or after offset, in order, until do returns
+// false.
 func (l *Index) From(offset uint64, do func(Message) bool) {
 	all := l.withSlots(offset, false, func(m Message) bool {
 		from := offset
@@ -202,12 +207,15 @@ func (l *Index) From(offset uint64, do func(Message) bool) {
 	}
 }
 
-// Deferred is From for the messages that were published with a delay. None is Unread.
+// Deferred is like From, but visits only messages that were published with a delay. These
+// always have slots, so Unread is never set.
 func (l *Index) Deferred(offset uint64, do func(Message) bool) {
 	l.withSlots(offset, true, func(m Message) bool { return m.Due == 0 || do(m) })
 }
 
-// withSlots is From for the messages that have a slot, and reports whether do wanted all.
+// withSlots is like From, but visits only messages that have a slot. If deferred is true,
+// it skips chunks that have no deferred messages. It returns false if do stopped the
+// iteration.
 func (l *Index) withSlots(offset uint64, deferred bool, do func(Message) bool) bool {
 	var unpacked [chunkSize]slot
 	first, _ := l.find(offset)
@@ -215,7 +223,7 @@ func (l *Index) withSlots(offset uint64, deferred bool, do func(Message) bool) b
 		if c.used == 0 || deferred && !c.defers {
 			continue
 		}
-		slots := c.look(&unpacked)
+		slots := c.readSlots(&unpacked)
 		for j := range slots {
 			if o := c.base + uint64(j); o >= offset && c.has(o) && !do(c.message(o, &slots[j])) {
 				return false
@@ -225,8 +233,8 @@ func (l *Index) withSlots(offset uint64, deferred bool, do func(Message) bool) b
 	return true
 }
 
-// InFile returns the offsets of the messages in a journal file, which is the
-// oldest one. It looks only at chunks that may have some.
+// InFile returns the sorted offsets of the messages in the given journal file, which must
+// be the oldest. It scans only the chunks that may have such messages.
 func (l *Index) InFile(file uint64) (list []uint64) {
 	var unpacked [chunkSize]slot
 	for _, c := range l.chunks {
@@ -234,7 +242,7 @@ func (l *Index) InFile(file uint64) (list []uint64) {
 			continue
 		}
 		c.oldest = 0
-		slots := c.look(&unpacked)
+		slots := c.readSlots(&unpacked)
 		for j := range slots {
 			s := &slots[j]
 			if s.flag&slotUsed == 0 {

@@ -11,24 +11,25 @@ import (
 	"pestle/broker/journal"
 )
 
-// shelf is an index with the listings of a journal, and what its files are needed for.
-type shelf struct {
+// testIndex is an Index with a simulated journal: the listing of each file and its count of
+// live messages and bytes.
+type testIndex struct {
 	Index
 	cache    Cache
-	listings []Listing // of files 1, 2, …
+	listings []Listing // listings[i] describes journal file i+1
 	usage    map[uint64][2]int64
 }
 
-func newShelf() *shelf { return &shelf{usage: map[uint64][2]int64{}} }
+func newTestIndex() *testIndex { return &testIndex{usage: map[uint64][2]int64{}} }
 
-func (s *shelf) use(file uint64, messages, bytes int64) {
+func (s *testIndex) use(file uint64, messages, bytes int64) {
 	if s.usage[file] = [2]int64{s.usage[file][0] + messages, s.usage[file][1] + bytes}; s.usage[file] == [2]int64{} {
 		delete(s.usage, file)
 	}
 }
 
 // store puts a message into the current file.
-func (s *shelf) store(m Message) Message {
+func (s *testIndex) store(m Message) Message {
 	m.Where.File = uint64(len(s.listings) + 1)
 	s.Forget(m.Offset, m.Offset+1, &s.cache, s.use)
 	s.Put(m)
@@ -40,8 +41,8 @@ func pagesOf(file int) [2]journal.Position {
 	return [2]journal.Position{{File: uint64(file + 1)}, {File: uint64(file + 1)}}
 }
 
-// turn goes over to the next file.
-func (s *shelf) turn() {
+// rotate lists the current file's messages and switches to the next file.
+func (s *testIndex) rotate() {
 	var x Listing
 	s.Shed(s.use)
 	x.Add(&s.Index, 7, uint64(len(s.listings)+1))
@@ -49,12 +50,12 @@ func (s *shelf) turn() {
 	x.Placed(pagesOf(len(s.listings)))
 }
 
-func (s *shelf) read(at journal.Position, size int64) []byte {
+func (s *testIndex) read(at journal.Position, size int64) []byte {
 	return s.listings[at.File-2].Pages[at.Offset:][:size]
 }
 
-// holds compares the index with a model, in every way that it can be asked.
-func (s *shelf) holds(t *rapid.T, model map[uint64]Message, end uint64) {
+// checkAgainst compares the results of every query method of the index with a model.
+func (s *testIndex) checkAgainst(t *rapid.T, model map[uint64]Message, end uint64) {
 	var got, want, deferred []Message
 	spanned, inFile := map[uint64]bool{}, map[uint64][]uint64{}
 	s.Spans(func(lo, hi uint64) {
@@ -93,18 +94,18 @@ func (s *shelf) holds(t *rapid.T, model map[uint64]Message, end uint64) {
 	}
 }
 
-// Messages come, move and go while files fill. The index is like a map, and so is one that
-// a start makes of the directories alone.
+// While messages are added, moved and removed and files rotate, the index behaves like a
+// map. So does an index rebuilt from the listings' directories alone, as at startup.
 func TestIndexIsLikeAMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s, model := newShelf(), map[uint64]Message{}
+		s, model := newTestIndex(), map[uint64]Message{}
 		next := Message{Offset: rapid.Uint64Range(0, 200).Draw(t, "first")}
 		span := func() (lo, hi uint64) {
 			lo = rapid.Uint64Range(0, next.Offset).Draw(t, "from")
 			return lo, lo + rapid.Uint64Range(0, 150).Draw(t, "so many")
 		}
 		t.Repeat(map[string]func(*rapid.T){
-			"turn": func(*rapid.T) { s.turn() },
+			"turn": func(*rapid.T) { s.rotate() },
 			"publish": func(t *rapid.T) {
 				next.LogTime, next.Size = rapid.Int64().Draw(t, "time"), rapid.Uint32().Draw(t, "size")
 				next.Where.Offset = rapid.Int64Range(0, 1<<40).Draw(t, "at")
@@ -130,8 +131,8 @@ func TestIndexIsLikeAMap(t *testing.T) {
 				maps.DeleteFunc(model, func(o uint64, _ Message) bool { return lo <= o && o < hi })
 			},
 		})
-		s.turn()
-		s.holds(t, model, next.Offset)
+		s.rotate()
+		s.checkAgainst(t, model, next.Offset)
 
 		for i, x := range s.listings {
 			if err := ReadDirectory(x.Directory, pagesOf(i+1), uint64(len(x.Pages)), func(_ uint64, l *Index) {
@@ -147,17 +148,17 @@ func TestIndexIsLikeAMap(t *testing.T) {
 				s.Forget(o, o+1, nil, s.use)
 			}
 		}
-		s.turn()
-		s.holds(t, model, next.Offset)
+		s.rotate()
+		s.checkAgainst(t, model, next.Offset)
 	})
 }
 
 func TestABacklogHasNoSlots(t *testing.T) {
 	const perFile, files = 3 * maxSegment, 10
-	s := newShelf()
+	s := newTestIndex()
 	for o := range uint64(perFile * files) {
 		if s.store(Message{Offset: o, Size: 200, Where: journal.Position{Offset: int64(o) * 206}}); (o+1)%perFile == 0 {
-			s.turn()
+			s.rotate()
 		}
 	}
 	if len(s.chunks) != perFile/chunkSize || len(s.segments[0]) != 3*files {
@@ -172,15 +173,16 @@ func TestABacklogHasNoSlots(t *testing.T) {
 	}
 }
 
-// Every other message is finished, and then the rest, in any order: each moves few segments.
+// Every other message is finished, and then the rest in scattered order. Each removal must
+// shift only a few segments.
 func TestSegmentsFallApart(t *testing.T) {
 	const half, stride = 1 << 14, 10_007
-	s := newShelf()
+	s := newTestIndex()
 	for o := range uint64(2 * half) {
 		s.store(Message{Offset: o})
 	}
-	s.turn()
-	s.turn()
+	s.rotate()
+	s.rotate()
 	for i := range uint64(2 * half) {
 		o := 2*(i*stride%half) + i/half
 		if _, stored := s.At(o); !stored {
@@ -197,7 +199,7 @@ func TestSegmentsFallApart(t *testing.T) {
 }
 
 func TestTinyBodiesFillTheCache(t *testing.T) {
-	s := newShelf()
+	s := newTestIndex()
 	s.cache.Limit = 10 * (bodyCost + 1)
 	for o := range uint64(100) {
 		s.store(Message{Offset: o, Size: 1})
@@ -208,19 +210,20 @@ func TestTinyBodiesFillTheCache(t *testing.T) {
 	}
 }
 
-// Whatever stands in a listing, it is read or refused, and no message is in another file.
+// An arbitrary listing is either decoded or rejected, and never yields a message in the
+// wrong journal file.
 func FuzzListing(f *testing.F) {
-	s := newShelf()
+	s := newTestIndex()
 	for o := range uint64(100) {
 		s.store(Message{Offset: o, Size: 9, Due: int64(o / 80), Where: journal.Position{Offset: int64(o) * 40}})
 	}
-	s.turn()
+	s.rotate()
 	f.Add(s.listings[0].Directory, s.listings[0].Pages)
 	f.Fuzz(func(t *testing.T, directory, pages []byte) {
-		s := &shelf{listings: []Listing{{Pages: pages}}}
+		s := &testIndex{listings: []Listing{{Pages: pages}}}
 		_ = ReadDirectory(directory, pagesOf(1), uint64(len(pages)), func(_ uint64, l *Index) {
 			for x := range l.segments.from(0) {
-				x.sum = journal.Sum(s.read(x.At[0], x.Size)) // which a fuzzer does not guess
+				x.sum = journal.Sum(s.read(x.At[0], x.Size)) // fix the checksum, which the fuzzer cannot guess
 			}
 			left := l.Count()
 			l.Inspect(s.read, func(m Message) {

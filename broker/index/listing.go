@@ -9,38 +9,43 @@ import (
 	"pestle/broker/journal"
 )
 
-// Listing is what a journal file says of the messages in the one before it.
+// Listing is the on-disk index of one journal file's messages. It is stored at the start of
+// the next file, and consists of a directory and pages.
 //
-// A start reads only the directory. For each index that has messages in the file it has
-// the index's key · the number of segments, and of each: first offset, messages, mean size
-// of a body, bytes of its page, CRC-32C of that in 4 bytes · the number of chunks with
-// messages that keep their slots, and of each: first offset ÷ 64, bytes, and the slots,
-// see packSlots.
+// At startup only the directory is read. For each index that has messages in the file, the
+// directory holds:
 //
-// The pages follow one another in the order of the segments. A page is the chunks that its
-// segment touches, each with its length in bytes before it.
+//   - the index's key;
+//   - the number of segments, and for each segment its first offset, message count, mean
+//     body size, page size in bytes and the page's CRC-32C (4 bytes);
+//   - the number of chunks whose messages keep their slots, and for each chunk its first
+//     offset ÷ 64, its size in bytes and its slots (see packSlots).
+//
+// The pages are stored back to back in the order of the segments. A page consists of the
+// chunks that its segment overlaps, each prefixed with its length in bytes.
 type Listing struct {
 	Directory []byte
 	Pages     []byte
 
-	made []made
+	pending []pendingSegment
 }
 
-// made is a segment whose page has no place yet.
-type made struct {
+// pendingSegment is a segment whose page has no position in the journal yet.
+type pendingSegment struct {
 	segment
 	of *Index
 }
 
-// Add lists the messages of an index that are in a journal file.
+// Add adds to the listing the messages of index l that are in the given journal file. key
+// identifies the index in the directory.
 func (x *Listing) Add(l *Index, key, file uint64) {
 	var found segments
-	before := len(x.made)
-	var row []Message // in the file, without a gap
+	before := len(x.pending)
+	var row []Message // current run of messages with consecutive offsets
 	end := func() {
 		if s, ok := x.addPage(row); ok {
 			found.add(s)
-			x.made = append(x.made, made{s, l})
+			x.pending = append(x.pending, pendingSegment{s, l})
 		}
 		row = row[:0]
 	}
@@ -76,7 +81,7 @@ func (x *Listing) Add(l *Index, key, file uint64) {
 	if len(found) == 0 && count == 0 {
 		return
 	}
-	dst := codec.AppendUint(codec.AppendUint(x.Directory, key), uint64(len(x.made)-before))
+	dst := codec.AppendUint(codec.AppendUint(x.Directory, key), uint64(len(x.pending)-before))
 	for s := range found.from(0) {
 		dst = codec.AppendUint(codec.AppendUint(dst, s.lo), s.hi-s.lo)
 		dst = codec.AppendUint(codec.AppendUint(dst, uint64(s.mean)), uint64(s.Size))
@@ -85,15 +90,16 @@ func (x *Listing) Add(l *Index, key, file uint64) {
 	x.Directory = append(codec.AppendUint(dst, count), chunks...)
 }
 
-// chunksIn calls do with a copy of the slots whose messages are in a file, chunk by chunk.
-// None is said to be corrupt: it may have been the reading.
+// chunksIn calls do for each chunk that may have messages in file, with a copy of the slots
+// of those messages. The copies have the corrupt flag cleared, because the read error may
+// have been transient.
 func (l *Index) chunksIn(file uint64, do func(*chunk, *[chunkSize]slot)) {
 	var slots [chunkSize]slot
 	for _, c := range l.chunks {
 		if c.used == 0 || c.oldest > file || c.newest < file {
 			continue
 		}
-		slots = *c.look(&slots)
+		slots = *c.readSlots(&slots)
 		for i := range slots {
 			if slots[i].flag &= slotUsed; slots[i].file != file {
 				slots[i] = slot{}
@@ -103,7 +109,8 @@ func (l *Index) chunksIn(file uint64, do func(*chunk, *[chunkSize]slot)) {
 	}
 }
 
-// addPage makes a segment of messages in a row; false: too few of them can do without a slot.
+// addPage appends a page for a run of consecutive messages and returns its segment. It
+// returns false if fewer than minSegment of the messages could give up their slots.
 func (x *Listing) addPage(row []Message) (segment, bool) {
 	count, bytes := uint64(0), uint64(0)
 	for i := range row {
@@ -137,23 +144,24 @@ func appendChunk(dst []byte, slots *[chunkSize]slot) []byte {
 	return append(codec.AppendUint(dst, uint64(len(packed))), packed...)
 }
 
-// Placed gives the indexes their segments, now that the pages have their two places.
+// Placed records the journal positions of the two copies of the pages, and adds the new
+// segments to their indexes.
 func (x *Listing) Placed(at [2]journal.Position) {
-	for _, s := range x.made {
+	for _, s := range x.pending {
 		s.place(&at)
 		s.of.segments.add(s.segment)
 	}
 }
 
-// place lets the page stand at next, which then is behind it.
+// place sets the positions of the page's two copies to next, and advances next past them.
 func (p *Page) place(next *[2]journal.Position) {
 	p.At = *next
 	next[0].Offset += p.Size
 	next[1].Offset += p.Size
 }
 
-// ReadDirectory calls do for each index in a directory whose pages begin at two places, and
-// have so many bytes.
+// ReadDirectory decodes a listing's directory and calls do for each index in it. at holds
+// the positions of the two copies of the pages, and pages is the size of one copy in bytes.
 func ReadDirectory(in []byte, at [2]journal.Position, pages uint64, do func(key uint64, l *Index)) error {
 	d := &codec.Decoder{In: in}
 	for len(d.In) > 0 && d.Err == nil {
@@ -185,7 +193,8 @@ func ReadDirectory(in []byte, at [2]journal.Position, pages uint64, do func(key 
 	return d.Err
 }
 
-// readChunk returns a copy of packed slots; false: they are not those of messages in a file.
+// readChunk builds a chunk from a copy of packed slots. It returns false unless they are
+// valid slots of messages in the given file.
 func readChunk(packed []byte, file uint64) (*chunk, bool) {
 	var slots [chunkSize]slot
 	if !unpackSlots(packed, &slots) {

@@ -11,19 +11,20 @@ import (
 // in memory.
 type Message struct {
 	Offset  uint64
-	LogTime int64 // log time at its publish, ns: its timestamp
-	Due     int64 // log time before which it is not delivered; 0: at once
+	LogTime int64 // log time when the message was published, in ns; its timestamp
+	Due     int64 // earliest log time for delivery, or 0 if the message is not deferred
 	Size    uint32
 	Sum     uint32           // CRC-32C of the body
-	Where   journal.Position // of the body
-	Body    []byte           // nil: not in memory
-	Corrupt bool             // the journal gave back something else: never to be delivered
+	Where   journal.Position // position of the body in the journal
+	Body    []byte           // cached body, or nil if it is not in memory
+	Corrupt bool             // the body in the journal is damaged, so the message is never delivered
 
-	// Unread is the page that has LogTime, Size, Sum and Where.Offset; nil: they are known.
+	// Unread is the index page that must be loaded to learn LogTime, Size, Sum and
+	// Where.Offset. It is nil if those fields are valid.
 	Unread *Page
 }
 
-// Matches reports whether a body is the message's.
+// Matches reports whether body has the message's size and checksum.
 func (m *Message) Matches(body []byte) bool {
 	return uint64(len(body)) == uint64(m.Size) && journal.Sum(body) == m.Sum
 }
@@ -51,32 +52,34 @@ func (c *chunk) message(offset uint64, s *slot) Message {
 	return m
 }
 
-// Page has the slots of a segment on disk, in the journal file behind that of their
-// bodies. It stands there twice: one damaged sector must not cost thousands of messages.
+// Page describes the on-disk slots of a segment. A page is stored in the journal file after
+// the one with the segment's bodies. It is stored twice, so that one damaged sector cannot
+// lose thousands of messages.
 type Page struct {
 	At   [2]journal.Position
-	Size int64 // bytes
+	Size int64 // size of one copy, in bytes
 
-	sum    uint32 // CRC-32C
-	mean   uint32 // bytes of a body
-	base   uint64 // offset of the first slot, a multiple of chunkSize
+	sum    uint32 // CRC-32C of the page
+	mean   uint32 // mean size of the segment's bodies, in bytes
+	base   uint64 // message offset of the first slot, a multiple of chunkSize
 	loaded *pageSlots
 }
 
-// file is the journal file that has the bodies.
+// file returns the number of the journal file that holds the page's message bodies.
 func (p *Page) file() uint64 { return p.At[0].File - 1 }
 
-// IsLoaded reports that the page is in memory.
+// IsLoaded reports whether the page is in memory.
 func (p *Page) IsLoaded() bool { return p.loaded != nil }
 
 // pageSlots is a page in memory.
 type pageSlots struct {
-	packed [][]byte // chunks
-	open   int      // the one of them that is unpacked; -1: none
+	packed [][]byte // the page's chunks in packed form
+	open   int      // index of the chunk that is unpacked in slots, or -1
 	slots  [chunkSize]slot
 }
 
-// parse returns a copy of what was read of the page; nil: it is something else.
+// parse copies data and splits it into the page's chunks. It returns nil if data does not
+// match the page's size and checksum.
 func (p *Page) parse(data []byte) *pageSlots {
 	if int64(len(data)) != p.Size || journal.Sum(data) != p.sum {
 		return nil
@@ -88,7 +91,8 @@ func (p *Page) parse(data []byte) *pageSlots {
 	return in
 }
 
-// message returns one of the page's messages, as far as in, which may be nil, tells.
+// message returns the message at offset from the page's loaded slots, in. If in is nil, the
+// result has Unread set and only its offset and file are known.
 func (p *Page) message(in *pageSlots, offset uint64) Message {
 	m := Message{Offset: offset, Where: journal.Position{File: p.file()}}
 	if in == nil {
@@ -103,6 +107,6 @@ func (p *Page) message(in *pageSlots, offset uint64) Message {
 	if s := &in.slots[offset%chunkSize]; s.flag == slotUsed && s.file == p.file() {
 		return s.message(offset)
 	}
-	m.Corrupt = true // this program cannot have written the page
+	m.Corrupt = true // the slot is invalid, so the broker cannot have written this page
 	return m
 }

@@ -7,35 +7,36 @@ import (
 )
 
 const (
-	minSegment = 8    // messages: fewer take less memory as slots
-	maxSegment = 4096 // messages: their page has 20 to 50 KiB
+	minSegment = 8    // fewest messages in a segment; shorter runs take less memory as slots
+	maxSegment = 4096 // most messages in a segment; their page takes 20 to 50 KiB
 )
 
-// segment is the messages lo ≤ offset < hi, all of which are stored, in one journal file.
-// Some may have a slot as well, which then says more.
+// segment represents the messages with offsets in [lo, hi), which are all stored in the
+// same journal file. A message may also have a slot, which then takes precedence.
 type segment struct {
 	lo, hi uint64
 	*Page
 }
 
-// segments ascend and do not overlap. There are a million when as many messages wait among
-// others that are finished. So they stand in blocks, and a change moves only those of its own.
-type segments [][]segment // none is empty
+// segments is a sorted list of non-overlapping segments. There can be a million when
+// unfinished messages alternate with finished ones. The list is therefore split into
+// blocks, so that a change shifts only the segments of one block.
+type segments [][]segment // no block is empty
 
-const blockSegments = 256 // at most
+const blockSegments = 256 // maximum number of segments in a block
 
-// search returns the block, and the place in it, of the first segment that ends behind an
-// offset; the number of blocks when there is none.
+// search locates the first segment that ends after offset, and returns its block and its
+// index in that block. If there is no such segment, b is the number of blocks.
 func (ss segments) search(offset uint64) (b, i int) {
 	behind := func(b int) bool { return ss[b][len(ss[b])-1].hi > offset }
 	if n := len(ss); n == 0 || !behind(n-1) {
-		return n, 0 // most that are asked for are recent
+		return n, 0 // fast path: most lookups are for recent messages, which are in no segment
 	}
 	b = sort.Search(len(ss), behind)
 	return b, sort.Search(len(ss[b]), func(i int) bool { return ss[b][i].hi > offset })
 }
 
-// from yields the segments that end behind an offset.
+// from yields, in order, the segments that end after offset.
 func (ss segments) from(offset uint64) iter.Seq[segment] {
 	return func(yield func(segment) bool) {
 		for b, i := ss.search(offset); b < len(ss); b, i = b+1, 0 {
@@ -48,7 +49,7 @@ func (ss segments) from(offset uint64) iter.Seq[segment] {
 	}
 }
 
-// page returns the page of a message; nil: it is in no segment.
+// page returns the page of the segment that contains offset, or nil if there is none.
 func (ss segments) page(offset uint64) *Page {
 	if b, i := ss.search(offset); b < len(ss) && ss[b][i].lo <= offset {
 		return ss[b][i].Page
@@ -56,7 +57,7 @@ func (ss segments) page(offset uint64) *Page {
 	return nil
 }
 
-// add puts a segment where there is none.
+// add inserts a segment, which must not overlap an existing one.
 func (ss *segments) add(s segment) {
 	list := *ss
 	if len(list) == 0 {
@@ -73,7 +74,8 @@ func (ss *segments) add(s segment) {
 	}
 }
 
-// cut takes the offsets from lo to below hi out, and tells u.
+// cut removes the offsets in [lo, hi) from the segments and reports the removed messages to
+// u.
 func (ss *segments) cut(lo, hi uint64, u Usage) {
 	for b, i := ss.search(lo); b < len(*ss) && (*ss)[b][i].lo < hi; b, i = ss.search(lo) {
 		block := (*ss)[b]
@@ -94,7 +96,8 @@ func (ss *segments) cut(lo, hi uint64, u Usage) {
 	}
 }
 
-// each calls do for the messages from lo to below hi, and reports whether it wanted all.
+// each calls do for the messages with offsets in [lo, hi). It returns false if do stopped
+// the iteration.
 func (ss segments) each(lo, hi uint64, do func(Message) bool) bool {
 	for s := range ss.from(lo) {
 		if s.lo >= hi {

@@ -2,19 +2,20 @@ package index
 
 import "slices"
 
-// Usage is told by how many messages, and bytes of them, a journal file is needed more, or
-// less when they are negative. A message without a slot counts with the mean size of its
-// segment. A nil Usage is told nothing.
+// Usage is a callback that receives changes in the number and total size of a journal
+// file's live messages. The values are negative when messages are removed. A message
+// without a slot counts with its segment's mean size. A nil Usage ignores all changes.
 type Usage func(file uint64, messages, bytes int64)
 
-// segment counts all messages of a segment, for or against as sign is 1 or -1.
+// segment reports all messages of s as added (sign 1) or removed (sign -1).
 func (u Usage) segment(sign int64, s segment) {
 	if n := sign * int64(s.hi-s.lo); u != nil {
 		u(s.file(), n, n*int64(s.mean))
 	}
 }
 
-// slot counts what a slot adds to the segment of a page, which may be nil.
+// slot reports a slot as added (sign 1) or removed (sign -1). If p is not nil, its segment
+// already counts the message, so only the difference from the mean size is reported.
 func (u Usage) slot(sign int64, s *slot, p *Page) {
 	switch {
 	case u == nil:
@@ -25,14 +26,14 @@ func (u Usage) slot(sign int64, s *slot, p *Page) {
 	}
 }
 
-// Tally tells u of all messages.
+// Tally reports every stored message to u.
 func (l *Index) Tally(u Usage) {
 	for s := range l.segments.from(0) {
 		u.segment(1, s)
 	}
 	var unpacked [chunkSize]slot
 	for _, c := range l.chunks {
-		slots := c.look(&unpacked)
+		slots := c.readSlots(&unpacked)
 		for i := range slots {
 			if slots[i].flag&slotUsed != 0 {
 				u.slot(1, &slots[i], l.segments.page(c.base+uint64(i)))
@@ -47,8 +48,8 @@ func (l *Index) Count() (n int) {
 	return n
 }
 
-// Forget drops what is stored of the offsets from lo to below hi. A segment takes it as long
-// as one message. The cache may be nil when no body is in memory.
+// Forget removes the messages with offsets in [lo, hi). Removing a whole segment takes no
+// longer than removing one message. cache may be nil if no body is in memory.
 func (l *Index) Forget(lo, hi uint64, cache *Cache, u Usage) {
 	if lo >= hi {
 		return
@@ -72,15 +73,15 @@ func (l *Index) Forget(lo, hi uint64, cache *Cache, u Usage) {
 	l.segments.cut(lo, hi, u)
 }
 
-// Shed drops the slots that a page has, which must be durable. Those beside a body in memory
-// go another time.
+// Shed frees the slots that are also stored in a page. The pages must be durable. Chunks
+// with a cached body are left for a later call.
 func (l *Index) Shed(u Usage) {
 	var unpacked [chunkSize]slot
 	for _, c := range l.chunks {
 		if !c.listed || c.bodies != nil {
 			continue
 		}
-		slots := c.look(&unpacked)
+		slots := c.readSlots(&unpacked)
 		for i := range slots {
 			s, p := &slots[i], l.segments.page(c.base+uint64(i))
 			if s.flag == slotUsed && s.due == 0 && p != nil {
@@ -96,8 +97,8 @@ func (l *Index) Shed(u Usage) {
 	l.dropEmpty(0, len(l.chunks))
 }
 
-// dropEmpty takes out the chunks without a message among those from first to before last.
-// The index's last one stays: the next messages go into it.
+// dropEmpty removes the empty chunks in l.chunks[first:last]. It keeps the index's final
+// chunk, which will receive the next messages.
 func (l *Index) dropEmpty(first, last int) {
 	if last = min(last, len(l.chunks)-1); first >= last {
 		return
@@ -107,7 +108,7 @@ func (l *Index) dropEmpty(first, last int) {
 		l.chunks = slices.Delete(l.chunks, first+kept, last)
 		return
 	}
-	copy(l.chunks[last-kept:], l.chunks[:kept]) // the usual case moves nothing behind it
+	copy(l.chunks[last-kept:], l.chunks[:kept]) // common case: trim the front, so later chunks need not shift
 	clear(l.chunks[:last-kept])
 	l.chunks = l.chunks[last-kept:]
 }
