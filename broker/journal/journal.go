@@ -1,12 +1,12 @@
-// Package journal is the format of a node's journal: the files that every
-// change is appended to before it is acknowledged. It turns batches of records
-// into bytes and bytes into batches, tells a torn end from rot, and never
-// touches a file, a clock or the meaning of a record.
+// Package journal defines the format of a node's journal, the write-ahead log
+// to which every change is appended before it is acknowledged. The package
+// encodes and decodes batches of records, and distinguishes a torn write from
+// corruption. It does no I/O, reads no clock and does not interpret records.
 //
-// A journal is a run of files with sequence numbers 1, 2, 3 …, of which the
-// oldest may be gone. A file has nothing but zeros when it is made, or is one
-// that nothing needed any more and that goes on under a new number, see below.
-// It holds a file header and then batches, each at a multiple of 8 bytes:
+// A journal is a sequence of files numbered 1, 2, 3 …, of which the oldest may
+// have been removed. A file is either created full of zeros, or recycled from a
+// retired file under a new number (see below). It holds a file header followed
+// by batches, each at a multiple of 8 bytes:
 //
 //	file header, 40 bytes, at offset 0
 //	 0  8  magic "PSTLJRNL"
@@ -41,36 +41,37 @@
 //	24  8  term
 //	32     payload, padded with zeros to a multiple of 8
 //
-// Numbers are little-endian. A batch is valid when all its CRCs are; because
-// they cover the file and the offset, a block that a disk or a person put
-// elsewhere is not. The salt is a random number that no client knows, so that
-// none can publish bytes that a search for batches takes for one.
+// Numbers are little-endian. A batch is valid when all its CRCs match. The CRCs
+// cover the file number and the offset, so a block that ends up in the wrong
+// place is invalid. The salt is a random number that clients do not know, so a
+// client cannot publish bytes that a scan would mistake for a batch.
 //
-// The durable position is what tells torn from rotten. A crash may leave
-// anything behind the last sync, so what follows the last valid batch is a
-// torn tail and may be cut, unless some batch says that it had been durable:
-// then acknowledged records have gone bad, and a node must not start as if
-// they had never been. The writer's part of that:
+// The durable position distinguishes a torn write from corruption. A crash may
+// leave arbitrary data after the last sync, so whatever follows the last valid
+// batch is a torn tail and may be discarded, unless some batch header says that
+// it was durable. In that case acknowledged records are corrupt, and the node
+// must not start as if they had never existed. This relies on the writer
+// following these rules:
 //
-//   - a file's header is durable before the file gets its first batch, so that
-//     a header that cannot be read, with anything behind it, is rot;
-//   - one sync at a time, and the next batch is written after it, so that at
-//     most one batch is not durable;
-//   - a file's last batch is durable before the next file gets its first,
-//     whose durable position is that end;
-//   - when nothing follows for a while, a mark does, so that the last batch is
-//     covered too, and behind it a witness, which carries the same position in
-//     a sector of its own: a disk that spoils a sector spoils mark and batch.
+//   - A file's header is durable before the file's first batch is written, so
+//     an invalid header that is followed by any data means corruption.
+//   - Only one sync runs at a time, and the next batch is written after it, so
+//     at most one batch is not durable.
+//   - A file's last batch is durable before the next file's first batch is
+//     written. That batch's durable position is the end of the previous file.
+//   - When the journal is idle for a while, the writer appends a mark, a batch
+//     without records, which declares the last batch durable. It also writes a
+//     witness with the same durable position in a separate sector, because one
+//     damaged sector could destroy both the mark and the batch.
 //
-// A witness is the header of a batch that cannot be, of one record and the length
-// of a mark. So it never counts as one, wherever the batches come to end, and may
-// stay until it is written over.
+// A witness is a deliberately impossible batch header: it claims one record but
+// has the length of a mark. It therefore never counts as a batch, even if the
+// journal comes to end right before it, and can stay until it is overwritten.
 //
-// A file that is used again is full of old batches. They are not valid under
-// its new number, which their CRCs do not cover, so that the journal ends where
-// the new ones do. It gets its new header before its new name, and that is
-// durable before the file has the name: one with a header that cannot be read
-// has been damaged, whatever stands behind it.
+// A recycled file is full of old batches. Their CRCs are invalid under the new
+// file number, so the journal ends where the new batches end. The new header is
+// written and synced before the file is renamed, so an invalid header in a
+// recycled file means corruption, whatever follows it.
 //
 // Example:
 //
@@ -80,8 +81,8 @@
 //		LogTime: 5, Records: []journal.Record{{Group: 1, Kind: 3, Index: 1, Payload: body}},
 //	})
 //	var r journal.Reader
-//	batches, err := r.Feed(1, file) // err: the node must not start
-//	tail := r.Finish()              // where to go on, what to clean up first
+//	batches, err := r.Feed(1, file) // on error, the node must not start
+//	tail := r.Finish()              // where to append, and what to repair first
 package journal
 
 import (
@@ -89,15 +90,15 @@ import (
 	"hash/crc32"
 )
 
-// Sizes in bytes; see the tables above.
+// Sizes in bytes. The package comment has the layouts.
 const (
 	FileHeaderSize   = 40
 	BatchHeaderSize  = 48
 	RecordHeaderSize = 32
-	MarkSize         = BatchHeaderSize // a batch without records
+	MarkSize         = BatchHeaderSize // a mark is a batch without records
 
 	align   = 8
-	sector  = 4 << 10 // what a disk spoils at once, at most
+	sector  = 4 << 10 // largest unit in which a disk corrupts data, in bytes
 	version = 2
 )
 
@@ -108,8 +109,8 @@ const (
 
 // Position is a place in the journal.
 type Position struct {
-	File   uint64 // sequence number, from 1; 0 in the zero value, which precedes everything
-	Offset int64  // in bytes
+	File   uint64 // sequence number of the file, from 1; the zero Position precedes all others
+	Offset int64  // byte offset in the file
 }
 
 // Before reports whether p precedes q.
@@ -117,7 +118,8 @@ func (p Position) Before(q Position) bool {
 	return p.File < q.File || p.File == q.File && p.Offset < q.Offset
 }
 
-// Record is one entry of one group. Kind and Payload are the writer's.
+// Record is one journal record of one group. This package does not interpret Kind or
+// Payload.
 type Record struct {
 	Group   uint32
 	Kind    uint8
@@ -128,17 +130,17 @@ type Record struct {
 	At int64 // offset of the payload in its file; set by readers, ignored by AppendBatch
 }
 
-// Batch is what one sync makes durable.
+// Batch is a list of records that are written together and made durable by one sync.
 type Batch struct {
-	Durable  Position // up to where the journal was durable when the batch was written
-	LogTime  int64    // ns
+	Durable  Position // end of the journal's durable data when the batch was written
+	LogTime  int64    // the node's log time when the batch was written, in ns
 	WallTime int64    // ns since the Unix epoch
 	Records  []Record
 
 	At int64 // offset of the batch in its file; set by readers, ignored by AppendBatch
 }
 
-// RecordSize returns the bytes a record with a payload of n bytes takes.
+// RecordSize returns the encoded size of a record with a payload of n bytes.
 func RecordSize(n int) int64 { return RecordHeaderSize + padded(int64(n)) }
 
 func padded(n int64) int64 { return (n + align - 1) &^ (align - 1) }
@@ -155,8 +157,8 @@ func AppendFileHeader(dst []byte, seq, salt uint64) []byte {
 	return binary.LittleEndian.AppendUint32(dst, 0)
 }
 
-// AppendBatch appends b as it stands at a position, which must be a multiple
-// of 8, in a file of that salt.
+// AppendBatch appends the encoding of b to dst. The checksums cover the file's salt and the
+// batch's position at, whose offset must be a multiple of 8.
 func AppendBatch(dst []byte, salt uint64, at Position, b Batch) []byte {
 	start := len(dst)
 	dst = append(dst, batchMagic...)
@@ -175,11 +177,13 @@ func AppendBatch(dst []byte, salt uint64, at Position, b Batch) []byte {
 	return dst
 }
 
-// WitnessAt returns where the witness of a journal that ends at an offset stands: in no
-// sector with what is before.
+// WitnessAt returns the offset at which to write the witness for a journal that ends at
+// offset end. It is the next sector boundary, so the witness shares no sector with earlier
+// data.
 func WitnessAt(end int64) int64 { return (end + sector - 1) / sector * sector }
 
-// AppendWitness appends a witness at a position that the journal was durable up to another.
+// AppendWitness appends a witness to dst. The witness belongs at position at, and records
+// that the journal was durable up to the position durable.
 func AppendWitness(dst []byte, salt uint64, at, durable Position) []byte {
 	start := len(dst)
 	dst = AppendBatch(dst, salt, at, Batch{Durable: durable})
@@ -206,11 +210,11 @@ func appendRecord(dst []byte, salt uint64, at Position, r Record) []byte {
 	return dst
 }
 
-// Sum is the CRC-32C of a message body, by which one that is read back alone
-// is checked.
+// Sum returns the CRC-32C of a message body. It verifies a body that is read without the
+// rest of its record.
 func Sum(body []byte) uint32 { return crc32.Checksum(body, castagnoli()) }
 
-// sum is the CRC-32C of two byte strings that stand at a position.
+// sum returns the CRC-32C of the salt, the position, a and b.
 func sum(salt uint64, at Position, a, b []byte) uint32 {
 	var where [24]byte
 	binary.LittleEndian.PutUint64(where[:], salt)
@@ -220,5 +224,5 @@ func sum(salt uint64, at Position, a, b []byte) uint32 {
 	return crc32.Update(crc32.Update(crc32.Checksum(where[:], table), table, a), table, b)
 }
 
-// castagnoli returns the polynomial's table; crc32 makes it once.
+// castagnoli returns the CRC-32C table, which package crc32 builds only once.
 func castagnoli() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) }

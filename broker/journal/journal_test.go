@@ -14,30 +14,29 @@ import (
 // fileSize is the size of the files these tests make.
 const fileSize = 4096
 
-// salt is that of every file these tests make.
+// salt is the salt of every journal file in these tests.
 const salt = 0x5a17
 
-// written is a journal file under construction, kept by the rules of the
-// package comment.
-type written struct {
+// fileBuilder builds a journal file, following the writer's rules in the package comment.
+type fileBuilder struct {
 	seq     uint64
 	data    []byte
 	durable Position
-	ends    []int64 // where the header and each batch end
+	ends    []int64 // end offsets of the file header and of each batch
 	index   uint64
 }
 
-func newFile(seq uint64, durable Position) *written {
-	w := &written{seq: seq, data: AppendFileHeader(nil, seq, salt), durable: durable}
+func newFile(seq uint64, durable Position) *fileBuilder {
+	w := &fileBuilder{seq: seq, data: AppendFileHeader(nil, seq, salt), durable: durable}
 	w.ends = []int64{FileHeaderSize}
 	return w
 }
 
-func (w *written) end() Position { return Position{w.seq, int64(len(w.data))} }
+func (w *fileBuilder) end() Position { return Position{w.seq, int64(len(w.data))} }
 
-// batch appends one batch of records with these payloads; sync makes it
-// durable, as far as the next batch will say.
-func (w *written) batch(sync bool, payloads ...string) {
+// batch appends a batch with one record per payload. If sync is true, the next batch's
+// header declares this batch durable.
+func (w *fileBuilder) batch(sync bool, payloads ...string) {
 	b := Batch{Durable: w.durable, LogTime: 1000 + int64(len(w.ends)), WallTime: 2000 + int64(len(w.ends))}
 	for _, p := range payloads {
 		w.index++
@@ -50,12 +49,12 @@ func (w *written) batch(sync bool, payloads ...string) {
 	}
 }
 
-// file is the content, filled up with zeros.
-func (w *written) file() []byte {
+// file returns the file's contents, padded with zeros to fileSize.
+func (w *fileBuilder) file() []byte {
 	return append(bytes.Clone(w.data), make([]byte, fileSize-len(w.data))...)
 }
 
-// payloads is what a reader got, batch by batch.
+// payloads returns the record payloads of each batch as strings.
 func payloads(batches []Batch) [][]string {
 	var out [][]string
 	for _, b := range batches {
@@ -105,7 +104,7 @@ func TestBatchesComeBackAsWritten(t *testing.T) {
 	}
 }
 
-// The bytes of the format are fixed: a change of them must be seen.
+// A golden test of the encoding, so that the format cannot change unnoticed.
 func TestBytesOfTheFormat(t *testing.T) {
 	got := AppendFileHeader(nil, 2, salt)
 	got = AppendBatch(got, salt, Position{2, 40}, Batch{
@@ -125,9 +124,9 @@ func TestBytesOfTheFormat(t *testing.T) {
 	}
 }
 
-// worn is what a file holds that is used again: batches, from the first to the
-// last byte, of an earlier life.
-func worn() []byte {
+// recycledContent returns the contents of a recycled file, which is full of stale batches
+// from its previous use.
+func recycledContent() []byte {
 	w := newFile(7, Position{6, 400})
 	for len(w.data) < fileSize-200 {
 		w.batch(true, "stale", "and stale")
@@ -135,9 +134,9 @@ func worn() []byte {
 	return append(w.data, bytes.Repeat([]byte{0xee}, fileSize-len(w.data))...)
 }
 
-// A tear leaves any prefix of the last batch, in front of zeros, of what the
-// file held before, or of anything. Every earlier batch must survive, and
-// nothing of the torn one come back behind the next, however long that is.
+// A torn write leaves any prefix of the last batch, followed by zeros, the file's old
+// contents or garbage. Every earlier batch must survive. No part of the torn batch may
+// reappear after the next batch, whatever that batch's length.
 func TestTornAtEveryByte(t *testing.T) {
 	w := newFile(1, Position{})
 	w.batch(true, "one")
@@ -145,39 +144,39 @@ func TestTornAtEveryByte(t *testing.T) {
 	w.batch(false, "four", "five")
 	last, end := w.ends[2], w.ends[3]
 	for name, under := range map[string][]byte{
-		"zeros": make([]byte, fileSize), "ones": bytes.Repeat([]byte{0xff}, fileSize), "an earlier life": worn(),
+		"zeros": make([]byte, fileSize), "ones": bytes.Repeat([]byte{0xff}, fileSize), "an earlier life": recycledContent(),
 	} {
 		for cut := last; cut < end; cut++ {
 			data := append(bytes.Clone(w.data[:cut]), under[cut:]...)
 			if bytes.Equal(data[:end], w.data) {
-				continue // the tear took nothing but zeros
+				continue // only zeros were cut off, so the batch is intact
 			}
-			if err := goesOnAfter(data, last, "one", "two three"); err != nil {
+			if err := checkRecovery(data, last, "one", "two three"); err != nil {
 				t.Fatalf("torn at %d, over %s: %v", cut, name, err)
 			}
 		}
 	}
 }
 
-// The idle mark needs no sync, so that a batch may be there whole and the mark
-// before it not. When the next batch is as long as the mark, the one behind it
-// must not follow.
+// The idle mark is not synced, so a crash can lose the mark and keep the batch after it. If
+// the first batch written after recovery is exactly as long as the mark, the stale batch
+// must not become part of the journal.
 func TestBatchBehindALostMark(t *testing.T) {
 	w := newFile(1, Position{})
 	w.batch(true, "one")
 	w.batch(false)
 	w.batch(false, "never acknowledged")
-	for name, under := range map[string][]byte{"zeros": make([]byte, fileSize), "an earlier life": worn()} {
+	for name, under := range map[string][]byte{"zeros": make([]byte, fileSize), "an earlier life": recycledContent()} {
 		data := append(bytes.Clone(w.data), under[len(w.data):]...)
 		copy(data[w.ends[1]:w.ends[2]], under[w.ends[1]:])
-		if err := goesOnAfter(data, w.ends[1], "one"); err != nil {
+		if err := checkRecovery(data, w.ends[1], "one"); err != nil {
 			t.Errorf("over %s: %v", name, err)
 		}
 	}
 }
 
-// A file that is used again ends where it begins, whatever it held.
-func TestAnEarlierLife(t *testing.T) {
+// A recycled file reads as empty, whatever it held before.
+func TestRecycledFileReadsAsEmpty(t *testing.T) {
 	one := newFile(1, Position{})
 	one.batch(true, "one")
 	one.batch(true)
@@ -185,20 +184,20 @@ func TestAnEarlierLife(t *testing.T) {
 	if _, err := r.Feed(1, one.file()); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := r.Feed(2, append(AppendFileHeader(nil, 2, salt), worn()[FileHeaderSize:]...)); err != nil || len(got) != 0 {
+	if got, err := r.Feed(2, append(AppendFileHeader(nil, 2, salt), recycledContent()[FileHeaderSize:]...)); err != nil || len(got) != 0 {
 		t.Fatalf("got %v, %v", payloads(got), err)
 	}
 	if tail, err := r.Finish(); err != nil || tail.End != one.end() || len(tail.Empty) != 1 || tail.Spare != 0 {
 		t.Fatalf("the journal ends %+v, %v", tail, err)
 	}
-	if _, err := new(Reader).Feed(1, worn()); err == nil || !strings.Contains(err.Error(), "journal file 1 says that it is file 7") {
+	if _, err := new(Reader).Feed(1, recycledContent()); err == nil || !strings.Contains(err.Error(), "journal file 1 says that it is file 7") {
 		t.Errorf("without a new beginning: %v", err)
 	}
 }
 
-// goesOnAfter says what is wrong with a file that has to hold these batches and
-// end there, and go on from there with a batch of any length.
-func goesOnAfter(data []byte, end int64, want ...string) error {
+// checkRecovery returns an error unless data recovers to exactly the wanted batches, ends
+// at offset end, and can be continued with a batch of any length.
+func checkRecovery(data []byte, end int64, want ...string) error {
 	var r Reader
 	got, err := r.Feed(1, bytes.Clone(data))
 	if err != nil {
@@ -228,7 +227,8 @@ func goesOnAfter(data []byte, end int64, want ...string) error {
 	return nil
 }
 
-// equal compares batches with their payloads, joined.
+// equal reports whether each batch's payloads, joined, match the corresponding string in
+// want.
 func equal(got []Batch, want []string) bool {
 	if len(got) != len(want) {
 		return false
@@ -241,25 +241,25 @@ func equal(got []Batch, want []string) bool {
 	return true
 }
 
-// Rot in what was durable, anywhere, must be told from a tear, whatever the
-// batches behind it are: records, a mark, or those of the next file.
+// Corruption of any durable byte must be detected and not mistaken for a torn write,
+// whether it is followed by records, a mark or the next file.
 func TestRotAtEveryByte(t *testing.T) {
 	one := newFile(1, Position{})
 	one.batch(true, "one")
 	one.batch(true, "two", "three")
-	one.batch(true) // the mark a file ends with
+	one.batch(true) // the file's final mark
 	two := newFile(2, one.durable)
 	two.index = one.index
 	two.batch(true, "four")
-	two.batch(false) // the mark of an idle journal
+	two.batch(false) // the mark that is written when the journal is idle
 
 	for name, test := range map[string]struct {
-		files []*written
+		files []*fileBuilder
 		until int64 // every byte of the first file up to here is durable
 	}{
-		"a batch follows":            {[]*written{one}, one.ends[2]},
-		"a file follows":             {[]*written{one, two}, one.ends[3]},
-		"a mark follows in the file": {[]*written{two}, two.ends[1]},
+		"a batch follows":            {[]*fileBuilder{one}, one.ends[2]},
+		"a file follows":             {[]*fileBuilder{one, two}, one.ends[3]},
+		"a mark follows in the file": {[]*fileBuilder{two}, two.ends[1]},
 	} {
 		for at := int64(0); at < test.until; at++ {
 			for _, bit := range []byte{0x01, 0x80} {
@@ -354,7 +354,7 @@ func TestJournalsThatMustNotStart(t *testing.T) {
 
 func le32(x uint32) []byte { return []byte{byte(x), byte(x >> 8), byte(x >> 16), byte(x >> 24)} }
 
-// What a crash can leave of a file that was just begun is no damage.
+// A new file that a crash left without batches is not reported as corrupt.
 func TestFilesWithoutBatches(t *testing.T) {
 	one := newFile(1, Position{})
 	one.batch(true, "one")
@@ -389,7 +389,7 @@ func TestFilesWithoutBatches(t *testing.T) {
 			want.Spare = fileSize
 		}
 		if name == "a torn first batch" {
-			// The header of the torn batch still proves the end of file 1.
+			// The torn batch's header is intact, and proves that all of file 1 was durable.
 			want.RewriteAt, want.Rewrite = one.end(), nil
 		}
 		if diff := cmp.Diff(want, tail); diff != "" {
@@ -398,13 +398,13 @@ func TestFilesWithoutBatches(t *testing.T) {
 	}
 }
 
-// A client may publish what looks like the header of a batch that says that
-// the one before it was durable. A torn write of it must stay a torn write: what
-// stands in a batch is not looked at, and where the batch's own header is torn
-// the client had to know the salt.
+// A client can publish a body that looks like a batch header and declares the preceding
+// data durable. If that write is torn, it must still count as torn and not as corruption.
+// The scan skips the contents of a batch with a valid header, and if the header is torn
+// too, the forgery works only with the file's salt.
 func TestForgedBatchInATornBody(t *testing.T) {
 	for name, test := range map[string]struct {
-		salt uint64 // that the client takes
+		salt uint64 // salt that the client uses for the forged header
 		tear func(batch []byte)
 	}{
 		"in a batch with its header": {salt, func(batch []byte) { batch[len(batch)-1] ^= 1 }},
@@ -430,7 +430,7 @@ func TestForgedBatchInATornBody(t *testing.T) {
 	}
 }
 
-// A block that stands elsewhere than it was written is not taken for a batch.
+// A valid batch is rejected at any position other than the one it was written for.
 func TestMisplacedBlocks(t *testing.T) {
 	w := newFile(1, Position{})
 	w.batch(true, "same length")
@@ -494,7 +494,7 @@ func FuzzReader(f *testing.F) {
 // goldenSums are the CRCs of TestBytesOfTheFormat.
 const goldenSums = "6271a49d 0ccf31de 253dbdf5"
 
-// The tables of the package comment stand in docs/architecture.md, too.
+// docs/architecture.md must have the same format tables as the package comment.
 func TestArchitectureHasTheTables(t *testing.T) {
 	source, err := os.ReadFile("journal.go")
 	if err != nil {

@@ -2,52 +2,52 @@ package journal
 
 import "fmt"
 
-// Reader reads the files of a journal in their order and decides whether a
-// node may start from them. The zero value is ready.
+// Reader reads a journal's files in order and decides whether a node can safely start from
+// them. The zero value is ready to use.
 type Reader struct {
-	first, last uint64 // sequence numbers fed; 0: none
-	filled      uint64 // the last one that has a batch; 0: none
-	end         int64  // of its content
-	torn        int64  // of its content
-	salt        uint64 // of it
-	spare       int64  // size of the file behind it when there is nothing but a header in that; else 0
-	data        []byte // of it
+	first, last uint64 // sequence numbers of the first and last file fed, or 0
+	filled      uint64 // sequence number of the last file that has a batch, or 0
+	end         int64  // offset at which the valid batches of file filled end
+	torn        int64  // offset at which the torn tail of file filled ends
+	salt        uint64 // salt of file filled
+	spare       int64  // size of the file after filled if it has only a header, otherwise 0
+	data        []byte // contents of file filled
 	claim       Position
 	log, wall   int64
 }
 
-// Tail is how a journal ends.
+// Tail describes the end of a recovered journal, and the repairs needed before appending to
+// it.
 type Tail struct {
-	End      Position // where the next batch goes; zero: there is no batch at all
-	Size     int64    // of the file End is in, in bytes
-	Salt     uint64   // of that file
-	LogTime  int64    // of the last batch
-	WallTime int64    // of the last batch
+	End      Position // position for the next batch, or zero if the journal has no batch
+	Size     int64    // size in bytes of the file that contains End
+	Salt     uint64   // salt of the file that contains End
+	LogTime  int64    // log time of the last batch
+	WallTime int64    // wall time of the last batch
 
-	// Rewrite is what stands between the last durable position that the
-	// journal itself proves and End. A crash may have left it readable and
-	// not durable, so it is written again, at RewriteAt, and synced, before
-	// anyone is told of it. Nil: nothing.
+	// Rewrite is the data between the last position that the journal proves durable and
+	// End, or nil if there is none. A crash may have left this data readable but not
+	// durable. It must be written again at RewriteAt and synced before the node acts on it.
 	Rewrite   []byte
 	RewriteAt Position
 
-	// Torn counts the bytes behind End that are to be overwritten with zeros:
-	// up to the end of the last batch there of which the header can be read. It
-	// must never be taken for what follows a batch that is yet to be written. No
-	// other bytes can be, whatever stands there.
+	// Torn is the number of bytes after End that must be overwritten with zeros. They
+	// extend to the end of the last batch there whose header is valid. Otherwise such a
+	// stale batch could later appear to follow a newly written batch. No other leftover
+	// bytes can be mistaken for a batch.
 	Torn int64
 
-	// Empty lists the files behind End that hold no batch, ascending.
+	// Empty lists the files after End that have no batch, in ascending order.
 	Empty []uint64
 
-	// Spare is the size in bytes of the first of Empty when that may be written
-	// to as if it had just been made; 0: it may not.
+	// Spare is the size in bytes of the first file in Empty if that file can be used like a
+	// newly created one, and 0 otherwise.
 	Spare int64
 }
 
-// Feed takes the whole content of the next file and returns its batches. The
-// data is the Reader's from then on, and records share it. An error means
-// that the node must not start; it says why and what to do.
+// Feed takes the whole contents of the next file and returns its batches. The Reader takes
+// ownership of data, and the returned records refer to it. An error means that the node
+// must not start, and explains the cause and the remedy.
 func (r *Reader) Feed(seq uint64, data []byte) ([]Batch, error) {
 	if r.last != 0 && seq != r.last+1 {
 		return nil, fmt.Errorf("journal file %d is missing between %d and %d; %s", r.last+1, r.last, seq, remedy)
@@ -82,11 +82,11 @@ func (r *Reader) Feed(seq uint64, data []byte) ([]Batch, error) {
 	return c.batches, nil
 }
 
-// remedy is what to do about a journal that is not whole.
+// remedy is the advice at the end of errors about a damaged journal.
 const remedy = "nothing was changed: restore the data directory from a copy, or move it away, start empty and bring back what is left of it with pestle broker salvage"
 
-// checkClaim looks whether something that was durable is not there any more,
-// in the file just read, which ends at end, or in the one before it.
+// checkClaim returns an error if data that a batch header declares durable is missing. It
+// checks file seq, whose valid batches end at offset end, or the previous file.
 func (r *Reader) checkClaim(seq uint64, end int64) error {
 	at := Position{seq, end}
 	if r.filled != 0 && r.claim.File == r.filled {
@@ -99,7 +99,8 @@ func (r *Reader) checkClaim(seq uint64, end int64) error {
 	return nil
 }
 
-// Finish returns how the journal ends.
+// Finish returns the journal's Tail after all files have been fed. It returns an error if
+// files are missing.
 func (r *Reader) Finish() (Tail, error) {
 	if r.last < r.claim.File {
 		return Tail{}, fmt.Errorf("journal files after %d are missing: file %d was durable up to offset %d; %s", r.last, r.claim.File, r.claim.Offset, remedy)

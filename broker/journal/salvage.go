@@ -6,21 +6,23 @@ import (
 	"math/bits"
 )
 
-// Salvage returns all records of a file that can be read, whatever stands between
-// them, in runs: between two runs something cannot be. The last one is empty when that
-// is the end. Salts are those that the file may have, beside the one it says: its header
-// may be damaged. What stands in it mostly tells the salt then, which no other file need
-// have. Records share data.
+// Salvage returns every readable record of a possibly damaged file. The records are grouped
+// into runs, with unreadable data between one run and the next. The last run is empty if
+// the file ends in unreadable data. The records refer to data.
+//
+// If the file header is damaged, Salvage tries each of the given salts. It also tries a
+// salt derived from the file's batches, which usually works even if no other file has the
+// same salt.
 func Salvage(seq uint64, salts []uint64, data []byte) (runs [][]Record) {
 	salt, whole := Salt(seq, data)
 	if whole {
 		salts = []uint64{salt}
 	} else if salt, found := impliedSalt(seq, data); found {
-		salts = append(salts[:len(salts):len(salts)], salt) // last: a client may have made it up
+		salts = append(salts[:len(salts):len(salts)], salt) // tried last, because a client may have forged it
 	}
 	for _, salt := range salts {
 		var run []Record
-		end, damaged := int64(0), false // of the last batch; since the last record
+		end, damaged := int64(0), false // end of the latest batch; whether damage followed the latest record
 		for at := int64(FileHeaderSize); at < int64(len(data)); {
 			if h, ok := readBatchHeader(salt, Position{seq, at}, data); ok {
 				end = at + h.length
@@ -45,13 +47,13 @@ func Salvage(seq uint64, salts []uint64, data []byte) (runs [][]Record) {
 		}
 	}
 	if len(runs) == 0 && !whole && bytes.Count(data, []byte{0}) < len(data) {
-		runs = [][]Record{nil} // it held something, and nobody must take it for empty
+		runs = [][]Record{nil} // report damage, so that the file is not mistaken for an empty one
 	}
 	return runs
 }
 
-// impliedSalt returns the salt that the first batch says of which the header and a record
-// can be read; false: there is none.
+// impliedSalt derives the salt from the first batch whose header and first record are
+// intact. It returns false if there is no such batch.
 func impliedSalt(seq uint64, data []byte) (salt uint64, found bool) {
 	for at := int64(0); ; at += align {
 		next := bytes.Index(data[min(at, int64(len(data))):], []byte(batchMagic))
@@ -70,13 +72,15 @@ func impliedSalt(seq uint64, data []byte) (salt uint64, found bool) {
 	}
 }
 
-// saltOf returns the salt with which the sum of a batch's header is right. One of 32 bits
-// always is, and stands for the true one in all sums: a CRC remembers no more of it.
+// saltOf solves for a salt that makes the checksum of the batch header h valid. A 32-bit
+// solution always exists. It is equivalent to the real salt in every checksum, because a
+// CRC-32 retains only 32 bits of state.
 func saltOf(at Position, h []byte) (salt uint64) {
 	of := func(salt uint64) uint32 { return sum(salt, at, h[:12], h[16:]) }
 	none := of(0)
-	// Each bit of the salt turns the same bits of the sum, whatever the others are.
-	var turns [32]struct { // by the highest bit that is turned
+	// A CRC is linear: each salt bit flips a fixed set of checksum bits. Solve by Gaussian
+	// elimination.
+	var turns [32]struct { // basis vectors, indexed by the highest checksum bit that they flip
 		sum  uint32
 		salt uint64
 	}
@@ -96,14 +100,14 @@ func saltOf(at Position, h []byte) (salt uint64) {
 	return salt
 }
 
-// Salt returns the salt of a file; false when its header cannot be read.
+// Salt returns the salt in a file's header, or false if the header is invalid.
 func Salt(seq uint64, data []byte) (uint64, bool) {
 	salt, ok, err := readFileHeader(seq, data)
 	return salt, ok && err == nil
 }
 
-// likelyRecord is cutRecord where most places hold none: it takes the sum of no
-// more bytes than it must.
+// likelyRecord is like cutRecord, for scanning positions that rarely hold a record. It
+// rejects implausible headers before it computes the checksum.
 func likelyRecord(salt uint64, at Position, in []byte) (Record, int64) {
 	if len(in) < RecordHeaderSize || in[13]|in[14]|in[15] != 0 || in[10]|in[11] != 0 {
 		return Record{}, 0

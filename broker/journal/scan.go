@@ -8,18 +8,18 @@ import (
 	"math"
 )
 
-// content is what one file holds.
+// content is the result of scanning one journal file.
 type content struct {
 	batches []Batch
 	salt    uint64
-	end     int64    // where the valid batches end; 0 when there is no file header
-	used    bool     // there is something behind the file header, if only what an earlier life of the file left
-	torn    int64    // where the last batch ends whose header can be read, also one behind end; end when none follows
-	claim   Position // the furthest durable position that any batch header in the file carries, also one behind end
+	end     int64    // offset at which the valid batches end, or 0 if there is no file header
+	used    bool     // nonzero bytes follow the file header, possibly stale data in a recycled file
+	torn    int64    // end of the last batch with a valid header, even past end; equals end if none follows
+	claim   Position // highest durable position in any valid batch header, including those past end
 }
 
-// scan reads the file seq. An error means that it is no file of this journal.
-// Records share data.
+// scan parses journal file seq. It returns an error if the file header is damaged, or is
+// for another file or format version. The records refer to data.
 func scan(seq uint64, data []byte) (content, error) {
 	var c content
 	behind := data[min(FileHeaderSize, len(data)):]
@@ -42,8 +42,8 @@ func scan(seq uint64, data []byte) (content, error) {
 		c.claim = later(c.claim, b.Durable)
 	}
 	c.torn = c.end
-	// Whatever made the batch at end unreadable, headers behind it may still
-	// say that it was durable once. What stands in a batch is not looked at.
+	// Search past the unreadable batch for valid headers, which may prove that it was
+	// durable. Skip the contents of each batch that is found.
 	for at := c.end; at < int64(len(data)); {
 		next := bytes.Index(data[at:], []byte(batchMagic))
 		if next < 0 {
@@ -73,8 +73,9 @@ func later(p, q Position) Position {
 	return p
 }
 
-// readFileHeader returns the salt of file seq, false when data does not begin
-// with a file header. An error says that it begins with another one's.
+// readFileHeader returns the salt of file seq, or false if data does not start with a valid
+// file header. It returns an error if the header has a different format version or sequence
+// number.
 func readFileHeader(seq uint64, data []byte) (salt uint64, ok bool, err error) {
 	if len(data) < FileHeaderSize || string(data[:8]) != fileMagic ||
 		binary.LittleEndian.Uint32(data[32:]) != crc32.Checksum(data[:32], castagnoli()) ||
@@ -90,7 +91,8 @@ func readFileHeader(seq uint64, data []byte) (salt uint64, ok bool, err error) {
 	return binary.LittleEndian.Uint64(data[24:]), true, nil
 }
 
-// batchHeader is the part of a batch that its own CRC covers.
+// batchHeader is the decoded header of a batch. The header has a CRC of its own, separate
+// from the records.
 type batchHeader struct {
 	length  int64
 	count   uint32
@@ -101,7 +103,8 @@ type batchHeader struct {
 
 func (h *batchHeader) isWitness() bool { return h.count > 0 && h.length == BatchHeaderSize }
 
-// readBatchHeader reads the header at a position; false if there is no valid one.
+// readBatchHeader decodes the batch header at a position. It returns false if there is no
+// valid header there.
 func readBatchHeader(salt uint64, at Position, data []byte) (batchHeader, bool) {
 	if int64(len(data)) < at.Offset+BatchHeaderSize {
 		return batchHeader{}, false
@@ -123,9 +126,9 @@ func readBatchHeader(salt uint64, at Position, data []byte) (batchHeader, bool) 
 	}, true
 }
 
-// Head returns the first batch of a file, of which data is the beginning, with those of
-// its records that are whole there. Next is how much of the file has one more; 0: there is
-// none that can be read. Records share data.
+// Head decodes the first batch from data, which is a prefix of file seq. The batch has only
+// the records that are complete in data, and they refer to data. next is the length of the
+// prefix needed to decode one more record, or 0 if no further record can be read.
 func Head(seq uint64, data []byte) (b Batch, next int64) {
 	salt, ok := Salt(seq, data)
 	h, valid := readBatchHeader(salt, Position{seq, FileHeaderSize}, data)
@@ -163,7 +166,7 @@ func cutBatch(salt uint64, at Position, data []byte) (Batch, int64) {
 	}
 	b := Batch{Durable: h.durable, LogTime: h.log, WallTime: h.wall, At: at.Offset}
 	rest := data[at.Offset+BatchHeaderSize : at.Offset+h.length]
-	b.Records = make([]Record, 0, h.count) // the length above has room for so many
+	b.Records = make([]Record, 0, h.count) // count is bounded by the length check above
 	for range h.count {
 		where := Position{at.File, at.Offset + h.length - int64(len(rest))}
 		r, n := cutRecord(salt, where, rest)
@@ -179,8 +182,8 @@ func cutBatch(salt uint64, at Position, data []byte) (Batch, int64) {
 	return b, h.length
 }
 
-// cutRecord returns the record at the start of in, which stands at a
-// position, and its length, 0 when there is no valid one.
+// cutRecord decodes the record at the start of in, whose position in the journal is at. It
+// returns the record and its encoded length, which is 0 if the record is invalid.
 func cutRecord(salt uint64, at Position, in []byte) (Record, int64) {
 	if len(in) < RecordHeaderSize {
 		return Record{}, 0
