@@ -12,7 +12,7 @@ import (
 	"pestle/broker/storage"
 )
 
-// Clients is who is connected to a node, and what they want done.
+// Clients holds a node's client connections and their pending requests.
 type Clients struct {
 	*step.Loop
 	*state.Shared
@@ -22,16 +22,16 @@ type Clients struct {
 	delivery  *delivery.Delivery
 
 	Conns   map[step.ConnID]*Conn
-	Works   map[string]*topicWork // by topic: what waits for it to be made
-	ending  []*operation          // deletions that the partition has not followed yet
-	touched []*Conn               // may have output
-	resumed []*Conn               // commands may wait behind a SUB that was answered, or output that was read
-	early   []*step.Request       // came before the node was ready
+	Works   map[string]*topicWork // pending proposals and the operations waiting for them, by topic name
+	ending  []*operation          // deletions that are applied to the metadata but not yet to the partition
+	touched []*Conn               // connections that may have output to flush
+	resumed []*Conn               // connections whose input may be unblocked, after a SUB completed or output was sent
+	early   []*step.Request       // HTTP requests that arrived before recovery finished
 
-	Unanswered int64 // bytes of publishes that are
+	Unanswered int64 // total size in bytes of the publishes that have no response yet
 }
 
-// New returns those of a node that has none yet.
+// New returns a Clients with no connections.
 func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, peers *cluster.Peers, consensus *consensus.Consensus, delivery *delivery.Delivery) *Clients {
 	return &Clients{
 		Loop: loop, Shared: shared, writer: writer, peers: peers, consensus: consensus, delivery: delivery,
@@ -39,7 +39,8 @@ func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, peers *c
 	}
 }
 
-// Stop refuses what waits, and all that comes from now on.
+// Stop fails the operations that are waiting for a topic or channel. It is called when the
+// node starts to shut down, after which new operations fail too.
 func (c *Clients) Stop(fx *step.Effects) {
 	fx.Log(step.Info, "stopping: publishes are refused, %d connections will be closed", len(c.Conns))
 	for _, name := range slices.Sorted(maps.Keys(c.Works)) {
@@ -49,7 +50,7 @@ func (c *Clients) Stop(fx *step.Effects) {
 	}
 }
 
-// HangUpAll closes all connections behind what they are owed.
+// HangUpAll flushes the pending output of every connection and closes it.
 func (c *Clients) HangUpAll(now step.Time, fx *step.Effects) {
 	for _, id := range slices.Sorted(maps.Keys(c.Conns)) {
 		c.flush(now, c.Conns[id], fx)
@@ -57,8 +58,8 @@ func (c *Clients) HangUpAll(now step.Time, fx *step.Effects) {
 	}
 }
 
-// RefuseWaiting refuses whoever waits for a topic, for which the journal has no
-// room.
+// RefuseWaiting fails every operation that is waiting for a topic or channel, because the
+// journal is full.
 func (c *Clients) RefuseWaiting(why string, fx *step.Effects) {
 	for _, name := range slices.Sorted(maps.Keys(c.Works)) {
 		for _, op := range c.takeWaiting(name) {
@@ -67,7 +68,8 @@ func (c *Clients) RefuseWaiting(why string, fx *step.Effects) {
 	}
 }
 
-// GiveUpWaiting answers everybody who waits for a topic: it will not come.
+// GiveUpWaiting fails every operation that is waiting for a topic or channel, because the
+// node is in quarantine.
 func (c *Clients) GiveUpWaiting(fx *step.Effects) {
 	for _, name := range slices.Sorted(maps.Keys(c.Works)) {
 		for _, op := range c.takeWaiting(name) {
@@ -76,7 +78,7 @@ func (c *Clients) GiveUpWaiting(fx *step.Effects) {
 	}
 }
 
-// Start serves those who came before the node was ready.
+// Start serves the requests and commands that arrived before recovery finished.
 func (c *Clients) Start(now step.Time, fx *step.Effects) {
 	for _, r := range c.early {
 		c.Requested(now, r, fx)
@@ -89,7 +91,8 @@ func (c *Clients) Start(now step.Time, fx *step.Effects) {
 	}
 }
 
-// Producers describes the connections that publish and do not subscribe.
+// Producers returns the statistics of the connections that have published and are not
+// subscribed.
 func (c *Clients) Producers() (list []step.ClientStats) {
 	for _, id := range slices.Sorted(maps.Keys(c.Conns)) {
 		if cn := c.Conns[id]; cn.published > 0 && cn.Channel == nil {

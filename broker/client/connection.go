@@ -6,14 +6,13 @@ import (
 	"pestle/broker/step"
 )
 
-// outputWindow is how many bytes may be on their way to a connection before
-// no more messages are: enough to keep a fast link busy, little enough that a
-// stuck client holds few.
+// outputWindow is the number of unsent bytes at which a connection stops receiving more
+// messages. It is large enough to keep a fast link busy, and small enough that a stuck
+// client holds few messages.
 const outputWindow = 64 << 10
 
-// maxUnread is how many bytes may wait for a client to read them before
-// nothing more that it says is listened to: answers must not pile up for one
-// that only talks.
+// maxUnread is the number of unsent bytes at which the broker stops processing a client's
+// commands. It keeps responses from piling up for a client that writes but never reads.
 const maxUnread = 1 << 20
 
 // Conn is one client connection.
@@ -23,21 +22,21 @@ type Conn struct {
 	remote  string
 	session *nsq.Session
 	touched bool
-	dead    bool // FxClose was issued; nothing counts any more but its end
+	dead    bool // FxClose was issued; input is ignored until the connection is gone
 
 	delivery.Consumer
-	Unsent int64 // bytes of FxSend that the network has not taken
+	Unsent int64 // bytes passed to FxSend that the network has not accepted yet
 
 	heard    int64 // monotonic time of the last input
-	progress int64 // monotonic time of the last output taken, or since when output waits
+	progress int64 // monotonic time when output was last sent or started waiting
 	beat     int64 // monotonic time of the next heartbeat
 	timer    step.Deadline
 
-	connected int64 // wall time
+	connected int64 // wall time when the connection was opened
 	published int64
 }
 
-// Opened takes a new connection.
+// Opened registers a new connection and starts its heartbeat timer.
 func (c *Clients) Opened(now step.Time, ev step.Event) {
 	cn := &Conn{
 		core: c, id: ev.Conn, remote: ev.Text, session: nsq.NewSession(c.Config.Limits, ev.Text),
@@ -48,14 +47,15 @@ func (c *Clients) Opened(now step.Time, ev step.Event) {
 	c.startHeartbeat(now, cn)
 }
 
-// Received takes what a client has sent.
+// Received buffers input from a client and, once the node has recovered, executes the
+// complete commands.
 func (c *Clients) Received(now step.Time, ev step.Event, fx *step.Effects) {
 	cn := c.Conns[ev.Conn]
 	if cn == nil || cn.dead {
 		return
 	}
 	cn.session.Feed(ev.Data)
-	if cn.session.Blocked() { // its answers to heartbeats wait behind the SUB, and are no commands yet
+	if cn.session.Blocked() { // heartbeat responses are queued after the pending SUB, so count any input as activity
 		cn.heard = now.Mono
 	}
 	if c.Recovered {
@@ -63,7 +63,8 @@ func (c *Clients) Received(now step.Time, ev step.Event, fx *step.Effects) {
 	}
 }
 
-// RefuseInput ends a connection behind the answers that are owed to it.
+// RefuseInput rejects further input from a connection, which is closed after its pending
+// responses are sent.
 func (c *Clients) RefuseInput(ev step.Event) {
 	if cn := c.Conns[ev.Conn]; cn != nil && !cn.dead {
 		cn.session.Refuse(ev.Text)
@@ -71,8 +72,8 @@ func (c *Clients) RefuseInput(ev step.Event) {
 	}
 }
 
-// Unparsed returns how many bytes of a connection's input wait for the rest of
-// their command, or for their turn, and how many that command has announced.
+// Unparsed returns the number of a connection's input bytes that are buffered but not
+// parsed yet, and the size that the incomplete command has announced.
 func (c *Clients) Unparsed(id step.ConnID) (held, announced int64) {
 	if cn := c.Conns[id]; cn != nil {
 		return int64(cn.session.Buffered()), int64(cn.session.Announced())
@@ -80,7 +81,7 @@ func (c *Clients) Unparsed(id step.ConnID) (held, announced int64) {
 	return 0, 0
 }
 
-// serve acts on the commands that have arrived on a connection.
+// serve executes the commands that have arrived on a connection.
 func (c *Clients) serve(now step.Time, cn *Conn, fx *step.Effects) {
 	c.touch(cn)
 	for !cn.dead && cn.Unsent < maxUnread {
@@ -126,29 +127,31 @@ func (c *Clients) command(now step.Time, cn *Conn, command nsq.Command, fx *step
 	}
 }
 
-// notInFlight has the text that NSQ has and go-nsq's own tests compare.
+// notInFlight sends the error for a FIN, REQ or TOUCH of a message that is not in flight.
+// The text must match NSQ's, because go-nsq's tests compare it.
 func (cn *Conn) notInFlight(code nsq.Code, verb string, id nsq.MessageID) {
 	cn.session.Fail(0, code, verb+" "+id.String()+" failed ID not in flight")
 }
 
-// Takes reports whether one more message may go to the connection.
+// Takes reports whether the connection can accept another message, given that owed bytes
+// are already queued for it.
 func (cn *Conn) Takes(owed int64) bool {
 	return !cn.dead && cn.session.State() == nsq.StateSubscribed && !cn.session.Done() && owed+cn.Unsent < outputWindow
 }
 
-// Message hands one to the session.
+// Message adds a message to the connection's output.
 func (cn *Conn) Message(log int64, attempts uint16, id nsq.MessageID, body []byte) {
 	cn.session.Message(log, attempts, id, body)
 	cn.core.touch(cn)
 }
 
-// Timeout is what the client has asked for.
+// Timeout returns the message timeout that the client negotiated, in ns.
 func (cn *Conn) Timeout() int64 { return cn.session.Identity().MsgTimeoutMS * step.Millisecond }
 
-// HangUp closes the connection from this side.
+// HangUp closes the connection from the broker's side.
 func (cn *Conn) HangUp(fx *step.Effects) { cn.core.hangUp(cn, fx) }
 
-// touch notes that a connection may have something to send.
+// touch marks a connection so that the next FlushAll sends its output.
 func (c *Clients) touch(cn *Conn) {
 	if !cn.touched {
 		cn.touched = true
@@ -156,8 +159,8 @@ func (c *Clients) touch(cn *Conn) {
 	}
 }
 
-// FlushAll sends what the connections have to say. Delivery does not go on
-// here, so output that was made beyond the window waits for EvSent.
+// FlushAll sends the pending output of all connections. It does not resume delivery: a
+// connection whose output window is full waits for EvSent.
 func (c *Clients) FlushAll(now step.Time, fx *step.Effects) {
 	for _, cn := range c.touched {
 		cn.touched = false
@@ -167,8 +170,9 @@ func (c *Clients) FlushAll(now step.Time, fx *step.Effects) {
 	c.touched = c.touched[:0]
 }
 
-// HangUpRefused ends the connections of consumers that a fatal error was sent to, and reports
-// that there were some: what they held is for others, in this step still.
+// HangUpRefused flushes and closes the consumer connections that were sent a fatal error.
+// It reports whether there were any, so that the caller can redeliver their messages in the
+// same step.
 func (c *Clients) HangUpRefused(now step.Time, fx *step.Effects) (some bool) {
 	for _, cn := range c.touched {
 		if cn.Channel != nil && cn.session.Done() {
@@ -196,7 +200,8 @@ func (c *Clients) flush(now step.Time, cn *Conn, fx *step.Effects) {
 	}
 }
 
-// hangUp closes a connection from this side. Its messages return at once.
+// hangUp closes a connection from the broker's side and immediately requeues its in-flight
+// messages.
 func (c *Clients) hangUp(cn *Conn, fx *step.Effects) {
 	if cn.dead {
 		return
@@ -207,7 +212,8 @@ func (c *Clients) hangUp(cn *Conn, fx *step.Effects) {
 	c.delivery.Leave(&cn.Consumer, fx)
 }
 
-// Sent notes that the network has taken output.
+// Sent records that the network has accepted output from a connection, which may unblock
+// its deliveries and commands.
 func (c *Clients) Sent(now step.Time, ev step.Event) {
 	cn := c.Conns[ev.Conn]
 	if cn == nil {
@@ -222,7 +228,7 @@ func (c *Clients) Sent(now step.Time, ev step.Event) {
 	c.resumed = append(c.resumed, cn)
 }
 
-// Closed forgets a connection that is gone.
+// Closed removes a closed connection and requeues its in-flight messages.
 func (c *Clients) Closed(ev step.Event, fx *step.Effects) {
 	cn := c.Conns[ev.Conn]
 	if cn == nil {
@@ -233,20 +239,20 @@ func (c *Clients) Closed(ev step.Event, fx *step.Effects) {
 		ch := cn.Channel
 		c.Deadlines.Cancel(&cn.timer)
 		if c.delivery.Leave(&cn.Consumer, fx); ch != nil {
-			c.delivery.LeaveEmpty(ch) // it has left by itself
+			c.delivery.LeaveEmpty(ch) // the client disconnected by itself, so do not wait for it to return
 		}
 	}
 	delete(c.Conns, ev.Conn)
 }
 
-// startHeartbeat begins to count the interval that was agreed.
+// startHeartbeat schedules the connection's next heartbeat one interval from now.
 func (c *Clients) startHeartbeat(now step.Time, cn *Conn) {
 	cn.beat = now.Mono + c.interval(cn)
 	c.setConnTimer(cn)
 }
 
-// interval is the heartbeat interval of a connection in ns. One that has none
-// still has to take what it is sent in that time.
+// interval returns the connection's heartbeat interval in ns. If the client disabled
+// heartbeats it returns the default, which still serves as the timeout for sending output.
 func (c *Clients) interval(cn *Conn) int64 {
 	ms := cn.session.Identity().HeartbeatMS
 	if ms <= 0 {
@@ -255,8 +261,9 @@ func (c *Clients) interval(cn *Conn) int64 {
 	return ms * step.Millisecond
 }
 
-// Expire is called at each heartbeat at the latest; only then it is looked
-// whether the client still lives, so that commands cost no timer.
+// Expire sends a heartbeat when one is due, and closes the connection if the client is
+// silent or has stopped reading. It runs at least once per heartbeat interval. Liveness is
+// checked only here, so that commands need not reset a timer.
 func (cn *Conn) Expire(now step.Time, fx *step.Effects) {
 	c := cn.core
 	every := c.interval(cn)
@@ -280,9 +287,9 @@ func (cn *Conn) Expire(now step.Time, fx *step.Effects) {
 	c.setConnTimer(cn)
 }
 
-// setConnTimer makes the connection's timer due at the first of what it
-// watches. Output that begins to wait later is late at the next heartbeat at
-// the earliest, and so is seen in time.
+// setConnTimer sets the connection's timer to the earliest of the next heartbeat, the input
+// timeout and the output timeout. Output that starts waiting later cannot time out before
+// the next heartbeat, so the timer need not be reset for it.
 func (c *Clients) setConnTimer(cn *Conn) {
 	every := c.interval(cn)
 	at := cn.beat
@@ -295,7 +302,7 @@ func (c *Clients) setConnTimer(cn *Conn) {
 	c.Deadlines.Set(&cn.timer, at, cn)
 }
 
-// Stats describes the connection.
+// Stats returns the connection's statistics.
 func (cn *Conn) Stats() step.ClientStats {
 	id := cn.session.Identity()
 	s := step.ClientStats{
@@ -312,9 +319,9 @@ func (cn *Conn) Stats() step.ClientStats {
 	return s
 }
 
-// ServeResumed acts on the commands that waited.
+// ServeResumed executes the buffered commands of connections that were unblocked.
 func (c *Clients) ServeResumed(now step.Time, fx *step.Effects) {
-	for i := 0; i < len(c.resumed); i++ { // it may grow meanwhile
+	for i := 0; i < len(c.resumed); i++ { // the loop body may append to c.resumed
 		c.serve(now, c.resumed[i], fx)
 	}
 	clear(c.resumed)

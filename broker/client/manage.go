@@ -9,12 +9,12 @@ import (
 	"pestle/broker/step"
 )
 
-// What people do to topics and channels: delete, empty and pause them. The
-// metadata say what there is, so a deletion begins there, and whoever leads
-// group 0 has the partition follow. What becomes of messages is for their own
-// group to say, in the order of its log.
+// This file implements the admin operations on topics and channels: create, delete, empty
+// and pause. The metadata defines which topics and channels exist, so a deletion is applied
+// there first, and the leader of group 0 then proposes it to the partition. Changes to
+// messages go through the log of the partition's own group, which orders them.
 
-// manage acts on a call that deletes, empties or pauses something.
+// manage handles an HTTP request to delete, empty, pause or resume a topic or channel.
 func (c *Clients) manage(now step.Time, r *step.Request, fx *step.Effects) {
 	t := c.Meta.ByName[r.Topic]
 	if t == nil {
@@ -39,49 +39,53 @@ func (c *Clients) manage(now step.Time, r *step.Request, fx *step.Effects) {
 		}
 		p.Group, p.Kind, p.Payload = t.Group, state.KindControl, state.Control{Verb: verb, Partition: t.Partition, Channel: info.ID}.Encode()
 	}
-	c.claim(now, op, p, fx)
+	c.startWithProposal(now, op, p, fx)
 }
 
-// create acts on a call that makes a topic or a channel. It takes an entry also when there
-// is one: this node may not have heard yet that it was deleted.
+// create handles an HTTP request to create a topic or channel. It proposes an entry even if
+// the topic or channel seems to exist, because this node may not have seen its deletion
+// yet.
 func (c *Clients) create(now step.Time, r *step.Request, fx *step.Effects) {
 	op := &operation{kind: opCreateTopic, topic: r.Topic, channel: r.Channel, http: true, request: r.ID}
 	p := proposal.Proposal{Kind: state.KindTopicCreate, Payload: state.TopicCreate{Name: r.Topic}.Encode()}
 	if r.Kind == step.ReqCreateChannel {
 		op.kind, p = opCreateChannel, c.channelCreateProposal(r.Topic, r.Channel)
 	}
-	c.claim(now, op, p, fx)
+	c.startWithProposal(now, op, p, fx)
 }
 
-// claim proposes the entry that an operation needs first.
-func (c *Clients) claim(now step.Time, op *operation, p proposal.Proposal, fx *step.Effects) {
+// startWithProposal starts an operation by proposing p, and makes the operation wait for
+// that entry.
+func (c *Clients) startWithProposal(now step.Time, op *operation, p proposal.Proposal, fx *step.Effects) {
 	if c.Stopping != step.Serving {
 		c.fail(op, StopText, fx)
 		return
 	}
 	op.core = c
-	c.Deadlines.After(&op.timer, now, operationPatience, op)
+	c.Deadlines.After(&op.timer, now, operationTimeout, op)
 	if c.proposeFor(op, p, fx) {
 		op.Entry.Waiting = []proposal.Waiter{op}
 	}
 }
 
-// Deleted has the partitions follow the metadata.
+// Deleted handles a Deletion that was applied to the metadata. It proposes the matching
+// entry that drops the partition or closes the channel.
 func (c *Clients) Deleted(payload []byte) {
 	e, err := state.DecodeDeletion(payload)
 	if err != nil {
-		panic("client: " + err.Error()) // it was applied a moment ago
+		panic("client: " + err.Error()) // unreachable: the same payload was just applied
 	}
 	i := slices.IndexFunc(c.Meta.Topics, func(t *state.Topic) bool { return t.Partition == e.Partition })
-	if i < 0 { // also when it was ephemeral, and this its last channel
+	if i < 0 { // the topic was deleted, directly or with its last channel if it is ephemeral
 		c.proposeDrop(c.Meta.GroupOf(e.Partition), e.Partition)
 		return
 	}
 	c.ProposeClose(c.Meta.Topics[i], e.Channel)
 }
 
-// Ended answers who wanted something deleted that has gone from its partition too: what is
-// published from now on does not go with it.
+// Ended responds to the delete requests that have now been applied to their partition too.
+// Waiting for that ensures that the deletion cannot discard messages published after the
+// response.
 func (c *Clients) Ended(fx *step.Effects) {
 	c.ending = slices.DeleteFunc(c.ending, func(op *operation) bool {
 		ended := c.Group(c.Meta.GroupOf(op.end.Partition)).Ended(op.end)
@@ -97,9 +101,9 @@ func (c *Clients) proposeDrop(group, partition uint32) {
 	c.consensus.Propose(proposal.Proposal{Group: group, Kind: state.KindControl, Payload: e.Encode(), Essential: true})
 }
 
-// DropStray proposes to drop a partition whose topic is deleted, or to close those of its
-// channels that are, if it is for this node to do. It is called whenever one of the two
-// comes to be known.
+// DropStray proposes to drop a partition whose topic was deleted, or to close those of its
+// channels that were deleted. It does nothing unless this node leads group 0. It is called
+// whenever a partition or channel is opened or arrives in a snapshot.
 func (c *Clients) DropStray(group uint32, p *state.Partition) {
 	t := c.Meta.ByName[p.Topic]
 	switch {
@@ -115,7 +119,7 @@ func (c *Clients) DropStray(group uint32, p *state.Partition) {
 	}
 }
 
-// dropStrays is DropStray for all partitions.
+// dropStrays calls DropStray for every partition.
 func (c *Clients) dropStrays() {
 	for i, g := range c.Groups {
 		for _, p := range g.Partitions {
@@ -124,12 +128,13 @@ func (c *Clients) dropStrays() {
 	}
 }
 
-// ChannelLeft closes a channel on its partition that went with the last node, or drops that
-// with an ephemeral topic.
+// ChannelLeft handles an applied ChannelLeave. If the last node left, it proposes to close
+// the channel on its partition, or to drop the partition if an ephemeral topic was deleted
+// with the channel.
 func (c *Clients) ChannelLeft(payload []byte) {
 	e, err := state.DecodeChannelLeave(payload)
 	if err != nil {
-		panic("client: " + err.Error()) // it was applied a moment ago
+		panic("client: " + err.Error()) // unreachable: the same payload was just applied
 	}
 	if t := c.Meta.ByName[e.Topic]; t != nil && !t.Has(e.Channel) {
 		c.ProposeClose(t, e.Channel)

@@ -13,8 +13,8 @@ import (
 	"pestle/broker/storage"
 )
 
-// clusterRequest acts on a call that concerns the cluster, or reads what is
-// stored.
+// clusterRequest handles an HTTP request that changes the cluster's membership or leaders,
+// or reads stored messages.
 func (c *Clients) clusterRequest(now step.Time, r *step.Request, fx *step.Effects) {
 	if !c.Recovered {
 		c.early = append(c.early, r)
@@ -38,16 +38,17 @@ func (c *Clients) clusterRequest(now step.Time, r *step.Request, fx *step.Effect
 	}
 }
 
-// changeMembers proposes a change of who is in the cluster.
+// changeMembers validates a membership change and proposes it.
 func (c *Clients) changeMembers(now step.Time, r *step.Request, e state.MembersChange, fx *step.Effects) {
 	if code, text := c.checkChange(e); code != "" {
 		fx.Reply(r.ID, code, text)
 		return
 	}
-	c.claim(now, &operation{kind: opManage, http: true, request: r.ID}, proposal.Proposal{Kind: state.KindMembers, Payload: e.Encode(), Essential: true}, fx)
+	c.startWithProposal(now, &operation{kind: opManage, http: true, request: r.ID}, proposal.Proposal{Kind: state.KindMembers, Payload: e.Encode(), Essential: true}, fx)
 }
 
-// checkChange returns the error code of a change that can never be made.
+// checkChange validates a membership change. It returns an error code and message, or empty
+// strings if the change is valid.
 func (c *Clients) checkChange(e state.MembersChange) (code, text string) {
 	old := c.Meta.Member(e.Node)
 	switch {
@@ -68,7 +69,7 @@ func (c *Clients) checkChange(e state.MembersChange) (code, text string) {
 	return "", ""
 }
 
-// memberIDs lists the nodes of the cluster, and those that were.
+// memberIDs returns the IDs of the cluster's current and former nodes.
 func (c *Clients) memberIDs() (ids []uint64) {
 	for _, m := range c.Meta.Members {
 		ids = append(ids, m.ID)
@@ -76,16 +77,18 @@ func (c *Clients) memberIDs() (ids []uint64) {
 	return ids
 }
 
-// MembersChanged does this node's part of a change.
+// MembersChanged updates this node after a membership change was applied, and responds to
+// the request.
 func (c *Clients) MembersChanged(s *consensus.Replica, o consensus.Outcome, fx *step.Effects) {
 	c.consensus.SetTick(c.Now)
 	if s.Leads {
-		c.Reopen() // ephemeral channels may have gone with a node
+		c.Reopen() // removing a node may have deleted ephemeral channels
 	}
 	o.Answer(fx)
 }
 
-// transfer asks for another leader of a group, or of all.
+// transfer starts a leadership transfer to the requested node, for one group or for all
+// groups.
 func (c *Clients) transfer(r *step.Request, fx *step.Effects) {
 	m := c.Meta.Member(r.Node)
 	switch {
@@ -113,11 +116,11 @@ func (c *Clients) transfer(r *step.Request, fx *step.Effects) {
 }
 
 const (
-	maxRead      = 64      // messages that one call returns at most …
-	maxReadBytes = 1 << 20 // … and bytes of them, but for one larger
+	maxRead      = 64      // most messages that one read request returns
+	maxReadBytes = 1 << 20 // most bytes that one read request returns, unless a single message is larger
 )
 
-// readStored answers with what is stored of a topic from an offset on.
+// readStored responds with a topic's stored messages, starting at the requested offset.
 func (c *Clients) readStored(r *step.Request, fx *step.Effects) {
 	t := c.Meta.ByName[r.Topic]
 	if t == nil || c.PartitionOf(t) == nil {
@@ -132,9 +135,9 @@ func (c *Clients) readStored(r *step.Request, fx *step.Effects) {
 	c.writer.Fetch(f, fx)
 }
 
-// answerRead answers a call with the messages that could be read.
+// answerRead responds to a read request with the messages that could be read.
 func answerRead(id step.RequestID, f *storage.Fetch, fx *step.Effects) {
-	if len(f.Items) == 0 && f.UpTo != index.End { // no answer would look like the topic's end
+	if len(f.Items) == 0 && f.UpTo != index.End { // an empty response would look like the end of the topic
 		fx.Reply(id, "INTERNAL_ERROR", fmt.Sprintf("the index of message %d cannot be read: see the broker's log", f.UpTo))
 		return
 	}

@@ -14,7 +14,7 @@ import (
 	"pestle/broker/storage"
 )
 
-// operationKind says what a client wants done.
+// operationKind is the type of a client request.
 type operationKind uint8
 
 const (
@@ -22,41 +22,40 @@ const (
 	opSubscribe
 	opCreateTopic
 	opCreateChannel
-	opManage // one entry, and it is done
-	opDelete // … when the partition has followed
+	opManage // completes when its single entry is applied
+	opDelete // completes when the deletion has also been applied to the partition
 )
 
-// operation is something a client asked for that takes entries of the log. It
-// waits until the topic, and the channel it needs, have been made.
+// operation is a client request that needs log entries. It waits until the topic and
+// channel that it needs have been created.
 type operation struct {
 	core    *Clients
 	kind    operationKind
 	topic   string
 	channel string
 	bodies  [][]byte
-	deferMS int64 // ms
-	size    int64 // bytes of its bodies, until it is answered
+	deferMS int64 // delivery delay of a deferred publish, in ms
+	size    int64 // total size of bodies, counted in Clients.Unanswered until the response
 	end     state.Deletion
 	timer   step.Deadline
 	proposal.Share
 
-	conn step.ConnID // who asked …
+	conn step.ConnID // connection that sent the command, unless http is set
 	slot nsq.Slot
 	verb string
 
-	http    bool // … or an HTTP call
+	http    bool // the operation came from an HTTP request
 	request step.RequestID
 }
 
-// topicWork is what is under way for a topic: entries that were proposed and
-// are not applied yet, and the operations that wait for them. It goes when
-// nothing is.
+// topicWork tracks a topic's entries that are proposed but not applied yet, and the
+// operations that wait for them. It is deleted when nothing is pending.
 type topicWork struct {
 	waiting  []*operation
 	creating bool
 	opening  bool
-	channels []string // proposed by name
-	opened   []uint32 // channel-open proposed by id
+	channels []string // names of the channels with a pending ChannelCreate
+	opened   []uint32 // IDs of the channels with a pending ChannelOpen
 }
 
 func (w *topicWork) idle() bool {
@@ -77,7 +76,8 @@ func (c *Clients) subscribe(now step.Time, cn *Conn, command nsq.Command, fx *st
 	}, fx)
 }
 
-// begin takes an operation as far as it goes now.
+// begin starts an operation and its timeout, and advances the operation as far as possible.
+// It fails the operation if the node is shutting down.
 func (c *Clients) begin(now step.Time, op *operation, fx *step.Effects) {
 	if c.Stopping != step.Serving {
 		c.fail(op, StopText, fx)
@@ -88,32 +88,34 @@ func (c *Clients) begin(now step.Time, op *operation, fx *step.Effects) {
 		op.size += int64(len(body))
 	}
 	c.Unanswered += op.size
-	c.Deadlines.After(&op.timer, now, operationPatience, op)
-	c.take(now, op, fx)
+	c.Deadlines.After(&op.timer, now, operationTimeout, op)
+	c.advanceOrWait(now, op, fx)
 }
 
-// over ends an operation, which is answered now.
-func (c *Clients) over(op *operation) {
+// finish cancels an operation's timeout and removes its bytes from Unanswered. The caller
+// sends the response.
+func (c *Clients) finish(op *operation) {
 	c.Deadlines.Cancel(&op.timer)
 	c.Unanswered -= op.size
 	op.size = 0
 }
 
-// take does what can be done of an operation, and has it wait for the rest.
-func (c *Clients) take(now step.Time, op *operation, fx *step.Effects) {
+// advanceOrWait advances an operation, and queues it on its topic if it has to wait.
+func (c *Clients) advanceOrWait(now step.Time, op *operation, fx *step.Effects) {
 	if !c.advance(now, op, fx) {
 		for i, body := range op.bodies {
-			op.bodies[i] = bytes.Clone(body) // it is still the client's session's
+			op.bodies[i] = bytes.Clone(body) // the body still points into the session's input buffer
 		}
 		w := c.work(op.topic)
 		w.waiting = append(w.waiting, op)
 	}
 }
 
-// operationPatience is how long a client waits at most.
-const operationPatience = 5000 * step.Millisecond
+// operationTimeout is the longest time that a client waits for the response to an
+// operation.
+const operationTimeout = 5000 * step.Millisecond
 
-// Expire is called when a client has waited long enough.
+// Expire fails an operation that has timed out.
 func (op *operation) Expire(_ step.Time, fx *step.Effects) {
 	c := op.core
 	if w := c.Works[op.topic]; w != nil {
@@ -123,8 +125,9 @@ func (op *operation) Expire(_ step.Time, fx *step.Effects) {
 	c.giveUp(op, "no leader was found in time", "no majority of the nodes had it on disk in time", fx)
 }
 
-// giveUp answers an operation that waits no longer: with why nothing of it was
-// written, or why nobody knows.
+// giveUp fails an operation that can wait no longer. The error uses the text refused if the
+// operation certainly wrote nothing, and the text unknown if its entry may still be
+// committed.
 func (c *Clients) giveUp(op *operation, refused, unknown string, fx *step.Effects) {
 	if op.waitsForTopic() || c.consensus.Withdraw(op.Entry.Group, op) {
 		fx.Point(step.PointRefusedReadOnly)
@@ -134,20 +137,21 @@ func (c *Clients) giveUp(op *operation, refused, unknown string, fx *step.Effect
 	op.Unknown(unknown+": it may have been written, or be written yet", fx)
 }
 
-// waitsForTopic reports that nothing was proposed yet of what was asked for.
+// waitsForTopic reports whether the operation's own entry has not been proposed yet.
 func (op *operation) waitsForTopic() bool {
 	return op.Entry == nil || op.kind == opPublish && op.Entry.Kind != state.KindPublish
 }
 
-// Committed, Failed, Unknown and GiveUp answer an operation when its entry has
-// come, or does not.
+// Committed is called when the operation's entry has been applied. It responds to the
+// client or starts the operation's next step. Failed, Unknown and GiveUp handle the other
+// outcomes.
 func (op *operation) Committed(fx *step.Effects) {
 	switch c := op.core; op.kind {
 	case opDelete:
 		c.ending = append(c.ending, op)
 		c.Ended(fx)
 	case opCreateTopic, opCreateChannel:
-		c.take(c.Now, op, fx)
+		c.advanceOrWait(c.Now, op, fx)
 	default:
 		c.succeed(op, fx)
 	}
@@ -173,9 +177,9 @@ func (c *Clients) work(topic string) *topicWork {
 	return w
 }
 
-// WorkOn looks again at what waits for a topic, after an entry that concerns
-// it was applied. Operations that wait for the same thing are done in the
-// order they came, before any that comes later.
+// WorkOn retries the operations that wait for a topic, after an entry for that topic was
+// applied. Operations that wait for the same entry proceed in arrival order, ahead of any
+// later operation.
 func (c *Clients) WorkOn(now step.Time, topic string, fx *step.Effects) {
 	w := c.Works[topic]
 	if w == nil {
@@ -188,8 +192,8 @@ func (c *Clients) WorkOn(now step.Time, topic string, fx *step.Effects) {
 	}
 }
 
-// WorkAnew looks again at all that waits for a topic. The metadata are those of a snapshot,
-// and nobody tells any more what has become of the entries that were under way.
+// WorkAnew retries all waiting operations after a snapshot replaced the metadata. It
+// forgets the pending proposals, because their outcomes will never be reported.
 func (c *Clients) WorkAnew(now step.Time, fx *step.Effects) {
 	for _, name := range slices.Sorted(maps.Keys(c.Works)) {
 		w := c.work(name)
@@ -198,10 +202,11 @@ func (c *Clients) WorkAnew(now step.Time, fx *step.Effects) {
 	}
 }
 
-// noteDone strikes off what the replicated state shows to be done.
+// noteDone removes from w the pending proposals whose effect is visible in the replicated
+// state.
 func (c *Clients) noteDone(topic string, w *topicWork) {
 	t := c.Meta.ByName[topic]
-	if t == nil { // not yet, or it was deleted, and what was under way with it
+	if t == nil { // the topic is not created yet, or was deleted, which voids its other proposals
 		*w = topicWork{waiting: w.waiting, creating: w.creating && !c.Meta.Full()}
 		return
 	}
@@ -215,9 +220,9 @@ func (c *Clients) noteDone(topic string, w *topicWork) {
 	w.opened = slices.DeleteFunc(w.opened, func(id uint32) bool { return p != nil && p.Channel(id) != nil || !t.Has(id) })
 }
 
-// advance does the next step of an operation and reports whether it is over:
-// each step is an entry that brings the state nearer to what the operation
-// needs, and is not proposed twice.
+// advance performs the next step of an operation, and reports whether the operation is done
+// waiting for its topic. Each step proposes the next missing entry, such as the one that
+// creates the topic, unless that entry is already pending.
 func (c *Clients) advance(now step.Time, op *operation, fx *step.Effects) (over bool) {
 	t := c.Meta.ByName[op.topic]
 	if t == nil {
@@ -244,7 +249,7 @@ func (c *Clients) advance(now step.Time, op *operation, fx *step.Effects) (over 
 	}
 	ch := c.delivery.Channels[info.ID]
 	if ch.Leaving != 0 && ch.Leaving == info.JoinOf(c.Config.Node).Number {
-		return false // once it is left it is joined again, or made anew
+		return false // wait for the pending leave, and then rejoin or recreate the channel
 	}
 	if op.kind == opSubscribe {
 		c.attach(op, ch)
@@ -254,8 +259,8 @@ func (c *Clients) advance(now step.Time, op *operation, fx *step.Effects) (over 
 	return true
 }
 
-// proposeFor proposes an entry for an operation; false means that it is
-// refused, and the operation over.
+// proposeFor proposes an entry for an operation. If the proposal is refused, it fails the
+// operation and returns false.
 func (c *Clients) proposeFor(op *operation, p proposal.Proposal, fx *step.Effects) bool {
 	if !c.mayPropose(op, p.Group, len(p.Payload), p.Essential, fx) {
 		return false
@@ -264,8 +269,8 @@ func (c *Clients) proposeFor(op *operation, p proposal.Proposal, fx *step.Effect
 	return true
 }
 
-// mayPropose reports whether an entry of so many bytes can be proposed for an
-// operation now, which is refused else.
+// mayPropose reports whether an entry of size bytes can be proposed to the group now. If
+// not, it fails the operation.
 func (c *Clients) mayPropose(op *operation, group uint32, size int, essential bool, fx *step.Effects) bool {
 	if why, refused := c.consensus.Refusal(group); refused {
 		fx.Point(step.PointRefusedReadOnly)
@@ -317,9 +322,9 @@ func (c *Clients) createChannel(op *operation, t *state.Topic, fx *step.Effects)
 	return false
 }
 
-// openOnPartition opens a channel, and before it those that were created
-// earlier and a full disk has not let open: which one is the first, and gets
-// what is stored, is for the metadata to say.
+// openOnPartition proposes to open a channel on its partition. It first proposes any older
+// channels that are not open yet, for example because the disk was full. The first channel
+// opened receives the stored backlog, so the order must follow the metadata.
 func (c *Clients) openOnPartition(op *operation, t *state.Topic, p *state.Partition, info state.ChannelInfo, fx *step.Effects) (over bool) {
 	w := c.work(t.Name)
 	for _, other := range t.Channels {
@@ -351,8 +356,8 @@ func channelOpenProposal(t *state.Topic, info state.ChannelInfo) proposal.Propos
 	return proposal.Proposal{Group: t.Group, Kind: state.KindChannelOpen, Payload: e.Encode()}
 }
 
-// Reopen proposes the opens and closes that the end of another node left out
-// between the metadata and the partitions.
+// Reopen reconciles the partitions with the metadata. It proposes the opens and closes that
+// are missing because another node stopped before it could propose them.
 func (c *Clients) Reopen() {
 	c.dropStrays()
 	for _, t := range c.Meta.Topics {
@@ -371,7 +376,7 @@ func (c *Clients) Reopen() {
 	}
 }
 
-// attach makes a connection a consumer of a channel.
+// attach completes a SUB by adding the connection to the channel's consumers.
 func (c *Clients) attach(op *operation, ch *delivery.Channel) {
 	c.Deadlines.Cancel(&op.timer)
 	cn := c.Conns[op.conn]
@@ -391,7 +396,7 @@ func (c *Clients) ProposeClose(t *state.Topic, id uint32) {
 	c.consensus.Propose(proposal.Proposal{Group: t.Group, Kind: state.KindChannelClose, Payload: e.Encode(), Essential: true})
 }
 
-// proposePublish adds the messages of a publish to what waits for the partition.
+// proposePublish adds an operation's messages to the partition's pending publish entry.
 func (c *Clients) proposePublish(op *operation, t *state.Topic, fx *step.Effects) {
 	size := 0
 	for _, body := range op.bodies {
@@ -404,7 +409,7 @@ func (c *Clients) proposePublish(op *operation, t *state.Topic, fx *step.Effects
 	op.bodies = nil
 }
 
-// refuse answers an operation for which the journal has no room.
+// refuse fails an operation because the journal is full.
 func (c *Clients) refuse(op *operation, why string, fx *step.Effects) {
 	if op.kind == opPublish {
 		fx.Point(step.PointPublishRefusedFull)
@@ -412,20 +417,21 @@ func (c *Clients) refuse(op *operation, why string, fx *step.Effects) {
 	c.fail(op, why, fx)
 }
 
-// takeWaiting gives up on what waits for a topic, for the caller to answer it.
-// What was proposed for it may still come, and does no harm then.
+// takeWaiting removes and returns the operations that wait for a topic. The caller must
+// respond to them. Entries already proposed for them may still be committed, which is
+// harmless.
 func (c *Clients) takeWaiting(topic string) []*operation {
 	w := c.Works[topic]
 	delete(c.Works, topic)
 	return w.waiting
 }
 
-// succeed answers an operation that is done.
+// succeed sends the success response for an operation.
 func (c *Clients) succeed(op *operation, fx *step.Effects) {
 	if op.kind == opPublish {
 		fx.Point(step.PointAck)
 	}
-	c.over(op)
+	c.finish(op)
 	if op.http {
 		fx.Reply(op.request, "", "")
 		return
@@ -436,20 +442,20 @@ func (c *Clients) succeed(op *operation, fx *step.Effects) {
 	}
 }
 
-// deny answers an operation that fails for want of a quorum.
+// deny fails an operation with the given error code because there is no quorum.
 func (c *Clients) deny(op *operation, code, why string, fx *step.Effects) {
 	if op.http {
-		c.over(op)
+		c.finish(op)
 		fx.Reply(op.request, code, why)
 		return
 	}
 	c.fail(op, code+" "+why, fx)
 }
 
-// fail answers an operation that is refused: nothing of it was done or will
-// be, but for the topic it may have made.
+// fail sends an error response for an operation. When an operation is refused, it has had
+// and will have no effect, except that it may have created its topic.
 func (c *Clients) fail(op *operation, why string, fx *step.Effects) {
-	c.over(op)
+	c.finish(op)
 	if op.http {
 		fx.Reply(op.request, "EXITING", why)
 		return

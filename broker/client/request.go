@@ -7,7 +7,8 @@ import (
 	"pestle/broker/step"
 )
 
-// Requested acts on an HTTP call.
+// Requested handles an HTTP request. A request that arrives during recovery is queued until
+// Start.
 func (c *Clients) Requested(now step.Time, r *step.Request, fx *step.Effects) {
 	if r.Kind >= step.ReqRead {
 		c.clusterRequest(now, r, fx)
@@ -34,7 +35,8 @@ func (c *Clients) Requested(now step.Time, r *step.Request, fx *step.Effects) {
 	}, fx)
 }
 
-// checkRequest returns the error code of a call that can never be done.
+// checkRequest validates an HTTP request. It returns an error code and message, or empty
+// strings if the request is valid.
 func (c *Clients) checkRequest(r *step.Request) (code, text string) {
 	if !nsq.ValidName(r.Topic) {
 		return "INVALID_TOPIC", fmt.Sprintf("topic name %q is not valid", r.Topic)
@@ -62,5 +64,6 @@ func (c *Clients) checkRequest(r *step.Request) (code, text string) {
 	return "", ""
 }
 
-// StopText is what those are told who come when the broker is stopping.
+// StopText is the error message for requests that are refused because the broker is
+// shutting down.
 const StopText = "the broker is stopping"
