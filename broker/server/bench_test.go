@@ -9,9 +9,9 @@ import (
 	gonsq "github.com/nsqio/go-nsq"
 )
 
-// BenchmarkDelivery measures the time from before a publish is sent to the
-// consumer's handler, both go-nsq, at a low rate and with a window of 10: the
-// case in which a broker that waits to fill its buffers is slow.
+// BenchmarkDelivery measures the latency from publish to the consumer's handler, with
+// go-nsq on both sides. It uses a low rate and 10 messages in flight, which is slow on a
+// broker that waits to fill its output buffers.
 //
 //	go test -run - -bench Delivery -benchtime 200x ./broker/server
 func BenchmarkDelivery(b *testing.B) {
@@ -44,8 +44,8 @@ func BenchmarkDelivery(b *testing.B) {
 	}
 }
 
-// BenchmarkPublish measures publishes of 200 bytes by one connection that
-// keeps 256 of them under way.
+// BenchmarkPublish measures 200-byte publishes on one connection that keeps 256 of them in
+// flight.
 func BenchmarkPublish(b *testing.B) {
 	server := startIn(b, b.TempDir())
 	p := goProducer(b, server.TCPAddr().String())

@@ -6,7 +6,7 @@ import (
 	"pestle/broker/step"
 )
 
-// Clock tells the time to the core. Mono must never go back; Wall may.
+// Clock is the core's source of time. Mono must never decrease; Wall may.
 type Clock interface {
 	Now() step.Time
 }

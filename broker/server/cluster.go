@@ -11,48 +11,48 @@ import (
 	"pestle/broker/step"
 )
 
-// ClusterStatus is the JSON of GET /cluster: what one node knows of its
-// cluster, from one consistent snapshot.
+// ClusterStatus is the JSON response to GET /cluster: one node's view of the cluster, taken
+// from a consistent snapshot.
 type ClusterStatus struct {
 	Node       uint64         `json:"node"`
-	Health     string         `json:"health"`               // "OK", or why publishes are refused or soon may be
-	Quarantine string         `json:"quarantine,omitempty"` // why this node takes part in nothing
+	Health     string         `json:"health"`               // "OK", or the reason why publishes are refused or soon may be
+	Quarantine string         `json:"quarantine,omitempty"` // why this node has stopped participating; empty if it has not
 	Members    []MemberStatus `json:"members"`
-	Draining   []uint64       `json:"draining"` // nodes that are not to lead
-	Groups     []GroupStatus  `json:"groups"`   // by group; 0 is the metadata
+	Draining   []uint64       `json:"draining"` // nodes that must not become leader
+	Groups     []GroupStatus  `json:"groups"`   // sorted by group; group 0 holds the metadata
 }
 
-// MemberStatus is one node of the cluster, as the metadata say.
+// MemberStatus describes one cluster member, as recorded in the metadata group.
 type MemberStatus struct {
 	ID      uint64 `json:"id"`
 	Address string `json:"address"`
-	Learner bool   `json:"learner"` // it gets everything and has no vote yet
+	Learner bool   `json:"learner"` // the node replicates the log but cannot vote yet
 }
 
-// GroupStatus is what the node that was asked knows of one group. Positions
-// are indexes of entries in the group's log.
+// GroupStatus is the queried node's view of one Raft group. First, Commit, Applied and Last
+// are indexes in the group's log.
 type GroupStatus struct {
 	Group   uint32       `json:"group"`
 	Role    string       `json:"role"`  // follower, candidate, leader or learner
 	State   string       `json:"state"` // healthy, degraded, read-only or electing
 	Term    uint64       `json:"term"`
-	Lead    uint64       `json:"lead"` // node that leads it; 0: none known
+	Lead    uint64       `json:"lead"` // ID of the leader; 0 if unknown
 	First   uint64       `json:"first"`
 	Commit  uint64       `json:"commit"`
 	Applied uint64       `json:"applied"`
 	Last    uint64       `json:"last"`
-	Peers   []PeerStatus `json:"peers,omitempty"` // only its leader knows
+	Peers   []PeerStatus `json:"peers,omitempty"` // set only if the queried node is the leader
 }
 
-// PeerStatus is how far another node has come in a group.
+// PeerStatus is another node's replication progress in a group.
 type PeerStatus struct {
 	Node    uint64 `json:"node"`
-	Match   uint64 `json:"match"`  // it has everything up to here on disk
-	Active  bool   `json:"active"` // heard of lately
+	Match   uint64 `json:"match"`  // highest log index known to be on the peer's disk
+	Active  bool   `json:"active"` // the leader has heard from the peer recently
 	Learner bool   `json:"learner"`
 }
 
-// Name returns how people call a group.
+// Name returns the group's display name: its number, or "metadata" for group 0.
 func (g GroupStatus) Name() string { return groupName(g.Group) }
 
 func groupName(group uint32) string {
@@ -62,8 +62,8 @@ func groupName(group uint32) string {
 	return strconv.FormatUint(uint64(group), 10)
 }
 
-// Troubles says what keeps the node from serving everything, one line each;
-// none when every group has a leader that it knows.
+// Troubles returns one line for each problem that keeps the node from serving all topics.
+// It returns nil if the node is healthy and every group has a known, working leader.
 func (c ClusterStatus) Troubles() (lines []string) {
 	if c.Quarantine != "" {
 		return []string{"quarantine: " + c.Quarantine}
@@ -78,7 +78,7 @@ func (c ClusterStatus) Troubles() (lines []string) {
 		}
 		lines = append(lines, fmt.Sprintf("group %s is %s: %s", g.Name(), g.State, why))
 	}
-	if c.Health != healthy && len(lines) == 0 { // else it is about the groups
+	if c.Health != healthy && len(lines) == 0 { // otherwise Health only repeats the group problems
 		lines = []string{c.Health}
 	}
 	return lines
@@ -112,7 +112,7 @@ func describeGroups(groups []step.GroupStats) []GroupStatus {
 	return out
 }
 
-// cluster is GET /cluster.
+// cluster handles GET /cluster.
 func (s *Server) cluster(r *http.Request) (any, error) {
 	reply, err := s.ask(r.Context(), step.Request{Kind: step.ReqStats})
 	if err != nil {
@@ -121,8 +121,8 @@ func (s *Server) cluster(r *http.Request) (any, error) {
 	return describeCluster(reply.Stats), nil
 }
 
-// transfer is POST /cluster/transfer?group=&node=: the node shall lead the
-// group, or all.
+// transfer handles POST /cluster/transfer?group=&node=, which transfers the leadership of
+// one group, or of all groups, to the node.
 func (s *Server) transfer(r *http.Request) (any, error) {
 	return s.change(r, func(values url.Values) (step.Request, error) {
 		group, err := groupOf(values)
@@ -134,7 +134,8 @@ func (s *Server) transfer(r *http.Request) (any, error) {
 	})
 }
 
-// drain is POST /cluster/drain?node=&undo=: the node leads nothing any more.
+// drain handles POST /cluster/drain?node=&undo=, which moves all leadership away from the
+// node.
 func (s *Server) drain(r *http.Request) (any, error) {
 	return s.change(r, func(values url.Values) (step.Request, error) {
 		node, err := nodeOf(values, "node")
@@ -142,9 +143,9 @@ func (s *Server) drain(r *http.Request) (any, error) {
 	})
 }
 
-// replace is POST /cluster/replace?node=&new=&address=: another node, which
-// was started to join, takes the place of one that lost its data. Without new
-// and address the node is removed.
+// replace handles POST /cluster/replace?node=&new=&address=, which replaces a node that
+// lost its data with a new node that was started to join the cluster. Without new and
+// address, the old node is just removed.
 func (s *Server) replace(r *http.Request) (any, error) {
 	return s.change(r, func(values url.Values) (step.Request, error) {
 		req := step.Request{Kind: step.ReqReplace, Address: values.Get("address")}
@@ -162,7 +163,7 @@ func (s *Server) replace(r *http.Request) (any, error) {
 	})
 }
 
-// change asks the core for a change of the cluster.
+// change parses r into a cluster administration request and submits it to the core.
 func (s *Server) change(r *http.Request, parse func(url.Values) (step.Request, error)) (any, error) {
 	values, err := parameters(r)
 	if err != nil {
@@ -176,7 +177,7 @@ func (s *Server) change(r *http.Request, parse func(url.Values) (step.Request, e
 	return "OK", err
 }
 
-// nodeOf returns the node that a parameter names.
+// nodeOf parses the named query parameter as a node ID.
 func nodeOf(values url.Values, parameter string) (uint64, error) {
 	if !values.Has(parameter) {
 		return 0, refuse(http.StatusBadRequest, "MISSING_ARG_"+strings.ToUpper(parameter))
@@ -188,7 +189,7 @@ func nodeOf(values url.Values, parameter string) (uint64, error) {
 	return node, nil
 }
 
-// groupOf returns the group that the parameter group names.
+// groupOf parses the "group" query parameter: a number, "metadata" or "all".
 func groupOf(values url.Values) (uint32, error) {
 	switch text := values.Get("group"); text {
 	case "":

@@ -11,9 +11,9 @@ import (
 	"pestle/broker/step"
 )
 
-// A batch's FxTell effects become EvTold events of the other node's mailbox,
-// in order, and its reader waits there until they were stepped.
-func TestWhatACoreTellsArrivesAtTheOther(t *testing.T) {
+// A batch's FxTell effects arrive in order as EvTold events in the other node's mailbox.
+// The receiving connection waits until the loop has processed them.
+func TestPeerMessagesArriveInOrder(t *testing.T) {
 	cfg := testConfig(openDir(t, t.TempDir()))
 	cfg.Core.Node, cfg.PeerAddress = 2, "127.0.0.1:0"
 	there, err := Open(cfg)
@@ -27,7 +27,7 @@ func TestWhatACoreTellsArrivesAtTheOther(t *testing.T) {
 	for _, text := range []string{"one", "two"} {
 		here.fx.List = append(here.fx.List, step.Effect{Kind: step.FxTell, Node: 2, Text: there.PeerAddr().String(), Data: []byte(text)})
 	}
-	if done, err := here.carryOut(step.Time{}); done || err != nil {
+	if done, err := here.applyEffects(step.Time{}); done || err != nil {
 		t.Fatalf("got %v, %v", done, err)
 	}
 	var told []message
@@ -46,9 +46,9 @@ func TestWhatACoreTellsArrivesAtTheOther(t *testing.T) {
 	}
 }
 
-// What a peer sends is let go once it was stepped: much more arrives than may
-// be under way at once.
-func TestFramesArriveForEver(t *testing.T) {
+// The loop releases each peer frame after processing it, so a peer can send far more than
+// one flow-control window in total.
+func TestPeerFramesAreReleasedAfterProcessing(t *testing.T) {
 	cfg := testConfig(openDir(t, t.TempDir()))
 	cfg.PeerAddress = "127.0.0.1:0"
 	cfg.Core.Node = 1
@@ -92,5 +92,5 @@ func TestThePeerAddressIsAPortOfItsOwn(t *testing.T) {
 	if _, err := Open(cfg); err == nil {
 		t.Fatal("a port that is taken was not refused")
 	}
-	start(t, testConfig(fs)) // the directory and the other ports were given back
+	start(t, testConfig(fs)) // succeeds only if the directory lock and the other ports were released
 }

@@ -16,7 +16,7 @@ import (
 	"pestle/broker/step"
 )
 
-// fakeCore answers a server's requests in the core's place.
+// fakeCore stands in for the core and answers a server's requests with a canned reply.
 type fakeCore struct {
 	*Server
 	reply step.Reply
@@ -56,7 +56,8 @@ func (f *fakeCore) call(method, path string) (int, string) {
 	return w.Code, w.Body.String()
 }
 
-// clusterStats is what the leader of some groups of three nodes knows.
+// clusterStats returns sample statistics of a node that leads some groups in a three-node
+// cluster.
 func clusterStats() *step.Stats {
 	return &step.Stats{
 		Health: "OK", Node: 2,
@@ -116,7 +117,7 @@ func TestChangesOfTheClusterReachTheCore(t *testing.T) {
 	}
 }
 
-func TestWrongCallsAboutTheClusterReachNobody(t *testing.T) {
+func TestInvalidClusterRequestsDoNotReachTheCore(t *testing.T) {
 	f := withFakeCore(t, step.Reply{})
 	for _, test := range []struct{ method, path, want string }{
 		{"GET", "cluster/drain?node=1", `405 \{"message":"METHOD_NOT_ALLOWED"\}`},
@@ -209,7 +210,7 @@ func TestHealthzTellsWhatIsNotServed(t *testing.T) {
 	}
 }
 
-func TestStatsOfAClusterComeBehindNSQs(t *testing.T) {
+func TestClusterStatsFollowNSQFields(t *testing.T) {
 	st := clusterStats()
 	st.Quarantine = "why"
 	f := withFakeCore(t, step.Reply{Stats: st})
@@ -247,7 +248,7 @@ func TestStatsOfAClusterComeBehindNSQs(t *testing.T) {
 
 func TestMetricsAreWhatTheCoreSays(t *testing.T) {
 	f := withFakeCore(t, step.Reply{Stats: clusterStats()})
-	f.peers.Tell(4, "127.0.0.1:1", make([]byte, 100<<20)) // longer than any frame: dropped
+	f.peers.Tell(4, "127.0.0.1:1", make([]byte, 100<<20)) // exceeds the frame size limit, so it is dropped
 	code, body := f.call("GET", "/metrics")
 	if code != 200 {
 		t.Fatalf("got %d %s", code, body)
@@ -301,7 +302,7 @@ func TestMetricsAreWhatTheCoreSays(t *testing.T) {
 	}
 }
 
-// A broker that does not answer is still told of.
+// /metrics still responds when the core cannot provide statistics.
 func TestMetricsOfABrokerThatIsNotReady(t *testing.T) {
 	s, err := Open(testConfig(openDir(t, t.TempDir())))
 	if err != nil {

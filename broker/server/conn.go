@@ -13,26 +13,27 @@ import (
 )
 
 const (
-	// A connection reads into minRead bytes and grows to maxRead while blocks
-	// arrive full: an idle one stays small, a busy one makes few system calls.
+	// A connection's read buffer starts at minRead bytes and grows up to maxRead while
+	// reads fill it. Idle connections use little memory, and busy ones make few system
+	// calls.
 	minRead = 4 << 10
 	maxRead = 64 << 10
 
-	// maxWrite is the most one write takes, so that the core sees progress on
-	// a slow link well within a heartbeat interval.
+	// maxWrite is the size limit of one socket write, in bytes. It lets the core see
+	// progress on a slow link well within a heartbeat interval.
 	maxWrite = 64 << 10
 
 	// keepOut is the largest output buffer kept for the next batch.
 	keepOut = 64 << 10
 
-	// hangUpGrace bounds how long the last bytes of a connection that is
-	// being closed may take, and after it how long the client may go on
-	// sending. Closing with input unread would reset the connection, and the
-	// client might never see the error that explains it.
+	// hangUpGrace limits how long a closing connection may take to send its last bytes, and
+	// then how long the server keeps reading from the client. Closing with unread input
+	// would reset the connection, and the client might never see the error frame that
+	// explains the close.
 	hangUpGrace = time.Second
 )
 
-// conn is one client connection: a reader and a writer goroutine.
+// conn is one client connection, served by a reader and a writer goroutine.
 type conn struct {
 	id   step.ConnID
 	sock net.Conn
@@ -40,37 +41,37 @@ type conn struct {
 
 	segments  *segmentTimes
 	input     *share
-	held      int64 // bytes of input that the core holds; the loop's until it has consumed a block
-	announced int64 // bytes of the command that they begin with; likewise
+	held      int64 // unparsed bytes held by the core; the loop sets it before Release
+	announced int64 // declared size of the incomplete command; the loop sets it before Release
 
-	consumed chan struct{} // a token for each EvData that the loop is done with
-	gone     chan struct{} // closed when the reader is gone and the socket shut
-	life     life
+	consumed  chan struct{} // receives a token for each EvData that the loop has processed
+	gone      chan struct{} // closed once the reader has exited and the socket is closed
+	lifecycle lifecycle
 
-	closing bool // FxClose was seen; the loop's own
+	closing bool // the core sent FxClose; accessed only by the loop
 
-	now  socket.Writer // for what writeNow writes
-	wake chan struct{}
+	inline socket.Writer // non-blocking writer used by writeNow
+	wake   chan struct{}
 
 	mu      sync.Mutex
-	out     []byte    // not yet taken by the writer
-	since   time.Time // when the core gave the first of out
-	writing bool      // the writer has some
-	last    bool      // hang up after out
+	out     []byte    // output that the writer goroutine has not taken yet
+	since   time.Time // when the core produced the oldest byte in out
+	writing bool      // the writer goroutine has unsent output
+	last    bool      // close the connection after sending out
 }
 
-// life tells the goroutines around the loop how it stands.
-type life struct {
-	ended   <-chan struct{} // closed when the loop takes no more messages
-	aborted <-chan struct{} // closed when nothing more may be sent either
+// lifecycle signals the event loop's shutdown to the connection goroutines.
+type lifecycle struct {
+	ended   <-chan struct{} // closed when the loop accepts no more messages
+	aborted <-chan struct{} // closed on a fatal error; nothing more may be sent
 }
 
-func newConn(id step.ConnID, sock net.Conn, mail *queue.Queue[message], segments *segmentTimes, life life, input *budget) *conn {
+func newConn(id step.ConnID, sock net.Conn, mail *queue.Queue[message], segments *segmentTimes, life lifecycle, input *budget) *conn {
 	c := &conn{
-		id: id, sock: sock, mail: mail, segments: segments, life: life,
-		now: socket.NewWriter(sock), consumed: make(chan struct{}, 1), gone: make(chan struct{}), wake: make(chan struct{}, 1),
+		id: id, sock: sock, mail: mail, segments: segments, lifecycle: life,
+		inline: socket.NewWriter(sock), consumed: make(chan struct{}, 1), gone: make(chan struct{}), wake: make(chan struct{}, 1),
 	}
-	c.input = input.share(c.giveUp)
+	c.input = input.share(c.dropSlow)
 	return c
 }
 
@@ -79,18 +80,18 @@ func (c *conn) post(ev step.Event) {
 	c.mail.Put(message{event: ev, conn: c})
 }
 
-// read hands one block at a time to the loop and waits until it is consumed:
-// a client that sends faster than it is served is slowed by its own socket.
+// read passes input to the loop one block at a time, and waits until each block has been
+// processed. A client that sends too fast is slowed by TCP backpressure.
 func (c *conn) read() {
 	defer close(c.gone)
 	defer c.sock.Close()
 	defer c.input.end()
 	block := make([]byte, minRead)
 	for {
-		c.input.room(c.held, c.announced)
+		c.input.reserve(c.held, c.announced)
 		n, err := c.sock.Read(block)
-		if c.input.came(n) && n > 0 {
-			c.handOver(block[:n])
+		if c.input.recordRead(n) && n > 0 {
+			c.forward(block[:n])
 		}
 		if err != nil {
 			c.post(step.Event{Kind: step.EvClosed})
@@ -102,29 +103,30 @@ func (c *conn) read() {
 	}
 }
 
-// giveUp ends a connection whose command takes too long to get whole.
-func (c *conn) giveUp() { c.post(step.Event{Kind: step.EvRefused, Text: tooSlow}) }
+// dropSlow closes a connection whose client is sending a command too slowly.
+func (c *conn) dropSlow() { c.post(step.Event{Kind: step.EvRefused, Text: tooSlow}) }
 
-// handOver waits until the loop is done with data. When it takes no more, data
-// is dropped, and the reader goes on only to see the connection's end.
-func (c *conn) handOver(data []byte) {
+// forward passes data to the loop and waits until it has been processed. If the loop has
+// stopped, the data is discarded, and the reader continues only to detect the end of the
+// connection.
+func (c *conn) forward(data []byte) {
 	select {
-	case <-c.life.ended:
+	case <-c.lifecycle.ended:
 		return
 	default:
 	}
 	c.mail.Put(message{event: step.Event{Kind: step.EvData, Conn: c.id, Data: data}, conn: c, arrived: time.Now()})
 	select {
 	case <-c.consumed:
-	case <-c.life.ended:
+	case <-c.lifecycle.ended:
 	}
 }
 
-// Release tells the reader that the loop is done with its block.
+// Release signals the reader goroutine that the loop has processed its block.
 func (c *conn) Release() { c.consumed <- struct{}{} }
 
-// write sends what has gathered since the last write, in one piece if it is
-// not large, and reports how far the network took it.
+// write is the writer goroutine. It sends the queued output in chunks of at most maxWrite
+// bytes, and reports each chunk to the core with EvSent.
 func (c *conn) write() {
 	var spare []byte
 	for {
@@ -132,7 +134,7 @@ func (c *conn) write() {
 		case <-c.wake:
 		case <-c.gone:
 			return
-		case <-c.life.aborted:
+		case <-c.lifecycle.aborted:
 			c.sock.Close()
 			return
 		}
@@ -143,12 +145,12 @@ func (c *conn) write() {
 				c.post(step.Event{Kind: step.EvSent, N: n})
 			}
 			if err != nil {
-				c.sock.Close() // the reader reports it
+				c.sock.Close() // the reader goroutine then reports EvClosed
 				return
 			}
 			datadir.Took(c.segments.reply, since)
 		}
-		c.written()
+		c.markWritten()
 		if last {
 			c.hangUp()
 			return
@@ -159,11 +161,12 @@ func (c *conn) write() {
 	}
 }
 
-// hangUp ends a connection whose last bytes were sent. For the core it is
-// gone now; the reader lingers for the client's end, or for hangUpGrace.
+// hangUp half-closes the connection after its last bytes were sent, and reports EvClosed to
+// the core. The reader continues until the client closes its side or hangUpGrace has
+// passed.
 func (c *conn) hangUp() {
 	c.post(step.Event{Kind: step.EvClosed})
-	half, ok := c.sock.(interface{ CloseWrite() error }) // TCP has it
+	half, ok := c.sock.(interface{ CloseWrite() error }) // implemented by TCP connections
 	if !ok || half.CloseWrite() != nil || c.sock.SetReadDeadline(time.Now().Add(hangUpGrace)) != nil {
 		c.sock.Close()
 	}
@@ -177,15 +180,15 @@ func (c *conn) take(spare []byte) (out []byte, since time.Time, last bool) {
 	return out, c.since, c.last
 }
 
-// written says that the writer has nothing.
-func (c *conn) written() {
+// markWritten records that the writer goroutine has sent all the output it took.
+func (c *conn) markWritten() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.writing = false
 }
 
-// send queues data, which the core gave at a time; flush or writeNow let it
-// leave.
+// send queues data, which the core produced at the given time. The data is sent by the next
+// flush or writeNow.
 func (c *conn) send(data []byte, given time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -195,13 +198,13 @@ func (c *conn) send(data []byte, given time.Time) {
 	c.out = append(c.out, data...)
 }
 
-// writeNow writes what is queued as far as the network takes it, and returns
-// how much that is. The writer is woken for what is left only.
+// writeNow writes as much queued output as the socket accepts without blocking, and returns
+// the number of bytes written. It wakes the writer goroutine only if work remains.
 func (c *conn) writeNow() (n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.writing && !c.last && len(c.out) <= maxWrite {
-		if n = c.now.Write(c.out); n > 0 {
+		if n = c.inline.Write(c.out); n > 0 {
 			datadir.Took(c.segments.reply, c.since)
 		}
 		c.out = c.out[:copy(c.out, c.out[n:])]
@@ -212,7 +215,7 @@ func (c *conn) writeNow() (n int) {
 	return n
 }
 
-// flush lets the writer have what is queued.
+// flush wakes the writer goroutine to send the queued output.
 func (c *conn) flush() {
 	select {
 	case c.wake <- struct{}{}:
@@ -220,8 +223,8 @@ func (c *conn) flush() {
 	}
 }
 
-// finish queues the end of the connection behind what is queued. A client
-// that takes no more bytes is not waited for longer than hangUpGrace.
+// finish closes the connection once the queued output has been sent. It waits at most
+// hangUpGrace for a client that does not read.
 func (c *conn) finish() {
 	c.mu.Lock()
 	c.last = true

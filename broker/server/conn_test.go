@@ -11,12 +11,12 @@ import (
 	"pestle/broker/step"
 )
 
-// What the network does not take at once the writer goes on with; all of it is
-// told to the core, once.
+// The writer goroutine sends the output that did not fit in the socket buffer. Every byte
+// sent is reported to the core exactly once.
 func TestOutputIsWholeAndInOrderThroughAFullSocket(t *testing.T) {
 	sock, far := socketPair(t)
 	mail := queue.New[message]()
-	c := newConn(1, sock, mail, newSegmentTimes(), life{}, newBudget(1))
+	c := newConn(1, sock, mail, newSegmentTimes(), lifecycle{}, newBudget(1))
 	over := make(chan struct{})
 	go func() { defer close(over); c.write() }()
 	var all []byte
@@ -49,18 +49,18 @@ func TestOutputIsWholeAndInOrderThroughAFullSocket(t *testing.T) {
 	}
 }
 
-// The core is stepped for what the loop wrote itself without waiting for the next
-// event: it may have waited for that.
-func TestTheLoopTellsTheCoreWhatItWroteItself(t *testing.T) {
+// After an inline write, the loop steps the core again without waiting for another event,
+// because the core may be waiting for that write to complete.
+func TestInlineWritesAreReportedToTheCore(t *testing.T) {
 	sock, far := socketPair(t)
 	segments := newSegmentTimes()
-	c := newConn(1, sock, queue.New[message](), segments, life{}, newBudget(1))
+	c := newConn(1, sock, queue.New[message](), segments, lifecycle{}, newBudget(1))
 	l := &loop{
 		mail: queue.New[message](), peers: newPeers(t, 1), core: newCore(t), ready: make(chan struct{}),
 		conns: map[step.ConnID]*conn{1: c}, segments: segments,
 	}
 	l.fx.List = []step.Effect{{Kind: step.FxSend, Conn: 1, Data: []byte("abc")}}
-	if _, err := l.carryOut(step.Time{}); err != nil {
+	if _, err := l.applyEffects(step.Time{}); err != nil {
 		t.Fatal(err)
 	}
 	got := make([]byte, 3)
@@ -70,14 +70,14 @@ func TestTheLoopTellsTheCoreWhatItWroteItself(t *testing.T) {
 	if !l.eager {
 		t.Fatal("the core waits for the next event")
 	}
-	if batch := l.next(nil, nil); len(batch) != 0 || l.eager {
+	if batch := l.nextBatch(nil, nil); len(batch) != 0 || l.eager {
 		t.Errorf("the next batch is %+v, want an empty one, once", batch)
 	}
 }
 
 func TestNothingOvertakesTheWriter(t *testing.T) {
 	sock, _ := socketPair(t)
-	c := newConn(1, sock, queue.New[message](), newSegmentTimes(), life{}, newBudget(1))
+	c := newConn(1, sock, queue.New[message](), newSegmentTimes(), lifecycle{}, newBudget(1))
 	c.send([]byte("first"), time.Now())
 	if out, _, _ := c.take(nil); string(out) != "first" {
 		t.Fatalf("the writer gets %q", out)
@@ -86,17 +86,17 @@ func TestNothingOvertakesTheWriter(t *testing.T) {
 	if n := c.writeNow(); n != 0 {
 		t.Errorf("%d bytes overtook what the writer has", n)
 	}
-	c.written()
+	c.markWritten()
 	if n := c.writeNow(); n != len("second") {
 		t.Errorf("%d bytes were written when the writer was done, want all", n)
 	}
 }
 
-// While something else waits for the loop the writer sends.
+// While the mailbox is not empty, the loop leaves all writes to the writer goroutine.
 func TestABusyLoopWritesNothingItself(t *testing.T) {
 	sock, _ := socketPair(t)
-	c := newConn(1, sock, queue.New[message](), newSegmentTimes(), life{}, newBudget(1))
-	l := &loop{touched: []*conn{c}}
+	c := newConn(1, sock, queue.New[message](), newSegmentTimes(), lifecycle{}, newBudget(1))
+	l := &loop{toFlush: []*conn{c}}
 	c.send([]byte("abc"), time.Now())
 	l.flush(step.Time{}, false)
 	if len(c.out) != 3 || len(c.wake) != 1 {

@@ -10,9 +10,8 @@ import (
 	"pestle/broker/nsq"
 )
 
-// publishAndKill publishes on one connection without waiting for each answer,
-// kills the broker with publishes under way once enough were acknowledged,
-// and returns the acknowledged bodies.
+// publishAndKill pipelines publishes on one connection. Once enough are acknowledged, it
+// kills the broker with publishes still in flight. It returns the acknowledged bodies.
 func publishAndKill(t *testing.T, c *child, round int) (acked []string) {
 	t.Helper()
 	const enough, ahead = 200, 64
@@ -27,7 +26,7 @@ func publishAndKill(t *testing.T, c *child, round int) (acked []string) {
 		acked = append(acked, bodies[notice.Ticket])
 	}
 	c.kill()
-	for { // what was acknowledged and is still in our socket counts too
+	for { // also count the acks that are still unread in the socket
 		notice, ok := p.Next()
 		if !ok {
 			return acked
@@ -84,8 +83,9 @@ func getStats(t *testing.T, addr string) statsJSON {
 	return st
 }
 
-// TestMemoryDurabilityLoses is the control: with it the crash test must be
-// able to see a loss, or it proves nothing about fsync.
+// TestMemoryDurabilityLoses is the negative control for the crash test. With in-memory
+// durability a kill must lose messages; otherwise the crash test proves nothing about
+// fsync.
 func TestMemoryDurabilityLoses(t *testing.T) {
 	dir := t.TempDir()
 	acked := publishAndKill(t, spawn(t, dir, childMemory+"=1"), 0)

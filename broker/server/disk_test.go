@@ -97,8 +97,8 @@ func TestCreatedFilesAreWholeOrAbsent(t *testing.T) {
 	}
 }
 
-// A file that is used again has its old name and its old beginning, or its new
-// ones, or no name that is read, whatever fails in between.
+// Whichever step of recycling fails, the file has its old name and old header, its new name
+// and new header, or a temporary name that recovery ignores.
 func TestAFileIsUsedAgain(t *testing.T) {
 	const size = 100
 	dir := t.TempDir()
@@ -203,7 +203,7 @@ func (f countingFile) Sync() error {
 	return f.File.Sync()
 }
 
-// syncWatch calls a function at each sync of its files.
+// syncWatch is an FS that calls a callback whenever one of its files is synced.
 type syncWatch struct {
 	datadir.FS
 	at func()
@@ -224,12 +224,12 @@ func (f watchedFile) Sync() error {
 	return f.File.Sync()
 }
 
-// Each news of the disk wakes the loop: that a write is done can wait for the
-// sync behind it, but not when there is none.
-func TestAWriteIsToldWithTheSyncBehindIt(t *testing.T) {
+// Every disk result wakes the loop, so a completed write is reported together with the sync
+// that follows it. If no sync follows, the write is reported at once.
+func TestWriteIsReportedWithTheFollowingSync(t *testing.T) {
 	mail := queue.New[message]()
 	var early []message
-	d := datadir.New(syncWatch{openDir(t, t.TempDir()), func() { early = append(early, mail.Take(nil)...) }}, newsOf(mail))
+	d := datadir.New(syncWatch{openDir(t, t.TempDir()), func() { early = append(early, mail.Take(nil)...) }}, diskCallback(mail))
 	stop := make(chan struct{})
 	over := make(chan struct{})
 	go func() { defer close(over); d.Change(d.Changes, stop) }()
@@ -257,7 +257,8 @@ func TestAWriteIsToldWithTheSyncBehindIt(t *testing.T) {
 	}
 }
 
-// The next file is larger than --journal-file-size, which may be 1 GiB, by an eighth or more.
+// A journal file can exceed --journal-file-size (at most 1 GiB) by an eighth or more, and
+// must still open.
 func TestFilesOfTheLargestSizeAreOpenedAgain(t *testing.T) {
 	dir := t.TempDir()
 	const size = 1<<30 + 1<<30/8
@@ -265,7 +266,7 @@ func TestFilesOfTheLargestSizeAreOpenedAgain(t *testing.T) {
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Truncate(path, size); err != nil { // it takes no room
+	if err := os.Truncate(path, size); err != nil { // a sparse file, which uses no disk space
 		t.Fatal(err)
 	}
 	d := datadir.New(openDir(t, dir), nil)
@@ -277,11 +278,12 @@ func TestFilesOfTheLargestSizeAreOpenedAgain(t *testing.T) {
 	}
 }
 
-// Zeros spare small syncs some work. A stream of large ones would be written twice for nothing.
+// Zero-filling a new file makes small syncs cheaper. After large syncs, the file is only
+// preallocated, to avoid writing every byte twice.
 func TestFilesOfAStreamAreOnlyReserved(t *testing.T) {
 	const size = 1 << 20
 	for name, c := range map[string]struct {
-		batch   int // bytes of each sync before
+		batch   int // bytes per sync before the file is created
 		refusal error
 		zeros   bool
 		failure string
@@ -331,7 +333,7 @@ func TestFilesOfAStreamAreOnlyReserved(t *testing.T) {
 	}
 }
 
-// reservingFS counts what is written to its files, and may refuse to reserve room.
+// reservingFS counts the writes to its files, and can make Reserve fail.
 type reservingFS struct {
 	datadir.FS
 	refusal error

@@ -1,6 +1,5 @@
-// Package server runs a broker core on an operating system: it owns the
-// sockets, the files, the clock and the goroutines that package core must not
-// have.
+// Package server runs a broker core on a real operating system. It owns the sockets, files,
+// clock and goroutines that package core must not use.
 //
 //	dir, err := datadir.OpenDir("/var/lib/pestle")
 //	s, err := server.Open(server.Config{
@@ -8,27 +7,26 @@
 //		HTTPAddress: "127.0.0.1:4151", FS: dir, Clock: server.SystemClock(), Log: slog.Default(),
 //	})
 //	go func() { <-s.Ready(); fmt.Println("serving", s.TCPAddr()) }()
-//	err = s.Run(ctx) // cancelling ctx stops it in order
+//	err = s.Run(ctx) // cancelling ctx stops the server gracefully
 //
-// One goroutine, the loop, steps the core and nothing else does. Everything
-// that happens reaches it through one mailbox, drained a batch at a time; a
-// batch's effects are carried out after it, so that many frames for one
-// connection leave in one write and many publishes share one sync. Nothing
-// waits on purpose to make a batch larger. When nothing else waits, the loop
-// writes little output for few itself, as far as the network takes it at once:
-// a goroutine would have to be woken for it.
+// Only one goroutine, the event loop, steps the core. All events reach the loop through one
+// mailbox, which it drains a batch at a time. Effects are executed after the whole batch,
+// so many frames for one connection share one write, and many publishes share one sync. The
+// loop never delays to collect a larger batch. When the mailbox is empty and only a few
+// connections have a little output, the loop writes that output itself, without blocking,
+// which is cheaper than waking the writer goroutines.
 //
-//	reader  ──EvData──▶ ┌──────┐ ──FxSend──▶ writer     two goroutines a connection
-//	writer  ──EvSent──▶ │ loop │ ──FxSync──▶ disk       one, in the order issued
-//	disk   ─EvSynced──▶ │      │ ──FxRead──▶ reads      one, beside the disk's
+//	reader  ──EvData──▶ ┌──────┐ ──FxSend──▶ writer     two goroutines per connection
+//	writer  ──EvSent──▶ │ loop │ ──FxSync──▶ disk       one goroutine, in the order issued
+//	disk   ─EvSynced──▶ │      │ ──FxRead──▶ reads      one goroutine, concurrent with writes
 //	HTTP  ─EvRequest──▶ │      │ ──FxReply─▶ HTTP
 //	peers ───EvTold───▶ └──────┘ ──FxTell──▶ peers      see package peer
 //
-// Every queue is bounded by its source: a reader has one block of input under
-// way, a peer a window of frames, disk and reads answer what the core asked
-// for, the core stops sending to a connection that takes nothing. While the
-// disk is behind, readers wait (see loop.behind).
+// Every queue is bounded at its source. A reader has one block of input outstanding, and a
+// peer has one window of frames. The disk goroutines only respond to the core's requests.
+// The core stops sending to a connection that does not read. While the disk is backlogged,
+// readers are paused (see loop.diskBacklogged).
 //
-// The package never decides anything about messages, and never touches a file
-// of the data directory that it did not name.
+// This package makes no decisions about messages, and never touches files in the data
+// directory that are not the broker's own.
 package server

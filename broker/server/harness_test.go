@@ -22,8 +22,8 @@ import (
 	"pestle/broker/step"
 )
 
-// patience bounds a wait for something that must happen. No test depends on
-// how long it takes.
+// patience is the timeout for events that must happen. It only keeps a failing test from
+// hanging.
 const patience = 2 * time.Minute
 
 func testConfig(fs datadir.FS) Config {
@@ -52,8 +52,8 @@ type broker struct {
 	over chan error
 }
 
-// start runs a server and waits until it serves. It is stopped with the test,
-// unless the test did.
+// start runs a server and waits until it is ready. The server is stopped during cleanup,
+// unless the test has already stopped it.
 func start(t testing.TB, cfg Config) *broker {
 	t.Helper()
 	s, err := Open(cfg)
@@ -76,14 +76,14 @@ func start(t testing.TB, cfg Config) *broker {
 
 func startIn(t testing.TB, dir string) *broker { return start(t, testConfig(openDir(t, dir))) }
 
-// end stops the server in order and returns what Run returned.
+// end stops the server gracefully and returns the result of Run.
 func (b *broker) end(t testing.TB) error {
 	t.Helper()
 	b.stop()
 	return b.wait(t)
 }
 
-// wait returns what Run returned.
+// wait waits for Run to finish and returns its result.
 func (b *broker) wait(t testing.TB) error {
 	t.Helper()
 	select {
@@ -123,7 +123,7 @@ func (b *broker) mustPublish(t testing.TB, topic, body string) {
 	}
 }
 
-// dialRaw connects a socket whose reads and writes give up in the end.
+// dialRaw opens a TCP connection with a deadline, so that reads and writes cannot hang.
 func dialRaw(t testing.TB, addr net.Addr) net.Conn {
 	t.Helper()
 	sock, err := net.Dial("tcp", addr.String())
@@ -155,7 +155,7 @@ func dial(t testing.TB, addr string, cfg nsq.ClientConfig) *client {
 	return c
 }
 
-// subscribe dials and subscribes with a window of ready messages.
+// subscribe connects a client, subscribes it, and sets its RDY count to ready.
 func subscribe(t testing.TB, addr, topic, channel string, ready int64) *client {
 	t.Helper()
 	c := dial(t, addr, nsq.ClientConfig{ClientID: "test"})
@@ -166,7 +166,7 @@ func subscribe(t testing.TB, addr, topic, channel string, ready int64) *client {
 	return c
 }
 
-// push sends what the session has to send.
+// push writes the client's pending output to the socket.
 func (c *client) push() {
 	c.t.Helper()
 	out := c.TakeOutput()
@@ -178,13 +178,14 @@ func (c *client) push() {
 	}
 }
 
-// next returns the next notice, or io.EOF and the like when the server hung up.
+// next returns the next notice, or an error such as io.EOF if the server closed the
+// connection.
 func (c *client) next() (nsq.Notice, error) {
 	c.t.Helper()
 	block := make([]byte, 64<<10)
 	for {
 		if n, ok := c.Next(); ok {
-			c.push() // an answer to a heartbeat, perhaps
+			c.push() // send any pending heartbeat response
 			return n, nil
 		}
 		c.push()
@@ -208,11 +209,11 @@ func (c *client) want(kind nsq.NoticeKind) nsq.Notice {
 	return n
 }
 
-// faultFS is an FS whose files fail when they are told to.
+// faultFS is an FS whose file operations can be made to fail.
 type faultFS struct {
 	datadir.FS
 	mu   sync.Mutex
-	fail map[string]error // by operation: "create", "write", "sync"
+	fail map[string]error // error to return, by operation: "create", "write" or "sync"
 }
 
 func (f *faultFS) set(op string, err error) {
@@ -262,11 +263,11 @@ func (f *faultFile) Sync() error {
 	return f.File.Sync()
 }
 
-// Environment of a child broker: see TestMain.
+// Environment variables that configure a child broker process. See TestMain.
 const (
 	childDir    = "PESTLE_TEST_CHILD_DIR"
 	childMemory = "PESTLE_TEST_CHILD_MEMORY"
-	childNode   = "PESTLE_TEST_CHILD_NODE"  // its id in a cluster
+	childNode   = "PESTLE_TEST_CHILD_NODE"  // the child's node ID in a cluster
 	childPeers  = "PESTLE_TEST_CHILD_PEERS" // the addresses of nodes 1, 2, …, comma-separated
 )
 
@@ -307,7 +308,7 @@ func runChild(dir string) error {
 		return err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	go func() { // the parent's end is the child's
+	go func() { // exit when the parent does, which closes stdin
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		os.Exit(2)
 	}()
@@ -348,8 +349,7 @@ func spawn(t *testing.T, dir string, env ...string) *child {
 	return c
 }
 
-// kill ends the child by SIGKILL and waits for its end. A second call does
-// nothing.
+// kill sends SIGKILL to the child and waits for it to exit. A second call does nothing.
 func (c *child) kill() {
 	_ = c.cmd.Process.Kill()
 	_ = c.cmd.Wait()
@@ -360,7 +360,7 @@ func isExit(err error) bool {
 	return errors.As(err, &exit)
 }
 
-// newCore returns one that has not recovered yet.
+// newCore returns a core with an empty journal that is not ready yet.
 func newCore(t testing.TB) *core.Core {
 	t.Helper()
 	c, err := core.NewRecovery(step.Config{}).Finish(step.Time{}, &step.Effects{})

@@ -10,21 +10,21 @@ import (
 	"pestle/broker/step"
 )
 
-// aliveWithin is how long /ping, /healthz and /metrics wait for the core.
-const aliveWithin = 2 * time.Second
+// statsTimeout is how long /ping, /healthz and /metrics wait for the core.
+const statsTimeout = 2 * time.Second
 
-// healthy is what step.Stats.Health says when all is well.
+// healthy is the value of step.Stats.Health on a healthy node.
 const healthy = "OK"
 
-// plainError is a failure told as text, as /ping and /healthz do.
+// plainError is an error response in plain text, as used by /ping and /healthz.
 type plainError struct {
 	status int
 	text   string
 }
 
-// alive returns the core's statistics, or why it does not give any.
-func (s *Server) alive(ctx context.Context) (st *step.Stats, trouble string) {
-	ctx, cancel := context.WithTimeout(ctx, aliveWithin)
+// fetchStats returns the core's statistics, or the reason why they are unavailable.
+func (s *Server) fetchStats(ctx context.Context) (st *step.Stats, trouble string) {
+	ctx, cancel := context.WithTimeout(ctx, statsTimeout)
 	defer cancel()
 	reply, err := s.ask(ctx, step.Request{Kind: step.ReqStats})
 	var known *httpError
@@ -37,9 +37,9 @@ func (s *Server) alive(ctx context.Context) (st *step.Stats, trouble string) {
 	return reply.Stats, ""
 }
 
-// ping is GET /ping, as NSQ has it: whether this node does its work.
+// ping handles GET /ping, NSQ's health check for this node.
 func (s *Server) ping(r *http.Request) (any, error) {
-	st, trouble := s.alive(r.Context())
+	st, trouble := s.fetchStats(r.Context())
 	if trouble == "" {
 		trouble = st.Health
 	}
@@ -49,9 +49,10 @@ func (s *Server) ping(r *http.Request) (any, error) {
 	return "OK", nil
 }
 
-// healthz is GET /healthz: whether publishes to any topic can be acknowledged.
+// healthz handles GET /healthz, which succeeds if publishes to every topic can be
+// acknowledged.
 func (s *Server) healthz(r *http.Request) (any, error) {
-	st, trouble := s.alive(r.Context())
+	st, trouble := s.fetchStats(r.Context())
 	if trouble == "" {
 		trouble = strings.Join(describeCluster(st).Troubles(), "\n")
 	}

@@ -18,14 +18,14 @@ import (
 )
 
 const (
-	// A client that dawdles over its request is dropped.
-	headerWithin = 10 * time.Second
-	bodyWithin   = time.Minute
-	idleWithin   = 2 * time.Minute
+	// Timeouts after which a slow or idle HTTP client is disconnected.
+	headerTimeout = 10 * time.Second
+	bodyTimeout   = time.Minute
+	idleTimeout   = 2 * time.Minute
 )
 
-// httpError is an answer of NSQ's HTTP interface that is not a success. Code
-// is a word that clients know, Detail a sentence for people.
+// httpError is an error response of NSQ's HTTP API. Code is the machine-readable error
+// code, and Detail is an explanation for people.
 type httpError struct {
 	Status int    `json:"-"`
 	Code   string `json:"message"`
@@ -36,8 +36,8 @@ func (e *httpError) Error() string { return e.Code }
 
 func refuse(status int, code string) *httpError { return &httpError{Status: status, Code: code} }
 
-// handler returns the answer to a request: a string is sent as text, nil as
-// an empty body, anything else as JSON.
+// handler returns the response to a request. A string is sent as text, nil as an empty
+// body, and any other value as JSON.
 type handler func(*http.Request) (any, error)
 
 func (s *Server) newHTTP() *http.Server {
@@ -87,12 +87,12 @@ func (s *Server) newHTTP() *http.Server {
 	})
 	return &http.Server{
 		Handler:           mux,
-		ReadHeaderTimeout: headerWithin, ReadTimeout: bodyWithin, IdleTimeout: idleWithin,
+		ReadHeaderTimeout: headerTimeout, ReadTimeout: bodyTimeout, IdleTimeout: idleTimeout,
 	}
 }
 
-// serve answers one request. A panic costs that request, not the broker: only
-// code outside the core runs here.
+// serve handles one request. It recovers from a panic and fails only that request, which is
+// safe because handlers do not run core code.
 func (s *Server) serve(w http.ResponseWriter, r *http.Request, handle handler) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -129,16 +129,16 @@ func respond(w http.ResponseWriter, data any, err error) {
 	default:
 		kind = "application/json; charset=utf-8"
 		if body, err = json.Marshal(data); err != nil {
-			panic("server: encode an answer: " + err.Error()) // structs of numbers, strings and bools
+			panic("server: encode an answer: " + err.Error()) // cannot happen: responses hold only numbers, strings and bools
 		}
 	}
 	w.Header().Set("Content-Type", kind)
 	w.Header().Set("X-NSQ-Content-Type", "nsq; version=1.0")
 	w.WriteHeader(status)
-	_, _ = w.Write(body) // a client that is gone does not care
+	_, _ = w.Write(body) // fails only if the client has disconnected
 }
 
-// ask hands a request to the core and waits for its reply.
+// ask submits a request to the core and waits for the reply.
 func (s *Server) ask(ctx context.Context, req step.Request) (step.Reply, error) {
 	select {
 	case <-s.ready:
@@ -150,12 +150,12 @@ func (s *Server) ask(ctx context.Context, req step.Request) (step.Reply, error) 
 	s.mail.Put(message{event: step.Event{Kind: step.EvRequest, Request: &req}, answer: answer})
 	select {
 	case r := <-answer:
-		return r, refusal(r)
+		return r, replyError(r)
 	case <-s.ended:
 		select {
-		case r := <-answer: // one of its last
-			return r, refusal(r)
-		default: // a core that stopped in order answers all it took
+		case r := <-answer: // the core replied just before it stopped
+			return r, replyError(r)
+		default: // the core never saw the request: a graceful stop answers all that it accepted
 			return step.Reply{}, refuse(http.StatusServiceUnavailable, "EXITING")
 		}
 	case <-ctx.Done():
@@ -163,8 +163,9 @@ func (s *Server) ask(ctx context.Context, req step.Request) (step.Reply, error) 
 	}
 }
 
-// refusal is the error of a reply; nil when the request was done.
-func refusal(r step.Reply) error {
+// replyError converts a failed reply to an HTTP error. It returns nil if the request
+// succeeded.
+func replyError(r step.Reply) error {
 	switch {
 	case r.Code == "":
 		return nil
@@ -181,7 +182,8 @@ func refusal(r step.Reply) error {
 	}
 }
 
-// info's keys and their order are NSQ's; its durations are nanoseconds.
+// info is the response to GET /info, with NSQ's keys in NSQ's order. Durations are in
+// nanoseconds.
 type info struct {
 	Version                string `json:"version"`
 	BroadcastAddress       string `json:"broadcast_address"`
@@ -197,7 +199,8 @@ type info struct {
 	TopologyRegion         string `json:"topology_region"`
 }
 
-// maxDeflateLevel is what NSQ announces; deflate is not offered.
+// maxDeflateLevel is the value that nsqd reports in /info. This broker does not support
+// deflate.
 const maxDeflateLevel = 6
 
 func (s *Server) info(*http.Request) (any, error) {
@@ -220,7 +223,8 @@ func (s *Server) info(*http.Request) (any, error) {
 	}, nil
 }
 
-// parameters returns the query string's values. NSQ looks nowhere else.
+// parameters parses the query string. Like nsqd, the server does not read parameters from
+// the body.
 func parameters(r *http.Request) (url.Values, error) {
 	values, err := url.ParseQuery(r.URL.RawQuery)
 	if err != nil {
@@ -229,8 +233,8 @@ func parameters(r *http.Request) (url.Values, error) {
 	return values, nil
 }
 
-// name returns the topic or channel that a parameter names. invalid is the
-// code of a bad one: NSQ has two spellings.
+// name returns the topic or channel name in a query parameter. The caller passes the error
+// code for an invalid name, because NSQ uses different codes on different endpoints.
 func name(values url.Values, parameter, invalid string) (string, error) {
 	if !values.Has(parameter) {
 		return "", refuse(http.StatusBadRequest, "MISSING_ARG_"+strings.ToUpper(parameter))
@@ -242,7 +246,8 @@ func name(values url.Values, parameter, invalid string) (string, error) {
 	return name, nil
 }
 
-// flag returns a boolean parameter; what is neither true nor false is other.
+// flag parses a boolean query parameter. It returns missing if the parameter is absent, and
+// other if its value is neither true nor false.
 func flag(values url.Values, parameter string, missing, other bool) bool {
 	if !values.Has(parameter) {
 		return missing
@@ -256,7 +261,7 @@ func flag(values url.Values, parameter string, missing, other bool) bool {
 	return other
 }
 
-// manageTopic is POST /topic/create, delete, empty, pause and unpause.
+// manageTopic returns the handler for POST /topic/create, delete, empty, pause or unpause.
 func (s *Server) manageTopic(kind step.RequestKind) handler {
 	return func(r *http.Request) (any, error) {
 		values, err := parameters(r)
@@ -272,7 +277,8 @@ func (s *Server) manageTopic(kind step.RequestKind) handler {
 	}
 }
 
-// manageChannel is the same for a channel.
+// manageChannel returns the handler for POST /channel/create, delete, empty, pause or
+// unpause.
 func (s *Server) manageChannel(kind step.RequestKind) handler {
 	return func(r *http.Request) (any, error) {
 		values, err := parameters(r)

@@ -14,7 +14,7 @@ import (
 	"pestle/broker/nsq"
 )
 
-// mpubBody writes a binary body of POST /mpub.
+// mpubBody returns a binary request body for POST /mpub.
 func mpubBody(count int, messages ...string) string {
 	out := binary.BigEndian.AppendUint32(nil, uint32(count))
 	for _, m := range messages {
@@ -33,7 +33,7 @@ func TestHTTP(t *testing.T) {
 	for _, test := range []struct {
 		method, path, body string
 		status             int
-		answer             string // a regular expression for all of it
+		answer             string // regular expression that must match the whole response body
 	}{
 		{"GET", "/ping", "", 200, `OK`},
 		{"GET", "/healthz", "", 200, "OK\n"},
@@ -160,7 +160,7 @@ func TestTooLongABodyIsNotRead(t *testing.T) {
 	b := startIn(t, t.TempDir())
 	sock := dialRaw(t, b.HTTPAddr())
 	// No byte of the body is sent. The answer must not wait for the server's read timeout.
-	if err := sock.SetDeadline(time.Now().Add(bodyWithin / 2)); err != nil {
+	if err := sock.SetDeadline(time.Now().Add(bodyTimeout / 2)); err != nil {
 		t.Fatal(err)
 	}
 	fmt.Fprint(sock, "POST /pub?topic=t HTTP/1.1\r\nHost: x\r\nContent-Length: 1048577\r\n\r\n")
@@ -182,7 +182,7 @@ func TestDeferredPublishOverHTTPIsCounted(t *testing.T) {
 	}
 }
 
-// stats1 returns the statistics of the only channel.
+// stats1 returns the statistics of the broker's only channel.
 func (b *broker) stats1(t *testing.T) channelJSON {
 	t.Helper()
 	st := getStats(t, b.HTTPAddr().String())

@@ -11,11 +11,12 @@ import (
 	"pestle/broker/step"
 )
 
-// maxLogCount is the most messages that one GET /log returns, as the core has it.
+// maxLogCount is the maximum number of messages that one GET /log returns. It matches the
+// core's limit.
 const maxLogCount = 64
 
-// logJSON is the answer to GET /log: what is stored and some channel has not
-// finished, in order.
+// logJSON is the response to GET /log. It lists, in offset order, stored messages that at
+// least one channel has not finished.
 type logJSON struct {
 	Topic    string          `json:"topic"`
 	Messages []logRecordJSON `json:"messages"`
@@ -23,12 +24,12 @@ type logJSON struct {
 
 type logRecordJSON struct {
 	Offset    uint64 `json:"offset"`
-	Timestamp int64  `json:"timestamp"` // ns since the epoch, log time of the publish
-	Body      []byte `json:"body"`      // base64
+	Timestamp int64  `json:"timestamp"` // log time of the publish, in ns since the Unix epoch
+	Body      []byte `json:"body"`      // base64-encoded in the JSON
 }
 
-// log is GET /log?topic=&offset=&count=: messages from an offset on, up to
-// what is committed, from any node. Nothing is taken from any channel.
+// log handles GET /log?topic=&offset=&count=, which returns committed messages starting at
+// offset. It works on any node and does not consume messages from any channel.
 func (s *Server) log(r *http.Request) (any, error) {
 	values, err := parameters(r)
 	if err != nil {
@@ -38,11 +39,11 @@ func (s *Server) log(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	offset, err := number(values, "offset", 0, 0, 1<<63-1)
+	offset, err := numberParam(values, "offset", 0, 0, 1<<63-1)
 	if err != nil {
 		return nil, err
 	}
-	count, err := number(values, "count", 1, 1, maxLogCount)
+	count, err := numberParam(values, "count", 1, 1, maxLogCount)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +61,7 @@ func (s *Server) log(r *http.Request) (any, error) {
 	return out, nil
 }
 
-// text is the form for a terminal: a message a line.
+// text formats the response for a terminal, one message per line.
 func (l *logJSON) text() string {
 	var b strings.Builder
 	for _, m := range l.Messages {
@@ -69,9 +70,9 @@ func (l *logJSON) text() string {
 	return b.String()
 }
 
-// number returns a parameter that is a number from least to most; other
-// without it.
-func number(values url.Values, parameter string, other, least, most uint64) (uint64, error) {
+// numberParam parses a query parameter as a number from least to most. It returns other if
+// the parameter is absent.
+func numberParam(values url.Values, parameter string, other, least, most uint64) (uint64, error) {
 	if !values.Has(parameter) {
 		return other, nil
 	}

@@ -12,47 +12,48 @@ import (
 )
 
 const (
-	// maxUnsynced bounds the input in bytes that the core may gather for the
-	// next sync, and the writes queued for the disk. Beyond it readers wait
-	// for the disk. It only has to be more than a disk needs to be kept
-	// busy (megabytes) and less than memory bears.
+	// maxUnsynced limits, in bytes, both the input that the core collects for the next sync
+	// and the writes queued for the disk. Above it, readers are paused. The exact value is
+	// not critical: it must keep a disk busy (a few megabytes) and fit in memory.
 	maxUnsynced = 64 << 20
 
-	// fewWrites is how many connections' output the loop writes itself when it
-	// has nothing else to do, which takes less than to wake their writers. Else
-	// the writers are faster, side by side.
-	fewWrites = 4
+	// maxInlineWrites is the largest number of connections that an idle loop writes to
+	// itself, which is cheaper than waking their writer goroutines. For more connections
+	// the writers are faster, since they run in parallel.
+	maxInlineWrites = 4
 
-	// maxUnanswered bounds the publishes in bytes that the core may hold, for want of a leader,
-	// say. Beyond it clients wait.
+	// maxUnanswered limits the bytes of unanswered publishes that the core holds, for
+	// example while there is no leader. Above it, clients are paused.
 	maxUnanswered = 64 << 20
 
-	// writesKept is how much memory of a write is kept for the next one, in bytes.
-	writesKept = 1 << 20
+	// maxReusedWrite is the size, in bytes, of the largest disk write buffer that is kept
+	// for reuse.
+	maxReusedWrite = 1 << 20
 
-	// maxTogether is how many bytes of input the core gets, about, before what it
-	// says to it leaves. Large messages take it long, and other nodes must not take
-	// it for dead meanwhile.
-	maxTogether = 1 << 20
+	// maxTurnInput is roughly how many bytes of input the core processes before its output
+	// is flushed. Large messages are slow to process, and other nodes would suspect this
+	// one if its heartbeats waited for them all.
+	maxTurnInput = 1 << 20
 
-	// never is a timer that is not wanted.
+	// never is a duration so long that a timer set to it does not fire.
 	never = time.Duration(1<<63 - 1)
 )
 
-// message is one thing that happened.
+// message is an entry in the loop's mailbox: an event for the core, a disk result, or both.
 type message struct {
-	event   step.Event  // Kind 0: none
-	conn    *conn       // whose event it is
-	arrived time.Time   // of an EvData: when it was read
-	frame   *peer.Frame // of an EvTold
+	event   step.Event  // Kind is 0 if the message carries no event
+	conn    *conn       // client connection that the event came from, if any
+	arrived time.Time   // for EvData: when the data was read from the socket
+	frame   *peer.Frame // for EvTold: the frame received from the peer
 	answer  chan<- step.Reply
 
-	written []byte // see done …
-	fault   error  // … of the disk
+	written []byte // buffer of a completed disk write
+	fault   error  // fatal disk error
 }
 
-// input is how many bytes it brings that the core may have to write down.
-func (m *message) input() (size int) {
+// inputSize returns the number of bytes in m that the core may have to write to the
+// journal.
+func (m *message) inputSize() (size int) {
 	switch m.event.Kind {
 	case step.EvData, step.EvTold:
 		size = len(m.event.Data)
@@ -64,13 +65,14 @@ func (m *message) input() (size int) {
 	return size
 }
 
-// ExitError is the end of a broker that must not go on: a failed sync, say.
-// The process must end with it.
+// ExitError reports a failure that the broker cannot continue after, such as a failed sync.
+// The process must exit.
 type ExitError struct{ Reason string }
 
 func (e *ExitError) Error() string { return e.Reason }
 
-// loop steps the core with all that has arrived. All fields belong to the goroutine in run.
+// loop is the event loop that feeds the core and executes its effects. Only the goroutine
+// that calls run may access its fields.
 type loop struct {
 	core  *core.Core
 	clock Clock
@@ -78,42 +80,42 @@ type loop struct {
 	mail  *queue.Queue[message]
 	disk  *datadir.Disk
 	peers *peer.Transport
-	ready chan struct{} // closed when clients may be served
+	ready chan struct{} // closed once the core is ready to serve clients
 
-	segments *segmentTimes
-	began    time.Time // of the batch: the core's now, and so when what it counts ends
+	segments   *segmentTimes
+	batchStart time.Time // start of the current batch; latency of its output is measured from here
 
 	fx      step.Effects
 	conns   map[step.ConnID]*conn
-	touched []*conn // have output of this batch
-	eager   bool    // the core was told what the loop has written itself, and is stepped at once
-	asked   map[step.RequestID]chan<- step.Reply
+	toFlush []*conn // connections that have output from this batch
+	eager   bool    // the core got an EvSent for an inline write; step it again without waiting
+	replies map[step.RequestID]chan<- step.Reply
 
-	stopping bool // EvStop was seen: no new connections
+	stopping bool // EvStop was received; new connections are closed
 
 	syncing  bool     // an FxSync is outstanding
-	creating int      // so many FxCreate are
-	fed      int      // bytes of input since the last FxSync was issued
-	queued   int      // bytes of FxWrite not yet written
-	held     []reader // wait for the disk
+	creating int      // number of outstanding FxCreate and FxRecycle effects
+	unsynced int      // bytes of input since the last FxSync was issued
+	queued   int      // bytes of FxWrite effects that the disk has not yet written
+	held     []reader // readers paused until the disk catches up
 
-	flooded bool     // more than enough publishes wait for their answer …
-	waiting []reader // … and these clients until it is less
+	flooded bool     // unanswered publishes exceed maxUnanswered
+	waiting []reader // clients paused while flooded is true
 }
 
-// reader is who waits until the loop is done with input of his: a connection
-// with its block, or a peer's frame.
+// reader is a source of input that waits until the loop has processed that input: a client
+// connection or a peer's frame. Release lets it continue.
 type reader interface{ Release() }
 
-// run returns nil after FxStopped and an *ExitError after FxExit or a failed
-// write.
+// run processes events until the core stops. It returns nil after FxStopped, and an
+// *ExitError after FxExit or a failed disk write.
 func (l *loop) run() error {
 	timer := time.NewTimer(never)
 	defer timer.Stop()
 	var batch []message
 	for {
 		for rest := batch; ; {
-			n := together(rest)
+			n := turnLength(rest)
 			if done, err := l.turn(rest[:n]); done || err != nil {
 				return err
 			}
@@ -121,25 +123,26 @@ func (l *loop) run() error {
 				break
 			}
 		}
-		batch = l.next(timer, batch)
+		batch = l.nextBatch(timer, batch)
 	}
 }
 
-// together is how many of the first messages are handled in one turn.
-func together(batch []message) (n int) {
-	for size := 0; n < len(batch) && size < maxTogether; n++ {
-		size += batch[n].input()
+// turnLength returns how many messages from the start of batch are processed in one turn.
+// See maxTurnInput.
+func turnLength(batch []message) (n int) {
+	for size := 0; n < len(batch) && size < maxTurnInput; n++ {
+		size += batch[n].inputSize()
 	}
 	return n
 }
 
-// turn steps the core with what happened, and does what it asks for; done reports
-// a complete stop.
+// turn feeds batch to the core and executes the resulting effects. The result done reports
+// whether the core has stopped.
 func (l *loop) turn(batch []message) (done bool, err error) {
 	now := l.clock.Now()
-	l.began = time.Now()
+	l.batchStart = time.Now()
 	for i := range batch {
-		if err := l.take(now, &batch[i]); err != nil {
+		if err := l.handleMessage(now, &batch[i]); err != nil {
 			return false, err
 		}
 	}
@@ -147,16 +150,17 @@ func (l *loop) turn(batch []message) (done bool, err error) {
 		l.core.Take(now, step.Event{Kind: step.EvTimer}, &l.fx)
 	}
 	l.core.Settle(now, &l.fx)
-	if done, err = l.carryOut(now); done || err != nil {
+	if done, err = l.applyEffects(now); done || err != nil {
 		return done, err
 	}
 	l.flooded = l.core.Unanswered() > maxUnanswered
-	l.release()
+	l.resumeReaders()
 	return false, nil
 }
 
-// next waits for what happens next, or until the core wants to be stepped.
-func (l *loop) next(timer *time.Timer, spare []message) (batch []message) {
+// nextBatch waits for new messages or for the core's next deadline. At a deadline it
+// returns an empty batch.
+func (l *loop) nextBatch(timer *time.Timer, spare []message) (batch []message) {
 	if l.eager {
 		l.eager = false
 		return l.mail.Take(spare)
@@ -175,7 +179,7 @@ func (l *loop) next(timer *time.Timer, spare []message) (batch []message) {
 	}
 }
 
-// untilDeadline is how long the core can be left alone.
+// untilDeadline returns the time until the core's next deadline, or false if there is none.
 func (l *loop) untilDeadline() (time.Duration, bool) {
 	due, ok := l.core.NextDeadline()
 	if !ok {
@@ -184,20 +188,20 @@ func (l *loop) untilDeadline() (time.Duration, bool) {
 	return max(0, time.Duration(due-l.clock.Now().Mono)), true
 }
 
-func (l *loop) take(now step.Time, m *message) error {
+func (l *loop) handleMessage(now step.Time, m *message) error {
 	if m.fault != nil {
 		return &ExitError{Reason: m.fault.Error()}
 	}
 	l.queued -= len(m.written)
-	if n := cap(m.written); n > cap(l.fx.Spare) && n <= writesKept {
+	if n := cap(m.written); n > cap(l.fx.Spare) && n <= maxReusedWrite {
 		l.fx.Spare = m.written
 	}
-	l.fed += m.input()
+	l.unsynced += m.inputSize()
 	switch m.event.Kind {
 	case 0:
 		return nil
 	case step.EvOpened:
-		if l.stopping { // accepted just before the port was closed
+		if l.stopping { // accepted just before the listener was closed
 			m.conn.sock.Close()
 			return nil
 		}
@@ -205,9 +209,9 @@ func (l *loop) take(now step.Time, m *message) error {
 	case step.EvStop:
 		l.stopping = true
 	case step.EvData:
-		defer l.consumed(m.conn)
+		defer l.releaseOrPause(m.conn)
 	case step.EvTold:
-		defer l.consumed(m.frame)
+		defer l.releaseOrPause(m.frame)
 	case step.EvSynced:
 		l.syncing = false
 	case step.EvRead:
@@ -215,9 +219,9 @@ func (l *loop) take(now step.Time, m *message) error {
 	case step.EvCreated:
 		l.creating--
 	case step.EvRequest:
-		l.asked[m.event.Request.ID] = m.answer
+		l.replies[m.event.Request.ID] = m.answer
 	}
-	if m.conn != nil && !l.concerns(m) {
+	if m.conn != nil && !l.shouldForward(m) {
 		return nil
 	}
 	l.core.Take(now, m.event, &l.fx)
@@ -229,9 +233,9 @@ func (l *loop) take(now step.Time, m *message) error {
 	return nil
 }
 
-// concerns reports whether the core should hear of a connection's event: none
-// follow an EvClosed, and no input follows an FxClose.
-func (l *loop) concerns(m *message) bool {
+// shouldForward reports whether a connection's event should be passed to the core. The core
+// gets no events after EvClosed, and no input after FxClose.
+func (l *loop) shouldForward(m *message) bool {
 	c := l.conns[m.conn.id]
 	if m.event.Kind == step.EvClosed {
 		delete(l.conns, m.conn.id)
@@ -239,12 +243,13 @@ func (l *loop) concerns(m *message) bool {
 	return c != nil && (!c.closing || m.event.Kind != step.EvData)
 }
 
-// consumed lets a reader go on, unless the disk is behind, or clients publish faster than they
-// can be answered. What other nodes say is listened to then: the answers depend on it.
-func (l *loop) consumed(r reader) {
+// releaseOrPause lets r continue reading unless backpressure applies. A disk backlog pauses
+// all readers. Too many unanswered publishes pause only clients, because messages from
+// peers are needed to answer those publishes.
+func (l *loop) releaseOrPause(r reader) {
 	_, client := r.(*conn)
 	switch {
-	case l.behind():
+	case l.diskBacklogged():
 		l.held = append(l.held, r)
 	case l.flooded && client:
 		l.waiting = append(l.waiting, r)
@@ -253,16 +258,16 @@ func (l *loop) consumed(r reader) {
 	}
 }
 
-// behind reports whether the disk has more than enough to do. Input waits in
-// the core for the next sync while one runs, or while the file it is for is
-// made.
-func (l *loop) behind() bool {
-	return (l.syncing || l.creating > 0) && l.fed > maxUnsynced || l.queued > maxUnsynced
+// diskBacklogged reports whether more than maxUnsynced bytes are waiting for the disk.
+// Input accumulates in the core while a sync is running or the next journal file is being
+// created.
+func (l *loop) diskBacklogged() bool {
+	return (l.syncing || l.creating > 0) && l.unsynced > maxUnsynced || l.queued > maxUnsynced
 }
 
-// release lets the readers go on that have waited for long enough.
-func (l *loop) release() {
-	if !l.behind() {
+// resumeReaders releases the paused readers whose backpressure has ended.
+func (l *loop) resumeReaders() {
+	if !l.diskBacklogged() {
 		l.held = releaseAll(l.held)
 	}
 	if !l.flooded {
@@ -278,8 +283,9 @@ func releaseAll(list []reader) []reader {
 	return list[:0]
 }
 
-// carryOut does what the core asked for; done reports a complete stop.
-func (l *loop) carryOut(now step.Time) (done bool, err error) {
+// applyEffects executes the effects that the core has produced. The result done reports
+// whether the core has stopped.
+func (l *loop) applyEffects(now step.Time) (done bool, err error) {
 	for i := range l.fx.List {
 		e := &l.fx.List[i]
 		switch e.Kind {
@@ -288,7 +294,7 @@ func (l *loop) carryOut(now step.Time) (done bool, err error) {
 		case step.FxClose:
 			l.close(e.Conn)
 		case step.FxSync:
-			l.syncing, l.fed = true, 0
+			l.syncing, l.unsynced = true, 0
 			l.disk.Changes.Put(*e)
 		case step.FxWrite:
 			l.queued += len(e.Data)
@@ -305,30 +311,30 @@ func (l *loop) carryOut(now step.Time) (done bool, err error) {
 		case step.FxReply:
 			l.reply(e.Request, *e.Reply)
 		case step.FxLog:
-			l.tell(e.Level, e.Text)
+			l.writeLog(e.Level, e.Text)
 		case step.FxExit:
 			return false, &ExitError{Reason: e.Text}
 		case step.FxStopped:
 			done = true
 		}
 	}
-	l.segments.spans(l.fx.Spans) // before who is answered may ask for them
-	clear(l.fx.List)             // do not keep the bodies alive
+	l.segments.observeSpans(l.fx.Spans) // record latencies first: an acknowledged client may scrape them
+	clear(l.fx.List)                    // let the message bodies be garbage collected
 	l.fx.Reset()
 	idle := l.mail.Empty()
-	l.flush(now, idle) // clients first: what is committed is no news that other nodes wait for
+	l.flush(now, idle) // clients first: peers are not waiting to hear about commits
 	l.peers.Flush(idle)
-	clear(l.touched)
-	l.touched = l.touched[:0]
+	clear(l.toFlush)
+	l.toFlush = l.toFlush[:0]
 	l.noteReady()
 	return done, nil
 }
 
-// flush lets the output of this batch leave. Idle says that the loop has
-// nothing else to do.
+// flush sends this batch's output to the clients. If idle is true (the mailbox is empty),
+// the loop may write the output itself.
 func (l *loop) flush(now step.Time, idle bool) {
-	for _, c := range l.touched {
-		if !idle || len(l.touched) > fewWrites {
+	for _, c := range l.toFlush {
+		if !idle || len(l.toFlush) > maxInlineWrites {
 			c.flush()
 		} else if n := c.writeNow(); n > 0 {
 			l.core.Take(now, step.Event{Kind: step.EvSent, Conn: c.id, N: n}, &l.fx)
@@ -339,9 +345,9 @@ func (l *loop) flush(now step.Time, idle bool) {
 
 func (l *loop) send(id step.ConnID, data []byte) {
 	if c := l.conns[id]; c != nil {
-		c.send(data, l.began)
-		if n := len(l.touched); n == 0 || l.touched[n-1] != c {
-			l.touched = append(l.touched, c)
+		c.send(data, l.batchStart)
+		if n := len(l.toFlush); n == 0 || l.toFlush[n-1] != c {
+			l.toFlush = append(l.toFlush, c)
 		}
 	}
 }
@@ -354,9 +360,9 @@ func (l *loop) close(id step.ConnID) {
 }
 
 func (l *loop) reply(id step.RequestID, r step.Reply) {
-	if answer := l.asked[id]; answer != nil {
-		answer <- r // has room for the one reply
-		delete(l.asked, id)
+	if answer := l.replies[id]; answer != nil {
+		answer <- r // never blocks: the channel has room for one reply
+		delete(l.replies, id)
 	}
 }
 
@@ -370,7 +376,7 @@ func (l *loop) noteReady() {
 	}
 }
 
-func (l *loop) tell(level step.Level, text string) {
+func (l *loop) writeLog(level step.Level, text string) {
 	switch level {
 	case step.Warn:
 		l.log.Warn(text)
@@ -381,8 +387,8 @@ func (l *loop) tell(level step.Level, text string) {
 	}
 }
 
-// newsOf puts the news of the disk into the loop's mail, at once.
-func newsOf(mail *queue.Queue[message]) func(...datadir.Done) {
+// diskCallback returns a callback that puts disk results into the mailbox as one batch.
+func diskCallback(mail *queue.Queue[message]) func(...datadir.Done) {
 	return func(list ...datadir.Done) {
 		news := make([]message, len(list))
 		for i, x := range list {

@@ -14,7 +14,7 @@ import (
 
 func TestReadersWaitForADiskThatIsBehind(t *testing.T) {
 	sock, _ := socketPair(t)
-	c := newConn(1, sock, queue.New[message](), newSegmentTimes(), life{}, newBudget(1))
+	c := newConn(1, sock, queue.New[message](), newSegmentTimes(), lifecycle{}, newBudget(1))
 	granted := func() bool {
 		select {
 		case <-c.consumed:
@@ -41,36 +41,36 @@ func TestReadersWaitForADiskThatIsBehind(t *testing.T) {
 		{"too many writes", false, 0, 0, maxUnsynced + 1, true, false},
 		{"written", false, 0, 0, maxUnsynced, false, true},
 	} {
-		l.syncing, l.creating, l.fed, l.queued = step.syncing, step.creating, step.fed, step.queued
+		l.syncing, l.creating, l.unsynced, l.queued = step.syncing, step.creating, step.fed, step.queued
 		if step.consumed {
-			l.consumed(c)
+			l.releaseOrPause(c)
 		}
-		l.release()
+		l.resumeReaders()
 		if got := granted(); got != step.goesOnNow {
 			t.Fatalf("%s: the reader goes on: %v, want %v", step.what, got, step.goesOnNow)
 		}
 	}
 }
 
-// released counts how often a frame of another node was let go.
+// released is a fake peer frame that counts the calls of Release.
 type released int
 
 func (r *released) Release() { *r++ }
 
-// Clients wait while too many publishes are not answered, and other nodes do not: the answers
-// depend on them.
+// Too many unanswered publishes pause clients but not peers, whose messages are needed to
+// answer those publishes.
 func TestClientsWaitForAnswers(t *testing.T) {
 	sock, _ := socketPair(t)
-	c := newConn(1, sock, queue.New[message](), newSegmentTimes(), life{}, newBudget(1))
+	c := newConn(1, sock, queue.New[message](), newSegmentTimes(), lifecycle{}, newBudget(1))
 	l, frame := &loop{flooded: true}, released(0)
-	l.consumed(c)
-	l.consumed(&frame)
-	l.release()
+	l.releaseOrPause(c)
+	l.releaseOrPause(&frame)
+	l.resumeReaders()
 	if len(c.consumed) > 0 || frame != 1 {
 		t.Errorf("the client goes on: %t; frames let go: %d, want 1", len(c.consumed) > 0, frame)
 	}
 	l.flooded = false
-	l.release()
+	l.resumeReaders()
 	if len(c.consumed) != 1 {
 		t.Error("the client waits for ever")
 	}
@@ -94,7 +94,7 @@ func socketPair(t *testing.T) (near, far net.Conn) {
 
 func TestNothingIsDoneAfterFxExit(t *testing.T) {
 	sock, _ := socketPair(t)
-	c := newConn(1, sock, queue.New[message](), newSegmentTimes(), life{}, newBudget(1))
+	c := newConn(1, sock, queue.New[message](), newSegmentTimes(), lifecycle{}, newBudget(1))
 	l := &loop{mail: queue.New[message](), conns: map[step.ConnID]*conn{1: c}, disk: datadir.New(nil, nil), peers: newPeers(t, 1), segments: newSegmentTimes()}
 	l.fx.List = []step.Effect{
 		{Kind: step.FxSend, Conn: 1, Data: []byte("before")},
@@ -102,7 +102,7 @@ func TestNothingIsDoneAfterFxExit(t *testing.T) {
 		{Kind: step.FxSend, Conn: 1, Data: []byte("after")},
 		{Kind: step.FxWrite, Data: []byte("after")},
 	}
-	done, err := l.carryOut(step.Time{})
+	done, err := l.applyEffects(step.Time{})
 	if done || !isExit(err) || err.Error() != "reason" {
 		t.Fatalf("got %v, %v; want an ExitError with the reason", done, err)
 	}
@@ -117,9 +117,9 @@ func TestNothingIsDoneAfterFxExit(t *testing.T) {
 func TestLogLinesHaveTheirLevel(t *testing.T) {
 	var b bytes.Buffer
 	l := &loop{log: slog.New(slog.NewTextHandler(&b, nil))}
-	l.tell(step.Info, "one")
-	l.tell(step.Warn, "two")
-	l.tell(step.Error, "three")
+	l.writeLog(step.Info, "one")
+	l.writeLog(step.Warn, "two")
+	l.writeLog(step.Error, "three")
 	for _, want := range []string{"level=INFO msg=one", "level=WARN msg=two", "level=ERROR msg=three"} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("log lacks %q:\n%s", want, b.String())
@@ -127,27 +127,27 @@ func TestLogLinesHaveTheirLevel(t *testing.T) {
 	}
 }
 
-// countingClock counts how often it is looked at.
-type countingClock struct{ looks int }
+// countingClock counts the calls of Now.
+type countingClock struct{ calls int }
 
-func (c *countingClock) Now() step.Time { c.looks++; return step.Time{Mono: int64(c.looks)} }
+func (c *countingClock) Now() step.Time { c.calls++; return step.Time{Mono: int64(c.calls)} }
 
-// What the core has to say, heartbeats among it, does not wait until it is done
-// with all large messages that have arrived.
+// The core's output, including heartbeats, is flushed between large messages instead of
+// after the whole batch.
 func TestOutputLeavesBetweenLargeMessages(t *testing.T) {
 	clock := &countingClock{}
 	l := &loop{clock: clock, mail: queue.New[message](), core: newCore(t), peers: newPeers(t, 1), ready: make(chan struct{}), segments: newSegmentTimes()}
 	const large = 16
 	for range large {
 		sock, _ := socketPair(t)
-		c := newConn(1, sock, l.mail, l.segments, life{}, newBudget(1))
-		l.mail.Put(message{event: step.Event{Kind: step.EvData, Conn: 1, Data: make([]byte, maxTogether)}, conn: c})
+		c := newConn(1, sock, l.mail, l.segments, lifecycle{}, newBudget(1))
+		l.mail.Put(message{event: step.Event{Kind: step.EvData, Conn: 1, Data: make([]byte, maxTurnInput)}, conn: c})
 	}
 	l.mail.Put(message{fault: errShort})
 	if err := l.run(); !isExit(err) {
 		t.Fatal(err)
 	}
-	if clock.looks < large {
-		t.Errorf("%d messages of 1 MiB were handled in %d turns", large, clock.looks)
+	if clock.calls < large {
+		t.Errorf("%d messages of 1 MiB were handled in %d turns", large, clock.calls)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"pestle/broker/step"
 )
 
-// metricsHandler is GET /metrics.
+// metricsHandler returns the handler for GET /metrics.
 func (s *Server) metricsHandler() http.Handler {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(
@@ -22,11 +22,11 @@ func (s *Server) metricsHandler() http.Handler {
 	return promhttp.HandlerFor(registry, promhttp.HandlerOpts{})
 }
 
-// collector asks the core for its statistics at every scrape, so that the
-// numbers of one scrape fit together.
+// collector is a Prometheus collector that takes one snapshot of the core's statistics per
+// scrape, so that the values are consistent with each other.
 type collector struct{ server *Server }
 
-// family is a metric's name and meaning.
+// family holds a metric's descriptor and value type.
 type family struct {
 	desc *prometheus.Desc
 	kind prometheus.ValueType
@@ -40,8 +40,8 @@ func counter(name, help string, labels ...string) family {
 	return family{prometheus.NewDesc("pestle_"+name+"_total", help, labels, nil), prometheus.CounterValue}
 }
 
-// The metrics of a node. Counts that the core keeps in replicated state go on
-// over restarts; others begin anew with the process or with a new leader.
+// The metrics of a node. Counters kept in replicated state survive restarts. The others
+// reset when the process restarts or the leader changes.
 var (
 	answered    = gauge("stats_answered", "1 when the broker gave its statistics for this scrape; without them only connections, peers, disk and process are told.")
 	connections = gauge("connections", "Client connections open.")
@@ -81,14 +81,14 @@ var (
 	peerConnects       = counter("peer_connects", "Connections made to a peer.", "peer")
 )
 
-// Describe tells nothing, which makes the registry check each scrape instead:
-// labels come and go.
+// Describe sends no descriptors, because the set of metrics varies between scrapes. The
+// registry then validates each scrape instead.
 func (collector) Describe(chan<- *prometheus.Desc) {}
 
-// Collect makes the metrics of one scrape.
+// Collect sends the metrics for one scrape to out.
 func (c collector) Collect(out chan<- prometheus.Metric) {
 	m := metrics(out)
-	st, trouble := c.server.alive(context.Background())
+	st, trouble := c.server.fetchStats(context.Background())
 	m.flag(answered, trouble == "")
 	m.put(connections, float64(c.server.clients.Load()))
 	c.peers(m)
@@ -117,7 +117,7 @@ func (c collector) peers(m metrics) {
 	}
 }
 
-// metrics is where a scrape's metrics go.
+// metrics is the channel that receives the metrics of one scrape.
 type metrics chan<- prometheus.Metric
 
 func (m metrics) put(f family, value float64, labels ...string) {

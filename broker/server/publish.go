@@ -12,9 +12,9 @@ import (
 	"pestle/broker/step"
 )
 
-// readBody reads a request's body of at most limit bytes. What says it is
-// longer is refused before a byte is read; what turns out to be longer, once
-// limit bytes were.
+// readBody reads a request body of at most limit bytes. If Content-Length exceeds the
+// limit, the request is rejected without reading. Otherwise it is rejected as soon as the
+// body passes the limit.
 func (s *Server) readBody(r *http.Request, limit int64, tooBig string) ([]byte, error) {
 	if r.ContentLength > limit {
 		return nil, refuse(http.StatusRequestEntityTooLarge, tooBig)
@@ -32,7 +32,8 @@ func (s *Server) readBody(r *http.Request, limit int64, tooBig string) ([]byte, 
 	return body, nil
 }
 
-// publish is POST /pub: one message, with NSQ's order of checks.
+// publish handles POST /pub, which publishes one message. It validates the request in the
+// same order as nsqd.
 func (s *Server) publish(r *http.Request) (any, error) {
 	body, err := s.readBody(r, s.limits.MaxMessageSize, "MSG_TOO_BIG")
 	if err != nil {
@@ -44,7 +45,7 @@ func (s *Server) publish(r *http.Request) (any, error) {
 	return s.publishAll(r, func(url.Values) ([][]byte, error) { return [][]byte{body}, nil })
 }
 
-// multiPublish is POST /mpub: all messages of the body, or none.
+// multiPublish handles POST /mpub, which publishes all messages in the body atomically.
 func (s *Server) multiPublish(r *http.Request) (any, error) {
 	body, err := s.readBody(r, s.limits.MaxBodySize, "BODY_TOO_BIG")
 	if err != nil {
@@ -83,7 +84,7 @@ func (s *Server) publishAll(r *http.Request, split func(url.Values) ([][]byte, e
 	return "OK", err
 }
 
-// deferral returns the parameter defer in ms; 0 without it.
+// deferral returns the "defer" query parameter in milliseconds, or 0 if it is absent.
 func (s *Server) deferral(values url.Values) (int64, error) {
 	if !values.Has("defer") {
 		return 0, nil
@@ -95,7 +96,7 @@ func (s *Server) deferral(values url.Values) (int64, error) {
 	return ms, nil
 }
 
-// splitLines takes each line that is not empty for a message.
+// splitLines returns each non-empty line of body as a message.
 func (s *Server) splitLines(body []byte) ([][]byte, error) {
 	var bodies [][]byte
 	for line := range bytes.SplitSeq(body, []byte("\n")) {
@@ -109,9 +110,9 @@ func (s *Server) splitLines(body []byte) ([][]byte, error) {
 	return bodies, nil
 }
 
-// splitBinary takes a body apart as MPUB's: a count, then for each message
-// its size and its bytes, all numbers four bytes, big-endian. Unlike NSQ it
-// does not ignore what follows the last message.
+// splitBinary parses a body in MPUB format: a message count, then the size and bytes of
+// each message. Numbers are four bytes, big-endian. Unlike nsqd, it rejects trailing bytes
+// after the last message.
 func (s *Server) splitBinary(body []byte) ([][]byte, error) {
 	count, rest, err := takeInt32(body)
 	if err != nil || count <= 0 || int64(count) > int64(len(rest))/5 {

@@ -8,18 +8,18 @@ import (
 	"pestle/broker/step"
 )
 
-// segmentTimes is how long the parts of a publish's way take. The core
-// measures those through the journals; those at the ends are measured here, at
-// each block of input and each write, whatever is in it: a node that serves
-// producers sees publishes and their answers.
+// segmentTimes holds a latency histogram for each stage (segment) of a publish. The core
+// measures the replication and journal stages. The server measures the first and the last
+// stage, for every input block and every socket write regardless of content. On a node that
+// serves producers, those are publishes and their responses.
 type segmentTimes struct {
 	vec    *prometheus.HistogramVec
-	decode prometheus.Observer // from a client's socket until the core has seen it
-	reply  prometheus.Observer // from the core until the client's socket took it
+	decode prometheus.Observer // time from the socket read until the core has processed the input
+	reply  prometheus.Observer // time from the core's output until the socket write
 	core   [step.SegmentCount]prometheus.Observer
 }
 
-// segmentBuckets are the bounds in seconds.
+// segmentBuckets are the histogram bucket bounds, in seconds.
 var segmentBuckets = []float64{
 	10e-6, 20e-6, 50e-6, 100e-6, 200e-6, 300e-6, 500e-6, 700e-6,
 	1e-3, 1.5e-3, 2e-3, 3e-3, 5e-3, 10e-3, 20e-3, 50e-3, 100e-3, 200e-3, 500e-3, 1,
@@ -37,8 +37,8 @@ func newSegmentTimes() *segmentTimes {
 	return t
 }
 
-// spans observes what the core measured.
-func (t *segmentTimes) spans(list []step.Span) {
+// observeSpans records the stage latencies that the core measured.
+func (t *segmentTimes) observeSpans(list []step.Span) {
 	for _, s := range list {
 		t.core[s.Segment].Observe(time.Duration(s.NS).Seconds())
 	}

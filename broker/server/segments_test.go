@@ -13,7 +13,7 @@ import (
 	"pestle/broker/step"
 )
 
-func TestThePartsOfAPublishsWayAreCounted(t *testing.T) {
+func TestPublishSegmentsAreMeasured(t *testing.T) {
 	b := startIn(t, t.TempDir())
 	c := dial(t, b.TCPAddr().String(), nsq.ClientConfig{})
 	c.Publish("t", []byte("message"))
@@ -25,14 +25,14 @@ func TestThePartsOfAPublishsWayAreCounted(t *testing.T) {
 			t.Errorf("no %s was counted:\n%s", segment, body)
 		}
 	}
-	for _, segment := range []string{"network", "follower"} { // there are no others
+	for _, segment := range []string{"network", "follower"} { // a single node has no peers, so these stay at 0
 		if !regexp.MustCompile(`\npestle_publish_segment_seconds_count{segment="` + segment + `"} 0\n`).MatchString(body) {
 			t.Errorf("%s is not there, or was counted on a node that is alone:\n%s", segment, body)
 		}
 	}
 }
 
-// observed returns how often, and how long in all.
+// observed returns a histogram's sample count and sum.
 func observed(t *testing.T, o prometheus.Observer) (count uint64, sum time.Duration) {
 	t.Helper()
 	var m dto.Metric
@@ -45,8 +45,8 @@ func observed(t *testing.T, o prometheus.Observer) (count uint64, sum time.Durat
 func TestWhatTheCoreMeasuredGoesToItsSegment(t *testing.T) {
 	l := &loop{mail: queue.New[message](), peers: newPeers(t, 1), core: newCore(t), ready: make(chan struct{}), segments: newSegmentTimes()}
 	l.fx.Spans = []step.Span{{Segment: step.SegmentNetwork, NS: 2e9}, {Segment: step.SegmentNetwork, NS: 1e9}}
-	for range 2 { // once only
-		if _, err := l.carryOut(step.Time{}); err != nil {
+	for range 2 { // the second call must not record the spans again
+		if _, err := l.applyEffects(step.Time{}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -58,16 +58,17 @@ func TestWhatTheCoreMeasuredGoesToItsSegment(t *testing.T) {
 	}
 }
 
-// Input is timed from when it was read, however long it waited for the core.
+// Decode latency starts at the socket read, so it includes the time spent waiting for the
+// core.
 func TestDecodeBeginsAtTheSocket(t *testing.T) {
 	sock, _ := socketPair(t)
 	segments := newSegmentTimes()
-	c := newConn(1, sock, queue.New[message](), segments, life{}, newBudget(1))
+	c := newConn(1, sock, queue.New[message](), segments, lifecycle{}, newBudget(1))
 	l := &loop{core: newCore(t), conns: map[step.ConnID]*conn{1: c}, segments: segments}
 	m := message{event: step.Event{Kind: step.EvData, Conn: 1}, conn: c, arrived: time.Now().Add(-time.Hour)}
-	c.closing = true // the core does not hear of it
+	c.closing = true // keeps the input from reaching the core
 	for want := range uint64(2) {
-		if err := l.take(step.Time{}, &m); err != nil {
+		if err := l.handleMessage(step.Time{}, &m); err != nil {
 			t.Fatal(err)
 		}
 		<-c.consumed
@@ -78,11 +79,11 @@ func TestDecodeBeginsAtTheSocket(t *testing.T) {
 	}
 }
 
-// Output is timed from when the core gave the first of it.
+// Reply latency starts when the core produced the oldest unsent byte.
 func TestReplyEndsAtTheSocket(t *testing.T) {
 	sock, far := socketPair(t)
 	segments := newSegmentTimes()
-	c := newConn(1, sock, queue.New[message](), segments, life{}, newBudget(1))
+	c := newConn(1, sock, queue.New[message](), segments, lifecycle{}, newBudget(1))
 	c.send([]byte("a"), time.Now().Add(-2*time.Hour))
 	c.send([]byte("b"), time.Now())
 	c.finish()

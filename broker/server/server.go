@@ -22,55 +22,55 @@ import (
 	"pestle/broker/step"
 )
 
-// Config is what a Server needs. All fields must be set but those that say
-// otherwise.
+// Config configures a Server. Every field is required unless its comment says otherwise.
 type Config struct {
 	Core step.Config
 
-	TCPAddress       string // host:port; port 0 takes a free one
-	HTTPAddress      string // host:port; port 0 takes a free one
-	PeerAddress      string // host:port where other nodes of a cluster connect; empty: none can
-	BroadcastAddress string // name of this machine in /info; empty: the host name
+	TCPAddress       string // host:port for NSQ clients; port 0 picks a free port
+	HTTPAddress      string // host:port for HTTP; port 0 picks a free port
+	PeerAddress      string // host:port for other cluster nodes; if empty, none can connect
+	BroadcastAddress string // name of this machine in /info; defaults to the host name
 
 	FS    datadir.FS
 	Clock Clock
 	Log   *slog.Logger
 }
 
-// stopWithin bounds a graceful stop.
-const stopWithin = 10 * time.Second
+// stopTimeout is the time limit for a graceful stop.
+const stopTimeout = 10 * time.Second
 
-// acceptPause is the wait after a failed accept: out of descriptors, mostly.
+// acceptPause is the delay after a failed accept, which usually means that the process is
+// out of file descriptors.
 const acceptPause = 100 * time.Millisecond
 
-// Server is a broker on its sockets and its data directory.
+// Server is a broker node with its listeners and its data directory.
 type Server struct {
-	cfg    Config
-	limits nsq.Limits
-	lock   io.Closer
-	tcp    net.Listener
-	web    net.Listener
-	nodes  net.Listener // nil: no other node can connect
-	http   *http.Server
-	peers  *peer.Transport
+	cfg          Config
+	limits       nsq.Limits
+	lock         io.Closer
+	tcp          net.Listener
+	web          net.Listener
+	peerListener net.Listener // nil if Config.PeerAddress is empty
+	http         *http.Server
+	peers        *peer.Transport
 
-	mail     *queue.Queue[message]
-	disk     *datadir.Disk
-	segments *segmentTimes
-	ready    chan struct{}
-	ended    chan struct{}  // see life
-	aborted  chan struct{}  // see life
-	conns    sync.WaitGroup // the accept loop and the goroutines of connections
-	works    sync.WaitGroup // the disk's goroutines
+	mail        *queue.Queue[message]
+	disk        *datadir.Disk
+	segments    *segmentTimes
+	ready       chan struct{}
+	ended       chan struct{}  // closed when the loop accepts no more messages
+	aborted     chan struct{}  // closed on a fatal error; nothing more may be sent
+	conns       sync.WaitGroup // waits for the accept loop and the connection goroutines
+	diskWorkers sync.WaitGroup // waits for the disk goroutines
 
 	started  time.Time
-	clients  atomic.Int64 // connections open
+	clients  atomic.Int64 // number of open client connections
 	input    *budget
-	requests atomic.Uint64 // last RequestID given
+	requests atomic.Uint64 // last RequestID assigned
 }
 
-// Open claims the data directory and the ports. Run does the rest; a Server
-// that will not run is not of any use, and holds both until the process ends.
+// Open locks the data directory and binds the ports. The caller must then call Run;
+// otherwise the lock and the ports are held until the process exits.
 func Open(cfg Config) (*Server, error) {
 	lock, err := cfg.FS.Lock()
 	if err != nil {
@@ -79,7 +79,7 @@ func Open(cfg Config) (*Server, error) {
 	mail := queue.New[message]()
 	s := &Server{
 		cfg: cfg, limits: cfg.Core.Limits, lock: lock,
-		mail: mail, disk: datadir.New(cfg.FS, newsOf(mail)), segments: newSegmentTimes(),
+		mail: mail, disk: datadir.New(cfg.FS, diskCallback(mail)), segments: newSegmentTimes(),
 		ready: make(chan struct{}), ended: make(chan struct{}), aborted: make(chan struct{}),
 		started: time.Now(), input: newBudget(maxInput),
 	}
@@ -89,7 +89,7 @@ func Open(cfg Config) (*Server, error) {
 	if err := s.listenAll(); err != nil {
 		return nil, errors.Join(err, s.closeListeners(), lock.Close())
 	}
-	s.peers = peer.New(peer.Config{Node: cfg.Core.Node, Listener: s.nodes, Deliver: s.told, Log: cfg.Log})
+	s.peers = peer.New(peer.Config{Node: cfg.Core.Node, Listener: s.peerListener, Deliver: s.deliverFrame, Log: cfg.Log})
 	s.http = s.newHTTP()
 	return s, nil
 }
@@ -102,13 +102,13 @@ func (s *Server) listenAll() (err error) {
 		return err
 	}
 	if s.cfg.PeerAddress != "" {
-		s.nodes, err = listen("--peer-address", s.cfg.PeerAddress)
+		s.peerListener, err = listen("--peer-address", s.cfg.PeerAddress)
 	}
 	return err
 }
 
 func (s *Server) closeListeners() (failed error) {
-	for _, l := range []net.Listener{s.tcp, s.web, s.nodes} {
+	for _, l := range []net.Listener{s.tcp, s.web, s.peerListener} {
 		if l != nil {
 			failed = errors.Join(failed, l.Close())
 		}
@@ -127,27 +127,29 @@ func listen(flag, address string) (net.Listener, error) {
 	return l, nil
 }
 
-// TCPAddr is where NSQ clients connect.
+// TCPAddr returns the address that NSQ clients connect to.
 func (s *Server) TCPAddr() net.Addr { return s.tcp.Addr() }
 
-// HTTPAddr is where HTTP is served.
+// HTTPAddr returns the address of the HTTP server.
 func (s *Server) HTTPAddr() net.Addr { return s.web.Addr() }
 
-// PeerAddr is where other nodes connect; nil without Config.PeerAddress.
+// PeerAddr returns the address that other nodes connect to, or nil if Config.PeerAddress is
+// empty.
 func (s *Server) PeerAddr() net.Addr {
-	if s.nodes == nil {
+	if s.peerListener == nil {
 		return nil
 	}
-	return s.nodes.Addr()
+	return s.peerListener.Addr()
 }
 
-// Ready is closed once recovery is complete and clients are served.
+// Ready returns a channel that is closed once recovery is complete and the server accepts
+// clients.
 func (s *Server) Ready() <-chan struct{} { return s.ready }
 
-// Run recovers what the data directory holds and serves until ctx is
-// cancelled; then it stops in order and returns nil. An *ExitError says that
-// the process must end now: the sockets are shut, the directory stays
-// claimed. Any other error is a failure to start.
+// Run recovers the state in the data directory and serves until ctx is cancelled. It then
+// stops gracefully and returns nil. If Run returns an *ExitError, the process must exit at
+// once: the sockets are closed, but the directory stays locked. Any other error is a
+// failure to start.
 func (s *Server) Run(ctx context.Context) error {
 	go s.serveHTTP()
 	l, err := s.recover()
@@ -155,9 +157,9 @@ func (s *Server) Run(ctx context.Context) error {
 		s.peers.Close()
 		return errors.Join(err, s.http.Close(), s.tcp.Close(), s.disk.Close(), s.lock.Close())
 	}
-	s.works.Go(func() { s.disk.Change(s.disk.Changes, s.ended) })
-	s.works.Go(func() { s.disk.Change(s.disk.Making, s.ended) })
-	s.works.Go(func() { s.disk.Read(s.ended) })
+	s.diskWorkers.Go(func() { s.disk.Change(s.disk.Changes, s.ended) })
+	s.diskWorkers.Go(func() { s.disk.Change(s.disk.Making, s.ended) })
+	s.diskWorkers.Go(func() { s.disk.Read(s.ended) })
 	over := make(chan error, 1)
 	go func() { over <- l.run() }()
 	s.conns.Go(func() { s.accept(ctx) })
@@ -170,9 +172,11 @@ func (s *Server) Run(ctx context.Context) error {
 	}
 	s.tcp.Close()
 	s.peers.Close()
-	s.input.lift()
+	s.input.removeLimit()
 	if err != nil {
-		_ = s.http.Close() // before ended: a request under way is not refused, its fate is open
+		// Close HTTP before s.ended. A pending request has an unknown outcome, so it must
+		// not receive a refusal.
+		_ = s.http.Close()
 		close(s.aborted)
 		close(s.ended)
 		return s.asStartError(err)
@@ -181,8 +185,8 @@ func (s *Server) Run(ctx context.Context) error {
 	return s.close(l)
 }
 
-// asStartError makes the end of a core that never served a failure to start:
-// nothing was promised yet.
+// asStartError turns an *ExitError into an ordinary startup error if the server never
+// became ready, since no client has been acknowledged yet.
 func (s *Server) asStartError(err error) error {
 	var exit *ExitError
 	select {
@@ -195,7 +199,7 @@ func (s *Server) asStartError(err error) error {
 	return err
 }
 
-// recover reads the journal and returns the loop of the core that came of it.
+// recover rebuilds the core from the journal and returns an event loop for it.
 func (s *Server) recover() (*loop, error) {
 	cfg := s.cfg.Core
 	var salt [8]byte
@@ -207,15 +211,15 @@ func (s *Server) recover() (*loop, error) {
 	}
 	l := &loop{
 		clock: s.cfg.Clock, log: s.cfg.Log, mail: s.mail, disk: s.disk, peers: s.peers, ready: s.ready, segments: s.segments,
-		conns: map[step.ConnID]*conn{}, asked: map[step.RequestID]chan<- step.Reply{},
+		conns: map[step.ConnID]*conn{}, replies: map[step.RequestID]chan<- step.Reply{},
 	}
 	var err error
 	l.core, err = r.Finish(s.cfg.Clock.Now(), &l.fx)
 	return l, err
 }
 
-// told passes on what another node sent.
-func (s *Server) told(f *peer.Frame) {
+// deliverFrame puts a frame from another node into the loop's mailbox.
+func (s *Server) deliverFrame(f *peer.Frame) {
 	s.mail.Put(message{event: step.Event{Kind: step.EvTold, Data: f.Data}, frame: f})
 }
 
@@ -225,8 +229,8 @@ func (s *Server) serveHTTP() {
 	}
 }
 
-// accept takes connections once they can be served; until then they wait in
-// the kernel's queue.
+// accept accepts client connections once the server is ready. Until then they wait in the
+// kernel's listen queue.
 func (s *Server) accept(ctx context.Context) {
 	select {
 	case <-s.ready:
@@ -247,7 +251,7 @@ func (s *Server) accept(ctx context.Context) {
 			}
 			continue
 		}
-		c := newConn(id, sock, s.mail, s.segments, life{s.ended, s.aborted}, s.input)
+		c := newConn(id, sock, s.mail, s.segments, lifecycle{s.ended, s.aborted}, s.input)
 		c.post(step.Event{Kind: step.EvOpened, Text: sock.RemoteAddr().String()})
 		s.clients.Add(1)
 		s.conns.Go(func() {
@@ -262,27 +266,27 @@ func (s *Server) accept(ctx context.Context) {
 func (s *Server) stop(over <-chan error) error {
 	s.tcp.Close()
 	s.mail.Put(message{event: step.Event{Kind: step.EvStop}})
-	limit := time.NewTimer(stopWithin)
+	limit := time.NewTimer(stopTimeout)
 	defer limit.Stop()
 	select {
 	case err := <-over:
 		return err
 	case <-limit.C:
-		return &ExitError{Reason: fmt.Sprintf("graceful stop not complete after %v: the disk does not answer", stopWithin)}
+		return &ExitError{Reason: fmt.Sprintf("graceful stop not complete after %v: the disk does not answer", stopTimeout)}
 	}
 }
 
-// close ends a server whose loop has stopped in order.
+// close releases the server's resources after the loop has stopped gracefully.
 func (s *Server) close(l *loop) error {
 	for _, c := range l.conns {
 		c.finish()
 	}
 	s.conns.Wait()
-	s.works.Wait()
+	s.diskWorkers.Wait()
 	ctx, cancel := context.WithTimeout(context.Background(), hangUpGrace)
 	defer cancel()
 	if s.http.Shutdown(ctx) != nil {
-		_ = s.http.Close() // of requests that outlast the grace
+		_ = s.http.Close() // abort the requests that outlast the grace period
 	}
 	return errors.Join(s.disk.Close(), s.lock.Close())
 }

@@ -137,39 +137,39 @@ func TestDisconnectReturnsMessagesAtOnce(t *testing.T) {
 	}
 }
 
-// handClock is a clock that a test moves.
-type handClock struct {
+// manualClock is a clock that only the test advances.
+type manualClock struct {
 	mu  sync.Mutex
 	now step.Time
 }
 
-func (c *handClock) Now() step.Time {
+func (c *manualClock) Now() step.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.now
 }
 
-func (c *handClock) advance(d time.Duration) {
+func (c *manualClock) advance(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.now.Mono += int64(d)
 	c.now.Wall += int64(d)
 }
 
-// startByHand runs a server on a clock that only pass moves.
-func startByHand(t *testing.T) (b *broker, pass func(time.Duration)) {
-	clock := &handClock{now: step.Time{Mono: 1, Wall: time.Now().UnixNano()}}
+// startWithManualClock runs a server whose clock advances only when pass is called.
+func startWithManualClock(t *testing.T) (b *broker, pass func(time.Duration)) {
+	clock := &manualClock{now: step.Time{Mono: 1, Wall: time.Now().UnixNano()}}
 	cfg := testConfig(openDir(t, t.TempDir()))
 	cfg.Clock = clock
 	b = start(t, cfg)
 	return b, func(d time.Duration) {
 		clock.advance(d)
-		b.mail.Put(message{}) // wakes the loop: its timer knows only real time
+		b.mail.Put(message{}) // wake the loop, whose timer runs on real time
 	}
 }
 
 func TestDeferredMessageIsHeldUntilItIsDue(t *testing.T) {
-	b, pass := startByHand(t)
+	b, pass := startWithManualClock(t)
 	c := subscribe(t, b.TCPAddr().String(), "t", "ch", 10)
 	p := dial(t, b.TCPAddr().String(), nsq.ClientConfig{})
 	p.DeferredPublish("t", 5000, []byte("later"))
@@ -187,16 +187,16 @@ func TestDeferredMessageIsHeldUntilItIsDue(t *testing.T) {
 }
 
 func TestSilentClientIsAskedThenDropped(t *testing.T) {
-	b, pass := startByHand(t)
+	b, pass := startWithManualClock(t)
 	sock := dialRaw(t, b.TCPAddr())
 	body := `{"heartbeat_interval":1000}`
 	fmt.Fprintf(sock, "  V2IDENTIFY\n%s%s", binary.BigEndian.AppendUint32(nil, uint32(len(body))), body)
 	if kind, data := readFrame(t, sock); kind != nsq.FrameResponse || string(data) != "OK" {
 		t.Fatalf("IDENTIFY: frame %d %q", kind, data)
 	}
-	// Half an interval later a second answer is read, and a reply comes over
-	// HTTP: now the core must know that the first answer was taken, and has no
-	// other reason to drop the client than its silence.
+	// After half a heartbeat interval, complete a PUB and an HTTP request. This ensures
+	// that the core has seen the IDENTIFY response leave, so that silence is its only
+	// reason to drop the client.
 	pass(500 * time.Millisecond)
 	fmt.Fprint(sock, "PUB t\n\x00\x00\x00\x01x")
 	if _, data := readFrame(t, sock); string(data) != "OK" {
@@ -227,8 +227,8 @@ func readFrame(t *testing.T, r io.Reader) (nsq.FrameType, []byte) {
 }
 
 func TestFatalErrorIsReadBeforeTheEnd(t *testing.T) {
-	// Closing a socket with input unread resets it; the client would see the
-	// reset instead of the error.
+	// Closing a socket with unread input resets the connection, and the client would see
+	// the reset instead of the error frame.
 	b := startIn(t, t.TempDir())
 	sock := dialRaw(t, b.TCPAddr())
 	fmt.Fprint(sock, "  V2NONSENSE\n"+strings.Repeat("x", 256<<10))
@@ -250,7 +250,7 @@ func TestGracefulStopKeepsEverything(t *testing.T) {
 	c := subscribe(t, b.TCPAddr().String(), "t", "ch", 1)
 	c.Finish(c.want(nsq.NoticeDelivered).ID)
 	c.push()
-	c.want(nsq.NoticeDelivered) // so the FIN has arrived
+	c.want(nsq.NoticeDelivered) // this delivery proves that the FIN has arrived
 	if err := b.end(t); err != nil {
 		t.Fatal(err)
 	}

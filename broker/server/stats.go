@@ -9,21 +9,21 @@ import (
 	"pestle/broker/step"
 )
 
-// The JSON of GET /stats: NSQ's keys in NSQ's order, for its own admin page
-// and every script that reads it. What this broker does not have (pausing,
-// sampling, compression, a disk queue beside a memory queue) is there with
-// its zero value. What NSQ does not have comes last.
+// statsJSON is the response to GET /stats. It has NSQ's keys in NSQ's order, so that
+// nsqadmin and existing scripts can read it. Keys for features that this broker lacks
+// (sampling, compression, separate disk and memory queues) have zero values. Keys that NSQ
+// lacks come last.
 
 type statsJSON struct {
 	Version   string       `json:"version"`
 	Health    string       `json:"health"`
-	StartTime int64        `json:"start_time"` // s since the epoch
-	Topics    []topicJSON  `json:"topics"`     // null for a topic that does not exist, [] when there is none
+	StartTime int64        `json:"start_time"` // seconds since the Unix epoch
+	Topics    []topicJSON  `json:"topics"`     // null if the requested topic does not exist; [] if there are no topics
 	Memory    *memoryJSON  `json:"memory,omitempty"`
 	Producers []clientJSON `json:"producers"`
 
 	Node       uint64        `json:"node"`
-	Quarantine string        `json:"quarantine,omitempty"` // why this node takes part in nothing
+	Quarantine string        `json:"quarantine,omitempty"` // why this node has stopped participating; empty if it has not
 	Groups     []GroupStatus `json:"groups"`
 }
 
@@ -37,12 +37,12 @@ type topicJSON struct {
 	Paused       bool          `json:"paused"`
 	Latency      latencyJSON   `json:"e2e_processing_latency"`
 	Group        uint32        `json:"group"`
-	Leads        bool          `json:"leads"` // this node leads the group: only then in flight and deferred counts are known
+	Leads        bool          `json:"leads"` // this node is the group's leader; only the leader knows in-flight and deferred counts
 }
 
 type channelJSON struct {
 	Name          string       `json:"channel_name"`
-	Depth         int64        `json:"depth"` // without what is in flight or deferred
+	Depth         int64        `json:"depth"` // waiting messages, excluding in-flight and deferred ones
 	BackendDepth  int64        `json:"backend_depth"`
 	InFlight      int64        `json:"in_flight_count"`
 	Deferred      int64        `json:"deferred_count"`
@@ -50,15 +50,15 @@ type channelJSON struct {
 	RequeueCount  int64        `json:"requeue_count"`
 	TimeoutCount  int64        `json:"timeout_count"`
 	ClientCount   int          `json:"client_count"`
-	Clients       []clientJSON `json:"clients"` // null when not asked for
+	Clients       []clientJSON `json:"clients"` // null if include_clients is false
 	Paused        bool         `json:"paused"`
 	Latency       latencyJSON  `json:"e2e_processing_latency"`
-	FinishedBelow int64        `json:"finished_below"` // not NSQ's: every offset below it is finished
+	FinishedBelow int64        `json:"finished_below"` // every offset below this one is finished; not an NSQ key
 }
 
 type latencyJSON struct {
 	Count       int        `json:"count"`
-	Percentiles []struct{} `json:"percentiles"` // null: not measured
+	Percentiles []struct{} `json:"percentiles"` // always null: this broker does not measure them
 }
 
 type clientJSON struct {
@@ -72,7 +72,7 @@ type clientJSON struct {
 	MessageCount   int64  `json:"message_count"`
 	FinishCount    int64  `json:"finish_count"`
 	RequeueCount   int64  `json:"requeue_count"`
-	ConnectTime    int64  `json:"connect_ts"` // s since the epoch
+	ConnectTime    int64  `json:"connect_ts"` // seconds since the Unix epoch
 	SampleRate     int    `json:"sample_rate"`
 	Deflate        bool   `json:"deflate"`
 	Snappy         bool   `json:"snappy"`
@@ -99,7 +99,7 @@ type memoryJSON struct {
 	GCTotalRuns       uint32 `json:"gc_total_runs"`
 }
 
-// stats is GET /stats, as JSON or as text.
+// stats handles GET /stats, in JSON or text format.
 func (s *Server) stats(r *http.Request) (any, error) {
 	values, err := parameters(r)
 	if err != nil {
@@ -122,7 +122,7 @@ func (s *Server) stats(r *http.Request) (any, error) {
 	return out.text(time.Now()), nil
 }
 
-// describe turns the core's snapshot into NSQ's words.
+// describe converts the core's statistics to NSQ's format.
 func (s *Server) describe(st *step.Stats, filter string, clients bool) statsJSON {
 	out := statsJSON{
 		Version: s.limits.Version, Health: st.Health, StartTime: s.started.Unix(),
@@ -176,7 +176,7 @@ func describeClients(clients []step.ClientStats) []clientJSON {
 func readMemory() *memoryJSON {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
-	pauses := m.PauseNs[:min(int(m.NumGC), len(m.PauseNs))] // a ring: its order does not matter here
+	pauses := m.PauseNs[:min(int(m.NumGC), len(m.PauseNs))] // a ring buffer, but the order does not matter for percentiles
 	slices.Sort(pauses)
 	return &memoryJSON{
 		HeapObjects: m.HeapObjects, HeapIdleBytes: m.HeapIdle, HeapInUseBytes: m.HeapInuse,
@@ -187,8 +187,8 @@ func readMemory() *memoryJSON {
 	}
 }
 
-// percentile returns the smallest value that p % of the sorted values do not
-// exceed; 0 of none.
+// percentile returns the p-th percentile of sorted by the nearest-rank method, or 0 if
+// sorted is empty.
 func percentile(sorted []uint64, p int) uint64 {
 	if len(sorted) == 0 {
 		return 0

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// text is the form of the statistics for a terminal: nsqd's layout, which
-// people have scripts for.
+// text formats the statistics for a terminal. It uses nsqd's layout, which existing scripts
+// parse.
 func (st *statsJSON) text(now time.Time) string {
 	var b strings.Builder
 	start := time.Unix(st.StartTime, 0)
@@ -47,7 +47,8 @@ func (st *statsJSON) text(now time.Time) string {
 	return b.String()
 }
 
-// clusterText is not nsqd's, and behind all that is.
+// clusterText writes the cluster sections, which nsqd does not have. They come after all of
+// nsqd's sections.
 func (st *statsJSON) clusterText(b *strings.Builder) {
 	b.WriteString(heading("Groups", len(st.Groups)))
 	for _, g := range st.Groups {

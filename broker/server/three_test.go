@@ -14,8 +14,8 @@ import (
 	gonsq "github.com/nsqio/go-nsq"
 )
 
-// spawnThree starts a cluster of three processes and waits until each knows a
-// leader of every group. Node n is at n-1.
+// spawnThree starts a cluster of three processes and waits until each knows the leader of
+// every group. Node n is nodes[n-1].
 func spawnThree(t *testing.T) (nodes []*child) {
 	t.Helper()
 	peers := strings.Join(freeAddresses(t, 3), ",")
@@ -28,7 +28,7 @@ func spawnThree(t *testing.T) (nodes []*child) {
 	return nodes
 }
 
-// freeAddresses returns loopback addresses that nobody listened on just now.
+// freeAddresses returns loopback addresses whose ports were free a moment ago.
 func freeAddresses(t *testing.T, count int) (addresses []string) {
 	t.Helper()
 	for range count {
@@ -36,13 +36,13 @@ func freeAddresses(t *testing.T, count int) (addresses []string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer l.Close() // when all are known, so that they differ
+		defer l.Close() // keep all listeners open until the end, so that the ports differ
 		addresses = append(addresses, l.Addr().String())
 	}
 	return addresses
 }
 
-// ask makes an HTTP request; status 0 means that nobody answered.
+// ask makes an HTTP request. It returns status 0 if there was no response.
 func (c *child) ask(method, path, body string) (status int, answer string) {
 	req, err := http.NewRequest(method, "http://"+c.http+"/"+path, strings.NewReader(body))
 	if err != nil {
@@ -71,7 +71,7 @@ func (c *child) waitFor(t *testing.T, path, want string) {
 	t.Fatalf("GET /%s answers %q, want %q", path, answer, want)
 }
 
-// leaderOf returns which node says that it leads the group of a topic.
+// leaderOf returns the node that reports being the leader of the topic's group.
 func leaderOf(t *testing.T, nodes []*child, topic string) int {
 	t.Helper()
 	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
@@ -87,7 +87,7 @@ func leaderOf(t *testing.T, nodes []*child, topic string) int {
 	return 0
 }
 
-// stored returns the bodies that a node has stored of a topic without channels.
+// stored returns the message bodies that the node has stored for a topic without channels.
 func (c *child) stored(t *testing.T, topic string) map[string]bool {
 	t.Helper()
 	bodies := map[string]bool{}
@@ -107,8 +107,8 @@ func (c *child) stored(t *testing.T, topic string) map[string]bool {
 	}
 }
 
-// What was published at any node is dispatched by the one that leads, to the
-// consumers that are connected there; whoever leads, each consumer is served.
+// Messages published at any node are delivered by the leader to the consumers connected to
+// it, whichever node is the leader.
 func TestEveryNodeServesEveryClient(t *testing.T) {
 	nodes := spawnThree(t)
 	const count = 30
@@ -123,7 +123,7 @@ func TestEveryNodeServesEveryClient(t *testing.T) {
 	arrived := make(chan string, 10*count)
 	for _, n := range nodes {
 		cfg := quietNSQ()
-		cfg.LookupdPollInterval = 10 * time.Millisecond // to connect again, should another node take the lead
+		cfg.LookupdPollInterval = 10 * time.Millisecond // reconnect quickly if the leader changes
 		goConsumer(t, n.tcp, "t", "ch", cfg, func(m *gonsq.Message) error {
 			arrived <- string(m.Body)
 			return nil
@@ -134,8 +134,8 @@ func TestEveryNodeServesEveryClient(t *testing.T) {
 	}
 }
 
-// What was acknowledged at any node is on those that are left when the leader
-// is killed, and they go on.
+// After the leader is killed, the remaining nodes have every acknowledged message and keep
+// serving.
 func TestAcknowledgedMessagesSurviveTheLeadersEnd(t *testing.T) {
 	nodes := spawnThree(t)
 	var acked []string
@@ -165,15 +165,15 @@ func TestAcknowledgedMessagesSurviveTheLeadersEnd(t *testing.T) {
 		n.waitFor(t, "healthz", "OK\n")
 		lacks := func(body string) bool { return !n.stored(t, "t")[body] }
 		for deadline := time.Now().Add(patience); slices.ContainsFunc(acked, lacks); time.Sleep(5 * time.Millisecond) {
-			if time.Now().After(deadline) { // a follower hears of a commit with the next heartbeat
+			if time.Now().After(deadline) { // a follower learns of a commit with the next heartbeat
 				t.Fatalf("%s lacks what was acknowledged", n.http)
 			}
 		}
 	}
 }
 
-// One of three that is left alone acknowledges nothing and says so, shows what
-// it has, and serves again when another one is back.
+// The only surviving node of three acknowledges no publishes and reports why, but still
+// serves reads of its log. It recovers when a second node returns.
 func TestOneOfThreeIsReadOnly(t *testing.T) {
 	peers := strings.Join(freeAddresses(t, 3), ",")
 	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir()}

@@ -1,7 +1,7 @@
-// Package datadir is a broker's data directory: a file system that can be
-// another one in tests and under chaos, the disk that carries out what the core
-// wants done to its journal files, and what can be read of a journal from which
-// no broker starts.
+// Package datadir manages a broker's data directory. FS abstracts the file system, so that
+// tests and fault injection can replace it. Disk executes the core's effects on journal
+// files. Salvage reads what it can from a journal that is too damaged to start a broker
+// from.
 package datadir
 
 import (
@@ -20,73 +20,75 @@ import (
 	"pestle/broker/step"
 )
 
-// Journal files are named journal-<sequence, 16 hex digits>.log. One that is
-// being made has newSuffix until it is whole, so that recovery never meets
-// half a file.
+// Journal files are named journal-<sequence, 16 hex digits>.log. A file has the extra
+// suffix newSuffix while it is being created, so that recovery never reads an incomplete
+// file.
 const (
 	filePrefix = "journal-"
 	fileSuffix = ".log"
 	newSuffix  = ".new"
 )
 
-// FileName is the name of a journal file.
+// FileName returns the name of the journal file with the given sequence number.
 func FileName(file uint64) string {
 	return fmt.Sprintf("%s%016x%s", filePrefix, file, fileSuffix)
 }
 
-// parseFileName is the inverse of fileName; false for any other name.
+// parseFileName is the inverse of FileName. It returns false if name is not a journal file
+// name.
 func parseFileName(name string) (uint64, bool) {
 	digits := strings.TrimSuffix(strings.TrimPrefix(name, filePrefix), fileSuffix)
 	file, err := strconv.ParseUint(digits, 16, 64)
 	return file, err == nil && name == FileName(file)
 }
 
-// isUnfinished reports whether name is a journal file that a crash left half
-// made.
+// isUnfinished reports whether name is a journal file whose creation was interrupted by a
+// crash.
 func isUnfinished(name string) bool {
 	whole, found := strings.CutSuffix(name, newSuffix)
 	_, ours := parseFileName(whole)
 	return found && ours
 }
 
-// zeroBlock is how much of a new file is written and synced at once, in bytes:
-// no sync of the journal has to wait for more.
+// zeroBlock is how many bytes of a new file are zeroed and synced at a time. It limits how
+// long creating a file can delay a journal sync.
 const zeroBlock = 256 << 10
 
-// largeSync is how many bytes a sync has to bring, on average, for zeros not to be worth it. They
-// spare each sync a write of the file system's own records, and have every byte written twice.
+// largeSync is the average number of bytes per sync above which new files are not filled
+// with zeros. Zero-filling saves a file system metadata write on each sync, but it writes
+// every byte twice.
 const largeSync = 32 << 10
 
-// Disk carries out the core's disk effects: writes and syncs one after another in
-// the order they were issued, and so, beside them, what makes and removes files.
-// Reads are beside both.
+// Disk executes the core's disk effects. It has three queues that run concurrently: writes
+// and syncs, file creation and removal, and reads. Each queue runs in the order in which
+// its effects were issued.
 type Disk struct {
-	fs    FS
-	tell  func(...Done)
-	Times Times
+	fs     FS
+	report func(...Done)
+	Times  Times
 
-	Changes *queue.Queue[step.Effect] // writes and syncs
-	Making  *queue.Queue[step.Effect] // of files, and their removal
+	Changes *queue.Queue[step.Effect] // queued writes and syncs
+	Making  *queue.Queue[step.Effect] // queued effects that create, recycle or remove files
 	Reads   *queue.Queue[step.Effect]
 
 	mu    sync.Mutex
-	files map[uint64]File // every journal file, open
-	spare []byte          // memory for the next read
+	files map[uint64]File // all journal files, open, by sequence number
+	spare []byte          // buffer to reuse for the next read
 
-	written, syncs atomic.Int64 // of the journal, since a file was made or used again
+	written, syncs atomic.Int64 // journal bytes written and syncs since a file was last created or recycled
 }
 
-// Done says how an effect went.
+// Done is the result of a disk effect.
 type Done struct {
-	Event   step.Event // Kind 0: none
-	Written []byte     // Data of an FxWrite that the kernel has taken
-	Fault   error      // the disk failed in a way the core has no event for
+	Event   step.Event // event for the core; Kind is 0 if there is none
+	Written []byte     // buffer of a completed FxWrite, which may now be reused
+	Fault   error      // fatal disk error for which the core has no event
 }
 
-// New returns the disk of a data directory; it tells how effects went.
-func New(fs FS, tell func(...Done)) *Disk {
+// New returns a Disk on fs that passes the results of effects to the report callback.
+func New(fs FS, report func(...Done)) *Disk {
 	return &Disk{
-		fs: fs, tell: tell, Times: newDiskTimes(), files: map[uint64]File{},
+		fs: fs, report: report, Times: newDiskTimes(), files: map[uint64]File{},
 		Changes: queue.New[step.Effect](), Making: queue.New[step.Effect](), Reads: queue.New[step.Effect](),
 	}
 }
@@ -122,10 +124,10 @@ func (d *Disk) Close() error {
 	return failed
 }
 
-// Change runs the effects of one queue in order until stop is closed. The first
-// failure that the core has no event for ends it: what follows on such a disk
-// could only make things worse. That a write is done is told with what follows
-// it, so that the loop is woken once for both.
+// Change executes the effects of one queue in order until stop is closed. It returns early
+// after a failed sync or a fatal error, since further writes to such a disk could do more
+// damage. A completed write is reported together with the next result in its batch, so that
+// the event loop wakes only once for both.
 func (d *Disk) Change(effects *queue.Queue[step.Effect], stop <-chan struct{}) {
 	var batch []step.Effect
 	var news []Done
@@ -137,10 +139,10 @@ func (d *Disk) Change(effects *queue.Queue[step.Effect], stop <-chan struct{}) {
 		}
 		batch = effects.Take(batch)
 		for i := range batch {
-			m := d.carryOut(&batch[i])
+			m := d.execute(&batch[i])
 			news = append(news, m)
 			if m.Event.Kind != 0 || m.Fault != nil || i == len(batch)-1 {
-				d.tell(news...)
+				d.report(news...)
 				clear(news)
 				news = news[:0]
 			}
@@ -151,14 +153,14 @@ func (d *Disk) Change(effects *queue.Queue[step.Effect], stop <-chan struct{}) {
 	}
 }
 
-func (d *Disk) carryOut(e *step.Effect) Done {
+func (d *Disk) execute(e *step.Effect) Done {
 	switch e.Kind {
 	case step.FxCreate:
-		return answer(step.EvCreated, e, nil, d.Create(e.File, e.N))
+		return newDone(step.EvCreated, e, nil, d.Create(e.File, e.N))
 	case step.FxRecycle:
 		return Done{Event: step.Event{Kind: step.EvCreated, Token: e.Token}, Fault: d.Recycle(e.From, e.File, e.Data)}
 	case step.FxSync:
-		return answer(step.EvSynced, e, nil, d.sync(e.File))
+		return newDone(step.EvSynced, e, nil, d.sync(e.File))
 	case step.FxWrite:
 		return Done{Written: e.Data, Fault: d.Write(e.File, e.Offset, e.Data)}
 	default:
@@ -166,8 +168,8 @@ func (d *Disk) carryOut(e *step.Effect) Done {
 	}
 }
 
-// answer is the event that tells how an effect went.
-func answer(kind step.EventKind, e *step.Effect, data []byte, err error) Done {
+// newDone returns the result that reports the outcome of e to the core.
+func newDone(kind step.EventKind, e *step.Effect, data []byte, err error) Done {
 	ev := step.Event{Kind: kind, Token: e.Token, Data: data}
 	if err != nil {
 		ev.Failed, ev.Text = true, err.Error()
@@ -175,22 +177,23 @@ func answer(kind step.EventKind, e *step.Effect, data []byte, err error) Done {
 	return Done{Event: ev}
 }
 
-// Create makes a whole file that reads as zeros, so that a later write to it needs no
-// more room, and its sync changes no size.
+// Create creates journal file n at its full size, reading as zeros. Later writes then need
+// no more disk space, and syncs do not have to update the file size.
 func (d *Disk) Create(n uint64, size int64) error {
 	name := FileName(n)
 	f, err := d.fs.Create(name + newSuffix)
 	if err != nil {
 		return fmt.Errorf("create journal file: %w", err)
 	}
-	if err = fill(f, size, d.streams()); err == nil {
+	if err = fill(f, size, d.recentSyncsLarge()); err == nil {
 		err = d.fs.Rename(name+newSuffix, name)
 	}
 	if err == nil {
 		err = d.fs.Sync()
 	}
 	if err != nil {
-		// Give the space back; what is left in the way is overwritten next time.
+		// Free the disk space. If that fails, the next attempt overwrites the leftover
+		// file.
 		return errors.Join(fmt.Errorf("create journal file %s of %d bytes: %w", name, size, err),
 			f.Close(), d.fs.Remove(name+newSuffix))
 	}
@@ -198,11 +201,12 @@ func (d *Disk) Create(n uint64, size int64) error {
 	return nil
 }
 
-// streams reports that the syncs since the last call were large.
-func (d *Disk) streams() bool { return d.written.Swap(0) > largeSync*max(1, d.syncs.Swap(0)) }
+// recentSyncsLarge reports whether the syncs since the previous call averaged more than
+// largeSync bytes. It resets the counters.
+func (d *Disk) recentSyncsLarge() bool { return d.written.Swap(0) > largeSync*max(1, d.syncs.Swap(0)) }
 
-// fill gives an empty file so many zeros, durably. For a stream they are only reserved,
-// where the file system can do that.
+// fill durably extends an empty file to size bytes of zeros. If stream is true, it
+// preallocates the space instead of writing zeros, where the file system supports that.
 func fill(f File, size int64, stream bool) error {
 	if r, ok := f.(Reserver); ok && stream {
 		if err := r.Reserve(size); !errors.Is(err, errors.ErrUnsupported) {
@@ -221,14 +225,14 @@ func fill(f File, size int64, stream bool) error {
 	return nil
 }
 
-// Recycle makes a file that nothing needs the file to come. It has its old name
-// or its new one, and never the new one without the new beginning.
+// Recycle reuses the obsolete journal file from as the new file to, and writes head at its
+// start. Even after a crash, the file never has its new name without the new header.
 func (d *Disk) Recycle(from, to uint64, head []byte) error {
 	f, making, name := d.forget(from), FileName(to)+newSuffix, FileName(to)
 	if f == nil {
 		return fmt.Errorf("recycle journal file %s: it does not exist", FileName(from))
 	}
-	d.streams() // the next file goes by what comes from here on
+	d.recentSyncsLarge() // reset the counters, so that only later syncs affect the next file
 	var err error
 	for _, step := range []func() error{
 		func() error { return d.fs.Rename(FileName(from), making) },
@@ -286,7 +290,7 @@ func (d *Disk) remove(n uint64) error {
 	return nil
 }
 
-// Read runs the reads until stop is closed.
+// Read executes queued reads until stop is closed.
 func (d *Disk) Read(stop <-chan struct{}) {
 	var batch []step.Effect
 	for {
@@ -298,14 +302,15 @@ func (d *Disk) Read(stop <-chan struct{}) {
 		batch = d.Reads.Take(batch)
 		for i := range batch {
 			data, err := d.ReadAt(batch[i].File, batch[i].Offset, batch[i].N)
-			d.tell(answer(step.EvRead, &batch[i], data, err))
+			d.report(newDone(step.EvRead, &batch[i], data, err))
 		}
 	}
 }
 
-// Release takes back what ReadAt returned, and nobody needs any more.
+// Release hands back a buffer from ReadAt for reuse. The caller must not use data
+// afterwards.
 func (d *Disk) Release(data []byte) {
-	const most = 2 << 20 // bytes that are kept
+	const most = 2 << 20 // size of the largest buffer kept, in bytes
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if n := cap(data); n > cap(d.spare) && n <= most {
@@ -313,8 +318,8 @@ func (d *Disk) Release(data []byte) {
 	}
 }
 
-// room returns memory for so many bytes.
-func (d *Disk) room(size int64) []byte {
+// readBuffer returns a buffer of size bytes, reusing the spare one if it is large enough.
+func (d *Disk) readBuffer(size int64) []byte {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if int64(cap(d.spare)) < size {
@@ -325,29 +330,29 @@ func (d *Disk) room(size int64) []byte {
 	return data
 }
 
-// ReadAt reads a part of a journal file.
+// ReadAt reads size bytes at offset at of journal file n.
 func (d *Disk) ReadAt(n uint64, at, size int64) ([]byte, error) {
 	f := d.file(n)
 	if f == nil {
 		return nil, fmt.Errorf("read journal file %s: it does not exist", FileName(n))
 	}
-	data := d.room(size)
+	data := d.readBuffer(size)
 	if _, err := f.ReadAt(data, at); err != nil && size > 0 {
 		return nil, fmt.Errorf("read %d bytes at %d of journal file %s: %w", size, at, FileName(n), err)
 	}
 	return data, nil
 }
 
-// maxFile bounds a journal file that is read whole at the start, in bytes. The largest
-// size that can be asked for is a quarter of it: a file is made larger than that by what
-// it begins with, and must be read again.
+// maxFile is the size limit, in bytes, of a journal file that is read whole at startup. It
+// is four times the largest configurable file size, because a file is enlarged by the
+// records that it starts with and must still be readable.
 const maxFile = 4 << 30
 
-// Load opens every journal file there is and lets r read what it wants of them.
-// Files that are not the journal's are left alone.
+// Load opens all journal files and feeds them to the recovery r. It ignores other files in
+// the directory.
 func (d *Disk) Load(r *core.Recovery) error {
-	// A name that was not durable when its process was killed must not go, with
-	// everything that is written to the file from now on.
+	// The previous process may have been killed before a file's directory entry was
+	// durable. Sync it now, or a power loss could lose the file and all later writes to it.
 	if err := d.fs.Sync(); err != nil {
 		return fmt.Errorf("sync data directory: %w", err)
 	}
@@ -356,7 +361,7 @@ func (d *Disk) Load(r *core.Recovery) error {
 		return fmt.Errorf("list data directory: %w", err)
 	}
 	var files []core.File
-	for _, name := range names { // sorted, and so are the fixed-width numbers in them
+	for _, name := range names { // sorted by name, and so by sequence number, which has a fixed width
 		if isUnfinished(name) {
 			if err := d.fs.Remove(name); err != nil {
 				return fmt.Errorf("remove unfinished journal file: %w", err)
@@ -375,7 +380,7 @@ func (d *Disk) Load(r *core.Recovery) error {
 	return r.Load(files, func(n uint64, size int64) ([]byte, error) { return d.ReadAt(n, 0, size) })
 }
 
-// Open opens a journal file and returns how many bytes it has.
+// Open opens journal file n and returns its size in bytes.
 func (d *Disk) Open(n uint64) (size int64, err error) {
 	f, err := d.fs.Open(FileName(n))
 	if err != nil {
@@ -391,11 +396,11 @@ func (d *Disk) Open(n uint64) (size int64, err error) {
 	return size, nil
 }
 
-// Times is how long the journal's disk takes.
+// Times holds the latency histograms of journal writes and syncs.
 type Times struct{ Write, Sync prometheus.Histogram }
 
-// diskBuckets are the bounds of both histograms, in seconds: from a write into
-// the page cache to a disk that should be replaced.
+// diskBuckets are the bucket bounds of both histograms, in seconds. They range from a page
+// cache write to a failing disk.
 var diskBuckets = []float64{50e-6, 100e-6, 200e-6, 500e-6, 1e-3, 2e-3, 5e-3, 10e-3, 20e-3, 50e-3, 100e-3, 200e-3, 500e-3, 1}
 
 func newDiskTimes() Times {
@@ -408,5 +413,5 @@ func newDiskTimes() Times {
 	}
 }
 
-// Took observes the time since start.
+// Took records the time since start in h, in seconds.
 func Took(h prometheus.Observer, start time.Time) { h.Observe(time.Since(start).Seconds()) }

@@ -10,20 +10,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// FS is a broker's data directory. Names are plain file names in it. Methods
-// may be called by several goroutines at once.
+// FS is a broker's data directory. Names are plain file names within the directory. An FS
+// is safe for concurrent use.
 type FS interface {
-	// Lock claims the directory for this process until the Closer is closed
-	// or the process ends. It fails at once, with an error that wraps
-	// ErrLocked, when another process has it.
+	// Lock locks the directory until the Closer is closed or the process exits. If another
+	// process holds the lock, Lock fails at once with an error that wraps ErrLocked.
 	Lock() (io.Closer, error)
-	// List returns the names of what is in the directory, sorted.
+	// List returns the sorted names of the directory's entries.
 	List() ([]string, error)
-	// Create makes an empty file in the place of whatever has its name.
+	// Create creates an empty file, replacing any file with the same name.
 	Create(name string) (File, error)
-	// Open opens a file that exists for reading and writing.
+	// Open opens an existing file for reading and writing.
 	Open(name string) (File, error)
-	// Rename gives a file another name, in the place of whatever has it.
+	// Rename renames a file, replacing any file that has the new name.
 	Rename(from, to string) error
 	// Remove deletes a file.
 	Remove(name string) error
@@ -38,25 +37,26 @@ type File interface {
 	io.Closer
 	// Size returns the length in bytes.
 	Size() (int64, error)
-	// Sync makes earlier writes durable. After an error their fate is
-	// unknown, and a second Sync that succeeds proves nothing about them.
+	// Sync makes earlier writes durable. After an error those writes may be lost, even if a
+	// later Sync succeeds.
 	Sync() error
 }
 
-// Reserver is a File that can get room without being written.
+// Reserver is a File that can preallocate disk space without writing to it.
 type Reserver interface {
-	// Reserve makes an empty file so many bytes long, which read as zeros and have their
-	// place on the disk. The error wraps errors.ErrUnsupported where that cannot be done.
+	// Reserve extends an empty file to size bytes, which are allocated on disk and read as
+	// zeros. If the file system cannot do this, the error wraps errors.ErrUnsupported.
 	Reserve(size int64) error
 }
 
-// ErrLocked says that another process uses the data directory.
+// ErrLocked means that another process is using the data directory.
 var ErrLocked = errors.New("another broker uses this data directory")
 
-// lockName is the file whose lock claims the directory. It stays behind, empty.
+// lockName is the name of the directory's lock file. The file is empty and is never
+// removed.
 const lockName = "pestle.lock"
 
-// OpenDir returns the FS of a directory that exists.
+// OpenDir returns the FS of an existing directory.
 func OpenDir(path string) (FS, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -139,7 +139,7 @@ func (f osFile) Size() (int64, error) {
 
 func (f osFile) Sync() error { return syncData(f.File) }
 
-// ignoringEINTR calls a system call on f's descriptor again while a signal
+// ignoringEINTR runs a system call on f's descriptor, and retries it whenever a signal
 // interrupts it.
 func ignoringEINTR(f *os.File, call func(fd int) error) error {
 	raw, err := f.SyscallConn()

@@ -34,7 +34,7 @@ func (f osFile) Reserve(size int64) error {
 	err := ignoringEINTR(f.File, func(fd int) error {
 		return unix.FcntlFstore(uintptr(fd), unix.F_PREALLOCATE, &unix.Fstore_t{Flags: unix.F_ALLOCATEALL, Posmode: unix.F_PEOFPOSMODE, Length: size})
 	})
-	if errors.Is(err, unix.EINVAL) { // the answer of some file systems that cannot preallocate
+	if errors.Is(err, unix.EINVAL) { // some file systems return EINVAL if they cannot preallocate
 		err = errors.ErrUnsupported
 	}
 	if err != nil {

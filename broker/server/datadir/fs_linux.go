@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// syncData makes the data and the size of a file durable, but not its times:
-// fdatasync costs one device flush where fsync may cost two.
+// syncData makes a file's data and size durable, but not its timestamps: fdatasync costs
+// one device flush where fsync may cost two.
 func syncData(f *os.File) error {
 	if err := ignoringEINTR(f, unix.Fdatasync); err != nil {
 		return fmt.Errorf("fdatasync %s: %w", f.Name(), err)

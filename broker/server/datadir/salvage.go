@@ -9,17 +9,17 @@ import (
 	"pestle/broker/journal"
 )
 
-// Salvage shows what can still be read of a journal from which no broker starts.
-// It changes nothing.
+// Salvage gives read-only access to the readable parts of a journal that is too damaged to
+// start a broker from.
 type Salvage struct {
 	Topics  []core.SalvagedTopic
-	Damages []string // what could not be read, one line each
+	Damages []string // one line for each part of the journal that could not be read
 
 	disk *Disk
 	lock io.Closer
 }
 
-// OpenSalvage claims a data directory and reads its journal.
+// OpenSalvage locks a data directory and reads its journal.
 func OpenSalvage(fs FS) (*Salvage, error) {
 	lock, err := fs.Lock()
 	if err != nil {
@@ -65,10 +65,11 @@ func (s *Salvage) read() error {
 	return nil
 }
 
-// salvageBlock is what is lost at least, in bytes, where the disk reads nothing.
+// salvageBlock is the size of each read, in bytes, and so the smallest amount lost to a
+// read error.
 const salvageBlock = 4 << 10
 
-// content returns a file with zeros in the place of what cannot be read.
+// content returns the contents of journal file n, with unreadable blocks replaced by zeros.
 func (s *Salvage) content(n uint64) []byte {
 	f := s.disk.file(n)
 	size, err := f.Size()
@@ -87,7 +88,7 @@ func (s *Salvage) content(n uint64) []byte {
 	return data
 }
 
-// Body reads a message. An error says that it is damaged.
+// Body reads the body of m. It returns an error if the body is damaged.
 func (s *Salvage) Body(m core.SalvagedMessage) ([]byte, error) {
 	body, err := s.disk.ReadAt(m.Where.File, m.Where.Offset, m.Size)
 	if err == nil && journal.Sum(body) != m.Sum {
@@ -96,5 +97,5 @@ func (s *Salvage) Body(m core.SalvagedMessage) ([]byte, error) {
 	return body, err
 }
 
-// Close lets go of the directory.
+// Close closes the journal files and unlocks the directory.
 func (s *Salvage) Close() error { return errors.Join(s.disk.Close(), s.lock.Close()) }

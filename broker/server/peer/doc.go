@@ -1,36 +1,34 @@
-// Package peer carries frames between the nodes of a cluster. It knows
-// nothing of what is in them, and may lose any: the nodes' protocol repeats
-// what matters.
+// Package peer transports frames between the nodes of a cluster. Frames are opaque to it,
+// and any frame may be lost: the replication protocol retransmits as needed.
 //
 //	t := peer.New(peer.Config{Node: 1, Listener: l, Deliver: deliver, Log: slog.Default()})
 //	t.Serve()
 //	t.Tell(2, "10.0.0.2:4160", frame)
 //	t.Flush(true)
 //
-// A node dials each other one when it first has something to tell it, and
-// uses that connection in this direction only. On the wire, all numbers
-// big-endian:
+// A node dials a peer when it first has a frame for that peer. Each connection carries
+// frames in one direction only. The wire format follows; all numbers are big-endian.
 //
-//	offset  bytes  once, from the node that dialled
+//	offset  bytes  handshake, sent once by the dialling node
 //	0       7      "PESTLEP"
 //	7       1      version of this format, 1
-//	8       8      id of the node that dialled
+//	8       8      id of the dialling node
 //	16      8      id of the node it wants to reach
-//	24      4      CRC-32C of these bytes
+//	24      4      CRC-32C of the preceding bytes
 //
-//	offset  bytes  once, the answer: nothing is sent before it, so that nothing
-//	               gathers for a node that is paused or not yet ready
+//	offset  bytes  handshake response; no frame is sent before it, so that frames
+//	               do not pile up for a node that is paused or not yet ready
 //	0       1      1: welcome
 //
-//	offset  bytes  then frame after frame, from the node that dialled
+//	offset  bytes  then each frame, sent by the dialling node
 //	0       4      length n of the frame, at most MaxFrame
-//	4       4      CRC-32C of these bytes
-//	8       n      the frame; what is in it has sums of its own
+//	4       4      CRC-32C of the length
+//	8       n      the frame, whose content has its own checksums
 //
-// A connection whose opening is not such is closed with one line in the log,
-// before anything it says is believed; so is one on which a length comes
-// damaged, since nothing behind it can be found any more.
+// A connection with an invalid handshake is logged and closed before any frame is read. A
+// connection with a corrupt frame length is closed too, because the later frame boundaries
+// cannot be found.
 //
-// Nobody ever waits for a peer. A frame for one that cannot be reached, that
-// is stuck, or whose queue is full is dropped and counted.
+// Sending never blocks. If a peer is unreachable or stalled, or its queue is full, frames
+// for it are dropped and counted.
 package peer

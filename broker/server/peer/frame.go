@@ -17,16 +17,16 @@ const (
 	headerSize = 4 + sumSize
 	sumSize    = 4
 
-	// MaxFrame is the longest frame in bytes: far more than the longest
-	// message and what is around it, and little enough to be held.
+	// MaxFrame is the maximum frame size in bytes. It is far larger than the largest
+	// message plus overhead, yet small enough to hold in memory.
 	MaxFrame = 64 << 20
 
-	// trusted is how much memory a length on the wire is good for, in bytes,
-	// before the bytes it announces arrive.
-	trusted = 1 << 20
+	// maxPrealloc is the most memory, in bytes, that is allocated on the basis of a frame's
+	// declared length before any of its data has arrived.
+	maxPrealloc = 1 << 20
 )
 
-// hello opens a connection.
+// hello is the handshake that starts a connection. It holds the IDs of both nodes.
 type hello struct{ from, to uint64 }
 
 func (h hello) bytes() []byte {
@@ -37,15 +37,15 @@ func (h hello) bytes() []byte {
 	return appendSum(binary.BigEndian.AppendUint64(out, h.to), 0)
 }
 
-// appendSum appends the CRC-32C of what stands behind the first so many bytes.
+// appendSum appends the CRC-32C of b[from:] to b.
 func appendSum(b []byte, from int) []byte {
 	return binary.BigEndian.AppendUint32(b, sum(b[from:]))
 }
 
 func sum(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)) }
 
-// whole reports whether b ends with the sum of what stands before it.
-func whole(b []byte) bool {
+// hasValidSum reports whether b ends with the checksum of its preceding bytes.
+func hasValidSum(b []byte) bool {
 	said := len(b) - sumSize
 	return binary.BigEndian.Uint32(b[said:]) == sum(b[:said])
 }
@@ -61,7 +61,7 @@ func readHello(r io.Reader) (hello, error) {
 	if v := b[len(magic)]; v != version {
 		return hello{}, fmt.Errorf("it speaks version %d between nodes, this one version %d: run the same program on all of them", v, version)
 	}
-	if !whole(b[:]) {
+	if !hasValidSum(b[:]) {
 		return hello{}, errors.New("its opening came damaged")
 	}
 	ids := b[len(magic)+1:]
@@ -74,15 +74,16 @@ func appendFrame(b, frame []byte) []byte {
 	return append(b, frame...)
 }
 
-// readFrame reads one frame of at most limit bytes. The error is io.EOF when
-// the stream ends between two frames.
+// readFrame reads one frame of at most limit bytes. It returns io.EOF if the stream ends
+// between two frames.
 func readFrame(r io.Reader, limit int) ([]byte, error) {
 	var header [headerSize]byte
 	if _, err := io.ReadFull(r, header[:]); err != nil {
 		return nil, err
 	}
-	if !whole(header[:]) {
-		// Whoever believed it would wait for what never comes, and lose its place.
+	if !hasValidSum(header[:]) {
+		// Trusting a corrupt length could block the reader forever and lose the frame
+		// boundaries.
 		return nil, errors.New("the length of a frame came damaged")
 	}
 	size := binary.BigEndian.Uint32(header[:])
@@ -96,11 +97,11 @@ func readFrame(r io.Reader, limit int) ([]byte, error) {
 	return frame, err
 }
 
-// readExactly reads size bytes into memory that is taken as they arrive.
+// readExactly reads size bytes, growing the buffer only as data arrives.
 func readExactly(r io.Reader, size int) ([]byte, error) {
-	out := make([]byte, 0, min(size, trusted))
+	out := make([]byte, 0, min(size, maxPrealloc))
 	for len(out) < size {
-		out = slices.Grow(out, min(size-len(out), max(len(out), trusted)))
+		out = slices.Grow(out, min(size-len(out), max(len(out), maxPrealloc)))
 		n, err := io.ReadFull(r, out[len(out):min(size, cap(out))])
 		out = out[:len(out)+n]
 		if err != nil {
@@ -110,8 +111,8 @@ func readExactly(r io.Reader, size int) ([]byte, error) {
 	return out, nil
 }
 
-// framesIn counts the frames that lie whole in the first n bytes of b, which
-// begins with one.
+// framesIn returns the number of complete frames in b[:n]. The slice must start at a frame
+// boundary.
 func framesIn(b []byte, n int) (count int) {
 	for at := 0; at+headerSize <= n; count++ {
 		at += headerSize + int(binary.BigEndian.Uint32(b[at:]))

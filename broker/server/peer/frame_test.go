@@ -18,7 +18,7 @@ func TestTooLongAFrameIsRefusedByItsLength(t *testing.T) {
 	}
 }
 
-// greedy is a stream that notes how much it is asked for at once.
+// greedy is a reader that records the size of the reads requested from it.
 type greedy struct {
 	io.Reader
 	asked int
@@ -29,13 +29,14 @@ func (g *greedy) Read(p []byte) (int, error) {
 	return g.Reader.Read(p)
 }
 
-// What a length announces is not allocated before it arrives.
+// Memory for a frame is allocated as its data arrives, not on the basis of its declared
+// length.
 func TestALengthAloneTakesLittleMemory(t *testing.T) {
 	r := &greedy{Reader: bytes.NewReader(appendSum(binary.BigEndian.AppendUint32(nil, MaxFrame), 0))}
 	if _, err := readFrame(r, MaxFrame); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Fatalf("got %v, want an unexpected end", err)
 	}
-	if r.asked > 2*trusted {
+	if r.asked > 2*maxPrealloc {
 		t.Errorf("%d bytes were made ready for none", r.asked)
 	}
 }
@@ -71,7 +72,7 @@ func TestFramesInCountsWholeOnes(t *testing.T) {
 	}
 }
 
-// A turned bit in what says how to read on ends the connection, at once.
+// A bit flip in a frame header or in the handshake is detected immediately.
 func TestDamagedLengthsAndOpenings(t *testing.T) {
 	frame, opening := appendFrame(nil, []byte("frame")), hello{from: 1, to: 2}.bytes()
 	for bit := range 8 * headerSize {

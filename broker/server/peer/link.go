@@ -15,28 +15,28 @@ import (
 )
 
 const (
-	// The wait after a connection broke or could not be made doubles from
-	// minPause to maxPause. After one that lasted for longer it is short again.
+	// The reconnect delay doubles from minPause to maxPause. It is reset after a connection
+	// that lasted longer than maxPause.
 	minPause = 20 * time.Millisecond
 	maxPause = 500 * time.Millisecond
 
-	// maxWrite bytes must be taken by the network within writeWithin, or the
-	// connection is given up: what waits behind them is no news any more.
-	maxWrite    = 1 << 20
-	writeWithin = 5 * time.Second
+	// A connection is closed if a write of up to maxWrite bytes takes longer than
+	// writeTimeout. By then the queued frames are stale.
+	maxWrite     = 1 << 20
+	writeTimeout = 5 * time.Second
 
-	// closeGrace bounds the sending of what is left at a close.
+	// closeGrace is the time limit for sending the remaining frames when a link closes.
 	closeGrace = time.Second
 
-	// maxNow is the most that is written without the writer, in bytes: so much
-	// takes the kernel no longer than to wake it.
-	maxNow = 64 << 10
+	// maxInlineWrite is the largest write, in bytes, that bypasses the writer goroutine. Up
+	// to this size, writing costs no more than waking the goroutine.
+	maxInlineWrite = 64 << 10
 
 	// keepOut is the largest buffer kept for the next frames, in bytes.
 	keepOut = 1 << 20
 )
 
-// link sends frames to one node, over one connection after another.
+// link sends frames to one peer, and reconnects when the connection breaks.
 type link struct {
 	node    uint64
 	address string
@@ -44,21 +44,21 @@ type link struct {
 	limits  limits
 	log     *slog.Logger
 	counts  *counters
-	ctx     context.Context // over when the link closes
+	ctx     context.Context // cancelled when the link closes
 	cancel  context.CancelFunc
 
-	mu      sync.Mutex
-	out     []byte        // frames that the writer has not taken
-	frames  int           // in out
-	begun   int           // so many bytes of out the network has taken already
-	pending int           // bytes in out, and those the writer took, that the network has not taken
-	resting bool          // between two attempts to connect: everything is dropped
-	writing bool          // the writer has frames
-	now     socket.Writer // of the connection there is
-	wake    chan struct{}
+	mu        sync.Mutex
+	out       []byte        // queued frames that the writer goroutine has not taken yet
+	frames    int           // number of frames in out
+	begun     int           // bytes at the start of out that writeNow has already sent
+	pending   int           // unsent bytes, in out or held by the writer goroutine
+	suspended bool          // waiting to reconnect; new frames are dropped
+	writing   bool          // the writer goroutine has unsent frames
+	inline    socket.Writer // non-blocking writer for the current connection
+	wake      chan struct{}
 }
 
-// newLink returns a link that does nothing until run. The caller holds t.mu.
+// newLink returns a link that is idle until run is called. The caller holds t.mu.
 func newLink(t *Transport, node uint64, address string) *link {
 	ctx, cancel := context.WithCancel(t.ctx)
 	return &link{
@@ -68,12 +68,13 @@ func newLink(t *Transport, node uint64, address string) *link {
 	}
 }
 
-// queue adds a frame to what is sent next, or drops it.
+// queue appends a frame to the send queue. It drops the frame if the queue is full or the
+// link is waiting to reconnect.
 func (l *link) queue(frame []byte) {
 	size := headerSize + len(frame)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.resting || l.pending+size > l.limits.queue {
+	if l.suspended || l.pending+size > l.limits.queue {
 		l.counts.droppedFrames.Add(1)
 		return
 	}
@@ -82,7 +83,7 @@ func (l *link) queue(frame []byte) {
 	l.pending += size
 }
 
-// flush lets the writer have what is queued.
+// flush wakes the writer goroutine to send the queued frames.
 func (l *link) flush() {
 	select {
 	case l.wake <- struct{}{}:
@@ -90,11 +91,11 @@ func (l *link) flush() {
 	}
 }
 
-// run connects when there is something to send, and again when the connection
-// is gone, until the link closes.
+// run is the writer goroutine. It connects, or reconnects, whenever there are frames to
+// send, until the link closes.
 func (l *link) run() {
-	defer l.rest()
-	pause, told := minPause, false
+	defer l.suspend()
+	pause, warned := minPause, false
 	for {
 		select {
 		case <-l.wake:
@@ -104,10 +105,10 @@ func (l *link) run() {
 		sock, err := l.open()
 		if err == nil {
 			l.log.Info("connected to peer")
-			told = false
-			l.flush() // of what woke it, and came since
+			warned = false
+			l.flush() // send the frames that were queued before and while connecting
 			began := time.Now()
-			err = l.carry(sock)
+			err = l.sendFrames(sock)
 			if time.Since(began) > maxPause {
 				pause = minPause
 			}
@@ -115,11 +116,11 @@ func (l *link) run() {
 		if l.ctx.Err() != nil {
 			return
 		}
-		if !told { // once, not at every attempt
+		if !warned { // log once per outage, not once per attempt
 			l.log.Warn("no connection to peer; frames for it are dropped until there is one", "error", err)
-			told = true
+			warned = true
 		}
-		l.rest()
+		l.suspend()
 		select {
 		case <-time.After(pause):
 		case <-l.ctx.Done():
@@ -130,14 +131,14 @@ func (l *link) run() {
 	}
 }
 
-// open makes a connection that the peer has welcomed.
+// open dials the peer and completes the handshake.
 func (l *link) open() (net.Conn, error) {
 	dialer := net.Dialer{Timeout: l.limits.open}
 	sock, err := dialer.DialContext(l.ctx, "tcp", l.address)
 	if err != nil {
 		return nil, err
 	}
-	if err := l.introduce(sock); err != nil {
+	if err := l.handshake(sock); err != nil {
 		sock.Close()
 		return nil, err
 	}
@@ -145,7 +146,7 @@ func (l *link) open() (net.Conn, error) {
 	return sock, nil
 }
 
-func (l *link) introduce(sock net.Conn) error {
+func (l *link) handshake(sock net.Conn) error {
 	defer context.AfterFunc(l.ctx, func() { sock.Close() })()
 	if err := sock.SetDeadline(time.Now().Add(l.limits.open)); err != nil {
 		return err
@@ -163,9 +164,9 @@ func (l *link) introduce(sock net.Conn) error {
 	return sock.SetDeadline(time.Time{})
 }
 
-// carry sends what is queued until the connection breaks, which it returns,
-// or the link closes.
-func (l *link) carry(sock net.Conn) error {
+// sendFrames sends queued frames until the link closes or the connection breaks. It returns
+// the connection's error, if any.
+func (l *link) sendFrames(sock net.Conn) error {
 	defer context.AfterFunc(l.ctx, func() {
 		time.AfterFunc(closeGrace, func() { sock.Close() })
 	})()
@@ -173,13 +174,13 @@ func (l *link) carry(sock net.Conn) error {
 	defer watch.Wait()
 	defer sock.Close()
 	gone := make(chan struct{})
-	watch.Go(func() { // nothing comes back: whatever a read returns is the end
+	watch.Go(func() { // the peer sends nothing, so the read returns only when the connection ends
 		_, _ = sock.Read(make([]byte, 1))
 		sock.Close()
 		close(gone)
 	})
-	l.online(socket.NewWriter(sock))
-	defer l.online(socket.Writer{})
+	l.setWriter(socket.NewWriter(sock))
+	defer l.setWriter(socket.Writer{})
 	var spare []byte
 	for {
 		closing := false
@@ -200,15 +201,15 @@ func (l *link) carry(sock net.Conn) error {
 	}
 }
 
-// writeNow reports whether nothing is left for the writer. What it leaves
-// begins in the middle of a frame, perhaps.
+// writeNow writes the queued frames without blocking, and reports whether all were sent.
+// The remainder, which may start in mid-frame, is left for the writer goroutine.
 func (l *link) writeNow() (all bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.writing || l.begun > 0 || len(l.out) > maxNow {
+	if l.writing || l.begun > 0 || len(l.out) > maxInlineWrite {
 		return false
 	}
-	n := l.now.Write(l.out)
+	n := l.inline.Write(l.out)
 	l.pending -= n
 	if n < len(l.out) {
 		l.begun = n
@@ -220,15 +221,15 @@ func (l *link) writeNow() (all bool) {
 	return true
 }
 
-// online says over which connection writeNow may write.
-func (l *link) online(w socket.Writer) {
+// setWriter sets the connection that writeNow writes to.
+func (l *link) setWriter(w socket.Writer) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.now, l.writing = w, false
+	l.inline, l.writing = w, false
 }
 
-// take gives the writer the frames, of which the network has taken begun bytes
-// already.
+// take removes the queued frames for the writer goroutine. Their first begun bytes have
+// already been sent.
 func (l *link) take(spare []byte) (out []byte, begun, frames int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -238,17 +239,18 @@ func (l *link) take(spare []byte) (out []byte, begun, frames int) {
 	return out, begun, frames
 }
 
-// write sends whole frames. Each piece must be taken in time.
+// write sends out[begun:] in chunks, each with its own write deadline, and updates the
+// counters.
 func (l *link) write(sock net.Conn, out []byte, begun, frames int) (err error) {
 	sent := begun
 	for piece := range slices.Chunk(out[begun:], maxWrite) {
-		if err = sock.SetWriteDeadline(time.Now().Add(writeWithin)); err != nil {
+		if err = sock.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil {
 			break
 		}
 		var n int
 		n, err = sock.Write(piece)
 		sent += n
-		l.taken(n)
+		l.freeQueue(n)
 		if err != nil {
 			break
 		}
@@ -257,11 +259,11 @@ func (l *link) write(sock net.Conn, out []byte, begun, frames int) (err error) {
 		whole := framesIn(out, sent)
 		l.counts.droppedFrames.Add(uint64(frames - whole))
 		frames = whole
-		l.taken(len(out) - sent)
+		l.freeQueue(len(out) - sent)
 	}
 	l.counts.sentBytes.Add(uint64(sent))
 	l.counts.sentFrames.Add(uint64(frames))
-	if err == nil { // else the connection is broken, perhaps in the middle of a frame
+	if err == nil { // after an error, writing stays set: the stream may have broken in mid-frame
 		l.mu.Lock()
 		l.writing = false
 		l.mu.Unlock()
@@ -269,24 +271,24 @@ func (l *link) write(sock net.Conn, out []byte, begun, frames int) (err error) {
 	return err
 }
 
-// taken makes room in the queue.
-func (l *link) taken(n int) {
+// freeQueue releases n bytes of the send queue's capacity.
+func (l *link) freeQueue(n int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.pending -= n
 }
 
-// rest drops what is queued, and what will be until resume.
-func (l *link) rest() {
+// suspend drops the queued frames, and all new frames until resume is called.
+func (l *link) suspend() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.counts.droppedFrames.Add(uint64(l.frames))
 	l.pending -= len(l.out) - l.begun
-	l.out, l.begun, l.frames, l.resting = nil, 0, 0, true
+	l.out, l.begun, l.frames, l.suspended = nil, 0, 0, true
 }
 
 func (l *link) resume() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.resting = false
+	l.suspended = false
 }

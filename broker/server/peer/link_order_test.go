@@ -5,14 +5,14 @@ import (
 	"testing"
 )
 
-// A frame of which the network takes only the beginning is gone on with by the
-// writer, and what follows stays behind it.
+// When the socket accepts only part of a frame, the writer goroutine sends the rest before
+// any later frame.
 func TestFramesArriveWholeAndInOrderThroughAFullSocket(t *testing.T) {
 	a := start(t, 1, "", nil)
 	b := start(t, 2, "", func(l *limits) { l.window = 1 })
 	a.connect(t, b)
 	a.tell(b, "last of them")
-	b.past(t, "last of them")
+	b.skipTo(t, "last of them")
 	a.mu.Lock()
 	l := a.links[2]
 	a.mu.Unlock()
@@ -24,7 +24,7 @@ func TestFramesArriveWholeAndInOrderThroughAFullSocket(t *testing.T) {
 	b.held.Store(true)
 	frame := func(i uint32) []byte { return binary.BigEndian.AppendUint32(make([]byte, 3000+i%1000), i) }
 	count := uint32(0)
-	for ; left() < 1<<20; count++ { // until more waits than one write takes
+	for ; left() < 1<<20; count++ { // queue more than fits in one write
 		a.Tell(2, b.address, frame(count))
 		a.Flush(true)
 	}

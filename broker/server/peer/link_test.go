@@ -28,7 +28,7 @@ func TestAPeerThatRestartsIsReachedAgain(t *testing.T) {
 	}
 }
 
-func TestFramesForWhoCannotBeReachedAreDropped(t *testing.T) {
+func TestFramesForAnUnreachablePeerAreDropped(t *testing.T) {
 	a := start(t, 1, "", nil)
 	gone, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -51,8 +51,8 @@ func TestFramesForWhoCannotBeReachedAreDropped(t *testing.T) {
 	}
 }
 
-// A peer that is paused takes what its socket and this node's bear; then the
-// queue is full and the rest is dropped, and Tell never waits.
+// When a peer stops reading, the socket buffers fill and then the send queue does. Further
+// frames are dropped, and Tell never blocks.
 func TestFramesForAPeerThatTakesNoneAreDropped(t *testing.T) {
 	a := start(t, 1, "", func(l *limits) { l.queue = 1 << 20 })
 	b := start(t, 2, "", func(l *limits) { l.window = 1 })
@@ -72,8 +72,8 @@ func TestFramesForAPeerThatTakesNoneAreDropped(t *testing.T) {
 	}
 }
 
-// Who dials what is not a node's peer address does not take it for one.
-func TestWhoDoesNotWelcomeIsNoPeer(t *testing.T) {
+// A listener that does not answer the handshake with a welcome is not treated as a peer.
+func TestListenerWithoutWelcomeIsNotAPeer(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -106,7 +106,7 @@ func TestWhoDoesNotWelcomeIsNoPeer(t *testing.T) {
 	}
 }
 
-// patient is a connection that remembers the last deadline set.
+// patient is a connection that records the last deadline set on it.
 type patient struct {
 	net.Conn
 	deadline time.Time
@@ -125,11 +125,11 @@ func TestAWelcomedConnectionMayBeSilentForAnyTime(t *testing.T) {
 	l := newLink(one.Transport, 2, two.address)
 	one.mu.Unlock()
 	introduced := make(chan error)
-	go func() { introduced <- l.introduce(a) }()
-	if from, err := two.greet(b); from != 1 || err != nil {
+	go func() { introduced <- l.handshake(a) }()
+	if from, err := two.readHandshake(b); from != 1 || err != nil {
 		t.Fatalf("greeted node %d, %v", from, err)
 	}
-	if err := admit(b); err != nil {
+	if err := sendWelcome(b); err != nil {
 		t.Fatal(err)
 	}
 	if err := <-introduced; err != nil {
@@ -140,14 +140,15 @@ func TestAWelcomedConnectionMayBeSilentForAnyTime(t *testing.T) {
 	}
 }
 
-// What is told between two attempts to connect is old by the next one.
+// Frames sent between two connection attempts are dropped, because they would be stale by
+// the next attempt.
 func TestNothingGathersBetweenAttempts(t *testing.T) {
 	a := start(t, 1, "", nil)
 	a.mu.Lock()
-	l := newLink(a.Transport, 2, "127.0.0.1:1") // and nothing runs it
+	l := newLink(a.Transport, 2, "127.0.0.1:1") // the link's writer goroutine is never started
 	a.mu.Unlock()
 	l.queue([]byte("before"))
-	l.rest()
+	l.suspend()
 	l.queue([]byte("during"))
 	l.resume()
 	l.queue([]byte("after"))

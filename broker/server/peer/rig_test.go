@@ -10,21 +10,21 @@ import (
 	"time"
 )
 
-// patience bounds a wait for something that must happen. No test depends on
-// how long it takes.
+// patience is the timeout for events that must happen. It only keeps a failing test from
+// hanging.
 const patience = 2 * time.Minute
 
-// node is a transport with what it got.
+// node is a Transport under test, together with the frames it has received.
 type node struct {
 	*Transport
 	id      uint64
 	address string
 	arrived chan *Frame
-	log     *logBook
-	held    atomic.Bool // frames are not released as they are delivered
+	log     *logBuffer
+	held    atomic.Bool // if true, delivered frames are not released automatically
 }
 
-// start runs a node on loopback; address is empty for a free port.
+// start runs a node on loopback. An empty address picks a free port.
 func start(t *testing.T, id uint64, address string, set func(*limits)) *node {
 	t.Helper()
 	if address == "" {
@@ -34,7 +34,7 @@ func start(t *testing.T, id uint64, address string, set func(*limits)) *node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := &node{id: id, address: l.Addr().String(), arrived: make(chan *Frame, 1<<16), log: &logBook{}}
+	n := &node{id: id, address: l.Addr().String(), arrived: make(chan *Frame, 1<<16), log: &logBuffer{}}
 	n.Transport = New(Config{Node: id, Listener: l, Deliver: n.deliver, Log: slog.New(slog.NewTextHandler(n.log, nil))})
 	n.limits.open = patience
 	if set != nil {
@@ -79,7 +79,7 @@ func (n *node) want(t *testing.T, from uint64, frames ...string) {
 	}
 }
 
-// connect returns once frames of n reach to: one is told until it arrives.
+// connect sends probe frames from n to the other node until one arrives.
 func (n *node) connect(t *testing.T, to *node) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
@@ -93,8 +93,9 @@ func (n *node) connect(t *testing.T, to *node) {
 	t.Fatalf("node %d does not reach node %d; its log:\n%s", n.id, to.id, n.log)
 }
 
-// past drops what connect may have left under way, up to the frame given.
-func (n *node) past(t *testing.T, frame string) {
+// skipTo discards received frames, such as leftover probes from connect, up to and
+// including the given frame.
+func (n *node) skipTo(t *testing.T, frame string) {
 	t.Helper()
 	for string(n.next(t).Data) != frame {
 	}
@@ -109,25 +110,25 @@ func (n *node) stats(peer uint64) Stats {
 	return Stats{}
 }
 
-// logBook is a log that tests read while it is written.
-type logBook struct {
+// logBuffer collects log output that tests can read concurrently.
+type logBuffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer
 }
 
-func (l *logBook) Write(p []byte) (int, error) {
+func (l *logBuffer) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.b.Write(p)
 }
 
-func (l *logBook) String() string {
+func (l *logBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.b.String()
 }
 
-// waitFor polls what must become true.
+// waitFor polls ok until it returns true, and fails the test on timeout.
 func waitFor(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); !ok(); time.Sleep(time.Millisecond) {

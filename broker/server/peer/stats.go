@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 )
 
-// counters of one peer.
+// counters holds the traffic counters for one peer.
 type counters struct {
 	sentFrames, sentBytes         atomic.Uint64
 	droppedFrames                 atomic.Uint64
@@ -24,17 +24,17 @@ func (t *Transport) count(node uint64) *counters {
 	return c
 }
 
-// Stats counts what went to and came from one node since the start. Bytes
-// include the lengths of frames.
+// Stats counts the traffic to and from one peer since startup. Byte counts include frame
+// headers.
 type Stats struct {
 	Node                          uint64
-	SentFrames, SentBytes         uint64 // the network took them
-	DroppedFrames                 uint64 // were to be sent, and were not
+	SentFrames, SentBytes         uint64 // written to the socket
+	DroppedFrames                 uint64 // outgoing frames that were discarded
 	ReceivedFrames, ReceivedBytes uint64
-	Connects                      uint64 // connections made to it
+	Connects                      uint64 // outgoing connections established to the peer
 }
 
-// Stats returns the counts of every node there was traffic with, by node.
+// Stats returns the traffic counters of every peer seen so far, sorted by node ID.
 func (t *Transport) Stats() []Stats {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -8,41 +8,40 @@ import (
 	"time"
 )
 
-// Config is what a Transport needs. All fields must be set but those that say
-// otherwise.
+// Config configures a Transport. Every field is required unless its comment says otherwise.
 type Config struct {
 	Node     uint64       // this node's id
-	Listener net.Listener // where others reach this node; nil: nowhere
-	// Deliver takes a frame that arrived. It must not wait; it is called by
-	// several goroutines, in order for each sender's connection.
+	Listener net.Listener // accepts connections from peers; if nil, the node only sends
+	// Deliver is called for each received frame, and must not block. Calls for one
+	// connection are in order; calls for different connections may be concurrent.
 	Deliver func(*Frame)
 	Log     *slog.Logger
 }
 
-// limits of a transport; tests have others.
+// limits holds a transport's size and time limits. Tests override them.
 type limits struct {
-	frame  int           // longest frame in bytes
-	queue  int           // bytes for one peer that the network has not taken; no longer frame fits
-	window int           // bytes of one connection that were delivered and not released
-	open   time.Duration // for a connection to be made, and for the answer to its opening
+	frame  int           // maximum frame size, in bytes
+	queue  int           // maximum unsent bytes per peer; a larger frame is always dropped
+	window int           // maximum bytes per connection that are delivered but not yet released
+	open   time.Duration // timeout for dialling, and again for the handshake
 }
 
 func defaultLimits() limits {
 	return limits{frame: MaxFrame, queue: MaxFrame + headerSize, window: 16 << 20, open: 500 * time.Millisecond}
 }
 
-// Transport is one node's end of all its connections with other nodes.
+// Transport manages all of one node's connections to and from its peers.
 type Transport struct {
-	cfg    Config
-	limits limits
-	ctx    context.Context // over when the transport closes
-	cancel context.CancelFunc
-	works  sync.WaitGroup
+	cfg     Config
+	limits  limits
+	ctx     context.Context // cancelled when the transport closes
+	cancel  context.CancelFunc
+	workers sync.WaitGroup
 
-	touched []*link // were told something since the last Flush; its caller's own
+	toFlush []*link // links with frames queued since the last Flush; used only by Tell and Flush
 
 	mu     sync.Mutex
-	links  map[uint64]*link    // to each node, by its id
+	links  map[uint64]*link    // outgoing links, by node ID
 	inputs map[uint64]net.Conn // the newest connection from each node
 	counts map[uint64]*counters
 }
@@ -56,33 +55,31 @@ func New(cfg Config) *Transport {
 	}
 }
 
-// Tell queues a frame for a node, which is reached at address. It never waits;
-// the frame may be dropped. It copies data. Tell and Flush are for one
-// goroutine.
+// Tell queues a copy of data as a frame for the node at address. It never blocks, and the
+// frame may be dropped. Tell and Flush must be called from a single goroutine.
 func (t *Transport) Tell(node uint64, address string, data []byte) {
 	l := t.link(node, address)
 	l.queue(data)
-	if n := len(t.touched); n == 0 || t.touched[n-1] != l {
-		t.touched = append(t.touched, l)
+	if n := len(t.toFlush); n == 0 || t.toFlush[n-1] != l {
+		t.toFlush = append(t.toFlush, l)
 	}
 }
 
-// Flush lets the frames of earlier Tells leave, those for one node together.
-// Now says that the caller has nothing else to do: little is written before
-// Flush returns then, if the network takes it, for another goroutine would have
-// to be woken.
+// Flush sends the frames queued by Tell, batched per node. Pass now as true if the caller
+// is otherwise idle: Flush then writes small batches itself, without blocking, which is
+// cheaper than waking a writer goroutine.
 func (t *Transport) Flush(now bool) {
-	for _, l := range t.touched {
+	for _, l := range t.toFlush {
 		if !now || !l.writeNow() {
 			l.flush()
 		}
 	}
-	clear(t.touched)
-	t.touched = t.touched[:0]
+	clear(t.toFlush)
+	t.toFlush = t.toFlush[:0]
 }
 
-// link returns the link to a node. One to another address than before takes
-// the old one's place.
+// link returns the link to a node, creating it if needed. If the node's address has
+// changed, the old link is closed and replaced.
 func (t *Transport) link(node uint64, address string) *link {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -95,16 +92,16 @@ func (t *Transport) link(node uint64, address string) *link {
 	}
 	l = newLink(t, node, address)
 	t.links[node] = l
-	t.works.Go(l.run)
+	t.workers.Go(l.run)
 	return l
 }
 
-// Close sends what is queued for peers that take it within a second, and ends
-// everything. Nothing is delivered after it. Tell must not be called after it.
+// Close spends up to a second sending queued frames, and then closes all connections. No
+// frame is delivered after Close returns, and Tell must not be called afterwards.
 func (t *Transport) Close() {
 	t.cancel()
 	if t.cfg.Listener != nil {
 		t.cfg.Listener.Close()
 	}
-	t.works.Wait()
+	t.workers.Wait()
 }

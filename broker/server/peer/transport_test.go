@@ -61,7 +61,7 @@ func TestStatsAreByNode(t *testing.T) {
 
 func TestFramesOfAnySizeAreWhole(t *testing.T) {
 	a, b := start(t, 1, "", nil), start(t, 2, "", nil)
-	for _, size := range []int{0, 1, readSize - 4, readSize, trusted - 1, trusted, trusted + 1, maxWrite + 5, 9 << 20} {
+	for _, size := range []int{0, 1, readSize - 4, readSize, maxPrealloc - 1, maxPrealloc, maxPrealloc + 1, maxWrite + 5, 9 << 20} {
 		frame := bytes.Repeat([]byte{byte(size), 7, byte(size >> 8)}, size/3+1)[:size]
 		a.Tell(2, b.address, frame)
 		a.Flush(true)
@@ -71,7 +71,7 @@ func TestFramesOfAnySizeAreWhole(t *testing.T) {
 	}
 }
 
-func TestWhatIsToldTogetherLeavesTogether(t *testing.T) {
+func TestQueuedFramesAreSentTogether(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -119,10 +119,10 @@ func TestCloseSendsWhatIsQueued(t *testing.T) {
 	a.connect(t, b)
 	a.Tell(2, b.address, []byte("last words"))
 	a.Close()
-	b.past(t, "last words")
+	b.skipTo(t, "last words")
 }
 
-// BenchmarkRoundTrip measures a frame of 1 KiB to another node and one back.
+// BenchmarkRoundTrip measures the round trip of a 1 KiB frame between two nodes.
 //
 //	go test -run - -bench RoundTrip ./broker/server/peer
 func BenchmarkRoundTrip(b *testing.B) {

@@ -2,11 +2,11 @@ package peer
 
 import "sync"
 
-// window bounds what of one connection was delivered and is not released: a
-// node that tells faster than it is heard is slowed by its own socket.
+// window limits the bytes received on one connection but not yet processed. A peer that
+// sends too fast is slowed by TCP backpressure.
 type window struct {
 	limit int
-	freed chan struct{} // holds a token when there may be room again
+	freed chan struct{} // receives a token when bytes are released
 
 	mu   sync.Mutex
 	used int
@@ -14,10 +14,10 @@ type window struct {
 
 func newWindow(limit int) *window { return &window{limit: limit, freed: make(chan struct{}, 1)} }
 
-// take waits until n bytes have room, or the window is empty. It returns false
-// when over closes first.
-func (w *window) take(n int, over <-chan struct{}) bool {
-	for !w.tryTake(n) {
+// acquire reserves n bytes, waiting until they fit or the window is empty. It returns false
+// if over is closed first.
+func (w *window) acquire(n int, over <-chan struct{}) bool {
+	for !w.tryAcquire(n) {
 		select {
 		case <-w.freed:
 		case <-over:
@@ -27,7 +27,7 @@ func (w *window) take(n int, over <-chan struct{}) bool {
 	return true
 }
 
-func (w *window) tryTake(n int) bool {
+func (w *window) tryAcquire(n int) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.used > 0 && w.used+n > w.limit {
@@ -37,7 +37,7 @@ func (w *window) tryTake(n int) bool {
 	return true
 }
 
-func (w *window) give(n int) {
+func (w *window) release(n int) {
 	w.mu.Lock()
 	w.used -= n
 	w.mu.Unlock()

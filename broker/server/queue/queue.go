@@ -1,20 +1,20 @@
-// Package queue hands things from any goroutine to one that takes them.
+// Package queue provides a multi-producer, single-consumer queue.
 package queue
 
 import "sync"
 
-// Queue hands items from any goroutine to one taker, in order. It has no
-// bound of its own: each user names what bounds it.
+// Queue is a FIFO queue with any number of producer goroutines and one consumer. It is
+// unbounded, so each user must limit how much it puts in.
 type Queue[T any] struct {
 	mu    sync.Mutex
 	items []T
-	Wake  chan struct{} // holds a token while the taker has something to take
+	Wake  chan struct{} // receives a token after Put, to wake the consumer
 }
 
 // New returns an empty queue.
 func New[T any]() *Queue[T] { return &Queue[T]{Wake: make(chan struct{}, 1)} }
 
-// Put adds items and wakes the taker.
+// Put appends items and wakes the consumer.
 func (q *Queue[T]) Put(items ...T) {
 	q.mu.Lock()
 	q.items = append(q.items, items...)
@@ -25,14 +25,14 @@ func (q *Queue[T]) Put(items ...T) {
 	}
 }
 
-// Empty reports that there is nothing to take.
+// Empty reports whether the queue has no items.
 func (q *Queue[T]) Empty() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return len(q.items) == 0
 }
 
-// Take returns all items and keeps spare, emptied, to collect the next ones.
+// Take removes and returns all items. The queue reuses the memory of spare for later items.
 func (q *Queue[T]) Take(spare []T) []T {
 	clear(spare)
 	q.mu.Lock()

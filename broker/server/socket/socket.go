@@ -1,5 +1,5 @@
-// Package socket writes to connections without waiting: a write that the
-// kernel has room for takes less than to wake a goroutine that does it.
+// Package socket provides non-blocking writes to network connections. A write that fits in
+// the kernel's buffer is cheaper than waking a goroutine to do it.
 package socket
 
 import (
@@ -9,12 +9,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Writer writes to one connection what its buffer has room for. The zero value
-// takes nothing.
+// Writer writes to one connection without blocking. The zero value writes nothing.
 type Writer struct{ raw syscall.RawConn }
 
-// NewWriter returns the Writer of a connection; of one that is no socket, one
-// that takes nothing.
+// NewWriter returns a Writer for sock. If sock is not an operating system socket, the
+// Writer writes nothing.
 func NewWriter(sock net.Conn) Writer {
 	has, ok := sock.(syscall.Conn)
 	if !ok {
@@ -27,14 +26,14 @@ func NewWriter(sock net.Conn) Writer {
 	return Writer{raw}
 }
 
-// Write writes the first bytes of data, as many as there is room for, and
-// returns how many. Nothing else may write at the same time. Errors, and the
-// deadline, are for those who wait: an ordinary write tells them.
+// Write writes as much of data as fits in the socket's send buffer, and returns the number
+// of bytes written. It must not run concurrently with other writes to the connection. It
+// ignores errors and the write deadline, which the next blocking write reports.
 func (w Writer) Write(data []byte) (n int) {
 	if w.raw == nil {
 		return 0
 	}
-	// A connection that was closed calls nothing.
+	// If the connection is closed, Control skips the callback and n stays 0.
 	_ = w.raw.Control(func(fd uintptr) {
 		n, _ = unix.SendmsgN(int(fd), data, nil, nil, unix.MSG_DONTWAIT|unix.MSG_NOSIGNAL)
 	})

@@ -27,7 +27,7 @@ func pair(t *testing.T) (near, far net.Conn) {
 
 func TestAWriteTakesWhatThereIsRoomFor(t *testing.T) {
 	near, far := pair(t)
-	if err := near.SetWriteDeadline(time.Unix(1, 0)); err != nil { // long over
+	if err := near.SetWriteDeadline(time.Unix(1, 0)); err != nil { // a deadline in the past, which Writer must ignore
 		t.Fatal(err)
 	}
 	w := NewWriter(near)

@@ -14,8 +14,7 @@ import (
 	"pestle/broker/nsq"
 )
 
-// Clients that say that a body follows, and send none, keep nobody else from
-// publishing.
+// Clients that declare a body and never send it do not block other publishers.
 func TestIdleUploadsStopNobody(t *testing.T) {
 	b := startIn(t, t.TempDir())
 	var socks []net.Conn
@@ -25,7 +24,7 @@ func TestIdleUploadsStopNobody(t *testing.T) {
 		socks = append(socks, sock)
 	}
 	b.mustPublish(t, "t", "m")
-	for _, sock := range socks { // none had to go for it
+	for _, sock := range socks { // none of the idle uploads was dropped
 		fmt.Fprint(sock, strings.Repeat("y", 999))
 		if line, err := bufio.NewReader(sock).ReadString('\n'); line != "HTTP/1.1 200 OK\r\n" {
 			t.Fatalf("an upload that goes on is answered %q, %v", line, err)
@@ -33,8 +32,8 @@ func TestIdleUploadsStopNobody(t *testing.T) {
 	}
 }
 
-// with waits until what the budget says is so.
-func (b *budget) with(t *testing.T, what string, is func() bool) {
+// waitUntil polls the condition is, with the budget locked, until it is true.
+func (b *budget) waitUntil(t *testing.T, what string, is func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {
 		b.mu.Lock()
@@ -49,8 +48,8 @@ func (b *budget) with(t *testing.T, what string, is func() bool) {
 	}
 }
 
-// However many clients begin a large command and leave it there, they hold no
-// more than the budget; whoever sends on gets through.
+// Clients that stall in the middle of large commands hold no more memory than the budget,
+// and a client that keeps sending still gets through.
 func TestUnfinishedInputSharesOneBudget(t *testing.T) {
 	b := startIn(t, t.TempDir())
 	const part = 300 << 10
@@ -66,7 +65,7 @@ func TestUnfinishedInputSharesOneBudget(t *testing.T) {
 		}
 		socks = append(socks, sock)
 	}
-	b.input.with(t, "somebody waits", func() bool { return b.input.waiting >= 3 })
+	b.input.waitUntil(t, "somebody waits", func() bool { return b.input.waiting >= 3 })
 	if held := b.input.used; held > b.input.limit {
 		t.Errorf("%d bytes are held, and %d may be", held, b.input.limit)
 	}
@@ -93,47 +92,47 @@ func TestUnfinishedInputSharesOneBudget(t *testing.T) {
 	}
 }
 
-// Large commands that stall leave room for smaller ones: nobody has to be dropped first.
+// Stalled large commands leave room for smaller ones, without any client being dropped.
 func TestStalledInputLeavesRoom(t *testing.T) {
 	b := startIn(t, t.TempDir())
 	const size = 1 << 20
 	b.input.mu.Lock()
-	b.input.limit, b.input.watched = 8*size+1<<10, true // and nobody looks who is slow
+	b.input.limit, b.input.checkScheduled = 8*size+1<<10, true // also disables the check for slow clients
 	b.input.mu.Unlock()
 	begin := nsq.Magic + "PUB t\n" + string(binary.BigEndian.AppendUint32(nil, size)) + strings.Repeat("x", size-1)
 	for range 20 {
 		go io.WriteString(dialRaw(t, b.TCPAddr()), begin) //nolint:errcheck // most wait until the test ends
 	}
-	b.input.with(t, "all are in, or wait", func() bool { return len(b.input.open) == 20 && b.input.waiting >= 10 })
+	b.input.waitUntil(t, "all are in, or wait", func() bool { return len(b.input.open) == 20 && b.input.waiting >= 10 })
 	b.mustPublish(t, "t", strings.Repeat("y", size/2))
 }
 
-// A reader gives way when its client was slow for a whole look, and only then.
-func TestSlowInputGivesWay(t *testing.T) {
+// A client is dropped only if it was slow for a whole check interval.
+func TestSlowInputIsDropped(t *testing.T) {
 	b := newBudget(400 << 10)
 	var dropped []string
 	client := func(name string) *share { return b.share(func() { dropped = append(dropped, name) }) }
 	idle, busy, served, small := client("idle"), client("busy"), client("served"), client("small")
-	idle.room(50<<10, 0)
-	busy.room(50<<10, 0)
-	served.room(50<<10, 0)
-	served.came(1 << 10) // the broker has it, and is not done with it
-	small.room(smallInput, 0)
-	b.look()
+	idle.reserve(50<<10, 0)
+	busy.reserve(50<<10, 0)
+	served.reserve(50<<10, 0)
+	served.recordRead(1 << 10) // the broker is still processing this input, so the client is not slow
+	small.reserve(smallInput, 0)
+	b.dropSlow()
 	if len(dropped) > 0 {
 		t.Errorf("dropped at the first look: %v", dropped)
 	}
-	busy.came(slowInput)
-	busy.room(60<<10, 0)
-	b.look()
+	busy.recordRead(slowInput)
+	busy.reserve(60<<10, 0)
+	b.dropSlow()
 	if fmt.Sprint(dropped) != "[idle]" || b.used != 110<<10 {
 		t.Errorf("dropped %v, %d bytes are left", dropped, b.used)
 	}
-	if idle.came(10) || !busy.came(10) {
+	if idle.recordRead(10) || !busy.recordRead(10) {
 		t.Error("what comes late of a dropped input counts, or what another sends does not")
 	}
 	busy.end()
-	served.whole()
+	served.markComplete()
 	served.end()
 	if b.used != 0 || len(b.open) != 0 {
 		t.Errorf("%d bytes and %d inputs are left", b.used, len(b.open))

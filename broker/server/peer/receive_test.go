@@ -10,24 +10,24 @@ import (
 func TestFramesWaitUntilEarlierOnesAreReleased(t *testing.T) {
 	w := newWindow(10)
 	over := make(chan struct{})
-	if !w.take(100, over) {
+	if !w.acquire(100, over) {
 		t.Fatal("one frame that is longer than the window has to pass")
 	}
-	if w.tryTake(1) {
+	if w.tryAcquire(1) {
 		t.Fatal("nothing may pass while the window is full")
 	}
-	w.give(100)
-	if !w.tryTake(4) || !w.tryTake(6) || w.tryTake(1) {
+	w.release(100)
+	if !w.tryAcquire(4) || !w.tryAcquire(6) || w.tryAcquire(1) {
 		t.Fatal("ten bytes have to fit, and no eleventh")
 	}
 	passed := make(chan bool)
-	go func() { passed <- w.take(5, over) }()
-	w.give(4)
-	w.give(6)
+	go func() { passed <- w.acquire(5, over) }()
+	w.release(4)
+	w.release(6)
 	if !<-passed {
 		t.Fatal("room was made, and not taken")
 	}
-	go func() { passed <- w.take(100, over) }()
+	go func() { passed <- w.acquire(100, over) }()
 	close(over)
 	if <-passed {
 		t.Fatal("a frame passed after the end")

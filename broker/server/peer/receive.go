@@ -11,32 +11,33 @@ import (
 )
 
 const (
-	// acceptPause is the wait after a failed accept: out of descriptors, mostly.
+	// acceptPause is the delay after a failed accept, which usually means that the process
+	// is out of file descriptors.
 	acceptPause = 100 * time.Millisecond
 
-	// helloWithin is the time a connection has for its opening.
-	helloWithin = 5 * time.Second
+	// helloTimeout is the time limit for an incoming connection's handshake.
+	helloTimeout = 5 * time.Second
 
-	// readSize is read from a connection at once, in bytes.
+	// readSize is the size of a connection's read buffer, in bytes.
 	readSize = 64 << 10
 )
 
-// Frame is one frame that arrived.
+// Frame is a frame received from a peer.
 type Frame struct {
-	From   uint64 // who its sender says it is
-	Data   []byte // its taker's
+	From   uint64 // node ID that the sender gave in its handshake
+	Data   []byte // frame content, owned by the receiver
 	window *window
 }
 
-// Release tells that its taker is done with the frame, so that others may
-// come. It must be called once.
-func (f *Frame) Release() { f.window.give(len(f.Data)) }
+// Release marks the frame as processed, which lets the connection deliver more frames. It
+// must be called exactly once.
+func (f *Frame) Release() { f.window.release(len(f.Data)) }
 
-// Serve begins to accept connections and to deliver what comes over them,
-// until Close.
+// Serve starts accepting connections and delivering their frames in the background, until
+// Close is called.
 func (t *Transport) Serve() {
 	if t.cfg.Listener != nil {
-		t.works.Go(t.accept)
+		t.workers.Go(t.accept)
 	}
 }
 
@@ -55,16 +56,16 @@ func (t *Transport) accept() {
 				return
 			}
 		}
-		t.works.Go(func() { t.receive(sock) })
+		t.workers.Go(func() { t.receive(sock) })
 	}
 }
 
-// receive is the life of one connection that another node made.
+// receive serves one incoming connection until it closes.
 func (t *Transport) receive(sock net.Conn) {
 	defer context.AfterFunc(t.ctx, func() { sock.Close() })()
 	defer sock.Close()
 	log := t.cfg.Log.With("from", sock.RemoteAddr().String())
-	from, err := t.greet(sock)
+	from, err := t.readHandshake(sock)
 	if err != nil {
 		if t.ctx.Err() == nil {
 			log.Warn("a connection to the peer address was refused", "reason", err)
@@ -72,8 +73,8 @@ func (t *Transport) receive(sock net.Conn) {
 		return
 	}
 	log.Info("peer connected", "peer", from)
-	defer t.supersede(from, sock)() // before the welcome: the node may only then make another
-	if err = admit(sock); err == nil {
+	defer t.supersede(from, sock)() // register first: after the welcome, the peer may open a newer connection
+	if err = sendWelcome(sock); err == nil {
 		err = t.deliver(from, sock)
 	}
 	if t.ctx.Err() == nil {
@@ -81,9 +82,9 @@ func (t *Transport) receive(sock net.Conn) {
 	}
 }
 
-// greet reads the opening and returns the node that it names.
-func (t *Transport) greet(sock net.Conn) (from uint64, err error) {
-	if err := sock.SetDeadline(time.Now().Add(helloWithin)); err != nil {
+// readHandshake reads and validates the handshake, and returns the sender's node ID.
+func (t *Transport) readHandshake(sock net.Conn) (from uint64, err error) {
+	if err := sock.SetDeadline(time.Now().Add(helloTimeout)); err != nil {
 		return 0, err
 	}
 	h, err := readHello(sock)
@@ -96,16 +97,17 @@ func (t *Transport) greet(sock net.Conn) (from uint64, err error) {
 	return h.from, nil
 }
 
-// admit answers an opening.
-func admit(sock net.Conn) error {
+// sendWelcome accepts a handshake and clears the connection's deadline.
+func sendWelcome(sock net.Conn) error {
 	if _, err := sock.Write([]byte{welcome}); err != nil {
 		return err
 	}
 	return sock.SetDeadline(time.Time{})
 }
 
-// supersede closes the connection that a node had before this one: it knows
-// of its end, though perhaps this machine does not.
+// supersede registers sock as the connection from a peer, and closes the previous one. The
+// peer has abandoned that connection, even if this machine has not noticed yet. The
+// returned function unregisters sock.
 func (t *Transport) supersede(from uint64, sock net.Conn) (forget func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -122,7 +124,8 @@ func (t *Transport) supersede(from uint64, sock net.Conn) (forget func()) {
 	}
 }
 
-// deliver hands over frame after frame and returns why there are no more.
+// deliver passes incoming frames to Config.Deliver until an error occurs, and returns that
+// error.
 func (t *Transport) deliver(from uint64, sock io.Reader) error {
 	t.mu.Lock()
 	counts := t.count(from)
@@ -136,7 +139,7 @@ func (t *Transport) deliver(from uint64, sock io.Reader) error {
 		}
 		counts.receivedFrames.Add(1)
 		counts.receivedBytes.Add(uint64(headerSize + len(data)))
-		if !w.take(len(data), t.ctx.Done()) {
+		if !w.acquire(len(data), t.ctx.Done()) {
 			return context.Cause(t.ctx)
 		}
 		t.cfg.Deliver(&Frame{From: from, Data: data, window: w})
