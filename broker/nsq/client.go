@@ -9,30 +9,31 @@ import (
 	"strings"
 )
 
-// ClientConfig is what a client says about itself and asks for in IDENTIFY.
+// ClientConfig holds the settings that a client sends in IDENTIFY.
 type ClientConfig struct {
 	ClientID, Hostname, UserAgent string
 
-	HeartbeatMS  int64 // 0: the server's default; -1: none, and no SUB
-	MsgTimeoutMS int64 // 0: the server's default
+	HeartbeatMS  int64 // heartbeat interval; 0 uses the server's default; -1 disables heartbeats and so SUB
+	MsgTimeoutMS int64 // message timeout (lease); 0 uses the server's default
 }
 
-// NoticeKind says which fields of a Notice are set.
+// NoticeKind is the type of a Notice. It determines which fields are set.
 type NoticeKind uint8
 
-// What a client learns from its server.
+// The kinds of Notice, each with the fields that it sets.
 const (
-	NoticeIdentified NoticeKind = iota + 1 // Negotiated
-	NoticeSubscribed                       // SUB was answered
-	NoticePublished                        // Ticket
-	NoticeRefused                          // Ticket (0: not a publish), Code, Text
-	NoticeDelivered                        // ID, Timestamp, Attempts, Body, Held, Overrun
-	NoticeCloseWait                        // CLS was answered
-	NoticeFailed                           // Code, Text: a FIN, REQ or TOUCH was not done
-	NoticeBroken                           // Text: the server broke the protocol; nothing follows
+	NoticeIdentified NoticeKind = iota + 1 // IDENTIFY succeeded; sets Negotiated
+	NoticeSubscribed                       // SUB succeeded
+	NoticePublished                        // a publish succeeded; sets Ticket
+	NoticeRefused                          // fatal error frame; sets Code, Text and Ticket (0 if not for a publish)
+	NoticeDelivered                        // a message arrived; sets ID, Timestamp, Attempts, Body, Held and Overrun
+	NoticeCloseWait                        // the server acknowledged CLS
+	NoticeFailed                           // a FIN, REQ or TOUCH failed; sets Code and Text
+	NoticeBroken                           // the server violated the protocol; sets Text; always the last notice
 )
 
-// Notice is one thing a client learnt. What it points to is its own.
+// Notice is a response, error or message that a Client received. It shares no memory with
+// the Client.
 type Notice struct {
 	Kind   NoticeKind
 	Ticket uint64
@@ -45,55 +46,53 @@ type Notice struct {
 	Timestamp int64 // ns since the Unix epoch
 	Attempts  uint16
 	Body      []byte
-	Held      int  // messages that are surely in flight to this client, this one with them if it counts, see Client
-	Overrun   bool // RDY, as far as it may be in force, does not allow so many, or CLS was answered
+	Held      int  // lower bound on the messages in flight to this client, after this delivery; see Client
+	Overrun   bool // Held exceeds the highest RDY count sent, or the message came after CLOSE_WAIT
 }
 
-// maxFrame bounds what a server may send at once, in bytes: the largest block
-// the protocol's default limits know, with room for headers.
+// maxFrame is the largest frame, in bytes, that the client accepts: the largest block under
+// NSQ's default limits, plus room for headers.
 const maxFrame = 5<<20 + 64<<10
 
-// Client is the client's side of one connection. Its methods queue bytes for
-// TakeOutput; answers arrive as notices. It sends what it is told to, valid
-// or not, and believes nothing: a server that breaks the protocol is reported
-// and not listened to any more.
+// Client is the client side of one connection. Its methods queue bytes for TakeOutput, and
+// Next returns the server's responses as notices. It does not validate the commands it
+// sends, but it validates everything it receives. After a protocol violation it reports
+// NoticeBroken and ignores further input.
 //
-// An error frame refuses the oldest command that is still owed a response, as
-// servers answer in order. Publishes behind a fatal error stay unanswered:
-// they may or may not have been stored.
+// Servers respond in order, so a fatal error frame refers to the oldest pending command.
+// Publishes sent after that command get no response, and may or may not have been stored.
 //
-// It counts what is in flight to it. Only the server knows that exactly: FIN
-// and REQ reach it later than they are sent, and a lease that runs out there
-// takes a message out of flight of which the client hears nothing. So it
-// counts messages that came since the last heartbeat and that it has not
-// answered: no lease is shorter than the interval between two heartbeats. One
-// that it has answered and that comes again does not count: the lease may have
-// run out before the answer was there, which is then taken for one to the new
-// delivery. The server can count no less.
+// Client also computes a lower bound on the messages in flight to it, to detect servers
+// that exceed the RDY count. Only the server knows the exact number: FIN and REQ take time
+// to arrive, and leases expire without notice to the client. Client therefore counts only
+// unanswered messages received since the last heartbeat, and only if leases last at least
+// one heartbeat interval. It does not count a redelivery of a message that it has already
+// answered: if the lease expired before that answer arrived, the server applies the answer
+// to the redelivery.
 type Client struct {
-	in     inbox
-	out    []byte
-	owed   []expectation
-	ticket uint64 // of the last publish
-	ready  bool   // SUB was answered: messages may come
-	closed bool   // CLS was answered: none may come any more
+	in      inbox
+	out     []byte
+	pending []expectation
+	ticket  uint64 // ticket of the most recent publish
+	ready   bool   // SUB succeeded, so messages may arrive
+	closed  bool   // CLOSE_WAIT was received, so no more messages may arrive
 
-	allowed int64                  // the highest RDY sent; a lower one may not have arrived yet
-	held    map[MessageID]struct{} // delivered since the last heartbeat and not answered, now or before
-	given   map[MessageID]struct{} // answered on this connection
-	counts  bool                   // leases last at least as long as the interval between heartbeats
+	allowed     int64                  // highest RDY count sent; a later, lower one may not have arrived yet
+	held        map[MessageID]struct{} // messages received since the last heartbeat and never answered
+	answeredIDs map[MessageID]struct{} // messages finished or requeued on this connection
+	counting    bool                   // counting is enabled, because leases last at least one heartbeat interval
 
-	ended  bool // a fatal error came: nothing may follow
+	ended  bool // a fatal error frame arrived, so any further frame is a violation
 	broken bool
 }
 
-// expectation is a command that is owed a response.
+// expectation is a sent command that is waiting for its response.
 type expectation struct {
-	kind   NoticeKind // of the notice that a good response makes
+	kind   NoticeKind // kind of notice to return on success
 	ticket uint64
 }
 
-// identify has the fields, and the order, in which go-nsq sends them.
+// identify is the body of IDENTIFY, with the same fields in the same order as go-nsq.
 type identify struct {
 	ClientID            string `json:"client_id"`
 	Deflate             bool   `json:"deflate"`
@@ -112,7 +111,8 @@ type identify struct {
 	UserAgent           string `json:"user_agent"`
 }
 
-// NewClient opens a connection: the magic and IDENTIFY are in the output.
+// NewClient returns a Client for a new connection, with Magic and IDENTIFY already queued
+// for sending.
 func NewClient(cfg ClientConfig) *Client {
 	body, err := json.Marshal(identify{
 		ClientID:           cfg.ClientID,
@@ -130,13 +130,13 @@ func NewClient(cfg ClientConfig) *Client {
 		OutputBufferTimeout: 250,
 	})
 	if err != nil {
-		panic(fmt.Sprintf("nsq: encode IDENTIFY: %v", err)) // a struct of numbers, strings and bools
+		panic(fmt.Sprintf("nsq: encode IDENTIFY: %v", err)) // cannot happen: the struct holds only numbers, strings and bools
 	}
 	c := &Client{
-		out:    []byte(Magic),
-		held:   make(map[MessageID]struct{}),
-		given:  make(map[MessageID]struct{}),
-		counts: cfg.HeartbeatMS > 0 && cfg.MsgTimeoutMS >= cfg.HeartbeatMS,
+		out:         []byte(Magic),
+		held:        make(map[MessageID]struct{}),
+		answeredIDs: make(map[MessageID]struct{}),
+		counting:    cfg.HeartbeatMS > 0 && cfg.MsgTimeoutMS >= cfg.HeartbeatMS,
 	}
 	c.line("IDENTIFY")
 	c.block(body)
@@ -144,19 +144,19 @@ func NewClient(cfg ClientConfig) *Client {
 	return c
 }
 
-// Subscribe asks for the messages of a channel. It is owed NoticeSubscribed.
+// Subscribe sends SUB for a channel. Success is reported as NoticeSubscribed.
 func (c *Client) Subscribe(topic, channel string) {
 	c.line("SUB", topic, channel)
 	c.expect(NoticeSubscribed, 0)
 }
 
-// Ready says how many messages may be in flight to this client.
+// Ready sends RDY, which sets how many messages may be in flight to this client.
 func (c *Client) Ready(count int64) {
 	c.allowed = max(c.allowed, count)
 	c.line("RDY", decimal(count))
 }
 
-// Publish sends one message. The ticket comes back in NoticePublished or
+// Publish sends one message. The returned ticket identifies the matching NoticePublished or
 // NoticeRefused.
 func (c *Client) Publish(topic string, body []byte) (ticket uint64) {
 	c.line("PUB", topic)
@@ -164,15 +164,14 @@ func (c *Client) Publish(topic string, body []byte) (ticket uint64) {
 	return c.expectPublished()
 }
 
-// DeferredPublish sends a message that is delivered delayMS from now at the
-// earliest.
+// DeferredPublish sends a message that must not be delivered for delayMS milliseconds.
 func (c *Client) DeferredPublish(topic string, delayMS int64, body []byte) (ticket uint64) {
 	c.line("DPUB", topic, decimal(delayMS))
 	c.block(body)
 	return c.expectPublished()
 }
 
-// MultiPublish sends messages of which all are stored or none.
+// MultiPublish sends a batch of messages that the server stores atomically.
 func (c *Client) MultiPublish(topic string, bodies [][]byte) (ticket uint64) {
 	c.line("MPUB", topic)
 	size := 4
@@ -187,56 +186,57 @@ func (c *Client) MultiPublish(topic string, bodies [][]byte) (ticket uint64) {
 	return c.expectPublished()
 }
 
-// Finish says that a delivered message is done.
+// Finish sends FIN, which marks a delivered message as processed.
 func (c *Client) Finish(id MessageID) {
-	c.answered(id)
+	c.markAnswered(id)
 	c.line("FIN", id.String())
 }
 
-// Requeue gives a delivered message back, to come again after delayMS.
+// Requeue sends REQ, which asks the server to redeliver a message after delayMS.
 func (c *Client) Requeue(id MessageID, delayMS int64) {
-	c.answered(id)
+	c.markAnswered(id)
 	c.line("REQ", id.String(), decimal(delayMS))
 }
 
-func (c *Client) answered(id MessageID) {
+func (c *Client) markAnswered(id MessageID) {
 	delete(c.held, id)
-	if c.counts {
-		c.given[id] = struct{}{}
+	if c.counting {
+		c.answeredIDs[id] = struct{}{}
 	}
 }
 
-// Touch asks for more time with a delivered message.
+// Touch sends TOUCH, which extends the lease of a delivered message.
 func (c *Client) Touch(id MessageID) { c.line("TOUCH", id.String()) }
 
-// StartClose asks for no more messages. It is owed NoticeCloseWait.
+// StartClose sends CLS, which asks the server to stop delivering. Success is reported as
+// NoticeCloseWait.
 func (c *Client) StartClose() {
 	c.line("CLS")
 	c.expect(NoticeCloseWait, 0)
 }
 
-// TakeOutput returns the bytes to send now, nil when there are none. They are
-// the caller's.
+// TakeOutput returns the bytes to send, or nil if there are none. The caller owns the
+// slice.
 func (c *Client) TakeOutput() []byte {
 	out := c.out
 	c.out = nil
 	return out
 }
 
-// Feed adds bytes that arrived. It copies p and parses nothing.
+// Feed buffers a copy of the received bytes p. Next parses them.
 func (c *Client) Feed(p []byte) {
 	if !c.broken {
 		c.in.add(p)
 	}
 }
 
-// Next returns the next notice; false means that more bytes are needed. It
-// answers heartbeats by itself.
+// Next returns the next notice, or false if more input is needed. It responds to heartbeats
+// automatically.
 func (c *Client) Next() (Notice, bool) {
 	for !c.broken {
 		t, data, n, reason := cutFrame(c.in.bytes())
 		if reason != "" {
-			return c.breakOff(reason), true
+			return c.markBroken(reason), true
 		}
 		if n == 0 {
 			return Notice{}, false
@@ -250,8 +250,8 @@ func (c *Client) Next() (Notice, bool) {
 	return Notice{}, false
 }
 
-// cutFrame returns the frame at the start of in and the bytes it takes, 0
-// when it is not complete. A reason says why it is none.
+// cutFrame parses the frame at the start of in. It returns the frame's total length n, or 0
+// if the frame is incomplete. If the frame is invalid, reason says why.
 func cutFrame(in []byte) (t FrameType, data []byte, n int, reason string) {
 	if len(in) < 4 {
 		return 0, nil, 0, ""
@@ -266,10 +266,10 @@ func cutFrame(in []byte) (t FrameType, data []byte, n int, reason string) {
 	return FrameType(binary.BigEndian.Uint32(in[4:])), in[frameHeader : 4+size], int(4 + size), ""
 }
 
-// read turns one frame into a notice; a heartbeat into none.
+// read converts a frame to a notice. For a heartbeat it returns the zero Notice.
 func (c *Client) read(t FrameType, data []byte) Notice {
 	if c.ended {
-		return c.breakOff("a frame came after a fatal error")
+		return c.markBroken("a frame came after a fatal error")
 	}
 	switch t {
 	case FrameResponse:
@@ -279,7 +279,7 @@ func (c *Client) read(t FrameType, data []byte) Notice {
 	case FrameMessage:
 		return c.readMessage(data)
 	}
-	return c.breakOff(fmt.Sprintf("frame type %d is unknown", t))
+	return c.markBroken(fmt.Sprintf("frame type %d is unknown", t))
 }
 
 func (c *Client) readResponse(body string) Notice {
@@ -288,11 +288,11 @@ func (c *Client) readResponse(body string) Notice {
 		c.line("NOP")
 		return Notice{}
 	}
-	if len(c.owed) == 0 {
-		return c.breakOff(fmt.Sprintf("response %.64q answers no command", body))
+	if len(c.pending) == 0 {
+		return c.markBroken(fmt.Sprintf("response %.64q answers no command", body))
 	}
-	owed := c.owed[0]
-	c.owed = c.owed[1:]
+	owed := c.pending[0]
+	c.pending = c.pending[1:]
 	if owed.kind == NoticeIdentified {
 		return c.readNegotiated(body)
 	}
@@ -301,7 +301,7 @@ func (c *Client) readResponse(body string) Notice {
 		want = CloseWait
 	}
 	if body != want {
-		return c.breakOff(fmt.Sprintf("response %.64q came where %s is due", body, want))
+		return c.markBroken(fmt.Sprintf("response %.64q came where %s is due", body, want))
 	}
 	switch owed.kind {
 	case NoticeSubscribed:
@@ -315,13 +315,13 @@ func (c *Client) readResponse(body string) Notice {
 func (c *Client) readNegotiated(body string) Notice {
 	notice := Notice{Kind: NoticeIdentified}
 	if err := json.Unmarshal([]byte(body), &notice.Negotiated); err != nil {
-		return c.breakOff(fmt.Sprintf("response %.64q to IDENTIFY is not the JSON expected: %s", body, explain(err)))
+		return c.markBroken(fmt.Sprintf("response %.64q to IDENTIFY is not the JSON expected: %s", body, explain(err)))
 	}
 	if notice.Negotiated.MaxReady <= 0 {
-		return c.breakOff(fmt.Sprintf("the answer to IDENTIFY allows a RDY count of %d", notice.Negotiated.MaxReady))
+		return c.markBroken(fmt.Sprintf("the answer to IDENTIFY allows a RDY count of %d", notice.Negotiated.MaxReady))
 	}
 	if n := notice.Negotiated; n.TLS || n.Deflate || n.Snappy {
-		return c.breakOff("the answer to IDENTIFY turns on TLS or compression, which were not asked for")
+		return c.markBroken("the answer to IDENTIFY turns on TLS or compression, which were not asked for")
 	}
 	return notice
 }
@@ -334,18 +334,18 @@ func (c *Client) readError(body string) Notice {
 	}
 	notice.Kind = NoticeRefused
 	c.ended = true
-	if len(c.owed) > 0 {
-		notice.Ticket = c.owed[0].ticket
+	if len(c.pending) > 0 {
+		notice.Ticket = c.pending[0].ticket
 	}
 	return notice
 }
 
 func (c *Client) readMessage(data []byte) Notice {
 	if !c.ready {
-		return c.breakOff("a message came before a subscription")
+		return c.markBroken("a message came before a subscription")
 	}
 	if len(data) <= messageHeader {
-		return c.breakOff(fmt.Sprintf("message of %d bytes has no body behind its header of %d", len(data), messageHeader))
+		return c.markBroken(fmt.Sprintf("message of %d bytes has no body behind its header of %d", len(data), messageHeader))
 	}
 	notice := Notice{
 		Kind:      NoticeDelivered,
@@ -355,10 +355,10 @@ func (c *Client) readMessage(data []byte) Notice {
 		Body:      bytes.Clone(data[messageHeader:]),
 	}
 	if notice.Attempts == 0 {
-		return c.breakOff(fmt.Sprintf("message %q has 0 attempts; the first delivery is 1", notice.ID))
+		return c.markBroken(fmt.Sprintf("message %q has 0 attempts; the first delivery is 1", notice.ID))
 	}
-	if c.counts {
-		if _, again := c.given[notice.ID]; !again {
+	if c.counting {
+		if _, again := c.answeredIDs[notice.ID]; !again {
 			c.held[notice.ID] = struct{}{}
 		}
 		notice.Held = len(c.held)
@@ -367,15 +367,16 @@ func (c *Client) readMessage(data []byte) Notice {
 	return notice
 }
 
-// breakOff stops listening.
-func (c *Client) breakOff(reason string) Notice {
+// markBroken makes the client ignore all further input, and returns a NoticeBroken with the
+// reason.
+func (c *Client) markBroken(reason string) Notice {
 	c.broken = true
 	c.in = inbox{}
 	return Notice{Kind: NoticeBroken, Text: reason}
 }
 
 func (c *Client) expect(kind NoticeKind, ticket uint64) {
-	c.owed = append(c.owed, expectation{kind, ticket})
+	c.pending = append(c.pending, expectation{kind, ticket})
 }
 
 func (c *Client) expectPublished() uint64 {

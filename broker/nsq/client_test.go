@@ -11,7 +11,7 @@ import (
 
 const negotiated = `{"max_rdy_count":2500,"version":"v"}`
 
-// notices feeds a client and writes down what it learns.
+// notices feeds in to the client and returns a description of each resulting notice.
 func notices(c *Client, in []byte) []string {
 	c.Feed(in)
 	var lines []string
@@ -78,8 +78,8 @@ func TestClientWrites(t *testing.T) {
 	}
 }
 
-// Each row is what the server sends, behind its answer to IDENTIFY, to a
-// client that has published three times, and what that client learns.
+// Each row gives the bytes that the server sends after its IDENTIFY response, and the
+// notices expected by a client that has published three times.
 func TestClientReads(t *testing.T) {
 	for _, row := range []struct {
 		name string
@@ -119,7 +119,8 @@ func TestClientReads(t *testing.T) {
 	}
 }
 
-// The same for a client that has sent SUB and CLS.
+// Each row gives the bytes that the server sends, and the notices expected by a client that
+// has sent SUB and CLS.
 func TestConsumingClientReads(t *testing.T) {
 	for _, row := range []struct {
 		name string
@@ -164,8 +165,8 @@ func TestClientReadsTheAnswerToIdentify(t *testing.T) {
 	}
 }
 
-// What a client proves of the messages in flight to it. Its RDY is 2; the
-// script is what it sends and is sent.
+// The client computes a lower bound on its in-flight messages. In each row the client has
+// RDY 2, and a script sends commands and receives frames.
 func TestClientCountsWhatIsInFlight(t *testing.T) {
 	frame := func(id uint64) string { return string(AppendMessage(nil, 7, 1, ID(id), []byte("a"))) }
 	const lease, beat = 1000, 1000 // ms
@@ -173,7 +174,7 @@ func TestClientCountsWhatIsInFlight(t *testing.T) {
 		name        string
 		lease, beat int64
 		play        func(c *Client, receive func(string))
-		want        string // of each delivery: held, with ! when RDY is overrun
+		want        string // Held of each delivery, followed by "!" if Overrun is set
 	}{
 		{"within RDY", lease, beat, func(c *Client, receive func(string)) { receive(frame(1) + frame(2)) }, "1 2"},
 		{"one more", lease, beat, func(c *Client, receive func(string)) { receive(frame(1) + frame(2) + frame(3)) }, "1 2 3!"},
@@ -256,7 +257,7 @@ func TestDeliveredBodiesOutliveTheInput(t *testing.T) {
 	for n, ok := c.Next(); ok; n, ok = c.Next() {
 		last = n
 	}
-	c.Feed(make([]byte, len(in))) // comes to lie where the body lay
+	c.Feed(make([]byte, len(in))) // overwrites the part of the input buffer that held the body
 	if string(last.Body) != "abc" {
 		t.Errorf("the body became %q", last.Body)
 	}

@@ -7,41 +7,41 @@ import (
 	"math"
 )
 
-// CommandKind says which fields of a Command are set.
+// CommandKind is the type of a Command. It determines which fields are set.
 type CommandKind uint8
 
-// The commands a session hands out. Slot is set where it is named: the caller
-// owes one response there.
+// The kinds of Command, each with the fields that it sets. If a command sets Slot, the
+// caller must respond to that slot exactly once.
 const (
-	CmdIdentify CommandKind = iota + 1 // Identity; the session has answered
-	CmdSub                             // Slot, Topic, Channel; answer with Subscribed or Fail
-	CmdPub                             // Slot, Verb, Topic, Bodies, DeferMS; Bodies are stored all or none
-	CmdRdy                             // Count
-	CmdFin                             // ID
-	CmdReq                             // ID, DelayMS
-	CmdTouch                           // ID
-	CmdCls                             // Slot; answer with CloseWait once no message can follow
-	CmdNop                             // nothing but a sign of life, as every command is one
+	CmdIdentify CommandKind = iota + 1 // sets Identity; the session has already responded
+	CmdSub                             // sets Slot, Topic and Channel; respond with Subscribed or Fail
+	CmdPub                             // sets Slot, Verb, Topic, Bodies and DeferMS; store Bodies atomically
+	CmdRdy                             // sets Count
+	CmdFin                             // sets ID
+	CmdReq                             // sets ID and DelayMS
+	CmdTouch                           // sets ID
+	CmdCls                             // sets Slot; respond with CloseWait once no more messages will be sent
+	CmdNop                             // only shows that the client is alive, as every command does
 )
 
-// Command is one valid command of a client. Its Bodies are the session's and stay
-// as they are until the next Feed; what else it points to is its own.
+// Command is a valid command from a client. Bodies points into the session's buffer and is
+// valid only until the next Feed. The other fields may be kept.
 type Command struct {
 	Kind    CommandKind
 	Slot    Slot
-	Verb    string // PUB, MPUB or DPUB: they fail with different codes
+	Verb    string // "PUB", "MPUB" or "DPUB"; selects the error code on failure
 	Topic   string
 	Channel string
 	Bodies  [][]byte
-	DeferMS int64 // DPUB: 0..MaxDeferMS
+	DeferMS int64 // DPUB delay, from 0 to Limits.MaxDeferMS
 	ID      MessageID
-	Count   int64 // RDY: 0..MaxReady
-	DelayMS int64 // REQ: clamped to 0..MaxRequeueMS
+	Count   int64 // RDY count, from 0 to Limits.MaxReady
+	DelayMS int64 // REQ delay, clamped to Limits.MaxRequeueMS
 
 	Identity *Identity
 }
 
-// PublishFailed returns the code for a failed CmdPub of this verb.
+// PublishFailed returns the error code for a failed CmdPub with the given verb.
 func PublishFailed(verb string) Code {
 	switch verb {
 	case "MPUB":
@@ -52,7 +52,8 @@ func PublishFailed(verb string) Code {
 	return CodePubFailed
 }
 
-// refusal is a fatal error: its frame, or none without a code.
+// refusal is a fatal protocol error. If code is empty, the connection closes without an
+// error frame.
 type refusal struct {
 	code Code
 	text string
@@ -63,13 +64,13 @@ func refuse(code Code, format string, args ...any) *refusal {
 }
 
 const (
-	maxLine  = 16 << 10 // a command line with its LF, as in NSQ: the size of its read buffer
-	maxWords = 4        // one more than the longest command has; the rest of the line is ignored
-	maxEcho  = 64       // how much of an unknown command an error repeats
+	maxLine  = 16 << 10 // longest command line, including its LF; the size of nsqd's read buffer
+	maxWords = 4        // one more word than the longest command has; extra words are ignored
+	maxEcho  = 64       // most bytes of an unknown command that are quoted in the error
 )
 
-// parse reads the command at the start of in. It returns the bytes consumed,
-// 0 when the command is not complete.
+// parse parses the command at the start of in. It returns the number of bytes consumed, or
+// 0 if the command is incomplete.
 func (s *Session) parse(in []byte) (Command, int, *refusal) {
 	end := bytes.IndexByte(in[:min(len(in), maxLine)], '\n')
 	if end < 0 {
@@ -102,7 +103,7 @@ func (s *Session) parse(in []byte) (Command, int, *refusal) {
 		}
 		return c, line, nil
 	}
-	if refused == nil && block == 0 && len(rest) >= 4 { // the size was checked
+	if refused == nil && block == 0 && len(rest) >= 4 { // incomplete body whose declared size is valid
 		s.announced = line + 4 + int(binary.BigEndian.Uint32(rest))
 	}
 	if refused != nil || block == 0 {
@@ -111,7 +112,7 @@ func (s *Session) parse(in []byte) (Command, int, *refusal) {
 	return c, line + block, nil
 }
 
-// split appends the words of a line to a slice that has room for them.
+// split splits line at spaces and appends the parts to words, up to maxWords in total.
 func split(words [][]byte, line []byte) [][]byte {
 	for len(words) < maxWords-1 {
 		word, rest, more := bytes.Cut(line, []byte(" "))
@@ -124,7 +125,7 @@ func split(words [][]byte, line []byte) [][]byte {
 	return append(words, line)
 }
 
-// parseLine reads a command that has no block.
+// parseLine parses a command that has no body.
 func (s *Session) parseLine(verb []byte, params [][]byte) (Command, *refusal) {
 	switch string(verb) {
 	case "FIN":
@@ -178,7 +179,7 @@ func (s *Session) parseSub(params [][]byte) (Command, *refusal) {
 
 func (s *Session) parseRdy(params [][]byte) (Command, *refusal) {
 	if s.state == StateClosing {
-		// A client may send it before it learns that its CLS has arrived.
+		// A client may send RDY before it has seen the response to its CLS.
 		return Command{Kind: CmdNop}, nil
 	}
 	if s.state != StateSubscribed {
@@ -198,17 +199,17 @@ func (s *Session) parseRdy(params [][]byte) (Command, *refusal) {
 }
 
 func (s *Session) parseFin(params [][]byte) (Command, *refusal) {
-	id, refused := s.message("FIN", params)
+	id, refused := s.parseMessageID("FIN", params)
 	return Command{Kind: CmdFin, ID: id}, refused
 }
 
 func (s *Session) parseTouch(params [][]byte) (Command, *refusal) {
-	id, refused := s.message("TOUCH", params)
+	id, refused := s.parseMessageID("TOUCH", params)
 	return Command{Kind: CmdTouch, ID: id}, refused
 }
 
 func (s *Session) parseReq(params [][]byte) (Command, *refusal) {
-	id, refused := s.message("REQ", params)
+	id, refused := s.parseMessageID("REQ", params)
 	if refused != nil {
 		return Command{}, refused
 	}
@@ -222,8 +223,8 @@ func (s *Session) parseReq(params [][]byte) (Command, *refusal) {
 	return Command{Kind: CmdReq, ID: id, DelayMS: min(delay, s.limits.MaxRequeueMS)}, nil
 }
 
-// message reads the id that FIN, REQ and TOUCH begin with.
-func (s *Session) message(verb string, params [][]byte) (MessageID, *refusal) {
+// parseMessageID parses the message ID, the first parameter of FIN, REQ and TOUCH.
+func (s *Session) parseMessageID(verb string, params [][]byte) (MessageID, *refusal) {
 	if s.state == StateInit {
 		return MessageID{}, wrongState(verb)
 	}
@@ -236,8 +237,8 @@ func (s *Session) message(verb string, params [][]byte) (MessageID, *refusal) {
 	return MessageID(params[0]), nil
 }
 
-// topicOf returns the name of a topic to publish to, empty when it is not valid.
-// Most publishes name the same one as the last.
+// topicOf returns name as a string, or "" if it is not a valid topic name. It caches the
+// result, because consecutive publishes usually have the same topic.
 func (s *Session) topicOf(name []byte) string {
 	if string(name) != s.topic {
 		if !ValidName(string(name)) {
@@ -248,7 +249,8 @@ func (s *Session) topicOf(name []byte) string {
 	return s.topic
 }
 
-// parsePub reads a PUB or DPUB and returns the size of its block.
+// parsePub parses a PUB or DPUB. It returns the number of bytes consumed from rest, or 0 if
+// the body is incomplete.
 func (s *Session) parsePub(verb string, params [][]byte, rest []byte) (Command, int, *refusal) {
 	c := Command{Kind: CmdPub, Verb: verb}
 	if len(params) < 1 || verb == "DPUB" && len(params) < 2 {
@@ -273,14 +275,15 @@ func (s *Session) parsePub(verb string, params [][]byte, rest []byte) (Command, 
 	return c, n, refused
 }
 
-// parseMpub reads an MPUB and returns the size of its block.
+// parseMpub parses an MPUB. It returns the number of bytes consumed from rest, or 0 if the
+// body is incomplete.
 func (s *Session) parseMpub(params [][]byte, rest []byte) (Command, int, *refusal) {
 	c := Command{Kind: CmdPub, Verb: "MPUB"}
 	if len(params) < 1 {
 		return c, 0, tooFewParams("MPUB")
 	}
 	if c.Topic = s.topicOf(params[0]); c.Topic == "" {
-		// NSQ says the code twice here, and clients were written against NSQ.
+		// nsqd repeats the error code in this text, and clients may depend on that.
 		return c, 0, refuse(CodeBadTopic, "%s MPUB topic name %q is not valid", CodeBadTopic, params[0])
 	}
 	var n int
@@ -289,16 +292,17 @@ func (s *Session) parseMpub(params [][]byte, rest []byte) (Command, int, *refusa
 	return c, n, refused
 }
 
-// batchRead is how much of an MPUB that is not whole has been looked at, so that
-// no read begins anew.
-type batchRead struct {
+// batchProgress records how much of an incomplete MPUB has been scanned, so that parsing
+// can resume there after the next read.
+type batchProgress struct {
 	messages int64
 	bytes    int
 }
 
-// unpack returns the messages at the start of in and the bytes they take, 0 when
-// they are not whole. As in NSQ, the size of the block is checked and says nothing
-// more: the sizes within it tell where it ends. Some clients count it wrongly.
+// unpack parses the MPUB body at the start of in. It returns the messages and the number of
+// bytes consumed, or 0 if the body is incomplete. Like nsqd, it only range-checks the
+// declared total size, which some clients miscalculate, and finds the end from the
+// individual message sizes.
 func (s *Session) unpack(in []byte) ([][]byte, int, *refusal) {
 	const head = 4 + 4
 	most := s.limits.MaxBodySize
@@ -333,7 +337,7 @@ func (s *Session) unpack(in []byte) ([][]byte, int, *refusal) {
 		read.bytes += 4 + int(size)
 	}
 	n := read.bytes
-	*read = batchRead{}
+	*read = batchProgress{}
 	bodies := make([][]byte, 0, count)
 	for in = in[head:n]; len(in) > 0; {
 		end := 4 + binary.BigEndian.Uint32(in)
@@ -343,8 +347,8 @@ func (s *Session) unpack(in []byte) ([][]byte, int, *refusal) {
 	return bodies, n, nil
 }
 
-// parseAuth refuses AUTH in the order in which NSQ looks at it: this server
-// never asks for it.
+// parseAuth always rejects AUTH, because this server does not use authentication. It makes
+// its checks in the same order as nsqd.
 func (s *Session) parseAuth(params [][]byte, rest []byte) (int, *refusal) {
 	if s.state != StateInit {
 		return 0, wrongState("AUTH")
@@ -359,9 +363,9 @@ func (s *Session) parseAuth(params [][]byte, rest []byte) (int, *refusal) {
 	return 0, refused
 }
 
-// block returns the sized block at the start of in and the bytes it takes
-// with its size, 0 when it is not complete. A size that is not in 1..most is
-// refused before the block arrives.
+// block parses the size-prefixed block at the start of in. It returns the content and the
+// number of bytes consumed, or 0 if the block is incomplete. A size outside 1..most is
+// rejected without waiting for the content.
 func block(what string, in []byte, code Code, most int64) ([]byte, int, *refusal) {
 	if len(in) < 4 {
 		return nil, 0, nil
@@ -380,8 +384,8 @@ func badSize(code Code, what string, size, most int64) *refusal {
 	return refuse(code, "%s size %d is not in 1..%d", what, size, most)
 }
 
-// number reads unsigned decimal digits, the only numbers of the protocol.
-// What is too large for an int64 is the largest one: it is out of any range.
+// number parses an unsigned decimal number. On overflow it returns math.MaxInt64, which
+// exceeds every limit.
 func number(word []byte) (int64, bool) {
 	if len(word) == 0 {
 		return 0, false

@@ -1,11 +1,10 @@
-// Package nsq speaks the NSQ protocol, version V2, from both ends: Session is
-// the server's side of one connection, Client the client's. Bytes go in, and
-// commands or notices and bytes come out.
+// Package nsq implements both sides of the NSQ protocol, version V2. Session is the server
+// side of one connection, and Client is the client side. Each takes bytes as input, and
+// returns parsed commands or notices and the bytes to send.
 //
-// It owns framing, the syntax of commands, names, limits, error codes, the
-// states of a connection and the order of responses. It never touches a
-// socket, a clock or a goroutine, and it never decides what happens to a
-// message: topics, channels, leases and timers are its caller's.
+// The package handles framing, command syntax, names, limits, error codes, connection
+// states and the order of responses. It uses no sockets, clocks or goroutines. Topics,
+// channels, leases (message timeouts) and timers are left to the caller.
 //
 //	s := nsq.NewSession(nsq.DefaultLimits(), "10.0.0.7:51234")
 //	s.Feed(received)
@@ -19,11 +18,11 @@
 //		hangUp()
 //	}
 //
-// # Bytes
+// # Wire format
 //
-// All integers are big-endian. A client opens with the four bytes "  V2" and
-// then sends commands: one line of words separated by single spaces and ended
-// by LF (one CR before it is dropped), for some followed by a block.
+// All integers are big-endian. A client first sends the four bytes "  V2", and then
+// commands. A command is one line of words, separated by single spaces and terminated by LF
+// (one CR before the LF is ignored). Some commands are followed by a binary block.
 //
 //	line                    block
 //	IDENTIFY                int32 size, JSON object

@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// FrameType is the kind of a server's frame.
+// FrameType is the type of a frame sent by the server.
 type FrameType int32
 
 // The three frame types.
@@ -22,19 +22,19 @@ const (
 	heartbeat = "_heartbeat_"
 )
 
-// Magic is what a client of this protocol sends first.
+// Magic is the first four bytes that a client sends.
 const Magic = "  V2"
 
 // Sizes in bytes; see the table in the package comment.
 const (
-	frameHeader   = 8                           // size and frame type
-	messageHeader = 8 + 2 + idSize              // what precedes the body in a message frame's data
-	minFrameSize  = 4                           // the size field of a frame without data
-	idSize        = len(MessageID{})            // message ids have one length
-	MessageFrame  = frameHeader + messageHeader // bytes of a message frame besides its body
+	frameHeader   = 8                           // the size and frame type fields
+	messageHeader = 8 + 2 + idSize              // timestamp, attempts and ID, which precede a message's body
+	minFrameSize  = 4                           // value of the size field in a frame without data
+	idSize        = len(MessageID{})            // length of a message ID
+	MessageFrame  = frameHeader + messageHeader // total size of a message frame, excluding the body
 )
 
-// MessageID names a message in FIN, REQ and TOUCH.
+// MessageID identifies a message in FIN, REQ and TOUCH.
 type MessageID [16]byte
 
 // ID returns the id of the message at position: 16 lower-case hex digits.
@@ -48,8 +48,8 @@ func ID(position uint64) MessageID {
 	return id
 }
 
-// Position returns the position that ID made the id from. It is false for an
-// id that ID cannot have made, which a client is free to send.
+// Position is the inverse of ID. It returns false for an id that ID cannot produce, since
+// clients can send arbitrary ids.
 func (id MessageID) Position() (uint64, bool) {
 	position, err := strconv.ParseUint(string(id[:]), 16, 64)
 	if err != nil || ID(position) != id {
@@ -58,7 +58,7 @@ func (id MessageID) Position() (uint64, bool) {
 	return position, true
 }
 
-// String returns the id as it stands on the wire.
+// String returns the id as it appears on the wire.
 func (id MessageID) String() string { return string(id[:]) }
 
 // AppendFrame appends one frame whose data is the concatenation of data.
@@ -75,8 +75,8 @@ func AppendFrame(dst []byte, t FrameType, data ...[]byte) []byte {
 	return dst
 }
 
-// AppendMessage appends one whole message frame. The timestamp is in
-// nanoseconds since the Unix epoch; attempts counts this delivery too.
+// AppendMessage appends a complete message frame to dst. The timestamp is in nanoseconds
+// since the Unix epoch, and attempts includes this delivery.
 func AppendMessage(dst []byte, timestamp int64, attempts uint16, id MessageID, body []byte) []byte {
 	var header [messageHeader]byte
 	binary.BigEndian.PutUint64(header[:8], uint64(timestamp))

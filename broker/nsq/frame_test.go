@@ -65,7 +65,8 @@ func TestMessageID(t *testing.T) {
 	})
 }
 
-// An inbox is a queue of bytes whose memory follows what is in it.
+// An inbox behaves as a FIFO of bytes, and its memory use stays proportional to its
+// content.
 func TestInbox(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var in inbox

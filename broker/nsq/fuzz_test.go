@@ -7,8 +7,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// chunks calls feed with in, cut into pieces whose lengths cuts gives: each
-// byte is one length, the last one repeats, and none leaves in whole.
+// chunks splits in into pieces and calls feed with each. Each byte of cuts gives the length
+// of one piece, and the last length repeats. If cuts is empty, in is fed in one piece.
 func chunks(in, cuts []byte, feed func(p []byte)) {
 	n := len(in)
 	for len(in) > 0 {
@@ -21,8 +21,8 @@ func chunks(in, cuts []byte, feed func(p []byte)) {
 	}
 }
 
-// Whatever a client sends, and however the network cuts it, the session does
-// not panic, holds no more than one command, and says the same.
+// For any client input, the session does not panic, buffers at most one command, and
+// produces the same output however the input is split.
 func FuzzSession(f *testing.F) {
 	for _, in := range []string{
 		"", "  V1", Magic, "GET / HTTP/1.1\r\n\r\n",
@@ -54,8 +54,8 @@ func FuzzSession(f *testing.F) {
 	})
 }
 
-// Whatever a server sends, and however the network cuts it, the client does
-// not panic, holds no more than one frame, and learns and answers the same.
+// For any server input, the client does not panic, buffers at most one frame, and produces
+// the same notices and output however the input is split.
 func FuzzClient(f *testing.F) {
 	for _, in := range []string{
 		"", response(negotiated), response(OK),

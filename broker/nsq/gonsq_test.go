@@ -15,15 +15,14 @@ import (
 	gonsq "github.com/nsqio/go-nsq"
 )
 
-// These tests run the real go-nsq against a listener that follows a script,
-// and the Client of this package through the same script: both must write the
-// same bytes and learn the same from the same answers.
+// These tests run go-nsq and this package's Client against the same scripted server. Both
+// must send the same bytes and interpret the responses in the same way.
 
-// patience bounds every wait for go-nsq, so that a failure is not a hang.
+// patience is the timeout for every wait on go-nsq. It keeps a failing test from hanging.
 const patience = 2 * time.Minute
 
-// script is the server's end of a connection of go-nsq, and the Client beside
-// it.
+// script holds the server side of a go-nsq connection, and the Client that go-nsq is
+// compared with.
 type script struct {
 	*testing.T
 	conn   net.Conn
@@ -35,13 +34,13 @@ func config() *gonsq.Config {
 	cfg.ClientID, cfg.Hostname, cfg.UserAgent = "c1", "h1", "ua/1"
 	cfg.MaxInFlight = 5
 	cfg.MsgTimeout = 5 * time.Second
-	cfg.MaxAttempts = 0 // no giving up: every message reaches the handler
+	cfg.MaxAttempts = 0 // unlimited attempts, so that every message reaches the handler
 	return cfg
 }
 
-// called starts the script of the connection that call makes go-nsq open.
-// call must not return before go-nsq has been identified.
-func called(t *testing.T, listener net.Listener, call func() error) *script {
+// acceptScript runs call, which makes go-nsq connect to listener, and returns a script for
+// that connection. The call must block until go-nsq has received its IDENTIFY response.
+func acceptScript(t *testing.T, listener net.Listener, call func() error) *script {
 	t.Helper()
 	returned := make(chan error, 1)
 	go func() { returned <- call() }()
@@ -61,8 +60,8 @@ func called(t *testing.T, listener net.Listener, call func() error) *script {
 	if c, ok := session.Next(); !ok || c.Kind != CmdIdentify {
 		t.Fatalf("a Session takes %q for %s", client.out, describe(c))
 	}
-	s.same("IDENTIFY")
-	s.learns(s.say(string(session.TakeOutput())), `identified by "", RDY up to 2500`)
+	s.expectSameOutput("IDENTIFY")
+	s.learns(s.sendToBoth(string(session.TakeOutput())), `identified by "", RDY up to 2500`)
 	if err := within(t, "return", returned); err != nil {
 		t.Fatalf("go-nsq: %v", err)
 	}
@@ -82,9 +81,8 @@ func listen(t *testing.T) net.Listener {
 	return listener
 }
 
-// same reads from go-nsq as many bytes as the Client has written, and
-// compares.
-func (s *script) same(what string) {
+// expectSameOutput checks that go-nsq has sent the same bytes as the Client.
+func (s *script) expectSameOutput(what string) {
 	s.Helper()
 	want := s.client.TakeOutput()
 	got := make([]byte, len(want))
@@ -94,8 +92,8 @@ func (s *script) same(what string) {
 	}
 }
 
-// say sends the server's bytes to both and returns what the Client learns.
-func (s *script) say(in string) []string {
+// sendToBoth sends in to both go-nsq and the Client, and returns the Client's notices.
+func (s *script) sendToBoth(in string) []string {
 	s.Helper()
 	if _, err := io.WriteString(s.conn, in); err != nil {
 		s.Fatal(err)
@@ -110,7 +108,7 @@ func (s *script) learns(got []string, want ...string) {
 	}
 }
 
-// within waits for go-nsq to send on c.
+// within receives a value from c, and fails the test on timeout.
 func within[T any](t *testing.T, what string, c <-chan T) (v T) {
 	t.Helper()
 	select {
@@ -132,9 +130,9 @@ func TestClientIsLikeGoNSQsProducer(t *testing.T) {
 	done := make(chan *gonsq.ProducerTransaction, 10)
 	a, b := []byte("a"), []byte("some more\nof it")
 
-	s := called(t, listener, func() error { return p.PublishAsync("orders", a, done, 1) })
+	s := acceptScript(t, listener, func() error { return p.PublishAsync("orders", a, done, 1) })
 	s.client.Publish("orders", a)
-	s.same("PUB")
+	s.expectSameOutput("PUB")
 	for _, step := range []struct {
 		verb   string
 		gonsq  error
@@ -148,10 +146,10 @@ func TestClientIsLikeGoNSQsProducer(t *testing.T) {
 			t.Fatalf("go-nsq: %s: %v", step.verb, step.gonsq)
 		}
 	}
-	s.same("PUB, DPUB and MPUB in a row")
+	s.expectSameOutput("PUB, DPUB and MPUB in a row")
 
-	learned := s.say(response(OK) + response("_heartbeat_") + response(OK) + response(OK) + failure("E_MPUB_FAILED disk full"))
-	s.same("the answer to a heartbeat")
+	learned := s.sendToBoth(response(OK) + response("_heartbeat_") + response(OK) + response(OK) + failure("E_MPUB_FAILED disk full"))
+	s.expectSameOutput("the answer to a heartbeat")
 	s.learns(learned, "published 1", "published 2", "published 3", "refused 4: E_MPUB_FAILED: disk full")
 	var gonsqLearned []string
 	for range learned {
@@ -184,18 +182,18 @@ func TestClientIsLikeGoNSQsConsumer(t *testing.T) {
 		return nil
 	}))
 
-	s := called(t, listener, func() error { return consumer.ConnectToNSQD(listener.Addr().String()) })
+	s := acceptScript(t, listener, func() error { return consumer.ConnectToNSQD(listener.Addr().String()) })
 	s.client.Subscribe("orders", "workers")
 	s.client.Ready(5)
-	s.same("SUB and RDY, which does not wait for the OK")
-	s.learns(s.say(response(OK)), "subscribed")
+	s.expectSameOutput("SUB and RDY, which does not wait for the OK")
+	s.learns(s.sendToBoth(response(OK)), "subscribed")
 
 	first, second := ID(0x100000000001), ID(0x100000000002)
-	learned := s.say(string(AppendMessage(nil, 1700000000000000000, 1, first, []byte("a"))))
+	learned := s.sendToBoth(string(AppendMessage(nil, 1700000000000000000, 1, first, []byte("a"))))
 	m1 := within(t, "message", handled)
-	learned = append(learned, s.say(response("_heartbeat_")+string(AppendMessage(nil, -1, 65535, second, []byte("b\nc"))))...)
+	learned = append(learned, s.sendToBoth(response("_heartbeat_")+string(AppendMessage(nil, -1, 65535, second, []byte("b\nc"))))...)
 	m2 := within(t, "message", handled)
-	s.same("the answer to a heartbeat")
+	s.expectSameOutput("the answer to a heartbeat")
 	var gonsqLearned []string
 	for _, m := range []*gonsq.Message{m1, m2} {
 		gonsqLearned = append(gonsqLearned, fmt.Sprintf("delivered %s at %d, attempt %d: %s", m.ID[:], m.Timestamp, m.Attempts, m.Body))
@@ -204,20 +202,20 @@ func TestClientIsLikeGoNSQsConsumer(t *testing.T) {
 
 	m1.Touch()
 	s.client.Touch(first)
-	s.same("TOUCH")
+	s.expectSameOutput("TOUCH")
 	m1.Finish()
 	s.client.Finish(first)
-	s.same("FIN")
-	s.learns(s.say(failure("E_FIN_FAILED FIN 0000100000000001 failed ID not in flight")),
+	s.expectSameOutput("FIN")
+	s.learns(s.sendToBoth(failure("E_FIN_FAILED FIN 0000100000000001 failed ID not in flight")),
 		"failed: E_FIN_FAILED: FIN 0000100000000001 failed ID not in flight")
 	m2.RequeueWithoutBackoff(2500 * time.Millisecond)
 	s.client.Requeue(second, 2500)
-	s.same("REQ")
+	s.expectSameOutput("REQ")
 
 	consumer.Stop()
 	s.client.StartClose()
-	s.same("CLS")
-	s.learns(s.say(response(CloseWait)), "close wait")
+	s.expectSameOutput("CLS")
+	s.learns(s.sendToBoth(response(CloseWait)), "close wait")
 	if n, err := s.conn.Read(make([]byte, 1)); n != 0 || !errors.Is(err, io.EOF) {
 		t.Errorf("go-nsq sent %d more bytes (%v); it hangs up after CLOSE_WAIT", n, err)
 	}

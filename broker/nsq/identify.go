@@ -8,20 +8,20 @@ import (
 	"strings"
 )
 
-// Identity is who a client is and what was agreed with it.
+// Identity holds a client's names and its negotiated settings.
 type Identity struct {
 	ClientID, Hostname, UserAgent string
 
-	HeartbeatMS           int64 // -1: off
+	HeartbeatMS           int64 // heartbeat interval; -1 disables heartbeats
 	MsgTimeoutMS          int64
-	OutputBufferSize      int64 // bytes; -1: unbuffered
-	OutputBufferTimeoutMS int64 // -1: off
+	OutputBufferSize      int64 // in bytes; -1 disables buffering
+	OutputBufferTimeoutMS int64 // -1 disables the timeout
 
-	negotiate bool // answer with Negotiated instead of OK
+	negotiate bool // respond to IDENTIFY with Negotiated as JSON instead of OK
 }
 
-// Negotiated is the answer to an IDENTIFY that asks for feature_negotiation.
-// Times are in milliseconds.
+// Negotiated is the response to an IDENTIFY that sets feature_negotiation. Times are in
+// milliseconds.
 type Negotiated struct {
 	MaxReady            int64  `json:"max_rdy_count"`
 	Version             string `json:"version"`
@@ -40,12 +40,12 @@ type Negotiated struct {
 	TopologyZone        string `json:"topology_zone"`
 }
 
-// deflateLevel is what NSQ answers for both the level and its maximum while
-// compression is off.
+// deflateLevel is the value that nsqd reports for both deflate_level and max_deflate_level
+// while compression is off.
 const deflateLevel = 6
 
-// identifyRequest holds the fields of IDENTIFY that this server looks at; all
-// others are ignored.
+// identifyRequest holds the IDENTIFY fields that this server reads. Other fields are
+// ignored.
 type identifyRequest struct {
 	ClientID            string `json:"client_id"`
 	Hostname            string `json:"hostname"`
@@ -60,8 +60,8 @@ type identifyRequest struct {
 	MsgTimeout          int64  `json:"msg_timeout"`
 }
 
-// anonymous is the identity before IDENTIFY: the host of address remote, and
-// every default.
+// anonymous returns a client's identity before IDENTIFY: default settings, and the host
+// part of remote as its name.
 func anonymous(limits Limits, remote string) *Identity {
 	host := remote
 	if port := strings.LastIndexByte(remote, ':'); port >= 0 {
@@ -77,8 +77,8 @@ func anonymous(limits Limits, remote string) *Identity {
 	}
 }
 
-// parseIdentify reads the block of an IDENTIFY and returns its size. A second
-// IDENTIFY before SUB replaces what the first one agreed.
+// parseIdentify parses the body of an IDENTIFY, and returns the number of bytes consumed. A
+// second IDENTIFY before SUB replaces the settings of the first.
 func (s *Session) parseIdentify(rest []byte) (Command, int, *refusal) {
 	if s.state != StateInit {
 		return Command{}, 0, wrongState("IDENTIFY")
@@ -91,12 +91,12 @@ func (s *Session) parseIdentify(rest []byte) (Command, int, *refusal) {
 	if err := json.Unmarshal(body, &asked); err != nil {
 		return Command{}, 0, refuse(CodeBadBody, "IDENTIFY body is not the JSON expected: %s", explain(err))
 	}
-	identity, refused := asked.agree(s.limits, *s.identity)
+	identity, refused := asked.negotiate(s.limits, *s.identity)
 	return Command{Kind: CmdIdentify, Identity: identity}, n, refused
 }
 
-// explain says what is wrong with a client's JSON, without the names of Go
-// types that encoding/json would put in.
+// explain describes a JSON decoding error without the Go type names that encoding/json
+// includes.
 func explain(err error) string {
 	var mismatch *json.UnmarshalTypeError
 	if errors.As(err, &mismatch) {
@@ -105,9 +105,9 @@ func explain(err error) string {
 	return err.Error()
 }
 
-// agree checks every field and fills in defaults; what the client leaves
-// unnamed keeps its name in was.
-func (r identifyRequest) agree(limits Limits, was Identity) (*Identity, *refusal) {
+// negotiate validates the request and returns the resulting identity, with defaults filled
+// in. An empty client ID or hostname keeps its value from was.
+func (r identifyRequest) negotiate(limits Limits, was Identity) (*Identity, *refusal) {
 	id := &Identity{ClientID: was.ClientID, Hostname: was.Hostname, UserAgent: r.UserAgent, negotiate: r.FeatureNegotiation}
 	if r.ClientID != "" {
 		id.ClientID = r.ClientID
@@ -119,7 +119,7 @@ func (r identifyRequest) agree(limits Limits, was Identity) (*Identity, *refusal
 		name                  string
 		asked                 int64
 		least, most, fallback int64
-		off                   bool // -1 turns it off
+		off                   bool // the value -1 is allowed and disables the feature
 		agreed                *int64
 	}{
 		{"heartbeat interval", r.HeartbeatInterval, minHeartbeatMS, limits.MaxHeartbeatMS, limits.HeartbeatMS, true, &id.HeartbeatMS},
@@ -145,13 +145,14 @@ func (r identifyRequest) agree(limits Limits, was Identity) (*Identity, *refusal
 	return id, nil
 }
 
-// invalidField has NSQ's wording, which go-nsq's own tests compare as a whole.
+// invalidField returns the error for an out-of-range IDENTIFY field. The text must match
+// nsqd's, because go-nsq's tests compare it exactly.
 func invalidField(name string, asked int64) *refusal {
 	return refuse(CodeBadBody, "IDENTIFY %s (%d) is invalid", name, asked)
 }
 
-// response is what the client gets to read. TLS, compression and sampling are
-// not offered, whatever was asked.
+// response returns the body of the IDENTIFY response. It always reports TLS, compression
+// and sampling as off, whatever the client requested.
 func (id *Identity) response(limits Limits) string {
 	if !id.negotiate {
 		return OK
@@ -167,7 +168,7 @@ func (id *Identity) response(limits Limits) string {
 		OutputBufferTimeout: id.OutputBufferTimeoutMS,
 	})
 	if err != nil {
-		panic(fmt.Sprintf("nsq: encode the answer to IDENTIFY: %v", err)) // a struct of numbers, strings and bools
+		panic(fmt.Sprintf("nsq: encode the answer to IDENTIFY: %v", err)) // cannot happen: the struct holds only numbers, strings and bools
 	}
 	return string(out)
 }

@@ -103,7 +103,7 @@ func TestIdentifyInItsPlace(t *testing.T) {
 	}
 }
 
-// A client that has not said who it is goes by the host it calls from.
+// Before IDENTIFY, a client is named after the host part of its remote address.
 func TestClientIsNamedAfterItsAddress(t *testing.T) {
 	for remote, want := range map[string]string{
 		"10.0.0.7:51234": "10.0.0.7",

@@ -1,10 +1,10 @@
 package nsq
 
-// keptCapacity is how much memory an empty inbox holds on to: enough for the
-// usual read, little enough for many idle connections.
+// keptCapacity is the largest buffer, in bytes, that an empty inbox keeps. It fits a
+// typical read, yet is small enough to allow many idle connections.
 const keptCapacity = 64 << 10
 
-// inbox holds the bytes that arrived and are not consumed yet.
+// inbox buffers received bytes until they are parsed.
 type inbox struct {
 	buf  []byte
 	used int // consumed bytes at the start of buf
@@ -12,14 +12,15 @@ type inbox struct {
 
 func (b *inbox) add(p []byte) {
 	if len(b.buf)+len(p) > cap(b.buf) && b.used >= len(b.buf)-b.used {
-		// Sliding moves no more bytes than were consumed since the last slide.
+		// Compact the buffer. The cost is amortised: it copies no more bytes than were
+		// consumed since the last compaction.
 		b.buf = b.buf[:copy(b.buf, b.buf[b.used:])]
 		b.used = 0
 	}
 	b.buf = append(b.buf, p...)
 }
 
-// bytes returns what is held. It stays as it is until the next add.
+// bytes returns the unconsumed bytes. The slice is valid until the next add.
 func (b *inbox) bytes() []byte { return b.buf[b.used:] }
 
 func (b *inbox) len() int { return len(b.buf) - b.used }

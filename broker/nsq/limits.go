@@ -1,29 +1,29 @@
 package nsq
 
-// Limits bounds what a session accepts. Sizes are bytes, names ending in MS
-// milliseconds. Every field must be set; DefaultLimits sets NSQ's own.
+// Limits holds the limits and defaults of a Session. Sizes are in bytes, and fields ending
+// in MS are in milliseconds. Every field must be set; DefaultLimits returns NSQ's values.
 type Limits struct {
-	MaxMessageSize int64 // one message body
-	MaxBodySize    int64 // block of IDENTIFY, AUTH or MPUB
-	MaxReady       int64 // RDY count
-	MaxDeferMS     int64 // DPUB: refused above
-	MaxRequeueMS   int64 // REQ: clamped
+	MaxMessageSize int64 // maximum size of one message body
+	MaxBodySize    int64 // maximum body size of IDENTIFY, AUTH or MPUB
+	MaxReady       int64 // maximum RDY count
+	MaxDeferMS     int64 // maximum DPUB delay; longer delays are rejected
+	MaxRequeueMS   int64 // maximum REQ delay; longer delays are clamped
 
-	MsgTimeoutMS    int64 // lease of a client that names none
-	MaxMsgTimeoutMS int64 // longest lease a client may name, and the most that TOUCH extends one to
+	MsgTimeoutMS    int64 // default message timeout (lease)
+	MaxMsgTimeoutMS int64 // longest lease that a client may request or reach with TOUCH
 
-	HeartbeatMS    int64 // interval for a client that names none
+	HeartbeatMS    int64 // default heartbeat interval
 	MaxHeartbeatMS int64
 
-	OutputBufferSize         int64 // for a client that names none
+	OutputBufferSize         int64 // default, for clients that do not set it in IDENTIFY
 	MaxOutputBufferSize      int64
-	OutputBufferTimeoutMS    int64 // for a client that names none
+	OutputBufferTimeoutMS    int64 // default, for clients that do not set it in IDENTIFY
 	MaxOutputBufferTimeoutMS int64
 
-	Version string // what the server says it is in the answer to IDENTIFY
+	Version string // server version reported in the IDENTIFY response
 }
 
-// Lower ends of the ranges of IDENTIFY; NSQ has them fixed too.
+// Minimum values of IDENTIFY fields. They are constants in NSQ too.
 const (
 	minHeartbeatMS           = 1000
 	minMsgTimeoutMS          = 1000

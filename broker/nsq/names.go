@@ -2,15 +2,16 @@ package nsq
 
 import "strings"
 
-// EphemeralSuffix marks a topic or channel that goes with its last client.
+// EphemeralSuffix marks a topic or channel that is deleted when its last client
+// disconnects.
 const EphemeralSuffix = "#ephemeral"
 
 // maxName is the longest topic or channel name in bytes, suffix included.
 const maxName = 64
 
-// ValidName reports whether name may name a topic or a channel: 1 to 64
-// letters, digits, dots, underscores and hyphens, at least one of them before
-// an optional "#ephemeral", which counts within the 64.
+// ValidName reports whether name is a valid topic or channel name: one or more letters,
+// digits, dots, underscores or hyphens, then an optional "#ephemeral", and at most 64 bytes
+// in total.
 func ValidName(name string) bool {
 	if len(name) > maxName {
 		return false

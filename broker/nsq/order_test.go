@@ -7,8 +7,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// opened returns a session that has read in behind the magic, and the
-// commands it handed out.
+// opened feeds Magic and then in to a new session, and returns the session and the commands
+// that it parsed.
 func opened(t *testing.T, in string) (*Session, []Command) {
 	t.Helper()
 	s := NewSession(smallLimits(), "10.0.0.7:51234")
@@ -149,7 +149,7 @@ func TestWhatIsOwedBehindAFatalErrorIsDropped(t *testing.T) {
 	if !s.Done() || s.Pending() != 0 {
 		t.Errorf("done %v, %d owed; want an end and nothing owed", s.Done(), s.Pending())
 	}
-	s.Reply(c[2].Slot, OK) // the caller need not know
+	s.Reply(c[2].Slot, OK) // replying after a fatal error is harmless
 	s.Message(1, 1, ID(1), []byte("m"))
 	s.Heartbeat()
 	s.Fail(0, CodeFinFailed, "late")
@@ -170,8 +170,8 @@ func TestSendingWhatIsNotDuePanics(t *testing.T) {
 	wantPanic(t, "message without a subscription", func() { s.Message(1, 1, ID(1), []byte("m")) })
 }
 
-// A client whose command never gets whole must not take the error for the answer
-// to an earlier one.
+// The error for an incomplete command is sent after earlier responses, so that the client
+// does not attribute it to an earlier command.
 func TestInputIsRefusedInItsPlace(t *testing.T) {
 	s, c := opened(t, pubs(1)+"PUB t\n"+size(8)+"1234")
 	s.Refuse("too slow")
@@ -200,8 +200,8 @@ func TestBodiesStayUntilTheNextFeed(t *testing.T) {
 	}
 }
 
-// Reading stops when a client floods a connection behind a SUB, and never for
-// a command that only needs more bytes.
+// Full becomes true when a client floods the connection while a SUB is unanswered, but
+// never for a single incomplete command.
 func TestFull(t *testing.T) {
 	limits := smallLimits()
 	limits.MaxMessageSize, limits.MaxBodySize = 300<<10, 200<<10

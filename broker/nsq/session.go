@@ -2,100 +2,98 @@ package nsq
 
 import "fmt"
 
-// State is where a connection stands; the numbers are those of NSQ's
-// statistics.
+// State is the protocol state of a connection. The values match those in NSQ's /stats.
 type State int
 
 // States of a connection.
 const (
-	StateInit       State = 0 // not subscribed; publishing works
+	StateInit       State = 0 // not subscribed; the client may publish
 	StateSubscribed State = 3
-	StateClosing    State = 4 // after CLS: no more messages, FIN, REQ and TOUCH still work
+	StateClosing    State = 4 // after CLS: deliveries stop, but FIN, REQ and TOUCH still work
 )
 
-// Slot is the place of one owed response among the others of its connection,
-// counted from 1. Zero is no slot.
+// Slot is the position of a response in its connection's response order, starting at 1.
+// Zero means no slot.
 type Slot uint64
 
-// readAhead is what may wait unparsed besides the largest block: a command
-// line and a few reads.
+// readAhead is how many unparsed bytes a session may buffer beyond the largest command
+// body. It allows for a command line and a few reads.
 const readAhead = 64 << 10
 
-// Session is the server's side of one connection.
+// Session is the server side of one connection.
 //
-// The caller feeds bytes, acts on the commands of Next until it says false,
-// answers their slots in any order and at any time, and sends TakeOutput.
-// Responses leave in the order of their commands, however late an earlier one
-// is answered; messages and heartbeats leave at once.
+// The caller passes received bytes to Feed, handles commands from Next until it returns
+// false, and sends the bytes from TakeOutput. A command that needs a response has a Slot,
+// and slots may be answered at any time and in any order. Responses are always sent in
+// command order. Messages and heartbeats are sent immediately.
 //
-// Syntax, states and limits are the session's: what Next returns is valid. An
-// error it finds takes a slot like any response, so that it cannot overtake
-// the OK of an earlier command. After a fatal error nothing more is parsed,
-// and what is owed behind it is dropped: commands that were already handed
-// out may still be carried out, and their sender cannot tell.
+// Session checks syntax, state and limits, so every command that Next returns is valid. An
+// error that it detects takes a slot like any other response, and so cannot overtake the OK
+// of an earlier command. After a fatal error, parsing stops and later responses are
+// discarded. Commands that Next has already returned may still take effect without the
+// client learning of it.
 type Session struct {
 	limits   Limits
 	identity *Identity
 
-	in      inbox
-	greeted bool // Magic was read
-	state   State
-	sub     Slot // the SUB whose response has not left yet; 0: none
-	stopped bool // nothing more is parsed
-	batch   batchRead
-	topic   string // of the last publish
+	in        inbox
+	magicRead bool // Magic was read
+	state     State
+	sub       Slot // slot of the SUB whose response has not been sent yet; 0 if none
+	stopped   bool // parsing has stopped for good
+	batch     batchProgress
+	topic     string // topic of the last publish, cached to avoid validating it again
 
-	announced int // bytes that the first command of in says it has; 0: it has not said it
+	announced int // declared size of the incomplete command in the inbox; 0 if unknown
 
 	owed  []answer // responses not yet sent, by slot
 	first Slot     // slot of owed[0]
-	ended bool     // the last frame is in out
+	ended bool     // the connection's final frame has been added to out
 	out   []byte
 }
 
-// answer is one owed response.
+// answer is a pending response in a session's queue.
 type answer struct {
 	given bool
-	frame []byte // none: hang up without a word
-	last  bool   // the connection ends with it
+	frame []byte // encoded frame; nil to close the connection without an error frame
+	last  bool   // close the connection after this response
 }
 
-// NewSession returns the session of a connection that was just accepted.
-// remote is the client's address; its host names the client until IDENTIFY
-// does.
+// NewSession returns the session for a newly accepted connection. The host part of remote,
+// the client's address, serves as the client's name until it sends IDENTIFY.
 func NewSession(limits Limits, remote string) *Session {
 	return &Session{limits: limits, identity: anonymous(limits, remote), first: 1}
 }
 
-// Feed adds bytes that arrived. It copies p and parses nothing.
+// Feed buffers a copy of the received bytes p. Next parses them.
 func (s *Session) Feed(p []byte) {
 	if !s.stopped {
 		s.in.add(p)
 	}
 }
 
-// Buffered returns the bytes that are no whole command yet, or wait behind a
-// SUB.
+// Buffered returns the number of unparsed bytes: an incomplete command, or commands that
+// wait for an earlier SUB to be answered.
 func (s *Session) Buffered() int { return s.in.len() }
 
-// Announced returns how many bytes the command that is not whole says it has, within the
-// limits; 0: it has not said it. An MPUB may turn out to have more.
+// Announced returns the declared size in bytes of the incomplete command, or 0 if the size
+// is not known yet. The size has passed the limit checks. An MPUB may turn out to be larger
+// than it declares.
 func (s *Session) Announced() int { return s.announced }
 
-// Full reports that the caller should stop reading until Next has consumed
-// something: with commands waiting behind a SUB, input is bounded only by it.
-// It is never true for a command that is merely incomplete.
+// Full reports whether the caller should stop reading until Next has consumed input. This
+// is the only limit on input that queues up while a SUB is unanswered. A single incomplete
+// command never makes a session full.
 func (s *Session) Full() bool {
 	return int64(s.in.len()) > max(s.limits.MaxBodySize, s.limits.MaxMessageSize)+readAhead
 }
 
-// Next returns the next command to act on. False means that none is complete,
-// that a SUB waits for its answer, or that the connection is ending. Ask again
-// after Feed and after Subscribed.
+// Next returns the next command. It returns false if no command is complete, a SUB is
+// unanswered, or the connection is closing. Call it again after Feed and after Subscribed.
 func (s *Session) Next() (Command, bool) {
 	for !s.stopped && !s.Blocked() {
-		if !s.greeted {
-			if !s.greet() {
+		if !s.magicRead {
+			if !s.readMagic() {
 				return Command{}, false
 			}
 			continue
@@ -108,7 +106,7 @@ func (s *Session) Next() (Command, bool) {
 		if n == 0 {
 			return Command{}, false
 		}
-		s.enact(&c)
+		s.apply(&c)
 		s.in.take(n)
 		s.announced = 0
 		return c, true
@@ -116,13 +114,14 @@ func (s *Session) Next() (Command, bool) {
 	return Command{}, false
 }
 
-// Blocked reports that a SUB waits for its answer, and all that follows with it.
+// Blocked reports whether parsing is paused until a SUB is answered.
 func (s *Session) Blocked() bool {
 	return s.sub != 0 && !s.owed[s.sub-s.first].given
 }
 
-// greet consumes the magic. It is false when bytes are missing.
-func (s *Session) greet() bool {
+// readMagic consumes and checks the protocol magic. It returns false if more bytes are
+// needed.
+func (s *Session) readMagic() bool {
 	in := s.in.bytes()
 	if len(in) < len(Magic) {
 		return false
@@ -132,53 +131,53 @@ func (s *Session) greet() bool {
 		return true
 	}
 	s.in.take(len(Magic))
-	s.greeted = true
+	s.magicRead = true
 	return true
 }
 
-// enact does the session's own part of a valid command and gives it a slot
-// when the caller owes it a response.
-func (s *Session) enact(c *Command) {
+// apply updates the session's state for a valid command, and assigns the command a slot if
+// the caller must respond to it.
+func (s *Session) apply(c *Command) {
 	switch c.Kind {
 	case CmdIdentify:
 		s.identity = c.Identity
-		s.Reply(s.owe(), c.Identity.response(s.limits))
+		s.Reply(s.reserveSlot(), c.Identity.response(s.limits))
 	case CmdSub:
-		c.Slot = s.owe()
+		c.Slot = s.reserveSlot()
 		s.sub = c.Slot
 	case CmdPub:
-		c.Slot = s.owe()
+		c.Slot = s.reserveSlot()
 	case CmdCls:
-		c.Slot = s.owe()
+		c.Slot = s.reserveSlot()
 		s.state = StateClosing
 	}
 }
 
-// owe takes the next slot.
-func (s *Session) owe() Slot {
+// reserveSlot adds a pending response to the queue and returns its slot.
+func (s *Session) reserveSlot() Slot {
 	s.owed = append(s.owed, answer{})
 	return s.first + Slot(len(s.owed)) - 1
 }
 
-// Refuse ends the connection with an error in the place of the command that is
-// not whole. It does nothing when the connection is ending.
+// Refuse rejects the incomplete command with a fatal E_INVALID error, which is sent after
+// all earlier responses. It does nothing if the connection is already closing.
 func (s *Session) Refuse(text string) {
 	if !s.stopped {
 		s.refuse(refusal{code: CodeInvalid, text: text})
 	}
 }
 
-// refuse answers the command being parsed, and the connection, with an error.
+// refuse rejects the command being parsed with a fatal error.
 func (s *Session) refuse(r refusal) {
 	s.stop()
 	if r.code == "" {
-		s.settle(s.owe(), answer{last: true})
+		s.setResponse(s.reserveSlot(), answer{last: true})
 		return
 	}
-	s.Fail(s.owe(), r.code, r.text)
+	s.Fail(s.reserveSlot(), r.code, r.text)
 }
 
-// stop ends parsing and forgets what was not parsed.
+// stop ends parsing and discards the unparsed input.
 func (s *Session) stop() {
 	s.stopped = true
 	s.in = inbox{}
@@ -186,11 +185,11 @@ func (s *Session) stop() {
 
 // Reply answers slot with a response frame, such as OK or CloseWait.
 func (s *Session) Reply(slot Slot, body string) {
-	s.settle(slot, answer{frame: AppendFrame(nil, FrameResponse, []byte(body))})
+	s.setResponse(slot, answer{frame: AppendFrame(nil, FrameResponse, []byte(body))})
 }
 
-// Subscribed answers the SUB of slot with OK: messages may follow, and parsing
-// goes on.
+// Subscribed answers the SUB in slot with OK. Messages may then be sent, and parsing
+// resumes.
 func (s *Session) Subscribed(slot Slot) {
 	if slot != s.sub {
 		panic(fmt.Sprintf("nsq: slot %d is not the SUB that waits, which is %d", slot, s.sub))
@@ -199,12 +198,11 @@ func (s *Session) Subscribed(slot Slot) {
 	s.Reply(slot, OK)
 }
 
-// Fail answers slot with an error frame: code, then text for people. A fatal
-// code ends parsing now and the connection with the frame.
+// Fail answers slot with an error frame that holds code and a human-readable text. A fatal
+// code stops parsing immediately, and ends the connection once the frame is sent.
 //
-// Slot 0 sends the frame at once, for a failed FIN, REQ or TOUCH. Fatal errors
-// need a slot: clients take them for the answer to the oldest command that
-// waits for one, and would believe it refused.
+// For a failed FIN, REQ or TOUCH, pass slot 0 to send the frame immediately. A fatal error
+// needs a real slot, because clients attribute it to their oldest pending command.
 func (s *Session) Fail(slot Slot, code Code, text string) {
 	body := string(code)
 	if text != "" {
@@ -218,11 +216,12 @@ func (s *Session) Fail(slot Slot, code Code, text string) {
 		s.send(a)
 		return
 	}
-	s.settle(slot, a)
+	s.setResponse(slot, a)
 }
 
-// settle notes the answer of slot and sends every answer whose turn has come.
-func (s *Session) settle(slot Slot, a answer) {
+// setResponse stores the response for slot, and sends all responses that no longer wait for
+// an earlier one.
+func (s *Session) setResponse(slot Slot, a answer) {
 	if s.ended {
 		return
 	}
@@ -236,14 +235,14 @@ func (s *Session) settle(slot Slot, a answer) {
 		if s.first == s.sub {
 			s.sub = 0
 		}
-		s.owed[0] = answer{} // lets go of the frame
+		s.owed[0] = answer{} // let the frame be garbage collected
 		s.owed = s.owed[1:]
 		s.first++
 		s.send(next)
 	}
 }
 
-// send puts an answer into the output.
+// send appends a response to the output.
 func (s *Session) send(a answer) {
 	if s.ended {
 		return
@@ -255,8 +254,8 @@ func (s *Session) send(a answer) {
 	}
 }
 
-// Message sends a message: at once, but not before the OK to the SUB, which
-// may itself wait for the OK to an earlier command.
+// Message sends a message frame. If the OK for the SUB is still waiting for an earlier
+// response, the message is queued after that OK.
 func (s *Session) Message(timestamp int64, attempts uint16, id MessageID, body []byte) {
 	if s.ended {
 		return
@@ -271,32 +270,32 @@ func (s *Session) Message(timestamp int64, attempts uint16, id MessageID, body [
 	*out = AppendMessage(*out, timestamp, attempts, id, body)
 }
 
-// Heartbeat asks the client for a sign of life.
+// Heartbeat sends a heartbeat, which the client must answer to stay connected.
 func (s *Session) Heartbeat() {
 	if !s.ended {
 		s.out = AppendFrame(s.out, FrameResponse, []byte(heartbeat))
 	}
 }
 
-// TakeOutput returns the bytes to send now, nil when there are none. They are
-// the caller's.
+// TakeOutput returns the bytes to send, or nil if there are none. The caller owns the
+// slice.
 func (s *Session) TakeOutput() []byte {
 	out := s.out
 	s.out = nil
 	return out
 }
 
-// Pending returns how many responses are owed, slots that are answered and
-// wait for an earlier one included.
+// Pending returns the number of unsent responses, including those that are ready but wait
+// for an earlier one.
 func (s *Session) Pending() int { return len(s.owed) }
 
-// Done reports that the connection ended with an error and everything owed
-// before it is in the output: hang up after sending TakeOutput.
+// Done reports whether a fatal error and all earlier responses are in the output. The
+// caller should then send TakeOutput and close the connection.
 func (s *Session) Done() bool { return s.ended }
 
-// State returns where the connection stands.
+// State returns the connection's protocol state.
 func (s *Session) State() State { return s.state }
 
-// Identity returns who the client is and what was agreed with it: defaults
-// before IDENTIFY. The caller must not change it.
+// Identity returns the client's name and negotiated settings, or the defaults before
+// IDENTIFY. The caller must not modify the result.
 func (s *Session) Identity() *Identity { return s.identity }

@@ -15,9 +15,9 @@ const (
 
 var subbed = []string{"sub orders workers", "> OK"}
 
-// Each row is a connection: what the client sends after the magic, and what
-// comes of it. A line is a command handed to the caller, "> " a response,
-// "! " an error, "* " a message; "hang up" ends it.
+// Each row is one connection: the client's input after Magic, and the expected transcript.
+// In a transcript, a plain line is a parsed command, "> " marks a response, "! " an error
+// and "* " a message. "hang up" means that the connection closes.
 func TestSessionTranscripts(t *testing.T) {
 	longName := strings.Repeat("n", 65)
 	for _, row := range []struct {
@@ -125,8 +125,8 @@ func TestSessionTranscripts(t *testing.T) {
 	}
 }
 
-// The errors that only the caller can know of: fatal ones end the connection,
-// the three others do not.
+// The caller reports errors through Fail. Fatal codes close the connection; failures of
+// FIN, REQ and TOUCH do not.
 func TestSessionFailuresOfTheCaller(t *testing.T) {
 	const because = " because the test says so"
 	for _, row := range []struct {
@@ -186,7 +186,7 @@ func TestSessionMagic(t *testing.T) {
 		want []string
 	}{
 		{"", nil},
-		{"  V", nil}, // more may come
+		{"  V", nil}, // incomplete magic, so no error yet
 		{"  V2", nil},
 		{"  V1", []string{"! E_BAD_PROTOCOL", "hang up"}},
 		{"GET / HTTP/1.1\r\n", []string{"! E_BAD_PROTOCOL", "hang up"}},
@@ -200,7 +200,7 @@ func TestSessionMagic(t *testing.T) {
 }
 
 func TestSessionLineLimit(t *testing.T) {
-	// pad makes a NOP line of n bytes with its LF.
+	// pad returns a NOP line of n bytes, including its LF.
 	pad := func(n int) string { return "NOP " + strings.Repeat("x", n-5) + "\n" }
 	for _, row := range []struct {
 		name string

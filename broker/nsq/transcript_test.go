@@ -6,18 +6,18 @@ import (
 	"strings"
 )
 
-// The words of transcripts: what clients send, and how tests write down what
-// came of it.
+// This file has helpers that build client input and record a session's behaviour as a
+// transcript.
 
-// sized is a sized block as clients send it.
+// sized returns body with its four-byte size prefix.
 func sized(body string) string {
 	return string(binary.BigEndian.AppendUint32(nil, uint32(len(body)))) + body
 }
 
-// size is the size field alone, for blocks that lie or never come.
+// size returns only a size prefix, for testing wrong sizes and missing bodies.
 func size(n int32) string { return string(binary.BigEndian.AppendUint32(nil, uint32(n))) }
 
-// batch is the block of an MPUB.
+// batch returns the body of an MPUB command.
 func batch(bodies ...string) string {
 	block := size(int32(len(bodies)))
 	for _, body := range bodies {
@@ -26,7 +26,7 @@ func batch(bodies ...string) string {
 	return sized(block)
 }
 
-// smallLimits are limits that a test can reach.
+// smallLimits returns limits low enough for tests to reach.
 func smallLimits() Limits {
 	limits := DefaultLimits()
 	limits.MaxMessageSize = 8
@@ -38,10 +38,10 @@ func smallLimits() Limits {
 	return limits
 }
 
-// transcript runs a session whose caller answers each command at once.
+// transcript drives a session, answers each command immediately, and records what happens.
 type transcript struct {
 	*Session
-	fail  Code // with which the next command that is owed a response fails; FIN, REQ and TOUCH too
+	fail  Code // if set, the next command that can fail (including FIN, REQ and TOUCH) fails with this code
 	hung  bool
 	lines []string
 }
@@ -50,7 +50,7 @@ func newTranscript(limits Limits) *transcript {
 	return &transcript{Session: NewSession(limits, "10.0.0.7:51234")}
 }
 
-// feed hands the session bytes and acts on what comes out.
+// feed passes p to the session and handles the resulting commands.
 func (tr *transcript) feed(p string) {
 	tr.Feed([]byte(p))
 	for c, ok := tr.Next(); ok; c, ok = tr.Next() {
@@ -76,7 +76,7 @@ func (tr *transcript) answer(c Command) {
 	}
 }
 
-// flush writes down the frames that are ready to leave.
+// flush records the session's pending output frames.
 func (tr *transcript) flush() {
 	tr.lines = append(tr.lines, frames(tr.TakeOutput())...)
 	if tr.Done() && !tr.hung {
@@ -85,7 +85,7 @@ func (tr *transcript) flush() {
 	}
 }
 
-// describe writes a command with its fields.
+// describe formats a command and its fields as a transcript line.
 func describe(c Command) string {
 	switch c.Kind {
 	case CmdIdentify:
@@ -111,7 +111,7 @@ func describe(c Command) string {
 	return fmt.Sprintf("command of kind %d", c.Kind)
 }
 
-// frames reads a server's output without the package's own parser.
+// frames decodes a server's output, independently of this package's parser.
 func frames(out []byte) []string {
 	var lines []string
 	for len(out) > 0 {

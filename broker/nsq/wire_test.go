@@ -8,32 +8,31 @@ import (
 	"pgregory.net/rapid"
 )
 
-// wire is a client and a session back to back. Bytes wait in between until
-// they are moved, some at a time. What was said on one side is kept, to be
-// compared with what was heard on the other.
+// wire connects a Client to a Session through buffers, from which the test moves bytes in
+// chunks. It records what each side sent and received, for comparison.
 type wire struct {
 	client   *Client
 	session  *Session
-	up, down []byte // towards the session, towards the client
+	up, down []byte // bytes in transit to the session and to the client
 
-	calls, commands     []string // in the words of describe
-	answers, heard      []string // in command order, in the words of describeNotice; "" is still due
+	calls, commands     []string // commands sent and commands parsed, as formatted by describe
+	answers, heard      []string // responses sent and received, in command order; "" marks a pending one
 	messages, delivered []string
-	failures, failed    []string // of FIN
+	failures, failed    []string // FIN failures sent and received
 	heartbeats, nops    int
 
-	due        []due // commands that wait for an answer
+	due        []due // commands that the server has not answered yet
 	published  uint64
-	subscribed bool // SUB was called
-	closing    bool // CLS was called
-	ready      bool // RDY has arrived
+	subscribed bool // the client has sent SUB
+	closing    bool // the client has sent CLS
+	ready      bool // the session has received RDY
 }
 
-// due is an answer to come.
+// due is a response that the server has yet to send.
 type due struct {
 	slot   Slot
 	kind   CommandKind
-	answer int // its place in answers
+	answer int // index in wire.answers
 	text   string
 }
 
@@ -46,7 +45,7 @@ func newWire() *wire {
 	}
 }
 
-// call does one thing that the client may do in its state.
+// call makes the client send a random command that is valid in its current state.
 func (w *wire) call(t *rapid.T) {
 	body := func() []byte { return rapid.SliceOfN(rapid.Byte(), 1, 64).Draw(t, "body") }
 	say := func(format string, args ...any) { w.calls = append(w.calls, fmt.Sprintf(format, args...)) }
@@ -100,7 +99,7 @@ func (w *wire) call(t *rapid.T) {
 	}
 }
 
-// moveUp lets n bytes reach the session and acts on the commands in them.
+// moveUp delivers up to n bytes to the session and handles the resulting commands.
 func (w *wire) moveUp(n int) {
 	w.up = append(w.up, w.client.TakeOutput()...)
 	n = min(n, len(w.up))
@@ -132,7 +131,7 @@ func (w *wire) moveUp(n int) {
 	}
 }
 
-// moveDown lets n bytes reach the client.
+// moveDown delivers up to n bytes to the client.
 func (w *wire) moveDown(n int) {
 	w.down = append(w.down, w.session.TakeOutput()...)
 	n = min(n, len(w.down))
@@ -150,7 +149,7 @@ func (w *wire) moveDown(n int) {
 	}
 }
 
-// answer answers the i-th of the commands that wait.
+// answer responds to the i-th unanswered command.
 func (w *wire) answer(i int) {
 	d := w.due[i]
 	w.due = slices.Delete(w.due, i, i+1)
@@ -166,7 +165,7 @@ func (w *wire) answer(i int) {
 	w.moveUp(0)
 }
 
-// push lets the server say what answers no command.
+// push makes the server send an unsolicited frame, such as a message or a heartbeat.
 func (w *wire) push(t *rapid.T) {
 	switch rapid.IntRange(0, 2).Draw(t, "what") {
 	case 0:
@@ -185,8 +184,8 @@ func (w *wire) push(t *rapid.T) {
 	}
 }
 
-// check compares what was said with what has been heard of it so far, or of
-// all of it.
+// check verifies that each side has received a prefix of what the other sent. If all is
+// true, everything must have arrived.
 func (w *wire) check(t *rapid.T, all bool) {
 	for _, pair := range []struct {
 		what        string
@@ -211,8 +210,8 @@ func (w *wire) check(t *rapid.T, all bool) {
 	}
 }
 
-// However the bytes are cut, and in whatever order the server answers, each
-// side hears what the other said, in its order.
+// Each side receives exactly what the other sent, in order, however the bytes are split and
+// in whatever order the server answers.
 func TestClientAndSessionUnderstandEachOther(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWire()
@@ -235,7 +234,7 @@ func TestClientAndSessionUnderstandEachOther(t *testing.T) {
 			w.answer(len(w.due) - 1)
 		}
 		w.moveDown(everything)
-		w.moveUp(everything) // the NOPs to the last heartbeats
+		w.moveUp(everything) // deliver the NOPs that answer the last heartbeats
 		w.check(t, true)
 	})
 }
