@@ -1,60 +1,61 @@
 package workload
 
-// Client is a process's side of a system's protocol. It carries out the effects
-// that reach the target, and reports an Event for each thing that comes of them
-// to the function that it was made with.
+// Client speaks one system's protocol on behalf of a producer or consumer. It executes the
+// effects that involve the target, and reports the results as Events to the callback that
+// it was created with.
 type Client interface {
-	// Carry begins with an effect, and never waits for the target.
+	// Carry starts executing an effect. It never blocks on the target.
 	Carry(e Effect)
 
-	// Stop asks for no more deliveries. Those that came can still be answered;
-	// then EvStop is reported.
+	// Stop asks the target to stop delivering. Deliveries already received can still be
+	// answered, and then the client reports EvStop.
 	Stop()
 }
 
-// Limited is a Client that carries out only some effects. A driver asks it about every
-// effect of a step before it writes the step's history, so that the history never
-// records something that the client then does not do.
+// Limited is implemented by a Client that supports only some effects. A driver checks every
+// effect of a step before it writes the step's history, so that the history never records
+// an action that the client cannot perform.
 type Limited interface {
-	// Check returns an error that wraps errors.ErrUnsupported if the client cannot
-	// carry the effect out.
+	// Check returns an error that wraps errors.ErrUnsupported if the client does not
+	// support e.
 	Check(e Effect) error
 }
 
-// ClientConfig is what a process wants of the target. Times are nanoseconds.
+// ClientConfig configures the protocol client of a producer or consumer. Times are in
+// nanoseconds.
 type ClientConfig struct {
-	Name      string   // of the process
-	Brokers   []Broker // at least one; a producer begins with the first
-	Reconnect int64    // least pause before a connection is made again; 0: the client's own
+	Name      string   // name of the producer or consumer process
+	Brokers   []Broker // at least one; a producer connects to the first one initially
+	Reconnect int64    // minimum delay before reconnecting; 0 uses the client's default
 
-	// Of a producer.
-	Channels []string // of its topic, for systems in which a message is sent to each
-	Largest  int64    // message that the target takes; 0: what NSQ does
-	Mute     bool     // heartbeats are turned off
+	// The next three fields apply only to producers.
+	Channels []string // the topic's channels, for systems where the producer sends a copy to each
+	Largest  int64    // the target's message size limit, in bytes; 0 means NSQ's default
+	Mute     bool     // disable heartbeats
 
-	MsgTimeout int64 // lease of a delivery: consumers ask for it or, where it is a message's own, producers
+	MsgTimeout int64 // lease of a delivery; set by the consumer, or by the producer where leases are per message
 
-	// Of a consumer; a producer has no Channel.
+	// The remaining fields apply only to consumers. Channel is empty for a producer.
 	Topic, Channel string
-	InFlight       int      // deliveries without an answer that each broker may have sent
-	Consumed       []string // positions that its state file has, in order: what it was handed in earlier lives
-	Once           bool     // a message is finished before it is handed over, where the target can: it never comes twice
+	InFlight       int      // maximum unanswered deliveries per broker
+	Consumed       []string // positions received by earlier incarnations, in state file order
+	Once           bool     // at-most-once: finish each message before processing it, if the target supports that
 }
 
 // Broker is one node of the system under test.
 type Broker struct {
-	Name    string // what events call it
+	Name    string // the broker's name in events
 	Address string // host:port; not needed in simulation
-	Known   string // host:port by which the cluster itself calls it, where that is another
+	Known   string // host:port that the cluster advertises for the broker, if different from Address
 }
 
-// ClientConfig returns what the producer wants of the target.
+// ClientConfig returns the settings for the producer's protocol client.
 func (cfg ProducerConfig) ClientConfig(brokers []Broker) ClientConfig {
 	return ClientConfig{Name: cfg.Name, Brokers: brokers,
 		Channels: cfg.Channels, MsgTimeout: cfg.MsgTimeout, Largest: cfg.Largest, Mute: cfg.Mute}
 }
 
-// ClientConfig returns what the consumer wants of the target.
+// ClientConfig returns the settings for the consumer's protocol client.
 func (cfg ConsumerConfig) ClientConfig(brokers []Broker) ClientConfig {
 	return ClientConfig{Name: cfg.Name, Brokers: brokers, Reconnect: cfg.Reconnect,
 		Topic: cfg.Topic, Channel: cfg.Channel, InFlight: cfg.InFlight, MsgTimeout: cfg.MsgTimeout, Once: cfg.Once}

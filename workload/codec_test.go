@@ -43,7 +43,7 @@ func TestProducerNumber(t *testing.T) {
 	}
 }
 
-// The bytes are a contract with other programs: sum from
+// Other programs depend on the envelope's exact bytes. The expected checksum comes from:
 //
 //	printf '\0\0\0\14producer-1-7\0\0\0\6orders\0\0\0\0\0\0\0\5hello' | sha256sum
 func TestEnvelopeBytes(t *testing.T) {
@@ -93,7 +93,7 @@ func TestDecodeNamesTheDamage(t *testing.T) {
 	}
 }
 
-// The parts of the checksum cannot be moved against each other.
+// Moving bytes from one field to the next changes the checksum.
 func TestSumSeparatesItsParts(t *testing.T) {
 	a := Message{ID: ID{1, 1}, Topic: "ab", Key: "c", Payload: []byte("d")}
 	for _, b := range []Message{
@@ -181,8 +181,8 @@ func TestProducerState(t *testing.T) {
 	}
 }
 
-// A producer that leaves counters out attempts each that it is to send; behind
-// the last of them there is only the sentinel.
+// A producer with Only set must attempt each listed counter in order. After the last one,
+// only a sentinel may follow.
 func TestProducerStateWithCountersLeftOut(t *testing.T) {
 	only := Ranges{{2, 3}, {7, 7}}
 	for _, c := range []struct {
@@ -190,12 +190,12 @@ func TestProducerStateWithCountersLeftOut(t *testing.T) {
 		err      string
 	}{
 		{[]uint64{2, 3, 7, 8, 9}, ""},
-		{[]uint64{2, 3, 4}, ""}, // a sentinel while 7 was still to come
-		{[]uint64{1}, ""},       // or at once
+		{[]uint64{2, 3, 4}, ""}, // 4 is a sentinel, sent before 7 was due
+		{[]uint64{1}, ""},       // 1 is a sentinel, sent before any listed counter
 		{[]uint64{3}, "line 1: attempt of producer-1-3, but the counter before it was 0"},
 		{[]uint64{2, 7}, "line 2: attempt of producer-1-7, but the counter before it was 2"},
 		{[]uint64{2, 3, 7, 9}, "line 4: attempt of producer-1-9, but the counter before it was 7"},
-		{[]uint64{2, 3, 3, 2}, ""}, // further tries
+		{[]uint64{2, 3, 3, 2}, ""}, // retries
 	} {
 		var lines []ProducerLine
 		for _, counter := range c.attempts {
@@ -232,7 +232,7 @@ func TestConsumerLines(t *testing.T) {
 	}
 }
 
-// Ranges against a plain set.
+// TestRanges checks Ranges against a plain set as the reference model.
 func TestRanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var r Ranges

@@ -9,47 +9,49 @@ import (
 	"pestle/history/random"
 )
 
-// ConsumerConfig is one consumer's share of a plan.
+// ConsumerConfig configures one consumer: its part of the plan, plus settings of the whole
+// run.
 type ConsumerConfig struct {
 	ConsumerPlan
 	Topic      string
-	MsgTimeout int64 // lease of a delivery, ns; needed to forget
-	Once       bool  // nothing is consumed twice, where the target can help it
+	MsgTimeout int64 // lease of a delivery, in ns; required to forget, touch or answer late
+	Once       bool  // request at-most-once delivery, if the target supports it
 }
 
-// Consumer checks each message it is handed, records it and confirms it, or
-// gives a drawn share of the first deliveries back. For each delivery the
-// order is: state line, consume line, finish (or requeue) line, and only then
-// the answer to the target. So a finish line says that the client was about to
-// confirm: one that was cut off by a kill or a lost connection has a line and
-// may not have arrived.
+// Consumer is the state machine of a consumer. It verifies and records each message that it
+// receives, and normally finishes it. For each delivery it writes the state line, the
+// consume event and the finish (or requeue) event, and only then answers the target. A
+// finish event therefore means that the client was about to finish the message: a kill or a
+// lost connection may have kept the answer from arriving.
 //
-// Another drawn share it forgets: a forgot note stands in for the answer, and
-// only the end of its lease can bring the message back. Since a forgotten one
-// takes up a place of those in flight until then, it forgets none while the
-// last one may still be leased, and none at all where InFlight is 1. What comes
-// again it gives back or forgets again, as often as the plan says.
+// The plan can make the consumer treat a random fraction of deliveries differently:
 //
-// At some it ends its connection: what it holds comes again at once.
+//   - Requeue: the consumer asks for a redelivery.
+//   - Forget: the consumer records a "forgot" note and never answers, so the message
+//     returns only when its lease expires. A forgotten delivery occupies an in-flight slot,
+//     so the consumer forgets only one at a time, and none if InFlight is 1.
+//   - Hang up: the consumer closes the connection, so all its unanswered messages are
+//     redelivered at once.
+//   - Hold: the consumer answers after a delay, which may exceed the lease, with or without
+//     extending the lease in time. See work.go.
 //
-// On some it works for a while before it confirms them, and on some for longer
-// than their lease, which it extends in time; see work.go.
+// ConsumerPlan.Again limits how often one message is requeued or forgotten.
 //
-// A body that is no envelope, or whose checksum does not match, has no consume
-// line but a malformed note, and is confirmed, so that it does not come again
-// for ever.
+// A body that is not a valid envelope, or has a wrong checksum, is recorded as a
+// "malformed" note instead of a consume event. It is then finished, so that it is not
+// redelivered forever.
 type Consumer struct {
-	cfg    ConsumerConfig
-	resume Resume
-	pen    pen
-	done   bool
+	cfg      ConsumerConfig
+	resume   Resume
+	recorder recorder
+	done     bool
 
-	forgetAgain int64 // when the last one forgotten is back for sure
+	forgetAgain int64 // earliest time to forget another delivery; the previous one has expired by then
 	work
 }
 
-// NewConsumer returns a Consumer that expects EvStart. A config out of range
-// is an error that names the field.
+// NewConsumer returns a Consumer whose first event must be EvStart. If cfg is invalid, the
+// error names the field.
 func NewConsumer(cfg ConsumerConfig, resume Resume) (*Consumer, error) {
 	switch {
 	case cfg.Name == "" || cfg.Topic == "" || cfg.Channel == "":
@@ -68,42 +70,42 @@ func NewConsumer(cfg ConsumerConfig, resume Resume) (*Consumer, error) {
 	return &Consumer{cfg: cfg, resume: resume, work: newWork(cfg.ConsumerPlan, resume)}, nil
 }
 
-// Step takes one event at the time now, in nanoseconds of the history's
-// clock, and appends what is to be done.
+// Step handles one event and appends the resulting effects to fx. The time now is in
+// nanoseconds on the history's clock.
 func (c *Consumer) Step(now int64, e Event, fx *Effects) {
 	if c.done {
 		return
 	}
 	switch e.Kind {
 	case EvStart:
-		c.pen.note(now, history.NoteStarted, history.Event{Try: c.resume.Incarnation}, fx)
+		c.recorder.note(now, history.NoteStarted, history.Event{Try: c.resume.Incarnation}, fx)
 		c.begin(now)
 	case EvDelivery:
 		c.deliver(now, e.Delivery, fx)
 	case EvAssigned:
-		c.pen.note(now, history.NoteAssigned, history.Event{Topic: c.cfg.Topic, Channel: c.cfg.Channel, Pos: e.Position, Try: e.Try}, fx)
+		c.recorder.note(now, history.NoteAssigned, history.Event{Topic: c.cfg.Topic, Channel: c.cfg.Channel, Pos: e.Position, Try: e.Try}, fx)
 	case EvCommitted:
-		c.pen.note(now, history.NoteCommitted, history.Event{Topic: c.cfg.Topic, Channel: c.cfg.Channel, Pos: e.Position}, fx)
+		c.recorder.note(now, history.NoteCommitted, history.Event{Topic: c.cfg.Topic, Channel: c.cfg.Channel, Pos: e.Position}, fx)
 	case EvConnected:
-		c.pen.note(now, history.NoteConnected, history.Event{Target: e.Target, Channel: c.cfg.Channel}, fx)
+		c.recorder.note(now, history.NoteConnected, history.Event{Target: e.Target, Channel: c.cfg.Channel}, fx)
 	case EvDisconnected:
-		c.pen.note(now, history.NoteDisconnected, history.Event{Target: e.Target, Channel: c.cfg.Channel, Text: e.Text}, fx)
+		c.recorder.note(now, history.NoteDisconnected, history.Event{Target: e.Target, Channel: c.cfg.Channel, Text: e.Text}, fx)
 		if !e.Answerable {
-			c.lost(e.Target)
+			c.dropHeld(e.Target)
 		}
 	case EvStop:
 		c.done = true
-		c.pen.note(now, history.NoteStopped, history.Event{}, fx)
+		c.recorder.note(now, history.NoteStopped, history.Event{}, fx)
 		fx.add(Effect{Kind: FxDone})
 		return
 	}
-	c.goOn(now, fx)
-	c.pen.tick(now, fx)
+	c.runDue(now, fx)
+	c.recorder.tick(now, fx)
 }
 
-// NextDeadline returns when the next EvTimer is due. Once the machine is done
-// there is none.
-func (c *Consumer) NextDeadline() (int64, bool) { return min(c.pen.deadline(), c.due()), !c.done }
+// NextDeadline returns when the next EvTimer is due, or false once the consumer has
+// stopped.
+func (c *Consumer) NextDeadline() (int64, bool) { return min(c.recorder.deadline(), c.due()), !c.done }
 
 func (c *Consumer) deliver(now int64, d Delivery, fx *Effects) {
 	line := history.Event{Topic: c.cfg.Topic, Channel: c.cfg.Channel, Consumer: c.cfg.Name, Pos: d.Position, Target: d.Target}
@@ -122,44 +124,45 @@ func (c *Consumer) deliver(now int64, d Delivery, fx *Effects) {
 	if d.Overrun {
 		over := line
 		over.Text = fmt.Sprintf("%d deliveries without an answer", d.Held)
-		c.pen.note(now, history.NoteOverrun, over, fx)
+		c.recorder.note(now, history.NoteOverrun, over, fx)
 	}
 	if err != nil {
 		seen.Size, seen.Text = len(d.Body), err.Error()
-		c.pen.note(now, history.NoteMalformed, seen, fx)
+		c.recorder.note(now, history.NoteMalformed, seen, fx)
 		c.finish(now, line, d.Token, fx)
 		return
 	}
 	fx.add(Effect{Kind: FxState, Line: ConsumerLine{ID: m.ID, Position: d.Position}.AppendTo(nil)})
 	seen.Ev, seen.Sum = history.Consume, sum.String()
-	c.pen.write(now, seen, fx)
+	c.recorder.write(now, seen, fx)
 	again := d.Attempts <= max(1, c.cfg.Again)
 	switch {
-	case again && c.drawn("requeue", line.ID, d.Attempts, c.cfg.RequeuePermille):
+	case again && c.chosen("requeue", line.ID, d.Attempts, c.cfg.RequeuePermille):
 		delay := int64(0)
-		if d.Attempts%2 == 1 { // every other time at once
+		if d.Attempts%2 == 1 { // even-numbered attempts are requeued without a delay
 			delay = c.cfg.RequeueDelay
 		}
-		c.giveBack(now, delay, line, d.Token, fx)
-	case again && c.cfg.InFlight > 1 && now >= c.forgetAgain && c.drawn("forget", line.ID, d.Attempts, c.cfg.ForgetPermille):
+		c.requeue(now, delay, line, d.Token, fx)
+	case again && c.cfg.InFlight > 1 && now >= c.forgetAgain && c.chosen("forget", line.ID, d.Attempts, c.cfg.ForgetPermille):
 		c.forget(now, line, d.Token, fx)
-	case c.cfg.InFlight > 1 && now >= c.touchAgain && c.drawn("touch", line.ID, d.Attempts, c.cfg.TouchPermille):
-		c.touchAgain = c.outlast(now, c.cfg.MsgTimeout, d.Attempts <= 1, line, d.Token)
-	case c.cfg.InFlight > 1 && now >= c.touchAgain && c.drawn("late", line.ID, d.Attempts, c.cfg.LatePermille):
-		c.touchAgain = c.overstay(now, c.cfg.MsgTimeout, line, d.Token)
-	case c.drawn("hang up", line.ID, d.Attempts, c.cfg.HangUpPermille):
-		c.pen.note(now, history.NoteHungUp, line, fx)
+	case c.cfg.InFlight > 1 && now >= c.touchAgain && c.chosen("touch", line.ID, d.Attempts, c.cfg.TouchPermille):
+		c.touchAgain = c.holdWithTouches(now, c.cfg.MsgTimeout, d.Attempts <= 1, line, d.Token)
+	case c.cfg.InFlight > 1 && now >= c.touchAgain && c.chosen("late", line.ID, d.Attempts, c.cfg.LatePermille):
+		c.touchAgain = c.holdPastLease(now, c.cfg.MsgTimeout, line, d.Token)
+	case c.chosen("hang up", line.ID, d.Attempts, c.cfg.HangUpPermille):
+		c.recorder.note(now, history.NoteHungUp, line, fx)
 		fx.add(Effect{Kind: FxHangUp, Token: d.Token})
-	case c.drawn("work", line.ID, d.Attempts, c.cfg.WorkPermille):
-		c.keep(now, c.cfg.WorkMax, line, d.Token)
+	case c.chosen("work", line.ID, d.Attempts, c.cfg.WorkPermille):
+		c.hold(now, c.cfg.WorkMax, line, d.Token)
 	default:
 		c.finish(now, line, d.Token, fx)
 	}
 }
 
-// drawn decides about one delivery. That of the first one of a message is keyed
-// by its id alone.
-func (c *Consumer) drawn(purpose, id string, attempts int, permille int64) bool {
+// chosen reports whether a delivery is selected for the behaviour named by purpose, with a
+// probability of permille/1000. The choice depends only on the seed, the purpose, the
+// message id and, for redeliveries, the attempt number.
+func (c *Consumer) chosen(purpose, id string, attempts int, permille int64) bool {
 	if permille == 0 {
 		return false
 	}
@@ -169,20 +172,20 @@ func (c *Consumer) drawn(purpose, id string, attempts int, permille int64) bool 
 	return random.New(c.cfg.Seed, purpose, id).Permille(permille)
 }
 
-func (c *Consumer) giveBack(now, delay int64, line history.Event, token uint64, fx *Effects) {
+func (c *Consumer) requeue(now, delay int64, line history.Event, token uint64, fx *Effects) {
 	line.Ev, line.Defer = history.Requeue, delay/millisecond*millisecond
-	c.pen.write(now, line, fx)
+	c.recorder.write(now, line, fx)
 	fx.add(Effect{Kind: FxRequeue, Token: token, Delay: line.Defer})
 }
 
 func (c *Consumer) forget(now int64, line history.Event, token uint64, fx *Effects) {
-	c.forgetAgain = now + 2*c.cfg.MsgTimeout // twice: what the target does when it runs out takes time
-	c.pen.note(now, history.NoteForgot, line, fx)
+	c.forgetAgain = now + 2*c.cfg.MsgTimeout // two leases, since the target needs time to handle the expiry
+	c.recorder.note(now, history.NoteForgot, line, fx)
 	fx.add(Effect{Kind: FxForget, Token: token})
 }
 
 func (c *Consumer) finish(now int64, line history.Event, token uint64, fx *Effects) {
 	line.Ev = history.Finish
-	c.pen.write(now, line, fx)
+	c.recorder.write(now, line, fx)
 	fx.add(Effect{Kind: FxFinish, Token: token})
 }

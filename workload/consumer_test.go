@@ -30,7 +30,7 @@ func TestConsumer(t *testing.T) {
 	for name, c := range map[string]struct {
 		requeue int64
 		forget  int64
-		alone   bool // RDY is 1
+		alone   bool // run with InFlight set to 1
 		script  string
 	}{
 		"state, then history, then the answer": {script: `
@@ -186,8 +186,8 @@ func checksums(t *testing.T, body []byte) string {
 	return err.Error()
 }
 
-// The consume line carries the checksum of what was received, so that the
-// checker can hold it against the attempt's.
+// The consume event has the checksum of the received message, so that the checker can
+// compare it with the checksum in the attempt event.
 func TestConsumeLineDescribesWhatWasReceived(t *testing.T) {
 	body, sum := Message{ID: ID{1, 7}, Topic: "orders", Payload: []byte("hello")}.Encode()
 	c, err := NewConsumer(consumerConfig(), Resume{Incarnation: 1})
@@ -204,7 +204,8 @@ func TestConsumeLineDescribesWhatWasReceived(t *testing.T) {
 	}
 }
 
-// The line says what the target was asked for, which is whole milliseconds.
+// The requeue event records the delay actually requested from the target, which is in whole
+// milliseconds.
 func TestRequeueDelayIsInWholeMilliseconds(t *testing.T) {
 	body, _ := Message{ID: ID{1, 7}, Topic: "orders"}.Encode()
 	cfg := consumerConfig()
@@ -220,7 +221,8 @@ func TestRequeueDelayIsInWholeMilliseconds(t *testing.T) {
 	}
 }
 
-// The share given back is about what was asked for, and the same each time.
+// The fraction of requeued deliveries is close to RequeuePermille, and is the same on every
+// run.
 func TestConsumerRequeueShare(t *testing.T) {
 	cfg := consumerConfig()
 	cfg.RequeuePermille = 100

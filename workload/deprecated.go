@@ -2,7 +2,7 @@ package workload
 
 import "strings"
 
-// Range is the counters From to To, both included.
+// Range is the inclusive range of counters from From to To.
 //
 // Deprecated: An element of [Ranges] is now a [2]uint64. [Range.Pair] converts.
 type Range struct{ From, To uint64 }

@@ -1,12 +1,14 @@
-// Package workload is what the clients of a run do: producers that send
-// numbered messages at a steady pace, consumers that check and confirm what
-// they get, and the state files that survive a SIGKILL at any instant.
+// Package workload implements the test clients of a run. Producers send numbered messages
+// at a steady rate, and consumers verify and finish (acknowledge) the messages they
+// receive. Both keep a state file that survives a SIGKILL at any instant. The "target" is
+// the message queue under test.
 //
-// It owns the ids, the envelope, the state line formats and both machines:
-// events go in with the time, effects come out in the order in which they must
-// be carried out, and the same input gives the same effects. It never touches
-// a file, a socket or a clock, and never judges: run/client runs it as a
-// process, and each folder of systems has a client for it.
+// The package defines message IDs, the message envelope, the state file format, and the
+// producer and consumer state machines. A machine takes timestamped events and returns
+// effects in the order in which they must be executed. The same input always gives the same
+// effects. The package uses no files, sockets or clocks, and checks no properties. Package
+// run/client runs a machine as a process, and each directory under systems provides a
+// protocol client for it.
 //
 //	p, err := workload.NewProducer(cfg, workload.Resume{Incarnation: 1})
 //	var fx workload.Effects
@@ -17,20 +19,20 @@
 //	}
 //	deadline, _ := p.NextDeadline() // Step(deadline, EvTimer) is due then
 //
-// A state file is ASCII, one line per event, each ended by a newline; a line
-// without one is torn and does not count:
+// A state file is ASCII text with one newline-terminated line per event. A last line
+// without a newline is a torn write and is ignored.
 //
-//	producer-1-42, attempt            a try of this id is about to be sent
-//	producer-1-42, ack                the target has confirmed it
-//	producer-1-42, 0000100000000007   a consumer was handed it at this position
+//	producer-1-42, attempt            the producer is about to send this id
+//	producer-1-42, ack                the target acknowledged this id
+//	producer-1-42, 0000100000000007   the consumer received this id at this position
 //
-// The order is always state line, history line, then the wire. So a killed
-// process loses no more than the history lines of its last state lines, which
-// MissingFromProducer and MissingFromConsumer rebuild.
+// A client always writes the state line first, then the history line, and only then sends
+// to the target. A killed process can therefore lose only the history lines for its last
+// state lines. MissingFromProducer and MissingFromConsumer rebuild those.
 //
-// A message body is an envelope, for systems that carry no headers:
+// Since not all systems support headers, each message body is an envelope:
 //
-//	offset  size  what
+//	offset  size  field
 //	0       4     "PSTL"
 //	4       1     version, 1
 //	5       1     n, the length of the id
@@ -39,8 +41,8 @@
 //	38+n    4     m, the length of the payload, big-endian
 //	42+n    m     payload; nothing follows it
 //
-// The SHA-256 covers id, topic, key and payload, each of them behind its
-// length as 4 bytes big-endian. Topic and key are not in the envelope: the
-// reader takes them from where it found the message, so a message in the
-// wrong place does not match. The key is empty for systems without keys.
+// The SHA-256 covers the id, topic, key and payload, each prefixed with its length as 4
+// big-endian bytes. The topic and key are not stored in the envelope. The reader uses the
+// topic and key under which it found the message, so a misrouted message fails the check.
+// The key is empty on systems without keys.
 package workload

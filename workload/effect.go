@@ -2,105 +2,105 @@ package workload
 
 import "pestle/history"
 
-// EventKind says which fields of an Event are set.
+// EventKind is the type of an Event. It determines which fields are set.
 type EventKind uint8
 
-// The events that a driver reports. Each Send is answered by exactly one Ack,
-// Fail or Unknown. After an Unknown the target's own answer may still come: one
-// Ack or Fail more.
+// The events that a driver passes to a machine. Each Send gets exactly one EvAck, EvFail or
+// EvUnknown. After an EvUnknown, the target's late response may still arrive as one more
+// EvAck or EvFail.
 const (
-	EvStart        EventKind = iota + 1 // the process is up
+	EvStart        EventKind = iota + 1 // the process has started
 	EvTimer                             // NextDeadline has passed
-	EvAck                               // producer: the target confirmed Try of ID
-	EvFail                              // producer: it refused Try of ID for sure, or nothing of it was sent; Text says why
-	EvUnknown                           // producer: Try of ID may have arrived; Text says why
-	EvDelivery                          // consumer: Delivery was read
-	EvAssigned                          // consumer: it reads a partition alone, from Position on; Try is the number of the round in which partitions were given out
-	EvCommitted                         // consumer: the target confirmed that all before Position in its partition is finished
-	EvConnected                         // a connection to Target, a broker, works
-	EvDisconnected                      // the connection to Target is lost; Text says why
-	EvSilence                           // producer: no new messages until Until, but one in the middle
-	EvDrain                             // no new messages; a producer ends with a sentinel
-	EvStop                              // end in order
+	EvAck                               // producer: the target acknowledged attempt Try of message ID
+	EvFail                              // producer: attempt Try of ID was definitely rejected or never sent; Text says why
+	EvUnknown                           // producer: attempt Try of ID may or may not have been stored; Text says why
+	EvDelivery                          // consumer: a message arrived, in Delivery
+	EvAssigned                          // consumer: a partition was assigned to it, starting at Position; Try is the rebalance generation
+	EvCommitted                         // consumer: the target committed Position, so all earlier messages of that partition are finished
+	EvConnected                         // connected to the broker named Target
+	EvDisconnected                      // the connection to the broker named Target was lost; Text says why
+	EvSilence                           // producer: start no messages before Until, except one at the midpoint
+	EvDrain                             // start no more regular messages; a producer then sends its final sentinel message
+	EvStop                              // stop gracefully
 )
 
-// Event is one input of a machine.
+// Event is an input to a Producer or Consumer.
 type Event struct {
 	Kind     EventKind
 	ID       ID
 	Try      int
 	Delivery Delivery
-	Position string // EvAck: of the message, where the target tells it; EvAssigned, EvCommitted
+	Position string // position in the target, for EvAssigned, EvCommitted and, if the target reports it, EvAck
 	Target   string
 	Text     string
 	Until    int64
 
-	// Answerable, of EvDisconnected, tells that the client waits for an answer to what came
-	// over the connection all the same.
+	// Answerable is set on an EvDisconnected if the client still expects the consumer to
+	// finish or requeue the deliveries from the lost connection.
 	Answerable bool
 }
 
-// Delivery is a message as a consumer's client read it.
+// Delivery is a message as received by a consumer's client.
 type Delivery struct {
-	Token    uint64 // chosen by the driver, names the delivery in FxFinish and FxRequeue
-	Target   string // the broker it came from, as EvConnected names it; empty: not known
-	Position string // of the message in the target
-	Attempts int    // deliveries so far, from 1, as the target counts them
-	Held     int    // deliveries on its connection without an answer, this one included, as far as the client can prove; 0: it does not count
-	Overrun  bool   // the client proves that they are more than its RDY allows
-	Body     []byte // not kept
-	Damage   string // what the client found wrong with what came beside the body; empty: nothing
+	Token    uint64 // chosen by the driver; identifies the delivery in effects such as FxFinish
+	Target   string // name of the delivering broker, as in EvConnected; empty if unknown
+	Position string // the message's position in the target, such as its offset
+	Attempts int    // the target's delivery count for this message, starting at 1
+	Held     int    // lower bound on unanswered deliveries on this connection, including this one; 0 if not tracked
+	Overrun  bool   // the unanswered deliveries provably exceed the client's RDY count
+	Body     []byte // raw message; the consumer does not retain it
+	Damage   string // a problem that the client found in the message's metadata; empty if none
 }
 
-// EffectKind says which fields of an Effect are set.
+// EffectKind is the type of an Effect. It determines which fields are set.
 type EffectKind uint8
 
-// The effects, to be carried out in the order of the list: none may begin
-// before the one before it is done. When one fails, the process must end
-// without carrying out the rest.
+// The effects that a machine requests. A driver must execute them in order, completing each
+// before it starts the next. If one fails, the process must exit without executing the
+// rest.
 const (
 	FxState   EffectKind = iota + 1 // append Line to the state file
 	FxHistory                       // append History to the history file
-	FxSend                          // publish Sends to Topic, all of them or none, deferred by Delay, and answer each when Deadline has passed at the latest
-	FxMistake                       // publish to Topic what the target has to refuse, in the way that Count names, below Mistakes
-	FxAside                         // publish something small to Topic, of which no more is heard
-	FxFinish                        // confirm delivery Token to the target
-	FxRequeue                       // give delivery Token back, to come again after Delay
-	FxTouch                         // ask for more time with delivery Token
-	FxForget                        // delivery Token will get no answer
-	FxHangUp                        // end the connection that delivery Token came over, with no answer to what came over it, and make another
-	FxReady                         // take Count deliveries at a time from each broker
-	FxPause                         // read nothing that the target sends until Deadline
-	FxLeave                         // end the subscription, and listen on; begin a new one at Deadline, with the Count of the next FxReady
-	FxDone                          // the machine has come to its end
+	FxSend                          // publish Sends to Topic atomically, deferred by Delay; report each outcome by Deadline
+	FxMistake                       // send an invalid publish to Topic; Count selects which kind, from 0 to Mistakes-1
+	FxAside                         // publish a small, untracked message to Topic
+	FxFinish                        // finish (acknowledge) the delivery identified by Token
+	FxRequeue                       // requeue the delivery identified by Token, for redelivery after Delay
+	FxTouch                         // extend the lease of the delivery identified by Token
+	FxForget                        // never answer the delivery identified by Token, so that its lease expires
+	FxHangUp                        // close the connection of delivery Token without answering its deliveries, then reconnect
+	FxReady                         // allow Count deliveries in flight from each broker (NSQ's RDY)
+	FxPause                         // stop reading from the target until Deadline
+	FxLeave                         // unsubscribe but keep reading; resubscribe at Deadline, with the Count of the next FxReady
+	FxDone                          // the machine has stopped
 )
 
-// Mistakes is how many ways there are to publish what has to be refused: the name
-// of the topic, the message or its deferral is not valid, or the message is larger by
-// a byte than the target takes.
+// Mistakes is the number of kinds of invalid publish that FxMistake can request: an invalid
+// topic name, an invalid message, an invalid deferral, and a message one byte over the
+// target's size limit.
 const Mistakes = 4
 
-// Effect is one output of a machine.
+// Effect is an action that a Producer or Consumer asks its driver to execute.
 type Effect struct {
 	Kind     EffectKind
 	Line     []byte
-	History  history.Event // Src and Seq are the writer's to fill in
+	History  history.Event // for FxHistory; the history writer fills in Src and Seq
 	Topic    string
-	Sends    []Send // one is a plain publish, several are a batch
+	Sends    []Send // one element is a plain publish; several are a batch
 	Deadline int64
 	Token    uint64
-	Delay    int64 // ns, in whole ms
+	Delay    int64 // in ns, always a whole number of milliseconds
 	Count    int
 }
 
-// Send is one try of one message.
+// Send is one attempt to publish one message.
 type Send struct {
 	ID   ID
 	Try  int
 	Body []byte
 }
 
-// Effects collects what one or more Steps want done. Drivers reuse it.
+// Effects collects the effects of one or more Step calls. Drivers reuse it between steps.
 type Effects struct{ List []Effect }
 
 // Reset empties the list and keeps its memory.
@@ -108,29 +108,29 @@ func (fx *Effects) Reset() { fx.List = fx.List[:0] }
 
 func (fx *Effects) add(e Effect) { fx.List = append(fx.List, e) }
 
-// tickAfter is how long a machine is silent at most. The merger of the
-// histories waits for the slowest of them, so a tick must come well within
-// 250 ms.
+// tickAfter is the longest time, in ns, that a machine goes without writing a history line.
+// Merging the histories waits for the slowest client, so an idle client must write a tick
+// well within 250 ms.
 const tickAfter = 200_000_000
 
-// pen writes a machine's history lines and knows when a tick is due.
-type pen struct{ last int64 }
+// recorder emits a machine's history events and tracks when the next tick is due.
+type recorder struct{ last int64 }
 
-func (p *pen) write(now int64, e history.Event, fx *Effects) {
+func (p *recorder) write(now int64, e history.Event, fx *Effects) {
 	e.T = now
 	p.last = now
 	fx.add(Effect{Kind: FxHistory, History: e})
 }
 
-func (p *pen) note(now int64, what string, e history.Event, fx *Effects) {
+func (p *recorder) note(now int64, what string, e history.Event, fx *Effects) {
 	e.Ev, e.What = history.Note, what
 	p.write(now, e, fx)
 }
 
-func (p *pen) tick(now int64, fx *Effects) {
+func (p *recorder) tick(now int64, fx *Effects) {
 	if now >= p.deadline() {
 		p.note(now, history.NoteTick, history.Event{}, fx)
 	}
 }
 
-func (p *pen) deadline() int64 { return p.last + tickAfter }
+func (p *recorder) deadline() int64 { return p.last + tickAfter }

@@ -10,24 +10,24 @@ import (
 const (
 	envelopeMagic   = "PSTL"
 	envelopeVersion = 1
-	envelopeFixed   = len(envelopeMagic) + 1 + 1 + sha256.Size + 4 // all but id and payload
+	envelopeFixed   = len(envelopeMagic) + 1 + 1 + sha256.Size + 4 // envelope size, excluding the id and the payload
 )
 
 // MaxPayload is the largest payload in bytes that an envelope may carry.
 const MaxPayload = 64 << 20
 
-// Message is what a producer publishes.
+// Message is a message that a producer publishes.
 type Message struct {
 	ID      ID
 	Topic   string
-	Key     string // empty where the target has no keys
+	Key     string // empty if the target does not support keys
 	Payload []byte
 }
 
-// Sum is the SHA-256 over everything of a message that must arrive unchanged.
+// Sum is the SHA-256 checksum of a message's id, topic, key and payload.
 type Sum [sha256.Size]byte
 
-// String returns the sum as lower-case hex, as history lines carry it.
+// String returns the checksum in lower-case hex, the format used in the history.
 func (s Sum) String() string { return hex.EncodeToString(s[:]) }
 
 // Sum returns m's checksum.
@@ -42,8 +42,8 @@ func (m Message) Sum() Sum {
 	return Sum(h.Sum(nil))
 }
 
-// Encode returns m's envelope and its checksum. It panics for a payload
-// longer than MaxPayload, which no valid ProducerConfig leads to.
+// Encode returns m's envelope and checksum. It panics if the payload is longer than
+// MaxPayload, which cannot happen with a valid ProducerConfig.
 func (m Message) Encode() ([]byte, Sum) {
 	if len(m.Payload) > MaxPayload {
 		panic(fmt.Sprintf("workload: payload of %d bytes is longer than %d", len(m.Payload), MaxPayload))
@@ -58,10 +58,9 @@ func (m Message) Encode() ([]byte, Sum) {
 	return append(body, m.Payload...), sum
 }
 
-// Decode reads the envelope of a message found in topic under key. The
-// payload aliases body. When only the checksum is wrong, or something after
-// the id, the returned message carries the id for what it is worth, together
-// with the error.
+// Decode parses the envelope of a message that was received from topic with key. The
+// returned payload aliases body. If the id is readable but the rest is damaged, Decode
+// returns both an error and a message with that unverified id.
 func Decode(topic, key string, body []byte) (Message, Sum, error) {
 	m := Message{Topic: topic, Key: key}
 	if len(body) < envelopeFixed || string(body[:4]) != envelopeMagic {

@@ -10,24 +10,25 @@ import (
 
 const producerPrefix = "producer-"
 
-// ID names a message: the producer's number and the producer's count of
-// messages, both from 1. Its text is "producer-<n>-<counter>".
+// ID identifies a message by its producer's number and a per-producer counter, both
+// starting at 1. Its text form is "producer-<n>-<counter>".
 type ID struct {
 	Producer int
 	Counter  uint64
 }
 
-// String returns the id's text.
+// String returns the id as "producer-<n>-<counter>".
 func (id ID) String() string {
 	return producerPrefix + strconv.Itoa(id.Producer) + "-" + strconv.FormatUint(id.Counter, 10)
 }
 
-// Compare orders ids by producer, then counter: -1, 0 or 1.
+// Compare orders ids by producer and then by counter. It returns -1, 0 or 1.
 func (id ID) Compare(o ID) int {
 	return cmp.Or(cmp.Compare(id.Producer, o.Producer), cmp.Compare(id.Counter, o.Counter))
 }
 
-// ParseID reads an id's text. It takes exactly what String writes.
+// ParseID parses the text form of an ID. It accepts only the exact format that String
+// returns.
 func ParseID(s string) (ID, error) {
 	rest, ours := strings.CutPrefix(s, producerPrefix)
 	producer, counter, _ := strings.Cut(rest, "-")
@@ -39,7 +40,7 @@ func ParseID(s string) (ID, error) {
 	return ID{Producer: int(n), Counter: c}, nil
 }
 
-// ProducerNumber returns n of the producer name "producer-<n>".
+// ProducerNumber returns the number n in the producer name "producer-<n>".
 func ProducerNumber(name string) (int, error) {
 	digits, ok := strings.CutPrefix(name, producerPrefix)
 	n, err := strconv.Atoi(digits)

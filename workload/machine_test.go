@@ -9,7 +9,7 @@ import (
 	"pestle/history"
 )
 
-// stepper is a machine of either kind.
+// stepper is a Producer or a Consumer.
 type stepper interface {
 	Step(now int64, e Event, fx *Effects)
 	NextDeadline() (int64, bool)
@@ -17,9 +17,9 @@ type stepper interface {
 
 const ms = 1_000_000
 
-// transcript plays a script and writes down what the machine does. A script
-// has one step a line, "<ms> <event> [arguments]"; lines that start with a
-// space are the effects expected of it:
+// transcript runs a script against a machine and returns a record of its effects. Each step
+// of a script is one line, "<ms> <event> [arguments]". Lines that start with a space are
+// the expected effects:
 //
 //	state <line>      history <ev or note> …      send <id> try <n> by <ms>
 //	finish <token>    requeue <token> after <ms>  forget <token>    done
@@ -56,7 +56,7 @@ func event(t *testing.T, words []string, deliveries map[string]Delivery) Event {
 	switch e.Kind {
 	case 0:
 		t.Fatalf("unknown event %q", words[0])
-	case EvAck, EvFail, EvUnknown: // ack <counter> try <n> [at <position>]
+	case EvAck, EvFail, EvUnknown: // script syntax: ack <counter> try <n> [at <position>]
 		counter, err1 := strconv.ParseUint(words[1], 10, 64)
 		try, err2 := strconv.Atoi(words[3])
 		if err1 != nil || err2 != nil {
@@ -77,7 +77,7 @@ func event(t *testing.T, words []string, deliveries map[string]Delivery) Event {
 			t.Fatal(err)
 		}
 		e.Until = until * ms
-	case EvAssigned: // assigned <position> <round>
+	case EvAssigned: // script syntax: assigned <position> <round>
 		round, err := strconv.Atoi(words[2])
 		if err != nil {
 			t.Fatal(err)

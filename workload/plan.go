@@ -1,70 +1,102 @@
 package workload
 
-// ProducerPlan is what a plan says of one producer. Times are nanoseconds.
+// ProducerPlan is the part of a plan that describes one producer. Times are in nanoseconds,
+// and Permille fields are rates per thousand.
 type ProducerPlan struct {
 	Name     string `json:"name"`     // producer-<n>
-	Interval int64  `json:"interval"` // between the starts of two messages, ≥ 1 (open loop)
-	Pending  int    `json:"pending"`  // messages whose outcome is open at most, ≥ 1; 1 keeps strict order
-	MinSize  int    `json:"min_size"` // payload characters, 0 to MaxSize
-	MaxSize  int    `json:"max_size"` // up to MaxPayload
-	Seed     uint64 `json:"seed"`     // of all that it draws, with the id
-	// Deferred publishes: so many in a thousand messages, each held back for a
-	// drawn time in whole ms.
+	Interval int64  `json:"interval"` // time between new messages, ≥ 1, independent of responses (open loop)
+	Pending  int    `json:"pending"`  // maximum unresolved publishes, ≥ 1; 1 keeps strict order
+	MinSize  int    `json:"min_size"` // minimum payload size in bytes, from 0 to MaxSize
+	MaxSize  int    `json:"max_size"` // maximum payload size in bytes, up to MaxPayload
+	Seed     uint64 `json:"seed"`     // combined with the message id, seeds every random choice
+	// DeferPermille is how many messages per thousand are deferred. Each gets a random
+	// delay from DeferMin to DeferMax, in whole milliseconds.
 	DeferPermille int64 `json:"defer_permille,omitempty"`
 	DeferMin      int64 `json:"defer_min,omitempty"`
 	DeferMax      int64 `json:"defer_max,omitempty"`
-	// DeferTogether makes deferrals end at whole multiples of it, many at once.
+	// DeferTogether, if set, rounds each deferred message's due time up to a multiple of
+	// this duration, so that many become due at once.
 	DeferTogether int64 `json:"defer_together,omitempty"`
-	// FarPermille of the messages are deferred for so long that the run is over
-	// before they are due.
+	// FarPermille is how many messages per thousand are deferred beyond the end of the run.
 	FarPermille int64 `json:"far_permille,omitempty"`
-	// Batches: so many in a thousand times 2 to BatchMax messages are published at
-	// once. None of them is deferred.
+	// BatchPermille is the chance, per thousand, that a block of BatchMax messages starts
+	// with a batch of 2 to BatchMax messages. Batches are never deferred.
 	BatchPermille int64 `json:"batch_permille,omitempty"`
 	BatchMax      int64 `json:"batch_max,omitempty"`
-	// EdgePermille of the payloads have no character, one, or as many as the
-	// target takes.
+	// EdgePermille is how many payloads per thousand have an edge-case size: 0 bytes, 1
+	// byte, or the largest that the target accepts.
 	EdgePermille int64 `json:"edge_permille,omitempty"`
-	// Largest is the size of a message, and of a batch, that the target takes at most;
-	// 0: what NSQ does. Where it is given, some batches are just as large.
+	// Largest is the target's size limit for a message and for a batch, in bytes; 0 means
+	// NSQ's defaults. If it is set, some batches are exactly this large.
 	Largest int64 `json:"largest,omitempty"`
-	// AsidePermille of the publishes are followed by one to another topic, which nobody
-	// reads.
+	// AsidePermille is how many publishes per thousand are followed by a publish to another
+	// topic that has no consumers.
 	AsidePermille int64 `json:"aside_permille,omitempty"`
-	// Mute clients have turned heartbeats off.
+	// Mute disables heartbeats on the producer's connections.
 	Mute bool `json:"mute,omitempty"`
-	// MistakePermille of the publishes are followed at once by one that no target
-	// takes, over the same connection.
+	// MistakePermille is how many publishes per thousand are immediately followed, on the
+	// same connection, by an invalid publish that the target must reject.
 	MistakePermille int64 `json:"mistake_permille,omitempty"`
-	// Only lists the counters sent, ascending. The others have their turn and
-	// nothing is sent, so that a message keeps its counter and time while its
-	// neighbours are left out. Absent: all are sent; empty: none but the last one
-	// of the drain.
+	// Only, if set, lists the message counters to send, in ascending order. Other counters
+	// are skipped but keep their time slots, so each remaining message keeps its counter
+	// and start time. Nil sends all messages; an empty list sends only the final sentinel
+	// message.
 	Only Ranges `json:"only,omitzero"`
 }
 
-// ConsumerPlan is what a plan says of one consumer.
+// ConsumerPlan is the part of a plan that describes one consumer. Times are in nanoseconds,
+// and Permille fields are rates per thousand deliveries.
 type ConsumerPlan struct {
-	Name            string `json:"name"` // consumer-<channel>-<n>
-	Channel         string `json:"channel"`
-	Late            int64  `json:"late,omitempty"`            // it starts so long after the producers; 0: before them
-	InFlight        int    `json:"in_flight"`                 // RDY
-	RequeuePermille int64  `json:"requeue_permille"`          // deliveries given back, 0 to 1000
-	RequeueDelay    int64  `json:"requeue_delay"`             // ≥ 0; the target is asked for whole ms
-	ForgetPermille  int64  `json:"forget_permille,omitempty"` // deliveries that get no answer at all, 0 to 1000
-	Again           int    `json:"again,omitempty"`           // so many deliveries of one message may be given back or forgotten; 0: the first
-	Seed            uint64 `json:"seed"`                      // of all that it draws, with the id
+	Name    string `json:"name"` // consumer-<channel>-<n>
+	Channel string `json:"channel"`
+	// Late is how long after the producers the consumer starts. If 0, it starts before
+	// them.
+	Late int64 `json:"late,omitempty"`
+	// InFlight is the maximum number of unanswered deliveries (NSQ's RDY count).
+	InFlight int `json:"in_flight"`
+	// RequeuePermille is how many deliveries per thousand are requeued.
+	RequeuePermille int64 `json:"requeue_permille"`
+	// RequeueDelay is the redelivery delay of a requeue, ≥ 0. It is rounded down to whole
+	// milliseconds.
+	RequeueDelay int64 `json:"requeue_delay"`
+	// ForgetPermille is how many deliveries per thousand are never answered.
+	ForgetPermille int64 `json:"forget_permille,omitempty"`
+	// Again is how many deliveries of the same message may be requeued or forgotten. If 0,
+	// only the first may.
+	Again int `json:"again,omitempty"`
+	// Seed seeds every random choice, combined with the message id where there is one.
+	Seed uint64 `json:"seed"`
 
-	HangUpPermille int64 `json:"hang_up_permille,omitempty"` // deliveries at which it ends its connection instead of answering
-	WorkPermille   int64 `json:"work_permille,omitempty"`    // deliveries that are kept for up to WorkMax before they are confirmed
-	WorkMax        int64 `json:"work_max,omitempty"`         //
-	TouchPermille  int64 `json:"touch_permille,omitempty"`   // deliveries that are kept, one at a time, for longer than their lease
-	LatePermille   int64 `json:"late_permille,omitempty"`    // likewise, and nothing extends it: half of them are confirmed then, half given back
+	// HangUpPermille is how many deliveries per thousand make the consumer close its
+	// connection instead of answering.
+	HangUpPermille int64 `json:"hang_up_permille,omitempty"`
+	// WorkPermille is how many deliveries per thousand are finished only after a random
+	// delay.
+	WorkPermille int64 `json:"work_permille,omitempty"`
+	// WorkMax is the longest delay of a delivery selected by WorkPermille.
+	WorkMax int64 `json:"work_max,omitempty"`
+	// TouchPermille is how many deliveries per thousand are held for longer than one lease,
+	// which the consumer extends in time. Only one is held at a time.
+	TouchPermille int64 `json:"touch_permille,omitempty"`
+	// LatePermille is how many deliveries per thousand are answered around or after the
+	// expiry of their lease. Half are finished and half are requeued.
+	LatePermille int64 `json:"late_permille,omitempty"`
 
-	ReadyEvery int64 `json:"ready_every,omitempty"` // between changes of RDY, 0 to InFlight; 0: it stays
-	BreakEvery int64 `json:"break_every,omitempty"` // between breaks in which it takes nothing: it says RDY 0, or ends its subscription and listens on; 0: none
-	BreakFor   int64 `json:"break_for,omitempty"`   // the longest of them
-	DeafEvery  int64 `json:"deaf_every,omitempty"`  // between pauses in which it reads nothing that the target sends; 0: none
-	DeafFor    int64 `json:"deaf_for,omitempty"`    // the longest of them
-	Reconnect  int64 `json:"reconnect,omitempty"`   // that it waits before it connects again; 0: the client's own
+	// ReadyEvery is the longest time between random changes of the RDY count, which ranges
+	// from 0 to InFlight. If 0, the count is constant.
+	ReadyEvery int64 `json:"ready_every,omitempty"`
+	// BreakEvery is the time between breaks, or 0 for no breaks. During a break the
+	// consumer sends RDY 0, or unsubscribes but keeps reading.
+	BreakEvery int64 `json:"break_every,omitempty"`
+	// BreakFor is the maximum duration of a break in which the consumer accepts no
+	// deliveries.
+	BreakFor int64 `json:"break_for,omitempty"`
+	// DeafEvery is the time between pauses in which the consumer does not read from the
+	// target, or 0 for no pauses.
+	DeafEvery int64 `json:"deaf_every,omitempty"`
+	// DeafFor is the maximum duration of a pause in reading.
+	DeafFor int64 `json:"deaf_for,omitempty"`
+	// Reconnect is the delay before the consumer reconnects. If 0, the client's default
+	// applies.
+	Reconnect int64 `json:"reconnect,omitempty"`
 }

@@ -9,88 +9,94 @@ import (
 )
 
 const (
-	maxRetryPause    = 60_000_000_000 // ns; doubling ends here
-	maxSentinelPause = 500_000_000    // ns; between the tries of the last message
+	maxRetryPause    = 60_000_000_000 // upper limit of the retry backoff, in ns
+	maxSentinelPause = 500_000_000    // upper limit of the backoff between sentinel messages, in ns
 
-	millisecond = 1_000_000 // ns; the grain of deferrals, which NSQ counts in it
+	millisecond = 1_000_000 // in ns; NSQ's deferrals have millisecond resolution
 )
 
-// ProducerConfig is one producer's share of a plan. Times are nanoseconds.
+// ProducerConfig configures one producer: its part of the plan, plus settings of the whole
+// run. Times are in nanoseconds.
 type ProducerConfig struct {
 	ProducerPlan
 	Topic      string
-	Channels   []string // of the topic; only its client needs them
-	MsgTimeout int64    // lease of a delivery; likewise
-	Tries      int      // sends of one id at most, ≥ 1; 1 is at most once
-	Backoff    int64    // before the second try, ≥ 1; doubles with each further one, up to a minute
-	Timeout    int64    // of one try, ≥ 1; after it the try is unknown
+	Channels   []string // the topic's channels; only passed on to the protocol client
+	MsgTimeout int64    // lease of a delivery; only passed on to the protocol client
+	Tries      int      // maximum attempts per message, ≥ 1; 1 gives at-most-once publishing
+	Backoff    int64    // delay before the first retry, ≥ 1; doubles with each retry, up to a minute
+	Timeout    int64    // time limit of one attempt, ≥ 1; after it the outcome is unknown
 }
 
-// Resume is what an incarnation takes over from the ones before.
+// Resume is the state that a restarted process inherits from its earlier incarnations.
 type Resume struct {
-	Incarnation int    // of this one, from 1
+	Incarnation int    // number of this incarnation, starting at 1
 	Highest     uint64 // producer: the highest counter in the state file
 }
 
-// Producer publishes numbered messages. It starts one every Interval, however
-// the target is doing, unless Pending of them are open: starts missed for that
-// reason are not made up for. A try that failed or is unknown is followed by
-// the next after a pause; a message out of tries is given up. An answer that
-// comes after its try was called unknown is written down too, and an ack ends
-// the tries. Messages that a former incarnation left open are not tried again:
-// nobody knows what became of them. A drawn share of the messages is published
-// in batches: those of one are tried, and tried again, together. In a silence it starts none.
+// Producer is the state machine of a producer. It starts a numbered message every Interval,
+// however the target is performing, unless Pending publishes are already unresolved. Starts
+// missed for that reason are skipped. A random fraction of the messages is sent, and
+// retried, in batches. EvSilence suspends new messages for a while.
 //
-// After EvDrain it starts no message and brings the open ones to their end. Then it
-// sends one more, twice and without waiting in between, so that each run shows what
-// the target makes of a second copy; not so at most once. Then it publishes a last
-// one until that is acked, with a new id for each try, so that the tries of no id
-// exceed the plan's: the sentinel that proves to the checker that a drain has reached
-// the end, and so is never deferred. After EvStop it waits for the tries under way,
-// gives up the rest and is done.
+// An attempt that fails or has an unknown outcome is retried after a backoff, up to Tries
+// attempts. A response that arrives after its attempt timed out is still recorded, and an
+// ack ends the retries. Messages left unresolved by an earlier incarnation are not retried,
+// and their outcome stays unknown.
+//
+// After EvDrain, the producer does three things in order:
+//
+//   - It starts no regular messages, and resolves the pending ones.
+//   - It sends one message twice without waiting, so that the run shows how the target
+//     handles a duplicate. This is skipped if Tries is 1 or Only is set.
+//   - It sends sentinel messages until one is acked. The sentinel proves to the checker
+//     that the drain has reached the end of the topic, so it is never deferred. Each
+//     attempt uses a new id, so that no id exceeds Tries.
+//
+// After EvStop, the producer waits for the attempts in flight, gives up on the other
+// messages, and stops.
 type Producer struct {
-	cfg    ProducerConfig
-	number int
-	resume Resume
-	pen    pen
+	cfg      ProducerConfig
+	number   int
+	resume   Resume
+	recorder recorder
 
 	highest   uint64
-	open      []*outgoing // by counter
-	acked     Ranges      // counters, of this incarnation
+	open      []*outgoing // unresolved messages, sorted by counter
+	acked     Ranges      // counters acked during this incarnation
 	nextStart int64
 	silent    silence
 	phase     producerPhase
-	pause     int64 // between sentinels
+	pause     int64 // current backoff between sentinel messages
 	sentinel  int64 // when the next sentinel may start
 }
 
 type producerPhase uint8
 
 const (
-	producing producerPhase = iota
-	draining                // the open messages come to their end
-	doubling                // so does one that is sent twice
-	sealing                 // sentinels are sent until one is acked
-	sealed                  // nothing is left to do
-	stopping                // tries under way come to their end
+	producing   producerPhase = iota
+	draining                  // waiting for the pending messages to be resolved
+	duplicating               // waiting for the deliberately duplicated message to be resolved
+	sealing                   // sending sentinel messages until one is acked
+	sealed                    // a sentinel was acked; waiting for EvStop
+	stopping                  // waiting for the attempts in flight before stopping
 	stopped
 )
 
-// outgoing is a message whose outcome is open.
+// outgoing is a message that has been neither acked nor given up on.
 type outgoing struct {
 	id      ID
-	try     int // the last one started
+	try     int // number of the latest attempt
 	sending bool
-	retryAt int64 // when not sending
+	retryAt int64 // time of the next attempt; valid only if sending is false
 	body    []byte
 	sum     string
 	size    int
-	delay   int64  // its deferral; 0: none
-	batch   uint64 // first counter of those that it is published with
+	delay   int64  // delivery delay of a deferred message; 0 if not deferred
+	batch   uint64 // first counter of the message's batch
 }
 
-// NewProducer returns a Producer that expects EvStart. A config out of range
-// is an error that names the field.
+// NewProducer returns a Producer whose first event must be EvStart. If cfg is invalid, the
+// error names the field.
 func NewProducer(cfg ProducerConfig, resume Resume) (*Producer, error) {
 	number, err := ProducerNumber(cfg.Name)
 	if err != nil {
@@ -128,26 +134,26 @@ func NewProducer(cfg ProducerConfig, resume Resume) (*Producer, error) {
 	return &Producer{cfg: cfg, number: number, resume: resume, highest: resume.Highest}, nil
 }
 
-// Step takes one event at the time now, in nanoseconds of the history's
-// clock, and appends what is to be done.
+// Step handles one event and appends the resulting effects to fx. The time now is in
+// nanoseconds on the history's clock.
 func (p *Producer) Step(now int64, e Event, fx *Effects) {
 	if p.phase == stopped {
 		return
 	}
 	switch e.Kind {
 	case EvStart:
-		p.pen.note(now, history.NoteStarted, history.Event{Try: p.resume.Incarnation}, fx)
+		p.recorder.note(now, history.NoteStarted, history.Event{Try: p.resume.Incarnation}, fx)
 		p.nextStart = now
-		p.turn()
+		p.scheduleNext()
 	case EvAck, EvFail, EvUnknown:
-		p.outcome(now, e, fx)
+		p.handleOutcome(now, e, fx)
 	case EvConnected:
-		p.pen.note(now, history.NoteConnected, history.Event{Target: e.Target}, fx)
+		p.recorder.note(now, history.NoteConnected, history.Event{Target: e.Target}, fx)
 	case EvDisconnected:
-		p.pen.note(now, history.NoteDisconnected, history.Event{Target: e.Target, Text: e.Text}, fx)
+		p.recorder.note(now, history.NoteDisconnected, history.Event{Target: e.Target, Text: e.Text}, fx)
 	case EvSilence:
 		p.silent = silence{from: now, until: e.Until}
-		p.nextStart = p.silent.after(p.nextStart, p.number == 1)
+		p.nextStart = p.silent.adjustStart(p.nextStart, p.number == 1)
 	case EvDrain:
 		if p.phase == producing {
 			p.phase = draining
@@ -160,23 +166,23 @@ func (p *Producer) Step(now int64, e Event, fx *Effects) {
 	}
 	p.advance(now, fx)
 	if p.phase != stopped {
-		p.pen.tick(now, fx)
+		p.recorder.tick(now, fx)
 	}
 }
 
-// NextDeadline returns when the next EvTimer is due. Once the machine is done
-// there is none.
+// NextDeadline returns when the next EvTimer is due, or false once the producer has
+// stopped.
 func (p *Producer) NextDeadline() (int64, bool) {
 	if p.phase == stopped {
 		return 0, false
 	}
-	deadline := p.pen.deadline()
+	deadline := p.recorder.deadline()
 	for _, m := range p.open {
 		if !m.sending {
 			deadline = min(deadline, m.retryAt)
 		}
 	}
-	if p.phase == producing && p.underWay() < p.cfg.Pending {
+	if p.phase == producing && p.pendingPublishes() < p.cfg.Pending {
 		deadline = min(deadline, p.nextStart)
 	}
 	if p.phase == sealing && len(p.open) == 0 {
@@ -185,40 +191,41 @@ func (p *Producer) NextDeadline() (int64, bool) {
 	return deadline, true
 }
 
-// advance does what the time and the phase ask for.
+// advance sends the retries and new messages that are due, and moves to the next phase when
+// the current one is complete.
 func (p *Producer) advance(now int64, fx *Effects) {
 	for _, m := range p.open {
 		if !m.sending && m.retryAt <= now {
 			p.send(now, p.waitingWith(m), fx)
 		}
 	}
-	if p.phase == producing && p.nextStart <= now && p.underWay() < p.cfg.Pending {
-		p.begin(now, fx)
+	if p.phase == producing && p.nextStart <= now && p.pendingPublishes() < p.cfg.Pending {
+		p.startNext(now, fx)
 		if p.nextStart += p.cfg.Interval; p.nextStart <= now {
 			p.nextStart = now + p.cfg.Interval
 		}
-		p.turn()
+		p.scheduleNext()
 	}
 	if p.phase == draining && len(p.open) == 0 {
-		if p.phase = doubling; p.cfg.Tries > 1 && p.cfg.Only == nil {
+		if p.phase = duplicating; p.cfg.Tries > 1 && p.cfg.Only == nil {
 			p.sendTwice(now, fx)
 		}
 	}
-	if p.phase == doubling && len(p.open) == 0 {
+	if p.phase == duplicating && len(p.open) == 0 {
 		p.phase, p.pause, p.sentinel = sealing, p.cfg.Backoff, now
 	}
 	if p.phase == sealing && len(p.open) == 0 && p.sentinel <= now {
-		p.begin(now, fx)
+		p.startNext(now, fx)
 	}
 	if p.phase == stopping && len(p.open) == 0 {
 		p.phase = stopped
-		p.pen.note(now, history.NoteStopped, history.Event{}, fx)
+		p.recorder.note(now, history.NoteStopped, history.Event{}, fx)
 		fx.add(Effect{Kind: FxDone})
 	}
 }
 
-// begin starts the next message, or batch of them.
-func (p *Producer) begin(now int64, fx *Effects) {
+// startNext creates and sends the next message or batch.
+func (p *Producer) startNext(now int64, fx *Effects) {
 	first := p.highest + 1
 	last := first
 	if p.phase == producing {
@@ -250,23 +257,23 @@ func (p *Producer) begin(now int64, fx *Effects) {
 	if s := random.New(p.cfg.Seed, "mistake", batch[0].id.String()); p.phase == producing && s.Permille(p.cfg.MistakePermille) {
 		kinds := int64(Mistakes)
 		if p.cfg.Largest == 0 {
-			kinds-- // a message that is too large for NSQ takes its time
+			kinds-- // skip the oversized message: at NSQ's default limit it is slow to send
 		}
-		p.pen.note(now, history.NoteMistake, history.Event{}, fx)
+		p.recorder.note(now, history.NoteMistake, history.Event{}, fx)
 		fx.add(Effect{Kind: FxMistake, Topic: p.cfg.Topic, Count: int(s.Below(kinds))})
 	}
 }
 
-// sendTwice starts a message and does not wait for an answer to its first try.
+// sendTwice sends a new message, and sends it again without waiting for a response.
 func (p *Producer) sendTwice(now int64, fx *Effects) {
-	p.begin(now, fx)
+	p.startNext(now, fx)
 	m := p.open[len(p.open)-1]
-	p.pen.write(now, history.Event{Ev: history.Unknown, ID: m.id.String(), Try: m.try, Topic: p.cfg.Topic, Text: "not waited for"}, fx)
+	p.recorder.write(now, history.Event{Ev: history.Unknown, ID: m.id.String(), Try: m.try, Topic: p.cfg.Topic, Text: "not waited for"}, fx)
 	p.send(now, []*outgoing{m}, fx)
 }
 
-// underWay counts the publishes whose outcome is open: a batch is one.
-func (p *Producer) underWay() int {
+// pendingPublishes returns the number of unresolved publishes. A batch counts as one.
+func (p *Producer) pendingPublishes() int {
 	n := 0
 	for i, m := range p.open {
 		if i == 0 || m.batch != p.open[i-1].batch {
@@ -276,7 +283,7 @@ func (p *Producer) underWay() int {
 	return n
 }
 
-// waitingWith returns the messages of m's batch that wait for their next try.
+// waitingWith returns the messages in m's batch that are waiting to be retried.
 func (p *Producer) waitingWith(m *outgoing) []*outgoing {
 	var batch []*outgoing
 	for _, o := range p.open {
@@ -287,29 +294,30 @@ func (p *Producer) waitingWith(m *outgoing) []*outgoing {
 	return batch
 }
 
-// send begins a try of a message, or of several at once.
+// send records and sends the next attempt of a message or batch.
 func (p *Producer) send(now int64, batch []*outgoing, fx *Effects) {
 	var sends []Send
 	number := 0
 	if len(batch) > 1 {
-		number = int(batch[0].id.Counter)<<8 | (batch[0].try+1)&0xff // another for each request of each incarnation
+		number = int(batch[0].id.Counter)<<8 | (batch[0].try+1)&0xff // batch number, distinct for each request, even across incarnations
 	}
 	for _, m := range batch {
 		m.try++
 		m.sending = true
 		fx.add(Effect{Kind: FxState, Line: ProducerLine{ID: m.id}.AppendTo(nil)})
-		p.pen.write(now, history.Event{Ev: history.Attempt, ID: m.id.String(), Try: m.try,
+		p.recorder.write(now, history.Event{Ev: history.Attempt, ID: m.id.String(), Try: m.try,
 			Topic: p.cfg.Topic, Size: m.size, Sum: m.sum, Defer: m.delay, Batch: number}, fx)
 		sends = append(sends, Send{ID: m.id, Try: m.try, Body: m.body})
 	}
 	fx.add(Effect{Kind: FxSend, Topic: p.cfg.Topic, Sends: sends, Delay: batch[0].delay, Deadline: now + p.cfg.Timeout})
 }
 
-// outcome takes the answer to a try, which may have been unknown before.
-func (p *Producer) outcome(now int64, e Event, fx *Effects) {
+// handleOutcome records the outcome of an attempt, and then retries, completes or gives up
+// on the message. The event may be a late response to an attempt that already timed out.
+func (p *Producer) handleOutcome(now int64, e Event, fx *Effects) {
 	m := p.find(e.ID)
 	waits := m != nil && m.sending && m.try == e.Try
-	if !waits && (e.Kind == EvUnknown || !p.tried(e, m)) {
+	if !waits && (e.Kind == EvUnknown || !p.wasSent(e, m)) {
 		return
 	}
 	line := history.Event{ID: e.ID.String(), Try: e.Try, Topic: p.cfg.Topic, Text: e.Text}
@@ -325,13 +333,13 @@ func (p *Producer) outcome(now int64, e Event, fx *Effects) {
 	default:
 		line.Ev = history.Unknown
 	}
-	p.pen.write(now, line, fx)
+	p.recorder.write(now, line, fx)
 	if waits {
 		m.sending = false
 	}
 	switch {
 	case p.acked.Has(e.ID.Counter):
-		p.settled(now, e.ID, m, fx)
+		p.completeAcked(now, e.ID, m, fx)
 	case !waits:
 	case p.phase == sealing:
 		p.giveUp(now, m, fx)
@@ -344,26 +352,26 @@ func (p *Producer) outcome(now int64, e Event, fx *Effects) {
 	}
 }
 
-// tried reports that this incarnation has sent the try that e answers.
-func (p *Producer) tried(e Event, m *outgoing) bool {
+// wasSent reports whether this incarnation sent the attempt that e refers to.
+func (p *Producer) wasSent(e Event, m *outgoing) bool {
 	return e.ID.Producer == p.number && e.ID.Counter > p.resume.Highest && e.ID.Counter <= p.highest &&
 		(m == nil || e.Try <= m.try)
 }
 
-// settled ends a message that is acked; one whose next try is under way waits
-// for that one's answer.
-func (p *Producer) settled(now int64, id ID, m *outgoing, fx *Effects) {
+// completeAcked removes an acked message from the pending list. If a retry is still in
+// flight, the message stays until that retry is answered.
+func (p *Producer) completeAcked(now int64, id ID, m *outgoing, fx *Effects) {
 	if m != nil && !m.sending {
 		p.remove(m)
 	}
 	if p.phase == sealing && id.Counter == p.highest {
 		p.phase = sealed
-		p.pen.note(now, history.NoteSentinel, history.Event{ID: id.String(), Topic: p.cfg.Topic}, fx)
+		p.recorder.note(now, history.NoteSentinel, history.Event{ID: id.String(), Topic: p.cfg.Topic}, fx)
 	}
 }
 
-// retryPause returns the pause after a number of tries: Backoff, doubled with
-// each further one.
+// retryPause returns the backoff after the given number of attempts. It starts at Backoff
+// and doubles with each attempt, up to maxRetryPause.
 func (p *Producer) retryPause(tries int) int64 {
 	pause := p.cfg.Backoff
 	for ; tries > 1 && pause < maxRetryPause; tries-- {
@@ -373,11 +381,11 @@ func (p *Producer) retryPause(tries int) int64 {
 }
 
 func (p *Producer) giveUp(now int64, m *outgoing, fx *Effects) {
-	p.pen.note(now, history.NoteGaveUp, history.Event{ID: m.id.String(), Try: m.try, Topic: p.cfg.Topic}, fx)
+	p.recorder.note(now, history.NoteGaveUp, history.Event{ID: m.id.String(), Try: m.try, Topic: p.cfg.Topic}, fx)
 	p.remove(m)
 }
 
-// giveUpWaiting gives up the messages that wait for their next try.
+// giveUpWaiting gives up on all messages that are waiting to be retried.
 func (p *Producer) giveUpWaiting(now int64, fx *Effects) {
 	for i := 0; i < len(p.open); {
 		if m := p.open[i]; !m.sending {

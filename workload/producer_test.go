@@ -541,7 +541,7 @@ func TestRetryPauseDoublesUpToAMinute(t *testing.T) {
 	}
 }
 
-// The attempt line carries what the envelope on the wire carries.
+// The attempt event in the history describes the same message as the envelope that is sent.
 func TestProducerAttemptDescribesWhatIsSent(t *testing.T) {
 	p, err := NewProducer(producerConfig(), Resume{Incarnation: 1})
 	if err != nil {
@@ -559,8 +559,8 @@ func TestProducerAttemptDescribesWhatIsSent(t *testing.T) {
 	}
 }
 
-// Deferrals are drawn from seed and id alone: about as many as was asked for,
-// each in its range and in whole milliseconds, and the same after a kill.
+// Deferrals depend only on the seed and the id, so they are the same after a restart. Their
+// rate is close to DeferPermille, and each is within range and in whole milliseconds.
 func TestDeferrals(t *testing.T) {
 	cfg := producerConfig()
 	cfg.DeferPermille, cfg.DeferMin, cfg.DeferMax = 100, 200*ms, 3000*ms
@@ -580,7 +580,8 @@ func TestDeferrals(t *testing.T) {
 	}
 }
 
-// Deferrals that end together end at whole multiples, whenever they begin.
+// With DeferTogether, every deferred message becomes due at a multiple of that duration,
+// whenever it was sent.
 func TestDeferralsThatEndTogether(t *testing.T) {
 	cfg := producerConfig()
 	cfg.DeferPermille, cfg.DeferMin, cfg.DeferMax, cfg.DeferTogether = 1000, 200*ms, 3000*ms, 2000*ms
@@ -593,8 +594,8 @@ func TestDeferralsThatEndTogether(t *testing.T) {
 	}
 }
 
-// The edges are no character, one, and what makes the largest message; a batch
-// takes no more bytes than the target does.
+// Edge-case payloads have 0 bytes, 1 byte, or the largest size allowed. A batch never
+// exceeds the target's size limit.
 func TestEdges(t *testing.T) {
 	cfg := producerConfig()
 	cfg.EdgePermille = 500
@@ -623,7 +624,7 @@ func TestEdges(t *testing.T) {
 	}
 }
 
-// Where the target takes little, some batches are just as large as that.
+// If the target has a small size limit, some batches reach that limit exactly.
 func TestFullBatches(t *testing.T) {
 	cfg := producerConfig()
 	cfg.Largest, cfg.BatchPermille, cfg.BatchMax = 4096, 1000, 7
@@ -665,8 +666,8 @@ func TestNewProducerNamesTheField(t *testing.T) {
 	}
 }
 
-// simulate drives a producer through n deadlines, with answers drawn from the
-// seed, and returns a hash of all it did.
+// simulate drives a producer through n deadlines, with random responses derived from seed,
+// and returns a hash of all its effects.
 func simulate(t *testing.T, seed uint64, n int) uint64 {
 	t.Helper()
 	p, err := NewProducer(producerConfig(), Resume{Incarnation: 1})
@@ -711,8 +712,7 @@ func TestProducerIsDeterministic(t *testing.T) {
 	}
 }
 
-// No event leaves the machine with a deadline that has passed: a driver would
-// spin.
+// After any event, the next deadline is in the future. Otherwise a driver would busy-loop.
 func TestProducerDeadlineIsInTheFuture(t *testing.T) {
 	for seed := uint64(1); seed <= 20; seed++ {
 		p, err := NewProducer(producerConfig(), Resume{Incarnation: 1})
@@ -750,8 +750,8 @@ func lastSends(effects []Effect) []Send {
 	return sends
 }
 
-// TestMistakes: what has to be refused follows a message at once, and counts for
-// nothing.
+// An invalid publish (FxMistake) immediately follows a regular one, and is not counted as a
+// message.
 func TestMistakes(t *testing.T) {
 	cfg := producerConfig()
 	cfg.Pending, cfg.MistakePermille = 1000, 300
@@ -768,7 +768,7 @@ func TestMistakes(t *testing.T) {
 			case FxSend:
 				sends++
 			case FxMistake:
-				if fx.List[i-2].Kind != FxSend { // and its own line
+				if fx.List[i-2].Kind != FxSend { // fx.List[i-1] is the mistake's own history note
 					t.Fatalf("at %d a mistake follows nothing that was sent", now)
 				}
 				ways[e.Count]++

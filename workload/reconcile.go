@@ -7,25 +7,24 @@ import (
 	"pestle/history"
 )
 
-// Contradiction says that a state file and the history of the same process
-// cannot both be true: the harness itself is broken. Lines count from 1; 0
-// means that the file has no such line.
+// Contradiction is the error for a state file that disagrees with the history of the same
+// process, which indicates a bug in the harness. Line numbers start at 1; 0 means that the
+// file has no matching line.
 type Contradiction struct {
 	StateLine   int
 	HistoryLine int
 	Text        string
 }
 
-// Error tells what contradicts what.
+// Error returns both line numbers and a description of the mismatch.
 func (c *Contradiction) Error() string {
 	return fmt.Sprintf("state line %d and history line %d: %s", c.StateLine, c.HistoryLine, c.Text)
 }
 
-// MissingFromProducer compares a producer's state lines with the events of its
-// own history and returns the events that history lacks, because the process
-// was killed between the two writes. Seq, Src and T are the writer's to fill
-// in: an event that is written late is only ever believed later than it was.
-// A *Contradiction is a harness error.
+// MissingFromProducer compares a producer's state file with its history. It returns the
+// events that are missing from the history because the process was killed between the two
+// writes. The history writer fills in Seq, Src and T, so a rebuilt event can only appear
+// later than it really happened. A *Contradiction error indicates a bug in the harness.
 func MissingFromProducer(cfg ProducerConfig, state []ProducerLine, events []history.Event) ([]history.Event, error) {
 	tries := make(map[ID]int)
 	rebuild := func(l ProducerLine) history.Event {
@@ -40,7 +39,7 @@ func MissingFromProducer(cfg ProducerConfig, state []ProducerLine, events []hist
 	acked := make(map[string]bool)
 	lacking, err := missing(state, events, rebuild,
 		func(e history.Event) bool {
-			first := e.Ev == history.Ack && !acked[e.ID] // the acks of further tries have no state line
+			first := e.Ev == history.Ack && !acked[e.ID] // only the first ack of an id has a state line
 			acked[e.ID] = acked[e.ID] || first
 			return first || e.Ev == history.Attempt
 		},
@@ -55,8 +54,9 @@ func MissingFromProducer(cfg ProducerConfig, state []ProducerLine, events []hist
 	return lacking, err
 }
 
-// lastUnanswered returns the last of an id's tries that can still have been
-// acked: an ack can come late, and then the last one may have failed.
+// lastUnanswered returns the latest attempt of id that did not definitely fail. A rebuilt
+// ack is attributed to that attempt, since an ack can arrive late, after a later attempt
+// has failed.
 func lastUnanswered(events []history.Event, id string, tries int) int {
 	for try := tries; try > 1; try-- {
 		if !slices.ContainsFunc(events, func(e history.Event) bool { return e.ID == id && e.Try == try && e.Ev == history.Fail }) {
@@ -66,8 +66,8 @@ func lastUnanswered(events []history.Event, id string, tries int) int {
 	return 1
 }
 
-// MissingFromConsumer does the same for a consumer. A rebuilt event says which
-// message was seen at which position; attempts, size and sum are lost.
+// MissingFromConsumer is like MissingFromProducer, for a consumer. A rebuilt event has the
+// message's ID and position, but not its attempt count, size or checksum.
 func MissingFromConsumer(cfg ConsumerConfig, state []ConsumerLine, events []history.Event) ([]history.Event, error) {
 	rebuild := func(l ConsumerLine) history.Event {
 		return history.Event{Ev: history.Consume, ID: l.ID.String(), Topic: cfg.Topic, Channel: cfg.Channel,
@@ -78,8 +78,8 @@ func MissingFromConsumer(cfg ConsumerConfig, state []ConsumerLine, events []hist
 		func(want, have history.Event) bool { return want.ID == have.ID && want.Pos == have.Pos })
 }
 
-// missing pairs the state lines with the recorded events in order: each event
-// has a state line, and the state lines left over are what history lacks.
+// missing matches the recorded events to the state lines, in order. Every event must have a
+// state line. It returns events rebuilt from the state lines that are left over.
 func missing[Line any](state []Line, events []history.Event, rebuild func(Line) history.Event,
 	recorded func(history.Event) bool, same func(want, have history.Event) bool) ([]history.Event, error) {
 	next := 0
@@ -114,8 +114,7 @@ func describe(e history.Event) string {
 	return fmt.Sprintf("%s of %s, try %d", e.Ev, e.ID, e.Try)
 }
 
-// Incarnations returns how many incarnations of a process its own history
-// tells of.
+// Incarnations returns how many times a process has started, according to its own history.
 func Incarnations(events []history.Event) int {
 	n := 0
 	for _, e := range events {

@@ -11,7 +11,7 @@ import (
 	"pestle/history/random"
 )
 
-// disk is what survives a kill: the bytes of both files.
+// disk holds the contents of the state file and the history file, which survive a kill.
 type disk struct {
 	name    string
 	state   []byte
@@ -19,8 +19,7 @@ type disk struct {
 	now     int64
 }
 
-// records reads the history back; a torn last line is dropped, as the real
-// writer does.
+// records parses the history. Like the real history writer, it drops a torn last line.
 func (d *disk) records(t *testing.T) []history.Event {
 	t.Helper()
 	d.history = d.history[:WholeLines(d.history)]
@@ -45,8 +44,8 @@ func (d *disk) append(e history.Event) {
 	d.history = history.AppendLine(d.history, e)
 }
 
-// killer lets a number of effects through and then kills in the middle of the
-// next: a line is torn, a send never leaves.
+// killer simulates a kill. It allows a number of effects and interrupts the next one, so
+// that a line is torn or a message is never sent.
 type killer struct{ left int }
 
 var errKilled = errors.New("killed")
@@ -76,7 +75,8 @@ func (k *killer) carryOut(d *disk, effects []Effect, wire func(Effect)) error {
 	return nil
 }
 
-// reconcileProducer does what a restarted process does first.
+// reconcileProducer performs a restarted producer's recovery: it repairs the history from
+// the state file.
 func reconcileProducer(t *testing.T, d *disk) Resume {
 	t.Helper()
 	d.state = d.state[:WholeLines(d.state)]
@@ -102,14 +102,14 @@ func reconcileProducer(t *testing.T, d *disk) Resume {
 	return Resume{Incarnation: Incarnations(events) + 1, Highest: state.Highest}
 }
 
-// A producer is killed at every single effect, again and again. Each time
-// state and history agree afterwards, no counter is ever used for two
-// messages, and whatever reached the wire stands in both files.
+// A producer is killed at each possible effect, over several incarnations. Afterwards the
+// state file and the history agree, no counter was used for two messages, and every message
+// sent appears in both files.
 func TestProducerKilledAtEveryEffect(t *testing.T) {
 	for after := range 60 {
 		d := &disk{name: "producer-1"}
-		sent := map[ID]string{}   // the body each id went out with
-		tries := map[string]int{} // sends by id and try
+		sent := map[ID]string{}   // body sent for each id
+		tries := map[string]int{} // number of sends, by id and attempt number
 		for life := range 4 {
 			resume := reconcileProducer(t, d)
 			for id := range sent {
@@ -120,7 +120,7 @@ func TestProducerKilledAtEveryEffect(t *testing.T) {
 			if resume.Incarnation > life+1 {
 				t.Fatalf("life %d calls itself incarnation %d", life+1, resume.Incarnation)
 			}
-			liveProducer(t, d, resume, &killer{left: after}, func(e Send) {
+			runProducer(t, d, resume, &killer{left: after}, func(e Send) {
 				if body, again := sent[e.ID]; again && body != string(e.Body) {
 					t.Fatalf("after %d effects: %s went out with two bodies", after, e.ID)
 				}
@@ -138,8 +138,8 @@ func TestProducerKilledAtEveryEffect(t *testing.T) {
 	}
 }
 
-// liveProducer runs one incarnation until it is killed or has done enough.
-func liveProducer(t *testing.T, d *disk, resume Resume, k *killer, sent func(Send)) {
+// runProducer runs one incarnation until it is killed or reaches its step limit.
+func runProducer(t *testing.T, d *disk, resume Resume, k *killer, sent func(Send)) {
 	t.Helper()
 	p, err := NewProducer(producerConfig(), resume)
 	if err != nil {
@@ -162,7 +162,7 @@ func liveProducer(t *testing.T, d *disk, resume Resume, k *killer, sent func(Sen
 			sent(try)
 			answer := Event{Kind: EvAck + EventKind(s.Below(3)), ID: try.ID, Try: try.Try}
 			queue = append(queue, answer)
-			if answer.Kind == EvUnknown && s.Below(2) == 0 { // and the target's own word comes late
+			if answer.Kind == EvUnknown && s.Below(2) == 0 { // the target's real response arrives after the timeout
 				answer.Kind = EvAck + EventKind(s.Below(2))
 				late = append(late, answer)
 			}
@@ -176,8 +176,8 @@ func liveProducer(t *testing.T, d *disk, resume Resume, k *killer, sent func(Sen
 	}
 }
 
-// checkProducerFiles says whether every attempt and ack stands in both files,
-// in the same order, with tries counted from 1.
+// checkProducerFiles checks that every attempt and ack appears in both files in the same
+// order, with attempts numbered from 1.
 func checkProducerFiles(t *testing.T, d *disk) {
 	t.Helper()
 	lines, err := ParseProducerLines(d.state)
@@ -187,7 +187,7 @@ func checkProducerFiles(t *testing.T, d *disk) {
 	var fromHistory []ProducerLine
 	tries, acked := map[string]int{}, map[string]bool{}
 	for _, e := range d.records(t) {
-		if e.Ev != history.Attempt && (e.Ev != history.Ack || acked[e.ID]) { // state tells one ack of an id
+		if e.Ev != history.Attempt && (e.Ev != history.Ack || acked[e.ID]) { // the state file records only the first ack of an id
 			continue
 		}
 		acked[e.ID] = e.Ev == history.Ack
@@ -207,8 +207,8 @@ func checkProducerFiles(t *testing.T, d *disk) {
 	}
 }
 
-// A consumer is killed at every single effect. Each time state and history
-// agree afterwards, and whatever was confirmed stands in both.
+// A consumer is killed at each possible effect. Afterwards the state file and the history
+// agree, and every finished message appears in both.
 func TestConsumerKilledAtEveryEffect(t *testing.T) {
 	for after := range 30 {
 		d := &disk{name: "consumer-shared-1"}
@@ -271,7 +271,8 @@ func reconcileConsumer(t *testing.T, d *disk) []ConsumerLine {
 	return lines
 }
 
-// What is rebuilt is what was lost, apart from what only the wire knew.
+// Rebuilt events equal the lost ones, except for fields that the state file does not
+// record.
 func TestMissing(t *testing.T) {
 	m := producerConfig().message(ID{1, 1})
 	attempt := history.Event{Ev: history.Attempt, ID: "producer-1-1", Try: 1, Topic: "orders", Size: len(m.Payload), Sum: m.Sum().String()}
@@ -286,7 +287,7 @@ func TestMissing(t *testing.T) {
 		t.Errorf("the ack: got %+v, %v\nwant %+v", got, err, want)
 	}
 
-	// It was a late one: the try that followed had failed.
+	// A late ack belongs to attempt 1, because attempt 2 definitely failed.
 	tries := []history.Event{attempt, {Ev: history.Unknown, ID: attempt.ID, Try: 1}, attempt, {Ev: history.Fail, ID: attempt.ID, Try: 2}}
 	tries[2].Try = 2
 	got, err = MissingFromProducer(producerConfig(), append([]ProducerLine{state[0]}, state...), tries)

@@ -4,26 +4,28 @@ import "pestle/history"
 
 // Machine is a Producer or a Consumer.
 type Machine interface {
-	// Step takes one event at the time now, in nanoseconds of the history's
-	// clock, and appends what is to be done.
+	// Step handles one event and appends the resulting effects to fx. The time now is in
+	// nanoseconds on the history's clock.
 	Step(now int64, e Event, fx *Effects)
 
-	// NextDeadline returns when the next EvTimer is due. Once the machine is
-	// done there is none.
+	// NextDeadline returns when the next EvTimer is due, or false once the machine has
+	// stopped.
 	NextDeadline() (int64, bool)
 }
 
 // Config is a ProducerConfig or a ConsumerConfig.
 type Config interface {
-	// Resume returns the machine of the next incarnation and the events that
-	// the history lacks, given what the state file holds and the history tells.
+	// Resume takes the state file's contents and the past history of a process. It returns
+	// the machine for the next incarnation, and the events that are missing from the
+	// history.
 	Resume(state []byte, past []history.Event) (Machine, []history.Event, error)
 
-	// ClientConfig returns what the process wants of the target.
+	// ClientConfig returns the settings for the process's protocol client.
 	ClientConfig(brokers []Broker) ClientConfig
 }
 
-// Resume is what Config says.
+// Resume implements [Config]. It returns a Producer that continues after the highest
+// counter in the state file.
 func (cfg ProducerConfig) Resume(state []byte, past []history.Event) (Machine, []history.Event, error) {
 	number, err := ProducerNumber(cfg.Name)
 	if err != nil {
@@ -45,7 +47,7 @@ func (cfg ProducerConfig) Resume(state []byte, past []history.Event) (Machine, [
 	return p, lacking, err
 }
 
-// Resume is what Config says.
+// Resume implements [Config]. It returns the Consumer for the next incarnation.
 func (cfg ConsumerConfig) Resume(state []byte, past []history.Event) (Machine, []history.Event, error) {
 	lines, err := ParseConsumerLines(state)
 	if err != nil {

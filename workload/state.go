@@ -22,7 +22,7 @@ type ProducerLine struct {
 	Ack bool
 }
 
-// AppendTo appends the line with its newline.
+// AppendTo appends the line, including its newline, to dst.
 func (l ProducerLine) AppendTo(dst []byte) []byte {
 	word := wordAttempt
 	if l.Ack {
@@ -31,14 +31,14 @@ func (l ProducerLine) AppendTo(dst []byte) []byte {
 	return appendStateLine(dst, l.ID, word)
 }
 
-// ConsumerLine is one line of a consumer's state file: it was handed ID at
-// Position, which is 1–128 characters of [0-9A-Za-z/._:-].
+// ConsumerLine is one line of a consumer's state file. It records that the consumer
+// received message ID at Position, which is 1–128 characters of [0-9A-Za-z/._:-].
 type ConsumerLine struct {
 	ID       ID
 	Position string
 }
 
-// AppendTo appends the line with its newline.
+// AppendTo appends the line, including its newline, to dst.
 func (l ConsumerLine) AppendTo(dst []byte) []byte { return appendStateLine(dst, l.ID, l.Position) }
 
 func appendStateLine(dst []byte, id ID, rest string) []byte {
@@ -48,8 +48,8 @@ func appendStateLine(dst []byte, id ID, rest string) []byte {
 	return append(dst, '\n')
 }
 
-// ParseProducerLines reads a producer's state file. A torn last line is left
-// out; other damage is an error that names the line.
+// ParseProducerLines parses a producer's state file. It ignores a torn last line. For any
+// other damage it returns an error with the line number.
 func ParseProducerLines(file []byte) ([]ProducerLine, error) {
 	var lines []ProducerLine
 	err := eachStateLine(file, func(id ID, rest string) error {
@@ -75,8 +75,8 @@ func ParseConsumerLines(file []byte) ([]ConsumerLine, error) {
 	return lines, err
 }
 
-// WholeLines returns how many bytes of a state file whole lines take up; what
-// follows is a torn line.
+// WholeLines returns the length in bytes of the complete lines in a state file. Any
+// remaining bytes are a torn last line.
 func WholeLines(file []byte) int { return bytes.LastIndexByte(file, '\n') + 1 }
 
 func eachStateLine(file []byte, take func(id ID, rest string) error) error {
@@ -112,16 +112,16 @@ func validPosition(s string) bool {
 	return len(s) >= 1 && len(s) <= 128
 }
 
-// ProducerState is what a producer's state file says in sum.
+// ProducerState summarises a producer's state file.
 type ProducerState struct {
-	Highest uint64 // the highest counter attempted; 0: none
-	Acked   Ranges // counters acked
-	Open    []ID   // attempted and not acked, in order
+	Highest uint64 // highest counter attempted; 0 if none
+	Acked   Ranges // counters of the acked messages
+	Open    []ID   // messages attempted but not acked, in ascending order
 }
 
-// ReplayProducer sums up the state lines of producer n, which sends the counters
-// of only, or all of them when that is nil. Lines that such a
-// producer cannot have written are an error that names the line.
+// ReplayProducer summarises the state lines of producer n, which sends the counters in
+// only, or all counters if only is nil. If such a producer cannot have written a line, it
+// returns an error with the line number.
 func ReplayProducer(n int, only Ranges, lines []ProducerLine) (ProducerState, error) {
 	var s ProducerState
 	for i, l := range lines {
@@ -136,7 +136,7 @@ func (s *ProducerState) add(n int, only Ranges, l ProducerLine) error {
 	c := l.ID.Counter
 	next, some := only.following(s.Highest)
 	if !some {
-		next = s.Highest + 1 // a sentinel
+		next = s.Highest + 1 // only is exhausted, so the next message can only be a sentinel
 	}
 	at, open := slices.BinarySearchFunc(s.Open, l.ID, ID.Compare)
 	switch {
@@ -148,7 +148,7 @@ func (s *ProducerState) add(n int, only Ranges, l ProducerLine) error {
 	case open && l.Ack:
 		s.Open = slices.Delete(s.Open, at, at+1)
 		s.Acked.Add(c)
-	case open: // a further try
+	case open: // a retry
 	case c > s.Highest && l.Ack:
 		return fmt.Errorf("ack of %s, which was never attempted", l.ID)
 	case c > s.Highest:
@@ -161,11 +161,11 @@ func (s *ProducerState) add(n int, only Ranges, l ProducerLine) error {
 	return nil
 }
 
-// Ranges is a set of counters as ascending ranges, first and last, that do not
-// touch.
+// Ranges is a set of counters, stored as inclusive [first, last] ranges. The ranges are in
+// ascending order and are neither overlapping nor adjacent.
 type Ranges [][2]uint64
 
-// Add puts c into the set, and reports whether it was not there.
+// Add adds c to the set, and reports whether c was new.
 func (r *Ranges) Add(c uint64) bool {
 	i, found := r.find(c)
 	if found {
@@ -193,7 +193,8 @@ func (r Ranges) Has(c uint64) bool {
 	return found
 }
 
-// find returns where c is, or the index of the first range above it.
+// find returns the index of the range that contains c, and true. If there is none, it
+// returns the index of the first range above c, and false.
 func (r Ranges) find(c uint64) (int, bool) {
 	return slices.BinarySearchFunc(r, c, func(x [2]uint64, c uint64) int {
 		switch {

@@ -7,38 +7,39 @@ import (
 	"pestle/history/random"
 )
 
-// LongestWork is for how many leases a consumer keeps a delivery at most.
+// LongestWork is the longest time that a consumer holds a delivery, as a multiple of the
+// lease (the message timeout).
 const LongestWork = 3
 
-// work is what a consumer does with its time: deliveries it has not confirmed
-// yet, and moments at which it changes how much it takes.
+// work holds a consumer's scheduled actions: deliveries to answer later, changes of its RDY
+// count, and pauses in reading.
 type work struct {
-	plan   ConsumerPlan
-	chance *random.Stream // of this incarnation
-	kept   []kept
+	plan ConsumerPlan
+	rng  *random.Stream // PRNG, seeded separately for each incarnation
+	held []heldDelivery
 
-	touchAgain int64 // when the last long one is done
-	readyAt    int64 // when RDY changes next
-	ready      int64 // the last one
-	breakAt    int64 // when the next break begins
-	deafAt     int64 // when the next pause in reading begins
+	touchAgain int64 // earliest time to hold another delivery past its lease
+	readyAt    int64 // time of the next change of the RDY count
+	ready      int64 // current RDY count
+	breakAt    int64 // start of the next break, in which the consumer accepts no deliveries
+	pauseAt    int64 // start of the next pause in reading from the target
 }
 
-// kept is a delivery that is confirmed later.
-type kept struct {
-	token uint64
-	line  history.Event
-	until int64 // when it is confirmed
-	every int64 // between touches; 0: none is needed
-	touch int64 // when the next one is due
-	back  bool  // it is given back instead …
-	gone  bool  // … or gets no answer at all
+// heldDelivery is a delivery that the consumer answers later, to simulate processing time.
+type heldDelivery struct {
+	token   uint64
+	line    history.Event
+	until   int64 // when to answer the delivery
+	every   int64 // interval between touches (lease extensions); 0 for none
+	touch   int64 // when the next touch is due
+	requeue bool  // requeue the delivery instead of finishing it
+	abandon bool  // never answer the delivery
 }
 
 func newWork(plan ConsumerPlan, resume Resume) work {
 	return work{
-		plan: plan, chance: random.New(plan.Seed, "work", strconv.Itoa(resume.Incarnation)),
-		readyAt: forever, ready: int64(plan.InFlight), breakAt: forever, deafAt: forever,
+		plan: plan, rng: random.New(plan.Seed, "work", strconv.Itoa(resume.Incarnation)),
+		readyAt: forever, ready: int64(plan.InFlight), breakAt: forever, pauseAt: forever,
 	}
 }
 
@@ -47,57 +48,59 @@ func (w *work) begin(now int64) {
 		w.readyAt = now + w.plan.ReadyEvery
 	}
 	if w.plan.BreakEvery > 0 {
-		w.breakAt = now + w.chance.Between(1, w.plan.BreakEvery)
+		w.breakAt = now + w.rng.Between(1, w.plan.BreakEvery)
 		w.readyAt = min(w.readyAt, w.breakAt)
 	}
 	if w.plan.DeafEvery > 0 {
-		w.deafAt = now + w.plan.DeafEvery
+		w.pauseAt = now + w.plan.DeafEvery
 	}
 }
 
-// keep confirms a delivery after a drawn time of at most so long.
-func (w *work) keep(now, most int64, line history.Event, token uint64) {
-	w.kept = append(w.kept, kept{token: token, line: line, until: now + w.chance.Below(most+1)})
+// hold schedules a delivery to be finished after a random delay of up to most nanoseconds.
+func (w *work) hold(now, most int64, line history.Event, token uint64) {
+	w.held = append(w.held, heldDelivery{token: token, line: line, until: now + w.rng.Below(most+1)})
 }
 
-// outlast confirms a delivery only when up to LongestWork leases would have run out,
-// and touches it before each does, some well before and some late. Some first ones are
-// never confirmed: who worked on them is stuck. It returns when that is over.
-func (w *work) outlast(now, lease int64, first bool, line history.Event, token uint64) (until int64) {
-	k := kept{token: token, line: line, until: now + w.chance.Between(lease*3/2, LongestWork*lease), every: w.chance.Between(lease/4, lease*3/4)}
-	k.touch, k.gone = now+k.every, w.chance.Below(4) == 0 && first
-	w.kept = append(w.kept, k)
-	if k.gone {
-		return k.until + 2*lease // see Consumer.forget
+// holdWithTouches holds a delivery for 1.5 to LongestWork leases, and touches it at a
+// random interval shorter than the lease. A quarter of first deliveries are then abandoned
+// instead of finished, to simulate a stuck worker. It returns the time at which the
+// delivery is no longer in flight.
+func (w *work) holdWithTouches(now, lease int64, first bool, line history.Event, token uint64) (until int64) {
+	k := heldDelivery{token: token, line: line, until: now + w.rng.Between(lease*3/2, LongestWork*lease), every: w.rng.Between(lease/4, lease*3/4)}
+	k.touch, k.abandon = now+k.every, w.rng.Below(4) == 0 && first
+	w.held = append(w.held, k)
+	if k.abandon {
+		return k.until + 2*lease // allow time for the lease to expire, as Consumer.forget does
 	}
 	return k.until
 }
 
-// overstay answers a delivery about when its lease runs out, or later, and asks for more
-// time shortly before that only: mostly too late. It returns when that is.
-func (w *work) overstay(now, lease int64, line history.Event, token uint64) (until int64) {
-	until = now + w.chance.Between(lease*9/10, lease*3/2)
-	k := kept{token: token, line: line, until: until, back: w.chance.Below(2) == 0, every: lease}
-	k.touch = until - w.chance.Between(1, lease/20)
-	w.kept = append(w.kept, k)
+// holdPastLease schedules a delivery to be finished or requeued around the time its lease
+// expires, or later. It touches the delivery only shortly before that, which is usually too
+// late. It returns the time of the answer.
+func (w *work) holdPastLease(now, lease int64, line history.Event, token uint64) (until int64) {
+	until = now + w.rng.Between(lease*9/10, lease*3/2)
+	k := heldDelivery{token: token, line: line, until: until, requeue: w.rng.Below(2) == 0, every: lease}
+	k.touch = until - w.rng.Between(1, lease/20)
+	w.held = append(w.held, k)
 	return until
 }
 
-// lost forgets what a broker delivered over a connection that is no more: it
-// delivers it again.
-func (w *work) lost(target string) {
-	left := w.kept[:0]
-	for _, k := range w.kept {
+// dropHeld discards the held deliveries from the broker target after its connection was
+// lost. The broker will redeliver them.
+func (w *work) dropHeld(target string) {
+	left := w.held[:0]
+	for _, k := range w.held {
 		if k.line.Target != target {
 			left = append(left, k)
 		}
 	}
-	w.kept = left
+	w.held = left
 }
 
 func (w *work) due() int64 {
-	at := min(w.readyAt, w.deafAt)
-	for _, k := range w.kept {
+	at := min(w.readyAt, w.pauseAt)
+	for _, k := range w.held {
 		at = min(at, k.until)
 		if k.every > 0 {
 			at = min(at, k.touch)
@@ -106,38 +109,38 @@ func (w *work) due() int64 {
 	return at
 }
 
-// changeReady draws how much is taken from now on, and until when. It reports
-// that the subscription ends for so long.
+// changeReady picks the next RDY count and the time of the following change. It reports
+// whether the consumer should unsubscribe until then.
 func (w *work) changeReady(now int64) (leaves bool) {
 	if w.breakAt <= now {
-		w.ready, w.readyAt = 0, now+w.chance.Between(w.plan.BreakFor/2+1, w.plan.BreakFor)
+		w.ready, w.readyAt = 0, now+w.rng.Between(w.plan.BreakFor/2+1, w.plan.BreakFor)
 		w.breakAt = w.readyAt + w.plan.BreakEvery
-		return w.chance.Below(2) == 0
+		return w.rng.Below(2) == 0
 	}
 	w.readyAt = w.breakAt
 	switch {
 	case w.plan.ReadyEvery == 0:
 		w.ready = int64(w.plan.InFlight)
 		return false
-	case w.ready != 0 && w.chance.Below(3) == 0:
+	case w.ready != 0 && w.rng.Below(3) == 0:
 		w.ready = 0
 	default:
-		w.ready = w.chance.Between(1, int64(w.plan.InFlight))
+		w.ready = w.rng.Between(1, int64(w.plan.InFlight))
 	}
-	w.readyAt = min(w.readyAt, now+w.chance.Between(1, w.plan.ReadyEvery))
+	w.readyAt = min(w.readyAt, now+w.rng.Between(1, w.plan.ReadyEvery))
 	return false
 }
 
-// goOn does what is due.
-func (c *Consumer) goOn(now int64, fx *Effects) {
-	left := c.kept[:0]
-	for _, k := range c.kept {
+// runDue performs the scheduled actions that are due at time now.
+func (c *Consumer) runDue(now int64, fx *Effects) {
+	left := c.held[:0]
+	for _, k := range c.held {
 		switch {
-		case k.until <= now && k.gone:
+		case k.until <= now && k.abandon:
 			c.forget(now, k.line, k.token, fx)
 			continue
-		case k.until <= now && k.back:
-			c.giveBack(now, c.cfg.RequeueDelay, k.line, k.token, fx)
+		case k.until <= now && k.requeue:
+			c.requeue(now, c.cfg.RequeueDelay, k.line, k.token, fx)
 			continue
 		case k.until <= now:
 			c.finish(now, k.line, k.token, fx)
@@ -146,25 +149,25 @@ func (c *Consumer) goOn(now int64, fx *Effects) {
 			k.touch = now + k.every
 			line := k.line
 			line.Ev = history.Touch
-			c.pen.write(now, line, fx)
+			c.recorder.write(now, line, fx)
 			fx.add(Effect{Kind: FxTouch, Token: k.token})
 		}
 		left = append(left, k)
 	}
-	c.kept = left
+	c.held = left
 	if c.readyAt <= now {
 		change := Effect{Kind: FxReady}
 		if leaves := c.changeReady(now); leaves {
 			change = Effect{Kind: FxLeave, Deadline: c.readyAt}
 		}
 		change.Count = int(c.ready)
-		c.pen.note(now, history.NoteCredit, history.Event{Channel: c.cfg.Channel, Size: int(c.ready), Defer: c.readyAt - now}, fx)
+		c.recorder.note(now, history.NoteCredit, history.Event{Channel: c.cfg.Channel, Size: int(c.ready), Defer: c.readyAt - now}, fx)
 		fx.add(change)
 	}
-	if c.deafAt <= now {
-		until := now + c.chance.Between(1, c.plan.DeafFor)
-		c.deafAt = until + c.plan.DeafEvery
-		c.pen.note(now, history.NoteDeaf, history.Event{Channel: c.cfg.Channel, Defer: until - now}, fx)
+	if c.pauseAt <= now {
+		until := now + c.rng.Between(1, c.plan.DeafFor)
+		c.pauseAt = until + c.plan.DeafEvery
+		c.recorder.note(now, history.NoteDeaf, history.Event{Channel: c.cfg.Channel, Defer: until - now}, fx)
 		fx.add(Effect{Kind: FxPause, Deadline: until})
 	}
 }

@@ -7,10 +7,9 @@ import (
 	"pestle/history"
 )
 
-// working runs a consumer for so long, hands it a message every 10 ms, and
-// returns what it asked for, each with its time. Attempts is which delivery of a
-// message each one is.
-func working(t *testing.T, attempts int, change func(*ConsumerConfig), until int64) (all []Effect, times []int64) {
+// runConsumer runs a consumer until the given time and delivers a message every 10 ms, each
+// with the given attempt count. It returns the consumer's effects and their times.
+func runConsumer(t *testing.T, attempts int, change func(*ConsumerConfig), until int64) (all []Effect, times []int64) {
 	t.Helper()
 	cfg := consumerConfig()
 	cfg.InFlight, cfg.MsgTimeout = 5, 1000*ms
@@ -45,10 +44,10 @@ func working(t *testing.T, attempts int, change func(*ConsumerConfig), until int
 	return all, times
 }
 
-// TestTouches: a delivery that is kept for longer than its lease is touched in
-// time, again and again, and then confirmed, or never; there is one at a time.
+// A delivery held for longer than its lease is touched repeatedly before the lease expires,
+// and then finished or abandoned. Only one such delivery is held at a time.
 func TestTouches(t *testing.T) {
-	all, times := working(t, 1, func(c *ConsumerConfig) { c.TouchPermille = 1000 }, 60_000*ms)
+	all, times := runConsumer(t, 1, func(c *ConsumerConfig) { c.TouchPermille = 1000 }, 60_000*ms)
 	last := map[uint64]int64{}
 	long, stuck, touches, lines := 0, 0, 0, 0
 	for i, e := range all {
@@ -75,16 +74,17 @@ func TestTouches(t *testing.T) {
 	}
 }
 
-// A message with which one consumer got stuck comes through the next time: a drain ends.
+// A consumer abandons a held message only on its first delivery, so that a drain can
+// complete.
 func TestStuckOnce(t *testing.T) {
-	all, _ := working(t, 2, func(c *ConsumerConfig) { c.TouchPermille = 1000 }, 60_000*ms)
+	all, _ := runConsumer(t, 2, func(c *ConsumerConfig) { c.TouchPermille = 1000 }, 60_000*ms)
 	if i := slices.IndexFunc(all, func(e Effect) bool { return e.Kind == FxForget }); i >= 0 {
 		t.Errorf("the second delivery of message %d is forgotten", all[i].Token)
 	}
 }
 
-// TestLostWork: what was delivered over a lost connection is not confirmed, unless the
-// client waits for that.
+// Deliveries from a lost connection are not finished, unless the disconnect event has
+// Answerable set.
 func TestLostWork(t *testing.T) {
 	for answerable, want := range map[bool][]uint64{false: {1}, true: {0, 1}} {
 		if got := confirmedAfterALoss(t, answerable); !slices.Equal(got, want) {
@@ -116,10 +116,10 @@ func confirmedAfterALoss(t *testing.T, answerable bool) (confirmed []uint64) {
 	return confirmed
 }
 
-// TestBreaks: now and then nothing is taken, in one of two ways, and for no longer
-// than allowed; then it is as much as before.
+// The consumer takes periodic breaks, by sending RDY 0 or by unsubscribing. A break lasts
+// at most BreakFor, and then the RDY count is restored.
 func TestBreaks(t *testing.T) {
-	all, times := working(t, 1, func(c *ConsumerConfig) { c.BreakEvery, c.BreakFor = 3000*ms, 1000*ms }, 200_000*ms)
+	all, times := runConsumer(t, 1, func(c *ConsumerConfig) { c.BreakEvery, c.BreakFor = 3000*ms, 1000*ms }, 200_000*ms)
 	ways, began := map[EffectKind]int{}, int64(0)
 	for i, e := range all {
 		switch {
@@ -141,10 +141,10 @@ func TestBreaks(t *testing.T) {
 	}
 }
 
-// TestChangingCredit: RDY takes every value that it may have, never 0 twice in a
-// row, and reading pauses end.
+// The RDY count takes every allowed value but is never 0 twice in a row, and every pause in
+// reading ends.
 func TestChangingCredit(t *testing.T) {
-	all, times := working(t, 1, func(c *ConsumerConfig) {
+	all, times := runConsumer(t, 1, func(c *ConsumerConfig) {
 		c.ReadyEvery, c.DeafEvery, c.DeafFor = 500*ms, 2000*ms, 1000*ms
 	}, 60_000*ms)
 	seen, last, pauses := map[int]int{}, -1, 0
@@ -168,10 +168,10 @@ func TestChangingCredit(t *testing.T) {
 	}
 }
 
-// TestHangUps: a delivery at which the connection ends is told of, and has no
-// other answer.
+// When the consumer hangs up on a delivery, it records that in the history and does not
+// otherwise answer the delivery.
 func TestHangUps(t *testing.T) {
-	all, _ := working(t, 1, func(c *ConsumerConfig) { c.HangUpPermille = 200 }, 10_000*ms)
+	all, _ := runConsumer(t, 1, func(c *ConsumerConfig) { c.HangUpPermille = 200 }, 10_000*ms)
 	ended, finished := map[uint64]bool{}, 0
 	for i, e := range all {
 		switch e.Kind {

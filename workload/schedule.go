@@ -1,0 +1,65 @@
+package workload
+
+// forever is a time that is never reached.
+const forever = int64(1<<63 - 1)
+
+// following returns the smallest counter in r that is greater than counter, or false if
+// there is none. A nil r contains every counter.
+func (r Ranges) following(counter uint64) (uint64, bool) {
+	next := counter + 1
+	if r == nil {
+		return next, true
+	}
+	i, found := r.find(next)
+	switch {
+	case found:
+		return next, true
+	case i < len(r):
+		return r[i][0], true
+	}
+	return 0, false
+}
+
+// scheduleNext adjusts the next message's counter and start time. It skips the counters
+// that Only excludes, and postpones a start that falls within a silence.
+func (p *Producer) scheduleNext() {
+	p.skipExcluded()
+	if p.nextStart != forever {
+		p.nextStart = p.silent.adjustStart(p.nextStart, p.number == 1)
+	}
+}
+
+// silence is a period in which producers start no messages, except for a single one at its
+// midpoint. It exposes targets that leave work undone until later traffic triggers it.
+type silence struct{ from, until int64 }
+
+// adjustStart returns the start time for a message due at t. A start within the silence
+// moves to its end, or to its midpoint if alone is true, which it is for exactly one
+// producer.
+func (s silence) adjustStart(t int64, alone bool) int64 {
+	middle := s.from + (s.until-s.from)/2
+	switch {
+	case t >= s.until:
+		return t
+	case alone && t <= middle:
+		return middle
+	}
+	return s.until
+}
+
+// skipExcluded skips the counters that Only excludes. Each skipped counter still takes up
+// one Interval, so the remaining messages keep their counters and start times.
+func (p *Producer) skipExcluded() {
+	next, ok := p.cfg.Only.following(p.highest)
+	if !ok {
+		p.nextStart = forever
+		return
+	}
+	turns := next - p.highest - 1
+	if turns > uint64((forever-p.nextStart)/p.cfg.Interval) {
+		p.nextStart = forever
+		return
+	}
+	p.nextStart += int64(turns) * p.cfg.Interval
+	p.highest = next - 1
+}
