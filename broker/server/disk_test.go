@@ -333,7 +333,7 @@ func TestFilesOfAStreamAreOnlyReserved(t *testing.T) {
 	}
 }
 
-// reservingFS counts the writes to its files, and can make Reserve fail.
+// reservingFS tracks how much is written to its files, and can make Reserve fail.
 type reservingFS struct {
 	datadir.FS
 	refusal error

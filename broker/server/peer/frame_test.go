@@ -18,7 +18,7 @@ func TestTooLongAFrameIsRefusedByItsLength(t *testing.T) {
 	}
 }
 
-// greedy is a reader that records the size of the reads requested from it.
+// greedy is a reader that records the largest read requested from it.
 type greedy struct {
 	io.Reader
 	asked int
