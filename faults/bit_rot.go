@@ -1,6 +1,6 @@
 package faults
 
-// bitRot turns Count bits of what is stored. They turn back when it is healed.
+// bitRot describes the fault that flips Count stored bits. Healing flips them back.
 func bitRot() Spec {
 	return Spec{
 		Kind:     BitRot,

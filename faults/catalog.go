@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Role is what a process is in a run.
+// Role is the function of a process in a run: broker, producer or consumer.
 type Role string
 
 // The roles. A process is named after its role: broker-1, producer-2,
@@ -17,8 +17,8 @@ const (
 	Consumer Role = "consumer"
 )
 
-// RoleOf returns the role that the name of a process begins with. The name
-// alone (broker) is no process.
+// RoleOf returns the role that a process name starts with. It returns false if the string
+// is not a process name, as for a bare role such as "broker".
 func RoleOf(process string) (Role, bool) {
 	for _, r := range []Role{Broker, Producer, Consumer} {
 		if rest, ok := strings.CutPrefix(process, string(r)+"-"); ok && rest != "" {
@@ -28,52 +28,52 @@ func RoleOf(process string) (Role, bool) {
 	return "", false
 }
 
-// roleOf is RoleOf, "" for no process.
+// roleOf is like RoleOf, but returns "" for an invalid process name.
 func roleOf(process string) Role {
 	role, _ := RoleOf(process)
 	return role
 }
 
-// Class is what a kind breaks.
+// Class groups fault kinds by the component that they break.
 type Class string
 
 // The classes.
 const (
 	OfProcess Class = "process"
-	OfDisk    Class = "disk"  // what a machine with one disk must survive
-	OfMedia   Class = "media" // what is stored goes wrong or is gone: nothing with one copy can survive that
+	OfDisk    Class = "disk"  // disk failures that a single-disk machine must survive
+	OfMedia   Class = "media" // corruption or loss of stored data; only replicated data survives
 	OfNetwork Class = "network"
 	OfClock   Class = "clock"
 )
 
-// Spec describes one kind of fault, for the scenario loader and for people.
+// Spec describes one kind of fault, for scenario validation and for documentation.
 type Spec struct {
 	Kind     Kind
 	Class    Class
-	Does     string   // one sentence: what happens to the target
-	Imitates string   // what it stands for in the real world
-	Survives string   // what must hold all the same
-	ForIs    string   // what the parameter For measures
-	MinFor   int64    // shortest For, ns
-	MaxFor   int64    // longest For, ns; 0: over at once, For is always 0
-	Params   []Param  // parameters it takes beside For
-	Worlds   []string // worlds that can carry it out
-	Roles    []Role   // processes it applies to
+	Does     string   // one sentence on the fault's effect on its target
+	Imitates string   // the real-world failure that the fault models
+	Survives string   // the guarantees that must hold despite the fault
+	ForIs    string   // the meaning of Fault.For for this kind
+	MinFor   int64    // minimum Fault.For, in ns
+	MaxFor   int64    // maximum Fault.For, in ns; 0 if the fault is instantaneous
+	Params   []Param  // parameters that the kind accepts in addition to For
+	Worlds   []string // worlds (sim, process, docker) that can inject the fault
+	Roles    []Role   // roles of the processes that the fault can target
 
-	// Ends tells that it ends the process of its target, which is started again
-	// after For, or another one in its place.
+	// Ends is true if the fault terminates the target process. After For, the process is
+	// restarted or replaced.
 	Ends bool
-	// TakesAway tells that a broker may do no work while it lasts: its process
-	// or its disk is not there, or it may have ended itself.
+	// TakesAway is true if the fault can make a broker unavailable: its process is down,
+	// its disk is unusable, or it may have exited by itself.
 	TakesAway bool
-	// Cluster tells that the target has to have other brokers beside it.
+	// Cluster is true if the fault requires a cluster of several brokers.
 	Cluster bool
-	// Among tells that it is only on what processes of this role send each
-	// other, so that a peer has the role too; "": whoever the peer is.
+	// Among restricts the fault to traffic between processes of this role, so the peer must
+	// have the role too. Empty means no restriction.
 	Among Role
 }
 
-// kinds is the catalog. A new kind is one line here and one file.
+// kinds is the fault catalog. To add a kind, write its Spec in a new file and list it here.
 //
 //det:table never written
 var kinds = []Spec{
@@ -98,7 +98,7 @@ func Find(k Kind) (Spec, bool) {
 	return Spec{}, false
 }
 
-// check says what is wrong with f as a fault of this kind.
+// check returns an error if f is not a valid fault of this kind.
 func (s Spec) check(f Fault) error {
 	if f.For < s.MinFor || f.For > s.MaxFor {
 		return fmt.Errorf("for is %d ns; a %s takes %d..%d ns", f.For, s.Kind, s.MinFor, s.MaxFor)
@@ -118,15 +118,16 @@ func (s Spec) check(f Fault) error {
 	return nil
 }
 
-// In tells whether a world can carry the kind out.
+// In reports whether the named world can inject this kind of fault.
 func (s Spec) In(world string) bool { return slices.Contains(s.Worlds, world) }
 
-// BySignal tells whether a signal is all that a kind takes: anybody can send one to
-// processes of their own.
+// BySignal reports whether signals are enough to inject faults of kind k. Such faults
+// require no privileges.
 func BySignal(k Kind) bool { return slices.Contains([]Kind{Kill, Stop, Pause, Wipe, Replace}, k) }
 
-// ByProxy tells whether a proxy between clients and brokers can carry the kind out. It
-// sees streams of bytes, not packets, and nothing of what brokers send each other.
+// ByProxy reports whether a proxy between clients and brokers can inject this kind of
+// fault. The proxy sees byte streams rather than packets, and sees no traffic between
+// brokers.
 func (s Spec) ByProxy() bool {
 	return slices.Contains([]Kind{Partition, Cut, Silence, Clog, Jam, Latency, Refuse, Reset}, s.Kind)
 }

@@ -1,7 +1,7 @@
 package faults
 
-// clockDrift makes both clocks of the broker run fast or slow. Heartbeats and
-// leases shrink or stretch with it.
+// clockDrift describes the fault that makes the broker's wall and monotonic clocks run fast
+// or slow. Heartbeat intervals and leases shrink or stretch accordingly.
 func clockDrift() Spec {
 	return Spec{
 		Kind:     ClockDrift,

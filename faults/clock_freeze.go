@@ -1,7 +1,7 @@
 package faults
 
-// clockFreeze stops both clocks of the broker. The broker goes on with
-// everything that waits for no time.
+// clockFreeze describes the fault that stops the broker's wall and monotonic clocks. Work
+// that does not wait for a timer continues.
 func clockFreeze() Spec {
 	return Spec{
 		Kind:     ClockFreeze,

@@ -20,5 +20,5 @@ func clockJump() Spec {
 	}
 }
 
-// maxOffset is a day: further off, nothing new can happen.
+// maxOffset limits a clock jump to one day. A larger jump would exercise no new behaviour.
 const maxOffset = 24 * 60 * minute

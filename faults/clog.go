@@ -1,7 +1,7 @@
 package faults
 
-// clog narrows the links between the target and its peers, each way on its own:
-// bytes queue up behind one another.
+// clog describes the fault that limits the bandwidth between the target and its peers. Each
+// direction has its own limit and queue.
 func clog() Spec {
 	return Spec{
 		Kind:     Clog,

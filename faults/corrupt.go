@@ -1,10 +1,9 @@
 package faults
 
-// corrupt turns one bit in some of the packets between brokers, each way, and
-// makes their checksums right again, so that no kernel notices. It stays among
-// brokers, whose frames have a checksum of their own: NSQ's protocol has none,
-// and a bit that turns between a client and a broker accuses the broker of what
-// it cannot see.
+// corrupt describes the fault that flips one bit in some packets between brokers, in both
+// directions. It fixes the packet checksums so that the kernel does not notice. It applies
+// only between brokers, whose frames have their own checksum. NSQ's protocol has none, so
+// corrupting client traffic would blame the broker for damage that it cannot detect.
 func corrupt() Spec {
 	return Spec{
 		Kind:     Corrupt,

@@ -1,8 +1,7 @@
 package faults
 
-// cpuSlow leaves the process a small share of a processor: whatever it computes
-// takes Factor times as long, and what comes meanwhile waits. Its disk and its
-// network are as quick as ever.
+// cpuSlow describes the fault that throttles the process's CPU: computation takes Factor
+// times as long, and input queues up meanwhile. Disk and network speed are unaffected.
 func cpuSlow() Spec {
 	return Spec{
 		Kind:     CPUSlow,
@@ -11,11 +10,11 @@ func cpuSlow() Spec {
 		Imitates: "a container that is throttled, a noisy neighbour, a processor that is too hot",
 		Survives: "everything; sends may time out and be unknown, leases that ran out meanwhile are delivered again",
 		ForIs:    "its length",
-		// Processors are given out in periods of 100 ms.
+		// The kernel enforces CPU quotas in periods of 100 ms.
 		MinFor: 100 * millisecond,
 		MaxFor: 10 * minute,
 		Params: []Param{
-			// The kernel gives no share under a hundredth.
+			// The kernel's smallest quota is 1% of a CPU.
 			{Name: "factor", Unit: InNumber, Is: "how many times as long; the share is one processor divided by it", Min: 2, Max: 100},
 		},
 		Worlds: simAndDocker(),

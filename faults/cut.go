@@ -1,7 +1,7 @@
 package faults
 
-// cut lets nothing pass between two processes, either way. What is on its way
-// waits like a lost packet.
+// cut describes the fault that blocks traffic between two processes in both directions.
+// Data in flight is treated as lost and waits for retransmission.
 func cut() Spec {
 	return Spec{
 		Kind:     Cut,

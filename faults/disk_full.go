@@ -1,7 +1,7 @@
 package faults
 
-// diskFull leaves no room on the disk: files cannot be made and do not grow.
-// What has its space already can be written.
+// diskFull describes the fault that fills the disk: files cannot be created or extended.
+// Writes to space that is already allocated succeed.
 func diskFull() Spec {
 	return Spec{
 		Kind:     DiskFull,

@@ -1,7 +1,6 @@
 package faults
 
-// diskStuck holds back the completion of every operation of the disk until it
-// is healed.
+// diskStuck describes the fault that blocks every disk operation until the fault is healed.
 func diskStuck() Spec {
 	return Spec{
 		Kind:     DiskStuck,

@@ -1,7 +1,7 @@
 package faults
 
-// diskWriteShort fails the next Count writes after a part of their bytes. Those
-// that have not come until For are let off.
+// diskWriteShort describes the fault that makes the next Count writes fail after a partial
+// write. The fault expires after For, even if fewer writes have failed.
 func diskWriteShort() Spec {
 	return Spec{
 		Kind:     DiskWriteShort,

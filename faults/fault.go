@@ -1,135 +1,135 @@
-// Package faults is the catalog of injected failures: what kinds there are,
-// what their parameters mean, when one is due and the journal of what really
-// happened.
+// Package faults defines the faults that Pestle injects: their kinds and parameters, the
+// scheduler that decides when each is due, and the journal that records the outcomes.
 //
-// It owns the fault vocabulary of plans, the rules that keep faults out of
-// quiet windows and off a target that is already broken, and the line format
-// of faults.ndjson. It never touches a process, a clock or a file: worlds carry
-// faults out and report back.
+// The scheduler keeps faults out of quiet windows and off targets that already have an
+// active fault. The package does no I/O and reads no clock. A world (simulation, processes
+// or Docker) injects the faults and reports back:
 //
 //	s := faults.New(plan.Faults, plan.Phases.Quiet, plan.Phases.Chaos)
-//	for now := range ticks {                  // nanoseconds since the start of chaos
-//		if s.Seeks(now) {                 // a fault on the leader is due:
-//			s.Lead(world.Cluster())       //   who is that?
+//	for now := range ticks { // ns since the start of the chaos phase
+//		if s.Seeks(now) { // a fault on a selector is due
+//			s.Lead(world.Cluster()) // supply the current leaders
 //		}
-//		for _, f := range s.Due(now) {    // its target, peer and side are processes
-//			world.Begin(f)                    // then, as it happens:
-//		}                                     //   s.Effective(f.Ref, t)   something is different by it
-//	}                                         //   s.Ended(f.Ref, t, note) nothing is done any more
+//		for _, f := range s.Due(now) { // selectors are resolved to processes
+//			// The world later calls s.Effective when f takes effect
+//			// and s.Ended when f is healed.
+//			world.Begin(f)
+//		}
+//	}
 //	for _, e := range s.Entries() {
 //		line = faults.AppendEntry(line[:0], e)
 //	}
 //
-// A line of faults.ndjson is one JSON object; its table stands in journal.go.
+// The journal, faults.ndjson, has one JSON object per line. See Entry for the format.
 //
 //det:ring0
 package faults
 
-// Kind names a fault; each has a file of its name in this package, with
-// underscores.
+// Kind identifies a type of fault. Each kind is described in its own file, such as
+// power_loss.go for "power-loss".
 type Kind string
 
-// The kinds. The table Kinds in catalog.go says what each does.
+// The fault kinds. Kinds returns a full description of each.
 const (
-	Kill  Kind = "kill"  // SIGKILL; the process is started again after For
-	Stop  Kind = "stop"  // SIGTERM and wait; the process is started again after For
+	Kill  Kind = "kill"  // SIGKILL; the process is restarted after For
+	Stop  Kind = "stop"  // SIGTERM and wait for the exit; the process is restarted after For
 	Pause Kind = "pause" // SIGSTOP, SIGCONT after For
 
-	PowerLoss Kind = "power-loss" // of the process's machine; it is started again after For
+	PowerLoss Kind = "power-loss" // the process's machine loses power; the process is restarted after For
 
-	OutOfMemory Kind = "out-of-memory" // the kernel kills the process; it is started again after For
-	CPUSlow     Kind = "cpu-slow"      // what the process computes takes Factor times as long
+	OutOfMemory Kind = "out-of-memory" // the kernel's OOM killer kills the process; it is restarted after For
+	CPUSlow     Kind = "cpu-slow"      // computation in the process takes Factor times as long
 
-	Wipe    Kind = "wipe"    // the broker is killed and loses its data; it is started again after For
-	Replace Kind = "replace" // the broker is killed for good; a new one takes its place after For
+	Wipe    Kind = "wipe"    // the broker is killed and loses its data; it is restarted after For
+	Replace Kind = "replace" // the broker is killed permanently; a new broker replaces it after For
 
-	DiskFull       Kind = "disk-full"        // no new space
-	DiskSlow       Kind = "disk-slow"        // everything takes Factor times as long
-	DiskStuck      Kind = "disk-stuck"       // nothing completes
-	DiskReadError  Kind = "disk-read-error"  // Rate of the reads fail
-	DiskWriteShort Kind = "disk-write-short" // the next Count writes fail after a part
+	DiskFull       Kind = "disk-full"        // files cannot be created or extended
+	DiskSlow       Kind = "disk-slow"        // disk operations take Factor times as long
+	DiskStuck      Kind = "disk-stuck"       // disk operations hang
+	DiskReadError  Kind = "disk-read-error"  // Rate permille of reads fail
+	DiskWriteShort Kind = "disk-write-short" // the next Count writes fail after a partial write
 	FsyncError     Kind = "fsync-error"      // the next Count syncs fail
 
-	BitRot           Kind = "bit-rot"           // Count stored bits turn
-	MisdirectedWrite Kind = "misdirected-write" // Rate of the writes land elsewhere
-	LostWrite        Kind = "lost-write"        // Rate of the writes do not land
+	BitRot           Kind = "bit-rot"           // Count stored bits are flipped
+	MisdirectedWrite Kind = "misdirected-write" // Rate permille of writes go to the wrong offset
+	LostWrite        Kind = "lost-write"        // Rate permille of writes are silently dropped
 
-	Partition Kind = "partition" // the processes are split by Shape and Side
-	Cut       Kind = "cut"       // nothing passes between the target and Peer
+	Partition Kind = "partition" // the network is partitioned according to Shape and Side
+	Cut       Kind = "cut"       // all traffic between the target and Peer is blocked
 	Clog      Kind = "clog"      // the link to Peer carries BytesPerSecond at most
-	Jam       Kind = "jam"       // what is sent on the links to Peer is held, and arrives in a burst after For
-	Latency   Kind = "latency"   // Delay and up to Jitter more on the links to Peer
-	Loss      Kind = "loss"      // Rate of the packets are lost on the links to Peer
-	Reorder   Kind = "reorder"   // Rate of the packets come later by Delay on the links to Peer
-	Duplicate Kind = "duplicate" // Rate of the packets arrive twice on the links to Peer
-	Corrupt   Kind = "corrupt"   // a bit turns in Rate of the packets on the links to Peer, another broker
-	Refuse    Kind = "refuse"    // connections to Peer are torn, and new ones refused
-	Reset     Kind = "reset"     // connections are torn, both ends are told
-	HalfOpen  Kind = "half-open" // connections are torn, only the target is told
-	Silence   Kind = "silence"   // nothing from or to the target arrives, nobody is told
+	Jam       Kind = "jam"       // traffic to and from Peer is held, then delivered in a burst after For
+	Latency   Kind = "latency"   // packets to and from Peer are delayed by Delay plus up to Jitter
+	Loss      Kind = "loss"      // Rate permille of packets to and from Peer are dropped
+	Reorder   Kind = "reorder"   // Rate permille of packets to and from Peer are delayed by Delay
+	Duplicate Kind = "duplicate" // Rate permille of packets to and from Peer arrive twice
+	Corrupt   Kind = "corrupt"   // one bit is flipped in Rate permille of packets to and from the broker Peer
+	Refuse    Kind = "refuse"    // connections to Peer are reset, and new connections are refused
+	Reset     Kind = "reset"     // the target's connections are reset at both ends
+	HalfOpen  Kind = "half-open" // the target's connections are reset at its own end only
+	Silence   Kind = "silence"   // all packets to and from the target are silently dropped
 
 	ClockJump   Kind = "clock-jump"   // the wall clock is off by Offset
 	ClockDrift  Kind = "clock-drift"  // the clocks run Drift ppm fast
-	ClockFreeze Kind = "clock-freeze" // the clocks stand still
+	ClockFreeze Kind = "clock-freeze" // the broker's clocks stop
 )
 
-// Fault is one planned failure. Times are nanoseconds. Which of the parameters
-// behind For a kind takes stands in its Spec; the others are zero.
+// Fault is one planned failure. Times are in nanoseconds. The Spec of a kind lists which of
+// the parameters after For it accepts; the others are zero.
 type Fault struct {
-	Ref    int    `json:"ref"`    // number in the plan, from 1
-	Kind   Kind   `json:"kind"`   //
-	Target string `json:"target"` // a process: broker-1, producer-2, consumer-ordered-1; or a selector: leader, follower-1
-	Anchor Anchor `json:"anchor"` //
-	For    int64  `json:"for"`    // until it is healed; what that means stands in Spec.ForIs
+	Ref    int    `json:"ref"` // position of the fault in the plan, starting at 1
+	Kind   Kind   `json:"kind"`
+	Target string `json:"target"` // a process (broker-1, consumer-ordered-1) or a selector (leader, follower-1)
+	Anchor Anchor `json:"anchor"`
+	For    int64  `json:"for"` // duration until the fault is healed; see Spec.ForIs
 
-	// Maybe says that the scenario leaves the fault to chance: no verdict has
-	// to rest on it.
+	// Maybe marks a fault that the scenario includes only with some probability. The
+	// verdict does not require such a fault to take effect.
 	Maybe bool `json:"maybe,omitempty"`
 
-	// Away is how many brokers may be away at once, the target among them, see
-	// Spec.TakesAway: the fault waits while it would be one too many. 0: any number.
+	// Away is the maximum number of brokers, including the target, that may be unavailable
+	// at once (see Spec.TakesAway). The fault is postponed while it would exceed this
+	// limit. Zero means no limit.
 	Away int `json:"away,omitempty"`
 
-	Rate           int64 `json:"rate,omitempty"`             // permille of operations or packets
-	Count          int64 `json:"count,omitempty"`            // operations that fail, bits that turn
-	Delay          int64 `json:"delay,omitempty"`            // of every packet
-	Jitter         int64 `json:"jitter,omitempty"`           // up to so much more, drawn for each packet
-	Offset         int64 `json:"offset,omitempty"`           // of the wall clock, either way
-	Drift          int64 `json:"drift,omitempty"`            // ppm: how much faster a clock runs, or slower
-	Factor         int64 `json:"factor,omitempty"`           // how many times as long
-	BytesPerSecond int64 `json:"bytes_per_second,omitempty"` // each way
+	Rate           int64 `json:"rate,omitempty"`             // share of operations or packets affected, in permille
+	Count          int64 `json:"count,omitempty"`            // number of operations to fail or bits to flip
+	Delay          int64 `json:"delay,omitempty"`            // delay added to each affected packet, in ns
+	Jitter         int64 `json:"jitter,omitempty"`           // maximum random extra delay per packet, in ns
+	Offset         int64 `json:"offset,omitempty"`           // wall clock offset in ns; may be negative
+	Drift          int64 `json:"drift,omitempty"`            // clock rate error in ppm; negative means slow
+	Factor         int64 `json:"factor,omitempty"`           // slowdown factor of the CPU or disk
+	BytesPerSecond int64 `json:"bytes_per_second,omitempty"` // bandwidth limit in each direction
 
-	Shape Shape    `json:"shape,omitempty"` // of a partition
-	Among Role     `json:"among,omitempty"` // who takes part in a partition, all others reach everybody; "": every process
-	Side  []string `json:"side,omitempty"`  // processes or selectors; see Shape
-	Peer  string   `json:"peer,omitempty"`  // the process or selector at the other end; "" where the kind allows it: every other one
+	Shape Shape    `json:"shape,omitempty"` // topology of a network partition
+	Among Role     `json:"among,omitempty"` // restricts a partition to traffic within this role; "" means all processes
+	Side  []string `json:"side,omitempty"`  // processes or selectors on one side of a partition; see Shape
+	Peer  string   `json:"peer,omitempty"`  // process or selector at the other end of the link; "" means all peers, if the kind allows
 }
 
-// Anchor says when a fault is due: at a time, or some time after something
-// was seen. Exactly one of At and After counts; At is meaningful when After
-// is nil.
+// Anchor specifies when a fault is due: at a fixed time, or after an event. At is used only
+// if After is nil.
 type Anchor struct {
-	At    int64  `json:"at"`              // since the start of chaos
-	After *Event `json:"after,omitempty"` //
+	At    int64  `json:"at"` // ns since the start of the chaos phase
+	After *Event `json:"after,omitempty"`
 }
 
-// Event is what a triggered fault waits for, counted from the start of chaos.
-// Exactly one of Acks, Attempts, Fault and Point is set.
+// Event is the trigger that a fault waits for. Counting begins at the start of the chaos
+// phase. Exactly one of Acks, Attempts, Fault and Point is set.
 type Event struct {
-	Acks     int64  `json:"acks,omitempty"`     // that many acks seen, over all producers
-	Attempts int64  `json:"attempts,omitempty"` // that many attempts seen
-	Fault    int    `json:"fault,omitempty"`    // the fault of this Ref took effect
-	Point    string `json:"point,omitempty"`    // Process passed the point of that name, see Points,
-	Count    int64  `json:"count,omitempty"`    // for the Count-th time: from 1, 0 without Point
-	Process  string `json:"process,omitempty"`  // a broker, or AnyProcess: all are counted together; "" without Point
-	Delay    int64  `json:"delay,omitempty"`    // wait so long after it
+	Acks     int64  `json:"acks,omitempty"`     // trigger after this many acks, summed over all producers
+	Attempts int64  `json:"attempts,omitempty"` // trigger after this many publish attempts
+	Fault    int    `json:"fault,omitempty"`    // trigger when the fault with this Ref takes effect
+	Point    string `json:"point,omitempty"`    // trigger when a broker passes this code point; see Points
+	Count    int64  `json:"count,omitempty"`    // number of times Point must be passed; 0 if Point is empty
+	Process  string `json:"process,omitempty"`  // broker that must pass Point, or AnyProcess; "" if Point is empty
+	Delay    int64  `json:"delay,omitempty"`    // delay between the trigger and the fault, in ns
 }
 
-// AnyProcess is the Event.Process of a point that any broker may pass.
+// AnyProcess, as Event.Process, counts the passes of all brokers together.
 const AnyProcess = "any"
 
-// Window is a stretch of chaos, since its start: no fault is active in a quiet
-// one.
+// Window is a time interval, in ns since the start of the chaos phase. No fault is active
+// during a quiet window.
 type Window struct {
 	From int64 `json:"from"`
 	To   int64 `json:"to"`

@@ -1,8 +1,8 @@
 package faults
 
-// fsyncError fails the next Count syncs as Linux does: the error is reported
-// once, and the pages count as clean from then on though they are not durable.
-// Syncs that have not come until For are let off.
+// fsyncError describes the fault that fails the next Count syncs the way Linux does: the
+// error is reported once, and the pages are then marked clean although they are not
+// durable. The fault expires after For, even if fewer syncs have failed.
 func fsyncError() Spec {
 	return Spec{
 		Kind:     FsyncError,

@@ -1,8 +1,8 @@
 package faults
 
-// halfOpen tears every connection of the target and tells the target alone. For
-// so long its peers hear nothing, whatever they send; afterwards what they send
-// is answered with an RST. New connections can be made all the time.
+// halfOpen describes the fault that resets the target's connections at its own end only.
+// During For, its peers get no response on those connections; afterwards their packets are
+// answered with an RST. New connections work throughout.
 func halfOpen() Spec {
 	return Spec{
 		Kind:     HalfOpen,

@@ -1,7 +1,7 @@
 package faults
 
-// jam holds all that is sent between the target and its peers, and lets it go
-// in one burst when it is healed: nothing is lost, everything is old.
+// jam describes the fault that holds all traffic between the target and its peers and
+// delivers it in one burst on healing. No data is lost, but all of it is late.
 func jam() Spec {
 	return Spec{
 		Kind:     Jam,

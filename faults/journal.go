@@ -7,23 +7,22 @@ import (
 	"io"
 )
 
-// Entry is what became of one fault: one line of the actuation journal
-// faults.ndjson.
+// Entry records the outcome of one fault. It is one line of faults.ndjson.
 //
 //	key        value
-//	ref        number of the fault in the plan, from 1
-//	kind       a kind of the catalog
-//	target     the process
-//	asked      when the world was told to begin it
-//	effective  when it changed something for the first time
-//	ended      when nothing was done to the target any more: its process was
-//	           started again, its disk, clock or network healed
-//	lateness   ns from the moment it was due to the moment it took effect
-//	reason     why it did not take effect, as a Reason; absent if it did
-//	note       for people: what shows that it happened, or why it did not
+//	ref        position of the fault in the plan, starting at 1
+//	kind       a kind from the catalog
+//	target     the target process
+//	asked      when the world was asked to inject the fault
+//	effective  when the fault first took effect
+//	ended      when the fault ended: the process was restarted, or its disk,
+//	           clock or network was healed
+//	lateness   ns from when the fault was due until it took effect
+//	reason     why the fault did not take effect, as a Reason; absent if it did
+//	note       human-readable evidence of the effect, or why there was none
 //
-// The times are nanoseconds since the start of chaos, as in the plan; -1
-// (Never) stands for a moment that did not come.
+// Times are nanoseconds since the start of the chaos phase, as in the plan. -1 (Never)
+// means that the event did not happen.
 type Entry struct {
 	Ref       int    `json:"ref"`
 	Kind      Kind   `json:"kind"`
@@ -39,10 +38,10 @@ type Entry struct {
 // MaxEntry is the longest journal line in bytes.
 const MaxEntry = 4096
 
-// AppendEntry appends e as one line with its newline. A note too long for a
-// line is cut.
+// AppendEntry appends e to dst as one JSON line, including the newline. An overlong note is
+// truncated.
 func AppendEntry(dst []byte, e Entry) []byte {
-	const room = MaxEntry / 8 // of each text: JSON spends six bytes on a byte at worst
+	const room = MaxEntry / 8 // byte budget for the strings: JSON escapes a byte as up to six
 	e.Target, e.Note = shorten(e.Target, room/2), shorten(e.Note, room/2)
 	line, err := json.Marshal(e)
 	if err != nil {

@@ -1,9 +1,9 @@
 package faults
 
-// kill ends a process as a crash does: SIGKILL, no chance to flush or say
-// goodbye. Bytes already handed to the operating system stay; what was in the
-// process's own memory is gone. It takes effect with the signal, and has ended
-// when the process is started again after For.
+// kill describes the fault that crashes a process with SIGKILL, so it cannot flush or shut
+// down. Data already written to the operating system survives; data in the process's memory
+// is lost. The fault takes effect with the signal and ends when the process is restarted
+// after For.
 func kill() Spec {
 	return Spec{
 		Kind:     Kill,

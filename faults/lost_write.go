@@ -1,7 +1,7 @@
 package faults
 
-// lostWrite makes writes that are reported as done not land at all. When it is
-// healed, they have landed.
+// lostWrite describes the fault that silently drops writes while reporting success. Healing
+// applies the dropped writes.
 func lostWrite() Spec {
 	return Spec{
 		Kind:     LostWrite,

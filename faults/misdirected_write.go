@@ -1,7 +1,7 @@
 package faults
 
-// misdirectedWrite makes writes land at another place of the same file, though
-// they are reported as done. When it is healed, each is where it belongs.
+// misdirectedWrite describes the fault that sends writes to the wrong offset of the same
+// file while reporting success. Healing moves them to the right offset.
 func misdirectedWrite() Spec {
 	return Spec{
 		Kind:     MisdirectedWrite,

@@ -1,9 +1,9 @@
 package faults
 
-// outOfMemory lets the kernel kill the process because it has no memory left to
-// give it. For the process it is a kill; what is tested beside it is whoever
-// reads the exit code and starts it again. It takes effect at the kill, and has
-// ended when the process is started again after For.
+// outOfMemory describes the fault in which the kernel's OOM killer kills the process. To
+// the process this equals a kill; the fault also tests the supervisor that reads the exit
+// code and restarts it. The fault takes effect at the kill and ends when the process is
+// restarted after For.
 func outOfMemory() Spec {
 	return Spec{
 		Kind:     OutOfMemory,

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Unit is what a numeric parameter counts.
+// Unit is the unit of a numeric fault parameter.
 type Unit string
 
 // The units.
@@ -23,7 +23,7 @@ type Param struct {
 	Name     string
 	Unit     Unit // NoNumber for shape, side and peer
 	Is       string
-	Min, Max int64 // of a number
+	Min, Max int64 // valid range of a numeric parameter
 	Optional bool
 }
 
@@ -60,7 +60,7 @@ func Numbers() []string {
 	return []string{"rate", "count", "delay", "jitter", "offset", "drift", "factor", "bytes_per_second"}
 }
 
-// Param returns the parameter of that name, if the kind takes it.
+// Param returns the named parameter and whether this kind accepts it.
 func (s Spec) Param(name string) (Param, bool) {
 	for _, p := range s.Params {
 		if p.Name == name {
@@ -70,8 +70,8 @@ func (s Spec) Param(name string) (Param, bool) {
 	return Param{}, false
 }
 
-// checkParams says which parameter of f is missing, out of its range or not
-// for this kind.
+// checkParams returns an error if a parameter of f is missing, out of range or not accepted
+// by this kind.
 func (s Spec) checkParams(f Fault) error {
 	for _, name := range Numbers() {
 		p, takes := s.Param(name)

@@ -2,9 +2,9 @@ package faults
 
 import "slices"
 
-// partition splits the network: some processes cannot reach some others. It
-// takes effect at once on all links; what is on its way over a link that is
-// cut waits like a lost packet, and is sent again when the partition is healed.
+// partition describes the fault that splits the network so that some processes cannot reach
+// others. It takes effect on all links at once. Data in flight on a cut link is treated as
+// lost and is retransmitted after healing.
 func partition() Spec {
 	return Spec{
 		Kind:     Partition,
@@ -25,36 +25,36 @@ func partition() Spec {
 	}
 }
 
-// Shape says who is apart from whom in a partition.
+// Shape is the topology of a partition: which processes are cut off from which.
 type Shape string
 
 // The shapes.
 const (
-	Halves  Shape = "halves"  // those of Side, the target among them, from all others
-	Isolate Shape = "isolate" // the target from all others
-	Ring    Shape = "ring"    // all from all but their two neighbours in Side, a circle of all processes that begins with the target
-	Bridge  Shape = "bridge"  // those of Side from the others; the target, on no side, reaches all
-	OneWay  Shape = "one-way" // nothing from the target arrives; it hears all others
+	Halves  Shape = "halves"  // Side, which includes the target, is cut off from all other processes
+	Isolate Shape = "isolate" // the target is cut off from all other processes
+	Ring    Shape = "ring"    // Side lists all processes as a ring, target first; each reaches only its two neighbours
+	Bridge  Shape = "bridge"  // Side is cut off from the rest, but the target reaches both groups
+	OneWay  Shape = "one-way" // packets from the target are dropped; packets to it arrive
 
-	Majority Shape = "majority" // Halves of a cluster: a bare majority of the brokers, the target among them, from the others
-	Minority Shape = "minority" // Halves of a cluster: the largest minority, the target among them, from the others
+	Majority Shape = "majority" // a bare majority of brokers, including the target, is cut off from the rest
+	Minority Shape = "minority" // the largest minority of brokers, including the target, is cut off from the rest
 )
 
-// splits tells whether Side is one of two halves and has the target in it.
+// splits reports whether the shape has two halves, with the target in Side.
 func (s Shape) splits() bool { return s == Halves || s == Majority || s == Minority }
 
-// Form describes a shape, for the scenario loader and for people.
+// Form describes a partition shape, for scenario validation and for documentation.
 type Form struct {
 	Shape  Shape
 	Does   string
-	SideIs string // what Fault.Side holds; "" for nothing
+	SideIs string // the meaning of Fault.Side for this shape; "" if Side is unused
 
-	// Brokers tells that it is about the brokers of a cluster: clients take no
-	// part.
+	// Brokers is true if the shape partitions only the brokers of a cluster and leaves
+	// clients unaffected.
 	Brokers bool
 }
 
-// Shapes is the table of shapes.
+// Shapes returns the descriptions of all partition shapes.
 func Shapes() []Form {
 	return []Form{
 		{Shape: Halves, Does: "two halves cannot reach each other", SideIs: "the half with the target"},
@@ -77,8 +77,8 @@ func FindShape(s Shape) (Form, bool) {
 	return Form{}, false
 }
 
-// Hits tells whether a fault of the network is on what one process sends to
-// another. Both names are processes, and so are the fault's target and peer.
+// Hits reports whether the network fault f affects traffic from one process to another. The
+// fault's selectors must already be resolved to processes.
 func (f Fault) Hits(from, to string) bool {
 	if f.Kind == Partition {
 		return f.Severs(from, to)
@@ -90,8 +90,7 @@ func (f Fault) Hits(from, to string) bool {
 	return touches && (f.Peer == "" || from == f.Peer || to == f.Peer)
 }
 
-// Severs tells whether a partition keeps what one process sends from arriving
-// at another one.
+// Severs reports whether the partition f blocks traffic from one process to another.
 func (f Fault) Severs(from, to string) bool {
 	if from == to || f.Among != "" && (roleOf(from) != f.Among || roleOf(to) != f.Among) {
 		return false
@@ -111,7 +110,7 @@ func (f Fault) Severs(from, to string) bool {
 	return false
 }
 
-// neighbours tells whether two stand beside each other in a circle.
+// neighbours reports whether a and b are adjacent in circle.
 func neighbours(circle []string, a, b string) bool {
 	i, j := slices.Index(circle, a), slices.Index(circle, b)
 	if i < 0 || j < 0 {

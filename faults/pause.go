@@ -1,9 +1,9 @@
 package faults
 
-// pause freezes a process, as a long collection or a suspended machine does:
-// SIGSTOP, and SIGCONT after For. Its connections stay open and silent, so its
-// peers see timeouts instead of errors. It takes effect with the signal, and has
-// ended when the process runs again.
+// pause describes the fault that freezes a process, like a long GC pause or a suspended
+// machine: SIGSTOP, then SIGCONT after For. Connections stay open but silent, so peers see
+// timeouts instead of errors. The fault takes effect with the signal and ends when the
+// process resumes.
 func pause() Spec {
 	return Spec{
 		Kind:     Pause,
@@ -12,7 +12,7 @@ func pause() Spec {
 		Imitates: "a long garbage collection, a starved or suspended machine",
 		Survives: "everything acknowledged; leases that ran out meanwhile are delivered again",
 		ForIs:    "from the freeze to the thaw",
-		// Shorter ones cannot be told from a busy machine.
+		// A shorter pause is indistinguishable from a busy machine.
 		MinFor: 10 * millisecond,
 		MaxFor: 10 * minute,
 		Worlds: everyWorld(),

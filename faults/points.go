@@ -4,7 +4,7 @@ package faults
 // reports each time it passes one.
 type Point struct {
 	Name string
-	When string // one sentence
+	When string // one sentence on when the broker passes the point
 
 	// Recovery is true for a point that the broker passes only while it starts.
 	//
@@ -12,7 +12,7 @@ type Point struct {
 	Recovery bool
 }
 
-// Points is the table of points. The names are those the broker reports.
+// Points returns all code points, under the names that the broker reports.
 func Points() []Point {
 	return []Point{
 		{Name: "journal-write", When: "bytes are handed to the journal file, not synced yet"},

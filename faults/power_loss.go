@@ -1,9 +1,8 @@
 package faults
 
-// powerLoss takes the current from the broker's machine: written bytes that no
-// sync made durable are kept, dropped or torn as the disk pleases, and peers
-// are told nothing. It takes effect at once, and has ended when the broker
-// is started again after For.
+// powerLoss describes the fault that cuts power to the broker's machine. Unsynced writes
+// are arbitrarily kept, dropped or torn, and peers are not notified. The fault takes effect
+// immediately and ends when the broker is restarted after For.
 func powerLoss() Spec {
 	return Spec{
 		Kind:     PowerLoss,

@@ -1,8 +1,8 @@
 package faults
 
-// refuse stands a firewall before the target that rejects: the connections it
-// has are torn, both ends are told, and whoever tries to connect is refused at
-// once. What brokers tell each other does not arrive, either way.
+// refuse describes the fault that puts a rejecting firewall in front of the target.
+// Existing connections are reset at both ends, and new ones are refused immediately.
+// Messages between brokers are lost in both directions.
 func refuse() Spec {
 	return Spec{
 		Kind:     Refuse,

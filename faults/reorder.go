@@ -1,8 +1,8 @@
 package faults
 
-// reorder makes some of the packets between the target and its peers come
-// later, each way, so that those behind overtake them. A byte stream keeps its
-// order and shows it as delay: what overtook waits for what is missing.
+// reorder describes the fault that delays some packets between the target and its peers, in
+// both directions, so that later packets overtake them. TCP restores the order, so the
+// application sees only a delay.
 func reorder() Spec {
 	return Spec{
 		Kind:     Reorder,

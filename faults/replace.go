@@ -1,9 +1,9 @@
 package faults
 
-// replace kills a broker of a cluster for good: neither its process nor its
-// data come back. After For a new broker with an id of its own is started, and
-// a live one is asked to take it in the place of the old. The fault takes effect
-// with the signal, and has ended when the new broker is started.
+// replace describes the fault that permanently kills a broker of a cluster and discards its
+// data. After For, a broker with a new ID is started, and a live broker is asked to admit
+// it in place of the old one. The fault takes effect with the signal and ends when the new
+// broker is started.
 func replace() Spec {
 	return Spec{
 		Kind:      Replace,

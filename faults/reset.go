@@ -1,8 +1,7 @@
 package faults
 
-// reset tears every connection of the target with an RST: both ends are told
-// at once or with the next packet, and what was on its way is gone. It is over
-// with that.
+// reset describes the instantaneous fault that resets every connection of the target. Both
+// ends see an RST, immediately or with their next packet, and data in flight is lost.
 func reset() Spec {
 	return Spec{
 		Kind:     Reset,

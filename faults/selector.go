@@ -6,28 +6,27 @@ import (
 	"strings"
 )
 
-// The selectors: words that stand, as the target of a fault, for a broker of a
-// cluster that is known only when the fault begins. A plan keeps the word;
-// the Scheduler finds the process.
+// A selector is a fault target that names a broker by its current role in the cluster. The
+// plan stores the selector, and the Scheduler resolves it to a process when the fault
+// starts.
 const (
-	Leader         = "leader"          // leads the partition of the workload's topic
-	MetadataLeader = "metadata-leader" // leads the metadata
+	Leader         = "leader"          // the leader of the partition of the workload's topic
+	MetadataLeader = "metadata-leader" // the leader of the metadata group
 )
 
 const metadataPrefix = "metadata-"
 
-// Follower is the selector of the n-th broker, from 1 in the order of their
-// numbers, that does not lead the partition of the workload's topic.
+// Follower returns the selector for the n-th follower of the workload topic's partition.
+// Followers are ordered by broker number, and n starts at 1.
 func Follower(n int) string { return "follower-" + strconv.Itoa(n) }
 
-// MetadataFollower is the selector of the n-th broker that does not lead the
-// metadata.
+// MetadataFollower returns the selector for the n-th follower of the metadata group.
 func MetadataFollower(n int) string { return metadataPrefix + Follower(n) }
 
-// selector is what a word selects.
+// selector is a parsed selector such as "leader" or "metadata-follower-2".
 type selector struct {
 	metadata bool
-	follower int // number among those that do not lead, from 1; 0 is who leads
+	follower int // which follower to select, starting at 1; 0 selects the leader
 }
 
 func parseSelector(word string) (selector, bool) {
@@ -43,14 +42,14 @@ func parseSelector(word string) (selector, bool) {
 	return selector{metadata: metadata, follower: n}, true
 }
 
-// IsSelector tells whether a target is a selector, and not a process.
+// IsSelector reports whether target is a selector rather than a process name.
 func IsSelector(target string) bool {
 	_, ok := parseSelector(target)
 	return ok
 }
 
-// TargetRole is the role of a process or of whom a selector stands for; ok is
-// false for a word that is neither.
+// TargetRole returns the role of a process name or selector. ok is false if target is
+// neither.
 func TargetRole(target string) (role Role, ok bool) {
 	if IsSelector(target) {
 		return Broker, true
@@ -58,9 +57,9 @@ func TargetRole(target string) (role Role, ok bool) {
 	return RoleOf(target)
 }
 
-// MayMeet tells whether the targets of two faults can be the same process: they
-// are one word, or at least one is a selector and the other a broker. So can a
-// leader and a follower: the faults may begin under different leaders.
+// MayMeet reports whether the fault targets a and b can be the same process: they are
+// equal, or one is a selector and both denote brokers. Even "leader" and "follower-1" can,
+// because the leader may change between the two faults.
 func MayMeet(a, b string) bool {
 	if a == b {
 		return true
@@ -73,8 +72,8 @@ func MayMeet(a, b string) bool {
 	return roleA == Broker && roleB == Broker
 }
 
-// Apart tells whether two targets are two processes at every moment: two
-// names, or selectors by one leader.
+// Apart reports whether targets a and b are always different processes when resolved at the
+// same time, such as two different names or two different selectors of the same Raft group.
 func Apart(a, b string) bool {
 	x, selectsA := parseSelector(a)
 	y, selectsB := parseSelector(b)
@@ -87,14 +86,14 @@ func Apart(a, b string) bool {
 	return !MayMeet(a, b)
 }
 
-// Cluster is what a world knows of the target when faults begin.
+// Cluster is a snapshot of the cluster's members and leaders, used to resolve selectors.
 type Cluster struct {
-	Leader   string   // process that leads the partition of the workload's topic; "": none is known to
-	Metadata string   // process that leads the metadata; likewise
-	Brokers  []string // processes of the cluster's members, in the order of their numbers
+	Leader   string   // leader of the partition of the workload's topic; "" if unknown
+	Metadata string   // leader of the metadata group; "" if unknown
+	Brokers  []string // process names of the members, ordered by broker number
 }
 
-// find returns the process that a target stands for now.
+// find resolves target, which may be a selector, to a process name.
 func (c Cluster) find(target string) (process string, ok bool) {
 	of, isSelector := parseSelector(target)
 	if !isSelector {
@@ -121,8 +120,8 @@ func (c Cluster) find(target string) (process string, ok bool) {
 	return "", false
 }
 
-// Resolve puts processes in the place of a fault's selectors: its target, its
-// peer and its side. It reports false when the cluster has no such process now.
+// Resolve replaces the selectors in f's target, peer and side with process names. It
+// returns false if the target or peer matches no process of c, or both match the same one.
 func Resolve(f Fault, c Cluster) (Fault, bool) {
 	var ok bool
 	if f.Target, ok = c.find(f.Target); !ok {
@@ -134,7 +133,7 @@ func Resolve(f Fault, c Cluster) (Fault, bool) {
 	side := f.Side
 	f.Side = nil
 	for _, word := range side {
-		// A member that left since the plan was made stands nowhere.
+		// Skip members that have left the cluster since the plan was created.
 		if process, ok := c.find(word); ok {
 			f.Side = append(f.Side, process)
 		}
@@ -142,5 +141,5 @@ func Resolve(f Fault, c Cluster) (Fault, bool) {
 	return f, true
 }
 
-// selects tells whether some selector of f has to be resolved.
-func (f Fault) selects() bool { return IsSelector(f.Target) || IsSelector(f.Peer) }
+// hasSelector reports whether f's target or peer is a selector.
+func (f Fault) hasSelector() bool { return IsSelector(f.Target) || IsSelector(f.Peer) }

@@ -1,8 +1,8 @@
 package faults
 
-// silence lets all packets from and to the target vanish, without FIN or RST:
-// the others find out by heartbeats and timeouts only. Connections that nobody
-// gave up meanwhile go on afterwards.
+// silence describes the fault that drops all packets to and from the target, without FIN or
+// RST. Peers notice only through heartbeats and timeouts. Connections that neither end
+// closed resume after healing.
 func silence() Spec {
 	return Spec{
 		Kind:     Silence,

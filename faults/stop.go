@@ -1,8 +1,8 @@
 package faults
 
-// stop asks a process to end in order, as a deployment does: SIGTERM, then
-// wait. It takes effect with the signal, and has ended when the process is
-// started again after For. Nothing may be lost or forgotten by it.
+// stop describes the fault that shuts a process down gracefully, as a deployment does:
+// SIGTERM, then wait for the exit. It must lose no data or state. The fault takes effect
+// with the signal and ends when the process is restarted after For.
 func stop() Spec {
 	return Spec{
 		Kind:     Stop,

@@ -2,14 +2,13 @@ package faults
 
 import "fmt"
 
-// MaxFaults is the largest number of faults in one plan. Drawing and scheduling
-// compare faults with one another; this keeps them quick.
+// MaxFaults is the maximum number of faults in one plan. Plan generation and scheduling
+// compare faults pairwise, and this limit keeps them fast.
 const MaxFaults = 1000
 
-// Validate says what is wrong with the faults and quiet windows of a plan
-// whose chaos is that long, or nil. A plan that passes can be scheduled; that
-// its faults fit between the windows is the expansion's promise, not checked
-// here.
+// Validate checks a plan's faults and quiet windows; chaos is the length of the chaos phase
+// in ns. A plan that passes can be scheduled. Validate does not check that the faults fit
+// between the windows; scenario expansion ensures that.
 func Validate(faults []Fault, quiet []Window, chaos int64) error {
 	if len(faults) > MaxFaults {
 		return fmt.Errorf("%d faults; a plan holds %d at most", len(faults), MaxFaults)

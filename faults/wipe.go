@@ -1,9 +1,9 @@
 package faults
 
-// wipe kills a broker of a cluster and empties its data directory. What comes
-// back under the old id has forgotten what it voted for and acknowledged: it
-// has to notice that, take part in nothing and say so. The fault takes effect
-// with the signal, and has ended when the process is started again after For.
+// wipe describes the fault that kills a broker of a cluster and empties its data directory.
+// The broker restarts under its old ID without its votes and acknowledged data. It must
+// detect this, stay out of the cluster and report it. The fault takes effect with the
+// signal and ends when the process is restarted after For.
 func wipe() Spec {
 	return Spec{
 		Kind:      Wipe,

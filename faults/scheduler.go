@@ -7,80 +7,78 @@ import (
 	"pestle/history"
 )
 
-// Settle is the time a plan keeps free between the end of a fault and the next
-// quiet window, the end of chaos or the next fault on the same target: the
-// restarted process has to come up and its clients have to find it again.
+// Settle is the gap that a plan leaves after a fault, before the next quiet window, the end
+// of the chaos phase or the next fault on the same target. It lets a restarted process come
+// up and its clients reconnect.
 const Settle = second
 
-// Margin is the part of Settle that the Scheduler insists on when it carries
-// the plan out. The rest is what a fault may be late before it has to move to
-// the other side of a quiet window.
+// Margin is the part of Settle that the Scheduler enforces at run time. A fault can
+// therefore start up to Settle - Margin late before it must be postponed until after a
+// quiet window.
 const Margin = 400 * millisecond
 
-// Clearance is how long after a quiet window a fault can begin at the earliest.
-// Worlds look at the clock in steps, and one that finds the end of the window
-// and a fault in the same step must not spoil the window.
+// Clearance is the minimum time between the end of a quiet window and the start of a fault.
+// Worlds poll the clock, and without this gap a fault could start in the same poll that
+// ends the window, and so overlap it.
 const Clearance = 20 * millisecond
 
-// Never stands for a moment that did not come.
+// Never is the timestamp of an event that did not happen.
 const Never = int64(-1)
 
-// Seek is how long a fault on a selector waits before it looks again for whom
-// it stands for.
+// Seek is the retry interval for a fault whose selector matches no available process.
 const Seek = 20 * millisecond
 
-// Scheduler decides when each fault of a plan is due. It is told what happened
-// and what became of the faults it handed out; all times are nanoseconds since
-// the start of chaos and must not go back.
+// Scheduler decides when each fault of a plan is due. The caller reports workload events
+// and the progress of started faults. All times are nanoseconds since the start of the
+// chaos phase and must not decrease.
 //
-// A fault that is due waits while its target is under another fault, while too
-// many brokers are away (Fault.Away), and while it could not be over Margin
-// before the next quiet window. It is dropped when there is no room left before
-// the end of chaos.
+// A due fault is postponed while its target has another active fault, while too many
+// brokers are unavailable (Fault.Away), or while it could not end Margin before the next
+// quiet window. It is dropped when it no longer fits into the chaos phase.
 //
-// A fault on a selector holds nobody while it waits. When it is due, Seeks says
-// so, the world tells by Lead who leads, and Due returns the fault on the
-// process that the selector stands for then; that process it holds. Where nobody
-// leads, or that process is under another fault, it looks again Seek later.
+// A fault on a selector reserves no process while it waits. When it is due, Seeks returns
+// true, the caller supplies the current leaders with Lead, and Due returns the fault with
+// the selector resolved. If there is no leader, or the process has another active fault,
+// the Scheduler retries after Seek.
 type Scheduler struct {
-	items    []item // by Ref
+	items    []item // one per fault, indexed by Ref-1
 	quiet    []Window
 	chaos    int64
 	now      int64
 	acks     int64
 	attempts int64
-	points   int // faults that wait for a point
+	points   int // number of faults waiting for a code point
 	cluster  Cluster
-	away     []string // brokers that do no work though no fault holds them any more
+	away     []string // brokers that are still unavailable although their fault has ended
 }
 
-// item is one fault on its way. state only grows.
+// item tracks the progress of one fault. Its state only moves forward.
 type item struct {
-	fault     Fault
-	state     state
-	takesAway bool  // a broker
-	due       int64 // known from armed on
-	again     int64 // a fault on a selector looks again then
-	unfound   bool  // nobody was whom its selector stands for, when it looked last
-	passed    int64 // times that its point was passed
-	asked     int64
-	effective int64
-	ended     int64
-	note      string // for the journal
-	reason    Reason // why it was missed, where its state does not show that
+	fault      Fault
+	state      state
+	takesAway  bool  // the fault makes a broker unavailable
+	due        int64 // when the fault is due; set once it is armed
+	retryAt    int64 // when to retry resolving the fault's selector
+	unresolved bool  // the selector matched no process on the last try
+	passed     int64 // number of times the trigger's code point was passed
+	asked      int64
+	effective  int64
+	ended      int64
+	note       string // text for Entry.Note
+	reason     Reason // why the fault did not take effect, if state does not imply it
 }
 
 type state uint8
 
 const (
-	waiting  state = iota // its trigger has not come
-	armed                 // due is known
-	underway              // handed out, holds its target
-	over                  // ended
-	dropped               // no room left
+	waiting  state = iota // the fault's trigger has not fired
+	armed                 // the fault's due time is known
+	underway              // the fault was returned by Due and occupies its target
+	over                  // the fault has ended
+	dropped               // the fault was left out or no longer fits into the chaos phase
 )
 
-// New returns the scheduler of faults that Validate accepts. It keeps no
+// New returns a Scheduler for faults, which must have passed Validate. It keeps no
 // reference to its arguments.
 func New(faults []Fault, quiet []Window, chaos int64) *Scheduler {
 	s := &Scheduler{quiet: append([]Window(nil), quiet...), chaos: chaos}
@@ -97,7 +95,7 @@ func New(faults []Fault, quiet []Window, chaos int64) *Scheduler {
 	return s
 }
 
-// LeaveOut takes a fault out of the schedule, and whatever waits for it.
+// LeaveOut removes a fault from the schedule, along with the faults that it would trigger.
 func (s *Scheduler) LeaveOut(ref int, why string) {
 	s.items[ref-1].state, s.items[ref-1].note = dropped, "left out: "+why
 	s.items[ref-1].reason = ReasonUnsupported
@@ -109,9 +107,9 @@ func (s *Scheduler) LeaveOut(ref int, why string) {
 	}
 }
 
-// Observe counts what triggers wait for, and tells whether one of them has come.
-// It wants every event from the start of chaos on; other events than attempts
-// and acks change nothing.
+// Observe counts publish attempts and acks, and reports whether e fired a fault's trigger.
+// The caller must pass every event from the start of the chaos phase. Other event types are
+// ignored.
 func (s *Scheduler) Observe(now int64, e history.Event) (came bool) {
 	s.tick(now)
 	switch e.Ev {
@@ -135,9 +133,8 @@ func (s *Scheduler) Observe(now int64, e history.Event) (came bool) {
 	return came
 }
 
-// Point counts that a process passed a point of the table Points, for the
-// faults that wait for it, and tells whether that was it for one of them. It
-// costs next to nothing when none waits.
+// Point records that process passed the named code point (see Points), and reports whether
+// this fired a fault's trigger. It is very cheap when no fault waits for a point.
 func (s *Scheduler) Point(now int64, process, name string) (came bool) {
 	s.tick(now)
 	if s.points == 0 {
@@ -159,31 +156,31 @@ func (s *Scheduler) Point(now int64, process, name string) (came bool) {
 	return came
 }
 
-// Seeks tells whether Due has to know who leads: a fault on a selector could
-// begin now.
+// Seeks reports whether a fault on a selector could start now. If so, the caller must call
+// Lead before Due.
 func (s *Scheduler) Seeks(now int64) bool {
 	s.tick(now)
 	for i := range s.items {
 		it := &s.items[i]
-		if it.state != armed || it.due > now || it.again > now || !it.fault.selects() {
+		if it.state != armed || it.due > now || it.retryAt > now || !it.fault.hasSelector() {
 			continue
 		}
-		if at, ok := s.room(now, it.fault); ok && at == now && !s.busy(it.fault) {
+		if at, ok := s.earliestStart(now, it.fault); ok && at == now && !s.busy(it.fault) {
 			return true
 		}
 	}
 	return false
 }
 
-// Lead tells what the target looks like, for the next call of Due.
+// Lead supplies the cluster's current leaders and members for the next call of Due.
 func (s *Scheduler) Lead(c Cluster) { s.cluster = c }
 
-// Away tells which brokers do no work although no fault holds them any more:
-// those that are being started.
+// Away sets the brokers that are still starting, and so are unavailable although their
+// fault has ended.
 func (s *Scheduler) Away(brokers []string) { s.away = brokers }
 
-// Room returns the moment until which faults may be active: Margin before the
-// next quiet window or the end of chaos.
+// Room returns the time by which active faults must end: Margin before the next quiet
+// window or the end of the chaos phase.
 func (s *Scheduler) Room(now int64) int64 {
 	for _, w := range s.quiet {
 		if w.To > now {
@@ -193,9 +190,9 @@ func (s *Scheduler) Room(now int64) int64 {
 	return s.chaos - Margin
 }
 
-// Due returns the faults to begin now, in the order they became due. Each is
-// returned once, on processes in the place of selectors, and holds its target
-// until Ended.
+// Due returns the faults to start now, in the order in which they became due, with
+// selectors resolved. Each fault is returned once and occupies its target until Ended is
+// called.
 func (s *Scheduler) Due(now int64) []Fault {
 	s.tick(now)
 	var out []Fault
@@ -211,20 +208,20 @@ func (s *Scheduler) Due(now int64) []Fault {
 	}
 }
 
-// next returns the fault that became due first among those that can begin
-// now, and drops those that never can again.
+// next returns the earliest due fault that can start now, or nil. It drops faults that no
+// longer fit into the chaos phase.
 func (s *Scheduler) next(now int64) *item {
 	var first *item
 	for i := range s.items {
 		it := &s.items[i]
-		if it.state != armed || it.due > now || it.again > now {
+		if it.state != armed || it.due > now || it.retryAt > now {
 			continue
 		}
-		at, ok := s.room(now, it.fault)
+		at, ok := s.earliestStart(now, it.fault)
 		switch {
 		case !ok:
 			it.state = dropped
-		case at > now || !s.free(it, now):
+		case at > now || !s.targetFree(it, now):
 		case first == nil || it.due < first.due:
 			first = it
 		}
@@ -232,29 +229,29 @@ func (s *Scheduler) next(now int64) *item {
 	return first
 }
 
-// free tells whether nothing holds the target of a fault that is due. One on a
-// selector that is not free looks again later.
-func (s *Scheduler) free(it *item, now int64) bool {
+// targetFree reports whether the target of a due fault exists and is not busy. If not, and
+// the fault has a selector, it schedules a retry.
+func (s *Scheduler) targetFree(it *item, now int64) bool {
 	f, found := Resolve(it.fault, s.cluster)
-	it.unfound = !found
+	it.unresolved = !found
 	if found && !s.busy(f) {
 		return true
 	}
-	if it.fault.selects() {
-		it.again = now + Seek
+	if it.fault.hasSelector() {
+		it.retryAt = now + Seek
 	}
 	return false
 }
 
-// Next returns the moment at which Due may have something to return, if
-// nothing is reported until then. Without one, ok is false.
+// Next returns the earliest time at which Due may return a fault, assuming no new events.
+// ok is false if there is no such time.
 func (s *Scheduler) Next() (deadline int64, ok bool) {
 	for i := range s.items {
 		it := &s.items[i]
 		if it.state != armed || s.busy(it.fault) {
 			continue
 		}
-		at, fits := s.room(max(it.due, it.again, s.now), it.fault)
+		at, fits := s.earliestStart(max(it.due, it.retryAt, s.now), it.fault)
 		if fits && (!ok || at < deadline) {
 			deadline, ok = at, true
 		}
@@ -262,8 +259,8 @@ func (s *Scheduler) Next() (deadline int64, ok bool) {
 	return deadline, ok
 }
 
-// Effective reports that the fault took effect; faults that wait for it are
-// armed. It panics when the fault is not underway.
+// Effective records that a fault took effect, and arms the faults that it triggers. It
+// panics if the fault is not underway.
 func (s *Scheduler) Effective(ref int, now int64) {
 	it := s.underway(ref, now)
 	it.effective = now
@@ -275,15 +272,15 @@ func (s *Scheduler) Effective(ref int, now int64) {
 	}
 }
 
-// Ended reports that nothing is done to the target any more, and what is to be
-// said of it; without Effective before, that the fault changed nothing. It panics
-// when the fault is not underway.
+// Ended records that a fault has ended, with a note for the journal. If Effective was not
+// called first, the fault is recorded as having had no effect. Ended panics if the fault is
+// not underway.
 func (s *Scheduler) Ended(ref int, now int64, note string) {
 	it := s.underway(ref, now)
 	it.state, it.ended, it.note = over, now, note
 }
 
-// Missed is Ended for a fault that could not be injected, with the reason.
+// Missed ends a fault that could not be injected and records the reason.
 func (s *Scheduler) Missed(ref int, now int64, reason Reason) {
 	s.Ended(ref, now, reason.Sentence())
 	s.items[ref-1].reason = reason
@@ -304,8 +301,8 @@ func (s *Scheduler) tick(now int64) {
 	s.now = now
 }
 
-// busy says whether f has to wait: another fault holds its target, or too many
-// brokers are away.
+// busy reports whether f must wait because its target has another active fault or too many
+// brokers are unavailable.
 func (s *Scheduler) busy(f Fault) bool {
 	for i := range s.items {
 		o := &s.items[i]
@@ -313,12 +310,11 @@ func (s *Scheduler) busy(f Fault) bool {
 			return true
 		}
 	}
-	return s.crowded(f)
+	return s.tooManyAway(f)
 }
 
-// crowded says whether so many other brokers are away that f would take one too
-// many.
-func (s *Scheduler) crowded(f Fault) bool {
+// tooManyAway reports whether starting f would make more than f.Away brokers unavailable.
+func (s *Scheduler) tooManyAway(f Fault) bool {
 	if f.Away == 0 {
 		return false
 	}
@@ -339,16 +335,17 @@ func (s *Scheduler) crowded(f Fault) bool {
 	return len(away) >= f.Away
 }
 
-// takesAway tells whether a fault takes a broker away.
+// takesAway reports whether f makes a broker unavailable.
 func takesAway(f Fault) bool {
 	spec, _ := Find(f.Kind)
 	role, _ := TargetRole(f.Target)
 	return spec.TakesAway && role == Broker
 }
 
-// room returns the first moment from t on at which f can begin and be over
-// Margin before the next quiet window and the end of chaos.
-func (s *Scheduler) room(t int64, f Fault) (int64, bool) {
+// earliestStart returns the first time at or after t at which f can start and still end
+// Margin before the next quiet window. It also reports whether f would then end Margin
+// before the end of the chaos phase.
+func (s *Scheduler) earliestStart(t int64, f Fault) (int64, bool) {
 	for _, w := range s.quiet {
 		if t < w.To+Clearance && t+f.For+Margin > w.From {
 			t = w.To + Clearance
@@ -357,8 +354,8 @@ func (s *Scheduler) room(t int64, f Fault) (int64, bool) {
 	return t, t+f.For+Margin <= s.chaos
 }
 
-// Entries returns the journal so far, by Ref. A fault that had no effect
-// says why in its Note, and others what shows it.
+// Entries returns the fault journal so far, ordered by Ref. Each Note gives evidence of the
+// fault's effect, or says why it had none.
 func (s *Scheduler) Entries() []Entry {
 	out := make([]Entry, 0, len(s.items))
 	for i := range s.items {
@@ -391,9 +388,9 @@ func (s *Scheduler) whyMissed(it *item) Reason {
 		return ReasonTriggerNotReached
 	case it.state == underway, it.state == over:
 		return ReasonNoEffect
-	case it.state == armed && it.due <= s.now && s.crowded(it.fault):
+	case it.state == armed && it.due <= s.now && s.tooManyAway(it.fault):
 		return ReasonTooManyAway
-	case it.unfound:
+	case it.unresolved:
 		return ReasonNoSelectorMatch
 	case it.state == armed && s.busy(it.fault):
 		return ReasonTargetBusy
