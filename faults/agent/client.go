@@ -9,10 +9,10 @@ import (
 	"sync"
 )
 
-// ErrGone is in the error of every call once the agent's stream has ended.
+// ErrGone is wrapped by the error of every call after the agent's stream has ended.
 var ErrGone = errors.New("the agent is gone")
 
-// RemoteError is what the agent answered instead of doing what it was asked.
+// RemoteError is an error that the agent returned in response to a request.
 type RemoteError struct {
 	Op   Op
 	Text string
@@ -20,28 +20,28 @@ type RemoteError struct {
 
 func (e *RemoteError) Error() string { return fmt.Sprintf("agent: %s: %s", e.Op, e.Text) }
 
-// Client is the harness's end of one agent's stream. Any number of goroutines
-// may call it. It ends with the stream, which its owner closes.
+// Client is the harness's connection to one agent. It is safe for concurrent use. It stops
+// when the caller closes the stream.
 type Client struct {
 	unasked func(Answer)
 	done    chan struct{} // closed when the stream ended
 
-	writing sync.Mutex // one line at a time
+	writing sync.Mutex // serializes writes to stream
 	stream  io.ReadWriter
 
 	mu      sync.Mutex
-	last    uint64                 // number of the last request
-	waiting map[uint64]chan Answer // each has room for its answer
-	report  Answer                 // set before reported is closed
+	last    uint64                 // ID of the last request
+	waiting map[uint64]chan Answer // pending calls by request ID; each channel has capacity 1
+	report  Answer                 // the agent's initial report; set before reported is closed
 	reports int
-	err     error // set before done is closed
+	err     error // why the stream ended; set before done is closed
 
 	reported chan struct{}
 }
 
-// NewClient reads the agent's stream until it ends. Answers that nobody asked
-// for, except the first report, go to unasked, which must not wait; nil drops
-// them.
+// NewClient returns a Client that reads stream until it ends. Unsolicited messages, except
+// the initial report, are passed to the callback unasked, which must not block. If unasked
+// is nil, they are discarded.
 func NewClient(stream io.ReadWriter, unasked func(Answer)) *Client {
 	c := &Client{
 		unasked: unasked, stream: stream, waiting: make(map[uint64]chan Answer),
@@ -51,8 +51,8 @@ func NewClient(stream io.ReadWriter, unasked func(Answer)) *Client {
 	return c
 }
 
-// Report waits for the agent's first line, which tells that it is ready and
-// what its kernel can do.
+// Report waits for the agent's first message, which signals that the agent is ready and
+// lists the features of its kernel.
 func (c *Client) Report(ctx context.Context) (Answer, error) {
 	select {
 	case <-c.reported:
@@ -64,9 +64,9 @@ func (c *Client) Report(ctx context.Context) (Answer, error) {
 	}
 }
 
-// Call sends a request, whose ID it sets, and waits for the answer. Errors are
-// a RemoteError when the agent could not do it, ErrGone when its stream ended,
-// and the context's; after that one the request may still be carried out.
+// Call assigns r an ID, sends it and waits for the response. It returns a RemoteError if
+// the request failed in the agent, ErrGone if the stream ended, or the context's error.
+// After a context error the agent may still execute the request.
 func (c *Client) Call(ctx context.Context, r Request) (Answer, error) {
 	if err := r.Validate(); err != nil {
 		return Answer{}, err
@@ -95,7 +95,7 @@ func (c *Client) Call(ctx context.Context, r Request) (Answer, error) {
 	}
 }
 
-// Done is closed when the agent's stream has ended; the agent is gone then.
+// Done returns a channel that is closed when the agent's stream has ended.
 func (c *Client) Done() <-chan struct{} { return c.done }
 
 func (c *Client) forget(id uint64) {
@@ -124,7 +124,7 @@ func (c *Client) read() {
 	for err == nil && lines.Scan() {
 		var a Answer
 		if a, err = ParseAnswer(lines.Bytes()); err == nil {
-			c.take(a)
+			c.dispatch(a)
 		}
 	}
 	if err == nil {
@@ -137,7 +137,7 @@ func (c *Client) read() {
 	close(c.done)
 }
 
-func (c *Client) take(a Answer) {
+func (c *Client) dispatch(a Answer) {
 	c.mu.Lock()
 	answered := c.waiting[a.ID]
 	delete(c.waiting, a.ID)

@@ -12,14 +12,14 @@ import (
 	"time"
 )
 
-// far is the agent's end of a stream, played by the test.
-type far struct {
+// fakeAgent is the agent's end of a stream, driven by the test.
+type fakeAgent struct {
 	t     *testing.T
 	conn  net.Conn
 	lines *bufio.Scanner
 }
 
-func pair(t *testing.T, unasked func(Answer)) (*Client, *far) {
+func pair(t *testing.T, unasked func(Answer)) (*Client, *fakeAgent) {
 	t.Helper()
 	near, conn := net.Pipe()
 	client := NewClient(near, unasked)
@@ -27,10 +27,10 @@ func pair(t *testing.T, unasked func(Answer)) (*Client, *far) {
 		conn.Close()
 		<-client.Done()
 	})
-	return client, &far{t, conn, bufio.NewScanner(conn)}
+	return client, &fakeAgent{t, conn, bufio.NewScanner(conn)}
 }
 
-func (f *far) request() Request {
+func (f *fakeAgent) request() Request {
 	f.t.Helper()
 	if !f.lines.Scan() {
 		f.t.Fatalf("the stream ended: %v", f.lines.Err())
@@ -42,7 +42,7 @@ func (f *far) request() Request {
 	return r
 }
 
-func (f *far) answer(a Answer) {
+func (f *fakeAgent) answer(a Answer) {
 	f.t.Helper()
 	if err := WriteAnswer(f.conn, a); err != nil {
 		f.t.Fatal(err)
@@ -115,7 +115,7 @@ func TestCallEndsWithItsContext(t *testing.T) {
 	if _, err := client.Call(ctx, Request{Op: Probe}); !errors.Is(err, context.Canceled) {
 		t.Errorf("error %v", err)
 	}
-	agent.answer(Answer{ID: 1, Op: Probe}) // late: nobody waits, nothing breaks
+	agent.answer(Answer{ID: 1, Op: Probe}) // a late response to an abandoned call must be ignored
 	go func() { r := agent.request(); agent.answer(Answer{ID: r.ID, Op: r.Op}) }()
 	if _, err := client.Call(context.Background(), Request{Op: Counters}); err != nil {
 		t.Errorf("the call after it: %v", err)

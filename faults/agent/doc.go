@@ -1,38 +1,37 @@
-// Package agent is how the harness speaks with the process that owns a pod's
-// network: `pestle agent`. It owns the lines between them and the harness's
-// end; it never touches a socket of the pod itself, so it builds everywhere.
-// The other end is in package server, which has the parts that are Linux's:
-// rules (what nftables drops and rejects), sockets (connections that are torn),
-// shaper and nfqueue (packets that are late, lost, doubled or damaged).
+// Package agent defines the protocol and the client for `pestle agent`, the process that
+// injects network faults into a pod (the network namespace of one process under test). This
+// package is portable. The Linux-only implementation is in the subpackages: server (the
+// agent itself), rules (nftables drop and reject rules), sockets (connection resets), and
+// shaper and nfqueue (packet delay, loss, duplication and corruption).
 //
 //	client := agent.NewClient(stream, func(a agent.Answer) { log.Print(a.Err) })
-//	report, err := client.Report(ctx)               // what this kernel can do
-//	answer, err := client.Call(ctx, agent.Request{  // 172.29.0.12 reaches us no more
+//	report, err := client.Report(ctx)               // the kernel's features
+//	answer, err := client.Call(ctx, agent.Request{  // drop packets from peer
 //		Op: agent.Block, Ref: 7, Peers: []netip.Addr{peer},
 //	})
-//	…                                               // effective since answer.At
+//	…                                               // active since answer.At
 //	answer, err = client.Call(ctx, agent.Request{Op: agent.Lift, Ref: 7})
-//	…                                               // answer.Counters: the packets it met
+//	…                                               // answer.Counters: packets affected
 //
-// A fault is imposed under its Ref of the plan and stays until that Ref is
-// lifted. Faults overlap: each has a part of its own, a packet meets all of
-// them. A Ref that is imposed again has the new part in place of the old one.
-// An agent acts on what arrives at its pod, because that is where a real network
-// loses it: to cut a link both ways takes both agents.
+// A fault is injected under a Ref and stays active until a Lift request heals that Ref.
+// Faults may overlap, and a packet is subject to all of them. Injecting the same Ref again
+// replaces the earlier fault. An agent acts on incoming packets, so that the sender does
+// not notice the loss, as on a real network. Cutting a link in both directions therefore
+// requires both agents.
 //
-// Only packets between the pod and its peers are touched. The harness, which
-// comes by the gateway's address, and the loopback device are not, with one
-// exception: Silence, where only the loopback device is left.
+// Faults affect only packets between the pod and its peers. Loopback traffic is never
+// affected. Traffic from the harness, which uses the gateway's address, is affected only by
+// Silence.
 //
-// Lines, JSON, in both directions, at most MaxLine bytes:
+// Both sides send JSON lines of at most MaxLine bytes:
 //
 //	agent → harness   {"op":"report","at":…,"abilities":[{"name":"nft","ok":true},…]}   first, once
 //	harness → agent   {"id":1,"op":"block","ref":7,"peers":["172.29.0.12"]}
 //	agent → harness   {"id":1,"op":"block","at":81273648172}
 //	harness → agent   {"id":2,"op":"lift","ref":7}
 //	agent → harness   {"id":2,"op":"lift","at":81299999999,"counters":[{"ref":7,"packets":12,"bytes":720}]}
-//	agent → harness   {"op":"trouble","at":…,"err":"…"}                                 unasked
+//	agent → harness   {"op":"trouble","at":…,"err":"…"}                                 unsolicited
 //
-// Requests may be sent before earlier ones are answered; all but Control are
-// carried out one after the other.
+// Requests may be pipelined. The agent executes them in order, except Control requests,
+// which run concurrently.
 package agent

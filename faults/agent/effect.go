@@ -7,8 +7,8 @@ import (
 	"pestle/faults"
 )
 
-// ShapingOf tells what a fault does to the packets that it is on; false: it does not
-// shape them.
+// ShapingOf returns the traffic shaping that implements f. It returns false if f is not a
+// traffic-shaping fault.
 func ShapingOf(f faults.Fault, seed uint64) (Shaping, bool) {
 	s := Shaping{Seed: seed}
 	delay := time.Duration(f.Delay)
@@ -33,7 +33,8 @@ func ShapingOf(f faults.Fault, seed uint64) (Shaping, bool) {
 	return s, true
 }
 
-// Met counts the packets of which a fault has made something else.
+// Met returns the number of packets and connections that a fault of kind k actually
+// affected.
 func (h Hits) Met(k faults.Kind) int64 {
 	switch k {
 	case faults.Loss:
@@ -48,7 +49,7 @@ func (h Hits) Met(k faults.Kind) int64 {
 	return h.Packets + h.Torn
 }
 
-// And adds what others have met.
+// And returns the sum of the counters of h and g.
 func (h Hits) And(g Hits) Hits {
 	h.Packets += g.Packets
 	h.Bytes += g.Bytes
@@ -61,7 +62,7 @@ func (h Hits) And(g Hits) Hits {
 	return h
 }
 
-// Words tells people what a fault has met.
+// Words returns a human-readable summary of the counters.
 func (h Hits) Words() string {
 	words := fmt.Sprintf("%d packets met, %d bytes", h.Packets, h.Bytes)
 	for _, n := range []struct {

@@ -7,12 +7,12 @@ import (
 	"io"
 )
 
-// ParseRequest reads one line to the agent and validates it. The request is
-// returned with what could be read even if there is an error, for its ID.
+// ParseRequest parses and validates one request line. On error it still returns the fields
+// that it could decode, so that the response can carry the ID.
 func ParseRequest(line []byte) (Request, error) {
 	var r Request
 	decoder := json.NewDecoder(bytes.NewReader(line))
-	decoder.DisallowUnknownFields() // an older agent must not carry out half of a request
+	decoder.DisallowUnknownFields() // an older agent must not execute a request that it only partly understands
 	if err := decoder.Decode(&r); err != nil {
 		return r, fmt.Errorf("request %.80q: %w", line, err)
 	}
@@ -31,7 +31,7 @@ func ParseAnswer(line []byte) (Answer, error) {
 	return a, nil
 }
 
-// appendLine encodes a request or an answer with its end of line.
+// appendLine encodes a request or response as one JSON line, including the newline.
 func appendLine(message any) ([]byte, error) {
 	line, err := json.Marshal(message)
 	if err != nil {
@@ -43,7 +43,7 @@ func appendLine(message any) ([]byte, error) {
 	return append(line, '\n'), nil
 }
 
-// WriteAnswer writes an answer as a line, in one call.
+// WriteAnswer writes a to w as one line, in a single Write call.
 func WriteAnswer(w io.Writer, a Answer) error {
 	line, err := appendLine(a)
 	if err != nil {

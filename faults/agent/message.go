@@ -8,125 +8,126 @@ import (
 	"time"
 )
 
-// Op names what a request asks for, and what an answer is about.
+// Op is the operation of a request or response.
 type Op string
 
-// The operations: those of the first group impose a fault under Ref.
+// The operations. Those in the first group inject a fault under Request.Ref.
 const (
-	Block    Op = "block"     // what comes from Peers is dropped; connections stay and time out
-	Silence  Op = "silence"   // nothing comes in or goes out, but by the loopback device
-	Refuse   Op = "refuse"    // connections with Peers are torn, both ends are told; new ones are refused, either way
-	HalfOpen Op = "half-open" // connections with Peers are torn here and now, and until it is lifted the peers hear nothing of it
-	Shape    Op = "shape"     // what comes from Peers is late, lost, doubled or damaged, see Shaping
+	Block    Op = "block"     // drop packets from Peers; connections stay open and time out
+	Silence  Op = "silence"   // drop all incoming and outgoing packets, except on the loopback device
+	Refuse   Op = "refuse"    // reset connections with Peers at both ends, and refuse new ones in both directions
+	HalfOpen Op = "half-open" // reset connections with Peers locally, and hide that from the peers until healed
+	Shape    Op = "shape"     // delay, drop, duplicate or corrupt packets from Peers; see Shaping
 
-	Reset Op = "reset" // connections with Peers are torn, both ends are told; over at once, nothing to lift
-	Lift  Op = "lift"  // the part of Ref is gone; fine if there is none
+	Reset Op = "reset" // reset connections with Peers at both ends; instantaneous, so it needs no Lift
+	Lift  Op = "lift"  // heal the fault Ref; succeeds even if there is no such fault
 
-	Counters Op = "counters" // what each Ref has met so far
-	Probe    Op = "probe"    // what this kernel can do, asked anew; what was missing at the start stays refused
-	Control  Op = "control"  // one HTTP request to the process in the pod
+	Counters Op = "counters" // return the hit counters of every active fault
+	Probe    Op = "probe"    // probe the kernel's features again; those missing at startup stay unusable
+	Control  Op = "control"  // relay one HTTP request to the process in the pod
 
-	Report  Op = "report"  // of an answer: the first line
-	Trouble Op = "trouble" // of an answer: unasked, something stopped working
+	Report  Op = "report"  // response only: the agent's first message
+	Trouble Op = "trouble" // response only: an unsolicited report of a failure in the agent
 )
 
-// Limits of a line and what stands in it.
+// Limits of the protocol.
 const (
-	MaxLine  = 1 << 20   // bytes of a line
-	MaxPeers = 256       // of a request
-	MaxBody  = 256 << 10 // bytes of a relayed body, either way
-	MaxDelay = time.Hour // of a packet, each of Shaping's times
+	MaxLine  = 1 << 20   // maximum length of a line, in bytes
+	MaxPeers = 256       // maximum number of peers in a request
+	MaxBody  = 256 << 10 // maximum size of a relayed request or response body, in bytes
+	MaxDelay = time.Hour // maximum value of each duration in Shaping
 )
 
-// Request is one line to the agent.
+// Request is one message from the harness to the agent.
 type Request struct {
-	ID    uint64       `json:"id"`              // the answer has it too; Client sets it, from 1
-	Op    Op           `json:"op"`              //
-	Ref   int          `json:"ref,omitempty"`   // the fault, from 1; 0 where there is none
-	Peers []netip.Addr `json:"peers,omitempty"` // IPv4; none: every address of the test's network but the gateway's and the pod's
+	ID    uint64       `json:"id"` // set by Client, starting at 1, and echoed in the response
+	Op    Op           `json:"op"`
+	Ref   int          `json:"ref,omitempty"`   // identifies the fault, starting at 1; 0 if Op concerns no fault
+	Peers []netip.Addr `json:"peers,omitempty"` // IPv4 addresses; empty means the whole subnet except the gateway and this pod
 
-	Shaping *Shaping `json:"shaping,omitempty"` // of Shape
-	Relay   *Relay   `json:"relay,omitempty"`   // of Control
+	Shaping *Shaping `json:"shaping,omitempty"` // parameters of a Shape request
+	Relay   *Relay   `json:"relay,omitempty"`   // parameters of a Control request
 }
 
-// Shaping says what happens to packets on their way in. The zero value leaves
-// them alone. Several shapings of one peer add up: a packet gets the delays of
-// all, passes if none loses it, and the lowest BytesPerSecond counts.
+// Shaping specifies how incoming packets are delayed, dropped or altered. The zero value
+// changes nothing. Several shapings of one peer combine: delays add up, any of them can
+// drop a packet, and the lowest BytesPerSecond applies.
 type Shaping struct {
-	// Seed of the decisions. The decisions about packet k from a peer depend on
-	// Seed, the peer's address and k alone.
+	// Seed seeds the random decisions. The decisions for the k-th packet from a peer depend
+	// only on Seed, the peer's address and k.
 	Seed uint64 `json:"seed"`
 
-	Loss      int `json:"loss,omitempty"`      // permille of packets that never arrive
-	Duplicate int `json:"duplicate,omitempty"` // permille that arrive twice
-	Corrupt   int `json:"corrupt,omitempty"`   // permille with one turned bit in what they carry, and a checksum that fits it
-	Reorder   int `json:"reorder,omitempty"`   // permille that arrive ReorderBy later than they should, behind others
+	Loss      int `json:"loss,omitempty"`      // permille of packets to drop
+	Duplicate int `json:"duplicate,omitempty"` // permille of packets to deliver twice
+	Corrupt   int `json:"corrupt,omitempty"`   // permille of packets that get one payload bit flipped and the checksum fixed
+	Reorder   int `json:"reorder,omitempty"`   // permille of packets to delay by ReorderBy, so that others overtake them
 
-	ReorderBy time.Duration `json:"reorder_by,omitempty"` // ns
-	Delay     time.Duration `json:"delay,omitempty"`      // ns, of every packet
-	Jitter    time.Duration `json:"jitter,omitempty"`     // ns, up to so much more; the order is kept
+	ReorderBy time.Duration `json:"reorder_by,omitempty"` // extra delay of a reordered packet, in ns
+	Delay     time.Duration `json:"delay,omitempty"`      // delay of every packet, in ns
+	Jitter    time.Duration `json:"jitter,omitempty"`     // maximum random extra delay, in ns; packet order is preserved
 
-	BytesPerSecond int64 `json:"bytes_per_second,omitempty"` // of each peer, IP headers included; 0: no limit
-	Jam            bool  `json:"jam,omitempty"`              // nothing arrives until this is lifted, then all at once
+	BytesPerSecond int64 `json:"bytes_per_second,omitempty"` // bandwidth limit per peer, including IP headers; 0 means no limit
+	Jam            bool  `json:"jam,omitempty"`              // hold all packets until the fault is healed, then deliver them at once
 }
 
-// Relay is an HTTP request to the process that shares the pod: the harness has
-// no other way to a port that listens on 127.0.0.1 only.
+// Relay is an HTTP request that the agent forwards to the process in its pod. The harness
+// has no other way to reach a port that is bound to 127.0.0.1 there.
 type Relay struct {
 	Port   uint16 `json:"port"`
 	Method string `json:"method"`
-	Path   string `json:"path"` // with the query, begins with /
+	Path   string `json:"path"` // URL path and query; must start with /
 	Body   string `json:"body,omitempty"`
 }
 
-// Answer is one line from the agent.
+// Answer is one message from the agent: a response or an unsolicited report.
 type Answer struct {
-	ID  uint64 `json:"id,omitempty"`  // of the request; 0: unasked
-	Op  Op     `json:"op"`            //
-	At  int64  `json:"at"`            // CLOCK_MONOTONIC ns: when the kernel had acknowledged it
-	Err string `json:"err,omitempty"` // what failed; nothing has changed then
+	ID  uint64 `json:"id,omitempty"` // ID of the request; 0 for an unsolicited message
+	Op  Op     `json:"op"`
+	At  int64  `json:"at"`            // when the kernel had applied the request, in CLOCK_MONOTONIC ns
+	Err string `json:"err,omitempty"` // error text; a failed request changes nothing
 
-	Torn      int       `json:"torn,omitempty"`      // connections, of Reset, Refuse and HalfOpen
-	Counters  []Hits    `json:"counters,omitempty"`  // of Lift: of that Ref; of Counters: of each, by Ref
-	Abilities []Ability `json:"abilities,omitempty"` // of Report and Probe
-	Reply     *Reply    `json:"reply,omitempty"`     // of Control
+	Torn      int       `json:"torn,omitempty"`      // number of connections reset by Reset, Refuse or HalfOpen
+	Counters  []Hits    `json:"counters,omitempty"`  // for Lift, the healed fault's counters; for Counters, all, sorted by Ref
+	Abilities []Ability `json:"abilities,omitempty"` // kernel features, for Report and Probe
+	Reply     *Reply    `json:"reply,omitempty"`     // the relayed HTTP response, for Control
 }
 
-// Hits tells what a fault has met: the evidence that it took effect.
+// Hits counts the traffic that a fault affected. It is the evidence that the fault took
+// effect.
 type Hits struct {
 	Ref     int   `json:"ref"`
-	Packets int64 `json:"packets"`        // dropped, rejected or shaped
-	Bytes   int64 `json:"bytes"`          // of these, IP headers included
-	Torn    int64 `json:"torn,omitempty"` // connections
+	Packets int64 `json:"packets"`        // packets dropped, rejected or shaped
+	Bytes   int64 `json:"bytes"`          // total size of those packets, including IP headers
+	Torn    int64 `json:"torn,omitempty"` // connections reset
 
-	Lost       int64 `json:"lost,omitempty"`       // of the shaped packets
-	Duplicated int64 `json:"duplicated,omitempty"` //
-	Corrupted  int64 `json:"corrupted,omitempty"`  //
-	Reordered  int64 `json:"reordered,omitempty"`  //
-	Overflowed int64 `json:"overflowed,omitempty"` // lost because too many were held already
+	Lost       int64 `json:"lost,omitempty"` // packets dropped by Shaping.Loss
+	Duplicated int64 `json:"duplicated,omitempty"`
+	Corrupted  int64 `json:"corrupted,omitempty"`
+	Reordered  int64 `json:"reordered,omitempty"`
+	Overflowed int64 `json:"overflowed,omitempty"` // packets dropped because the shaper's queue was full
 }
 
-// The abilities of a report, by name.
+// Names of the kernel features that an agent reports as abilities.
 const (
-	NFT     = "nft"     // Block, Silence: nftables
-	Rejects = "reject"  // Refuse: nftables rejects with an RST
-	Destroy = "destroy" // Reset, HalfOpen, Refuse: the kernel ends a connection when asked
-	NFQueue = "nfqueue" // Shape: packets come to the agent before they go on
-	RawSock = "rawsock" // Shaping.Duplicate: the agent may send packets as they are
-	TBF     = "tbf"     // not needed: the kernel's own limit of bytes
-	Netem   = "netem"   // not needed: the kernel's own delays
-	Numgen  = "numgen"  // not needed: the kernel's own losses
+	NFT     = "nft"     // nftables; required by Block and Silence
+	Rejects = "reject"  // nftables can reject with an RST; required by Refuse
+	Destroy = "destroy" // the kernel can abort a connection; required by Reset, HalfOpen and Refuse
+	NFQueue = "nfqueue" // packets can be queued to user space; required by Shape
+	RawSock = "rawsock" // raw sockets; required by Shaping.Duplicate
+	TBF     = "tbf"     // the kernel's token bucket rate limiter; informational only
+	Netem   = "netem"   // the kernel's delay emulation; informational only
+	Numgen  = "numgen"  // nftables' random number generator; informational only
 )
 
-// Ability is one thing that this kernel can do, or why it cannot.
+// Ability reports whether the kernel has one feature that the agent uses.
 type Ability struct {
 	Name string `json:"name"`
 	OK   bool   `json:"ok"`
-	Why  string `json:"why,omitempty"` // if not OK, the reason and what would help; else which way it is done
+	Why  string `json:"why,omitempty"` // if not OK, the reason and a remedy; otherwise the mechanism used
 }
 
-// Needs returns the names of the abilities that a request rests on, so that it
-// is known before it is sent that it cannot be carried out.
+// Needs returns the names of the abilities that r requires, so that a caller can check them
+// before sending it.
 func (r Request) Needs() []string {
 	switch r.Op {
 	case Block, Silence:
@@ -146,13 +147,13 @@ func (r Request) Needs() []string {
 	return nil
 }
 
-// Reply is what the process answered to a Relay, whatever its status.
+// Reply is the HTTP response to a Relay request. It can have any status code.
 type Reply struct {
 	Status int    `json:"status"`
 	Body   string `json:"body,omitempty"`
 }
 
-// Imposes tells whether the operation puts a part under its Ref.
+// Imposes reports whether the operation injects a fault that stays active under its Ref.
 func (o Op) Imposes() bool {
 	switch o {
 	case Block, Silence, Refuse, HalfOpen, Shape:
@@ -161,7 +162,7 @@ func (o Op) Imposes() bool {
 	return false
 }
 
-// Validate tells what is wrong with a request, or nil.
+// Validate returns an error if r is malformed.
 func (r Request) Validate() error {
 	switch r.Op {
 	case Block, Silence, Refuse, HalfOpen, Shape, Lift:

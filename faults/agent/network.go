@@ -13,24 +13,25 @@ import (
 
 // Pod is the network namespace of one process of a run, with the agent that owns it.
 type Pod struct {
-	Name      string // of the process
+	Name      string // name of the process in the pod
 	Address   netip.Addr
 	Agent     *Client
-	Abilities []Ability // of its report
+	Abilities []Ability // kernel features that the pod's agent reported
 }
 
-// Network is all pods of a run. It turns a fault into what each agent has to do, whoever
-// has made the namespaces. Targets, peers and sides of its faults are processes.
+// Network is the set of all pods of a run. It translates a fault into requests to their
+// agents, regardless of how the namespaces were created. Selectors in the faults must
+// already be resolved to processes.
 type Network []*Pod
 
-// Effect is what a fault has changed.
+// Effect describes the traffic that a fault affected.
 type Effect struct {
-	Links    [][2]string // a process, and the peer whose packets or connections were met; "": whoever
-	Evidence string      // for people, one line
+	Links    [][2]string // affected links, as (process, peer); an empty peer means any peer
+	Evidence string      // one-line human-readable summary
 }
 
-// Can says why the agents cannot carry a fault out, or "". Its target may be a selector:
-// they all have one kernel.
+// Can returns why the agents cannot inject f, or "" if they can. The target may be a
+// selector, because all pods share one kernel.
 func (n Network) Can(f faults.Fault) (why string) {
 	request := requestOf(f, 0)
 	for _, need := range request.Needs() {
@@ -47,14 +48,15 @@ func (n Network) Can(f faults.Fault) (why string) {
 	return ""
 }
 
-// Impose begins a fault of the network, or the silence of a power loss. The seed draws
-// the packets that it is on. The effect has the connections that were torn.
+// Impose injects a network fault or, for a power loss, silences the target's network. seed
+// determines which packets are affected. The returned Effect lists the links on which
+// connections were reset.
 func (n Network) Impose(ctx context.Context, f faults.Fault, seed uint64) (Effect, error) {
-	orders := n.orders(f, seed)
+	orders := n.linkRequests(f, seed)
 	if len(orders) == 0 {
 		return Effect{}, errors.New("it is on no link of this run")
 	}
-	answers, err := give(ctx, orders)
+	answers, err := sendAll(ctx, orders)
 	if err != nil {
 		return Effect{}, err
 	}
@@ -72,23 +74,23 @@ func (n Network) Impose(ctx context.Context, f faults.Fault, seed uint64) (Effec
 	return e, nil
 }
 
-// Look asks what has become of the packets so far.
+// Look returns the effect that the active fault f has had so far.
 func (n Network) Look(ctx context.Context, f faults.Fault) (Effect, error) {
-	return n.ask(ctx, f, Counters)
+	return n.collectHits(ctx, f, Counters)
 }
 
-// Lift ends a fault, and tells all that it has changed.
+// Lift heals f and returns its total effect.
 func (n Network) Lift(ctx context.Context, f faults.Fault) (Effect, error) {
-	return n.ask(ctx, f, Lift)
+	return n.collectHits(ctx, f, Lift)
 }
 
-// ask asks the agents that have the orders of a fault, which answer with their counters.
-func (n Network) ask(ctx context.Context, f faults.Fault, op Op) (Effect, error) {
-	orders := n.orders(f, 0)
+// collectHits sends op to every agent involved in f and sums the counters that they return.
+func (n Network) collectHits(ctx context.Context, f faults.Fault, op Op) (Effect, error) {
+	orders := n.linkRequests(f, 0)
 	for i := range orders {
 		orders[i].request = Request{Op: op, Ref: orders[i].request.Ref}
 	}
-	answers, err := give(ctx, orders)
+	answers, err := sendAll(ctx, orders)
 	if err != nil {
 		return Effect{}, err
 	}
@@ -109,17 +111,17 @@ func (n Network) ask(ctx context.Context, f faults.Fault, op Op) (Effect, error)
 	return e, nil
 }
 
-// order is a request to the agent of one pod, about one peer: so its counters tell what
-// a fault has changed on each link.
-type order struct {
+// linkRequest is a request to one pod's agent about a single peer. One request per peer
+// gives separate counters for each link.
+type linkRequest struct {
 	pod     *Pod
-	peer    string // "": whoever it is
+	peer    string // name of the peer process; "" means all peers
 	request Request
 }
 
-func (o order) link() [2]string { return [2]string{o.pod.Name, o.peer} }
+func (o linkRequest) link() [2]string { return [2]string{o.pod.Name, o.peer} }
 
-// requestOf is what a fault asks of an agent, without its peers.
+// requestOf returns the agent request that injects f, with Ref and Peers unset.
 func requestOf(f faults.Fault, seed uint64) Request {
 	switch f.Kind {
 	case faults.PowerLoss:
@@ -137,16 +139,17 @@ func requestOf(f faults.Fault, seed uint64) Request {
 	return Request{Op: Block}
 }
 
-// orders translates a fault. An agent acts on what comes in, so every link is for the
-// agent at its far end. What tears connections is for the target's agent alone.
-func (n Network) orders(f faults.Fault, seed uint64) (list []order) {
-	template, first := requestOf(f, seed), f.Ref<<8 // each peer has a ref of its own
+// linkRequests translates f into one request per affected link. Agents act on incoming
+// packets, so each request goes to the receiving end of its link. Requests that reset
+// connections go only to the target's agent.
+func (n Network) linkRequests(f faults.Fault, seed uint64) (list []linkRequest) {
+	template, first := requestOf(f, seed), f.Ref<<8 // each peer gets its own Ref
 	for _, to := range n {
 		if template.Op != Block && template.Op != Shape && to.Name != f.Target {
 			continue
 		}
 		if template.Op == Silence {
-			return []order{{to, "", Request{Op: Silence, Ref: first}}}
+			return []linkRequest{{to, "", Request{Op: Silence, Ref: first}}}
 		}
 		for i, from := range n {
 			if !f.Hits(from.Name, to.Name) {
@@ -157,14 +160,15 @@ func (n Network) orders(f faults.Fault, seed uint64) (list []order) {
 			if r.Op.Imposes() {
 				r.Ref = first + i
 			}
-			list = append(list, order{to, from.Name, r})
+			list = append(list, linkRequest{to, from.Name, r})
 		}
 	}
 	return list
 }
 
-// give sends orders to their agents, all at once, and returns an answer for each.
-func give(ctx context.Context, orders []order) ([]Answer, error) {
+// sendAll sends the requests to their agents concurrently and returns the responses in the
+// same order.
+func sendAll(ctx context.Context, orders []linkRequest) ([]Answer, error) {
 	answers, errs := make([]Answer, len(orders)), make([]error, len(orders))
 	var all sync.WaitGroup
 	for i, o := range orders {

@@ -11,18 +11,18 @@ import (
 	"pestle/faults"
 )
 
-// paper is a network whose pods exist on paper only: brokers 1 to 3 at .1 to .3, a producer
-// at .4.
-func paper() (all Network) {
+// fakeNetwork returns pods without agents: brokers 1 to 3 at addresses .1 to .3, and a
+// producer at .4.
+func fakeNetwork() (all Network) {
 	for n, name := range []string{"broker-1", "broker-2", "broker-3", "producer-1"} {
 		all = append(all, &Pod{Name: name, Address: netip.AddrFrom4([4]byte{10, 0, 0, byte(n + 1)})})
 	}
 	return all
 }
 
-// script writes orders: the pod, what it is to do, and with whom, by the last
-// digit of the address.
-func script(orders []order) string {
+// script formats each request as its pod, its operation and the last byte of the peer's
+// address.
+func script(orders []linkRequest) string {
 	var words []string
 	for _, o := range orders {
 		peers := ""
@@ -62,7 +62,7 @@ func TestOrdersAreForTheFarEndOfEachLink(t *testing.T) {
 		{"power loss: the harness is not heard either", faults.Fault{Kind: faults.PowerLoss, Target: "broker-2"}, "broker-2:silence"},
 	} {
 		c.fault.Ref = 9
-		orders := paper().orders(c.fault, 7)
+		orders := fakeNetwork().linkRequests(c.fault, 7)
 		if got := script(orders); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", c.name, got, c.want)
 		}

@@ -8,25 +8,25 @@ import (
 	"net/netip"
 )
 
-// Range has the subnets of all runs, 256 with 256 addresses each. They are of private use
-// and few others take them: Docker's own pools are 172.16/12 and 192.168/16.
+// Range is the private address range from which each run takes one of 256 /24 subnets. It
+// is rarely used otherwise and avoids Docker's pools, 172.16/12 and 192.168/16.
 const Range = "10.213.0.0/16"
 
 // Subnet is the network of one run.
 type Subnet struct{ netip.Prefix }
 
-// Places in a subnet.
+// Host numbers (last address byte) within a subnet.
 const (
 	gateway   = 1
-	firstHost = 10 // of the pods: the gateway and what an engine may add come before
+	firstHost = 10 // first pod address; lower ones are reserved for the gateway and the container engine
 	lastHost  = 250
 )
 
 // ErrTooMany means that a run has more processes than a subnet has addresses.
 var ErrTooMany = errors.New("too many processes for one network")
 
-// Subnets lists those of Range in which this machine has no address. They begin at a place
-// that the caller draws, so that runs which begin together rarely want the same.
+// Subnets yields the subnets of Range in which this machine has no address, starting at
+// index from. Callers choose from at random, so that concurrent runs rarely collide.
 func Subnets(from byte) iter.Seq[Subnet] {
 	return func(yield func(Subnet) bool) {
 		a := netip.MustParsePrefix(Range).Addr().As4()
@@ -42,7 +42,7 @@ func Subnets(from byte) iter.Seq[Subnet] {
 // SubnetOf returns the subnet of an IPv4 address.
 func SubnetOf(a netip.Addr) Subnet { return Subnet{netip.PrefixFrom(a, 24).Masked()} }
 
-// Gateway is where the harness comes from: no fault touches that address.
+// Gateway returns the address that the harness uses. Faults never treat it as a peer.
 func (s Subnet) Gateway() netip.Addr { return s.at(gateway) }
 
 // Pod returns the address of the n-th process of a run, from 0, or ErrTooMany.
@@ -53,7 +53,7 @@ func (s Subnet) Pod(n int) (netip.Addr, error) {
 	return s.at(byte(firstHost + n)), nil
 }
 
-// Command returns the arguments with which Pestle's program is an agent in it.
+// Command returns the pestle arguments that start an agent in this subnet.
 func (s Subnet) Command() []string {
 	return []string{"agent", "--subnet=" + s.String(), "--gateway=" + s.Gateway().String()}
 }
@@ -65,7 +65,7 @@ func (s Subnet) at(n byte) netip.Addr {
 }
 
 func (s Subnet) takenHere() bool {
-	addresses, _ := net.InterfaceAddrs() // who cannot list them finds out when it takes one
+	addresses, _ := net.InterfaceAddrs() // on error assume that the subnet is free; a conflict shows when it is used
 	for _, a := range addresses {
 		if p, err := netip.ParsePrefix(a.String()); err == nil && p.Overlaps(s.Prefix) {
 			return true

@@ -7,14 +7,14 @@ import (
 	"syscall"
 )
 
-// Sizes and numbers of the format in doc.go.
+// Constants of the message format described in doc.go.
 const (
 	subsystem = 3 << 8 // NFNL_SUBSYS_QUEUE
 
-	typePacket  = subsystem // | 0
+	typePacket  = subsystem // NFQNL_MSG_PACKET is 0
 	typeVerdict = subsystem | 1
 	typeConfig  = subsystem | 2
-	typeError   = 2 // NLMSG_ERROR: the answer to a config
+	typeError   = 2 // NLMSG_ERROR: the response to a config message
 
 	flagRequest = 1
 	flagAck     = 4
@@ -28,7 +28,7 @@ const (
 	attributeCommand       = 1
 	attributeParameters    = 2
 	attributeMaxLength     = 3
-	attributeTypeBits      = 0x3fff // the others are flags
+	attributeTypeBits      = 0x3fff // mask for an attribute's type; the other bits are flags
 
 	commandBind   = 1
 	commandUnbind = 2
@@ -38,20 +38,20 @@ const (
 	accept = 1
 )
 
-// Packet is one that waits for its verdict.
+// Packet is a queued packet that awaits a verdict.
 type Packet struct {
-	ID      uint32 // of the verdict
-	Payload []byte // from its IP header on
+	ID      uint32 // identifies the packet to Accept or Drop
+	Payload []byte // the whole packet, starting with the IP header
 }
 
-var errCutShort = errors.New("nfqueue: a message of the kernel is cut short")
+var errTruncated = errors.New("nfqueue: a message of the kernel is cut short")
 
-// appendHeader begins a message; finish sets its length.
+// appendHeader starts a netlink message. Call finish to fill in its length.
 func appendHeader(b []byte, kind, flags, queue uint16) []byte {
 	b = append(b, 0, 0, 0, 0)
 	b = binary.NativeEndian.AppendUint16(b, kind)
 	b = binary.NativeEndian.AppendUint16(b, flagRequest|flags)
-	b = append(b, 0, 0, 0, 0, 0, 0, 0, 0) // sequence, port: the kernel's own
+	b = append(b, 0, 0, 0, 0, 0, 0, 0, 0) // sequence number and port ID, both 0
 	b = append(b, 0, 0)                   // any family, version 0
 	return binary.BigEndian.AppendUint16(b, queue)
 }
@@ -71,9 +71,9 @@ func finish(b []byte) []byte {
 	return b
 }
 
-// appendVerdict encodes what becomes of a packet; payload nil leaves it as it
-// is. An attribute's length is 16 bits, as is an IP packet's, so that a packet
-// of the last three lengths cannot be replaced: false.
+// appendVerdict appends a verdict message. A non-nil payload replaces the packet. It
+// returns false if the payload does not fit into a netlink attribute's 16-bit length, which
+// happens only for the very largest IP packets.
 func appendVerdict(b []byte, queue uint16, verdict, id uint32, payload []byte) ([]byte, bool) {
 	if lengthAttribute+len(payload) > 0xffff {
 		return b, false
@@ -89,9 +89,8 @@ func appendVerdict(b []byte, queue uint16, verdict, id uint32, payload []byte) (
 	return finish(b), true
 }
 
-// parsePackets calls each for the packets of what was received. Errors are
-// those that the kernel sent, and messages whose lengths contradict each other;
-// packets before them were called for.
+// parsePackets calls each for every packet in b. It stops at the first malformed message or
+// error message from the kernel, and returns the error.
 func parsePackets(b []byte, each func(Packet)) error {
 	for len(b) > 0 {
 		message, rest, err := nextMessage(b)
@@ -110,14 +109,15 @@ func parsePackets(b []byte, each func(Packet)) error {
 	return nil
 }
 
-// nextMessage cuts the first message off; an error message is an error.
+// nextMessage splits the first netlink message off b. It converts a kernel error message
+// into an error.
 func nextMessage(b []byte) (message, rest []byte, err error) {
 	if len(b) < lengthHeader {
-		return nil, nil, errCutShort
+		return nil, nil, errTruncated
 	}
 	length := binary.NativeEndian.Uint32(b)
 	if length < lengthHeader || int64(length) > int64(len(b)) {
-		return nil, nil, errCutShort
+		return nil, nil, errTruncated
 	}
 	message, rest = b[:length], b[min(padded(int(length)), len(b)):]
 	if binary.NativeEndian.Uint16(message[4:]) == typeError {
@@ -134,13 +134,13 @@ func parsePacket(message []byte) (Packet, error) {
 	for b := message[lengthHeader:]; len(b) >= lengthAttribute; {
 		length := int(binary.NativeEndian.Uint16(b))
 		if length < lengthAttribute || length > len(b) {
-			return p, errCutShort
+			return p, errTruncated
 		}
 		value := b[lengthAttribute:length]
 		switch binary.NativeEndian.Uint16(b[2:]) & attributeTypeBits {
 		case attributePacketHeader:
 			if len(value) < 4 {
-				return p, errCutShort
+				return p, errTruncated
 			}
 			p.ID, found = binary.BigEndian.Uint32(value), true
 		case attributePayload:

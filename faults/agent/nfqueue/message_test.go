@@ -10,13 +10,13 @@ import (
 	"testing"
 )
 
-// packetMessage is what the kernel sends for one packet.
+// packetMessage builds the netlink message that the kernel sends for one queued packet.
 func packetMessage(id uint32, payload []byte) []byte {
 	b := appendHeader(nil, typePacket, 0, 3)
 	header := binary.BigEndian.AppendUint32(nil, id)
 	b = appendAttribute(b, attributePacketHeader, append(header, 8, 0, 1))
-	b = appendAttribute(b, 6, []byte("aside"))                          // another attribute
-	return finish(appendAttribute(b, attributePayload|0x8000, payload)) // with a flag in its type
+	b = appendAttribute(b, 6, []byte("aside"))                          // an unrelated attribute that the parser must skip
+	return finish(appendAttribute(b, attributePayload|0x8000, payload)) // set a flag bit in the attribute type
 }
 
 func errorMessage(errno syscall.Errno) []byte {
@@ -69,7 +69,8 @@ func TestLengthsThatLie(t *testing.T) {
 	}
 }
 
-// The bytes that a verdict was seen to have on a little-endian machine.
+// TestVerdictBytes compares an encoded verdict with bytes captured on a little-endian
+// machine.
 func TestVerdictBytes(t *testing.T) {
 	b, ok := appendVerdict(nil, 5, accept, 0x01020304, []byte("abcde"))
 	want := "2c000000" + "0103" + "0100" + "00000000" + "00000000" + "0000" + "0005" +

@@ -10,15 +10,15 @@ import (
 )
 
 const (
-	maxHeld     = 65535    // packets that the kernel holds for us
-	maxMessage  = 1 << 17  // bytes: one packet with its attributes is less
-	receiveRoom = 16 << 20 // bytes of the socket's buffers, if we may
-	sendRoom    = 4 << 20
-	answerTime  = 2 // seconds to wait for the answer to a config
+	maxHeld       = 65535    // maximum number of packets in the kernel's queue
+	maxMessage    = 1 << 17  // read buffer size in bytes; fits one packet with its attributes
+	receiveBuffer = 16 << 20 // requested size of the socket's receive buffer, in bytes
+	sendBuffer    = 4 << 20
+	configTimeout = 2 // seconds to wait for the response to a config message
 )
 
-// Queue is a netfilter queue of this network namespace. One goroutine at a time
-// may use it. It is bound until its process ends or Close.
+// Queue is a netfilter queue in the current network namespace. It stays bound until Close
+// is called or the process exits. It is not safe for concurrent use.
 type Queue struct {
 	fd     int
 	number uint16
@@ -26,9 +26,9 @@ type Queue struct {
 	out    []byte
 }
 
-// Open binds a queue. Packets that rules send there wait for a verdict from now
-// on. Errors: EPERM without CAP_NET_ADMIN, or if another process has the queue;
-// EPROTONOSUPPORT if the kernel has none.
+// Open binds the queue with the given number. From then on, packets sent to it wait for a
+// verdict. Open fails with EPERM if CAP_NET_ADMIN is missing or another process has bound
+// the queue, and with EPROTONOSUPPORT if the kernel lacks support.
 func Open(number uint16) (*Queue, error) {
 	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_NETFILTER)
 	if err != nil {
@@ -45,10 +45,10 @@ func (q *Queue) bind() error {
 	if err := unix.Bind(q.fd, &unix.SockaddrNetlink{Family: unix.AF_NETLINK}); err != nil {
 		return err
 	}
-	// Without CAP_NET_ADMIN of the first namespace the buffers stay as they are.
-	_ = unix.SetsockoptInt(q.fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, receiveRoom)
-	_ = unix.SetsockoptInt(q.fd, unix.SOL_SOCKET, unix.SO_SNDBUFFORCE, sendRoom)
-	// A full buffer loses packets, as a network does; it is no error.
+	// Best effort: enlarging the buffers requires CAP_NET_ADMIN in the initial namespace.
+	_ = unix.SetsockoptInt(q.fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, receiveBuffer)
+	_ = unix.SetsockoptInt(q.fd, unix.SOL_SOCKET, unix.SO_SNDBUFFORCE, sendBuffer)
+	// Treat a full buffer as ordinary packet loss, not as an error.
 	if err := unix.SetsockoptInt(q.fd, unix.SOL_NETLINK, unix.NETLINK_NO_ENOBUFS, 1); err != nil {
 		return err
 	}
@@ -61,11 +61,11 @@ func (q *Queue) bind() error {
 	return q.configure(attributeMaxLength, []byte{0, 0, maxHeld >> 8, maxHeld & 0xff})
 }
 
-// FD is the socket, to poll for reading.
+// FD returns the socket's file descriptor, so that the caller can poll it for input.
 func (q *Queue) FD() int { return q.fd }
 
-// Receive calls each for the packets that wait in the socket, and returns when
-// there are no more. A payload is valid during the call.
+// Receive calls each for every packet waiting in the socket, and does not block. A payload
+// is valid only during the callback.
 func (q *Queue) Receive(each func(Packet)) error {
 	for {
 		n, _, err := unix.Recvfrom(q.fd, q.in, unix.MSG_DONTWAIT)
@@ -78,24 +78,24 @@ func (q *Queue) Receive(each func(Packet)) error {
 			return fmt.Errorf("receive from netfilter queue %d: %w", q.number, err)
 		}
 		err = parsePackets(q.in[:n], each)
-		// ENOENT answers a verdict on a packet that the kernel has dropped
-		// meanwhile, because its device is gone.
+		// ENOENT is the response to a verdict on a packet that the kernel has already
+		// dropped because its device was removed.
 		if err != nil && !errors.Is(err, unix.ENOENT) {
 			return err
 		}
 	}
 }
 
-// Accept lets a packet go on, as payload unless that is nil: its checksums are
-// the caller's business.
+// Accept lets a packet through. A non-nil payload replaces the packet and must have correct
+// checksums.
 func (q *Queue) Accept(id uint32, payload []byte) error { return q.verdict(accept, id, payload) }
 
-// Drop loses a packet.
+// Drop discards the queued packet with the given ID.
 func (q *Queue) Drop(id uint32) error { return q.verdict(drop, id, nil) }
 
 func (q *Queue) verdict(verdict, id uint32, payload []byte) error {
 	message, ok := appendVerdict(q.out[:0], q.number, verdict, id, payload)
-	if !ok { // too long to be replaced: it goes on as it is
+	if !ok { // the replacement is too long, so keep the original packet
 		message, _ = appendVerdict(q.out[:0], q.number, verdict, id, nil)
 	}
 	q.out = message
@@ -106,7 +106,7 @@ func (q *Queue) verdict(verdict, id uint32, payload []byte) error {
 	return err
 }
 
-// Close unbinds the queue: what is held is lost, later packets pass.
+// Close unbinds the queue. Queued packets are dropped, and later packets bypass the queue.
 func (q *Queue) Close() error {
 	b := appendHeader(nil, typeConfig, 0, q.number)
 	err := q.send(finish(appendAttribute(b, attributeCommand, []byte{commandUnbind, 0, 0, 0})))
@@ -121,8 +121,8 @@ func (q *Queue) send(message []byte) error {
 	return nil
 }
 
-// configure sends one setting and waits for the kernel's answer. No rule sends
-// packets here yet, or they come after it.
+// configure sends one setting and waits for the kernel's response. It assumes that no
+// queued packet arrives before the response.
 func (q *Queue) configure(kind uint16, value []byte) error {
 	b := appendHeader(nil, typeConfig, flagAck, q.number)
 	if err := q.send(finish(appendAttribute(b, kind, value))); err != nil {
@@ -130,7 +130,7 @@ func (q *Queue) configure(kind uint16, value []byte) error {
 	}
 	ready := []unix.PollFd{{Fd: int32(q.fd), Events: unix.POLLIN}}
 	for {
-		n, err := unix.Poll(ready, answerTime*1000)
+		n, err := unix.Poll(ready, configTimeout*1000)
 		if errors.Is(err, unix.EINTR) {
 			continue
 		}

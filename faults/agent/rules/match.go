@@ -11,24 +11,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Where things stand in a packet's headers.
+// Byte offsets of fields in the packet headers.
 const (
-	sourceAt      = 12 // IPv4
+	sourceAt      = 12 // in the IPv4 header
 	destinationAt = 16
-	sourcePortAt  = 0 // TCP
+	sourcePortAt  = 0 // in the TCP header
 	targetPortAt  = 2
 	tcpFlagsAt    = 13
 	tcpRST        = 0x04
 
-	// The registers of a connection's key follow one another.
+	// A connection's lookup key occupies three consecutive registers.
 	addressRegister   = unix.NFT_REG32_00
 	peerPortRegister  = unix.NFT_REG32_01
 	localPortRegister = unix.NFT_REG32_02
 )
 
-// matches returns the conditions under which packets of the peers are met, one
-// list for each rule that it takes: a rule's conditions must all hold. at is
-// where the peer's address stands in the header.
+// matches returns the conditions that match the peers' packets, as one list per nftables
+// rule. at is the offset of the peer's address in the IP header.
 func (n Network) matches(peers []netip.Addr, at uint32) [][]expr.Any {
 	if len(peers) == 0 {
 		mask := net.CIDRMask(n.Subnet.Bits(), 32)
@@ -54,8 +53,8 @@ func equals(op expr.CmpOp, value []byte) expr.Any {
 	return &expr.Cmp{Op: op, Register: 1, Data: value}
 }
 
-// notLoopback is met by what does not pass the loopback device, incoming or
-// outgoing.
+// notLoopback matches packets whose input or output device, as selected by name, is not the
+// loopback device.
 func notLoopback(name expr.MetaKey) []expr.Any {
 	device := make([]byte, unix.IFNAMSIZ)
 	copy(device, "lo")
@@ -66,8 +65,8 @@ func isTCP() []expr.Any {
 	return []expr.Any{&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: 1}, equals(expr.CmpOpEq, []byte{unix.IPPROTO_TCP})}
 }
 
-// notRST is met by TCP that is no RST. Those pass where connections are
-// refused: they tell the other end.
+// notRST matches TCP packets without the RST flag. Refuse lets RSTs through so that the
+// other end learns of the reset.
 func notRST() []expr.Any {
 	return append(isTCP(),
 		&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: tcpFlagsAt, Len: 1},
@@ -75,8 +74,8 @@ func notRST() []expr.Any {
 		equals(expr.CmpOpEq, []byte{0}))
 }
 
-// inConnections is met by TCP packets of the set's connections. Its key is the
-// peer's address, the peer's port and the local port, 4 bytes each.
+// inConnections matches TCP packets of the connections in the named set. The set's key is
+// the peer address, the peer port and the local port, 4 bytes each.
 func inConnections(set string, setID uint32, peerAt, peerPortAt, localPortAt uint32) []expr.Any {
 	port := func(register, at uint32) expr.Any {
 		return &expr.Payload{DestRegister: register, Base: expr.PayloadBaseTransportHeader, Offset: at, Len: 2}
@@ -87,7 +86,8 @@ func inConnections(set string, setID uint32, peerAt, peerPortAt, localPortAt uin
 		&expr.Lookup{SourceRegister: addressRegister, SetName: set, SetID: setID})
 }
 
-// notMarked is met by what the shaper did not send itself.
+// notMarked matches packets without the given mark, which excludes duplicates sent by the
+// shaper.
 func notMarked(mark uint32) []expr.Any {
 	return []expr.Any{
 		&expr.Meta{Key: expr.MetaKeyMARK, Register: 1},

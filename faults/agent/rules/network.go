@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// Network is where the pod's peers are.
+// Network describes the subnet that the pod shares with its peers.
 type Network struct {
-	Subnet  netip.Prefix // IPv4, of the test
-	Gateway netip.Addr   // the harness comes from there; never a peer
-	Own     netip.Addr   // the pod's; never a peer
+	Subnet  netip.Prefix // the test's IPv4 subnet
+	Gateway netip.Addr   // the address that the harness uses; never treated as a peer
+	Own     netip.Addr   // the pod's own address; never treated as a peer
 }
 
-// Validate tells what is wrong with a network, or nil.
+// Validate checks that all addresses are IPv4 and that Own is in Subnet.
 func (n Network) Validate() error {
 	switch {
 	case !n.Subnet.IsValid() || !n.Subnet.Addr().Is4():
@@ -26,8 +26,8 @@ func (n Network) Validate() error {
 	return nil
 }
 
-// Covers tells whether an address is one of the peers; none given: any of the
-// network but the gateway and the pod.
+// Covers reports whether address is in peers. An empty peers list stands for the whole
+// subnet except the gateway and the pod itself.
 func (n Network) Covers(peers []netip.Addr, address netip.Addr) bool {
 	if len(peers) > 0 {
 		return slices.Contains(peers, address)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// What the rules do to packets is tested in package server, on real ones.
+// The effect of the rules on real packets is tested in package server.
 
 func TestWhoIsAPeer(t *testing.T) {
 	a := netip.MustParseAddr

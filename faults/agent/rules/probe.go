@@ -11,20 +11,21 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ProbeTable tells why there can be no table here; nil: there can.
+// ProbeTable returns an error if an nftables table cannot be created in this namespace.
 func ProbeTable() error { return probe() }
 
-// ProbeReject tells why nothing can be rejected with an RST.
+// ProbeReject returns an error if nftables cannot reject packets with an RST.
 func ProbeReject() error {
 	return probe(append(isTCP(), &expr.Reject{Type: unix.NFT_REJECT_TCP_RST})...)
 }
 
-// ProbeNumgen tells why the kernel cannot draw numbers.
+// ProbeNumgen returns an error if nftables cannot generate random numbers.
 func ProbeNumgen() error {
 	return probe(&expr.Numgen{Register: 1, Type: unix.NFT_NG_RANDOM, Modulus: 1000})
 }
 
-// ProbeQueue returns a way to send packets to a queue, or why there is none.
+// ProbeQueue returns a supported mechanism for sending packets to a queue, or an error if
+// there is none.
 func ProbeQueue() (Way, error) {
 	native := probe(NativeQueue.verdict())
 	if native == nil {
@@ -40,8 +41,8 @@ func ProbeQueue() (Way, error) {
 	return NoQueue, fmt.Errorf("neither nft's queue (%w) nor the NFQUEUE target (%w)", native, target)
 }
 
-// probe adds a table of its own with a rule in a chain that nothing passes, and
-// removes it in the same transaction.
+// probe tests whether the kernel accepts rule. It adds the rule to an unhooked chain of a
+// temporary table, and deletes the table in the same transaction.
 func probe(rule ...expr.Any) error {
 	conn, err := nftables.New()
 	if err != nil {

@@ -11,24 +11,26 @@ import (
 // QueueNumber is the netfilter queue of the shaped packets.
 const QueueNumber = 0
 
-// Mark is on packets that the shaper sends: they are not shaped again.
+// Mark is the firewall mark on packets that the shaper sends. It keeps them from being
+// shaped again.
 const Mark = 0xC4A05
 
-// Way is how a rule sends packets to the queue: kernels have one or the other,
-// or both.
+// Way is the mechanism by which a rule sends packets to the queue. A kernel may support
+// either or both.
 type Way string
 
-// The ways. NoQueue is the zero value.
+// The queueing mechanisms. NoQueue is the zero value.
 const (
 	NoQueue     Way = ""
 	NativeQueue Way = "native" // nftables' own expression, CONFIG_NFT_QUEUE
 	TargetQueue Way = "xt"     // iptables' target, CONFIG_NETFILTER_XT_TARGET_NFQUEUE and CONFIG_NFT_COMPAT
 )
 
-// queueRevision is the target's version with the bypass flag.
+// queueRevision is the revision of the NFQUEUE target that has the bypass flag.
 const queueRevision = 3
 
-// verdict sends to the queue; while nobody has it open, packets pass.
+// verdict returns the expression that sends a packet to the queue. Packets bypass the queue
+// while no process has it open.
 func (w Way) verdict() expr.Any {
 	if w == NativeQueue {
 		return &expr.Queue{Num: QueueNumber, Total: 1, Flag: expr.QueueFlagBypass}

@@ -24,28 +24,28 @@ const (
 	priority  = -400 // before connection tracking and Docker's rules
 )
 
-// Part is what one fault wants of the rules.
+// Part describes the firewall rules that one fault needs.
 type Part struct {
 	Ref         int
 	Does        agent.Op             // Block, Silence, Refuse, HalfOpen or Shape
-	Peers       []netip.Addr         // none: all of the network; not of Silence
-	Connections []sockets.Connection // of HalfOpen, instead of Peers
+	Peers       []netip.Addr         // empty means all peers in the subnet; ignored by Silence
+	Connections []sockets.Connection // the connections that HalfOpen hides; used instead of Peers
 }
 
-// Table is the kernel's table of this network namespace. One goroutine at a
-// time may use it.
+// Table is Pestle's nftables table in the current network namespace. It is not safe for
+// concurrent use.
 type Table struct {
 	network Network
 	way     Way
 	conn    *nftables.Conn
 	table   *nftables.Table
 	in, out *nftables.Chain
-	parts   []Part // that are imposed
+	parts   []Part // the active faults
 	sets    []*nftables.Set
-	changes int // so many; in the names of the sets, which are new each time
+	changes int // number of Set calls; makes the nftables set names unique
 }
 
-// Open makes the table anew, without rules, whatever stood there.
+// Open creates an empty table, replacing any existing table of the same name.
 func Open(network Network, way Way) (*Table, error) {
 	if err := network.Validate(); err != nil {
 		return nil, err
@@ -55,7 +55,7 @@ func Open(network Network, way Way) (*Table, error) {
 		return nil, fmt.Errorf("open nftables: %w", err)
 	}
 	t := &Table{network: network, way: way, conn: conn, table: ours()}
-	conn.AddTable(t.table) // so that there is one to delete
+	conn.AddTable(t.table) // ensures that the deletion below succeeds
 	conn.DelTable(t.table)
 	conn.AddTable(t.table)
 	t.in = t.chain("in", nftables.ChainHookInput)
@@ -86,8 +86,8 @@ func (t *Table) Close() error {
 	return nil
 }
 
-// Set replaces all parts; the counts of those whose ref stays go on. On an error
-// nothing has changed.
+// Set atomically replaces the active faults with parts. A Ref that stays keeps its
+// counters. On error the rules are unchanged.
 func (t *Table) Set(parts []Part) error {
 	t.conn.FlushChain(t.in)
 	t.conn.FlushChain(t.out)
@@ -106,7 +106,7 @@ func (t *Table) Set(parts []Part) error {
 			t.conn.AddObj(t.counter(p.Ref))
 		}
 		if p.Does == agent.HalfOpen && len(p.Connections) > 0 {
-			set, err := t.connections(p)
+			set, err := t.addConnectionSet(p)
 			if err != nil {
 				return err
 			}
@@ -125,8 +125,8 @@ func has(parts []Part, ref int) bool {
 	return slices.ContainsFunc(parts, func(p Part) bool { return p.Ref == ref })
 }
 
-// connections adds the set of a part's connections.
-func (t *Table) connections(p Part) (*nftables.Set, error) {
+// addConnectionSet adds an nftables set that holds p.Connections.
+func (t *Table) addConnectionSet(p Part) (*nftables.Set, error) {
 	key, err := nftables.ConcatSetType(nftables.TypeIPAddr, nftables.TypeInetService, nftables.TypeInetService)
 	if err != nil {
 		return nil, err
@@ -143,19 +143,19 @@ func (t *Table) connections(p Part) (*nftables.Set, error) {
 	return set, nil
 }
 
-// connectionKey fills the three registers of inConnections: a port is at the
-// beginning of its own.
+// connectionKey returns the set key that inConnections looks up. Each port is padded to
+// fill a 4-byte register.
 func connectionKey(c sockets.Connection) []byte {
 	peer, local := c.Peer.Port(), c.Local.Port()
 	return append(c.Peer.Addr().AsSlice(), byte(peer>>8), byte(peer), 0, 0, byte(local>>8), byte(local), 0, 0)
 }
 
-// addRules adds the counts of all parts, then their verdicts, those that drop
-// before those that answer, and the queue last.
+// addRules adds the rules for all parts in this order: counters, drops, rejects, and
+// queueing to the shaper.
 func (t *Table) addRules(parts []Part, sets map[int]*nftables.Set) {
 	for _, p := range parts {
 		if p.Does == agent.Shape {
-			continue // the shaper counts
+			continue // the shaper counts its own packets
 		}
 		count := []expr.Any{&expr.Objref{Type: int(nftables.ObjTypeCounter), Name: counterName(p.Ref)}}
 		t.addPart(p, sets[p.Ref], count, count)
@@ -179,8 +179,8 @@ func (t *Table) addRules(parts []Part, sets map[int]*nftables.Set) {
 	}
 }
 
-// addPart adds the rules whose conditions are the part's, with what they do to
-// what comes in and what goes out.
+// addPart adds rules that match p's packets. in and out are the actions for incoming and
+// outgoing packets.
 func (t *Table) addPart(p Part, set *nftables.Set, in, out []expr.Any) {
 	switch p.Does {
 	case agent.Silence:
@@ -220,7 +220,8 @@ func (t *Table) counter(ref int) *nftables.CounterObj {
 	return &nftables.CounterObj{Table: t.table, Name: counterName(ref)}
 }
 
-// Hits returns what the rules of each ref have met. Shape's are the shaper's.
+// Hits returns the packet and byte counters of each fault, by Ref. Shape faults are counted
+// by the shaper instead.
 func (t *Table) Hits() (map[int]agent.Hits, error) {
 	objects, err := t.conn.GetObjects(t.table)
 	if err != nil && !errors.Is(err, unix.ENOENT) {

@@ -23,8 +23,8 @@ import (
 )
 
 const (
-	patience = time.Minute            // what has not come by then never will
-	never    = 150 * time.Millisecond // what is held back is waited for so long
+	patience = time.Minute            // timeout for data that must arrive
+	never    = 150 * time.Millisecond // how long to wait before concluding that data is blocked
 )
 
 func timesOut(err error) bool { return errors.Is(err, os.ErrDeadlineExceeded) }
@@ -63,7 +63,7 @@ func TestBlocksOverlap(t *testing.T) {
 	w := begin(t)
 	ofA, ofB := w.connect(peerA), w.connect(peerB)
 	w.call(agent.Request{Op: agent.Block, Ref: 1, Peers: []netip.Addr{peerA}})
-	w.call(agent.Request{Op: agent.Block, Ref: 2}) // everybody
+	w.call(agent.Request{Op: agent.Block, Ref: 2}) // no Peers means all peers
 	for name, c := range map[string]connection{"A": ofA, "B": ofB} {
 		if err := passes(c.peer, c.local, never); !timesOut(err) {
 			t.Errorf("both imposed, from %s: %v", name, err)
@@ -80,7 +80,7 @@ func TestBlocksOverlap(t *testing.T) {
 	if err := arrives(ofB.local, patience); err != nil {
 		t.Errorf("one lifted, from B: %v", err)
 	}
-	w.call(agent.Request{Op: agent.Block, Ref: 1, Peers: []netip.Addr{peerB}}) // in place of A
+	w.call(agent.Request{Op: agent.Block, Ref: 1, Peers: []netip.Addr{peerB}}) // replaces the block of peer A
 	if err := arrives(ofA.local, patience); err != nil {
 		t.Errorf("the ref imposed anew on B, from A: %v", err)
 	}
@@ -129,7 +129,7 @@ func TestSilenceIsHeardByNobody(t *testing.T) {
 	c := w.connect(peerA)
 	w.call(agent.Request{Op: agent.Silence, Ref: 1})
 	must(c.local.(*net.TCPConn).SetLinger(0))
-	c.local.Close() // as the kernel does for a killed process: an RST, which does not get out
+	c.local.Close() // as for a killed process, this sends an RST, which Silence drops
 	if err := passes(c.peer, c.peer, never); !timesOut(err) {
 		t.Errorf("the peer of a silent pod: %v", err)
 	}
@@ -197,7 +197,7 @@ func TestResetTellsBothEnds(t *testing.T) {
 	}
 }
 
-// A listener of IPv4 and IPv6, as a server has, gives sockets of IPv6.
+// A dual-stack listener, as servers use, yields IPv6 sockets. Reset must find those too.
 func TestResetOfASocketThatServesBoth(t *testing.T) {
 	w := begin(t)
 	l, err := net.Listen("tcp", ":0")
@@ -253,13 +253,13 @@ func TestNothingIsLeft(t *testing.T) {
 	for ref := 1; ref <= 3; ref++ {
 		w.lift(ref)
 	}
-	w.call(agent.Request{Op: agent.Lift, Ref: 3}) // once more: fine
+	w.call(agent.Request{Op: agent.Lift, Ref: 3}) // healing twice is not an error
 	if table := listTable(t); strings.Contains(table, "counter") || strings.Contains(table, "set ") || strings.Contains(table, "queue") {
 		t.Errorf("with all refs lifted the table is\n%s", table)
 	}
 }
 
-// listTable is what nft shows of the agent's table; "" if there is none.
+// listTable returns nft's listing of the agent's table, or "" if there is no table.
 func listTable(t *testing.T) string {
 	t.Helper()
 	out, err := exec.Command("nft", "list", "table", "ip", "pestle").CombinedOutput()
@@ -279,7 +279,7 @@ func TestTheTableIsMadeAnewAndGoesWithTheAgent(t *testing.T) {
 	left, err := open(Options{Subnet: subnet, Gateway: gateway})
 	must(err)
 	must(left.set(nil))
-	_, err = left.impose(agent.Request{Op: agent.Block, Ref: 1})
+	_, err = left.inject(agent.Request{Op: agent.Block, Ref: 1})
 	must(err)
 	must(left.pump.close())
 
@@ -342,7 +342,7 @@ func TestControlReachesTheProcessOfThePod(t *testing.T) {
 
 func TestWhatIsMissingIsRefusedWithItsReason(t *testing.T) {
 	s := &server{abilities: []agent.Ability{{Name: agent.NFT, OK: true}, {Name: agent.NFQueue, Why: "no queue in this kernel"}}}
-	err := s.carryOut(agent.Request{Op: agent.Shape, Ref: 1, Shaping: &agent.Shaping{}}, &agent.Answer{})
+	err := s.execute(agent.Request{Op: agent.Shape, Ref: 1, Shaping: &agent.Shaping{}}, &agent.Answer{})
 	if err == nil || !strings.Contains(err.Error(), "no queue in this kernel") {
 		t.Errorf("error %v", err)
 	}

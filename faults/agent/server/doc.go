@@ -1,14 +1,12 @@
-// Package server is the agent in a pod: it carries out what the lines of its
-// standard input ask for, on the network namespace it runs in, and answers on
-// its standard output. It owns the namespace's faults: what is imposed, under
-// which ref. It needs root, CAP_NET_ADMIN, and CAP_NET_RAW for duplicates; what
-// it lacks stands in its report, and requests that need it are refused.
+// Package server implements the agent that runs in a pod. It reads requests from standard
+// input, injects and heals faults in its own network namespace, and responds on standard
+// output. It requires root and CAP_NET_ADMIN, plus CAP_NET_RAW to duplicate packets. Its
+// initial report lists missing features, and requests that need them are refused.
 //
 //	err := server.Serve(ctx, os.Stdin, os.Stdout, server.Options{
 //		Network: rules.Network{Subnet: subnet, Gateway: gateway, Own: own},
 //	})
 //
-// It heals everything when its input ends. Were it killed, its rules would stay
-// and packets for the shaper would pass; the next agent of the namespace begins
-// with no rules.
+// The agent heals all faults when its input ends. If it is killed, its firewall rules
+// remain but packets bypass the shaper. The next agent in the namespace clears those rules.
 package server

@@ -23,8 +23,8 @@ import (
 	"pestle/faults/agent"
 )
 
-// The pod's network in these tests: the pod is the namespace of the test
-// process, the others share one at the other end of a pair of devices.
+// Addresses of the test network. The pod is the test process's namespace. The gateway and
+// the peers share a second namespace, connected by a veth pair.
 var (
 	subnet  = netip.MustParsePrefix("10.9.0.0/24")
 	gateway = netip.MustParseAddr("10.9.0.1")
@@ -35,8 +35,7 @@ var (
 
 const inNamespace = "PESTLE_TEST_IN_NAMESPACE"
 
-// TestMain runs the tests in a network namespace of their own, which ends with
-// them.
+// TestMain runs the tests in a temporary network namespace.
 func TestMain(m *testing.M) {
 	if os.Getenv(inNamespace) != "" {
 		os.Exit(m.Run())
@@ -45,7 +44,7 @@ func TestMain(m *testing.M) {
 	cmd.Env = append(os.Environ(), inNamespace+"=1")
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
-	runtime.LockOSThread() // the death signal is the thread's
+	runtime.LockOSThread() // the child's parent-death signal is tied to this thread
 	err := cmd.Run()
 	var exit *exec.ExitError
 	switch {
@@ -60,14 +59,14 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// world is the pod with an agent, and everybody else.
+// world is the test fixture: a pod with an agent, and a namespace for its peers.
 type world struct {
 	t     *testing.T
 	agent *agent.Client
-	calls chan func() // run in the others' namespace
+	calls chan func() // functions to run in the peers' namespace
 }
 
-// begin makes the network and starts an agent.
+// begin creates the test network and starts an agent.
 func begin(t *testing.T) *world {
 	t.Helper()
 	w := &world{t: t, calls: make(chan func())}
@@ -76,7 +75,7 @@ func begin(t *testing.T) *world {
 	return w
 }
 
-// link makes the others' namespace and the pair of devices between it and ours.
+// link creates the peers' namespace and connects it to the pod with a veth pair.
 func (w *world) link() {
 	w.t.Helper()
 	up("lo")
@@ -109,7 +108,7 @@ func (w *world) link() {
 	})
 }
 
-// start runs an agent in our namespace until the test ends.
+// start runs an agent in the pod's namespace until the test ends.
 func (w *world) start() (stop func()) {
 	w.t.Helper()
 	requests, toAgent := io.Pipe()
@@ -142,7 +141,7 @@ func (w *world) start() (stop func()) {
 	return stop
 }
 
-// there runs a function in the others' namespace. Sockets it opens stay there.
+// there runs call in the peers' namespace. Sockets that it opens belong to that namespace.
 func (w *world) there(call func()) {
 	done := make(chan struct{})
 	w.calls <- func() { call(); close(done) }
@@ -172,7 +171,7 @@ func (w *world) lift(ref int) agent.Hits {
 	return a.Counters[0]
 }
 
-// serve accepts connections of the pod: with it, or with one of the others.
+// serve listens for TCP connections at an address of the pod or of a peer.
 func (w *world) serve(at netip.Addr) net.Listener {
 	w.t.Helper()
 	var l net.Listener
@@ -188,7 +187,7 @@ func (w *world) serve(at netip.Addr) net.Listener {
 	return l
 }
 
-// dial connects from an address of either side.
+// dial opens a TCP connection from an address of the pod or of a peer.
 func (w *world) dial(from netip.Addr, to string, within time.Duration) (conn net.Conn, err error) {
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: from.AsSlice()}, Timeout: within}
 	dial := func() { conn, err = dialer.Dial("tcp", to) }
@@ -203,10 +202,10 @@ func (w *world) dial(from netip.Addr, to string, within time.Duration) (conn net
 	return conn, err
 }
 
-// connection is one with both its ends.
+// connection holds both ends of a TCP connection.
 type connection struct{ local, peer net.Conn }
 
-// connect makes a connection that the peer dialled.
+// connect opens a connection from a peer to the pod.
 func (w *world) connect(from netip.Addr) connection {
 	w.t.Helper()
 	l := w.serve(pod)
@@ -218,7 +217,7 @@ func (w *world) connect(from netip.Addr) connection {
 	return connection{local, peer}
 }
 
-// passes sends a line one way and tells whether it arrived in time.
+// passes sends a line on from and returns an error unless it arrives on to in time.
 func passes(from, to net.Conn, within time.Duration) error {
 	if _, err := from.Write([]byte("mortar\n")); err != nil {
 		return err
@@ -235,7 +234,7 @@ func arrives(to net.Conn, within time.Duration) error {
 	return err
 }
 
-// datagrams opens a UDP socket at each end.
+// datagrams opens one UDP socket in the pod and one at the peer.
 func (w *world) datagrams(from netip.Addr) (local, peer *net.UDPConn) {
 	w.t.Helper()
 	var err error
@@ -271,7 +270,7 @@ func up(device string) {
 	must(netlink.LinkSetUp(link))
 }
 
-// must ends the test process: the network of the tests cannot be made.
+// must panics on err. It is for errors in setting up the test network.
 func must(err error) {
 	if err != nil {
 		panic(err)

@@ -2,8 +2,8 @@ package server
 
 import "net/netip"
 
-// Options of an agent.
+// Options configures an agent.
 type Options struct {
-	Subnet  netip.Prefix // of the test's network, IPv4; the pod has an address in it
-	Gateway netip.Addr   // the harness comes from there: it is no peer
+	Subnet  netip.Prefix // the test's IPv4 subnet; the pod must have an address in it
+	Gateway netip.Addr   // the address that the harness uses; never treated as a peer
 }

@@ -14,7 +14,7 @@ import (
 	"pestle/faults/agent/sockets"
 )
 
-// probe asks the kernel for everything that some request needs.
+// probe tests which of the kernel features that the agent knows are available.
 func (s *server) probe() []agent.Ability {
 	return []agent.Ability{
 		ability(agent.NFT, rules.ProbeTable()),
@@ -39,7 +39,8 @@ func ability(name string, err error) agent.Ability {
 	return agent.Ability{Name: name, OK: true}
 }
 
-// probeQueue needs the queue bound, which is done once, and a way to it.
+// probeQueue reports the NFQueue ability. It requires a rule that can queue packets, and
+// that the queue was bound at startup.
 func (s *server) probeQueue() agent.Ability {
 	way, err := rules.ProbeQueue()
 	if err == nil && s.pump == nil {
@@ -60,8 +61,8 @@ func probeRaw() error {
 	return unix.Close(raw)
 }
 
-// probeDiscipline puts a queueing discipline that changes nothing on the
-// loopback device and takes it away at once.
+// probeDiscipline tests for a queueing discipline by adding a harmless instance to the
+// loopback device and removing it again.
 func probeDiscipline(build func(netlink.QdiscAttrs) netlink.Qdisc) error {
 	lo, err := netlink.LinkByName("lo")
 	if err != nil {

@@ -19,20 +19,19 @@ import (
 	"pestle/history/stream"
 )
 
-// pump moves packets between the kernel's queue and the shaper, on a thread of
-// its own that sleeps in ppoll: the runtime's timers are up to a millisecond
-// late.
+// pump moves packets between the kernel's queue and the shaper. It runs on its own thread
+// and sleeps in ppoll, because Go's timers can be up to a millisecond late.
 type pump struct {
-	queue *nfqueue.Queue
-	raw   int // socket that sends duplicates; -1: there is none
-	bell  int // eventfd that ends a sleep
+	queue  *nfqueue.Queue
+	raw    int // raw socket for sending duplicates; -1 if unavailable
+	wakeFD int // eventfd that wakes the pump's thread
 
-	mu      sync.Mutex // of the shaper and what follows
+	mu      sync.Mutex // guards shaper and closing
 	shaper  *shaper.Shaper
 	closing bool
 
 	done chan struct{} // closed when the thread has ended
-	err  error         // set before done is closed: why, nil after close
+	err  error         // why the thread exited, nil after a normal close; set before done is closed
 }
 
 // openPump binds the queue and starts the thread. raw may be -1.
@@ -45,13 +44,13 @@ func openPump(raw int) (*pump, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("make an eventfd: %w", err), queue.Close())
 	}
-	p := &pump{queue: queue, raw: raw, bell: bell, shaper: shaper.New(), done: make(chan struct{})}
+	p := &pump{queue: queue, raw: raw, wakeFD: bell, shaper: shaper.New(), done: make(chan struct{})}
 	go p.run()
 	return p, nil
 }
 
-// openRaw opens a socket that sends packets as they are, marked so that they are
-// not shaped again. EPERM without CAP_NET_RAW, or CAP_NET_ADMIN for the mark.
+// openRaw opens a raw socket whose packets are marked so that they are not shaped again. It
+// fails with EPERM without CAP_NET_RAW, or without CAP_NET_ADMIN for the mark.
 func openRaw() (int, error) {
 	raw, err := unix.Socket(unix.AF_INET, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.IPPROTO_RAW)
 	if err != nil {
@@ -63,18 +62,18 @@ func openRaw() (int, error) {
 	return raw, nil
 }
 
-func (p *pump) impose(ref int, peers []netip.Addr, shaping agent.Shaping) {
+func (p *pump) inject(ref int, peers []netip.Addr, shaping agent.Shaping) {
 	p.mu.Lock()
 	p.shaper.Impose(stream.Now(), ref, peers, shaping)
 	p.mu.Unlock()
-	p.ring() // the old part of the ref may have let something go
+	p.wake() // replacing an earlier fault with this ref may have released packets
 }
 
-func (p *pump) lift(ref int) agent.Hits {
+func (p *pump) heal(ref int) agent.Hits {
 	p.mu.Lock()
 	hits, _ := p.shaper.Lift(stream.Now(), ref)
 	p.mu.Unlock()
-	p.ring()
+	p.wake()
 	return hits
 }
 
@@ -84,29 +83,30 @@ func (p *pump) hits() []agent.Hits {
 	return p.shaper.Hits()
 }
 
-// close ends the thread and gives the queue back. What is held is lost.
+// close stops the thread and unbinds the queue. Held packets are dropped.
 func (p *pump) close() error {
 	p.mu.Lock()
 	p.closing = true
 	p.mu.Unlock()
-	p.ring()
+	p.wake()
 	<-p.done
-	err := errors.Join(p.queue.Close(), unix.Close(p.bell))
+	err := errors.Join(p.queue.Close(), unix.Close(p.wakeFD))
 	if p.raw >= 0 {
 		err = errors.Join(err, unix.Close(p.raw))
 	}
 	return err
 }
 
-func (p *pump) ring() {
-	// It fails only when the bell has rung 2^64-2 times and nobody heard it.
-	_, _ = unix.Write(p.bell, binary.NativeEndian.AppendUint64(nil, 1))
+func (p *pump) wake() {
+	// The write fails only if the eventfd counter overflows.
+	_, _ = unix.Write(p.wakeFD, binary.NativeEndian.AppendUint64(nil, 1))
 }
 
 func (p *pump) run() {
-	// Never unlocked: the thread, with its timers, ends with this goroutine.
+	// The thread is never unlocked, so it exits with this goroutine and its timer setting
+	// affects no other.
 	runtime.LockOSThread()
-	// Without it a sleep is up to 50 µs longer than asked.
+	// The default timer slack would extend each sleep by up to 50 µs.
 	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0)
 	p.err = p.move()
 	close(p.done)
@@ -119,7 +119,7 @@ func (p *pump) move() error {
 		closing := p.closing
 		decisions = p.shaper.Due(stream.Now(), decisions[:0])
 		p.mu.Unlock()
-		if err := p.carryOut(decisions); err != nil || closing {
+		if err := p.apply(decisions); err != nil || closing {
 			return err
 		}
 		if err := p.sleep(); err != nil {
@@ -130,7 +130,7 @@ func (p *pump) move() error {
 			p.mu.Lock()
 			decisions = p.shaper.Take(stream.Now(), packet.ID, packet.Payload, decisions[:0])
 			p.mu.Unlock()
-			failed = errors.Join(failed, p.carryOut(decisions))
+			failed = errors.Join(failed, p.apply(decisions))
 		})
 		if err = errors.Join(err, failed); err != nil {
 			return err
@@ -138,7 +138,7 @@ func (p *pump) move() error {
 	}
 }
 
-// sleep returns when there is a packet, the bell rang, or a held one is due.
+// sleep blocks until a packet arrives, a held packet is due, or wake is called.
 func (p *pump) sleep() error {
 	p.mu.Lock()
 	next, ok := p.shaper.Next()
@@ -148,16 +148,16 @@ func (p *pump) sleep() error {
 		t := unix.NsecToTimespec(max(0, next-stream.Now()))
 		timeout = &t
 	}
-	ready := []unix.PollFd{{Fd: int32(p.queue.FD()), Events: unix.POLLIN}, {Fd: int32(p.bell), Events: unix.POLLIN}}
+	ready := []unix.PollFd{{Fd: int32(p.queue.FD()), Events: unix.POLLIN}, {Fd: int32(p.wakeFD), Events: unix.POLLIN}}
 	if _, err := unix.Ppoll(ready, timeout, nil); err != nil && !errors.Is(err, unix.EINTR) {
 		return fmt.Errorf("wait for packets: %w", err)
 	}
 	var rung [8]byte
-	_, _ = unix.Read(p.bell, rung[:]) // EAGAIN: it did not ring
+	_, _ = unix.Read(p.wakeFD, rung[:]) // clear the eventfd; EAGAIN means that it was not signalled
 	return nil
 }
 
-func (p *pump) carryOut(decisions []shaper.Decision) error {
+func (p *pump) apply(decisions []shaper.Decision) error {
 	for _, d := range decisions {
 		var err error
 		if d.Drop {
@@ -169,8 +169,8 @@ func (p *pump) carryOut(decisions []shaper.Decision) error {
 			return err
 		}
 		if d.Twice != nil && p.raw >= 0 {
-			to := unix.SockaddrInet4{Addr: [4]byte(d.Twice[16:20])} // the shaper has read a header there
-			// A full buffer loses the duplicate, as a network may.
+			to := unix.SockaddrInet4{Addr: [4]byte(d.Twice[16:20])} // the shaper has already validated the IP header
+			// If the buffer is full the duplicate is lost, which is acceptable.
 			_ = unix.Sendto(p.raw, d.Twice, 0, &to)
 		}
 	}

@@ -15,20 +15,20 @@ import (
 	"pestle/faults/agent"
 )
 
-// relayTime is how long the process in the pod may take for an answer: longer
-// than a disk that is slow on purpose, shorter than a harness that waits.
-const relayTime = 30 * time.Second
+// relayTimeout limits a relayed request. It is longer than the delays of a deliberately
+// slowed disk, and shorter than the harness's own timeout.
+const relayTimeout = 30 * time.Second
 
 // relay makes one HTTP request to the process that shares the pod.
 func relay(ctx context.Context, r agent.Relay) (*agent.Reply, error) {
-	ctx, cancel := context.WithTimeout(ctx, relayTime)
+	ctx, cancel := context.WithTimeout(ctx, relayTimeout)
 	defer cancel()
 	address := net.JoinHostPort("127.0.0.1", strconv.Itoa(int(r.Port)))
 	request, err := http.NewRequestWithContext(ctx, r.Method, "http://"+address+r.Path, strings.NewReader(r.Body))
 	if err != nil {
 		return nil, fmt.Errorf("relay %s %s: %w", r.Method, r.Path, err)
 	}
-	// The process is killed now and then: no connection outlives its request.
+	// Do not reuse connections: the process may be killed between requests.
 	transport := &http.Transport{DisableKeepAlives: true}
 	response, err := transport.RoundTrip(request)
 	if err != nil {

@@ -14,10 +14,9 @@ import (
 	"pestle/history/stream"
 )
 
-// Serve reports, then carries requests out until in ends or ctx does, and heals
-// everything. Errors are those of the pod (no address in the subnet, rules that
-// cannot be removed) and of the lines; what a request asks for in vain is in its
-// answer.
+// Serve sends the initial report, executes requests until in ends or ctx is cancelled, and
+// then heals all faults. It returns an error if setup, cleanup or I/O on the streams fails.
+// The failure of a single request is reported in its response.
 func Serve(ctx context.Context, in io.Reader, out io.Writer, options Options) (err error) {
 	s, err := open(options)
 	if err != nil {
@@ -28,7 +27,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, options Options) (e
 	w := &writer{out: out}
 	defer w.relays.Wait()
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel() // before the relays are waited for
+	defer cancel() // runs before the deferred wait for the relays
 	if err := w.write(agent.Answer{Op: agent.Report, Abilities: s.abilities}, nil); err != nil {
 		return err
 	}
@@ -40,7 +39,7 @@ func (s *server) serve(ctx context.Context, in io.Reader, w *writer) error {
 	ended := make(chan error, 1)
 	go func() { ended <- scan(ctx, in, lines) }()
 	for {
-		var lost <-chan struct{} // never, without a queue
+		var lost <-chan struct{} // nil, and so never ready, if there is no pump
 		if s.pump != nil {
 			lost = s.pump.done
 		}
@@ -50,7 +49,7 @@ func (s *server) serve(ctx context.Context, in io.Reader, w *writer) error {
 				return err
 			}
 		case <-lost:
-			if err := w.write(agent.Answer{Op: agent.Trouble}, s.loseQueue()); err != nil {
+			if err := w.write(agent.Answer{Op: agent.Trouble}, s.handlePumpFailure()); err != nil {
 				return err
 			}
 		case err := <-ended:
@@ -61,7 +60,7 @@ func (s *server) serve(ctx context.Context, in io.Reader, w *writer) error {
 	}
 }
 
-// scan sends each line, until there are no more.
+// scan sends each line of in to lines, until EOF or until ctx is cancelled.
 func scan(ctx context.Context, in io.Reader, lines chan<- []byte) error {
 	scanner := bufio.NewScanner(in)
 	scanner.Buffer(make([]byte, 0, 4096), agent.MaxLine)
@@ -83,31 +82,32 @@ func (s *server) answer(ctx context.Context, line []byte, w *writer) error {
 	r, err := agent.ParseRequest(line)
 	a := agent.Answer{ID: r.ID, Op: r.Op}
 	if err == nil && r.Op == agent.Control {
-		// It may wait for a disk that is stuck; a heal must not wait for it.
+		// Relay in the background: the request may block on a stuck disk, and must not
+		// delay healing.
 		w.relays.Add(1)
 		go func() {
 			defer w.relays.Done()
 			var err error
 			a.Reply, err = relay(ctx, *r.Relay)
-			_ = w.write(a, err) // the reader of lines meets the same end
+			_ = w.write(a, err) // the main loop notices a broken stream too
 		}()
 		return nil
 	}
 	if err == nil {
-		err = s.carryOut(r, &a)
+		err = s.execute(r, &a)
 	}
 	return w.write(a, err)
 }
 
-// writer writes answers, one at a time.
+// writer serializes the responses to the harness.
 type writer struct {
-	relays sync.WaitGroup // that will write
+	relays sync.WaitGroup // relay goroutines that have yet to write their response
 
 	mu  sync.Mutex
 	out io.Writer
 }
 
-// write completes an answer with the time and what failed.
+// write sets the timestamp and error text of a, and sends it.
 func (w *writer) write(a agent.Answer, failed error) error {
 	a.At = stream.Now()
 	if failed != nil {

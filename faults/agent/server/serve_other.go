@@ -8,7 +8,7 @@ import (
 	"io"
 )
 
-// Serve returns an error: what an agent does is Linux's alone.
+// Serve returns an error, because the agent runs only on Linux.
 func Serve(context.Context, io.Reader, io.Writer, Options) error {
 	return errors.New("an agent runs on Linux only: the harness starts it in a container")
 }

@@ -16,21 +16,22 @@ import (
 	"pestle/faults/agent/sockets"
 )
 
-// server is what is imposed on the pod. One goroutine uses it.
+// server holds the pod's active faults. It is used by a single goroutine.
 type server struct {
 	network   rules.Network
 	abilities []agent.Ability
-	table     *rules.Table // nil: this kernel has none
-	pump      *pump        // nil: there is no queue
-	pumpErr   error        // why, then
+	table     *rules.Table // nil if nftables is unavailable
+	pump      *pump        // nil if the netfilter queue is unavailable
+	pumpErr   error        // why pump is nil
 
-	parts []rules.Part  // by ref
-	torn  map[int]int64 // connections, by ref
+	parts []rules.Part  // active faults, sorted by Ref
+	torn  map[int]int64 // number of connections reset, by Ref
 }
 
-// open begins with no rules. What the kernel lacks is no error.
+// open returns a server with no active faults. Missing kernel features are recorded as
+// abilities and are not an error.
 func open(options Options) (*server, error) {
-	address, err := own(options.Subnet)
+	address, err := podAddress(options.Subnet)
 	if err != nil {
 		return nil, err
 	}
@@ -46,8 +47,8 @@ func open(options Options) (*server, error) {
 		s.pumpErr = errors.Join(s.pumpErr, unix.Close(raw))
 	}
 	s.abilities = s.probe()
-	if s.can(agent.NFT) == nil {
-		way, _ := rules.ProbeQueue() // an error is in the abilities already
+	if s.require(agent.NFT) == nil {
+		way, _ := rules.ProbeQueue() // s.abilities already records any error
 		if s.table, err = rules.Open(s.network, way); err != nil {
 			return nil, errors.Join(err, s.close())
 		}
@@ -55,12 +56,12 @@ func open(options Options) (*server, error) {
 	return s, nil
 }
 
-// close heals everything.
+// close heals all faults and releases the table and the queue.
 func (s *server) close() error {
 	var err error
 	if s.pump != nil {
 		for _, p := range s.parts {
-			s.pump.lift(p.Ref)
+			s.pump.heal(p.Ref)
 		}
 	}
 	if s.table != nil {
@@ -72,8 +73,8 @@ func (s *server) close() error {
 	return err
 }
 
-// can tells why one of the abilities is not there; nil: all are.
-func (s *server) can(needs ...string) error {
+// require returns an error if any of the named abilities is missing.
+func (s *server) require(needs ...string) error {
 	for _, a := range s.abilities {
 		if slices.Contains(needs, a.Name) && !a.OK {
 			return fmt.Errorf("it needs %s, which is not there: %s", a.Name, a.Why)
@@ -82,29 +83,29 @@ func (s *server) can(needs ...string) error {
 	return nil
 }
 
-// carryOut does what a valid request asks for, except Control, and fills the
-// answer in.
-func (s *server) carryOut(r agent.Request, a *agent.Answer) (err error) {
-	if err := s.can(r.Needs()...); err != nil {
+// execute runs a valid request other than Control and stores the result in a.
+func (s *server) execute(r agent.Request, a *agent.Answer) (err error) {
+	if err := s.require(r.Needs()...); err != nil {
 		return err
 	}
 	switch r.Op {
 	case agent.Reset:
-		a.Torn, err = s.tear(r.Peers)
+		a.Torn, err = s.resetConnections(r.Peers)
 	case agent.Lift:
-		a.Counters, err = s.lift(r.Ref)
+		a.Counters, err = s.heal(r.Ref)
 	case agent.Counters:
 		a.Counters, err = s.counters()
 	case agent.Probe:
 		a.Abilities = s.probe()
 	default:
-		a.Torn, err = s.impose(r)
+		a.Torn, err = s.inject(r)
 	}
 	return err
 }
 
-// impose puts a part under its ref and returns how many connections it tore.
-func (s *server) impose(r agent.Request) (torn int, err error) {
+// inject starts the fault r under r.Ref and returns the number of connections that it
+// reset.
+func (s *server) inject(r agent.Request) (torn int, err error) {
 	part := rules.Part{Ref: r.Ref, Does: r.Op, Peers: r.Peers}
 	if r.Op == agent.HalfOpen {
 		if part.Connections, err = s.connections(r.Peers); err != nil {
@@ -113,17 +114,17 @@ func (s *server) impose(r agent.Request) (torn int, err error) {
 	}
 	before := s.parts
 	if s.pump != nil {
-		s.pump.lift(r.Ref)
+		s.pump.heal(r.Ref)
 	}
 	if r.Op == agent.Shape {
-		s.pump.impose(r.Ref, r.Peers, *r.Shaping) // before the rule that brings packets
+		s.pump.inject(r.Ref, r.Peers, *r.Shaping) // configure the shaper before the rule sends packets to it
 	}
 	if err = s.set(append(s.without(r.Ref), part)); err == nil {
 		switch r.Op {
 		case agent.HalfOpen:
 			torn, err = sockets.Destroy(part.Connections)
 		case agent.Refuse:
-			torn, err = s.tear(r.Peers)
+			torn, err = s.resetConnections(r.Peers)
 		}
 		if err != nil {
 			err = errors.Join(err, s.set(before))
@@ -131,7 +132,7 @@ func (s *server) impose(r agent.Request) (torn int, err error) {
 	}
 	if err != nil {
 		if r.Op == agent.Shape {
-			s.pump.lift(r.Ref)
+			s.pump.heal(r.Ref)
 		}
 		return 0, err
 	}
@@ -139,13 +140,13 @@ func (s *server) impose(r agent.Request) (torn int, err error) {
 	return torn, nil
 }
 
-func (s *server) lift(ref int) ([]agent.Hits, error) {
+func (s *server) heal(ref int) ([]agent.Hits, error) {
 	all, err := s.counters()
 	if err != nil {
 		return nil, err
 	}
 	if s.pump != nil {
-		s.pump.lift(ref) // before the rule goes: what is held goes on before what comes now
+		s.pump.heal(ref) // release held packets before removing the rule, so that new packets do not overtake them
 	}
 	if err := s.set(s.without(ref)); err != nil {
 		return nil, err
@@ -154,7 +155,7 @@ func (s *server) lift(ref int) ([]agent.Hits, error) {
 	return slices.DeleteFunc(all, func(h agent.Hits) bool { return h.Ref != ref }), nil
 }
 
-// set replaces the rules' parts.
+// set replaces the active faults with parts and updates the firewall rules.
 func (s *server) set(parts []rules.Part) error {
 	slices.SortFunc(parts, func(a, b rules.Part) int { return cmp.Compare(a.Ref, b.Ref) })
 	if s.table != nil {
@@ -170,7 +171,7 @@ func (s *server) without(ref int) []rules.Part {
 	return slices.DeleteFunc(slices.Clone(s.parts), func(p rules.Part) bool { return p.Ref == ref })
 }
 
-// counters returns what each ref has met, by ref.
+// counters returns the hit counters of all active faults, sorted by Ref.
 func (s *server) counters() ([]agent.Hits, error) {
 	if len(s.parts) == 0 {
 		return nil, nil
@@ -195,8 +196,8 @@ func (s *server) counters() ([]agent.Hits, error) {
 	return all, nil
 }
 
-// tear ends every connection with the peers.
-func (s *server) tear(peers []netip.Addr) (int, error) {
+// resetConnections resets every connection with the peers and returns how many there were.
+func (s *server) resetConnections(peers []netip.Addr) (int, error) {
 	connections, err := s.connections(peers)
 	if err != nil {
 		return 0, err
@@ -208,9 +209,9 @@ func (s *server) connections(peers []netip.Addr) ([]sockets.Connection, error) {
 	return sockets.With(func(a netip.Addr) bool { return s.network.Covers(peers, a) })
 }
 
-// loseQueue notes that the pump has ended by itself: what it shaped is shaped no
-// more.
-func (s *server) loseQueue() error {
+// handlePumpFailure cleans up after the pump has exited unexpectedly. It removes all Shape
+// faults and marks NFQueue as unavailable.
+func (s *server) handlePumpFailure() error {
 	err := fmt.Errorf("the shaper's queue ended: %w", s.pump.err)
 	s.pumpErr = errors.Join(err, s.pump.close())
 	s.pump = nil

@@ -18,7 +18,7 @@ import (
 	"pestle/history/stream"
 )
 
-// roundTrip sends a datagram there and back.
+// roundTrip returns the round-trip time of one datagram between the two sockets.
 func roundTrip(local, peer *net.UDPConn) time.Duration {
 	buffer := make([]byte, 64)
 	began := stream.Now()
@@ -35,8 +35,8 @@ func roundTrip(local, peer *net.UDPConn) time.Duration {
 	return time.Duration(stream.Now() - began)
 }
 
-// takes wants that no round trip takes less than asked, and that one takes
-// hardly more: other work on the machine makes packets late, never early.
+// takes checks that no round trip is faster than asked, and that at least one is only
+// slightly slower. Load on the machine can only make packets late.
 func takes(t *testing.T, asked time.Duration, local, peer *net.UDPConn) {
 	t.Helper()
 	waitFor(t, fmt.Sprintf("a round trip takes %s, and less than a millisecond more", asked), func() bool {
@@ -59,14 +59,14 @@ func TestLatencyIsWithinAMillisecond(t *testing.T) {
 	takes(t, 0, local, peer)
 }
 
-// send sends numbered datagrams from the peer through the shaping of ref 1,
-// which it lifts then, and returns what arrived and what the shaper has counted.
+// send sends n numbered datagrams from the peer through shaping fault 1, and then heals it.
+// It returns the datagrams that arrived and the shaper's counters.
 func (w *world) send(local, peer *net.UDPConn, n int) ([][]byte, agent.Hits) {
 	w.t.Helper()
 	for i := range n {
 		_, err := peer.Write(numbered(i))
 		must(err)
-		if (i+1)%100 == 0 { // the devices between us lose what comes too fast
+		if (i+1)%100 == 0 { // pace the sender: the veth pair drops packets that come too fast
 			w.taken(i + 1)
 		}
 	}
@@ -93,15 +93,15 @@ func receive(local *net.UDPConn) []byte {
 	return buffer[:n]
 }
 
-// taken waits until the shaping of ref 1 has met so many packets.
+// taken waits until shaping fault 1 has counted n packets.
 func (w *world) taken(n int) {
 	waitFor(w.t, "the shaper has met what was sent", func() bool {
 		return w.call(agent.Request{Op: agent.Counters}).Counters[0].Packets >= int64(n)
 	})
 }
 
-// numbered is the payload of the datagram of that number: an odd length is the
-// harder one for checksums.
+// numbered returns the payload of datagram i. Its length is odd, which is the harder case
+// for checksums.
 func numbered(i int) []byte {
 	return binary.BigEndian.AppendUint32([]byte("mortar and pestle"), uint32(i))
 }
@@ -173,8 +173,8 @@ func TestJitterKeepsTheOrder(t *testing.T) {
 	}
 }
 
-// The kernel checks the checksum of what it delivers: what arrives had one that
-// fits.
+// The kernel verifies checksums before delivery, so a corrupted payload arrives only if the
+// shaper fixed its checksum.
 func TestCorruptPayloadsReachTheApplication(t *testing.T) {
 	w := begin(t)
 	local, peer := w.datagrams(peerA)
@@ -203,8 +203,8 @@ func TestCorruptPayloadsReachTheApplication(t *testing.T) {
 	}
 }
 
-// That a link carries no less than asked is for the shaper's own tests: how
-// much of it a busy machine fills is another matter.
+// Only the upper bound on throughput is checked here, because a busy machine may not fill
+// the link. The shaper's own tests check the lower bound.
 func TestClogCarriesNoMoreThanAsked(t *testing.T) {
 	w := begin(t)
 	for _, rate := range []int64{50_000, 1_000_000, 10_000_000} {
@@ -212,14 +212,14 @@ func TestClogCarriesNoMoreThanAsked(t *testing.T) {
 		w.shape(1, agent.Shaping{Seed: 1, BytesPerSecond: rate}, peerA)
 		began := stream.Now()
 		sent := make([]byte, rate/2)
-		go func() { _, _ = c.peer.Write(sent) }() // what is missing does not arrive
+		go func() { _, _ = c.peer.Write(sent) }() // a failed write shows up as a failed read below
 		must(c.local.SetReadDeadline(time.Now().Add(patience)))
 		_, err := io.ReadFull(c.local, sent)
 		must(err)
 		took := time.Duration(stream.Now() - began)
 		w.lift(1)
 		t.Logf("%d bytes/s asked: %d bytes took %s", rate, len(sent), took)
-		const ahead = 5 * time.Millisecond // an idle link makes up for so much
+		const ahead = 5 * time.Millisecond // the burst that an idle link is allowed
 		if took < time.Second/2-ahead {
 			t.Errorf("%d bytes/s asked: %d bytes took only %s", rate, len(sent), took)
 		}
@@ -258,8 +258,8 @@ func waitFor(t *testing.T, what string, is func() bool) {
 	}
 }
 
-// Other faults that come and go leave the packets alone that one holds: the
-// kernel drops a queue's packets when its chain goes.
+// Injecting and healing other faults must not drop jammed packets. The kernel would drop
+// queued packets if their chain were deleted.
 func TestJammedPacketsOutliveOtherFaults(t *testing.T) {
 	w := begin(t)
 	local, peer := w.datagrams(peerA)

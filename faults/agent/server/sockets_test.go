@@ -10,8 +10,8 @@ import (
 	"pestle/faults/agent/sockets"
 )
 
-// A connection that has gone since it was listed is nothing to be torn, and
-// neither is the listener on its port, which has the same address.
+// Destroying a connection that closed after it was listed must do nothing. In particular,
+// it must not destroy the listener on the same address and port.
 func TestAConnectionThatIsGone(t *testing.T) {
 	up("lo")
 	listener, err := net.Listen("tcp4", "127.0.0.1:0")
@@ -24,7 +24,7 @@ func TestAConnectionThatIsGone(t *testing.T) {
 	if err != nil || len(list) < 2 {
 		t.Fatalf("%d connections are listed, %v", len(list), err)
 	}
-	for _, c := range []net.Conn{near, far} { // an RST leaves nothing behind, not even TIME_WAIT
+	for _, c := range []net.Conn{near, far} { // close with an RST, which leaves no TIME_WAIT socket
 		if err := c.(*net.TCPConn).SetLinger(0); err != nil {
 			t.Fatal(err)
 		}

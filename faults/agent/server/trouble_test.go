@@ -15,13 +15,13 @@ import (
 	"pestle/faults/agent"
 )
 
-// A shaper that ended must not pass for one that shapes.
+// When the packet queue fails, the agent must report it and not pretend to keep shaping.
 func TestTheEndOfTheQueueIsTold(t *testing.T) {
 	w := &world{t: t, calls: make(chan func())}
 	w.link()
 	s, err := open(Options{Subnet: subnet, Gateway: gateway})
 	must(err)
-	_, err = s.impose(agent.Request{Op: agent.Shape, Ref: 1, Shaping: &agent.Shaping{Loss: 1000}})
+	_, err = s.inject(agent.Request{Op: agent.Shape, Ref: 1, Shaping: &agent.Shaping{Loss: 1000}})
 	must(err)
 	requests, toAgent := io.Pipe()
 	fromAgent, answers := io.Pipe()
@@ -31,8 +31,8 @@ func TestTheEndOfTheQueueIsTold(t *testing.T) {
 	null, err := os.Open(os.DevNull)
 	must(err)
 	defer null.Close()
-	must(unix.Dup3(int(null.Fd()), s.pump.queue.FD(), unix.O_CLOEXEC)) // its socket is none any more
-	s.pump.ring()
+	must(unix.Dup3(int(null.Fd()), s.pump.queue.FD(), unix.O_CLOEXEC)) // replace the queue's socket with a file that is not a socket
+	s.pump.wake()
 	lines := bufio.NewScanner(fromAgent)
 	next := func() agent.Answer {
 		if !lines.Scan() {
@@ -62,13 +62,13 @@ func TestTheEndOfTheQueueIsTold(t *testing.T) {
 	must(s.close())
 }
 
-// An agent that was killed leaves its rules, but holds nothing up.
+// A killed agent leaves its rules behind, but packets then bypass the queue.
 func TestShapedPacketsPassWithoutAnAgent(t *testing.T) {
 	w := &world{t: t, calls: make(chan func())}
 	w.link()
 	s, err := open(Options{Subnet: subnet, Gateway: gateway})
 	must(err)
-	_, err = s.impose(agent.Request{Op: agent.Shape, Ref: 1, Shaping: &agent.Shaping{Loss: 1000}})
+	_, err = s.inject(agent.Request{Op: agent.Shape, Ref: 1, Shaping: &agent.Shaping{Loss: 1000}})
 	must(err)
 	must(s.pump.close())
 	c := w.connect(peerA)

@@ -2,10 +2,10 @@ package shaper
 
 import "net/netip"
 
-// packetHeld is a packet that waits for its time.
+// packetHeld is a delayed packet that is waiting for its release time.
 type packetHeld struct {
-	at      int64  // when it goes on; never: when something is lifted
-	number  uint64 // in the order of arrival
+	at      int64  // release time; never while the link is jammed
+	number  uint64 // sequence number in order of arrival
 	arrived int64
 
 	link     *link
@@ -14,7 +14,7 @@ type packetHeld struct {
 	decision Decision
 }
 
-// packets is a heap by time, then by arrival.
+// packets is a min-heap ordered by release time, then by arrival.
 type packets []*packetHeld
 
 func (p packets) Len() int      { return len(p) }

@@ -6,35 +6,34 @@ import (
 	"time"
 )
 
-// maxHeld is how many packets of one peer are held; more of them are lost, as in
-// any queue.
+// maxHeld is the maximum number of held packets per peer. Further packets are dropped.
 const maxHeld = 8192
 
-// never is when a packet of a jammed link goes on.
+// never is the release time of a packet on a jammed link.
 const never = math.MaxInt64
 
-// slack is how much of an idle time a paced link makes up for. Senders and this
-// machine's scheduler stall for milliseconds: without it a fast link would carry
-// less than asked.
+// slack is how much idle time a rate-limited link can make up for with a burst. Senders and
+// the OS scheduler stall for milliseconds, so without it a fast link would stay below its
+// configured rate.
 const slack = int64(5 * time.Millisecond)
 
-// link is what comes from one peer.
+// link is the shaping state for the traffic from one peer.
 type link struct {
-	streams map[int]*rand.PCG // by ref: where its decisions are
-	held    int               // packets
+	streams map[int]*rand.PCG // each fault's PRNG for this peer, by Ref
+	held    int               // number of packets held
 
-	free int64 // when the last packet will have passed a link of this pace
-	last int64 // when the last packet that kept its place goes on
+	free int64 // when the rate-limited link finishes transmitting its last packet
+	last int64 // release time of the last packet that was not reordered
 }
 
-// lane is what all parts of a link together make of it, apart from chance.
-type lane struct {
+// linkLimits combines the non-random settings of all faults on a link.
+type linkLimits struct {
 	jammed         bool
-	bytesPerSecond int64 // 0: no limit
+	bytesPerSecond int64 // 0 means no limit
 	delay          time.Duration
 }
 
-func (l *lane) narrow(p *part) {
+func (l *linkLimits) add(p *part) {
 	l.jammed = l.jammed || p.shaping.Jam
 	l.delay += p.shaping.Delay
 	if rate := p.shaping.BytesPerSecond; rate > 0 && (l.bytesPerSecond == 0 || rate < l.bytesPerSecond) {
@@ -42,9 +41,9 @@ func (l *lane) narrow(p *part) {
 	}
 }
 
-// pass returns when a packet that arrived now has passed the lane's width: one
-// packet after the other.
-func (l *link) pass(now int64, bytes int, bytesPerSecond int64) int64 {
+// transmit applies the bandwidth limit to a packet that arrives now. It returns when the
+// packet has been transmitted, after all earlier packets.
+func (l *link) transmit(now int64, bytes int, bytesPerSecond int64) int64 {
 	if bytesPerSecond == 0 {
 		return now
 	}
@@ -53,12 +52,12 @@ func (l *link) pass(now int64, bytes int, bytesPerSecond int64) int64 {
 	return max(l.free, now)
 }
 
-// place returns when a packet goes on: at that time, but not before those that
-// came before it, unless it is to be late.
-func (l *link) place(at int64, f fate) int64 {
+// releaseTime returns when to release a packet that is ready at time at. Packets keep their
+// order unless f reorders this one.
+func (l *link) releaseTime(at int64, f treatment) int64 {
 	at = max(at, l.last)
 	if f.late {
-		return at + int64(f.behind)
+		return at + int64(f.reorderBy)
 	}
 	l.last = at
 	return at

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 )
 
-// What is read of an IPv4 packet; RFC 791, 768 and 9293.
+// Constants of the IPv4, UDP and TCP headers (RFC 791, 768 and 9293).
 const (
 	shortestIPv4 = 20 // bytes of a header without options
 	shortestTCP  = 20
@@ -14,19 +14,20 @@ const (
 	protocolTCP = 6
 	protocolUDP = 17
 
-	fragmentBits = 0x3fff // more fragments, or an offset: not a whole datagram
+	fragmentBits = 0x3fff // more-fragments flag and fragment offset; nonzero in a fragment
 )
 
-// header is what the shaper needs of a packet.
+// header holds the fields of a parsed packet that the shaper uses.
 type header struct {
 	source   netip.Addr
 	protocol byte
-	segment  int // where TCP or UDP begins
-	sum      int // where its checksum stands; 0: neither
-	payload  int // where what it carries begins; len(packet): nothing to damage
+	segment  int // offset of the TCP or UDP header
+	sum      int // offset of the TCP or UDP checksum; 0 for other packets
+	payload  int // offset of the payload; len(packet) if there is none to corrupt
 }
 
-// parse reads an IPv4 packet. False: it is none, or cut short.
+// parse parses the headers of an IPv4 packet. It returns false if the packet is truncated
+// or not IPv4.
 func parse(packet []byte) (header, bool) {
 	if len(packet) < shortestIPv4 || packet[0]>>4 != 4 {
 		return header{}, false
@@ -55,8 +56,8 @@ func parse(packet []byte) (header, bool) {
 	return h, true
 }
 
-// damaged returns a copy of the packet with one bit of what it carries turned,
-// chosen by draw, and a checksum that fits; nil if it carries nothing.
+// damaged returns a copy of packet with one payload bit, chosen by draw, flipped and the
+// checksum recomputed. It returns nil if there is no payload.
 func damaged(packet []byte, h header, draw uint64) []byte {
 	bits := uint64(len(packet)-h.payload) * 8
 	if h.sum == 0 || bits == 0 {
@@ -70,8 +71,7 @@ func damaged(packet []byte, h header, draw uint64) []byte {
 	return other
 }
 
-// checksum is that of TCP and UDP, over the packet as it is: its own field must
-// be zero.
+// checksum computes the TCP or UDP checksum of packet, whose checksum field must be zero.
 func checksum(packet []byte, h header) uint16 {
 	sum := uint32(h.protocol) + uint32(len(packet)-h.segment)
 	add := func(b []byte) {
@@ -82,7 +82,7 @@ func checksum(packet []byte, h header) uint16 {
 			sum += uint32(b[0]) << 8
 		}
 	}
-	add(packet[12:20]) // both addresses
+	add(packet[12:20]) // source and destination addresses
 	add(packet[h.segment:])
 	for sum>>16 != 0 {
 		sum = sum&0xffff + sum>>16

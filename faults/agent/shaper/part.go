@@ -10,13 +10,13 @@ import (
 	"pestle/faults/agent"
 )
 
-// drawsPerPacket is how many numbers fate draws, always.
+// drawsPerPacket is the fixed number of random values that decide draws for each packet.
 const drawsPerPacket = 6
 
-// part is one fault's shaping, of some peers or of all.
+// part is one active traffic-shaping fault.
 type part struct {
 	ref     int
-	peers   []netip.Addr // none: all
+	peers   []netip.Addr // the affected senders; empty means all
 	shaping agent.Shaping
 	hits    agent.Hits
 }
@@ -25,32 +25,32 @@ func (p *part) covers(peer netip.Addr) bool {
 	return len(p.peers) == 0 || slices.Contains(p.peers, peer)
 }
 
-// fate is what one part, or all of them together, wants of one packet.
-type fate struct {
+// treatment is the action that one fault, or several combined, applies to a packet.
+type treatment struct {
 	lost, twice, damaged, late bool
 
-	delay  time.Duration // with the jitter
-	behind time.Duration // if late: so much more
-	bit    uint64        // a draw that chooses the bit to turn
+	delay     time.Duration // delay including jitter
+	reorderBy time.Duration // extra delay if the packet is reordered
+	bit       uint64        // random value that selects the bit to flip
 }
 
-// stream is the source of a part's decisions about one peer's packets.
+// newStream returns the PRNG for one fault's decisions about one peer's packets.
 func newStream(seed uint64, peer netip.Addr) *rand.PCG {
 	address := peer.As4()
 	return rand.NewPCG(seed, uint64(binary.BigEndian.Uint32(address[:])))
 }
 
-// fate decides about the next packet of the stream's peer.
-func (p *part) fate(stream *rand.PCG) fate {
+// decide draws the treatment of a peer's next packet from that peer's PRNG.
+func (p *part) decide(stream *rand.PCG) treatment {
 	var draws [drawsPerPacket]uint64
 	for i := range draws {
 		draws[i] = stream.Uint64()
 	}
 	s := &p.shaping
 	if hit(draws[0], s.Loss) {
-		return fate{lost: true}
+		return treatment{lost: true}
 	}
-	f := fate{
+	f := treatment{
 		twice:   hit(draws[1], s.Duplicate),
 		damaged: hit(draws[2], s.Corrupt),
 		late:    hit(draws[3], s.Reorder),
@@ -58,29 +58,29 @@ func (p *part) fate(stream *rand.PCG) fate {
 		bit:     draws[5],
 	}
 	if f.late {
-		f.behind = s.ReorderBy
+		f.reorderBy = s.ReorderBy
 	}
 	return f
 }
 
-// hit tells whether a draw is among so many of a thousand.
+// hit maps a random draw to true with probability permille/1000.
 func hit(draw uint64, permille int) bool { return draw%1000 < uint64(permille) }
 
-// and joins what two parts want of a packet.
-func (f fate) and(g fate) fate {
+// combine merges the treatments that two faults chose for the same packet.
+func (f treatment) combine(g treatment) treatment {
 	f.lost = f.lost || g.lost
 	f.twice = f.twice || g.twice
 	f.late = f.late || g.late
 	f.delay += g.delay
-	f.behind += g.behind
+	f.reorderBy += g.reorderBy
 	if g.damaged && !f.damaged {
 		f.damaged, f.bit = true, g.bit
 	}
 	return f
 }
 
-// count adds a packet that met the part.
-func (p *part) count(f fate, bytes int) {
+// count adds one packet and its treatment to the fault's hit counters.
+func (p *part) count(f treatment, bytes int) {
 	p.hits.Packets++
 	p.hits.Bytes += int64(bytes)
 	for _, c := range []struct {

@@ -10,37 +10,37 @@ import (
 	"pestle/faults/agent"
 )
 
-// Decision is what becomes of a packet: it goes on, unless Drop.
+// Decision is the verdict on one packet. The packet is delivered unless Drop is set.
 type Decision struct {
 	ID     uint32
 	Drop   bool
-	Packet []byte // it goes on as this; nil: as it came
-	Twice  []byte // a second one of this goes on behind it; nil: none
+	Packet []byte // replacement for the packet; nil leaves it unchanged
+	Twice  []byte // duplicate to deliver after the packet; nil if none
 }
 
-// Shaper holds packets. One goroutine at a time may use it. Times are
-// nanoseconds of any one clock that does not run backwards.
+// Shaper applies traffic-shaping faults to packets. It is not safe for concurrent use.
+// Times are nanoseconds on any monotonic clock.
 type Shaper struct {
-	parts []*part // by ref
+	parts []*part // active faults, sorted by ref
 	links map[netip.Addr]*link
 	held  packets
-	taken uint64 // packets so far
+	taken uint64 // number of packets held so far; the source of sequence numbers
 }
 
 // New returns a shaper that lets everything pass.
 func New() *Shaper { return &Shaper{links: make(map[netip.Addr]*link)} }
 
-// Impose begins a fault's shaping of what comes from peers, none meaning all.
-// What an earlier call with this ref imposed is lifted. Packets that are held
-// already stay as they are.
+// Impose starts shaping the packets from peers, or from all senders if peers is empty. It
+// replaces any earlier fault with the same ref. The new shaping does not apply to packets
+// that are already held.
 func (s *Shaper) Impose(now int64, ref int, peers []netip.Addr, shaping agent.Shaping) {
 	s.Lift(now, ref)
 	s.parts = append(s.parts, &part{ref: ref, peers: slices.Clone(peers), shaping: shaping, hits: agent.Hits{Ref: ref}})
 	slices.SortFunc(s.parts, func(a, b *part) int { return cmp.Compare(a.ref, b.ref) })
 }
 
-// Lift ends a fault's shaping and returns what it met. Packets that only it
-// held are due now, in the order in which they came; false: there was none.
+// Lift heals the fault ref and returns its hit counters, or false if there is no such
+// fault. Packets held only by that fault become due now, in arrival order.
 func (s *Shaper) Lift(now int64, ref int) (agent.Hits, bool) {
 	i := slices.IndexFunc(s.parts, func(p *part) bool { return p.ref == ref })
 	if i < 0 {
@@ -54,14 +54,14 @@ func (s *Shaper) Lift(now int64, ref int) (agent.Hits, bool) {
 			l.free, l.last = now-slack, now
 		}
 	}
-	s.hurry(now, gone)
+	s.reschedule(now, gone)
 	return gone.hits, true
 }
 
-// Shaped tells whether anything is imposed.
+// Shaped reports whether any fault is active.
 func (s *Shaper) Shaped() bool { return len(s.parts) > 0 }
 
-// Hits returns what each fault has met, by ref.
+// Hits returns the hit counters of all active faults, sorted by ref.
 func (s *Shaper) Hits() []agent.Hits {
 	hits := make([]agent.Hits, len(s.parts))
 	for i, p := range s.parts {
@@ -70,9 +70,9 @@ func (s *Shaper) Hits() []agent.Hits {
 	return hits
 }
 
-// Take decides about a packet that arrived now and appends the decision, unless
-// the packet is held: then Due returns it later. What is due before it is
-// appended first. The packet's bytes are not kept.
+// Take processes a packet that arrives now. It appends the decisions for held packets that
+// are due, and then the decision for this packet. If the packet is held instead, a later
+// call of Due returns its decision. Take does not retain packet.
 func (s *Shaper) Take(now int64, id uint32, packet []byte, decisions []Decision) []Decision {
 	h, ok := parse(packet)
 	if !ok {
@@ -81,8 +81,8 @@ func (s *Shaper) Take(now int64, id uint32, packet []byte, decisions []Decision)
 	return s.take(now, id, h, packet, len(packet), decisions)
 }
 
-// Pass is Take for a piece of a stream of bytes, of which only the size is known:
-// nothing of it can be damaged or doubled, and losing it would end the stream.
+// Pass is like Take for a chunk of a byte stream, of which only the size is known. Such a
+// chunk cannot be corrupted or duplicated, and dropping it would break the stream.
 func (s *Shaper) Pass(now int64, id uint32, source netip.Addr, bytes int, decisions []Decision) []Decision {
 	return s.take(now, id, header{source: source, payload: bytes}, nil, bytes, decisions)
 }
@@ -93,7 +93,7 @@ func (s *Shaper) take(now int64, id uint32, h header, packet []byte, bytes int, 
 		return append(decisions, Decision{ID: id})
 	}
 	l := s.link(now, h.source)
-	f, lane := s.meet(l, h, bytes)
+	f, lane := s.applyFaults(l, h, bytes)
 	d := Decision{ID: id}
 	if f.lost {
 		d.Drop = true
@@ -104,7 +104,7 @@ func (s *Shaper) take(now int64, id uint32, h header, packet []byte, bytes int, 
 	}
 	at := int64(never)
 	if !lane.jammed {
-		at = l.place(l.pass(now, bytes, lane.bytesPerSecond)+int64(f.delay), f)
+		at = l.releaseTime(l.transmit(now, bytes, lane.bytesPerSecond)+int64(f.delay), f)
 	}
 	if at > now && l.held >= maxHeld {
 		s.overflow(h.source)
@@ -123,8 +123,8 @@ func (s *Shaper) take(now int64, id uint32, h header, packet []byte, bytes int, 
 	return decisions
 }
 
-// Next returns when Due has something to return; false: nothing is due ever,
-// unless something is lifted.
+// Next returns the release time of the next held packet. It returns false if no packet is
+// held or all are jammed.
 func (s *Shaper) Next() (int64, bool) {
 	if len(s.held) == 0 || s.held[0].at == never {
 		return 0, false
@@ -132,7 +132,7 @@ func (s *Shaper) Next() (int64, bool) {
 	return s.held[0].at, true
 }
 
-// Due appends the decisions about held packets that are to go on by now.
+// Due appends the decisions for all held packets whose release time has come.
 func (s *Shaper) Due(now int64, decisions []Decision) []Decision {
 	for len(s.held) > 0 && s.held[0].at <= now {
 		p := heap.Pop(&s.held).(*packetHeld)
@@ -155,10 +155,11 @@ func (s *Shaper) link(now int64, peer netip.Addr) *link {
 	return l
 }
 
-// meet lets every part that covers the packet's sender decide about it.
-func (s *Shaper) meet(l *link, h header, bytes int) (fate, lane) {
-	var all fate
-	var width lane
+// applyFaults combines the treatments and limits of all faults that cover the packet's
+// sender, and updates their counters.
+func (s *Shaper) applyFaults(l *link, h header, bytes int) (treatment, linkLimits) {
+	var all treatment
+	var width linkLimits
 	for _, p := range s.parts {
 		if !p.covers(h.source) {
 			continue
@@ -168,11 +169,11 @@ func (s *Shaper) meet(l *link, h header, bytes int) (fate, lane) {
 			stream = newStream(p.shaping.Seed, h.source)
 			l.streams[p.ref] = stream
 		}
-		f := p.fate(stream)
-		f.damaged = f.damaged && h.payload < bytes // else there is nothing to damage
+		f := p.decide(stream)
+		f.damaged = f.damaged && h.payload < bytes // a packet without payload cannot be corrupted
 		p.count(f, bytes)
-		all = all.and(f)
-		width.narrow(p)
+		all = all.combine(f)
+		width.add(p)
 	}
 	return all, width
 }
@@ -192,25 +193,25 @@ func (s *Shaper) hold(p packetHeld) {
 	heap.Push(&s.held, &p)
 }
 
-// hurry gives the held packets that the part delayed the time that they have
-// without it, never a later one than before.
-func (s *Shaper) hurry(now int64, gone *part) {
+// reschedule recomputes the release times of held packets after the fault gone was healed.
+// No packet is released later than before.
+func (s *Shaper) reschedule(now int64, gone *part) {
 	slices.SortFunc(s.held, func(a, b *packetHeld) int { return cmp.Compare(a.number, b.number) })
 	for _, p := range s.held {
 		if !gone.covers(p.peer) {
 			continue
 		}
-		var width lane
+		var width linkLimits
 		for _, left := range s.parts {
 			if left.covers(p.peer) {
-				width.narrow(left)
+				width.add(left)
 			}
 		}
 		if width.jammed {
 			continue
 		}
-		passed := p.link.pass(max(now, p.arrived), p.bytes, width.bytesPerSecond)
-		p.at = min(p.at, p.link.place(max(passed, p.arrived+int64(width.delay)), fate{}))
+		passed := p.link.transmit(max(now, p.arrived), p.bytes, width.bytesPerSecond)
+		p.at = min(p.at, p.link.releaseTime(max(passed, p.arrived+int64(width.delay)), treatment{}))
 	}
 	heap.Init(&s.held)
 }

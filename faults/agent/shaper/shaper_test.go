@@ -20,7 +20,7 @@ var (
 
 const ms = int64(time.Millisecond)
 
-// udp is a datagram from a peer with a checksum that fits.
+// udp builds a UDP packet from a peer, with a valid checksum.
 func udp(from netip.Addr, payload []byte) []byte {
 	p := make([]byte, shortestIPv4+lengthUDP+len(payload))
 	p[0], p[9] = 0x45, protocolUDP
@@ -35,7 +35,7 @@ func udp(from netip.Addr, payload []byte) []byte {
 	return p
 }
 
-// tcp is a segment from a peer.
+// tcp builds a TCP packet from a peer.
 func tcp(from netip.Addr, payload []byte) []byte {
 	p := make([]byte, shortestIPv4+shortestTCP+len(payload))
 	p[0], p[9] = 0x45, protocolTCP
@@ -49,8 +49,8 @@ func tcp(from netip.Addr, payload []byte) []byte {
 	return p
 }
 
-// run brings n packets from each peer in, one a millisecond, and returns the
-// decisions in order with the milliseconds at which they fell.
+// run feeds the shaper n packets from each peer, one per millisecond. It returns the
+// decisions in order, and the time of each in milliseconds.
 func run(s *Shaper, n int, peers ...netip.Addr) (decisions []Decision, at []int64) {
 	var id uint32
 	now := int64(0)
@@ -220,7 +220,7 @@ func TestDuplicatesAreTheSamePacket(t *testing.T) {
 	packet := udp(peerA, []byte("mortar"))
 	s.Take(0, 1, packet, nil)
 	sent := slices.Clone(packet)
-	clear(packet) // the reader's buffer is used again
+	clear(packet) // simulate the reuse of the read buffer
 	d := s.Due(ms, nil)
 	if len(d) != 1 || !bytes.Equal(d[0].Twice, sent) {
 		t.Errorf("decisions %+v, want one with the packet itself", d)
@@ -264,7 +264,7 @@ func TestCorruptTurnsOneBitOfThePayloadUnderAFittingChecksum(t *testing.T) {
 	}
 }
 
-// The checksum of a known packet: RFC 1071's sum by hand.
+// TestChecksumOfAKnownPacket compares a checksum with the RFC 1071 sum worked out below.
 func TestChecksumOfAKnownPacket(t *testing.T) {
 	// 0a09+0002 + 0a09+0001 + 0011 + 000a (pseudo header), 000a (length), 6d6f (payload)
 	packet := udp(peerA, []byte("mo"))
@@ -353,7 +353,7 @@ func TestUnreadablePacketsPass(t *testing.T) {
 	s.Impose(0, 1, nil, agent.Shaping{Loss: 1000})
 	whole := udp(peerA, []byte("m"))
 	long := slices.Clone(whole)
-	long[0] = 0x4f // options that are not there
+	long[0] = 0x4f // the header length claims options that the packet lacks
 	for _, p := range [][]byte{nil, whole[:19], append([]byte{0x65}, whole[1:]...), long} {
 		if d := s.Take(0, 7, p, nil); len(d) != 1 || d[0].Drop || d[0].ID != 7 {
 			t.Errorf("packet %x: %+v", p, d)

@@ -1,6 +1,6 @@
-// Package sockets lists the pod's TCP connections with its peers and ends them,
-// as an administrator can with `ss --kill`: the local process gets
-// ECONNABORTED, the peer an RST, unless a rule holds that back.
+// Package sockets lists and aborts the pod's TCP connections with its peers, like `ss
+// --kill`. The local process gets ECONNABORTED. The peer gets an RST, unless a firewall
+// rule drops it.
 //
 //	connections, err := sockets.With(network.Covers)
 //	…

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// States of a connection that can be torn, from linux/tcp_states.h: those with
-// a process, or with bytes under way.
+// live is the set of TCP states (linux/tcp_states.h) in which a connection can be reset: it
+// belongs to a process or has data in flight.
 var live = map[uint8]bool{
 	1:  true, // ESTABLISHED
 	2:  true, // SYN_SENT
@@ -26,11 +26,11 @@ var live = map[uint8]bool{
 	11: true, // CLOSING
 }
 
-// listings is how often the kernel is asked for a list that did not change
-// while it was made.
-const listings = 5
+// listAttempts is how many times to request the socket list if concurrent changes interrupt
+// the kernel's dump.
+const listAttempts = 5
 
-// With returns the live connections whose peer is covered.
+// With returns the live TCP connections whose peer address satisfies covers.
 func With(covers func(peer netip.Addr) bool) ([]Connection, error) {
 	var connections []Connection
 	for _, family := range []uint8{unix.AF_INET, unix.AF_INET6} {
@@ -49,13 +49,13 @@ func With(covers func(peer netip.Addr) bool) ([]Connection, error) {
 }
 
 func list(family uint8) (all []*netlink.Socket, err error) {
-	for range listings {
+	for range listAttempts {
 		all, err = netlink.SocketDiagTCP(family)
 		if !errors.Is(err, netlink.ErrDumpInterrupted) {
 			return all, err
 		}
 	}
-	return all, nil // it changes all the time: whoever comes now comes after the fault
+	return all, nil // use the partial list: connections opened meanwhile count as opened after the fault
 }
 
 func endpoint(ip net.IP, port uint16) netip.AddrPort {
@@ -63,8 +63,8 @@ func endpoint(ip net.IP, port uint16) netip.AddrPort {
 	return netip.AddrPortFrom(address.Unmap(), port)
 }
 
-// Destroy ends connections and returns how many there still were. Errors: EPERM
-// without CAP_NET_ADMIN, EOPNOTSUPP if the kernel was built without
+// Destroy aborts connections and returns how many of them were still open. It fails with
+// EPERM without CAP_NET_ADMIN, and with EOPNOTSUPP if the kernel was built without
 // INET_DIAG_DESTROY.
 func Destroy(connections []Connection) (int, error) {
 	torn := 0
@@ -73,7 +73,7 @@ func Destroy(connections []Connection) (int, error) {
 		switch {
 		case err == nil:
 			torn++
-		case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ESTALE): // it ended by itself
+		case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ESTALE): // the connection is already closed
 		default:
 			return torn, fmt.Errorf("end the connection of %s with %s: %w", c.Local, c.Peer, err)
 		}
@@ -81,23 +81,23 @@ func Destroy(connections []Connection) (int, error) {
 	return torn, nil
 }
 
-// destroy ends one connection. Its cookie goes along: without it the kernel takes
-// the listener of the same port for a connection that is gone.
+// destroy aborts one connection. The request includes the socket cookie; without it, if the
+// connection is already gone, the kernel would destroy the listener on the same port.
 func destroy(c Connection) error {
 	request := nl.NewNetlinkRequest(nl.SOCK_DESTROY, unix.NLM_F_ACK)
-	request.AddData(wanted(c))
+	request.AddData(diagRequest(c))
 	_, err := request.Execute(unix.NETLINK_INET_DIAG, 0)
 	return err
 }
 
-// wanted is a connection as the kernel is asked for it: struct inet_diag_req_v2.
-type wanted Connection
+// diagRequest encodes a Connection as the kernel's struct inet_diag_req_v2.
+type diagRequest Connection
 
-// Len is the request's size in bytes.
-func (wanted) Len() int { return 56 }
+// Len returns the request's size in bytes.
+func (diagRequest) Len() int { return 56 }
 
 // Serialize returns family, protocol and the connection's identity.
-func (w wanted) Serialize() []byte {
+func (w diagRequest) Serialize() []byte {
 	b := make([]byte, w.Len())
 	b[0], b[1] = unix.AF_INET, unix.IPPROTO_TCP
 	binary.BigEndian.PutUint16(b[8:], w.Local.Port())
@@ -109,8 +109,8 @@ func (w wanted) Serialize() []byte {
 	return b
 }
 
-// Probe tells why connections cannot be ended here; nil: they can. It makes one
-// of its own on the loopback device and ends it.
+// Probe returns an error if connections cannot be aborted in this namespace. It tests this
+// on a loopback connection of its own.
 func Probe() error {
 	listener, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"net/netip"
 )
 
-// own returns the pod's address in the subnet.
-func own(subnet netip.Prefix) (netip.Addr, error) {
+// podAddress returns the pod's address in the subnet.
+func podAddress(subnet netip.Prefix) (netip.Addr, error) {
 	addresses, err := net.InterfaceAddrs()
 	if err != nil {
 		return netip.Addr{}, fmt.Errorf("list the pod's addresses: %w", err)
