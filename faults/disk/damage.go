@@ -11,17 +11,18 @@ import (
 	"pestle/faults"
 )
 
-// wrong is what a fault of the medium makes a sector hold.
-type wrong struct {
-	hurt         // Clean: what it would hold without
-	holds []byte //
+// corruption is the wrong content that a media fault puts into one sector.
+type corruption struct {
+	sectorDamage        // identifies the sector; Clean is its correct content
+	holds        []byte // the corrupted content
 }
 
-// extent is a run of sectors; to is the first one behind it.
+// extent is the range of sectors [from, to).
 type extent struct{ from, to int64 }
 
-// runs returns the sectors that a sync of a file writes, ascending and joined.
-func (m *medium) runs(file, upto uint64) []extent {
+// pendingExtents returns the sectors that a sync of file would write, as sorted and merged
+// extents.
+func (m *medium) pendingExtents(file, upto uint64) []extent {
 	var all []extent
 	for i := range m.Pending {
 		if o := &m.Pending[i]; !o.isEntry() && o.File == file && o.Seq <= upto {
@@ -40,26 +41,26 @@ func (m *medium) runs(file, upto uint64) []extent {
 	return joined
 }
 
-// miss decides which of the writes that a sync makes durable do not land where
-// they should. A write of the medium is a run of sectors.
-func (d *Disk) miss(f *File, upto uint64) (list []wrong, err error) {
+// drawBadWrites decides which writes of a sync are lost or misdirected, and returns the
+// resulting corruption. Each extent counts as one write to the medium.
+func (d *Disk) drawBadWrites(f *File, upto uint64) (list []corruption, err error) {
 	if d.faults[faults.LostWrite] == nil && d.faults[faults.MisdirectedWrite] == nil {
 		return nil, nil
 	}
 	node := d.m.Files[f.id]
-	var astray []wrong
-	for _, e := range d.m.runs(f.id, upto) {
-		places := node.Size/sectorSize - (e.to - e.from) // where else it can go
+	var astray []corruption
+	for _, e := range d.m.pendingExtents(f.id, upto) {
+		places := node.Size/sectorSize - (e.to - e.from) // number of other positions at which the extent fits
 		switch {
-		case d.strikes(faults.LostWrite):
-			err = d.stale(&list, f, e, d.faults[faults.LostWrite].Ref)
-		case places > 0 && d.strikes(faults.MisdirectedWrite):
+		case d.shouldInject(faults.LostWrite):
+			err = d.loseWrite(&list, f, e, d.faults[faults.LostWrite].Ref)
+		case places > 0 && d.shouldInject(faults.MisdirectedWrite):
 			fault := d.faults[faults.MisdirectedWrite]
 			to := fault.draw.Below(places)
 			if to >= e.from {
 				to++
 			}
-			err = errors.Join(d.stale(&list, f, e, fault.Ref), d.astray(&astray, f, e, to, fault.Ref))
+			err = errors.Join(d.loseWrite(&list, f, e, fault.Ref), d.misdirectWrite(&astray, f, e, to, fault.Ref))
 		}
 		if err != nil {
 			return nil, err
@@ -68,9 +69,9 @@ func (d *Disk) miss(f *File, upto uint64) (list []wrong, err error) {
 	return append(list, astray...), nil
 }
 
-// stale leaves a run as the medium had it. What an earlier fault has kept from a
-// sector does not come to it now: only what is written anew is taken back.
-func (d *Disk) stale(list *[]wrong, f *File, e extent, ref int) error {
+// loseWrite appends the corruption that leaves extent e with its old durable content. Only
+// newly written bytes are reverted, so damage from an earlier fault remains.
+func (d *Disk) loseWrite(list *[]corruption, f *File, e extent, ref int) error {
 	for s := e.from; s < e.to; s++ {
 		now, err := d.sector(f.file, s)
 		if err != nil {
@@ -85,14 +86,14 @@ func (d *Disk) stale(list *[]wrong, f *File, e extent, ref int) error {
 				holds[i] = before[i]
 			}
 		}
-		*list = append(*list, wrong{hurt{File: f.id, Sector: s, Clean: now, Ref: ref}, holds})
+		*list = append(*list, corruption{sectorDamage{File: f.id, Sector: s, Clean: now, Ref: ref}, holds})
 	}
 	return nil
 }
 
-// astray puts a run somewhere else, but not over what is not durable there
-// itself: that will be written again.
-func (d *Disk) astray(list *[]wrong, f *File, e extent, to int64, ref int) error {
+// misdirectWrite appends the corruption that copies extent e to sector to. It skips sectors
+// with other unsynced data, because those will be written again.
+func (d *Disk) misdirectWrite(list *[]corruption, f *File, e extent, to int64, ref int) error {
 	for s := e.from; s < e.to; s++ {
 		at := to + s - e.from
 		if _, pending := d.m.Files[f.id].Base[at]; pending && (at < e.from || at >= e.to) {
@@ -106,21 +107,21 @@ func (d *Disk) astray(list *[]wrong, f *File, e extent, to int64, ref int) error
 		if err != nil {
 			return err
 		}
-		*list = append(*list, wrong{hurt{File: f.id, Sector: at, Clean: there, Ref: ref}, now})
+		*list = append(*list, corruption{sectorDamage{File: f.id, Sector: at, Clean: there, Ref: ref}, now})
 	}
 	return nil
 }
 
-// sector reads what a file really holds.
+// sector reads one sector from the real file, bypassing faults.
 func (d *Disk) sector(f *os.File, sector int64) ([]byte, error) {
 	p := make([]byte, sectorSize)
 	_, err := readFull(f, p, sector*sectorSize)
 	return p, err
 }
 
-// harm makes sectors hold what they should not. It is noted first: a kill in
-// between leaves nothing that cannot be healed.
-func (d *Disk) harm(list []wrong) error {
+// corrupt writes the corrupted sectors to the real files. It records each one first, so
+// that the damage can be healed even if the process is killed in between.
+func (d *Disk) corrupt(list []corruption) error {
 	for _, w := range list {
 		node := d.m.Files[w.File]
 		if node == nil {
@@ -133,7 +134,7 @@ func (d *Disk) harm(list []wrong) error {
 			continue
 		}
 		w.Clean = slices.Clone(w.Clean)
-		if err := d.store.note(record{Hurt: &w.hurt}); err != nil {
+		if err := d.store.note(record{Hurt: &w.sectorDamage}); err != nil {
 			return err
 		}
 		if err := d.overwrite(w.File, w.Sector, w.holds); err != nil {
@@ -143,7 +144,7 @@ func (d *Disk) harm(list []wrong) error {
 	return nil
 }
 
-// overwrite puts bytes into a sector of a real file, as far as the file goes.
+// overwrite writes p to a sector of a real file, without extending the file.
 func (d *Disk) overwrite(file uint64, sector int64, p []byte) error {
 	f, err := os.OpenFile(d.store.link(file), os.O_RDWR, 0)
 	if err != nil {
@@ -167,9 +168,9 @@ func (d *Disk) heal(ref int) error {
 	return nil
 }
 
-// rot turns bits of pages that are durable and hold something.
-func (d *Disk) rot(fault *fault) error {
-	pages, err := d.stored()
+// flipBits injects bit rot: it flips random bits in durable, non-zero pages.
+func (d *Disk) flipBits(fault *fault) error {
+	pages, err := d.durablePages()
 	if err != nil || len(pages) == 0 {
 		return err
 	}
@@ -188,23 +189,23 @@ func (d *Disk) rot(fault *fault) error {
 		}
 		holds := slices.Clone(clean)
 		holds[off%sectorSize] ^= 1 << fault.draw.Below(8)
-		if err := d.harm([]wrong{{hurt{File: at.file, Sector: off / sectorSize, Clean: clean, Ref: fault.Ref}, holds}}); err != nil {
+		if err := d.corrupt([]corruption{{sectorDamage{File: at.file, Sector: off / sectorSize, Clean: clean, Ref: fault.Ref}, holds}}); err != nil {
 			return err
 		}
-		d.bite(fault)
+		d.recordHit(fault)
 	}
 	return nil
 }
 
-// place is a sector of a file.
-type place struct {
+// sectorRef identifies one sector of a file.
+type sectorRef struct {
 	file   uint64
 	sector int64
 }
 
-// stored lists the first sectors of the pages that are not all zeros and have
-// nothing that is not durable.
-func (d *Disk) stored() (pages []place, err error) {
+// durablePages returns the first sector of each page that is fully durable and not all
+// zeros.
+func (d *Disk) durablePages() (pages []sectorRef, err error) {
 	for _, file := range d.m.survivors() {
 		content, err := os.ReadFile(d.store.link(file))
 		if err != nil {
@@ -219,7 +220,7 @@ func (d *Disk) stored() (pages []place, err error) {
 				pending = pending || is
 			}
 			if !pending && slices.ContainsFunc(page, func(b byte) bool { return b != 0 }) {
-				pages = append(pages, place{file, first})
+				pages = append(pages, sectorRef{file, first})
 			}
 		}
 	}

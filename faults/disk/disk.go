@@ -6,23 +6,23 @@ import (
 	"pestle/faults"
 )
 
-// Disk is the contents of files under the faults of the catalog. Who makes one
-// gives the files their names.
+// Disk injects disk faults into operations on file contents. Dir and Loose embed it and
+// handle the file names.
 type Disk struct {
 	options Options
 	store   store
-	unit    int64 // bytes that the medium takes at least, of a write: a sector, or a page of the kernel's
+	unit    int64 // write granularity of the medium, in bytes: a sector or a kernel page
 
 	mu      sync.Mutex
 	m       *medium
 	frozen  bool
-	idle    bool // no process uses it that could be hurt
+	idle    bool // no process is using the disk, so faults are suspended
 	faults  map[faults.Kind]*fault
-	changed chan struct{} // closed and replaced when a fault is lifted
+	changed chan struct{} // closed and replaced whenever a fault is healed
 }
 
-// store is where the real files are, and what is known of them.
+// store locates the real files of a Disk and records changes to their durability state.
 type store interface {
 	link(file uint64) string // a path at which the real file can be opened
-	note(r record) error     // changes the medium
+	note(r record) error     // applies r to the medium
 }

@@ -1,43 +1,42 @@
-// Package disk is a data directory whose disk fails: real files under the
-// faults of the catalog, for a broker that runs as a real process. It is the
-// counterpart of sim/disk and keeps to the rules in that package's comment:
-// what a fault does, and what a power loss may leave.
+// Package disk injects disk faults into the real files of a broker that runs as a real
+// process. It is the counterpart of sim/disk and follows the rules in that package's
+// comment on what each fault does and what a power loss may leave.
 //
-// It owns what is durable and what is only written, the faults of the system
-// calls and of the medium, and the loss of power. It never decides when a fault
-// happens, and it draws only from the seeds it is given.
+// The package tracks which data is durable, and implements system call faults, media faults
+// and power loss. The caller decides when a fault happens. All randomness comes from the
+// seeds that the caller passes.
 //
 // # Written and durable
 //
-// What is written goes to the real file at once, so that a killed process
-// loses nothing. What a power loss could take is remembered until it is synced:
+// Writes go to the real file immediately, so killing the process loses nothing. Until a
+// sync, the package keeps the state needed to simulate a power loss on the medium (the
+// modelled storage device):
 //
-//	base     of each sector that differs from the medium, what the medium has
-//	pending  operations in their order that are written and not durable:
-//	         changes of the directory, and writes with what they made of each
-//	         sector they touch
-//	links    each file has a second name, its number, in the directory .chaos:
-//	         a removed file can come back while its removal is not durable
+//	base     the durable content of each sector that has unsynced changes
+//	pending  the unsynced operations in order: directory changes, and writes
+//	         with the resulting content of each sector they touch
+//	links    a hard link to each file, named by its number, in the directory
+//	         .chaos, so that an unsynced removal can be undone
 //
-// All this is also kept in .chaos/ledger, so that it outlives a kill: bytes
-// whose sync failed are still not durable in the next process, and damage can
-// still be healed. A power loss rolls the real files back, and from then on no
-// operation returns: the process has to be killed.
+// This state is also logged to .chaos/ledger, so that it survives a kill: data whose sync
+// failed is still not durable in the next process, and damage can still be healed. A power
+// loss rolls the real files back. After that every operation blocks forever, and the
+// process must be killed.
 //
-// Entries of names that a rename joined are kept or lost together, as a file
-// system with a journal does; sim/disk has no renames.
+// The directory entries of a rename are kept or lost together, as in a journaling file
+// system. sim/disk has no renames.
 //
 // # Other programs
 //
-// A Loose has the same faults for files that are named elsewhere. Package mount puts
-// one under programs that know nothing of it.
+// Loose injects the same faults into files whose names another file system manages. Package
+// mount uses it to inject faults into unmodified programs.
 //
 // # Example
 //
 //	d, err := disk.Open("/var/lib/pestle", disk.Options{})
 //	f, err := d.Create("journal-1.log")
 //	err = d.Impose(faults.Fault{Ref: 3, Kind: faults.FsyncError, Count: 1}, seed)
-//	err = f.Sync() // input/output error: what was written is not durable, and nobody tells again
+//	err = f.Sync() // EIO, reported only once; the data is not durable
 //	bites := d.Lift(3)
 //	loss, err := d.PowerLoss(seed) // now kill the process
 package disk

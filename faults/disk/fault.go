@@ -8,24 +8,24 @@ import (
 	"pestle/history/random"
 )
 
-// fault is a fault that is imposed.
+// fault is the state of an active disk fault.
 type fault struct {
 	faults.Fault
-	draw  *random.Stream
-	left  int64 // it bites so often, when Count counts operations
-	bites int64
+	draw *random.Stream
+	left int64 // operations still to fail, for faults that have a Count
+	hits int64
 }
 
-// Imposed is a fault that is under way, and how often it changed how an
-// operation went, or what is stored.
+// Imposed describes an active fault. Bites counts how often the fault affected an operation
+// or the stored data.
 type Imposed struct {
 	Ref   int         `json:"ref"`
 	Kind  faults.Kind `json:"kind"`
 	Bites int64       `json:"bites"`
 }
 
-// Does reports whether a Dir can carry a kind of fault out. A power loss is a
-// call of its own.
+// Does reports whether Impose can inject faults of kind k. A power loss is injected with
+// Dir.PowerLoss instead.
 func Does(k faults.Kind) bool {
 	switch k {
 	case faults.DiskFull, faults.DiskSlow, faults.DiskStuck, faults.DiskReadError, faults.DiskWriteShort,
@@ -35,13 +35,12 @@ func Does(k faults.Kind) bool {
 	return false
 }
 
-// ErrUnderWay says that another fault of a kind has to be lifted first.
+// ErrUnderWay means that another fault of the same kind is active and must be healed first.
 var ErrUnderWay = errors.New("is of the same kind and under way")
 
-// Impose begins a fault of a kind that Does knows, with the parameters that
-// the catalog gives it; seed decides all that is drawn. A fault that was
-// imposed already, and damage of its Ref that is still there, stay as they are.
-// Another fault of the kind has to be lifted first.
+// Impose injects f, whose kind must satisfy Does. seed determines all of its random
+// choices. Injecting the same fault again does nothing, and existing damage with its Ref is
+// left as it is. Impose returns ErrUnderWay if another fault of the same kind is active.
 func (d *Disk) Impose(f faults.Fault, seed uint64) error {
 	if err := check(f); err != nil {
 		return err
@@ -59,14 +58,14 @@ func (d *Disk) Impose(f faults.Fault, seed uint64) error {
 	if f.Kind != faults.BitRot || len(d.m.damaged(f.Ref)) > 0 {
 		return nil
 	}
-	if err := d.rot(state); err != nil {
+	if err := d.flipBits(state); err != nil {
 		delete(d.faults, f.Kind)
 		return err
 	}
 	return nil
 }
 
-// check says what is wrong with the parameters of f.
+// check returns an error if f is not a disk fault with valid parameters.
 func check(f faults.Fault) error {
 	spec, known := faults.Find(f.Kind)
 	if !known || !Does(f.Kind) {
@@ -83,16 +82,15 @@ func check(f faults.Fault) error {
 	return nil
 }
 
-// Lift ends a fault and returns how often it bit in this process. What it only
-// hid is there again: the bytes that rotted, went elsewhere or did not land, as
-// far as nothing was written over them. A fault that is not there is lifted
-// already.
+// Lift heals a fault and returns how often it took effect in this process. It restores data
+// damaged by bit rot, lost writes or misdirected writes, unless that data was overwritten
+// since. Healing an unknown fault is not an error.
 func (d *Disk) Lift(ref int) (bites int64, err error) {
 	d.lock()
 	defer d.mu.Unlock()
 	for kind, f := range d.faults {
 		if f.Ref == ref {
-			bites = f.bites
+			bites = f.hits
 			delete(d.faults, kind)
 			d.wake()
 		}
@@ -100,28 +98,28 @@ func (d *Disk) Lift(ref int) (bites int64, err error) {
 	return bites, d.heal(ref)
 }
 
-// wake lets whoever waits for the disk look again.
+// wake wakes all operations that a fault is blocking, so that they check the faults again.
 func (d *Disk) wake() {
 	close(d.changed)
 	d.changed = make(chan struct{})
 }
 
-// Faults lists what is imposed, in the order of the catalog. It answers also
-// when the power is lost.
+// Faults returns the active faults in catalog order. It works even after a power loss.
 func (d *Disk) Faults() []Imposed {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	list := []Imposed{}
 	for _, spec := range faults.Kinds() {
 		if f := d.faults[spec.Kind]; f != nil {
-			list = append(list, Imposed{f.Ref, f.Kind, f.bites})
+			list = append(list, Imposed{f.Ref, f.Kind, f.hits})
 		}
 	}
 	return list
 }
 
-// strikes decides whether a fault bites an operation that it can bite.
-func (d *Disk) strikes(kind faults.Kind) bool {
+// shouldInject reports whether an active fault of this kind affects the current operation,
+// and if so counts the hit.
+func (d *Disk) shouldInject(kind faults.Kind) bool {
 	f := d.faults[kind]
 	if f == nil || d.idle || f.Rate != 0 && !f.draw.Permille(f.Rate) {
 		return false
@@ -132,16 +130,16 @@ func (d *Disk) strikes(kind faults.Kind) bool {
 		}
 		f.left--
 	}
-	d.bite(f)
+	d.recordHit(f)
 	return true
 }
 
-// bite counts that a fault changes something.
-func (d *Disk) bite(f *fault) {
-	if f.bites++; f.bites == 1 && d.options.Felt != nil {
+// recordHit counts that f took effect. On the first hit it calls Options.Felt.
+func (d *Disk) recordHit(f *fault) {
+	if f.hits++; f.hits == 1 && d.options.Felt != nil {
 		d.options.Felt(f.Ref)
 	}
 }
 
-// Lying tells that the disk makes nothing durable.
+// Lying reports whether the disk ignores syncs; see Options.Lying.
 func (d *Disk) Lying() bool { return d.options.Lying }

@@ -17,11 +17,11 @@ import (
 	"pestle/faults/disk/lot"
 )
 
-// patience bounds a wait for something that must happen.
+// patience is the timeout for events that must happen.
 const patience = 2 * time.Minute
 
-// waitForBites waits until the only fault has bitten so often.
-func waitForBites(t *testing.T, d *Dir, n int64) {
+// waitForHits waits until the single active fault has taken effect n times.
+func waitForHits(t *testing.T, d *Dir, n int64) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {
 		if list := d.Faults(); len(list) == 1 && list[0].Bites >= n {
@@ -33,7 +33,7 @@ func waitForBites(t *testing.T, d *Dir, n int64) {
 	}
 }
 
-// rig is a directory with one durable file of 64 KiB.
+// rig is a test fixture: a directory with one durable file of 64 KiB.
 type rig struct {
 	t    *testing.T
 	path string
@@ -45,7 +45,7 @@ const content = "0123456789abcdef"
 
 func newRig(t *testing.T, o Options) *rig {
 	r := &rig{t: t, path: t.TempDir()}
-	d := open(t, r.path) // honest
+	d := open(t, r.path) // without Options.Lying, so that the file becomes durable
 	f, err := d.Create("a")
 	must(t, err)
 	_, err = f.WriteAt(bytes.Repeat([]byte(content), 4096), 0)
@@ -93,8 +93,8 @@ func (r *rig) fails(err error, with syscall.Errno) {
 	}
 }
 
-// losesText loses the power with the first operations kept, and tells whether
-// a file has not got text at an offset.
+// losesText simulates a power loss that keeps a prefix of the operations, and reports
+// whether the file then lacks text at offset off.
 func (r *rig) losesText(text string, off int64) bool {
 	r.t.Helper()
 	_, err := r.d.PowerLoss(seedOf(lot.Prefix, 0, len(r.d.m.Pending)))
@@ -117,14 +117,13 @@ func TestDiskFull(t *testing.T) {
 	must(t, err)
 }
 
-// A disk that turns takes its time for a sync with something to do, and is
-// honest.
+// With Options.Slow, a sync of a dirty file is slow but does make the data durable.
 func TestDiskThatTurns(t *testing.T) {
 	r := newRig(t, Options{Slow: true})
 	r.write("x", 0)
 	began := time.Now()
 	must(t, r.f.Sync())
-	if took := time.Since(began); took < turnTime {
+	if took := time.Since(began); took < spinningSyncTime {
 		t.Errorf("a sync took %v", took)
 	}
 	if r.d.m.dirty(r.f.id) {
@@ -144,8 +143,8 @@ func TestDiskSlow(t *testing.T) {
 	r.lift(2)
 	r.impose(faults.Fault{Kind: faults.DiskSlow, Factor: 10_000})
 	done := make(chan error)
-	go func() { _, err := r.d.Create("b"); done <- err }() // a minute, if nobody lifts it
-	waitForBites(t, r.d, 1)
+	go func() { _, err := r.d.Create("b"); done <- err }() // takes a minute unless the fault is healed
+	waitForHits(t, r.d, 1)
 	r.lift(1)
 	select {
 	case err := <-done:
@@ -160,7 +159,7 @@ func TestDiskStuck(t *testing.T) {
 	r.impose(faults.Fault{Kind: faults.DiskStuck})
 	done := make(chan error, 1)
 	go func() { _, err := r.f.WriteAt([]byte("late"), 0); done <- err }()
-	waitForBites(t, r.d, 1)
+	waitForHits(t, r.d, 1)
 	if got := files(t, r.path)["a"][:4]; string(got) != "0123" {
 		t.Errorf("a stuck write has written %q", got)
 	}
@@ -213,13 +212,13 @@ func TestDiskWriteShort(t *testing.T) {
 	r.lift(2)
 }
 
-// TestFsyncError: told once; a later sync that succeeds proves nothing, not
-// even in the next process; written again, it is durable.
+// TestFsyncError checks that a failed sync is reported once. Later syncs, even in the next
+// process, do not make the data durable until it is rewritten.
 func TestFsyncError(t *testing.T) {
 	for _, again := range []bool{false, true} {
 		r := newRig(t, Options{})
 		r.impose(faults.Fault{Kind: faults.FsyncError, Count: 1})
-		must(t, r.f.Sync()) // nothing to do, and so nothing fails
+		must(t, r.f.Sync()) // the file is clean, so this sync does not fail
 		r.write("dropped", 512)
 		r.fails(r.f.Sync(), syscall.EIO)
 		must(t, r.f.Sync())
@@ -240,7 +239,7 @@ func TestFsyncError(t *testing.T) {
 	}
 }
 
-// TestLying: on a disk that lies a sync says it is done, and is not.
+// TestLying checks that with Options.Lying a sync succeeds without making data durable.
 func TestLying(t *testing.T) {
 	for _, lying := range []bool{false, true} {
 		lost := 0
@@ -260,7 +259,7 @@ func TestLying(t *testing.T) {
 	}
 }
 
-// differing counts the bits in which the file is not what was written.
+// differing returns the number of bits in which the file differs from the written content.
 func (r *rig) differing() (n int) {
 	for i, b := range files(r.t, r.path)["a"] {
 		n += bits.OnesCount8(b ^ content[i%len(content)])
@@ -268,19 +267,19 @@ func (r *rig) differing() (n int) {
 	return n
 }
 
-// TestBitRot: bits turn, and turn back when it is lifted, also in another
-// process, and also after a power loss.
+// TestBitRot checks that bit rot flips bits and that healing restores them, even after a
+// restart or a power loss.
 func TestBitRot(t *testing.T) {
 	r := newRig(t, Options{})
 	r.impose(faults.Fault{Kind: faults.BitRot, Count: 5})
-	if n := r.differing(); n != 5 && n != 3 && n != 1 { // a bit may turn twice
+	if n := r.differing(); n != 5 && n != 3 && n != 1 { // the same bit may be flipped twice
 		t.Fatalf("%d bits are turned, not 5", n)
 	}
 	_, err := r.d.PowerLoss(1)
 	must(t, err)
 	r.d = open(t, r.path)
 	before := r.differing()
-	r.impose(faults.Fault{Kind: faults.BitRot, Count: 5}) // again, for a new process: nothing more
+	r.impose(faults.Fault{Kind: faults.BitRot, Count: 5}) // injecting it again after a restart flips no more bits
 	if n := r.differing(); n != before {
 		t.Errorf("%d bits are turned after it is imposed again, not %d", n, before)
 	}
@@ -290,8 +289,8 @@ func TestBitRot(t *testing.T) {
 	}
 }
 
-// TestMendedWhileNobodyRuns: damage that is over when its process is gone is
-// undone for the next one, and only that.
+// TestMendedWhileNobodyRuns checks that Open repairs the damage of faults that ended while
+// no process ran, and no other damage.
 func TestMendedWhileNobodyRuns(t *testing.T) {
 	r := newRig(t, Options{})
 	r.impose(faults.Fault{Kind: faults.BitRot, Count: 5})
@@ -314,7 +313,8 @@ func TestMendedWhileNobodyRuns(t *testing.T) {
 	}
 }
 
-// TestHealingKeepsWhatWasWritten: over damage, and beside it in its sector.
+// TestHealingKeepsWhatWasWritten checks that healing preserves data written over the
+// damage, or next to it in the same sector.
 func TestHealingKeepsWhatWasWritten(t *testing.T) {
 	for _, lose := range []bool{false, true} {
 		r := newRig(t, Options{})
@@ -360,8 +360,7 @@ func TestLostWrite(t *testing.T) {
 	}
 }
 
-// A write that is lost does not bring back an earlier one of its sector that is
-// lost too.
+// A lost write must not resurrect an earlier lost write to the same sector.
 func TestLostWritesOfOneSector(t *testing.T) {
 	r := newRig(t, Options{})
 	was := string(files(t, r.path)["a"][2048:2054])
@@ -393,7 +392,7 @@ func TestMisdirectedWrite(t *testing.T) {
 	}
 }
 
-// TestFaultsThatAreNone: each refusal says why.
+// TestInvalidFaults checks that Impose rejects invalid faults and gives the reason.
 func TestFaultsThatAreNone(t *testing.T) {
 	r := newRig(t, Options{})
 	for _, c := range []struct {
@@ -413,7 +412,7 @@ func TestFaultsThatAreNone(t *testing.T) {
 		}
 	}
 	r.impose(faults.Fault{Kind: faults.DiskFull})
-	r.impose(faults.Fault{Kind: faults.DiskFull}) // the same once more is no mistake
+	r.impose(faults.Fault{Kind: faults.DiskFull}) // injecting the same fault twice is not an error
 	if err := r.d.Impose(faults.Fault{Ref: 2, Kind: faults.DiskFull}, 1); err == nil || !strings.Contains(err.Error(), "fault 1 is of the same kind") {
 		t.Errorf("a second fault of a kind: %v", err)
 	}
@@ -422,7 +421,7 @@ func TestFaultsThatAreNone(t *testing.T) {
 	}
 }
 
-// TestDirectory: what is hidden stays hidden.
+// TestDirectory checks that directory operations do not expose the hidden .chaos directory.
 func TestDirectory(t *testing.T) {
 	r := newRig(t, Options{})
 	must(t, r.d.Rename("a", "b"))

@@ -21,10 +21,10 @@ type File struct {
 	file *os.File
 }
 
-// Close closes the file. It syncs nothing, and no fault holds it back.
+// Close closes the file without syncing it. Faults do not affect Close.
 func (f *File) Close() error { return f.file.Close() }
 
-// Number tells the files of a disk apart.
+// Number returns the file's ID, which is unique within its disk.
 func (f *File) Number() uint64 { return f.id }
 
 // Size returns the length in bytes.
@@ -38,8 +38,8 @@ func (f *File) Size() (int64, error) {
 	return info.Size(), nil
 }
 
-// fails is a failure of the disk while something is done on f.
-func (f *File) fails(op string, err syscall.Errno) error {
+// pathError wraps an injected errno in the error that the os package would return for op.
+func (f *File) pathError(op string, err syscall.Errno) error {
 	return &fs.PathError{Op: op, Path: f.name, Err: err}
 }
 
@@ -47,8 +47,8 @@ func (f *File) fails(op string, err syscall.Errno) error {
 func (f *File) ReadAt(p []byte, off int64) (int, error) {
 	began := f.disk.begin()
 	defer f.disk.end(began, readTime)
-	if f.disk.strikes(faults.DiskReadError) {
-		return 0, f.fails("read", syscall.EIO)
+	if f.disk.shouldInject(faults.DiskReadError) {
+		return 0, f.pathError("read", syscall.EIO)
 	}
 	return f.file.ReadAt(p, off)
 }
@@ -58,24 +58,24 @@ func (f *File) WriteAt(p []byte, off int64) (int, error) {
 	began := f.disk.begin()
 	defer f.disk.end(began, writeTime)
 	if off < 0 {
-		return 0, f.fails("write", syscall.EINVAL)
+		return 0, f.pathError("write", syscall.EINVAL)
 	}
 	info, err := f.file.Stat()
 	if err != nil {
 		return 0, err
 	}
 	switch n := int64(len(p)); {
-	case off+n > info.Size() && f.disk.strikes(faults.DiskFull):
-		return 0, f.fails("write", syscall.ENOSPC)
-	case n > 0 && f.disk.strikes(faults.DiskWriteShort):
+	case off+n > info.Size() && f.disk.shouldInject(faults.DiskFull):
+		return 0, f.pathError("write", syscall.ENOSPC)
+	case n > 0 && f.disk.shouldInject(faults.DiskWriteShort):
 		kept := f.disk.faults[faults.DiskWriteShort].draw.Below(n)
 		done, err := f.put(p[:kept], off)
-		return done, errors.Join(err, f.fails("write", syscall.EIO))
+		return done, errors.Join(err, f.pathError("write", syscall.EIO))
 	}
 	return f.put(p, off)
 }
 
-// put writes, and notes what it did.
+// put writes p to the real file and records the write as unsynced.
 func (f *File) put(p []byte, off int64) (int, error) {
 	if len(p) == 0 {
 		return 0, nil
@@ -101,14 +101,13 @@ func (f *File) put(p []byte, off int64) (int, error) {
 	return n, failed
 }
 
-// Sync makes earlier writes durable. A failed one is told once, as Linux does:
-// what it was to make durable is not, and a later one that succeeds proves
-// nothing about it.
+// Sync makes earlier writes durable. As on Linux, a failure is reported only once: the
+// affected writes are not durable, even if a later Sync succeeds.
 func (f *File) Sync() error {
 	d := f.disk
 	began := d.begin()
 	dirty := d.m.dirty(f.id)
-	done := &synced{File: f.id, Upto: d.m.Seq, Drop: dirty && d.strikes(faults.FsyncError)}
+	done := &synced{File: f.id, Upto: d.m.Seq, Drop: dirty && d.shouldInject(faults.FsyncError)}
 	if dirty && !done.Drop && d.options.Lying {
 		d.mu.Unlock()
 		return nil
@@ -119,31 +118,31 @@ func (f *File) Sync() error {
 		err = datasync(f.file)
 	}
 	if dirty && d.options.Slow {
-		time.Sleep(turnTime - time.Since(began))
+		time.Sleep(spinningSyncTime - time.Since(began))
 	}
-	d.linger(began, syncTime)
+	d.delayIfSlow(began, syncTime)
 	d.lock()
 	defer d.mu.Unlock()
 	if err != nil || !dirty {
 		return err
 	}
 	if done.Drop {
-		return errors.Join(f.fails("sync", syscall.EIO), d.store.note(record{Synced: done}))
+		return errors.Join(f.pathError("sync", syscall.EIO), d.store.note(record{Synced: done}))
 	}
-	wrong, err := d.miss(f, done.Upto)
+	wrong, err := d.drawBadWrites(f, done.Upto)
 	if err == nil {
 		err = d.store.note(record{Synced: done})
 	}
 	if err == nil {
-		err = d.harm(wrong)
+		err = d.corrupt(wrong)
 	}
 	return err
 }
 
-// roundUp is the end of the sector that ends at or behind an offset.
+// roundUp rounds off up to a multiple of the sector size.
 func roundUp(off int64) int64 { return (off + sectorSize - 1) / sectorSize * sectorSize }
 
-// readFull reads p at an offset; behind the end of the file there are zeros.
+// readFull fills p from offset off, padding with zeros past the end of the file.
 func readFull(f io.ReaderAt, p []byte, off int64) (int, error) {
 	n, err := f.ReadAt(p, off)
 	if errors.Is(err, io.EOF) {
@@ -153,8 +152,8 @@ func readFull(f io.ReaderAt, p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// begin waits until the disk does something, and locks the directory. It
-// returns when the operation began.
+// begin locks the disk for an operation, first blocking while the disk is stuck. It returns
+// the time at which it was called.
 func (d *Disk) begin() time.Time {
 	began := time.Now()
 	d.lock()
@@ -164,7 +163,7 @@ func (d *Disk) begin() time.Time {
 			return began
 		}
 		if !counted {
-			d.bite(stuck)
+			d.recordHit(stuck)
 		}
 		changed := d.changed
 		d.mu.Unlock()
@@ -173,7 +172,7 @@ func (d *Disk) begin() time.Time {
 	}
 }
 
-// lock locks the directory; it does not return when the power is lost.
+// lock acquires d.mu. After a power loss it blocks forever.
 func (d *Disk) lock() {
 	d.mu.Lock()
 	if d.frozen {
@@ -182,16 +181,15 @@ func (d *Disk) lock() {
 	}
 }
 
-// end unlocks the directory at the end of an operation and lets it take as
-// long as it has to.
+// end unlocks the disk after an operation and applies any disk-slow delay.
 func (d *Disk) end(began time.Time, least time.Duration) {
 	d.mu.Unlock()
-	d.linger(began, least)
+	d.delayIfSlow(began, least)
 }
 
-// linger lets an operation take longer on a slow disk, until it is slow no
-// more. least is what it takes on a disk that is not.
-func (d *Disk) linger(began time.Time, least time.Duration) {
+// delayIfSlow stretches an operation to Factor times its duration while a disk-slow fault
+// is active. least is the minimum duration of the operation on a healthy disk.
+func (d *Disk) delayIfSlow(began time.Time, least time.Duration) {
 	took := max(time.Since(began), least)
 	for counted := false; ; counted = true {
 		d.lock()
@@ -201,7 +199,7 @@ func (d *Disk) linger(began time.Time, least time.Duration) {
 			return
 		}
 		if !counted {
-			d.bite(slow)
+			d.recordHit(slow)
 		}
 		left := min(took, longestOperation/time.Duration(slow.Factor))*time.Duration(slow.Factor) - time.Since(began)
 		d.mu.Unlock()
@@ -217,5 +215,5 @@ func (d *Disk) linger(began time.Time, least time.Duration) {
 	}
 }
 
-// longestOperation bounds an operation on a slow disk.
+// longestOperation caps the duration of one operation under a disk-slow fault.
 const longestOperation = 1000 * time.Second

@@ -9,23 +9,23 @@ import (
 	"os"
 )
 
-// rewriteAfter is how many bytes the ledger grows before it begins anew with
-// one snapshot.
+// rewriteAfter is how many bytes the ledger may grow, beyond twice its initial snapshot,
+// before it is compacted.
 const rewriteAfter = 8 << 20
 
-// ledger is the file that keeps a medium across a kill. It is never synced:
-// what the kernel has is enough for that.
+// ledger is a log file that preserves the state of a medium when the process is killed. It
+// is never synced, because the page cache survives a kill.
 type ledger struct {
-	path    string
-	file    *os.File
-	buffer  bytes.Buffer
-	encoder *gob.Encoder
-	size    int64 // bytes
-	enough  int64 // it is rewritten at this size
+	path      string
+	file      *os.File
+	buffer    bytes.Buffer
+	encoder   *gob.Encoder
+	size      int64 // current size of the file, in bytes
+	compactAt int64 // size in bytes above which the ledger is compacted
 }
 
-// readLedger returns the medium in a ledger; false when there is no ledger. A
-// record that a kill cut is left out.
+// readLedger replays the ledger at path and returns the resulting medium, and whether a
+// ledger existed. It ignores a final record that a kill truncated.
 func readLedger(path string) (*medium, bool, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -39,13 +39,13 @@ func readLedger(path string) (*medium, bool, error) {
 	for n := 0; ; n++ {
 		var r record
 		if d.Decode(&r) != nil {
-			return m, n > 0, nil // the end, or cut
+			return m, n > 0, nil // end of file, or a truncated record
 		}
 		m.apply(&r)
 	}
 }
 
-// rewrite begins the ledger anew.
+// rewrite replaces the ledger with a single snapshot of m.
 func (l *ledger) rewrite(m *medium) error {
 	f, err := os.Create(l.path + ".new")
 	if err != nil {
@@ -59,7 +59,7 @@ func (l *ledger) rewrite(m *medium) error {
 	if err := l.append(&record{Snapshot: m}); err != nil {
 		return err
 	}
-	l.enough = 2*l.size + rewriteAfter
+	l.compactAt = 2*l.size + rewriteAfter
 	if err := os.Rename(l.path+".new", l.path); err != nil {
 		return fmt.Errorf("begin the ledger of the fault file system: %w", err)
 	}

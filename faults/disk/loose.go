@@ -12,39 +12,39 @@ import (
 	"pestle/faults"
 )
 
-// Loose is a disk of files that are named elsewhere: by a file system over this
-// one, which other people's programs use. A file is known by the number that the
-// real file system has for it.
+// Loose is a Disk that manages file contents but not names. It backs a FUSE file system
+// that unmodified programs use. Files are identified by their inode number in the real file
+// system.
 //
-// Nothing of it outlives this process. What a power loss takes is the real file
-// system's to decide, but for what a failed sync has left out: see Rewind.
+// Its state lives only in memory. The real file system decides what a power loss destroys,
+// except for data whose sync failed; see Rewind.
 type Loose struct {
 	Disk
 
-	files   map[uint64]*held
-	spoiled func(file uint64)
-	told    map[uint64]bool // files that it is about to be told of
+	files     map[uint64]*held
+	onChange  func(file uint64)
+	notifying map[uint64]bool // files for which a call of the OnSpoiled callback is pending
 }
 
-// held is a real file, which is open for as long as it has a name or a user.
+// held is an open real file. It stays open while it has a name or a user.
 type held struct {
 	*os.File
 	users int
 }
 
-// NewLoose returns one without files.
+// NewLoose returns a Loose with no files.
 func NewLoose() *Loose {
-	l := &Loose{files: map[uint64]*held{}, told: map[uint64]bool{}}
+	l := &Loose{files: map[uint64]*held{}, notifying: map[uint64]bool{}}
 	l.Disk = Disk{store: l, unit: pageSize, m: newMedium(), faults: map[faults.Kind]*fault{}, changed: make(chan struct{})}
 	return l
 }
 
-// OnSpoiled has a function told of each file whose contents a fault has changed, or
-// healed, behind the back of who uses it.
+// OnSpoiled registers a callback for each file whose contents were changed by injecting or
+// healing a fault. The caller can use it to invalidate caches.
 func (l *Loose) OnSpoiled(tell func(file uint64)) {
 	l.lock()
 	defer l.mu.Unlock()
-	l.spoiled = tell
+	l.onChange = tell
 }
 
 // link implements store.
@@ -55,22 +55,23 @@ func (l *Loose) link(file uint64) string {
 // note implements store.
 func (l *Loose) note(r record) error {
 	l.m.apply(&r)
-	if r.Hurt == nil || l.spoiled == nil || l.told[r.Hurt.File] {
+	if r.Hurt == nil || l.onChange == nil || l.notifying[r.Hurt.File] {
 		return nil
 	}
-	file, tell := r.Hurt.File, l.spoiled
-	l.told[file] = true
+	file, tell := r.Hurt.File, l.onChange
+	l.notifying[file] = true
 	go func() {
-		l.lock() // whoever changes the file has it until that is done
-		delete(l.told, file)
+		l.lock() // wait until the change to the file is complete
+		delete(l.notifying, file)
 		l.mu.Unlock()
 		tell(file)
 	}()
 	return nil
 }
 
-// Open takes a file that was opened for reading and writing, and returns it with the
-// real one, which stays open until Close and must not be written.
+// Open takes ownership of f, which must be open for reading and writing. It returns a File
+// with fault injection and the underlying real file. The real file stays open until Close
+// and must not be written directly.
 func (l *Loose) Open(f *os.File) (*File, *os.File, error) {
 	info, err := f.Stat()
 	if err != nil {
@@ -92,7 +93,7 @@ func (l *Loose) Open(f *os.File) (*File, *os.File, error) {
 
 func numberOf(info fs.FileInfo) uint64 { return info.Sys().(*syscall.Stat_t).Ino }
 
-// Close ends one use of a file.
+// Close releases one reference to a file returned by Open.
 func (l *Loose) Close(f *File) {
 	l.lock()
 	defer l.mu.Unlock()
@@ -100,7 +101,7 @@ func (l *Loose) Close(f *File) {
 	l.sweep()
 }
 
-// sweep lets go of the files that have neither name nor user.
+// sweep closes and forgets the files that have been unlinked and have no users.
 func (l *Loose) sweep() {
 	for number, f := range l.files {
 		if f.users > 0 {
@@ -117,12 +118,12 @@ func (l *Loose) sweep() {
 	}
 }
 
-// Change does something to the names of files, or their sizes. room tells that it
-// takes some on the disk.
+// Change runs do, an operation on file names or sizes, under the active faults. Set room if
+// the operation needs disk space; it then fails on a full disk.
 func (l *Loose) Change(room bool, do func() error) error {
 	began := l.begin()
 	defer l.end(began, createTime)
-	if room && l.strikes(faults.DiskFull) {
+	if room && l.shouldInject(faults.DiskFull) {
 		return syscall.ENOSPC
 	}
 	err := do()
@@ -130,23 +131,24 @@ func (l *Loose) Change(room bool, do func() error) error {
 	return err
 }
 
-// Full tells whoever asks for the room on the disk that there is none.
+// Full reports whether a disk-full fault is active. A true result counts as a hit of that
+// fault.
 func (l *Loose) Full() bool {
 	l.lock()
 	defer l.mu.Unlock()
-	return l.strikes(faults.DiskFull)
+	return l.shouldInject(faults.DiskFull)
 }
 
-// Resized notes that a file has another size, other than by a write.
+// Resized records a change of a file's size that was not caused by a write.
 func (l *Loose) Resized(number uint64, size int64) {
 	l.lock()
 	defer l.mu.Unlock()
 	l.m.apply(&record{Truncate: &cut{number, size}})
 }
 
-// Idle tells whether there is a process that uses the disk. Without one nothing is
-// held back: one that is killed could not end. Operations that were to fail have had
-// their chance then.
+// Idle sets whether the disk is idle, meaning that no live process uses it. An idle disk
+// blocks no operations, so that a killed process can exit. Going idle also cancels the
+// remaining failures of faults that have a Count.
 func (l *Loose) Idle(idle bool) {
 	l.lock()
 	defer l.mu.Unlock()
@@ -159,21 +161,21 @@ func (l *Loose) Idle(idle bool) {
 	l.wake()
 }
 
-// Synced notes that all is durable that is there.
+// Synced marks all pending writes as durable.
 func (l *Loose) Synced() {
 	l.lock()
 	defer l.mu.Unlock()
-	l.m.land(func(*operation) bool { return true })
+	l.m.persist(func(*operation) bool { return true })
 }
 
-// Rewind takes from the files below a directory what failed syncs were to make
-// durable. It is for when their machine has lost its power: until then the kernel
-// has it in memory, and reads find it. All other that is there is durable now.
+// Rewind reverts the writes whose sync failed in all files under dir, and treats all other
+// data as durable. Call it after a power loss. Until then such writes stay readable, as
+// they would from the page cache.
 func (l *Loose) Rewind(dir string) error {
 	l.lock()
 	defer l.mu.Unlock()
 	lost := l.m
-	lost.land(func(*operation) bool { return true })
+	lost.persist(func(*operation) bool { return true })
 	l.m = newMedium()
 	return filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		if err != nil || !e.Type().IsRegular() {

@@ -9,17 +9,17 @@ import (
 	"pestle/history/random"
 )
 
-// Loss counts what became of the operations that were pending when the power
-// was lost.
+// Loss counts the outcomes of the unsynced operations in a power loss.
 type Loss struct {
-	Kept    int64 `json:"kept"`    // operations that are there as if they had been durable
-	Torn    int64 `json:"torn"`    // of which some sectors are there
-	Dropped int64 `json:"dropped"` // of which nothing is there
-	Garbage int64 `json:"garbage"` // sectors with garbage in them
+	Kept    int64 `json:"kept"`    // operations that survived completely
+	Torn    int64 `json:"torn"`    // writes of which only some sectors survived
+	Dropped int64 `json:"dropped"` // operations that were lost completely
+	Garbage int64 `json:"garbage"` // sectors that were left with garbage
 }
 
-// lose makes what the lot keeps durable. Base and Durable are then what the
-// real files have to be rolled back to; settle ends it.
+// lose applies the power-loss outcome l: it makes the surviving operations durable and
+// discards the rest. The caller must then roll the real files back to Base and Durable, and
+// call settle.
 func (m *medium) lose(l lot.Lot) Loss {
 	var loss Loss
 	groups := m.groups()
@@ -35,7 +35,7 @@ func (m *medium) lose(l lot.Lot) Loss {
 			}
 		} else {
 			var garbage int64
-			kept, garbage = m.landPart(l, i)
+			kept, garbage = m.persistPart(l, i)
 			whole = len(o.After) / sectorSize
 			loss.Garbage += garbage
 		}
@@ -52,9 +52,9 @@ func (m *medium) lose(l lot.Lot) Loss {
 	return loss
 }
 
-// landPart makes durable what the lot keeps of a write. It returns how many of
-// its sectors those are and how many others have garbage.
-func (m *medium) landPart(l lot.Lot, i int) (kept int, garbage int64) {
+// persistPart makes durable those sectors of pending write i that survive under l. It
+// returns the number of surviving sectors and the number left with garbage.
+func (m *medium) persistPart(l lot.Lot, i int) (kept int, garbage int64) {
 	o := &m.Pending[i]
 	f := m.Files[o.File]
 	if i < l.Size(o.File) {
@@ -73,14 +73,15 @@ func (m *medium) landPart(l lot.Lot, i int) (kept int, garbage int64) {
 	return kept, garbage
 }
 
-// whole is a copy of a sector of a base.
+// whole returns a full-size copy of a Base sector, which may be empty to mean zeros.
 func whole(base []byte) []byte {
 	p := make([]byte, sectorSize)
 	copy(p, base)
 	return p
 }
 
-// garble puts garbage where a lost write was to change a sector.
+// garble returns a copy of a sector with random values in the bytes that a lost write would
+// have changed.
 func garble(is, after []byte, draw *random.Stream) []byte {
 	out := whole(is)
 	for i := range out {
@@ -91,9 +92,8 @@ func garble(is, after []byte, draw *random.Stream) []byte {
 	return out
 }
 
-// groups names the group of each name in a pending change of the directory.
-// Names that a rename joins are in one: a file is under its old name or under
-// its new one, and never under none.
+// groups maps each name in a pending directory change to a group that is kept or lost as a
+// whole. Both names of a rename share a group, so the file survives under one of them.
 func (m *medium) groups() map[string]string {
 	groups := map[string]string{}
 	for i := range m.Pending {
@@ -115,12 +115,12 @@ func (m *medium) groups() map[string]string {
 	return groups
 }
 
-// survivors are the files that are there after the loss, in a fixed order.
+// survivors returns the sorted IDs of the files that have a durable name.
 func (m *medium) survivors() []uint64 {
 	return slices.Compact(slices.Sorted(maps.Values(m.Durable)))
 }
 
-// settle makes what is durable all there is.
+// settle completes a power loss by making the durable state the current state.
 func (m *medium) settle() {
 	m.Names, m.Losing = maps.Clone(m.Durable), false
 	m.collect()

@@ -12,50 +12,52 @@ const (
 	sectorSize = lot.SectorSize
 	pageSize   = lot.PageSize
 
-	// More than this does not stay pending: the kernel writes the oldest back.
-	maxPending      = 4096     // operations
-	maxPendingBytes = 32 << 20 // of their sectors
+	// Above these limits the oldest pending operations become durable, as with kernel
+	// writeback.
+	maxPending      = 4096     // number of operations
+	maxPendingBytes = 32 << 20 // total size of their sectors
 )
 
-// medium is what is durable and what is only written. It does no I/O: the
-// same records make the same medium. Its fields are exported for the ledger.
+// medium models the storage device: which data is durable and which is written but
+// unsynced. It does no I/O, so replaying the same records gives the same state. Its fields
+// are exported so that gob can encode them in the ledger.
 type medium struct {
-	Seq     uint64 // of the last operation
-	LastID  uint64 // of the last file; never used twice
+	Seq     uint64 // sequence number of the last operation
+	LastID  uint64 // ID of the newest file; IDs are never reused
 	Names   map[string]uint64
-	Durable map[string]uint64 // what the names stand for on the medium
+	Durable map[string]uint64 // the durable directory: file IDs by name
 	Files   map[uint64]*inode
 	Pending []operation
 	Losing  bool // the power was lost, and the real files are not rolled back yet
 }
 
-// inode is one file, whatever its name.
+// inode is the state of one file, independent of its name.
 type inode struct {
-	Size        int64 // bytes
+	Size        int64 // current size in bytes, including unsynced writes
 	DurableSize int64
-	Base        map[int64][]byte  // by sector; empty: zeros
-	Damage      map[int64]*damage // by sector
+	Base        map[int64][]byte  // durable content of each sector with unsynced changes; empty means zeros
+	Damage      map[int64]*damage // corrupted sectors, by sector number
 }
 
-// damage is a sector that a fault of the medium has changed in the real file.
-// Base and pending operations are without it: where a power loss rolls a
-// damaged sector back, the damage is gone.
+// damage describes a sector of the real file that a media fault has corrupted. Base and the
+// pending operations hold uncorrupted data, so rolling the sector back after a power loss
+// removes the damage.
 type damage struct {
-	Clean []byte // what it holds once the fault is healed
+	Clean []byte // the content to restore when the fault is healed
 	Ref   int
 }
 
-// operation is one thing that is written and not durable.
+// operation is a write or directory change that is not durable yet.
 type operation struct {
 	Seq     uint64
-	Entries []entry // of the directory; else a write
+	Entries []entry // the directory changes; empty for a write
 	File    uint64
-	First   int64  // sector
-	After   []byte // the sectors that the write touches, as they are with it
-	Size    int64  // of the file with it
+	First   int64  // first sector of the write
+	After   []byte // content of the affected sectors after the write
+	Size    int64  // size of the file after the write
 }
 
-// entry makes a name stand for a file; 0: for nothing.
+// entry is a directory change that binds Name to a file ID, or removes Name if File is 0.
 type entry struct {
 	Name string
 	File uint64
@@ -63,17 +65,17 @@ type entry struct {
 
 func (o *operation) isEntry() bool { return len(o.Entries) > 0 }
 
-// sectors calls do with each sector of a write and what it made of it.
+// sectors calls do with the number and new content of each sector of a write.
 func (o *operation) sectors(do func(sector int64, after []byte)) {
 	for at := 0; at < len(o.After); at += sectorSize {
 		do(o.First+int64(at/sectorSize), o.After[at:at+sectorSize])
 	}
 }
 
-func newMedium() *medium { return (&medium{}).made() }
+func newMedium() *medium { return (&medium{}).initMaps() }
 
-// made makes the maps that gob leaves out because they are empty.
-func (m *medium) made() *medium {
+// initMaps allocates the nil maps of m. gob omits empty maps when it encodes.
+func (m *medium) initMaps() *medium {
 	if m.Names == nil {
 		m.Names = map[string]uint64{}
 	}
@@ -84,12 +86,12 @@ func (m *medium) made() *medium {
 		m.Files = map[uint64]*inode{}
 	}
 	for _, f := range m.Files {
-		f.made()
+		f.initMaps()
 	}
 	return m
 }
 
-func (f *inode) made() *inode {
+func (f *inode) initMaps() *inode {
 	if f.Base == nil {
 		f.Base = map[int64][]byte{}
 	}
@@ -99,64 +101,67 @@ func (f *inode) made() *inode {
 	return f
 }
 
-// record is one change of a medium: exactly one of its fields is set.
+// record is one change to a medium. Exactly one of its fields is set.
 type record struct {
 	Snapshot *medium
 	Adopt    *adopted
-	Enter    []entry // a file that was not known is made, empty
+	Enter    []entry // directory changes; an unknown file ID creates an empty file
 	Write    *written
 	Truncate *cut
 	Synced   *synced
-	Entered  uint64 // the directory was synced: operations up to this number
-	Hurt     *hurt
+	Entered  uint64 // a directory sync made the entries up to this sequence number durable
+	Hurt     *sectorDamage
 	Lost     *lot.Lot
-	Settled  bool // the real files are rolled back
+	Settled  bool // the real files have been rolled back after a power loss
 }
 
-// adopted is a file that was found; its name and its bytes are durable.
+// adopted records an existing file that was not tracked before. Its name and content count
+// as durable.
 type adopted struct {
 	Name string
 	File uint64
 	Size int64
 }
 
-// written is a write; Before and After are the sectors it touches, from First.
+// written records a write of N bytes at Off. Before and After are the old and new content
+// of the affected sectors, starting at sector First.
 type written struct {
 	File          uint64
 	Off, N, First int64
-	Before, After []byte // empty Before: zeros
+	Before, After []byte // an empty Before means all zeros
 }
 
-// cut is a change of a file's size that is no write.
+// cut records a change of a file's size other than by a write, such as a truncation.
 type cut struct {
 	File uint64
 	Size int64
 }
 
-// synced is the end of a sync of a file, over operations up to a number.
+// synced records a finished sync of a file, covering operations up to sequence number Upto.
 type synced struct {
 	File uint64
 	Upto uint64
-	Drop bool // it failed: they are taken for clean and are not durable
+	Drop bool // the sync failed: the writes are marked clean but are not durable
 }
 
-// hurt changes what the real file holds in a sector, and nothing else.
-type hurt struct {
+// sectorDamage records that a fault corrupted one sector of a real file, or that the sector
+// was healed.
+type sectorDamage struct {
 	File   uint64
 	Sector int64
-	Clean  []byte // empty: it is healed
+	Clean  []byte // the sector's correct content; empty means that it was healed
 	Ref    int
 }
 
-// apply changes the medium.
+// apply updates the medium with the change in r.
 func (m *medium) apply(r *record) {
 	switch {
 	case r.Snapshot != nil:
-		*m = *r.Snapshot.made()
+		*m = *r.Snapshot.initMaps()
 	case r.Adopt != nil:
 		a := r.Adopt
 		m.LastID = max(m.LastID, a.File)
-		m.Files[a.File] = (&inode{Size: a.Size, DurableSize: a.Size}).made()
+		m.Files[a.File] = (&inode{Size: a.Size, DurableSize: a.Size}).initMaps()
 		m.Names[a.Name], m.Durable[a.Name] = a.File, a.File
 	case r.Enter != nil:
 		m.enter(r.Enter)
@@ -167,9 +172,9 @@ func (m *medium) apply(r *record) {
 	case r.Synced != nil:
 		m.synced(r.Synced)
 	case r.Entered > 0:
-		m.land(func(o *operation) bool { return o.isEntry() && o.Seq <= r.Entered })
+		m.persist(func(o *operation) bool { return o.isEntry() && o.Seq <= r.Entered })
 	case r.Hurt != nil:
-		m.hurt(r.Hurt)
+		m.applyDamage(r.Hurt)
 	case r.Lost != nil:
 		m.lose(*r.Lost)
 	case r.Settled:
@@ -182,10 +187,10 @@ func (m *medium) enter(list []entry) {
 		set(m.Names, e)
 		if e.File != 0 && m.Files[e.File] == nil {
 			m.LastID = max(m.LastID, e.File)
-			m.Files[e.File] = (&inode{}).made()
+			m.Files[e.File] = (&inode{}).initMaps()
 		}
 	}
-	m.await(operation{Entries: list})
+	m.addPending(operation{Entries: list})
 }
 
 func set(names map[string]uint64, e entry) {
@@ -199,7 +204,7 @@ func set(names map[string]uint64, e entry) {
 func (m *medium) write(w *written) {
 	f := m.Files[w.File]
 	if f == nil {
-		return // removed for good, and still open
+		return // the file is durably removed but still open
 	}
 	f.Size = max(f.Size, w.Off+w.N)
 	o := operation{File: w.File, First: w.First, After: w.After, Size: f.Size}
@@ -221,18 +226,20 @@ func (m *medium) write(w *written) {
 			copy(after, d.Clean)
 		}
 	})
-	m.await(o)
+	m.addPending(o)
 }
 
-// overwrite takes n bytes at an offset of a sector for written.
+// overwrite updates d.Clean for a write of n bytes at offset off, relative to the sector's
+// start.
 func (d *damage) overwrite(after []byte, off, n int64) {
 	if lo, hi := max(off, 0), min(off+n, sectorSize); lo < hi {
 		copy(d.Clean[lo:hi], after[lo:hi])
 	}
 }
 
-// await adds an operation to the pending ones.
-func (m *medium) await(o operation) {
+// addPending appends o to the pending operations. Over the limits, it makes the older half
+// durable.
+func (m *medium) addPending(o operation) {
 	m.Seq++
 	o.Seq = m.Seq
 	m.Pending = append(m.Pending, o)
@@ -242,11 +249,11 @@ func (m *medium) await(o operation) {
 	}
 	if len(m.Pending) > maxPending || held > maxPendingBytes && len(m.Pending) > 1 {
 		upto := m.Pending[len(m.Pending)/2-1].Seq
-		m.land(func(o *operation) bool { return o.Seq <= upto })
+		m.persist(func(o *operation) bool { return o.Seq <= upto })
 	}
 }
 
-// truncate ends a file at a size, at once and for good.
+// truncate sets a file's size. The change is immediately durable.
 func (m *medium) truncate(c *cut) {
 	f := m.Files[c.File]
 	if f == nil {
@@ -265,7 +272,7 @@ func (m *medium) truncate(c *cut) {
 	}
 }
 
-// dirty reports whether a sync of a file has anything to do.
+// dirty reports whether the file has pending writes.
 func (m *medium) dirty(file uint64) bool {
 	return slices.ContainsFunc(m.Pending, func(o operation) bool { return !o.isEntry() && o.File == file })
 }
@@ -276,12 +283,12 @@ func (m *medium) synced(s *synced) {
 		m.Pending = slices.DeleteFunc(m.Pending, func(o operation) bool { return of(&o) })
 		return
 	}
-	m.land(of)
+	m.persist(of)
 }
 
-// land makes operations durable.
-func (m *medium) land(which func(*operation) bool) {
-	touched := map[uint64]map[int64]bool{} // by what lands
+// persist makes the pending operations that satisfy which durable.
+func (m *medium) persist(which func(*operation) bool) {
+	touched := map[uint64]map[int64]bool{} // sectors written by those operations, by file
 	m.Pending = slices.DeleteFunc(m.Pending, func(o operation) bool {
 		if !which(&o) {
 			return false
@@ -298,7 +305,7 @@ func (m *medium) land(which func(*operation) bool) {
 		}
 		return true
 	})
-	for i := range m.Pending { // these sectors stay different from the medium
+	for i := range m.Pending { // sectors with other pending writes keep their Base
 		if o := &m.Pending[i]; touched[o.File] != nil {
 			o.sectors(func(s int64, _ []byte) { delete(touched[o.File], s) })
 		}
@@ -311,7 +318,7 @@ func (m *medium) land(which func(*operation) bool) {
 	m.collect()
 }
 
-// collect forgets the files that no crash brings back.
+// collect forgets the files that have no name and that no power loss could bring back.
 func (m *medium) collect() {
 	held := map[uint64]bool{}
 	for _, names := range []map[string]uint64{m.Names, m.Durable} {
@@ -328,7 +335,7 @@ func (m *medium) collect() {
 	m.Pending = slices.DeleteFunc(m.Pending, func(o operation) bool { return !o.isEntry() && m.Files[o.File] == nil })
 }
 
-func (m *medium) hurt(h *hurt) {
+func (m *medium) applyDamage(h *sectorDamage) {
 	f := m.Files[h.File]
 	if len(h.Clean) > 0 {
 		f.Damage[h.Sector] = &damage{Clean: h.Clean, Ref: h.Ref}
@@ -337,13 +344,13 @@ func (m *medium) hurt(h *hurt) {
 	delete(f.Damage, h.Sector)
 }
 
-// damaged lists the sectors that a fault has changed, in a fixed order.
-func (m *medium) damaged(ref int) (list []hurt) {
+// damaged returns the sectors that the fault ref has corrupted, sorted by file and sector.
+func (m *medium) damaged(ref int) (list []sectorDamage) {
 	for _, file := range slices.Sorted(maps.Keys(m.Files)) {
 		f := m.Files[file]
 		for _, s := range slices.Sorted(maps.Keys(f.Damage)) {
 			if f.Damage[s].Ref == ref {
-				list = append(list, hurt{File: file, Sector: s, Ref: ref})
+				list = append(list, sectorDamage{File: file, Sector: s, Ref: ref})
 			}
 		}
 	}

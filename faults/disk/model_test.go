@@ -8,9 +8,9 @@ import (
 	"pestle/faults/disk/lot"
 )
 
-// model is what the package comment of sim/disk says a power loss may leave,
-// kept in the simplest way: every state that each part of the disk had since it
-// was last durable, with the number of the operation behind it.
+// model is a simple reference model of the power-loss rules in sim/disk's package comment.
+// For each part of the disk it stores every state since the last sync, with the number of
+// the operation that produced it.
 type model struct {
 	operations int
 	names      map[string]*parts[*modelFile]
@@ -22,7 +22,8 @@ type modelFile struct {
 	sectors map[int]*parts[[]byte]
 }
 
-// parts is one part of a disk: its durable state, then those after operations.
+// parts is the history of one part of a disk: its durable state and the unsynced states
+// that followed.
 type parts[T any] struct {
 	durable T
 	later   []state[T]
@@ -33,7 +34,7 @@ type state[T any] struct {
 	is        T
 }
 
-// at is the state when the operations before cut happened to the part.
+// at returns the part's state if only the operations numbered below cut survive.
 func (p *parts[T]) at(cut int) T {
 	is := p.durable
 	for _, s := range p.later {
@@ -46,7 +47,8 @@ func (p *parts[T]) at(cut int) T {
 
 func (p *parts[T]) set(operation int, is T) { p.later = append(p.later, state[T]{operation, is}) }
 
-// settle makes the part durable, or forgets that it is not.
+// settle models a sync: the latest state becomes durable or, if the sync fails, the
+// unsynced states are discarded.
 func (p *parts[T]) settle(fails bool) {
 	if !fails && len(p.later) > 0 {
 		p.durable = p.later[len(p.later)-1].is
@@ -63,7 +65,7 @@ func (m *model) name(n string) *parts[*modelFile] {
 	return m.names[n]
 }
 
-// file is what the running system sees.
+// file returns the named file as the running system sees it, including unsynced changes.
 func (m *model) file(n string) *modelFile { return m.name(n).at(m.operations) }
 
 func (m *model) create(n string) {
@@ -117,30 +119,30 @@ func (f *modelFile) sector(s int) *parts[[]byte] {
 	return f.sectors[s]
 }
 
-// padded is a copy of a sector of a file; behind the end there are zeros.
+// padded returns a copy of sector s of p, padded with zeros past the end.
 func padded(p []byte, s int) []byte {
 	out := make([]byte, sectorSize)
 	copy(out, p[min(len(p), s*sectorSize):])
 	return out
 }
 
-// objection says why a power loss under a policy cannot have left these files;
-// "" when it can.
-func (m *model) objection(left map[string][]byte, how lot.Policy) string {
+// violation returns why a power loss under the given policy cannot have left these files,
+// or "" if it can.
+func (m *model) violation(left map[string][]byte, how lot.Policy) string {
 	if how != lot.Prefix {
-		return m.objectionTo(left, how, 0, m.operations)
+		return m.violationInRange(left, how, 0, m.operations)
 	}
 	var why string
 	for cut := range m.operations + 1 {
-		if why = m.objectionTo(left, how, cut, cut); why == "" {
+		if why = m.violationInRange(left, how, cut, cut); why == "" {
 			return ""
 		}
 	}
 	return why + " (and more with other numbers of operations kept)"
 }
 
-// objectionTo tries every part with the cuts from first to last.
-func (m *model) objectionTo(left map[string][]byte, how lot.Policy, first, last int) string {
+// violationInRange is like violation, but allows each part any cutoff from first to last.
+func (m *model) violationInRange(left map[string][]byte, how lot.Policy, first, last int) string {
 	for name := range left {
 		if m.names[name] == nil {
 			return name + " was never made"
@@ -198,8 +200,8 @@ func (f *modelFile) objectionTo(content []byte, how lot.Policy, first, last int)
 	return ""
 }
 
-// onlyChangedBytesDiffer: garbage is where some pending write was to change a
-// byte.
+// onlyChangedBytesDiffer reports whether sector s has garbage only in bytes that a pending
+// write would have changed.
 func (f *modelFile) onlyChangedBytesDiffer(content []byte, s int) bool {
 	part := f.sector(s)
 	for i := range min(sectorSize, len(content)-s*sectorSize) {

@@ -12,11 +12,10 @@ import (
 	"pestle/history/random"
 )
 
-// PowerLoss takes the current away: no operation returns any more, and the
-// real files are rolled back to a state that the rules allow. seed decides
-// which. A second call changes nothing and returns no loss. The process has to
-// be killed afterwards; if it is killed meanwhile, the next one's Open does
-// the rest.
+// PowerLoss simulates a power loss. It rolls the real files back to a possible post-crash
+// state, chosen by seed, and all later operations block forever. The caller must then kill
+// the process; if that interrupts the rollback, the next Open finishes it. A second call
+// does nothing and returns a zero Loss.
 func (d *Dir) PowerLoss(seed uint64) (Loss, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -35,15 +34,15 @@ func (d *Dir) PowerLoss(seed uint64) (Loss, error) {
 	return loss, d.ledger.rewrite(d.m)
 }
 
-// Lost tells that the power was lost.
+// Lost reports whether PowerLoss has been called.
 func (d *Dir) Lost() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.frozen
 }
 
-// rollBack makes the real files what the medium has. Done in part, it can be
-// done again.
+// rollBack restores the real files to their durable state. It can be repeated if it is
+// interrupted.
 func (d *Dir) rollBack() error {
 	for _, file := range d.m.survivors() {
 		if err := d.rollBackFile(file); err != nil {

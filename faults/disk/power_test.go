@@ -36,7 +36,7 @@ func must(t require, err error) {
 	}
 }
 
-// files are the real files of a directory, as another program sees them.
+// files returns the contents of the real files in a directory, by name.
 func files(t require, path string) map[string][]byte {
 	entries, err := os.ReadDir(path)
 	must(t, err)
@@ -50,25 +50,25 @@ func files(t require, path string) map[string][]byte {
 	return out
 }
 
-// both is a disk and the model of it.
-type both struct {
+// diskAndModel applies the same operations to a real Dir and to the reference model.
+type diskAndModel struct {
 	t    *rapid.T
 	path string
 	d    *Dir
 	m    *model
 }
 
-func (b *both) open(name string) *File {
+func (b *diskAndModel) open(name string) *File {
 	f, err := b.d.Open(name)
 	must(b.t, err)
 	return f
 }
 
-// names are those of the files of a sequence.
+// names are the file names that the random operation sequences use.
 var names = []string{"a", "b", "c"}
 
-// step does something, if it is possible.
-func (b *both) step(t *rapid.T) {
+// step applies one random operation, if it is valid in the current state.
+func (b *diskAndModel) step(t *rapid.T) {
 	name := rapid.SampledFrom(names).Draw(t, "name")
 	there := b.m.file(name) != nil
 	switch what := rapid.SampledFrom([]string{"create", "write", "write", "write", "sync", "fail", "names", "rename", "remove", "kill"}).Draw(t, "step"); {
@@ -108,8 +108,8 @@ func (b *both) step(t *rapid.T) {
 	}
 }
 
-// failSync lets a sync fail, if it has something to do.
-func (b *both) failSync(name string) {
+// failSync syncs the file under an fsync error. The sync fails only if the file is dirty.
+func (b *diskAndModel) failSync(name string) {
 	must(b.t, b.d.Impose(faults.Fault{Ref: 1, Kind: faults.FsyncError, Count: 1}, 1))
 	f := b.open(name)
 	err := f.Sync()
@@ -122,7 +122,7 @@ func (b *both) failSync(name string) {
 	}
 }
 
-// seedOf finds a seed of a power loss that draws a policy.
+// seedOf returns the first seed, starting at from, whose power loss uses the given policy.
 func seedOf(how lot.Policy, from uint64, pending int) uint64 {
 	for seed := from; ; seed++ {
 		if lot.Draw(random.New(seed, "power-loss"), pending).Policy == how {
@@ -131,14 +131,14 @@ func seedOf(how lot.Policy, from uint64, pending int) uint64 {
 	}
 }
 
-// TestPowerLoss: whatever was done, killed processes in between, a power loss
-// leaves what the rules allow, and the next process finds that and no more.
+// TestPowerLoss checks that after random operations and process kills, a power loss leaves
+// a state that the model allows, and that the next process sees exactly that state.
 func TestPowerLoss(t *testing.T) {
 	root := t.TempDir()
 	rapid.Check(t, func(r *rapid.T) {
 		path, err := os.MkdirTemp(root, "")
 		must(r, err)
-		b := &both{t: r, path: path, d: open(r, path), m: newModel()}
+		b := &diskAndModel{t: r, path: path, d: open(r, path), m: newModel()}
 		for range rapid.IntRange(1, 20).Draw(r, "steps") {
 			b.step(r)
 		}
@@ -152,7 +152,7 @@ func TestPowerLoss(t *testing.T) {
 		loss, err := b.d.PowerLoss(seedOf(how, rapid.Uint64Range(0, 1<<40).Draw(r, "seed"), int(pending)))
 		must(r, err)
 		left := files(r, path)
-		if why := b.m.objection(left, how); why != "" {
+		if why := b.m.violation(left, how); why != "" {
 			r.Fatalf("policy %d: %s", how, why)
 		}
 		if loss.Kept+loss.Torn+loss.Dropped != pending {
@@ -192,8 +192,8 @@ func TestRenameIsWhole(t *testing.T) {
 	}
 }
 
-// TestRenamesInOrder: a later rename of a file is not there without the earlier
-// ones that it rests on, also where two rows of renames meet.
+// TestRenamesInOrder checks that a rename survives a power loss only with the earlier
+// renames that it depends on, even where two chains of renames meet.
 func TestRenamesInOrder(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(400) {
@@ -227,7 +227,8 @@ func TestRenamesInOrder(t *testing.T) {
 	}
 }
 
-// TestGarbage is where a lost write was to change a byte, and nowhere else.
+// TestGarbage checks that a power loss leaves garbage only in bytes that a lost write would
+// have changed.
 func TestGarbage(t *testing.T) {
 	garbage := int64(0)
 	for seed := range uint64(60) {
@@ -249,7 +250,8 @@ func TestGarbage(t *testing.T) {
 	}
 }
 
-// seedWith finds a seed of a power loss that keeps the first operations.
+// seedWith returns a seed whose power loss keeps exactly the given number of initial
+// operations.
 func seedWith(first, pending int) uint64 {
 	for seed := uint64(0); ; seed++ {
 		if l := lot.Draw(random.New(seed, "power-loss"), pending); l.Policy == lot.Prefix && l.First == first {
@@ -258,13 +260,13 @@ func seedWith(first, pending int) uint64 {
 	}
 }
 
-// TestKillBeforeRecord: what a killed process had done last is there, whether
-// the ledger knows of it or not, and is not durable.
+// TestKillBeforeRecord checks that an operation whose ledger record was lost to a kill is
+// visible to the next process, but not durable.
 func TestKillBeforeRecord(t *testing.T) {
 	for _, c := range []struct {
 		name          string
-		do            func(t *testing.T, r *rig) error // to the real files
-		after, before string                           // what is left with it and without
+		do            func(t *testing.T, r *rig) error // applies the operation directly to the real files
+		after, before string                           // expected files if the operation survives, and if it is lost
 	}{
 		{"create", func(t *testing.T, r *rig) error { return createAside(r, "b") }, "a b=", "a"},
 		{"create in the place of another", func(t *testing.T, r *rig) error { return createAside(r, "a") }, "a=", "a"},
@@ -297,13 +299,14 @@ func TestKillBeforeRecord(t *testing.T) {
 	}
 }
 
-// createAside does what Create does before it notes it.
+// createAside creates a file as Create does, but without the ledger record.
 func createAside(r *rig, name string) error {
 	file := r.d.m.LastID + 1
 	return errors.Join(os.WriteFile(r.d.link(file), nil, 0o644), r.d.place(file, name))
 }
 
-// described names the files; = marks an empty one, and +n one that grew.
+// described lists the files of a directory. "=" marks an empty file, and "+n" a file that
+// grew by n bytes.
 func described(t *testing.T, path string) string {
 	left := files(t, path)
 	var words []string
@@ -319,8 +322,8 @@ func described(t *testing.T, path string) string {
 	return strings.Join(words, " ")
 }
 
-// TestPowerLossIsFinishedByTheNext: a process that is killed while it rolls
-// back leaves the rest to the next one.
+// TestPowerLossIsFinishedByTheNext checks that the next process completes a rollback that a
+// kill interrupted.
 func TestPowerLossIsFinishedByTheNext(t *testing.T) {
 	for seed := range uint64(32) {
 		one, two := t.TempDir(), t.TempDir()
@@ -353,7 +356,8 @@ func TestPowerLossIsFinishedByTheNext(t *testing.T) {
 	}
 }
 
-// TestPowerLossDrawsBySeed: the same seed leaves the same.
+// TestPowerLossDrawsBySeed checks that power losses with the same seed leave the same
+// files.
 func TestPowerLossDrawsBySeed(t *testing.T) {
 	var first map[string][]byte
 	for range 3 {
@@ -377,7 +381,8 @@ func TestPowerLossDrawsBySeed(t *testing.T) {
 	}
 }
 
-// TestNothingReturnsAfterPowerLoss: who waits for the disk waits for ever.
+// TestNothingReturnsAfterPowerLoss checks that disk operations block forever after a power
+// loss.
 func TestNothingReturnsAfterPowerLoss(t *testing.T) {
 	d := open(t, t.TempDir())
 	f, err := d.Create("a")
@@ -385,7 +390,7 @@ func TestNothingReturnsAfterPowerLoss(t *testing.T) {
 	must(t, d.Impose(faults.Fault{Ref: 1, Kind: faults.DiskStuck}, 1))
 	returned := make(chan string, 10)
 	go func() { _, _ = f.WriteAt([]byte("x"), 0); returned <- "a write that was stuck" }()
-	waitForBites(t, d, 1)
+	waitForHits(t, d, 1)
 	_, err = d.PowerLoss(1)
 	must(t, err)
 	if !d.Lost() {
@@ -400,7 +405,7 @@ func TestNothingReturnsAfterPowerLoss(t *testing.T) {
 	} {
 		go func() { do(); returned <- what }()
 	}
-	// Whatever would return has the time that the disk takes for other things.
+	// Do some work on another disk, to give the blocked calls time to return by mistake.
 	other := open(t, t.TempDir())
 	for range 20 {
 		_, err := other.Create("b")
@@ -413,7 +418,8 @@ func TestNothingReturnsAfterPowerLoss(t *testing.T) {
 	}
 }
 
-// TestWriteBack: more than so many bytes do not stay pending.
+// TestWriteBack checks that unsynced data above maxPendingBytes becomes durable without a
+// sync.
 func TestWriteBack(t *testing.T) {
 	path := t.TempDir()
 	d := open(t, path)
@@ -433,8 +439,8 @@ func TestWriteBack(t *testing.T) {
 	}
 }
 
-// TestWrittenBackIsDurable: of a sector that was written again and again, a
-// power loss takes no more than what is pending.
+// TestWrittenBackIsDurable checks that a power loss reverts only the pending writes of a
+// repeatedly rewritten sector, not those already written back.
 func TestWrittenBackIsDurable(t *testing.T) {
 	path := t.TempDir()
 	d := open(t, path)
@@ -456,8 +462,8 @@ func TestWrittenBackIsDurable(t *testing.T) {
 	}
 }
 
-// TestFirstOpen: what a broker without faults has left is durable, and what is
-// no file is left alone.
+// TestFirstOpen checks that the first Open treats existing files as durable and ignores
+// entries that are not regular files.
 func TestFirstOpen(t *testing.T) {
 	path := t.TempDir()
 	must(t, errors.Join(os.WriteFile(filepath.Join(path, "a"), []byte("old"), 0o644), os.Mkdir(filepath.Join(path, "other"), 0o755)))

@@ -13,9 +13,9 @@ import (
 	"pestle/faults/control"
 )
 
-// reconcile makes the medium agree with the real files. A kill may have come
-// between an operation and its record: what it did is there, and not durable.
-// before tells that there was a ledger; without one all there is is durable.
+// reconcile updates the medium to match the real files. A kill between an operation and its
+// ledger record leaves unrecorded changes, which count as unsynced. before says whether a
+// ledger existed; if not, all files count as durable.
 func (d *Dir) reconcile(before bool) error {
 	if err := d.sweep(); err != nil {
 		return err
@@ -50,7 +50,7 @@ func (d *Dir) reconcile(before bool) error {
 	return nil
 }
 
-// sweep removes second names of files that nothing knows.
+// sweep removes stray entries from the hidden directory, such as links to untracked files.
 func (d *Dir) sweep() error {
 	entries, err := os.ReadDir(d.hidden(""))
 	if err != nil {
@@ -68,7 +68,8 @@ func (d *Dir) sweep() error {
 	return nil
 }
 
-// identify returns the number of the file that a name really stands for.
+// identify returns the ID of the real file called name, and records the name if the ledger
+// lacks it.
 func (d *Dir) identify(name string, info fs.FileInfo, before bool) (uint64, error) {
 	if file, known := d.m.Names[name]; known && d.is(file, info) {
 		return file, nil
@@ -93,7 +94,7 @@ func (d *Dir) is(file uint64, info fs.FileInfo) bool {
 	return err == nil && os.SameFile(info, other)
 }
 
-// catchUp notes bytes behind the end of a file as it is known.
+// catchUp records any bytes beyond the file's tracked size as unsynced writes.
 func (d *Dir) catchUp(file uint64, size int64) error {
 	for {
 		from := d.m.Files[file].Size

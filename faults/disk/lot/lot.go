@@ -1,13 +1,12 @@
-// Package lot is the draw that decides what a power loss keeps of what was
-// written to a disk and not synced: of the simulated disk and of the real files
-// that stand in for one alike. It knows operations and parts of a disk by their
-// numbers only.
+// Package lot randomly decides which unsynced operations survive a power loss. Both the
+// simulated disk and the fault injection for real files use it. Operations, files and
+// sectors are identified only by number.
 //
 //	l := lot.Draw(stream, len(pending))
 //	for i, o := range pending {
 //		for s := o.from; s < o.to; s++ {
 //			if i < l.Sector(o.file, s) {
-//				land(o, s) // this operation happened to this sector
+//				persist(o, s) // this operation survives in this sector
 //			}
 //		}
 //	}
@@ -23,32 +22,33 @@ import (
 
 // Sizes in bytes; see Policy.
 const (
-	SectorSize = 512  // that the medium writes whole or not at all
-	PageSize   = 4096 // that the kernel writes back together
+	SectorSize = 512  // the unit that the medium writes atomically
+	PageSize   = 4096 // the unit that the kernel writes back
 )
 
-// Policy is a rule of what a power loss keeps.
+// Policy is a model of which unsynced data survives a power loss.
 type Policy uint8
 
 // The policies.
 const (
-	Prefix   Policy = iota // the first operations
-	Paged                  // each page as after one of its writes, or before
-	Torn                   // as Paged, but half of the pages by sector
-	Garbled                // as Torn, and garbage in some of these sectors
-	Policies               // how many there are
+	Prefix   Policy = iota // a prefix of the operations survives
+	Paged                  // each page independently keeps a prefix of its writes
+	Torn                   // like Paged, but in half of the pages each sector is independent
+	Garbled                // like Torn, and some of the torn sectors contain garbage
+	Policies               // the number of policies
 )
 
-// Lot is one draw. Of N pending operations, it gives each part of the disk a
-// number: the operations before it happened to that part, the others did not.
+// Lot is the random outcome of one power loss with N pending operations. It assigns a
+// cutoff to each part of the disk (name, file size or sector). Operations with an index
+// below the cutoff survive in that part; the others are lost.
 type Lot struct {
 	Policy Policy
-	First  int // Prefix
+	First  int // the cutoff of all parts under the Prefix policy
 	N      int
 	Key    uint64
 }
 
-// Draw draws what becomes of so many pending operations.
+// Draw returns a random power-loss outcome for the given number of pending operations.
 func Draw(s *random.Stream, pending int) Lot {
 	return Lot{
 		Policy: Policy(s.Below(int64(Policies))),
@@ -58,7 +58,7 @@ func Draw(s *random.Stream, pending int) Lot {
 	}
 }
 
-// Parts of a disk that are kept or lost apart from each other.
+// The kinds of disk state that are drawn independently of each other.
 const (
 	partName uint64 = iota + 1
 	partSize
@@ -72,8 +72,8 @@ func (l Lot) hash(part, owner, index uint64) uint64 {
 	return random.Mix(random.Mix(random.Mix(l.Key^part)^owner) ^ index)
 }
 
-// cut is the number of a part. A quarter of the parts keep everything and a
-// quarter nothing, however many operations there are.
+// cut returns the cutoff for one part of the disk. Except under Prefix, a quarter of the
+// parts keep all operations and a quarter keep none, regardless of N.
 func (l Lot) cut(part, owner, index uint64) int {
 	if l.Policy == Prefix {
 		return l.First
@@ -89,14 +89,14 @@ func (l Lot) cut(part, owner, index uint64) int {
 	}
 }
 
-// Name is the number of what a name stands for.
+// Name returns how many of the pending operations survive for a directory entry.
 func (l Lot) Name(name uint64) int { return l.cut(partName, name, 0) }
 
-// Size is the number of the length of a file.
+// Size returns how many of the pending operations survive for a file's size.
 func (l Lot) Size(file uint64) int { return l.cut(partSize, file, 0) }
 
-// Sector is the number of a sector of a file: that of its page, unless the page
-// is torn.
+// Sector returns how many of the pending operations survive for a sector of a file. All
+// sectors of a page share the value, unless the page is torn.
 func (l Lot) Sector(file uint64, sector int64) int {
 	if l.tears(file, sector) {
 		return l.cut(partSector, file, uint64(sector))
@@ -104,12 +104,13 @@ func (l Lot) Sector(file uint64, sector int64) int {
 	return l.cut(partPage, file, pageOf(sector))
 }
 
-// Garbage reports whether a write that the sector lost left garbage.
+// Garbage reports whether a lost write leaves garbage in the sector.
 func (l Lot) Garbage(file uint64, sector int64) bool {
 	return l.Policy == Garbled && l.tears(file, sector) && l.hash(partGarbage, file, uint64(sector))%2 == 0
 }
 
-// tears reports whether the sectors of a page have numbers of their own.
+// tears reports whether the sector's page is torn, so that each of its sectors has its own
+// cutoff.
 func (l Lot) tears(file uint64, sector int64) bool {
 	return l.Policy >= Torn && l.hash(partTorn, file, pageOf(sector))%2 == 0
 }

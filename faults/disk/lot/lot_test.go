@@ -2,8 +2,8 @@ package lot
 
 import "testing"
 
-// TestCutsAreOftenWhole: with many operations pending, a part still keeps
-// everything, or nothing, a quarter of the time each.
+// TestCutsAreOftenWhole checks that even with many pending operations, a quarter of the
+// disk's parts keep all of them and a quarter keep none.
 func TestCutsAreOftenWhole(t *testing.T) {
 	all, none := 0, 0
 	for i := range uint64(4000) {

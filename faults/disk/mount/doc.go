@@ -1,11 +1,11 @@
-// Package mount is a directory whose disk fails, for programs that know nothing of
-// it: a file system through FUSE over the real one, under the faults of package disk.
+// Package mount injects disk faults into unmodified programs. It mounts a FUSE file system
+// over a real directory and routes file operations through package disk.
 //
-// It owns the mount and what the kernel remembers of the files. Which operation goes
-// wrong, and how, is decided by the disk.
+// This package manages the mount and the kernel's cache of the files. Package disk decides
+// which operations fail, and how.
 //
 //	d := disk.NewLoose()
-//	m, err := mount.Over(dir, d) // whoever opens something below dir now has that disk
+//	m, err := mount.Over(dir, d) // files opened under dir now go through d
 //	err = m.Impose(faults.Fault{Ref: 3, Kind: faults.DiskSlow, Factor: 100}, seed)
 //	bites, err := d.Lift(3)
 //	err = m.Close()

@@ -21,24 +21,24 @@ import (
 	"pestle/faults/disk"
 )
 
-// device is how the kernel is reached.
+// device is the kernel's FUSE device.
 const device = "/dev/fuse"
 
-// Mount is one mount.
+// Mount is a fault-injecting FUSE file system mounted over one directory.
 type Mount struct {
 	dir    string
-	below  *os.File // the real directory
+	below  *os.File // the real directory underneath the mount
 	disk   *disk.Loose
 	server *fuse.Server
 
 	mu          sync.Mutex
-	known       map[uint64]*fs.Inode // files that were opened, by their number
-	directories map[*directory]bool  // that are open
+	known       map[uint64]*fs.Inode // files that have been opened, by inode number
+	directories map[*directory]bool  // the open directory handles
 }
 
-// Over puts a file system over a directory, in the mounts of the thread that calls it.
-// It shows what is there, and what happens to it goes to the real files at once. This
-// process must not use it: what it waits for could be itself.
+// Over mounts a fault-injecting file system over dir, in the calling thread's mount
+// namespace. Existing files stay visible, and changes go straight to the real files. The
+// calling process must not access the mount, because it could deadlock on itself.
 func Over(dir string, d *disk.Loose) (*Mount, error) {
 	below, err := os.Open(dir)
 	if err != nil {
@@ -48,7 +48,7 @@ func Over(dir string, d *disk.Loose) (*Mount, error) {
 	if err := m.serve(); err != nil {
 		return nil, errors.Join(fmt.Errorf("put a file system over %s: %w", dir, err), below.Close())
 	}
-	d.OnSpoiled(m.forget)
+	d.OnSpoiled(m.invalidate)
 	return m, nil
 }
 
@@ -65,11 +65,11 @@ func (m *Mount) serve() error {
 	if err := syscall.Mount("pestle", m.dir, "fuse.pestle", syscall.MS_NOSUID|syscall.MS_NODEV, options); err != nil {
 		return errors.Join(fmt.Errorf("mount: %w", err), syscall.Close(fd))
 	}
-	always := time.Hour // nobody else changes anything
+	always := time.Hour // long caching is safe: the files change only through this mount
 	m.server, err = fuse.NewServer(fs.NewNodeFS(&node{root.(*fs.LoopbackNode), m}, &fs.Options{EntryTimeout: &always, AttrTimeout: &always}),
 		fmt.Sprintf("/dev/fd/%d", fd), &fuse.MountOptions{
-			ExplicitDataCacheControl: true, // likewise
-			DisableXAttrs:            true, // else the kernel asks for one before each write
+			ExplicitDataCacheControl: true, // this package invalidates cached data itself
+			DisableXAttrs:            true, // otherwise the kernel requests an xattr before every write
 			DisabledCapabilities:     fuse.CAP_PASSTHROUGH,
 		})
 	if err != nil {
@@ -79,7 +79,7 @@ func (m *Mount) serve() error {
 	return nil
 }
 
-// Sync makes all durable that is there.
+// Sync makes all files under the mount durable.
 func (m *Mount) Sync() error {
 	if err := unix.Syncfs(int(m.below.Fd())); err != nil {
 		return fmt.Errorf("sync the files of %s: %w", m.dir, err)
@@ -88,8 +88,8 @@ func (m *Mount) Sync() error {
 	return nil
 }
 
-// Impose begins a fault, see disk.Disk.Impose. Reads can only fail that the kernel
-// does not answer from its memory, so it forgets what it has.
+// Impose injects a fault; see disk.Disk.Impose. For read errors it also invalidates the
+// kernel's page cache, because cached reads would never reach the disk.
 func (m *Mount) Impose(f faults.Fault, seed uint64) error {
 	if err := m.disk.Impose(f, seed); err != nil || f.Kind != faults.DiskReadError {
 		return err
@@ -98,30 +98,30 @@ func (m *Mount) Impose(f faults.Fault, seed uint64) error {
 	all := slices.Collect(maps.Keys(m.known))
 	m.mu.Unlock()
 	for _, file := range all {
-		m.forget(file)
+		m.invalidate(file)
 	}
 	return nil
 }
 
-// forget has the kernel read a file anew.
-func (m *Mount) forget(file uint64) {
+// invalidate drops a file's content from the kernel's page cache.
+func (m *Mount) invalidate(file uint64) {
 	m.mu.Lock()
 	n := m.known[file]
 	m.mu.Unlock()
 	if n != nil {
-		_ = n.NotifyContent(0, 0) // the kernel may have forgotten all of the file
+		_ = n.NotifyContent(0, 0) // fails harmlessly if the kernel has already forgotten the inode
 	}
 }
 
-// Close takes the file system away, in the mounts of the thread that calls it. Whoever
-// still uses it gets errors.
+// Close unmounts the file system in the calling thread's mount namespace. Processes that
+// still use it get errors.
 func (m *Mount) Close() error {
 	m.disk.Idle(true)
 	if err := syscall.Unmount(m.dir, syscall.MNT_FORCE|syscall.MNT_DETACH); err != nil {
 		return fmt.Errorf("unmount %s: %w", m.dir, err)
 	}
 	m.server.Wait()
-	for d := range m.directories { // nobody serves, and the kernel tells nothing any more
+	for d := range m.directories { // the server has stopped, so the kernel will not release these
 		d.Releasedir(context.Background(), 0)
 	}
 	m.disk.Detach()

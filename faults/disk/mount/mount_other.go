@@ -11,7 +11,7 @@ import (
 
 var errNotLinux = errors.New("a failing file system needs Linux")
 
-// Mount is one mount. There is none outside Linux.
+// Mount is a stub: fault-injecting mounts require Linux.
 type Mount struct{}
 
 // Over returns an error, because it needs Linux.

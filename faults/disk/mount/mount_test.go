@@ -19,13 +19,13 @@ import (
 	"pestle/faults/disk"
 )
 
-// over mounts a file system over a directory with one durable file, in mounts of
-// the test's own.
+// over mounts the file system, in a private mount namespace, over a directory with one
+// durable file.
 func over(t *testing.T) (*Mount, *disk.Loose, string) {
 	t.Helper()
 	dir := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(dir, "a"), bytes.Repeat([]byte("durable "), 1024), 0o600))
-	runtime.LockOSThread() // for good: its mounts go with the thread
+	runtime.LockOSThread() // never unlocked: the mount namespace ends with the thread
 	err := syscall.Unshare(syscall.CLONE_NEWNS)
 	if err == nil {
 		err = syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, "")
@@ -40,8 +40,8 @@ func over(t *testing.T) (*Mount, *disk.Loose, string) {
 	}
 	must(t, err)
 	t.Cleanup(func() { must(t, m.Close()) })
-	// Once the kernel knows that it cannot poll here, Go's scheduler does not wait for
-	// an answer that takes the scheduler.
+	// Poll once so that the kernel learns that this file system does not support polling.
+	// Otherwise Go's poller could deadlock waiting for the FUSE server in this process.
 	fd, err := unix.Open(filepath.Join(dir, "a"), unix.O_RDONLY, 0)
 	must(t, err)
 	_, err = unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0)
@@ -56,7 +56,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// What programs do with files works as on any disk, and reaches the real ones.
+// Without faults, file operations work normally and reach the real files.
 func TestFilesAreFiles(t *testing.T) {
 	_, _, dir := over(t)
 	in := func(name string) string { return filepath.Join(dir, name) }
@@ -75,7 +75,7 @@ func TestFilesAreFiles(t *testing.T) {
 	copy(seen[5:], " there")
 	must(t, unix.Msync(seen, unix.MS_SYNC))
 	must(t, unix.Munmap(seen))
-	must(t, os.Remove(in("x/b"))) // it is open, and has another name
+	must(t, os.Remove(in("x/b"))) // the file is still open and has another hard link
 	must(t, f.Truncate(11))
 	must(t, errors.Join(f.Sync(), f.Close()))
 	if got, err := os.ReadFile(in("c")); string(got) != "hello there" {
@@ -87,13 +87,13 @@ func TestFilesAreFiles(t *testing.T) {
 	must(t, os.RemoveAll(in("x")))
 }
 
-// The kernel does not tell of all that a killed program had open. A real directory that
-// stayed open would keep its disk from losing its power.
+// The kernel does not release every handle of a killed process, so Close must. An open real
+// directory would prevent a simulated power loss of the underlying disk.
 func TestCloseLetsGoOfDirectories(t *testing.T) {
 	var name string
 	fd := -1
-	t.Cleanup(func() { // after Close
-		defer func() { _ = unix.Close(fd) }() // its file system is gone
+	t.Cleanup(func() { // runs after the mount's Close
+		defer func() { _ = unix.Close(fd) }() // an error is expected: the file system is unmounted
 		open, _ := filepath.Glob("/proc/self/fd/*")
 		for _, link := range open {
 			if to, _ := os.Readlink(link); name != "" && strings.HasPrefix(to, name) {
@@ -108,8 +108,8 @@ func TestCloseLetsGoOfDirectories(t *testing.T) {
 	must(t, err)
 }
 
-// Each fault is what a program on such a disk would see, and is over when it is
-// lifted.
+// TestEachFault checks that a program sees the symptoms of each disk fault, and that
+// healing ends them.
 func TestEachFault(t *testing.T) {
 	m, d, dir := over(t)
 	name := filepath.Join(dir, "a")
@@ -120,7 +120,7 @@ func TestEachFault(t *testing.T) {
 	must(t, err)
 	write := func(off int64) error { _, err := f.WriteAt(bytes.Repeat([]byte("x"), 4096), off); return err }
 	read := func() error { _, err := f.ReadAt(make([]byte, 4096), 0); return err }
-	anew := func() []byte { // as a program that is started again
+	anew := func() []byte { // reopen and read the file, as a restarted program would
 		got, err := os.ReadFile(name)
 		must(t, err)
 		return got

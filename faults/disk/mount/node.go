@@ -28,7 +28,7 @@ func (n *node) WrapChild(_ context.Context, child fs.InodeEmbedder) fs.InodeEmbe
 	return &node{child.(*fs.LoopbackNode), n.m}
 }
 
-// errno is the number of an error.
+// errno converts err to an errno. nil becomes 0, and an error without an errno becomes EIO.
 func errno(err error) syscall.Errno {
 	if number, ok := errors.AsType[syscall.Errno](err); ok || err == nil {
 		return number
@@ -36,7 +36,8 @@ func errno(err error) syscall.Errno {
 	return syscall.EIO
 }
 
-// change does something to names or sizes.
+// change runs an operation on file names or sizes under the active faults. room says
+// whether it needs disk space.
 func (n *node) change(room bool, do func() syscall.Errno) syscall.Errno {
 	return errno(n.m.disk.Change(room, func() error {
 		if number := do(); number != 0 {
@@ -46,7 +47,7 @@ func (n *node) change(room bool, do func() syscall.Errno) syscall.Errno {
 	}))
 }
 
-// path is where the real file is.
+// path returns the path of the real file behind n.
 func (n *node) path() string { return filepath.Join(n.RootData.Path, n.Path(n.Root())) }
 
 func (n *node) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut) (child *fs.Inode, e syscall.Errno) {
@@ -81,7 +82,7 @@ func (n *node) Rmdir(ctx context.Context, name string) syscall.Errno {
 	return n.change(false, func() syscall.Errno { return n.LoopbackNode.Rmdir(ctx, name) })
 }
 
-// Tmpfile is what a file system need not have.
+// Tmpfile returns EOPNOTSUPP: support for O_TMPFILE is optional.
 func (n *node) Tmpfile(context.Context, uint32, uint32, *fuse.EntryOut) (*fs.Inode, fs.FileHandle, uint32, syscall.Errno) {
 	return nil, nil, 0, syscall.EOPNOTSUPP
 }
@@ -94,7 +95,7 @@ func (n *node) Statfs(ctx context.Context, out *fuse.StatfsOut) syscall.Errno {
 	return e
 }
 
-// Setattr also gives a file another size.
+// Setattr sets a file's attributes and reports any change of size to the disk.
 func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
 	size, resizes := in.GetSize()
 	if !resizes {
@@ -113,7 +114,7 @@ func (n *node) Create(ctx context.Context, name string, flags, mode uint32, out 
 		return e
 	})
 	if e == 0 {
-		e = f.(fs.FileReleaser).Release(ctx) // for one that the disk knows
+		e = f.(fs.FileReleaser).Release(ctx) // close the loopback handle; the file is reopened through the disk below
 	}
 	if e != 0 {
 		return nil, nil, 0, e
@@ -127,7 +128,7 @@ func (n *node) Open(_ context.Context, flags uint32) (fs.FileHandle, uint32, sys
 	return f, 0, e
 }
 
-// listing is what can be done with an open directory.
+// listing is the set of operations on an open directory handle.
 type listing interface {
 	fs.FileReaddirenter
 	fs.FileSeekdirer
@@ -135,7 +136,8 @@ type listing interface {
 	fs.FileReleasedirer
 }
 
-// directory is one that the mount knows to be open.
+// directory is an open directory handle that the Mount tracks, so that Close can release
+// it.
 type directory struct {
 	listing
 	m *Mount
@@ -163,14 +165,14 @@ func (d *directory) Releasedir(ctx context.Context, flags uint32) {
 // file is an open file.
 type file struct {
 	m    *Mount
-	real *fs.LoopbackFile // for what no disk has to do with
+	real *fs.LoopbackFile // used for operations that faults do not affect
 	*disk.File
-	syncs bool         // each write
-	torn  atomic.Int64 // where the rest of a write goes that has failed; 0: nowhere
+	syncs bool         // opened with O_DSYNC: sync after every write
+	torn  atomic.Int64 // offset at which a short write stopped, so that its retry fails; 0 if none
 }
 
 func (m *Mount) open(path string, flags uint32, of *fs.Inode) (fs.FileHandle, syscall.Errno) {
-	f, err := os.OpenFile(path, os.O_RDWR, 0) // what the user may do is known to the kernel
+	f, err := os.OpenFile(path, os.O_RDWR, 0) // the kernel has already checked the caller's permissions
 	if err != nil {
 		return nil, errno(err)
 	}
@@ -205,8 +207,8 @@ func (f *file) Read(_ context.Context, p []byte, off int64) (fuse.ReadResult, sy
 	return fuse.ReadResultData(p[:n]), errno(err)
 }
 
-// Write writes. Of a write that fails in the middle a program is told how much was
-// written, and of the error when it goes on.
+// Write writes p at off. If the write fails partway, it returns a short count without an
+// error, and the write that continues at that offset fails with EIO.
 func (f *file) Write(_ context.Context, p []byte, off int64) (uint32, syscall.Errno) {
 	if off > 0 && f.torn.CompareAndSwap(off, 0) {
 		return 0, syscall.EIO
@@ -224,7 +226,7 @@ func (f *file) Write(_ context.Context, p []byte, off int64) (uint32, syscall.Er
 
 func (f *file) Fsync(context.Context, uint32) syscall.Errno { return errno(f.Sync()) }
 
-// Allocate makes room. Holes are what a file system need not have.
+// Allocate implements fallocate. Optional modes, such as punching holes, are not supported.
 func (f *file) Allocate(ctx context.Context, off, size uint64, mode uint32) syscall.Errno {
 	const keepSize = 1 // FALLOC_FL_KEEP_SIZE
 	if mode&^keepSize != 0 {

@@ -16,39 +16,37 @@ import (
 	"pestle/faults/control"
 )
 
-// hiddenName is the directory of the ledger and of every file's second name.
+// hiddenName is the subdirectory that holds the ledger and a hard link to every file.
 const hiddenName = ".chaos"
 
-// Options are what a Dir is from its beginning.
+// Options configures a Dir when it is opened.
 type Options struct {
-	// Lying makes a disk on which a sync is done at once and makes nothing
-	// durable: whatever acknowledges by it must be caught.
+	// Lying makes every sync succeed immediately without making anything durable. The
+	// checks must catch a broker that acknowledges messages on such a disk.
 	Lying bool
 
-	// Slow makes a disk of which each sync takes turnTime at least, as on one
-	// that turns: a power loss finds more that is not synced.
+	// Slow makes each sync take at least 20 ms, as on a spinning disk, so that a power loss
+	// finds more unsynced data.
 	Slow bool
 
-	// Felt is told of each fault when it changes something for the first time in
-	// this process; nil: nobody wants to know.
+	// Felt, if not nil, is called with a fault's Ref when the fault first takes effect in
+	// this process.
 	Felt func(ref int)
 }
 
-// turnTime is how long a sync takes on a disk that turns.
-const turnTime = 20 * time.Millisecond
+// spinningSyncTime is the minimum duration of a sync with Options.Slow.
+const spinningSyncTime = 20 * time.Millisecond
 
-// Dir is a data directory. Names are plain file names in it. Its methods may be
-// called by several goroutines at once; after PowerLoss none of those that use
-// the disk returns.
+// Dir is a flat data directory with fault injection. It is safe for concurrent use. After
+// PowerLoss, every method that accesses the disk blocks forever.
 type Dir struct {
 	Disk
 	path   string
 	ledger ledger
 }
 
-// Open returns the Dir of a directory that exists. What an earlier process did
-// not make durable is still not durable, and what it left damaged still is. No
-// other process may use the directory.
+// Open opens an existing directory, which no other process may be using. Data that an
+// earlier process left unsynced or damaged stays unsynced or damaged.
 func Open(path string, o Options) (*Dir, error) {
 	d := &Dir{path: path}
 	d.Disk = Disk{options: o, store: d, unit: sectorSize, faults: map[faults.Kind]*fault{}, changed: make(chan struct{})}
@@ -75,15 +73,15 @@ func Open(path string, o Options) (*Dir, error) {
 	if err := d.reconcile(before); err != nil {
 		return nil, err
 	}
-	if err := d.mend(over); err != nil {
+	if err := d.healEnded(over); err != nil {
 		return nil, err
 	}
 	return d, nil
 }
 
-// mend undoes the damage of faults that ended while no process had the
-// directory.
-func (d *Dir) mend(over []int) error {
+// healEnded repairs the damage of faults that ended while no process had the directory
+// open.
+func (d *Dir) healEnded(over []int) error {
 	for _, ref := range over {
 		if _, err := d.Lift(ref); err != nil {
 			return err
@@ -96,10 +94,10 @@ func (d *Dir) name(name string) string { return filepath.Join(d.path, name) }
 
 func (d *Dir) hidden(name string) string { return filepath.Join(d.path, hiddenName, name) }
 
-// link is the second name of a file.
+// link returns the path of the file's hard link in the hidden directory.
 func (d *Dir) link(file uint64) string { return d.hidden(strconv.FormatUint(file, 10)) }
 
-// note changes the medium, in memory and in the ledger.
+// note appends r to the ledger and applies it to the medium.
 func (d *Dir) note(r record) error {
 	if err := d.ledger.append(&r); err != nil {
 		return err
@@ -113,15 +111,15 @@ func (d *Dir) note(r record) error {
 			}
 		}
 	}
-	if d.ledger.size > d.ledger.enough {
+	if d.ledger.size > d.ledger.compactAt {
 		return d.ledger.rewrite(d.m)
 	}
 	return nil
 }
 
-// place makes a name stand for a file, in the place of whatever has it.
+// place links name to file, replacing any file that has that name.
 func (d *Dir) place(file uint64, name string) error {
-	// In two steps, so that no kill leaves the name without a file.
+	// Link and then rename, so that a kill never leaves the name missing.
 	next := d.hidden("next")
 	if err := os.Remove(next); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -132,7 +130,7 @@ func (d *Dir) place(file uint64, name string) error {
 	return os.Rename(next, d.name(name))
 }
 
-// List returns the names of what is in the directory, sorted.
+// List returns the sorted names of the directory's entries.
 func (d *Dir) List() ([]string, error) {
 	d.begin()
 	defer d.mu.Unlock()
@@ -153,8 +151,7 @@ func (d *Dir) list() ([]string, error) {
 	return names, nil
 }
 
-// Create makes an empty file in the place of whatever has its name. It fails
-// on a full disk.
+// Create creates an empty file, replacing any file of that name. It fails on a full disk.
 func (d *Dir) Create(name string) (*File, error) {
 	began := d.begin()
 	f, err := d.create(name)
@@ -163,7 +160,7 @@ func (d *Dir) Create(name string) (*File, error) {
 }
 
 func (d *Dir) create(name string) (*File, error) {
-	if d.strikes(faults.DiskFull) {
+	if d.shouldInject(faults.DiskFull) {
 		return nil, &fs.PathError{Op: "create", Path: d.name(name), Err: syscall.ENOSPC}
 	}
 	if _, err := d.adopt(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -198,7 +195,7 @@ func (d *Dir) Open(name string) (*File, error) {
 	return &File{disk: &d.Disk, id: file, name: d.name(name), file: f}, nil
 }
 
-// Rename gives a file another name, in the place of whatever has it.
+// Rename renames a file, replacing any file that has the new name.
 func (d *Dir) Rename(from, to string) error {
 	began := d.begin()
 	defer d.end(began, removeTime)
@@ -228,8 +225,8 @@ func (d *Dir) Remove(name string) error {
 	return d.note(record{Enter: []entry{{name, 0}}})
 }
 
-// Sync makes earlier creations, renames and removals durable. A disk that lies
-// says so, and they are not.
+// Sync makes earlier creations, renames and removals durable. With Options.Lying it
+// succeeds without doing so.
 func (d *Dir) Sync() error {
 	began := d.begin()
 	upto := d.m.Seq
@@ -239,7 +236,7 @@ func (d *Dir) Sync() error {
 	}
 	d.mu.Unlock()
 	err := syncDir(d.path)
-	d.linger(began, removeTime)
+	d.delayIfSlow(began, removeTime)
 	d.lock()
 	defer d.mu.Unlock()
 	if err != nil || upto == 0 {
@@ -256,8 +253,8 @@ func syncDir(path string) error {
 	return errors.Join(f.Sync(), f.Close())
 }
 
-// adopt returns the number of a name's file. A file that is not known is
-// taken for durable.
+// adopt returns the ID of the named file. If the file is not tracked yet, adopt starts
+// tracking it and treats its content as durable.
 func (d *Dir) adopt(name string) (uint64, error) {
 	if file, known := d.m.Names[name]; known {
 		return file, nil
@@ -276,8 +273,8 @@ func (d *Dir) adopt(name string) (uint64, error) {
 	return file, d.note(record{Adopt: &adopted{Name: name, File: file, Size: info.Size()}})
 }
 
-// How long an operation takes at least on the disk that a slow one is
-// compared with: what it takes in the simulation on average.
+// Minimum durations of operations, which a disk-slow fault multiplies by its Factor. They
+// equal the averages in the simulation.
 const (
 	createTime = 6 * time.Millisecond
 	writeTime  = 10 * time.Microsecond
