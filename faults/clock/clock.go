@@ -1,16 +1,14 @@
-// Package clock is the clock of a real process that can be set wrong: the
-// machine's time as faults/clock/skew distorts it, for the kinds of clock faults of the
-// catalog. It owns what a process reads; it never touches the machine's clock,
-// and a new process begins with an exact one.
+// Package clock gives a real process a clock into which faults can be injected. It distorts
+// the machine's time with faults/clock/skew. The machine's own clock is never changed, and
+// a new process starts with a correct clock.
 //
-//	c := clock.New(func(ref int) { log.Printf("fault %d is felt", ref) })
+//	c := clock.New(func(ref int) { log.Printf("fault %d took effect", ref) })
 //	err := c.Impose(faults.Fault{Ref: 4, Kind: faults.ClockDrift, Drift: 500})
 //	mono, wall := c.Read() // ns; mono never goes back
 //	c.Lift(4)
 //
-// As in the simulation a jump moves the wall clock only, and is taken back when
-// it is lifted; drift and a freeze are of both clocks, and what they did to
-// them stays.
+// As in the simulation, a jump moves only the wall clock, and healing undoes it. Drift and
+// freezes affect both clocks, and the accumulated error remains after healing.
 package clock
 
 import (
@@ -24,30 +22,29 @@ import (
 	"pestle/faults/clock/skew"
 )
 
-// Clock is the clock of a process. Its methods may be called by several
-// goroutines at once.
+// Clock is the monotonic and wall clock of one process. It is safe for concurrent use.
 type Clock struct {
-	mu    sync.Mutex
-	began time.Time
-	runs  *skew.Clock
-	on    map[faults.Kind]faults.Fault
-	felt  func(ref int)
+	mu     sync.Mutex
+	began  time.Time
+	skewed *skew.Clock
+	active map[faults.Kind]faults.Fault
+	felt   func(ref int)
 
-	// right is as the clock would run without the fault that came last, until
-	// somebody reads something else.
-	right *skew.Clock
-	last  int   // that fault
-	bites []int // faults by which something else was read than would have been
+	// baseline is the clock as it would run without the latest fault. It is set to nil once
+	// a reading differs from it.
+	baseline  *skew.Clock
+	last      int   // Ref of the latest fault
+	effective []int // Refs of the faults that have changed a reading
 }
 
-// New returns an exact clock, whose monotonic reading begins at 0. felt is told of
-// each fault when it first changes what is read.
+// New returns a correct clock whose monotonic time starts at 0. felt is called with a
+// fault's Ref when the fault first changes a reading.
 func New(felt func(ref int)) *Clock {
 	now := time.Now()
-	return &Clock{began: now, runs: skew.New(0, now.UnixNano()), on: map[faults.Kind]faults.Fault{}, felt: felt}
+	return &Clock{began: now, skewed: skew.New(0, now.UnixNano()), active: map[faults.Kind]faults.Fault{}, felt: felt}
 }
 
-// now is the time of the machine since the clock was made, ns.
+// now returns the real time since the clock was created, in ns.
 func (c *Clock) now() int64 { return int64(time.Since(c.began)) }
 
 // Read returns the monotonic reading in ns, and the wall clock in ns since the
@@ -56,54 +53,54 @@ func (c *Clock) Read() (mono, wall int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t := c.now()
-	mono, wall = c.runs.Mono(t), c.runs.Wall(t)
-	if c.right != nil && c.right.Wall(t) != wall {
-		c.right, c.bites = nil, append(c.bites, c.last)
+	mono, wall = c.skewed.Mono(t), c.skewed.Wall(t)
+	if c.baseline != nil && c.baseline.Wall(t) != wall {
+		c.baseline, c.effective = nil, append(c.effective, c.last)
 		c.felt(c.last)
 	}
 	return mono, wall
 }
 
-// Bites is 1 once a fault has changed what was read, and 0 before.
+// Bites returns 1 if the fault has changed a reading of the clock, and 0 otherwise.
 func (c *Clock) Bites(ref int) int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if slices.Contains(c.bites, ref) {
+	if slices.Contains(c.effective, ref) {
 		return 1
 	}
 	return 0
 }
 
-// State is how wrong a clock is.
+// State describes how a clock deviates from the machine's time.
 type State struct {
 	Offset int64 `json:"offset"` // ns by which the wall clock is ahead of the machine's
-	Drift  int64 `json:"drift"`  // ppm by which it runs fast
+	Drift  int64 `json:"drift"`  // rate error in ppm; positive means fast
 	Frozen bool  `json:"frozen"`
 }
 
-// State returns how wrong the clock is.
+// State returns the clock's current deviation from the machine's time.
 func (c *Clock) State() State {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t := c.now()
-	_, frozen := c.on[faults.ClockFreeze]
+	_, frozen := c.active[faults.ClockFreeze]
 	return State{
-		Offset: c.runs.Wall(t) - c.began.UnixNano() - t,
-		Drift:  c.on[faults.ClockDrift].Drift,
+		Offset: c.skewed.Wall(t) - c.began.UnixNano() - t,
+		Drift:  c.active[faults.ClockDrift].Drift,
 		Frozen: frozen,
 	}
 }
 
-// Does reports whether a Clock can carry a kind of fault out.
+// Does reports whether a Clock can inject faults of kind k.
 func Does(k faults.Kind) bool {
 	return k == faults.ClockJump || k == faults.ClockDrift || k == faults.ClockFreeze
 }
 
-// ErrUnderWay says that another fault of a kind has to be lifted first.
+// ErrUnderWay means that another fault of the same kind is active and must be healed first.
 var ErrUnderWay = errors.New("is of the same kind and under way")
 
-// Impose begins a fault of a kind that Does knows. A fault that was imposed
-// already stays as it is; another one of the kind has to be lifted first.
+// Impose injects f, whose kind must satisfy Does. Injecting the same fault again does
+// nothing. Impose returns ErrUnderWay if another fault of the same kind is active.
 func (c *Clock) Impose(f faults.Fault) error {
 	spec, known := faults.Find(f.Kind)
 	if !known || !Does(f.Kind) {
@@ -116,54 +113,54 @@ func (c *Clock) Impose(f faults.Fault) error {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if now, on := c.on[f.Kind]; on {
+	if now, on := c.active[f.Kind]; on {
 		if now.Ref == f.Ref {
 			return nil
 		}
 		return fmt.Errorf("impose %s of fault %d: fault %d %w; lift it first", f.Kind, f.Ref, now.Ref, ErrUnderWay)
 	}
-	c.on[f.Kind] = f
-	right := *c.runs
-	c.right, c.last = &right, f.Ref
+	c.active[f.Kind] = f
+	right := *c.skewed
+	c.baseline, c.last = &right, f.Ref
 	switch t := c.now(); f.Kind {
 	case faults.ClockJump:
-		c.runs.Jump(t, f.Offset)
+		c.skewed.Jump(t, f.Offset)
 	case faults.ClockDrift:
-		c.runs.Drift(t, f.Drift)
+		c.skewed.Drift(t, f.Drift)
 	case faults.ClockFreeze:
-		c.runs.Freeze(t)
+		c.skewed.Freeze(t)
 	}
 	return nil
 }
 
-// Lift ends a fault; one that is not there is lifted already.
+// Lift heals a fault. It does nothing if the fault is not active.
 func (c *Clock) Lift(ref int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for kind, f := range c.on {
+	for kind, f := range c.active {
 		if f.Ref != ref {
 			continue
 		}
-		delete(c.on, kind)
-		c.right = nil
+		delete(c.active, kind)
+		c.baseline = nil
 		switch t := c.now(); kind {
 		case faults.ClockJump:
-			c.runs.Jump(t, -f.Offset)
+			c.skewed.Jump(t, -f.Offset)
 		case faults.ClockDrift:
-			c.runs.Drift(t, 0)
+			c.skewed.Drift(t, 0)
 		case faults.ClockFreeze:
-			c.runs.Thaw(t)
+			c.skewed.Thaw(t)
 		}
 	}
 }
 
-// Faults lists what is imposed, in the order of the catalog.
+// Faults returns the active faults in catalog order.
 func (c *Clock) Faults() []faults.Fault {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	list := []faults.Fault{}
 	for _, spec := range faults.Kinds() {
-		if f, on := c.on[spec.Kind]; on {
+		if f, on := c.active[spec.Kind]; on {
 			list = append(list, f)
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"pestle/faults"
 )
 
-// between reads the clock, lets the machine's time pass, and returns how far
-// clock and machine went, ns.
+// between reads the clock twice with a pause. It returns how far both readings advanced,
+// and bounds on the real time that passed, in ns.
 func between(c *Clock) (mono, wall, least, most int64) {
 	out := time.Now()
 	m0, w0 := c.Read()
@@ -30,13 +30,14 @@ func impose(t *testing.T, c *Clock, f faults.Fault) {
 	}
 }
 
-// TestFaults: what each kind does to both clocks while it lasts.
+// TestFaults checks the effect of each kind of clock fault on both clocks while it is
+// active.
 func TestFaults(t *testing.T) {
 	const hour = int64(time.Hour)
 	for _, test := range []struct {
 		fault faults.Fault
-		rate  int64 // ppm of the machine's time
-		ahead int64 // ns, at once
+		rate  int64 // expected clock ns per million real ns
+		ahead int64 // expected immediate offset of the wall clock, in ns
 	}{
 		{faults.Fault{Kind: faults.ClockJump, Offset: -hour}, 1_000_000, -hour},
 		{faults.Fault{Kind: faults.ClockDrift, Drift: 100_000}, 1_100_000, 0},
@@ -46,7 +47,7 @@ func TestFaults(t *testing.T) {
 		c := New(func(int) {})
 		_, before := c.Read()
 		impose(t, c, test.fault)
-		impose(t, c, test.fault) // twice is no mistake
+		impose(t, c, test.fault) // injecting the same fault twice is not an error
 		if _, wall := c.Read(); (wall-before-test.ahead)/int64(time.Minute) != 0 {
 			t.Errorf("%s moves the wall clock by %d ns", test.fault.Kind, wall-before)
 		}
@@ -67,7 +68,7 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// TestState: a status tells how wrong the clock is.
+// TestState checks that State reports the clock's deviation from real time.
 func TestState(t *testing.T) {
 	c := New(func(int) {})
 	if s := c.State(); s != (State{}) {
@@ -103,8 +104,8 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// A fault is felt when somebody reads something else than without it, once, and
-// not because it was asked for.
+// A fault takes effect when it first changes a reading, not when it is injected. The
+// callback is called once.
 func TestAFaultIsFeltByWhoReads(t *testing.T) {
 	var felt []int
 	c := New(func(ref int) { felt = append(felt, ref) })
@@ -116,7 +117,7 @@ func TestAFaultIsFeltByWhoReads(t *testing.T) {
 		if len(felt) != ref || c.Bites(f.Ref) != 0 {
 			t.Errorf("%s is felt before anybody has read the clock: %v", f.Kind, felt)
 		}
-		for range 1_000_000 { // until it shows
+		for range 1_000_000 { // read until the fault changes a reading
 			if c.Read(); len(felt) > ref {
 				break
 			}

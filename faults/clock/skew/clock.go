@@ -1,20 +1,17 @@
-// Package skew is the clock of one simulated node as a function of virtual
-// time: it may be set wrong, run fast or slow, jump and stand still.
+// Package skew models a node's clock as a function of virtual time. The clock can be
+// offset, drift, jump and freeze.
 //
-// It owns the two readings that a node can take, a monotonic one and the wall
-// clock, and the way back from a monotonic deadline to the virtual time at
-// which it has come. It never decides when a fault happens, and it draws
-// nothing.
+// It provides monotonic and wall clock readings, and converts a monotonic deadline back to
+// virtual time. It uses no randomness, and the caller decides when faults happen.
 //
-//	c := clock.New(bootedAt, epoch)
+//	c := skew.New(bootedAt, epoch)
 //	c.Drift(t, 200)            // 200 ppm fast from now on
 //	c.Jump(t, -3*minute)       // the wall clock is set back
 //	now := core.Time{Mono: c.Mono(t), Wall: c.Wall(t)}
 //	wake, ok := c.When(deadline)
 //
-// The monotonic reading never goes back, whatever is done to the clock: drift
-// changes its rate and freezing stops it, but only the wall clock jumps. Both
-// readings run on one oscillator.
+// The monotonic reading never decreases: drift changes its rate and a freeze stops it, but
+// only the wall clock jumps. Both readings advance at the same rate.
 //
 //det:ring0
 package skew
@@ -24,26 +21,26 @@ import (
 	"math/bits"
 )
 
-// MaxDrift bounds how far a clock may be off in parts per million, either way.
+// MaxDrift is the largest allowed rate error in either direction, in parts per million.
 const MaxDrift = 100_000
 
 const million = 1_000_000
 
-// Clock is one node's clock. Virtual times handed to it must not go back
-// behind the last change of its rate.
+// Clock is one node's clock. Virtual times passed to its methods must not be earlier than
+// the clock's last change.
 type Clock struct {
-	since  int64 // virtual time at which the readings below were exact
+	since  int64 // virtual time at which mono and wall were recorded
 	mono   int64
 	wall   int64
-	rate   uint64 // ns of the clock in a million ns of virtual time
+	rate   uint64 // clock ns per million ns of virtual time
 	frozen bool
 }
 
-// New returns a clock that runs exactly: at virtual time t it shows monotonic
-// 0 and the wall time given, in ns since the Unix epoch.
+// New returns a clock without drift. At virtual time t its monotonic reading is 0 and its
+// wall clock reads wall, in ns since the Unix epoch.
 func New(t, wall int64) *Clock { return &Clock{since: t, wall: wall, rate: million} }
 
-// elapsed is how far the clock has run since its last change.
+// elapsed returns how many ns the clock has advanced between its last change and t.
 func (c *Clock) elapsed(t int64) int64 {
 	if t < c.since {
 		panic(fmt.Sprintf("clock: read at %d ns, before its last change at %d ns", t, c.since))
@@ -56,15 +53,14 @@ func (c *Clock) elapsed(t int64) int64 {
 	return int64(n)
 }
 
-// Mono is the monotonic reading at virtual time t, in ns.
+// Mono returns the monotonic reading at virtual time t, in ns.
 func (c *Clock) Mono(t int64) int64 { return c.mono + c.elapsed(t) }
 
-// Wall is the wall clock at virtual time t, in ns since the Unix epoch.
+// Wall returns the wall clock reading at virtual time t, in ns since the Unix epoch.
 func (c *Clock) Wall(t int64) int64 { return c.wall + c.elapsed(t) }
 
-// When returns the first virtual time at which Mono reads at least mono, if
-// nothing is done to the clock until then; false: never, because it stands
-// still.
+// When returns the first virtual time at which Mono reaches mono, assuming that the clock
+// is not changed. It returns false if the clock is frozen before that reading.
 func (c *Clock) When(mono int64) (t int64, ok bool) {
 	if mono <= c.mono {
 		return c.since, true
@@ -80,8 +76,8 @@ func (c *Clock) When(mono int64) (t int64, ok bool) {
 	return c.since + int64(n), true
 }
 
-// settle takes the readings at t as the ones to count from.
-func (c *Clock) settle(t int64) {
+// rebase makes the readings at t the starting point for later readings.
+func (c *Clock) rebase(t int64) {
 	run := c.elapsed(t)
 	c.since, c.mono, c.wall = t, c.mono+run, c.wall+run
 }
@@ -92,31 +88,31 @@ func (c *Clock) Drift(t, ppm int64) {
 	if ppm < -MaxDrift || ppm > MaxDrift {
 		panic(fmt.Sprintf("clock: drift of %d ppm is not in ±%d", ppm, MaxDrift))
 	}
-	c.settle(t)
+	c.rebase(t)
 	c.rate = uint64(million + ppm)
 }
 
-// Jump sets the wall clock forward by so many ns at t, or back.
+// Jump moves the wall clock at virtual time t by the given ns, which may be negative.
 func (c *Clock) Jump(t, by int64) {
-	c.settle(t)
+	c.rebase(t)
 	c.wall += by
 }
 
-// Freeze stops the clock at t; Thaw lets it go on from where it stood.
+// Freeze stops the clock at t. Thaw resumes it from the same reading.
 func (c *Clock) Freeze(t int64) {
-	c.settle(t)
+	c.rebase(t)
 	c.frozen = true
 }
 
 // Thaw ends a Freeze.
 func (c *Clock) Thaw(t int64) {
-	c.settle(t)
+	c.rebase(t)
 	c.frozen = false
 }
 
-// Restart makes the monotonic reading begin at 0 again at t, as it does for a
-// process that counts from its start. Rate, wall clock and a freeze stay.
+// Restart resets the monotonic reading to 0 at t, as for a restarted process. The rate, the
+// wall clock and any freeze are unchanged.
 func (c *Clock) Restart(t int64) {
-	c.settle(t)
+	c.rebase(t)
 	c.mono = 0
 }

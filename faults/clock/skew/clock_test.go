@@ -11,7 +11,7 @@ const (
 	epoch  = 1_700_000_000 * second
 )
 
-// Each step is done at a virtual time; then the clock shows so much.
+// TestClock applies each step at a virtual time and then checks the clock's readings.
 func TestClock(t *testing.T) {
 	c := New(second, epoch)
 	for _, s := range []struct {
@@ -19,8 +19,8 @@ func TestClock(t *testing.T) {
 		t     int64
 		do    func(t int64)
 		mono  int64
-		wall  int64 // since epoch
-		later int64 // mono one virtual second later
+		wall  int64 // expected wall clock, relative to epoch
+		later int64 // expected monotonic reading one virtual second later
 	}{
 		{"new", second, func(int64) {}, 0, 0, second},
 		{"runs", 2 * second, func(int64) {}, second, second, 2 * second},
@@ -42,8 +42,7 @@ func TestClock(t *testing.T) {
 	}
 }
 
-// When is exact: at its time the deadline has come, and a nanosecond before it
-// has not, at any rate and over days.
+// TestWhen checks that When is exact to the nanosecond, at any drift rate and over days.
 func TestWhen(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := New(0, epoch)
@@ -65,7 +64,7 @@ func TestWhen(t *testing.T) {
 	}
 }
 
-// Whatever is done to a clock, its monotonic reading does not go back.
+// No sequence of faults makes the monotonic reading decrease.
 func TestMonoNeverGoesBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := New(0, epoch)

@@ -17,40 +17,44 @@ import (
 	"unsafe"
 )
 
-// code returns the address of stub, which stands in the assembler file like itself.
+// code returns the address of stub, the replacement clock routine. Both are written in
+// assembly.
 func code() unsafe.Pointer
 
-// functions are those that stub answers for; it knows them by their places.
+// functions lists the vDSO functions that are redirected to stub, which identifies them by
+// index.
 var functions = [...]string{"__vdso_clock_gettime", "__vdso_gettimeofday", "__vdso_time"}
 
-// hookSize is how many bytes at the beginning of a function make it go to stub.
+// hookSize is the length in bytes of the jump to stub that overwrites the start of each
+// function.
 const hookSize = 10
 
-// block is what stands before the copy of stub, which finds its fields by their distance.
+// block is the data stored directly before the copy of stub in the vDSO. stub reads its
+// fields at fixed offsets.
 type block struct {
-	Was                 [len(functions)][16]byte // beginnings of the functions
+	Was                 [len(functions)][16]byte // original first bytes of each hooked function
 	Exact, Mono, Wall   line
-	Start, Length, Felt uint64 // of the vDSO in memory; Felt is not 0 once a wrong time was read
+	Start, Length, Felt uint64 // the vDSO's address and size; Felt is nonzero once a skewed time was read
 }
 
 var blockSize = binary.Size(block{})
 
-// answerer returns the bytes of stub.
-func answerer() []byte {
+// stubCode returns the machine code of stub.
+func stubCode() []byte {
 	const most = 1 << 10
 	all := unsafe.Slice((*byte)(code()), most)
 	answer, _, _ := bytes.Cut(all, []byte{0x0f, 0x0b, 0x0f, 0x0b})
 	return answer
 }
 
-// process is one whose memory is open.
+// process is a target process whose memory is open through /proc/PID/mem.
 type process struct {
 	pid   int
 	mem   *os.File
-	start uint64 // where its vDSO begins
-	image []byte // of that
+	start uint64 // address of the process's vDSO
+	image []byte // copy of the vDSO's contents
 	at    [len(functions)]uint64
-	room  uint64 // where the block begins: behind all that the vDSO holds
+	room  uint64 // offset of block, in the unused space at the end of the vDSO
 	block block
 }
 
@@ -63,7 +67,7 @@ func open(pid int) (*process, error) {
 		return nil, err
 	}
 	p := &process{pid: pid, mem: mem}
-	if err := p.look(); err != nil {
+	if err := p.load(); err != nil {
 		mem.Close()
 		return nil, err
 	}
@@ -72,8 +76,8 @@ func open(pid int) (*process, error) {
 
 func (p *process) close() { p.mem.Close() }
 
-// look finds the vDSO, and what was changed of it.
-func (p *process) look() error {
+// load reads and parses the process's vDSO, including any earlier patch.
+func (p *process) load() error {
 	maps, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", p.pid))
 	if err != nil {
 		return err
@@ -109,7 +113,7 @@ func (p *process) look() error {
 		}
 		p.at[i] = symbols[at].Value
 	}
-	answer := answerer()
+	answer := stubCode()
 	p.room = uint64(len(p.image)-blockSize-len(answer)) &^ 15
 	room := p.image[p.room:]
 	if !bytes.HasPrefix(room[blockSize:], answer) && len(bytes.Trim(room, "\x00")) > 0 {
@@ -119,33 +123,33 @@ func (p *process) look() error {
 	return err
 }
 
-// hook returns what makes a function go to stub.
+// hook returns the machine code that redirects the given function to stub.
 func (p *process) hook(function int) []byte {
 	to := p.room + uint64(blockSize) - p.at[function] - hookSize
 	h := []byte{0xb8, byte(function), 0, 0, 0, 0xe9} // mov eax, function; jmp to
 	return binary.LittleEndian.AppendUint32(h, uint32(to))
 }
 
-// changed tells whether the process reads its clocks by stub.
-func (p *process) changed() bool { return bytes.HasPrefix(p.image[p.at[0]:], p.hook(0)) }
+// patched reports whether the process's clock functions are redirected to stub.
+func (p *process) patched() bool { return bytes.HasPrefix(p.image[p.at[0]:], p.hook(0)) }
 
-// felt tells whether it has read another time than before the last change.
+// felt reports whether the process has read a time that the latest patch altered.
 func (p *process) felt() bool { return p.block.Felt != 0 }
 
-// change has the clock of a process go as r does after something was done to it. It tells
-// whether another time was read until then than before the last change.
-func (p *process) change(r *reading, do func()) (felt bool, err error) {
-	err = p.still(func() error {
-		if err := p.look(); err != nil {
+// change calls do, which modifies r, and then patches the process so that its clocks follow
+// r. It reports whether the process read a time that the previous patch altered.
+func (p *process) change(r *processClock, do func()) (felt bool, err error) {
+	err = p.whileStopped(func() error {
+		if err := p.load(); err != nil {
 			return err
 		}
-		felt = p.changed() && p.felt()
+		felt = p.patched() && p.felt()
 		mono, wall := r.lines()
 		do()
 		b := block{Was: p.block.Was, Exact: exact(), Start: p.start, Length: uint64(len(p.image))}
 		b.Mono, b.Wall = r.lines()
 		b.Mono.Usual, b.Wall.Usual = mono.ahead(), wall.ahead()
-		if !p.changed() {
+		if !p.patched() {
 			for i, at := range p.at {
 				copy(b.Was[i][:], p.image[at:at+hookSize])
 			}
@@ -154,7 +158,7 @@ func (p *process) change(r *reading, do func()) (felt bool, err error) {
 		if err != nil {
 			return err
 		}
-		if err := p.write(p.room, append(image, answerer()...)); err != nil {
+		if err := p.write(p.room, append(image, stubCode()...)); err != nil {
 			return err
 		}
 		for i, at := range p.at {
@@ -180,25 +184,25 @@ func (p *process) write(at uint64, b []byte) error {
 }
 
 const (
-	// standsWithin is how long a process may take to stand still.
-	standsWithin = 30 * time.Second
+	// stopTimeout is how long a process may take to stop after SIGSTOP.
+	stopTimeout = 30 * time.Second
 
-	lookAgain = 100 * time.Microsecond
+	pollInterval = 100 * time.Microsecond
 )
 
-// still does something while no thread of the process runs, or stands where something is
-// to be changed. One that somebody else has stopped stays so.
-func (p *process) still(do func() error) (err error) {
-	for began, done := time.Now(), false; !done; time.Sleep(lookAgain) {
+// whileStopped calls do while all threads of the process are stopped outside the code to be
+// patched. A process that was already stopped stays stopped.
+func (p *process) whileStopped(do func() error) (err error) {
+	for began, done := time.Now(), false; !done; time.Sleep(pollInterval) {
 		stat := statOf(p.pid)
 		paused := len(stat) > 0 && stat[0] == "T"
-		if time.Since(began) > standsWithin {
-			return fmt.Errorf("it goes on %v after SIGSTOP", standsWithin)
+		if time.Since(began) > stopTimeout {
+			return fmt.Errorf("it goes on %v after SIGSTOP", stopTimeout)
 		}
 		if err := syscall.Kill(p.pid, syscall.SIGSTOP); err != nil {
 			return err
 		}
-		if done = p.stands(began.Add(standsWithin)); done {
+		if done = p.waitStopped(began.Add(stopTimeout)); done {
 			err = do()
 		}
 		if paused {
@@ -211,29 +215,30 @@ func (p *process) still(do func() error) (err error) {
 	return err
 }
 
-// stands waits until no thread of a process that was told to stop runs, and tells whether
-// each is where it may be.
-func (p *process) stands(until time.Time) bool {
+// waitStopped waits until no thread is running after SIGSTOP, and reports whether all
+// threads are at places where patching is safe.
+func (p *process) waitStopped(until time.Time) bool {
 	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", p.pid))
-	// Once one is stopped, the others get no further than into the kernel.
+	// Once one thread has stopped, the others cannot return from the kernel to user space.
 	stopped := func(t os.DirEntry) bool {
 		id, _ := strconv.Atoi(t.Name())
 		stat := statOf(id)
 		return len(stat) > 0 && stat[0] == "T"
 	}
-	for err == nil && !ended(p.pid) && !slices.ContainsFunc(threads, stopped) {
+	for err == nil && !exited(p.pid) && !slices.ContainsFunc(threads, stopped) {
 		if time.Now().After(until) {
 			return false
 		}
-		time.Sleep(lookAgain)
+		time.Sleep(pollInterval)
 		threads, err = os.ReadDir(fmt.Sprintf("/proc/%d/task", p.pid))
 	}
-	// In stub, it has asked the kernel then, and looks at the block next.
-	asked := p.room + uint64(blockSize+bytes.Index(answerer(), []byte{0x0f, 0x05})+2)
+	// A thread in stub is safe up to the end of its system call, because it reads the block
+	// only afterwards.
+	asked := p.room + uint64(blockSize+bytes.Index(stubCode(), []byte{0x0f, 0x05})+2)
 	for _, t := range threads {
-		at, runs := p.next(t.Name())
+		at, runs := p.threadPC(t.Name())
 		for runs && time.Now().Before(until) {
-			at, runs = p.next(t.Name())
+			at, runs = p.threadPC(t.Name())
 		}
 		if at > asked && at < uint64(len(p.image)) {
 			return false
@@ -247,14 +252,14 @@ func (p *process) stands(until time.Time) bool {
 	return err == nil && time.Now().Before(until)
 }
 
-// next returns where in the vDSO the next instruction of a thread is, a larger number when
-// it is elsewhere, and whether the thread runs.
-func (p *process) next(thread string) (at uint64, runs bool) {
+// threadPC returns the offset of a thread's next instruction in the vDSO, and whether the
+// thread is running. An offset beyond the vDSO's size means that the thread is elsewhere.
+func (p *process) threadPC(thread string) (at uint64, runs bool) {
 	doing, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%s/syscall", p.pid, thread))
-	if err != nil { // it has ended
+	if err != nil { // the thread has exited
 		return math.MaxUint64, false
 	}
-	words := strings.Fields(string(doing)) // "running", or a system call and at last the address
+	words := strings.Fields(string(doing)) // "running", or system call fields that end with the program counter
 	if len(words) < 2 {
 		return 0, true
 	}

@@ -4,7 +4,7 @@ package vdso
 
 import "errors"
 
-// process is for Linux on x86-64.
+// process is a stub: patching the vDSO requires Linux on x86-64.
 type process struct{ pid int }
 
 func open(int) (*process, error) {
@@ -13,8 +13,8 @@ func open(int) (*process, error) {
 
 func (*process) close() {}
 
-func (*process) changed() bool { return false }
+func (*process) patched() bool { return false }
 
 func (*process) felt() bool { return false }
 
-func (*process) change(*reading, func()) (felt bool, err error) { return false, nil }
+func (*process) change(*processClock, func()) (felt bool, err error) { return false, nil }

@@ -1,17 +1,16 @@
 #include "textflag.h"
 
-// stub answers in the place of three functions of the vDSO. It is never called here:
-// it is copied into other processes, behind the data of type block, and so names
-// nothing but itself. AX says which function it stands for, the arguments are in DI and
-// SI, and what it needs on the stack is in the 128 bytes below SP that nobody else
-// writes to.
+// stub replaces three functions of the vDSO. It is never called in this process: it is
+// copied into the target process, directly after the data of type block, so it refers to
+// no symbol but itself. AX holds the index of the replaced function, and the arguments
+// are in DI and SI. Its temporaries are in the 128-byte red zone below SP.
 TEXT stub<>(SB), NOSPLIT|NOFRAME, $0-0
 	MOVQ  AX, R8
 	MOVQ  DI, R9
 	MOVQ  SI, R10
 	TESTQ R8, R8
 	JZ    read
-	XORL  DI, DI                // all others ask for CLOCK_REALTIME
+	XORL  DI, DI                // the other two functions use CLOCK_REALTIME
 
 read:
 	LEAQ  -16(SP), SI
@@ -35,21 +34,21 @@ shift:
 	IMUL3Q $1000000000, -16(SP), CX
 	ADDQ   -8(SP), CX           // the machine's time, ns
 	MOVQ   CX, AX
-	SUBQ   0(R11), AX           // row.since
-	IMULQ  16(R11)              // row.rate
+	SUBQ   0(R11), AX           // line.since
+	IMULQ  16(R11)              // line.rate
 	MOVL   $1000000, DI
 	IDIVQ  DI
-	ADDQ   8(R11), AX           // row.shown
+	ADDQ   8(R11), AX           // line.shown
 	MOVQ   AX, DX
 	SUBQ   CX, DX
-	CMPQ   DX, 24(R11)          // row.usual
+	CMPQ   DX, 24(R11)          // line.usual
 	JEQ    answer
 	CMPQ   stub<>-8(SB), $0      // block.felt
 	JNE    answer
 	MOVQ   AX, -24(SP)
 	MOVQ   stub<>-24(SB), DI     // block.start
 	MOVQ   stub<>-16(SB), SI     // block.length
-	MOVL   $7, DX               // to be read, written and run
+	MOVL   $7, DX               // PROT_READ|PROT_WRITE|PROT_EXEC
 	MOVL   $10, AX              // mprotect
 	SYSCALL
 	TESTQ  AX, AX
@@ -62,7 +61,7 @@ untold:
 answer:
 	XORL  DX, DX
 	MOVL  $1000000000, CX
-	DIVQ  CX                    // AX s and DX ns
+	DIVQ  CX                    // seconds in AX, nanoseconds in DX
 	CMPQ  R8, $1
 	JEQ   day
 	JHI   time
@@ -87,7 +86,7 @@ zone:
 	XORL  AX, AX
 	TESTQ R10, R10
 	JZ    out
-	MOVQ  AX, 0(R10)            // nobody sets the kernel's time zone any more
+	MOVQ  AX, 0(R10)            // the time zone is obsolete; return zero
 	RET
 
 time:
@@ -95,7 +94,7 @@ time:
 	JZ    out
 	MOVQ  AX, 0(R9)
 	RET
-	UNDEF                       // two of them end what is copied
+	UNDEF                       // two UNDEFs mark the end of the copied code
 	UNDEF
 
 // func code() unsafe.Pointer

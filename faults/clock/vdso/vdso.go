@@ -1,21 +1,21 @@
-// Package vdso sets the clock of a program wrong that knows nothing of it: of any
-// broker on Linux with an x86-64 processor, whatever it is written in.
+// Package vdso injects clock faults into unmodified programs, written in any language, on
+// Linux x86-64.
 //
-// Programs ask the kernel for the time by functions that it maps into each of them, the
-// vDSO. Here the copy of one process is changed, through /proc/PID/mem, to answer as
-// package skew has it; the machine's clock and all other processes keep the right time. The
-// process stands still for a few milliseconds while that is done.
+// Programs read the time through the vDSO, a set of functions that the kernel maps into
+// every process. This package patches one process's copy through /proc/PID/mem so that it
+// returns the time computed by package skew. The machine's clock and other processes are
+// unaffected. The process is stopped for a few milliseconds during the patch.
 //
 //	var c vdso.Clocks
 //	err := c.Impose(faults.Fault{Ref: 4, Kind: faults.ClockJump, Offset: hour}, pid)
-//	felt, err := c.Follow(pid) // again and again: what was started since has it, too
+//	felt, err := c.Follow(pid) // call periodically to patch new child processes
 //	felt, err = c.Lift(4, pid)
 //
-// The kernel itself knows nothing of it either: it stamps files, and wakes who waits for
-// an absolute time, by the right clock. So the monotonic clock goes wrong in Go programs
-// only, which reckon how long to wait by it and then wait for so long. Others tell the
-// kernel until when to wait, as no wrong clock of a machine could make them do: their wall
-// clock goes wrong alone.
+// The kernel still uses the real time for file timestamps and absolute deadlines. The
+// monotonic clock is therefore skewed only in Go programs, which sleep for relative
+// durations. Other programs pass absolute deadlines to the kernel, where a skewed monotonic
+// clock would cause errors that no real clock fault could. For them only the wall clock is
+// skewed.
 package vdso
 
 import (
@@ -35,33 +35,32 @@ import (
 	"pestle/history/stream"
 )
 
-// Clocks are those of a broker: of its process, and of all that it starts. One fault at
-// a time can be on them. The zero value is exact clocks. The methods may be called by
-// several goroutines at once.
+// Clocks controls the clocks of a broker process and all its descendants. At most one fault
+// can be active. The zero value has no fault. It is safe for concurrent use.
 type Clocks struct {
 	mu    sync.Mutex
-	fault faults.Fault // Ref 0: none
-	felt  bool         // it was
-	of    map[int]*reading
+	fault faults.Fault // the active fault; Ref is 0 if there is none
+	felt  bool         // a process has read a time altered by the fault
+	of    map[int]*processClock
 }
 
-// reading is the clock of one process. A new process, and another program in the same
-// one, begin with an exact one.
-type reading struct {
-	*skew.Clock              // its time is the machine's monotonic clock
-	from, wall  int64        // both clocks of the machine when it was made, ns
-	both        bool         // the monotonic one can go wrong, too
-	fault       faults.Fault // that it is under; Ref 0: none
+// processClock is the skewed clock of one process. It starts out correct in a new process
+// and after an exec.
+type processClock struct {
+	*skew.Clock              // driven by the machine's monotonic clock
+	from, wall  int64        // the machine's monotonic and wall time at creation, in ns
+	both        bool         // skew the monotonic clock as well as the wall clock
+	fault       faults.Fault // the active fault; Ref is 0 if there is none
 }
 
-func read(pid int) *reading {
-	r := &reading{from: stream.Now(), wall: time.Now().UnixNano(), both: isGo(pid)}
+func newProcessClock(pid int) *processClock {
+	r := &processClock{from: stream.Now(), wall: time.Now().UnixNano(), both: isGo(pid)}
 	r.Clock = skew.New(r.from, r.wall)
 	return r
 }
 
-// impose begins a fault; one that it is under already stays as it is.
-func (r *reading) impose(f faults.Fault) {
+// inject applies f to the clock, unless f is already active.
+func (r *processClock) inject(f faults.Fault) {
 	if r.fault.Ref == f.Ref {
 		return
 	}
@@ -76,8 +75,8 @@ func (r *reading) impose(f faults.Fault) {
 	}
 }
 
-// lift ends the fault. What drift and a freeze did to the clock stays.
-func (r *reading) lift() {
+// heal ends the active fault. The error accumulated by drift or a freeze remains.
+func (r *processClock) heal() {
 	switch t := stream.Now(); r.fault.Kind {
 	case faults.ClockJump:
 		r.Jump(t, -r.fault.Offset)
@@ -89,11 +88,11 @@ func (r *reading) lift() {
 	r.fault = faults.Fault{}
 }
 
-// line is how one of the two clocks goes, for the code that answers in the process: Shown
-// + (the machine's time - Since) * Rate / 1,000,000. All are ns.
+// line is the linear function from which the patched vDSO computes one clock: Shown +
+// (machine time - Since) * Rate / 1,000,000. Times are in ns.
 type line struct {
 	Since, Shown, Rate int64
-	Usual              int64 // by which it was ahead of the machine's before the last fault
+	Usual              int64 // the clock's offset from the machine's time before the latest fault
 }
 
 const million = 1_000_000
@@ -104,8 +103,8 @@ func (l line) ahead() int64 { return l.Shown - l.Since }
 
 func (l line) isExact() bool { return l.ahead() == 0 && l.Rate == million }
 
-// lines are how both clocks go.
-func (r *reading) lines() (mono, wall line) {
+// lines returns the current linear functions of the monotonic and the wall clock.
+func (r *processClock) lines() (mono, wall line) {
 	t := stream.Now()
 	rate := r.Mono(t+million) - r.Mono(t)
 	mono, wall = exact(), line{Since: r.wall + t - r.from, Shown: r.Wall(t), Rate: rate}
@@ -115,8 +114,8 @@ func (r *reading) lines() (mono, wall line) {
 	return mono, wall
 }
 
-// Impose begins a fault, of the clock, in a process and in all that it
-// has started. Where pid is 0 there is none yet.
+// Impose injects the clock fault f into process pid and its descendants. pid is 0 if the
+// process is not running yet.
 func (c *Clocks) Impose(f faults.Fault, pid int) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -124,11 +123,11 @@ func (c *Clocks) Impose(f faults.Fault, pid int) error {
 		return fmt.Errorf("impose %s of fault %d: fault %d is under way; lift it first", f.Kind, f.Ref, c.fault.Ref)
 	}
 	c.fault, c.felt = f, false
-	return each(pid, c.begin)
+	return each(pid, c.injectInto)
 }
 
-// Follow puts what was started since under the fault that lasts, if one does. It tells
-// whether somebody has read another time than without it.
+// Follow applies the active fault, if any, to processes that have started since the last
+// call. It reports whether any process has read an altered time.
 func (c *Clocks) Follow(pid int) (felt bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -136,8 +135,8 @@ func (c *Clocks) Follow(pid int) (felt bool, err error) {
 		return false, nil
 	}
 	err = each(pid, func(p *process) error {
-		if c.of[p.pid] == nil || !p.changed() {
-			return c.begin(p)
+		if c.of[p.pid] == nil || !p.patched() {
+			return c.injectInto(p)
 		}
 		c.felt = c.felt || p.felt()
 		return nil
@@ -145,8 +144,8 @@ func (c *Clocks) Follow(pid int) (felt bool, err error) {
 	return c.felt, err
 }
 
-// Lift ends a fault, and tells whether it was felt. One that is not there is lifted
-// already.
+// Lift heals a fault and reports whether any process read an altered time. It does nothing
+// if the fault is not active.
 func (c *Clocks) Lift(ref, pid int) (felt bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -154,14 +153,14 @@ func (c *Clocks) Lift(ref, pid int) (felt bool, err error) {
 		return false, nil
 	}
 	err = each(pid, func(p *process) error {
-		if !p.changed() {
+		if !p.patched() {
 			return nil
 		}
 		r := c.of[p.pid]
-		if r == nil { // it was forked a moment ago
-			r = read(p.pid)
+		if r == nil { // the process was forked since the last Follow
+			r = newProcessClock(p.pid)
 		}
-		felt, err := p.change(r, r.lift)
+		felt, err := p.change(r, r.heal)
 		c.felt = c.felt || felt
 		return err
 	})
@@ -169,7 +168,8 @@ func (c *Clocks) Lift(ref, pid int) (felt bool, err error) {
 	return c.felt, err
 }
 
-// Evidence says what came of a fault that was lifted.
+// Evidence returns the journal note for a healed fault, given whether a process read an
+// altered time.
 func Evidence(felt bool) string {
 	if felt {
 		return "vDSO: a wrong time was read"
@@ -177,35 +177,35 @@ func Evidence(felt bool) string {
 	return "vDSO: nobody read a wrong time"
 }
 
-// begin puts a process under the fault.
-func (c *Clocks) begin(p *process) error {
+// injectInto applies the active fault to process p.
+func (c *Clocks) injectInto(p *process) error {
 	r := c.of[p.pid]
-	if r == nil || !p.changed() {
-		r = read(p.pid)
+	if r == nil || !p.patched() {
+		r = newProcessClock(p.pid)
 		if c.of == nil {
-			c.of = map[int]*reading{}
+			c.of = map[int]*processClock{}
 		}
 		c.of[p.pid] = r
 	}
-	_, err := p.change(r, func() { r.impose(c.fault) })
+	_, err := p.change(r, func() { r.inject(c.fault) })
 	return err
 }
 
-// turnsWithin is how long a process may take to become another program: in the middle of
-// that its memory is neither's.
-const turnsWithin = time.Second
+// execTimeout is how long to retry a failed patch. A process in the middle of an exec
+// cannot be patched.
+const execTimeout = time.Second
 
-// each does something to a process and to all that it has started and that still run. It is
-// done again where it failed, so that twice has to be as good as once.
+// each calls do for process pid and all its live descendants. Failed calls are retried, so
+// do must be idempotent.
 func each(pid int, do func(*process) error) (err error) {
 	for _, pid := range proctree.Of(pid) {
 		began := time.Now()
 		e := with(pid, do)
-		for e != nil && !ended(pid) && time.Since(began) < turnsWithin {
+		for e != nil && !exited(pid) && time.Since(began) < execTimeout {
 			time.Sleep(time.Millisecond)
 			e = with(pid, do)
 		}
-		if e != nil && !ended(pid) {
+		if e != nil && !exited(pid) {
 			err = errors.Join(err, fmt.Errorf("change its clock: %w", e))
 		}
 	}
@@ -221,26 +221,28 @@ func with(pid int, do func(*process) error) error {
 	return do(p)
 }
 
-// statOf returns what the kernel says of a process or thread, from its state on.
+// statOf returns the fields of /proc/ID/stat for a process or thread, starting with the
+// state.
 func statOf(id int) []string {
 	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", id))
-	_, fields, _ := strings.Cut(string(stat[bytes.LastIndexByte(stat, ')')+1:]), " ") // the name, in brackets, may hold anything
+	_, fields, _ := strings.Cut(string(stat[bytes.LastIndexByte(stat, ')')+1:]), " ") // skip the command name in parentheses, which may contain any character
 	return strings.Fields(fields)
 }
 
-// ended tells that a process has, or is about to.
-func ended(pid int) bool {
+// exited reports whether a process is gone or is a zombie.
+func exited(pid int) bool {
 	stat := statOf(pid)
 	return len(stat) == 0 || stat[0] == "Z" || stat[0] == "X"
 }
 
-// isGo tells whether a process runs a Go program.
+// isGo reports whether a process runs a Go binary.
 func isGo(pid int) bool {
 	_, err := buildinfo.ReadFile(fmt.Sprintf("/proc/%d/exe", pid))
 	return err == nil
 }
 
-// Can says what this machine lacks for it, or nil.
+// Can returns an error if this machine does not support patching the vDSO. The result is
+// cached.
 var Can = sync.OnceValue(func() error {
 	if err := try(); err != nil {
 		return fmt.Errorf("a broker cannot have a wrong clock of its own here: %w", err)
@@ -248,7 +250,7 @@ var Can = sync.OnceValue(func() error {
 	return nil
 })
 
-// try sets the clock of some process wrong.
+// try injects a clock fault into a throwaway child process.
 func try() error {
 	cmd := exec.Command("sleep", "60")
 	if err := cmd.Start(); err != nil {

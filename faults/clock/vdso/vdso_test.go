@@ -16,7 +16,8 @@ import (
 	"pestle/faults"
 )
 
-// TestMain is a Go program that tells the time when it runs as a child of this test.
+// TestMain runs the tests or, when started as their child process, prints the time on
+// request.
 func TestMain(m *testing.M) {
 	if os.Getenv("TELL_THE_TIME") == "" {
 		os.Exit(m.Run())
@@ -26,7 +27,7 @@ func TestMain(m *testing.M) {
 		go func() {
 			for {
 				runtime.KeepAlive(time.Now())
-				runtime.Gosched() // nobody is made to give way while the clock stands still
+				runtime.Gosched() // yield explicitly: Go's preemption stops while the clock is frozen
 			}
 		}()
 	}
@@ -36,21 +37,22 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// teller is a process that tells the time when it is asked: µs of its wall clock, and of
-// its monotonic one or, in bash, of its wall clock by another function, in whole seconds.
-type teller struct {
+// clockChild is a child process that prints two times in µs on request: its wall clock and
+// its monotonic clock. In bash the second is the wall clock again, read through another
+// function in whole seconds.
+type clockChild struct {
 	pid   int
 	asked io.Writer
 	says  io.Reader
 }
 
-// programs are one in Go, and one that has the C library.
+// programs are the commands under test: a Go binary, and bash, which uses the C library.
 var programs = map[string][]string{
 	"go":   {os.Args[0]},
 	"bash": {"bash", "-c", `while read; do echo ${EPOCHREALTIME/[.,]/} ${EPOCHSECONDS}000000; done`},
 }
 
-func start(t *testing.T, program ...string) teller {
+func start(t *testing.T, program ...string) clockChild {
 	t.Helper()
 	if err := Can(); err != nil {
 		t.Skip(err)
@@ -68,12 +70,12 @@ func start(t *testing.T, program ...string) teller {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	})
-	return teller{cmd.Process.Pid, in, out}
+	return clockChild{cmd.Process.Pid, in, out}
 }
 
-// ask returns what the clocks of the process show, and the time between the moments
-// before and after.
-func (p teller) ask(t *testing.T) (wall, mono time.Duration, from, to time.Time) {
+// ask returns the process's clock readings, and the real time just before and after the
+// request.
+func (p clockChild) ask(t *testing.T) (wall, mono time.Duration, from, to time.Time) {
 	t.Helper()
 	from = time.Now()
 	fmt.Fprintln(p.asked)
@@ -84,8 +86,9 @@ func (p teller) ask(t *testing.T) (wall, mono time.Duration, from, to time.Time)
 	return time.Duration(w) * time.Microsecond, time.Duration(m) * time.Microsecond, from, time.Now()
 }
 
-// isAhead checks by how much the wall clock is ahead of the machine's.
-func (p teller) isAhead(t *testing.T, by time.Duration) {
+// isAhead checks that the process's wall clock is ahead of the machine's by the given
+// duration.
+func (p clockChild) isAhead(t *testing.T, by time.Duration) {
 	t.Helper()
 	wall, _, from, to := p.ask(t)
 	machine := wall - by
@@ -94,12 +97,12 @@ func (p teller) isAhead(t *testing.T, by time.Duration) {
 	}
 }
 
-// TestFaults: what each kind does to the clocks of a process while it lasts.
+// TestFaults checks the effect of each kind of clock fault on a process while it is active.
 func TestFaults(t *testing.T) {
 	for name, program := range programs {
 		for _, test := range []struct {
 			fault faults.Fault
-			rate  int64 // percent of the machine's
+			rate  int64 // expected clock rate, in percent of real time
 		}{
 			{faults.Fault{Kind: faults.ClockJump, Offset: int64(time.Hour)}, 100},
 			{faults.Fault{Kind: faults.ClockDrift, Drift: 100_000}, 110},
@@ -108,7 +111,7 @@ func TestFaults(t *testing.T) {
 		} {
 			t.Run(fmt.Sprint(name, " ", test.fault.Kind, " ", test.fault.Drift), func(t *testing.T) {
 				p, c := start(t, program...), new(Clocks)
-				p.ask(t) // it runs
+				p.ask(t) // wait until the process is running
 				test.fault.Ref = 1
 				if err := c.Impose(test.fault, p.pid); err != nil {
 					t.Fatal(err)
@@ -132,8 +135,8 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// runs checks how fast the clocks of a process go, in percent of the machine's.
-func (p teller) runs(t *testing.T, percent int64, both bool) {
+// runs checks the rate of the process's clocks, in percent of real time.
+func (p clockChild) runs(t *testing.T, percent int64, both bool) {
 	t.Helper()
 	wall, mono, out, in := p.ask(t)
 	for time.Since(in) < 20*time.Millisecond {
@@ -153,7 +156,7 @@ func (p teller) runs(t *testing.T, percent int64, both bool) {
 	}
 }
 
-// A fault is not felt before somebody has read a wrong time.
+// A fault does not count as having taken effect until a process reads an altered time.
 func TestNobodyReads(t *testing.T) {
 	p, c := start(t, programs["bash"]...), new(Clocks)
 	p.ask(t)
@@ -165,12 +168,11 @@ func TestNobodyReads(t *testing.T) {
 	}
 }
 
-// What is started while a fault lasts has it too, and so has another program in the same
-// process.
+// An active fault also applies to new child processes, and to a process after an exec.
 func TestWhatIsStartedLater(t *testing.T) {
 	loop := programs["bash"][2]
 	for how, script := range map[string]string{
-		"child": "read; echo 0 0; (" + loop + "); exit", // which is no last command
+		"child": "read; echo 0 0; (" + loop + "); exit", // the final exit forces bash to fork the subshell
 		"exec":  "read; echo 0 0; read; exec bash -c '" + loop + "'",
 	} {
 		t.Run(how, func(t *testing.T) {
@@ -199,8 +201,7 @@ func TestWhatIsStartedLater(t *testing.T) {
 	}
 }
 
-// A process comes through any number of changes, though its threads read the clock all the
-// time.
+// A process survives repeated patching while its threads read the clock continuously.
 func TestManyChanges(t *testing.T) {
 	p, c := start(t, programs["go"]...), new(Clocks)
 	for n := range 20 {
@@ -227,7 +228,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// A process that is paused has its clock set wrong, and stays paused.
+// A clock fault can be injected into a paused process, which stays paused.
 func TestAPausedProcess(t *testing.T) {
 	p, c := start(t, programs["go"]...), new(Clocks)
 	p.ask(t)
