@@ -11,42 +11,42 @@ import (
 	"pestle/faults"
 )
 
-// Caller makes one request of the control port and returns status and body of
-// the answer. A nil request has no body. HTTP is one; an agent in the pod of
-// the process can be another.
+// Caller sends one request to the control port and returns the status and body of the
+// response. A nil request means no body. It can use HTTP directly or relay through the
+// agent in the process's pod.
 type Caller func(ctx context.Context, method, path string, request []byte) (status int, answer []byte, err error)
 
-// Client calls the control port of one process. Contexts bound the calls.
+// Client calls the control port of one process. Calls have no timeout other than their
+// context.
 type Client struct{ call Caller }
 
 // NewClient returns the client of the port at host:port.
 func NewClient(address string) *Client { return &Client{overHTTP(address)} }
 
-// NewClientOver returns a client that calls by other means.
+// NewClientOver returns a client that sends its requests through call.
 func NewClientOver(call Caller) *Client { return &Client{call} }
 
-// Impose begins a fault of the disk or the clock. When it returns nil the fault
-// is in effect.
+// Impose injects a disk or clock fault. If it returns nil, the fault is active.
 func (c *Client) Impose(ctx context.Context, f faults.Fault, seed uint64) error {
 	return c.ask(ctx, http.MethodPost, "/impose", Imposition{f, seed}, &struct{}{})
 }
 
-// Lift ends a fault and returns how often it bit.
+// Lift heals a fault and returns how often it took effect.
 func (c *Client) Lift(ctx context.Context, ref int) (bites int64, err error) {
 	var answer Lifted
 	err = c.ask(ctx, http.MethodPost, "/lift", Lifting{ref}, &answer)
 	return answer.Bites, err
 }
 
-// PowerLoss freezes the disk for ever and rolls its files back. The process has
-// to be killed afterwards.
+// PowerLoss rolls the process's files back and blocks its disk forever. The caller must
+// then kill the process.
 func (c *Client) PowerLoss(ctx context.Context, seed uint64) (Loss, error) {
 	var answer Loss
 	err := c.ask(ctx, http.MethodPost, "/power-loss", PowerLoss{seed}, &answer)
 	return answer, err
 }
 
-// Status tells what the process is under.
+// Status returns the process's active faults and the state of its disk and clock.
 func (c *Client) Status(ctx context.Context) (Status, error) {
 	var answer Status
 	err := c.ask(ctx, http.MethodGet, "/status", nil, &answer)
@@ -78,11 +78,11 @@ func (c *Client) ask(ctx context.Context, method, path string, request, answer a
 	return nil
 }
 
-// transport keeps no connection open: the process at the other end is killed
-// and started again all the time.
+// transport does not reuse connections, because the broker is frequently killed and
+// restarted.
 var transport = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 
-// maxAnswer bounds an answer in bytes.
+// maxAnswer is the maximum size of a response body, in bytes.
 const maxAnswer = 1 << 20
 
 func overHTTP(address string) Caller {

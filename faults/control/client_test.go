@@ -9,7 +9,7 @@ import (
 	"pestle/faults"
 )
 
-// TestClientSends: what goes over the wire, as another carrier of it sees it.
+// TestClientSends checks the requests that the client passes to a custom Caller.
 func TestClientSends(t *testing.T) {
 	ctx := context.Background()
 	var asked, body string
@@ -48,7 +48,7 @@ func expect(ok bool) error {
 	return nil
 }
 
-// TestClientFails: each failure says what was asked and why.
+// TestClientFails checks that each error names the request and the reason for the failure.
 func TestClientFails(t *testing.T) {
 	for _, test := range []struct {
 		status int

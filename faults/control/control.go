@@ -1,19 +1,17 @@
-// Package control is the wire between the harness and a broker of a chaos
-// build: requests for faults of its disk and its clock, and for the loss of
-// its power. It owns the types and the caller's side; port serves them. A
-// broker offers it at --chaos-address, and a released one has none of it.
+// Package control defines the HTTP protocol with which the harness injects disk faults,
+// clock faults and power loss into a broker built with the chaos tag. It contains the
+// message types and the client; package port is the server. The broker listens at
+// --chaos-address. Release builds do not include it.
 //
-//	method and path     request       answer
-//	POST /impose        Imposition    {}: it is in effect
-//	POST /lift          Lifting       Lifted: it is over
+//	method and path     request       response
+//	POST /impose        Imposition    {}: the fault is active
+//	POST /lift          Lifting       Lifted: the fault is healed
 //	POST /power-loss    PowerLoss     Loss: the files are rolled back; now kill the process
 //	GET  /status                      Status
 //
-// A request that cannot be carried out is answered with status 400 when it is
-// wrong, 409 when the state does not allow it, 500 when the real disk failed,
-// and a Refusal. Requests may be repeated: what is imposed or lifted already
-// stays so. Nothing but damage of the medium outlives the process: what is
-// still under way when it is started again has to be imposed again.
+// A failed request gets a Refusal with status 400 if it is invalid, 409 if the current
+// state forbids it, or 500 if the real disk failed. Requests are idempotent. Only media
+// damage survives a restart of the process; other active faults must be injected again.
 //
 //	c := control.NewClient("127.0.0.1:4199")
 //	err := c.Impose(ctx, fault, seed)
@@ -23,72 +21,72 @@ package control
 
 import "pestle/faults"
 
-// Felt is the line that a process writes to its log when a fault changes something
-// for the first time, with the fault's number.
+// Felt is the format of the line that a broker logs when a fault first takes effect. Its
+// argument is the fault's Ref.
 const Felt = "this broker feels fault %d\n"
 
 // MaxRequest is the longest body of a request in bytes.
 const MaxRequest = 64 << 10
 
-// Imposition asks for a fault. Of Fault, Ref, Kind and the parameters of the
-// kind count.
+// Imposition is a request to inject a fault. Only the fault's Ref, Kind and kind-specific
+// parameters are used.
 type Imposition struct {
 	Fault faults.Fault `json:"fault"`
-	Seed  uint64       `json:"seed"` // decides all that is drawn
+	Seed  uint64       `json:"seed"` // determines all random choices of the fault
 }
 
-// Lifting asks for the end of a fault.
+// Lifting is a request to heal a fault.
 type Lifting struct {
 	Ref int `json:"ref"`
 }
 
-// Lifted tells how a fault went.
+// Lifted is the response to a Lifting request.
 type Lifted struct {
-	Bites int64 `json:"bites"` // how often it changed how an operation went, or what is stored; of this process
+	Bites int64 `json:"bites"` // how often the fault took effect in this process
 }
 
-// PowerLoss asks for the loss of power.
+// PowerLoss is a request to simulate a power loss.
 type PowerLoss struct {
 	Seed uint64 `json:"seed"`
 }
 
-// Loss counts what became of the operations that were written and not durable.
+// Loss counts the outcomes of the unsynced operations in a power loss.
 type Loss struct {
-	Kept    int64 `json:"kept"`    // operations that are there as if they had been durable
-	Torn    int64 `json:"torn"`    // of which some sectors are there
-	Dropped int64 `json:"dropped"` // of which nothing is there
-	Garbage int64 `json:"garbage"` // sectors with garbage in them
+	Kept    int64 `json:"kept"`    // operations that survived completely
+	Torn    int64 `json:"torn"`    // writes of which only some sectors survived
+	Dropped int64 `json:"dropped"` // operations that were lost completely
+	Garbage int64 `json:"garbage"` // sectors that were left with garbage
 }
 
-// Status is what a process is under.
+// Status describes a process's active faults and the state of its disk and clock.
 type Status struct {
 	PowerLost bool      `json:"power_lost"`
-	Lying     bool      `json:"lying"` // its disk makes nothing durable
+	Lying     bool      `json:"lying"` // the disk acknowledges syncs without making data durable
 	Faults    []Imposed `json:"faults"`
 	Clock     Clock     `json:"clock"`
 }
 
-// Imposed is a fault that is under way.
+// Imposed describes an active fault. Bites counts how often it has taken effect.
 type Imposed struct {
 	Ref   int         `json:"ref"`
 	Kind  faults.Kind `json:"kind"`
 	Bites int64       `json:"bites"`
 }
 
-// Clock is how wrong the clocks are.
+// Clock describes how a process's clocks deviate from the machine's time.
 type Clock struct {
 	Offset int64 `json:"offset"` // ns by which the wall clock is ahead of the machine's
-	Drift  int64 `json:"drift"`  // ppm by which both run fast
+	Drift  int64 `json:"drift"`  // rate error of both clocks in ppm; positive means fast
 	Frozen bool  `json:"frozen"`
 }
 
-// Refusal is the answer to a request that is not carried out.
+// Refusal is the response body of a failed request.
 type Refusal struct {
 	Error string `json:"error"`
 }
 
-// Carries reports whether a fault of a kind is for the control port of its
-// broker. The loss of power is too, by a request of its own.
+// Carries reports whether faults of kind k are injected with an Imposition request. Power
+// loss also uses the control port, but has its own request.
 func Carries(k faults.Kind) bool {
 	switch k {
 	case faults.DiskFull, faults.DiskSlow, faults.DiskStuck, faults.DiskReadError, faults.DiskWriteShort,

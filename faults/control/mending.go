@@ -12,16 +12,17 @@ import (
 	"strings"
 )
 
-// Mending is the note in a data directory of damage that is over. Damage of the
-// medium stays when its process is gone, and then there is no port to ask for its
-// end: the next process that opens the directory undoes it.
+// Mending is the path, within a data directory, of the file that lists faults to heal at
+// the next start. Media damage outlives the broker process, and a stopped broker has no
+// control port, so the next process repairs the damage when it opens the directory.
 const Mending = ".chaos/mend"
 
-// maxMending bounds the note, in bytes: more than a plan has faults.
+// maxMending is the maximum size of the Mending file in bytes, enough for all faults of a
+// plan.
 const maxMending = 64 << 10
 
-// Mend notes that the damage of a fault is over, for a broker that does not run.
-// Its data directory must have been opened by one of a chaos build.
+// Mend asks a stopped broker to heal the damage of fault ref at its next start. A broker
+// built with the chaos tag must have opened the data directory before.
 func Mend(data string, ref int) error {
 	f, err := os.OpenFile(filepath.Join(data, Mending), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
@@ -34,7 +35,7 @@ func Mend(data string, ref int) error {
 	return nil
 }
 
-// ToMend returns the faults that Mend noted, in its order; none without a note.
+// ToMend returns the Refs recorded by Mend, in order, or nil if there are none.
 func ToMend(data string) (refs []int, err error) {
 	f, err := os.Open(filepath.Join(data, Mending))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -55,7 +56,7 @@ func ToMend(data string) (refs []int, err error) {
 	return refs, lines.Err()
 }
 
-// Mended removes the note.
+// Mended removes the Mending file after its faults have been healed.
 func Mended(data string) error {
 	if err := os.Remove(filepath.Join(data, Mending)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove the note of faults that are over: %w", err)

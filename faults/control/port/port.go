@@ -1,10 +1,10 @@
-// Package port serves the control port of a process that is under faults: see
-// pestle/faults/control for what it answers. It owns the HTTP side and which
-// of disk and clock a request is for. Only builds with the tag chaos have it.
+// Package port is the HTTP server for the protocol in pestle/faults/control. It routes each
+// request to the process's disk or clock. Only builds with the chaos tag include it.
 //
 // # The loopback rule
 //
-// Whoever reaches the port can destroy the data. It listens on loopback only.
+// Anyone who can reach the port can destroy the broker's data, so it listens only on
+// loopback addresses.
 //
 //	l, err := port.Listen("127.0.0.1:4199")
 //	go http.Serve(l, port.New(dir, clock))
@@ -41,7 +41,7 @@ func Listen(address string) (net.Listener, error) {
 	return l, nil
 }
 
-// port is what the requests are for.
+// port holds the disk and the clock that the requests act on.
 type port struct {
 	disk  *disk.Dir
 	clock *clock.Clock
@@ -68,7 +68,7 @@ func (p *port) impose(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusBadRequest, fmt.Errorf("ref is %d; faults are numbered from 1", f.Ref))
 		return
 	}
-	if p.gone(w) {
+	if p.refuseIfPowerLost(w) {
 		return
 	}
 	var err error
@@ -88,9 +88,9 @@ func (p *port) impose(w http.ResponseWriter, r *http.Request) {
 	answer(w, struct{}{})
 }
 
-// statusOf tells whose mistake an error is.
+// statusOf returns the HTTP status code for an error from injecting a fault.
 func statusOf(err error) int {
-	var real interface{ Timeout() bool } // of the operating system
+	var real interface{ Timeout() bool } // matches errors from the operating system
 	switch {
 	case errors.Is(err, disk.ErrUnderWay), errors.Is(err, clock.ErrUnderWay):
 		return http.StatusConflict
@@ -102,7 +102,7 @@ func statusOf(err error) int {
 
 func (p *port) lift(w http.ResponseWriter, r *http.Request) {
 	var ask control.Lifting
-	if !read(w, r, &ask) || p.gone(w) {
+	if !read(w, r, &ask) || p.refuseIfPowerLost(w) {
 		return
 	}
 	p.clock.Lift(ask.Ref)
@@ -138,8 +138,9 @@ func (p *port) status(w http.ResponseWriter, _ *http.Request) {
 	answer(w, s)
 }
 
-// gone refuses what would wait for ever.
-func (p *port) gone(w http.ResponseWriter) bool {
+// refuseIfPowerLost responds with 409 and returns true after a power loss, when disk calls
+// would block forever.
+func (p *port) refuseIfPowerLost(w http.ResponseWriter) bool {
 	lost := p.disk.Lost()
 	if lost {
 		refuse(w, http.StatusConflict, errors.New("the power is lost; kill the process and start it again"))
@@ -147,7 +148,8 @@ func (p *port) gone(w http.ResponseWriter) bool {
 	return lost
 }
 
-// read reads one JSON value that has only what it may have.
+// read decodes the request body, which must be one JSON value without unknown fields.
+// Otherwise it responds with 400 and returns false.
 func read(w http.ResponseWriter, r *http.Request, into any) bool {
 	d := json.NewDecoder(http.MaxBytesReader(w, r.Body, control.MaxRequest))
 	d.DisallowUnknownFields()
@@ -167,7 +169,7 @@ func read(w http.ResponseWriter, r *http.Request, into any) bool {
 
 func answer(w http.ResponseWriter, v any) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(v) // who does not listen any more is not told
+	_ = json.NewEncoder(w).Encode(v) // an error means that the client has disconnected
 }
 
 func refuse(w http.ResponseWriter, status int, err error) {

@@ -34,7 +34,7 @@ func serve(t *testing.T, d *disk.Dir, c *clock.Clock) *control.Client {
 	return control.NewClient(strings.TrimPrefix(s.URL, "http://"))
 }
 
-// TestControl is a session of the harness: faults come, are seen, and go.
+// TestControl injects faults through the control port, checks the status and heals them.
 func TestControl(t *testing.T) {
 	ctx := context.Background()
 	d, path := newDisk(t, disk.Options{Lying: true})
@@ -84,7 +84,7 @@ func TestControl(t *testing.T) {
 	}
 }
 
-// TestRefusals: what is wrong is told with a status and a reason.
+// TestRefusals checks the status code and error text for invalid requests.
 func TestRefusals(t *testing.T) {
 	d, _ := newDisk(t, disk.Options{})
 	h := New(d, clock.New(func(int) {}))
@@ -132,8 +132,8 @@ func TestListenOnLoopbackOnly(t *testing.T) {
 	}
 }
 
-// FuzzImpose: whatever arrives is answered, and what is accepted is a fault of
-// the catalog that can be lifted again.
+// FuzzImpose checks that every request gets a response, and that an accepted request is a
+// catalog fault that can be healed.
 func FuzzImpose(f *testing.F) {
 	f.Add(`{"fault":{"ref":1,"kind":"disk-slow","factor":3},"seed":1}`)
 	f.Add(`{"fault":{"ref":2,"kind":"bit-rot","count":3},"seed":18446744073709551615}`)
@@ -163,7 +163,8 @@ func FuzzImpose(f *testing.F) {
 	})
 }
 
-// TestCarries: the harness knows without this package what it can ask for.
+// TestCarries checks that control.Carries agrees with the kinds that the disk and the clock
+// support.
 func TestCarries(t *testing.T) {
 	for _, spec := range faults.Kinds() {
 		if can := disk.Does(spec.Kind) || clock.Does(spec.Kind); can != control.Carries(spec.Kind) {
