@@ -9,29 +9,30 @@ import (
 )
 
 const (
-	pieceSize = 16 << 10 // bytes that are read at once
+	pieceSize = 16 << 10 // maximum bytes per read
 
-	// window is how many pieces of each way of a connection are under way. Who sends
-	// more has to wait, as with any full buffer.
+	// window is the maximum number of chunks in flight in each direction of a connection.
+	// Beyond that, TCP backpressure slows the sender.
 	window = 16
 
-	// dialWithin is how long a broker may take to take a connection.
-	dialWithin = 5 * time.Second
+	// dialTimeout is how long a broker may take to accept a connection.
+	dialTimeout = 5 * time.Second
 )
 
-// conn is one connection of a client, with the one to the broker behind it.
+// conn is a client's connection to the proxy, paired with the proxy's connection to the
+// broker.
 type conn struct {
-	link *link
-	ends [2]*net.TCPConn // to the broker, once it has answered, and to the client
-	over context.Context // ends when the connection is torn
-	tear context.CancelFunc
+	link  *link
+	ends  [2]*net.TCPConn // indexed by toBroker (nil until connected) and toClient
+	ctx   context.Context // cancelled when the connection is reset
+	reset context.CancelFunc
 }
 
-// begin takes a connection of a client.
-func (p *Proxy) begin(l *link, client *net.TCPConn) {
+// accept registers a new client connection and starts serving it.
+func (p *Proxy) accept(l *link, client *net.TCPConn) {
 	c := &conn{link: l}
 	c.ends[toClient] = client
-	c.over, c.tear = context.WithCancel(context.Background())
+	c.ctx, c.reset = context.WithCancel(context.Background())
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed {
@@ -40,36 +41,36 @@ func (p *Proxy) begin(l *link, client *net.TCPConn) {
 	}
 	l.conns[c] = true
 	p.open.Go(func() {
-		p.carry(c)
-		c.tear()
+		p.serve(c)
+		c.reset()
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		delete(l.conns, c)
 	})
 }
 
-// carry hands all on, each way, until both ends have said their last. That a client
-// wants a connection is on its way to the broker like everything else.
-func (p *Proxy) carry(c *conn) {
-	defer c.closes(c.ends[toClient])()
+// serve connects to the broker and forwards data in both directions until both ends have
+// closed. The connection attempt passes through the shaper too, so faults can delay it.
+func (p *Proxy) serve(c *conn) {
+	defer c.closeOnReset(c.ends[toClient])()
 	wanted := make(chan struct{})
 	p.pass(c, toBroker, 0, func() { close(wanted) })
 	select {
 	case <-wanted:
-	case <-c.over.Done():
+	case <-c.ctx.Done():
 		return
 	}
-	broker, err := (&net.Dialer{Timeout: dialWithin}).DialContext(c.over, "tcp", c.link.to)
+	broker, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(c.ctx, "tcp", c.link.to)
 	if err != nil {
-		c.tear()
+		c.reset()
 		return
 	}
 	c.ends[toBroker] = broker.(*net.TCPConn)
-	defer c.closes(c.ends[toBroker])()
+	defer c.closeOnReset(c.ends[toBroker])()
 	done := make(chan struct{})
 	for way := range c.ends {
 		go func() {
-			p.hand(c, way)
+			p.forward(c, way)
 			done <- struct{}{}
 		}()
 	}
@@ -77,30 +78,30 @@ func (p *Proxy) carry(c *conn) {
 	<-done
 }
 
-// closes has an end closed when the connection is torn, so that it is told at once, or
-// else, in order, by the function that it returns.
-func (c *conn) closes(end *net.TCPConn) func() {
-	torn := context.AfterFunc(c.over, func() {
-		_ = end.SetLinger(0) // one that is closed already needs no reset
+// closeOnReset arranges for end to be closed with an RST if the connection is reset. The
+// returned function closes it gracefully otherwise.
+func (c *conn) closeOnReset(end *net.TCPConn) func() {
+	torn := context.AfterFunc(c.ctx, func() {
+		_ = end.SetLinger(0) // close with an RST; fails only if already closed
 		_ = end.Close()
 	})
 	return func() {
 		if torn() {
-			_ = end.Close() // all that it was to say is said
+			_ = end.Close() // all data has been written
 		}
 	}
 }
 
-// hand hands on what comes one way.
-func (p *Proxy) hand(c *conn, way int) {
+// forward copies one direction of the connection through the shaper.
+func (p *Proxy) forward(c *conn, way int) {
 	from, to := c.ends[1-way], c.ends[way]
-	pieces := make(chan []byte, window+1) // and the end
+	pieces := make(chan []byte, window+1) // one extra slot for the end of the stream
 	room := make(chan struct{}, window)
 	go func() {
 		for {
 			select {
 			case room <- struct{}{}:
-			case <-c.over.Done():
+			case <-c.ctx.Done():
 				return
 			}
 			buffer := make([]byte, pieceSize)
@@ -111,7 +112,7 @@ func (p *Proxy) hand(c *conn, way int) {
 			if err != nil {
 				p.pass(c, way, 0, func() {
 					if !errors.Is(err, io.EOF) {
-						c.tear()
+						c.reset()
 					}
 					close(pieces)
 				})
@@ -123,15 +124,15 @@ func (p *Proxy) hand(c *conn, way int) {
 		select {
 		case piece, more := <-pieces:
 			if !more {
-				_ = to.CloseWrite() // one that is gone already needs no end
+				_ = to.CloseWrite() // fails only if the connection is already gone
 				return
 			}
 			if _, err := to.Write(piece); err != nil {
-				c.tear()
+				c.reset()
 				return
 			}
 			<-room
-		case <-c.over.Done():
+		case <-c.ctx.Done():
 			return
 		}
 	}

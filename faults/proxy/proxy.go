@@ -1,16 +1,17 @@
-// Package proxy stands between clients and brokers, where nobody can touch the network
-// itself: it listens for each client in the place of each broker, hands all bytes on,
-// and holds, delays or tears what a fault is on. It takes no privileges.
+// Package proxy is a TCP proxy that injects network faults between clients and brokers when
+// the network itself cannot be manipulated. It has one listener for each pair of client and
+// broker, and holds, delays or resets the traffic that a fault affects. It requires no
+// privileges.
 //
-// It owns its connections. What becomes of a piece of a stream, and when, is the word
-// of package shaper, whose draws begin with the fault's seed. Nothing is ever lost from
-// a stream: what a cut keeps from arriving waits, as it does in TCP.
+// Package shaper decides, from the fault's seed, when each chunk of a stream is forwarded.
+// Bytes are never dropped from a stream: data blocked by a partition waits, as it does in
+// TCP.
 //
 //	p := proxy.New()
 //	defer p.Close()
 //	err := p.Open("producer-1", "broker-1", "127.0.0.1:4150", "10.0.0.1:9092")
 //	torn := p.Impose(fault, seed)
-//	on, hits := p.Met(fault)     // the links on which it has changed something so far
+//	on, hits := p.Met(fault)     // the links that the fault has affected so far
 //	err = p.Lift(fault)
 package proxy
 
@@ -29,29 +30,30 @@ import (
 	"pestle/history/stream"
 )
 
-// Proxy is between the clients and the brokers of a run. Any goroutine may use it.
+// Proxy forwards the traffic between the clients and the brokers of a run. It is safe for
+// concurrent use.
 type Proxy struct {
 	mu     sync.Mutex
 	links  []*link
 	shaper *shaper.Shaper
 	wake   *time.Timer
-	last   uint32           // piece
-	held   map[uint32]piece // those that the shaper has
+	last   uint32           // ID of the last chunk passed to the shaper
+	held   map[uint32]piece // chunks that the shaper is holding, by ID
 	closed bool
-	open   sync.WaitGroup // connections and listeners
+	open   sync.WaitGroup // counts the goroutines of connections and listeners
 }
 
-// link is the way between one client and one broker.
+// link is the proxied route between one client and one broker.
 type link struct {
 	client, broker string
 	listen, to     string
 	listener       net.Listener
 	conns          map[*conn]bool
-	torn           map[int]int64 // connections, by the Ref of the fault that did it
-	ways           [2]netip.Addr // to the broker and to the client: what the shaper knows them by
+	torn           map[int]int64 // number of connections reset, by fault Ref
+	ways           [2]netip.Addr // fake addresses that identify the two directions to the shaper
 }
 
-// ends returns who sends and who receives on a way.
+// ends returns the names of the sender and the receiver for a direction of the link.
 func (l *link) ends(way int) (from, to string) {
 	if way == toBroker {
 		return l.client, l.broker
@@ -61,21 +63,21 @@ func (l *link) ends(way int) (from, to string) {
 
 const toBroker, toClient = 0, 1
 
-// piece is a part of a stream that is on its way.
+// piece is a chunk of a stream that waits for the shaper's decision.
 type piece struct {
-	conn *conn
-	goOn func() // does not wait
+	conn    *conn
+	release func() // forwards the chunk; must not block
 }
 
-// New returns a proxy that is between nobody yet.
+// New returns a proxy with no links. Add them with Open.
 func New() *Proxy {
 	p := &Proxy{shaper: shaper.New(), held: map[uint32]piece{}}
-	p.wake = time.AfterFunc(time.Hour, p.due)
+	p.wake = time.AfterFunc(time.Hour, p.releaseDue)
 	return p
 }
 
-// Open listens at an address, and connects to a broker for each connection of that
-// client there.
+// Open adds a link from client to broker. It listens at the address listen and forwards
+// each connection to the address to.
 func (p *Proxy) Open(client, broker, listen, to string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -99,18 +101,18 @@ func (p *Proxy) listen(l *link) error {
 		for {
 			accepted, err := listener.Accept()
 			if err != nil {
-				return // it was closed
+				return // the listener was closed
 			}
-			p.begin(l, accepted.(*net.TCPConn))
+			p.accept(l, accepted.(*net.TCPConn))
 		}
 	})
 	return nil
 }
 
-// refOf is what the shaper calls the part of a fault that is on one way.
+// refOf returns the shaper ref for fault f on one direction of link l.
 func refOf(f faults.Fault, l, way int) int { return f.Ref<<16 | l<<1 | way }
 
-// Impose begins a fault, and returns how many connections it has torn.
+// Impose injects a fault and returns the number of connections that it reset.
 func (p *Proxy) Impose(f faults.Fault, seed uint64) (torn int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -127,7 +129,7 @@ func (p *Proxy) Impose(f faults.Fault, seed uint64) (torn int) {
 			l.torn[f.Ref] = int64(len(l.conns))
 			torn += len(l.conns)
 			for c := range l.conns {
-				c.tear()
+				c.reset()
 			}
 		}
 		for way := range l.ways {
@@ -139,7 +141,7 @@ func (p *Proxy) Impose(f faults.Fault, seed uint64) (torn int) {
 	return torn
 }
 
-// Lift ends a fault. What only it held goes on now.
+// Lift heals a fault and releases the data that only this fault was holding.
 func (p *Proxy) Lift(f faults.Fault) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -152,11 +154,12 @@ func (p *Proxy) Lift(f faults.Fault) error {
 			p.shaper.Lift(stream.Now(), refOf(f, i, way))
 		}
 	}
-	p.carryOut(p.shaper.Due(stream.Now(), nil))
+	p.apply(p.shaper.Due(stream.Now(), nil))
 	return errors.Join(errs...)
 }
 
-// Met tells what a fault has met, and on which links, as pairs of a client and a broker.
+// Met returns the links that f has affected, as (client, broker) pairs, and its total hit
+// counters.
 func (p *Proxy) Met(f faults.Fault) (on [][2]string, all agent.Hits) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -173,30 +176,31 @@ func (p *Proxy) Met(f faults.Fault) (on [][2]string, all agent.Hits) {
 	return on, all
 }
 
-// pass lets a piece of a stream go on when its time has come.
+// pass submits a chunk to the shaper, and arranges for goOn to be called when the chunk is
+// released.
 func (p *Proxy) pass(c *conn, way, bytes int, goOn func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.last++
 	p.held[p.last] = piece{c, goOn}
-	p.carryOut(p.shaper.Pass(stream.Now(), p.last, c.link.ways[way], bytes, nil))
+	p.apply(p.shaper.Pass(stream.Now(), p.last, c.link.ways[way], bytes, nil))
 }
 
-// due is called when the time of a piece may have come.
-func (p *Proxy) due() {
+// releaseDue is the timer callback that forwards the chunks whose delay has elapsed.
+func (p *Proxy) releaseDue() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.carryOut(p.shaper.Due(stream.Now(), nil))
+	p.apply(p.shaper.Due(stream.Now(), nil))
 }
 
-func (p *Proxy) carryOut(list []shaper.Decision) {
+func (p *Proxy) apply(list []shaper.Decision) {
 	for _, d := range list {
 		one := p.held[d.ID]
 		delete(p.held, d.ID)
-		if d.Drop { // there is no room for more
-			one.conn.tear()
+		if d.Drop { // the shaper's queue is full
+			one.conn.reset()
 		}
-		one.goOn()
+		one.release()
 	}
 	if at, ok := p.shaper.Next(); ok {
 		p.wake.Reset(time.Duration(at - stream.Now()))
@@ -213,7 +217,7 @@ func (p *Proxy) Close() {
 			l.listener.Close()
 		}
 		for c := range l.conns {
-			c.tear()
+			c.reset()
 		}
 	}
 	p.mu.Unlock()

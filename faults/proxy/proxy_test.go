@@ -13,10 +13,10 @@ import (
 	"pestle/faults"
 )
 
-// patience is how long a test waits for what must come.
+// patience is the timeout for events that must happen.
 const patience = time.Minute
 
-// site is a client and a broker that sends back each line, with the proxy between them.
+// site is a test fixture: a proxy in front of a fake broker that echoes each line.
 type site struct {
 	*testing.T
 	*Proxy
@@ -54,7 +54,7 @@ func begin(t *testing.T) site {
 	return s
 }
 
-// client is one connection.
+// client is a test client's connection through the proxy.
 type client struct {
 	site
 	conn  net.Conn
@@ -88,7 +88,7 @@ func (c client) expect(line string) {
 	}
 }
 
-// met waits until a fault has met something.
+// met waits until f has affected some traffic.
 func (s site) met(f faults.Fault) {
 	s.Helper()
 	for end := time.Now().Add(patience); ; {
@@ -101,8 +101,8 @@ func (s site) met(f faults.Fault) {
 	}
 }
 
-// Whatever holds a stream back loses nothing of it, and has an effect only once there
-// is something to hold.
+// Faults that hold a stream back lose no data, and take effect only once there is data to
+// hold.
 func TestHeld(t *testing.T) {
 	for name, f := range map[string]faults.Fault{
 		"cut":     {Kind: faults.Cut, Target: "broker-1", Peer: "producer-1"},
@@ -123,7 +123,7 @@ func TestHeld(t *testing.T) {
 			}
 			c.send("meanwhile")
 			s.met(f)
-			late := s.dial() // it is not refused either
+			late := s.dial() // new connections are held, not refused
 			late.send("late")
 			if c.lines.Buffered() > 0 {
 				t.Error("something has arrived all the same")
@@ -139,7 +139,8 @@ func TestHeld(t *testing.T) {
 	}
 }
 
-// Who tears a connection tells its ends, and how many there were.
+// Reset and Refuse close the connections visibly to their ends, and report how many they
+// closed.
 func TestTorn(t *testing.T) {
 	for _, kind := range []faults.Kind{faults.Reset, faults.Refuse} {
 		t.Run(string(kind), func(t *testing.T) {
@@ -170,8 +171,8 @@ func TestTorn(t *testing.T) {
 	}
 }
 
-// A fault on others leaves a link alone, and a long stream arrives whole and with its
-// end, also when it is slow.
+// A fault on other processes does not affect a link, and a long stream arrives complete
+// with its EOF even over a slow link.
 func TestStream(t *testing.T) {
 	s := begin(t)
 	s.Impose(faults.Fault{Ref: 1, Kind: faults.Silence, Target: "broker-2"}, 1)
@@ -187,14 +188,14 @@ func TestStream(t *testing.T) {
 	}
 }
 
-// A client hears at once that there is no broker.
+// A client's connection fails immediately if the broker is not listening.
 func TestNobodyThere(t *testing.T) {
 	s := begin(t)
 	if err := s.Open("producer-2", "broker-1", "127.0.0.2:0", "127.0.0.1:1"); err != nil {
 		t.Fatal(err)
 	}
 	conn, err := net.Dial("tcp", s.links[1].listener.Addr().String())
-	if err == nil { // else it was told even sooner
+	if err == nil { // otherwise the reset already failed the dial
 		defer conn.Close()
 		_, err = io.ReadAll(conn)
 	}
