@@ -1,7 +1,7 @@
-// Package proctree looks at a process together with all that descend from it: a broker
-// is often a script, the runtime that it starts, and the helpers of that.
+// Package proctree inspects a process together with its descendants. A broker often
+// consists of a script, the runtime that it starts, and helper processes.
 //
-// It reads /proc. Where there is none, a process has no descendants and no times.
+// It reads /proc. Without /proc, a process appears to have no descendants and no CPU time.
 //
 //	var m proctree.Meter
 //	m.Read(pid)
@@ -15,7 +15,8 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// Of lists a process and all that descend from it, parents first. Of 0 there are none.
+// Of returns pid and the PIDs of all its descendants, parents first. It returns nil if pid
+// is 0.
 func Of(pid int) []int {
 	if pid == 0 {
 		return nil
@@ -23,7 +24,7 @@ func Of(pid int) []int {
 	children := map[int][]int{}
 	all, _ := procfs.AllProcs()
 	for _, p := range all {
-		if stat, err := p.Stat(); err == nil { // else it has just ended
+		if stat, err := p.Stat(); err == nil { // an error means that the process has just exited
 			children[stat.PPID] = append(children[stat.PPID], p.PID)
 		}
 	}
@@ -34,10 +35,10 @@ func Of(pid int) []int {
 	return tree
 }
 
-// Resident returns how many bytes of a tree are in memory.
+// Resident returns the total resident memory of a process and its descendants, in bytes.
 func Resident(pid int) (bytes int) {
 	for _, pid := range Of(pid) {
-		if p, err := procfs.NewProc(pid); err == nil { // else it has just ended
+		if p, err := procfs.NewProc(pid); err == nil { // an error means that the process has just exited
 			stat, _ := p.Stat()
 			bytes += stat.ResidentMemory()
 		}
@@ -45,19 +46,20 @@ func Resident(pid int) (bytes int) {
 	return bytes
 }
 
-// Meter measures how well the processors serve a tree. The zero value has read nothing.
+// Meter measures the CPU time that a process tree gets and waits for. The zero value is
+// ready to use.
 type Meter struct {
-	threads map[int]procfs.ProcSchedstat // by id, at the last reading
+	threads map[int]procfs.ProcSchedstat // scheduler statistics at the last Read, by thread ID
 }
 
-// Read returns for how long the threads of the tree ran since the last reading, and for
-// how long they could have and waited for a processor, each summed over the threads.
-// Those that have ended meanwhile are left out.
+// Read returns how long the threads of pid and its descendants ran, and how long they were
+// runnable but waited for a CPU, since the last call. Both are summed over the threads that
+// still exist.
 func (m *Meter) Read(pid int) (ran, waited time.Duration) {
 	before := m.threads
 	m.threads = map[int]procfs.ProcSchedstat{}
 	for _, pid := range Of(pid) {
-		threads, _ := procfs.AllThreads(pid) // none of one that has just ended
+		threads, _ := procfs.AllThreads(pid) // empty if the process has just exited
 		for _, t := range threads {
 			now, err := t.Schedstat()
 			if err != nil {

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// tree starts a shell with so many children that do the same for ever, and returns when
-// they are all there.
+// tree starts a shell whose children all run the command each. It returns the shell's PID
+// once all children have started.
 func tree(t *testing.T, children int, each string) int {
 	t.Helper()
 	cmd := exec.Command("sh", "-c", "for i in $(seq "+strconv.Itoa(children)+"); do "+each+" & done; echo; wait")
@@ -25,7 +25,7 @@ func tree(t *testing.T, children int, each string) int {
 	}
 	t.Cleanup(func() {
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
-		_ = cmd.Wait() // it was killed
+		_ = cmd.Wait() // an error is expected: the shell was killed
 	})
 	if _, err := out.Read(make([]byte, 1)); err != nil {
 		t.Fatal(err)
@@ -46,7 +46,8 @@ func TestATreeHasAllDescendants(t *testing.T) {
 	}
 }
 
-// Four threads for each processor wait three times as long as they run, or longer.
+// With four busy threads per CPU, the threads wait at least three times as long as they
+// run.
 func TestACrowdWaitsLongerThanItRuns(t *testing.T) {
 	pid := tree(t, 4*runtime.NumCPU(), "while :; do :; done")
 	var m Meter
@@ -61,7 +62,8 @@ func TestACrowdWaitsLongerThanItRuns(t *testing.T) {
 	}
 }
 
-// A broker that hangs does not look starved, however long it has waited before.
+// A sleeping process must not appear starved of CPU, however long it waited for a CPU
+// earlier.
 func TestWhoSleepsDoesNotWait(t *testing.T) {
 	pid := tree(t, 3, "sleep 600")
 	var m Meter
