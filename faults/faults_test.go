@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestEveryKindHasItsFile: a kind is found by its name.
+// TestEveryKindHasItsFile checks that each fault kind has a source file named after it.
 func TestEveryKindHasItsFile(t *testing.T) {
 	seen := map[Kind]bool{}
 	for _, s := range Kinds() {
@@ -59,7 +59,7 @@ func TestValidate(t *testing.T) {
 		name   string
 		faults []Fault
 		quiet  []Window
-		want   string // "" for none
+		want   string // expected error text; "" if valid
 	}{
 		{"nothing", nil, nil, ""},
 		{"all forms", []Fault{kill(1), wait(2, Event{Acks: 1}), wait(3, Event{Attempts: 1, Delay: 1}), wait(4, Event{Fault: 5}), kill(5)}, windows(Window{1, 2}, Window{2, 3}), ""},

@@ -6,13 +6,13 @@ import (
 	"testing"
 )
 
-// TestParameters: each kind takes its own parameters, in its bounds, and no
-// others.
+// TestParameters checks that each kind accepts only its own parameters, within their
+// bounds.
 func TestParameters(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		fault Fault
-		want  string // "" for none
+		want  string // expected error text; "" if valid
 	}{
 		{"none", Fault{Kind: PowerLoss, Target: "broker-1"}, ""},
 		{"foreign number", Fault{Kind: Kill, Target: "broker-1", Rate: 1}, "rate is 1; a kill takes none"},
@@ -59,8 +59,8 @@ func TestParameters(t *testing.T) {
 	}
 }
 
-// TestShapes: who hears whom, on a map of four processes. A row is a sender, a
-// column a receiver, x where nothing arrives.
+// TestShapes checks each partition shape against a matrix of four processes. Rows are
+// senders, columns are receivers, and x marks a blocked link.
 func TestShapes(t *testing.T) {
 	all := []string{"broker-1", "producer-1", "producer-2", "consumer-a-1"}
 	for _, c := range []struct {
@@ -114,12 +114,13 @@ func TestShapes(t *testing.T) {
 	}
 }
 
-// TestHits: which links a fault of the network is on, on a map as above.
+// TestHits checks which links a network fault affects. Rows are senders, columns are
+// receivers, and x marks an affected link.
 func TestHits(t *testing.T) {
 	all := []string{"broker-1", "broker-2", "producer-1"}
 	for _, c := range []struct {
 		fault Fault
-		want  string // rows
+		want  string // the matrix rows, separated by spaces
 	}{
 		{Fault{Kind: Silence, Target: "broker-1"}, ".xx x.. x.."},
 		{Fault{Kind: Cut, Target: "producer-1", Peer: "broker-1"}, "..x ... x.."},
@@ -147,9 +148,9 @@ func TestHits(t *testing.T) {
 	}
 }
 
-// TestAtlas: what loses a broker's copy of a message is known, and how many
-// brokers can be lost or away.
-func TestAtlas(t *testing.T) {
+// TestLimits checks which faults can destroy a broker's data, and how many brokers may be
+// lost or down.
+func TestLimits(t *testing.T) {
 	loses := []Kind{BitRot, MisdirectedWrite, LostWrite, Wipe, Replace}
 	for _, s := range Kinds() {
 		if s.Loses() != slices.Contains(loses, s.Kind) {

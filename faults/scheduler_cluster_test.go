@@ -2,13 +2,13 @@ package faults
 
 import "testing"
 
-// away lets so many brokers be away at once.
+// away returns f with its limit on unavailable brokers set to most.
 func away(f Fault, most int) Fault {
 	f.Away = most
 	return f
 }
 
-// TestSchedulerOfACluster: faults on whom leads, and how many brokers are away.
+// TestSchedulerOfACluster checks faults on selectors and the limit on unavailable brokers.
 func TestSchedulerOfACluster(t *testing.T) {
 	runScripts(t, []script{
 		{

@@ -10,20 +10,20 @@ import (
 	"pestle/history"
 )
 
-// The scripts below drive a scheduler by hand. Times are milliseconds since the
-// start of chaos. A step is:
+// step is one step of a script that drives a scheduler. Times are milliseconds since the
+// start of the chaos phase. The commands are:
 //
-//	due           what Due returns now, as refs, with the process in the place of a selector
-//	next          what Next returns, "-" without a deadline
-//	took 2        fault 2 took effect
-//	ended 2       fault 2 is over
-//	acks 3        three acks are seen; attempts 3 likewise
-//	journal-sync 2   broker-1 passes that point twice; so for every other point
-//	elsewhere 1   broker-2 passes the point ack
-//	away 2        broker-2 is being started; 0 for none
-//	without 2     fault 2 is left out
-//	lead 2        Due is told that broker-2 leads the topic, broker-3 the metadata; 0 for nobody
-//	seeks         whether the scheduler wants to be told
+//	due             call Due; yields the refs, with the process for a selector
+//	next            call Next; yields "-" if there is no deadline
+//	took 2          fault 2 took effect
+//	ended 2         fault 2 ended
+//	acks 3          observe three acks; "attempts 3" is analogous
+//	journal-sync 2  broker-1 passes that point twice; any point name works
+//	elsewhere 1     broker-2 passes the point "ack"
+//	away 2          broker-2 is starting; 0 for no broker
+//	without 2       leave out fault 2
+//	lead 2          broker-2 leads the topic and broker-3 the metadata; 0 for no leader
+//	seeks           call Seeks
 type step struct {
 	at   int64
 	do   string
@@ -77,7 +77,7 @@ func TestScheduler(t *testing.T) {
 			faults: []Fault{at(9000, Kill, "broker-1", 600), at(9000, Kill, "producer-1", 601)},
 			steps: []step{
 				{9000, "due", "1"},                                               // 9000 + 600 + the margin of 400 is 10000
-				{9000, "next", "15020"}, {15019, "due", ""}, {15020, "due", "2"}, // clear of the window
+				{9000, "next", "15020"}, {15019, "due", ""}, {15020, "due", "2"}, // 20 ms (Clearance) after the quiet window
 			},
 		},
 		{
@@ -173,13 +173,13 @@ func TestScheduler(t *testing.T) {
 	})
 }
 
-// script is one run of a scheduler.
+// script is a scheduler test case: a plan, the steps to run and the expected results.
 type script struct {
 	name   string
 	faults []Fault
-	chaos  int64 // 20 s where it is 0
+	chaos  int64 // length of the chaos phase; 0 means 20 s
 	steps  []step
-	notes  []string // of the entries at the end, in order
+	notes  []string // expected notes of the journal entries at the end, in order
 }
 
 // runScripts drives a scheduler through each script, with a quiet window from
@@ -225,7 +225,7 @@ func runScripts(t *testing.T, scripts []script) {
 	}
 }
 
-// perform does one step and returns what the scheduler said.
+// perform runs one step and returns the scheduler's result as text.
 func perform(s *Scheduler, planned []Fault, st step) string {
 	now := st.at * millisecond
 	verb, number, _ := strings.Cut(st.do, " ")
@@ -248,7 +248,7 @@ func perform(s *Scheduler, planned []Fault, st step) string {
 		}
 		return strings.Join(refs, " ")
 	case "next":
-		s.Observe(now, history.Event{Ev: history.Note}) // time passes
+		s.Observe(now, history.Event{Ev: history.Note}) // advance the scheduler's time
 		deadline, ok := s.Next()
 		if !ok {
 			return "-"

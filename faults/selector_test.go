@@ -21,9 +21,8 @@ func TestSelectors(t *testing.T) {
 	}
 }
 
-// TestMeeting: faults that begin at different moments can meet wherever a
-// selector is one of them; ends of one link are known to be apart by one leader
-// only.
+// TestMeeting checks MayMeet and Apart. A selector may resolve to any broker over time, and
+// two selectors are known to differ only if they refer to the same Raft group.
 func TestMeeting(t *testing.T) {
 	for _, c := range []struct {
 		a, b            string
@@ -58,7 +57,7 @@ func TestResolve(t *testing.T) {
 		name     string
 		fault    Fault
 		cluster  Cluster
-		target   string // "" where there is none
+		target   string // expected target; "" if it cannot be resolved
 		peer     string
 		side     []string
 		severing string // one process that the target cannot reach
@@ -106,7 +105,7 @@ func TestResolve(t *testing.T) {
 	}
 }
 
-// TestAmongBrokers: clients stand on no side of a split of the brokers.
+// TestAmongBrokers checks that a partition among brokers does not affect clients.
 func TestAmongBrokers(t *testing.T) {
 	for _, f := range []Fault{
 		{Shape: Isolate}, {Shape: OneWay}, {Shape: Halves, Side: []string{"broker-1"}}, {Shape: Bridge, Side: []string{"broker-2"}},
