@@ -393,7 +393,7 @@ func TestMisdirectedWrite(t *testing.T) {
 }
 
 // TestInvalidFaults checks that Impose rejects invalid faults and gives the reason.
-func TestFaultsThatAreNone(t *testing.T) {
+func TestInvalidFaults(t *testing.T) {
 	r := newRig(t, Options{})
 	for _, c := range []struct {
 		fault faults.Fault
