@@ -82,7 +82,7 @@ type Fault struct {
 	Anchor Anchor `json:"anchor"`
 	For    int64  `json:"for"` // duration until the fault is healed; see Spec.ForIs
 
-	// Maybe marks a fault that the scenario includes only with some probability. The
+	// Maybe marks an optional fault, such as one that the scenario picks at random. The
 	// verdict does not require such a fault to take effect.
 	Maybe bool `json:"maybe,omitempty"`
 

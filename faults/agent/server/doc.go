@@ -4,7 +4,7 @@
 // initial report lists missing features, and requests that need them are refused.
 //
 //	err := server.Serve(ctx, os.Stdin, os.Stdout, server.Options{
-//		Network: rules.Network{Subnet: subnet, Gateway: gateway, Own: own},
+//		Subnet: subnet, Gateway: gateway,
 //	})
 //
 // The agent heals all faults when its input ends. If it is killed, its firewall rules
