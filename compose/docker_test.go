@@ -19,6 +19,7 @@ import (
 	"github.com/docker/docker/api/types/network"
 
 	"pestle/faults"
+	"pestle/internal/testsize"
 	"pestle/run/driver"
 	"pestle/run/quiet"
 	"pestle/scenarios"
@@ -28,6 +29,7 @@ import (
 // why.
 func engineFor(t *testing.T) *Engine {
 	t.Helper()
+	testsize.Integration(t)
 	e, err := Connect(context.Background()) // also when the test is being cleaned up
 	if err != nil {
 		t.Skipf("not run: %v", err)

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"pestle/internal/testsize"
 	"pestle/systems"
 	"pestle/systems/target"
 )
@@ -16,6 +17,7 @@ import (
 // Somebody's own server of NATS is killed, paused and cut off by a run, keeps what it has
 // acknowledged, and goes on afterwards.
 func TestRunOnRunningServer(t *testing.T) {
+	testsize.Integration(t)
 	program, err := systems.Program(target.Target{Kind: "nats"}, "nats-server")
 	if err != nil {
 		t.Skip(err)

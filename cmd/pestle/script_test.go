@@ -9,6 +9,7 @@ import (
 
 	"pestle/antithesis"
 	"pestle/compose"
+	"pestle/internal/testsize"
 	"pestle/run/quiet"
 )
 
@@ -33,6 +34,9 @@ func TestScripts(t *testing.T) {
 			case "root":
 				return os.Geteuid() == 0, nil
 			case "docker":
+				if !testsize.IntegrationEnabled() {
+					return false, nil
+				}
 				engine, err := compose.Connect(t.Context())
 				return err == nil && engine.Close() == nil, nil
 			}

@@ -1,0 +1,34 @@
+// Package testsize sorts tests by their cost, so that the usual commands stay fast:
+//
+//	go test -short ./...                 unit tests
+//	go test ./...                        also the tests that call Slow
+//	PESTLE_TEST_INTEGRATION=1 go test …  also the tests that call Integration
+package testsize
+
+import (
+	"os"
+	"testing"
+)
+
+// IntegrationVariable is the environment variable that enables the integration tests.
+const IntegrationVariable = "PESTLE_TEST_INTEGRATION"
+
+// Slow skips the test under -short. It is for tests that take more than about a second.
+func Slow(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("slow: it runs without -short")
+	}
+}
+
+// Integration skips the test unless integration tests are enabled. It is for tests that
+// start containers or third-party brokers, which take minutes of real time.
+func Integration(t testing.TB) {
+	t.Helper()
+	if !IntegrationEnabled() {
+		t.Skipf("integration test: set %s=1, or run .ci/run integration", IntegrationVariable)
+	}
+}
+
+// IntegrationEnabled reports whether integration tests are to run.
+func IntegrationEnabled() bool { return os.Getenv(IntegrationVariable) != "" }
