@@ -7,8 +7,8 @@ import (
 
 // Divergence is the first difference between two runs.
 type Divergence struct {
-	Event uint64 // number of the event or effect, from 1; 0: the runs do not differ
-	A, B  string // it in words, in the one run and the other; "": that run has ended before
+	Event uint64 // 1-based number of the first differing event or effect; 0 if the runs are equal
+	A, B  string // description of that event in each run; "" if the run had already ended
 }
 
 func (d Divergence) String() string {
@@ -25,7 +25,7 @@ func orEnd(line string) string {
 	return line
 }
 
-func bisect(a, b Options, source *lots) (Divergence, error) {
+func bisect(a, b Options, source *raftRandom) (Divergence, error) {
 	first, err := checkpoints(a, source)
 	if err != nil {
 		return Divergence{}, err
@@ -38,11 +38,11 @@ func bisect(a, b Options, source *lots) (Divergence, error) {
 		return Divergence{}, nil
 	}
 	same := uint64(sharedPrefix(first.Checkpoints, second.Checkpoints)) * CheckpointEvery
-	inA, err := stretch(a, same, source)
+	inA, err := traceInterval(a, same, source)
 	if err != nil {
 		return Divergence{}, err
 	}
-	inB, err := stretch(b, same, source)
+	inB, err := traceInterval(b, same, source)
 	if err != nil {
 		return Divergence{}, err
 	}
@@ -54,14 +54,13 @@ func bisect(a, b Options, source *lots) (Divergence, error) {
 	return Divergence{}, errors.New("bisect: the runs differ, and did not when they were repeated: each of them is not deterministic")
 }
 
-func checkpoints(o Options, source *lots) (Result, error) {
+func checkpoints(o Options, source *raftRandom) (Result, error) {
 	o.Sink, o.Log, o.Observe = nil, nil, nil
 	return simulate(o, source)
 }
 
-// sharedPrefix is how many checkpoints two lists begin with in common. Once
-// they differ they stay different, so it could be found by halving; they are
-// short.
+// sharedPrefix returns the length of the common prefix of two checkpoint lists. Binary
+// search would work too, but the lists are short.
 func sharedPrefix(a, b []uint64) int {
 	for i := range min(len(a), len(b)) {
 		if a[i] != b[i] {
@@ -71,7 +70,7 @@ func sharedPrefix(a, b []uint64) int {
 	return min(len(a), len(b))
 }
 
-// traced is one event in words, and the hash with it.
+// traced is the description of one event and the trace hash after it.
 type traced struct {
 	hash uint64
 	line string
@@ -79,7 +78,7 @@ type traced struct {
 
 type tracedList []traced
 
-// at is the i-th, or the zero value behind the end.
+// at returns element i, or the zero value if i is past the end.
 func (l tracedList) at(i int) traced {
 	if i < len(l) {
 		return l[i]
@@ -87,9 +86,9 @@ func (l tracedList) at(i int) traced {
 	return traced{}
 }
 
-// stretch runs o and writes down the events behind a checkpoint, up to the
-// next.
-func stretch(o Options, from uint64, source *lots) (tracedList, error) {
+// traceInterval runs o and returns the events between the checkpoint at event from and the
+// next checkpoint.
+func traceInterval(o Options, from uint64, source *raftRandom) (tracedList, error) {
 	var list tracedList
 	o.Sink = nil
 	if end := from + CheckpointEvery; o.Until.Steps == 0 || o.Until.Steps > end {
@@ -104,6 +103,6 @@ func stretch(o Options, from uint64, source *lots) (tracedList, error) {
 			list = append(list, traced{w.trace.sum(), m.String()})
 		}
 	}
-	w.conduct()
+	w.runToEnd()
 	return list, nil
 }

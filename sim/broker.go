@@ -18,68 +18,72 @@ import (
 )
 
 const (
-	// flushDelay is how long at most the broker's output waits for the thread
-	// that writes it; what gathers meanwhile leaves in one piece.
+	// flushDelay is the longest time that the broker's output waits for the writer thread.
+	// Output that accumulates meanwhile is sent in one write.
 	flushDelay = 20 * microsecond
-	// hangUpGrace is how long the last bytes of a connection may take that is
-	// being closed.
+	// hangUpGrace is how long a closing connection may take to send its remaining bytes.
 	hangUpGrace = second
-	// stopWithin is how long an orderly stop may take.
+	// stopWithin is the timeout for a graceful shutdown.
 	stopWithin = 10 * second
 )
 
-// broker is a broker process: the core, and what package broker/server is to
-// it on a real machine.
+// broker is a simulated broker process. It drives the broker's core as package
+// broker/server does on a real machine.
 type broker struct {
 	*process
-	number uint64 // its node's
-	disk   *disk.Disk
-	harmed bool // its disk has been under a fault of the medium
-	wiped  bool // its disk was emptied
+	number       uint64 // node ID
+	disk         *disk.Disk
+	mediaFaulted bool // a media fault has been injected into the broker's disk
+	wiped        bool // the broker's disk has been wiped
 
-	outvoted int64 // by its own clock: since when it leads although another one was elected; 0: it does not
-	relieved bool  // it is not to lead
-	unfit    int64 // likewise: although it is not to, or its disk does not answer, and the others are well
+	// staleLeaderSince is when, by its own clock, the broker was first seen leading
+	// although a newer leader had been elected. It is 0 otherwise.
+	staleLeaderSince int64
+	// draining is true if the broker was asked to give up leadership.
+	draining bool
+	// unfitSince is when, by its own clock, the broker was first seen leading while isUnfit
+	// was true. It is 0 otherwise.
+	unfitSince int64
 
-	core  *core.Core
-	draws *random.Stream // of this incarnation's consensus
-	fx    step.Effects
-	batch []step.Event // arrived while the loop was busy, and are taken together
-	conns map[network.ConnID]*link
-	early []network.Notice // connections that wait until clients are served
-	ready bool
-	since int64 // when it became that, last
+	core       *core.Core
+	raftStream *random.Stream // PRNG for Raft in this incarnation
+	fx         step.Effects
+	batch      []step.Event // events that arrived while the event loop was busy; processed together
+	conns      map[network.ConnID]*link
+	early      []network.Notice // connections held until the broker is ready to serve clients
+	ready      bool
+	readySince int64 // when the broker last became ready
 
-	changes  []step.Effect // disk effects that wait for the one under way
-	changing bool          // one is
-	ends     int64         // … until then
-	change   step.Effect
-	outcome  disk.Outcome
-	stuck    bool // none of changes could begin: the disk is stuck
+	changes      []step.Effect // disk effects queued after the one in progress
+	changing     bool          // a disk change is in progress
+	changeDoneAt int64         // when the disk change in progress completes
+	change       step.Effect
+	outcome      disk.Outcome
+	stuck        bool // the next disk change could not start because the disk is stuck
 
-	reads []read   // by slot
-	free  []uint64 // slots
+	reads []read   // disk reads in progress, indexed by slot
+	free  []uint64 // unused slots in reads
 
 	stopping bool
-	finished map[uint32]int64 // messages, by channel, when it was told to stop
+	finished map[uint32]int64 // number of finished messages per channel when shutdown was requested
 	log      []byte
 }
 
-// link is one connection as the broker's driver has it.
+// link is the broker's side of one client connection.
 type link struct {
 	peer     network.Host
-	remote   string   // as the core was told
-	out      [][]byte // not handed to the kernel yet
-	writing  bool     // a write is on its way
-	closing  bool     // the core has closed it
-	reported bool     // the core knows that it is over
+	remote   string   // remote address given to the core
+	out      [][]byte // output not yet passed to the kernel
+	writing  bool     // a write is scheduled
+	closing  bool     // the core has closed the connection
+	reported bool     // the core has been notified that the connection is closed
 }
 
-// read is a disk read under way.
+// read is a disk read in progress.
 type read struct {
 	effect  step.Effect
 	outcome disk.Outcome
-	stuck   bool // it could not begin
+	stuck   bool // the read could not start because the disk is stuck
 }
 
 func (b *broker) config() step.Config {
@@ -90,7 +94,7 @@ func (b *broker) config() step.Config {
 	cfg.Limits = nsq.DefaultLimits()
 	cfg.Limits.HeartbeatMS = defaultHeartbeatMS[b.plan.Seed%2]
 	if own := b.plan.Target.Knobs; own != nil {
-		k := own.Of(int(b.number), b.lives)
+		k := own.Of(int(b.number), b.incarnations)
 		cfg.FileSize, cfg.CacheBytes, cfg.LogBytes = k.FileSize, k.Cache, k.Log
 		if k.Largest > 0 {
 			cfg.Limits.MaxMessageSize, cfg.Limits.MaxBodySize, cfg.Limits.MaxReady = k.Largest, k.Largest, k.Ready
@@ -103,40 +107,43 @@ func (b *broker) config() step.Config {
 }
 
 const (
-	// defaultFileSize keeps the restart of a simulated broker cheap.
+	// defaultFileSize is small so that a simulated broker restarts quickly.
 	defaultFileSize = 1 << 20
 	defaultCache    = 256 << 10
 )
 
-// defaultHeartbeatMS, of clients that name none, is so short that a silence outlasts it,
-// and in half of the seeds so long that it does not do for those that ask for less.
+// defaultHeartbeatMS is the heartbeat interval for clients that do not request one; the
+// seed selects the value. Both values are shorter than a period of silence. The longer one
+// is too slow for clients that request a shorter interval, which exposes a broker that
+// ignores the request.
 //
 //det:table never written
 var defaultHeartbeatMS = [...]int64{1000, 3000}
 
-// boot recovers the journal. Connections wait meanwhile, as in a kernel.
+// boot recovers the journal. Meanwhile, incoming connections wait as in a kernel's accept
+// queue.
 func (b *broker) boot(now int64) {
 	b.core, b.fx = nil, step.Effects{}
 	b.conns, b.early, b.ready = map[network.ConnID]*link{}, nil, false
 	b.changes, b.changing, b.stuck, b.reads, b.free = nil, false, false, nil, nil
 	b.stopping, b.batch = false, nil
-	b.draws = random.New(b.seed, "consensus", b.name, strconv.Itoa(b.lives))
+	b.raftStream = random.New(b.seed, "consensus", b.name, strconv.Itoa(b.incarnations))
 	b.clock.Restart(now)
 	b.net.Listen(b.host)
 	cfg := b.config()
-	cfg.Salt = b.noise.Uint64()
+	cfg.Salt = b.rng.Uint64()
 	b.disk.SyncDirectory()
-	if !b.recovers(now, core.NewRecovery(cfg)) {
+	if !b.recoverCore(now, core.NewRecovery(cfg)) {
 		return
 	}
 	b.watch.Begin(b.number)
-	b.look(now)
-	b.carryOut(now)
+	b.checkInvariants(now)
+	b.executeEffects(now)
 }
 
-// recovers makes the core of what is on the disk, and reports that there is one.
-func (b *broker) recovers(now int64, r *core.Recovery) bool {
-	defer b.caught(now)
+// recoverCore rebuilds the core from the disk and reports whether that succeeded.
+func (b *broker) recoverCore(now int64, r *core.Recovery) bool {
+	defer b.recoverPanic(now)
 	var files []core.File
 	for _, file := range b.disk.Files() {
 		size, _ := b.disk.Size(file)
@@ -149,7 +156,7 @@ func (b *broker) recovers(now int64, r *core.Recovery) bool {
 		return content[:size], nil
 	})
 	if err == nil {
-		b.lots.stream = b.draws
+		b.raftRand.stream = b.raftStream
 		b.core, err = r.Finish(b.time(now), &b.fx)
 	}
 	if err != nil {
@@ -160,9 +167,9 @@ func (b *broker) recovers(now int64, r *core.Recovery) bool {
 
 func (b *broker) time(now int64) step.Time {
 	t := step.Time{Mono: b.clock.Mono(now), Wall: b.clock.Wall(now)}
-	if b.right != nil && b.right.Wall(now) != t.Wall {
-		b.right = nil
-		b.misled()
+	if b.trueClock != nil && b.trueClock.Wall(now) != t.Wall {
+		b.trueClock = nil
+		b.onWrongTime()
 	}
 	return t
 }
@@ -178,20 +185,20 @@ func (b *broker) due() (int64, bool) {
 	return b.clock.When(mono)
 }
 
-// step hands the core an event: now, or now and then with those that arrive
-// within busyFor.
+// step passes an event to the core. Usually the core processes it at once. Occasionally the
+// broker acts busy for up to busyFor and batches the events that arrive meanwhile.
 func (b *broker) step(now int64, ev step.Event) {
 	if b.core == nil {
-		return // it ended in the same moment
+		return // the broker exited at this same instant
 	}
 	b.traceEvent(now, b.process, &ev)
 	b.batch = append(b.batch, ev)
 	switch {
-	case len(b.batch) > 1: // its turn comes
-	case b.noise.Permille(busyPermille):
-		b.post(now+b.noise.Below(busyFor), evBatch, 0)
+	case len(b.batch) > 1: // the batch is already scheduled
+	case b.rng.Permille(busyPermille):
+		b.post(now+b.rng.Below(busyFor), evBatch, 0)
 	default:
-		b.takeBatch(now)
+		b.processBatch(now)
 	}
 }
 
@@ -200,20 +207,21 @@ const (
 	busyFor      = 500 * microsecond
 )
 
-// takeBatch steps the core with what has arrived and carries out what it wants.
-func (b *broker) takeBatch(now int64) {
+// processBatch steps the core with the batched events and executes the resulting effects.
+func (b *broker) processBatch(now int64) {
 	batch := b.batch
 	b.batch = nil
-	if b.survives(now, batch) {
-		b.look(now)
-		b.carryOut(now)
+	if b.stepCore(now, batch) {
+		b.checkInvariants(now)
+		b.executeEffects(now)
 	}
 }
 
-// survives steps the core, and reports that it has not panicked.
-func (b *broker) survives(now int64, batch []step.Event) (alive bool) {
-	defer b.caught(now)
-	b.lots.stream = b.draws
+// stepCore steps the core with a batch of events and reports whether it returned without a
+// panic.
+func (b *broker) stepCore(now int64, batch []step.Event) (alive bool) {
+	defer b.recoverPanic(now)
+	b.raftRand.stream = b.raftStream
 	at := b.time(now)
 	for i := range batch {
 		b.core.Take(at, batch[i], &b.fx)
@@ -222,10 +230,11 @@ func (b *broker) survives(now int64, batch []step.Event) (alive bool) {
 	return true
 }
 
-// caught ends what the broker's own code did with its own chance. A panic ends
-// the process: it is the target's failure, and the run goes on.
-func (b *broker) caught(now int64) {
-	b.lots.stream = nil
+// recoverPanic must be deferred around calls into the core. It detaches the broker's PRNG
+// and turns a panic into a crash of the broker process. That is a failure of the target, so
+// the run continues.
+func (b *broker) recoverPanic(now int64) {
+	b.raftRand.stream = nil
 	why := recover()
 	if why == nil {
 		return
@@ -238,29 +247,29 @@ func (b *broker) caught(now int64) {
 	b.finish(now, false, run.Crashed, words)
 }
 
-// stats asks the broker for its statistics at once.
+// stats returns the broker's statistics directly, without a simulated request.
 func (b *broker) stats(now int64) *step.Stats {
-	defer b.caught(now)
+	defer b.recoverPanic(now)
 	return b.core.Stats()
 }
 
 func (b *broker) handle(now int64, in *input) {
 	if b.core == nil {
-		return // it has not begun to listen
+		return // the broker is not listening yet
 	}
 	switch in.event.Kind {
 	case evNotice:
-		b.noticed(now, &in.notice)
-	case evTold:
-		b.step(now, step.Event{Kind: step.EvTold, Data: in.told})
+		b.handleNotice(now, &in.notice)
+	case evPeerMessage:
+		b.step(now, step.Event{Kind: step.EvTold, Data: in.peerMessage})
 	case evTimer:
 		if due, ok := b.core.NextDeadline(); ok && due <= b.clock.Mono(now) {
 			b.step(now, step.Event{Kind: step.EvTimer})
 		}
 	case evBatch:
-		b.takeBatch(now)
+		b.processBatch(now)
 	case evDisk:
-		b.changed(now)
+		b.completeChange(now)
 	case evRead:
 		b.readDone(now, in.event.A)
 	case evWrite:
@@ -274,9 +283,9 @@ func (b *broker) handle(now int64, in *input) {
 	}
 }
 
-// carryOut does what the core asked for.
-func (b *broker) carryOut(now int64) {
-	b.passed(now, b.process, b.fx.Points)
+// executeEffects performs the effects that the core has requested.
+func (b *broker) executeEffects(now int64) {
+	b.recordPoints(now, b.process, b.fx.Points)
 	for i := range b.fx.List {
 		e := &b.fx.List[i]
 		b.traceEffect(now, b.process, e)
@@ -291,9 +300,9 @@ func (b *broker) carryOut(now int64) {
 		case step.FxRead:
 			b.startRead(now, *e)
 		case step.FxTell:
-			b.tell(now, e)
+			b.sendToPeer(now, e)
 		case step.FxReply:
-			b.lookAtClients(now, e.Reply.Stats)
+			b.checkClients(now, e.Reply.Stats)
 			b.replied(now, e.Request, e.Reply)
 		case step.FxLog:
 			b.note(now, e.Text)
@@ -307,13 +316,13 @@ func (b *broker) carryOut(now int64) {
 	}
 	clear(b.fx.List)
 	b.fx.Reset()
-	b.issue(now)
+	b.startNextChange(now)
 	if !b.ready && b.core.Ready() {
-		b.ready, b.since = true, now
-		if !b.watch.over() && b.honest() {
-			b.breached(now, b.whole(b.disk))
+		b.ready, b.readySince = true, now
+		if !b.watch.over() && b.diskReliable() {
+			b.reportViolation(now, b.checkTailRepaired(b.disk))
 		}
-		b.serving(now, b.process)
+		b.scheduleReadyProbe(now, b.process)
 		for i := range b.early {
 			b.opened(now, &b.early[i])
 		}
@@ -321,7 +330,7 @@ func (b *broker) carryOut(now int64) {
 	}
 }
 
-// exit is the end of a process that must not go on.
+// exit logs a fatal error and ends the broker process.
 func (b *broker) exit(now int64, why string) {
 	b.note(now, "ends: "+why)
 	b.finish(now, false, run.ByItself, why)
@@ -332,8 +341,8 @@ func (b *broker) note(now int64, text string) {
 	b.traceMoment(now, b.name, Moment{Code: history.MomentLogLine, What: text}, "", 0)
 }
 
-// lastWords are the end of its log.
-func (b *broker) lastWords() string {
+// lastLogLine returns the last line of the broker's log.
+func (b *broker) lastLogLine() string {
 	lines := bytes.Split(bytes.TrimSpace(b.log), []byte("\n"))
 	return string(lines[len(lines)-1])
 }
@@ -353,9 +362,10 @@ func (b *broker) terminate(now int64) {
 	b.step(now, step.Event{Kind: step.EvStop})
 }
 
-// stopped ends the process in order: the kernel takes what it has room for.
+// stopped completes a graceful shutdown. It flushes as much output as the kernel accepts,
+// closes the connections and ends the process.
 func (b *broker) stopped(now int64) {
-	b.lookAtStop(now)
+	b.checkGracefulStop(now)
 	for _, id := range slices.Sorted(maps.Keys(b.conns)) {
 		b.flushOut(now, id, b.conns[id])
 		b.net.Close(now, id, network.Acceptor)
@@ -364,12 +374,12 @@ func (b *broker) stopped(now int64) {
 }
 
 func (b *broker) gone(now int64, power bool) {
-	b.lookAtDisk(now)
-	b.tenants.lost(b.name)
+	b.recordDurableState(now)
+	b.tenants.brokerExited(b.name)
 	how := disk.Kill
 	if power {
 		how = disk.PowerLoss
-		b.rehearse(now)
+		b.checkPowerLossOutcomes(now)
 	}
 	b.disk.Crash(how)
 	b.core, b.ready = nil, false

@@ -7,48 +7,49 @@ import (
 	"pestle/sim/disk"
 )
 
-// issue begins the next change of the disk, if none is under way.
-func (b *broker) issue(now int64) {
+// startNextChange starts the next queued disk change, unless one is in progress.
+func (b *broker) startNextChange(now int64) {
 	if b.changing || b.stuck || len(b.changes) == 0 {
 		return
 	}
-	turn := b.turnOf()
+	turn := b.pickNextChange()
 	e := b.changes[turn]
-	out := begin(b.disk, &e)
+	out := startChange(b.disk, &e)
 	if b.stuck = out.Stuck; out.Stuck {
 		return
 	}
 	b.changes = slices.Delete(b.changes, turn, turn+1)
 	b.changing, b.change, b.outcome = true, e, out
-	b.endAt(now + out.Latency)
+	b.completeChangeAt(now + out.Latency)
 }
 
-// endAt says when the change under way ends.
-func (b *broker) endAt(t int64) {
-	b.ends = t
+// completeChangeAt schedules the completion of the disk change in progress.
+func (b *broker) completeChangeAt(t int64) {
+	b.changeDoneAt = t
 	b.post(t, evDisk, b.change.Token)
 }
 
-// speedUp lets the change under way go on as fast as it would without the fault that
-// has just ended: nothing is slow from then on.
+// speedUp is called when a slow-disk fault heals. The rest of the disk change in progress
+// then runs at normal speed.
 func (b *broker) speedUp(now, factor int64) {
 	if b.changing {
-		b.endAt(now + (b.ends-now)/factor)
+		b.completeChangeAt(now + (b.changeDoneAt-now)/factor)
 	}
 }
 
-// turnOf draws whose turn it is: files are made and removed beside the writes
-// and syncs, each in their order.
-func (b *broker) turnOf() int {
+// pickNextChange returns the index of the disk change to start next. Writes and syncs form
+// one ordered queue, file creations and removals another, and the two are interleaved at
+// random.
+func (b *broker) pickNextChange() int {
 	writes := func(e step.Effect) bool { return e.Kind == step.FxWrite || e.Kind == step.FxSync }
 	other := slices.IndexFunc(b.changes, func(e step.Effect) bool { return writes(e) != writes(b.changes[0]) })
-	if other > 0 && b.noise.Permille(500) {
+	if other > 0 && b.rng.Permille(500) {
 		return other
 	}
 	return 0
 }
 
-// changesDisk reports that an effect is a change of the disk.
+// changesDisk reports whether effects of kind k modify the disk.
 func changesDisk(k step.EffectKind) bool {
 	switch k {
 	case step.FxCreate, step.FxRecycle, step.FxWrite, step.FxSync, step.FxRemove:
@@ -57,8 +58,8 @@ func changesDisk(k step.EffectKind) bool {
 	return false
 }
 
-// begin has a disk begin with a change.
-func begin(d *disk.Disk, e *step.Effect) disk.Outcome {
+// startChange starts the disk operation that the effect e requests.
+func startChange(d *disk.Disk, e *step.Effect) disk.Outcome {
 	switch e.Kind {
 	case step.FxCreate:
 		return d.Create(e.File, e.N)
@@ -72,17 +73,18 @@ func begin(d *disk.Disk, e *step.Effect) disk.Outcome {
 	return d.Remove(e.File)
 }
 
-// changed ends the change under way, when it is time, and goes on with the next.
-func (b *broker) changed(now int64) {
-	if !b.changing || now < b.ends {
+// completeChange completes the disk change in progress, if it is due, and starts the next
+// one.
+func (b *broker) completeChange(now int64) {
+	if !b.changing || now < b.changeDoneAt {
 		return
 	}
 	b.disk.Complete()
 	b.changing = false
 	e, out := b.change, b.outcome
 	b.traceDisk(now, b.process, &e, &out)
-	if e.Kind == step.FxRecycle || e.Kind == step.FxRemove { // what was in the file is gone
-		b.couldRestart(now)
+	if e.Kind == step.FxRecycle || e.Kind == step.FxRemove { // the file's old content is gone
+		b.checkRestartable(now)
 	}
 	answer := step.Event{Token: e.Token, Failed: out.Failed, Text: out.Text}
 	switch e.Kind {
@@ -91,17 +93,17 @@ func (b *broker) changed(now int64) {
 	case step.FxSync:
 		answer.Kind = step.EvSynced
 	default:
-		if out.Failed { // the core has no event for it: on such a disk it would only get worse
+		if out.Failed { // the core has no event for this failure, and continuing on such a disk is unsafe
 			b.exit(now, out.Text)
 			return
 		}
-		b.issue(now)
+		b.startNextChange(now)
 		return
 	}
-	b.step(now, answer) // which issues the next, unless it ends the process
+	b.step(now, answer) // this starts the next change, unless the process exits
 }
 
-// startRead begins a read, beside everything else.
+// startRead starts a disk read, which runs concurrently with other disk operations.
 func (b *broker) startRead(now int64, e step.Effect) {
 	slot := uint64(len(b.reads))
 	if last := len(b.free) - 1; last >= 0 {
@@ -129,13 +131,13 @@ func (b *broker) readDone(now int64, slot uint64) {
 		Data: r.outcome.Data, Failed: r.outcome.Failed, Text: r.outcome.Text})
 }
 
-// unstick tries again what a stuck disk did not begin.
-func (b *broker) unstick(now int64) {
+// retryStuck retries the operations that could not start while the disk was stuck.
+func (b *broker) retryStuck(now int64) {
 	if b.core == nil {
 		return
 	}
 	b.stuck = false
-	b.issue(now)
+	b.startNextChange(now)
 	for slot := range b.reads {
 		if b.reads[slot].stuck {
 			b.tryRead(now, uint64(slot))

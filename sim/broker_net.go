@@ -7,7 +7,7 @@ import (
 	"pestle/sim/network"
 )
 
-func (b *broker) noticed(now int64, n *network.Notice) {
+func (b *broker) handleNotice(now int64, n *network.Notice) {
 	switch n.Kind {
 	case network.Opened:
 		if !b.ready {
@@ -27,7 +27,7 @@ func (b *broker) noticed(now int64, n *network.Notice) {
 	case network.Closed:
 		b.net.Close(now, n.Conn, network.Acceptor)
 		if c := b.conns[n.Conn]; c != nil {
-			b.over(now, n.Conn, c)
+			b.reportClosed(now, n.Conn, c)
 		}
 	}
 }
@@ -39,8 +39,8 @@ func (b *broker) opened(now int64, n *network.Notice) {
 	b.step(now, step.Event{Kind: step.EvOpened, Conn: step.ConnID(n.Conn), Text: remote})
 }
 
-// over tells the core that a connection is gone, once.
-func (b *broker) over(now int64, id network.ConnID, c *link) {
+// reportClosed forgets a connection and notifies the core, at most once, that it is closed.
+func (b *broker) reportClosed(now int64, id network.ConnID, c *link) {
 	delete(b.conns, id)
 	if !c.reported {
 		c.reported = true
@@ -60,11 +60,11 @@ func (b *broker) send(now int64, id network.ConnID, data []byte) {
 func (b *broker) wakeWriter(now int64, id network.ConnID, c *link) {
 	if !c.writing && b.net.Pending(id, network.Acceptor) == 0 {
 		c.writing = true
-		b.post(now+1+b.noise.Below(flushDelay), evWrite, uint64(id))
+		b.post(now+1+b.rng.Below(flushDelay), evWrite, uint64(id))
 	}
 }
 
-// write hands what has gathered to the kernel, in one piece.
+// write passes a connection's buffered output to the kernel in one write.
 func (b *broker) write(now int64, id network.ConnID) {
 	c := b.conns[id]
 	if c == nil {
@@ -101,7 +101,7 @@ func (b *broker) flushOut(now int64, id network.ConnID, c *link) (taken int) {
 	return taken
 }
 
-// sent tells the core how far the network took its output.
+// sent notifies the core that the network has accepted n more bytes of its output.
 func (b *broker) sent(now int64, id network.ConnID, c *link, n int) {
 	if !c.reported {
 		b.step(now, step.Event{Kind: step.EvSent, Conn: step.ConnID(id), N: n})
@@ -116,14 +116,14 @@ func (b *broker) sent(now int64, id network.ConnID, c *link, n int) {
 	b.closeWhenSent(now, id, c)
 }
 
-// close closes a connection once everything is sent.
+// close closes a connection after its buffered output has been sent.
 func (b *broker) close(now int64, id network.ConnID) {
 	c := b.conns[id]
 	if c == nil || c.closing {
 		return
 	}
 	c.closing = true
-	b.tenants.sentAway(b, id, c)
+	b.tenants.brokerClosedConn(b, id, c)
 	b.post(now+hangUpGrace, evHangUp, uint64(id))
 	b.wakeWriter(now, id, c)
 }
@@ -137,6 +137,6 @@ func (b *broker) closeWhenSent(now int64, id network.ConnID, c *link) {
 func (b *broker) hangUp(now int64, id network.ConnID) {
 	if c := b.conns[id]; c != nil {
 		b.net.Close(now, id, network.Acceptor)
-		b.over(now, id, c)
+		b.reportClosed(now, id, c)
 	}
 }

@@ -12,54 +12,55 @@ import (
 )
 
 const (
-	// A system call of a client takes so long; between two of them it may be
-	// killed.
+	// minCall and maxCall bound the duration of a client's system call. The client can be
+	// killed between any two calls.
 	minCall = 2 * microsecond
 	maxCall = 20 * microsecond
 
-	// forgotten is how long after a deed of an operator nobody wonders where messages are:
-	// they may have been thrown away in the moment in which they were stored.
-	forgotten = 5 * second
+	// adminGracePeriod is how long after an admin operation acknowledgements go unchecked,
+	// because the operation may have discarded a message at the instant it was stored.
+	adminGracePeriod = 5 * second
 )
 
-// client is a producer or consumer process: the workload's machine and the
-// client that speaks to the brokers for it, with what package run/client
-// and real sockets are to them elsewhere.
+// client is a simulated producer or consumer process. It drives the workload's state
+// machine and the NSQ client, as package run/client does with real sockets in the other
+// worlds.
 type client struct {
 	*process
 	config workload.Config
-	state  []byte // the file, which outlives every incarnation
+	state  []byte // content of the state file, which survives restarts
 
-	machine workload.Machine // nil: not running
+	machine workload.Machine // nil while the process is not running
 	mailbox []workload.Event
-	first   int // of mailbox
+	first   int // index of the oldest unhandled event in mailbox
 	fx      workload.Effects
-	next    int  // effect of fx that comes next
-	busy    bool // effects are being carried out
+	next    int  // index of the next effect in fx to execute
+	busy    bool // the effects in fx are being executed
 	done    bool
 
-	nsq    *nsq.Client
-	asked  nsq.Effects // by nsq
-	acting bool        // they are being carried out
-	links  []uplink    // by number
+	nsq          *nsq.Client
+	nsqEffects   nsq.Effects // effects requested by the NSQ client
+	executingNSQ bool        // nsqEffects are being executed
+	links        []uplink    // indexed by the NSQ client's link number
 }
 
 // uplink is a client's connection to one broker.
 type uplink struct {
 	broker *broker
-	conn   network.ConnID   // 0: none
-	held   bool             // the client reads nothing
-	unread []network.Notice // while it does not
+	conn   network.ConnID   // 0 if not connected
+	held   bool             // the client has paused reading
+	unread []network.Notice // notices buffered while reading is paused
 }
 
-// boot reads the state file back and goes on where it ends.
+// boot reads the state file and resumes the workload where the previous incarnation
+// stopped.
 func (c *client) boot(now int64) {
 	m, lacking, err := c.config.Resume(c.state, c.record.streams[c.stream].events())
 	if err != nil {
 		c.fail(fmt.Errorf("files of %s: %w", c.name, err))
 		return
 	}
-	for _, e := range lacking { // a kill left them out
+	for _, e := range lacking { // history events that a kill prevented from being written
 		c.hashHistory(&e)
 		c.traceMoment(now, c.name, historyMoment(&e), "", 0)
 		c.write(now, e)
@@ -72,13 +73,13 @@ func (c *client) boot(now int64) {
 		brokers = append(brokers, workload.Broker{Name: b.name})
 	}
 	c.machine, c.nsq = m, nsq.New(c.config.ClientConfig(brokers))
-	c.tell(now, nsq.Event{Kind: nsq.EvStart})
+	c.stepNSQ(now, nsq.Event{Kind: nsq.EvStart})
 	c.report(now, workload.Event{Kind: workload.EvStart})
 }
 
 func (c *client) write(now int64, e history.Event) {
-	if e.Ev == history.Ack && !c.watch.over() && !c.watch.promised && (c.operated == 0 || now > c.operated+forgotten) {
-		c.breached(now, c.name, c.watch.Acked(e.ID))
+	if e.Ev == history.Ack && !c.watch.over() && !c.watch.earlyAck && (c.lastAdminOp == 0 || now > c.lastAdminOp+adminGracePeriod) {
+		c.reportViolation(now, c.name, c.watch.Acked(e.ID))
 	}
 	c.observe(now, c.record.append(now, c.stream, e))
 }
@@ -100,10 +101,10 @@ func (c *client) handle(now int64, in *input) {
 	}
 	switch in.event.Kind {
 	case evNotice:
-		c.noticed(now, &in.notice)
+		c.handleNotice(now, &in.notice)
 	case evTimer:
 		if c.nsq.NextDeadline() <= now {
-			c.tell(now, nsq.Event{Kind: nsq.EvTimer})
+			c.stepNSQ(now, nsq.Event{Kind: nsq.EvTimer})
 		}
 		if c.machine == nil {
 			return
@@ -112,22 +113,24 @@ func (c *client) handle(now int64, in *input) {
 			c.report(now, workload.Event{Kind: workload.EvTimer})
 		}
 	case evEffect:
-		c.effect(now)
+		c.executeNextEffect(now)
 		c.stepNext(now)
-	case evHush:
+	case evSilence:
 		c.report(now, workload.Event{Kind: workload.EvSilence, Until: int64(in.event.A)})
 	case evDrain:
 		c.report(now, workload.Event{Kind: workload.EvDrain})
 	}
 }
 
-// report puts an event into the mailbox; the loop takes one at a time.
+// report queues an event for the workload's state machine, which handles one event at a
+// time.
 func (c *client) report(now int64, e workload.Event) {
 	c.mailbox = append(c.mailbox, e)
 	c.stepNext(now)
 }
 
-// stepNext steps the machine with the next event, and begins with its effects.
+// stepNext steps the workload's state machine with the next queued event and starts
+// executing its effects.
 func (c *client) stepNext(now int64) {
 	for !c.busy && c.first < len(c.mailbox) && !c.done && c.running {
 		e := c.mailbox[c.first]
@@ -139,13 +142,13 @@ func (c *client) stepNext(now int64) {
 		c.fx.Reset()
 		c.machine.Step(now, e, &c.fx)
 		c.next, c.busy = 0, true
-		c.effect(now)
+		c.executeNextEffect(now)
 	}
 }
 
-// effect carries the next effect out. The one after it is an event of its own,
-// so that a kill can come between.
-func (c *client) effect(now int64) {
+// executeNextEffect executes one effect. The following effect is scheduled as a separate
+// event, so that a kill can happen between the two.
+func (c *client) executeNextEffect(now int64) {
 	if c.next < len(c.fx.List) {
 		e := &c.fx.List[c.next]
 		c.next++
@@ -163,32 +166,32 @@ func (c *client) effect(now int64) {
 			for _, s := range e.Sends {
 				c.watch.Sends(s.ID.String(), journal.Sum(s.Body))
 			}
-			c.nsq.Carry(now, e, &c.asked)
-			c.act(now)
+			c.nsq.Carry(now, e, &c.nsqEffects)
+			c.executeNSQEffects(now)
 		}
 	}
 	if c.next < len(c.fx.List) {
-		c.post(now+c.noise.Between(minCall, maxCall), evEffect, 0)
+		c.post(now+c.rng.Between(minCall, maxCall), evEffect, 0)
 		return
 	}
 	c.busy = false
 }
 
-// tell steps the client's side of the protocol.
-func (c *client) tell(now int64, e nsq.Event) {
-	c.nsq.Step(now, e, &c.asked)
-	c.act(now)
+// stepNSQ steps the NSQ client and executes its effects.
+func (c *client) stepNSQ(now int64, e nsq.Event) {
+	c.nsq.Step(now, e, &c.nsqEffects)
+	c.executeNSQEffects(now)
 }
 
-// act does what the client's side of the protocol asks for. What it reports may
-// lead to more.
-func (c *client) act(now int64) {
-	if c.acting {
+// executeNSQEffects executes the NSQ client's effects, including any that are added while
+// it runs.
+func (c *client) executeNSQEffects(now int64) {
+	if c.executingNSQ {
 		return
 	}
-	c.acting = true
-	for i := 0; i < len(c.asked.List) && c.machine != nil; i++ {
-		e := c.asked.List[i]
+	c.executingNSQ = true
+	for i := 0; i < len(c.nsqEffects.List) && c.machine != nil; i++ {
+		e := c.nsqEffects.List[i]
 		l := &c.links[e.Link]
 		switch e.Kind {
 		case nsq.FxDial:
@@ -204,17 +207,18 @@ func (c *client) act(now int64) {
 			unread := l.unread
 			l.held, l.unread = false, nil
 			for i := range unread {
-				c.noticed(now, &unread[i])
+				c.handleNotice(now, &unread[i])
 			}
 		case nsq.FxReport:
 			c.report(now, e.Event)
 		}
 	}
-	c.asked.List, c.acting = c.asked.List[:0], false
+	c.nsqEffects.List, c.executingNSQ = c.nsqEffects.List[:0], false
 }
 
-// noticed passes on what the network tells of a connection that is in use.
-func (c *client) noticed(now int64, n *network.Notice) {
+// handleNotice passes a network notice to the NSQ client. Notices for connections that are
+// no longer in use are dropped.
+func (c *client) handleNotice(now int64, n *network.Notice) {
 	number := slices.IndexFunc(c.links, func(l uplink) bool { return l.conn == n.Conn })
 	if number < 0 {
 		return
@@ -228,16 +232,16 @@ func (c *client) noticed(now int64, n *network.Notice) {
 	case n.Kind == network.Data:
 		c.net.Consumed(now, n.Conn, network.Dialer, len(n.Data))
 		e.Kind = nsq.EvData
-		c.tell(now, e)
+		c.stepNSQ(now, e)
 	case n.Kind == network.Connected:
 		e.Kind = nsq.EvConnected
-		c.tell(now, e)
+		c.stepNSQ(now, e)
 	case n.Kind == network.Refused:
 		e.Kind, e.Text = nsq.EvClosed, "connection refused"
-		c.tell(now, e)
+		c.stepNSQ(now, e)
 	case n.Kind == network.Closed:
 		e.Kind = nsq.EvClosed
-		c.tell(now, e)
+		c.stepNSQ(now, e)
 	}
 }
 
@@ -246,14 +250,15 @@ func (c *client) terminate(now int64) {
 		c.end(now, false)
 		return
 	}
-	c.tell(now, nsq.Event{Kind: nsq.EvStop})
+	c.stepNSQ(now, nsq.Event{Kind: nsq.EvStop})
 }
 
-// shuffledBrokers lists the brokers in an order of this incarnation.
+// shuffledBrokers returns the brokers in a random order that is specific to this
+// incarnation.
 func (c *client) shuffledBrokers() []*broker {
 	list := slices.Clone(c.brokers)
 	for i := len(list) - 1; i > 0; i-- {
-		j := c.noise.Below(int64(i) + 1)
+		j := c.rng.Below(int64(i) + 1)
 		list[i], list[j] = list[j], list[i]
 	}
 	return list

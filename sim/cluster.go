@@ -9,11 +9,12 @@ import (
 	"pestle/sim/schedule"
 )
 
-// joins reports that a broker is none of those that the cluster begins with.
+// joins reports whether the broker joins the cluster later instead of being an initial
+// member.
 func (b *broker) joins() bool { return b.number > uint64(max(1, b.plan.Target.Nodes)) }
 
-// members are whom a broker knows of at first: those that the cluster begins
-// with, and itself. A broker is reached by its name.
+// members returns the nodes that the broker knows at startup: the initial cluster members
+// and itself. A broker's address is its name.
 func (b *broker) members() (list []step.Member) {
 	for _, m := range b.brokers {
 		if m == b || !m.joins() {
@@ -23,8 +24,8 @@ func (b *broker) members() (list []step.Member) {
 	return list
 }
 
-// tell sends another broker what the core has for it.
-func (b *broker) tell(now int64, e *step.Effect) {
+// sendToPeer sends the data of an FxTell effect to another broker.
+func (b *broker) sendToPeer(now int64, e *step.Effect) {
 	to := b.process.world.process(e.Text)
 	if to == nil {
 		b.fail(fmt.Errorf("%s tells node %d something at %q, which is no process of this run", b.name, e.Node, e.Text))
@@ -33,13 +34,13 @@ func (b *broker) tell(now int64, e *step.Effect) {
 	b.datagrams.Send(now, network.Packet{From: b.host, To: to.host, Data: bytes.Clone(e.Data)})
 }
 
-// arrived hands a datagram to its broker. One that does not run gets nothing;
-// one that is paused gets it later: its kernel has it.
-func (w *world) arrived(ev schedule.Event) {
+// deliverDatagram delivers a datagram to its broker. It is dropped if the broker is not
+// running, and buffered, as by a kernel, if the broker is paused.
+func (w *world) deliverDatagram(ev schedule.Event) {
 	packet, ok := w.datagrams.Step(ev)
 	if !ok {
 		return
 	}
-	w.input = input{event: schedule.Event{Kind: evTold}, told: packet.Data}
+	w.input = input{event: schedule.Event{Kind: evPeerMessage}, peerMessage: packet.Data}
 	w.processes[packet.To].deliver(ev.At, &w.input)
 }

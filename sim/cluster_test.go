@@ -12,8 +12,8 @@ import (
 	"pestle/sim"
 )
 
-// cluster is a plan of several brokers, with faults two seconds apart, and
-// sends that have the time of an election.
+// cluster returns a plan with several brokers, one fault every two seconds, and a send
+// timeout long enough for an election.
 func cluster(t testing.TB, seed uint64, nodes int, make func(i int) faults.Fault) scenarios.Plan {
 	p := withFaults(t, seed, make)
 	p.Target.Nodes = nodes
@@ -25,11 +25,11 @@ func cluster(t testing.TB, seed uint64, nodes int, make func(i int) faults.Fault
 	return p
 }
 
-// on is an example of a fault on a target.
+// on returns an example fault of kind k for the given target.
 func on(target string, k faults.Kind) faults.Fault {
 	f := example(k)
 	f.Target = target
-	if f.Peer != "" { // a client may be connected to anybody
+	if f.Peer != "" { // a client may be connected to any broker
 		f.Peer = map[bool]string{true: "follower-1", false: "leader"}[target == "leader"]
 	}
 	if f.Kind == faults.Partition {
@@ -38,8 +38,8 @@ func on(target string, k faults.Kind) faults.Fault {
 	return f
 }
 
-// unharmed fails when something bad happened, in or out of time.
-func unharmed(t *testing.T, verdict checker.Verdict) {
+// requireNoViolations fails the test if the verdict has a safety or liveness violation.
+func requireNoViolations(t *testing.T, verdict checker.Verdict) {
 	t.Helper()
 	for _, property := range verdict.Properties {
 		if property.Class == checker.Safety && property.Total > 0 {
@@ -48,17 +48,17 @@ func unharmed(t *testing.T, verdict checker.Verdict) {
 	}
 }
 
-// A cluster without any fault: every broker has everything, nothing fails, and
-// the same plan is the same run.
+// In a cluster without faults, every broker has all the data, nothing fails, and the same
+// plan gives the same run.
 func TestCluster(t *testing.T) {
 	for _, nodes := range []int{3, 5} {
 		p := cluster(t, 1, nodes, func(int) faults.Fault { return example(faults.Kill) })
 		p.Faults = nil
-		result, verdict, err := judged(p, sim.Options{})
+		result, verdict, err := runAndCheck(p, sim.Options{})
 		if err != nil {
 			t.Fatalf("%d brokers: %v", nodes, err)
 		}
-		unharmed(t, verdict)
+		requireNoViolations(t, verdict)
 		if len(result.Logs) != nodes {
 			t.Errorf("%d brokers have %d logs", nodes, len(result.Logs))
 		}
@@ -69,8 +69,8 @@ func TestCluster(t *testing.T) {
 	}
 }
 
-// A cluster survives every kind of fault on one of its brokers, whoever that
-// is, and a run with faults of each class is the same twice.
+// A cluster survives every kind of fault on one broker, whether leader or follower. For
+// each class of fault, a repeated run is identical.
 func TestEveryKindInACluster(t *testing.T) {
 	repeated := map[faults.Class]bool{}
 	for _, spec := range faults.Kinds() {
@@ -80,24 +80,24 @@ func TestEveryKindInACluster(t *testing.T) {
 		t.Run(string(spec.Kind), func(t *testing.T) {
 			for seed, target := range []string{"leader", "follower-1"} {
 				p := cluster(t, uint64(seed)+1, 3, func(int) faults.Fault { return on(target, spec.Kind) })
-				if spec.Class == faults.OfMedia { // of which a minority may be hit
+				if spec.Class == faults.OfMedia { // media faults may only affect a minority of brokers
 					p.Faults = p.Faults[:1]
 					p.Faults[0].Target = "broker-2"
 				}
-				result, verdict, err := judged(p, sim.Options{})
+				result, verdict, err := runAndCheck(p, sim.Options{})
 				if err != nil {
 					t.Errorf("%s: %v", target, err)
 					continue
 				}
 				if !tookEffect(result, spec.Kind) {
-					if target == "leader" { // a follower reads nothing
+					if target == "leader" { // a follower does not read, so the fault may have no effect there
 						t.Errorf("it never made a difference: %+v", result.Faults)
 					}
 					continue
 				}
 				if damages := spec.Class == faults.OfMedia && !spec.Cluster; damages {
-					unharmed(t, verdict)
-				} else if why := weakness(verdict); why != "" {
+					requireNoViolations(t, verdict)
+				} else if why := failedProperties(verdict); why != "" {
 					t.Errorf("%s: %s: %s", target, verdict.Status, why)
 				}
 				if repeated[spec.Class] {
@@ -113,11 +113,11 @@ func TestEveryKindInACluster(t *testing.T) {
 	}
 }
 
-// A fault on the leader is carried out on who leads then, and says so; the
-// next one, two seconds later, finds another.
+// A fault that targets "leader" hits the current leader and records its name. The next such
+// fault, two seconds later, hits a different broker.
 func TestFaultOnTheLeader(t *testing.T) {
 	p := cluster(t, 1, 3, func(int) faults.Fault { return on("leader", faults.Kill) })
-	result, _, err := judged(p, sim.Options{})
+	result, _, err := runAndCheck(p, sim.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,21 +130,21 @@ func TestFaultOnTheLeader(t *testing.T) {
 	}
 }
 
-// While a majority is away, publishes are refused and nothing acknowledged is
-// lost; then it goes on by itself.
+// While a majority is down, publishes are rejected and no acknowledged message is lost.
+// Afterwards the cluster recovers by itself.
 func TestMajorityAway(t *testing.T) {
 	p := cluster(t, 1, 3, func(i int) faults.Fault {
 		f := on(fmt.Sprintf("broker-%d", i%2+1), faults.Kill)
-		f.For = 5 * second // longer than brokers hope for a majority
+		f.For = 5 * second // longer than brokers wait for a majority
 		return f
 	})
 	p.Faults = p.Faults[:2]
 	p.Faults[1].Anchor.At = p.Faults[0].Anchor.At + 10*millisecond
-	result, verdict, err := judged(p, sim.Options{})
+	result, verdict, err := runAndCheck(p, sim.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	unharmed(t, verdict)
+	requireNoViolations(t, verdict)
 	refused := 0
 	for _, s := range result.Histories {
 		for _, e := range s.Events {
@@ -158,16 +158,15 @@ func TestMajorityAway(t *testing.T) {
 	}
 }
 
-// A broker that was replaced has another in its place, which leads like any
-// other when its turn comes.
+// A replacement broker joins the cluster and can become leader like any other member.
 func TestReplace(t *testing.T) {
 	p := cluster(t, 1, 3, func(int) faults.Fault { return on("leader", faults.Replace) })
 	p.Faults = p.Faults[:1]
-	result, verdict, err := judged(p, sim.Options{})
+	result, verdict, err := runAndCheck(p, sim.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if why := weakness(verdict); why != "" {
+	if why := failedProperties(verdict); why != "" {
 		t.Error(why)
 	}
 	names := []string{}
@@ -182,15 +181,15 @@ func TestReplace(t *testing.T) {
 	}
 }
 
-// A broker that lost its disk says that it takes part in nothing.
+// A broker whose disk was wiped reports that it no longer participates in the cluster.
 func TestWipe(t *testing.T) {
 	p := cluster(t, 1, 3, func(int) faults.Fault { return on("broker-2", faults.Wipe) })
 	p.Faults = p.Faults[:1]
-	result, verdict, err := judged(p, sim.Options{})
+	result, verdict, err := runAndCheck(p, sim.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if why := weakness(verdict); why != "" {
+	if why := failedProperties(verdict); why != "" {
 		t.Error(why)
 	}
 	if !strings.Contains(string(result.Logs[1].Content), "quarantine") {
@@ -198,9 +197,9 @@ func TestWipe(t *testing.T) {
 	}
 }
 
-// A frame in which a bit turned on its way is noticed and does no harm, and one
-// that comes twice does none either.
-func TestFramesThatCameWrong(t *testing.T) {
+// A frame corrupted by a bit flip is detected and harmless. A duplicated frame is harmless
+// too.
+func TestCorruptAndDuplicateFrames(t *testing.T) {
 	for kind, noticed := range map[faults.Kind]func(lines []string) bool{
 		faults.Corrupt: func(lines []string) bool {
 			return slices.ContainsFunc(lines, func(l string) bool { return strings.HasSuffix(l, "its checksum is wrong") })
@@ -223,11 +222,11 @@ func TestFramesThatCameWrong(t *testing.T) {
 			p.Faults[i].Rate = 900
 		}
 		var lines []string
-		_, verdict, err := judged(p, sim.Options{Log: func(line string) { lines = append(lines, line) }})
+		_, verdict, err := runAndCheck(p, sim.Options{Log: func(line string) { lines = append(lines, line) }})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if why := weakness(verdict); why != "" {
+		if why := failedProperties(verdict); why != "" {
 			t.Errorf("%s: %s", kind, why)
 		}
 		if !noticed(lines) {

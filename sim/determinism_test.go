@@ -12,9 +12,9 @@ import (
 	"pestle/sim"
 )
 
-// hashesVariable makes this test binary print trace hashes and do nothing
-// else: for TestHashIsEverywhereTheSame, and for CI to compare what is built
-// otherwise (-race, GOAMD64).
+// hashesVariable is the environment variable that makes the test binary print trace hashes.
+// TestHashIsEverywhereTheSame uses it, and so does CI to compare different builds (-race,
+// GOAMD64).
 const hashesVariable = "PESTLE_SIM_HASHES"
 
 const swarm = "../scenarios/swarm.yaml"
@@ -34,8 +34,8 @@ func TestHashes(t *testing.T) {
 	}
 }
 
-// The same plans give the same hashes in a process of their own, whatever the
-// Go runtime does meanwhile.
+// The same plans give the same hashes in a separate process, regardless of Go runtime
+// settings.
 func TestHashIsEverywhereTheSame(t *testing.T) {
 	hashes := func(environment ...string) string {
 		cmd := exec.Command(os.Args[0], "-test.run=^TestHashes$", "-test.count=1")
@@ -65,10 +65,11 @@ func TestHashIsEverywhereTheSame(t *testing.T) {
 	}
 }
 
-// A run does not depend on what its process ran before, nor on being watched.
+// A run's hash depends neither on earlier runs in the same process nor on whether it has an
+// observer.
 func TestHashAfterOtherRuns(t *testing.T) {
 	p := withFaults(t, 1, func(int) faults.Fault { return example(faults.PowerLoss) })
-	first, _, err := judged(p, sim.Options{})
+	first, _, err := runAndCheck(p, sim.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

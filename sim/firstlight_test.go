@@ -26,8 +26,8 @@ func plan(t testing.TB, path string, seed uint64, set ...string) scenarios.Plan 
 	return p
 }
 
-// judged runs a plan and judges it.
-func judged(p scenarios.Plan, o sim.Options) (sim.Result, checker.Verdict, error) {
+// runAndCheck runs a plan and returns its result and the checker's verdict.
+func runAndCheck(p scenarios.Plan, o sim.Options) (sim.Result, checker.Verdict, error) {
 	check := checker.New(campaign.Config(p, campaign.WorldSim))
 	o.Plan, o.Sink = p, check.Observe
 	result, err := sim.Run(o)
@@ -40,7 +40,7 @@ func TestFirstLight(t *testing.T) {
 	for seed := uint64(1); seed <= 20; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			p := plan(t, firstLight, seed)
-			first, verdict, err := judged(p, sim.Options{})
+			first, verdict, err := runAndCheck(p, sim.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -55,7 +55,7 @@ func TestFirstLight(t *testing.T) {
 			}) {
 				t.Error("nobody looked what the broker holds")
 			}
-			second, again, err := judged(p, sim.Options{})
+			second, again, err := runAndCheck(p, sim.Options{})
 			if err != nil || second.TraceHash != first.TraceHash {
 				t.Errorf("the second run has the hash %016x, the first %016x; error %v", second.TraceHash, first.TraceHash, err)
 			}

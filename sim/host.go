@@ -13,84 +13,86 @@ import (
 )
 
 const (
-	tryEvery   = 10 * millisecond // how often the harness looks how far an errand is
-	probeEvery = 10 * millisecond // how often a starting broker is asked whether it answers
+	taskPollEvery = 10 * millisecond // interval at which the harness polls an admin task
+	probeEvery    = 10 * millisecond // interval at which the harness probes a starting broker
 )
 
-// host carries out what the machine of a run wants, and tells it what happens.
+// host is the harness side of the simulation. It executes the effects of the run's state
+// machine (run.Machine) and feeds events back to it.
 type host struct {
-	lead     *run.Machine
-	fx       run.Effects
-	news     []run.Event // that the machine has not heard yet, in order
-	harness  *random.Stream
-	requests []request
-	errands  []errand
-	waited   [step.PointCount]bool
-	active   []faults.Fault // that last for a time, and have begun
-	operated int64          // when an operator did something last; 0: never
+	runMachine    *run.Machine
+	fx            run.Effects
+	machineEvents []run.Event // events not yet delivered to runMachine, in order
+	harness       *random.Stream
+	requests      []request
+	adminTasks    []adminTask
+	waited        [step.PointCount]bool
+	active        []faults.Fault // faults with a duration that are currently injected
+	lastAdminOp   int64          // time of the last admin operation; 0 if none
 
-	injections func(faults.Kind) (injection, bool) // injectionOf
+	injections func(faults.Kind) (injection, bool) // looks up how to inject a kind of fault; normally injectionOf
 }
 
-// The kinds of the host's events.
+// Kinds of harness events. A and B are the event's arguments.
 const (
-	evProbe      uint8 = iota + 1 // a broker A of epoch B answers
-	evReply                       // request A is answered
-	evErrand                      // how far is errand A?
-	evStatistics                  // the brokers are asked for their statistics
-	evStates                      // it is compared what they hold
+	evProbe      uint8 = iota + 1 // broker A, in epoch B, responds to a readiness probe
+	evReply                       // the reply to request A arrives
+	evAdminTask                   // poll admin task A
+	evStatistics                  // request statistics from the brokers
+	evStates                      // compare the brokers' replicated states
 )
 
-// conduct is the run.
-func (w *world) conduct() {
+// runToEnd executes the whole run.
+func (w *world) runToEnd() {
 	w.begin()
 	w.run(never, func() bool { return false })
 	w.note(history.Event{Ev: history.Phase, What: history.PhaseEnd})
 }
 
-// begin makes the machine, and takes its first step.
+// begin creates the run's state machine and takes its first step.
 func (w *world) begin() {
 	w.harness = random.New(w.seed, "harness")
-	w.lead = run.New(run.Config{Plan: w.plan, Seed: w.seed})
+	w.runMachine = run.New(run.Config{Plan: w.plan, Seed: w.seed})
 	w.waited, w.injections = waitedPoints(w.plan.Faults), injectionOf
 	w.note(history.Event{Ev: history.Note, What: history.NoteWatched})
-	w.later(statesEvery, evStates, 0, 0)
-	w.later(statisticsEvery, evStatistics, 0, 0)
-	w.inform(run.Event{})
-	w.settle()
+	w.scheduleHostEvent(statesEvery, evStates, 0, 0)
+	w.scheduleHostEvent(statisticsEvery, evStatistics, 0, 0)
+	w.notifyMachine(run.Event{})
+	w.stepMachine()
 }
 
-// inform has something for the machine, once what happens now is through.
-func (w *world) inform(ev run.Event) { w.news = append(w.news, ev) }
+// notifyMachine queues an event for the run's state machine, which receives it after the
+// current event has been handled.
+func (w *world) notifyMachine(ev run.Event) { w.machineEvents = append(w.machineEvents, ev) }
 
-// settle steps the machine until it has heard everything.
-func (w *world) settle() {
-	for i := 0; i < len(w.news); i++ {
+// stepMachine steps the run's state machine until no queued events remain.
+func (w *world) stepMachine() {
+	for i := 0; i < len(w.machineEvents); i++ {
 		w.fx.Reset()
-		w.lead.Step(w.now(), w.news[i], &w.fx)
+		w.runMachine.Step(w.now(), w.machineEvents[i], &w.fx)
 		for j := range w.fx.List {
-			w.carryOut(w.now(), &w.fx.List[j])
+			w.execute(w.now(), &w.fx.List[j])
 		}
 	}
-	w.news = w.news[:0]
+	w.machineEvents = w.machineEvents[:0]
 }
 
-// carryOut does what the machine wants.
-func (w *world) carryOut(now int64, e *run.Effect) {
+// execute performs one effect of the run's state machine.
+func (w *world) execute(now int64, e *run.Effect) {
 	p := w.process(e.Process)
 	switch e.Kind {
 	case run.Write:
-		w.sayLine(now, &e.Line)
+		w.traceHarnessLine(now, &e.Line)
 		w.note(e.Line)
 		if e.Line.Ev == history.Phase {
-			w.tenants.phase(now, e.Line.What)
+			w.tenants.enterPhase(now, e.Line.What)
 		}
 		if e.Line.Ev == history.Phase && (e.Line.What == history.PhaseQuietEnd || e.Line.What == history.PhaseVerify) {
-			w.weigh()
-			w.lookForStrays(now)
+			w.recordMemory()
+			w.checkDeletedTopics(now)
 		}
 		if e.Line.Ev == history.Phase && e.Line.What == history.PhaseQuietEnd && w.plan.Phases.Silence == 0 {
-			w.measure()
+			w.recordStorage()
 		}
 	case run.Start:
 		p.start(now)
@@ -99,22 +101,22 @@ func (w *world) carryOut(now int64, e *run.Effect) {
 	case run.Kill:
 		p.kill(now, false)
 	case run.Hush:
-		p.post(now+w.harness.Between(minCallLatency, maxCallLatency), evHush, uint64(e.Until))
+		p.post(now+w.harness.Between(minCallLatency, maxCallLatency), evSilence, uint64(e.Until))
 	case run.Drain:
 		p.post(now+w.harness.Between(minCallLatency, maxCallLatency), evDrain, 0)
 	case run.Impose:
-		w.impose(now, e.Fault)
+		w.injectFault(now, e.Fault)
 	case run.Lift:
-		w.lift(now, e.Fault)
+		w.healFault(now, e.Fault)
 	case run.Create:
-		if w.lead.Progress().Phase == history.PhaseBoot { // a late channel may be made in the midst of faults
-			w.weigh()
+		if w.runMachine.Progress().Phase == history.PhaseBoot { // a channel may also be created later, while faults are active
+			w.recordMemory()
 		}
 		w.create(now, e.Channels)
 	case run.Operate:
 		w.operate(now, e.Deed, e.Channels)
 	case run.Look:
-		w.inform(run.Event{Kind: run.Surveyed, Survey: w.survey()})
+		w.notifyMachine(run.Event{Kind: run.Surveyed, Survey: w.pollStatus()})
 	case run.Replace:
 		w.replace(now, w.brokerOf(w.process(e.Peer)), w.brokerOf(p))
 	case run.Done:
@@ -124,51 +126,53 @@ func (w *world) carryOut(now int64, e *run.Effect) {
 	}
 }
 
-// sayLine traces what the harness writes down of phases and faults.
-func (w *world) sayLine(now int64, e *history.Event) {
+// traceHarnessLine adds the harness's phase and fault events to the trace.
+func (w *world) traceHarnessLine(now int64, e *history.Event) {
 	if e.Ev != history.Note {
 		w.traceMoment(now, cmp.Or(e.Target, scenarios.Harness), harnessMoment(e), e.What, uint64(e.Ref))
 	}
 }
 
-// note writes a history line of the harness.
+// note appends an event to the harness's history.
 func (w *world) note(e history.Event) {
 	if e.What == history.NoteAbsent && e.Ev == history.Note {
-		e.Text += "; its log ends: " + w.brokerOf(w.process(e.Target)).lastWords()
+		e.Text += "; its log ends: " + w.brokerOf(w.process(e.Target)).lastLogLine()
 	}
 	w.observed(w.now(), w.record.append(w.now(), 0, e))
 }
 
-// observed sees each history line of any process as soon as it is written.
-func (w *world) observed(now int64, e history.Event) { w.lead.Observe(now, e) }
+// observed passes each history event of any process to the run's state machine as soon as
+// it is written.
+func (w *world) observed(now int64, e history.Event) { w.runMachine.Observe(now, e) }
 
-// happened takes an event of the host's own.
-func (w *world) happened(now int64, kind uint8, a, b uint64) {
+// handleHostEvent handles a scheduled harness event.
+func (w *world) handleHostEvent(now int64, kind uint8, a, b uint64) {
 	switch kind {
 	case evProbe:
 		if p := w.processes[a]; p.epoch == uint32(b) {
-			w.inform(run.Event{Kind: run.Ready, Process: p.name})
+			w.notifyMachine(run.Event{Kind: run.Ready, Process: p.name})
 		}
 	case evReply:
-		w.answered(now, &w.requests[a])
-	case evErrand:
-		w.goOn(now, a)
+		w.handleReply(now, &w.requests[a])
+	case evAdminTask:
+		w.pollTask(now, a)
 	case evStatistics:
-		w.askStatistics(now)
+		w.requestStatistics(now)
 	case evStates:
 		w.compareStates(now)
 	}
 }
 
-// serving notes that a broker serves clients; the harness finds out when it
-// asks next.
-func (w *world) serving(now int64, p *process) {
-	w.later(now+w.harness.Below(probeEvery), evProbe, uint64(p.host), uint64(p.epoch))
+// scheduleReadyProbe is called when a broker starts serving clients. It schedules the probe
+// by which the harness finds that out.
+func (w *world) scheduleReadyProbe(now int64, p *process) {
+	w.scheduleHostEvent(now+w.harness.Below(probeEvery), evProbe, uint64(p.host), uint64(p.epoch))
 }
 
-// survey looks into the brokers: who leads, and what is left.
-func (w *world) survey() history.Survey {
-	s := history.Survey{Leader: w.leaderOf(w.workloadGroup()), Metadata: w.leaderOf(0), Behind: w.behind()}
+// pollStatus returns the current leaders, the lagging brokers and the number of messages
+// left in each channel.
+func (w *world) pollStatus() history.Survey {
+	s := history.Survey{Leader: w.leaderOf(w.workloadGroup()), Metadata: w.leaderOf(0), Behind: w.laggingBrokers()}
 	lead := w.process(s.Leader)
 	if lead == nil {
 		return s
@@ -188,8 +192,9 @@ func (w *world) survey() history.Survey {
 	return s
 }
 
-// behind lists the brokers of a cluster that have not applied what others have.
-func (w *world) behind() (names []string) {
+// laggingBrokers returns the names of the brokers that have applied fewer entries than
+// another broker.
+func (w *world) laggingBrokers() (names []string) {
 	for _, b := range w.brokers {
 		if b.ready && b.core.TakesPart() && b.lags() {
 			names = append(names, b.name)
@@ -198,7 +203,7 @@ func (w *world) behind() (names []string) {
 	return names
 }
 
-// lags reports that a broker has not applied what another one has.
+// lags reports whether another broker has applied entries that b has not.
 func (b *broker) lags() bool {
 	for group := range groupsOf(b.core) {
 		if b.core.View(group).Applied < b.watch.Applied(group) {
@@ -208,13 +213,14 @@ func (b *broker) lags() bool {
 	return false
 }
 
-// weigh notes what each broker holds, if nothing waits and nothing is in flight.
-func (w *world) weigh() {
+// recordMemory writes each broker's memory use to the history, provided that no messages
+// are queued or in flight.
+func (w *world) recordMemory() {
 	if w.footprint == nil {
 		return
 	}
-	//det:orderfree one that is left is enough
-	for _, n := range w.survey().Left {
+	//det:orderfree any non-empty channel gives the same result
+	for _, n := range w.pollStatus().Left {
 		if n != 0 {
 			return
 		}
@@ -227,9 +233,9 @@ func (w *world) weigh() {
 	}
 }
 
-// measure notes how large the files of each broker are. They are tidied up as
-// others are written, so that a silence would leave them as they were.
-func (w *world) measure() {
+// recordStorage writes the total size of each broker's files to the history. Old files are
+// only cleaned up while new ones are written, so an idle period would not change the sizes.
+func (w *world) recordStorage() {
 	for _, b := range w.brokers {
 		size := int64(0)
 		for _, file := range b.disk.Files() {
@@ -242,14 +248,15 @@ func (w *world) measure() {
 	}
 }
 
-// create has the topic and its channels made.
+// create starts an admin task that creates the workload's topic and the given channels.
 func (w *world) create(now int64, channels []string) {
-	todo := w.creations(append([]string{""}, channels...))
-	w.send(now, errand{todo: todo, done: func() bool { return true }, news: run.Event{Kind: run.Created}})
+	todo := w.createRequests(append([]string{""}, channels...))
+	w.startTask(now, adminTask{todo: todo, done: func() bool { return true }, doneEvent: run.Event{Kind: run.Created}})
 }
 
-// creations are the requests that make channels; "" is the topic.
-func (w *world) creations(channels []string) (todo []step.Request) {
+// createRequests returns the requests that create the given channels. An empty name stands
+// for the topic itself.
+func (w *world) createRequests(channels []string) (todo []step.Request) {
 	for _, c := range channels {
 		r := step.Request{Kind: step.ReqCreateChannel, Topic: w.plan.Workload.Topic, Channel: c}
 		if c == "" {
@@ -260,13 +267,13 @@ func (w *world) creations(channels []string) (todo []step.Request) {
 	return todo
 }
 
-// operate does what an operator wants of the topic or a channel.
+// operate starts the admin operation d on the topic, a channel or a broker.
 func (w *world) operate(now int64, d scenarios.Deed, again []string) {
 	if d.Do == scenarios.Drain || d.Do == scenarios.Serve {
-		w.relieve(now, d.Do == scenarios.Drain, w.brokerOf(w.process(d.Channel)))
+		w.drainLeadership(now, d.Do == scenarios.Drain, w.brokerOf(w.process(d.Channel)))
 		return
 	}
-	w.operated = now
+	w.lastAdminOp = now
 	kind := map[string]step.RequestKind{
 		scenarios.Pause: step.ReqPause, scenarios.Unpause: step.ReqResume, scenarios.Empty: step.ReqEmpty, scenarios.Renew: step.ReqDelete,
 	}
@@ -274,22 +281,23 @@ func (w *world) operate(now int64, d scenarios.Deed, again []string) {
 	for _, channel := range d.Gone(again) {
 		todo = append(todo, step.Request{Kind: kind[d.Do], Topic: w.plan.Workload.Topic, Channel: channel})
 	}
-	w.send(now, errand{todo: append(todo, w.creations(again)...), done: func() bool { return true }, news: run.Event{Kind: run.Operated}})
+	w.startTask(now, adminTask{todo: append(todo, w.createRequests(again)...), done: func() bool { return true }, doneEvent: run.Event{Kind: run.Operated}})
 }
 
-// relieve has a broker kept from leading, or not any more.
-func (w *world) relieve(now int64, begin bool, b *broker) {
-	b.relieved = begin
-	w.send(now, errand{
+// drainLeadership asks the cluster to keep b from leading or, if begin is false, to let it
+// lead again.
+func (w *world) drainLeadership(now int64, begin bool, b *broker) {
+	b.draining = begin
+	w.startTask(now, adminTask{
 		todo: []step.Request{{Kind: step.ReqDrain, Node: b.number, Undo: !begin}},
-		done: func() bool { return true }, news: run.Event{Kind: run.Operated},
+		done: func() bool { return true }, doneEvent: run.Event{Kind: run.Operated},
 	})
 }
 
-// replace has a new broker put in the place of one that is gone for good.
+// replace asks the cluster to replace a permanently lost broker with a new one.
 func (w *world) replace(now int64, gone, come *broker) {
-	w.send(now, errand{
+	w.startTask(now, adminTask{
 		todo: []step.Request{{Kind: step.ReqReplace, Node: gone.number, NewNode: come.number, Address: come.name}},
-		done: func() bool { return w.replaced(gone, come) }, news: run.Event{Kind: run.Joined, Process: come.name}, not: come,
+		done: func() bool { return w.replaced(gone, come) }, doneEvent: run.Event{Kind: run.Joined, Process: come.name}, exclude: come,
 	})
 }

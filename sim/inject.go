@@ -8,12 +8,12 @@ import (
 	"pestle/run"
 )
 
-// injection is how the simulated world carries out a kind of fault. It never
-// says that a fault took effect: what it changes does, by touched, when it makes
-// a difference for the first time.
+// injection holds the functions that inject and heal one kind of fault. Injecting does not
+// by itself count as taking effect: the affected component calls faultTookEffect when the
+// fault first changes its behaviour.
 type injection struct {
 	begin func(w *world, now int64, a action)
-	end   func(w *world, now int64, a action) // nil: it ended its process, or is over at once
+	end   func(w *world, now int64, a action) // nil if there is nothing to heal: the fault ends its process or is instantaneous
 }
 
 // action is a fault and its target.
@@ -22,7 +22,8 @@ type action struct {
 	process *process
 }
 
-// injectionOf is the table of what this world can do.
+// injectionOf returns the injection for a kind of fault, or false if the simulator does not
+// support it.
 func injectionOf(k faults.Kind) (injection, bool) {
 	for _, of := range []func(faults.Kind) (injection, bool){processInjection, diskInjection, networkInjection, clockInjection} {
 		if how, ok := of(k); ok {
@@ -32,7 +33,7 @@ func injectionOf(k faults.Kind) (injection, bool) {
 	return injection{}, false
 }
 
-// checkFaults looks whether the plan can be carried out.
+// checkFaults returns an error if the plan has a fault that the simulator cannot inject.
 func (w *world) checkFaults() error {
 	for _, f := range w.plan.Faults {
 		if _, ok := injectionOf(f.Kind); !ok {
@@ -48,35 +49,36 @@ func (w *world) checkFaults() error {
 	return nil
 }
 
-func (w *world) impose(now int64, f faults.Fault) {
+func (w *world) injectFault(now int64, f faults.Fault) {
 	how, _ := w.injections(f.Kind)
 	p := w.process(f.Target)
 	if spec, _ := faults.Find(f.Kind); spec.Class == faults.OfMedia {
-		w.brokerOf(p).harmed = true
-		w.watch.blind = len(w.brokers) == 1
+		w.brokerOf(p).mediaFaulted = true
+		w.watch.disabled = len(w.brokers) == 1
 	}
 	if how.end != nil {
 		w.active = append(w.active, f)
 	}
 	how.begin(w, now, action{f, p})
-	w.lookAtReigns(now)
-	w.inform(run.Event{Kind: run.Imposed, Ref: f.Ref})
+	w.updateStableLeaders(now)
+	w.notifyMachine(run.Event{Kind: run.Imposed, Ref: f.Ref})
 }
 
-func (w *world) lift(now int64, f faults.Fault) {
+func (w *world) healFault(now int64, f faults.Fault) {
 	how, _ := w.injections(f.Kind)
 	how.end(w, now, action{f, w.process(f.Target)})
 	w.active = slices.DeleteFunc(w.active, func(a faults.Fault) bool { return a.Ref == f.Ref })
-	w.inform(run.Event{Kind: run.Lifted, Ref: f.Ref})
+	w.notifyMachine(run.Event{Kind: run.Lifted, Ref: f.Ref})
 }
 
-// touched notes that a fault makes a difference now: to a process, or on its link
-// to a peer.
-func (w *world) touched(ref int, process, peer string) {
-	w.inform(run.Event{Kind: run.Touched, Ref: ref, Process: process, Peer: peer})
+// faultTookEffect records that fault ref has taken effect on a process or, if peer is not
+// empty, on its link to that peer.
+func (w *world) faultTookEffect(ref int, process, peer string) {
+	w.notifyMachine(run.Event{Kind: run.Touched, Ref: ref, Process: process, Peer: peer})
 }
 
-// touch returns what tells that a fault makes a difference to its target.
-func (w *world) touch(a action) func() {
-	return func() { w.touched(a.fault.Ref, a.process.name, "") }
+// effectCallback returns a function that records that a's fault has taken effect on its
+// target.
+func (w *world) effectCallback(a action) func() {
+	return func() { w.faultTookEffect(a.fault.Ref, a.process.name, "") }
 }

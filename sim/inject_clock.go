@@ -2,22 +2,22 @@ package sim
 
 import "pestle/faults"
 
-// clockInjection is the table of faults of a broker's clocks.
+// clockInjection returns the injection for a clock fault, or false if k is not one.
 func clockInjection(k faults.Kind) (injection, bool) {
-	// change does something to the clock, and wakes the process by what it
-	// shows from then on.
+	// change wraps a clock modification so that the process's timer is rescheduled by the
+	// new clock.
 	change := func(do func(now int64, a action)) func(*world, int64, action) {
 		return func(_ *world, now int64, a action) {
 			do(now, a)
-			a.process.rewind(now)
+			a.process.resetTimer(now)
 		}
 	}
-	// begin remembers the clock as it was, so that the process tells when it
-	// reads something else than it would have.
+	// begin also saves the unmodified clock, so that the process can report when it first
+	// reads a wrong time.
 	begin := func(do func(now int64, a action)) func(*world, int64, action) {
 		return func(w *world, now int64, a action) {
 			right := *a.process.clock
-			a.process.right, a.process.misled = &right, w.touch(a)
+			a.process.trueClock, a.process.onWrongTime = &right, w.effectCallback(a)
 			change(do)(w, now, a)
 		}
 	}

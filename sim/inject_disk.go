@@ -5,7 +5,7 @@ import (
 	"pestle/sim/disk"
 )
 
-// diskInjection is the table of faults of a broker's disk.
+// diskInjection returns the injection for a disk fault, or false if k is not one.
 func diskInjection(k faults.Kind) (injection, bool) {
 	switch k {
 	case faults.DiskFull:
@@ -34,14 +34,14 @@ func diskFault(kind disk.Kind) injection {
 	return injection{
 		begin: func(w *world, _ int64, a action) {
 			f, b := a.fault, w.brokerOf(a.process)
-			b.disk.Inject(disk.Fault{Kind: kind, Permille: f.Rate, Times: f.Count, Factor: f.Factor, Felt: w.touch(a)})
+			b.disk.Inject(disk.Fault{Kind: kind, Permille: f.Rate, Times: f.Count, Factor: f.Factor, Felt: w.effectCallback(a)})
 		},
 		end: func(w *world, now int64, a action) {
 			b := w.brokerOf(a.process)
 			b.disk.Heal(kind)
 			switch kind {
 			case disk.Stuck:
-				b.unstick(now)
+				b.retryStuck(now)
 			case disk.Slow:
 				b.speedUp(now, a.fault.Factor)
 			}
@@ -49,12 +49,12 @@ func diskFault(kind disk.Kind) injection {
 	}
 }
 
-// brokerOf is the broker that runs in a process; the plan's checks leave disk
-// faults to brokers.
+// brokerOf returns the broker that runs in p, which must be a broker process. Plan
+// validation ensures that disk faults only target brokers.
 func (w *world) brokerOf(p *process) *broker { return p.node.(*broker) }
 
-// bites lists what the faults of a disk have changed.
-func bites(d *disk.Disk) (list []Bites) {
+// diskFaultHits returns how often each kind of fault took effect on d.
+func diskFaultHits(d *disk.Disk) (list []Bites) {
 	for kind := disk.Full; kind <= disk.LostWrite; kind++ {
 		if n := d.Bites(kind); n > 0 {
 			list = append(list, Bites{kind.String(), n})

@@ -5,22 +5,22 @@ import (
 	"pestle/sim/network"
 )
 
-// networkInjection is the table of faults of the network.
+// networkInjection returns the injection for a network fault, or false if k is not one.
 func networkInjection(k faults.Kind) (injection, bool) {
 	switch k {
 	case faults.Partition, faults.Cut, faults.Silence, faults.Clog, faults.Jam, faults.Latency,
 		faults.Loss, faults.Reorder, faults.Duplicate, faults.Corrupt:
-		return injection{begin: impose, end: lift}, true
+		return injection{begin: injectLinkFault, end: healLinkFault}, true
 	case faults.Refuse:
-		return injection{begin: refuse, end: lift}, true
+		return injection{begin: injectRefusal, end: healLinkFault}, true
 	case faults.Reset:
 		return injection{
-			begin: func(w *world, now int64, a action) { w.torn(now, a, w.net.Reset(now, a.process.host)) },
+			begin: func(w *world, now int64, a action) { w.notifyReset(now, a, w.net.Reset(now, a.process.host)) },
 		}, true
 	case faults.HalfOpen:
 		return injection{
 			begin: func(w *world, now int64, a action) {
-				w.torn(now, a, w.net.HalfOpen(a.process.host, now+a.fault.For))
+				w.notifyReset(now, a, w.net.HalfOpen(a.process.host, now+a.fault.For))
 			},
 			end: func(w *world, now int64, a action) { w.net.Unsilence(now, a.process.host) },
 		}, true
@@ -28,41 +28,42 @@ func networkInjection(k faults.Kind) (injection, bool) {
 	return injection{}, false
 }
 
-func impose(w *world, now int64, a action) {
+func injectLinkFault(w *world, now int64, a action) {
 	c := conditionOf(now, a.fault)
-	for _, l := range w.affected(a) {
+	for _, l := range w.affectedLinks(a) {
 		w.net.Impose(now, a.fault.Ref, l.from, l.to, c)
 	}
 }
 
-func lift(w *world, now int64, a action) {
-	for _, l := range w.affected(a) {
+func healLinkFault(w *world, now int64, a action) {
+	for _, l := range w.affectedLinks(a) {
 		w.net.Lift(now, a.fault.Ref, l.from, l.to)
 	}
 }
 
-// refuse closes the links first: whoever is told that its connection is torn
-// may try again in the same moment.
-func refuse(w *world, now int64, a action) {
-	impose(w, now, a)
-	for _, l := range w.affected(a) {
+// injectRefusal makes the links refuse new connections and then resets the existing ones.
+// The order matters, because a client may reconnect at the instant of the reset.
+func injectRefusal(w *world, now int64, a action) {
+	injectLinkFault(w, now, a)
+	for _, l := range w.affectedLinks(a) {
 		if l.from == a.process.host {
-			w.torn(now, a, w.net.ResetBetween(now, l.from, l.to))
+			w.notifyReset(now, a, w.net.ResetBetween(now, l.from, l.to))
 		}
 	}
 }
 
-// torn tells those whose connections a fault has torn.
-func (w *world) torn(now int64, a action, notices []network.Notice) {
+// notifyReset reports that a fault has taken effect and notifies the processes whose
+// connections it reset.
+func (w *world) notifyReset(now int64, a action, notices []network.Notice) {
 	for i := range notices {
-		if peer := notices[i].Peer; !w.tenants.are(peer) {
-			w.touched(a.fault.Ref, a.process.name, w.processes[peer].name)
+		if peer := notices[i].Peer; !w.tenants.isHost(peer) {
+			w.faultTookEffect(a.fault.Ref, a.process.name, w.processes[peer].name)
 		}
 	}
 	w.notify(now, notices)
 }
 
-// conditionOf is what a fault that begins now does to each of its links.
+// conditionOf returns the condition that a fault starting at now puts on each of its links.
 func conditionOf(now int64, f faults.Fault) network.Condition {
 	switch f.Kind {
 	case faults.Clog:
@@ -89,11 +90,11 @@ func conditionOf(now int64, f faults.Fault) network.Condition {
 // direction is one directed link.
 type direction struct{ from, to network.Host }
 
-// affected lists the directed links of a fault, in order.
-func (w *world) affected(a action) (list []direction) {
+// affectedLinks returns the directed links that a fault affects, in a deterministic order.
+func (w *world) affectedLinks(a action) (list []direction) {
 	for _, from := range w.processes {
 		for _, to := range w.processes {
-			if a.fault.Hits(from.name, to.name) && !w.tenants.are(from.host) && !w.tenants.are(to.host) {
+			if a.fault.Hits(from.name, to.name) && !w.tenants.isHost(from.host) && !w.tenants.isHost(to.host) {
 				list = append(list, direction{from.host, to.host})
 			}
 		}

@@ -2,12 +2,13 @@ package sim
 
 import "pestle/faults"
 
-// processInjection is the table of faults of a process and its machine.
+// processInjection returns the injection for a process or machine fault, or false if k is
+// not one.
 func processInjection(k faults.Kind) (injection, bool) {
-	// felt lets the process tell when it feels what is done to it.
+	// felt wraps an injection so that the process reports when the fault takes effect.
 	felt := func(do func(now int64, a action)) func(*world, int64, action) {
 		return func(w *world, now int64, a action) {
-			a.process.felt = w.touch(a)
+			a.process.onFaultEffect = w.effectCallback(a)
 			do(now, a)
 		}
 	}
@@ -33,7 +34,7 @@ func processInjection(k faults.Kind) (injection, bool) {
 	case faults.CPUSlow:
 		return injection{
 			begin: felt(func(_ int64, a action) { a.process.slow = a.fault.Factor }),
-			end:   func(_ *world, now int64, a action) { a.process.quicken(now) },
+			end:   func(_ *world, now int64, a action) { a.process.restoreCPU(now) },
 		}, true
 	}
 	return injection{}, false

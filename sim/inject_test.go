@@ -10,7 +10,8 @@ import (
 	"pestle/sim/schedule"
 )
 
-// What each fault of the network does to its links, if it begins at a second.
+// TestConditionOf checks the link condition of each network fault that starts at one
+// second.
 func TestConditionOf(t *testing.T) {
 	for _, c := range []struct {
 		fault faults.Fault
@@ -32,29 +33,29 @@ func TestConditionOf(t *testing.T) {
 	}
 }
 
-// imposed begins a fault on a running world, and returns how to end it.
-func imposed(w *world, f faults.Fault) (heal func()) {
+// injectNow injects a fault into a running world and returns a function that heals it.
+func injectNow(w *world, f faults.Fault) (heal func()) {
 	how, _ := injectionOf(f.Kind)
 	a := action{fault: f, process: w.process(f.Target)}
 	how.begin(w, w.now(), a)
 	return func() { how.end(w, w.now(), a) }
 }
 
-// acksIn lets a world run so long and returns how many acks came.
+// acksIn runs the world for span ns and returns the number of acks in that time.
 func acksIn(w *world, span int64) int64 {
 	before := w.record.acks
 	w.run(w.now()+span, func() bool { return false })
 	return w.record.acks - before
 }
 
-// A slow processor does what it is given, in its order, one after the other; a
-// little of what it would do otherwise. Given back, it is through at once.
+// A process with a slowed CPU handles its inputs one at a time, in order, at a fraction of
+// its usual rate. When the fault heals, it clears its backlog at once.
 func TestSlowProcessor(t *testing.T) {
 	w := booted(t, small(t))
 	w.run(w.now()+second, func() bool { return w.record.acks >= 10 })
 	b := w.brokers[0]
 	usual := acksIn(w, second)
-	heal := imposed(w, faults.Fault{Kind: faults.CPUSlow, Target: "broker-1", Factor: 400})
+	heal := injectNow(w, faults.Fault{Kind: faults.CPUSlow, Target: "broker-1", Factor: 400})
 	slow := acksIn(w, second)
 	if slow == 0 || slow > usual/2 {
 		t.Errorf("%d acks in a second with a slow processor, %d without", slow, usual)
@@ -66,17 +67,18 @@ func TestSlowProcessor(t *testing.T) {
 	if len(b.inbox) != 0 {
 		t.Errorf("%d inputs wait for a processor that is quick again", len(b.inbox))
 	}
-	acksIn(w, second) // turns of the slow spell are void
+	acksIn(w, second) // events scheduled during the slowdown are ignored
 	if again := acksIn(w, second); again < usual*9/10 {
 		t.Errorf("%d acks in a second afterwards, %d before", again, usual)
 	}
 }
 
-// What is given to a slow process dies with it, and the next one is as slow.
+// Killing a slowed process discards its queued inputs, and its next incarnation is just as
+// slow.
 func TestSlowProcessorOfTheNext(t *testing.T) {
 	w := booted(t, small(t))
 	b := w.brokers[0].process
-	heal := imposed(w, faults.Fault{Kind: faults.CPUSlow, Target: "broker-1", Factor: 100})
+	heal := injectNow(w, faults.Fault{Kind: faults.CPUSlow, Target: "broker-1", Factor: 100})
 	w.run(w.now()+second, func() bool { return len(b.inbox) > 0 })
 	b.end(w.now(), false)
 	if len(b.inbox) != 0 {
@@ -94,39 +96,39 @@ func TestSlowProcessorOfTheNext(t *testing.T) {
 	}
 }
 
-// A second slow spell begins anew: what was reckoned in the first is void.
+// A second CPU slowdown starts afresh: completion times from the first one are discarded.
 func TestSlowProcessorAgain(t *testing.T) {
 	w := booted(t, small(t))
 	b := w.brokers[0]
 	slow := faults.Fault{Kind: faults.CPUSlow, Target: "broker-1", Factor: 100}
-	heal := imposed(w, slow)
-	first := b.turns
+	heal := injectNow(w, slow)
+	first := b.slowdownID
 	b.freeAt = w.now() + second
 	heal()
-	heal = imposed(w, slow)
+	heal = injectNow(w, slow)
 	b.deliver(w.now(), &input{event: schedule.Event{Kind: evTimer}})
 	if b.freeAt > w.now()+100*maxWork {
 		t.Errorf("it is through at %d, and it is %d", b.freeAt, w.now())
 	}
-	if b.turn(w.now(), first); len(b.inbox) != 1 {
+	if b.processOldest(w.now(), first); len(b.inbox) != 1 {
 		t.Error("a turn of the first spell counts in the second")
 	}
-	if b.turn(w.now(), b.turns); len(b.inbox) != 0 {
+	if b.processOldest(w.now(), b.slowdownID); len(b.inbox) != 0 {
 		t.Error("a turn of its own does not")
 	}
 	heal()
 }
 
-// A broker that refuses tears what it has, and takes nobody until it is healed.
+// A refuse fault resets the affected connections and rejects new ones until it heals.
 func TestRefuse(t *testing.T) {
 	w := booted(t, small(t))
 	w.run(w.now()+second, func() bool { return w.record.acks >= 10 })
 	b := w.brokers[0]
-	heal := imposed(w, faults.Fault{Ref: 1, Kind: faults.Refuse, Target: "broker-1", Peer: "producer-1"})
-	if len(b.conns) != 1 { // the consumer's
+	heal := injectNow(w, faults.Fault{Ref: 1, Kind: faults.Refuse, Target: "broker-1", Peer: "producer-1"})
+	if len(b.conns) != 1 { // only the consumer's connection remains
 		t.Errorf("the broker has %d connections", len(b.conns))
 	}
-	if acks := acksIn(w, second); acks > 1 { // one may have been on its way
+	if acks := acksIn(w, second); acks > 1 { // one ack may already have been in transit
 		t.Errorf("%d acks in a second for a producer that is refused", acks)
 	}
 	heal()
@@ -135,15 +137,15 @@ func TestRefuse(t *testing.T) {
 	}
 }
 
-// Nothing comes through a jam, and all of it at its end.
+// A jam holds back all traffic and releases it when the fault ends.
 func TestJam(t *testing.T) {
 	w := booted(t, small(t))
 	w.run(w.now()+second, func() bool { return w.record.acks >= 10 })
 	const held = 300 * millisecond
 	jam := faults.Fault{Ref: 1, Kind: faults.Jam, Target: "broker-1", For: held}
-	heal := imposed(w, jam)
+	heal := injectNow(w, jam)
 	end := w.now() + held
-	acksIn(w, 100*millisecond) // what was on its way
+	acksIn(w, 100*millisecond) // let the data already in transit arrive
 	if acks := acksIn(w, end-w.now()-1); acks != 0 {
 		t.Errorf("%d acks came through a jam", acks)
 	}
@@ -154,8 +156,8 @@ func TestJam(t *testing.T) {
 	}
 }
 
-// A kind that changes nothing has no line that it took effect, whatever the
-// harness asked for. That each has one otherwise is seen by TestEveryKind.
+// A fault that changes nothing is not recorded as having taken effect, even though the
+// harness injected it. TestEveryKind covers the opposite case.
 func TestNoEvidenceWithoutEffect(t *testing.T) {
 	const gap = 100 * millisecond
 	p := small(t)
@@ -164,7 +166,7 @@ func TestNoEvidenceWithoutEffect(t *testing.T) {
 	ending := 0
 	for n, spec := range faults.Kinds() {
 		f := faults.Fault{Ref: n + 1, Kind: spec.Kind, Target: "broker-9", For: min(spec.MaxFor, gap), Anchor: faults.Anchor{At: int64(n) * gap}}
-		if spec.Ends { // its target is waited for in vain, for long
+		if spec.Ends { // the harness waits a long time for the target to exit, so use a fresh broker
 			ending++
 			f.Target = scenarios.BrokerName(ending)
 		}
@@ -176,13 +178,13 @@ func TestNoEvidenceWithoutEffect(t *testing.T) {
 		nothing := func(*world, int64, action) {}
 		return injection{nothing, nothing}, true
 	}
-	w.run(never, func() bool { return w.lead.Progress().Phase == history.PhaseHeal })
+	w.run(never, func() bool { return w.runMachine.Progress().Phase == history.PhaseHeal })
 	for _, e := range w.record.streams[0].events() {
 		if e.Ev == history.Fault {
 			t.Errorf("%+v", e)
 		}
 	}
-	for _, f := range w.lead.Faults() {
+	for _, f := range w.runMachine.Faults() {
 		if f.Asked == faults.Never || f.Effective != faults.Never {
 			t.Errorf("%+v", f)
 		}

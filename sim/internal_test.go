@@ -15,7 +15,7 @@ import (
 	"pestle/sim/network"
 )
 
-// small is a plan of one producer and one consumer.
+// small returns a plan with one producer and one consumer.
 func small(t *testing.T) scenarios.Plan {
 	t.Helper()
 	scenario, err := scenarios.Load("../scenarios/first-light.yaml", nil)
@@ -27,15 +27,15 @@ func small(t *testing.T) scenarios.Plan {
 		t.Fatal(err)
 	}
 	p.Faults, p.Phases.Quiet = nil, nil
-	p.Phases.WarmUpAcks, p.Phases.WarmUpWithin = 1e9, 3600*second // the tests say what happens
+	p.Phases.WarmUpAcks, p.Phases.WarmUpWithin = 1e9, 3600*second // stay in warm-up so that the test controls the run
 	p.Workload.Producers, p.Workload.Consumers = p.Workload.Producers[:1], p.Workload.Consumers[:1]
 	return p
 }
 
-// booted is a world after its boot.
+// booted returns a world that has completed its boot phase.
 func booted(t *testing.T, p scenarios.Plan) *world {
 	t.Helper()
-	var source lots
+	var source raftRandom
 	done, err := chance.Lend(&source)
 	if err != nil {
 		t.Fatal(err)
@@ -46,14 +46,14 @@ func booted(t *testing.T, p scenarios.Plan) *world {
 		t.Fatal(err)
 	}
 	w.begin()
-	if !w.run(never, func() bool { return w.lead.Progress().Phase == history.PhaseWarmUp }) {
+	if !w.run(never, func() bool { return w.runMachine.Progress().Phase == history.PhaseWarmUp }) {
 		t.Fatal(w.failed)
 	}
 	return w
 }
 
-// A broker that refuses its own journal does so again and again; then the run goes
-// on without it, and says so.
+// A broker that rejects its own journal fails at every restart. The run then continues
+// without it and records that in the history.
 func TestRefusalIsNoted(t *testing.T) {
 	w := booted(t, small(t))
 	w.run(w.now()+2*second, func() bool { return w.record.acks > 50 })
@@ -73,13 +73,13 @@ func TestRefusalIsNoted(t *testing.T) {
 	}
 }
 
-// A broker whose code panics has crashed: its last words say where, and it is
-// started again.
+// A panic in the broker counts as a crash: its log ends with the location of the panic, and
+// it is restarted.
 func TestPanicIsACrash(t *testing.T) {
 	w := booted(t, small(t))
 	b := w.brokers[0]
 	w.frames = func() string { return "core.Step:7" }
-	b.requests = append(b.requests, request{asked: nil}) // no broker expects that
+	b.requests = append(b.requests, request{asked: nil}) // a nil request makes the core panic
 	b.post(w.now(), evRequest, uint64(len(b.requests)-1))
 	crashed := func() bool {
 		return slices.ContainsFunc(w.record.streams[0].events(), func(e history.Event) bool {
@@ -94,11 +94,11 @@ func TestPanicIsACrash(t *testing.T) {
 	}
 }
 
-// A request that its broker does not live to answer has no answer.
+// A request gets no reply if its broker exits first.
 func TestRequestToAnEndedBroker(t *testing.T) {
 	w := booted(t, small(t))
 	b := w.brokers[0].process
-	asked := w.ask(w.now(), b, step.Request{Kind: step.ReqStats})
+	asked := w.sendRequest(w.now(), b, step.Request{Kind: step.ReqStats})
 	b.end(w.now(), false)
 	w.run(w.now()+second, func() bool { return false })
 	if w.requests[asked].reply != nil {
@@ -106,15 +106,14 @@ func TestRequestToAnEndedBroker(t *testing.T) {
 	}
 	b.start(w.now())
 	w.run(w.now()+second, func() bool { return w.brokers[0].ready })
-	again := w.ask(w.now(), b, step.Request{Kind: step.ReqStats})
+	again := w.sendRequest(w.now(), b, step.Request{Kind: step.ReqStats})
 	w.run(w.now()+second, func() bool { return w.requests[again].reply != nil })
 	if w.requests[again].reply == nil {
 		t.Error("its successor did not")
 	}
 }
 
-// What comes to a paused process waits, in its order, and its timers too; its
-// kernel goes on.
+// A paused process's inputs and timers are queued in order, while its kernel keeps running.
 func TestPause(t *testing.T) {
 	w := booted(t, small(t))
 	b, p := w.brokers[0], w.process("producer-1")
@@ -130,7 +129,7 @@ func TestPause(t *testing.T) {
 	}
 	id := w.net.Dial(w.now(), p.host, b.host)
 	up := false
-	for range 100 { // its kernel accepts
+	for range 100 { // the kernel still accepts connections
 		ev, ok := w.queue.Take(w.now() + millisecond)
 		if !ok {
 			continue
@@ -154,7 +153,7 @@ func TestPause(t *testing.T) {
 	}
 }
 
-// What an ended process had under way does not come to its successor.
+// Pending events of an exited process are not delivered to its next incarnation.
 func TestEventsDoNotOutliveTheirProcess(t *testing.T) {
 	w := booted(t, small(t))
 	b := w.brokers[0]
@@ -172,8 +171,8 @@ func TestEventsDoNotOutliveTheirProcess(t *testing.T) {
 	}
 }
 
-// A stuck disk begins nothing, however often it is asked, and goes on where it
-// stood.
+// A stuck disk starts no operation, however often it is retried. After healing, it resumes
+// where it stopped.
 func TestStuckDisk(t *testing.T) {
 	w := booted(t, small(t))
 	b := w.brokers[0]
@@ -187,7 +186,7 @@ func TestStuckDisk(t *testing.T) {
 	}
 	b.startRead(w.now(), step.Effect{Kind: step.FxRead, File: 1, N: 8})
 	for _, p := range w.processes[1:] {
-		p.end(w.now(), false) // so that nothing else wakes the broker
+		p.end(w.now(), false) // stop the clients so that nothing else wakes the broker
 	}
 	w.run(w.now()+10*second, func() bool { return false })
 	how.end(w, w.now(), a)
@@ -196,8 +195,8 @@ func TestStuckDisk(t *testing.T) {
 	}
 }
 
-// A timer that was given up because the clock stood still is set again, though
-// nothing else happens.
+// A timer that was dropped while the clock was frozen is set again when the clock resumes,
+// even if no other event occurs.
 func TestThawSetsTheTimer(t *testing.T) {
 	w := booted(t, small(t))
 	b := w.brokers[0]
@@ -217,12 +216,12 @@ func TestThawSetsTheTimer(t *testing.T) {
 	}
 }
 
-// A clock that stands still delays what waits for it, and nothing else.
+// A frozen clock delays timers and nothing else.
 func TestFrozenClock(t *testing.T) {
 	w := booted(t, small(t))
 	b := w.brokers[0]
 	b.clock.Freeze(w.now())
-	b.rewind(w.now())
+	b.resetTimer(w.now())
 	acks := w.record.acks
 	w.run(w.now()+second, func() bool { return false })
 	if w.record.acks < acks+10 {
@@ -232,13 +231,13 @@ func TestFrozenClock(t *testing.T) {
 		t.Error("a timer is due on a clock that stands still")
 	}
 	b.clock.Thaw(w.now())
-	b.rewind(w.now())
+	b.resetTimer(w.now())
 	if _, ok := b.due(); !ok || b.timerFor == never {
 		t.Error("no timer is set after the thaw")
 	}
 }
 
-// Every part of what happens is in the hash.
+// Every part of an event affects the trace hash.
 func TestTrace(t *testing.T) {
 	seen := map[uint64]string{}
 	for name, add := range map[string]func(*trace){
@@ -260,35 +259,35 @@ func TestTrace(t *testing.T) {
 	}
 }
 
-// A channel that was deleted and made again is there when that is reported: what is
-// published from then on is for it.
+// When the harness reports that a channel was deleted and re-created, the channel exists
+// and receives every message published from then on.
 func TestAChannelMadeAgainIsThere(t *testing.T) {
 	p := small(t)
 	p.Target.Nodes = 3
 	w := booted(t, p)
-	done := func() bool { return len(w.errands[len(w.errands)-1].todo) == 0 }
-	w.create(w.now(), []string{"idle"}) // no consumer makes it, too
+	done := func() bool { return len(w.adminTasks[len(w.adminTasks)-1].todo) == 0 }
+	w.create(w.now(), []string{"idle"}) // a channel that no consumer creates by subscribing
 	w.run(w.now()+second, done)
-	imposed(w, faults.Fault{Kind: faults.Latency, Target: "broker-2", Delay: 50 * millisecond}) // it hears of everything late
+	injectNow(w, faults.Fault{Kind: faults.Latency, Target: "broker-2", Delay: 50 * millisecond}) // broker-2 learns of every change late
 	for range 3 {
 		w.operate(w.now(), scenarios.Deed{Do: scenarios.Renew, Channel: "idle"}, []string{"idle"})
 		w.run(w.now()+second, done)
-		w.run(w.now()+second, func() bool { return false }) // until all know
-		if _, there := w.survey().Left["idle"]; !there {
+		w.run(w.now()+second, func() bool { return false }) // wait until all brokers have the change
+		if _, there := w.pollStatus().Left["idle"]; !there {
 			t.Fatal("the leader does not have it")
 		}
 	}
 }
 
-// A finish that comes to a broker while it stops may be lost: nobody was told anything
-// else.
+// A FIN that arrives while the broker is shutting down may be lost, because NSQ never
+// acknowledges a FIN.
 func TestAFinishDuringAStopMayBeLost(t *testing.T) {
 	p := small(t)
 	p.Workload.Producers[0].Interval = 100 * millisecond
 	w := booted(t, p)
 	b := w.brokers[0]
-	imposed(w, faults.Fault{Kind: faults.DiskSlow, Target: b.name, Factor: 50}) // its last sync takes long
-	imposed(w, faults.Fault{Kind: faults.Latency, Target: b.name, Delay: 20 * millisecond})
+	injectNow(w, faults.Fault{Kind: faults.DiskSlow, Target: b.name, Factor: 50}) // makes the broker's final sync slow
+	injectNow(w, faults.Fault{Kind: faults.Latency, Target: b.name, Delay: 20 * millisecond})
 	for range 20 {
 		w.run(w.now()+second, func() bool { return false })
 		b.post(w.now(), evTerminate, 0)
@@ -296,39 +295,39 @@ func TestAFinishDuringAStopMayBeLost(t *testing.T) {
 		w.run(w.now()+5*second, func() bool { return b.ready })
 	}
 	if w.watch.over() {
-		t.Error(w.watch.breach.Detail)
+		t.Error(w.watch.violation.Detail)
 	}
 }
 
-// A promise that came too early is told, and the run goes on: what it was worth shows
-// when its leader fails. Any other broken invariant ends it.
-func TestOnlyAnEarlyPromiseGoesOn(t *testing.T) {
+// A premature acknowledgement is recorded but does not end the run, because a leader
+// failure may then show real data loss. Any other invariant violation ends the run.
+func TestOnlyPrematureAckContinuesRun(t *testing.T) {
 	w := booted(t, small(t))
 	for _, name := range []string{invariant.Acknowledged, invariant.Order} {
-		w.breached(w.now(), "broker-1", &invariant.Breach{Name: name, Detail: "for the test"})
+		w.reportViolation(w.now(), "broker-1", &invariant.Breach{Name: name, Detail: "for the test"})
 		if over := name != invariant.Acknowledged; w.over() != over {
 			t.Errorf("after %s the run is over: %t, want %t", name, w.over(), over)
 		}
 	}
 }
 
-// A leader steps down when its disk hangs, and is found when it does not although it is
-// not to lead.
+// A leader steps down when its disk hangs. A leader that should be draining but keeps
+// leading is reported as a violation.
 func TestAnUnfitLeaderIsFound(t *testing.T) {
 	p := small(t)
 	p.Target.Nodes = 3
 	w := booted(t, p)
 	w.run(w.now()+5*second, func() bool { return false })
-	heal := imposed(w, faults.Fault{Kind: faults.DiskStuck, Target: w.leaderOf(w.workloadGroup())})
+	heal := injectNow(w, faults.Fault{Kind: faults.DiskStuck, Target: w.leaderOf(w.workloadGroup())})
 	w.run(w.now()+5*second, func() bool { return false })
 	heal()
 	w.run(w.now()+5*second, func() bool { return false })
 	if w.watch.over() {
-		t.Fatal(w.watch.breach.Detail)
+		t.Fatal(w.watch.violation.Detail)
 	}
-	w.brokerOf(w.process(w.leaderOf(w.workloadGroup()))).relieved = true // and nobody tells it
+	w.brokerOf(w.process(w.leaderOf(w.workloadGroup()))).draining = true // mark the leader as draining without sending it the request
 	w.run(w.now()+5*second, w.watch.over)
-	if b := w.watch.breach; b == nil || b.Name != invariant.StepsDown {
+	if b := w.watch.violation; b == nil || b.Name != invariant.StepsDown {
 		t.Errorf("found %+v", b)
 	}
 }

@@ -16,7 +16,7 @@ const (
 	second      = 1000 * millisecond
 )
 
-// example is a fault of each kind, hard enough to be felt.
+// example returns a fault of kind k that is severe enough to take effect.
 func example(k faults.Kind) faults.Fault {
 	f := faults.Fault{Kind: k, Target: "broker-1", For: 600 * millisecond}
 	switch k {
@@ -52,8 +52,8 @@ func example(k faults.Kind) faults.Fault {
 	return f
 }
 
-// withFaults is first-light's plan of a seed, shorter and with other faults:
-// one every two seconds.
+// withFaults returns a shortened first-light plan for seed, with its faults replaced by one
+// from make every two seconds.
 func withFaults(t testing.TB, seed uint64, make func(i int) faults.Fault) scenarios.Plan {
 	p := plan(t, firstLight, seed)
 	p.Claims = nil
@@ -72,8 +72,8 @@ func withFaults(t testing.TB, seed uint64, make func(i int) faults.Fault) scenar
 	return p
 }
 
-// One broker survives every kind of fault but those of the medium, of which it
-// must not deliver what they corrupted.
+// A single broker survives every kind of fault except media faults. Even under those, it
+// must not deliver corrupted messages.
 func TestEveryKind(t *testing.T) {
 	for _, spec := range faults.Kinds() {
 		if !spec.In("sim") || spec.Cluster {
@@ -82,12 +82,12 @@ func TestEveryKind(t *testing.T) {
 		t.Run(string(spec.Kind), func(t *testing.T) {
 			for seed := uint64(1); seed <= 2; seed++ {
 				p := withFaults(t, seed, func(i int) faults.Fault {
-					if (spec.Kind == faults.DiskReadError || spec.Kind == faults.Reset) && i%2 == 0 { // a backlog, so that there is something to read, or to disturb
+					if (spec.Kind == faults.DiskReadError || spec.Kind == faults.Reset) && i%2 == 0 { // build a backlog, so that there are reads or deliveries to disrupt
 						return faults.Fault{Kind: faults.Kill, Target: "consumer-ordered-1", For: 2500 * millisecond}
 					}
 					return example(spec.Kind)
 				})
-				result, verdict, err := judged(p, sim.Options{})
+				result, verdict, err := runAndCheck(p, sim.Options{})
 				if err != nil {
 					t.Errorf("seed %d: %v", seed, err)
 					continue
@@ -99,7 +99,7 @@ func TestEveryKind(t *testing.T) {
 					}
 					continue
 				}
-				if why := weakness(verdict); why != "" {
+				if why := failedProperties(verdict); why != "" {
 					t.Errorf("seed %d: %s: %s", seed, verdict.Status, why)
 				}
 				if !tookEffect(result, spec.Kind) {
@@ -110,7 +110,7 @@ func TestEveryKind(t *testing.T) {
 	}
 }
 
-// tookEffect tells whether some fault of a kind did, and all that were begun have
+// tookEffect reports whether a fault of kind k took effect and every injected fault has
 // ended.
 func tookEffect(r sim.Result, k faults.Kind) (some bool) {
 	for _, e := range r.Faults {
@@ -122,9 +122,10 @@ func tookEffect(r sim.Result, k faults.Kind) (some bool) {
 	return some
 }
 
-// weakness says which properties do not pass. That no send was retried is the
-// fault's mildness, not the broker's failure.
-func weakness(v checker.Verdict) (text string) {
+// failedProperties describes the properties that do not pass. An inconclusive
+// delivery-guarantee is ignored: it only means that the fault was too mild to cause a
+// retry.
+func failedProperties(v checker.Verdict) (text string) {
 	for _, p := range v.Properties {
 		if (p.Required || p.Total > 0) && p.Status != checker.Pass && p.Status != checker.NotApplicable && !(p.Status == checker.Inconclusive && p.Slug == "delivery-guarantee") {
 			text += fmt.Sprintf("\n%s %s: %s %+v", p.Slug, p.Status, p.Reason, p.Violations)

@@ -1,7 +1,7 @@
 package sim
 
-// groups is how many the brokers have: that of the metadata, and one data group unless the plan
-// has more.
+// groups returns the number of Raft groups: the metadata group plus the data groups, of
+// which there is one by default.
 func (w *world) groups() uint32 {
 	if w.plan.Target.Knobs == nil {
 		return 2
@@ -9,8 +9,8 @@ func (w *world) groups() uint32 {
 	return 1 + uint32(max(1, w.plan.Target.Knobs.Groups))
 }
 
-// workloadGroup is the data group of the workload's topic, for the broker that knows the latest
-// metadata. A topic that is made anew may be in another one.
+// workloadGroup returns the data group of the workload's topic, according to the broker
+// with the newest metadata. A re-created topic may move to another group.
 func (w *world) workloadGroup() uint32 {
 	group, latest := uint32(1), uint64(0)
 	for _, b := range w.brokers {
@@ -24,8 +24,8 @@ func (w *world) workloadGroup() uint32 {
 	return group
 }
 
-// leaderOf names the broker that leads a group, in the latest term of all that
-// say so; "": none does.
+// leaderOf returns the name of the broker that claims to lead the group in the highest
+// term, or "" if no broker does.
 func (w *world) leaderOf(group uint32) (name string) {
 	last := uint64(0)
 	for _, b := range w.brokers {
@@ -39,8 +39,8 @@ func (w *world) leaderOf(group uint32) (name string) {
 	return name
 }
 
-// replaced reports whether, for all that their leaders know, the new broker has
-// a vote in each group and the old one is in none.
+// replaced reports whether, according to each group's leader, spare is a voter in every
+// group and gone is a member of none.
 func (w *world) replaced(gone, spare *broker) bool {
 	for group := range w.groups() {
 		lead := w.process(w.leaderOf(group))

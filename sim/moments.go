@@ -12,10 +12,10 @@ import (
 	"pestle/workload"
 )
 
-// This file turns the events and effects of a run into typed moments.
+// This file converts the events and effects of a run to Moments.
 
 func brokerEventMoment(ev *step.Event) Moment {
-	m := Moment{Code: history.MomentBrokerEvent, What: "event " + eventWords(ev), Messages: messagesIn(ev.Data)}
+	m := Moment{Code: history.MomentBrokerEvent, What: "event " + describeEvent(ev), Messages: messagesIn(ev.Data)}
 	switch ev.Kind {
 	case step.EvTold:
 		m.Code, m.Size = history.MomentPeerReceived, len(ev.Data)
@@ -26,7 +26,7 @@ func brokerEventMoment(ev *step.Event) Moment {
 }
 
 func brokerEffectMoment(e *step.Effect) Moment {
-	m := Moment{Code: history.MomentBrokerEffect, What: "effect " + coreEffectWords(e)}
+	m := Moment{Code: history.MomentBrokerEffect, What: "effect " + describeCoreEffect(e)}
 	switch e.Kind {
 	case step.FxSend:
 		m.Code, m.Messages, m.Conn = history.MomentDataSent, messagesIn(e.Data), uint64(e.Conn)
@@ -45,7 +45,7 @@ func brokerEffectMoment(e *step.Effect) Moment {
 }
 
 func networkMoment(n *network.Notice) Moment {
-	m := Moment{Code: history.MomentNetwork, What: "network " + noticeWords(n), Conn: uint64(n.Conn)}
+	m := Moment{Code: history.MomentNetwork, What: "network " + describeNotice(n), Conn: uint64(n.Conn)}
 	if n.Kind == network.Data {
 		m.Code, m.Messages = history.MomentDataReceived, messagesIn(n.Data)
 	}
@@ -59,7 +59,7 @@ func diskMoment(e *step.Effect, out *disk.Outcome) Moment {
 	}
 	m := Moment{
 		Code: history.MomentDisk, File: e.File, Offset: e.Offset, Failed: out.Failed,
-		What: fmt.Sprintf("disk %s of file %d at %d %s", effectWord(e.Kind), e.File, e.Offset, how),
+		What: fmt.Sprintf("disk %s of file %d at %d %s", effectName(e.Kind), e.File, e.Offset, how),
 	}
 	if e.Kind == step.FxSync {
 		m.Code = history.MomentDiskSynced
@@ -68,7 +68,7 @@ func diskMoment(e *step.Effect, out *disk.Outcome) Moment {
 }
 
 func clientEventMoment(e *workload.Event) Moment {
-	m := Moment{Code: history.MomentClientEvent, What: "event " + clientEventWords(e)}
+	m := Moment{Code: history.MomentClientEvent, What: "event " + describeClientEvent(e)}
 	switch e.Kind {
 	case workload.EvAck, workload.EvFail, workload.EvUnknown:
 		m.Messages = e.ID.String()
@@ -82,7 +82,7 @@ func clientEffectMoment(e *workload.Effect) Moment {
 	m := Moment{Code: history.MomentClientEffect}
 	switch e.Kind {
 	case workload.FxState:
-		id, _, _ := bytes.Cut(e.Line, []byte(",")) // every line of a state file begins so
+		id, _, _ := bytes.Cut(e.Line, []byte(",")) // every state file line starts with a message id
 		m.Messages = string(id)
 	case workload.FxHistory:
 		m = historyMoment(&e.History)
@@ -93,15 +93,15 @@ func clientEffectMoment(e *workload.Effect) Moment {
 		}
 		m.Code, m.Messages = history.MomentPublishSent, strings.Join(ids, " ")
 	}
-	m.What = "effect " + clientEffectWords(e)
+	m.What = "effect " + describeClientEffect(e)
 	return m
 }
 
 func historyMoment(e *history.Event) Moment {
-	return Moment{Code: history.MomentHistoryLine, What: "history " + historyWords(*e), Messages: e.ID, Position: e.Pos}
+	return Moment{Code: history.MomentHistoryLine, What: "history " + describeHistoryEvent(*e), Messages: e.ID, Position: e.Pos}
 }
 
-// harnessMoment is the moment of a phase or fault line that the harness writes.
+// harnessMoment returns the Moment for a phase or fault event in the harness's history.
 func harnessMoment(e *history.Event) Moment {
 	if e.Ev != history.Fault {
 		return Moment{Code: history.MomentPhase, What: e.What}
@@ -115,7 +115,7 @@ func harnessMoment(e *history.Event) Moment {
 
 // messagesIn returns the ids of the workload's messages in data, separated by spaces.
 func messagesIn(data []byte) string {
-	const mark = "PSTL\x01" // an envelope: see package workload
+	const mark = "PSTL\x01" // start of a message envelope; see package workload
 	var ids []string
 	for {
 		_, rest, found := bytes.Cut(data, []byte(mark))

@@ -9,51 +9,56 @@ import (
 	"pestle/sim/network"
 )
 
-// Options say what to run.
+// Options configures a simulated run.
 type Options struct {
 	Plan  scenarios.Plan
-	Noise uint64 // seed of what the plan leaves open
+	Noise uint64 // scheduler seed: decides everything that the plan does not specify
 
-	Sink  func(*history.Event) error // gets every event in merged order, and keeps no pointer to it; an error ends the run
-	Until Limit                      // where to stop; zero: at the end
-	Log   func(line string)          // gets every event and effect in words; nil: nobody wants them, and the run is many times faster
+	// Sink receives every history event in merged order and must not retain the pointer. An
+	// error ends the run.
+	Sink func(*history.Event) error
+	// Until stops the run early. The zero value runs to the end.
+	Until Limit
+	// Log receives one line of text for every event and effect. If it is nil, the run is
+	// many times faster.
+	Log func(line string)
 
-	// Observe gets the same as Log, as typed moments. It slows the run down as much.
+	// Observe receives the same events as Log, as structured Moments. It slows the run down
+	// as much as Log does.
 	Observe func(Moment)
 
-	// Statistics gets what each broker answers when it is asked for its
-	// statistics, once a second; now is virtual. nil: nobody wants them, and a
-	// broker alone is not asked.
+	// Statistics receives each broker's statistics once a second; now is virtual time. It
+	// may be nil.
 	Statistics func(now int64, broker string, s *step.Stats)
 
-	frames    func() string                               // where the program is; nil: nobody can tell
-	footprint func(*core.Core) (bytes int64, entries int) // that a broker holds; nil: nobody can tell
+	frames    func() string                               // returns the broker's call stack; may be nil
+	footprint func(*core.Core) (bytes int64, entries int) // measures a broker's memory use; may be nil
 }
 
-// Limit is a place in a run. A zero field does not limit.
+// Limit is a point at which a run stops. A zero field means no limit.
 type Limit struct {
-	Steps uint64 // events and effects, as Result.Events counts them
-	Time  int64  // virtual, ns
+	Steps uint64 // number of events and effects, counted like Result.Events
+	Time  int64  // virtual time in ns
 }
 
-// Result is what a run amounts to beyond its history's verdict.
+// Result holds the output of a run. The verdict comes from the checker and is not included.
 type Result struct {
-	TraceHash   uint64   // of every event and effect
-	Checkpoints []uint64 // the hash after every CheckpointEvery of them
-	Events      uint64   // how many there were
-	Steps       uint64   // of the broker's core and the clients' machines, among them
-	Elapsed     int64    // virtual ns
+	TraceHash   uint64   // hash of every event and effect
+	Checkpoints []uint64 // trace hash after every CheckpointEvery events and effects
+	Events      uint64   // number of events and effects
+	Steps       uint64   // number of those that stepped a broker or client state machine
+	Elapsed     int64    // virtual duration of the run, in ns
 
-	Faults    []faults.Entry // nil when chaos never began
-	Histories []Stream       // by process, the harness first
-	States    []State        // by process: the state files of the workload
-	Logs      []State        // by process: what the brokers logged, a line each with its time
+	Faults    []faults.Entry // record of each fault; nil if the chaos phase never began
+	Histories []Stream       // history of each process, starting with the harness
+	States    []State        // state file of each workload process
+	Logs      []State        // log of each broker, one timestamped line per entry
 
-	Bites    []Bites     // how often faults of the disk made a difference, by kind
-	Met      network.Met // what faults did to packets between brokers
-	Points   []Count     // how often each named point of the broker was passed
-	WarmedUp bool        // warm-up reached the plan's floor
-	Partial  bool        // Until came first
+	Bites    []Bites     // how often each kind of disk fault took effect
+	Met      network.Met // packets between brokers that faults duplicated or corrupted
+	Points   []Count     // how often each named point in the broker's code was reached
+	WarmedUp bool        // the warm-up phase reached the plan's minimum
+	Partial  bool        // the run stopped early at Options.Until
 }
 
 // Stream is the history of one process.
@@ -62,19 +67,19 @@ type Stream struct {
 	Events []history.Event
 }
 
-// State is a file of one process.
+// State is the content of a process's state file or log.
 type State struct {
 	Name    string
 	Content []byte
 }
 
-// Bites counts the operations that one kind of disk fault changed.
+// Bites counts how often one kind of disk fault took effect.
 type Bites struct {
 	Kind  string
 	Times int64
 }
 
-// Count says how often something happened.
+// Count is the number of times that a named code point was reached.
 type Count struct {
 	Name  string
 	Times int64

@@ -7,20 +7,20 @@ import (
 	"pestle/faults"
 )
 
-// passed notes which points of its code a broker's core has passed, and lets
-// the faults that wait for them begin.
-func (w *world) passed(now int64, p *process, points []step.Point) {
+// recordPoints counts the named code points that a broker's core has reached and triggers
+// the faults that wait for them.
+func (w *world) recordPoints(now int64, p *process, points []step.Point) {
 	for _, point := range points {
 		w.points[point]++
-		w.tenants.passed(now, point)
+		w.tenants.reactToPoint(now, point)
 		if w.waited[point] {
-			w.lead.Point(now, p.name, point.String())
+			w.runMachine.Point(now, p.name, point.String())
 		}
 	}
 }
 
-// waitedPoints marks the points that some fault of the plan waits for. The
-// others need not be told, and several are passed at every step.
+// waitedPoints marks the code points that trigger a fault in list. Only these are reported
+// to the run's state machine, because every step reaches several points.
 func waitedPoints(list []faults.Fault) (waited [step.PointCount]bool) {
 	for point := range waited {
 		name := step.Point(point).String()
@@ -31,7 +31,8 @@ func waitedPoints(list []faults.Fault) (waited [step.PointCount]bool) {
 	return waited
 }
 
-// pointCounts lists the points that were passed, in the order of core's table.
+// pointCounts returns the counts of the code points that were reached, in the order of
+// step.Point.
 func (w *world) pointCounts() (list []Count) {
 	for point, times := range w.points {
 		if times > 0 {

@@ -8,7 +8,7 @@ import (
 	"pestle/sim"
 )
 
-// The points that scenarios name are those that the broker's core reports.
+// The code points that scenarios can name are exactly those that the broker's core reports.
 func TestPointsHaveOneTable(t *testing.T) {
 	table := faults.Points()
 	if len(table) != int(step.PointCount) {
@@ -21,8 +21,8 @@ func TestPointsHaveOneTable(t *testing.T) {
 	}
 }
 
-// A fault that waits for a point begins when the point is passed as often as
-// it says.
+// A fault anchored to a code point starts when the point has been reached the specified
+// number of times.
 func TestFaultsWaitForPoints(t *testing.T) {
 	for _, point := range []string{"journal-sync", "ack", "ledger-written", "file-rotated"} {
 		t.Run(point, func(t *testing.T) {

@@ -18,131 +18,135 @@ const (
 	second      = 1000 * millisecond
 )
 
-// process is one process of the run over all its incarnations, on a machine
-// of its own.
+// process is a simulated process across all of its incarnations. Each process has its own
+// machine.
 type process struct {
 	*world
 	name   string
 	role   faults.Role
-	host   network.Host // and its index in world.processes
-	stream int          // of its history; 0 for a broker, which has none
+	host   network.Host // network address, and index in world.processes
+	stream int          // index of the history stream; 0 for a broker, which has no history
 	node   node
 
 	clock *skew.Clock
-	noise *random.Stream // of this incarnation
+	rng   *random.Stream // PRNG of this incarnation
 
-	epoch   uint32 // counts starts and ends: events of an earlier one are void
-	lives   int    // incarnations started
-	running bool
-	paused  bool
-	dark    bool    // its machine is without power
-	inbox   []input // came while it was paused, or while the processor was busy with what came before
+	epoch        uint32 // incremented at each start and exit; events of earlier epochs are dropped
+	incarnations int    // number of times the process has started
+	running      bool
+	paused       bool
+	poweredOff   bool    // the process's machine has lost power
+	inbox        []input // inputs queued while the process was paused or its CPU was busy
 
-	felt func() // to be called once the fault that it is under makes a difference to it; nil: it has, or there is none
+	onFaultEffect func() // called when the injected fault first takes effect; nil if none is pending
 
-	right  *skew.Clock // as its clock would be if nobody had changed it; nil: it has read a wrong one, or there is none
-	misled func()      // to be called when it does
+	// trueClock is the clock as it would be without the clock fault. It is nil if there is
+	// no such fault or the process has already read a wrong time.
+	trueClock   *skew.Clock
+	onWrongTime func() // called when the process first reads a wrong time
 
-	slow   int64  // so many times as long takes what it computes; 0: no time worth telling
-	freeAt int64  // virtual time at which the slow processor is through with the inbox
-	turns  uint64 // counts slow spells: turns of an earlier one are void
+	slow       int64  // CPU slowdown factor; 0 means that computing takes no virtual time
+	freeAt     int64  // virtual time at which the slowed CPU finishes the inbox
+	slowdownID uint64 // number of CPU slowdowns that have ended; identifies stale evCPUDone events
 
-	timerFor int64  // virtual time that a timer is set for; never: none is
-	timer    uint64 // number of the last one set: earlier ones are void
+	timerFor int64  // virtual time of the pending timer, or never
+	timer    uint64 // ID of the latest timer; earlier timers are ignored
 }
 
-// input is one thing that happens to a process: an event of its own, a notice
-// of the network, or what another broker tells it.
+// input is anything delivered to a process: one of its own events, a network notice, or a
+// message from another broker.
 type input struct {
-	event  schedule.Event
-	notice network.Notice // when event.Kind is evNotice
-	told   []byte         // when event.Kind is evTold
+	event       schedule.Event
+	notice      network.Notice // set if event.Kind is evNotice
+	peerMessage []byte         // set if event.Kind is evPeerMessage
 }
 
-// node is what runs in a process.
+// node is the code that runs in a process: a broker, a client or the tenants.
 type node interface {
-	boot(now int64)              // the process has just begun
-	handle(now int64, in *input) // something happened to it
-	terminate(now int64)         // it is asked to end in order
-	gone(now int64, power bool)  // it has ended, or its machine has lost power
-	due() (at int64, ok bool)    // virtual time at which evTimer is wanted
+	boot(now int64)              // called when the process starts
+	handle(now int64, in *input) // called for each input
+	terminate(now int64)         // called to request a graceful shutdown
+	gone(now int64, power bool)  // called after the process exits or its machine loses power
+	due() (at int64, ok bool)    // returns the virtual time at which the node wants an evTimer
 }
 
-// The kinds of a process's events; what A means stands behind.
+// Kinds of process events. A is the event's argument.
 const (
-	evNotice uint8 = iota // not in the queue: a notice of the network
-	evTold                // not in the queue: a datagram of another broker
+	evNotice      uint8 = iota // a network notice; delivered directly, never queued
+	evPeerMessage              // a datagram from another broker; delivered directly, never queued
 	evBoot
-	evTimer     // number of the timer
-	evTerminate //
-	evAbort     // a broker's orderly stop takes too long
-	evBatch     // a broker takes what arrived while it was busy
-	evDisk      // a broker's disk change is done
-	evRead      // a broker's disk read is done: slot
-	evWrite     // a broker's output of a connection is taken by the kernel
-	evHangUp    // a broker waits no longer for a connection's end
-	evRequest   // a request of the harness: number
-	evEffect    // a client goes on with its effects
-	evHush      // a producer is told to start nothing: until when
-	evDrain     // a producer is told to drain
-	evTurn      // the slow processor is through with the first of the inbox: number of the spell
+	evTimer     // timer number A fires
+	evTerminate // a graceful shutdown is requested
+	evAbort     // a broker's graceful shutdown has timed out
+	evBatch     // a broker processes the events that arrived while it was busy
+	evDisk      // a broker's disk change completes
+	evRead      // a broker's disk read in slot A completes
+	evWrite     // a broker passes the output of connection A to the kernel
+	evHangUp    // a broker stops waiting for connection A to flush and closes it
+	evRequest   // harness request number A arrives
+	evEffect    // a client executes its next effect
+	evSilence   // a producer must start no new publishes until time A
+	evDrain     // a producer must drain
+	evCPUDone   // the slowed CPU finishes the oldest input in the inbox; A identifies the slowdown
 )
 
 const never = int64(1<<63 - 1)
 
-// post schedules an event of the process's incarnation.
+// post schedules an event for the current incarnation of the process.
 func (p *process) post(at int64, kind uint8, a uint64) {
 	p.queue.Add(schedule.Event{At: at, To: actorOf(p.host), Kind: kind, Life: p.epoch, A: a})
 }
 
-// start begins an incarnation; it takes a while until it runs.
+// start starts a new incarnation, which boots after a short random delay.
 func (p *process) start(now int64) {
 	p.epoch++
-	p.lives++
-	p.noise = random.New(p.seed, "process", p.name, strconv.Itoa(p.lives))
+	p.incarnations++
+	p.rng = random.New(p.seed, "process", p.name, strconv.Itoa(p.incarnations))
 	p.running, p.paused = true, false
 	p.inbox, p.freeAt = nil, now
 	p.timerFor = never
-	if p.dark {
-		p.dark = false
+	if p.poweredOff {
+		p.poweredOff = false
 		p.net.Boot(now, p.host)
 	}
 	if p.stream != 0 {
 		p.record.open(p.stream)
 	}
-	p.traceMoment(now, p.name, Moment{Code: history.MomentProcessStarted, What: "start " + strconv.Itoa(p.lives)}, "", uint64(p.lives))
-	p.post(now+p.noise.Between(2*millisecond, 20*millisecond), evBoot, 0)
+	p.traceMoment(now, p.name, Moment{Code: history.MomentProcessStarted, What: "start " + strconv.Itoa(p.incarnations)}, "", uint64(p.incarnations))
+	p.post(now+p.rng.Between(2*millisecond, 20*millisecond), evBoot, 0)
 }
 
-// feel notes that what is done to the process makes a difference to it.
-func (p *process) feel() {
-	if p.felt != nil {
-		p.felt()
-		p.felt = nil
+// markFaultEffective reports, once, that the fault injected into the process has taken
+// effect.
+func (p *process) markFaultEffective() {
+	if p.onFaultEffect != nil {
+		p.onFaultEffect()
+		p.onFaultEffect = nil
 	}
 }
 
-// kill ends an incarnation by force, with the power of its machine or without.
+// kill forcibly ends the current incarnation. If power is true, its machine also loses
+// power.
 func (p *process) kill(now int64, power bool) {
 	if p.running {
 		p.finish(now, power, run.Killed, "")
 	}
 }
 
-// end is the end of an incarnation in order.
+// end ends the current incarnation gracefully.
 func (p *process) end(now int64, power bool) { p.finish(now, power, run.InOrder, "") }
 
-// finish is the end of an incarnation. The kernel keeps what it has; without
-// power nobody is told anything.
+// finish ends the current incarnation. The kernel keeps the data that it has accepted,
+// unless power is true: then the machine loses power and peers are not notified.
 func (p *process) finish(now int64, power bool, how run.End, words string) {
 	if how == run.Killed {
-		p.feel()
+		p.markFaultEffective()
 	}
 	p.epoch++
 	p.running, p.paused = false, false
 	p.inbox = nil
 	p.node.gone(now, power)
-	if p.dark = power; power {
+	if p.poweredOff = power; power {
 		p.net.Vanish(now, p.host)
 	} else {
 		p.net.Kill(now, p.host)
@@ -150,33 +154,33 @@ func (p *process) finish(now int64, power bool, how run.End, words string) {
 	if p.stream != 0 {
 		p.record.close(p.stream)
 	}
-	p.traceMoment(now, p.name, Moment{Code: history.MomentProcessEnded, What: "end " + strconv.Itoa(p.lives)}, "", uint64(p.lives))
-	p.inform(run.Event{Kind: run.Exited, Process: p.name, End: how, Text: words})
+	p.traceMoment(now, p.name, Moment{Code: history.MomentProcessEnded, What: "end " + strconv.Itoa(p.incarnations)}, "", uint64(p.incarnations))
+	p.notifyMachine(run.Event{Kind: run.Exited, Process: p.name, End: how, Text: words})
 }
 
-// deliver hands something to the process, or keeps it while it is paused or has
-// a slow processor.
+// deliver passes an input to the process, or queues it if the process is paused or its CPU
+// is slowed.
 func (p *process) deliver(now int64, in *input) {
 	switch {
 	case !p.running:
-	case in.event.Kind == evTurn:
-		p.turn(now, in.event.A)
+	case in.event.Kind == evCPUDone:
+		p.processOldest(now, in.event.A)
 	case p.paused:
-		p.feel()
+		p.markFaultEffective()
 		p.inbox = append(p.inbox, *in)
 	case p.slow > 0:
-		p.wait(now, in)
+		p.enqueueSlow(now, in)
 	default:
-		p.take(now, in)
+		p.handleInput(now, in)
 	}
 }
 
-func (p *process) take(now int64, in *input) {
+func (p *process) handleInput(now int64, in *input) {
 	switch in.event.Kind {
 	case evBoot:
 		p.node.boot(now)
 	case evTerminate:
-		p.feel()
+		p.markFaultEffective()
 		p.node.terminate(now)
 	case evTimer:
 		if in.event.A != p.timer {
@@ -192,7 +196,7 @@ func (p *process) take(now int64, in *input) {
 	}
 }
 
-// resume lets a paused process go on with what came meanwhile.
+// resume unpauses the process and delivers its queued inputs.
 func (p *process) resume(now int64) {
 	p.paused = false
 	inbox, epoch := p.inbox, p.epoch
@@ -205,9 +209,8 @@ func (p *process) resume(now int64) {
 	}
 }
 
-// setTimer sees to it that the process is woken when its node wants it. A
-// timer that is set for an earlier time does no harm, so a later wish costs
-// nothing.
+// setTimer makes sure that the process wakes up by its node's next deadline. If an earlier
+// timer is pending, no new one is set, because waking early is harmless.
 func (p *process) setTimer(now int64) {
 	at, ok := p.node.due()
 	if !ok || at >= p.timerFor {
@@ -215,23 +218,23 @@ func (p *process) setTimer(now int64) {
 	}
 	p.timerFor = at
 	p.timer++
-	p.post(max(at, now)+p.slack(), evTimer, p.timer)
+	p.post(max(at, now)+p.timerDelay(), evTimer, p.timer)
 }
 
-// rewind sets the timer anew after its clock was changed.
-func (p *process) rewind(now int64) {
+// resetTimer reschedules the timer after the process's clock has changed.
+func (p *process) resetTimer(now int64) {
 	p.timerFor = never
 	if p.running {
 		p.setTimer(now)
 	}
 }
 
-// slack is how late a timer fires: the scheduler's doing, and now and then
-// that of a collection of garbage or of a busy machine.
-func (p *process) slack() int64 {
-	const rare = 10 // permille
-	if p.noise.Permille(rare) {
-		return p.noise.Below(20 * millisecond)
+// timerDelay returns a random delay for a timer. It models scheduler latency and, rarely, a
+// garbage collection pause or a busy machine.
+func (p *process) timerDelay() int64 {
+	const rare = 10 // probability of a long delay, in permille
+	if p.rng.Permille(rare) {
+		return p.rng.Below(20 * millisecond)
 	}
-	return p.noise.Below(100 * microsecond)
+	return p.rng.Below(100 * microsecond)
 }

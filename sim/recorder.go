@@ -7,27 +7,27 @@ import (
 	"pestle/scenarios"
 )
 
-// recorder keeps the history streams of a run and hands their events on in
+// recorder stores the history streams of a run and passes their events to the sink in
 // merged order.
 type recorder struct {
 	merger  *history.Merger
 	sink    func(*history.Event) error
-	streams []stream      // the harness first
-	failed  error         // the first line that could not be judged
-	next    history.Event // what the sink is shown: a variable would be allocated for each
+	streams []stream      // stream 0 belongs to the harness
+	failed  error         // first error from the merger or the sink
+	next    history.Event // event passed to the sink; a field so that it is not allocated each time
 
 	acks, consumes int64
 }
 
-// stream is the history of one process, in chunks, so that a long one is not
-// copied again and again as it grows.
+// stream is the history of one process. It is stored in chunks to avoid copying as it
+// grows.
 type stream struct {
 	name   string
 	chunks [][]history.Event
 	lines  uint64
 }
 
-const chunkSize = 512 // events
+const chunkSize = 512 // events per chunk
 
 func (s *stream) add(e history.Event) {
 	last := len(s.chunks) - 1
@@ -52,16 +52,16 @@ func newRecorder(names []string, sink func(*history.Event) error) *recorder {
 	return r
 }
 
-// open says that the process of a stream is about to be started.
+// open reopens a stream when its process is about to start.
 func (r *recorder) open(number int) { r.merger.Reopen(r.streams[number].name) }
 
-// close says that it is gone.
+// close closes a stream after its process has exited.
 func (r *recorder) close(number int) {
 	r.merger.Close(r.streams[number].name)
 	r.release()
 }
 
-// append writes a line and returns it as written.
+// append adds e to a stream and returns it with its time, source and sequence number set.
 func (r *recorder) append(now int64, number int, e history.Event) history.Event {
 	s := &r.streams[number]
 	if e.T == 0 {
@@ -94,7 +94,7 @@ func (r *recorder) release() {
 	}
 }
 
-// finish hands on all that is left.
+// finish closes all streams and flushes the remaining events to the sink.
 func (r *recorder) finish() {
 	for i := range r.streams {
 		r.merger.Close(r.streams[i].name)

@@ -8,8 +8,8 @@ import (
 	"pestle/campaign/shrink"
 )
 
-// Every failure that was kept (pestle shrink RUN --save NAME) still fails as it
-// did, unless its file says that it is fixed: then it must not fail any more.
+// Every saved failure (pestle shrink RUN --save NAME) still fails in the same way, unless
+// its file marks it as fixed. Then it must not fail.
 func TestRegressions(t *testing.T) {
 	paths, err := filepath.Glob("testdata/regressions/*.json")
 	if err != nil || len(paths) == 0 {

@@ -10,13 +10,14 @@ import (
 	"pestle/sim/footprint"
 )
 
-// This file is ring 1: it lends the process's chance to what is pure.
+// This file is ring 1 (not pure): it redirects crypto/rand for the deterministic code in
+// the rest of the package.
 
-// Run carries out a plan. An error is a failure of the harness, never of the
-// system under test; the result then tells what happened until it. Runs of one
-// process come one after the other: a second one waits.
+// Run executes a plan. An error means that the harness failed, never the system under test;
+// the result then covers the run up to the failure. Concurrent calls in one process run one
+// at a time.
 func Run(o Options) (Result, error) {
-	var source lots
+	var source raftRandom
 	done, err := chance.Lend(&source)
 	if err != nil {
 		return Result{}, err
@@ -26,8 +27,8 @@ func Run(o Options) (Result, error) {
 	return simulate(o, &source)
 }
 
-// frames names the innermost functions of the broker that are being called, with
-// their lines.
+// frames returns the innermost broker functions on the current call stack, with their line
+// numbers.
 func frames() string {
 	const most = 5
 	var callers [64]uintptr
@@ -41,12 +42,12 @@ func frames() string {
 	return strings.Join(list, " < ")
 }
 
-// Bisect runs two plans and finds where they begin to differ: the same plan
-// twice, to find what is not deterministic, or a plan before and after a
-// change. The checkpoints say in which stretch to look; only that one is put
-// into words.
+// Bisect runs two plans and returns the first event at which they differ. Pass the same
+// plan twice to find nondeterminism, or a plan before and after a change. The checkpoint
+// hashes locate the interval with the first difference, and only that interval is formatted
+// as text.
 func Bisect(a, b Options) (Divergence, error) {
-	var source lots
+	var source raftRandom
 	done, err := chance.Lend(&source)
 	if err != nil {
 		return Divergence{}, err

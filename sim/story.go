@@ -2,13 +2,14 @@ package sim
 
 import "pestle/history"
 
-// Story follows one message through a run: client, network, journal and delivery, and
-// what happens to the processes meanwhile. Give it every moment of Options.Observe.
+// Story builds the timeline of one message: its path through client, network, journal and
+// delivery, along with process starts, exits and faults. Call Observe with every Moment
+// from Options.Observe.
 type Story struct {
 	id       string
-	position string                 // known once the message is delivered
-	writing  map[string]pendingSync // by process that wrote the message and has not synced it
-	sent     map[transfer]uint64    // number of the event that sent it
+	position string                 // the message's position; known once it is delivered
+	writing  map[string]pendingSync // keyed by each process that has written the message but not synced it
+	sent     map[transfer]uint64    // number of the event that started each transfer
 	Moments  []Moment
 }
 
@@ -23,24 +24,24 @@ type pendingSync struct {
 type transfer struct {
 	conn uint64
 
-	// Between brokers:
+	// The remaining fields identify a message between brokers.
 	to       string
 	size     int
 	messages string
 }
 
-// NewStory returns the empty story of the message id. With an empty id it collects only
-// what happens to the processes.
+// NewStory returns an empty timeline for the message id. If id is empty, the timeline
+// collects only process and fault events.
 func NewStory(id string) *Story {
 	return &Story{id: id, writing: map[string]pendingSync{}, sent: map[transfer]uint64{}}
 }
 
-// Observe takes the next moment of the run and reports whether it belongs to the story.
+// Observe adds m to the timeline if it is relevant, and reports whether it was.
 func (s *Story) Observe(m Moment) bool {
 	if !s.belongs(m) {
 		return false
 	}
-	s.connect(&m)
+	s.linkToSender(&m)
 	s.Moments = append(s.Moments, m)
 	return true
 }
@@ -79,8 +80,9 @@ func (s *Story) belongs(m Moment) bool {
 	return involved || s.position != "" && m.Position == s.position
 }
 
-// connect remembers a send, or sets From of an arrival.
-func (s *Story) connect(m *Moment) {
+// linkToSender records m if it is a send. If it is an arrival, linkToSender sets m.From to
+// the matching send.
+func (s *Story) linkToSender(m *Moment) {
 	switch m.Code {
 	case history.MomentPeerSent:
 		s.sent[transfer{to: m.Peer, size: m.Size, messages: m.Messages}] = m.Event

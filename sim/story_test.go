@@ -8,7 +8,8 @@ import (
 	"pestle/sim/disk"
 )
 
-// storyRow is a moment, whether it belongs to the story, and which event sent it.
+// storyRow is a test case: a moment, whether it belongs in the timeline, and the number of
+// the event that sent its data.
 type storyRow struct {
 	moment  Moment
 	belongs bool
@@ -17,7 +18,8 @@ type storyRow struct {
 
 const followed = "producer-1-4"
 
-// checkStory numbers the moments from 1. None has a description: a story needs none.
+// checkStory feeds the rows to a Story, numbering the moments from 1. The moments have no
+// description, because a Story must not depend on it.
 func checkStory(t *testing.T, rows []storyRow) {
 	t.Helper()
 	story := NewStory(followed)
@@ -31,7 +33,8 @@ func checkStory(t *testing.T, rows []storyRow) {
 	}
 }
 
-// Each broker's disk is followed until its own sync, and data from a peer knows its sender.
+// The timeline follows each broker's disk until that broker's sync, and links data from a
+// peer to the event that sent it.
 func TestStoryInACluster(t *testing.T) {
 	checkStory(t, []storyRow{
 		{Moment{Who: "broker-1", Code: history.MomentPeerSent, Peer: "broker-2", Size: 300, Messages: followed}, true, 0},

@@ -12,30 +12,31 @@ import (
 	"pestle/sim/tenant"
 )
 
-// firstGap is how long a tenant lets a point of the code pass after it has acted on it, in ns.
-// The gap doubles each time: rare points are always met, and usual ones a few times.
-const firstGap = 50 * millisecond
+// firstCooldown is how long a tenant ignores a code point after first reacting to it, in
+// ns. The cooldown doubles each time, so tenants always react to rare points and only a few
+// times to frequent ones.
+const firstCooldown = 50 * millisecond
 
-// tenants is the process of all tenants. No fault is meant for it, and it has no history: the
-// checker hears only of what it finds wrong.
+// tenants is the one process that runs all tenants (see package tenant). Faults never
+// target it and it has no history; the checker only sees the violations that it finds.
 type tenants struct {
 	*process
-	all     []*resident
-	resting bool
-	rested  int64 // when they began to, last
+	all       []*scheduledTenant
+	idle      bool
+	idleSince int64 // when the tenants last became idle
 }
 
-// resident is a tenant, and when it acts.
-type resident struct {
+// scheduledTenant is a tenant together with the schedule of its actions.
+type scheduledTenant struct {
 	*tenant.Tenant
-	next int64                  // virtual time of its next deed
-	deaf [step.PointCount]int64 // until when it lets a point pass …
-	gap  [step.PointCount]int64 // … and for how long the next time
+	next        int64                  // virtual time of the tenant's next action
+	ignoreUntil [step.PointCount]int64 // time until which the tenant ignores each code point
+	cooldown    [step.PointCount]int64 // length of the next cooldown for each code point
 }
 
-// addTenants adds as many as the plan has; none is active before chaos.
+// addTenants adds the plan's tenants. They stay idle until the chaos phase.
 func (w *world) addTenants() {
-	t := &tenants{resting: true}
+	t := &tenants{idle: true}
 	w.tenants = t
 	if w.plan.Workload.Tenants == 0 {
 		return
@@ -45,39 +46,40 @@ func (w *world) addTenants() {
 	for i := range w.plan.Workload.Tenants {
 		name := "tenant-" + strconv.Itoa(i+1)
 		draws := random.New(w.plan.Seed, name)
-		r := &resident{Tenant: tenant.New(name, draws, t)}
-		for point := range r.deaf {
-			if r.gap[point] = firstGap; draws.Permille(500) {
-				r.deaf[point] = never
+		r := &scheduledTenant{Tenant: tenant.New(name, draws, t)}
+		for point := range r.ignoreUntil {
+			if r.cooldown[point] = firstCooldown; draws.Permille(500) {
+				r.ignoreUntil[point] = never
 			}
 		}
 		t.all = append(t.all, r)
 	}
 }
 
-// are reports that a process is the tenants'.
-func (t *tenants) are(h network.Host) bool { return t.process != nil && t.host == h }
+// isHost reports whether h is the host of the tenants' process.
+func (t *tenants) isHost(h network.Host) bool { return t.process != nil && t.host == h }
 
-// own reports that a topic is a tenant's.
-func (t *tenants) own(topic string) bool {
-	return slices.ContainsFunc(t.all, func(r *resident) bool { return r.Had(topic) })
+// ownsTopic reports whether a topic belongs, or belonged, to a tenant.
+func (t *tenants) ownsTopic(topic string) bool {
+	return slices.ContainsFunc(t.all, func(r *scheduledTenant) bool { return r.Had(topic) })
 }
 
-// phase has them act while faults may be active, and rest otherwise.
-func (t *tenants) phase(now int64, what string) {
+// enterPhase activates the tenants in phases in which faults may be active, and makes them
+// idle in the others.
+func (t *tenants) enterPhase(now int64, what string) {
 	if t.process == nil {
 		return
 	}
 	if what == history.PhaseQuietEnd || what == history.PhaseVerify {
-		t.lookAtChannels(now)
+		t.checkChannels(now)
 	}
 	rest := what != history.PhaseChaos && what != history.PhaseQuietEnd
-	if rest && !t.resting {
-		t.rested = now
+	if rest && !t.idle {
+		t.idleSince = now
 	}
-	t.resting = rest
+	t.idle = rest
 	for _, r := range t.all {
-		if r.next = now + r.Pause(); t.resting {
+		if r.next = now + r.Pause(); t.idle {
 			r.Rest()
 		}
 	}
@@ -87,16 +89,17 @@ func (t *tenants) phase(now int64, what string) {
 	t.setTimer(now)
 }
 
-// settled reports that the brokers have had time for all that tenants asked before their last
-// rest. A drain does not wait for that.
-func (t *tenants) settled(now int64) bool { return now >= t.rested+t.plan.Phases.Recovery }
+// settled reports whether the brokers have had time to process every request that the
+// tenants made before they became idle. The drain phase does not wait for those requests.
+func (t *tenants) settled(now int64) bool { return now >= t.idleSince+t.plan.Phases.Recovery }
 
-// passed has those act at once who listen for a point that a broker has passed.
-func (t *tenants) passed(now int64, point step.Point) {
+// reactToPoint is called when a broker reaches a code point. Every tenant that is not
+// ignoring the point acts immediately.
+func (t *tenants) reactToPoint(now int64, point step.Point) {
 	for _, r := range t.all {
-		if !t.resting && now >= r.deaf[point] {
-			r.next, r.deaf[point] = now, now+r.gap[point]
-			r.gap[point] *= 2
+		if !t.idle && now >= r.ignoreUntil[point] {
+			r.next, r.ignoreUntil[point] = now, now+r.cooldown[point]
+			r.cooldown[point] *= 2
 			t.setTimer(now)
 		}
 	}
@@ -107,7 +110,7 @@ func (t *tenants) due() (at int64, ok bool) {
 	for _, r := range t.all {
 		at = min(at, r.next)
 	}
-	return at, !t.resting
+	return at, !t.idle
 }
 
 func (t *tenants) handle(now int64, in *input) {
@@ -118,17 +121,17 @@ func (t *tenants) handle(now int64, in *input) {
 	for _, r := range t.all {
 		switch {
 		case in.event.Kind == evTimer:
-			if !t.resting && r.next <= now {
-				t.lookAtStored(now, r)
+			if !t.idle && r.next <= now {
+				t.checkStored(now, r)
 				r.next = now + r.Pause()
 				r.Act()
 			}
 		case n.Kind == network.Connected:
 			r.Connected(tenant.Conn(n.Conn))
 		case n.Kind == network.Data:
-			t.wrong(now, t.processes[n.Peer].name, r.Received(tenant.Conn(n.Conn), n.Data))
+			t.reportProblem(now, t.processes[n.Peer].name, r.Received(tenant.Conn(n.Conn), n.Data))
 		case n.Kind == network.Closed || n.Kind == network.Refused:
-			t.wrong(now, t.processes[n.Peer].name, r.Closed(tenant.Conn(n.Conn)))
+			t.reportProblem(now, t.processes[n.Peer].name, r.Closed(tenant.Conn(n.Conn)))
 		}
 	}
 }
@@ -137,7 +140,8 @@ func (t *tenants) boot(int64)       {}
 func (t *tenants) terminate(int64)  {}
 func (t *tenants) gone(int64, bool) {}
 
-// Brokers, Dial, Send, Close and Call are the world of a tenant.
+// Brokers returns the names of the ready brokers. With Dial, Send, Close and Call it
+// implements tenant.World.
 func (t *tenants) Brokers() (names []string) {
 	for _, b := range t.brokers {
 		if b.ready {
@@ -157,38 +161,41 @@ func (t *tenants) Send(c tenant.Conn, data []byte) {
 
 func (t *tenants) Close(c tenant.Conn) { t.net.Close(t.now(), network.ConnID(c), network.Dialer) }
 
-func (t *tenants) Call(broker string, r step.Request) { t.ask(t.now(), t.world.process(broker), r) }
+func (t *tenants) Call(broker string, r step.Request) {
+	t.sendRequest(t.now(), t.world.process(broker), r)
+}
 
-// sentAway tells them that a broker ends a connection, which may be theirs.
-func (t *tenants) sentAway(b *broker, id network.ConnID, l *link) {
+// brokerClosedConn notifies the tenants that a broker is closing a connection, if it is one
+// of theirs.
+func (t *tenants) brokerClosedConn(b *broker, id network.ConnID, l *link) {
 	caused := b.stopping || !b.core.TakesPart() || slices.Contains(b.fx.Points, step.PointConsumerSentAway)
 	for _, r := range t.all {
-		if t.are(l.peer) {
+		if t.isHost(l.peer) {
 			r.SentAway(b.name, tenant.Conn(id), caused)
 		}
 	}
 }
 
-// lost tells them that a broker has ended.
-func (t *tenants) lost(broker string) {
+// brokerExited notifies the tenants that a broker has exited.
+func (t *tenants) brokerExited(broker string) {
 	for _, r := range t.all {
 		r.Doubt(broker)
 	}
 }
 
-// see tells them which topics a broker shows.
-func (t *tenants) see(broker string, s *step.Stats) {
+// observeTopics passes the topics in a broker's statistics to the tenants.
+func (t *tenants) observeTopics(broker string, s *step.Stats) {
 	for _, r := range t.all {
-		for i := 0; i < len(s.Topics) && !t.resting; i++ {
+		for i := 0; i < len(s.Topics) && !t.idle; i++ {
 			r.Sees(broker, s.Topics[i].Name)
 		}
 	}
 }
 
-// witness returns a broker that knows all that any knows; nil: there is none, or a disk has
-// lost what nobody could help.
-func (t *tenants) witness() *broker {
-	if slices.ContainsFunc(t.brokers, func(b *broker) bool { return !b.honest() }) {
+// upToDateBroker returns a broker that has applied every entry that any broker has. It
+// returns nil if there is none or if any disk is unreliable.
+func (t *tenants) upToDateBroker() *broker {
+	if slices.ContainsFunc(t.brokers, func(b *broker) bool { return !b.diskReliable() }) {
 		return nil
 	}
 	for _, b := range t.brokers {
@@ -199,15 +206,16 @@ func (t *tenants) witness() *broker {
 	return nil
 }
 
-func (t *tenants) lookAtStored(now int64, r *resident) {
-	if b := t.witness(); b != nil {
-		t.wrong(now, b.name, r.Lacks(b.core.Sums(r.Topic(), b.peek)))
+func (t *tenants) checkStored(now int64, r *scheduledTenant) {
+	if b := t.upToDateBroker(); b != nil {
+		t.reportProblem(now, b.name, r.Lacks(b.core.Sums(r.Topic(), b.peek)))
 	}
 }
 
-// lookAtChannels looks at what is left when they have rested, and all brokers were well.
-func (t *tenants) lookAtChannels(now int64) {
-	b := t.witness()
+// checkChannels checks the tenants' stored messages and remaining channels, provided that
+// the tenants have settled and no fault is active.
+func (t *tenants) checkChannels(now int64) {
+	b := t.upToDateBroker()
 	if b == nil || len(t.active) > 0 || !t.settled(now) {
 		return
 	}
@@ -219,15 +227,15 @@ func (t *tenants) lookAtChannels(now int64) {
 		return !slices.ContainsFunc(s.Cluster, func(m step.Member) bool { return m.ID == t.brokerOf(t.world.process(name)).number })
 	}
 	for _, r := range t.all {
-		t.lookAtStored(now, r)
+		t.checkStored(now, r)
 		if i := slices.IndexFunc(s.Topics, func(x step.TopicStats) bool { return x.Name == r.Topic() }); i >= 0 {
-			t.wrong(now, b.name, r.Outlived(s.Topics[i].Channels, replaced))
+			t.reportProblem(now, b.name, r.Outlived(s.Topics[i].Channels, replaced))
 		}
 	}
 }
 
-func (t *tenants) wrong(now int64, broker, what string) {
+func (t *tenants) reportProblem(now int64, broker, what string) {
 	if what != "" && !t.watch.over() {
-		t.breached(now, broker, &invariant.Breach{Name: invariant.Tenants, Detail: what})
+		t.reportViolation(now, broker, &invariant.Breach{Name: invariant.Tenants, Detail: what})
 	}
 }

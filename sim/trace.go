@@ -7,12 +7,12 @@ import (
 	"pestle/history/random"
 )
 
-// CheckpointEvery is after how many events and effects a checkpoint is taken.
+// CheckpointEvery is the number of events and effects between two checkpoints of the trace
+// hash.
 const CheckpointEvery = 4096
 
-// trace is the rolling hash of a run. Two runs that differ in anything that
-// happened, in its time or order, have different hashes from there on, and
-// differ at the first checkpoint behind it.
+// trace is the rolling hash of a run. If two runs differ in the content, time or order of
+// any event, their hashes differ from that event on, and so do all later checkpoints.
 type trace struct {
 	hash        uint64
 	events      uint64
@@ -22,7 +22,7 @@ type trace struct {
 
 func newTrace() trace { return trace{table: crc32.MakeTable(crc32.Castagnoli)} }
 
-// words mixes numbers in.
+// words mixes 64-bit values into the hash.
 func (t *trace) words(words ...uint64) {
 	h := t.hash
 	for _, w := range words {
@@ -48,7 +48,7 @@ func (t *trace) text(s string) {
 	t.words(h)
 }
 
-// end closes one event or effect.
+// end marks the end of one event or effect and takes a checkpoint if one is due.
 func (t *trace) end() {
 	t.events++
 	if t.events%CheckpointEvery == 0 {

@@ -8,11 +8,11 @@ import (
 	"pestle/workload"
 )
 
-// This file adds what happens in a run to the trace hash, and shows it to an observer.
-// The hash takes codes, numbers, names and the bytes sent or stored. It never takes
-// text that is meant for people, so rewording a message cannot change it.
+// This file adds the events of a run to the trace hash and passes them to the observer. The
+// hash covers codes, numbers, names and the bytes sent or stored. It never covers
+// human-readable text, so rewording a message cannot change it.
 
-// The kinds of what goes into the trace.
+// Kinds of trace entries.
 const (
 	traceRare uint64 = iota + 1
 	traceCoreEvent
@@ -23,7 +23,8 @@ const (
 	traceDisk
 )
 
-// observer combines Options.Log and Options.Observe. It is nil if both are.
+// observer returns a callback that calls both Options.Log and Options.Observe, or nil if
+// neither is set.
 func observer(o Options) func(Moment) {
 	if o.Log == nil {
 		return o.Observe
@@ -36,14 +37,14 @@ func observer(o Options) func(Moment) {
 	}
 }
 
-// show gives the observer the moment that was traced last.
-func (w *world) show(now int64, who string, m Moment) {
+// emit passes the most recently traced event to the observer.
+func (w *world) emit(now int64, who string, m Moment) {
 	m.Event, m.T, m.Who = w.trace.events, now, who
 	w.observe(m)
 }
 
-// traceMoment traces something rare. Its code is hashed together with name and number,
-// which say which one it is: a fault's kind and number, for example.
+// traceMoment traces an infrequent event. It hashes m.Code together with name and number,
+// which identify the event: for example, a fault's kind and number.
 func (w *world) traceMoment(now int64, who string, m Moment, name string, number uint64) {
 	w.trace.words(traceRare, uint64(now), number)
 	w.trace.text(who)
@@ -51,7 +52,7 @@ func (w *world) traceMoment(now int64, who string, m Moment, name string, number
 	w.trace.text(name)
 	w.trace.end()
 	if w.observe != nil {
-		w.show(now, who, m)
+		w.emit(now, who, m)
 	}
 }
 
@@ -73,7 +74,7 @@ func (w *world) traceEvent(now int64, p *process, ev *step.Event) {
 	}
 	w.trace.end()
 	if w.observe != nil {
-		w.show(now, p.name, brokerEventMoment(ev))
+		w.emit(now, p.name, brokerEventMoment(ev))
 	}
 }
 
@@ -93,18 +94,18 @@ func (w *world) traceEffect(now int64, p *process, e *step.Effect) {
 	}
 	w.trace.end()
 	if w.observe != nil {
-		w.show(now, p.name, brokerEffectMoment(e))
+		w.emit(now, p.name, brokerEffectMoment(e))
 	}
 }
 
 func (w *world) traceNotice(now int64, p *process, n *network.Notice) {
 	w.trace.words(traceNetwork|uint64(p.host)<<8|uint64(n.Kind)<<40, uint64(now), uint64(n.Conn), uint64(len(n.Data))<<32|uint64(n.N))
-	if p.stream != 0 && len(n.Data) > 0 { // a broker's are hashed as the event of its core
+	if p.stream != 0 && len(n.Data) > 0 { // data that a broker receives is hashed with the core's event instead
 		w.trace.bytes(n.Data)
 	}
 	w.trace.end()
 	if w.observe != nil {
-		w.show(now, p.name, networkMoment(n))
+		w.emit(now, p.name, networkMoment(n))
 	}
 }
 
@@ -112,7 +113,7 @@ func (w *world) traceDisk(now int64, p *process, e *step.Effect, out *disk.Outco
 	w.trace.words(traceDisk|uint64(p.host)<<8|uint64(e.Kind)<<40|bit(out.Failed)<<48, uint64(now), e.File, uint64(e.Offset))
 	w.trace.end()
 	if w.observe != nil {
-		w.show(now, p.name, diskMoment(e, out))
+		w.emit(now, p.name, diskMoment(e, out))
 	}
 }
 
@@ -122,7 +123,7 @@ func (w *world) traceClientEvent(now int64, p *process, e *workload.Event) {
 		uint64(e.ID.Producer)<<48^e.ID.Counter, uint64(e.Try)<<32^e.Delivery.Token)
 	w.trace.end()
 	if w.observe != nil {
-		w.show(now, p.name, clientEventMoment(e))
+		w.emit(now, p.name, clientEventMoment(e))
 	}
 }
 
@@ -140,7 +141,7 @@ func (w *world) traceClientEffect(now int64, p *process, e *workload.Effect) {
 	}
 	w.trace.end()
 	if w.observe != nil {
-		w.show(now, p.name, clientEffectMoment(e))
+		w.emit(now, p.name, clientEffectMoment(e))
 	}
 }
 

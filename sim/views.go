@@ -6,10 +6,10 @@ import (
 	"pestle/sim/invariant"
 )
 
-// groupsOf is how many groups a core has, the metadata's included.
+// groupsOf returns the number of Raft groups in c, including the metadata group.
 func groupsOf(c *core.Core) uint32 { return uint32(c.GroupCount()) }
 
-// viewOf is what a core shows of a group.
+// viewOf returns c's Raft state for a group, in the form that package invariant checks.
 func viewOf(c *core.Core, group uint32) invariant.View {
 	v := c.View(group)
 	return invariant.View{
@@ -18,5 +18,5 @@ func viewOf(c *core.Core, group uint32) invariant.View {
 	}
 }
 
-// peersOf is what the leader of a group says of the others.
+// peersOf returns the status of a group's other members. c must be the group's leader.
 func peersOf(c *core.Core, group uint32) []step.PeerStats { return c.Stats().Groups[group].Peers }

@@ -14,41 +14,43 @@ import (
 )
 
 const (
-	// sampleEvery is after how many events at the earliest the disks of the
-	// cluster are looked at again: it takes a recovery of each.
+	// sampleEvery is the minimum number of events between two checks of the cluster's
+	// disks. The check is expensive because it runs a recovery on each disk.
 	sampleEvery = 2000
-	// samplePiece is how many bytes on a disk put that off by one event more, and each
-	// sampleLarge of them by as much again: large files are not to take a run's time.
+	// The interval between disk checks grows with the stored data, so that large files do
+	// not dominate the run time. It is at least one event per samplePiece bytes, and is
+	// added once more for every sampleLarge bytes.
 	samplePiece, sampleLarge = 512, 2 << 20
-	// statisticsEvery is how often every broker of a cluster is asked for its
-	// statistics, so that somebody looks at them while faults are active.
+	// statisticsEvery is the interval at which each broker's statistics are requested, so
+	// that they are also checked while faults are active.
 	statisticsEvery = second
-	// statesEvery is how often it is compared what the brokers of a cluster have
-	// made of the same entries: soon enough to see what a restart has forgotten.
+	// statesEvery is the interval at which the states of brokers that have applied the same
+	// entries are compared. It is short enough to catch state lost in a restart.
 	statesEvery = 100 * millisecond
-	// mostOutvoted is how long a broker may go on as leader, by its own clock, when
-	// another one leads: twice the time in which it has to hear a majority.
-	mostOutvoted = 1600 * millisecond
-	// mostUnfit is how long one may that is not to, or whose disk does not answer: it has
-	// to notice that, and to find another one.
-	mostUnfit = 2500 * millisecond
+	// maxStaleLeadership is how long, by its own clock, a broker may keep leading after
+	// another leader has been elected. It is twice the time within which a leader must hear
+	// from a majority.
+	maxStaleLeadership = 1600 * millisecond
+	// maxUnfitLeadership is how long a broker may keep leading while it is draining or its
+	// disk is stuck. It needs time to notice the problem and find a successor.
+	maxUnfitLeadership = 2500 * millisecond
 )
 
-// watch looks at what the brokers of a run show, from outside.
+// watch holds the state of the invariant checks for one run.
 type watch struct {
 	*invariant.Watch
-	nextSample uint64            // in events of the trace
-	stored     map[uint32]uint64 // offset, by partition, up to which messages are known
-	breach     *invariant.Breach
-	promised   bool // a client was told too early that a message is stored, and the run goes on: it may get lost
-	blind      bool // the only copy of what is stored may be lost, and is no fault of the broker
+	nextSample uint64            // trace event count at which the disks are next checked
+	stored     map[uint32]uint64 // per partition, the offset up to which stored messages have been recorded
+	violation  *invariant.Breach
+	earlyAck   bool // a publish was acknowledged before it was stored; the run continues to see if it is lost
+	disabled   bool // checks are off: the only replica may lose data through no fault of the broker
 }
 
-// over reports that nothing more is looked at.
-func (w *watch) over() bool { return w.breach != nil || w.blind }
+// over reports whether invariant checking has stopped.
+func (w *watch) over() bool { return w.violation != nil || w.disabled }
 
-// look compares what a broker shows after an event with what must be true.
-func (b *broker) look(now int64) {
+// checkInvariants checks the broker's state after an event.
+func (b *broker) checkInvariants(now int64) {
 	w := b.watch
 	if w.over() {
 		return
@@ -61,59 +63,60 @@ func (b *broker) look(now int64) {
 		w.GetsOn(b.number)
 	}
 	if b.wiped && b.core.TakesPart() {
-		b.breached(now, &invariant.Breach{Name: invariant.UsedOnce, Detail: b.name + " votes and acknowledges under the id that it had before its disk was emptied"})
+		b.reportViolation(now, &invariant.Breach{Name: invariant.UsedOnce, Detail: b.name + " votes and acknowledges under the id that it had before its disk was emptied"})
 		return
 	}
 	if work := b.core.Idle(); work != "" {
-		b.breached(now, &invariant.Breach{Name: invariant.NoIdling, Detail: b.name + " has " + work + ", and does nothing"})
+		b.reportViolation(now, &invariant.Breach{Name: invariant.NoIdling, Detail: b.name + " has " + work + ", and does nothing"})
 		return
 	}
 	if slices.Contains(b.fx.Points, step.PointMembersChanged) {
 		for group := range groupsOf(b.core) {
-			if b.breached(now, w.Votes(group, b.core.View(group).Applied, b.core.Voters(group))) {
+			if b.reportViolation(now, w.Votes(group, b.core.View(group).Applied, b.core.Voters(group))) {
 				return
 			}
 		}
 	}
 	if slices.Contains(b.fx.Points, step.PointBodyMoved) || slices.Contains(b.fx.Points, step.PointSnapshotInstalled) {
-		b.lookAtBodies(now)
+		b.checkBodies(now)
 	}
 	for group := range groupsOf(b.core) {
 		before := w.Applied(group)
-		if b.breached(now, w.Show(b.number, group, viewOf(b.core, group))) {
+		if b.reportViolation(now, w.Show(b.number, group, viewOf(b.core, group))) {
 			return
 		}
-		if group > 0 && b.breached(now, b.lookAtTime(group)) {
+		if group > 0 && b.reportViolation(now, b.checkLogTime(group)) {
 			return
 		}
 		if group > 0 && w.Applied(group) > before {
 			b.core.Stored(group, w.stored, w.Stores)
 		}
 		if w.Applied(group) > before && b.trace.events >= w.nextSample {
-			stored := uint64(b.stored())
+			stored := uint64(b.storedBytes())
 			w.nextSample = b.trace.events + max(sampleEvery, stored/samplePiece)*(1+stored/sampleLarge)
-			if b.breached(now, b.world.majority(group)) {
+			if b.reportViolation(now, b.world.checkDurableMajority(group)) {
 				return
 			}
 		}
 	}
 }
 
-// breached ends the run when an invariant is broken; the checker finds it in
-// the history. It reports whether one is. A promise that came too early ends nothing:
-// the logs are right all the same, and a fault can show what the promise was worth.
-func (b *broker) breached(now int64, found *invariant.Breach) bool {
-	return b.world.breached(now, b.name, found)
+// reportViolation records found, if it is not nil, in the history for the checker, and
+// reports whether it did. A violation ends the run, except for a premature acknowledgement:
+// the Raft logs are still consistent then, and a later fault may show that the message is
+// really lost.
+func (b *broker) reportViolation(now int64, found *invariant.Breach) bool {
+	return b.world.reportViolation(now, b.name, found)
 }
 
-func (w *world) breached(now int64, target string, found *invariant.Breach) bool {
+func (w *world) reportViolation(now int64, target string, found *invariant.Breach) bool {
 	if found == nil {
 		return false
 	}
 	if found.Name == invariant.Acknowledged {
-		w.watch.promised = true
+		w.watch.earlyAck = true
 	} else {
-		w.watch.breach = found
+		w.watch.violation = found
 	}
 	text := found.Name + ": " + found.Detail
 	w.traceMoment(now, target, Moment{Code: history.MomentInvariantBroken, What: "breaks the invariant " + text}, found.Name, 0)
@@ -121,49 +124,50 @@ func (w *world) breached(now int64, target string, found *invariant.Breach) bool
 	return true
 }
 
-// lookAtTime compares a broker's log time with that of its entries.
-func (b *broker) lookAtTime(group uint32) *invariant.Breach {
+// checkLogTime compares the broker's log time with the timestamp of its last applied entry.
+func (b *broker) checkLogTime(group uint32) *invariant.Breach {
 	clock, stamp := b.core.LogTime(group)
-	if slices.Contains(b.fx.Points, step.PointSnapshotInstalled) { // a heartbeat may have come right behind it
+	if slices.Contains(b.fx.Points, step.PointSnapshotInstalled) { // a heartbeat may have advanced the clock right after the snapshot
 		clock = min(clock, stamp)
 	}
 	return b.watch.Time(b.number, group, clock, stamp)
 }
 
-// lookAtSurplus looks for messages that a broker keeps for nobody.
-func (b *broker) lookAtSurplus(now int64) {
+// checkUnneededMessages checks that the broker stores no message that no channel needs.
+func (b *broker) checkUnneededMessages(now int64) {
 	for group := uint32(1); group < groupsOf(b.core); group++ {
 		if topic, offset, found := b.core.Surplus(group); found {
-			b.breached(now, &invariant.Breach{Name: invariant.LetGo, Detail: fmt.Sprintf(
+			b.reportViolation(now, &invariant.Breach{Name: invariant.LetGo, Detail: fmt.Sprintf(
 				"%s stores message %d of topic %s, which no channel needs", b.name, offset, topic)})
 			return
 		}
 	}
 }
 
-// lookForStrays looks for topics that were deleted and whose messages a broker still has
-// when it had time to let go of them.
-func (w *world) lookForStrays(now int64) {
+// checkDeletedTopics checks that no broker still holds data of a deleted topic after it has
+// had time to discard it.
+func (w *world) checkDeletedTopics(now int64) {
 	for _, b := range w.brokers {
 		if !w.watch.over() && b.ready && b.core.TakesPart() {
-			if topic := b.core.Stray(); topic != "" && (!w.tenants.own(topic) || w.tenants.settled(now)) {
-				b.breached(now, &invariant.Breach{Name: invariant.LetGo, Detail: b.name + " still has what belongs to topic " + topic + ", which was deleted"})
+			if topic := b.core.Stray(); topic != "" && (!w.tenants.ownsTopic(topic) || w.tenants.settled(now)) {
+				b.reportViolation(now, &invariant.Breach{Name: invariant.LetGo, Detail: b.name + " still has what belongs to topic " + topic + ", which was deleted"})
 			}
 		}
 	}
 }
 
-// lookAtLost looks for messages that a broker has given up, while another one must
-// have them: it has applied as much, and its disk has lost nothing.
-func (b *broker) lookAtLost(now int64) {
+// checkLostMessages checks that the broker has not given up on a damaged message that it
+// could repair from a peer: one that has applied at least as many entries and whose disk
+// has lost nothing.
+func (b *broker) checkLostMessages(now int64) {
 	for group := uint32(1); group < groupsOf(b.core); group++ {
 		applied := b.core.View(group).Applied
 		whole := slices.IndexFunc(b.brokers, func(o *broker) bool {
-			return o != b && o.ready && o.core.TakesPart() && o.honest() && group < groupsOf(o.core) && o.core.View(group).Applied >= applied
+			return o != b && o.ready && o.core.TakesPart() && o.diskReliable() && group < groupsOf(o.core) && o.core.View(group).Applied >= applied
 		})
 		for _, x := range b.core.Bodies(group, b.peek) {
 			if x.Lost && x.Where.File != 0 && whole >= 0 {
-				b.breached(now, &invariant.Breach{Name: invariant.Repair, Detail: fmt.Sprintf(
+				b.reportViolation(now, &invariant.Breach{Name: invariant.Repair, Detail: fmt.Sprintf(
 					"%s has given up a message of %d bytes that is damaged at offset %d of journal file %d, and %s has it", b.name, x.Size, x.Where.Offset, x.Where.File, b.brokers[whole].name)})
 				return
 			}
@@ -171,40 +175,44 @@ func (b *broker) lookAtLost(now int64) {
 	}
 }
 
-// lookAtStatistics checks the statistics that a broker gave.
-func (b *broker) lookAtStatistics(now int64, s *step.Stats) {
+// checkStatistics checks the statistics that the broker returned.
+func (b *broker) checkStatistics(now int64, s *step.Stats) {
 	if b.watch.over() {
 		return
 	}
-	if s.Quarantine != "" && b.honest() {
-		b.breached(now, &invariant.Breach{Name: invariant.Quarantine, Detail: b.name + " takes part in nothing although its disk has lost nothing: " + strings.TrimSpace(s.Quarantine)})
+	if s.Quarantine != "" && b.diskReliable() {
+		b.reportViolation(now, &invariant.Breach{Name: invariant.Quarantine, Detail: b.name + " takes part in nothing although its disk has lost nothing: " + strings.TrimSpace(s.Quarantine)})
 		return
 	}
-	for _, t := range s.Topics { // nobody ever reads the others
-		if t.Name != b.plan.Workload.Topic && !b.tenants.own(t.Name) && t.Depth != t.MessageCount {
-			b.breached(now, &invariant.Breach{Name: invariant.Statistics, Detail: fmt.Sprintf(
+	for _, t := range s.Topics { // only the topics of the workload and the tenants have consumers
+		if t.Name != b.plan.Workload.Topic && !b.tenants.ownsTopic(t.Name) && t.Depth != t.MessageCount {
+			b.reportViolation(now, &invariant.Breach{Name: invariant.Statistics, Detail: fmt.Sprintf(
 				"%s shows that %d messages wait in topic %s, which has no channel and got %d", b.name, t.Depth, t.Name, t.MessageCount)})
 			return
 		}
 	}
-	b.breached(now, invariant.OfStatistics(s, b.credit))
+	b.reportViolation(now, invariant.OfStatistics(s, b.maxReady))
 }
 
-// knownWithin is how long it may take, in nanoseconds, until a leader knows how far a
-// broker is that has started (seed 9400308 of everything).
-const knownWithin = 1_000_000_000
+// peerProgressDelay is how long a leader may take to learn the log position of a broker
+// that has just started, in ns. Seed 9400308 of the scenario "everything" needs this
+// allowance.
+const peerProgressDelay = 1_000_000_000
 
-// lookAtStop looks whether a broker that ends in order has written down what was
-// finished when it was told to, and has left the lead to others. NSQ answers no FIN, so
-// one that came later may be lost. A broker that was kept from it is excused.
-func (b *broker) lookAtStop(now int64) {
+// checkGracefulStop checks that a broker that shuts down gracefully has transferred its
+// leadership and has persisted every FIN received before the shutdown request. Later FINs
+// may be lost, because NSQ does not acknowledge them. The check is skipped if a fault or an
+// unavailable peer could have prevented a clean shutdown.
+func (b *broker) checkGracefulStop(now int64) {
 	if b.watch.over() || slices.ContainsFunc(b.world.active, func(f faults.Fault) bool { return f.Kind != faults.Stop }) ||
-		slices.ContainsFunc(b.brokers, func(o *broker) bool { return o != b && (!o.ready || o.stopping || now < o.since+knownWithin) }) {
+		slices.ContainsFunc(b.brokers, func(o *broker) bool {
+			return o != b && (!o.ready || o.stopping || now < o.readySince+peerProgressDelay)
+		}) {
 		return
 	}
 	for group := uint32(0); len(b.brokers) > 1 && group < groupsOf(b.core); group++ {
 		if b.core.View(group).Leads {
-			b.breached(now, &invariant.Breach{Name: invariant.OrderlyStop, Detail: fmt.Sprintf(
+			b.reportViolation(now, &invariant.Breach{Name: invariant.OrderlyStop, Detail: fmt.Sprintf(
 				"%s stops in order while it leads group %d, which has to wait for an election, though the others are well", b.name, group)})
 			return
 		}
@@ -212,17 +220,17 @@ func (b *broker) lookAtStop(now int64) {
 	_, written := b.core.Finished()
 	for _, channel := range slices.Sorted(maps.Keys(written)) {
 		if written[channel] < b.finished[channel] {
-			b.breached(now, &invariant.Breach{Name: invariant.OrderlyStop, Detail: fmt.Sprintf(
+			b.reportViolation(now, &invariant.Breach{Name: invariant.OrderlyStop, Detail: fmt.Sprintf(
 				"%s stops in order, and has written down of channel %d that %d messages are finished, but %d were when it was told to", b.name, channel, written[channel], b.finished[channel])})
 			return
 		}
 	}
 }
 
-// lookAtClients looks whether every client in the statistics, as they are made, has
-// a connection.
-func (b *broker) lookAtClients(now int64, s *step.Stats) {
-	if s == nil || b.watch == nil || b.watch.breach != nil {
+// checkClients checks that every client listed in s has an open connection. It must be
+// called at the instant the statistics are produced.
+func (b *broker) checkClients(now int64, s *step.Stats) {
+	if s == nil || b.watch == nil || b.watch.violation != nil {
 		return
 	}
 	clients := slices.Clone(s.Producers)
@@ -232,20 +240,20 @@ func (b *broker) lookAtClients(now int64, s *step.Stats) {
 		}
 	}
 	there := map[string]bool{}
-	//det:orderfree they are put into a set
+	//det:orderfree the addresses go into a set
 	for _, l := range b.conns {
 		there[l.remote] = true
 	}
 	for _, c := range clients {
 		if !there[c.RemoteAddress] {
-			b.breached(now, &invariant.Breach{Name: invariant.Statistics, Detail: b.name + " shows the client " + c.ClientID + " on a connection that is gone: " + c.RemoteAddress})
+			b.reportViolation(now, &invariant.Breach{Name: invariant.Statistics, Detail: b.name + " shows the client " + c.ClientID + " on a connection that is gone: " + c.RemoteAddress})
 			return
 		}
 	}
 }
 
-// credit is the highest RDY that a client sends.
-func (w *world) credit(client string) int64 {
+// maxReady returns the highest RDY count that a client sends.
+func (w *world) maxReady(client string) int64 {
 	for _, c := range w.plan.Workload.Consumers {
 		if c.Name == client {
 			return int64(c.InFlight)
@@ -254,49 +262,51 @@ func (w *world) credit(client string) int64 {
 	return tenant.MostReady
 }
 
-// askStatistics asks every broker that serves, now and again later.
-func (w *world) askStatistics(now int64) {
+// requestStatistics runs the periodic checks on every ready broker, requests its
+// statistics, and schedules the next round.
+func (w *world) requestStatistics(now int64) {
 	for _, b := range w.brokers {
 		if b.ready {
 			if !w.watch.over() {
-				b.lookAtSurplus(now)
+				b.checkUnneededMessages(now)
 			}
 			if wrong := b.core.Miscounted(); wrong != "" && !w.watch.over() {
-				b.breached(now, &invariant.Breach{Name: invariant.Statistics, Detail: b.name + " has miscounted in " + wrong})
+				b.reportViolation(now, &invariant.Breach{Name: invariant.Statistics, Detail: b.name + " has miscounted in " + wrong})
 			}
 			if !w.watch.over() {
-				b.lookAtLost(now)
+				b.checkLostMessages(now)
 			}
 			if !w.watch.over() {
-				b.lookAtBodies(now)
+				b.checkBodies(now)
 			}
-			w.ask(now, b.process, step.Request{Kind: step.ReqStats})
+			w.sendRequest(now, b.process, step.Request{Kind: step.ReqStats})
 		}
 	}
-	w.later(now+statisticsEvery, evStatistics, 0, 0)
+	w.scheduleHostEvent(now+statisticsEvery, evStatistics, 0, 0)
 }
 
-// compareStates looks whether brokers that have applied the same hold the same,
-// and who leads that should not.
+// compareStates checks that brokers that have applied the same entries have the same state,
+// and that no broker leads when it should not.
 func (w *world) compareStates(now int64) {
-	w.lookAtReigns(now)
+	w.updateStableLeaders(now)
 	for _, b := range w.brokers {
-		b.lookAtLead(now)
-		if !b.ready || !b.core.TakesPart() || !b.honest() {
+		b.checkStepDown(now)
+		if !b.ready || !b.core.TakesPart() || !b.diskReliable() {
 			continue
 		}
 		for group := range groupsOf(b.core) {
 			if v := b.core.View(group); v.Whole && !w.watch.over() {
-				b.breached(now, w.watch.Holds(b.number, group, v.Applied, b.core.State(group, b.peek)))
+				b.reportViolation(now, w.watch.Holds(b.number, group, v.Applied, b.core.State(group, b.peek)))
 			}
 		}
 	}
-	w.later(now+statesEvery, evStates, 0, 0)
+	w.scheduleHostEvent(now+statesEvery, evStates, 0, 0)
 }
 
-// lookAtReigns finds the leaders that nothing keeps from a majority: no fault is on
-// them, on the others of that majority, or between them.
-func (w *world) lookAtReigns(now int64) {
+// updateStableLeaders tells the invariant checker which leader of each group, if any, has a
+// healthy majority: no fault affects the leader, the followers in that majority, or the
+// links between them.
+func (w *world) updateStableLeaders(now int64) {
 	w.watch.Now = now
 	for group := range w.groups() {
 		steady := uint64(0)
@@ -304,61 +314,64 @@ func (w *world) lookAtReigns(now int64) {
 			leader := w.brokerOf(lead)
 			voters, with := leader.core.Voters(group), 0
 			for _, b := range w.brokers {
-				if slices.Contains(voters, b.number) && w.inTouch(leader, b) {
+				if slices.Contains(voters, b.number) && w.healthyWith(leader, b) {
 					with++
 				}
 			}
-			if with > len(voters)/2 && w.inTouch(leader, leader) {
+			if with > len(voters)/2 && w.healthyWith(leader, leader) {
 				steady = leader.number
 			}
 		}
 		w.watch.Reigns(group, steady)
-		w.lookAtLags(group)
+		w.checkCatchUp(group)
 	}
 }
 
-// lookAtLags finds the brokers that get nothing of what they lack.
-func (w *world) lookAtLags(group uint32) {
+// checkCatchUp checks that lagging followers with a healthy link to their leader make
+// progress.
+func (w *world) checkCatchUp(group uint32) {
 	lead := w.process(w.leaderOf(group))
 	for _, b := range w.brokers {
-		has, wants := uint64(0), uint64(0) // it cannot be told
-		if lead != nil && w.inTouch(w.brokerOf(lead), w.brokerOf(lead)) && w.inTouch(w.brokerOf(lead), b) &&
+		has, wants := uint64(0), uint64(0) // zero means unknown
+		if lead != nil && w.healthyWith(w.brokerOf(lead), w.brokerOf(lead)) && w.healthyWith(w.brokerOf(lead), b) &&
 			slices.Contains(w.brokerOf(lead).core.Voters(group), b.number) && group < groupsOf(b.core) {
 			has, wants = b.core.View(group).Applied, w.brokerOf(lead).core.View(group).Applied
 		}
 		if found := w.watch.Follows(b.number, group, has, wants); !w.watch.over() {
-			b.breached(w.watch.Now, found)
+			b.reportViolation(w.watch.Now, found)
 		}
 	}
 }
 
-// inTouch reports that a broker works, and nothing is wrong with it or between it
-// and a leader.
-func (w *world) inTouch(leader, b *broker) bool {
+// healthyWith reports whether b is serving and no active fault affects b or its links to
+// and from leader.
+func (w *world) healthyWith(leader, b *broker) bool {
 	return b.ready && b.core.TakesPart() && !slices.ContainsFunc(w.active, func(f faults.Fault) bool {
 		spec, _ := faults.Find(f.Kind)
 		return spec.Class != faults.OfNetwork && f.Target == b.name || f.Hits(leader.name, b.name) || f.Hits(b.name, leader.name)
 	})
 }
 
-// lookAtLead looks how long a broker has led that others have replaced, or should
-// have. Time in which it could do nothing does not count.
-func (b *broker) lookAtLead(now int64) {
+// checkStepDown checks that the broker does not keep leading for too long after it was
+// superseded or should have stepped down. Time during which it was paused or slowed does
+// not count.
+func (b *broker) checkStepDown(now int64) {
 	leads, outvoted := false, false
 	for group := uint32(0); b.ready && !b.paused && b.slow == 0 && group < groupsOf(b.core); group++ {
 		leads = leads || b.core.View(group).Leads
 		outvoted = outvoted || b.watch.Outvoted(b.number, group)
 	}
-	if b.lasts(now, outvoted, &b.outvoted) > mostOutvoted {
-		b.breached(now, &invariant.Breach{Name: invariant.StepsDown, Detail: b.name + " goes on as leader long after another broker was elected"})
+	if b.durationOf(now, outvoted, &b.staleLeaderSince) > maxStaleLeadership {
+		b.reportViolation(now, &invariant.Breach{Name: invariant.StepsDown, Detail: b.name + " goes on as leader long after another broker was elected"})
 	}
-	if b.lasts(now, leads && b.isUnfit(), &b.unfit) > mostUnfit {
-		b.breached(now, &invariant.Breach{Name: invariant.StepsDown, Detail: b.name + " goes on as leader, though it is not to lead, or its disk does not answer, and the others are well"})
+	if b.durationOf(now, leads && b.isUnfit(), &b.unfitSince) > maxUnfitLeadership {
+		b.reportViolation(now, &invariant.Breach{Name: invariant.StepsDown, Detail: b.name + " goes on as leader, though it is not to lead, or its disk does not answer, and the others are well"})
 	}
 }
 
-// lasts returns for how long something has been so, by the broker's own clock.
-func (b *broker) lasts(now int64, is bool, since *int64) int64 {
+// durationOf returns how long the condition is has been true, by the broker's own clock. It
+// keeps the start time in *since.
+func (b *broker) durationOf(now int64, is bool, since *int64) int64 {
 	switch mono := b.clock.Mono(now); {
 	case !is:
 		*since = 0
@@ -370,11 +383,11 @@ func (b *broker) lasts(now int64, is bool, since *int64) int64 {
 	return 0
 }
 
-// isUnfit reports that a broker is not to lead, or that its disk does not answer when it
-// is asked for a sync, and that nothing else is wrong with the cluster.
+// isUnfit reports whether the broker should give up leadership: it is draining or has a
+// sync stuck on its disk, and the rest of the cluster is healthy.
 func (b *broker) isUnfit() bool {
 	hangs := b.stuck && slices.ContainsFunc(b.changes, func(e step.Effect) bool { return e.Kind == step.FxSync })
-	return len(b.brokers) > 1 && (hangs || b.relieved) &&
+	return len(b.brokers) > 1 && (hangs || b.draining) &&
 		!slices.ContainsFunc(b.active, func(f faults.Fault) bool { return f.Kind != faults.DiskStuck || f.Target != b.name }) &&
 		!slices.ContainsFunc(b.brokers, func(o *broker) bool { return !o.ready || !o.core.TakesPart() })
 }

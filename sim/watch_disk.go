@@ -14,19 +14,19 @@ import (
 	"pestle/systems/target"
 )
 
-// This file looks at what the disks of a cluster hold: what a broker would recover from
-// them, now and after any loss of power.
+// This file checks the cluster's disks: the state that a broker would recover from its
+// disk, now or after a power loss.
 
-// majority looks whether what is applied is on enough disks. It says nothing
-// when some disk may have lost what it confirmed.
-func (w *world) majority(group uint32) *invariant.Breach {
+// checkDurableMajority checks that every applied entry of a group is durable on a majority
+// of disks. It returns nil if any disk may have lost synced data.
+func (w *world) checkDurableMajority(group uint32) *invariant.Breach {
 	var views []invariant.View
 	for _, b := range w.brokers {
-		if !b.honest() {
+		if !b.diskReliable() {
 			return nil
 		}
 		r := core.NewRecovery(b.config())
-		image, _, found := b.recoveryBy(b.disk.Durable(), r, r.Load)
+		image, _, found := b.recoverWith(b.disk.Durable(), r, r.Load)
 		if found != nil {
 			return found
 		}
@@ -37,8 +37,8 @@ func (w *world) majority(group uint32) *invariant.Breach {
 	return w.watch.Majority(group, views, max(1, w.plan.Target.Nodes))
 }
 
-// stored is how many bytes of files a broker has.
-func (b *broker) stored() (bytes int64) {
+// storedBytes returns the total size of the broker's files.
+func (b *broker) storedBytes() (bytes int64) {
 	for _, name := range b.disk.Files() {
 		size, _ := b.disk.Size(name)
 		bytes += size
@@ -46,22 +46,24 @@ func (b *broker) stored() (bytes int64) {
 	return bytes
 }
 
-// honest reports whether a broker's disk holds all that the broker believes.
-func (b *broker) honest() bool {
-	return b.config().Durability == step.Fsync && !b.harmed && b.plan.Target.Disk != target.DiskLying
+// diskReliable reports whether the broker can rely on its disk: it runs with fsync, the
+// disk does not lie about syncs, and no media fault was injected.
+func (b *broker) diskReliable() bool {
+	return b.config().Durability == step.Fsync && !b.mediaFaulted && b.plan.Target.Disk != target.DiskLying
 }
 
-// durable is the core that a broker would recover from what is durable on its
-// disk, with what it would do.
-func (b *broker) durable() (*core.Core, step.Effects, *invariant.Breach) {
-	return b.recovery(b.disk.Durable())
+// recoverDurable returns the core that the broker would recover from the durable content of
+// its disk, and the effects of that recovery.
+func (b *broker) recoverDurable() (*core.Core, step.Effects, *invariant.Breach) {
+	return b.recoverFrom(b.disk.Durable())
 }
 
-// recovery is the core that a broker would recover from some files, with what it
-// would do. It is the same whether all of the journal is read or not.
-func (b *broker) recovery(files []disk.Kept) (image *core.Core, fx step.Effects, found *invariant.Breach) {
+// recoverFrom returns the core that the broker would recover from files, and the effects of
+// that recovery. If recovery skips part of the journal, it also checks that reading the
+// whole journal gives the same state.
+func (b *broker) recoverFrom(files []disk.Kept) (image *core.Core, fx step.Effects, found *invariant.Breach) {
 	r := core.NewRecovery(b.config())
-	image, fx, found = b.recoveryBy(files, r, r.Load)
+	image, fx, found = b.recoverWith(files, r, r.Load)
 	if why := r.Unlisted(); found == nil && why != "" {
 		found = &invariant.Breach{Name: invariant.Restart, Detail: b.name + " reads its whole journal without need: " + why}
 	}
@@ -69,15 +71,16 @@ func (b *broker) recovery(files []disk.Kept) (image *core.Core, fx step.Effects,
 		return image, fx, found
 	}
 	other := core.NewRecovery(b.config())
-	whole, _, found := b.recoveryBy(files, other, other.LoadWhole)
+	whole, _, found := b.recoverWith(files, other, other.LoadWhole)
 	if found == nil {
-		found = b.alike(image, whole, files)
+		found = b.compareRecoveries(image, whole, files)
 	}
 	return image, fx, found
 }
 
-// alike compares what a start makes of the journal with what comes of all of it.
-func (b *broker) alike(image, whole *core.Core, files []disk.Kept) *invariant.Breach {
+// compareRecoveries checks that image, from a normal recovery, has the same state as whole,
+// which was recovered by reading the entire journal.
+func (b *broker) compareRecoveries(image, whole *core.Core, files []disk.Kept) *invariant.Breach {
 	read := func(at journal.Position, size int64) []byte {
 		for _, f := range files {
 			if f.Name == at.File && at.Offset+size <= int64(len(f.Content)) {
@@ -96,7 +99,7 @@ func (b *broker) alike(image, whole *core.Core, files []disk.Kept) *invariant.Br
 
 type reads = func(file uint64, size int64) ([]byte, error)
 
-func (b *broker) recoveryBy(files []disk.Kept, r *core.Recovery, load func([]core.File, reads) error) (image *core.Core, fx step.Effects, found *invariant.Breach) {
+func (b *broker) recoverWith(files []disk.Kept, r *core.Recovery, load func([]core.File, reads) error) (image *core.Core, fx step.Effects, found *invariant.Breach) {
 	var list []core.File
 	for _, f := range files {
 		list = append(list, core.File{Number: f.Name, Size: int64(len(f.Content))})
@@ -106,10 +109,10 @@ func (b *broker) recoveryBy(files []disk.Kept, r *core.Recovery, load func([]cor
 		return files[i].Content[:size], nil
 	})
 	if err == nil {
-		was := b.lots.stream
-		b.lots.stream = random.New(b.seed, "durable")
+		was := b.raftRand.stream
+		b.raftRand.stream = random.New(b.seed, "durable")
 		image, err = r.Finish(step.Time{}, &fx)
-		b.lots.stream = was
+		b.raftRand.stream = was
 	}
 	if err != nil {
 		found = &invariant.Breach{Name: invariant.Restart, Detail: b.name + " could not start with what is durable on its disk: " + err.Error()}
@@ -117,37 +120,39 @@ func (b *broker) recoveryBy(files []disk.Kept, r *core.Recovery, load func([]cor
 	return image, fx, found
 }
 
-// rehearsals is in how many other ways each loss of power is tried.
-const rehearsals = 3
+// powerLossTrials is the number of alternative outcomes that are checked for each power
+// loss.
+const powerLossTrials = 3
 
-// rehearse looks at other disks that a loss of power could leave now: a broker can
-// start from each, also from what another one leaves while it does.
-func (b *broker) rehearse(now int64) {
-	if b.watch.over() || !b.honest() {
+// checkPowerLossOutcomes checks other disk states that a power loss at this instant could
+// leave. The broker must be able to recover from each, even if the power fails again during
+// that recovery.
+func (b *broker) checkPowerLossOutcomes(now int64) {
+	if b.watch.over() || !b.diskReliable() {
 		return
 	}
-	chance := random.New(b.seed, "rehearsal", b.name, strconv.Itoa(b.lives))
-	for range rehearsals {
+	chance := random.New(b.seed, "rehearsal", b.name, strconv.Itoa(b.incarnations))
+	for range powerLossTrials {
 		d := b.disk
 		for range 2 {
 			d = d.Rehearse(chance)
-			image, fx, found := b.recovery(d.Durable())
-			if b.breached(now, found) {
+			image, fx, found := b.recoverFrom(d.Durable())
+			if b.reportViolation(now, found) {
 				return
 			}
 			for group := range groupsOf(image) {
-				if b.breached(now, b.watch.Could(b.number, group, viewOf(image, group))) {
+				if b.reportViolation(now, b.watch.Could(b.number, group, viewOf(image, group))) {
 					return
 				}
 			}
 			changes := slices.DeleteFunc(fx.List, func(e step.Effect) bool { return !changesDisk(e.Kind) })
 			if slices.Contains(fx.Points, step.PointRecoveryTornTail) {
-				mended := d.Rehearse(chance) // nothing is pending: it is a copy
+				mended := d.Rehearse(chance) // nothing is pending, so this is an exact copy
 				for i := range changes {
-					begin(mended, &changes[i])
+					startChange(mended, &changes[i])
 					mended.Complete()
 				}
-				if b.breached(now, b.whole(mended)) {
+				if b.reportViolation(now, b.checkTailRepaired(mended)) {
 					return
 				}
 			}
@@ -155,65 +160,68 @@ func (b *broker) rehearse(now int64) {
 				if i > 0 {
 					d.Complete()
 				}
-				begin(d, &changes[i])
+				startChange(d, &changes[i])
 			}
 		}
 	}
 }
 
-// lookAtDisk remembers what the next life of a broker has to begin with.
-func (b *broker) lookAtDisk(now int64) {
+// recordDurableState checks the disk of a broker that has exited and records the state that
+// its next incarnation must recover.
+func (b *broker) recordDurableState(now int64) {
 	w := b.watch
 	if w.over() {
 		return
 	}
 	w.Forget(b.number)
-	if !b.honest() {
+	if !b.diskReliable() {
 		return
 	}
-	image, _, found := b.durable()
-	if b.breached(now, found) {
+	image, _, found := b.recoverDurable()
+	if b.reportViolation(now, found) {
 		return
 	}
 	for group := range groupsOf(image) {
-		if b.breached(now, w.Ended(b.number, group, viewOf(image, group))) {
+		if b.reportViolation(now, w.Ended(b.number, group, viewOf(image, group))) {
 			return
 		}
 	}
 }
 
-// couldRestart looks whether what is durable now is enough to begin with.
-func (b *broker) couldRestart(now int64) {
-	if b.watch.over() || !b.honest() {
+// checkRestartable checks that the broker could restart from the data that is durable now.
+func (b *broker) checkRestartable(now int64) {
+	if b.watch.over() || !b.diskReliable() {
 		return
 	}
-	image, _, found := b.durable()
-	if b.breached(now, found) {
+	image, _, found := b.recoverDurable()
+	if b.reportViolation(now, found) {
 		return
 	}
 	for group := range groupsOf(image) {
-		if b.breached(now, b.watch.Durable(b.number, group, viewOf(image, group))) {
+		if b.reportViolation(now, b.watch.Durable(b.number, group, viewOf(image, group))) {
 			return
 		}
 	}
 }
 
-// peek returns what is durable at a place of the broker's journal.
+// peek returns the durable bytes at a position in the broker's journal, ignoring media
+// damage.
 func (b *broker) peek(at journal.Position, size int64) []byte {
 	data, _ := b.disk.CleanBytes(at.File, at.Offset, size)
 	return data
 }
 
-// lookAtBodies looks for the messages that a broker has not in memory where it
-// would read them. What is damaged on one disk can be missing on another.
-func (b *broker) lookAtBodies(now int64) {
-	if slices.ContainsFunc(b.brokers, func(b *broker) bool { return !b.honest() }) {
+// checkBodies checks that every message body that is not in memory is durable at the
+// journal position where the broker would read it. It is skipped if any disk is unreliable,
+// because a body damaged on one disk can be missing on another.
+func (b *broker) checkBodies(now int64) {
+	if slices.ContainsFunc(b.brokers, func(b *broker) bool { return !b.diskReliable() }) {
 		return
 	}
 	for group := uint32(1); group < groupsOf(b.core); group++ {
 		for _, x := range b.core.Bodies(group, b.peek) {
 			if body, ok := b.disk.CleanBytes(x.Where.File, x.Where.Offset, x.Size); !ok || journal.Sum(body) != x.Sum {
-				b.breached(now, &invariant.Breach{Name: invariant.Readable, Detail: fmt.Sprintf(
+				b.reportViolation(now, &invariant.Breach{Name: invariant.Readable, Detail: fmt.Sprintf(
 					"%s looks for a message of %d bytes at offset %d of journal file %d, and it is not durable there", b.name, x.Size, x.Where.Offset, x.Where.File)})
 				return
 			}
@@ -221,10 +229,10 @@ func (b *broker) lookAtBodies(now int64) {
 	}
 }
 
-// whole looks whether a recovery has left anything on a disk that another one would
-// have to mend: the next batches would stand before it.
-func (b *broker) whole(d *disk.Disk) *invariant.Breach {
-	_, fx, found := b.recovery(d.Durable())
+// checkTailRepaired checks that recovery has left no torn write on d. Otherwise new batches
+// would be written in front of its remains, which could be mistaken for their continuation.
+func (b *broker) checkTailRepaired(d *disk.Disk) *invariant.Breach {
+	_, fx, found := b.recoverFrom(d.Durable())
 	if found == nil && slices.Contains(fx.Points, step.PointRecoveryTornTail) {
 		return &invariant.Breach{Name: invariant.Restart, Detail: b.name + " has recovered, and the end of a write that it has cut off still stands in its journal: it can be taken for what follows the next ones"}
 	}

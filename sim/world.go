@@ -18,8 +18,8 @@ import (
 	"pestle/systems/target"
 )
 
-// Actors of the queue: the network's streams and its datagrams, the host of the
-// run, and then the processes by host.
+// Actor IDs in the event queue: network streams, datagrams, the harness, and then one ID
+// per process, in order of network host.
 const (
 	networkActor schedule.Actor = iota
 	datagramActor
@@ -29,46 +29,46 @@ const (
 
 func actorOf(h network.Host) schedule.Actor { return firstProcess + schedule.Actor(h) }
 
-// epoch is what the wall clocks show at the start of a run, in ns since the
-// Unix epoch: a fixed day, for a run has none.
+// epoch is the wall-clock time at the start of every run, in ns since the Unix epoch. It is
+// fixed so that runs are reproducible.
 const epoch = 1_750_000_000 * second
 
-// world is one run.
+// world holds the state of one simulated run.
 type world struct {
 	plan    scenarios.Plan
-	seed    uint64 // of everything the plan leaves open
+	seed    uint64 // PRNG seed for everything that the plan does not specify
 	until   Limit
-	observe func(Moment) // nil if nobody watches
+	observe func(Moment) // callback for each trace event; nil if there is no observer
 
 	statistics func(int64, string, *step.Stats)
-	frames     func() string                               // where the program is; nil: nobody can tell
-	footprint  func(*core.Core) (bytes int64, entries int) // that a broker holds; nil: nobody can tell
+	frames     func() string                               // returns the broker's call stack; may be nil
+	footprint  func(*core.Core) (bytes int64, entries int) // measures a broker's memory use; may be nil
 
 	queue     *schedule.Queue
 	net       *network.Network
-	datagrams *network.Datagrams // between brokers
-	lots      *lots
+	datagrams *network.Datagrams // carries messages between brokers
+	raftRand  *raftRandom
 	trace     trace
 	record    *recorder
 	steps     uint64
-	processes []*process // by host
+	processes []*process // indexed by network host
 	brokers   []*broker
 	tenants   *tenants
-	input     input // the one that is being delivered: its memory is reused
+	input     input // the input being delivered; reused to avoid allocations
 
 	host
 	watch   *watch
-	points  [step.PointCount]int64 // how often each was passed
-	failed  error                  // the first failure of the harness
-	stopped bool                   // Until was reached
+	points  [step.PointCount]int64 // number of times each named code point was reached
+	failed  error                  // first harness error
+	stopped bool                   // the run reached Options.Until
 }
 
-func simulate(o Options, source *lots) (Result, error) {
+func simulate(o Options, source *raftRandom) (Result, error) {
 	w, err := newWorld(o, source)
 	if err != nil {
 		return Result{}, err
 	}
-	w.conduct()
+	w.runToEnd()
 	w.record.finish()
 	if w.failed == nil {
 		w.failed = w.record.failed
@@ -76,10 +76,10 @@ func simulate(o Options, source *lots) (Result, error) {
 	return w.result(), w.failed
 }
 
-func newWorld(o Options, source *lots) (*world, error) {
+func newWorld(o Options, source *raftRandom) (*world, error) {
 	w := &world{
 		plan: o.Plan, seed: random.Mix(o.Plan.Seed ^ random.Mix(o.Noise)), until: o.Until, observe: observer(o),
-		statistics: o.Statistics, frames: o.frames, footprint: o.footprint, lots: source, trace: newTrace(),
+		statistics: o.Statistics, frames: o.frames, footprint: o.footprint, raftRand: source, trace: newTrace(),
 	}
 	if w.until.Time == 0 {
 		w.until.Time = never
@@ -90,11 +90,11 @@ func newWorld(o Options, source *lots) (*world, error) {
 	w.queue = schedule.New(random.Mix(w.seed ^ 1))
 	w.net = network.New(w.queue, networkActor, w.seed, w.networkProfile())
 	w.net.Felt = func(ref int, from, to network.Host) {
-		w.touched(ref, w.processes[from].name, w.processes[to].name)
+		w.faultTookEffect(ref, w.processes[from].name, w.processes[to].name)
 	}
 	w.datagrams = network.NewDatagrams(w.net, datagramActor, w.datagramProfile())
 	w.watch = &watch{Watch: invariant.New(), stored: map[uint32]uint64{}}
-	stream := 1 // of the history; the harness has the first
+	stream := 1 // next history stream; stream 0 belongs to the harness
 	for _, p := range scenarios.Cast(w.plan) {
 		if p.Role == faults.Broker {
 			w.addBroker(uint64(p.Number))
@@ -106,7 +106,7 @@ func newWorld(o Options, source *lots) (*world, error) {
 		stream++
 	}
 	w.addTenants()
-	w.watch.blind = len(w.brokers) == 1 && !w.brokers[0].honest()
+	w.watch.disabled = len(w.brokers) == 1 && !w.brokers[0].diskReliable()
 	w.record = newRecorder(scenarios.Streams(w.plan), o.Sink)
 	return w, w.checkFaults()
 }
@@ -120,7 +120,7 @@ func (w *world) add(name string, role faults.Role, stream int) *process {
 	return p
 }
 
-// addBroker adds the broker whose node has a number.
+// addBroker adds the broker with the given node ID.
 func (w *world) addBroker(number uint64) *broker {
 	name := "broker-" + strconv.FormatUint(number, 10)
 	b := &broker{process: w.add(name, faults.Broker, 0), number: number}
@@ -156,10 +156,11 @@ func (w *world) process(name string) *process {
 	return nil
 }
 
-// networkProfile is what the network of this run is like: as the plan says, or
-// that of one site, a little different in each run. A round trip stays near
-// 2 ms at most: a channel read one message at a time has to keep up with the
-// some hundred messages per second that scenarios without a network ask for.
+// networkProfile returns the fault-free behaviour of this run's network. Unless the plan
+// specifies it, it models a single data centre and varies slightly between runs. Round
+// trips stay below about 2 ms, because a channel consumed one message at a time must keep
+// up with the several hundred messages per second that scenarios without network settings
+// publish.
 func (w *world) networkProfile() network.Profile {
 	r := random.New(w.seed, "network")
 	p := network.Profile{
@@ -180,8 +181,8 @@ func (w *world) networkProfile() network.Profile {
 	return p
 }
 
-// datagramProfile is how unreliable what brokers tell each other is without
-// any fault: not at all in most runs.
+// datagramProfile returns the rates at which messages between brokers are lost, duplicated
+// and reordered without any fault. Each rate is zero in half of the runs.
 func (w *world) datagramProfile() network.DatagramProfile {
 	r := random.New(w.seed, "datagrams")
 	sometimes := func(most int64) int64 {
@@ -196,14 +197,14 @@ func (w *world) datagramProfile() network.DatagramProfile {
 	}
 }
 
-// fail ends the run with the first failure of the harness.
+// fail ends the run with a harness error. Only the first error is kept.
 func (w *world) fail(err error) {
 	if w.failed == nil {
 		w.failed = err
 	}
 }
 
-// over reports that nothing more is to happen.
+// over reports whether the run has ended.
 func (w *world) over() bool {
 	if w.record.failed != nil {
 		w.fail(w.record.failed)
@@ -211,18 +212,18 @@ func (w *world) over() bool {
 	if w.trace.events >= w.until.Steps {
 		w.stopped = true
 	}
-	return w.stopped || w.failed != nil || w.lead.Over() || w.watch.breach != nil
+	return w.stopped || w.failed != nil || w.runMachine.Over() || w.watch.violation != nil
 }
 
-// run lets events happen until a virtual time, or until done says so, which is
-// asked after each. It reports whether done did.
+// run processes events until the virtual time until, or until done returns true. It calls
+// done after each event and reports whether done returned true.
 func (w *world) run(until int64, done func() bool) bool {
 	limit := min(until, w.until.Time)
 	for !w.over() {
 		if done() {
 			return true
 		}
-		wake := w.lead.NextDeadline()
+		wake := w.runMachine.NextDeadline()
 		ev, ok := w.queue.Take(min(limit, wake))
 		switch {
 		case ok:
@@ -231,9 +232,9 @@ func (w *world) run(until int64, done func() bool) bool {
 			w.stopped = until > limit
 			return false
 		default:
-			w.inform(run.Event{})
+			w.notifyMachine(run.Event{})
 		}
-		w.settle()
+		w.stepMachine()
 	}
 	return false
 }
@@ -245,9 +246,9 @@ func (w *world) dispatch(ev schedule.Event) {
 	case networkActor:
 		w.notify(ev.At, w.net.Step(ev.At, ev))
 	case datagramActor:
-		w.arrived(ev)
+		w.deliverDatagram(ev)
 	case hostActor:
-		w.happened(ev.At, ev.Kind, ev.A, ev.B)
+		w.handleHostEvent(ev.At, ev.Kind, ev.A, ev.B)
 	default:
 		if p := w.processes[ev.To-firstProcess]; p.epoch == ev.Life {
 			w.input = input{event: ev}
@@ -256,7 +257,7 @@ func (w *world) dispatch(ev schedule.Event) {
 	}
 }
 
-// notify hands notices of the network to their processes.
+// notify delivers network notices to their processes.
 func (w *world) notify(now int64, notices []network.Notice) {
 	for i := range notices {
 		p := w.processes[notices[i].Host]
@@ -269,7 +270,7 @@ func (w *world) notify(now int64, notices []network.Notice) {
 func (w *world) result() Result {
 	r := Result{
 		TraceHash: w.trace.sum(), Checkpoints: w.trace.checkpoints, Events: w.trace.events, Steps: w.steps,
-		Elapsed: w.now(), Faults: w.lead.Faults(), WarmedUp: w.lead.WarmedUp(), Partial: w.stopped,
+		Elapsed: w.now(), Faults: w.runMachine.Faults(), WarmedUp: w.runMachine.WarmedUp(), Partial: w.stopped,
 	}
 	r.Points, r.Met = w.pointCounts(), w.datagrams.Met()
 	for i := range w.record.streams {
@@ -282,16 +283,17 @@ func (w *world) result() Result {
 			r.States = append(r.States, State{p.name, n.state})
 		case *broker:
 			r.Logs = append(r.Logs, State{p.name, n.log})
-			r.Bites = append(r.Bites, bites(n.disk)...)
+			r.Bites = append(r.Bites, diskFaultHits(n.disk)...)
 		}
 	}
 	return r
 }
 
-// later schedules an event of the host.
-func (w *world) later(at int64, kind uint8, a, b uint64) {
+// scheduleHostEvent schedules a harness event at the virtual time at.
+func (w *world) scheduleHostEvent(at int64, kind uint8, a, b uint64) {
 	w.queue.Add(schedule.Event{At: at, To: hostActor, Kind: kind, A: a, B: b})
 }
 
-// observe sees each history line as soon as it is written, before the merge.
+// observe receives each history event as soon as it is written, before the streams are
+// merged.
 func (p *process) observe(now int64, e history.Event) { p.observed(now, e) }

@@ -24,14 +24,15 @@ func logged(t *testing.T, p scenarios.Plan) []string {
 	return lines
 }
 
-// who and what of a log line, without number and time.
-func words(line string) string {
+// logText returns the process name and description of a log line, without the event number
+// and time.
+func logText(line string) string {
 	fields := strings.SplitN(line, " ", 3)
 	return fields[2]
 }
 
-// calm is a plan without faults: one producer, one consumer.
-func calm(t testing.TB) scenarios.Plan {
+// faultFreePlan returns a plan with one producer, one consumer and no faults.
+func faultFreePlan(t testing.TB) scenarios.Plan {
 	p := withFaults(t, 1, func(int) faults.Fault { return example(faults.Kill) })
 	p.Faults = nil
 	p.Workload.Producers = p.Workload.Producers[:1]
@@ -40,11 +41,11 @@ func calm(t testing.TB) scenarios.Plan {
 	return p
 }
 
-// A message's way: written down, sent, journalled, synced, acknowledged, and
-// delivered, each step behind the one before.
+// A message is recorded, sent, journalled, synced, acknowledged and delivered, in that
+// order.
 func TestLifeOfAMessage(t *testing.T) {
 	const id = "producer-1-2"
-	lines := logged(t, calm(t))
+	lines := logged(t, faultFreePlan(t))
 	at := 0
 	for _, step := range []string{
 		"producer-1 effect state " + id + ", attempt",
@@ -61,29 +62,29 @@ func TestLifeOfAMessage(t *testing.T) {
 		"producer-1 effect state " + id + ", ack",
 		"producer-1 effect history ack " + id,
 	} {
-		found := slices.IndexFunc(lines[at:], func(line string) bool { return matches(step, words(line)) })
+		found := slices.IndexFunc(lines[at:], func(line string) bool { return matches(step, logText(line)) })
 		if found < 0 {
 			t.Fatalf("no line %q behind %q", step, lines[max(at-1, 0)])
 		}
 		at += found + 1
 	}
 	for _, step := range []string{"event delivery * " + id, "effect state " + id + ", 00001*", "effect history consume " + id + "*", "effect history finish " + id + "*", "effect finish delivery*"} {
-		if !slices.ContainsFunc(lines, func(line string) bool { return matches("consumer-ordered-1 "+step, words(line)) }) {
+		if !slices.ContainsFunc(lines, func(line string) bool { return matches("consumer-ordered-1 "+step, logText(line)) }) {
 			t.Errorf("the consumer has no line %q", step)
 		}
 	}
 }
 
-// Without faults nothing is refused, unknown, retried, lost or delivered twice,
-// and nobody loses a connection.
-func TestCalmWeather(t *testing.T) {
-	p := calm(t)
+// Without faults, no message is rejected, indeterminate, retried, lost or duplicated, and
+// no connection is lost.
+func TestNoFaults(t *testing.T) {
+	p := faultFreePlan(t)
 	p.Phases.Chaos = 30 * second
-	p.Workload.Tries = 1 // so that the producer itself sends nothing twice
+	p.Workload.Tries = 1 // the producer must not resend anything itself
 	p.Workload.Consumers[0].RequeuePermille = 0
 	p.Workload.Producers[0].Interval = 10 * millisecond
 	times := map[history.Kind]int{}
-	paces := map[int64]bool{} // ns between two attempts: timers are late, each by its own
+	paces := map[int64]bool{} // intervals between attempts, in ns; they vary because each timer fires a little late
 	last := int64(0)
 	result, err := sim.Run(sim.Options{Plan: p, Sink: func(e *history.Event) error {
 		if e.Ev != history.Note {
@@ -113,7 +114,7 @@ func TestCalmWeather(t *testing.T) {
 	}
 }
 
-// matches compares with a pattern in which * stands for anything.
+// matches reports whether text matches pattern, in which * matches any substring.
 func matches(pattern, text string) bool {
 	for i, part := range strings.Split(pattern, "*") {
 		at := strings.Index(text, part)
@@ -125,14 +126,13 @@ func matches(pattern, text string) bool {
 	return text == "" || strings.HasSuffix(pattern, "*")
 }
 
-// A kill comes between any two steps of a client: behind the history line of
-// an attempt when it is triggered by it, so that nothing was sent; and now and
-// then between the state line and the history line, which the next
-// incarnation then writes.
+// A kill can happen between any two steps of a client. A kill triggered by an attempt's
+// history event comes before the send. Occasionally a kill falls between the state line and
+// the history event, and the next incarnation then writes the missing event.
 func TestKillSeparatesSteps(t *testing.T) {
 	unsent, replayed, kills := 0, 0, 0
 	for seed := uint64(1); seed <= 60; seed++ {
-		p := calm(t)
+		p := faultFreePlan(t)
 		p.Seed = seed
 		p.Phases.Chaos = 4 * second
 		p.Workload.Producers[0].Interval = 5 * millisecond
@@ -142,7 +142,7 @@ func TestKillSeparatesSteps(t *testing.T) {
 		}
 		var last string
 		for _, line := range logged(t, p) {
-			switch text := words(line); {
+			switch text := logText(line); {
 			case strings.HasPrefix(text, "producer-1 kill effective"):
 				kills++
 				if strings.Contains(last, "history attempt") {
@@ -163,16 +163,16 @@ func TestKillSeparatesSteps(t *testing.T) {
 	}
 }
 
-// With the power, the broker goes without a word: its clients notice when
-// their sends time out, or by its silence.
+// A broker that loses power does not close its connections. Its clients only notice through
+// send timeouts or the lack of traffic.
 func TestPowerLossIsSilent(t *testing.T) {
-	p := calm(t)
+	p := faultFreePlan(t)
 	p.Phases.Chaos = 8 * second
 	p.Faults = []faults.Fault{{Ref: 1, Kind: faults.PowerLoss, Target: "broker-1", For: 5 * second}}
 	dark := false
 	var seen []string
 	for _, line := range logged(t, p) {
-		text := words(line)
+		text := logText(line)
 		switch {
 		case text == "broker-1 power-loss effective 1":
 			dark = true
@@ -199,10 +199,10 @@ func TestPowerLossIsSilent(t *testing.T) {
 	}
 }
 
-// A broker that ends itself is started again, and the history says so.
+// A broker that exits by itself is restarted, and the history records that.
 func TestSupervisor(t *testing.T) {
 	p := withFaults(t, 1, func(int) faults.Fault { return example(faults.FsyncError) })
-	result, _, err := judged(p, sim.Options{})
+	result, _, err := runAndCheck(p, sim.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -223,19 +223,19 @@ func TestSupervisor(t *testing.T) {
 	}
 }
 
-// A broker that acknowledges from memory loses what nobody has consumed yet.
+// A broker that acknowledges without writing to disk loses unconsumed messages, and the
+// checker detects it.
 func TestMemoryIsCaught(t *testing.T) {
 	for seed := uint64(1); seed <= 5; seed++ {
-		_, verdict, err := judged(plan(t, firstLight, seed, "target.durability=memory"), sim.Options{})
+		_, verdict, err := runAndCheck(plan(t, firstLight, seed, "target.durability=memory"), sim.Options{})
 		if err != nil || !loses(verdict) {
 			t.Errorf("seed %d: no loss was seen; error %v", seed, err)
 		}
 	}
 }
 
-// A disk that lies loses messages too, where the power loss leaves a journal
-// that looks whole. Where it does not, the broker refuses to start, which is
-// no failure of the harness.
+// A disk that lies about syncs loses messages if a power loss leaves a journal that looks
+// intact. Otherwise the broker refuses to start, which is not a harness error.
 func TestLyingDiskIsCaught(t *testing.T) {
 	caught, refused := 0, 0
 	for seed := uint64(1); seed <= 20; seed++ {
@@ -246,7 +246,7 @@ func TestLyingDiskIsCaught(t *testing.T) {
 			return example(faults.PowerLoss)
 		})
 		p.Target.Disk = target.DiskLying
-		result, verdict, err := judged(p, sim.Options{})
+		result, verdict, err := runAndCheck(p, sim.Options{})
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
@@ -302,7 +302,7 @@ func TestWhatCannotBeRun(t *testing.T) {
 			p.Faults = []faults.Fault{{Ref: 1, Kind: faults.Replace, Target: "broker-1"}}
 		}, "fault 1 is a replace, and there is one broker: the target needs others beside it"},
 	} {
-		p := calm(t)
+		p := faultFreePlan(t)
 		c.change(&p)
 		if _, err := sim.Run(sim.Options{Plan: p}); err == nil || err.Error() != c.want {
 			t.Errorf("%s: %v, want %s", name, err, c.want)
@@ -310,11 +310,11 @@ func TestWhatCannotBeRun(t *testing.T) {
 	}
 }
 
-// What the sink says ends the run.
+// An error from the sink ends the run.
 func TestSinkEndsTheRun(t *testing.T) {
 	broken := errors.New("broken")
 	n := 0
-	result, err := sim.Run(sim.Options{Plan: calm(t), Sink: func(*history.Event) error {
+	result, err := sim.Run(sim.Options{Plan: faultFreePlan(t), Sink: func(*history.Event) error {
 		if n++; n == 50 {
 			return broken
 		}
@@ -328,7 +328,8 @@ func TestSinkEndsTheRun(t *testing.T) {
 	}
 }
 
-// The merged history is whole and in order, and its parts are the streams.
+// The merged history is complete, ordered, and consists of exactly the events of the
+// per-process streams.
 func TestHistory(t *testing.T) {
 	p := withFaults(t, 1, func(i int) faults.Fault { return example(faults.Kill) })
 	var merged []history.Event

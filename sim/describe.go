@@ -12,9 +12,9 @@ import (
 	"pestle/workload"
 )
 
-// This file describes events and effects for people. No program reads these texts.
+// This file formats events and effects as human-readable text. No code parses the text.
 
-func eventWords(ev *step.Event) string {
+func describeEvent(ev *step.Event) string {
 	end := ""
 	if ev.Failed {
 		end = " failed: " + ev.Text
@@ -23,7 +23,7 @@ func eventWords(ev *step.Event) string {
 	case step.EvOpened:
 		return fmt.Sprintf("connection %d opened by %s", ev.Conn, ev.Text)
 	case step.EvData:
-		return fmt.Sprintf("connection %d data %s", ev.Conn, dataWords(ev.Data))
+		return fmt.Sprintf("connection %d data %s", ev.Conn, describeData(ev.Data))
 	case step.EvSent:
 		return fmt.Sprintf("connection %d took %d bytes", ev.Conn, ev.N)
 	case step.EvRefused:
@@ -37,18 +37,18 @@ func eventWords(ev *step.Event) string {
 	case step.EvSynced:
 		return fmt.Sprintf("synced token %d%s", ev.Token, end)
 	case step.EvRead:
-		return fmt.Sprintf("read token %d %s%s", ev.Token, dataWords(ev.Data), end)
+		return fmt.Sprintf("read token %d %s%s", ev.Token, describeData(ev.Data), end)
 	case step.EvRequest:
-		return strings.TrimSpace(fmt.Sprintf("request %d %s %s %s", ev.Request.ID, requestWord(ev.Request.Kind), ev.Request.Topic, ev.Request.Channel))
+		return strings.TrimSpace(fmt.Sprintf("request %d %s %s %s", ev.Request.ID, requestName(ev.Request.Kind), ev.Request.Topic, ev.Request.Channel))
 	case step.EvTold:
-		return "told " + dataWords(ev.Data)
+		return "told " + describeData(ev.Data)
 	case step.EvStop:
 		return "stop"
 	}
 	return fmt.Sprintf("kind %d", ev.Kind)
 }
 
-func requestWord(k step.RequestKind) string {
+func requestName(k step.RequestKind) string {
 	return [...]string{
 		step.ReqPublish: "publish", step.ReqCreateTopic: "create", step.ReqCreateChannel: "create", step.ReqDelete: "delete",
 		step.ReqEmpty: "empty", step.ReqPause: "pause", step.ReqResume: "unpause", step.ReqStats: "stats", step.ReqRead: "read",
@@ -56,7 +56,7 @@ func requestWord(k step.RequestKind) string {
 	}[k]
 }
 
-func effectWord(k step.EffectKind) string {
+func effectName(k step.EffectKind) string {
 	switch k {
 	case step.FxSend:
 		return "send"
@@ -88,11 +88,11 @@ func effectWord(k step.EffectKind) string {
 	return fmt.Sprintf("kind %d", k)
 }
 
-func coreEffectWords(e *step.Effect) string {
-	word := effectWord(e.Kind)
+func describeCoreEffect(e *step.Effect) string {
+	word := effectName(e.Kind)
 	switch e.Kind {
 	case step.FxSend:
-		return fmt.Sprintf("send on connection %d %s", e.Conn, dataWords(e.Data))
+		return fmt.Sprintf("send on connection %d %s", e.Conn, describeData(e.Data))
 	case step.FxClose:
 		return fmt.Sprintf("close connection %d", e.Conn)
 	case step.FxCreate:
@@ -100,7 +100,7 @@ func coreEffectWords(e *step.Effect) string {
 	case step.FxRecycle:
 		return fmt.Sprintf("recycle file %d as %d, token %d", e.From, e.File, e.Token)
 	case step.FxWrite:
-		return fmt.Sprintf("write file %d at %d %s", e.File, e.Offset, dataWords(e.Data))
+		return fmt.Sprintf("write file %d at %d %s", e.File, e.Offset, describeData(e.Data))
 	case step.FxSync:
 		return fmt.Sprintf("sync file %d, token %d", e.File, e.Token)
 	case step.FxRemove:
@@ -108,14 +108,14 @@ func coreEffectWords(e *step.Effect) string {
 	case step.FxRead:
 		return fmt.Sprintf("read file %d at %d, %d bytes, token %d", e.File, e.Offset, e.N, e.Token)
 	case step.FxTell:
-		return fmt.Sprintf("tell %s %s", e.Text, dataWords(e.Data))
+		return fmt.Sprintf("tell %s %s", e.Text, describeData(e.Data))
 	case step.FxReply:
 		return fmt.Sprintf("reply to request %d %s", e.Request, e.Reply.Code)
 	}
 	return strings.TrimSpace(word + " " + e.Text)
 }
 
-func noticeWords(n *network.Notice) string {
+func describeNotice(n *network.Notice) string {
 	switch n.Kind {
 	case network.Connected:
 		return fmt.Sprintf("connection %d works", n.Conn)
@@ -124,7 +124,7 @@ func noticeWords(n *network.Notice) string {
 	case network.Opened:
 		return fmt.Sprintf("connection %d to be accepted", n.Conn)
 	case network.Data:
-		return fmt.Sprintf("connection %d brings %s", n.Conn, dataWords(n.Data))
+		return fmt.Sprintf("connection %d brings %s", n.Conn, describeData(n.Data))
 	case network.Sent:
 		return fmt.Sprintf("connection %d takes %d bytes more", n.Conn, n.N)
 	default:
@@ -132,7 +132,7 @@ func noticeWords(n *network.Notice) string {
 	}
 }
 
-func clientEventWords(e *workload.Event) string {
+func describeClientEvent(e *workload.Event) string {
 	switch e.Kind {
 	case workload.EvStart:
 		return "start"
@@ -145,7 +145,7 @@ func clientEventWords(e *workload.Event) string {
 	case workload.EvUnknown:
 		return fmt.Sprintf("unknown %s try %d: %s", e.ID, e.Try, e.Text)
 	case workload.EvDelivery:
-		return fmt.Sprintf("delivery %s attempts %d %s", e.Delivery.Position, e.Delivery.Attempts, dataWords(e.Delivery.Body))
+		return fmt.Sprintf("delivery %s attempts %d %s", e.Delivery.Position, e.Delivery.Attempts, describeData(e.Delivery.Body))
 	case workload.EvConnected:
 		return "connected to " + e.Target
 	case workload.EvDisconnected:
@@ -158,18 +158,18 @@ func clientEventWords(e *workload.Event) string {
 	return "stop"
 }
 
-func clientEffectWords(e *workload.Effect) string {
+func describeClientEffect(e *workload.Effect) string {
 	switch e.Kind {
 	case workload.FxState:
 		return "state " + string(bytes.TrimRight(e.Line, "\n"))
 	case workload.FxHistory:
-		return "history " + historyWords(e.History)
+		return "history " + describeHistoryEvent(e.History)
 	case workload.FxSend:
 		words := "send"
 		for _, s := range e.Sends {
 			words += fmt.Sprintf(" %s try %d", s.ID, s.Try)
 		}
-		return words + deferralWords(e.Delay)
+		return words + describeDeferral(e.Delay)
 	case workload.FxFinish:
 		return fmt.Sprintf("finish delivery %d", e.Token)
 	case workload.FxRequeue:
@@ -194,18 +194,18 @@ func clientEffectWords(e *workload.Effect) string {
 	return "done"
 }
 
-func deferralWords(delay int64) string {
+func describeDeferral(delay int64) string {
 	if delay == 0 {
 		return ""
 	}
 	return fmt.Sprintf(", deferred by %d ms", delay/millisecond)
 }
 
-func historyWords(e history.Event) string {
+func describeHistoryEvent(e history.Event) string {
 	return strings.Join(strings.Fields(strings.Join([]string{string(e.Ev), e.What, e.ID, e.Pos, e.Text}, " ")), " ")
 }
 
-// dataWords describes bytes by their number and the messages in them.
-func dataWords(p []byte) string {
+// describeData returns the length of p and the ids of the messages in it.
+func describeData(p []byte) string {
 	return strings.TrimSpace(strconv.Itoa(len(p)) + " bytes " + messagesIn(p))
 }

@@ -1,0 +1,100 @@
+package sim
+
+import (
+	"pestle/broker/step"
+	"pestle/run"
+)
+
+// request is an admin request from the harness to a broker.
+type request struct {
+	asked     *step.Request
+	sentReply *step.Reply // reply that the broker has sent; it may still be in transit
+	reply     *step.Reply // nil until the reply has arrived
+	broker    *process
+}
+
+const (
+	minCallLatency = 100 * microsecond // one-way latency between harness and broker; faults do not affect this path
+	maxCallLatency = 2 * millisecond
+
+	requestTimeout = second // time after which a request without a reply is abandoned
+)
+
+// sendRequest sends a request to a broker and returns its ID. No reply arrives if the
+// broker is down or exits before replying.
+func (w *world) sendRequest(now int64, p *process, r step.Request) int {
+	id := len(w.requests)
+	r.ID = step.RequestID(id)
+	w.requests = append(w.requests, request{asked: &r, broker: p})
+	p.post(now+w.harness.Between(minCallLatency, maxCallLatency), evRequest, uint64(id))
+	return id
+}
+
+func (w *world) replied(now int64, id step.RequestID, reply *step.Reply) {
+	w.requests[id].sentReply = reply
+	w.scheduleHostEvent(now+w.harness.Between(minCallLatency, maxCallLatency), evReply, uint64(id), 0)
+}
+
+// handleReply handles the arrival of the reply to r.
+func (w *world) handleReply(now int64, r *request) {
+	r.reply = r.sentReply
+	if r.reply.Stats != nil {
+		if w.statistics != nil {
+			w.statistics(now, r.broker.name, r.reply.Stats)
+		}
+		w.brokerOf(r.broker).checkStatistics(now, r.reply.Stats)
+		w.tenants.observeTopics(r.broker.name, r.reply.Stats)
+	}
+}
+
+// adminTask is a sequence of admin requests that any broker can serve. The harness tries
+// the brokers in turn, because some may be down and a group may have no leader yet.
+type adminTask struct {
+	todo      []step.Request
+	done      func() bool // reports whether the task has taken effect; polled once todo is empty
+	doneEvent run.Event   // sent to the run's state machine when the task is complete
+	exclude   *broker     // broker that must not receive the requests; may be nil
+
+	turn      int
+	requestID int // ID of the outstanding request, or -1
+	since     int64
+}
+
+// startTask starts an admin task.
+func (w *world) startTask(now int64, e adminTask) {
+	e.requestID = -1
+	w.adminTasks = append(w.adminTasks, e)
+	w.scheduleHostEvent(now, evAdminTask, uint64(len(w.adminTasks)-1), 0)
+}
+
+// pollTask checks the progress of an admin task and, if needed, sends its next request to
+// the next broker.
+func (w *world) pollTask(now int64, number uint64) {
+	e := &w.adminTasks[number]
+	if e.requestID >= 0 {
+		switch reply := w.requests[e.requestID].reply; {
+		case reply != nil && (reply.Code == "" || e.todo[0].Kind == step.ReqDelete && (reply.Code == "CHANNEL_NOT_FOUND" || reply.Code == "TOPIC_NOT_FOUND")): // not found: an earlier request deleted it, but the reply was lost
+			if e.todo[0].Kind == step.ReqDelete {
+				e.turn-- // stay with this broker: others may not have seen the deletion and would skip the re-creation
+			}
+			e.todo, e.requestID = e.todo[1:], -1
+		case reply != nil || now >= e.since+requestTimeout:
+			e.requestID = -1
+		}
+	}
+	if len(e.todo) == 0 && e.done() {
+		w.notifyMachine(e.doneEvent)
+		return
+	}
+	if len(e.todo) > 0 && e.requestID < 0 {
+		for range w.brokers {
+			b := w.brokers[e.turn%len(w.brokers)]
+			e.turn++
+			if b.ready && b != e.exclude && b.core.TakesPart() { // else it knows of nothing
+				e.requestID, e.since = w.sendRequest(now, b.process, e.todo[0]), now
+				break
+			}
+		}
+	}
+	w.scheduleHostEvent(now+taskPollEvery, evAdminTask, number, 0)
+}

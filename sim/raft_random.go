@@ -1,0 +1,19 @@
+package sim
+
+import "pestle/history/random"
+
+// raftRandom is the source from which the Raft library draws election timeouts. While a
+// broker is being stepped, stream is the PRNG of that broker's current incarnation.
+type raftRandom struct{ stream *random.Stream }
+
+// Read fills p with random bytes and never returns an error. It panics if no broker is
+// being stepped, because such a draw would make the run nondeterministic.
+func (l *raftRandom) Read(p []byte) (int, error) {
+	if l.stream == nil {
+		panic("sim: chance is drawn outside of a broker's step")
+	}
+	for i := range p {
+		p[i] = byte(l.stream.Uint64() >> 56)
+	}
+	return len(p), nil
+}
