@@ -27,8 +27,7 @@ func BenchmarkBatches(b *testing.B) {
 	b.ReportAllocs()
 }
 
-// BenchmarkPowerLoss loses the power with eight writes pending in a file of
-// 16 MiB.
+// BenchmarkPowerLoss measures a power loss with eight writes pending in a 16 MiB file.
 func BenchmarkPowerLoss(b *testing.B) {
 	d := instant(1)
 	d.Create(1, 16<<20)

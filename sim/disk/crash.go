@@ -6,26 +6,26 @@ import (
 	"pestle/faults/disk/lot"
 )
 
-// Crash is a way for a node to end.
+// Crash is the way in which a node goes down.
 type Crash uint8
 
-// The ways.
+// Kinds of crashes.
 const (
-	Kill      Crash = iota // the process is gone, and the kernel has what it wrote
-	PowerLoss              // what is not durable is at the mercy of a draw
+	Kill      Crash = iota // the process dies, and the kernel keeps everything that it wrote
+	PowerLoss              // a random part of the unsynced data is lost
 )
 
-// Loss counts what became of the operations that were pending when the power
-// was lost. It is zero for Kill.
+// Loss counts the outcomes of the operations that were pending at a power loss. It is zero
+// for Kill.
 type Loss struct {
-	Kept    int64 // operations that are there as if they had been durable
-	Torn    int64 // of which some sectors are there
-	Dropped int64 // of which nothing is there
-	Garbage int64 // sectors with garbage in them
+	Kept    int64 // operations that survived completely
+	Torn    int64 // writes of which only some sectors survived
+	Dropped int64 // operations that were lost completely
+	Garbage int64 // sectors that now contain garbage
 }
 
-// Crash ends the operation under way and, with the power, takes what is not
-// durable. Faults stay as they are.
+// Crash interrupts the operation in progress and, for PowerLoss, discards a random part of
+// the unsynced data. Injected faults stay active.
 func (d *Disk) Crash(how Crash) Loss {
 	d.interrupt()
 	if how == Kill {
@@ -34,27 +34,27 @@ func (d *Disk) Crash(how Crash) Loss {
 	return d.losePower(lot.Draw(d.crash, len(d.pending)))
 }
 
-// interrupt leaves the change under way half done.
+// interrupt leaves the change in progress half done.
 func (d *Disk) interrupt() {
-	c := &d.underWay
+	c := &d.inProgress
 	switch {
 	case c.kind == creating && c.file != nil:
 		switch d.crash.Below(3) {
 		case 0:
-			d.unenter()
+			d.undoEntry()
 		case 1:
 			c.file.size = d.crash.Below(c.file.size/pageSize+1) * pageSize
 			c.file.durableSize = c.file.size
 		}
 	case c.kind == removing && c.was != nil:
 		if d.crash.Below(2) == 0 {
-			d.unenter()
+			d.undoEntry()
 		}
 	case c.kind == recycling && c.file != nil:
 		switch d.crash.Below(3) {
 		case 0:
 			d.names.set(c.name, nil)
-			d.await(operation{entry: true, name: c.name})
+			d.addPending(operation{entry: true, name: c.name})
 		case 1:
 			d.recycle()
 		}
@@ -66,28 +66,29 @@ func (d *Disk) interrupt() {
 	c.kind, c.file, c.was, c.head = nothing, nil, nil, nil
 }
 
-// unenter takes back what the change under way did to the directory.
-func (d *Disk) unenter() {
-	d.names.set(d.underWay.name, d.underWay.was)
+// undoEntry reverts the directory update of the change in progress.
+func (d *Disk) undoEntry() {
+	d.names.set(d.inProgress.name, d.inProgress.was)
 	d.pending = d.pending[:len(d.pending)-1]
 }
 
-// cutWrite leaves the first n bytes of the write under way.
+// cutWrite keeps only the first n bytes of the write in progress.
 func (d *Disk) cutWrite(n int64) {
-	c := d.underWay
+	c := d.inProgress
 	if n == c.n {
 		return
 	}
 	last := len(d.pending) - 1
 	o := d.pending[last]
 	p := slices.Clone(d.snapshot(&o)[o.off%sectorSize:][:n])
-	c.file.written.write(o.sectors().off(), c.above)
+	c.file.written.write(o.sectors().off(), c.oldSectors)
 	c.file.size = c.size
 	d.pending, d.snapshots = d.pending[:last], d.snapshots[:o.at]
 	d.put(c.file, c.off, p)
 }
 
-// losePower makes what the lot keeps durable, and what is durable all there is.
+// losePower makes durable the pending data that the power-loss outcome l keeps, and
+// discards the rest.
 func (d *Disk) losePower(l lot.Lot) Loss {
 	var loss Loss
 	for i := range d.pending {
@@ -100,7 +101,7 @@ func (d *Disk) losePower(l lot.Lot) Loss {
 			}
 		} else {
 			var garbage int64
-			kept, garbage = d.landPart(l, i)
+			kept, garbage = d.persistPart(l, i)
 			whole = int(o.sectors().to - o.sectors().from)
 			loss.Garbage += garbage
 		}
@@ -117,9 +118,9 @@ func (d *Disk) losePower(l lot.Lot) Loss {
 	return loss
 }
 
-// landPart makes durable what the lot keeps of an operation on bytes. It
-// returns how many of its sectors those are and how many others have garbage.
-func (d *Disk) landPart(l lot.Lot, i int) (kept int, garbage int64) {
+// persistPart makes durable the sectors of pending write i that the power-loss outcome l
+// keeps. It returns the number of sectors kept and the number filled with garbage.
+func (d *Disk) persistPart(l lot.Lot, i int) (kept int, garbage int64) {
 	o := &d.pending[i]
 	f := o.file
 	if i < l.Size(f.id) {
@@ -142,7 +143,7 @@ func (d *Disk) landPart(l lot.Lot, i int) (kept int, garbage int64) {
 	return kept, garbage
 }
 
-// garble puts garbage where a lost write was to change a sector.
+// garble writes random bytes to the parts of a sector that a lost write would have changed.
 func (d *Disk) garble(f *file, sector int64, content []byte) {
 	var is [sectorSize]byte
 	f.durable.read(sector*sectorSize, is[:])
@@ -154,7 +155,7 @@ func (d *Disk) garble(f *file, sector int64, content []byte) {
 	f.durable.write(sector*sectorSize, is[:])
 }
 
-// forgetUnsynced makes the running system see what is durable, and no more.
+// forgetUnsynced discards all data that is not durable.
 func (d *Disk) forgetUnsynced() {
 	d.names = slices.Clone(d.durable)
 	for i := range d.pending {
@@ -162,7 +163,7 @@ func (d *Disk) forgetUnsynced() {
 			o.file.revert(o.sectors())
 		}
 	}
-	d.forget(func(*operation) bool { return true })
+	d.removePending(func(*operation) bool { return true })
 	for _, e := range d.names {
 		for _, x := range e.file.dropped {
 			e.file.revert(x)

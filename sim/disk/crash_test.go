@@ -12,8 +12,9 @@ import (
 	"pestle/history/random"
 )
 
-// steps are what the sequences below are made of. Creating and removing on a
-// disk that lies leaves the directory entry pending, as a kill amid it does.
+// steps are the operations from which the test sequences are built. Creating or removing a
+// file on a lying disk leaves its directory entry pending, as a kill during the operation
+// does.
 var steps = []struct {
 	transcript string
 	on         func(*naive)
@@ -33,8 +34,8 @@ var steps = []struct {
 
 const failingSync = 5
 
-// possible reports whether a step is one in this state: not on a file that is
-// not there, and a sync can only fail when it has something to do.
+// possible reports whether a step is valid in the model's state: its file must exist, and a
+// sync can only fail if there are pending writes.
 func possible(m *naive, step int) bool {
 	switch transcript := steps[step].transcript; {
 	case step == failingSync:
@@ -47,7 +48,7 @@ func possible(m *naive, step int) bool {
 	return true
 }
 
-// start is a disk with file 1 of two pages, and the model of it.
+// start returns a disk on which file 1 has two pages, and the matching reference model.
 func start(t *testing.T, seed uint64) (*Disk, *naive) {
 	d, m := instant(seed), &naive{names: map[uint64]*parts[*naiveFile]{}}
 	play(t, d, "create 1 8192")
@@ -56,8 +57,8 @@ func start(t *testing.T, seed uint64) (*Disk, *naive) {
 	return d, m
 }
 
-// losePowerAfter plays steps and loses the power. It returns false when the
-// steps are not possible.
+// losePowerAfter runs a sequence of steps and then checks the result of a power loss. It
+// returns false if the sequence is invalid.
 func losePowerAfter(t *testing.T, sequence []int, how lot.Policy, key uint64) bool {
 	d, m := start(t, key)
 	for _, step := range sequence {
@@ -90,7 +91,7 @@ func losePowerAfter(t *testing.T, sequence []int, how lot.Policy, key uint64) bo
 	return true
 }
 
-// growAgain: nothing that a crash took comes to life when a file grows over it.
+// growAgain checks that data lost in a crash does not reappear when a file grows over it.
 func growAgain(t *testing.T, d *Disk) {
 	for _, name := range d.Files() {
 		size, _ := d.Size(name)
@@ -112,8 +113,8 @@ func (m *naive) content() string {
 	return strings.Join(list, " ")
 }
 
-// TestPowerLoss: after every sequence of up to three steps, whatever is left
-// is what the rules allow.
+// TestPowerLoss checks, for every sequence of up to three steps, that a power loss leaves a
+// state that the reference model allows.
 func TestPowerLoss(t *testing.T) {
 	played := 0
 	for i := range len(steps) * len(steps) * len(steps) {
@@ -132,7 +133,7 @@ func TestPowerLoss(t *testing.T) {
 	}
 }
 
-// TestPowerLossAfterMany: and after longer ones.
+// TestPowerLossAfterMany is like TestPowerLoss, with longer random sequences.
 func TestPowerLossAfterMany(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		_, m := start(t, 0)
@@ -148,17 +149,18 @@ func TestPowerLossAfterMany(t *testing.T) {
 	})
 }
 
-// TestPowerLossReachesEverything: each state that a policy allows is drawn.
+// TestPowerLossReachesEverything checks that every state that a policy allows actually
+// occurs.
 func TestPowerLossReachesEverything(t *testing.T) {
 	tests := []struct {
 		name, transcript    string
-		prefix, paged, torn int // states
+		prefix, paged, torn int // number of distinct states under each policy
 	}{
-		{"three pages", "write 1 0 a\nwrite 1 4096 b\nwrite 1 8192 c", 4, 2 * 2 * 3, 2 * 2 * 3}, // the last one with its size
+		{"three pages", "write 1 0 a\nwrite 1 4096 b\nwrite 1 8192 c", 4, 2 * 2 * 3, 2 * 2 * 3}, // the last write also changes the file size
 		{"two sectors of a page", "write 1 0 a\nwrite 1 512 b", 3, 3, 4},
 		{"one write over two sectors", "write 1 508 abcdefgh", 2, 2, 4},
 		{"one sector three times", "write 1 0 a\nwrite 1 1 b\nwrite 1 0 c", 4, 4, 4},
-		{"a file that grows", "write 1 9000 x", 2, 3, 3}, // size without bytes
+		{"a file that grows", "write 1 9000 x", 2, 3, 3}, // the new size can survive without the data
 		{"synced in between", "write 1 0 a\nsync 1\nwrite 1 1 b", 2, 2, 2},
 		{"a lost entry", "inject disk-lying\ncreate 2 8\nwrite 2 0 x", 3, 3, 3},
 		{"a removal that did not happen", "create 2 8\ninject disk-lying\nremove 2", 2, 2, 2},
@@ -182,8 +184,8 @@ func TestPowerLossReachesEverything(t *testing.T) {
 	}
 }
 
-// TestGarbage: a torn sector may hold what nobody wrote, but only where a lost
-// write was to change it.
+// TestGarbage checks that a torn sector can contain garbage, but only in bytes that a lost
+// write would have changed.
 func TestGarbage(t *testing.T) {
 	garbage := 0
 	for seed := range uint64(200) {
@@ -209,7 +211,8 @@ func TestGarbage(t *testing.T) {
 	}
 }
 
-// TestCrashDrawsEveryPolicy, and is the same for the same stream.
+// TestCrashDrawsEveryPolicy checks that Crash uses every power-loss policy and is
+// deterministic for a given PRNG stream.
 func TestCrashDrawsEveryPolicy(t *testing.T) {
 	seen := map[lot.Policy]bool{}
 	for seed := range uint64(50) {
@@ -228,8 +231,8 @@ func TestCrashDrawsEveryPolicy(t *testing.T) {
 	}
 }
 
-// TestAgainstBytes: without faults a disk is files of bytes; a kill changes
-// nothing, and the loss of the power undoes what was not synced.
+// TestAgainstBytes compares a fault-free disk with plain byte slices. A kill changes
+// nothing, and a power loss undoes unsynced writes.
 func TestAgainstBytes(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		d := New(random.New(rapid.Uint64().Draw(r, "seed")), Typical())
@@ -310,10 +313,9 @@ func TestAgainstBytes(t *testing.T) {
 	})
 }
 
-// A file whose making a kill interrupts may be there and its name not durable.
-// Whoever finds it syncs the directory before anything is written to it.
-// (Without that a power loss took away what a broker had acknowledged: seed 76
-// of everything.)
+// If a kill interrupts Create, the file may exist without a durable name. The next
+// incarnation must sync the directory before writing to the file, or a power loss could
+// discard acknowledged messages (as with seed 76 of the scenario "everything").
 func TestNamesThatAreFoundAreMadeDurable(t *testing.T) {
 	kept := 0
 	for seed := range uint64(100) {

@@ -6,11 +6,10 @@ import (
 	"slices"
 )
 
-// damaged is a sector of which the medium holds something else than the
-// durable image.
+// damaged is a sector whose content on the medium differs from the durable image.
 type damaged struct {
 	sector int64
-	kind   Kind // the newest fault that had to do with it: who heals it
+	kind   Kind // the fault that last damaged the sector; healing that fault restores it
 	data   [sectorSize]byte
 }
 
@@ -18,7 +17,7 @@ func (f *file) findDamage(sector int64) (int, bool) {
 	return slices.BinarySearchFunc(f.damage, sector, func(s damaged, sector int64) int { return cmp.Compare(s.sector, sector) })
 }
 
-// medium returns sectors as the medium has them.
+// medium returns the sectors in e as they are on the medium, including damage.
 func (f *file) medium(e extent) []byte {
 	p := make([]byte, e.size())
 	f.durable.read(e.off(), p)
@@ -26,8 +25,8 @@ func (f *file) medium(e extent) []byte {
 	return p
 }
 
-// overlay puts the damage at an offset over p. It reports whether there is
-// any.
+// overlay applies the file's damage to p, which holds the bytes at offset off. It reports
+// whether any damage overlaps p.
 func (f *file) overlay(off int64, p []byte) bool {
 	if len(f.damage) == 0 {
 		return false
@@ -47,8 +46,8 @@ func (f *file) overlay(off int64, p []byte) bool {
 	return hit
 }
 
-// hurt makes the medium hold data, whole sectors, at an offset.
-func (f *file) hurt(off int64, data []byte, kind Kind) {
+// corrupt records that the medium holds data, which must be whole sectors, at offset off.
+func (f *file) corrupt(off int64, data []byte, kind Kind) {
 	var clean [sectorSize]byte
 	for ; len(data) > 0; off, data = off+sectorSize, data[sectorSize:] {
 		i, found := f.findDamage(off / sectorSize)
@@ -67,8 +66,8 @@ func (f *file) hurt(off int64, data []byte, kind Kind) {
 	}
 }
 
-// rewrite makes the medium hold p at an offset where it has landed: damage
-// stays in the bytes of a sector that were not written.
+// rewrite updates the damaged sectors after p has reached the medium at offset off. Damage
+// remains in the bytes that p does not cover.
 func (f *file) rewrite(off int64, p []byte) {
 	if len(f.damage) == 0 {
 		return
@@ -90,52 +89,52 @@ func (f *file) rewrite(off int64, p []byte) {
 	}
 }
 
-// rot turns one bit of a page that is stored, if there is any.
-func (d *Disk) rot() {
+// flipBit flips one random bit in a stored page, if there is one.
+func (d *Disk) flipBit() {
 	var stored int64
 	d.eachFile(func(f *file) { stored += f.durable.stored() })
 	if stored == 0 {
 		return
 	}
-	skip := d.chance.Below(stored)
+	skip := d.faultRand.Below(stored)
 	d.eachFile(func(f *file) {
 		n := f.durable.stored()
 		if skip >= 0 && skip < n {
 			start := f.durable.nth(skip) * pageSize
-			off := start + d.chance.Below(min(pageSize, f.durableSize-start))
+			off := start + d.faultRand.Below(min(pageSize, f.durableSize-start))
 			e := sectorsOf(off, 1)
 			data := f.medium(e)
-			data[off%sectorSize] ^= 1 << d.chance.Below(8)
-			f.hurt(e.off(), data, BitRot)
-			d.faults[BitRot].bite()
+			data[off%sectorSize] ^= 1 << d.faultRand.Below(8)
+			f.corrupt(e.off(), data, BitRot)
+			d.faults[BitRot].recordHit()
 		}
 		skip -= n
 	})
 }
 
-// missed is what the medium will hold at an offset when a sync went wrong
-// unseen.
+// missed is the wrong data that the medium will hold at an offset after a lost or
+// misdirected write.
 type missed struct {
 	off  int64
 	data []byte // whole sectors
 	kind Kind
 }
 
-// miss decides which of the writes that make f durable do not land where they
-// should. A write of the medium is a run of sectors.
-func (d *Disk) miss(f *file) []missed {
+// pickMissedWrites decides which writes of a sync of f are lost or misdirected. Each range
+// of consecutive sectors counts as one write.
+func (d *Disk) pickMissedWrites(f *file) []missed {
 	if !d.faults[LostWrite].on && !d.faults[Misdirected].on {
 		return nil
 	}
 	var stale, astray []missed
 	for _, e := range d.runs(f) {
-		places := f.size/sectorSize - (e.to - e.from) // where else it can go
+		places := f.size/sectorSize - (e.to - e.from) // number of other offsets at which the write fits
 		switch {
-		case d.strikes(LostWrite):
+		case d.faultHits(LostWrite):
 			stale = append(stale, missed{e.off(), f.medium(e), LostWrite})
-		case places > 0 && d.strikes(Misdirected):
+		case places > 0 && d.faultHits(Misdirected):
 			stale = append(stale, missed{e.off(), f.medium(e), Misdirected})
-			to := d.chance.Below(places)
+			to := d.faultRand.Below(places)
 			if to >= e.from {
 				to++
 			}
@@ -145,7 +144,7 @@ func (d *Disk) miss(f *file) []missed {
 	return append(stale, astray...)
 }
 
-// runs returns the sectors that a sync of f writes, ascending and joined.
+// runs returns the sectors that a sync of f writes, merged into ascending ranges.
 func (d *Disk) runs(f *file) []extent {
 	var all []extent
 	for i := range d.pending {
@@ -167,9 +166,9 @@ func (d *Disk) runs(f *file) []extent {
 	return joined
 }
 
-// Damaged reports whether the medium holds something else than what was made
-// durable, in any of n bytes at an offset of a file: a fault hides the truth,
-// and Heal brings it back. Without damage, what is not there was really lost.
+// Damaged reports whether a media fault has changed any of the n bytes at an offset of a
+// file. Heal restores such bytes. Data that is missing without being damaged is permanently
+// lost.
 func (d *Disk) Damaged(name uint64, off, n int64) bool {
 	clean, ok := d.CleanBytes(name, off, n)
 	if !ok || n == 0 {
@@ -179,9 +178,8 @@ func (d *Disk) Damaged(name uint64, off, n int64) bool {
 	return !bytes.Equal(clean, d.names.file(name).medium(e)[off-e.off():][:n])
 }
 
-// CleanBytes returns what the medium would hold without damage in n bytes at
-// an offset of a file: what was made durable. It returns false where there
-// is no such file or place.
+// CleanBytes returns the n durable bytes at an offset of a file, ignoring media damage. It
+// returns false if the file or the range does not exist.
 func (d *Disk) CleanBytes(name uint64, off, n int64) ([]byte, bool) {
 	f := d.names.file(name)
 	if f == nil || off < 0 || n < 0 || n > f.size-off {
@@ -192,8 +190,8 @@ func (d *Disk) CleanBytes(name uint64, off, n int64) ([]byte, bool) {
 	return p, true
 }
 
-// eachFile calls do for each file that is there, or that a crash can bring
-// back, in an order that depends only on what happened.
+// eachFile calls do, in a deterministic order, for each file that exists or that a crash
+// could bring back.
 func (d *Disk) eachFile(do func(*file)) {
 	for _, e := range d.names {
 		do(e.file)
@@ -210,7 +208,7 @@ func (d *Disk) eachFile(do func(*file)) {
 	}
 }
 
-// stored counts the pages that take room.
+// stored returns the number of allocated pages.
 func (m *image) stored() int64 {
 	var n int64
 	for _, p := range m.pages {
@@ -221,7 +219,7 @@ func (m *image) stored() int64 {
 	return n
 }
 
-// nth returns the index of the stored page that has n others before it.
+// nth returns the index of the n-th allocated page, counting from 0.
 func (m *image) nth(n int64) int64 {
 	for i, p := range m.pages {
 		if p == nil {

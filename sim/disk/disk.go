@@ -1,58 +1,57 @@
-// Package disk is the simulated disk of one node: its journal directory, kept
-// in memory, on which written is not durable. It owns what a crash leaves
-// behind, the faults of the medium and of the system calls, and how long each
-// operation takes. It never schedules anything, knows no clock and does not
-// look into the bytes. Chance comes from the stream it is given, so that the
-// same operations and faults give the same bytes, crashes included.
+// Package disk simulates the journal directory of one node, in memory. Written data is not
+// durable until it is synced. The package models the state that a crash leaves, media and
+// system call faults, and the latency of each operation. It has no clock, schedules nothing
+// and does not interpret the bytes. All randomness comes from the caller's PRNG stream, so
+// the same operations and faults give the same bytes, even across crashes.
 //
-// # What is where
+// # Data model
 //
-//	names    file number → file, as the running system sees it and as the
-//	         directory on the medium says
-//	file     a size and a written and a durable image, each made of 4 KiB
-//	         pages; a page that was never written is zeros and takes no room
-//	pending  operations in their order that are written and not durable:
-//	         directory entries, and writes with what they made of each 512-byte
-//	         sector they touch
-//	damage   sectors of which the medium holds something else than the durable
-//	         image: the work of faults, kept apart, so that healing restores
+//	names    file number → file; one directory as the running system sees it
+//	         and one as it is stored on the medium
+//	file     a size, a written image and a durable image, each made of 4 KiB
+//	         pages; a page that was never written reads as zeros and uses no memory
+//	pending  operations that are written but not durable, in order: directory
+//	         entries, and writes with the resulting content of each 512-byte
+//	         sector that they touch
+//	damage   sectors in which a fault has made the medium differ from the durable
+//	         image; stored separately so that healing can restore them
 //
-// # An operation under way
+// # Operations in progress
 //
-// Create, Recycle, Write, Sync and Remove are changes. There is at most one under way:
-// it shows to readers when it is issued, but for Recycle, and ends with Complete, which the
-// caller calls when the latency of its Outcome has passed, also when it
-// failed. Only Complete makes durable what the change makes durable. A crash
-// in between finds it half done:
+// Create, Recycle, Write, Sync and Remove are called changes. At most one change is in
+// progress at a time. Except for Recycle, a change is visible to readers as soon as it is
+// issued. The caller ends it by calling Complete after the latency in its Outcome has
+// passed, even if the change failed. A change makes nothing durable before Complete. A
+// crash before Complete leaves the change half done:
 //
-//	create  no file, a shorter one, or a whole one; its directory entry pending
-//	write   its first pages, up to none or all; what there is, pending
-//	sync    all of it still pending
-//	remove  the file is there, or not, its directory entry pending
-//	recycle the file has its old name and content, or no name, its directory
-//	        entry pending, or its new name and beginning
+//	create   no file, a shorter file or the whole file, with a pending directory entry
+//	write    any number of its leading pages are written, and pending
+//	sync     all the data is still pending
+//	remove   the file is still there, or gone with a pending directory entry
+//	recycle  the file has its old name and content; or no name, with a pending
+//	         directory entry; or its new name and header
 //
-// Reads may be issued at any time. A stuck Outcome means that nothing was
-// begun: no Complete, and the same call again once the fault is healed.
+// Reads may be issued at any time. A stuck Outcome means that the operation has not
+// started: do not call Complete, and repeat the call after the fault is healed.
 //
 // # Crashes
 //
-// Kill keeps every byte that was written: the kernel has it. PowerLoss draws
-// one of four ways to keep some of what is pending: the first operations and
-// no others; each page as it was after one of its writes, or before them; the
-// same, but for half of the pages sector by sector; or that, with garbage in
-// what a lost write was to change. Whatever the draw:
+// Kill keeps every written byte, because the kernel has it. PowerLoss picks one of four
+// policies for the pending operations: keep a prefix of them; leave each page as it was
+// before its writes or after one of them; do the same, but sector by sector for half of the
+// pages; or do that and also put garbage where a lost write would have changed bytes. Under
+// every policy:
 //
-//   - a byte that was durable and that no pending write changes stays;
-//   - a sector is as it was after one of the writes to it, or durable; only
-//     garbage is neither, and only in bytes that those writes changed;
-//   - a file without its directory entry is gone with all its bytes, a
-//     removed one whose entry is still there is back with its durable ones;
-//   - the size and the bytes behind the old size are kept or lost apart: zeros
-//     stand where a size came without its bytes.
+//   - A durable byte that no pending write changes is kept.
+//   - A sector has its durable content or its content after one of the writes. The only
+//     exception is garbage, and only in bytes that those writes changed.
+//   - A file whose directory entry is lost disappears with all its bytes. A removed file
+//     whose entry survives reappears with its durable bytes.
+//   - A file's new size and the bytes past its old size are kept or lost independently. If
+//     only the size is kept, those bytes are zeros.
 //
-// More than maxPending operations do not stay pending: the kernel writes the
-// oldest back in time, as if nobody had asked.
+// At most maxPending operations stay pending. Beyond that, the oldest are made durable, as
+// by the kernel's background writeback.
 //
 // # Example
 //
@@ -62,9 +61,9 @@
 //	d.Write(1, 0, batch)
 //	d.Complete()
 //	d.Sync(1)
-//	d.Crash(disk.PowerLoss) // before Complete: the batch is there, or a part of it, or nothing
+//	d.Crash(disk.PowerLoss) // before Complete: all, part or none of the batch survives
 //	for _, file := range d.Files() {
-//		content, _ := d.Content(file) // what a restarted node finds
+//		content, _ := d.Content(file) // the data that a restarted node finds
 //	}
 //
 //det:ring0
@@ -82,35 +81,35 @@ const (
 	sectorSize = lot.SectorSize
 	pageSize   = lot.PageSize
 
-	maxFile    = 1 << 30 // bytes; a larger file is the mistake of a caller
-	maxPending = 4096    // operations; see the package comment
+	maxFile    = 1 << 30 // maximum file size in bytes; more indicates a bug in the caller
+	maxPending = 4096    // maximum number of pending operations before writeback
 )
 
-// Outcome is how an operation goes.
+// Outcome is the result of issuing a disk operation.
 type Outcome struct {
-	Latency int64 // ns until it ends, well or not
-	Stuck   bool  // it has not begun and will not until the disk is healed; nothing else is set
+	Latency int64 // time until the operation completes or fails, in ns
+	Stuck   bool  // the operation cannot start until the disk is healed; no other field is set
 	Failed  bool
-	Text    string // why it failed: what was being done, on what, and the system's word
-	Data    []byte // of a Read that did not fail; the caller's
+	Text    string // error message: the operation, the file and the system error
+	Data    []byte // result of a successful Read; owned by the caller
 }
 
-// Disk is the disk of one node.
+// Disk is the simulated disk of one node.
 type Disk struct {
-	options Options
-	latency *random.Stream // apart from the others, so that a fault does not change every latency behind it
-	chance  *random.Stream // whether a fault bites, and where
-	crash   *random.Stream // what a crash leaves
+	options   Options
+	latency   *random.Stream // PRNG for latencies; separate, so that a fault does not shift later latencies
+	faultRand *random.Stream // PRNG that decides whether and where a fault takes effect
+	crash     *random.Stream // PRNG that decides which data survives a crash
 
-	names   directory // as the running system sees it
-	durable directory // as the medium has it
+	names   directory // the directory as the running system sees it
+	durable directory // the directory as it is stored on the medium
 	lastID  uint64
 
 	pending   []operation
-	snapshots []byte // the sectors of pending
+	snapshots []byte // sector contents of the pending writes
 
-	underWay change
-	faults   [kinds]fault
+	inProgress change
+	faults     [kinds]fault
 }
 
 // New returns an empty disk. It draws from stream once.
@@ -118,14 +117,14 @@ func New(stream *random.Stream, options Options) *Disk {
 	options.check()
 	key := stream.Uint64()
 	return &Disk{
-		options: options,
-		latency: random.New(key, "latency"),
-		chance:  random.New(key, "fault"),
-		crash:   random.New(key, "crash"),
+		options:   options,
+		latency:   random.New(key, "latency"),
+		faultRand: random.New(key, "fault"),
+		crash:     random.New(key, "crash"),
 	}
 }
 
-// changeKind is what is under way.
+// changeKind is the type of the change in progress.
 type changeKind uint8
 
 const (
@@ -137,63 +136,63 @@ const (
 	recycling
 )
 
-// change is the operation that Complete ends.
+// change is the operation in progress, which Complete ends.
 type change struct {
-	kind  changeKind
-	none  bool  // it failed or lied: nothing becomes durable
-	drop  bool  // a sync failed: what was to become durable is taken for clean
-	file  *file // creating: the new one; recycling: the old one
-	name  uint64
-	to    uint64 // recycling: the name to be
-	head  []byte // recycling: what it is to begin with
-	was   *file  // creating, removing: what the name stood for before
-	off   int64  // writing
-	n     int64  // writing, in bytes
-	size  int64  // writing: of the file before
-	above []byte // writing: the sectors it touches, as they were before; memory is reused
+	kind       changeKind
+	notDurable bool  // the operation failed or the disk lied, so nothing becomes durable
+	drop       bool  // a sync failed: its dirty data is marked clean without being stored
+	file       *file // the file being created, recycled, written or synced
+	name       uint64
+	to         uint64 // recycling: the new name
+	head       []byte // recycling: the file's new header
+	was        *file  // creating, removing: the file that had the name before
+	off        int64  // writing: byte offset
+	n          int64  // writing: length in bytes
+	size       int64  // writing: file size before the write
+	oldSectors []byte // writing: previous content of the affected sectors; the buffer is reused
 }
 
 func (d *Disk) begin(kind changeKind, name uint64) {
-	if d.underWay.kind != nothing {
-		panic(fmt.Sprintf("disk: a change of file %d is issued while one of file %d is under way: call Complete first", name, d.underWay.name))
+	if d.inProgress.kind != nothing {
+		panic(fmt.Sprintf("disk: a change of file %d is issued while one of file %d is under way: call Complete first", name, d.inProgress.name))
 	}
-	d.underWay = change{kind: kind, name: name, above: d.underWay.above[:0]}
+	d.inProgress = change{kind: kind, name: name, oldSectors: d.inProgress.oldSectors[:0]}
 }
 
-// Complete ends the change under way. It panics when there is none.
+// Complete ends the change in progress. It panics if there is none.
 func (d *Disk) Complete() {
-	c := &d.underWay
+	c := &d.inProgress
 	switch c.kind {
 	case nothing:
 		panic("disk: Complete, and no change is under way")
 	case creating, removing:
-		if !c.none {
+		if !c.notDurable {
 			d.syncDirectory()
 		}
 	case recycling:
-		if !c.none {
+		if !c.notDurable {
 			d.recycle()
 		}
 	case syncing:
 		if c.drop {
 			d.dropDirty(c.file)
-		} else if !c.none {
-			d.land(c.file)
+		} else if !c.notDurable {
+			d.persist(c.file)
 		}
 	}
 	c.kind, c.file, c.was, c.head = nothing, nil, nil, nil
 }
 
-// fail makes the change under way one that failed.
+// fail marks the change in progress as failed and returns its Outcome.
 func (d *Disk) fail(latency int64, format string, args ...any) Outcome {
-	d.underWay.none = true
+	d.inProgress.notDurable = true
 	return Outcome{Latency: latency, Failed: true, Text: fmt.Sprintf(format, args...)}
 }
 
-// Create makes a file of size zero bytes, in the place of whatever has its
-// number, and syncs it and the directory. It fails on a full disk.
+// Create creates a zero-filled file of the given size, replacing any file with the same
+// number, and syncs the file and the directory. It fails if the disk is full.
 func (d *Disk) Create(name uint64, size int64) Outcome {
-	if d.strikes(Stuck) {
+	if d.faultHits(Stuck) {
 		return Outcome{Stuck: true}
 	}
 	d.begin(creating, name)
@@ -201,18 +200,18 @@ func (d *Disk) Create(name uint64, size int64) Outcome {
 	if size < 0 || size > maxFile {
 		return d.fail(took, "create journal file %d of %d bytes: the size must be 0 to %d", name, size, maxFile)
 	}
-	if d.strikes(Full) {
+	if d.faultHits(Full) {
 		return d.fail(took, "create journal file %d of %d bytes: no space left on device", name, size)
 	}
 	d.lastID++
 	f := &file{id: d.lastID, size: size, durableSize: size}
-	d.enter(name, f)
+	d.setEntry(name, f)
 	return Outcome{Latency: took}
 }
 
-// Remove deletes a file and syncs the directory. It fails when there is none.
+// Remove deletes a file and syncs the directory. It fails if the file does not exist.
 func (d *Disk) Remove(name uint64) Outcome {
-	if d.strikes(Stuck) {
+	if d.faultHits(Stuck) {
 		return Outcome{Stuck: true}
 	}
 	d.begin(removing, name)
@@ -220,16 +219,15 @@ func (d *Disk) Remove(name uint64) Outcome {
 	if d.names.file(name) == nil {
 		return d.fail(took, "remove journal file %d: it does not exist", name)
 	}
-	d.enter(name, nil)
+	d.setEntry(name, nil)
 	return Outcome{Latency: took}
 }
 
-// Recycle gives a file, all of it durable, a new beginning and then another
-// name, which no file has, and syncs it and the directory in between and
-// afterwards. It fails when there is no file of the name or one of the other.
-// head becomes the disk's.
+// Recycle reuses a fully durable file: it writes head at the start of the file and renames
+// it, syncing the file and the directory between the steps and afterwards. It fails if from
+// does not exist or to already exists. The disk takes ownership of head.
 func (d *Disk) Recycle(from, to uint64, head []byte) Outcome {
-	if d.strikes(Stuck) {
+	if d.faultHits(Stuck) {
 		return Outcome{Stuck: true}
 	}
 	d.begin(recycling, from)
@@ -238,44 +236,45 @@ func (d *Disk) Recycle(from, to uint64, head []byte) Outcome {
 	if f == nil || d.names.file(to) != nil || int64(len(head)) > f.size {
 		return d.fail(took, "recycle journal file %d as %d: it does not exist, is shorter than what it is to begin with, or there is one of that number", from, to)
 	}
-	c := &d.underWay
+	c := &d.inProgress
 	c.file, c.to, c.head = f, to, head
 	return Outcome{Latency: took}
 }
 
-// recycle ends a Recycle.
+// recycle completes a Recycle.
 func (d *Disk) recycle() {
-	c := d.underWay
+	c := d.inProgress
 	d.rename(c.name, nil)
 	d.put(c.file, 0, c.head)
-	if !d.strikes(Lying) {
-		d.land(c.file)
+	if !d.faultHits(Lying) {
+		d.persist(c.file)
 	}
 	d.rename(c.to, c.file)
 }
 
-// rename changes what a name stands for, and syncs the directory.
+// rename points a name at f, or removes the name if f is nil, and syncs the directory.
 func (d *Disk) rename(name uint64, f *file) {
 	d.names.set(name, f)
-	d.await(operation{entry: true, name: name, file: f})
-	if !d.strikes(Lying) {
+	d.addPending(operation{entry: true, name: name, file: f})
+	if !d.faultHits(Lying) {
 		d.syncDirectory()
 	}
 }
 
-// enter changes what a name stands for, as part of the change under way.
-func (d *Disk) enter(name uint64, f *file) {
-	c := &d.underWay
-	c.file, c.was, c.none = f, d.names.file(name), d.strikes(Lying)
+// setEntry points a name at f, or removes the name if f is nil, as part of the change in
+// progress.
+func (d *Disk) setEntry(name uint64, f *file) {
+	c := &d.inProgress
+	c.file, c.was, c.notDurable = f, d.names.file(name), d.faultHits(Lying)
 	d.names.set(name, f)
-	d.await(operation{entry: true, name: name, file: f})
+	d.addPending(operation{entry: true, name: name, file: f})
 }
 
-// Write stores p at an offset. Behind the end it makes the file grow, with
-// zeros in between; that fails on a full disk. A short write stores less than
-// p and fails. p stays the caller's.
+// Write stores a copy of p at an offset. Writing past the end extends the file and fills
+// any gap with zeros; that fails if the disk is full. A short write stores only part of p
+// and fails.
 func (d *Disk) Write(name uint64, off int64, p []byte) Outcome {
-	if d.strikes(Stuck) {
+	if d.faultHits(Stuck) {
 		return Outcome{Stuck: true}
 	}
 	d.begin(writing, name)
@@ -286,10 +285,10 @@ func (d *Disk) Write(name uint64, off int64, p []byte) Outcome {
 		return d.fail(took, "write %d bytes at %d of journal file %d: it does not exist", n, off, name)
 	case off < 0 || off > maxFile-n:
 		return d.fail(took, "write %d bytes at %d of journal file %d: it must stay within 0 to %d", n, off, name, maxFile)
-	case off+n > f.size && d.strikes(Full):
+	case off+n > f.size && d.faultHits(Full):
 		return d.fail(took, "write %d bytes at %d of journal file %d of %d bytes: no space left on device", n, off, name, f.size)
-	case n > 0 && d.strikes(ShortWrite):
-		kept := d.chance.Below(n)
+	case n > 0 && d.faultHits(ShortWrite):
+		kept := d.faultRand.Below(n)
 		d.put(f, off, p[:kept])
 		return d.fail(took, "write %d bytes at %d of journal file %d: only %d were written: input/output error", n, off, name, kept)
 	}
@@ -297,11 +296,11 @@ func (d *Disk) Write(name uint64, off int64, p []byte) Outcome {
 	return Outcome{Latency: took}
 }
 
-// Sync makes the writes of a file durable. When it fails, that is told once,
-// as Linux does: what was pending is taken for clean, is read as before, and is
-// lost with the power unless it is written again.
+// Sync makes a file's writes durable. As on Linux, a failure is reported only once: the
+// pending data is marked clean and stays readable, but a power loss discards it unless it
+// is written again.
 func (d *Disk) Sync(name uint64) Outcome {
-	if d.strikes(Stuck) {
+	if d.faultHits(Stuck) {
 		return Outcome{Stuck: true}
 	}
 	d.begin(syncing, name)
@@ -310,23 +309,23 @@ func (d *Disk) Sync(name uint64) Outcome {
 	if f == nil {
 		return d.fail(took, "sync journal file %d: it does not exist", name)
 	}
-	d.underWay.file = f
+	d.inProgress.file = f
 	dirty := d.dirty(f)
-	if dirty && d.strikes(SyncError) {
-		d.underWay.drop = true
+	if dirty && d.faultHits(SyncError) {
+		d.inProgress.drop = true
 		return d.fail(took, "sync journal file %d: input/output error", name)
 	}
-	if dirty && d.strikes(Lying) {
-		d.underWay.none = true
+	if dirty && d.faultHits(Lying) {
+		d.inProgress.notDurable = true
 		return Outcome{}
 	}
 	return Outcome{Latency: took}
 }
 
-// Read returns n bytes at an offset, as faults let the running system see
-// them. It fails behind the end of the file.
+// Read returns n bytes at an offset, including any damage from faults. It fails if the
+// range extends past the end of the file.
 func (d *Disk) Read(name uint64, off, n int64) Outcome {
-	if d.strikes(Stuck) {
+	if d.faultHits(Stuck) {
 		return Outcome{Stuck: true}
 	}
 	took := d.draw(d.options.Read)
@@ -337,7 +336,7 @@ func (d *Disk) Read(name uint64, off, n int64) Outcome {
 		why = "it does not exist"
 	case off < 0 || n < 0 || n > f.size-off:
 		why = fmt.Sprintf("it has %d bytes", f.size)
-	case d.strikes(ReadError):
+	case d.faultHits(ReadError):
 		why = "input/output error"
 	default:
 		return Outcome{Latency: took, Data: d.view(f, off, n)}
@@ -345,7 +344,7 @@ func (d *Disk) Read(name uint64, off, n int64) Outcome {
 	return Outcome{Latency: took, Failed: true, Text: fmt.Sprintf("read %d bytes at %d of journal file %d: %s", n, off, name, why)}
 }
 
-// Files returns the numbers of the files there are, ascending.
+// Files returns the numbers of the existing files in ascending order.
 func (d *Disk) Files() []uint64 {
 	numbers := make([]uint64, len(d.names))
 	for i, e := range d.names {
@@ -354,7 +353,7 @@ func (d *Disk) Files() []uint64 {
 	return numbers
 }
 
-// Size returns the length of a file in bytes; false when there is none.
+// Size returns the length of a file in bytes, or false if the file does not exist.
 func (d *Disk) Size(name uint64) (int64, bool) {
 	f := d.names.file(name)
 	if f == nil {
@@ -363,9 +362,8 @@ func (d *Disk) Size(name uint64) (int64, bool) {
 	return f.size, true
 }
 
-// Content returns all of a file as a restarted node finds it, damage included;
-// false when there is none. It takes no time and never fails: a Read of the
-// whole file is the same with latency and read errors.
+// Content returns a whole file as a restarted node would find it, including damage, or
+// false if the file does not exist. Unlike Read, it has no latency and no read errors.
 func (d *Disk) Content(name uint64) ([]byte, bool) {
 	f := d.names.file(name)
 	if f == nil {
@@ -374,8 +372,8 @@ func (d *Disk) Content(name uint64) ([]byte, bool) {
 	return d.view(f, 0, f.size), true
 }
 
-// view reads what the running system sees: the medium, and over it what is
-// not there yet. The caller has checked the range.
+// view returns the bytes that the running system sees: the medium's content, overlaid with
+// pending writes. The caller must have checked the range.
 func (d *Disk) view(f *file, off, n int64) []byte {
 	p := make([]byte, n)
 	f.written.read(off, p)
@@ -393,7 +391,7 @@ func (d *Disk) view(f *file, off, n int64) []byte {
 	return p
 }
 
-// directory is the files of a disk by ascending number.
+// directory lists the files of a disk in ascending order of number.
 type directory []entry
 
 type entry struct {
@@ -413,7 +411,7 @@ func (l directory) find(name uint64) (int, bool) {
 	})
 }
 
-// file returns the file of a name, nil when there is none.
+// file returns the file with the given name, or nil if there is none.
 func (l directory) file(name uint64) *file {
 	if i, found := l.find(name); found {
 		return l[i].file
@@ -421,7 +419,7 @@ func (l directory) file(name uint64) *file {
 	return nil
 }
 
-// set makes a name stand for f, or for nothing when f is nil.
+// set points a name at f, or removes the name if f is nil.
 func (l *directory) set(name uint64, f *file) {
 	i, found := l.find(name)
 	switch {
@@ -434,7 +432,7 @@ func (l *directory) set(name uint64, f *file) {
 	}
 }
 
-// holds reports whether some name stands for f.
+// holds reports whether any entry refers to f.
 func (l directory) holds(f *file) bool {
 	return slices.ContainsFunc(l, func(e entry) bool { return e.file == f })
 }

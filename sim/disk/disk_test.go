@@ -166,7 +166,8 @@ func TestCallersBytesStayTheirs(t *testing.T) {
 		read 1 0 4 => mine`)
 }
 
-// TestRemovedFilesHaveNothingPending, or memory would fill up with them.
+// TestRemovedFilesHaveNothingPending checks that removing a file discards its pending
+// writes, which would otherwise leak memory.
 func TestRemovedFilesHaveNothingPending(t *testing.T) {
 	d := instant(1)
 	play(t, d, "create 1 8\ncreate 2 8\nwrite 1 0 x\nwrite 2 0 x\nremove 1")
@@ -175,8 +176,8 @@ func TestRemovedFilesHaveNothingPending(t *testing.T) {
 	}
 }
 
-// TestWriteBack: the kernel writes the oldest back in time, so that memory
-// and crashes do not cost more and more.
+// TestWriteBack checks that the oldest pending operations are written back, which bounds
+// memory use and the cost of a crash.
 func TestWriteBack(t *testing.T) {
 	d := instant(1)
 	play(t, d, "create 1 8388608")
@@ -217,8 +218,8 @@ func TestNewFilesTakeNoRoom(t *testing.T) {
 	}
 }
 
-// TestOnlyTheStreamDecides: the same stream gives the same disk, another one
-// another.
+// TestOnlyTheStreamDecides checks that the same PRNG seed gives the same disk behaviour and
+// a different seed does not.
 func TestOnlyTheStreamDecides(t *testing.T) {
 	run := func(seed uint64) []string {
 		var log []string

@@ -1,14 +1,14 @@
 package disk
 
-// Kept is a file as it survives.
+// Kept is the durable content of one file.
 type Kept struct {
 	Name    uint64
 	Content []byte
 }
 
-// Durable returns what is there after any power loss, by ascending number: the
-// files whose directory entry is durable, with their durable bytes. A power loss
-// may leave more, of what is pending. Damage of the medium is not in it.
+// Durable returns the data that is sure to survive a power loss: the files with a durable
+// directory entry, in ascending order, with their durable bytes. A power loss may also keep
+// some pending data. Media damage is not included.
 func (d *Disk) Durable() []Kept {
 	list := make([]Kept, len(d.durable))
 	for i, e := range d.durable {
@@ -18,13 +18,12 @@ func (d *Disk) Durable() []Kept {
 	return list
 }
 
-// Wipe takes every file away, durable or not, as another disk in the place of
-// this one would. Its faults stay. It panics while a change is under way: crash
-// first.
+// Wipe removes all files, durable or not, as if the disk had been replaced. Injected faults
+// stay active. Wipe panics if a change is in progress; call Crash first.
 func (d *Disk) Wipe() {
-	if d.underWay.kind != nothing {
+	if d.inProgress.kind != nothing {
 		panic("disk: Wipe, and a change is under way: call Crash first")
 	}
 	d.names, d.durable = nil, nil
-	d.forget(func(*operation) bool { return true })
+	d.removePending(func(*operation) bool { return true })
 }

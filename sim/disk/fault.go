@@ -5,25 +5,25 @@ import (
 	"slices"
 )
 
-// Kind is one way in which a disk fails.
+// Kind is a type of disk fault.
 type Kind uint8
 
-// The kinds.
+// Kinds of disk faults.
 const (
-	Full        Kind = iota // creating a file and growing one fail: no space left on device
-	ReadError               // reads fail; the bytes are there
-	ShortWrite              // a write stores a part and fails
-	SyncError               // a sync with something to do fails and drops it: see Disk.Sync
+	Full        Kind = iota // creating or extending a file fails with "no space left on device"
+	ReadError               // reads fail, but the data is intact
+	ShortWrite              // a write stores only part of its data and fails
+	SyncError               // a sync of dirty data fails and drops the data; see Disk.Sync
 	Slow                    // operations take Factor times as long
-	Stuck                   // operations do not begin; always all of them, until it is healed
-	Lying                   // a sync is done at once and makes nothing durable, nor does one of the directory
-	BitRot                  // one bit of what is stored turns, at once: Inject turns as many as Times says
-	Misdirected             // what a sync writes lands elsewhere in the file; reads find the old bytes, and it there
-	LostWrite               // what a sync writes does not land; reads find the old bytes
+	Stuck                   // no operation starts until the fault is healed
+	Lying                   // file and directory syncs succeed at once but make nothing durable
+	BitRot                  // Inject immediately flips Times stored bits
+	Misdirected             // synced data lands at another offset in the file; the intended offset keeps its old bytes
+	LostWrite               // synced data never reaches the medium; reads return the old bytes
 	kinds
 )
 
-// String returns the word of the fault catalog.
+// String returns the kind's name in the fault catalog.
 func (k Kind) String() string {
 	switch k {
 	case Full:
@@ -53,23 +53,23 @@ func (k Kind) String() string {
 // Fault is a failure to inject.
 type Fault struct {
 	Kind     Kind
-	Permille int64 // of the operations it can bite, 1 to 1000; 0: all of them
-	Times    int64 // it bites so often and is over; 0: until it is healed, or once for BitRot
-	Factor   int64 // Slow: by how much, 2 to 10,000; else 0
+	Permille int64 // share of eligible operations affected, 1 to 1000; 0 means all
+	Times    int64 // number of hits after which the fault ends; 0 means until healed (once for BitRot)
+	Factor   int64 // latency multiplier for Slow, 2 to 10,000; 0 for other kinds
 
-	// Felt is called when it bites for the first time; nil: nobody wants to know.
+	// Felt, if not nil, is called when the fault first takes effect.
 	Felt func()
 }
 
-// fault is the state of a kind.
+// fault is the current state of one kind of fault.
 type fault struct {
 	Fault
-	on    bool
-	bites int64
+	on   bool
+	hits int64
 }
 
-// Inject sets a fault, in the place of one of its kind. It panics when the
-// fault is not one: see Fault.
+// Inject activates a fault, replacing any fault of the same kind. It panics if f is
+// invalid; see the fields of Fault.
 func (d *Disk) Inject(f Fault) {
 	if f.Kind >= kinds || f.Permille < 0 || f.Permille > 1000 || f.Times < 0 {
 		panic(fmt.Sprintf("disk: inject %s with %d permille, %d times: there is no such fault", f.Kind, f.Permille, f.Times))
@@ -84,14 +84,14 @@ func (d *Disk) Inject(f Fault) {
 	state.Fault, state.on = f, f.Kind != BitRot
 	if f.Kind == BitRot {
 		for range max(f.Times, 1) {
-			d.rot()
+			d.flipBit()
 		}
 	}
 }
 
-// Heal ends a fault. What it only hid is there again: the bytes that rotted,
-// went elsewhere or did not land, as far as nothing was written over them.
-// What it really lost, by a sync that failed or lied, stays lost.
+// Heal ends a fault. Data that the fault only hid (flipped bits, misdirected and lost
+// writes) is restored unless it has been overwritten since. Data lost to a failed or lying
+// sync stays lost.
 func (d *Disk) Heal(kind Kind) {
 	d.faults[kind].on = false
 	d.eachFile(func(f *file) {
@@ -106,25 +106,26 @@ func (d *Disk) HealAll() {
 	}
 }
 
-// Bites counts how often faults of a kind changed how an operation went, or
-// what is stored, since the disk was made.
-func (d *Disk) Bites(kind Kind) int64 { return d.faults[kind].bites }
+// Bites returns how often faults of a kind have taken effect, by changing an operation's
+// outcome or the stored data, since the disk was created.
+func (d *Disk) Bites(kind Kind) int64 { return d.faults[kind].hits }
 
-// bite counts that a fault makes a difference.
-func (f *fault) bite() {
-	if f.bites++; f.Felt != nil {
+// recordHit counts that the fault has taken effect.
+func (f *fault) recordHit() {
+	if f.hits++; f.Felt != nil {
 		f.Felt()
 		f.Felt = nil
 	}
 }
 
-// strikes decides whether a fault bites an operation that it can bite.
-func (d *Disk) strikes(kind Kind) bool {
+// faultHits reports whether a fault of the given kind affects the current operation, and
+// counts the hit if so.
+func (d *Disk) faultHits(kind Kind) bool {
 	f := &d.faults[kind]
-	if !f.on || f.Permille != 0 && !d.chance.Permille(f.Permille) {
+	if !f.on || f.Permille != 0 && !d.faultRand.Permille(f.Permille) {
 		return false
 	}
-	f.bite()
+	f.recordHit()
 	if f.Times > 0 {
 		f.Times--
 		f.on = f.Times > 0

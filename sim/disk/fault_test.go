@@ -292,8 +292,8 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// TestShortWrite: a part of the bytes, each length of it but the whole, and
-// nothing else.
+// TestShortWrite checks that a short write stores a proper prefix of its data, of any
+// length, and changes nothing else.
 func TestShortWrite(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(200) {
@@ -305,7 +305,7 @@ func TestShortWrite(t *testing.T) {
 		}
 		d.Complete()
 		seen[content(d)] = true
-		d.Crash(PowerLoss) // must not find more than was there
+		d.Crash(PowerLoss) // the crash must not expose more bytes than were written
 	}
 	for _, want := range []string{"1[..abcd..]", "1[..Wbcd..]", "1[..WXcd..]", "1[..WXYd..]"} {
 		if !seen[want] {
@@ -318,8 +318,8 @@ func TestShortWrite(t *testing.T) {
 	}
 }
 
-// TestChance: a fault with a chance bites that often, and only as many times
-// as it may.
+// TestChance checks that a fault takes effect at the rate given by Permille and no more
+// often than Times.
 func TestChance(t *testing.T) {
 	for seed := range uint64(20) {
 		d := instant(seed)

@@ -1,23 +1,23 @@
 package disk
 
-// file is one journal file. A name can come to stand for another one, while a
-// crash may still bring the old one back.
+// file is one journal file. It is separate from its name, because a crash can bring a file
+// back after its name was given to another file.
 type file struct {
-	id uint64 // never used twice
+	id uint64 // unique; never reused
 
-	written image // what the kernel has
-	size    int64 // bytes
+	written image // content in the kernel's page cache
+	size    int64 // size in bytes, as the running system sees it
 
-	durable     image // what the medium has, or would have without damage
+	durable     image // content on the medium, ignoring damage
 	durableSize int64
 
-	dropped []extent // the two images differ here and nothing is pending: a sync failed
+	dropped []extent // sectors dropped by a failed sync: the images differ, but no write is pending
 
-	damage []damaged // what the medium has instead, by ascending sector
+	damage []damaged // sectors in which the medium differs from durable, in ascending order
 }
 
-// extent is a run of sectors.
-type extent struct{ from, to int64 } // to is the first one behind it
+// extent is a range of consecutive sectors.
+type extent struct{ from, to int64 } // to is exclusive
 
 // sectorsOf returns the sectors that hold n > 0 bytes at an offset.
 func sectorsOf(off, n int64) extent {
@@ -27,7 +27,7 @@ func sectorsOf(off, n int64) extent {
 func (e extent) off() int64  { return e.from * sectorSize }
 func (e extent) size() int64 { return (e.to - e.from) * sectorSize }
 
-// revert makes the running system see what is durable.
+// revert resets the written content of the sectors in e to their durable content.
 func (f *file) revert(e extent) {
 	var sector [sectorSize]byte
 	for at := e.off(); at < e.off()+e.size(); at += sectorSize {
@@ -36,7 +36,7 @@ func (f *file) revert(e extent) {
 	}
 }
 
-// shrink cuts everything behind the durable size.
+// shrink truncates the file to its durable size.
 func (f *file) shrink() {
 	f.size = f.durableSize
 	f.written.truncate(f.size)
@@ -46,8 +46,8 @@ func (f *file) shrink() {
 	}
 }
 
-// image is the bytes of a file. A page that is nil, or behind the last one, is
-// zeros, and so is the last page behind the end of the file.
+// image is the content of a file, stored in pages. Nil pages, pages past the last one, and
+// the part of the last page past the end of the file all read as zeros.
 type image struct{ pages []*page }
 
 type page [pageSize]byte
@@ -82,7 +82,7 @@ func (m *image) write(off int64, p []byte) {
 	}
 }
 
-// truncate makes everything from size on zeros.
+// truncate zeroes all bytes from offset size on.
 func (m *image) truncate(size int64) {
 	whole := (size + pageSize - 1) / pageSize
 	if whole >= int64(len(m.pages)) {

@@ -9,24 +9,25 @@ import (
 
 const microsecond = 1000 // ns
 
-// maxSpan bounds a latency, in ns, so that a slow disk's cannot overflow.
+// maxSpan is the largest allowed latency, in ns. It ensures that multiplying by a Slow
+// fault's factor cannot overflow.
 const maxSpan = 1_000_000_000_000
 
-// Span is how long an operation takes: Min and, on average, Mean more. The
-// second part is drawn, nearly exponentially: most are short and a few long.
+// Span is the latency distribution of an operation: Min plus a roughly exponential random
+// delay that averages Mean.
 type Span struct {
-	Min  int64 // ns, 0 to 1000 s
-	Mean int64 // ns, 0 to 1000 s
+	Min  int64 // minimum latency in ns, at most 1000 s
+	Mean int64 // mean additional latency in ns, at most 1000 s
 }
 
-// Options are the latencies of a disk. In the zero value everything takes no
-// time.
+// Options holds the latency of each disk operation. With the zero value, all operations are
+// instantaneous.
 type Options struct {
 	Create, Write, Sync, Remove, Read Span
 }
 
-// Typical returns the latencies of a solid-state disk of a server. Writes are
-// short because the kernel takes them.
+// Typical returns the latencies of a server SSD. Writes are fast because they only reach
+// the page cache.
 func Typical() Options {
 	return Options{
 		Create: Span{Min: 2000 * microsecond, Mean: 4000 * microsecond},
@@ -37,8 +38,8 @@ func Typical() Options {
 	}
 }
 
-// Turning returns the latencies of a disk that turns and has no cache with a
-// battery: a sync waits for the place to come by.
+// Turning returns the latencies of a spinning disk without a battery-backed cache, on which
+// a sync waits for the platter to rotate.
 func Turning() Options {
 	o := Typical()
 	o.Sync = Span{Min: 20_000 * microsecond, Mean: 5000 * microsecond}
@@ -59,15 +60,16 @@ func (d *Disk) draw(s Span) int64 {
 	if s.Mean > 0 {
 		took += exponential(d.latency, s.Mean)
 	}
-	if took > 0 && d.strikes(Slow) {
+	if took > 0 && d.faultHits(Slow) {
 		took *= d.faults[Slow].Factor
 	}
 	return took
 }
 
-// exponential draws from 0 to 43 means, in integers: the negative binary
-// logarithm of a uniform number, with a straight line between powers of two.
-// Its average over all numbers is 3/2, which the division takes out.
+// exponential returns a roughly exponential value between 0 and 43 times mean, using only
+// integer arithmetic. It takes the negative base-2 logarithm of a uniform number,
+// interpolated linearly between powers of two. That averages 3/2, which the final division
+// cancels.
 func exponential(s *random.Stream, mean int64) int64 {
 	const one = 1 << 10
 	u := s.Uint64()

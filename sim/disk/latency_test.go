@@ -6,8 +6,8 @@ import (
 	"pestle/history/random"
 )
 
-// TestLatency: at least Min, Mean more on average, with the tail of an
-// exponential, and a slow disk multiplies it.
+// TestLatency checks that latencies are at least Min, average Min+Mean, have an exponential
+// tail, and are multiplied by a Slow fault.
 func TestLatency(t *testing.T) {
 	const draws = 20000
 	for seed := range uint64(5) {
@@ -56,7 +56,7 @@ func TestLatency(t *testing.T) {
 	}
 }
 
-// TestLatencyOfEach: each operation has its own.
+// TestLatencyOfEach checks that each operation uses its own latency setting.
 func TestLatencyOfEach(t *testing.T) {
 	d := New(random.New(1), Options{
 		Create: Span{Min: 1}, Write: Span{Min: 2}, Sync: Span{Min: 3}, Remove: Span{Min: 4}, Read: Span{Min: 5},
@@ -64,7 +64,7 @@ func TestLatencyOfEach(t *testing.T) {
 	change := func(out Outcome) int64 { d.Complete(); return out.Latency }
 	got := [...]int64{
 		change(d.Create(1, 8)), change(d.Write(1, 0, []byte("x"))), change(d.Sync(1)), d.Read(1, 0, 1).Latency, change(d.Remove(1)),
-		change(d.Write(1, 0, nil)), // a mistake takes its time too
+		change(d.Write(1, 0, nil)), // a failed operation has latency too
 	}
 	if want := [...]int64{1, 2, 3, 5, 4, 2}; got != want {
 		t.Errorf("got %v, want %v", got, want)
@@ -77,8 +77,8 @@ func TestLatencyOfEach(t *testing.T) {
 	}
 }
 
-// TestFaultsLeaveLatenciesAlone: a fault that bites does not change how long
-// anything behind it takes.
+// TestFaultsLeaveLatenciesAlone checks that a fault that takes effect does not change the
+// latencies of later operations.
 func TestFaultsLeaveLatenciesAlone(t *testing.T) {
 	run := func(f Fault) (took [50]int64) {
 		d := New(random.New(7), Typical())
@@ -95,7 +95,8 @@ func TestFaultsLeaveLatenciesAlone(t *testing.T) {
 	}
 }
 
-// TestLongestLatency: the largest number of everything does not overflow.
+// TestLongestLatency checks that the largest latency with the largest slowdown factor does
+// not overflow.
 func TestLongestLatency(t *testing.T) {
 	d := New(random.New(1), Options{Read: Span{Min: maxSpan, Mean: maxSpan}})
 	play(t, d, "create 1 8\ninject disk-slow factor=10000")

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestDamageEnds: damage that has become the truth is forgotten.
+// TestDamageEnds checks that a damage record is dropped once the sector matches the durable
+// content again.
 func TestDamageEnds(t *testing.T) {
 	for _, how := range []string{"write 1 0 x", "write 1 0 y\ninject lost-write times=1"} {
 		d := instant(1)
@@ -41,8 +42,8 @@ func TestDamageEnds(t *testing.T) {
 	}
 }
 
-// TestBitRotTurnsOneBit, as often as it was asked to, anywhere in what is
-// stored.
+// TestBitRotTurnsOneBit checks that BitRot flips the requested number of bits, anywhere in
+// the stored data.
 func TestBitRotTurnsOneBit(t *testing.T) {
 	where := map[int]bool{}
 	for seed := range uint64(300) {
@@ -95,8 +96,8 @@ func both(d *Disk) []byte {
 	return append(one, two...)
 }
 
-// TestMisdirectedWriteStaysInTheFile: sectors go to sectors, and all others
-// are as they were.
+// TestMisdirectedWriteStaysInTheFile checks that a misdirected write lands on whole sectors
+// of the same file and leaves all other sectors unchanged.
 func TestMisdirectedWriteStaysInTheFile(t *testing.T) {
 	places := map[int64]bool{}
 	for seed := range uint64(200) {
@@ -129,7 +130,7 @@ func TestMisdirectedWriteStaysInTheFile(t *testing.T) {
 		}
 		play(t, d, "heal all\nclean 1 2048 1024 => n*1024\nread 1 2048 1024 => n*1024")
 	}
-	if len(places) != 8 { // 0 to 8 without 4
+	if len(places) != 8 { // sectors 0 to 8, except the intended sector 4
 		t.Errorf("it went to sectors %v only", places)
 	}
 }

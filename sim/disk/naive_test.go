@@ -8,9 +8,9 @@ import (
 	"pestle/faults/disk/lot"
 )
 
-// naive is what the package comment says a power loss may leave, kept in the
-// simplest way: every state that each part of the disk had since it was last
-// durable, with the number of the operation behind it.
+// naive is a simple reference model of the power-loss rules in the package comment. For
+// each part of the disk it keeps every state since the part was last durable, with the
+// number of the operation that produced the state.
 type naive struct {
 	operations int
 	names      map[uint64]*parts[*naiveFile]
@@ -22,7 +22,8 @@ type naiveFile struct {
 	sectors map[int]*parts[string]
 }
 
-// parts is one part of a disk: its durable state, then those after operations.
+// parts is the history of one part of a disk: its durable state, then its state after each
+// later operation.
 type parts[T any] struct {
 	durable T
 	later   []state[T]
@@ -33,7 +34,7 @@ type state[T any] struct {
 	is        T
 }
 
-// at is the state when the operations before cut happened to the part.
+// at returns the part's state after the operations numbered below cut.
 func (p *parts[T]) at(cut int) T {
 	is := p.durable
 	for _, s := range p.later {
@@ -53,7 +54,7 @@ func (m *naive) name(n uint64) *parts[*naiveFile] {
 	return m.names[n]
 }
 
-// file is what the running system sees.
+// file returns file n as the running system sees it.
 func (m *naive) file(n uint64) *naiveFile { return m.name(n).at(m.operations) }
 
 func (m *naive) enter(n uint64, size int) {
@@ -83,13 +84,13 @@ func (f *naiveFile) sector(s int) *parts[string] {
 	return f.sectors[s]
 }
 
-// padded is a sector of a file; behind the end there are zeros.
+// padded returns sector s of p, padded with zeros past the end of p.
 func padded(p []byte, s int) string {
 	p = p[min(len(p), s*512):min(len(p), s*512+512)]
 	return string(p) + strings.Repeat("\x00", 512-len(p))
 }
 
-// sync makes what is pending durable, or forgets that it is pending.
+// sync makes the pending writes of file n durable or, if fails is true, drops them.
 func (m *naive) sync(n uint64, fails bool) {
 	f := m.file(n)
 	if !fails {
@@ -104,8 +105,8 @@ func (m *naive) sync(n uint64, fails bool) {
 	}
 }
 
-// objection says why a crash under a policy cannot have left what d holds; ""
-// when it can.
+// objection explains why a power loss under the policy how cannot have left d in its
+// current state. It returns "" if the state is allowed.
 func (m *naive) objection(d *Disk, how lot.Policy) string {
 	if how != lot.Prefix {
 		return m.objectionTo(d, how, 0, m.operations)
@@ -119,7 +120,8 @@ func (m *naive) objection(d *Disk, how lot.Policy) string {
 	return why + " (and more with other numbers of operations kept)"
 }
 
-// objectionTo tries every part with the cuts from first to last.
+// objectionTo is like objection, but lets each part keep the operations up to any cut
+// between first and last.
 func (m *naive) objectionTo(d *Disk, how lot.Policy, first, last int) string {
 	for n := range uint64(4) {
 		content, there := d.Content(n)
@@ -178,8 +180,8 @@ func (f *naiveFile) objectionTo(content []byte, how lot.Policy, first, last int)
 	return ""
 }
 
-// onlyChangedBytesDiffer: garbage is where some pending write was to change a
-// byte.
+// onlyChangedBytesDiffer reports whether sector s has garbage only in bytes that a pending
+// write would have changed.
 func (f *naiveFile) onlyChangedBytesDiffer(content []byte, s int) bool {
 	part := f.sector(s)
 	for i := range min(512, len(content)-s*512) {

@@ -2,42 +2,44 @@ package disk
 
 import "slices"
 
-// operation is one thing that is written and not durable: what a name stands
-// for, or bytes of a file.
+// operation is a pending update that is not yet durable: a directory entry if entry is
+// true, otherwise a write.
 type operation struct {
 	entry bool
-	name  uint64 // entry
-	file  *file  // entry: what the name stands for now, nil for nothing; else whose bytes
-	off   int64  // of the bytes
-	n     int64  // of them, more than 0
-	size  int64  // of the file with them
-	at    int    // in Disk.snapshots: the sectors as they are with these and all earlier bytes
+	name  uint64 // for a directory entry, the file number
+	file  *file  // the file written, or the entry's new target (nil for a removal)
+	off   int64  // byte offset of the write
+	n     int64  // length of the write; always positive
+	size  int64  // file size after the write
+	at    int    // offset in Disk.snapshots of the sectors' content after this write
 }
 
 func (o *operation) sectors() extent { return sectorsOf(o.off, o.n) }
 
-// snapshot returns the sectors of o.
+// snapshot returns the content of o's sectors just after that write.
 func (d *Disk) snapshot(o *operation) []byte { return d.snapshots[o.at : o.at+int(o.sectors().size())] }
 
-// await adds an operation to the pending ones.
-func (d *Disk) await(o operation) {
+// addPending appends a pending operation. If the list is full, it first writes back the
+// older half.
+func (d *Disk) addPending(o operation) {
 	if len(d.pending) >= maxPending {
 		d.writeBack(maxPending / 2)
 	}
 	d.pending = append(d.pending, o)
 }
 
-// writeBack makes the first operations durable, unasked.
+// writeBack makes the given number of oldest pending operations durable, like the kernel's
+// background writeback.
 func (d *Disk) writeBack(first int) {
 	for i := range d.pending[:first] {
-		d.landOne(&d.pending[i])
+		d.persistOne(&d.pending[i])
 	}
 	left := first
-	d.forget(func(*operation) bool { left--; return left >= 0 })
+	d.removePending(func(*operation) bool { left--; return left >= 0 })
 }
 
-// landOne makes one operation durable.
-func (d *Disk) landOne(o *operation) {
+// persistOne makes one operation durable.
+func (d *Disk) persistOne(o *operation) {
 	if o.entry {
 		d.durable.set(o.name, o.file)
 		return
@@ -47,8 +49,8 @@ func (d *Disk) landOne(o *operation) {
 	o.file.rewrite(o.off, d.snapshot(o)[o.off%sectorSize:][:o.n])
 }
 
-// forget takes operations off the pending ones.
-func (d *Disk) forget(gone func(*operation) bool) {
+// removePending removes the pending operations for which gone returns true.
+func (d *Disk) removePending(gone func(*operation) bool) {
 	kept, end := 0, 0
 	for i := range d.pending {
 		o := &d.pending[i]
@@ -67,46 +69,45 @@ func (d *Disk) forget(gone func(*operation) bool) {
 	d.pending, d.snapshots = d.pending[:kept], d.snapshots[:end]
 }
 
-// put stores p as the write under way.
+// put writes p to f and records it as the write in progress.
 func (d *Disk) put(f *file, off int64, p []byte) {
-	c := &d.underWay
+	c := &d.inProgress
 	c.file, c.off, c.n, c.size = f, off, int64(len(p)), f.size
 	if len(p) == 0 {
 		return
 	}
 	e := sectorsOf(off, c.n)
-	c.above = slices.Grow(c.above[:0], int(e.size()))[:e.size()]
-	f.written.read(e.off(), c.above)
+	c.oldSectors = slices.Grow(c.oldSectors[:0], int(e.size()))[:e.size()]
+	f.written.read(e.off(), c.oldSectors)
 	f.written.write(off, p)
 	f.size = max(f.size, off+c.n)
-	d.await(operation{file: f, off: off, n: c.n, size: f.size, at: len(d.snapshots)})
-	d.snapshots = append(d.snapshots, c.above...)
-	copy(d.snapshots[len(d.snapshots)-len(c.above)+int(off%sectorSize):], p)
+	d.addPending(operation{file: f, off: off, n: c.n, size: f.size, at: len(d.snapshots)})
+	d.snapshots = append(d.snapshots, c.oldSectors...)
+	copy(d.snapshots[len(d.snapshots)-len(c.oldSectors)+int(off%sectorSize):], p)
 }
 
-// dirty reports whether a sync of f has anything to do.
+// dirty reports whether f has pending writes.
 func (d *Disk) dirty(f *file) bool {
 	return slices.ContainsFunc(d.pending, func(o operation) bool { return !o.entry && o.file == f })
 }
 
-// land makes the bytes of a file durable.
-func (d *Disk) land(f *file) {
-	missed := d.miss(f)
+// persist makes the pending writes of f durable.
+func (d *Disk) persist(f *file) {
+	missed := d.pickMissedWrites(f)
 	for i := range d.pending {
 		if o := &d.pending[i]; !o.entry && o.file == f {
-			d.landOne(o)
+			d.persistOne(o)
 		}
 	}
 	for _, m := range missed {
-		f.hurt(m.off, m.data, m.kind)
+		f.corrupt(m.off, m.data, m.kind)
 	}
-	d.forget(func(o *operation) bool { return !o.entry && o.file == f })
+	d.removePending(func(o *operation) bool { return !o.entry && o.file == f })
 }
 
-// dropDirty takes the bytes of a file for clean, although the medium does not
-// have them.
+// dropDirty marks the pending writes of f as clean without storing them on the medium.
 func (d *Disk) dropDirty(f *file) {
-	d.forget(func(o *operation) bool {
+	d.removePending(func(o *operation) bool {
 		if o.entry || o.file != f {
 			return false
 		}
@@ -115,22 +116,22 @@ func (d *Disk) dropDirty(f *file) {
 	})
 }
 
-// SyncDirectory makes durable what the names stand for, as a process does that
-// finds them at its start: whoever made a file may have ended before its name
+// SyncDirectory makes all directory entries durable. A process calls it at startup, because
+// its previous incarnation may have exited after creating a file but before the file's name
 // was durable.
 func (d *Disk) SyncDirectory() {
-	if !d.strikes(Lying) {
+	if !d.faultHits(Lying) {
 		d.syncDirectory()
 	}
 }
 
-// syncDirectory makes all directory entries durable. What was pending for a
-// file that is gone with them is forgotten.
+// syncDirectory makes all directory entries durable and discards the pending writes of
+// removed files.
 func (d *Disk) syncDirectory() {
 	for i := range d.pending {
 		if d.pending[i].entry {
-			d.landOne(&d.pending[i])
+			d.persistOne(&d.pending[i])
 		}
 	}
-	d.forget(func(o *operation) bool { return o.entry || !d.durable.holds(o.file) })
+	d.removePending(func(o *operation) bool { return o.entry || !d.durable.holds(o.file) })
 }

@@ -6,12 +6,13 @@ import (
 	"pestle/history/random"
 )
 
-// Rehearse returns a disk as this one could be if the power were lost now. It has
-// no faults, shares nothing with this one, which goes on, and draws from chance.
+// Rehearse returns a copy of the disk in a state that a power loss at this instant could
+// leave. The copy has no active faults, shares no memory with d, and uses the PRNG chance.
+// d is unchanged.
 func (d *Disk) Rehearse(chance *random.Stream) *Disk {
 	other := &Disk{
-		options: d.options, latency: chance, chance: chance, crash: chance, lastID: d.lastID,
-		pending: slices.Clone(d.pending), snapshots: slices.Clone(d.snapshots), underWay: d.underWay,
+		options: d.options, latency: chance, faultRand: chance, crash: chance, lastID: d.lastID,
+		pending: slices.Clone(d.pending), snapshots: slices.Clone(d.snapshots), inProgress: d.inProgress,
 		names: slices.Clone(d.names), durable: slices.Clone(d.durable),
 	}
 	copies := map[uint64]*file{}
@@ -33,9 +34,9 @@ func (d *Disk) Rehearse(chance *random.Stream) *Disk {
 	for i := range other.pending {
 		replace(&other.pending[i].file)
 	}
-	replace(&other.underWay.file)
-	replace(&other.underWay.was)
-	other.underWay.above = slices.Clone(d.underWay.above)
+	replace(&other.inProgress.file)
+	replace(&other.inProgress.was)
+	other.inProgress.oldSectors = slices.Clone(d.inProgress.oldSectors)
 	other.Crash(PowerLoss)
 	return other
 }

@@ -8,8 +8,8 @@ import (
 	"pestle/sim/disk"
 )
 
-// A rehearsal keeps what is durable, ends in different ways, and leaves the disk
-// alone.
+// Rehearse keeps the durable data, produces varying outcomes, and does not modify the
+// original disk.
 func TestRehearse(t *testing.T) {
 	d := disk.New(random.New(1, "disk"), disk.Typical())
 	do := func(disk.Outcome) { d.Complete() }
@@ -17,7 +17,7 @@ func TestRehearse(t *testing.T) {
 	do(d.Write(1, 0, bytes.Repeat([]byte{7}, 4096)))
 	do(d.Sync(1))
 	do(d.Write(1, 4096, bytes.Repeat([]byte{8}, 32<<10)))
-	d.Write(1, 40<<10, []byte{9}) // under way
+	d.Write(1, 40<<10, []byte{9}) // left in progress
 	before, _ := d.Content(1)
 	chance, ways := random.New(1, "rehearsal"), map[string]bool{}
 	for range 20 {

@@ -11,21 +11,22 @@ import (
 	"pestle/history/random"
 )
 
-// A transcript is one command a line, with what it answers behind "=>", when
-// that is not "ok":
+// play runs a transcript against d. Each line is one command, followed by "=>" and the
+// expected result unless that is "ok":
 //
 //	create FILE SIZE · write FILE OFFSET TEXT · sync FILE · remove FILE · recycle FILE NEW TEXT
-//	  complete at once, or with "&" at the end stay under way
-//	read FILE OFFSET N          the bytes; "." is a zero
-//	clean FILE OFFSET N         likewise, of CleanBytes
+//	  these complete at once; a trailing "&" leaves them in progress
+//	read FILE OFFSET N          the bytes; "." is a zero byte
+//	clean FILE OFFSET N         the same, from CleanBytes
 //	damaged FILE OFFSET N       true or false
 //	files                       "FILE:SIZE …" or "none"
-//	durable                     "FILE:BYTES …" or "none", of Durable
+//	durable                     "FILE:BYTES …" or "none", from Durable
 //	wipe                        Wipe
 //	inject KIND [permille=N] [times=N] [factor=N] · heal KIND|all · bites KIND
-//	kill · power N              Crash; of a power loss the first N operations are kept
+//	kill · power N              Crash; a power loss keeps the first N pending operations
 //
-// TEXT "x*600" is 600 times x; in answers, a run of 9 or more is "x*600" too.
+// In TEXT, "x*600" means x repeated 600 times. Results abbreviate runs of 9 or more in the
+// same way.
 func play(t *testing.T, d *Disk, transcript string) {
 	t.Helper()
 	for line := range strings.Lines(transcript) {
@@ -168,7 +169,7 @@ func number(t *testing.T, word string) int64 {
 	return n
 }
 
-// long reads TEXT, short writes it.
+// long expands the run-length notation of a transcript's TEXT; short is its inverse.
 func long(t *testing.T, text string) string {
 	var out strings.Builder
 	for part := range strings.SplitSeq(text, "+") {
@@ -208,10 +209,11 @@ func short(p []byte) string {
 	return strings.Join(parts, "+")
 }
 
-// instant makes a disk on which everything takes no time.
+// instant returns a disk with zero latency.
 func instant(seed uint64) *Disk { return New(random.New(seed, "disk"), Options{}) }
 
-// content is what a restarted node finds, as a key of a map.
+// content returns the files that a restarted node would find, as a string that can be a map
+// key.
 func content(d *Disk) string {
 	var out strings.Builder
 	for _, name := range d.Files() {

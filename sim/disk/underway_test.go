@@ -7,8 +7,8 @@ import (
 	"pestle/faults/disk/lot"
 )
 
-// TestUnderWay: what a crash finds of an operation that was issued and not
-// completed, over all draws.
+// TestUnderWay checks the set of states that a crash can leave while an operation is in
+// progress.
 func TestUnderWay(t *testing.T) {
 	const before = `
 		create 1 8192
@@ -17,7 +17,7 @@ func TestUnderWay(t *testing.T) {
 	`
 	tests := []struct {
 		name, issued string
-		kill, power  []string // all contents that there can be
+		kill, power  []string // all possible disk contents after a kill and after a power loss
 	}{
 		{
 			"create", "create 2 8192 &",
@@ -37,7 +37,7 @@ func TestUnderWay(t *testing.T) {
 		{
 			"write within a page", "write 1 0 new &",
 			[]string{"1[old]", "1[new]"},
-			[]string{"1[old]", "1[new]"}, // garbage aside
+			[]string{"1[old]", "1[new]"}, // not counting garbage
 		},
 		{
 			"write over pages", "write 1 4090 n*4200 &",
@@ -92,7 +92,7 @@ func TestUnderWay(t *testing.T) {
 					d.losePower(l)
 				}
 				got[trimmed(d)] = true
-				d.Create(3, 1) // nothing is under way any more
+				d.Create(3, 1) // must not panic: the crash ended the operation in progress
 				d.Complete()
 			}
 			for _, w := range want {
@@ -108,13 +108,13 @@ func TestUnderWay(t *testing.T) {
 	}
 }
 
-// TestUnderWaySize: what is half done has half the size, also for what comes
-// after it.
+// TestUnderWaySize checks the file size that an interrupted operation leaves, both after
+// the crash and after later operations.
 func TestUnderWaySize(t *testing.T) {
 	tests := []struct {
 		name, transcript string
-		sizes            []int64 // of file 1 after the crash
-		durable          int64   // at most
+		sizes            []int64 // possible sizes of file 1 after the crash
+		durable          int64   // upper bound on the durable size
 	}{
 		{"create", "create 1 8192 &", []int64{-1, 0, 4096, 8192}, 8192},
 		{"write that makes a file grow", "create 1 8190\nwrite 1 8190 wxyz &", []int64{8190, 8192, 8194}, 8190},
@@ -149,7 +149,7 @@ func TestUnderWaySize(t *testing.T) {
 	}
 }
 
-// trimmed is content without the zeros at the end of file 1.
+// trimmed is like content, but omits the trailing zeros of file 1.
 func trimmed(d *Disk) string {
 	text := content(d)
 	for _, name := range d.Files() {
@@ -188,7 +188,7 @@ func TestOneChangeAtATime(t *testing.T) {
 	}
 }
 
-// TestReadsBesideChanges: readers see a change when it is issued.
+// TestReadsBesideChanges checks that a change is visible to reads as soon as it is issued.
 func TestReadsBesideChanges(t *testing.T) {
 	play(t, instant(1), `
 		create 1 8
