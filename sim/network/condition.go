@@ -1,28 +1,28 @@
 package network
 
-// Condition is what a fault does to a directed link. Conditions of several
-// faults add up: delays are summed, of the others the worst counts. Streams and
-// datagrams feel all of it but where a field says otherwise.
+// Condition is the effect of a fault on a directed link. When several faults overlap, their
+// delays are summed and the worst value of every other field applies. A field affects both
+// streams and datagrams unless its comment says otherwise.
 type Condition struct {
-	Cut            bool  // nothing arrives
-	Refused        bool  // no connection is made over it, and who tries is told; datagrams are lost
-	HeldUntil      int64 // virtual time: what is sent before leaves no earlier, all of it in one burst; 0: nothing is held
-	Delay          int64 // ns added to each packet
-	Jitter         int64 // up to so many ns more, evenly drawn
-	LossPermille   int64 // packets lost; in a stream each costs a retransmission timeout
-	BytesPerSecond int64 // 0: no bound
+	Cut            bool  // no packet arrives
+	Refused        bool  // new connections are refused, and datagrams are lost
+	HeldUntil      int64 // packets are held until this virtual time and then leave in one burst; 0 means no hold
+	Delay          int64 // latency added to each packet, in ns
+	Jitter         int64 // maximum of a further uniform random delay, in ns
+	LossPermille   int64 // share of packets lost; in a stream, each loss costs a retransmission timeout
+	BytesPerSecond int64 // bandwidth limit; 0 means unlimited
 
-	ReorderPermille   int64 // packets that come later, so that others overtake them; what follows in a stream waits for them
-	ReorderBy         int64 // by so many ns
-	DuplicatePermille int64 // datagrams that arrive twice; a stream does not show it
-	CorruptPermille   int64 // datagrams in which a bit turns; streams are left whole
+	ReorderPermille   int64 // share of packets delayed so that others overtake them; a stream stalls instead
+	ReorderBy         int64 // delay of a reordered packet, in ns
+	DuplicatePermille int64 // share of datagrams that arrive twice; streams hide duplicates
+	CorruptPermille   int64 // share of datagrams with a flipped bit; streams are not corrupted
 }
 
-// ways is a set of ways in which conditions change what happens to packets.
-type ways uint16
+// effectSet is a bit set of the effects that conditions can have on packets.
+type effectSet uint16
 
 const (
-	cutting ways = 1 << iota
+	cutting effectSet = 1 << iota
 	refusing
 	holding
 	delaying
@@ -33,8 +33,8 @@ const (
 	corrupting
 )
 
-// ways are those of a condition.
-func (c *Condition) ways() (list ways) {
+// effects returns the effects that c can have on packets.
+func (c *Condition) effects() (list effectSet) {
 	for way, has := range [...]bool{
 		c.Cut, c.Refused, c.HeldUntil > 0, c.Delay > 0 || c.Jitter > 0, c.LossPermille > 0,
 		c.BytesPerSecond > 0, c.ReorderPermille > 0, c.DuplicatePermille > 0, c.CorruptPermille > 0,

@@ -1,57 +1,58 @@
 package network
 
-// Host is where one process lives. The caller numbers them.
+// Host identifies the machine of one process. The caller assigns the numbers.
 type Host uint32
 
-// ConnID names a connection; it is used once in a run. Zero is none.
+// ConnID identifies a connection and is never reused within a run. Zero means no
+// connection.
 type ConnID uint64
 
-// End is one of a connection's two.
+// End identifies one of the two ends of a connection.
 type End uint8
 
 // The ends of a connection.
 const (
-	Dialer   End = iota
-	Acceptor     //
+	Dialer End = iota
+	Acceptor
 )
 
 func (e End) other() End { return 1 - e }
 
-// endState is what one end is.
+// endState is the state of one end of a connection.
 type endState uint8
 
 const (
 	absent  endState = iota // not connected yet
-	open                    //
-	closing                 // closed by its process; what still arrives is dropped
-	gone                    // nothing is there: what arrives is answered with a reset, if at all
+	open                    // established
+	closing                 // closed by its process; data that still arrives is dropped
+	gone                    // the socket no longer exists; arriving data gets a reset or no response
 )
 
-// conn is one connection from its first packet on.
+// conn is the state of one connection, starting from its first SYN.
 type conn struct {
 	id    ConnID
 	hosts [2]Host
 	ends  [2]endState
-	flows [2]flow // flows[e] is what end e sends
+	flows [2]flow // flows[e] carries the data that end e sends
 
-	epoch    uint32 // counts resets: what was on its way before one does not arrive
-	tries    int    // first packets sent
-	dialing  bool   // not answered yet
-	listener uint64 // which listener answered
-	silent   int64  // until then nothing that is gone answers with a reset
+	epoch    uint32 // incremented by each reset, which discards the packets in transit
+	tries    int    // number of SYNs lost so far
+	dialing  bool   // the SYN has had no response yet
+	listener uint64 // ID of the listener that responded to the SYN
+	silent   int64  // time before which a dead end sends no resets
 }
 
-// endMark is what a segment says besides its bytes.
+// endMark is the control flag of a segment.
 type endMark uint8
 
 const (
 	noMark    endMark = iota
-	openMark          // the connection is complete
-	finMark           // the sender has closed
-	resetMark         // the sender does not know the connection
+	openMark          // completes the handshake
+	finMark           // FIN: the sender has closed its end
+	resetMark         // RST: the sender does not know the connection
 )
 
-// segment is a piece of a stream on its way.
+// segment is a piece of a stream in transit.
 type segment struct {
 	data []byte
 	mark endMark
@@ -61,32 +62,32 @@ type segment struct {
 type flow struct {
 	link *link
 
-	pending      [][]byte // not taken by the network yet: the window is full
+	pending      [][]byte // data waiting for room in the window
 	pendingBytes int
-	used         int  // bytes taken and not read by the other end's process
-	finAfter     bool // closed, and pending goes first
-	finished     bool // a closing mark was sent: nothing follows
+	used         int  // window in use: bytes accepted but not yet read by the receiver
+	finAfter     bool // the sender has closed; a FIN follows the pending data
+	finished     bool // a FIN or RST was sent, so no more segments follow
 
-	segs      []segment // on their way, in order
-	head      int       // of segs
-	scheduled int       // so many of them have an arrival; the others wait for the link
-	last      int64     // arrival of the last one scheduled
-	round     uint64    // counts reschedulings: arrivals of an earlier one are void
+	segs      []segment // segments in transit, in order
+	head      int       // index of the first undelivered segment in segs
+	scheduled int       // number of segments with a scheduled arrival; the rest wait for the link
+	last      int64     // arrival time of the last scheduled segment
+	round     uint64    // incremented on rescheduling; arrivals from earlier rounds are ignored
 
-	unread     int    // bytes that have arrived and were not read by the process
-	merging    []byte // arrived, and to be read together with what comes next
-	mergeSet   bool   // a reading of merging is scheduled
-	crediting  bool   // news of what was read is on its way back
-	creditHeld bool   // or waits for the link
-	unanswered bool   // something arrived where no machine was running
+	unread     int    // bytes that have arrived but that the receiver has not read
+	merging    []byte // data that has arrived and will be delivered together with the next data
+	mergeSet   bool   // delivery of merging is scheduled
+	crediting  bool   // a window update is on its way to the sender
+	creditHeld bool   // the window update is waiting for a cut link to heal
+	unanswered bool   // a segment arrived at a host that was down or silent
 }
 
 func (f *flow) waiting() int { return len(f.segs) - f.head }
 
-// put adds a segment at the end.
+// put appends a segment to the flow.
 func (f *flow) put(s segment) { f.segs = append(f.segs, s) }
 
-// pop takes the first segment, which has arrived.
+// pop removes and returns the first segment, which has just arrived.
 func (f *flow) pop() segment {
 	s := f.segs[f.head]
 	f.segs[f.head] = segment{}
@@ -98,7 +99,7 @@ func (f *flow) pop() segment {
 	return s
 }
 
-// unschedule takes back the arrivals of what is on its way.
+// unschedule cancels the scheduled arrivals of the segments in transit.
 func (f *flow) unschedule(now int64) {
 	if f.scheduled > 0 {
 		f.scheduled, f.last = 0, now
@@ -106,18 +107,18 @@ func (f *flow) unschedule(now int64) {
 	}
 }
 
-// drop forgets everything that is on its way or waits.
+// drop discards all of the flow's data, whether in transit or pending.
 func (f *flow) drop() {
 	clear(f.segs)
 	*f = flow{link: f.link, last: f.last, round: f.round, segs: f.segs[:0]}
 }
 
-// dropPending forgets what the network has not taken.
+// dropPending discards the data that is waiting for room in the window.
 func (f *flow) dropPending() {
 	f.pending, f.pendingBytes, f.finAfter = nil, 0, false
 }
 
-// dropHeld forgets what the network has taken and not put on the link.
+// dropHeld discards the segments that were accepted but are still waiting for the link.
 func (f *flow) dropHeld() {
 	clear(f.segs[f.head+f.scheduled:])
 	f.segs = f.segs[:f.head+f.scheduled]

@@ -6,29 +6,30 @@ import (
 	"pestle/sim/schedule"
 )
 
-// Datagrams carries packets over the links of a Network: each on its own, so
-// that they get lost, come twice, overtake each other and are corrupted.
+// Datagrams carries independent packets over the links of a Network. Packets can be lost,
+// duplicated, reordered and corrupted.
 type Datagrams struct {
 	network *Network
 	actor   schedule.Actor
 	profile DatagramProfile
-	packets []Packet // on their way, by slot
-	free    []uint64 // slots
+	packets []Packet // packets in transit, indexed by slot
+	free    []uint64 // unused slots in packets
 	met     Met
 }
 
-// Met counts the packets that faults made come twice or damaged.
+// Met counts the packets that faults have duplicated or corrupted.
 type Met struct{ Doubled, Damaged int64 }
 
-// Met returns what faults have done to the packets so far.
+// Met returns the number of packets that faults have duplicated or corrupted so far.
 func (d *Datagrams) Met() Met { return d.met }
 
-// DatagramProfile is how unreliable packets are without any fault.
+// DatagramProfile holds the rates of packet loss, duplication and reordering without any
+// fault.
 type DatagramProfile struct {
 	LossPermille      int64
 	DuplicatePermille int64
-	// ReorderPermille is how many are held up by as much as MaxReorder ns, so
-	// that others overtake them. Latencies alone do that too, a little.
+	// ReorderPermille is the share of packets that are delayed by up to MaxReorder ns, so
+	// that others overtake them. Varying latency also causes some reordering.
 	ReorderPermille int64
 	MaxReorder      int64
 }
@@ -39,21 +40,21 @@ type Packet struct {
 	Data     []byte
 }
 
-// NewDatagrams returns the datagrams of n's hosts, whose events are addressed
-// to actor.
+// NewDatagrams returns a datagram service for the hosts of n. Its events in the queue are
+// addressed to actor.
 func NewDatagrams(n *Network, actor schedule.Actor, p DatagramProfile) *Datagrams {
 	return &Datagrams{network: n, actor: actor, profile: p}
 }
 
-// Send sends a packet, whose bytes are the network's from then on. It arrives
-// once, not at all, or twice.
+// Send sends a packet, which arrives once, twice or not at all. The network takes ownership
+// of p.Data.
 func (d *Datagrams) Send(now int64, p Packet) {
 	l := d.network.link(p.From, p.To)
 	copies := 1
 	if twice := max(d.profile.DuplicatePermille, l.state.DuplicatePermille); twice > 0 && l.stream.Permille(twice) {
 		copies = 2
 		if l.state.DuplicatePermille > 0 {
-			l.feel(doubling)
+			l.markEffective(doubling)
 			d.met.Doubled++
 		}
 	}
@@ -62,23 +63,23 @@ func (d *Datagrams) Send(now int64, p Packet) {
 	}
 }
 
-// maxQueue is how long a packet waits for a narrow link, in ns: one that would
-// have to wait longer is dropped. It would arrive when its sender has long lost
-// its power, with what was true in another life.
+// maxQueue is the longest time that a packet waits for a link with limited bandwidth, in
+// ns. A packet that would wait longer is dropped. Otherwise it could arrive long after its
+// sender lost power, with stale data from an earlier incarnation.
 const maxQueue = second
 
 func (d *Datagrams) send(now int64, l *link, p Packet) {
 	lost := max(d.profile.LossPermille, l.state.LossPermille)
 	if l.state.Cut || l.state.Refused {
-		l.feel(cutting | refusing)
+		l.markEffective(cutting | refusing)
 		return
 	}
 	if lost > 0 && l.stream.Permille(lost) {
-		l.feel(losing)
+		l.markEffective(losing)
 		return
 	}
 	if c := l.state.CorruptPermille; c > 0 && len(p.Data) > 0 && l.stream.Permille(c) {
-		l.feel(corrupting)
+		l.markEffective(corrupting)
 		p.Data = l.corrupted(p.Data)
 		d.met.Damaged++
 	}
@@ -102,8 +103,8 @@ func (d *Datagrams) send(now int64, l *link, p Packet) {
 	d.network.queue.Add(schedule.Event{At: at, To: d.actor, A: slot})
 }
 
-// corrupted returns a copy of the bytes, which others may have too, in which one
-// bit has turned.
+// corrupted returns a copy of data with one bit flipped. It copies because data may be
+// shared.
 func (l *link) corrupted(data []byte) []byte {
 	data = slices.Clone(data)
 	bit := l.stream.Below(int64(len(data)) * 8)
@@ -111,8 +112,8 @@ func (l *link) corrupted(data []byte) []byte {
 	return data
 }
 
-// Step takes one of the datagrams' events and returns the packet that has
-// arrived; false: its host is without power.
+// Step processes one datagram event and returns the packet that has arrived. It returns
+// false if the destination host has no power.
 func (d *Datagrams) Step(ev schedule.Event) (Packet, bool) {
 	p := d.packets[ev.A]
 	d.packets[ev.A] = Packet{}

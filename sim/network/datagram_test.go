@@ -107,8 +107,8 @@ func TestDatagrams(t *testing.T) {
 	}
 }
 
-// A bit turns in a copy: whoever sent the bytes, or gets them a second time, has
-// them as they were.
+// Corruption flips a bit in a copy of the data, so the sender's buffer and any duplicate
+// are unchanged.
 func TestCorruptedDatagrams(t *testing.T) {
 	q := schedule.New(1)
 	n := New(q, 0, 1, Profile{MinLatency: millisecond})
@@ -119,7 +119,7 @@ func TestCorruptedDatagrams(t *testing.T) {
 	for i := range 1000 {
 		d.Send(int64(i), Packet{From: client, To: broker, Data: sent})
 	}
-	d.Send(1000, Packet{From: client, To: broker}) // has no bit that could turn
+	d.Send(1000, Packet{From: client, To: broker}) // an empty packet has no bit to flip
 	arrived, corrupted := 0, 0
 	for ev, ok := q.Take(second); ok; ev, ok = q.Take(second) {
 		p, _ := d.Step(ev)
@@ -141,14 +141,14 @@ func TestCorruptedDatagrams(t *testing.T) {
 	}
 }
 
-// A packet waits for a narrow link for a while, and is dropped when it would be
-// for long: what was sent before comes, and the link is free again soon.
+// On a link with limited bandwidth, a packet that would wait too long is dropped. Earlier
+// packets still arrive, and the link is soon free again.
 func TestDatagramsOnANarrowLink(t *testing.T) {
 	q := schedule.New(1)
 	n := New(q, 0, 1, Profile{MinLatency: millisecond})
 	d := NewDatagrams(n, 1, DatagramProfile{})
 	n.Impose(0, 1, client, broker, Condition{BytesPerSecond: 10_000})
-	for range 100 { // a tenth of a second each
+	for range 100 { // each packet occupies the link for 100 ms
 		d.Send(0, Packet{From: client, To: broker, Data: make([]byte, 1000)})
 	}
 	n.Lift(1, 1, client, broker)

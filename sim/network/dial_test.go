@@ -16,7 +16,7 @@ func TestDial(t *testing.T) {
 			r.Dial(0, client, broker)
 			r.run(2 * millisecond)
 			r.Kill(r.now(), broker)
-			r.Listen(broker) // another process: it does not know the connection
+			r.Listen(broker) // a new process, which does not know the connection
 		}, []string{"2ms 1 connected", "4ms 1 closed connection reset by peer"}},
 		"the first packet is lost, and sent again": {func(r *rig) {
 			r.Impose(0, 1, client, broker, Condition{Cut: true})
@@ -85,7 +85,7 @@ func TestBacklog(t *testing.T) {
 		ids = append(ids, r.Dial(r.now(), client, broker))
 		for ev, ok := r.queue.Take(r.now() + 4*millisecond); ok; ev, ok = r.queue.Take(r.now() + 4*millisecond) {
 			for _, n := range r.Step(ev.At, ev) {
-				r.lines = append(r.lines, words(n)) // and the broker accepts none
+				r.lines = append(r.lines, words(n)) // the broker never accepts the connections
 			}
 		}
 	}

@@ -1,10 +1,10 @@
-// Package network is the network of a simulated world: byte streams as TCP
-// has them, and datagrams, between hosts, over directed links that are slow,
-// jammed, cut, closed or lossy as the faults of the run want it.
+// Package network simulates a network of hosts with TCP-like byte streams and datagrams.
+// Traffic runs over directed links that faults can slow down, jam, cut, close or make
+// lossy.
 //
-// It owns what is on its way: bytes, connections being made and broken, and
-// when each thing arrives. It never looks into the bytes, runs no process and
-// decides on no fault; what happens to a process is told as a Notice.
+// The package tracks data in transit, connection setup and teardown, and arrival times. It
+// does not interpret the bytes, run processes or choose faults. It reports events to
+// processes as Notices.
 //
 //	n := network.New(queue, actor, noise, profile)
 //	n.Listen(broker)
@@ -16,22 +16,21 @@
 //		}
 //	}
 //
-// A stream keeps what TCP promises: no byte is lost, doubled or overtaken
-// while both ends live, so a lost packet, or a link that is cut for a while,
-// shows as delay. It promises no more than TCP: where one send ends and the
-// next begins is forgotten, a process that dies takes with it what the network
-// had not taken from it, and one whose machine loses power, or that a silent
-// link hides, is missed only by those who wait for it.
+// A stream gives TCP's guarantees: while both ends are alive, no byte is lost, duplicated
+// or reordered, so packet loss or a temporary cut appears as delay. It gives no more than
+// TCP does. Boundaries between sends are not preserved. When a process dies, the data that
+// the network has not accepted from it is lost. A peer that loses power or is hidden by a
+// silent link can only be detected by a timeout.
 //
-//	what happens          what the other end sees
+//	operation             what the other end sees
 //	Close                 all bytes, then Closed "EOF"
-//	Kill                  the bytes taken, then Closed "EOF", or a reset if something was unread
-//	Vanish                nothing; after Boot a reset, if it had sent something
+//	Kill                  the accepted bytes, then Closed "EOF", or a reset if data was unread
+//	Vanish                nothing; a reset after Boot, if it has sent data
 //	Reset                 Closed "connection reset by peer"
-//	HalfOpen              nothing; a reset when it sends after that
-//	Impose a cut          nothing, until Lift and a retransmission
-//	Impose HeldUntil      nothing until then, and then everything
-//	Impose Refused        Refused, for a connection that is not complete
+//	HalfOpen              nothing; a reset when it sends after the silent period
+//	Impose a cut          nothing until Lift and a retransmission
+//	Impose HeldUntil      nothing until that time, then all the data
+//	Impose Refused        Refused, if the connection is not yet established
 //
 //det:ring0
 package network

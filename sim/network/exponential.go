@@ -2,8 +2,9 @@ package network
 
 import "pestle/history/random"
 
-// quantiles are those of the exponential distribution with mean 1, in 1/1024:
-// -ln((i+½)/256). Floating point would not give the same on every machine.
+// quantiles holds 256 quantiles of the exponential distribution with mean 1,
+// -ln((i+½)/256), in units of 1/1024. A table is used because floating-point results can
+// differ between machines.
 //
 //det:table computed once, never written
 var quantiles = [256]int64{
@@ -25,8 +26,8 @@ var quantiles = [256]int64{
 	64, 60, 55, 51, 47, 43, 39, 35, 30, 26, 22, 18, 14, 10, 6, 2,
 }
 
-// exponential draws a duration of a mean, at most six times as long. Between
-// two quantiles it is spread evenly.
+// exponential returns an exponentially distributed duration with the given mean, capped at
+// about six times the mean. It interpolates linearly between quantiles.
 func exponential(s *random.Stream, mean int64) int64 {
 	draw := s.Uint64()
 	i := draw >> 56
@@ -34,6 +35,6 @@ func exponential(s *random.Stream, mean int64) int64 {
 	if i < 255 {
 		low = quantiles[i+1]
 	}
-	q := low<<10 + (high-low)*int64(draw>>46&1023) // in 1/1024²
+	q := low<<10 + (high-low)*int64(draw>>46&1023) // in units of 1/1024²
 	return mean/1024*q/1024 + mean%1024*q/(1024*1024)
 }

@@ -1,11 +1,11 @@
 package network
 
-// Kill is the end of the process on a host while its machine runs on: the
-// kernel closes its connections. What it had taken still arrives.
+// Kill simulates the death of the process on a host whose machine keeps running. The kernel
+// closes the process's connections, and data that it had accepted still arrives.
 func (n *Network) Kill(now int64, h Host) {
 	n.Unlisten(h)
 	n.eachEnd(h, func(c *conn, e End) {
-		if c.giveUp() {
+		if c.abortDial() {
 			n.retire(c)
 			return
 		}
@@ -22,13 +22,13 @@ func (n *Network) Kill(now int64, h Host) {
 	})
 }
 
-// Vanish is the end of the process and its machine: nobody is told anything.
-// What was on a link still arrives.
+// Vanish simulates a power loss of a host. Its peers are not notified. Data that is already
+// on a link still arrives.
 func (n *Network) Vanish(now int64, h Host) {
 	n.Unlisten(h)
 	n.host(h).vanished = true
 	n.eachEnd(h, func(c *conn, e End) {
-		if !c.giveUp() {
+		if !c.abortDial() {
 			c.flows[e].dropPending()
 			c.flows[e].dropHeld()
 			c.flows[e.other()].merging = nil
@@ -38,8 +38,8 @@ func (n *Network) Vanish(now int64, h Host) {
 	})
 }
 
-// Boot ends what Vanish began: the machine is up and knows of no connection.
-// Those who sent something meanwhile learn that when they send it again.
+// Boot restarts a host after Vanish, with no connections. Peers that sent data while it was
+// down get a reset when they retransmit.
 func (n *Network) Boot(now int64, h Host) {
 	n.host(h).vanished = false
 	n.eachDead(h, func(c *conn, e End) {
@@ -50,14 +50,13 @@ func (n *Network) Boot(now int64, h Host) {
 	})
 }
 
-// Reset tears every connection of a host: both ends are told, and what was on
-// its way is lost. The list of what there is to tell is good until the next
-// call.
+// Reset resets every connection of a host. Both ends are notified, and data in transit is
+// lost. The returned notices are valid until the next call.
 func (n *Network) Reset(now int64, h Host) []Notice {
 	return n.reset(now, h, func(Host) bool { return true })
 }
 
-// ResetBetween does so with the connections that a host has with one other.
+// ResetBetween is like Reset, but only resets the connections between h and peer.
 func (n *Network) ResetBetween(now int64, h, peer Host) []Notice {
 	return n.reset(now, h, func(other Host) bool { return other == peer })
 }
@@ -65,7 +64,7 @@ func (n *Network) ResetBetween(now int64, h, peer Host) []Notice {
 func (n *Network) reset(now int64, h Host, hits func(peer Host) bool) []Notice {
 	n.notices = n.notices[:0]
 	n.eachEnd(h, func(c *conn, e End) {
-		if !hits(c.hosts[e.other()]) || !n.tear(c, e) {
+		if !hits(c.hosts[e.other()]) || !n.resetEnd(c, e) {
 			return
 		}
 		n.push(now, c, e, segment{mark: resetMark})
@@ -74,12 +73,12 @@ func (n *Network) reset(now int64, h Host, hits func(peer Host) bool) []Notice {
 	return n.notices
 }
 
-// HalfOpen tears every connection of a host and tells only the host: its peers
-// learn it when they send something after silent has passed, a virtual time.
+// HalfOpen resets every connection of a host but notifies only that host. Its peers find
+// out when they send data after the virtual time silent.
 func (n *Network) HalfOpen(h Host, silent int64) []Notice {
 	n.notices = n.notices[:0]
 	n.eachEnd(h, func(c *conn, e End) {
-		if n.tear(c, e) {
+		if n.resetEnd(c, e) {
 			c.silent = silent
 			n.retire(c)
 		}
@@ -87,8 +86,8 @@ func (n *Network) HalfOpen(h Host, silent int64) []Notice {
 	return n.notices
 }
 
-// Unsilence ends the silence of a host's torn connections: who sent something
-// meanwhile learns that they are gone.
+// Unsilence ends the silent period after HalfOpen. Peers that sent data during that period
+// get a reset.
 func (n *Network) Unsilence(now int64, h Host) {
 	n.eachDead(h, func(c *conn, e End) {
 		if in := &c.flows[e.other()]; in.unanswered && now >= c.silent {
@@ -98,9 +97,9 @@ func (n *Network) Unsilence(now int64, h Host) {
 	})
 }
 
-// tear drops what is on its way and takes one end's connection from it. It
-// reports whether there was one.
-func (n *Network) tear(c *conn, e End) bool {
+// resetEnd resets end e of a connection and discards the data in transit. It reports
+// whether that end was open.
+func (n *Network) resetEnd(c *conn, e End) bool {
 	if c.ends[e] != open {
 		return false
 	}
@@ -108,15 +107,14 @@ func (n *Network) tear(c *conn, e End) bool {
 	c.flows[Dialer].drop()
 	c.flows[Acceptor].drop()
 	c.ends[e] = gone
-	if c.ends[e.other()] == absent { // the acceptor has not heard of it
+	if c.ends[e.other()] == absent { // the acceptor has not seen the connection yet
 		c.ends[e.other()] = gone
 	}
-	n.tell(c, e, Notice{Kind: Closed, Text: TextReset})
+	n.addNotice(c, e, Notice{Kind: Closed, Text: TextReset})
 	return true
 }
 
-// eachEnd visits the ends of connections at a host that something is at, in
-// order.
+// eachEnd calls visit for each live connection end on host h, in order of connection ID.
 func (n *Network) eachEnd(h Host, visit func(*conn, End)) {
 	for _, c := range n.conns {
 		for e := range End(2) {
@@ -127,8 +125,8 @@ func (n *Network) eachEnd(h Host, visit func(*conn, End)) {
 	}
 }
 
-// eachDead visits the ends at a host that nothing is at any more, of
-// connections that the other end still has.
+// eachDead calls visit for each dead connection end on host h whose peer still has the
+// connection.
 func (n *Network) eachDead(h Host, visit func(*conn, End)) {
 	for _, c := range n.conns {
 		for e := range End(2) {

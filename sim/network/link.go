@@ -12,53 +12,52 @@ const (
 	second      = 1000 * millisecond
 )
 
-// Profile is what the network is like without any fault. Times are ns. The
-// zero value is a network without any delay.
+// Profile describes the network's behaviour without faults. Times are in ns. The zero value
+// is a network with no delay.
 type Profile struct {
-	MinLatency  int64 // one way
-	MeanLatency int64 // what an exponential distribution adds on average
-	TailLatency int64 // what it adds on average to one packet in 1000, on top
+	MinLatency  int64 // minimum one-way latency
+	MeanLatency int64 // mean of the exponentially distributed extra latency
+	TailLatency int64 // mean of a further delay that one packet in 1000 gets
 
-	AsymmetryPermille int64 // directed links that are slower than the others for the whole run
-	MaxAsymmetry      int64 // at most by so much
+	AsymmetryPermille int64 // share of directed links that are slower for the whole run
+	MaxAsymmetry      int64 // maximum extra latency of such a link
 
-	BytesPerSecond int64 // of each directed link; 0: no bound
-	Window         int   // bytes of a stream that may be sent and not yet read; 0: 256 KiB
-	SplitPermille  int64 // sends that arrive in two pieces
-	MergePermille  int64 // arrivals that are read together with what comes next
+	BytesPerSecond int64 // bandwidth of each directed link; 0 means unlimited
+	Window         int   // maximum bytes of a stream sent but not yet read; 0 means 256 KiB
+	SplitPermille  int64 // share of sends that are split in two
+	MergePermille  int64 // share of arrivals that are delivered together with the following data
 }
 
 const (
-	retransmitFirst = 200 * millisecond // TCP's least timeout on Linux
-	retransmitMost  = 3                 // losses in a row that are drawn
-	// retransmitAfterCut bounds how long after a cut the bytes that waited are
-	// sent again. TCP doubles its pause up to minutes; a run whose clients
-	// give up within seconds would not see the difference, but for a healed
-	// network that seems broken still.
+	retransmitFirst = 200 * millisecond // minimum TCP retransmission timeout on Linux
+	maxRetransmits  = 3                 // maximum number of consecutive losses of one packet
+	// retransmitAfterCut is the longest delay between the healing of a cut and the
+	// retransmission of waiting data. Real TCP backs off for up to minutes, but clients in
+	// a run give up within seconds, so that would only make a healed network look broken.
 	retransmitAfterCut = 400 * millisecond
 )
 
-// link is one direction between two hosts.
+// link is the one-way path from one host to another.
 type link struct {
-	from, to Host
-	stream   *random.Stream
-	extra    int64 // permanent asymmetry
-	free     int64 // when the last byte put on it has left
-	cutSince int64
-	imposed  []imposition
-	state    Condition // all of imposed
-	unfelt   ways      // of those that have not changed anything yet
-	felt     func(ref int, from, to Host)
+	from, to       Host
+	stream         *random.Stream
+	extra          int64 // permanent extra latency of an asymmetric link, in ns
+	free           int64 // time at which the last queued byte has left the sender
+	cutSince       int64
+	injected       []injectedCondition
+	state          Condition // all injected conditions combined
+	pendingEffects effectSet // effects of the injected conditions that have not taken effect yet
+	onEffect       func(ref int, from, to Host)
 }
 
-type imposition struct {
-	ref       int
-	condition Condition
-	unfelt    ways // none once it has changed something
+type injectedCondition struct {
+	ref            int
+	condition      Condition
+	pendingEffects effectSet // the condition's effects; empty once it has taken effect
 }
 
 func newLink(n *Network, from, to Host) *link {
-	l := &link{from: from, to: to, felt: n.Felt, stream: random.New(n.seed, "link",
+	l := &link{from: from, to: to, onEffect: n.Felt, stream: random.New(n.seed, "link",
 		strconv.FormatUint(uint64(from), 10), strconv.FormatUint(uint64(to), 10))}
 	if l.stream.Permille(n.profile.AsymmetryPermille) {
 		l.extra = l.stream.Between(0, n.profile.MaxAsymmetry)
@@ -66,80 +65,80 @@ func newLink(n *Network, from, to Host) *link {
 	return l
 }
 
-// feel notes that what happens to a packet is not what would have happened
-// without the conditions that do it in one of these ways.
-func (l *link) feel(by ways) {
-	if l.unfelt&by == 0 {
+// markEffective records that one of the effects in by has changed a packet's fate. It
+// reports each matching fault the first time that this happens.
+func (l *link) markEffective(by effectSet) {
+	if l.pendingEffects&by == 0 {
 		return
 	}
-	l.unfelt = 0
-	for i := range l.imposed {
-		if f := &l.imposed[i]; f.unfelt&by != 0 {
-			f.unfelt = 0
-			if l.felt != nil {
-				l.felt(f.ref, l.from, l.to)
+	l.pendingEffects = 0
+	for i := range l.injected {
+		if f := &l.injected[i]; f.pendingEffects&by != 0 {
+			f.pendingEffects = 0
+			if l.onEffect != nil {
+				l.onEffect(f.ref, l.from, l.to)
 			}
 		} else {
-			l.unfelt |= f.unfelt
+			l.pendingEffects |= f.pendingEffects
 		}
 	}
 }
 
-// change puts a fault's condition on the link, or takes it off.
+// change adds the condition of fault ref to the link or, if on is false, removes it.
 func (l *link) change(now int64, ref int, c Condition, on bool) {
 	cut := l.state.Cut
-	kept := l.imposed[:0]
-	for _, i := range l.imposed {
+	kept := l.injected[:0]
+	for _, i := range l.injected {
 		if i.ref != ref {
 			kept = append(kept, i)
 		}
 	}
 	if on {
-		kept = append(kept, imposition{ref, c, c.ways()})
+		kept = append(kept, injectedCondition{ref, c, c.effects()})
 	}
-	l.imposed = kept
-	l.state, l.unfelt = Condition{}, 0
-	for _, i := range l.imposed {
+	l.injected = kept
+	l.state, l.pendingEffects = Condition{}, 0
+	for _, i := range l.injected {
 		l.state.add(i.condition)
-		l.unfelt |= i.unfelt
+		l.pendingEffects |= i.pendingEffects
 	}
 	if l.state.Cut && !cut {
 		l.cutSince = now
 	}
 }
 
-// arrival draws when a packet of a stream that is sent now arrives. The link
-// must not be cut.
+// arrival returns a random arrival time for a stream packet that is sent now. The link must
+// not be cut.
 func (l *link) arrival(now int64, size int, p *Profile) int64 {
 	at := l.departure(now, size, p) + l.latency(p)
 	pause := retransmitFirst
-	for range retransmitMost {
+	for range maxRetransmits {
 		if l.state.LossPermille == 0 || !l.stream.Permille(l.state.LossPermille) {
 			break
 		}
-		l.feel(losing)
+		l.markEffective(losing)
 		at += pause
 		pause *= 2
 	}
 	if twice := l.state.DuplicatePermille; twice > 0 && l.stream.Permille(twice) {
-		l.feel(doubling) // the kernel drops the second one
+		l.markEffective(doubling) // the receiving kernel drops the duplicate
 	}
 	return at
 }
 
-// departure is when the last byte of a packet has left: it waits for those
-// before it, and until nothing holds it back.
+// departure returns the time at which a packet's last byte leaves the sender. The packet
+// waits for earlier packets and for the end of any jam.
 func (l *link) departure(now int64, size int, p *Profile) int64 {
 	rate := p.BytesPerSecond
 	if r := l.state.BytesPerSecond; r > 0 && (rate == 0 || r < rate) {
 		rate = r
 		if size > 0 {
-			l.feel(narrowing)
+			l.markEffective(narrowing)
 		}
 	}
 	at := max(now, l.free, l.state.HeldUntil)
 	if at > max(now, l.free) {
-		l.feel(holding)
+		l.markEffective(holding)
 	}
 	if rate > 0 {
 		at += int64(size) * second / rate
@@ -156,20 +155,20 @@ func (l *link) latency(p *Profile) int64 {
 	if p.TailLatency > 0 && l.stream.Permille(1) {
 		d += exponential(l.stream, p.TailLatency)
 	}
-	if l.unfelt != 0 && l.state.Delay+l.state.Jitter > 0 {
-		l.feel(delaying)
+	if l.pendingEffects != 0 && l.state.Delay+l.state.Jitter > 0 {
+		l.markEffective(delaying)
 	}
 	if l.state.Jitter > 0 {
 		d += l.stream.Below(l.state.Jitter + 1)
 	}
 	if l.state.ReorderPermille > 0 && l.stream.Permille(l.state.ReorderPermille) {
-		l.feel(reordering)
+		l.markEffective(reordering)
 		d += l.state.ReorderBy
 	}
 	return d
 }
 
-// resend draws when what waited for a link that was cut is sent again.
+// resend returns a random time at which data is retransmitted after a cut has healed.
 func (l *link) resend(now int64) int64 {
 	return now + l.stream.Below(min(max(now-l.cutSince, 1), retransmitAfterCut))
 }

@@ -5,27 +5,26 @@ import (
 	"pestle/sim/schedule"
 )
 
-// NoticeKind says which fields of a Notice are set.
+// NoticeKind is the type of a Notice. It determines which fields are set.
 type NoticeKind uint8
 
-// What the network has to tell a process. Sent counts bytes that Send did not
-// take at once.
+// Kinds of notices.
 const (
-	Connected NoticeKind = iota + 1 // Conn, dialled from here, works
-	Refused                         // nobody listens where Conn was to go, or the link refuses it
-	Opened                          // Conn was dialled from Peer and waits to be accepted
-	Data                            // Data has arrived on Conn; tell Consumed when it is read
-	Sent                            // N more bytes were taken
-	Closed                          // Conn is over; Text says how
+	Connected NoticeKind = iota + 1 // Conn, dialled by this host, is established
+	Refused                         // the dial failed: the peer is not listening or the link refuses connections
+	Opened                          // Peer has dialled Conn, which is waiting to be accepted
+	Data                            // Data has arrived on Conn; call Consumed after reading it
+	Sent                            // the network has accepted N more of the bytes that Send could not take at once
+	Closed                          // Conn is closed; Text gives the reason
 )
 
-// Texts of Closed, as Linux has them.
+// Values of Notice.Text for Closed. They match the errors on Linux.
 const (
 	TextEOF   = "EOF"
 	TextReset = "connection reset by peer"
 )
 
-// Notice is one thing that happened to the process on Host.
+// Notice is a network event for the process on Host.
 type Notice struct {
 	Kind NoticeKind
 	Host Host
@@ -39,14 +38,14 @@ type Notice struct {
 
 const (
 	defaultWindow = 256 << 10
-	maxSegment    = 64 << 10 // bytes that travel as one
+	maxSegment    = 64 << 10 // largest segment, in bytes
 
-	// Backlog is how many connections may wait to be accepted by a process;
-	// the first packet of another one is dropped.
+	// Backlog is the length of a listener's accept queue. While the queue is full, further
+	// SYNs are dropped.
 	Backlog = 128
 
-	dialAgain = 1 * second // first pause of a dialler that gets no answer; doubles
-	lingering = 300 * microsecond
+	synTimeout    = 1 * second // initial SYN retransmission timeout; doubles with each retry
+	maxMergeDelay = 300 * microsecond
 )
 
 // Network is the network of one run.
@@ -56,36 +55,35 @@ type Network struct {
 	seed    uint64
 	profile Profile
 
-	// Felt is called when the condition that a fault has put on the link from one
-	// host to another changes what happens to a packet, for the first time on that
-	// link. Set it before the first connection; nil: nobody wants to know.
+	// Felt, if not nil, is called the first time that fault ref takes effect on a packet on
+	// the link from one host to another. Set it before the first connection.
 	Felt func(ref int, from, to Host)
 
-	links   map[pair]*link
-	all     []*link // in order of first use
-	hosts   []host
-	conns   []*conn // by id - 1; nil: over
-	notices []Notice
-	lives   uint64 // listeners so far
+	links         map[pair]*link
+	all           []*link // all links, in order of first use
+	hosts         []host
+	conns         []*conn // indexed by ID - 1; nil once the connection is gone
+	notices       []Notice
+	listenerCount uint64 // number of Listen calls so far; the source of listener IDs
 }
 
 type pair struct{ from, to Host }
 
 type host struct {
-	listener uint64 // 0: nobody listens
+	listener uint64 // ID of the current listener; 0 if the host is not listening
 	backlog  int
 	vanished bool
 }
 
-// The kinds of this actor's events. A is the connection, B what the kind says.
+// Kinds of network events. Argument A is the connection ID; B depends on the kind.
 const (
-	evArrive  uint8 = iota + 1 // the first segment of the flow that the last bit of B names; the others are its round
-	evRead                     // what flow B has to be read together
-	evCredit                   // flow B may go on
-	evSyn                      // a first packet
-	evSynLost                  // its answer did not come
-	evSynAck                   // its answer
-	evRefused                  // its refusal
+	evArrive  uint8 = iota + 1 // a flow's next segment arrives; B's lowest bit is the flow, the rest its round
+	evRead                     // deliver the merged data of flow B
+	evCredit                   // a window update lets flow B send more
+	evSyn                      // a SYN arrives
+	evSynLost                  // a SYN has timed out
+	evSynAck                   // a SYN-ACK arrives
+	evRefused                  // the refusal of a SYN arrives
 )
 
 // New returns a network without hosts or connections, whose events in queue
@@ -125,22 +123,22 @@ func (n *Network) add(at int64, kind uint8, c *conn, b uint64) {
 	n.queue.Add(schedule.Event{At: at, To: n.actor, Kind: kind, Life: c.epoch, A: uint64(c.id), B: b})
 }
 
-func (n *Network) tell(c *conn, e End, notice Notice) {
+func (n *Network) addNotice(c *conn, e End, notice Notice) {
 	notice.Host, notice.Conn, notice.End, notice.Peer = c.hosts[e], c.id, e, c.hosts[e.other()]
 	n.notices = append(n.notices, notice)
 }
 
-// Listen makes a host take connections.
+// Listen makes a host accept connections.
 func (n *Network) Listen(h Host) {
-	n.lives++
-	n.host(h).listener, n.host(h).backlog = n.lives, 0
+	n.listenerCount++
+	n.host(h).listener, n.host(h).backlog = n.listenerCount, 0
 }
 
-// Unlisten ends that: diallers are refused, and so are connections that were
-// not complete.
+// Unlisten stops a host from accepting connections. New dials and incomplete handshakes are
+// refused.
 func (n *Network) Unlisten(h Host) { n.host(h).listener = 0 }
 
-// Accepted tells that the process took an Opened connection.
+// Accepted removes an Opened connection from the accept queue.
 func (n *Network) Accepted(id ConnID) {
 	if c := n.conn(id); c != nil {
 		if h := n.host(c.hosts[Acceptor]); h.listener == c.listener {
@@ -149,8 +147,9 @@ func (n *Network) Accepted(id ConnID) {
 	}
 }
 
-// Dial begins a connection. What comes of it is told as Connected, Refused or
-// Closed to from, or never: bound it, and Close what is not wanted any more.
+// Dial starts to connect. The dialling host later gets a Connected, Refused or Closed
+// notice, or possibly none, so the caller needs a timeout and must Close a connection that
+// it abandons.
 func (n *Network) Dial(now int64, from, to Host) ConnID {
 	c := &conn{id: ConnID(len(n.conns) + 1), hosts: [2]Host{from, to}, dialing: true}
 	c.flows[Dialer].link, c.flows[Acceptor].link = n.link(from, to), n.link(to, from)
@@ -159,11 +158,11 @@ func (n *Network) Dial(now int64, from, to Host) ConnID {
 	return c.id
 }
 
-// syn sends the first packet, again and again until an answer comes.
+// syn sends a SYN, which is retransmitted until a response arrives.
 func (n *Network) syn(now int64, c *conn) {
 	l := c.flows[Dialer].link
 	if l.state.Cut {
-		l.feel(cutting)
+		l.markEffective(cutting)
 		n.synLost(now, c)
 		return
 	}
@@ -171,15 +170,14 @@ func (n *Network) syn(now int64, c *conn) {
 }
 
 func (n *Network) synLost(now int64, c *conn) {
-	n.add(now+dialAgain<<c.tries, evSynLost, c, 0)
+	n.add(now+synTimeout<<c.tries, evSynLost, c, 0)
 	c.tries++
 }
 
-// Send puts data on a connection, whose bytes are the network's from then on,
-// and returns how many of them were taken at once. The rest follows, and is
-// told as Sent, when the other end's process has read enough. A connection
-// that is over takes everything, to nowhere, as a kernel does until it learns
-// that.
+// Send writes data to a connection and returns the number of bytes accepted at once. The
+// network takes ownership of data. It accepts the rest as the peer reads, and reports that
+// with Sent notices. A dead connection accepts and discards everything, as a kernel does
+// until it learns that the peer is gone.
 func (n *Network) Send(now int64, id ConnID, e End, data []byte) (taken int) {
 	c := n.conn(id)
 	if c == nil || c.ends[e] != open || len(data) == 0 {
@@ -187,7 +185,7 @@ func (n *Network) Send(now int64, id ConnID, e End, data []byte) (taken int) {
 	}
 	f := &c.flows[e]
 	if len(f.pending) == 0 {
-		taken = n.take(now, c, e, data)
+		taken = n.transmit(now, c, e, data)
 	}
 	if taken < len(data) {
 		f.pending = append(f.pending, data[taken:])
@@ -196,8 +194,8 @@ func (n *Network) Send(now int64, id ConnID, e End, data []byte) (taken int) {
 	return taken
 }
 
-// take puts as much of data on its way as the window allows.
-func (n *Network) take(now int64, c *conn, e End, data []byte) (taken int) {
+// transmit sends as much of data as the window allows and returns the number of bytes sent.
+func (n *Network) transmit(now int64, c *conn, e End, data []byte) (taken int) {
 	f := &c.flows[e]
 	data = data[:min(len(data), max(0, n.profile.Window-f.used))]
 	for len(data) > 0 {
@@ -213,7 +211,7 @@ func (n *Network) take(now int64, c *conn, e End, data []byte) (taken int) {
 	return taken
 }
 
-// push puts a segment on its way behind those before it.
+// push appends a segment to a flow and, if the link allows, schedules its arrival.
 func (n *Network) push(now int64, c *conn, e End, s segment) {
 	f := &c.flows[e]
 	if f.finished {
@@ -223,13 +221,13 @@ func (n *Network) push(now int64, c *conn, e End, s segment) {
 	f.put(s)
 	switch {
 	case f.link.state.Cut:
-		f.link.feel(cutting)
+		f.link.markEffective(cutting)
 	case f.scheduled == f.waiting()-1:
 		n.launch(now, c, e)
 	}
 }
 
-// launch schedules the arrival of the first segment that has none.
+// launch schedules the arrival of the flow's first unscheduled segment.
 func (n *Network) launch(now int64, c *conn, e End) {
 	f := &c.flows[e]
 	size := len(f.segs[f.head+f.scheduled].data)
@@ -238,8 +236,8 @@ func (n *Network) launch(now int64, c *conn, e End) {
 	n.add(f.last, evArrive, c, f.round<<1|uint64(e))
 }
 
-// Consumed tells that the process at an end has read so many bytes that came
-// as Data.
+// Consumed records that the process at end e has read the given number of bytes, which
+// reopens the sender's window.
 func (n *Network) Consumed(now int64, id ConnID, e End, bytes int) {
 	c := n.conn(id)
 	if c == nil {
@@ -253,20 +251,20 @@ func (n *Network) Consumed(now int64, id ConnID, e End, bytes int) {
 	}
 	f.crediting = true
 	if back := c.flows[e].link; back.state.Cut {
-		back.feel(cutting)
+		back.markEffective(cutting)
 		f.creditHeld = true
 	} else {
 		n.add(back.arrival(now, 0, &n.profile), evCredit, c, uint64(e.other()))
 	}
 }
 
-// refill goes on with what a flow's window had no room for.
+// refill sends the data that was waiting for room in a flow's window.
 func (n *Network) refill(now int64, c *conn, e End) {
 	f := &c.flows[e]
 	f.crediting, f.creditHeld = false, false
 	sent := 0
 	for len(f.pending) > 0 {
-		taken := n.take(now, c, e, f.pending[0])
+		taken := n.transmit(now, c, e, f.pending[0])
 		sent += taken
 		if taken < len(f.pending[0]) {
 			f.pending[0] = f.pending[0][taken:]
@@ -280,11 +278,11 @@ func (n *Network) refill(now int64, c *conn, e End) {
 		n.push(now, c, e, segment{mark: finMark})
 	}
 	if sent > 0 && c.ends[e] == open {
-		n.tell(c, e, Notice{Kind: Sent, N: sent})
+		n.addNotice(c, e, Notice{Kind: Sent, N: sent})
 	}
 }
 
-// Pending returns how many bytes of an end wait for the window.
+// Pending returns the number of bytes from end e that are waiting for room in the window.
 func (n *Network) Pending(id ConnID, e End) int {
 	if c := n.conn(id); c != nil {
 		return c.flows[e].pendingBytes
@@ -292,14 +290,14 @@ func (n *Network) Pending(id ConnID, e End) int {
 	return 0
 }
 
-// Close closes an end in order: what was sent arrives, then the other end
-// learns it. Nothing more is told to this one.
+// Close closes one end gracefully: the peer receives all data sent so far and then EOF. The
+// closed end gets no further notices.
 func (n *Network) Close(now int64, id ConnID, e End) {
 	c := n.conn(id)
 	if c == nil || c.ends[e] == closing || c.ends[e] == gone || e == Acceptor && c.ends[e] == absent {
 		return
 	}
-	if c.giveUp() {
+	if c.abortDial() {
 		n.retire(c)
 		return
 	}
@@ -312,9 +310,9 @@ func (n *Network) Close(now int64, id ConnID, e End) {
 	n.retire(c)
 }
 
-// giveUp ends a connection that is still being made: nobody was told of it. It
-// reports whether this is one.
-func (c *conn) giveUp() bool {
+// abortDial abandons c if its handshake is still in progress, and reports whether it was.
+// Neither process has been notified of such a connection.
+func (c *conn) abortDial() bool {
 	if c.ends[Dialer] != absent {
 		return false
 	}
@@ -322,7 +320,7 @@ func (c *conn) giveUp() bool {
 	return true
 }
 
-// retire forgets a connection that nobody has any more.
+// retire frees a connection once both ends are finished with it.
 func (n *Network) retire(c *conn) {
 	over := func(e End) bool { return c.ends[e] == gone || c.ends[e] == closing && c.ends[e.other()] == gone }
 	if over(Dialer) && over(Acceptor) {
@@ -330,19 +328,20 @@ func (n *Network) retire(c *conn) {
 	}
 }
 
-// Impose puts a fault's condition on the link from one host to another, in
-// place of the one it had with the same ref.
+// Impose injects the condition of fault ref into the link from one host to another,
+// replacing any earlier condition with the same ref.
 func (n *Network) Impose(now int64, ref int, from, to Host, c Condition) {
 	n.change(now, n.link(from, to), ref, c, true)
 }
 
-// Lift takes it off again.
+// Lift heals fault ref on the link from one host to another.
 func (n *Network) Lift(now int64, ref int, from, to Host) {
 	n.change(now, n.link(from, to), ref, Condition{}, false)
 }
 
-// change changes the state of a link. What waited for one that was cut is sent
-// again, and what was queued for a narrow one leaves at its new rate.
+// change adds or removes a fault's condition on a link. If that ends a cut, the waiting
+// data is retransmitted. If it changes a bandwidth limit, the queued data is rescheduled at
+// the new rate.
 func (n *Network) change(now int64, l *link, ref int, c Condition, on bool) {
 	was := l.state
 	l.change(now, ref, c, on)
@@ -372,7 +371,7 @@ func (n *Network) change(now int64, l *link, ref int, c Condition, on bool) {
 	}
 }
 
-// resume puts on the link what a flow has waiting for it.
+// resume schedules the segments and window updates that were waiting for a flow's link.
 func (n *Network) resume(now int64, c *conn, e End, healed bool) {
 	f, back := &c.flows[e], &c.flows[e.other()]
 	at := now
@@ -388,5 +387,5 @@ func (n *Network) resume(now int64, c *conn, e End, healed bool) {
 	}
 }
 
-// streamOf returns the stream of a host for what is about none of its links.
+// streamOf returns a host's PRNG for draws that do not belong to one of its links.
 func (n *Network) streamOf(h Host) *random.Stream { return n.link(h, h).stream }

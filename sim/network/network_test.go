@@ -17,16 +17,16 @@ const (
 	other
 )
 
-// rig runs a network and writes down what it tells.
+// rig runs a network and records its notices.
 type rig struct {
 	*Network
 	queue *schedule.Queue
 	lines []string
-	got   map[string]string // "host conn" → bytes
-	stuck bool              // processes do not read
+	got   map[string]string // bytes received, keyed by "host conn"
+	stuck bool              // if true, the processes do not read their data
 }
 
-// plain has a latency of exactly a millisecond.
+// plain returns a profile with a latency of exactly one millisecond.
 func plain() Profile { return Profile{MinLatency: millisecond} }
 
 func newRig(seed uint64, p Profile) *rig {
@@ -95,8 +95,8 @@ func (r *rig) connected(t *testing.T) ConnID {
 
 func (r *rig) send(id ConnID, e End, text string) { r.Send(r.now(), id, e, []byte(text)) }
 
-// What each failure looks like from both ends. The script begins at 3 ms with
-// a connection from client to broker.
+// TestTranscripts checks how each failure appears at both ends of a connection. Each case
+// starts at 3 ms, with the client connected to the broker.
 func TestTranscripts(t *testing.T) {
 	for name, c := range map[string]struct {
 		do   func(r *rig, id ConnID)
@@ -258,8 +258,8 @@ func TestTranscripts(t *testing.T) {
 	}
 }
 
-// A reader that stands still stops its sender after a window, and lets it go
-// on as it reads.
+// If the receiver stops reading, the sender blocks after one window and resumes as the
+// receiver reads.
 func TestWindow(t *testing.T) {
 	p := plain()
 	p.Window = 10
@@ -296,8 +296,8 @@ func TestSentIsTold(t *testing.T) {
 	r.expect(t, "4ms 2 data 0123", "5ms 1 sent 4", "6ms 2 data 4567", "7ms 1 sent 2", "8ms 2 data 89")
 }
 
-// Whatever the profile and whatever happens to the links, a stream that is not
-// torn brings every byte, once and in order.
+// With any profile and any link faults, a stream that is not reset delivers every byte
+// exactly once and in order.
 func TestStreamIsWhole(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
@@ -335,14 +335,15 @@ func TestStreamIsWhole(t *testing.T) {
 		if got, want := r.got[fmt.Sprint(broker, " ", id)], sent[Dialer].String(); got != want {
 			t.Fatalf("the broker got %d bytes of %d", len(got), len(want))
 		}
-		want := sent[Acceptor].String() // whoever closes may miss the end of what comes
+		want := sent[Acceptor].String() // the end that closes may miss the last incoming bytes
 		if got := r.got[fmt.Sprint(client, " ", id)]; !strings.HasPrefix(want, got) {
 			t.Fatalf("the client got bytes that were not sent: %q", got)
 		}
 	})
 }
 
-// The same calls with the same seed tell the same, with another one not.
+// The same calls give the same notices with the same seed, and different notices with
+// another seed.
 func TestNetworkIsDeterministic(t *testing.T) {
 	tell := func(seed uint64) string {
 		r := newRig(seed, Profile{MinLatency: 1, MeanLatency: millisecond, SplitPermille: 500, MergePermille: 500})
@@ -363,7 +364,7 @@ func TestNetworkIsDeterministic(t *testing.T) {
 	}
 }
 
-// Nothing is kept of connections that both ends have left.
+// A connection's state is freed once both ends are closed.
 func TestConnectionsAreForgotten(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := newRig(rapid.Uint64().Draw(t, "seed"), plain())
@@ -395,7 +396,7 @@ func TestConnectionsAreForgotten(t *testing.T) {
 			for id := range r.conns {
 				for e := range End(2) {
 					if c := r.conns[id]; c != nil && c.hosts[e] == h {
-						r.send(c.id, e, "x") // who was told nothing asks
+						r.send(c.id, e, "x") // an end that got no notice must send to discover the failure
 						r.run(r.now() + second)
 						r.Close(r.now(), c.id, e)
 					}

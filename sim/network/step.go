@@ -2,8 +2,8 @@ package network
 
 import "pestle/sim/schedule"
 
-// Step takes one of the network's events and returns what it has to tell; the
-// list is good until the next call.
+// Step processes one network event and returns the resulting notices. The slice is valid
+// until the next call.
 func (n *Network) Step(now int64, ev schedule.Event) []Notice {
 	n.notices = n.notices[:0]
 	c := n.conn(ConnID(ev.A))
@@ -26,18 +26,19 @@ func (n *Network) Step(now int64, ev schedule.Event) []Notice {
 			n.syn(now, c)
 		}
 	case evSynAck:
-		n.answered(now, c)
+		n.synAckArrived(now, c)
 	case evRefused:
 		if c.dialing {
 			c.dialing, c.ends[Dialer], c.ends[Acceptor] = false, gone, gone
-			n.tell(c, Dialer, Notice{Kind: Refused})
+			n.addNotice(c, Dialer, Notice{Kind: Refused})
 			n.retire(c)
 		}
 	}
 	return n.notices
 }
 
-// synArrived answers a first packet, if somebody is there to do it.
+// synArrived handles a SYN at the acceptor's host, which accepts it, refuses it or drops
+// it.
 func (n *Network) synArrived(now int64, c *conn) {
 	h, back := n.host(c.hosts[Acceptor]), c.flows[Acceptor].link
 	if !c.dialing {
@@ -45,7 +46,7 @@ func (n *Network) synArrived(now int64, c *conn) {
 	}
 	refused := h.listener == 0 || c.refused()
 	if back.state.Cut {
-		back.feel(cutting)
+		back.markEffective(cutting)
 	}
 	if h.vanished || back.state.Cut || !refused && h.backlog >= Backlog {
 		n.synLost(now, c)
@@ -59,30 +60,30 @@ func (n *Network) synArrived(now int64, c *conn) {
 	n.add(back.arrival(now, 0, &n.profile), kind, c, 0)
 }
 
-// refused reports that the way to the acceptor lets no connection be made.
+// refused reports whether the link to the acceptor refuses new connections.
 func (c *conn) refused() bool {
 	l := c.flows[Dialer].link
 	if l.state.Refused {
-		l.feel(refusing)
+		l.markEffective(refusing)
 	}
 	return l.state.Refused
 }
 
-func (n *Network) answered(now int64, c *conn) {
+func (n *Network) synAckArrived(now int64, c *conn) {
 	if !c.dialing {
 		return
 	}
 	c.dialing, c.ends[Dialer] = false, open
 	n.push(now, c, Dialer, segment{mark: openMark})
-	n.tell(c, Dialer, Notice{Kind: Connected})
+	n.addNotice(c, Dialer, Notice{Kind: Connected})
 }
 
-// arrived handles the first segment of flow e at the other end.
+// arrived delivers the first segment of flow e to the other end.
 func (n *Network) arrived(now int64, c *conn, e End) {
 	f, to := &c.flows[e], e.other()
 	s := f.pop()
 	if s.mark == openMark {
-		n.completed(now, c)
+		n.completeHandshake(now, c)
 		return
 	}
 	switch c.ends[to] {
@@ -95,13 +96,13 @@ func (n *Network) arrived(now int64, c *conn, e End) {
 		}
 		n.retire(c)
 	case gone, absent:
-		n.unknown(now, c, e, s)
+		n.rejectSegment(now, c, e, s)
 	}
 }
 
-// completed makes the acceptor's end, if its process still listens and can
-// still be reached.
-func (n *Network) completed(now int64, c *conn) {
+// completeHandshake opens the acceptor's end, if its process is still listening and
+// reachable.
+func (n *Network) completeHandshake(now int64, c *conn) {
 	h := n.host(c.hosts[Acceptor])
 	switch {
 	case h.vanished:
@@ -113,11 +114,11 @@ func (n *Network) completed(now int64, c *conn) {
 	default:
 		c.ends[Acceptor] = open
 		h.backlog++
-		n.tell(c, Acceptor, Notice{Kind: Opened})
+		n.addNotice(c, Acceptor, Notice{Kind: Opened})
 	}
 }
 
-// received hands a segment to an open end.
+// received delivers a segment to an open end.
 func (n *Network) received(now int64, c *conn, e End, s segment) {
 	f, to := &c.flows[e], e.other()
 	if s.mark != noMark {
@@ -129,7 +130,7 @@ func (n *Network) received(now int64, c *conn, e End, s segment) {
 			c.ends[to] = gone
 			n.retire(c)
 		}
-		n.tell(c, to, Notice{Kind: Closed, Text: text})
+		n.addNotice(c, to, Notice{Kind: Closed, Text: text})
 		return
 	}
 	f.unread += len(s.data)
@@ -141,11 +142,11 @@ func (n *Network) received(now int64, c *conn, e End, s segment) {
 		f.merging = append(f.merging, s.data...)
 		if !f.mergeSet {
 			f.mergeSet = true
-			n.add(now+1+f.link.stream.Below(lingering), evRead, c, uint64(e))
+			n.add(now+1+f.link.stream.Below(maxMergeDelay), evRead, c, uint64(e))
 		}
 		return
 	}
-	n.tell(c, to, Notice{Kind: Data, Data: s.data})
+	n.addNotice(c, to, Notice{Kind: Data, Data: s.data})
 }
 
 func (n *Network) readMerged(c *conn, e End) {
@@ -157,13 +158,13 @@ func (n *Network) readMerged(c *conn, e End) {
 
 func (n *Network) flushMerged(c *conn, e End) {
 	if f := &c.flows[e]; len(f.merging) > 0 {
-		n.tell(c, e.other(), Notice{Kind: Data, Data: f.merging})
+		n.addNotice(c, e.other(), Notice{Kind: Data, Data: f.merging})
 		f.merging = nil
 	}
 }
 
-// unknown answers a segment that came where its connection is not known.
-func (n *Network) unknown(now int64, c *conn, e End, s segment) {
+// rejectSegment handles a segment that arrives at a host that does not know its connection.
+func (n *Network) rejectSegment(now int64, c *conn, e End, s segment) {
 	to := e.other()
 	switch {
 	case s.mark == resetMark:
@@ -176,8 +177,8 @@ func (n *Network) unknown(now int64, c *conn, e End, s segment) {
 	n.retire(c)
 }
 
-// answerReset tells the other end that its connection is not known here. It
-// may follow a closing mark: the dead answer as often as they are asked.
+// answerReset sends an RST to the other end. The RST may follow a FIN or another RST,
+// because a host responds to every segment for a dead connection.
 func (n *Network) answerReset(now int64, c *conn, from End) {
 	c.flows[from].finished = false
 	n.push(now, c, from, segment{mark: resetMark})
