@@ -1,24 +1,24 @@
 package invariant
 
-// bodies are the messages of a run, by checksum.
+// bodies tracks the published and the stored messages of a run by checksum.
 type bodies struct {
-	sent   map[string]uint32 // by id
+	sent   map[string]uint32 // checksum of each published message, by message id
 	stored map[uint32]bool
 }
 
 func newBodies() bodies { return bodies{sent: map[string]uint32{}, stored: map[uint32]bool{}} }
 
-// Sends notes what a client is about to publish.
+// Sends records the id and checksum of a message that a client is about to publish.
 func (w *Watch) Sends(id string, sum uint32) { w.bodies.sent[id] = sum }
 
-// Stores notes a message that some broker has applied.
+// Stores records the checksum of a message that a broker has applied.
 func (w *Watch) Stores(sum uint32) { w.bodies.stored[sum] = true }
 
-// Acked judges that a client was told that a message is stored: no broker can
-// know that before it has applied the message.
+// Acked checks an acknowledgement that a client has received. It returns a violation if no
+// broker has applied the message yet.
 func (w *Watch) Acked(id string) *Breach {
 	if sum, sent := w.bodies.sent[id]; sent && !w.bodies.stored[sum] {
-		return breach(Acknowledged, "%s is acknowledged, and no broker has applied it: if its leader fails now, it is lost", id)
+		return violation(Acknowledged, "%s is acknowledged, and no broker has applied it: if its leader fails now, it is lost", id)
 	}
 	return nil
 }

@@ -1,9 +1,9 @@
-// Package invariant watches a simulated cluster from outside: what its brokers
-// show of their logs, after every event, and what their disks hold.
+// Package invariant checks a simulated cluster from outside: the Raft state that each
+// broker exposes after every event, and the content of its disk.
 //
-// It owns what must be true of replicated logs whatever happens, and remembers
-// what has been shown. It never steps anything and changes nothing. The first
-// thing that is not true is a Breach; what comes after it means nothing.
+// The package defines the properties of replicated logs that must hold under any fault, and
+// remembers the states that it has seen. It never steps or modifies a broker. A violation
+// is returned as a Breach; results after the first violation are meaningless.
 //
 //	w := invariant.New()
 //	w.Begin(1)                                // broker 1 has recovered
@@ -11,39 +11,39 @@
 //		return b
 //	}
 //
-// What must be true of each group:
+// The invariants of each Raft group are:
 //
-//	one-leader         a term has one leader, ever
-//	order              applied ≤ commit and applied ≤ last; on a disk also commit ≤ last
-//	no-way-back        term, commit and applied never fall while a broker lives
-//	same-entries       brokers that have applied as much have applied the same, ever
-//	same-state         … and hold the same: messages, channels, what is finished, attempts and due times
-//	durable-majority   what some broker has applied is on the disks of a majority
-//	used-once          a broker that has lost everything takes part in nothing under its old id
-//	no-idling          a broker that has done all it could leaves no message waiting that some consumer is ready for
-//	let-go             a message that no channel needs any more is not stored
-//	readable           a message that is not in memory is durable where its broker looks for it
-//	steps-down         who leads and hears no majority knows it soon
-//	steady-lead        who leads in touch with a majority leads on, unless it hands over
-//	catches-up         who is in touch with the leader gets what it lacks
-//	orderly-stop       a broker that was asked to stop has written down all that was finished
-//	agreement          an entry is committed by who led the term that it is of
-//	complete-leader    who leads has all that is committed
-//	acknowledged       what a client was told to be stored has been applied by some broker
-//	repair             a broker gives up no message that another one has
-//	log-time           who follows has the log time that the entries tell; no restart sets it back
-//	vote-with-data     who gets a vote has most of what is committed
-//	tenants            what other users know of their topics is so, see package tenant
-//	vote-kept          a vote that was given is on the disk: nobody gives two in a term
-//	restart            a broker comes back with all that was durable on its disk, but for entries that a later term took back;
-//	                   once it serves, a start from its disk would find nothing to mend
+//	one-leader         a term has at most one leader
+//	order              applied ≤ commit and applied ≤ last; on disk also commit ≤ last
+//	no-way-back        term, commit and applied never decrease within an incarnation
+//	same-entries       brokers at the same applied index have applied the same entries
+//	same-state         they also have the same state: messages, channels, FINs, attempts and due times
+//	durable-majority   every applied entry is durable on a majority of disks
+//	used-once          a broker whose disk was wiped never participates under its old ID
+//	no-idling          an idle broker leaves no message queued that a consumer is ready for
+//	let-go             a message that no channel needs is not stored
+//	readable           a message that is not in memory is durable where the broker would read it
+//	steps-down         a leader that cannot reach a majority steps down soon
+//	steady-lead        a leader that can reach a majority stays leader, unless it transfers leadership
+//	catches-up         a follower that can reach the leader catches up
+//	orderly-stop       a broker that shuts down gracefully has persisted every earlier FIN
+//	agreement          an entry is first committed by the leader of its own term
+//	complete-leader    a leader has every committed entry
+//	acknowledged       an acknowledged message has been applied by some broker
+//	repair             a broker does not give up on a message that another broker has
+//	log-time           a follower's log time matches its entries; a restart never sets it back
+//	vote-with-data     a broker that becomes a voter has most of the committed entries
+//	tenants            the tenants' expectations of their topics hold; see package tenant
+//	vote-kept          a granted vote is durable, so no broker votes twice in a term
+//	restart            a restarted broker has all its durable entries, except those truncated by a later term;
+//	                   once it serves, its disk needs no further repair
 //
 //det:ring0
 package invariant
 
 import "fmt"
 
-// The names of the invariants: stable words for a finding.
+// Invariant names. They are stable identifiers that appear in findings.
 const (
 	OneLeader       = "one-leader"
 	Order           = "order"
@@ -72,72 +72,72 @@ const (
 	Tenants         = "tenants"
 )
 
-// Breach is an invariant that does not hold.
+// Breach is a violation of an invariant.
 type Breach struct {
-	Name   string // which one
-	Detail string // what was seen, in one sentence
+	Name   string // name of the violated invariant
+	Detail string // one-sentence description of the observed state
 }
 
-func breach(name, format string, args ...any) *Breach {
+func violation(name, format string, args ...any) *Breach {
 	return &Breach{Name: name, Detail: fmt.Sprintf(format, args...)}
 }
 
-// View is what a broker shows of one group.
+// View is a broker's Raft state for one group.
 type View struct {
-	Leads    bool // in Term
+	Leads    bool // the broker is the leader in Term
 	Term     uint64
-	Commit   uint64 // index up to which it knows entries to be committed
-	Agreed   uint64 // term of the entry there; 0: it does not have it
+	Commit   uint64 // highest index that the broker knows to be committed
+	Agreed   uint64 // term of the entry at Commit; 0 if the broker does not have that entry
 	Applied  uint64
-	Last     uint64 // index of the last entry in its journal; it may know a later one to be committed
-	LastTerm uint64 // of that entry
-	Held     uint64 // of a leader, the last entry that it had when it was elected, or has written since: its journal may be behind
-	Chain    uint64 // hash of everything applied, in order
-	Vote     uint64 // broker that it votes for in Term; 0: none yet
-	GaveTerm uint64 // term of the last vote that it has given to another broker in this life; 0: none
-	Gave     uint64 // that broker
+	Last     uint64 // index of the last entry in the journal; may be below Commit
+	LastTerm uint64 // term of the entry at Last
+	Held     uint64 // for a leader, the last index it had when elected or has written since; may exceed Last
+	Chain    uint64 // running hash of all applied entries
+	Vote     uint64 // broker voted for in Term; 0 if none
+	GaveTerm uint64 // term of the last vote granted to another broker in this incarnation; 0 if none
+	Gave     uint64 // broker that received the vote in GaveTerm
 }
 
-// Watch remembers what the brokers of one run have shown.
+// Watch checks invariants against the states that the brokers of one run have reported.
 type Watch struct {
-	Now int64 // of what is told next, in ns of any clock that runs evenly; the caller's to set
+	Now int64 // time of the next observation, in ns on any steady clock; set by the caller
 
-	groups []group // by number
+	groups []group // indexed by group number
 	bodies bodies
 }
 
-// group is what is known of one replicated log.
+// group holds the observations of one Raft group.
 type group struct {
-	leaders map[uint64]uint64 // by term: the broker that led it
-	chains  []uint64          // by index: the hash that somebody showed; 0: nobody has
-	states  map[uint64]state  // by index: what somebody held
-	applied uint64            // the highest that anybody showed
-	newest  uint64            // the latest term that had a leader
-	commit  uint64            // the highest that anybody showed
-	term    uint64            // the latest that anybody showed
-	reign   reign
-	voters  []uint64 // that somebody knew …
-	votedAt uint64   // … who had applied so much, the most of all who told; 0: nobody has
-	brokers []broker // by number - 1
+	leaders map[uint64]uint64 // leader of each term
+	chains  []uint64          // hash of the applied entries at each index; 0 if not yet observed
+	states  map[uint64]state  // state observed at each applied index
+	applied uint64            // highest applied index on any broker
+	newest  uint64            // highest term that had a leader
+	commit  uint64            // highest commit index on any broker
+	term    uint64            // highest term on any broker
+	stable  stableLeader
+	voters  []uint64 // most recent set of voters reported
+	votedAt uint64   // applied index of the broker that reported voters; 0 if none has
+	brokers []broker // indexed by node ID - 1
 }
 
-// state is what a broker held.
+// state is the hash of a replicated state and the broker that reported it.
 type state struct{ node, sum uint64 }
 
-// broker is what one broker last showed of a group.
+// broker holds the latest observations of one broker in one group.
 type broker struct {
-	alive   bool // it has shown something in this life
+	alive   bool // the broker has reported a view in its current incarnation
 	last    View
-	durable View // on its disk at its last end, for sure
+	durable View // state known to be durable when the broker last exited
 	clock   clock
 	lag     lag
 }
 
-// place is where a view is from.
+// place identifies the source of a View in violation messages.
 type place struct {
 	node  uint64
 	group uint32
-	disk  bool // from what is durable there
+	disk  bool // the view was recovered from the broker's durable data
 }
 
 func (p place) String() string {
@@ -148,7 +148,7 @@ func (p place) String() string {
 	return text
 }
 
-// New returns a Watch that has seen nothing.
+// New returns a Watch with no observations.
 func New() *Watch { return &Watch{bodies: newBodies()} }
 
 func (w *Watch) group(number uint32) *group {
@@ -165,30 +165,30 @@ func (g *group) broker(node uint64) *broker {
 	return &g.brokers[node-1]
 }
 
-// Begin says that a broker has recovered, and begins a new life.
+// Begin records that a broker has recovered and started a new incarnation.
 func (w *Watch) Begin(node uint64) {
 	for i := range w.groups {
 		g := &w.groups[i]
 		g.broker(node).alive = false
-		if g.reign.node == node { // its end may have been too short to be seen
-			g.reign.node = 0
+		if g.stable.node == node { // its downtime may have been too short to be observed
+			g.stable.node = 0
 		}
 	}
 }
 
-// Forget says that a broker's disk may have lost what it held: nothing is
-// expected of its next life.
+// Forget records that a broker's disk may have lost data, so that its next incarnation is
+// not required to recover anything.
 func (w *Watch) Forget(node uint64) {
 	for i := range w.groups {
 		w.groups[i].broker(node).durable = View{}
 	}
 }
 
-// Applied is the highest index of a group that any broker has applied so far.
+// Applied returns the highest index that any broker has applied in a group.
 func (w *Watch) Applied(number uint32) uint64 { return w.group(number).applied }
 
-// Show takes what a broker shows of a group, and says what is wrong with it;
-// nil: nothing.
+// Show records a broker's current view of a group. It returns the violation that the view
+// reveals, or nil.
 func (w *Watch) Show(node uint64, number uint32, v View) *Breach {
 	g := w.group(number)
 	b := g.broker(node)
@@ -196,139 +196,139 @@ func (w *Watch) Show(node uint64, number uint32, v View) *Breach {
 		return nil
 	}
 	who := place{node: node, group: number}
-	if found := inOrder(who, v); found != nil {
+	if found := checkOrder(who, v); found != nil {
 		return found
 	}
 	if !b.alive {
-		if found := b.comesBack(who, v); found != nil {
+		if found := b.checkRestart(who, v); found != nil {
 			return found
 		}
 	} else if v.Term < b.last.Term || v.Commit < b.last.Commit || v.Applied < b.last.Applied {
-		return breach(NoWayBack, "%s: term %d, commit %d, applied %d after term %d, commit %d, applied %d",
+		return violation(NoWayBack, "%s: term %d, commit %d, applied %d after term %d, commit %d, applied %d",
 			who, v.Term, v.Commit, v.Applied, b.last.Term, b.last.Commit, b.last.Applied)
 	}
-	b.clock.seen(b.alive, b.last, v)
-	deposed := g.deposed(who, w.Now, b, v)
+	b.clock.update(b.alive, b.last, v)
+	deposed := g.checkStableLeader(who, w.Now, b, v)
 	b.alive, b.last = true, v
 	if v.Leads {
 		if other, led := g.leaders[v.Term]; led && other != node {
-			return breach(OneLeader, "%s: it leads term %d, which broker-%d led", who, v.Term, other)
+			return violation(OneLeader, "%s: it leads term %d, which broker-%d led", who, v.Term, other)
 		}
 		if v.Term > g.newest && max(v.Last, v.Held) < g.commit {
-			return breach(CompleteLeader, "%s: it leads term %d with entries up to %d, and %d are committed", who, v.Term, max(v.Last, v.Held), g.commit)
+			return violation(CompleteLeader, "%s: it leads term %d with entries up to %d, and %d are committed", who, v.Term, max(v.Last, v.Held), g.commit)
 		}
 		g.leaders[v.Term], g.newest = node, max(g.newest, v.Term)
 	}
-	if found := g.agreedBy(who, v); found != nil {
+	if found := g.checkCommit(who, v); found != nil {
 		return found
 	}
 	if deposed != nil {
 		return deposed
 	}
-	return g.appliedBy(who, v)
+	return g.checkApplied(who, v)
 }
 
-// agreedBy looks who commits entries first: that is the leader of the term that
-// they are of. One of a later term may not count copies of them, for the next
-// leader may lack them all the same; it commits them with an entry of its own.
-func (g *group) agreedBy(who place, v View) *Breach {
+// checkCommit checks that the first broker to commit an entry is the leader of that entry's
+// term. A later leader must not commit it by counting replicas, because the next leader
+// could still lack it; it commits older entries through an entry of its own term.
+func (g *group) checkCommit(who place, v View) *Breach {
 	if v.Commit <= g.commit {
 		return nil
 	}
 	g.commit = v.Commit
-	if leader, led := g.leaders[v.Agreed]; led && leader != who.node { // nobody led when the group was founded
-		return breach(Agreement, "%s: it takes entry %d for committed before anybody else does; that is of term %d, which broker-%d led", who, v.Commit, v.Agreed, leader)
+	if leader, led := g.leaders[v.Agreed]; led && leader != who.node { // the group's bootstrap entries have no leader
+		return violation(Agreement, "%s: it takes entry %d for committed before anybody else does; that is of term %d, which broker-%d led", who, v.Commit, v.Agreed, leader)
 	}
 	return nil
 }
 
-// comesBack looks whether a broker begins with what was on its disk.
-func (b *broker) comesBack(who place, v View) *Breach {
-	// Entries may have given way to those of a later term: what was written to
-	// truncate them, and not synced, can outlast a loss of power too.
+// checkRestart checks that a restarted broker has the entries that were durable on its
+// disk.
+func (b *broker) checkRestart(who place, v View) *Breach {
+	// Entries may have been replaced by those of a later term: an unsynced truncation can
+	// also survive a power loss.
 	gaveWay := v.Term > b.durable.LastTerm
 	if v.Last < b.durable.Last && !gaveWay || v.Applied < b.durable.Applied {
-		return breach(Restart, "%s: it comes back with entries up to %d, applied up to %d; its disk held %d, applied %d, when it ended",
+		return violation(Restart, "%s: it comes back with entries up to %d, applied up to %d; its disk held %d, applied %d, when it ended",
 			who, v.Last, v.Applied, b.durable.Last, b.durable.Applied)
 	}
 	return nil
 }
 
-func inOrder(who place, v View) *Breach {
+func checkOrder(who place, v View) *Breach {
 	if v.Applied > v.Commit || v.Applied > v.Last || who.disk && v.Commit > v.Last {
-		return breach(Order, "%s: applied %d, commit %d, last %d", who, v.Applied, v.Commit, v.Last)
+		return violation(Order, "%s: applied %d, commit %d, last %d", who, v.Applied, v.Commit, v.Last)
 	}
 	return nil
 }
 
-// appliedBy compares what was applied up to an index with what others applied.
-func (g *group) appliedBy(who place, v View) *Breach {
+// checkApplied checks that the hash of the entries applied up to v.Applied matches earlier
+// observations.
+func (g *group) checkApplied(who place, v View) *Breach {
 	for uint64(len(g.chains)) <= v.Applied {
 		g.chains = append(g.chains, 0)
 	}
 	if known := g.chains[v.Applied]; known != 0 && known != v.Chain {
-		return breach(SameEntries, "%s: what it applied up to %d has the hash %016x, elsewhere or before %016x", who, v.Applied, v.Chain, known)
+		return violation(SameEntries, "%s: what it applied up to %d has the hash %016x, elsewhere or before %016x", who, v.Applied, v.Chain, known)
 	}
 	g.chains[v.Applied] = v.Chain
 	g.applied = max(g.applied, v.Applied)
 	return nil
 }
 
-// Outvoted reports that a broker leads a group, and another one has led it in a
-// later term.
+// Outvoted reports whether a broker still acts as a group's leader although a later term
+// has had a leader.
 func (w *Watch) Outvoted(node uint64, number uint32) bool {
 	g := w.group(number)
 	b := g.broker(node)
 	return b.alive && b.last.Leads && b.last.Term < g.newest
 }
 
-// Holds takes a hash over the state that a broker has made of all entries up to
-// an index.
+// Holds records sum, the hash of a broker's state at an applied index. It returns a
+// violation if a different hash was recorded for that index.
 func (w *Watch) Holds(node uint64, number uint32, applied, sum uint64) *Breach {
 	g := w.group(number)
 	known, held := g.states[applied]
 	if held && known.sum != sum {
-		return breach(SameState, "%s: it holds something else than broker-%d did, which had applied the same %d entries",
+		return violation(SameState, "%s: it holds something else than broker-%d did, which had applied the same %d entries",
 			place{node: node, group: number}, known.node, applied)
 	}
 	g.states[applied] = state{node, sum}
 	return nil
 }
 
-// Ended takes what is durable on a broker's disk at its end; the next life has
-// to have it all.
+// Ended checks and records the durable state of a broker that has exited. The next
+// incarnation must recover all of it.
 func (w *Watch) Ended(node uint64, number uint32, durable View) *Breach {
 	b := w.group(number).broker(node)
 	b.durable = durable
 	if v := b.last; b.alive && v.GaveTerm > 0 && (durable.Term < v.GaveTerm || durable.Term == v.GaveTerm && durable.Vote != v.Gave) {
-		return breach(VoteKept, "%s: it gave broker-%d its vote in term %d, and its disk says term %d, vote %d",
+		return violation(VoteKept, "%s: it gave broker-%d its vote in term %d, and its disk says term %d, vote %d",
 			place{node: node, group: number}, v.Gave, v.GaveTerm, durable.Term, durable.Vote)
 	}
 	return w.Durable(node, number, durable)
 }
 
-// Durable takes what a broker would find on its disk if only what is durable
-// were there.
+// Durable checks the state that a broker would recover from its durable data alone.
 func (w *Watch) Durable(node uint64, number uint32, v View) *Breach {
 	who := place{node: node, group: number, disk: true}
-	if found := inOrder(who, v); found != nil {
+	if found := checkOrder(who, v); found != nil {
 		return found
 	}
-	return w.group(number).appliedBy(who, v)
+	return w.group(number).checkApplied(who, v)
 }
 
-// Could takes what a broker would find on its disk if it came back in another way
-// than it will.
+// Could checks the state that a broker would recover after a different outcome of the same
+// power loss.
 func (w *Watch) Could(node uint64, number uint32, v View) *Breach {
-	if found := w.group(number).broker(node).comesBack(place{node: node, group: number, disk: true}, v); found != nil {
+	if found := w.group(number).broker(node).checkRestart(place{node: node, group: number, disk: true}, v); found != nil {
 		return found
 	}
 	return w.Durable(node, number, v)
 }
 
-// Majority takes what is durable on all disks, of a cluster of so many voters,
-// at a moment when no disk has lost anything: what anybody has applied is on
-// enough of them.
+// Majority checks that the highest applied entry of a group is durable on a majority of the
+// voters. durable holds the state on each disk. Call it only while no disk has lost data.
 func (w *Watch) Majority(number uint32, durable []View, voters int) *Breach {
 	g, have := w.group(number), 0
 	for _, v := range durable {
@@ -337,7 +337,7 @@ func (w *Watch) Majority(number uint32, durable []View, voters int) *Breach {
 		}
 	}
 	if have <= voters/2 {
-		return breach(DurableMajority, "group %d: entry %d is applied, and durable on %d of %d disks", number, g.applied, have, voters)
+		return violation(DurableMajority, "group %d: entry %d is applied, and durable on %d of %d disks", number, g.applied, have, voters)
 	}
 	return nil
 }

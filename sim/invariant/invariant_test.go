@@ -9,7 +9,8 @@ import (
 
 type view = invariant.View
 
-// shown is one thing that a broker shows, or that happens to it.
+// shown is one step of a test case: a view that a broker reports, or an event such as its
+// exit.
 type shown struct {
 	node uint64
 	view view
@@ -49,7 +50,7 @@ func durable(voters int, last ...uint64) shown {
 func TestInvariants(t *testing.T) {
 	for name, c := range map[string]struct {
 		story []shown
-		want  string // name of the invariant that the last of story breaks; "": it breaks none
+		want  string // invariant that the last step violates; "" if none
 	}{
 		"an election and what follows": {[]shown{
 			show(1, view{Term: 1}), show(2, view{Term: 1}),
@@ -57,7 +58,7 @@ func TestInvariants(t *testing.T) {
 			show(1, view{Leads: true, Term: 1, Commit: 1, Applied: 1, Last: 2, Chain: 7}),
 			show(2, view{Term: 1, Commit: 1, Applied: 1, Last: 2, Chain: 7}),
 			show(2, view{Leads: true, Term: 2, Commit: 1, Applied: 1, Last: 3, Chain: 7}),
-			show(1, view{Term: 2, Commit: 1, Applied: 1, Last: 1, Chain: 7}), // its tail is cut
+			show(1, view{Term: 2, Commit: 1, Applied: 1, Last: 1, Chain: 7}), // its log tail has been truncated
 		}, ""},
 		"a vote that is on the disk": {[]shown{
 			show(1, view{Term: 4, Vote: 2, GaveTerm: 4, Gave: 2}), ended(1, view{Term: 4, Vote: 2}),
@@ -196,13 +197,14 @@ func TestInvariants(t *testing.T) {
 	}
 }
 
-// TestOutvoted: a leader is outvoted by one of a later term, until it knows.
+// TestOutvoted checks that a leader counts as outvoted from the election of a later leader
+// until it steps down.
 func TestOutvoted(t *testing.T) {
 	w := invariant.New()
 	for _, step := range []struct {
 		node uint64
 		view view
-		want bool // that broker 1 is outvoted then
+		want bool // whether broker 1 is outvoted after this step
 	}{
 		{1, view{Leads: true, Term: 3}, false},
 		{2, view{Term: 4}, false},

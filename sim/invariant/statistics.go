@@ -5,29 +5,29 @@ import (
 	"pestle/broker/step"
 )
 
-// OfStatistics says what is wrong with one snapshot of a broker's statistics,
-// whose numbers have to fit together; nil: nothing.
+// OfStatistics checks that one snapshot of a broker's statistics is consistent. It returns
+// the first violation, or nil.
 //
-//	commit          what is applied is committed and in the log; what the log leaves out is committed
-//	in flight       a channel's are those of its clients, and no client has more than it asked for
-//	conservation    what waits, is in flight or deferred is not more than was got and is not finished
-//	owner           who says that it leads a topic leads its group
-//	deliveries      a client answered no more than it was sent
+//	commit          applied entries are committed and in the log; compacted entries are committed
+//	in flight       a channel's count is the sum over its clients, and no client exceeds its RDY
+//	conservation    queued + in flight + deferred does not exceed the unfinished messages
+//	owner           a broker that leads a topic also leads the topic's group
+//	deliveries      a client has not finished or requeued more messages than it was sent
 //
-// credit is the most that a client ever asks for. What is in flight stays so when
-// it asks for less.
+// credit returns the highest RDY that a client ever sends. The highest is used because
+// messages stay in flight when a client lowers its RDY.
 func OfStatistics(s *step.Stats, credit func(client string) int64) *Breach {
 	for i := range s.Groups {
 		g := &s.Groups[i]
 		if g.Applied > g.Commit || g.Applied > g.Last || g.First > g.Commit+1 {
-			return breach(Statistics, "broker-%d, group %d: the log begins at %d, applied %d, commit %d, last %d",
+			return violation(Statistics, "broker-%d, group %d: the log begins at %d, applied %d, commit %d, last %d",
 				s.Node, g.Group, g.First, g.Applied, g.Commit, g.Last)
 		}
 	}
 	for i := range s.Topics {
 		t := &s.Topics[i]
 		if t.Leads && !leadsGroup(s, t.Group) {
-			return breach(Statistics, "broker-%d leads topic %s and not its group %d", s.Node, t.Name, t.Group)
+			return violation(Statistics, "broker-%d leads topic %s and not its group %d", s.Node, t.Name, t.Group)
 		}
 		for j := range t.Channels {
 			if found := ofChannel(s, t, &t.Channels[j], credit); found != nil {
@@ -49,7 +49,7 @@ func leadsGroup(s *step.Stats, number uint32) bool {
 
 func ofChannel(s *step.Stats, t *step.TopicStats, ch *step.ChannelStats, credit func(string) int64) *Breach {
 	wrong := func(what string) *Breach {
-		return breach(Statistics, "broker-%d, topic %s, channel %s: %s: %d messages of %d, %d waiting, %d in flight, %d deferred, all below %d finished",
+		return violation(Statistics, "broker-%d, topic %s, channel %s: %s: %d messages of %d, %d waiting, %d in flight, %d deferred, all below %d finished",
 			s.Node, t.Name, ch.Name, what, ch.MessageCount, t.MessageCount, ch.Depth, ch.InFlight, ch.Deferred, ch.FinishedBelow)
 	}
 	held := ch.Depth + ch.InFlight + ch.Deferred
@@ -62,7 +62,7 @@ func ofChannel(s *step.Stats, t *step.TopicStats, ch *step.ChannelStats, credit 
 		return wrong("it holds more than it got and has not finished")
 	}
 	if !t.Leads {
-		return nil // what is in flight is not known
+		return nil // only the leader knows which messages are in flight
 	}
 	inFlight := int64(0)
 	for i := range ch.Clients {

@@ -8,8 +8,8 @@ import (
 	"pestle/sim/invariant"
 )
 
-// snapshot is that of a leader: eight messages, of which three are finished in
-// order and one more, one waits, two are in flight and one is deferred.
+// snapshot returns a leader's statistics for eight messages: three finished in order, one
+// finished out of order, one queued, two in flight and one deferred.
 func snapshot() *step.Stats {
 	return &step.Stats{
 		Node: 2,
@@ -30,7 +30,7 @@ func snapshot() *step.Stats {
 	}
 }
 
-// two is the credit of every client.
+// two returns a maximum RDY of 2 for every client.
 func two(string) int64 { return 2 }
 
 func TestOfStatistics(t *testing.T) {
@@ -64,7 +64,7 @@ func TestOfStatistics(t *testing.T) {
 	}
 }
 
-// What a broker that does not lead says of deliveries is nothing.
+// Delivery counts are not checked on a broker that is not the leader.
 func TestOfStatisticsElsewhere(t *testing.T) {
 	s := snapshot()
 	s.Groups[1].Role, s.Topics[0].Leads = step.Follower, false

@@ -6,7 +6,8 @@ import (
 	"pestle/sim/invariant"
 )
 
-// wants holds a breach to the name of the invariant that is to be broken; "": none.
+// wants fails the test unless got violates the invariant named want. An empty want expects
+// no violation.
 func wants(t *testing.T, got *invariant.Breach, want string) {
 	t.Helper()
 	name := ""
@@ -18,16 +19,16 @@ func wants(t *testing.T, got *invariant.Breach, want string) {
 	}
 }
 
-// A leader that nothing keeps from a majority is neither replaced nor gives up,
-// unless it hands over. An election that began before is another matter.
+// A leader that can reach a majority is not replaced and does not step down, unless it
+// transfers leadership. An election that started earlier is allowed.
 func TestSteadyLead(t *testing.T) {
 	const second = int64(1e9)
 	for name, c := range map[string]struct {
-		reigns   int64 // since when nothing keeps broker 1 from a majority
-		gives    int64 // when it tells broker 2 to lead; 0: it does not
-		at       int64 // when …
+		reigns   int64 // time from which broker 1 can reach a majority
+		gives    int64 // time at which broker 1 transfers leadership to broker 2; 0 if never
+		at       int64 // time at which node reports the new view
 		node     uint64
-		shows    view // … a broker shows something else than before
+		shows    view // the new view that node reports
 		breaches string
 	}{
 		"a new term":                         {at: 10 * second, node: 2, shows: view{Term: 4}, breaches: invariant.SteadyLead},
@@ -52,12 +53,12 @@ func TestSteadyLead(t *testing.T) {
 	}
 }
 
-// A broker gets its vote when it has nearly everything; those that the group began
-// with need nothing.
+// A broker may only become a voter when it has nearly all entries. The initial voters are
+// exempt.
 func TestVotes(t *testing.T) {
 	for _, c := range []struct {
 		known []uint64
-		last  uint64 // entry that broker 4 has
+		last  uint64 // last log index of broker 4
 		want  string
 	}{
 		{[]uint64{1, 2, 3}, 950, ""},
@@ -75,11 +76,11 @@ func TestVotes(t *testing.T) {
 	}
 }
 
-// The log time of a broker goes on where the entries are that it has applied.
+// A broker's log time follows the timestamps of the entries that it has applied.
 func TestTime(t *testing.T) {
 	for name, c := range map[string]struct {
-		shown        view  // before it applies the entry with the time 100; it began its life with 5
-		clock, stamp int64 // ms
+		shown        view  // view before applying the entry stamped 100; the broker started at index 5
+		clock, stamp int64 // log time and entry timestamp, in ms
 		want         string
 	}{
 		"a follower has the time of the entry": {view{Commit: 5, Applied: 5, Last: 5}, 100, 100, ""},
@@ -101,19 +102,19 @@ func TestTime(t *testing.T) {
 	}
 }
 
-// What is acknowledged has been applied by somebody.
+// An acknowledged message must have been applied by some broker.
 func TestAcked(t *testing.T) {
 	w := invariant.New()
 	w.Sends("producer-1-1", 7)
 	wants(t, w.Acked("producer-1-1"), invariant.Acknowledged)
 	w.Stores(7)
 	wants(t, w.Acked("producer-1-1"), "")
-	wants(t, w.Acked("producer-1-2"), "") // nobody knows what was in it
+	wants(t, w.Acked("producer-1-2"), "") // a message with an unknown checksum is not checked
 }
 
-// A broker that is in touch with its leader and gets nothing of what it lacks for 5 s
-// is stuck.
-func TestWhoIsInTouchCatchesUp(t *testing.T) {
+// A lagging follower that can reach its leader but makes no progress for 5 s violates
+// catches-up.
+func TestConnectedFollowerCatchesUp(t *testing.T) {
 	const second = int64(1e9)
 	for name, c := range map[string]struct {
 		meanwhile func(w *invariant.Watch)

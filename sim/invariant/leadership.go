@@ -1,0 +1,106 @@
+package invariant
+
+import "slices"
+
+const (
+	// steadyAfter is how long a leader must be connected to a majority before no broker may
+	// start an election, in ns. It exceeds the longest election timeout.
+	steadyAfter = 1_200_000_000
+	// transferGrace is how long a leadership transfer message may be in transit, in ns.
+	transferGrace = 5_000_000_000
+)
+
+// stableLeader describes a period in which a leader can reach a majority.
+type stableLeader struct {
+	node          uint64 // the leader's node ID; 0 if there is no such leader
+	since         int64
+	transferredAt int64 // time of the group's last leadership transfer, plus 1; 0 if there was none
+}
+
+// Reigns records that node leads a group and has a healthy connection to a majority. A node
+// of 0 means that there is no such leader, or that it is unknown.
+func (w *Watch) Reigns(number uint32, node uint64) {
+	if r := &w.group(number).stable; r.node != node {
+		r.node, r.since = node, w.Now
+	}
+}
+
+// stuckAfter is how long a lagging follower may make no progress, in ns. It exceeds the
+// time for the leader to repeat that a snapshot is needed and for the follower to ask each
+// peer.
+const stuckAfter = 5_000_000_000
+
+// lag tracks how far a follower is behind its leader in one group.
+type lag struct {
+	applied, wanted uint64 // applied index of the follower and of its leader at the time since
+	since           int64
+}
+
+// Follows checks that a lagging follower makes progress. applied is the follower's applied
+// index, and leader is that of its leader, or 0 if it has no known, reachable leader.
+func (w *Watch) Follows(node uint64, number uint32, applied, leader uint64) *Breach {
+	l := &w.group(number).broker(node).lag
+	if leader == 0 || applied >= l.wanted || applied > l.applied {
+		*l = lag{applied, leader, w.Now}
+	}
+	if w.Now <= l.since+stuckAfter {
+		return nil
+	}
+	return violation(CatchesUp, "%s: it has applied %d entries, its leader had %d already %d ms ago, and nothing was wrong with either or between them",
+		place{node: node, group: number}, applied, l.wanted, (w.Now-l.since)/1_000_000)
+}
+
+// GetsOn records that a broker has made progress in catching up.
+func (w *Watch) GetsOn(node uint64) {
+	for i := range w.groups {
+		w.groups[i].broker(node).lag.since = w.Now
+	}
+}
+
+// HandsOver records that a broker is transferring its leadership to another broker.
+func (w *Watch) HandsOver(node uint64) {
+	for i := range w.groups {
+		if g := &w.groups[i]; g.broker(node).last.Leads {
+			g.stable.transferredAt = w.Now + 1
+		}
+	}
+}
+
+// checkStableLeader returns a violation if a leader with a healthy majority is replaced or
+// steps down, because publishes would then wait for a needless election. v is b's new view.
+func (g *group) checkStableLeader(who place, now int64, b *broker, v View) *Breach {
+	before, r := g.term, g.stable
+	g.term = max(g.term, v.Term)
+	steady := r.node != 0 && now >= r.since+steadyAfter && (r.transferredAt == 0 || now >= r.transferredAt+transferGrace)
+	switch {
+	case !steady:
+	case v.Term > before:
+		return violation(SteadyLead, "%s: it begins term %d, and broker-%d has led for %d ms in touch with a majority", who, v.Term, r.node, (now-r.since)/1_000_000)
+	case r.node == who.node && b.alive && b.last.Leads && !v.Leads && v.Term == b.last.Term:
+		return violation(SteadyLead, "%s: it gives up the lead of term %d, after %d ms in touch with a majority", who, v.Term, (now-r.since)/1_000_000)
+	}
+	return nil
+}
+
+// maxVoterLag is how many entries a broker may lack when it becomes a voter. It allows for
+// entries in transit and for those appended since the leader proposed the promotion.
+const maxVoterLag = 256
+
+// Votes records the voters of a group as known at an applied index, and checks that each
+// new voter has nearly all applied entries.
+func (w *Watch) Votes(number uint32, applied uint64, voters []uint64) *Breach {
+	g := w.group(number)
+	if applied <= g.votedAt {
+		return nil // a lagging broker reports an outdated membership
+	}
+	known, first := g.voters, g.votedAt == 0
+	g.voters, g.votedAt = slices.Clone(voters), applied
+	for _, node := range voters {
+		b := g.broker(node)
+		if !first && !slices.Contains(known, node) && b.alive && b.last.Last+maxVoterLag < applied {
+			return violation(VoteWithData, "%s: it gets a vote with entries up to %d, and %d are applied: until it has them, one failure more stops the group",
+				place{node: node, group: number}, b.last.Last, applied)
+		}
+	}
+	return nil
+}
