@@ -1,21 +1,25 @@
-// Package tenant is the other users of simulated brokers. Each has one topic at a time, and
-// does with it what the protocol and the HTTP calls allow, in any order, at any broker and
-// in the midst of faults: it publishes, subscribes over the same connection without waiting
-// for answers, reconnects, pauses, empties, deletes, and goes on under a new name.
+// Package tenant simulates other users of the brokers, who run beside the workload. A
+// tenant has one topic at a time and does anything that the NSQ protocol and the HTTP API
+// allow, in any order, on any broker and during faults. It publishes, subscribes on the
+// same connection without waiting for responses, reconnects, pauses, empties and deletes,
+// and then moves on to a new topic.
 //
-// The workload is judged exactly, and so has to behave. Tenants do not have to. Most of
-// what they break, the brokers' invariants show; of their own they know only what is sure:
+// The workload is checked exactly, so it must be well-behaved. Tenants need not be. The
+// brokers' invariants catch most of the bugs that tenants trigger. A tenant itself only
+// checks that:
 //
-//   - a broker keeps to the protocol, and delivers only what was published to the topic;
-//   - an acknowledged message is stored until somebody finishes it or throws it away;
-//   - a subscription ends only for a cause;
-//   - an ephemeral channel goes when its clients have left, or their brokers for good.
+//   - a broker follows the protocol and delivers only messages that were published to the
+//     topic;
+//   - an acknowledged message stays stored until it is finished or discarded;
+//   - a broker ends a subscription only for a reason;
+//   - an ephemeral channel is removed once its clients have left or their brokers have been
+//     replaced.
 //
-// A tenant has no network and no clock of its own:
+// A tenant has no network or clock of its own:
 //
 //	t := tenant.New("tenant-1", draws, world)
-//	t.Act()                           // one deed; the next one after t.Pause()
-//	wrong := t.Received(conn, data)   // "": all is well
+//	t.Act()                           // one action; the next is due after t.Pause()
+//	wrong := t.Received(conn, data)   // "" if there is no violation
 //	wrong = t.Lacks(stored)
 //
 //det:ring0

@@ -12,115 +12,117 @@ import (
 	"pestle/history/random"
 )
 
-// What a tenant asks of a broker at most.
+// Limits on the load that a tenant puts on a broker.
 const (
-	MostMessages = 48  // that it publishes to one topic
-	LargestBody  = 300 // bytes
-	MostReady    = 1   // its RDY: every broker allows that
+	MostMessages = 48  // maximum number of messages published to one topic
+	LargestBody  = 300 // maximum message size, in bytes
+	MostReady    = 1   // maximum RDY count; every broker configuration allows it
 )
 
 const (
-	mostLinks   = 3
-	heartbeatMS = 60_000 // longer than any fault: no connection ends for its silence
+	maxLinks    = 3
+	heartbeatMS = 60_000 // longer than any fault, so that no connection times out
 	leaseMS     = 1000
-	longestMS   = 2000 // of deferrals and requeues
+	maxDelayMS  = 2000 // maximum delay of a deferred publish or a requeue
 
 	durable   = "ch"
 	ephemeral = "ch#ephemeral"
 )
 
-// Conn names a connection; it is never 0.
+// Conn identifies a connection. It is never 0.
 type Conn uint64
 
-// World is where a tenant lives. Nothing in it answers at once.
+// World is a tenant's access to the brokers. All responses arrive asynchronously.
 type World interface {
-	Brokers() []string // that serve now
+	Brokers() []string // returns the brokers that are currently serving
 	Dial(broker string) Conn
 	Send(c Conn, data []byte)
 	Close(c Conn)
-	Call(broker string, r step.Request) // its answer is not waited for
+	Call(broker string, r step.Request) // sends an admin request and ignores the response
 }
 
-// habit is what a tenant may do with a topic, and so what it knows of it.
-type habit uint8
+// usageMode restricts the operations that a tenant performs on a topic, and so determines
+// which checks it can make.
+type usageMode uint8
 
 const (
-	keeping   habit = iota // throws nothing away: knows what is stored
-	passing                // has an ephemeral channel and deletes nothing: knows who is subscribed
-	restless               // does everything, and knows neither
-	allHabits = 3
+	retaining    usageMode = iota // never discards messages, so it can check that they are stored
+	transient                     // uses an ephemeral channel and never deletes, so it can check subscriptions
+	unrestricted                  // performs every operation and can make neither check
+	modeCount    = 3
 )
 
-// Tenant is one user.
+// Tenant is one simulated user of the brokers.
 type Tenant struct {
 	name  string
 	draws *random.Stream
 	world World
 
-	topics int // that it has had
-	topic  string
-	habit  habit
-	deeds  int64    // until it goes on to the next topic
-	sent   []string // bodies, in order
-	owed   []string // of them, acknowledged and not finished
-	done   []string // finished: an ack may be read later
-	links  []*link
-	joined []join
+	topics      int // number of topics used so far
+	topic       string
+	mode        usageMode
+	actionsLeft int64    // actions left before the tenant moves to a new topic
+	sent        []string // bodies published to the current topic, in order
+	ackedBodies []string // bodies whose publish was acknowledged
+	done        []string // bodies that the tenant has finished, possibly before reading their ack
+	links       []*link
+	joined      []join
 }
 
-// link is one connection.
+// link is a tenant's connection to one broker.
 type link struct {
-	conn      Conn
-	broker    string
-	client    *nsq.Client
-	connected bool
-	published [][]string // bodies by ticket, from 1
-	asked     bool       // SUB was sent …
-	listens   bool       // … and answered
-	uncaused  bool       // the broker has ended it, and had no cause
+	conn         Conn
+	broker       string
+	client       *nsq.Client
+	connected    bool
+	published    [][]string // bodies of each publish, indexed by ticket - 1
+	subSent      bool       // SUB has been sent
+	subConfirmed bool       // the broker has confirmed the SUB
+	uncaused     bool       // the broker closed the connection without a valid reason
 }
 
-// join is a broker that was asked for the ephemeral channel.
+// join records a broker on which the tenant subscribed to the ephemeral channel.
 type join struct {
 	broker string
-	doubt  bool // it may wait for a client to come back
+	doubt  bool // the broker may keep the channel while it waits for a client to reconnect
 }
 
-// New returns a tenant whose topics begin with its name and a dot.
+// New returns a tenant whose topic names start with name and a dot.
 func New(name string, draws *random.Stream, w World) *Tenant {
 	t := &Tenant{name: name, draws: draws, world: w}
 	t.begin()
 	return t
 }
 
-// Topic is the one that it has now.
+// Topic returns the tenant's current topic.
 func (t *Tenant) Topic() string { return t.topic }
 
-// Had reports that a topic is, or was, this tenant's.
+// Had reports whether topic is the tenant's current topic or an earlier one.
 func (t *Tenant) Had(topic string) bool { return strings.HasPrefix(topic, t.name+".") }
 
 func (t *Tenant) begin() {
 	t.topics++
-	t.topic, t.habit = t.name+"."+strconv.Itoa(t.topics), habit(t.draws.Below(allHabits))
-	t.deeds = 4 << t.draws.Below(6)
-	t.sent, t.owed, t.done, t.joined = nil, nil, nil, nil
+	t.topic, t.mode = t.name+"."+strconv.Itoa(t.topics), usageMode(t.draws.Below(modeCount))
+	t.actionsLeft = 4 << t.draws.Below(6)
+	t.sent, t.ackedBodies, t.done, t.joined = nil, nil, nil, nil
 }
 
-// Pause draws the time until the next deed, in ns: from 50 µs to 400 ms, each doubling as
-// likely as the next, so that deeds come in bursts.
+// Pause returns a random delay before the next action, in ns. It is roughly log-uniform
+// between 50 µs and 400 ms, so that actions come in bursts.
 func (t *Tenant) Pause() int64 {
 	least := int64(50_000) << t.draws.Below(13)
 	return t.draws.Between(least, 2*least)
 }
 
-// Act does one thing. After the last one for a topic it deletes that.
+// Act performs one random action. After its last action on a topic, the tenant deletes the
+// topic and starts a new one.
 func (t *Tenant) Act() {
 	brokers := t.world.Brokers()
 	if len(brokers) == 0 {
 		return
 	}
 	broker := pick(t.draws, brokers)
-	if t.deeds--; t.deeds < 0 {
+	if t.actionsLeft--; t.actionsLeft < 0 {
 		t.Rest()
 		t.world.Call(broker, step.Request{Kind: step.ReqDelete, Topic: t.topic})
 		t.begin()
@@ -133,7 +135,7 @@ func (t *Tenant) Act() {
 		t.subscribe(t.link(broker))
 	case n < 7 && len(t.links) > 0:
 		l := pick(t.draws, t.links)
-		if t.leave(l); n == 6 { // and comes back at once
+		if t.disconnect(l); n == 6 { // and comes back at once
 			t.subscribe(t.dial(l.broker))
 		}
 	default:
@@ -141,15 +143,16 @@ func (t *Tenant) Act() {
 	}
 }
 
-// Rest ends its connections.
+// Rest closes all of the tenant's connections.
 func (t *Tenant) Rest() {
 	for len(t.links) > 0 {
-		t.leave(t.links[0])
+		t.disconnect(t.links[0])
 	}
 }
 
-// Sees deletes a topic that it had, and that a broker still shows: the first call may have been
-// lost, or a late publish has made it anew.
+// Sees is called for each topic that a broker lists. If it is one of the tenant's old
+// topics, Sees deletes it again: the first request may have been lost, or a late publish
+// may have re-created the topic.
 func (t *Tenant) Sees(broker, topic string) {
 	if t.Had(topic) && topic != t.topic {
 		t.world.Call(broker, step.Request{Kind: step.ReqDelete, Topic: topic})
@@ -158,9 +161,9 @@ func (t *Tenant) Sees(broker, topic string) {
 
 func pick[T any](draws *random.Stream, list []T) T { return list[draws.Below(int64(len(list)))] }
 
-// link returns one that it has, mostly, or a new one to the broker.
+// link usually returns a random existing connection, and otherwise dials broker.
 func (t *Tenant) link(broker string) *link {
-	if len(t.links) == mostLinks || len(t.links) > 0 && t.draws.Permille(700) {
+	if len(t.links) == maxLinks || len(t.links) > 0 && t.draws.Permille(700) {
 		return pick(t.draws, t.links)
 	}
 	return t.dial(broker)
@@ -198,7 +201,7 @@ func (t *Tenant) publish(l *link) {
 	default:
 		for i, body := range bodies {
 			if t.draws.Permille(200) {
-				l.client.DeferredPublish(t.topic, t.draws.Below(longestMS), body)
+				l.client.DeferredPublish(t.topic, t.draws.Below(maxDelayMS), body)
 			} else {
 				l.client.Publish(t.topic, body)
 			}
@@ -208,18 +211,18 @@ func (t *Tenant) publish(l *link) {
 	t.flush(l)
 }
 
-// channel draws one that fits its habit.
+// channel picks a channel name that suits the tenant's usage mode.
 func (t *Tenant) channel() string {
-	if t.habit == passing || t.habit == restless && t.draws.Permille(300) {
+	if t.mode == transient || t.mode == unrestricted && t.draws.Permille(300) {
 		return ephemeral
 	}
 	return durable
 }
 
-// subscribe asks for messages, or for another number of them.
+// subscribe sends SUB if the connection has not done so yet, and then a random RDY count.
 func (t *Tenant) subscribe(l *link) {
-	if !l.asked {
-		l.asked = true
+	if !l.subSent {
+		l.subSent = true
 		l.client.Subscribe(t.topic, t.channel())
 		t.join(l.broker)
 	}
@@ -229,12 +232,12 @@ func (t *Tenant) subscribe(l *link) {
 
 func (t *Tenant) manage(broker string) {
 	kinds := []step.RequestKind{step.ReqCreateTopic, step.ReqPause, step.ReqResume, step.ReqResume}
-	switch t.habit {
-	case keeping:
+	switch t.mode {
+	case retaining:
 		kinds = append(kinds, step.ReqCreateChannel)
-	case passing:
+	case transient:
 		kinds = append(kinds, step.ReqEmpty)
-	case restless:
+	case unrestricted:
 		kinds = append(kinds, step.ReqCreateChannel, step.ReqEmpty, step.ReqEmpty, step.ReqDelete)
 	}
 	r := step.Request{Kind: pick(t.draws, kinds), Topic: t.topic}
@@ -244,9 +247,9 @@ func (t *Tenant) manage(broker string) {
 	t.world.Call(broker, r)
 }
 
-// leave ends a connection from this side.
-func (t *Tenant) leave(l *link) {
-	if l.asked && !l.listens {
+// disconnect closes a connection from the tenant's side.
+func (t *Tenant) disconnect(l *link) {
+	if l.subSent && !l.subConfirmed {
 		t.Doubt(l.broker)
 	}
 	t.world.Close(l.conn)
@@ -260,8 +263,8 @@ func (t *Tenant) find(c Conn) *link {
 	return nil
 }
 
-// Connected lets out what waits for a connection. Like the calls that follow it does nothing
-// for one that is not the tenant's.
+// Connected flushes the output that was waiting for c to be established. Like Received and
+// Closed, it ignores connections that are not the tenant's.
 func (t *Tenant) Connected(c Conn) {
 	if l := t.find(c); l != nil {
 		l.connected = true
@@ -269,7 +272,7 @@ func (t *Tenant) Connected(c Conn) {
 	}
 }
 
-// Received takes bytes of a broker, and says what is wrong with them; empty: nothing.
+// Received processes data from a broker. It returns a description of any violation, or "".
 func (t *Tenant) Received(c Conn, data []byte) (wrong string) {
 	l := t.find(c)
 	if l == nil {
@@ -281,9 +284,9 @@ func (t *Tenant) Received(c Conn, data []byte) (wrong string) {
 		case nsq.NoticeBroken:
 			return "it does not keep to the protocol: " + n.Text
 		case nsq.NoticeSubscribed:
-			l.listens = true
+			l.subConfirmed = true
 		case nsq.NoticePublished:
-			t.owed = append(t.owed, l.published[n.Ticket-1]...)
+			t.ackedBodies = append(t.ackedBodies, l.published[n.Ticket-1]...)
 		case nsq.NoticeDelivered:
 			if !slices.Contains(t.sent, string(n.Body)) {
 				return fmt.Sprintf("it delivers what nobody has published to topic %s: %.40q", t.topic, n.Body)
@@ -295,20 +298,21 @@ func (t *Tenant) Received(c Conn, data []byte) (wrong string) {
 	return ""
 }
 
-// answer finishes a delivery, gives it back, or forgets it.
+// answer randomly finishes, requeues or ignores a delivery.
 func (t *Tenant) answer(l *link, n nsq.Notice) {
 	switch t.draws.Below(10) {
 	case 0:
 	case 1:
-		l.client.Requeue(n.ID, t.draws.Below(longestMS))
+		l.client.Requeue(n.ID, t.draws.Below(maxDelayMS))
 	default:
 		l.client.Finish(n.ID)
 		t.done = append(t.done, string(n.Body))
 	}
 }
 
-// SentAway notes that a broker ends a connection, and whether it has a cause that the
-// tenant cannot know: that it stops, or no longer leads.
+// SentAway records that a broker is closing connection c. caused says whether the broker
+// has a valid reason that the tenant cannot see, such as shutting down or losing
+// leadership.
 func (t *Tenant) SentAway(broker string, c Conn, caused bool) {
 	t.Doubt(broker)
 	if l := t.find(c); l != nil {
@@ -316,14 +320,15 @@ func (t *Tenant) SentAway(broker string, c Conn, caused bool) {
 	}
 }
 
-// Closed forgets a connection that has ended, and says what is wrong with that; empty: nothing.
+// Closed forgets a closed connection. It returns a description of the violation if the
+// broker ended a subscription without a reason, and otherwise "".
 func (t *Tenant) Closed(c Conn) (wrong string) {
 	l := t.find(c)
 	if l == nil {
 		return ""
 	}
-	t.leave(l)
-	if l.uncaused && l.listens && len(l.published) == 0 && t.habit != restless { // a refused publish ends it, too
+	t.disconnect(l)
+	if l.uncaused && l.subConfirmed && len(l.published) == 0 && t.mode != unrestricted { // a rejected publish also closes the connection
 		return fmt.Sprintf("it ends a subscription to topic %s, of which nothing was deleted, and has no cause", t.topic)
 	}
 	return ""
@@ -335,27 +340,30 @@ func (t *Tenant) join(broker string) {
 	}
 }
 
-// Doubt notes that a broker has lost sight of its clients, and may wait for them.
+// Doubt records that a broker has lost track of its clients and may keep the ephemeral
+// channel while it waits for them.
 func (t *Tenant) Doubt(broker string) {
 	for i := range t.joined {
 		t.joined[i].doubt = t.joined[i].doubt || t.joined[i].broker == broker
 	}
 }
 
-// Outlived says what is wrong with the channels that its topic has, a while after Rest; empty:
-// nothing. Gone tells the brokers that were replaced.
+// Outlived checks that the topic's ephemeral channel is gone; call it some time after Rest.
+// It returns a description of the violation, or "". gone reports whether a broker has been
+// replaced.
 func (t *Tenant) Outlived(channels []step.ChannelStats, gone func(broker string) bool) (wrong string) {
-	if t.habit != passing || len(channels) == 0 || slices.ContainsFunc(t.joined, func(j join) bool { return j.doubt && !gone(j.broker) }) {
+	if t.mode != transient || len(channels) == 0 || slices.ContainsFunc(t.joined, func(j join) bool { return j.doubt && !gone(j.broker) }) {
 		return ""
 	}
 	return fmt.Sprintf("the ephemeral channel of topic %s is still there, though its clients have left, or their brokers were replaced", t.topic)
 }
 
-// Lacks says what is wrong with the checksums of the messages that a broker stores of its topic,
-// which has applied all that any has; empty: nothing.
+// Lacks checks that every acknowledged, unfinished message is stored. stored holds the
+// checksums of the topic's messages on a fully up-to-date broker. Lacks returns a
+// description of the violation, or "".
 func (t *Tenant) Lacks(stored []uint32) (wrong string) {
-	for _, body := range t.owed {
-		if t.habit == keeping && !slices.Contains(t.done, body) && !slices.Contains(stored, journal.Sum([]byte(body))) {
+	for _, body := range t.ackedBodies {
+		if t.mode == retaining && !slices.Contains(t.done, body) && !slices.Contains(stored, journal.Sum([]byte(body))) {
 			id, _, _ := strings.Cut(body, " ")
 			return fmt.Sprintf("message %s is not stored, though it was acknowledged and nobody has finished it or thrown it away", id)
 		}

@@ -10,7 +10,7 @@ import (
 	"pestle/history/random"
 )
 
-// script is a world with one broker, which says what a test tells it to.
+// script is a fake World with one broker, whose responses the test supplies.
 type script struct {
 	conns Conn
 	calls []step.Request
@@ -22,15 +22,15 @@ func (s *script) Send(Conn, []byte)             {}
 func (s *script) Close(Conn)                    {}
 func (s *script) Call(_ string, r step.Request) { s.calls = append(s.calls, r) }
 
-// visit is a tenant with a connection that the broker has welcomed.
+// visit is a tenant with one connection that has completed its handshake.
 type visit struct {
 	*Tenant
 	*link
 }
 
-func newVisit(t *testing.T, h habit) visit {
+func newVisit(t *testing.T, h usageMode) visit {
 	x := New("tenant-1", random.New(1), &script{})
-	x.habit = h
+	x.mode = h
 	v := visit{x, x.dial("broker-1")}
 	x.Connected(v.conn)
 	if wrong := v.says(`{"max_rdy_count":1}`); wrong != "" {
@@ -53,7 +53,7 @@ func (v visit) subscribed() visit {
 	return v
 }
 
-// acked publishes, and has it all acknowledged.
+// acked publishes messages and acknowledges all of them.
 func (v visit) acked() visit {
 	v.publish(v.link)
 	for range v.published {
@@ -82,35 +82,35 @@ func (v visit) outlived(replaced bool) (wrong string) {
 func TestWhatATenantKnows(t *testing.T) {
 	for _, c := range []struct {
 		name  string
-		habit habit
+		habit usageMode
 		story func(visit) string
-		want  string // empty: nothing is wrong
+		want  string // expected part of the violation text; empty if there is none
 	}{
-		{"a message before the answer to SUB", restless, func(v visit) string { v.subscribe(v.link); return v.delivers("x") }, "protocol"},
-		{"a message of nobody", restless, func(v visit) string { return v.acked().subscribed().delivers("x") }, "nobody has published"},
-		{"a message of its own", restless, func(v visit) string { return v.acked().subscribed().delivers(v.sent[0]) }, ""},
+		{"a message before the answer to SUB", unrestricted, func(v visit) string { v.subscribe(v.link); return v.delivers("x") }, "protocol"},
+		{"a message of nobody", unrestricted, func(v visit) string { return v.acked().subscribed().delivers("x") }, "nobody has published"},
+		{"a message of its own", unrestricted, func(v visit) string { return v.acked().subscribed().delivers(v.sent[0]) }, ""},
 
-		{"all is stored", keeping, func(v visit) string { return v.acked().Lacks(v.sums()) }, ""},
-		{"one is not", keeping, func(v visit) string { return v.acked().Lacks(v.sums()[1:]) }, "tenant-1.1/0 is not stored"},
-		{"… that had no answer", keeping, func(v visit) string { v.publish(v.link); return v.Lacks(nil) }, ""},
-		{"… that may have been thrown away", restless, func(v visit) string { return v.acked().Lacks(nil) }, ""},
-		{"… that was finished", keeping, func(v visit) string {
+		{"all is stored", retaining, func(v visit) string { return v.acked().Lacks(v.sums()) }, ""},
+		{"one is not", retaining, func(v visit) string { return v.acked().Lacks(v.sums()[1:]) }, "tenant-1.1/0 is not stored"},
+		{"… that had no answer", retaining, func(v visit) string { v.publish(v.link); return v.Lacks(nil) }, ""},
+		{"… that may have been thrown away", unrestricted, func(v visit) string { return v.acked().Lacks(nil) }, ""},
+		{"… that was finished", retaining, func(v visit) string {
 			for v.acked().subscribed(); len(v.done) == 0; {
 				v.delivers(v.sent[0])
 			}
 			return v.Lacks(v.sums()[1:])
 		}, ""},
 
-		{"a subscription ends", passing, func(v visit) string { return v.subscribed().sentAway(false) }, "has no cause"},
-		{"… with the lead", passing, func(v visit) string { return v.subscribed().sentAway(true) }, ""},
-		{"… with its broker", passing, func(v visit) string { return v.subscribed().Closed(v.conn) }, ""},
-		{"… for a publish that may be refused", passing, func(v visit) string { return v.acked().subscribed().sentAway(false) }, ""},
-		{"… of what may be deleted", restless, func(v visit) string { return v.subscribed().sentAway(false) }, ""},
+		{"a subscription ends", transient, func(v visit) string { return v.subscribed().sentAway(false) }, "has no cause"},
+		{"… with the lead", transient, func(v visit) string { return v.subscribed().sentAway(true) }, ""},
+		{"… with its broker", transient, func(v visit) string { return v.subscribed().Closed(v.conn) }, ""},
+		{"… for a publish that may be refused", transient, func(v visit) string { return v.acked().subscribed().sentAway(false) }, ""},
+		{"… of what may be deleted", unrestricted, func(v visit) string { return v.subscribed().sentAway(false) }, ""},
 
-		{"an ephemeral channel stays", passing, func(v visit) string { return v.subscribed().outlived(false) }, "still there"},
-		{"… for who had no answer", passing, func(v visit) string { v.subscribe(v.link); return v.outlived(false) }, ""},
-		{"… for who was sent away", passing, func(v visit) string { v.subscribed().sentAway(true); return v.outlived(false) }, ""},
-		{"… by a broker that is replaced", passing, func(v visit) string { v.subscribed().sentAway(true); return v.outlived(true) }, "still there"},
+		{"an ephemeral channel stays", transient, func(v visit) string { return v.subscribed().outlived(false) }, "still there"},
+		{"… for who had no answer", transient, func(v visit) string { v.subscribe(v.link); return v.outlived(false) }, ""},
+		{"… for who was sent away", transient, func(v visit) string { v.subscribed().sentAway(true); return v.outlived(false) }, ""},
+		{"… by a broker that is replaced", transient, func(v visit) string { v.subscribed().sentAway(true); return v.outlived(true) }, "still there"},
 	} {
 		if got := c.story(newVisit(t, c.habit)); !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%s: it says %q, want %q", c.name, got, c.want)
@@ -118,13 +118,13 @@ func TestWhatATenantKnows(t *testing.T) {
 	}
 }
 
-// What a tenant knows of a topic rests on what it does not do to it.
+// A tenant avoids the operations that would invalidate the checks of its usage mode.
 func TestHabits(t *testing.T) {
 	world := &script{}
 	x := New("tenant-1", random.New(1), world)
-	done := map[habit]map[step.RequestKind]bool{keeping: {}, passing: {}, restless: {}}
+	done := map[usageMode]map[step.RequestKind]bool{retaining: {}, transient: {}, unrestricted: {}}
 	for range 10_000 {
-		topic, h := x.topic, x.habit
+		topic, h := x.topic, x.mode
 		world.calls = nil
 		x.Act()
 		for _, r := range world.calls {
@@ -134,8 +134,8 @@ func TestHabits(t *testing.T) {
 			t.Fatalf("it has published %d messages to one topic", len(x.sent))
 		}
 	}
-	if done[keeping][step.ReqEmpty] || done[keeping][step.ReqDelete] || done[passing][step.ReqDelete] || done[passing][step.ReqCreateChannel] ||
-		!done[restless][step.ReqEmpty] || !done[restless][step.ReqDelete] {
+	if done[retaining][step.ReqEmpty] || done[retaining][step.ReqDelete] || done[transient][step.ReqDelete] || done[transient][step.ReqCreateChannel] ||
+		!done[unrestricted][step.ReqEmpty] || !done[unrestricted][step.ReqDelete] {
 		t.Errorf("calls by habit: %v", done)
 	}
 }
