@@ -1,20 +1,20 @@
-// Package chance lends the process's chance to one simulated run at a time.
+// Package chance redirects crypto/rand to a deterministic source, for one simulated run at
+// a time.
 //
-// The consensus library draws its election timeouts from crypto/rand.Reader, a
-// variable of the process, and offers no other way. So a run puts a reader of
-// its own in its place, for as long as it lasts, and runs of one process never
-// overlap. This is the one place of the simulator that touches such a variable:
-// everything else of it is ring 0.
+// The Raft library draws its election timeouts from the global crypto/rand.Reader and
+// offers no alternative. A run therefore replaces that reader for its duration, and runs in
+// one process never overlap. This is the only part of the simulator that touches global
+// state; the rest is pure (ring 0).
 //
 //	done, err := chance.Lend(reader)
 //	if err != nil {
-//		return err // the library does not draw as it did
+//		return err // the Raft library no longer draws from crypto/rand as expected
 //	}
 //	defer done()
 //
-// While chance is lent, whatever else the process draws from crypto/rand comes
-// from the run's reader, too: a program that runs simulations does nothing else
-// meanwhile that needs real chance.
+// During a run, every other use of crypto/rand in the process also reads from the run's
+// reader. A binary that runs simulations must not do anything at the same time that needs
+// real randomness.
 package chance
 
 import (
@@ -23,18 +23,18 @@ import (
 	"sync"
 )
 
-// lent is locked while a run has the process's chance.
-var lent sync.Mutex
+// readerMu is held while a run has replaced crypto/rand.Reader.
+var readerMu sync.Mutex
 
-// Lend makes every draw from crypto/rand read from r until done is called,
-// once. While another run has the process's chance, it waits. An error means
-// that the consensus library would not go by what r says; then nothing is lent.
+// Lend replaces crypto/rand.Reader with r until done is called, which must happen exactly
+// once. It blocks while another run has replaced the reader. It returns an error, and
+// leaves the reader unchanged, if r would not control the Raft library's election timeouts.
 func Lend(r io.Reader) (done func(), err error) {
-	lent.Lock()
+	readerMu.Lock()
 	system := rand.Reader
 	done = func() {
 		rand.Reader = system
-		lent.Unlock()
+		readerMu.Unlock()
 	}
 	if err := checkLibrary(); err != nil {
 		done()

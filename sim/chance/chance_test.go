@@ -7,7 +7,7 @@ import (
 	"testing/iotest"
 )
 
-// What is lent is what everybody draws from, until it is given back.
+// crypto/rand reads from the reader given to Lend until done is called.
 func TestLend(t *testing.T) {
 	system := rand.Reader
 	done, err := Lend(bytes.NewReader([]byte("abcd")))
@@ -24,15 +24,15 @@ func TestLend(t *testing.T) {
 	}
 }
 
-// Two runs never have it at once: the second waits for the first.
+// A second Lend blocks until the first one is done.
 func TestLendOnce(t *testing.T) {
-	first, err := Lend(always(1))
+	first, err := Lend(constantReader(1))
 	if err != nil {
 		t.Fatal(err)
 	}
 	second := make(chan byte)
 	go func() {
-		done, err := Lend(always(2))
+		done, err := Lend(constantReader(2))
 		if err != nil {
 			t.Error(err)
 		}
@@ -52,20 +52,19 @@ func TestLendOnce(t *testing.T) {
 	}
 }
 
-// The library goes by the process's chance, and by nothing else: each draw
-// has its own number of ticks.
+// The Raft library's election timeout depends only on crypto/rand: each byte value gives
+// its own number of ticks.
 func TestLibraryDraws(t *testing.T) {
 	system := rand.Reader
 	defer func() { rand.Reader = system }()
 	for drawn := range byte(electionTick) {
-		rand.Reader = always(drawn)
+		rand.Reader = constantReader(drawn)
 		if got, err := ticksToCampaign(); err != nil || got != electionTick+int(drawn) {
 			t.Errorf("with %d drawn: %d ticks, %v", drawn, got, err)
 		}
 	}
-	// Rejected draws cost bytes and no ticks; a source that has no more is no
-	// way out.
-	rand.Reader = iotest.OneByteReader(always(3))
+	// The result is the same if the reader returns one byte at a time.
+	rand.Reader = iotest.OneByteReader(constantReader(3))
 	if got, err := ticksToCampaign(); err != nil || got != electionTick+3 {
 		t.Errorf("byte by byte: %d ticks, %v", got, err)
 	}

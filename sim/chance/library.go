@@ -9,16 +9,15 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// electionTick is the least election timeout of the nodes that are looked at,
-// a power of two: so one draw takes the low bits of one byte.
+// electionTick is the minimum election timeout of the test nodes. It is a power of two, so
+// that one draw uses the low bits of a single byte.
 const electionTick = 16
 
-// checkLibrary looks whether a node of the consensus library waits before its
-// first campaign as long as the chance it is given says. It leaves the
-// process's chance changed.
+// checkLibrary checks that crypto/rand.Reader determines how long a Raft node waits before
+// its first election. It overwrites crypto/rand.Reader and does not restore it.
 func checkLibrary() error {
 	for _, drawn := range []byte{5, 11} {
-		rand.Reader = always(drawn)
+		rand.Reader = constantReader(drawn)
 		got, err := ticksToCampaign()
 		if err != nil {
 			return fmt.Errorf("look whether the consensus library draws as it did: %w", err)
@@ -30,17 +29,18 @@ func checkLibrary() error {
 	return nil
 }
 
-// always is chance without any.
-type always byte
+// constantReader is an io.Reader that returns the same byte forever.
+type constantReader byte
 
-func (a always) Read(p []byte) (int, error) {
+func (a constantReader) Read(p []byte) (int, error) {
 	for i := range p {
 		p[i] = byte(a)
 	}
 	return len(p), nil
 }
 
-// ticksToCampaign is how many ticks the first of three nodes waits for a leader.
+// ticksToCampaign returns the number of ticks after which the first node of a three-node
+// cluster starts an election.
 func ticksToCampaign() (int, error) {
 	storage := raft.NewMemoryStorage()
 	three := &raftpb.SnapshotMetadata{
@@ -65,7 +65,8 @@ func ticksToCampaign() (int, error) {
 	return 0, errors.New("a node without a leader never campaigns")
 }
 
-// silent is the library's logger: its own writes lines with the time of day.
+// silent is a Raft logger that discards its output. The default logger prints lines with
+// the wall-clock time.
 type silent struct{}
 
 func (silent) Debug(...any)            {}
