@@ -1,12 +1,11 @@
-// Package footprint measures how much memory a structure holds, by walking
-// through all that it points to. It counts what is stored, not what the
-// allocator made of it, so equal structures have equal footprints in every run
-// and on every machine.
+// Package footprint measures the memory that a data structure holds by walking everything
+// reachable from it. It counts the stored data and not allocator overhead, so equal
+// structures have equal footprints in every run and on every machine.
 //
 //	bytes, entries := footprint.Of(core, "pestle/broker", "go.etcd.io/raft")
 //
-// What libraries keep for themselves, as tables of types, is none of it: a
-// pointer to a type of a package that is not named is not followed.
+// Pointers to types from packages that are not listed are not followed. That excludes
+// libraries' internal data, such as type tables.
 package footprint
 
 import (
@@ -14,12 +13,12 @@ import (
 	"strings"
 )
 
-// Of returns how many bytes root holds, types of packages below the named paths
-// and those without a package included, and how many entries its maps have whose
-// types have no name.
+// Of returns the number of bytes reachable from root, following pointers to types that have
+// no package or whose package path starts with one of packages. It also returns the total
+// number of entries in maps of unnamed types.
 func Of(root any, packages ...string) (bytes int64, entries int) {
 	w := walk{packages: packages, known: map[reflect.Type]kind{}, seen: map[place]bool{}}
-	w.through(reflect.ValueOf(root))
+	w.visit(reflect.ValueOf(root))
 	return w.bytes, w.entries
 }
 
@@ -31,21 +30,23 @@ type walk struct {
 	entries  int
 }
 
-// place is something that is pointed to. What can be reached in two ways counts
-// once, and what contains it counts it again: the order does not matter.
+// place identifies the target of a pointer, slice or map. A target reached twice counts
+// once, but is counted again as part of a value that contains it. This makes the total
+// independent of traversal order.
 type place struct {
 	at   uintptr
 	len  int
 	what reflect.Type
 }
 
-// kind is what has to be known of a type.
+// kind caches two facts about a type: whether it is from an unlisted package (foreign) and
+// whether it is free of pointers (flat).
 type kind struct{ foreign, flat bool }
 
 func (w *walk) kind(t reflect.Type) kind {
 	k, known := w.known[t]
 	if !known {
-		w.known[t] = kind{} // a type that contains itself does so by a pointer
+		w.known[t] = kind{} // placeholder; a recursive type can only refer to itself through a pointer
 		k = kind{foreign: w.foreign(t), flat: w.flat(t)}
 		w.known[t] = k
 	}
@@ -61,7 +62,7 @@ func (w *walk) foreign(t reflect.Type) bool {
 	return t.PkgPath() != ""
 }
 
-// flat reports that values of a type point to nothing.
+// flat reports whether values of type t contain no pointers.
 func (w *walk) flat(t reflect.Type) bool {
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice, reflect.Map, reflect.Interface, reflect.String:
@@ -78,8 +79,8 @@ func (w *walk) flat(t reflect.Type) bool {
 	return true
 }
 
-// first reports that something was not counted yet.
-func (w *walk) first(p place) bool {
+// firstVisit marks p as visited and reports whether it was new.
+func (w *walk) firstVisit(p place) bool {
 	if w.seen[p] {
 		return false
 	}
@@ -87,20 +88,20 @@ func (w *walk) first(p place) bool {
 	return true
 }
 
-// through counts what a value points to.
-func (w *walk) through(v reflect.Value) {
+// visit adds the memory that v points to.
+func (w *walk) visit(v reflect.Value) {
 	t := v.Type()
 	if w.kind(t).flat {
 		return
 	}
 	switch t.Kind() {
 	case reflect.Pointer:
-		if !v.IsNil() && !w.kind(t.Elem()).foreign && w.first(place{v.Pointer(), 1, t}) {
+		if !v.IsNil() && !w.kind(t.Elem()).foreign && w.firstVisit(place{v.Pointer(), 1, t}) {
 			w.bytes += int64(t.Elem().Size())
-			w.through(v.Elem())
+			w.visit(v.Elem())
 		}
 	case reflect.Slice:
-		if v.Len() > 0 && w.first(place{v.Pointer(), v.Len(), t}) {
+		if v.Len() > 0 && w.firstVisit(place{v.Pointer(), v.Len(), t}) {
 			w.bytes += int64(v.Len()) * int64(t.Elem().Size())
 			w.items(v)
 		}
@@ -110,14 +111,14 @@ func (w *walk) through(v reflect.Value) {
 		w.bytes += int64(v.Len())
 	case reflect.Interface:
 		if !v.IsNil() {
-			w.through(v.Elem())
+			w.visit(v.Elem())
 		}
 	case reflect.Struct:
 		for i := range t.NumField() {
-			w.through(v.Field(i))
+			w.visit(v.Field(i))
 		}
 	case reflect.Map:
-		if v.IsNil() || !w.first(place{v.Pointer(), 1, t}) {
+		if v.IsNil() || !w.firstVisit(place{v.Pointer(), 1, t}) {
 			return
 		}
 		if t.Name() == "" {
@@ -125,8 +126,8 @@ func (w *walk) through(v reflect.Value) {
 		}
 		w.bytes += int64(v.Len()) * int64(t.Key().Size()+t.Elem().Size())
 		for each := v.MapRange(); each.Next(); {
-			w.through(each.Key())
-			w.through(each.Value())
+			w.visit(each.Key())
+			w.visit(each.Value())
 		}
 	}
 }
@@ -136,6 +137,6 @@ func (w *walk) items(v reflect.Value) {
 		return
 	}
 	for i := range v.Len() {
-		w.through(v.Index(i))
+		w.visit(v.Index(i))
 	}
 }

@@ -10,13 +10,13 @@ type node struct {
 	name string
 	next *node
 	more map[uint64][]byte
-	when *time.Location // of another package
+	when *time.Location // type from an unlisted package
 	any  any
 }
 
 const own = "pestle/sim/footprint"
 
-// TestWhatCounts compares with a node that points to nothing.
+// TestWhatCounts compares the footprints of various values with that of an empty node.
 func TestWhatCounts(t *testing.T) {
 	alone, _ := Of(&node{}, own)
 	ring := &node{}
