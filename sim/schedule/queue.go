@@ -1,34 +1,31 @@
-// Package schedule is the order in which things happen in a simulated world: a
-// queue of events by virtual time.
+// Package schedule is the simulator's event queue, ordered by virtual time.
 //
-// It owns the order and nothing else: what an event means is known to the one
-// it is addressed to. Events of the same time come in an order that a key
-// draws from what the events are, not from when they were added: equal keys
-// give equal orders, another key explores another order, and an event that is
-// added elsewhere does not change how two others stand to each other. Events
-// that are the same in everything come in the order they were added.
+// The queue only orders events; the receiving actor interprets them. Simultaneous events
+// are ordered by a keyed hash of their content, not by insertion order. The same key
+// therefore gives the same order, another key explores another order, and adding an event
+// does not change the relative order of two others. Identical events keep their insertion
+// order.
 //
 //	q := schedule.New(noise)
 //	q.Add(schedule.Event{At: 2_000_000, To: broker, Kind: timer})
 //	q.Add(schedule.Event{At: 1_000_000, To: network, Kind: arrival, A: conn})
 //	for e, ok := q.Take(deadline); ok; e, ok = q.Take(deadline) {
-//		world.step(e) // the network's first
+//		world.step(e) // the network's event comes first
 //	}
 //
-// Nothing is ever taken out of the queue but in its order. An event that is no
-// longer wanted is told by its Life or its payload when it comes, and dropped
-// then.
+// Events cannot be cancelled. Instead, the receiver recognizes a stale event by its Life or
+// payload and ignores it.
 //
 //det:ring0
 package schedule
 
 import "pestle/history/random"
 
-// Actor names who an event is for.
+// Actor identifies the receiver of an event.
 type Actor uint32
 
-// Event is one thing that is going to happen. Kind, Life, A and B are the
-// addressee's: Life is usually the incarnation that the event belongs to.
+// Event is a scheduled event. The receiver defines the meaning of Kind, Life, A and B. Life
+// is usually the incarnation that the event belongs to.
 type Event struct {
 	At   int64 // virtual time in ns
 	To   Actor
@@ -50,29 +47,29 @@ func (e *Event) before(o *Event) bool {
 	return e.seq < o.seq
 }
 
-// Queue holds the events that are still to come: a heap with four children to
-// a node, which are next to each other in memory.
+// Queue holds the pending events in a 4-ary heap, which keeps a node's children adjacent in
+// memory.
 type Queue struct {
 	heap []Event
 	key  uint64
 	seq  uint64
-	now  int64 // of the last event taken
+	now  int64 // current virtual time; see Now
 }
 
-// New returns an empty queue at time 0.
+// New returns an empty queue at time 0. The key determines the order of simultaneous
+// events.
 func New(key uint64) *Queue { return &Queue{key: key} }
 
-// Len returns how many events are still to come.
+// Len returns the number of pending events.
 func (q *Queue) Len() int { return len(q.heap) }
 
-// Now returns the time of the last event taken, or a later one that Take was
-// asked for in vain: nothing can be added before it.
+// Now returns the current virtual time: that of the last event taken, or the deadline of a
+// later Take that found no event. No event can be scheduled before it.
 func (q *Queue) Now() int64 { return q.now }
 
 const arity = 4
 
-// Add puts an event into the queue. One that should have been before now comes
-// now.
+// Add schedules an event. An event in the past is moved to the current time.
 func (q *Queue) Add(e Event) {
 	e.At = max(e.At, q.now)
 	e.tie = random.Mix(random.Mix(random.Mix(q.key^uint64(e.To)<<40^uint64(e.Life)<<8^uint64(e.Kind))^e.A) ^ e.B)
@@ -91,8 +88,8 @@ func (q *Queue) Add(e Event) {
 	h[i] = e
 }
 
-// Take returns the next event at or before a time. When there is none, it is
-// that time now.
+// Take removes and returns the next event that is due at or before until. If there is none,
+// it advances the current time to until and returns false.
 func (q *Queue) Take(until int64) (Event, bool) {
 	if len(q.heap) == 0 || q.heap[0].At > until {
 		q.now = max(q.now, until)
@@ -103,14 +100,14 @@ func (q *Queue) Take(until int64) (Event, bool) {
 	e := q.heap[last]
 	q.heap = q.heap[:last]
 	if last > 0 {
-		q.sink(e)
+		q.siftDown(e)
 	}
 	q.now = first.At
 	return first, true
 }
 
-// sink puts e where the root was taken out.
-func (q *Queue) sink(e Event) {
+// siftDown puts e in the place of the removed root and restores the heap order.
+func (q *Queue) siftDown(e Event) {
 	h, i := q.heap, 0
 	for {
 		child := arity*i + 1

@@ -30,7 +30,7 @@ func TestTakeByTime(t *testing.T) {
 	if _, ok := q.Take(3); ok {
 		t.Error("an event of 4 was taken at 3")
 	}
-	q.Add(Event{At: 1, A: 9}) // too late: it comes now
+	q.Add(Event{At: 1, A: 9}) // in the past, so it is moved to the current time
 	if got := drain(q, 100); len(got) != 3 || got[0].A != 9 || got[0].At != 3 {
 		t.Errorf("to the end: %v", got)
 	}
@@ -39,8 +39,7 @@ func TestTakeByTime(t *testing.T) {
 	}
 }
 
-// How two events of one time stand to each other depends on the key and on
-// them alone.
+// The order of two simultaneous events depends only on the key and on those two events.
 func TestTies(t *testing.T) {
 	order := func(key uint64, events ...Event) []uint64 {
 		q := New(key)
@@ -82,7 +81,7 @@ func TestTies(t *testing.T) {
 	}
 }
 
-// The heap against a sorted list.
+// TestQueueModel compares the heap with a sorted list.
 func TestQueueModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		q := New(rapid.Uint64().Draw(t, "key"))
@@ -115,7 +114,7 @@ func TestQueueModel(t *testing.T) {
 	})
 }
 
-// lastAdded is e as the queue keeps it.
+// lastAdded returns the queue's copy of e, which must be the event added last.
 func lastAdded(q *Queue, e Event) Event {
 	i := slices.IndexFunc(q.heap, func(o Event) bool { return o.seq == q.seq })
 	if q.heap[i].To != e.To || q.heap[i].At < e.At {
