@@ -38,7 +38,7 @@ func on(target string, k faults.Kind) faults.Fault {
 	return f
 }
 
-// requireNoViolations fails the test if the verdict has a safety or liveness violation.
+// requireNoViolations fails the test if the verdict has a safety violation.
 func requireNoViolations(t *testing.T, verdict checker.Verdict) {
 	t.Helper()
 	for _, property := range verdict.Properties {

@@ -19,7 +19,8 @@ const hashesVariable = "PESTLE_SIM_HASHES"
 
 const swarm = "../scenarios/swarm.yaml"
 
-// TestHashes prints one line for each run: scenario, seed, events, hash.
+// TestHashes prints the scenario, seed, event count and hash of each run if hashesVariable
+// is set.
 func TestHashes(t *testing.T) {
 	for _, path := range []string{firstLight, swarm} {
 		for seed := uint64(1); seed <= 3; seed++ {
