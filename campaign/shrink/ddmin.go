@@ -1,9 +1,9 @@
 package shrink
 
-// minimize returns a subset of 0…n-1, ascending, for which fails is true and
-// from which no single element can be left out: delta debugging after Zeller
-// and Hildebrandt. All of 0…n-1 is taken to fail. When fails answers differently
-// for the same subset, or gives up, the result is the smallest it agreed to.
+// minimize implements delta debugging (Zeller and Hildebrandt). It returns an ascending
+// subset of 0…n-1 for which fails is true and from which no single element can be removed.
+// The full set is assumed to fail. If fails is nondeterministic or gives up, the result is
+// the smallest subset for which it returned true.
 func minimize(n int, fails func(keep []int) bool) []int {
 	all := make([]int, n)
 	for i := range all {
@@ -29,8 +29,8 @@ func minimize(n int, fails func(keep []int) bool) []int {
 	return all
 }
 
-// reduce splits the elements into parts and tries each part alone, and then
-// all without each. alone says which of the two it was.
+// reduce splits all into parts and tries each part alone, then each part's complement. It
+// returns the first failing subset, or nil. alone is true if that subset is a single part.
 func reduce(all []int, parts int, fails func([]int) bool) (smaller []int, alone bool) {
 	bound := func(i int) int { return len(all) * i / parts }
 	for i := range parts {
@@ -39,7 +39,7 @@ func reduce(all []int, parts int, fails func([]int) bool) (smaller []int, alone 
 		}
 	}
 	if parts == 2 {
-		return nil, false // the rest of two parts is the other part
+		return nil, false // with two parts, each complement was already tried
 	}
 	for i := range parts {
 		rest := append(append([]int(nil), all[:bound(i)]...), all[bound(i+1):]...)

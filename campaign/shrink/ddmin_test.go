@@ -37,8 +37,8 @@ func TestMinimize(t *testing.T) {
 	}
 }
 
-// Whatever fails, the result fails, and does not when any one element is left
-// out: for a predicate of which only that the whole fails is known.
+// For any predicate that fails on the full set, the result fails, and stops failing if any
+// one element is removed.
 func TestMinimizeIsMinimal(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 40).Draw(t, "n")
@@ -77,7 +77,7 @@ func TestMinimizeIsMinimal(t *testing.T) {
 	})
 }
 
-// A few needed elements among many are found with few questions.
+// minimize finds a few required elements among many with few calls of the predicate.
 func TestMinimizeIsQuick(t *testing.T) {
 	const n = 1024
 	asked := 0

@@ -1,58 +1,55 @@
-// Package shrink finds the shortest story of a failure: the smallest plan that
-// still fails for the same reason.
+// Package shrink reduces a failing plan to the smallest plan that still fails for the same
+// reason.
 //
-// It owns the search: what is left out in which order, which candidates count
-// as the same failure, and what is told about the result. It runs nothing
-// itself: a candidate is tried by an Oracle, so that the same search serves the
-// simulated world, real processes, and tests.
+// The package decides what to remove and in which order, decides which candidates show the
+// same failure, and reports the result. An Oracle runs each candidate, so the same search
+// works for the simulation, for real processes and for tests.
 //
 //	small, err := shrink.Shrink(ctx, shrink.Options{
 //		Plan: plan, Noise: noise, Oracle: oracle, Accept: shrink.Simulated(), CPU: time.Minute,
 //	})
 //	if err != nil {
-//		return err // the run does not fail, or failed otherwise
+//		return err // the run does not fail, or the harness failed
 //	}
 //	fmt.Println(small.After.Faults, "faults,", small.After.Messages, "messages")
 //
 // # The same failure
 //
-// A failure is known by its fingerprint: a required property and the cause its
-// checker names. A run may show several; a loss of data is shrunk first, or else
-// the earliest violation, unless Options.Want names another. A candidate is
-// accepted when one of its runs shows that fingerprint. A run that fails without
-// showing it has met something else: it is kept as a further finding and not
-// followed.
+// A failure is identified by its fingerprint: a required property and the cause that its
+// checker names. A run may show several failures. Unless Options.Want names one, the search
+// shrinks data loss if there is any, and otherwise the earliest violation. A candidate is
+// accepted when one of its runs shows that fingerprint. Failures with other fingerprints
+// are recorded as additional findings but not shrunk.
 //
-// # The order
+// # Order of steps
 //
-//  1. what follows the violation is cut off, and with it what never took effect;
-//     then classes and kinds of faults that a few runs show to be needless;
-//  2. the warm-up, the claims and the quiet windows;
-//  3. triggers become times, those at which the faults took effect; one that
-//     waits for a point of the broker's code only where a time does as well;
-//  4. all messages but those of the violation; where these do not fail alone,
-//     they and an end of the broker at a point of its code;
-//  5. classes and kinds of fault, then clients: channels, consumers, producers;
-//  6. faults, by delta debugging, until none can be left out;
-//  7. messages: few large ones for many small ones, then delta debugging. Each
-//     keeps its producer and its counter;
-//  8. smaller and rounder numbers, an earlier start, plain payloads, and a
-//     network of constant latency.
+//   - Cut the plan after the violation and remove faults that never took effect. Then
+//     remove the classes and kinds of fault that a few runs show to be unnecessary.
+//   - Remove the warm-up, the claims and the quiet windows.
+//   - Replace each trigger with the time at which its fault took effect. A trigger on a
+//     point in the broker's code is replaced only if a fixed time works as well.
+//   - Keep only the messages in the violation. If they do not fail alone, add a broker
+//     crash at a point in its code.
+//   - Remove classes and kinds of fault, then channels, consumers and producers.
+//   - Remove faults by delta debugging.
+//   - Replace many small messages with a few large ones, then remove messages by delta
+//     debugging. Each message keeps its producer and counter.
+//   - Use smaller and rounder numbers, an earlier start, fixed-size payloads and constant
+//     network latency.
 //
-// The order is gone through again while it still makes the plan smaller.
+// The steps repeat for as long as they make the plan smaller.
 //
 // # Noise
 //
-// Leaving something out moves everything behind it, and a failure that needs
-// two things within a millisecond goes away with the noise it was found under.
-// So a candidate is run under up to Acceptance.Runs noises, first the one under
-// which the best plan so far fails, then 0, 1, 2, …: it is rejected only when
-// none of them shows the failure. In a world without noise the runs are
-// repetitions.
+// Noise is the simulation's scheduler seed. Removing anything from a plan shifts all later
+// events, so a failure that needs two events within a millisecond disappears under its
+// original seed. A candidate therefore runs with up to Acceptance.Runs seeds: first the
+// seed with which the best plan so far fails, then 0, 1, 2, … It is rejected only if none
+// of them shows the failure. Outside the simulation, the runs are plain repetitions.
 //
 // # Determinism
 //
-// The search tries one candidate after the other and looks at nothing but their
-// outcomes: the same plan, noise and oracle give the same result, unless the
-// CPU time runs out before the search is over. Result.Complete tells.
+// The search tries candidates one at a time and depends only on their outcomes. The same
+// plan, noise and oracle give the same result unless the CPU budget runs out first, in
+// which case Result.Complete is false.
 package shrink

@@ -9,11 +9,11 @@ import (
 	"pestle/workload"
 )
 
-// The functions of this file return a changed copy of a plan. What they return
-// may be no valid plan: the search looks.
+// The functions in this file return a modified copy of a plan. The copy may be invalid; the
+// search validates it before running it.
 
-// copied returns a plan that shares no memory with p.
-func copied(p scenarios.Plan) scenarios.Plan {
+// clonePlan returns a deep copy of p.
+func clonePlan(p scenarios.Plan) scenarios.Plan {
 	if p.Network != nil {
 		n := *p.Network
 		p.Network = &n
@@ -43,12 +43,12 @@ func copied(p scenarios.Plan) scenarios.Plan {
 	return p
 }
 
-// keepFaults leaves out the faults that keep does not want. One that waited for
-// a fault left out gets the time at which it took effect in the trial; where it
-// never did, it goes too.
+// keepFaults removes the faults for which keep returns false. A fault triggered by a
+// removed fault is anchored to the time at which it took effect in the trial, or is removed
+// too if it never took effect.
 func keepFaults(p scenarios.Plan, t Trial, keep func(faults.Fault) bool) scenarios.Plan {
-	p = copied(p)
-	number := map[int]int{} // new ref by old one
+	p = clonePlan(p)
+	number := map[int]int{} // maps old Ref to new Ref
 	var kept []faults.Fault
 	for _, f := range p.Faults {
 		if keep(f) {
@@ -60,7 +60,7 @@ func keepFaults(p scenarios.Plan, t Trial, keep func(faults.Fault) bool) scenari
 			continue
 		}
 		if after := f.Anchor.After; after != nil && after.Fault != 0 {
-			if _, there := number[after.Fault]; !there && !timed(&f, t) {
+			if _, there := number[after.Fault]; !there && !anchorToTime(&f, t) {
 				delete(number, f.Ref)
 				continue
 			}
@@ -78,9 +78,9 @@ func keepFaults(p scenarios.Plan, t Trial, keep func(faults.Fault) bool) scenari
 	return p
 }
 
-// timed anchors a fault to the time at which it took effect in the trial. It
-// reports false when it never did.
-func timed(f *faults.Fault, t Trial) bool {
+// anchorToTime anchors a fault to the time at which it took effect in the trial. It returns
+// false if the fault never took effect.
+func anchorToTime(f *faults.Fault, t Trial) bool {
 	at, ok := t.effective(f.Ref)
 	if ok {
 		f.Anchor = faults.Anchor{At: at}
@@ -88,8 +88,8 @@ func timed(f *faults.Fault, t Trial) bool {
 	return ok
 }
 
-// withoutProcess leaves out the faults that need a process, and takes it out of
-// the sides of partitions.
+// withoutProcess removes the faults that depend on the named process, and removes the
+// process from the sides of partitions.
 func withoutProcess(p scenarios.Plan, t Trial, name string) scenarios.Plan {
 	p = keepFaults(p, t, func(f faults.Fault) bool {
 		return f.Target != name && f.Peer != name && !slices.Equal(f.Side, []string{name})
@@ -101,15 +101,15 @@ func withoutProcess(p scenarios.Plan, t Trial, name string) scenarios.Plan {
 	return p
 }
 
-// withoutConsumer leaves a consumer out.
+// withoutConsumer removes the named consumer and its faults.
 func withoutConsumer(p scenarios.Plan, t Trial, name string) scenarios.Plan {
 	p = withoutProcess(p, t, name)
 	p.Workload.Consumers = slices.DeleteFunc(p.Workload.Consumers, func(c scenarios.Consumer) bool { return c.Name == name })
 	return p
 }
 
-// withoutProducer leaves a producer out. Producers are numbered without gaps:
-// those behind it move up, with their faults.
+// withoutProducer removes the named producer. Producers are numbered without gaps, so later
+// producers are renumbered and their faults updated.
 func withoutProducer(p scenarios.Plan, t Trial, name string) scenarios.Plan {
 	p = withoutProcess(p, t, name)
 	list := p.Workload.Producers
@@ -124,7 +124,7 @@ func withoutProducer(p scenarios.Plan, t Trial, name string) scenarios.Plan {
 	return p
 }
 
-// rename gives the faults of a process to its new name.
+// rename replaces a process name in all faults of the plan.
 func rename(p *scenarios.Plan, from, to string) {
 	for i := range p.Faults {
 		f := &p.Faults[i]
@@ -141,11 +141,11 @@ func rename(p *scenarios.Plan, from, to string) {
 	}
 }
 
-// keepMessages lets producers send these messages only.
+// keepMessages restricts the producers to sending the given messages.
 func keepMessages(p scenarios.Plan, ids []workload.ID) scenarios.Plan {
-	p = copied(p)
+	p = clonePlan(p)
 	for i := range p.Workload.Producers {
-		sent := workload.Ranges{} // none, where nil would be all
+		sent := workload.Ranges{} // empty means no messages; nil would mean all
 		for _, id := range ids {
 			if id.Producer == i+1 {
 				sent.Add(id.Counter)
@@ -156,8 +156,8 @@ func keepMessages(p scenarios.Plan, ids []workload.ID) scenarios.Plan {
 	return p
 }
 
-// cut ends chaos at a time, and leaves out what the trial had not begun by
-// then, and the quiet windows that were not over.
+// cut ends the chaos phase at the given time. It removes the faults that had not taken
+// effect by then in the trial, and the quiet windows that had not ended.
 func cut(p scenarios.Plan, t Trial, at int64) scenarios.Plan {
 	p = keepFaults(p, t, func(f faults.Fault) bool {
 		began, ok := t.effective(f.Ref)
@@ -168,12 +168,12 @@ func cut(p scenarios.Plan, t Trial, at int64) scenarios.Plan {
 	return p
 }
 
-// earlier moves everything in chaos towards its start: faults, quiet windows and
-// the end of chaos by so much, and the messages by as many turns of their
-// producer as fit into it. What would begin before chaos loses that part. Less
-// than nothing moves all but the messages away.
-func earlier(p scenarios.Plan, by int64) scenarios.Plan {
-	p = copied(p)
+// shiftEarlier moves the faults, the quiet windows and the end of the chaos phase earlier
+// by the given number of ns. Messages move by the number of whole send intervals that fit
+// in that time. A fault that would start before the chaos phase is shortened. A negative
+// value moves everything except the messages later.
+func shiftEarlier(p scenarios.Plan, by int64) scenarios.Plan {
+	p = clonePlan(p)
 	p.Phases.Chaos -= by
 	for i := range p.Faults {
 		f := &p.Faults[i]

@@ -13,8 +13,8 @@ import (
 
 func after(e faults.Event) faults.Anchor { return faults.Anchor{After: &e} }
 
-// A fault that waited for one left out gets its time; where it never took
-// effect, it goes too. Refs count anew.
+// A fault triggered by a removed fault gets a fixed time, or is removed too if it never
+// took effect. The remaining faults are renumbered.
 func TestKeepFaults(t *testing.T) {
 	p := example(t)
 	p.Faults = []faults.Fault{
@@ -60,7 +60,8 @@ func TestKeepFaults(t *testing.T) {
 	}
 }
 
-// A producer leaves with its faults; those behind it move up with theirs.
+// Removing a producer removes its faults and renumbers the later producers, also in their
+// faults.
 func TestWithoutProducer(t *testing.T) {
 	p := example(t)
 	p.Faults = []faults.Fault{
@@ -73,7 +74,7 @@ func TestWithoutProducer(t *testing.T) {
 	}
 	p.Workload.Producers[2].Only = [][2]uint64{{4, 4}}
 	got := withoutProducer(p, Trial{}, "producer-2")
-	want := copied(p)
+	want := clonePlan(p)
 	want.Workload.Producers = []scenarios.Producer{p.Workload.Producers[0], p.Workload.Producers[2]}
 	want.Workload.Producers[1].Name = "producer-2"
 	want.Faults = []faults.Fault{
@@ -115,9 +116,10 @@ func TestKeepMessages(t *testing.T) {
 	}
 }
 
-// Everything moves together; a message never before the first turn.
+// Faults, quiet windows and messages shift together, but no message moves before its
+// producer's first send.
 func TestEarlier(t *testing.T) {
-	p := example(t) // a turn takes 50 ms
+	p := example(t) // producers send every 50 ms
 	p.Phases.Quiet = []scenarios.Quiet{{From: 8 * second, To: 11 * second}}
 	p.Faults = []faults.Fault{
 		{Ref: 1, Kind: faults.Kill, Target: "broker-1", For: second, Anchor: faults.Anchor{At: 3 * second}},
@@ -125,8 +127,8 @@ func TestEarlier(t *testing.T) {
 		{Ref: 3, Kind: faults.Kill, Target: "consumer-a-1", For: 3 * second, Anchor: faults.Anchor{At: second}},
 	}
 	p = keepMessages(p, []workload.ID{{Producer: 1, Counter: 61}, {Producer: 1, Counter: 70}, {Producer: 2, Counter: 20}, {Producer: 2, Counter: 30}})
-	got := earlier(p, 2*second+49*millisecond)
-	want := copied(p)
+	got := shiftEarlier(p, 2*second+49*millisecond)
+	want := clonePlan(p)
 	want.Phases.Chaos -= 2049 * millisecond
 	want.Phases.Quiet = []scenarios.Quiet{{From: 5951 * millisecond, To: 8951 * millisecond}}
 	want.Faults[0].Anchor.At = 951 * millisecond
@@ -138,8 +140,7 @@ func TestEarlier(t *testing.T) {
 	}
 }
 
-// Whatever is left out of a plan, what is left is a plan, and the plan it came
-// from is what it was.
+// Every edit yields a valid plan and leaves the original plan unchanged.
 func TestEditsLeaveAPlan(t *testing.T) {
 	swarm, err := scenarios.Load("../../scenarios/swarm.yaml", nil)
 	if err != nil {
@@ -180,8 +181,8 @@ func TestEditsLeaveAPlan(t *testing.T) {
 			if was.Hash() != before {
 				t.Fatal("the plan itself was changed")
 			}
-			// Of a partition nothing may be left that divides; the search sees
-			// that, and tries it no further.
+			// An edit may leave a partition with an empty side. The search skips such
+			// invalid plans.
 			if err := p.Validate(); err != nil && !slices.ContainsFunc(p.Faults, func(f faults.Fault) bool { return f.Kind == faults.Partition }) {
 				t.Fatalf("%v\n%s", err, p.Canonical())
 			}

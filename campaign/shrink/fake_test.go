@@ -19,7 +19,7 @@ var (
 	another = Fingerprint{Property: "message-ordering", Cause: "overtaken"}
 )
 
-// failing is a verdict that shows these fingerprints, in this order.
+// failing returns a verdict with one violation per fingerprint, in the given order.
 func failing(shown ...Fingerprint) checker.Verdict {
 	v := checker.Verdict{Status: checker.Pass}
 	for i, f := range shown {
@@ -32,13 +32,12 @@ func failing(shown ...Fingerprint) checker.Verdict {
 	return v
 }
 
-// fake is an oracle of which only the verdict is made up: every fault takes
-// effect at its time, and every message of the first three turns is sent, but
-// for those that the plan leaves out.
+// fake is an Oracle whose verdict the test supplies. Every fault takes effect on schedule,
+// and each producer sends its first three messages unless the plan excludes them.
 type fake struct {
 	t       testing.TB
 	verdict func(p scenarios.Plan, noise uint64) checker.Verdict
-	runs    map[string]int // by plan hash
+	runs    map[string]int // number of runs, by plan hash
 }
 
 func (f *fake) try(_ context.Context, p scenarios.Plan, noise uint64) (Trial, error) {
@@ -71,7 +70,7 @@ func sends(x scenarios.Producer, counter uint64) bool {
 	return x.Only == nil || slices.ContainsFunc(x.Only, func(r [2]uint64) bool { return r[0] <= counter && counter <= r[1] })
 }
 
-// example is a plan with ten faults of several kinds, three producers and three
+// example returns a plan with ten faults of several kinds, three producers and three
 // consumers.
 func example(t testing.TB) scenarios.Plan {
 	t.Helper()

@@ -10,11 +10,11 @@ import (
 	"pestle/workload"
 )
 
-// Fingerprint distinguishes one failure from another. Make one from stored data
-// with NewFingerprint, so that equal failures compare equal.
+// Fingerprint distinguishes one failure from another. Use NewFingerprint for stored data,
+// so that equal failures compare equal.
 type Fingerprint struct {
-	Property string `json:"property"` // slug
-	Cause    string `json:"cause"`    // the current sentence of the cause
+	Property string `json:"property"` // slug of the violated property
+	Cause    string `json:"cause"`    // the cause, in this release's wording
 }
 
 // NewFingerprint returns the fingerprint of a violation that any release may
@@ -31,10 +31,9 @@ type Symptom struct {
 	Violation checker.Violation
 }
 
-// Symptoms lists the fingerprints that a verdict shows of required properties,
-// each with its first violation: a loss of data first, for other things follow
-// from it and nothing is worse, then the earliest; of equal times the first in
-// the catalog.
+// Symptoms returns the first violation of each fingerprint among a verdict's required
+// properties. Data loss comes first, because it is the worst failure and causes others. The
+// rest are ordered by time, with ties in catalog order.
 func Symptoms(v checker.Verdict) []Symptom {
 	var list []Symptom
 	for _, p := range v.Properties {
@@ -42,24 +41,24 @@ func Symptoms(v checker.Verdict) []Symptom {
 			continue
 		}
 		for _, violation := range p.Violations {
-			list = add(list, Symptom{NewFingerprint(p.Slug, violation.Code, violation.Cause), violation})
+			list = insertSymptom(list, Symptom{NewFingerprint(p.Slug, violation.Code, violation.Cause), violation})
 		}
 	}
-	slices.SortStableFunc(list, func(a, b Symptom) int { return cmp.Compare(minor(a), minor(b)) })
+	slices.SortStableFunc(list, func(a, b Symptom) int { return cmp.Compare(priority(a), priority(b)) })
 	return list
 }
 
-// minor is 0 for a loss of data and 1 for anything else.
-func minor(s Symptom) int {
+// priority returns a sort key: 0 for data loss and 1 for any other failure.
+func priority(s Symptom) int {
 	if s.Property == checker.NoDataLoss {
 		return 0
 	}
 	return 1
 }
 
-// add puts a symptom where its time belongs, unless its fingerprint is there
-// already: the violations of a property are in the order of their proof.
-func add(list []Symptom, s Symptom) []Symptom {
+// insertSymptom inserts s in time order, unless the list already has its fingerprint. A
+// property's violations arrive in the order of their detection, so the first one is kept.
+func insertSymptom(list []Symptom, s Symptom) []Symptom {
 	at := len(list)
 	for i := range list {
 		if list[i].Fingerprint == s.Fingerprint {
@@ -72,8 +71,8 @@ func add(list []Symptom, s Symptom) []Symptom {
 	return slices.Insert(list, at, s)
 }
 
-// shows returns the symptom of a fingerprint, if the verdict shows it.
-func shows(v checker.Verdict, want Fingerprint) (Symptom, bool) {
+// findSymptom returns the verdict's symptom with the given fingerprint, if there is one.
+func findSymptom(v checker.Verdict, want Fingerprint) (Symptom, bool) {
 	for _, s := range Symptoms(v) {
 		if s.Fingerprint == want {
 			return s, true
@@ -82,11 +81,12 @@ func shows(v checker.Verdict, want Fingerprint) (Symptom, bool) {
 	return Symptom{}, false
 }
 
-// idPattern finds message ids in a violation's sentence: the other half of a
-// wrong order is named only there.
+// idPattern matches message IDs in a violation's description. For an ordering violation,
+// only the description names the second message.
 var idPattern = regexp.MustCompile(`producer-[0-9]+-[0-9]+`)
 
-// messages returns the messages that the violation names, its own first.
+// messages returns the IDs of the messages that the violation names, starting with
+// Violation.ID.
 func (s Symptom) messages() []workload.ID {
 	var ids []workload.ID
 	for _, text := range append([]string{s.Violation.ID}, idPattern.FindAllString(s.Violation.Detail, -1)...) {

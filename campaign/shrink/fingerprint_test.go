@@ -8,8 +8,8 @@ import (
 	"pestle/workload"
 )
 
-// What a run shows: of required properties that fail each cause once, with its
-// first violation, the earliest proven first.
+// Symptoms returns the first violation of each cause among the failed required properties,
+// earliest first.
 func TestSymptoms(t *testing.T) {
 	fails := func(slug string, violations ...checker.Violation) checker.Property {
 		return checker.Property{Slug: slug, Required: true, Status: checker.Fail, Violations: violations}
@@ -38,10 +38,10 @@ func TestSymptoms(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("%q\nwant\n%q", got, want)
 	}
-	if s, ok := shows(v, Fingerprint{"no-data-loss", "given back"}); !ok || s.Violation.ID != "c" {
+	if s, ok := findSymptom(v, Fingerprint{"no-data-loss", "given back"}); !ok || s.Violation.ID != "c" {
 		t.Errorf("shows %v, %v", s, ok)
 	}
-	if s, ok := shows(v, Fingerprint{"no-data-corruption", "flipped"}); ok {
+	if s, ok := findSymptom(v, Fingerprint{"no-data-corruption", "flipped"}); ok {
 		t.Errorf("shows %v of a property that is not required", s)
 	}
 }
@@ -60,7 +60,7 @@ func TestAFailureIsTheSameInTheWordsOfAnyRelease(t *testing.T) {
 		Slug: checker.NoDataLoss, Required: true, Status: checker.Fail,
 		Violations: []checker.Violation{{Code: "acked-message-lost", Cause: "reworded"}},
 	}}}
-	if _, ok := shows(v, stored); !ok {
+	if _, ok := findSymptom(v, stored); !ok {
 		t.Errorf("%v is not among %v", stored, Symptoms(v))
 	}
 }

@@ -8,19 +8,19 @@ import (
 	"pestle/scenarios"
 )
 
-// plain makes the numbers of the plan small and round.
-func (s *search) plain(ctx context.Context) {
-	s.edit(ctx, func(p *scenarios.Plan) { p.Features = nil }) // their names: what is left of them are numbers
+// simplifyNumbers makes the plan's numbers small and round.
+func (s *search) simplifyNumbers(ctx context.Context) {
+	s.edit(ctx, func(p *scenarios.Plan) { p.Features = nil }) // only labels; their effects are in the other fields
 	s.flatNetwork(ctx)
 	s.edit(ctx, func(p *scenarios.Plan) {
 		p.Target.Knobs = nil
 		for i := range p.Workload.Producers {
-			p.Workload.Producers[i].Largest = 0 // or what they send to be refused would be taken
+			p.Workload.Producers[i].Largest = 0 // the broker would now accept the oversized messages
 		}
 	})
-	s.plainWorkload(ctx)
+	s.simplifyWorkload(ctx)
 	for i := range s.best.plan.Faults {
-		s.plainFault(ctx, i)
+		s.simplifyFault(ctx, i)
 	}
 	for _, chaos := range []int64{1, 2, 3, 5, 10, 20, 30, 60} {
 		if chaos*second >= s.best.plan.Phases.Chaos || s.edit(ctx, func(p *scenarios.Plan) { p.Phases.Chaos = chaos * second }) {
@@ -47,7 +47,7 @@ func (s *search) flatNetwork(ctx context.Context) {
 	}
 }
 
-// plainPayload is the size of a payload that says nothing by its size.
+// plainPayload is an unremarkable payload size, in bytes.
 const plainPayload = 100
 
 // payloads gives every payload the same size.
@@ -59,7 +59,7 @@ func (s *search) payloads(ctx context.Context, size int) {
 	})
 }
 
-func (s *search) plainWorkload(ctx context.Context) {
+func (s *search) simplifyWorkload(ctx context.Context) {
 	s.payloads(ctx, plainPayload)
 	for _, plain := range []func(*scenarios.Producer){
 		func(x *scenarios.Producer) { x.Pending = 1 },
@@ -119,8 +119,8 @@ func (s *search) plainWorkload(ctx context.Context) {
 	}
 }
 
-// plainFault makes the numbers of one fault small and round.
-func (s *search) plainFault(ctx context.Context, i int) {
+// simplifyFault makes the numbers of fault i small and round.
+func (s *search) simplifyFault(ctx context.Context, i int) {
 	spec, _ := faults.Find(s.best.plan.Faults[i].Kind)
 	s.number(ctx, i, rounder, func(f *faults.Fault) *int64 { return &f.Anchor.At })
 	if s.best.plan.Faults[i].Anchor.After != nil {
@@ -139,7 +139,7 @@ func (s *search) plainFault(ctx context.Context, i int) {
 	}
 }
 
-// number tries values in place of one number of a fault, the plainest first.
+// number tries simpler values for one numeric field of fault i, simplest first.
 func (s *search) number(ctx context.Context, i int, plainer func(v int64) []int64, of func(*faults.Fault) *int64) {
 	f := s.best.plan.Faults[i]
 	for _, v := range plainer(*of(&f)) {
@@ -149,7 +149,7 @@ func (s *search) number(ctx context.Context, i int, plainer func(v int64) []int6
 	}
 }
 
-// param does the same with a numeric parameter.
+// param tries smaller values for the named parameter of fault i.
 func (s *search) param(ctx context.Context, i int, name string, least int64) {
 	f := s.best.plan.Faults[i]
 	for _, v := range smaller(least)(f.Value(name)) {
@@ -159,12 +159,13 @@ func (s *search) param(ctx context.Context, i int, name string, least int64) {
 	}
 }
 
-// units are the round numbers: nanoseconds, permille and counts alike.
+// units returns the round numbers used for nanoseconds, permille and counts alike, largest
+// first.
 func units() []int64 {
 	return []int64{second, 100 * millisecond, 10 * millisecond, millisecond, 100 * microsecond, 1000, 100, 10, 1}
 }
 
-// rounder lists times near v, the roundest first, and none that is v itself.
+// rounder returns round times near v, roundest first, excluding v itself.
 func rounder(v int64) []int64 {
 	var list []int64
 	for _, unit := range units()[:4] {
@@ -174,8 +175,9 @@ func rounder(v int64) []int64 {
 	return except(list, v)
 }
 
-// smaller lists numbers from least up to below v: least itself, then powers of
-// ten, and v cut to one digit. A negative v is listed by its size.
+// smaller returns a function that lists replacements for v: least, then the powers of ten
+// between least and v, then v truncated to one significant digit. A negative v is treated
+// by its magnitude.
 func smaller(least int64) func(v int64) []int64 {
 	return func(v int64) []int64 {
 		size, sign := v, int64(1)
@@ -208,23 +210,24 @@ func except(list []int64, v int64) []int64 {
 	return out
 }
 
-// earlier moves faults and messages towards the start of chaos, as far as they
-// go or else by a half, a quarter, … of that. What lasts until the messages may
-// begin with chaos.
-func (s *search) earlier(ctx context.Context) {
+// startEarlier moves faults and messages towards the start of the chaos phase. It tries the
+// largest possible shift, then half of it, a quarter, and so on. A fault that lasts until
+// the messages are sent may end up starting with the chaos phase.
+func (s *search) startEarlier(ctx context.Context) {
 	for _, first := range []int64{s.firstOf(func(f faults.Fault) int64 { return f.Anchor.At + f.For }), s.firstOf(func(f faults.Fault) int64 { return f.Anchor.At })} {
-		for by := (first - ahead) / millisecond * millisecond; by > ahead; by /= 2 {
-			if s.try(ctx, earlier(s.best.plan, by)) {
+		for by := (first - leadIn) / millisecond * millisecond; by > leadIn; by /= 2 {
+			if s.try(ctx, shiftEarlier(s.best.plan, by)) {
 				return
 			}
 		}
 	}
 }
 
-// ahead is what stays of chaos in front of the first thing in it.
-const ahead = 100 * millisecond
+// leadIn is the time kept between the start of the chaos phase and its first event.
+const leadIn = 100 * millisecond
 
-// firstOf is the earliest of a moment of each timed fault and of the messages.
+// firstOf returns the earliest time among the messages' send times and moment(f) for each
+// fault with a fixed time.
 func (s *search) firstOf(moment func(faults.Fault) int64) int64 {
 	first := s.best.plan.Phases.Chaos
 	for _, f := range s.best.plan.Faults {

@@ -11,9 +11,9 @@ import (
 	"pestle/sim"
 )
 
-// Simulate is the Oracle of the simulated world: it runs and judges a plan in
-// memory. A broker that panics is a failure of the harness like any other:
-// shrinking must outlive its candidates.
+// Simulate is the Oracle for the simulation: it runs and checks a plan in memory. A panic
+// in the broker is returned as a harness error, so that one candidate cannot end the
+// search.
 func Simulate(ctx context.Context, plan scenarios.Plan, noise uint64) (trial Trial, err error) {
 	defer func() {
 		if broken := recover(); broken != nil {

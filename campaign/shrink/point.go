@@ -8,24 +8,24 @@ import (
 	"pestle/scenarios"
 )
 
-// atPoint tries the shortest stories that most failures of a broker have: the
-// message of the violation, and one end of the broker where the code is narrow,
-// with the consumer there or away. A fault that was lucky in its time is found
-// so, where no noise would bring its luck back once something else is left out.
-func (s *search) atPoint(ctx context.Context) {
+// crashAtPoint tries the minimal plans that reproduce most broker failures: the violation's
+// message plus one broker crash at a critical point in its code, with the consumer either
+// running or down. This reproduces failures that depended on a fault's exact timing, which
+// no scheduler seed restores once other parts of the plan are removed.
+func (s *search) crashAtPoint(ctx context.Context) {
 	ids := s.best.symptom.messages()
-	kind, ok := s.endOfBroker()
+	kind, ok := s.brokerCrashKind()
 	if len(ids) == 0 || !ok {
 		return
 	}
 	there := keepMessages(keepFaults(s.best.plan, s.best.trial, func(faults.Fault) bool { return false }), ids)
 	there.Phases.Quiet, there.Phases.WarmUpAcks = nil, 0
-	for _, p := range []scenarios.Plan{there, s.away(there)} {
+	for _, p := range []scenarios.Plan{there, s.withConsumerDown(there)} {
 		for _, delay := range []int64{0, 100 * microsecond, millisecond} {
 			for count := int64(1); count <= 3; count++ {
 				for _, point := range []string{"journal-write", "journal-sync", "ack", "delivery", "ledger-written", "requeue-due", "lease-expired", "deferral-due"} {
 					broker := p.Processes()[0]
-					candidate := copied(p)
+					candidate := clonePlan(p)
 					candidate.Faults = append(candidate.Faults, faults.Fault{
 						Ref: len(p.Faults) + 1, Kind: kind, Target: broker, For: 100 * millisecond,
 						Anchor: faults.Anchor{After: &faults.Event{Point: point, Count: count, Process: broker, Delay: delay}},
@@ -39,8 +39,9 @@ func (s *search) atPoint(ctx context.Context) {
 	}
 }
 
-// endOfBroker is the hardest kind of fault in the plan that ends a broker.
-func (s *search) endOfBroker() (faults.Kind, bool) {
+// brokerCrashKind returns the most severe kind of crash that the plan injects into the
+// first broker: power loss, or else kill.
+func (s *search) brokerCrashKind() (faults.Kind, bool) {
 	for _, kind := range []faults.Kind{faults.PowerLoss, faults.Kill} {
 		if has := func(f faults.Fault) bool { return f.Kind == kind && f.Target == s.best.plan.Processes()[0] }; slices.ContainsFunc(s.best.plan.Faults, has) {
 			return kind, true
@@ -49,9 +50,9 @@ func (s *search) endOfBroker() (faults.Kind, bool) {
 	return "", false
 }
 
-// away leaves one consumer, of the violation's channel, and keeps it away for
-// nearly all of chaos.
-func (s *search) away(p scenarios.Plan) scenarios.Plan {
+// withConsumerDown keeps a single consumer, on the violation's channel, and kills it for
+// nearly the whole chaos phase.
+func (s *search) withConsumerDown(p scenarios.Plan) scenarios.Plan {
 	list := p.Workload.Consumers
 	stays := max(0, slices.IndexFunc(list, func(c scenarios.Consumer) bool { return c.Channel == s.best.symptom.Violation.Channel }))
 	name := list[stays].Name

@@ -11,23 +11,23 @@ import (
 	"pestle/scenarios"
 )
 
-// RegressionDir is where the regression plans of the source tree are, seen from
-// its root. The tests of package sim run every file there.
+// RegressionDir is the directory of regression plans, relative to the root of the source
+// tree. The tests of package sim run every file in it.
 const RegressionDir = "sim/testdata/regressions"
 
 // RegressionSchema is the version of the file format.
 const RegressionSchema = 1
 
-// Regression is a failure that is kept: a plan with the noise under which it
-// failed. As a file it is one JSON object.
+// Regression is a saved failure: a plan and the scheduler seed with which it failed. Its
+// file holds one JSON object:
 //
 //	schema    RegressionSchema
 //	property  slug of the property that fails
-//	cause     why, in the checker's words
+//	cause     the checker's description of the cause
 //	code      the stable code of that cause; older files lack it
-//	fixed     true: the plan must not fail any more; false: it must fail as it did
-//	noise     under which it failed
-//	plan      as plan.json
+//	fixed     true: the plan must pass; false: it must still fail in the same way
+//	noise     the scheduler seed with which it failed
+//	plan      same format as plan.json
 type Regression struct {
 	Schema int `json:"schema"`
 	Fingerprint
@@ -37,16 +37,16 @@ type Regression struct {
 	Plan  scenarios.Plan `json:"plan"`
 }
 
-// NewRegression returns the failure of a shrunk run, not fixed yet.
+// NewRegression returns a Regression for a shrunk run, marked as not fixed.
 func NewRegression(r Result) Regression {
 	return Regression{Schema: RegressionSchema, Fingerprint: r.Symptom.Fingerprint, Code: r.Symptom.Violation.Code, Noise: r.Noise, Plan: r.Plan}
 }
 
-// regressionName is the form of a file's name, without its .json.
+// regressionName matches valid file names, without the .json extension.
 var regressionName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,63}$`)
 
-// Save writes the failure into RegressionDir of the source tree at root, as
-// name.json, and returns the file's path. An older file of that name stays.
+// Save writes the regression to name.json in RegressionDir of the source tree at root, and
+// returns the file's path. It fails if the file already exists.
 func (r Regression) Save(root, name string) (string, error) {
 	if !regressionName.MatchString(name) {
 		return "", fmt.Errorf("save regression: %q is no name of 1..64 of a-z, 0-9 and -", name)
@@ -77,7 +77,8 @@ func (r Regression) Save(root, name string) (string, error) {
 	return path, nil
 }
 
-// ParseRegression reads a file's content and checks it, the plan included.
+// ParseRegression parses and validates the content of a regression file, including its
+// plan.
 func ParseRegression(data []byte) (Regression, error) {
 	r, err := document.Decode[Regression](data, RegressionSchema)
 	if err != nil {
@@ -92,7 +93,7 @@ func ParseRegression(data []byte) (Regression, error) {
 	return r, nil
 }
 
-// ReadRegression reads a file.
+// ReadRegression reads and validates a regression file.
 func ReadRegression(path string) (Regression, error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
@@ -105,10 +106,10 @@ func ReadRegression(path string) (Regression, error) {
 	return r, nil
 }
 
-// Check runs the plan under its noise and as many others as Simulated tries,
-// since a change of the code moves what a noise means. One that is not fixed
-// has to show its failure under one of them; one that is fixed has to show none
-// under any.
+// Check runs the plan with its recorded scheduler seed and with others, up to
+// Simulated().Runs in total, because code changes alter the schedule that a seed produces.
+// An unfixed regression must show its failure with at least one seed. A fixed regression
+// must show no failure with any seed.
 func (r Regression) Check(ctx context.Context, oracle Oracle) error {
 	order := noises{first: r.Noise}
 	for range Simulated().Runs {
@@ -117,7 +118,7 @@ func (r Regression) Check(ctx context.Context, oracle Oracle) error {
 		if err != nil {
 			return fmt.Errorf("noise %d: %w", noise, err)
 		}
-		_, shown := shows(trial.Verdict, NewFingerprint(r.Property, r.Code, r.Cause))
+		_, shown := findSymptom(trial.Verdict, NewFingerprint(r.Property, r.Code, r.Cause))
 		switch symptoms := Symptoms(trial.Verdict); {
 		case shown && !r.Fixed:
 			return nil

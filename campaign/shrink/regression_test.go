@@ -66,8 +66,8 @@ func TestWrongRegressions(t *testing.T) {
 	}
 }
 
-// One that is open has to fail as it did under one of the noises; one that is
-// fixed must not fail at all.
+// An unfixed regression must reproduce its failure with at least one scheduler seed. A
+// fixed one must not fail with any.
 func TestRegressionCheck(t *testing.T) {
 	under := func(noise uint64, shown ...Fingerprint) Oracle {
 		return func(_ context.Context, _ scenarios.Plan, n uint64) (Trial, error) {
@@ -81,7 +81,7 @@ func TestRegressionCheck(t *testing.T) {
 		name   string
 		fixed  bool
 		oracle Oracle
-		want   string // "" for none
+		want   string // expected error text; "" means no error
 	}{
 		{"open, fails", false, under(5, wanted), ""},
 		{"open, fails under another noise", false, under(18, wanted), ""},

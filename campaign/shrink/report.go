@@ -17,36 +17,36 @@ import (
 const (
 	ReportName   = "shrink.json"
 	SequenceName = "sequence.txt" // the violation and the steps that lead to it, as text
-	OthersName   = "others"       // a folder of run directories: 1, 2, …
+	OthersName   = "others"       // holds run directories 1, 2, … for other failures
 )
 
 // ReportSchema is the version of shrink.json's format.
 const ReportSchema = 1
 
-// Report is shrink.json: how the run directory came to be.
+// Report is the content of shrink.json, which records how the shrunk run was found.
 //
 //	schema        ReportSchema
-//	run           the run directory that was shrunk, as it was named
+//	run           the run directory that was shrunk, as given by the user
 //	property      slug of the property that fails
-//	cause         why, in the checker's words
+//	cause         the checker's description of the cause
 //	code          the stable code of that cause; older files lack it
-//	detail        its first violation in the smallest run, in one sentence
-//	worth         that is what comes of the run's failure, with a fault of its own; absent: it is the failure
-//	told          what happens in that run and which faults it takes, in two sentences
-//	timeline      the steps of that run that lead to the violation, each with a stable code
-//	plan_hash     of the smallest plan
-//	noise         under which it fails
-//	trace_hash    of that run; absent outside sim
-//	command       the line that repeats it
-//	before,after  faults, messages, producers and consumers; messages are those sent
-//	runs          carried out while searching
-//	candidates    plans tried
-//	repeated      plans that came up again and were not run again
-//	cpu           ns spent
-//	complete      the search came to its end; else its time did
-//	others        other failures met on the way
-//	broken        runs that were failures of the harness
-//	broken_first  the first of them; absent without any
+//	detail        the first violation in the smallest run, in one sentence
+//	worth         true if faults were added to turn a premature ack into data loss; otherwise absent
+//	told          two sentences: what goes wrong, and which faults are needed
+//	timeline      the steps that lead to the violation, each with a stable code
+//	plan_hash     hash of the smallest plan
+//	noise         the scheduler seed with which it fails
+//	trace_hash    hash of that run's trace; absent outside sim
+//	command       the command that replays the run
+//	before,after  numbers of faults, messages sent, producers and consumers
+//	runs          number of runs during the search
+//	candidates    number of plans tried
+//	repeated      number of duplicate plans that were skipped
+//	cpu           CPU time used, in ns
+//	complete      false if the search ran out of time
+//	others        other failures found during the search
+//	broken        number of runs that ended in a harness error
+//	broken_first  the first harness error; absent if there was none
 type Report struct {
 	Schema      int           `json:"schema"`
 	Run         string        `json:"run"`
@@ -74,13 +74,15 @@ type Report struct {
 	Timeline []reports.TimelineEvent `json:"timeline,omitempty"`
 }
 
-// ReportOther is a failure met on the way.
+// ReportOther describes a different failure that was found during the search.
 type ReportOther struct {
 	Property string `json:"property"`
 	Cause    string `json:"cause"`
 	Code     string `json:"code,omitempty"`
 	Detail   string `json:"detail"`
-	Dir      string `json:"dir,omitempty"` // its run directory, relative to the report's; absent outside sim, where it need not fail again
+	// Dir is the failure's run directory, relative to the report's. It is empty outside the
+	// simulation, where the failure may not reproduce.
+	Dir string `json:"dir,omitempty"`
 }
 
 func newReport(run, command, world string, r Result) Report {
@@ -102,7 +104,7 @@ func newReport(run, command, world string, r Result) Report {
 	return report
 }
 
-// Line is the report as one JSON object on one line, without its newline.
+// Line returns the report as one line of JSON, without a trailing newline.
 func (r Report) Line() ([]byte, error) { return document.Line(r) }
 
 func (r Report) write(dir string) error {
@@ -116,8 +118,8 @@ func (r Report) write(dir string) error {
 	return nil
 }
 
-// Tell writes for people what was found; dir is the run directory as they named
-// it.
+// Tell writes a human-readable summary of the result to out. dir is the output directory as
+// given by the user.
 func (s Shrunk) Tell(out io.Writer, dir string) error {
 	var b strings.Builder
 	b.WriteString(s.sequence())

@@ -19,37 +19,39 @@ import (
 	"pestle/scenarios"
 )
 
-// RunOptions say which saved run to shrink, and where to.
+// RunOptions select the saved run to shrink and the output directory.
 type RunOptions struct {
-	Run     string // run directory of a run that fails
-	Out     string // run directory of the result; must not exist, or be empty
-	Program string // process: Pestle's own binary
-	// World is where the failure is looked for; "": where the run was. In another
-	// one its plan may need several noises to fail, or fail of something else.
+	Run     string // directory of the failing run
+	Out     string // output run directory; must be empty or not exist
+	Program string // path of the pestle binary, for the process world
+	// World is where candidates run; "" means the original run's world. In a different
+	// world, the plan may need several scheduler seeds to fail, or may fail for a different
+	// reason.
 	World string
 
-	Want   Fingerprint // of the failure; zero: that of the earliest violation
-	Accept Acceptance  // zero: Simulated in sim, and elsewhere 2 of 3 runs
+	Want   Fingerprint // failure to shrink; zero selects the first of Symptoms
+	Accept Acceptance  // zero means Simulated in sim, and 2 of 3 runs elsewhere
 	CPU    time.Duration
 
-	// Command gives the line that repeats the run of a directory, for the
-	// reports; nil: pestle replay and the directory.
+	// Command returns the command line that replays the run in dir, for use in reports. If
+	// it is nil, "pestle replay DIR" is used.
 	Command  func(dir string) string
 	Progress func(Progress)
 }
 
-// Shrunk is a run directory with the shortest story of a failure.
+// Shrunk describes the run directory that holds the minimal reproduction of a failure.
 type Shrunk struct {
 	Result
 	Report   Report
-	Final    campaign.Result  // of the run in the directory
-	Smallest reports.Smallest // as the report of the run that was shrunk has it
+	Final    campaign.Result  // result of the run saved in the directory
+	Smallest reports.Smallest // summary added to the original run's report
 }
 
-// Run shrinks a saved run, whose report begins with the smallest one then. What it
-// writes into Out is a run directory like any other, with shrink.json and the run
-// directories of the other failures met on the way; a run that fails is in it, which
-// outside sim may take some tries. The error is ErrNoFailure when the run does not fail any more.
+// Run shrinks a saved run and adds the smallest run to the top of the original's report. It
+// writes an ordinary run directory to Out, plus shrink.json and run directories for any
+// other failures found. The saved run is always a failing one, which may take several tries
+// outside the simulation. Run returns ErrNoFailure if the original plan does not fail with
+// this build.
 func Run(ctx context.Context, o RunOptions) (Shrunk, error) {
 	if o.Command == nil {
 		o.Command = page.ReplayCommand
@@ -100,9 +102,9 @@ func Run(ctx context.Context, o RunOptions) (Shrunk, error) {
 	return o.write(ctx, result, search, lineage)
 }
 
-// write carries the smallest plan out once more, into its run directory.
+// write runs the smallest plan once more and saves it in the output directory.
 func (o RunOptions) write(ctx context.Context, r Result, search Options, lineage campaign.Lineage) (Shrunk, error) {
-	ctx = context.WithoutCancel(ctx) // an end asked for ends the search, not what is kept of it
+	ctx = context.WithoutCancel(ctx) // cancellation stops the search but must not lose its result
 	done := Shrunk{Result: r, Report: newReport(o.Run, o.Command(o.Out), search.World, r)}
 	var err error
 	for range search.Accept.Runs {
@@ -119,7 +121,7 @@ func (o RunOptions) write(ctx context.Context, r Result, search Options, lineage
 			return done, fmt.Errorf("remove a run that did not fail: %w", err)
 		}
 	}
-	if _, same := shows(done.Final.Verdict, r.Symptom.Fingerprint); !same {
+	if _, same := findSymptom(done.Final.Verdict, r.Symptom.Fingerprint); !same {
 		return done, fmt.Errorf("the smallest plan does not fail when it is run once more: it is in %s, or else was run %d times", o.Out, search.Accept.Runs)
 	}
 	for i, other := range done.Others {
@@ -134,7 +136,7 @@ func (o RunOptions) write(ctx context.Context, r Result, search Options, lineage
 			return done, fmt.Errorf("keep another failure met on the way: %w", err)
 		}
 	}
-	if err := o.tell(&done, search.Want); err != nil {
+	if err := o.updateReports(&done, search.Want); err != nil {
 		return done, err
 	}
 	if err := os.WriteFile(filepath.Join(o.Out, SequenceName), []byte(done.sequence()), 0o644); err != nil {
@@ -143,8 +145,9 @@ func (o RunOptions) write(ctx context.Context, r Result, search Options, lineage
 	return done, done.Report.write(o.Out)
 }
 
-// tell puts the story of the smallest run in front of both reports.
-func (o RunOptions) tell(done *Shrunk, want Fingerprint) error {
+// updateReports adds the smallest run's failure timeline to the top of the original and the
+// shrunk report.
+func (o RunOptions) updateReports(done *Shrunk, want Fingerprint) error {
 	events, err := stream.ReadDir(o.Out)
 	if err != nil {
 		return err
@@ -180,19 +183,19 @@ func (o RunOptions) tell(done *Shrunk, want Fingerprint) error {
 	return campaign.Retell(o.Run, s)
 }
 
-// Processes is the Oracle of the worlds of real processes.
+// Processes provides the Oracle for the worlds that run real processes.
 type Processes struct {
 	World   string // campaign.WorldProcess or campaign.WorldDocker
-	Program string // Pestle's own binary
+	Program string // path of the pestle binary
 }
 
-// Try carries a plan out in a run directory that is gone afterwards.
+// Try runs a plan in a temporary run directory, which it removes afterwards.
 func (p Processes) Try(ctx context.Context, plan scenarios.Plan, noise uint64) (Trial, error) {
 	dir, err := os.MkdirTemp("", "pestle-shrink-")
 	if err != nil {
 		return Trial{}, fmt.Errorf("make a directory for a candidate: %w", err)
 	}
-	defer func() { _ = os.RemoveAll(dir) }() // a directory of the system's temporary folder
+	defer func() { _ = os.RemoveAll(dir) }() // best effort: it is a temporary directory
 	result, err := campaign.Run(ctx, plan, campaign.Options{
 		World: p.World, Noise: noise, Dir: dir, Command: "pestle shrink", Program: p.Program,
 	})

@@ -15,8 +15,8 @@ import (
 	"pestle/scenarios"
 )
 
-// many is the plan of a broker that acknowledges from memory, under faults of
-// which few matter.
+// many returns a plan with many faults, few of which matter, for a broker that acknowledges
+// before writing to disk.
 func many(t testing.TB, seed uint64, set ...string) scenarios.Plan {
 	t.Helper()
 	s, err := scenarios.Load("testdata/many.yaml", set)
@@ -30,8 +30,8 @@ func many(t testing.TB, seed uint64, set ...string) scenarios.Plan {
 	return p
 }
 
-// A broker that acknowledges before the disk loses what it held when it was
-// killed: a kill or a power loss, and the message.
+// A broker that acknowledges before writing to disk loses messages when it crashes. The
+// plan must shrink to one kill or power loss and the lost message.
 func TestShrinkALoss(t *testing.T) {
 	for seed := uint64(1); seed <= 2; seed++ {
 		o := shrink.Options{
@@ -63,7 +63,7 @@ func TestShrinkALoss(t *testing.T) {
 	}
 }
 
-// The result is a run directory like any other, with a story.
+// Shrinking writes an ordinary run directory whose report has a failure timeline.
 func TestShrinkARunDirectory(t *testing.T) {
 	dir := t.TempDir()
 	run, out := filepath.Join(dir, "run"), filepath.Join(dir, "small")
@@ -88,7 +88,8 @@ func TestShrinkARunDirectory(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	// Both reports begin with the story, and that of the whole run leads to the other.
+	// Both reports start with the failure timeline, and the original's report links to the
+	// shrunk one.
 	for _, row := range []struct{ dir, link string }{{out, ""}, {run, `href="../small/report.html"`}} {
 		text, err := os.ReadFile(filepath.Join(row.dir, reports.ReportName))
 		if err != nil {
@@ -129,10 +130,10 @@ func TestShrinkAPass(t *testing.T) {
 	}
 }
 
-// A simulation that panics is a failure of the harness, and not the end.
+// Simulate returns a panic as a harness error instead of crashing.
 func TestSimulateOutlivesAPanic(t *testing.T) {
 	p := many(t, 1)
-	p.Workload.Producers[0].Interval = 0 // no valid plan
+	p.Workload.Producers[0].Interval = 0 // makes the plan invalid
 	if _, err := shrink.Simulate(context.Background(), p, 0); err == nil {
 		t.Error("a plan that cannot be run is run")
 	}

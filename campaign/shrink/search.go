@@ -10,89 +10,90 @@ import (
 	"pestle/workload"
 )
 
-// Acceptance says how often a candidate is run, and how often it has to show
+// Acceptance sets how many times a candidate may run and how many of those runs must show
 // the failure. The zero value accepts nothing.
 type Acceptance struct {
-	Runs int // at most
-	Hits int // of them, from 1 to Runs
+	Runs int // maximum number of runs per candidate
+	Hits int // runs that must show the failure, from 1 to Runs
 }
 
-// Simulated is the acceptance of the simulated world: one of twenty noises is
-// enough, for each can be repeated for ever.
+// Simulated returns the Acceptance for the simulation. One failure in twenty scheduler
+// seeds is enough, because a simulated run is exactly reproducible.
 func Simulated() Acceptance { return Acceptance{Runs: 20, Hits: 1} }
 
-// Options say what to shrink and how.
+// Options configure a search.
 type Options struct {
-	Plan  scenarios.Plan // fails
-	Noise uint64         // under this noise
-	World string         // in which candidates run: what it cannot carry out is not tried
+	Plan  scenarios.Plan // the failing plan
+	Noise uint64         // scheduler seed with which Plan fails
+	World string         // where candidates run; plans it does not support are skipped
 
-	Want   Fingerprint // of the failure; zero: that of the earliest violation
+	Want   Fingerprint // failure to shrink; zero selects the first of Symptoms
 	Oracle Oracle
 	Accept Acceptance
-	// Coarse leaves out the steps that need hundreds of runs, one message and
-	// one number at a time: for a world where a run takes its time.
+	// Coarse skips the steps that need hundreds of runs (removing single messages and
+	// simplifying single numbers). Use it in worlds where runs are slow.
 	Coarse bool
-	// Elsewhere says that the plan failed in another world: here it is tried under
-	// as many noises as a candidate, and may fail of something else than Want.
+	// Elsewhere means that the plan failed in a different world. The plan is then tried
+	// with as many scheduler seeds as a candidate, and a failure other than Want is
+	// accepted.
 	Elsewhere bool
 
-	CPU      time.Duration        // spend at most so much, with child processes; 0: no bound
-	Spent    func() time.Duration // of CPU, since any start; nil: that of this process and its children
-	Progress func(Progress)       // told after each run; nil: nobody wants to know
+	CPU      time.Duration        // CPU time budget, including child processes; 0 means no limit
+	Spent    func() time.Duration // returns CPU time used so far; nil measures this process and its children
+	Progress func(Progress)       // optional callback, called after each run
 }
 
-// Progress is how far a search is.
+// Progress is a snapshot of a running search.
 type Progress struct {
-	Step string        // what is being tried
-	Best Size          // of the smallest plan so far
-	Runs int           // done
-	CPU  time.Duration // spent
+	Step string        // name of the current step
+	Best Size          // size of the smallest plan so far
+	Runs int           // runs completed so far
+	CPU  time.Duration // CPU time used so far
 }
 
 // Result is the smallest plan found.
 type Result struct {
 	Plan        scenarios.Plan
-	Noise       uint64 // under which it fails
-	TraceHash   string // of that run; "" outside sim
+	Noise       uint64 // scheduler seed with which Plan fails
+	TraceHash   string // trace hash of the failing run; "" outside sim
 	Symptom     Symptom
-	Worth       bool          // it is what comes of the failure, with a fault that the plan had not, see worth
-	Sent        []workload.ID // messages of that run, without the last one of each producer
+	Worth       bool          // faults were added to turn a premature ack into data loss
+	Sent        []workload.ID // messages sent in the failing run, except each producer's final message
 	Before      Size
 	After       Size
-	Runs        int           // carried out
-	Candidates  int           // tried
-	Repeated    int           // candidates that had been tried before
-	CPU         time.Duration // spent
-	Complete    bool          // the search came to its end; else the CPU time did, or the caller
-	Others      []Other       // failures met on the way, in order
-	Broken      int           // runs that were failures of the harness
-	BrokenFirst string        // the first of them
+	Runs        int           // number of runs executed
+	Candidates  int           // number of distinct plans tried
+	Repeated    int           // number of duplicate plans skipped
+	CPU         time.Duration // CPU time used
+	Complete    bool          // false if the CPU budget ran out or the context was canceled
+	Others      []Other       // other failures, in the order found
+	Broken      int           // number of runs that ended in a harness error
+	BrokenFirst string        // text of the first harness error
 }
 
-// Other is a failure met on the way that is not the one being shrunk.
+// Other is a failure found during the search that differs from the one being shrunk.
 type Other struct {
 	Symptom
 	Plan  scenarios.Plan
 	Noise uint64
 }
 
-// maxOthers bounds the further findings that are kept.
+// maxOthers limits the length of Result.Others.
 const maxOthers = 10
 
 // ErrNoFailure means that the plan does not fail, so that there is nothing to
 // shrink.
 var ErrNoFailure = errors.New("the run violates no required property")
 
-// search is one search on its way.
+// search holds the state of one call of Shrink.
 type search struct {
 	Options
 	want  Fingerprint
 	best  best
 	known map[string]bool // whether a candidate was accepted, by plan hash
 	step  string
-	since time.Duration // CPU spent before the search
-	over  bool          // no time is left
+	since time.Duration // CPU time used before the search started
+	over  bool          // the CPU budget ran out or the context was canceled
 	res   Result
 }
 
@@ -104,10 +105,10 @@ type best struct {
 	symptom Symptom
 }
 
-// Shrink searches for the smallest plan that shows the same failure. The error
-// is ErrNoFailure when the plan shows none, and else what the harness failed of
-// in the first run; once there is a failure to shrink there is a result, also
-// when the context ends.
+// Shrink searches for the smallest plan that shows the same failure. It returns
+// ErrNoFailure if the plan does not fail, or the harness error if the initial run breaks.
+// Once the failure is reproduced, Shrink always returns a result, even if the context is
+// canceled.
 func Shrink(ctx context.Context, o Options) (Result, error) {
 	if o.Accept.Hits < 1 || o.Accept.Hits > o.Accept.Runs {
 		return Result{}, fmt.Errorf("shrink: %d of %d runs are to fail: want at least 1, and not more than there are", o.Accept.Hits, o.Accept.Runs)
@@ -116,12 +117,12 @@ func Shrink(ctx context.Context, o Options) (Result, error) {
 		o.Spent = cpuTime
 	}
 	s := &search{Options: o, known: map[string]bool{}, since: o.Spent()}
-	if err := s.begin(ctx); err != nil {
+	if err := s.runOriginal(ctx); err != nil {
 		return Result{}, err
 	}
 	s.res.Before = sizeOf(s.best.plan, s.best.trial)
-	s.worth(ctx)
-	s.walk(ctx)
+	s.escalateToDataLoss(ctx)
+	s.runSteps(ctx)
 	b := s.best
 	s.res.Plan, s.res.Noise, s.res.TraceHash, s.res.Symptom = b.plan, b.noise, b.trial.TraceHash, b.symptom
 	s.res.Sent, s.res.After = b.trial.Sent, sizeOf(b.plan, b.trial)
@@ -130,10 +131,10 @@ func Shrink(ctx context.Context, o Options) (Result, error) {
 	return s.res, nil
 }
 
-// begin runs the plan as it is.
-func (s *search) begin(ctx context.Context) error {
+// runOriginal runs the unmodified plan and selects the failure to shrink.
+func (s *search) runOriginal(ctx context.Context) error {
 	s.step = "the run as it was"
-	const more = 5 // tries for Want once there is another failure
+	const more = 5 // runs spent looking for Want if a different failure appears
 	order := noises{first: s.Noise}
 	var other *best
 	for i := range s.Accept.Runs {
@@ -154,7 +155,7 @@ func (s *search) begin(ctx context.Context) error {
 			if s.Want == (Fingerprint{}) || NewFingerprint(s.Want.Property, "", s.Want.Cause) == symptom.Fingerprint {
 				s.want = symptom.Fingerprint
 				s.best = best{plan: s.Plan, noise: noise, trial: trial, symptom: symptom}
-				s.meet(s.Plan, noise, symptoms)
+				s.recordOthers(s.Plan, noise, symptoms)
 				return nil
 			}
 		}
@@ -162,12 +163,12 @@ func (s *search) begin(ctx context.Context) error {
 			other = &best{plan: s.Plan, noise: noise, trial: trial, symptom: symptoms[0]}
 		}
 		if trial.TraceHash != "" && !s.Elsewhere || i == s.Accept.Runs-1 {
-			break // a simulated run comes out the same every time
+			break // a simulated run is deterministic, so repeating it is useless
 		}
 	}
 	if other != nil {
 		s.want, s.best = other.symptom.Fingerprint, *other
-		s.meet(other.plan, other.noise, Symptoms(other.trial.Verdict))
+		s.recordOthers(other.plan, other.noise, Symptoms(other.trial.Verdict))
 		return nil
 	}
 	if s.Want != (Fingerprint{}) {
@@ -176,14 +177,14 @@ func (s *search) begin(ctx context.Context) error {
 	return fmt.Errorf("shrink: %w", ErrNoFailure)
 }
 
-// possible tells whether a candidate is a plan that can run in this world.
-func (s *search) possible(p scenarios.Plan) bool {
+// canRun reports whether p is valid and supported by the search's world.
+func (s *search) canRun(p scenarios.Plan) bool {
 	return p.Validate() == nil && (s.World == "" || p.RunsIn(s.World) == nil)
 }
 
 // try runs a candidate and makes it the best plan when it shows the failure.
 func (s *search) try(ctx context.Context, p scenarios.Plan) bool {
-	if s.exhausted(ctx) || !s.possible(p) {
+	if s.exhausted(ctx) || !s.canRun(p) {
 		return false
 	}
 	hash := p.Hash()
@@ -194,7 +195,7 @@ func (s *search) try(ctx context.Context, p scenarios.Plan) bool {
 	s.res.Candidates++
 	found, ok := s.repeat(ctx, p)
 	if !ok && s.over {
-		return false // not tried to the end: nothing is known
+		return false // interrupted, so the outcome must not be cached
 	}
 	s.known[hash] = ok
 	if ok {
@@ -203,8 +204,8 @@ func (s *search) try(ctx context.Context, p scenarios.Plan) bool {
 	return ok
 }
 
-// repeat runs a candidate until enough of its runs have shown the failure, or
-// too few are left. The run of the result is the first that did.
+// repeat runs a candidate until enough runs have shown the failure or too few runs remain.
+// It returns the first run that showed the failure.
 func (s *search) repeat(ctx context.Context, p scenarios.Plan) (found best, ok bool) {
 	hits := 0
 	noises := noises{first: s.best.noise}
@@ -215,13 +216,13 @@ func (s *search) repeat(ctx context.Context, p scenarios.Plan) (found best, ok b
 		noise := noises.next()
 		trial, err := s.Oracle(ctx, p, noise)
 		s.res.Runs++
-		s.tell()
+		s.reportProgress()
 		if err != nil {
-			s.broke(ctx, err)
+			s.recordHarnessError(ctx, err)
 			continue
 		}
-		symptom, same := shows(trial.Verdict, s.want)
-		s.meet(p, noise, Symptoms(trial.Verdict))
+		symptom, same := findSymptom(trial.Verdict, s.want)
+		s.recordOthers(p, noise, Symptoms(trial.Verdict))
 		if !same {
 			continue
 		}
@@ -235,10 +236,11 @@ func (s *search) repeat(ctx context.Context, p scenarios.Plan) (found best, ok b
 	return best{}, false
 }
 
-// noises is the order in which noises are tried: the first one, then 0, 1, 2, …
+// noises generates the scheduler seeds to try: first, then 0, 1, 2, … without repeating
+// first.
 type noises struct {
 	first uint64
-	given uint64 // so many of 0, 1, 2, …
+	given uint64 // next value of the sequence 0, 1, 2, …
 	begun bool
 }
 
@@ -254,8 +256,8 @@ func (n *noises) next() uint64 {
 	return n.given - 1
 }
 
-// meet keeps the failures that are not the one being shrunk.
-func (s *search) meet(p scenarios.Plan, noise uint64, symptoms []Symptom) {
+// recordOthers records new failures that differ from the one being shrunk.
+func (s *search) recordOthers(p scenarios.Plan, noise uint64, symptoms []Symptom) {
 	for _, symptom := range symptoms {
 		if symptom.Fingerprint == s.want || len(s.res.Others) == maxOthers {
 			continue
@@ -270,9 +272,9 @@ func (s *search) meet(p scenarios.Plan, noise uint64, symptoms []Symptom) {
 	}
 }
 
-// broke counts a failure of the harness: the candidate proves nothing. An end
-// asked for by the caller is none.
-func (s *search) broke(ctx context.Context, err error) {
+// recordHarnessError counts a run that ended in a harness error, unless the caller canceled
+// the context.
+func (s *search) recordHarnessError(ctx context.Context, err error) {
 	if ctx.Err() != nil {
 		return
 	}
@@ -281,7 +283,7 @@ func (s *search) broke(ctx context.Context, err error) {
 	}
 }
 
-// exhausted tells whether the search has to end.
+// exhausted reports whether the CPU budget has run out or the context is canceled.
 func (s *search) exhausted(ctx context.Context) bool {
 	if !s.over && (ctx.Err() != nil || s.CPU > 0 && s.Spent()-s.since >= s.CPU) {
 		s.over = true
@@ -289,7 +291,7 @@ func (s *search) exhausted(ctx context.Context) bool {
 	return s.over
 }
 
-func (s *search) tell() {
+func (s *search) reportProgress() {
 	if s.Progress != nil {
 		s.Progress(Progress{Step: s.step, Best: sizeOf(s.best.plan, s.best.trial), Runs: s.res.Runs, CPU: s.Spent() - s.since})
 	}

@@ -17,7 +17,7 @@ import (
 	"pestle/workload"
 )
 
-// What a trial is read from.
+// Watch builds a Trial from the events of a history.
 func TestWatch(t *testing.T) {
 	var w Watch
 	for i, e := range []history.Event{
@@ -43,7 +43,7 @@ func TestWatch(t *testing.T) {
 	}
 }
 
-// A candidate fails under another noise than the one before; the noise is kept
+// A candidate may need a different scheduler seed to fail. The result records that seed
 // with the plan.
 func TestShrinkRollsNoise(t *testing.T) {
 	f := &fake{verdict: func(p scenarios.Plan, noise uint64) checker.Verdict {
@@ -68,14 +68,14 @@ func TestShrinkRollsNoise(t *testing.T) {
 	}
 }
 
-// What failed in another world may need its luck here, and may fail of something else
-// before: that is better than nothing.
+// A plan that failed in another world may need several scheduler seeds to fail here. If
+// only a different failure appears, that failure is shrunk instead.
 func TestShrinkWhatFailedElsewhere(t *testing.T) {
 	elsewhere := func(o *Options) { o.Want, o.Elsewhere = wanted, true }
 	for _, row := range []struct {
 		name  string
-		shown map[uint64]Fingerprint // by noise
-		want  Fingerprint            // none: there is nothing to shrink
+		shown map[uint64]Fingerprint // failure that each scheduler seed produces
+		want  Fingerprint            // zero if there is nothing to shrink
 	}{
 		{"under the fifth noise", map[uint64]Fingerprint{3: wanted}, wanted},
 		{"after something else", map[uint64]Fingerprint{7: another, 2: wanted}, wanted},
@@ -95,13 +95,14 @@ func TestShrinkWhatFailedElsewhere(t *testing.T) {
 	}
 }
 
-// A candidate that fails otherwise is a finding, and is not followed.
+// A candidate that fails for a different reason is recorded as another finding but not
+// accepted.
 func TestShrinkDoesNotSlip(t *testing.T) {
 	f := &fake{verdict: func(p scenarios.Plan, _ uint64) checker.Verdict {
 		if has(p, faults.Kill, "broker") {
 			return failing(wanted)
 		}
-		return failing(another) // ever smaller plans do
+		return failing(another) // smaller plans fail with a different fingerprint
 	}}
 	r, err := searched(t, f, nil)
 	if err != nil || r.Symptom.Fingerprint != wanted || !has(r.Plan, faults.Kill, "broker") {
@@ -112,7 +113,8 @@ func TestShrinkDoesNotSlip(t *testing.T) {
 	}
 }
 
-// An acknowledgement that came too early is shown by what is lost for it, where something is.
+// A premature acknowledgement is shrunk as data loss if a leader failure can lose the
+// message.
 func TestShrinkShowsWhatAnEarlyAckIsWorth(t *testing.T) {
 	early := Fingerprint{checker.Invariants, invariant.Acknowledged}
 	for _, loses := range []bool{true, false} {
@@ -129,7 +131,8 @@ func TestShrinkShowsWhatAnEarlyAckIsWorth(t *testing.T) {
 	}
 }
 
-// The failure shrunk is a loss, or that of the earliest violation, or the one asked for.
+// The search shrinks the requested failure; by default data loss, or else the earliest
+// violation.
 func TestShrinkWants(t *testing.T) {
 	f := &fake{verdict: func(p scenarios.Plan, _ uint64) checker.Verdict {
 		if has(p, faults.Kill, "broker") {
@@ -156,7 +159,7 @@ func TestShrinkWants(t *testing.T) {
 	}
 }
 
-// No plan is tried twice, and none more often than it may be.
+// No plan is tried twice, and none runs more often than Acceptance.Runs allows.
 func TestShrinkRemembers(t *testing.T) {
 	f := &fake{verdict: func(p scenarios.Plan, _ uint64) checker.Verdict {
 		if has(p, faults.Kill, "broker") && has(p, faults.Kill, "consumer-a") && has(p, faults.Pause, "broker") {
@@ -179,19 +182,19 @@ func TestShrinkRemembers(t *testing.T) {
 	}
 }
 
-// Where runs cannot be repeated, so many of so many have to fail; a candidate
-// is given up as soon as they cannot.
+// With nondeterministic runs, a candidate must fail in Hits of Runs runs. It is rejected as
+// soon as that becomes impossible.
 func TestShrinkByShares(t *testing.T) {
 	counted := map[string]int{}
 	f := &fake{verdict: func(p scenarios.Plan, _ uint64) checker.Verdict {
 		hash := p.Hash()
 		counted[hash]++
 		switch {
-		case has(p, faults.Kill, "broker"): // three runs in four
+		case has(p, faults.Kill, "broker"): // fails three runs in four
 			if counted[hash]%4 != 0 {
 				return failing(wanted)
 			}
-		case counted[hash]%4 == 2: // one in four
+		case counted[hash]%4 == 2: // fails one run in four
 			return failing(wanted)
 		}
 		return failing()
@@ -223,7 +226,7 @@ func TestShrinkByShares(t *testing.T) {
 	}
 }
 
-// The search ends with its time, and what it had by then is its result.
+// When the CPU budget runs out, the search returns the best plan so far.
 func TestShrinkEndsInTime(t *testing.T) {
 	spent := time.Duration(0)
 	f := &fake{verdict: func(p scenarios.Plan, _ uint64) checker.Verdict {
@@ -248,7 +251,7 @@ func TestShrinkEndsInTime(t *testing.T) {
 	}
 }
 
-// A candidate that breaks the harness proves nothing.
+// A candidate that causes a harness error is rejected, and the search continues.
 func TestShrinkOutlivesABrokenHarness(t *testing.T) {
 	f := &fake{verdict: func(scenarios.Plan, uint64) checker.Verdict { return failing(wanted) }}
 	f.t = t

@@ -10,29 +10,29 @@ import (
 	"pestle/workload"
 )
 
-// Oracle carries out a plan under a noise and tells what became of it. An error
-// is a failure of the harness.
+// Oracle runs a plan with the given scheduler seed and returns the outcome. An error means
+// that the harness itself failed.
 type Oracle func(ctx context.Context, plan scenarios.Plan, noise uint64) (Trial, error)
 
-// Trial is one run of a candidate, as far as the search looks at it.
+// Trial holds the results of one candidate run that the search needs.
 type Trial struct {
 	Verdict    checker.Verdict
-	Faults     []faults.Entry // by Ref; times since the start of chaos
-	Sent       []workload.ID  // messages attempted before the drain, in order of their first tries
-	Sentinels  int            // messages attempted from the drain on
-	WarmUp     int64          // ns that it took
-	ChaosBegan int64          // on the clock of the history
-	TraceHash  string         // sim
+	Faults     []faults.Entry // ordered by Ref; times are relative to the start of the chaos phase
+	Sent       []workload.ID  // messages attempted before the drain phase, in order of first attempt
+	Sentinels  int            // number of messages attempted during or after the drain phase
+	WarmUp     int64          // duration of the warm-up, in ns
+	ChaosBegan int64          // history timestamp of the start of the chaos phase
+	TraceHash  string         // set only in the simulation
 }
 
-// Watch gathers a Trial from the run's history. The zero value is ready.
+// Watch builds a Trial from a run's history. The zero value is ready to use.
 type Watch struct {
 	trial    Trial
-	warmUp   int64 // its beginning
+	warmUp   int64 // start time of the warm-up
 	draining bool
 }
 
-// Observe takes one event, in merged order.
+// Observe processes the next event of the merged history.
 func (w *Watch) Observe(e history.Event) {
 	switch {
 	case e.Ev == history.Phase && e.What == history.PhaseWarmUp:
@@ -50,14 +50,15 @@ func (w *Watch) Observe(e history.Event) {
 	}
 }
 
-// Trial returns what was gathered, with what else is known of the run.
+// Trial combines the observed events with the run's verdict, fault log and trace hash.
 func (w *Watch) Trial(verdict checker.Verdict, entries []faults.Entry, traceHash string) Trial {
 	t := w.trial
 	t.Verdict, t.Faults, t.TraceHash = verdict, entries, traceHash
 	return t
 }
 
-// effective returns when a fault took effect, since the start of chaos.
+// effective returns the time at which a fault took effect, relative to the start of the
+// chaos phase, and false if it never did.
 func (t Trial) effective(ref int) (int64, bool) {
 	for _, e := range t.Faults {
 		if e.Ref == ref {
@@ -67,12 +68,12 @@ func (t Trial) effective(ref int) (int64, bool) {
 	return 0, false
 }
 
-// Size is what makes a plan long to read.
+// Size measures a plan by the counts that shrinking tries to reduce.
 type Size struct {
-	Faults    int `json:"faults"`    // of the plan
-	Messages  int `json:"messages"`  // sent, the last one of each producer included
-	Producers int `json:"producers"` //
-	Consumers int `json:"consumers"` //
+	Faults    int `json:"faults"`   // faults in the plan
+	Messages  int `json:"messages"` // messages sent, including each producer's final message
+	Producers int `json:"producers"`
+	Consumers int `json:"consumers"`
 }
 
 func sizeOf(p scenarios.Plan, t Trial) Size {

@@ -9,7 +9,7 @@ import (
 	"pestle/scenarios"
 )
 
-// What the failure needs stays, and nothing else.
+// Shrinking keeps exactly the parts of the plan that the failure needs.
 func TestShrink(t *testing.T) {
 	for name, c := range map[string]struct {
 		needs func(p scenarios.Plan) bool
@@ -61,7 +61,7 @@ func TestShrink(t *testing.T) {
 	}
 }
 
-// Numbers become plain where nothing depends on them.
+// Numbers that the failure does not depend on become small and round.
 func TestShrinkNumbers(t *testing.T) {
 	f := &fake{verdict: func(p scenarios.Plan, _ uint64) checker.Verdict {
 		if has(p, faults.Kill, "broker") && p.Faults[0].For >= 30*millisecond {
@@ -83,7 +83,7 @@ func TestShrinkNumbers(t *testing.T) {
 	}
 }
 
-// What waited for another fault gets a time of its own.
+// A fault triggered by another fault gets a fixed time.
 func TestShrinkTimesTriggers(t *testing.T) {
 	f := &fake{verdict: func(p scenarios.Plan, _ uint64) checker.Verdict {
 		if has(p, faults.Pause, "broker") && has(p, faults.Kill, "producer") {
@@ -102,8 +102,8 @@ func TestShrinkTimesTriggers(t *testing.T) {
 	}
 }
 
-// A fault that waits for a point of the broker's code gets a time only where
-// that does under other noises too: not where it needs luck.
+// A fault triggered by a point in the broker's code gets a fixed time only if the plan then
+// fails with other scheduler seeds too.
 func TestShrinkKeepsNarrowPoints(t *testing.T) {
 	point := faults.Fault{Ref: 1, Kind: faults.PowerLoss, Target: "broker-1", For: second,
 		Anchor: after(faults.Event{Point: "journal-write", Count: 3, Process: "broker-1"})}
@@ -121,9 +121,8 @@ func TestShrinkKeepsNarrowPoints(t *testing.T) {
 	}
 }
 
-// Where the violated message does not fail without the luck of the others, an
-// end of the broker at a point of its code is tried in their place, with the
-// consumer there and away.
+// If the violation's message does not fail on its own, the search tries a broker crash at a
+// point in its code, with the consumer running and with it down.
 func TestShrinkAtAPoint(t *testing.T) {
 	for _, away := range []bool{false, true} {
 		f := &fake{verdict: func(p scenarios.Plan, noise uint64) checker.Verdict {
@@ -150,8 +149,8 @@ func TestShrinkAtAPoint(t *testing.T) {
 	}
 }
 
-// Where the messages of the warm-up matter, they become messages of chaos, and
-// the rest comes later by as much.
+// If the failure needs the warm-up's messages, they move into the chaos phase and the
+// faults are delayed by the warm-up's duration.
 func TestShrinkWarmUp(t *testing.T) {
 	first := example(t).Faults[0].Anchor.At
 	f := &fake{verdict: func(p scenarios.Plan, _ uint64) checker.Verdict {
@@ -166,8 +165,8 @@ func TestShrinkWarmUp(t *testing.T) {
 	}
 }
 
-// Messages that no violation names are left out first, all at once: what
-// follows runs without them.
+// Messages that no violation names are removed early and all at once, so that later steps
+// run without them.
 func TestShrinkKeepsTheViolated(t *testing.T) {
 	large := 0
 	f := &fake{verdict: func(p scenarios.Plan, _ uint64) checker.Verdict {
@@ -193,7 +192,7 @@ func TestShrinkKeepsTheViolated(t *testing.T) {
 	}
 }
 
-// Outside sim, where a run takes its time, messages and numbers stay.
+// A coarse search, used where runs are slow, does not shrink single messages or numbers.
 func TestShrinkCoarse(t *testing.T) {
 	f := &fake{verdict: func(p scenarios.Plan, _ uint64) checker.Verdict {
 		if has(p, faults.Kill, "broker") {

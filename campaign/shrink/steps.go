@@ -15,18 +15,18 @@ const (
 	millisecond = 1000 * microsecond
 	second      = 1000 * millisecond
 
-	// maxRounds bounds how often the order is gone through.
+	// maxRounds limits how many times the list of steps is repeated.
 	maxRounds = 4
-	// tail is how much of chaos stays behind the last thing kept: enough for a
-	// process to come up again, and for its clients to find it.
+	// tail is how long the chaos phase continues after the last event kept: long enough for
+	// a process to restart and for its clients to reconnect.
 	tail = faults.Settle
-	// minChaos is the shortest chaos a plan may have.
+	// minChaos is the minimum duration of a plan's chaos phase.
 	minChaos = second
 )
 
-// walk goes through the order, again and again while the plan becomes smaller:
-// what is left out at the end may have been all that needed something earlier.
-func (s *search) walk(ctx context.Context) {
+// runSteps repeats the shrinking steps while the plan keeps getting smaller. A removal in a
+// late step can make further removals possible in an earlier step.
+func (s *search) runSteps(ctx context.Context) {
 	for round := range maxRounds {
 		before := sizeOf(s.best.plan, s.best.trial)
 		for _, step := range s.order(round) {
@@ -39,7 +39,7 @@ func (s *search) walk(ctx context.Context) {
 	}
 }
 
-// step is one step of the order.
+// step is one named shrinking strategy.
 type step struct {
 	name string
 	run  func(context.Context)
@@ -49,34 +49,35 @@ func (s *search) order(round int) []step {
 	steps := []step{
 		{"what follows the violation", s.cutAfter},
 		{"the drain", s.cutDrain},
-		{"warm-up, claims and quiet windows", s.bare},
-		{"times for triggers", s.times},
-		{"classes of faults", s.classes},
-		{"clients", s.clients},
+		{"warm-up, claims and quiet windows", s.dropScaffolding},
+		{"times for triggers", s.replaceTriggers},
+		{"classes of faults", s.dropClasses},
+		{"clients", s.dropClients},
 		{"faults", s.fewerFaults},
 	}
 	if round == 0 {
-		// A run without the messages that do not matter takes a tenth of the
-		// time: that this is tried at once makes the rest affordable.
-		steps = slices.Insert(steps, 4, step{"all messages but the violated", s.violatedOnly}, step{"an earlier start", s.earlier})
-		steps = slices.Insert(steps, 1, step{"whole classes of faults", s.glance})
+		// Remove irrelevant messages early: runs then take a tenth of the time, which makes
+		// the remaining steps affordable.
+		steps = slices.Insert(steps, 4, step{"all messages but the violated", s.violatedOnly}, step{"an earlier start", s.startEarlier})
+		steps = slices.Insert(steps, 1, step{"whole classes of faults", s.dropClassesQuickly})
 	}
 	if s.Coarse {
 		return steps
 	}
 	return append(steps,
-		// A consumer that holds many at once needs many for what it proves.
-		step{"plain clients", s.plainWorkload},
+		// Simplify clients first: a consumer with a high in-flight limit needs many
+		// messages to show a violation.
+		step{"plain clients", s.simplifyWorkload},
 		step{"fewer, larger messages", s.thin},
 		step{"messages", s.fewerMessages},
-		step{"an earlier start", s.earlier},
-		step{"plain numbers", s.plain},
+		step{"an earlier start", s.startEarlier},
+		step{"plain numbers", s.simplifyNumbers},
 	)
 }
 
-// cutAfter ends chaos as early as it can: just behind the violation where that
-// was proven during chaos, and else behind as few faults as will do, which are
-// found by doubling.
+// cutAfter ends the chaos phase as early as possible: just after the violation if it was
+// detected during that phase, and otherwise after as few faults as are needed, trying 1, 2,
+// 4, … faults.
 func (s *search) cutAfter(ctx context.Context) {
 	base := s.best
 	var ends []int64
@@ -109,8 +110,8 @@ func (s *search) cutAfter(ctx context.Context) {
 	}))
 }
 
-// cutDrain makes the drain as short as it can be. Where the broker is gone for
-// good, the producers try their last messages again and again until it ends.
+// cutDrain shortens the drain phase. If the broker is permanently down, producers would
+// otherwise retry their final messages for the whole phase.
 func (s *search) cutDrain(ctx context.Context) {
 	s.edit(ctx, func(p *scenarios.Plan) { p.Workload.Tries = 1 })
 	for _, within := range []int64{1, 2, 3, 5, 10, 20} {
@@ -120,13 +121,13 @@ func (s *search) cutDrain(ctx context.Context) {
 	}
 }
 
-// bare leaves out what surrounds the failure: acks to wait for, reachability,
-// windows in which progress is judged.
-func (s *search) bare(ctx context.Context) {
+// dropScaffolding removes the parts of the plan that only surround the failure: the claims,
+// the warm-up and the quiet windows.
+func (s *search) dropScaffolding(ctx context.Context) {
 	s.edit(ctx, func(p *scenarios.Plan) { p.Claims = nil })
 	if s.best.plan.Phases.WarmUpAcks > 0 && !s.edit(ctx, func(p *scenarios.Plan) { p.Phases.WarmUpAcks = 0 }) {
-		// Its messages may matter; then they become messages of chaos.
-		p := earlier(s.best.plan, -s.best.trial.WarmUp)
+		// The warm-up's messages may be needed, so send them in the chaos phase instead.
+		p := shiftEarlier(s.best.plan, -s.best.trial.WarmUp)
 		p.Phases.WarmUpAcks = 0
 		s.try(ctx, p)
 	}
@@ -136,22 +137,22 @@ func (s *search) bare(ctx context.Context) {
 	}
 }
 
-// edit tries a change of the best plan.
+// edit tries a modified copy of the best plan and reports whether it was accepted.
 func (s *search) edit(ctx context.Context, change func(*scenarios.Plan)) bool {
-	p := copied(s.best.plan)
+	p := clonePlan(s.best.plan)
 	change(&p)
 	return s.try(ctx, p)
 }
 
-// times anchors triggered faults to the times at which they took effect, all
-// at once or else one by one, so that each can be left out without the others,
-// and without the messages that it counted. One that waits for a point of the
-// broker's code goes on waiting where a time would need luck.
-func (s *search) times(ctx context.Context) {
+// replaceTriggers anchors triggered faults to the times at which they took effect, all at
+// once or else one by one. Each fault can then be removed independently of other faults and
+// of the messages that its trigger counted. A fault triggered by a point in the broker's
+// code keeps its trigger if a fixed time would reproduce the failure only by luck.
+func (s *search) replaceTriggers(ctx context.Context) {
 	byTime := func(which func(faults.Fault) bool) (p scenarios.Plan, ok bool) {
-		p = copied(s.best.plan)
+		p = clonePlan(s.best.plan)
 		for i := range p.Faults {
-			if f := &p.Faults[i]; f.Anchor.After != nil && which(*f) && timed(f, s.best.trial) {
+			if f := &p.Faults[i]; f.Anchor.After != nil && which(*f) && anchorToTime(f, s.best.trial) {
 				ok = true
 			}
 		}
@@ -164,20 +165,20 @@ func (s *search) times(ctx context.Context) {
 			}
 		}
 	}
-	if p, ok := byTime(func(faults.Fault) bool { return true }); ok && s.sturdy(ctx, p) {
+	if p, ok := byTime(func(faults.Fault) bool { return true }); ok && s.failsReliably(ctx, p) {
 		s.try(ctx, p)
 		return
 	}
 	for ref := range len(s.best.plan.Faults) {
-		if p, ok := byTime(func(f faults.Fault) bool { return f.Ref == ref+1 }); ok && s.sturdy(ctx, p) {
+		if p, ok := byTime(func(f faults.Fault) bool { return f.Ref == ref+1 }); ok && s.failsReliably(ctx, p) {
 			s.try(ctx, p)
 		}
 	}
 }
 
-// sturdy tells whether a plan fails under several noises: under the one that
-// it was found with, any time will do that is the same as before.
-func (s *search) sturdy(ctx context.Context, p scenarios.Plan) bool {
+// failsReliably reports whether a plan fails with several other scheduler seeds. The
+// current seed is skipped: with it, fixed times merely reproduce the same run.
+func (s *search) failsReliably(ctx context.Context, p scenarios.Plan) bool {
 	const tries, enough = 8, 2
 	if p.Validate() != nil {
 		return false
@@ -190,29 +191,29 @@ func (s *search) sturdy(ctx context.Context, p scenarios.Plan) bool {
 		trial, err := s.Oracle(ctx, p, noise)
 		s.res.Runs++
 		if err != nil {
-			s.broke(ctx, err)
+			s.recordHarnessError(ctx, err)
 			continue
 		}
-		if _, same := shows(trial.Verdict, s.want); same {
+		if _, same := findSymptom(trial.Verdict, s.want); same {
 			hits++
 		}
 	}
 	return hits == enough
 }
 
-// glance leaves out what clearly has nothing to do with the failure, before
-// anything is tried that takes longer the more there is: a class of faults goes
-// where one of a few runs fails without it, and has its real turn later.
-func (s *search) glance(ctx context.Context) {
+// dropClassesQuickly is a cheap first pass of dropClasses, with only a few runs per
+// candidate. It removes clearly irrelevant faults before the steps whose cost grows with
+// the plan. Rejected candidates are tried again later with the full number of runs.
+func (s *search) dropClassesQuickly(ctx context.Context) {
 	const runs = 3
 	usual, known := s.Accept, maps.Clone(s.known)
 	s.Accept.Runs = max(s.Accept.Hits, min(runs, usual.Runs))
-	s.classes(ctx)
+	s.dropClasses(ctx)
 	s.Accept, s.known = usual, known
 }
 
-// classes leaves out all faults, those of one class, and those of one kind.
-func (s *search) classes(ctx context.Context) {
+// dropClasses tries to remove all faults, then each class of fault, then each kind.
+func (s *search) dropClasses(ctx context.Context) {
 	if len(s.best.plan.Faults) == 0 || s.try(ctx, keepFaults(s.best.plan, s.best.trial, func(faults.Fault) bool { return false })) {
 		return
 	}
@@ -225,16 +226,16 @@ func (s *search) classes(ctx context.Context) {
 	}
 }
 
-// dropFaults tries to leave out the faults that drop picks.
+// dropFaults tries to remove the faults for which drop returns true.
 func (s *search) dropFaults(ctx context.Context, drop func(faults.Fault) bool) {
 	if slices.ContainsFunc(s.best.plan.Faults, drop) {
 		s.try(ctx, keepFaults(s.best.plan, s.best.trial, func(f faults.Fault) bool { return !drop(f) }))
 	}
 }
 
-// clients leaves out channels, consumers and producers; first all but those of
-// the violation.
-func (s *search) clients(ctx context.Context) {
+// dropClients tries to remove channels, consumers and producers, starting with all those
+// not involved in the violation.
+func (s *search) dropClients(ctx context.Context) {
 	if channel := s.best.symptom.Violation.Channel; channel != "" {
 		s.dropConsumers(ctx, func(c scenarios.Consumer) bool { return c.Channel != channel })
 	}
@@ -260,7 +261,7 @@ func (s *search) clients(ctx context.Context) {
 	}
 }
 
-// dropConsumers tries to leave out the consumers that drop picks.
+// dropConsumers tries to remove the consumers for which drop returns true.
 func (s *search) dropConsumers(ctx context.Context, drop func(scenarios.Consumer) bool) {
 	p := s.best.plan
 	for _, c := range s.best.plan.Workload.Consumers {
@@ -273,7 +274,7 @@ func (s *search) dropConsumers(ctx context.Context, drop func(scenarios.Consumer
 	}
 }
 
-// fewerFaults leaves out faults until none can be.
+// fewerFaults minimizes the set of faults by delta debugging.
 func (s *search) fewerFaults(ctx context.Context) {
 	base := s.best
 	minimize(len(base.plan.Faults), func(keep []int) bool {
@@ -281,7 +282,7 @@ func (s *search) fewerFaults(ctx context.Context) {
 	})
 }
 
-// violatedOnly keeps the messages that the verdict names with the failure.
+// violatedOnly tries to keep only the messages named in the violations being shrunk.
 func (s *search) violatedOnly(ctx context.Context) {
 	var ids []workload.ID
 	for _, p := range s.best.trial.Verdict.Properties {
@@ -299,13 +300,13 @@ func (s *search) violatedOnly(ctx context.Context) {
 		return
 	}
 	if !s.try(ctx, keepMessages(base.plan, ids)) {
-		s.atPoint(ctx)
+		s.crashAtPoint(ctx)
 	}
 }
 
-// thin keeps every n-th message only, n times as large: where the failure
-// needs an amount of bytes, such as a full file, few large messages bring it
-// about at the same time as many small ones.
+// thin tries to keep only every n-th message and make it n times as large. If the failure
+// needs a certain volume of data, such as a full file, a few large messages reach that
+// volume at the same time as many small ones.
 func (s *search) thin(ctx context.Context) {
 	base := s.best
 	for n := 32; n > 1; n /= 2 {
@@ -328,7 +329,7 @@ func (s *search) thin(ctx context.Context) {
 	}
 }
 
-// fewerMessages leaves out messages until none can be.
+// fewerMessages minimizes the set of messages by delta debugging.
 func (s *search) fewerMessages(ctx context.Context) {
 	base := s.best
 	sent := base.trial.Sent
@@ -339,5 +340,5 @@ func (s *search) fewerMessages(ctx context.Context) {
 		}
 		return s.try(ctx, keepMessages(base.plan, ids))
 	})
-	s.clients(ctx) // those that have nothing left to do
+	s.dropClients(ctx) // some clients may now be idle
 }

@@ -9,10 +9,10 @@ import (
 	"pestle/sim/invariant"
 )
 
-// worth shows what an acknowledgement is worth that came too early: when its leader
-// fails before the others have the message, it is lost. That loss is shrunk then;
-// without one, the acknowledgement.
-func (s *search) worth(ctx context.Context) {
+// escalateToDataLoss tries to turn a premature acknowledgement into actual data loss, by
+// failing the leader before its followers have the message. If that works, the search
+// shrinks the data loss instead of the acknowledgement.
+func (s *search) escalateToDataLoss(ctx context.Context) {
 	if s.want != NewFingerprint(checker.Invariants, invariant.Acknowledged, "") {
 		return
 	}
@@ -22,14 +22,14 @@ func (s *search) worth(ctx context.Context) {
 		noise, acks := noises.next(), []int64{10, 20, 40, 80, 160}[try%5]
 		p := keepFaults(s.best.plan, s.best.trial, func(faults.Fault) bool { return false })
 		p.Faults = leaderFails(p, acks)
-		if s.exhausted(ctx) || !s.possible(p) {
+		if s.exhausted(ctx) || !s.canRun(p) {
 			return
 		}
 		trial, err := s.Oracle(ctx, p, noise)
 		s.res.Runs++
-		s.tell()
+		s.reportProgress()
 		if err != nil {
-			s.broke(ctx, err)
+			s.recordHarnessError(ctx, err)
 			continue
 		}
 		if list := Symptoms(trial.Verdict); len(list) > 0 && list[0].Property == checker.NoDataLoss {
@@ -40,8 +40,8 @@ func (s *search) worth(ctx context.Context) {
 	}
 }
 
-// leaderFails are the faults that take what only a leader has: it is cut off from the
-// others, and loses its power before it can pass anything on.
+// leaderFails returns faults that destroy data held only by the leader: it is partitioned
+// from its followers and then loses power.
 func leaderFails(p scenarios.Plan, acks int64) []faults.Fault {
 	var followers []string
 	for n := 1; n < p.Target.Nodes; n++ {
