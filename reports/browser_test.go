@@ -11,8 +11,8 @@ import (
 	"pestle/reports/page/pagetest"
 )
 
-// A browser shows verdict.json's numbers, writes nothing to its console and
-// asks for nothing.
+// In a browser, the report shows the numbers from verdict.json, logs nothing to the console
+// and makes no requests.
 func TestNumbersInABrowser(t *testing.T) {
 	drawn := small()
 	drawn.run, drawn.verdict, drawn.events = clusterRun()
@@ -31,7 +31,7 @@ func TestNumbersInABrowser(t *testing.T) {
 			}
 			seen := pagetest.Open(t, filepath.Join(dir, ReportName))
 			if name == "hostile" {
-				return // its words are no words; that it asked for nothing is the point
+				return // for this run, only the absence of requests and errors matters
 			}
 			items := seen.Texts("li")
 			for _, want := range []string{page.Number(file.Totals.Acked) + " messages acked", page.Number(file.Totals.Consumes) + " deliveries"} {
@@ -45,7 +45,7 @@ func TestNumbersInABrowser(t *testing.T) {
 				if p.Total > 0 {
 					want = append(want, fmt.Sprintf("%d violated", p.Total))
 				}
-				want = append(want, exposureWords(p)...)
+				want = append(want, describeExposure(p)...)
 				for _, text := range want {
 					if !strings.Contains(rows[i], text) {
 						t.Errorf("row %d is %q, without %q", i, rows[i], text)

@@ -13,7 +13,7 @@ func Failovers(plan scenarios.Plan, events []history.Event) []Failover {
 	return Count(plan, events).Failovers()
 }
 
-// moments returns Moments, or Story for a program that still sets that field.
+// moments returns r.Moments, or the deprecated r.Story if Moments is empty.
 func (r Run) moments() []sim.Moment {
 	if len(r.Moments) == 0 {
 		return r.Story

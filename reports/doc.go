@@ -1,11 +1,9 @@
-// Package reports says what a run amounted to, to the three who ask: a
-// machine (verdict.json), a person at a terminal (Summary) and a person with
-// a browser (report.html).
+// Package reports presents the result of a run in three forms: verdict.json for programs,
+// Summary for a terminal, and report.html for a browser.
 //
-// It owns those three forms, the outcome and the exit code of one run. It
-// never judges: every status, exposure and violation is the checker's, and
-// the history is only counted and drawn. It never reads a clock, so one run
-// directory always gives the same bytes.
+// It also determines a run's outcome and exit code. It checks no properties: every status,
+// coverage count and violation comes from the checker, and the history is only counted and
+// drawn. It never reads a clock, so a run directory always produces the same bytes.
 //
 //	run := reports.Run{ID: "first-light-1", Scenario: "first-light", Seed: 1, World: "process", …}
 //	extract := reports.NewExtract(plan, verdict)
@@ -31,12 +29,12 @@
 //	started        UTC, as text; elapsed in nanoseconds
 //	origin         CLOCK_MONOTONIC of the first history line: violations' t minus origin is the time into the run
 //	partial        the run was interrupted
-//	left_out       why faults of the plan were not carried out; absent when all were
-//	harness_error  absent when the harness did its work
+//	left_out       why planned faults were skipped; absent if none was
+//	harness_error  absent unless the harness itself failed
 //	totals         attempts, acks, … counted over the history
 //	faults         fault kind → times it took effect
 //	fault_summary  how many planned faults took effect: see FaultSummary; absent without a plan
-//	failovers      of each kill of the leader: fault, process, first_ack; absent without any
+//	failovers      for each leader kill: fault, process, first_ack; absent without any
 //	properties     slug, class, required, status, reason, exposure, counters, violations_total, violations; see docs/codes.md
 //	claims         name, count, reached
 //	timeline       the steps that led to a violation: see TimelineEvent; absent without one
@@ -44,7 +42,7 @@
 //
 // # report.html
 //
-// One page, which keeps the rules of package page: a file of its own, without
-// any request to anywhere. That of a run that failed begins with its Story: that of
-// the smallest run that fails like it where Run.Smallest has one, else its own.
+// The report is a single self-contained file that makes no network requests (see package
+// page). A failed run's report starts with a failure timeline (Story), taken from
+// Run.Smallest if that is set and otherwise from the run itself.
 package reports

@@ -8,59 +8,59 @@ import (
 	"pestle/scenarios"
 )
 
-// Extract is what the reports need of a history, taken line by line: the counts, and
-// the lines that are told one by one. It does not grow with the messages.
+// Extract collects the parts of a history that the reports need: the counts and selected
+// events. Its size does not grow with the number of messages.
 type Extract struct {
 	*Tally
-	// Lines are the first and the last one, those about the run as a whole, and those of
-	// the messages that the verdict names, or of the first ones.
+	// Lines holds the first and last events, the events about the run as a whole, and the
+	// events of the first few messages and of messages named in the verdict.
 	Lines []history.Event
 
-	told     map[string]bool // messages
-	messages int             // of told: first ones
-	spare    bool            // the last of Lines is there for being the last
+	keptIDs  map[string]bool // IDs of the messages whose events are kept
+	messages int             // number of IDs kept only because they were among the first sent
+	spare    bool            // the last entry of Lines is kept only until the next event arrives
 	channels []string
 	rates    []rate
 }
 
-// rate counts the sends and deliveries of one finest step of the timeline.
+// rate counts the sends and deliveries in one timeline bucket of the smallest width.
 type rate struct {
-	t                    int64 // in it
+	t                    int64 // time of the bucket's first event
 	attempts, acks, lost int64
-	deliveries           []int64 // by channel
+	deliveries           []int64 // indexed like Extract.channels
 }
 
-// NewExtract returns an Extract for the reports of a run with that verdict, still empty.
+// NewExtract returns an empty Extract for a run with the given plan and verdict.
 func NewExtract(plan scenarios.Plan, verdict checker.Verdict) *Extract {
-	x := &Extract{Tally: NewTally(plan), told: map[string]bool{}}
+	x := &Extract{Tally: NewTally(plan), keptIDs: map[string]bool{}}
 	for _, p := range verdict.Properties {
 		for _, v := range p.Violations {
 			for _, id := range messagesOf(v) {
-				x.told[id] = true
+				x.keptIDs[id] = true
 			}
 		}
 	}
 	return x
 }
 
-// Observe takes the next line, in merged order.
+// Observe processes the next event of the merged history.
 func (x *Extract) Observe(e *history.Event) {
 	x.Tally.Observe(e)
 	x.count(e)
-	if e.Ev == history.Attempt && x.messages <= few && !x.told[e.ID] {
-		x.told[e.ID] = true
+	if e.Ev == history.Attempt && x.messages <= few && !x.keptIDs[e.ID] {
+		x.keptIDs[e.ID] = true
 		x.messages++
 	}
 	if x.spare {
 		x.Lines = x.Lines[:len(x.Lines)-1]
 	}
-	x.spare = len(x.Lines) > 0 && !x.tells(e)
+	x.spare = len(x.Lines) > 0 && !x.keeps(e)
 	x.Lines = append(x.Lines, *e)
 }
 
-func (x *Extract) tells(e *history.Event) bool {
+func (x *Extract) keeps(e *history.Event) bool {
 	if e.ID != "" {
-		return x.told[e.ID]
+		return x.keptIDs[e.ID]
 	}
 	return e.What != history.NoteTick && e.What != history.NoteCommitted && e.What != history.NoteStarved
 }

@@ -2,12 +2,12 @@ package reports
 
 import "testing"
 
-// TestExtractDoesNotGrowWithMessages: of thousands it holds the lines of the first few
-// and of those that the verdict names, and always the last line.
+// An Extract keeps only the events of the first few messages, those of messages named in
+// the verdict, and the last event.
 func TestExtractDoesNotGrowWithMessages(t *testing.T) {
 	s := failing()
 	x := s.extract()
-	named, held := NewExtract(s.plan, s.verdict).told, map[string]bool{}
+	named, held := NewExtract(s.plan, s.verdict).keptIDs, map[string]bool{}
 	for _, e := range x.Lines {
 		if e.ID != "" {
 			held[e.ID] = true

@@ -12,23 +12,23 @@ import (
 	"pestle/scenarios"
 )
 
-// Failover is what one kill of the leader cost the producers.
+// Failover records how long producers waited after one leader kill.
 type Failover struct {
-	Fault   int    `json:"fault"`   // its number in the plan
-	Process string `json:"process"` // who led, and was killed
-	// FirstAck is how long it took from the signal, ns, until the first send
-	// that was started after it was acked: of any producer, by any broker. Never
-	// when none was until the end of the run.
+	Fault   int    `json:"fault"`   // the fault's number in the plan
+	Process string `json:"process"` // name of the killed leader
+	// FirstAck is the time in ns from the kill until the first ack of a send that started
+	// after the kill, from any producer to any broker. It is faults.Never if no such ack
+	// arrived before the run ended.
 	FirstAck int64 `json:"first_ack"`
 }
 
-// failovers gathers the kills of the leader.
+// failovers measures a Failover for each leader kill in a history.
 type failovers struct {
-	kills   map[int]bool // whether a fault, by its number, is to kill whoever leads
+	kills   map[int]bool // numbers of the planned faults that kill the leader
 	list    []Failover
-	since   []int64        // when each took effect
-	waiting int            // the first of the list that waits for an ack: one ack ends all it comes after
-	started map[send]int64 // when each open send was
+	since   []int64        // time at which each kill in list took effect
+	waiting int            // index in list of the first kill with no ack yet; one ack can complete several
+	started map[send]int64 // start time of each outstanding send
 }
 
 type send struct {
@@ -70,8 +70,8 @@ func (f *failovers) observe(e *history.Event) {
 	}
 }
 
-// FailoverWords sums failovers up for people; it is empty of none. Those that
-// no ack followed count as the longest.
+// FailoverWords returns a one-line summary of failover times, or "" for an empty list.
+// Failovers with no ack count as the longest.
 func FailoverWords(list []Failover) string {
 	if len(list) == 0 {
 		return ""
@@ -93,7 +93,7 @@ func FailoverWords(list []Failover) string {
 		percent int
 	}{{"p50", 50}, {"p99", 99}, {"max", 100}} {
 		text := "never"
-		// The smallest time that so many percent do not exceed.
+		// Nearest-rank percentile.
 		if t := times[(len(times)*q.percent+99)/100-1]; t < math.MaxInt64 {
 			text = page.Span(t)
 		}

@@ -11,7 +11,7 @@ import (
 	"pestle/scenarios"
 )
 
-// clusterPlan has a kill of the leader, of a named broker and a pause of the
+// clusterPlan returns a plan that kills the leader, kills a named broker and pauses the
 // leader.
 func clusterPlan() scenarios.Plan {
 	return scenarios.Plan{Faults: []faults.Fault{

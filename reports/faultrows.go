@@ -12,38 +12,37 @@ import (
 	"pestle/scenarios"
 )
 
-// maxFaultRows bounds the table of faults; faults.ndjson has them all.
+// maxFaultRows limits the rows in the page's fault table. faults.ndjson lists every fault.
 const maxFaultRows = 500
 
-// fault is one planned fault with what became of it.
+// fault is one row of the fault table: a planned fault and its outcome.
 type fault struct {
 	Ref      int
 	Kind     string
 	Target   string
-	Anchor   string // fragment of its row in the page
-	Asked    string // when the plan wanted it, in words
-	Happened string // when it took effect, in words
-	Length   string // how long it lasted, in words
-	Late     string // how late it came, in words
-	Note     string // what the actuation journal adds
+	Anchor   string // URL fragment of the row
+	Asked    string // planned time or trigger, as text
+	Happened string // time at which the fault took effect, as text
+	Length   string // duration of the fault, as text
+	Late     string // delay relative to the planned time, as text
+	Note     string // note from the fault log
 
-	missed           bool // by the run's FaultSummary, which also knows contradicted faults
+	missed           bool // the run's FaultSummary lists the fault as missed or contradicted
 	effective, ended bool
-	from, to         int64 // CLOCK_MONOTONIC ns, where effective and ended
+	from, to         int64 // CLOCK_MONOTONIC ns; valid if effective and ended, respectively
 }
 
-// Never tells whether the fault did not take effect.
+// Never reports whether the fault failed to take effect.
 func (f fault) Never() bool { return !f.effective || f.missed }
 
-// on tells whether the fault was on at some time between from and to.
-func (f *fault) on(from, to int64) bool {
+// activeBetween reports whether the fault was active at any time between from and to.
+func (f *fault) activeBetween(from, to int64) bool {
 	return f.effective && f.from <= to && (!f.ended || f.to >= from)
 }
 
-// faultRows joins the plan's faults with what the history and the actuation
-// journal say of them. The history tells when a fault was on, since the
-// checker judges by it; the journal adds lateness and notes. A fault that the
-// plan does not know is listed too.
+// faultRows joins the planned faults with the history and the fault log. Start and end
+// times come from the history, because the checker uses those; the fault log adds delays
+// and notes. Faults that are not in the plan are listed too.
 func faultRows(plan scenarios.Plan, run Run, events []history.Event) []fault {
 	byRef := map[int]*fault{}
 	var list []*fault
@@ -57,7 +56,7 @@ func faultRows(plan scenarios.Plan, run Run, events []history.Event) []fault {
 		return f
 	}
 	for _, p := range plan.Faults {
-		row(p.Ref, string(p.Kind), p.Target).Asked = askedWords(p)
+		row(p.Ref, string(p.Kind), p.Target).Asked = describeSchedule(p)
 	}
 	for i := range events {
 		e := &events[i]
@@ -65,7 +64,7 @@ func faultRows(plan scenarios.Plan, run Run, events []history.Event) []fault {
 			continue
 		}
 		f := row(e.Ref, e.What, e.Target)
-		f.Target = page.Clip(e.Target) // where the plan has a selector, only history knows the process
+		f.Target = page.Clip(e.Target) // the plan may have only a selector, such as "leader"
 		switch e.Edge {
 		case history.EdgeEffective:
 			f.from, f.effective = e.T, true
@@ -102,16 +101,16 @@ func faultRows(plan scenarios.Plan, run Run, events []history.Event) []fault {
 	return rows
 }
 
-// askedWords says when the plan wants a fault, and on whom where that was not
-// known before.
-func askedWords(f faults.Fault) string {
+// describeSchedule describes a fault's planned time or trigger, and its target if the plan
+// gives a selector instead of a process name.
+func describeSchedule(f faults.Fault) string {
 	if faults.IsSelector(f.Target) {
-		return whenWords(f) + ", on the " + page.Clip(f.Target)
+		return describeAnchor(f) + ", on the " + page.Clip(f.Target)
 	}
-	return whenWords(f)
+	return describeAnchor(f)
 }
 
-func whenWords(f faults.Fault) string {
+func describeAnchor(f faults.Fault) string {
 	after := f.Anchor.After
 	if after == nil {
 		return page.Clock(f.Anchor.At) + " into chaos"

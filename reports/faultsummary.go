@@ -16,8 +16,8 @@ type FaultSummary struct {
 	TookEffect int64         `json:"took_effect"`
 	Warning    string        `json:"warning,omitempty"` // set when most planned faults did not take effect
 	Kinds      []FaultKind   `json:"kinds"`             // sorted by kind
-	Reasons    []FaultReason `json:"reasons"`           // why the others did not; the most frequent first
-	Missed     []MissedFault `json:"missed,omitempty"`  // each of the others; only in the summary of one run
+	Reasons    []FaultReason `json:"reasons"`           // why faults were missed, most frequent first
+	Missed     []MissedFault `json:"missed,omitempty"`  // the missed faults; set only in the summary of a single run
 }
 
 // FaultKind counts the planned faults of one kind.
@@ -36,7 +36,7 @@ type FaultReason struct {
 
 // MissedFault is a planned fault that did not take effect.
 type MissedFault struct {
-	Ref    int           `json:"ref"` // its number in the plan
+	Ref    int           `json:"ref"` // the fault's number in the plan
 	Kind   string        `json:"kind"`
 	Target string        `json:"target"`
 	Reason faults.Reason `json:"reason"`
@@ -78,20 +78,20 @@ func NewFaultSummary(planned []faults.Fault, journal []faults.Entry, contradicte
 	return s
 }
 
-// missedDetail explains a reason with what is known about one fault.
+// missedDetail returns the sentence for reason, with any details specific to this fault.
 func missedDetail(f faults.Fault, e faults.Entry, reason faults.Reason) string {
 	switch {
 	case reason == faults.ReasonTriggerNotReached && f.Anchor.After != nil:
-		return reason.Sentence() + ": " + triggerWords(*f.Anchor.After)
+		return reason.Sentence() + ": " + describeTrigger(*f.Anchor.After)
 	case reason == faults.ReasonUnsupported && e.Note != "":
 		return e.Note
 	}
 	return reason.Sentence()
 }
 
-// triggerWords says what a trigger waits for. It leaves out counts, which differ from
-// fault to fault, so that faults with the same trigger are listed together.
-func triggerWords(after faults.Event) string {
+// describeTrigger describes the event that a trigger waits for. It omits counts, so that
+// faults with the same kind of trigger are grouped together.
+func describeTrigger(after faults.Event) string {
 	switch {
 	case after.Point != "":
 		return "it waits for the point " + after.Point
@@ -134,7 +134,7 @@ func (s *FaultSummary) Add(kinds []FaultKind, reasons []FaultReason) {
 	}
 }
 
-// Total is the summary in one clause: "2 of 7 planned faults took effect".
+// Total returns the summary as one clause, such as "2 of 7 planned faults took effect".
 func (s FaultSummary) Total() string {
 	if s.Planned == 0 {
 		return "no faults were planned"
@@ -145,7 +145,7 @@ func (s FaultSummary) Total() string {
 // maxMissedLines bounds how many groups of missed faults a terminal shows.
 const maxMissedLines = 5
 
-// Text is the summary for a terminal: the total, the counts by kind, and why faults
+// Text formats the summary for a terminal: the total, the counts by kind, and why faults
 // were missed. Each line ends with a newline.
 func (s *FaultSummary) Text() string {
 	var kinds []string
@@ -167,7 +167,8 @@ func (s *FaultSummary) Text() string {
 	return text
 }
 
-// missedLines has one line for each group of faults that were missed for the same reason.
+// missedLines returns one line for each group of faults that were missed for the same
+// reason.
 func (s *FaultSummary) missedLines() (lines []string) {
 	for _, r := range s.Reasons {
 		if len(s.Missed) == 0 {
@@ -190,7 +191,7 @@ func (s *FaultSummary) missedLines() (lines []string) {
 	return lines
 }
 
-// warning is s.Warning, or "" for a run without a plan.
+// warning returns s.Warning, or "" if s is nil (a run without a plan).
 func (s *FaultSummary) warning() string {
 	if s == nil {
 		return ""

@@ -9,7 +9,7 @@ import (
 	"pestle/reports/page"
 )
 
-// maxFiles bounds how many files of one folder the page lists.
+// maxFiles limits how many files the page lists per directory.
 const maxFiles = 60
 
 // file is one file of the run directory.
@@ -17,11 +17,10 @@ type file struct {
 	Path string // relative to the run directory, with slashes
 	Size string
 	What string
-	More int // files of the same folder that are not listed; only on the last one listed
+	More int // number of unlisted files in this directory; set on its last listed file
 }
 
-// listFiles returns the contract's files that are there, the ones a person
-// opens first ahead.
+// listFiles returns the standard files that exist in a run directory, most useful first.
 func listFiles(dir string) ([]file, error) {
 	var list []file
 	for _, f := range []file{
@@ -36,7 +35,7 @@ func listFiles(dir string) ([]file, error) {
 		if err != nil {
 			return nil, fmt.Errorf("list the run directory: %w", err)
 		}
-		f.Size = bytesWords(info.Size())
+		f.Size = formatBytes(info.Size())
 		list = append(list, f)
 	}
 	for _, folder := range []struct{ name, what string }{
@@ -59,19 +58,19 @@ func listFiles(dir string) ([]file, error) {
 			}
 			info, err := entry.Info()
 			if os.IsNotExist(err) {
-				continue // gone since it was listed
+				continue // removed since ReadDir
 			}
 			if err != nil {
 				return nil, fmt.Errorf("list the run directory: %w", err)
 			}
 			listed++
-			list = append(list, file{Path: path.Join(folder.name, entry.Name()), Size: bytesWords(info.Size()), What: folder.what})
+			list = append(list, file{Path: path.Join(folder.name, entry.Name()), Size: formatBytes(info.Size()), What: folder.what})
 		}
 	}
 	return list, nil
 }
 
-func bytesWords(n int64) string {
+func formatBytes(n int64) string {
 	switch {
 	case n < 1_000:
 		return page.Counted(n, "byte")

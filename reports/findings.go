@@ -11,14 +11,14 @@ import (
 	"pestle/scenarios"
 )
 
-// Bounds of the part of the page that tells violations.
+// Limits for the page's list of violations.
 const (
 	maxFindings = 50
-	openOnes    = 2 // of each property, unfolded from the start
-	maxRelated  = 3 // other messages told beside the violating one
+	openOnes    = 2 // violations per property that start expanded
+	maxRelated  = 3 // related messages shown with the violating message
 )
 
-// finding is one violation with the life of its message.
+// finding is one violation together with the event log of its message.
 type finding struct {
 	Anchor  string
 	Slug    string
@@ -26,16 +26,16 @@ type finding struct {
 	Cause   string
 	Detail  string
 	Open    bool
-	Several bool // the life tells more than one message
+	Several bool // Life covers more than one message
 	Life    []moment
-	Left    int // moments left out of the middle, after the first Half
+	Left    int // number of events omitted after the first Half entries of Life
 	Half    int
 
-	t   int64    // when it was proven
-	ids []string // the messages it is about, the violating one first
+	t   int64    // time at which the violation was detected
+	ids []string // IDs of the messages involved, the violating one first
 }
 
-// group is the findings of one property.
+// group holds the findings of one property.
 type group struct {
 	Slug     string
 	Total    int64
@@ -43,12 +43,12 @@ type group struct {
 	More     int64
 }
 
-// idPattern finds message ids in a violation's sentence: the other half of a
-// wrong order is named only there.
+// idPattern matches message IDs in a violation's description. For an ordering violation,
+// only the description names the second message.
 var idPattern = regexp.MustCompile(`producer-[0-9]+-[0-9]+`)
 
-// newFindings picks the violations to tell, the same number of each property
-// as far as there are that many, and tells their lives.
+// newFindings selects the violations to show, spread evenly over the properties, and builds
+// the event log of each.
 func newFindings(plan scenarios.Plan, verdict checker.Verdict, events []history.Event, list []fault) []group {
 	room := maxFindings
 	take := make([]int, len(verdict.Properties))
@@ -82,11 +82,11 @@ func newFindings(plan scenarios.Plan, verdict checker.Verdict, events []history.
 		g.More = g.Total - int64(len(g.Findings))
 		groups = append(groups, g)
 	}
-	tellLives(groups, plan, events, list)
+	fillEventLogs(groups, plan, events, list)
 	return groups
 }
 
-// messagesOf returns the ids a violation is about, its own first.
+// messagesOf returns the IDs of the messages that a violation names, starting with v.ID.
 func messagesOf(v checker.Violation) []string {
 	var ids []string
 	if v.ID != "" {
@@ -100,9 +100,9 @@ func messagesOf(v checker.Violation) []string {
 	return ids
 }
 
-// tellLives reads the history once for all findings.
-func tellLives(groups []group, plan scenarios.Plan, events []history.Event, list []fault) {
-	wanted := map[string][]int{} // id → its lines' indexes
+// fillEventLogs builds the event logs of all findings, indexing the history once.
+func fillEventLogs(groups []group, plan scenarios.Plan, events []history.Event, list []fault) {
+	wanted := map[string][]int{} // message ID → indexes in events
 	for _, g := range groups {
 		for _, f := range g.Findings {
 			for _, id := range f.ids {
@@ -119,7 +119,7 @@ func tellLives(groups []group, plan scenarios.Plan, events []history.Event, list
 	}
 	for gi := range groups {
 		for fi := range groups[gi].Findings {
-			groups[gi].Findings[fi].tell(plan, events, list, wanted)
+			groups[gi].Findings[fi].fillEventLog(plan, events, list, wanted)
 		}
 	}
 }

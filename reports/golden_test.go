@@ -87,6 +87,6 @@ func TestSummaryOfRuns(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	got := strings.ReplaceAll(buf.String(), "\x1b", "ESC") // so that the file can be read
+	got := strings.ReplaceAll(buf.String(), "\x1b", "ESC") // keep the golden file readable
 	golden(t, "summary.txt", []byte(got))
 }

@@ -21,9 +21,8 @@ var runText string
 
 var runPage = page.Parse("run", runText)
 
-// WriteHTML writes report.html into the run directory. The page lists the files it finds beside itself,
-// so it is written last. A reader sees the old file or the new one, never a
-// part.
+// WriteHTML atomically writes report.html into the run directory. Call it last, because the
+// page lists the other files in the directory.
 func WriteHTML(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x *Extract) error {
 	files, err := listFiles(dir)
 	if err != nil {
@@ -36,7 +35,7 @@ func WriteHTML(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict
 	return page.Replace(filepath.Join(dir, ReportName), content)
 }
 
-// view is what the page shows.
+// view is the data for the page's template.
 type view struct {
 	page.Look
 
@@ -45,13 +44,13 @@ type view struct {
 	Word     string
 	Glyph    string
 	Headline string
-	Caveat   string // what a failed run did not test well
-	Warning  string // most planned faults of a passed run were missed
-	Commands []fact // to be typed next
+	Caveat   string // coverage gaps of a failed run
+	Warning  string // set if the run passed but most planned faults were missed
+	Commands []fact // suggested next commands
 	Tiles    []tile
 
 	Properties []propertyView
-	Beside     []propertyView // that do not apply
+	Beside     []propertyView // properties that do not apply to this run
 	Claims     []checker.Claim
 	Timeline   *timeline // nil when the history is empty
 	Picture    *picture  // nil when there is no violation
@@ -73,13 +72,13 @@ type propertyView struct {
 	Reason                 string
 	Exposure               []exposed
 	Violations             int64
-	Anchor                 string // of its first violation told; empty for none
+	Anchor                 string // URL fragment of the first violation shown; empty if there is none
 }
 
 type exposed struct {
 	Count   string
 	Name    string
-	Missing bool // nothing of it was seen, which may be what the verdict lacks
+	Missing bool // the count is zero and the property is inconclusive
 }
 
 func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x *Extract, files []file) ([]byte, error) {
@@ -128,7 +127,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	return page.Render(runPage, v)
 }
 
-// commands lists what leads from the page to the cause.
+// commands returns the commands that help the reader to investigate the run.
 func commands(dir string, run Run, found []finding) (list []fact) {
 	if run.Smallest != nil {
 		list = append(list, fact{"See it happen", run.Smallest.Command})
@@ -157,8 +156,7 @@ func viewProperty(p checker.Property, anchor string) propertyView {
 	return v
 }
 
-// statement is what a property of the catalog promises, for those who do not
-// know its slug; it is empty for a property that the catalog does not hold.
+// statement returns the catalog's description of a property, or "" if the slug is unknown.
 func statement(slug string) string {
 	for _, entry := range checker.Catalog() {
 		if entry.Slug == slug {
@@ -196,12 +194,12 @@ func facts(run Run, plan scenarios.Plan) []fact {
 		{"plan", run.PlanHash},
 		{"trace", run.TraceHash},
 		{"world", run.World},
-		{"target", targetWords(plan, env)},
-		{"producers", producerWords(plan)},
-		{"consumers", consumerWords(plan)},
+		{"target", describeTarget(plan, env)},
+		{"producers", describeProducers(plan)},
+		{"consumers", describeConsumers(plan)},
 		{"first ack after", FailoverWords(run.Failovers)},
 		{"pestle", env.Pestle},
-		{"machine", machineWords(env)},
+		{"machine", describeMachine(env)},
 		{"go", env.Go},
 	}
 	shown := list[:0]
@@ -213,7 +211,7 @@ func facts(run Run, plan scenarios.Plan) []fact {
 	return shown
 }
 
-func targetWords(plan scenarios.Plan, env Environment) string {
+func describeTarget(plan scenarios.Plan, env Environment) string {
 	var words, addresses []string
 	for _, n := range plan.Target.Running {
 		addresses = append(addresses, n.Address)
@@ -232,7 +230,7 @@ func targetWords(plan scenarios.Plan, env Environment) string {
 	return strings.Join(words, ", ")
 }
 
-func producerWords(plan scenarios.Plan) string {
+func describeProducers(plan scenarios.Plan) string {
 	if len(plan.Workload.Producers) == 0 {
 		return ""
 	}
@@ -250,7 +248,7 @@ func producerWords(plan scenarios.Plan) string {
 		page.Number((rates+500)/1_000), plan.Workload.Topic, mode)
 }
 
-func consumerWords(plan scenarios.Plan) string {
+func describeConsumers(plan scenarios.Plan) string {
 	var channels []string
 	n := map[string]int{}
 	for _, c := range plan.Workload.Consumers {
@@ -265,7 +263,7 @@ func consumerWords(plan scenarios.Plan) string {
 	return strings.Join(channels, ", ")
 }
 
-func machineWords(env Environment) string {
+func describeMachine(env Environment) string {
 	if env.OS == "" && env.Arch == "" && env.CPUs == 0 {
 		return ""
 	}

@@ -11,7 +11,7 @@ import (
 	"pestle/reports/page"
 )
 
-// lanes adds a lane for each target a fault or an exit of its own hit.
+// lanes adds a lane for each process that was hit by a fault or exited unexpectedly.
 func (t *timeline) lanes(s scale, events []history.Event, list []fault) {
 	byTarget := map[string][]mark{}
 	t.Kinds = kindsOf(events, list)
@@ -69,10 +69,10 @@ func (t *timeline) lanes(s scale, events []history.Event, list []fault) {
 	}
 }
 
-// exit is the kind of mark for a broker that ended without a fault.
+// exit is the kind of mark for a broker that exited without an injected fault.
 const exit = "ended by itself"
 
-// kindsOf returns how the kinds look that a history has, by name.
+// kindsOf returns a legend entry for each kind of fault in the history, sorted by name.
 func kindsOf(events []history.Event, list []fault) (kinds []key) {
 	add := func(kind string) {
 		if !slices.ContainsFunc(kinds, func(k key) bool { return k.kind == kind }) {
@@ -95,10 +95,10 @@ func kindsOf(events []history.Event, list []fault) (kinds []key) {
 	return kinds
 }
 
-const tints = 10 // colours that the style has for kinds
+const tints = 10 // number of colours that the style sheet defines for fault kinds
 
-// letters marks a kind in a lane, so that it is not told by colour alone: its first
-// letter, and another one of its own where that is taken.
+// letters returns a short label for a fault kind, so that readers need not rely on colour.
+// The label is the kind's first letter, plus a later letter if the first alone is taken.
 func letters(kind string, taken []key) string {
 	first, rest := strings.ToUpper(kind[:1]), kind[1:]
 	free := func(letter string) bool {
@@ -115,10 +115,10 @@ func letters(kind string, taken []key) string {
 	return first
 }
 
-// legible takes away the labels that would stand over the one before.
+// legible sorts marks by time and removes each label that would overlap the previous label.
 func (s scale) legible(marks []mark) []mark {
 	slices.SortStableFunc(marks, func(a, b mark) int { return cmp.Compare(a.at, b.at) })
-	const labels = 24 // that have room side by side on a narrow page
+	const labels = 24 // labels that fit side by side on a narrow page
 	free := s.origin
 	for i := range marks {
 		if marks[i].at < free {

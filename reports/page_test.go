@@ -78,8 +78,8 @@ func TestPolicyNamesThePagesOwnCode(t *testing.T) {
 
 const hostileText = `producer-1-1</script></title></style><script>alert(1)</script><img src="http://evil.example/x" onerror='a()'>" onload="b() ` + "`${c}` {{.Run}} \x00\x1b[2J\u202e\xff"
 
-// hostile is a run in which everything the system under test could have named
-// is an attack on the page.
+// hostile returns a run in which every string that the system under test controls is an
+// HTML injection attempt.
 func hostile() *synthetic {
 	s := small()
 	bad := hostileText

@@ -10,33 +10,33 @@ import (
 
 const (
 	maxColumns = 8
-	// maxHead is how many characters of a name stand on one line of a head.
+	// maxHead is the maximum number of characters in one line of a lane's heading.
 	maxHead = 11
 )
 
-// picture is a story as the page draws it: a lane for each process, time downwards.
-// Horizontal positions are percents, so that the page may have any width.
+// picture is a Story drawn as a sequence diagram: one lane per process, with time running
+// downwards. Horizontal positions are percentages, so the page can have any width.
 type picture struct {
 	Story
-	Small *Smallest // nil: the story is that of the whole run
+	Small *Smallest // nil if the Story comes from the original, unshrunk run
 	Heads []head
 	Rows  []row
 }
 
-// head names a lane.
+// head is the heading of a lane.
 type head struct {
 	X, First, Rest, Title string
 }
 
-// row is one step.
+// row is one step of the sequence diagram.
 type row struct {
 	At    string
 	Look  string
 	Text  string
-	Marks []string // where something happens
-	From  string   // where an arrow begins; "": there is none
-	To    string   // and ends
-	Left  bool     // it leads to the left
+	Marks []string // x positions of the processes involved
+	From  string   // x position of the arrow's start; "" if there is no arrow
+	To    string   // x position of the arrow's end
+	Left  bool     // the arrow points left
 }
 
 func newPicture(s Story, small *Smallest) *picture {
@@ -62,7 +62,7 @@ func newPicture(s Story, small *Smallest) *picture {
 	return p
 }
 
-// x is the middle of a lane, in percent.
+// x returns the horizontal centre of the named lane, as a percentage.
 func (p *picture) x(name string) string {
 	place := 100 * (float64(slices.Index(p.Lanes, name)) + 0.5) / float64(len(p.Lanes))
 	return strconv.FormatFloat(place, 'f', 2, 64)

@@ -9,37 +9,37 @@ import (
 	"pestle/sim"
 )
 
-// Run is what the reports have to know of a run beyond its plan, history and
-// verdict.
+// Run holds the information about a run that reports need in addition to its plan, history
+// and verdict.
 type Run struct {
 	ID       string // name of the run
 	Scenario string
 	Seed     uint64
 	PlanHash string // SHA-256 of the canonical plan, hex
 	World    string // sim, process or docker
-	Noise    uint64 // sim: seed of what the plan leaves open
-	Command  string // the line that reproduces it
-	Started  string // UTC, as people write it: 2026-05-04T03:02:01Z
-	Elapsed  int64  // ns
+	Noise    uint64 // scheduler seed; simulation only
+	Command  string // command line that reproduces the run
+	Started  string // start time in UTC, such as 2026-05-04T03:02:01Z
+	Elapsed  int64  // duration of the run, in ns
 
-	TraceHash string // sim: hash of every event and effect, 16 hex digits
+	TraceHash string // hash of every event and effect, 16 hex digits; simulation only
 
 	Settings []string // the --set arguments of the run or of its original, as path=value; nil: not recorded
-	Shrunk   bool     // its plan was changed by shrinking
+	Shrunk   bool     // the plan was changed by shrinking
 
 	Environment Environment
-	FaultLog    []faults.Entry  // faults.ndjson, in any order; the report takes lateness and notes from it
-	Faults      *FaultSummary   // what became of the planned faults; nil for a history without a plan
-	Failovers   []Failover      // see the function of that name
-	Moments     []sim.Moment    // sim: what happened to the messages that Told names, in order; empty for none
-	Timeline    []TimelineEvent // of the run's own Story; empty if nothing was violated
-	Smallest    *Smallest       // of the runs that fail for the same reason; nil: none was looked for, or found
+	FaultLog    []faults.Entry  // entries of faults.ndjson, in any order; the source of delays and notes
+	Faults      *FaultSummary   // outcome of the planned faults; nil for a history without a plan
+	Failovers   []Failover      // see Tally.Failovers
+	Moments     []sim.Moment    // simulator events, in order, for the messages that Told returns; may be empty
+	Timeline    []TimelineEvent // steps that led to this run's violation; empty if there was none
+	Smallest    *Smallest       // minimal reproduction of the failure; nil if none is known
 
-	HarnessError string // what broke in the harness itself; empty when nothing did
-	Partial      bool   // interrupted before its end: a pass would prove nothing
+	HarnessError string // error of the harness itself; empty if there was none
+	Partial      bool   // the run was interrupted, so it cannot pass
 
-	// LeftOut says why faults of the plan were not carried out, as clauses: a
-	// pass would prove less than the plan asked for.
+	// LeftOut lists the reasons why planned faults were skipped, one clause each. A run
+	// with skipped faults cannot pass.
 	LeftOut []string
 
 	// Story is used when Moments is empty.
@@ -48,7 +48,7 @@ type Run struct {
 	Story []sim.Moment
 }
 
-// Environment is where a run ran. Unknown values are empty or 0.
+// Environment describes the machine and software of a run. Unknown values are empty or 0.
 type Environment struct {
 	Go     string `json:"go"` // version of Go that built Pestle
 	OS     string `json:"os"`
@@ -61,8 +61,8 @@ type Environment struct {
 	Build string `json:"build,omitempty"`
 }
 
-// Outcome is what one run amounts to: the verdict, unless the harness broke
-// or was interrupted.
+// Outcome is the overall result of a run. It matches the verdict unless the harness failed,
+// was interrupted or skipped faults.
 type Outcome string
 
 // Values of an Outcome.
@@ -88,8 +88,8 @@ func (r Run) Outcome(v checker.Verdict) Outcome {
 	return Inconclusive
 }
 
-// Reason says why the outcome is not a pass, for people; it is empty for a
-// pass.
+// Reason returns a human-readable explanation of why the run did not pass, or "" if it
+// passed.
 func (r Run) Reason(v checker.Verdict) string {
 	switch r.Outcome(v) {
 	case Passed:
@@ -97,7 +97,7 @@ func (r Run) Reason(v checker.Verdict) string {
 	case HarnessError:
 		return r.HarnessError
 	case Failed:
-		why := failedWords(v)
+		why := describeFailures(v)
 		if r.HarnessError != "" {
 			why += "; then the harness itself failed: " + r.HarnessError
 		}
@@ -108,7 +108,7 @@ func (r Run) Reason(v checker.Verdict) string {
 		why = append([]string{"the run was interrupted before its end"}, why...)
 	}
 	if v.Reason != "" {
-		why = append(why, v.Reason) // which mostly follows from the others
+		why = append(why, v.Reason) // last, because it usually follows from the other reasons
 	}
 	if len(why) == 0 {
 		return "nothing was judged"
@@ -116,8 +116,8 @@ func (r Run) Reason(v checker.Verdict) string {
 	return strings.Join(why, "; ")
 }
 
-// caveat says what a failed run did not test well, such as a kind of fault that never
-// took effect. That is no violation, so it is not part of the reason.
+// caveat returns the coverage gaps of a failed run, such as a kind of fault that never took
+// effect. They are not violations, so Reason omits them.
 func (r Run) caveat(v checker.Verdict) string {
 	if r.Outcome(v) != Failed {
 		return ""
@@ -125,7 +125,7 @@ func (r Run) caveat(v checker.Verdict) string {
 	return v.Reason
 }
 
-// ExitCode is the code the command ends with.
+// ExitCode returns the process exit code for the outcome.
 func (o Outcome) ExitCode() int {
 	switch o {
 	case Passed:

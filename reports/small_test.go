@@ -7,9 +7,9 @@ import (
 	"pestle/scenarios"
 )
 
-// small is a run of three messages: one arrives, one is refused while the
-// broker is down, one was acked and is lost. Its golden files are read by
-// people.
+// small returns a run of three messages: one is delivered, one is refused while the broker
+// is down, and one is acked but lost. It is small enough for its golden files to be
+// readable.
 func small() *synthetic {
 	s := &synthetic{
 		run: Run{

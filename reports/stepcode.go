@@ -28,7 +28,7 @@ const (
 	StepViolation     StepCode = "violation"
 )
 
-// look is how a page draws a step of this kind.
+// look returns the CSS class for a step of this kind.
 func (c StepCode) look() string {
 	switch c {
 	case StepSent:
@@ -51,13 +51,13 @@ func (c StepCode) look() string {
 	return "note"
 }
 
-// TimelineEvent is a Step as JSON files have it.
+// TimelineEvent is the JSON form of a Step.
 type TimelineEvent struct {
-	T         int64    `json:"t"` // ns since the run's first line
+	T         int64    `json:"t"` // ns since the run's first event
 	Code      StepCode `json:"code"`
-	Processes []string `json:"processes"`    // where it happened
-	To        string   `json:"to,omitempty"` // the process that something went to
-	Text      string   `json:"text"`         // for people; its wording may change
+	Processes []string `json:"processes"`    // processes in which the step happened
+	To        string   `json:"to,omitempty"` // receiving process, if any
+	Text      string   `json:"text"`         // human-readable description; its wording may change
 }
 
 // Timeline returns the story's steps for a JSON file.

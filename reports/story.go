@@ -12,31 +12,31 @@ import (
 	"pestle/reports/page"
 )
 
-// Bounds of a story.
+// Size limits of a Story.
 const (
 	maxSteps = 40
-	// few is how many messages a run may send, and how many faults it may have, for
-	// a story to tell of all of them.
+	// few is the largest number of messages, and of faults, for which a Story shows all of
+	// them.
 	few = 3
 )
 
-// Story tells how a run came to a violation, for a reader who has seen nothing of
-// it yet.
+// Story is a failure timeline: the steps that led to a violation, written for a reader who
+// is new to the run.
 type Story struct {
 	What   string   // what went wrong, in one sentence
-	IDs    []string // of the messages that it is about
-	Faults []string // what took effect, as nouns; none where there were more than a few
-	Lanes  []string // the processes in it: producers, brokers, consumers
-	Steps  []Step   // in order; the last one is the proof
-	Left   int      // steps that are not told, ahead of the others
+	IDs    []string // IDs of the messages involved
+	Faults []string // faults that took effect, as noun phrases; empty if there were more than three
+	Lanes  []string // processes involved: producers, then brokers, then consumers
+	Steps  []Step   // in time order; the last step is the violation
+	Left   int      // number of earlier steps omitted from Steps
 }
 
-// Step is one thing that happened.
+// Step is one event in a Story.
 type Step struct {
-	T    int64    // since the run's first line, ns
-	At   []string // the processes in which it did
-	To   string   // the process that something got to from the first of them; "": it stayed
-	Look string   // attempt, ack, consume, stored, bad, fault, healed, note or proof
+	T    int64    // ns since the run's first event
+	At   []string // processes in which the step happened
+	To   string   // process that received a message from At[0]; "" if there is none
+	Look string   // CSS class: attempt, ack, consume, stored, bad, fault, healed, note or proof
 	Text string
 	Code StepCode
 }
@@ -45,20 +45,20 @@ func newStep(t int64, code StepCode, at []string, text string) Step {
 	return Step{T: t, At: at, Look: code.look(), Text: text, Code: code}
 }
 
-// Smallest is the smallest run that fails for the same reason as another one.
+// Smallest describes the minimal reproduction that shrinking found for a failed run.
 type Smallest struct {
 	Story   Story
-	Dir     string // its directory, seen from the report's; "": the report's own
-	Command string // the line that shows it
-	Other   string // what it fails of, where that is not what the other run does; "": it is
+	Dir     string // the shrunk run's directory, relative to the report's; "" if they are the same
+	Command string // command line that replays the shrunk run
+	Other   string // the shrunk run's failure if it differs from the original's; otherwise ""
 
-	Worth bool // it shows what comes of that, with a fault of its own
+	Worth bool // faults were added to turn a premature ack into data loss
 
-	Faults, Messages       int // of its plan, and that it sends
-	WasFaults, WasMessages int // of the run that it comes from
+	Faults, Messages       int // faults planned and messages sent in the shrunk run
+	WasFaults, WasMessages int // faults planned and messages sent in the original run
 }
 
-// Takes says which faults it takes, in one sentence.
+// Takes returns a sentence that lists the faults needed to reproduce the failure.
 func (s Smallest) Takes() string {
 	switch {
 	case s.Faults == 0:
@@ -69,7 +69,7 @@ func (s Smallest) Takes() string {
 	return "It takes " + strings.Join(s.Story.Faults, ", and ") + "."
 }
 
-// Text tells the story for a terminal.
+// Text formats the failure timeline for a terminal.
 func (s Smallest) Text() string {
 	return fmt.Sprintf("%s\n%s\n\n%s\n\n", page.Printable(s.Story.What), page.Printable(s.Takes()), strings.Join(s.Story.Lines(), "\n"))
 }
@@ -95,9 +95,9 @@ func Subject(verdict checker.Verdict) (slug string, first checker.Violation, ok 
 	return slug, first, ok
 }
 
-// Told returns the messages whose story a report tells: that of the violation, for a
-// wrong order also the other half of it, and all messages of the run where the
-// violation names none and there are few.
+// Told returns the IDs of the messages that the failure timeline follows: the violating
+// message, plus the second message of an ordering violation. If the violation names no
+// message, Told returns all messages of the run, provided that there are at most three.
 func Told(verdict checker.Verdict, events []history.Event) []string {
 	slug, v, ok := Subject(verdict)
 	if ids := messagesOf(v); slug == checker.MessageOrdering && len(ids) > 1 {
@@ -117,21 +117,21 @@ func Told(verdict checker.Verdict, events []history.Event) []string {
 	return all
 }
 
-// NewStory tells how the run came to the violation that Subject names; ok is false
-// when there is none. The events are the merged history, in order.
+// NewStory builds the failure timeline for the violation that Subject returns. ok is false
+// if there is no violation. events is the merged history, in order.
 func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story, ok bool) {
 	slug, v, ok := Subject(verdict)
 	if !ok || len(events) == 0 {
 		return Story{}, false
 	}
-	t := teller{ids: Told(verdict, events), origin: events[0].T, proven: v.T, got: map[string]string{}, holds: map[holder]holding{}}
-	t.clients(events)
-	troubles := troublesOf(events)
+	t := storyBuilder{ids: Told(verdict, events), origin: events[0].T, proven: v.T, got: map[string]string{}, holds: map[holder]holding{}}
+	t.addClientSteps(events)
+	troubles := effectiveFaults(events)
 	for i := range troubles {
-		t.trouble(&troubles[i], len(troubles) <= few)
+		t.addFault(&troubles[i], len(troubles) <= few)
 	}
-	t.inside(run.moments(), troubles)
-	what := t.what(slug, v)
+	t.addBrokerSteps(run.moments(), troubles)
+	what := t.describeViolation(slug, v)
 	if v.Vanished() {
 		what = t.vanished(v, events)
 	}
@@ -158,7 +158,8 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 	return s, true
 }
 
-// side places a process: what is published goes from left to right.
+// side returns a process's column group, so that messages flow from left to right: 0 for
+// producers, 1 for brokers and 2 for consumers.
 func side(process string) int {
 	switch role, _ := faults.RoleOf(process); role {
 	case faults.Producer:
@@ -169,21 +170,21 @@ func side(process string) int {
 	return 1
 }
 
-// teller gathers the steps of a story. Their times are those of the history.
-type teller struct {
+// storyBuilder collects the steps of a Story. Its times are history timestamps.
+type storyBuilder struct {
 	ids      []string
-	origin   int64 // of the run
+	origin   int64 // time of the run's first event
 	proven   int64
 	steps    []Step
-	acked    int64             // when a message was acknowledged last; 0: never
-	acker    string            // who did it; "": not known
-	culprits []string          // brokers that broke an invariant
-	got      map[string]string // where a message came from last, by channel, and by channel and message
+	acked    int64             // time of the latest ack; 0 if there was none
+	acker    string            // broker that sent the latest ack; "" if unknown
+	culprits []string          // brokers that violated an invariant
+	got      map[string]string // position of the latest delivery, keyed by channel and by "channel ID"
 	holds    map[holder]holding
-	twice    bool // it was told that a broker wrote a message twice
+	twice    bool // a StepStoredTwice step was already added
 }
 
-func (t *teller) add(at int64, code StepCode, in, to, format string, args ...any) {
+func (t *storyBuilder) add(at int64, code StepCode, in, to, format string, args ...any) {
 	s := newStep(at, code, nil, fmt.Sprintf(format, args...))
 	s.To = to
 	if in != "" {
@@ -194,25 +195,25 @@ func (t *teller) add(at int64, code StepCode, in, to, format string, args ...any
 	t.steps = append(t.steps, s)
 }
 
-// name is what a message is called: there is mostly one.
-func (t *teller) name(id string) string {
+// name returns "the message" if the Story follows only one message, and otherwise id.
+func (t *storyBuilder) name(id string) string {
 	if len(t.ids) == 1 {
 		return "the message"
 	}
 	return id
 }
 
-// clients tells what producers and consumers did with the messages, and which
-// brokers ended by themselves.
-func (t *teller) clients(events []history.Event) {
-	ended := map[string]string{}   // by broker: why it ended last
-	serving := map[string]string{} // by client: the broker it is connected to; an answer comes on the connection that asked
+// addClientSteps adds steps for the sends and deliveries of the messages, and for brokers
+// that exited unexpectedly.
+func (t *storyBuilder) addClientSteps(events []history.Event) {
+	ended := map[string]string{}   // latest exit reason of each broker
+	serving := map[string]string{} // broker that each client is connected to, and so the source of its responses
 	for i := range events {
 		e := &events[i]
 		switch e.What {
 		case history.NoteConnected:
 			serving[e.Src] = e.Target
-			t.reached(e)
+			t.resolvePendingSends(e)
 		case history.NoteExited, history.NoteCrashed, history.NoteAbsent:
 			why := ": " + e.Text
 			if ended[e.Target] == why {
@@ -258,13 +259,14 @@ func (t *teller) clients(events []history.Event) {
 		case history.Requeue:
 			t.add(e.T, StepRequeued, e.Src, e.Target, "%s gives %s back", e.Src, name)
 		case history.Note:
-			t.add(e.T, StepNote, e.Src, "", "%s", noteWords(e))
+			t.add(e.T, StepNote, e.Src, "", "%s", describeNote(e))
 		}
 	}
 }
 
-// reached tells where the sends went that waited for a connection.
-func (t *teller) reached(e *history.Event) {
+// resolvePendingSends sets the destination of the sends that were waiting for the
+// connection announced by e.
+func (t *storyBuilder) resolvePendingSends(e *history.Event) {
 	for i := range t.steps {
 		if s := &t.steps[i]; s.Code == StepSent && s.To == "" && s.At[0] == e.Src {
 			s.To = e.Target
@@ -279,9 +281,9 @@ func again(what string, number int) string {
 	return fmt.Sprintf(" again, %s %d", what, number)
 }
 
-// fromAck says how far a moment is from the acknowledgement of the message, and
-// without one from the start of the run.
-func (t *teller) fromAck(at int64) string {
+// fromAck describes a time relative to the message's ack, or to the start of the run if
+// there was no ack.
+func (t *storyBuilder) fromAck(at int64) string {
 	switch {
 	case t.acked == 0:
 		return " at " + page.Clock(at-t.origin)
@@ -291,10 +293,10 @@ func (t *teller) fromAck(at int64) string {
 	return ", " + page.Span(at-t.acked) + " after the acknowledgement"
 }
 
-// trouble tells a fault from its effect to its end: any one where all are told, else
-// what was on while a message was under way.
-func (t *teller) trouble(f *trouble, all bool) {
-	if !all && !t.meanwhile(f) {
+// addFault adds steps for the start and end of a fault. Unless all is true, it skips faults
+// that were not active while a message was in flight.
+func (t *storyBuilder) addFault(f *effectiveFault, all bool) {
+	if !all && !t.overlapsMessages(f) {
 		return
 	}
 	what := f.name()
@@ -305,9 +307,10 @@ func (t *teller) trouble(f *trouble, all bool) {
 	}
 }
 
-// meanwhile tells whether a fault was on between the first and the last thing that
-// happened to a message, or soon after; without a message, shortly before the proof.
-func (t *teller) meanwhile(f *trouble) bool {
+// overlapsMessages reports whether a fault was active between the messages' first and last
+// events, or soon after. If the Story has no messages, it reports whether the fault was
+// active shortly before the violation.
+func (t *storyBuilder) overlapsMessages(f *effectiveFault) bool {
 	if len(t.ids) == 0 {
 		return f.from <= t.proven && (f.to == 0 || f.to >= t.proven-2*around)
 	}
@@ -320,28 +323,28 @@ func (t *teller) meanwhile(f *trouble) bool {
 	return f.from <= last+around && (f.to == 0 || f.to >= first)
 }
 
-// trouble is one fault that took effect.
-type trouble struct {
+// effectiveFault is a fault that took effect.
+type effectiveFault struct {
 	ref      int
 	kind     string
-	from, to int64 // to is 0 when it did not end
+	from, to int64 // to is 0 if the fault never ended
 	links    [][2]string
 }
 
-// troublesOf lists the faults that took effect, in order.
-func troublesOf(events []history.Event) (list []trouble) {
+// effectiveFaults returns the faults that took effect, in order.
+func effectiveFaults(events []history.Event) (list []effectiveFault) {
 	for i := range events {
 		e := &events[i]
 		if e.Ev != history.Fault {
 			continue
 		}
-		at := slices.IndexFunc(list, func(f trouble) bool { return f.ref == e.Ref })
+		at := slices.IndexFunc(list, func(f effectiveFault) bool { return f.ref == e.Ref })
 		switch {
 		case e.Edge == history.EdgeEnded && at >= 0:
 			list[at].to = e.T
 		case e.Edge == history.EdgeEffective:
 			if at < 0 {
-				at, list = len(list), append(list, trouble{ref: e.Ref, kind: e.What, from: e.T})
+				at, list = len(list), append(list, effectiveFault{ref: e.Ref, kind: e.What, from: e.T})
 			}
 			list[at].links = append(list[at].links, [2]string{e.Target, e.Peer})
 		}
@@ -349,7 +352,7 @@ func troublesOf(events []history.Event) (list []trouble) {
 	return list
 }
 
-func (f *trouble) processes() (list []string) {
+func (f *effectiveFault) processes() (list []string) {
 	for _, l := range f.links {
 		for _, name := range l {
 			if name != "" && !slices.Contains(list, name) {
@@ -361,14 +364,14 @@ func (f *trouble) processes() (list []string) {
 	return list
 }
 
-// name says what it was and where: power loss of broker-1, partition between
-// broker-1 and broker-2, broker-3.
-func (f *trouble) name() string {
+// name describes the fault and its targets, such as "power loss of broker-1" or "partition
+// between broker-1 and broker-2, broker-3".
+func (f *effectiveFault) name() string {
 	what := cmp.Or(nouns[faults.Kind(f.kind)], strings.ReplaceAll(f.kind, "-", " "))
 	left := slices.Clone(f.links)
 	var parts []string
 	for len(left) > 0 {
-		// The process that most of the links have in common stands alone.
+		// Group the links around the process that appears in most of them.
 		hub, most := "", 0
 		for _, name := range f.processes() {
 			n := 0
@@ -420,6 +423,6 @@ func (s Story) Lines() []string {
 	return lines
 }
 
-// micros writes a moment of the run to the microsecond: a message passes
-// through a broker in less than a millisecond.
+// micros formats a time with microsecond precision, because a message passes through a
+// broker in less than a millisecond.
 func micros(ns int64) string { return fmt.Sprintf("%d.%06d s", ns/second, ns%second/microsecond) }

@@ -17,8 +17,8 @@ import (
 	"pestle/sim"
 )
 
-// clusterRun is one of three brokers: broker-2 acknowledges what only its own disk
-// has, since the others are cut off, and loses its disk.
+// clusterRun returns a run of three brokers. broker-2 is partitioned from the others,
+// acknowledges a message that only it has stored, and then loses its disk.
 func clusterRun() (Run, checker.Verdict, []history.Event) {
 	const ms = millisecond
 	fault := func(at int64, what, edge, target, peer string, ref int) history.Event {
@@ -43,7 +43,7 @@ func clusterRun() (Run, checker.Verdict, []history.Event) {
 		{Event: 2, T: 41 * ms, Who: "broker-2", Code: history.MomentDataReceived, Messages: id},
 		{Event: 3, T: 41 * ms, Who: "broker-2", Code: history.MomentPeerSent, Peer: "broker-1", Messages: id},
 		{Event: 4, T: 41 * ms, Who: "broker-2", Code: history.MomentWriteRequested, File: 1, Messages: id},
-		{Event: 5, T: 41 * ms, Who: "broker-2", Code: history.MomentSyncFinished, Token: 3}, // requested before the write
+		{Event: 5, T: 41 * ms, Who: "broker-2", Code: history.MomentSyncFinished, Token: 3}, // this sync was requested before the write
 		{Event: 6, T: 41 * ms, Who: "broker-2", Code: history.MomentSyncRequested, Token: 4},
 		{Event: 7, T: 43 * ms, Who: "broker-2", Code: history.MomentSyncFinished, Token: 4},
 		{Event: 8, T: 50 * ms, Who: "broker-2", Code: history.MomentProcessEnded},
@@ -95,8 +95,8 @@ It takes a partition between broker-2 and broker-1, broker-3, 14.0 ms before the
 	}
 }
 
-// What a broker had not put on its disk is gone with its power, and what it had not
-// written at all is gone with its process.
+// The timeline shows that a power loss destroys unsynced messages, and that a process exit
+// destroys unwritten ones.
 func TestStoryOfWhatABrokerDidNotKeep(t *testing.T) {
 	for _, row := range []struct {
 		fault string
@@ -131,7 +131,7 @@ func TestStoryOfWhatABrokerDidNotKeep(t *testing.T) {
 	}
 }
 
-// A message that is stored twice is told of where that happens first.
+// The timeline shows the first time that a broker stores a message twice.
 func TestStoryOfAMessageWrittenTwice(t *testing.T) {
 	run, verdict, events := clusterRun()
 	run.Moments = nil
@@ -146,14 +146,14 @@ func TestStoryOfAMessageWrittenTwice(t *testing.T) {
 	}
 }
 
-// What a consumer did with a message has words of its own in every story.
+// Each kind of consumer note has its own description.
 func TestWordsOfAConsumersNotes(t *testing.T) {
 	for what, want := range map[string]string{
 		history.NoteForgot:  "consumer-a-1 keeps it and never answers",
 		history.NoteHungUp:  "consumer-a-1 ends its connection instead of answering",
 		history.NoteOverrun: "consumer-a-1 gets it although it takes no more at a time",
 	} {
-		if got := noteWords(&history.Event{Ev: history.Note, What: what, Src: "consumer-a-1"}); got != want {
+		if got := describeNote(&history.Event{Ev: history.Note, What: what, Src: "consumer-a-1"}); got != want {
 			t.Errorf("%s: %q, want %q", what, got, want)
 		}
 	}
@@ -190,7 +190,7 @@ func TestTold(t *testing.T) {
 	}
 }
 
-// A message that a thousand consumers give back, while faults come and go.
+// The timeline stays within its size limits despite thousands of requeues and faults.
 func TestStoryIsBounded(t *testing.T) {
 	run, verdict, events := clusterRun()
 	for i := range 5_000 {
@@ -211,7 +211,7 @@ func TestStoryIsBounded(t *testing.T) {
 	}
 }
 
-// Whoever adds a property or an invariant says what its violation means.
+// Every property and invariant must have a plain-language description of its violation.
 func TestViolationsHavePlainWords(t *testing.T) {
 	named := []string{}
 	for _, entry := range checker.Catalog() {
@@ -234,19 +234,20 @@ func TestViolationsHavePlainWords(t *testing.T) {
 		t.Fatalf("only %d names: %q", len(named), named)
 	}
 	for _, name := range named {
-		if plain[name] == "" && name != checker.NoDataLoss && name != checker.Invariants && name != checker.ComesBack {
+		if headlines[name] == "" && name != checker.NoDataLoss && name != checker.Invariants && name != checker.ComesBack {
 			t.Errorf("%s has no words", name)
 		}
 	}
 }
 
-// A broker that refuses to start again and again says why once.
+// If a broker repeatedly exits for the same reason, the timeline gives the reason only
+// once.
 func TestABrokerThatEndsAgain(t *testing.T) {
-	teller := teller{got: map[string]string{}}
+	teller := storyBuilder{got: map[string]string{}}
 	ends := func(why string) history.Event {
 		return history.Event{Src: "harness", Ev: history.Note, What: history.NoteExited, Target: "broker-1", Text: why}
 	}
-	teller.clients([]history.Event{ends("no disk"), ends("no disk"), ends("no disk"), ends("no memory")})
+	teller.addClientSteps([]history.Event{ends("no disk"), ends("no disk"), ends("no disk"), ends("no memory")})
 	var told []string
 	for _, s := range teller.steps {
 		told = append(told, s.Text)

@@ -15,13 +15,13 @@ import (
 // the report has more.
 const SummaryViolations = 3
 
-// SummaryWidth is how many columns the table of properties keeps to.
+// SummaryWidth is the width, in columns, at which the table of properties wraps.
 const SummaryWidth = 100
 
-// Summary prints the end of a run for a terminal: the outcome, the story of the
-// smallest run that fails like it, the properties, the first violations, where the report is (unless dir is empty:
-// there is none) and how to reproduce the run. Colours are used only when color is true, and say nothing the
-// words do not.
+// Summary prints a run's result for a terminal: the outcome, the minimal reproduction, the
+// properties, the first violations, the report's path (unless dir is empty) and the command
+// that reproduces the run. It uses colour only if color is true, and never as the only
+// source of information.
 func Summary(w io.Writer, dir string, run Run, verdict checker.Verdict, color bool) error {
 	var b strings.Builder
 	paint := func(outcome, text string) string {
@@ -61,7 +61,7 @@ func Summary(w io.Writer, dir string, run Run, verdict checker.Verdict, color bo
 	for _, p := range verdict.Properties {
 		word := page.StatusWord(string(p.Status))
 		pad := strings.Repeat(" ", statuses-len(word))
-		fmt.Fprintf(&b, "  %-*s  %s%s  %s\n", slugs, p.Slug, paint(string(p.Status), word), pad, hang(page.Printable(propertyWords(p)), indent))
+		fmt.Fprintf(&b, "  %-*s  %s%s  %s\n", slugs, p.Slug, paint(string(p.Status), word), pad, hang(page.Printable(describeProperty(p)), indent))
 	}
 	if words := FailoverWords(run.Failovers); words != "" {
 		fmt.Fprintf(&b, "  first ack after %s\n", words)
@@ -106,9 +106,10 @@ func Summary(w io.Writer, dir string, run Run, verdict checker.Verdict, color bo
 	return nil
 }
 
-// propertyWords is what stands behind a property's status, in one line.
-func propertyWords(p checker.Property) string {
-	words := strings.Join(exposureWords(p), " · ")
+// describeProperty returns the text shown after a property's status: its reason and
+// coverage counts.
+func describeProperty(p checker.Property) string {
+	words := strings.Join(describeExposure(p), " · ")
 	switch {
 	case p.Reason == "":
 		return words
@@ -118,8 +119,8 @@ func propertyWords(p checker.Property) string {
 	return p.Reason + " (" + words + ")"
 }
 
-// hang breaks a text at its spaces, so that lines that begin at column indent
-// end before SummaryWidth where words allow it.
+// hang wraps text at SummaryWidth columns with a hanging indent. The first line is assumed
+// to start at column indent. Long words are not split.
 func hang(text string, indent int) string {
 	var b strings.Builder
 	column := indent
@@ -140,5 +141,5 @@ func hang(text string, indent int) string {
 	return b.String()
 }
 
-// shortHash is enough of a hash for people to tell two plans apart.
+// shortHash returns the first 16 characters of a hash, enough to distinguish plans.
 func shortHash(hash string) string { return hash[:min(len(hash), 16)] }

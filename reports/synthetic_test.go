@@ -10,8 +10,8 @@ import (
 	"pestle/scenarios"
 )
 
-// synthetic is a small run made by arithmetic alone: three producers send for
-// 40 s, two channels receive, a broker is killed, paused and stopped.
+// synthetic is a small generated run: three producers send for 40 s, two channels receive,
+// and a broker is killed, paused and stopped.
 type synthetic struct {
 	run     Run
 	plan    scenarios.Plan
@@ -19,7 +19,7 @@ type synthetic struct {
 	events  []history.Event
 }
 
-// boot is where the synthetic clock starts: reports must not take it for 0.
+// boot is the start time of the synthetic run. It is not 0, to catch code that assumes so.
 const boot = 7_000 * second
 
 func newSynthetic() *synthetic {
@@ -157,8 +157,8 @@ func (s *synthetic) traffic() {
 	}
 }
 
-// message is one message that ends well, or ends refused or unknown because
-// the broker is away.
+// message adds the events of one message. Its send succeeds unless the broker is down, in
+// which case it is refused or has an unknown outcome.
 func (s *synthetic) message(src, id string, at int64, counter int) {
 	base := history.Event{Src: src, ID: id, Try: 1, Topic: "orders"}
 	attempt := base
@@ -191,7 +191,7 @@ func (s *synthetic) deliver(id, channel, consumer string, at int64, counter int)
 	s.add(at+millisecond, e)
 }
 
-// drop removes the lines about a message that keep returns false for.
+// drop removes those events of message id for which keep returns false.
 func (s *synthetic) drop(id string, keep func(history.Event) bool) {
 	s.events = slices.DeleteFunc(s.events, func(e history.Event) bool { return e.ID == id && !keep(e) })
 }
@@ -219,8 +219,8 @@ func passing() checker.Verdict {
 	}
 }
 
-// failing is a run that lost messages acked just before a kill, delivered one
-// that nobody sent, and stalled in a quiet window.
+// failing returns a run that lost messages acked just before a kill, delivered a message
+// that was never sent, and stalled in a quiet window.
 func failing() *synthetic {
 	s := newSynthetic()
 	lost := &s.verdict.Properties[3]
@@ -249,7 +249,7 @@ func failing() *synthetic {
 	}}
 	for i := range s.events {
 		if e := &s.events[i]; e.ID == "producer-1-300" && e.Channel == "ordered" {
-			e.T = order.Violations[0].T // its delivery and finish move behind producer-1-301's
+			e.T = order.Violations[0].T // move its delivery and finish after those of producer-1-301
 		}
 	}
 	stalled := &s.verdict.Properties[4]
@@ -265,7 +265,7 @@ func failing() *synthetic {
 	return s
 }
 
-// doubtful is a run that broke nothing and proved too little.
+// doubtful returns an inconclusive run: no violations, but too little coverage.
 func doubtful() *synthetic {
 	s := newSynthetic()
 	s.verdict.Status, s.verdict.Reason = checker.Inconclusive, "message-ordering and the claim duplicate-consumed had too little exposure"

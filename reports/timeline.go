@@ -10,13 +10,13 @@ import (
 	"pestle/reports/page"
 )
 
-// Bounds of the picture: a day's run draws as much as a minute's.
+// Limits that keep the timeline the same size however long the run is.
 const (
 	maxBuckets  = 300 // about three pixels each on a wide page
-	maxChannels = 4   // beyond it the deliveries of all channels are one chart
+	maxChannels = 4   // with more channels, all deliveries share one chart
 	maxLanes    = 24
 	maxMarks    = 1_000
-	chartTop    = 1_000 // height of a chart's own coordinates
+	chartTop    = 1_000 // height of a chart in SVG coordinates
 	tickCount   = 8
 )
 
@@ -28,40 +28,40 @@ var steps = []int64{
 	180 * minute, 360 * minute, 720 * minute,
 }
 
-// timeline is the picture of a run. Horizontal positions are percents of its
-// length, so that the page may have any width.
+// timeline is the overview chart of a run. Horizontal positions are percentages of the
+// run's duration, so the page can have any width.
 type timeline struct {
-	Bands  []band // phases
+	Bands  []band // one band per phase
 	Quiet  []band // windows without faults
 	Charts []chart
-	Lanes  []lane // one per target of a fault
-	Proven []mark // moments at which a violation was proven
+	Lanes  []lane // one lane per fault target
+	Proven []mark // times at which violations were detected
 	Ticks  []mark
-	Kinds  []key // of the faults drawn
+	Kinds  []key // legend of the fault kinds drawn
 
-	Left string // what was left out, in words; empty when nothing was
+	Left string // note about omitted marks; empty if all are drawn
 }
 
-// band is a stretch of time with a name.
+// band is a named time interval.
 type band struct {
 	X, W string
 	Name string
-	Long bool // long enough to carry its name
+	Long bool // the band is wide enough to show its name
 }
 
 // chart is a rate over time.
 type chart struct {
 	Name   string
 	Class  string
-	Cells  int    // width in the chart's own coordinates
-	Area   string // path
-	Line   string // path of what is compared with it; empty for none
-	Top    string // the rate at the upper line
-	Label  string // the picture in one sentence
+	Cells  int    // width in SVG coordinates, one unit per bucket
+	Area   string // SVG path of the main series
+	Line   string // SVG path of the comparison series; empty if there is none
+	Top    string // label of the top of the y axis
+	Label  string // one-sentence text alternative for the chart
 	Hovers []hover
 }
 
-// hover is what one bucket says when pointed at.
+// hover is the tooltip of one bucket.
 type hover struct {
 	X, W string
 	Text string
@@ -76,9 +76,9 @@ type lane struct {
 // key is one line of the legend.
 type key struct{ kind, Name, Letter, Class string }
 
-// mark is one moment or stretch of a lane.
+// mark is a point in time or an interval drawn on the timeline.
 type mark struct {
-	at    int64 // in a lane
+	at    int64 // start time; set only for marks in a lane
 	X, W  string
 	Class string
 	Label string
@@ -88,8 +88,8 @@ type mark struct {
 
 // scale maps CLOCK_MONOTONIC to percents and buckets.
 type scale struct {
-	origin int64 // ns
-	width  int64 // of a bucket, ns
+	origin int64 // time of the first event, in ns
+	width  int64 // bucket width, in ns
 	cells  int
 }
 
@@ -116,7 +116,7 @@ func (s scale) cell(t int64) int {
 	return max(0, min(s.cells-1, int((t-s.origin)/s.width)))
 }
 
-// percent places a length of time in the picture.
+// percent formats a duration as a percentage of the timeline's length.
 func (s scale) percent(ns int64) string {
 	return strconv.FormatFloat(100*float64(ns)/float64(s.length()), 'f', 3, 64)
 }
@@ -272,8 +272,8 @@ func (s scale) chart(class, name string, counts, against []int64, againstName st
 	return c
 }
 
-// roundUp returns the next number at or above n that has one digit, or two of
-// which the second is a 5.
+// roundUp rounds n up to a number with one significant digit, or with two if the second is
+// 5 (such as 300 or 350).
 func roundUp(n int64) int64 {
 	for p := int64(1); ; p *= 10 {
 		for half := int64(2); half < 20; half++ {
@@ -284,7 +284,8 @@ func roundUp(n int64) int64 {
 	}
 }
 
-// stairs draws one step per bucket; a closed path is an area down to zero.
+// stairs returns an SVG path with one step per bucket. If closed is true, the path encloses
+// the area down to zero.
 func stairs(counts []int64, rate func(int64) int64, top int64, closed bool) string {
 	var b strings.Builder
 	last := int64(-1)

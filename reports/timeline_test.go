@@ -46,8 +46,8 @@ func TestTimelineOfASmallRun(t *testing.T) {
 	golden(t, "small-timeline.txt", []byte(b.String()))
 }
 
-// A fault that nobody healed is on until the picture ends, and a lane of
-// thousands says how many it does not draw.
+// A fault that is never healed extends to the end of the timeline. A lane with too many
+// faults reports how many it omits.
 func TestLanes(t *testing.T) {
 	events := (&synthetic{events: []history.Event{{T: boot}, {T: boot + 10*second - 1}}}).extract()
 	unhealed := []fault{{Ref: 1, Kind: "kill", Target: "broker-1", effective: true, from: boot + 4*second}}
@@ -111,13 +111,13 @@ func TestRoundUp(t *testing.T) {
 }
 
 func TestBytesWords(t *testing.T) {
-	got := []string{bytesWords(999), bytesWords(1_500), bytesWords(2_500_000)}
+	got := []string{formatBytes(999), formatBytes(1_500), formatBytes(2_500_000)}
 	if diff := cmp.Diff([]string{"999 bytes", "1.5 kB", "2.5 MB"}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 
-// Kinds differ in letters and colours, and a label that has no room is left out.
+// Each fault kind has its own letter and colour, and overlapping labels are omitted.
 func TestMarksCanBeToldApart(t *testing.T) {
 	var list []fault
 	for i, kind := range []string{"partition", "power-loss", "pause", "corrupt", "clock-jump", "kill"} {

@@ -6,38 +6,39 @@ import (
 	"pestle/workload"
 )
 
-// Totals counts a history. Sends are counted by try, messages by id.
+// Totals holds the event counts of a history. Each retry counts as a send, but a message
+// counts once.
 type Totals struct {
 	Attempts int64 `json:"attempts"` // sends started
-	Acks     int64 `json:"acks"`     // sends confirmed
-	Fails    int64 `json:"fails"`    // sends refused for sure
-	Unknowns int64 `json:"unknowns"` // sends whose outcome nobody knows
-	Messages int64 `json:"messages"` // distinct ids attempted
-	Acked    int64 `json:"acked"`    // distinct ids confirmed
+	Acks     int64 `json:"acks"`     // sends acknowledged
+	Fails    int64 `json:"fails"`    // sends that definitely failed
+	Unknowns int64 `json:"unknowns"` // sends with an unknown outcome
+	Messages int64 `json:"messages"` // distinct messages attempted
+	Acked    int64 `json:"acked"`    // distinct messages acknowledged
 	Consumes int64 `json:"consumes"` // deliveries to a handler, over all channels
 	Finishes int64 `json:"finishes"`
 	Requeues int64 `json:"requeues"`
 }
 
-// Tally is what the reports count of a history, line by line: it holds no message for
-// longer than its send is open.
+// Tally counts a history one event at a time. It keeps per-message state only while a send
+// is outstanding.
 type Tally struct {
 	Totals    Totals
-	Faults    map[string]int64 // those that took effect, by kind
-	Origin    int64            // time of the first line
+	Faults    map[string]int64 // number of faults that took effect, by kind
+	Origin    int64            // time of the first event
 	failovers failovers
-	effective map[int]bool // faults, by their numbers in the plan
+	effective map[int]bool // plan numbers of the faults that took effect
 
 	any  bool
 	sent ids
 }
 
-// NewTally returns a Tally of a run of the plan, still empty.
+// NewTally returns an empty Tally for a run of the plan.
 func NewTally(plan scenarios.Plan) *Tally {
 	return &Tally{Faults: map[string]int64{}, failovers: newFailovers(plan), effective: map[int]bool{}, sent: ids{}}
 }
 
-// Count is the Tally of a whole history.
+// Count returns the Tally of a whole history.
 func Count(plan scenarios.Plan, events []history.Event) *Tally {
 	t := NewTally(plan)
 	for i := range events {
@@ -52,7 +53,7 @@ func (t *Tally) TookEffect(ref int) bool { return t.effective[ref] }
 // Failovers lists the kills of the leader that took effect, in order.
 func (t *Tally) Failovers() []Failover { return t.failovers.list }
 
-// Observe takes the next line, in merged order.
+// Observe processes the next event of the merged history.
 func (t *Tally) Observe(e *history.Event) {
 	if !t.any {
 		t.Origin, t.any = e.T, true
@@ -83,11 +84,11 @@ func (t *Tally) Observe(e *history.Event) {
 	}
 }
 
-// ids are the messages sent, and those of them acked, by producer.
+// ids holds the counters of the sent and the acked messages, by producer number.
 type ids map[int]*struct{ sent, acked workload.Ranges }
 
-// add counts a message once, however often it is sent. One that no producer of ours
-// names counts each time.
+// add counts a message once, however often it is sent. An ID that is not in Pestle's format
+// is counted every time.
 func (t *Tally) add(text string, acked bool) {
 	id, err := workload.ParseID(text)
 	had := t.sent[id.Producer]

@@ -8,7 +8,8 @@ import (
 	"pestle/reports/page"
 )
 
-// vanishedIn returns the first topic or channel that no longer exists, if there is one.
+// vanishedIn returns the first violation that reports a vanished topic or channel, if there
+// is one.
 func vanishedIn(verdict checker.Verdict) (v checker.Violation, ok bool) {
 	for _, p := range verdict.Properties {
 		if i := slices.IndexFunc(p.Violations, checker.Violation.Vanished); i >= 0 {
@@ -20,7 +21,7 @@ func vanishedIn(verdict checker.Verdict) (v checker.Violation, ok bool) {
 
 // vanished adds the brokers' log lines that may explain a vanished topic or channel to the
 // story, and returns the story's headline.
-func (t *teller) vanished(v checker.Violation, events []history.Event) (headline string) {
+func (t *storyBuilder) vanished(v checker.Violation, events []history.Event) (headline string) {
 	name := "The topic"
 	for i := range events {
 		switch e := &events[i]; {

@@ -8,7 +8,7 @@ import (
 	"pestle/history"
 )
 
-// The story is about the vanished topic, not about one of the messages that went with it.
+// The failure timeline describes the vanished topic, not one of the messages lost with it.
 func TestStoryOfAVanishedTopic(t *testing.T) {
 	events := []history.Event{
 		{T: 0, Src: "harness", Ev: history.Phase, What: history.PhaseBoot},

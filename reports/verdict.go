@@ -17,7 +17,7 @@ const VerdictSchema = 1
 // VerdictName is the verdict's file name in a run directory.
 const VerdictName = "verdict.json"
 
-// VerdictFile is verdict.json. The package comment tells its keys.
+// VerdictFile is the content of verdict.json. The package comment describes its keys.
 type VerdictFile struct {
 	Schema   int     `json:"schema"`
 	Status   Outcome `json:"status"`
@@ -52,7 +52,7 @@ type VerdictFile struct {
 	Environment  Environment        `json:"environment"`
 }
 
-// NewVerdictFile gathers verdict.json.
+// NewVerdictFile builds the content of verdict.json.
 func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile {
 	outcome := run.Outcome(verdict)
 	file := VerdictFile{
@@ -87,9 +87,9 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Environment:  run.Environment,
 	}
 	if outcome != Failed {
-		file.Timeline = nil // a saved run may be judged differently now
+		file.Timeline = nil // rechecking a saved run can change its outcome
 	}
-	// Readers index into lists and objects: an absent one is empty, not null.
+	// Encode empty lists and objects instead of null, so that readers can index them.
 	for i, p := range verdict.Properties {
 		if p.Exposure == nil {
 			p.Exposure = checker.Exposure{}
@@ -102,7 +102,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 	return file
 }
 
-// Verdict is the checker's part of the file.
+// Verdict returns the checker's verdict stored in the file.
 func (f VerdictFile) Verdict() checker.Verdict {
 	v := checker.Verdict{Status: checker.Status(f.Status), Reason: f.Caveat, Properties: f.Properties, Claims: f.Claims}
 	if f.Status == HarnessError {
@@ -111,11 +111,10 @@ func (f VerdictFile) Verdict() checker.Verdict {
 	return v
 }
 
-// Line is the verdict as one JSON object on one line, without its newline.
+// Line returns the verdict as one line of JSON, without a trailing newline.
 func (f VerdictFile) Line() ([]byte, error) { return document.Line(f) }
 
-// WriteVerdict writes verdict.json into the run directory. A reader sees the
-// old file or the new one, never a part.
+// WriteVerdict atomically writes verdict.json into the run directory.
 func WriteVerdict(dir string, f VerdictFile) error {
 	data, err := document.Encode(f, "  ")
 	if err != nil {

@@ -34,8 +34,8 @@ func TestVerdictRoundTrip(t *testing.T) {
 	}
 }
 
-// A verdict without anything in it still has every list, so that a script can
-// index without looking first; and the whole 64 bits of a seed.
+// An empty verdict still contains every list, so that scripts need no null checks, and
+// preserves all 64 bits of the seed.
 func TestVerdictOfNothing(t *testing.T) {
 	line, err := NewVerdictFile(Run{Seed: 1<<64 - 1}, checker.Verdict{Properties: []checker.Property{{Slug: "a <b> & c"}}}, NewTally(scenarios.Plan{})).Line()
 	if err != nil {
@@ -100,7 +100,7 @@ func TestReadVerdictRefuses(t *testing.T) {
 	}
 }
 
-// What is read is written again as the same bytes.
+// Decoding and re-encoding a verdict yields the same bytes.
 func FuzzVerdict(f *testing.F) {
 	for _, s := range []*synthetic{small(), failing()} {
 		line, err := NewVerdictFile(s.run, s.verdict, Count(s.plan, s.events[:10])).Line()

@@ -1,8 +1,8 @@
-// Package document writes and reads the JSON files that Pestle leaves for programs
-// and for itself: verdict.json, campaign.json, shrink.json.
+// Package document encodes and decodes Pestle's JSON files, such as verdict.json,
+// campaign.json and shrink.json.
 //
-// It owns their encoding, and that a file of another schema or with unknown keys is
-// refused before it is misread. It knows none of them.
+// It rejects files with a different schema version or with unknown keys. It does not depend
+// on the type of any particular file.
 //
 //	data, err := document.Encode(verdict, "  ")
 //	v, err := document.Decode[VerdictFile](data, VerdictSchema)
@@ -18,11 +18,11 @@ import (
 	"pestle/internal/textfile"
 )
 
-// Most is how many bytes a file that is read may have.
+// Most is the maximum size, in bytes, of a file that Read and Decode accept.
 const Most = 256 << 20
 
-// Encode returns a value as JSON with a newline at its end, indented unless indent is
-// "". <, > and & stay readable: the files are no web pages.
+// Encode returns v as JSON with a trailing newline, indented unless indent is "". It does
+// not escape <, > and &, because the output is not embedded in HTML.
 func Encode(v any, indent string) ([]byte, error) {
 	var buf bytes.Buffer
 	enc := json.NewEncoder(&buf)
@@ -40,13 +40,13 @@ func Line(v any) ([]byte, error) {
 	return bytes.TrimRight(data, "\n"), err
 }
 
-// Read reads a file as Decode does.
+// Read reads the file at path and parses it with Decode.
 func Read[T any](path string, schema int) (v T, err error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return v, err
 	}
-	defer func() { _ = file.Close() }() // only read: nothing can be lost
+	defer func() { _ = file.Close() }() // read-only, so a Close error is harmless
 	data, err := io.ReadAll(io.LimitReader(file, Most+1))
 	if err != nil {
 		return v, err
@@ -54,8 +54,8 @@ func Read[T any](path string, schema int) (v T, err error) {
 	return Decode[T](data, schema)
 }
 
-// Decode reads a value whose key "schema" is this one. An editor may have saved the
-// file again, with a byte order mark or other line endings.
+// Decode parses a JSON object whose "schema" key must equal schema. It tolerates a byte
+// order mark and different line endings, which an editor may have added.
 func Decode[T any](data []byte, schema int) (v T, err error) {
 	if len(data) > Most {
 		return v, fmt.Errorf("it is longer than %d bytes", Most)
@@ -69,7 +69,7 @@ func Decode[T any](data []byte, schema int) (v T, err error) {
 	if err := json.Unmarshal(data, &head); err != nil {
 		return v, textfile.LocateJSON(data, err)
 	}
-	// Another schema may have any keys: its number is told before they are.
+	// Check the schema first, so that a version mismatch is not reported as an unknown key.
 	if head.Schema != schema {
 		return v, fmt.Errorf("its schema is %d, this pestle reads %d", head.Schema, schema)
 	}

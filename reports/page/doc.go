@@ -1,9 +1,9 @@
-// Package page is what every page of Pestle has in common: one style sheet, one
-// script, the policy that forbids the page everything else, how numbers, times
-// and foreign text are written, and how a file is replaced.
+// Package page provides the parts shared by all of Pestle's HTML pages: the style sheet,
+// the script, the content security policy, the formatting of numbers, times and untrusted
+// text, and atomic file replacement.
 //
-// It owns the look and the safety of pages. It never knows what a page is
-// about: a run's is in package reports, a campaign's in campaign/overview.
+// The pages' content is defined elsewhere: in package reports for a run, and in
+// campaign/overview for a campaign.
 //
 //	var text = page.Parse("run", source)
 //	view := struct {
@@ -14,9 +14,8 @@
 //	if err != nil { … }
 //	err = page.Replace("runs/1/report.html", content)
 //
-// A page is one file without any request to anywhere. Its
-// content-security policy forbids them, and names its one script and its one
-// style sheet by hash: text of the system under test that got past the
-// escaping could still do nothing. Everything but the copy button works
-// without JavaScript.
+// A page is a single file that makes no network requests. Its content security policy
+// forbids requests and allows only its own script and style sheet, by hash, so text from
+// the system under test is harmless even if escaping fails. Everything except the copy
+// button works without JavaScript.
 package page

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Link writes a file's path as a URL reference. Colons are escaped too, so that the
-// first name cannot be read as a scheme.
+// Link converts a file path to a URL reference. It also escapes colons, so that the first
+// segment cannot be read as a scheme.
 func Link(path string) string {
 	names := strings.Split(filepath.ToSlash(path), "/")
 	for i, name := range names {
@@ -17,8 +17,8 @@ func Link(path string) string {
 	return strings.Join(names, "/")
 }
 
-// MarkdownCell writes a text as one cell of a Markdown table, with no markup, link
-// or mention in it.
+// MarkdownCell escapes text for a cell of a Markdown table, so that it cannot form markup,
+// links or mentions.
 func MarkdownCell(text string) string {
 	text = strings.NewReplacer(
 		`\`, `\\`, "|", `\|`, "`", "\\`", "*", `\*`, "~", `\~`, "$", `\$`, "[", `\[`,

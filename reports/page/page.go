@@ -21,14 +21,15 @@ var Style string
 //go:embed script.js
 var Script string
 
-// Look is what a page's head and end are made of. A template's data embeds it.
+// Look holds the style sheet, script and security policy of a page. Embed it in a
+// template's data.
 type Look struct {
 	Style  template.CSS
 	Script template.JS
 	Policy string // content of the Content-Security-Policy
 }
 
-// NewLook returns the look of every page.
+// NewLook returns the Look that all pages share.
 func NewLook() Look {
 	return Look{
 		Style: template.CSS(Style), Script: template.JS(Script),
@@ -37,15 +38,16 @@ func NewLook() Look {
 	}
 }
 
-// Digest is the hash by which the policy names a script or a style sheet.
+// Digest returns the base64 SHA-256 hash that identifies a script or style sheet in the
+// content security policy.
 func Digest(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return base64.StdEncoding.EncodeToString(sum[:])
 }
 
-// Parse returns a page's template. In it, number, share, span, clip and link call the
-// functions of those names, and count is Number for an int. It panics on an error in
-// the text, which is part of the program.
+// Parse parses a page template. The template can call number, share, span, clip and link
+// (this package's functions of those names) and count (Number for an int). Parse panics on
+// a syntax error, because templates are compiled into the binary.
 func Parse(name, text string) *template.Template {
 	functions := template.FuncMap{
 		"number": Number, "count": func(n int) string { return Number(int64(n)) },
@@ -54,18 +56,17 @@ func Parse(name, text string) *template.Template {
 	return template.Must(template.New(name).Funcs(functions).Parse(text))
 }
 
-// Render fills in a page.
+// Render executes a page template and replaces control characters in the output.
 func Render(text *template.Template, view any) ([]byte, error) {
 	var b bytes.Buffer
 	if err := text.Execute(&b, view); err != nil {
 		return nil, err
 	}
-	return bytes.Map(harmless, b.Bytes()), nil
+	return bytes.Map(sanitizeRune, b.Bytes()), nil
 }
 
-// Replace writes a file in one step: the bytes are on disk under another name
-// before the rename, so that a reader sees the old file or the new one, never a
-// part.
+// Replace writes a file atomically: it syncs the content to a temporary file and renames
+// that file to path.
 func Replace(path string, content []byte) (err error) {
 	temp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-")
 	if err != nil {
@@ -73,7 +74,7 @@ func Replace(path string, content []byte) (err error) {
 	}
 	defer func() {
 		if err != nil {
-			_ = temp.Close() // already closed on some paths; the first error is the one to tell
+			_ = temp.Close() // may already be closed; report the first error
 			_ = os.Remove(temp.Name())
 			err = fmt.Errorf("write %s: %w", path, err)
 		}

@@ -11,7 +11,7 @@ import (
 	"pestle/reports/page"
 )
 
-// A writer that fails leaves what was there and nothing else.
+// A failed Replace leaves the old file intact and no temporary file behind.
 func TestReplaceIsAllOrNothing(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "verdict.json")

@@ -5,18 +5,18 @@ import (
 	"fmt"
 )
 
-// Kind is what an assertion claims.
+// Kind is the type of an assertion.
 type Kind uint8
 
-// The kinds, with Antithesis' names.
+// Assertion kinds, named as in the Antithesis SDK.
 const (
-	Always              Kind = iota + 1 // true whenever it is evaluated, and it is
+	Always              Kind = iota + 1 // evaluated at least once, and true every time
 	AlwaysOrUnreachable                 // true whenever it is evaluated
 	Sometimes                           // true at least once
 	Reachable                           // evaluated at least once
 )
 
-// form is how a kind is written.
+// form holds the JSON field values that represent a Kind.
 type form struct {
 	assert, display string
 	mustHit         bool
@@ -36,11 +36,12 @@ func (k Kind) form() form {
 	panic(fmt.Sprintf("sdk: there is no kind %d of assertion", k))
 }
 
-// Assertion is one entry of a catalog. Two with one message are one property.
+// Assertion is one entry of an assertion catalog. Assertions with the same message count as
+// the same property.
 type Assertion struct {
 	Message string
 	Kind    Kind
-	File    string // of Pestle's source, where it is judged
+	File    string // Pestle source file that evaluates the assertion
 }
 
 type location struct {
@@ -63,7 +64,7 @@ type assertLine struct {
 	Condition   bool            `json:"condition"`
 }
 
-// line is one line of the assertion; details of nil are null.
+// line encodes the assertion as one JSON line. Nil details are encoded as null.
 func (a Assertion) line(hit, condition bool, details any) ([]byte, error) {
 	written, err := json.Marshal(details)
 	if err != nil {
@@ -77,7 +78,7 @@ func (a Assertion) line(hit, condition bool, details any) ([]byte, error) {
 	})
 }
 
-// declaration is the line that says that the assertion exists.
+// declaration returns the JSON line that declares the assertion without evaluating it.
 func (a Assertion) declaration() []byte {
 	line, err := a.line(false, false, nil)
 	if err != nil {
@@ -86,10 +87,10 @@ func (a Assertion) declaration() []byte {
 	return line
 }
 
-// Version says who writes.
+// Version identifies the program that writes the log.
 type Version struct {
-	Pestle string // release
-	Go     string // that built it
+	Pestle string // Pestle's release
+	Go     string // Go version that built Pestle
 }
 
 // protocol is the version of the line format that this package writes.
@@ -114,7 +115,7 @@ func setupLine(details any) ([]byte, error) {
 	}{details, "complete"})
 }
 
-// encode writes one line: an object with one key.
+// encode returns the JSON object {key: value} as one line.
 func encode(key string, value any) ([]byte, error) {
 	text, err := json.Marshal(map[string]any{key: value})
 	if err != nil {

@@ -1,36 +1,34 @@
-// Package sdk writes assertions as Antithesis' SDKs do, so that what reads
-// their sdk.jsonl reads ours: the platform's report, and any script.
+// Package sdk writes assertions in the sdk.jsonl format of the Antithesis SDKs, so that the
+// Antithesis platform and other tools can read Pestle's results.
 //
-// It owns the line format, the declarations and what of a run becomes an
-// assertion. It never judges: whether a property holds is the checker's word,
-// and how often something happened is counted there, not here.
+// It defines the line format and how a run maps to assertions. All results and counts come
+// from the checker.
 //
 //	log, err := sdk.Open(sdk.Version{Pestle: "0.1.0", Go: "go1.26"}, catalog, "run/sdk.jsonl")
 //	err = log.Hit(drained, true, map[string]any{"channels": 2})
 //	err = log.Close()
-//
-//	err = sdk.Write(dir, plan, verdictFile, events) // that of a whole run
+//	err = sdk.Write(dir, plan, verdictFile, events) // or write the log of a whole run
 //
 // # sdk.jsonl
 //
-// One JSON object a line, each with one key:
+// Each line is a JSON object with one key:
 //
 //	antithesis_setup    status "complete", details: the system is up
 //	antithesis_sdk      language, sdk_version (Pestle's own), protocol_version: before the first assertion
-//	antithesis_assert   a declaration (hit false, condition without meaning) or an evaluation (hit true)
+//	antithesis_assert   a declaration (hit false, condition ignored) or an evaluation (hit true)
 //
-// Every assertion is declared once a file, met or not, so that one that was
-// never reached leaves a trace. Its id is its message:
+// Every assertion is declared once per file, so that unreached assertions are visible too.
+// An assertion's ID is its message:
 //
-//	message                       display_type          met when
-//	<property>                    Always                required: judged, and never broken
-//	<property>                    AlwaysOrUnreachable   not required: never broken
-//	<property>: enough was tested Sometimes             its exposure backs a judgement
-//	claim: <claim>                Sometimes             the situation was met
-//	fault: <kind> took effect     Sometimes             of each kind of the plan
-//	point: <point>                Reachable             the point that a fault of the plan waits for
-//	phase: <phase>                Reachable             of the run
+//	message                       display_type          satisfied when
+//	<property>                    Always                required: checked, and never violated
+//	<property>                    AlwaysOrUnreachable   not required: never violated
+//	<property>: enough was tested Sometimes             coverage is sufficient for a verdict
+//	claim: <claim>                Sometimes             the situation occurred
+//	fault: <kind> took effect     Sometimes             a planned fault of that kind took effect
+//	point: <point>                Reachable             a fault waiting for that point was triggered
+//	phase: <phase>                Reachable             the run entered that phase
 //
-// A property that is inconclusive has no evaluation: it was not reached. One
-// that the target does not promise is not declared.
+// An inconclusive property is declared but not evaluated. A property that the target does
+// not promise is not declared.
 package sdk

@@ -7,14 +7,15 @@ import (
 	"path/filepath"
 )
 
-// Name is the file's name, here and on the platform.
+// Name is the log's file name, both in a run directory and on the Antithesis platform.
 const Name = "sdk.jsonl"
 
-// OutputVariable has the directory that Antithesis collects from; its being set
-// means that the process runs there.
+// OutputVariable is the environment variable that names the directory Antithesis collects.
+// It is set only when running on Antithesis.
 const OutputVariable = "ANTITHESIS_OUTPUT_DIR"
 
-// Platform returns the file that Antithesis collects, or "" elsewhere.
+// Platform returns the path of the log that Antithesis collects, or "" when not running on
+// Antithesis.
 func Platform() string {
 	if dir := os.Getenv(OutputVariable); dir != "" {
 		return filepath.Join(dir, Name)
@@ -22,13 +23,12 @@ func Platform() string {
 	return ""
 }
 
-// Log writes the assertions of one process to one or more files. It only
-// appends, each time whole lines in one write, so that a process that is killed
-// and started again keeps what it wrote, and several may share a file.
+// Log writes one process's assertions to one or more files. Each write appends whole lines,
+// so the log survives a kill and restart, and several processes can share a file.
 type Log struct{ files []*os.File }
 
-// Open opens or creates the files and declares the catalog in each of them. An
-// empty path is left out; that there is none is no error.
+// Open opens or creates the files and declares the catalog in each. It skips empty paths,
+// and succeeds even if no path remains.
 func Open(v Version, catalog []Assertion, paths ...string) (*Log, error) {
 	head, err := v.line()
 	if err != nil {
@@ -54,11 +54,11 @@ func Open(v Version, catalog []Assertion, paths ...string) (*Log, error) {
 	return l, nil
 }
 
-// Declare adds an assertion to those that were declared at first.
+// Declare declares an assertion that was not in the catalog passed to Open.
 func (l *Log) Declare(a Assertion) error { return l.write(a.declaration()) }
 
-// Hit notes an evaluation. Details that cannot be encoded are an error, and
-// nothing is written: a line that is missing must not pass for one that holds.
+// Hit records an evaluation of a. If details cannot be encoded, Hit writes nothing and
+// returns an error, so that the missing line is not mistaken for success.
 func (l *Log) Hit(a Assertion, condition bool, details any) error {
 	line, err := a.line(true, condition, details)
 	if err != nil {
@@ -67,7 +67,7 @@ func (l *Log) Hit(a Assertion, condition bool, details any) error {
 	return l.write(line)
 }
 
-// SetupComplete notes that the system under test is up and the test may begin.
+// SetupComplete records that the system under test is up and the test can start.
 func (l *Log) SetupComplete(details any) error {
 	line, err := setupLine(details)
 	if err != nil {

@@ -12,30 +12,29 @@ import (
 	"pestle/scenarios"
 )
 
-// evaluation is one that a run has to tell.
+// evaluation is one result of an assertion.
 type evaluation struct {
 	of        Assertion
 	condition bool
 	details   any
 }
 
-// told is what a run has to tell: every assertion, and the evaluations.
-type told struct {
+// runAssertions holds all assertions of a run and their evaluations.
+type runAssertions struct {
 	catalog     []Assertion
 	evaluations []evaluation
 }
 
-func (t *told) declare(a Assertion) { t.catalog = append(t.catalog, a) }
+func (t *runAssertions) declare(a Assertion) { t.catalog = append(t.catalog, a) }
 
-func (t *told) hit(a Assertion, condition bool, details any) {
+func (t *runAssertions) hit(a Assertion, condition bool, details any) {
 	t.evaluations = append(t.evaluations, evaluation{a, condition, details})
 }
 
-// Write writes sdk.jsonl into the directory of a run that ended, and appends it
-// to the file that Antithesis collects, where there is one. The events are the
-// merged history.
+// Write writes sdk.jsonl into the directory of a finished run. On Antithesis it also
+// appends to the platform's log. events is the merged history.
 func Write(dir string, plan scenarios.Plan, f reports.VerdictFile, events []history.Event) error {
-	t := tell(plan, f, events)
+	t := collectAssertions(plan, f, events)
 	log, err := Open(Version{Pestle: f.Environment.Pestle, Go: f.Environment.Go}, t.catalog, filepath.Join(dir, Name), Platform())
 	if err != nil {
 		return err
@@ -49,10 +48,10 @@ func Write(dir string, plan scenarios.Plan, f reports.VerdictFile, events []hist
 	return errors.Join(err, log.Close())
 }
 
-// tell gathers the assertions of a run. A run whose harness broke proves
-// nothing: it declares everything and evaluates no property.
-func tell(plan scenarios.Plan, f reports.VerdictFile, events []history.Event) *told {
-	t := &told{}
+// collectAssertions builds the assertions of a run. After a harness error, properties are
+// declared but not evaluated.
+func collectAssertions(plan scenarios.Plan, f reports.VerdictFile, events []history.Event) *runAssertions {
+	t := &runAssertions{}
 	broken := f.HarnessError != ""
 	Judged(t.declare, func(a Assertion, condition bool, details any) {
 		if !broken {
@@ -64,8 +63,8 @@ func tell(plan scenarios.Plan, f reports.VerdictFile, events []history.Event) *t
 	return t
 }
 
-// Judged hands the assertions of a verdict to declare, and what became of each
-// to hit.
+// Judged converts properties and claims to assertions. It calls declare for each assertion
+// and hit for each evaluation.
 func Judged(declare func(Assertion), hit func(Assertion, bool, any), properties []checker.Property, claims []checker.Claim) {
 	for _, p := range properties {
 		if p.Status == checker.NotApplicable {
@@ -100,9 +99,9 @@ func property(declare func(Assertion), hit func(Assertion, bool, any), p checker
 	hit(enough, p.Status != checker.Inconclusive, map[string]any{"exposure": p.Exposure, "missing": p.Reason})
 }
 
-// faults tells which kinds of the plan took effect, and which of the points that
-// its faults wait for were reached.
-func (t *told) faults(plan scenarios.Plan, f reports.VerdictFile, events []history.Event) {
+// faults adds an assertion for each planned fault kind (did it take effect?) and for each
+// trigger point (was it reached?).
+func (t *runAssertions) faults(plan scenarios.Plan, f reports.VerdictFile, events []history.Event) {
 	happened := map[int]bool{}
 	for _, e := range events {
 		if e.Ev == history.Fault && e.Edge == history.EdgeEffective {
@@ -115,7 +114,7 @@ func (t *told) faults(plan scenarios.Plan, f reports.VerdictFile, events []histo
 			kinds = append(kinds, kind)
 		}
 		after := fault.Anchor.After
-		if f.World != "sim" || after == nil || after.Point == "" { // others see no point passed
+		if f.World != "sim" || after == nil || after.Point == "" { // only the simulation observes points
 			continue
 		}
 		if !slices.Contains(points, after.Point) {
@@ -137,8 +136,8 @@ func (t *told) faults(plan scenarios.Plan, f reports.VerdictFile, events []histo
 	}
 }
 
-// phases tells which phases the run has entered.
-func (t *told) phases(plan scenarios.Plan, events []history.Event) {
+// phases adds a reachability assertion for each phase of the run.
+func (t *runAssertions) phases(plan scenarios.Plan, events []history.Event) {
 	phases := []string{history.PhaseBoot, history.PhaseWarmUp, history.PhaseChaos}
 	if len(plan.Phases.Quiet) > 0 {
 		phases = append(phases, history.PhaseQuiet)

@@ -17,16 +17,14 @@ import (
 	"pestle/scenarios"
 )
 
-// parsed is a line of antithesis_assert as a reader that knows nothing of this
-// package sees it.
+// parsed is an antithesis_assert line, decoded without using this package's types.
 type parsed struct {
 	Message, ID, Display string
 	Hit, MustHit, Holds  bool
 	Details              map[string]any
 }
 
-// read returns what a file says: the keys of its lines in order, and the
-// assertions.
+// read parses a log file and returns the top-level key of each line, and the assertions.
 func read(t *testing.T, path string) (keys []string, asserts []parsed) {
 	t.Helper()
 	file, err := os.Open(path)
@@ -55,7 +53,7 @@ func read(t *testing.T, path string) (keys []string, asserts []parsed) {
 	return keys, asserts
 }
 
-// The lines have the keys of the documented format, in its spelling.
+// The lines use exactly the keys of the documented format.
 func TestLines(t *testing.T) {
 	path := filepath.Join(t.TempDir(), Name)
 	lost := Assertion{Message: "no-data-loss", Kind: Always, File: "checker/no_data_loss.go"}
@@ -83,7 +81,7 @@ func TestLines(t *testing.T) {
 	}
 }
 
-// A process that comes back, and another one, add to what is there.
+// Reopening a log appends to it.
 func TestNothingIsOverwritten(t *testing.T) {
 	path := filepath.Join(t.TempDir(), Name)
 	for range 3 {
@@ -100,7 +98,7 @@ func TestNothingIsOverwritten(t *testing.T) {
 	}
 }
 
-// Details that cannot be written are an error, not a line that is missing.
+// Hit returns an error if the details cannot be encoded.
 func TestDetailsThatCannotBeWritten(t *testing.T) {
 	log, err := Open(Version{}, nil)
 	if err != nil {
@@ -112,9 +110,8 @@ func TestDetailsThatCannotBeWritten(t *testing.T) {
 	}
 }
 
-// A run becomes a declaration of each assertion, and an evaluation of what it
-// met: inconclusive properties have none, those not promised are left out, and
-// each violation that is kept is one.
+// Write declares each assertion of a run and adds its evaluations: none for an inconclusive
+// property, and one per recorded violation. Properties that do not apply are omitted.
 func TestARun(t *testing.T) {
 	dir, platform := t.TempDir(), t.TempDir()
 	t.Setenv(OutputVariable, platform)

@@ -16,20 +16,20 @@ import (
 	"time"
 )
 
-// patience is for a browser that hangs; it opens a page in about a second.
-const patience = 2 * time.Minute
+// browserTimeout stops a browser that hangs. Opening a page normally takes about a second.
+const browserTimeout = 2 * time.Minute
 
-// Seen is what a browser made of a page.
+// Seen is the result of loading a page in a browser.
 type Seen struct {
-	DOM      string   // as HTML, after the script ran
-	Console  []string // lines on the console, errors among them
-	Requests []string // what the page asked for that is no file
+	DOM      string   // the page's HTML after its script ran
+	Console  []string // console output, including errors
+	Requests []string // URLs that the page requested, other than local files
 }
 
-// Open opens the page, a file or an address that begins with http://127.0.0.1, in
-// headless Chromium and fails the test if it wrote to the console or asked for
-// anything that is no file and not at that address. Where there is no
-// Chromium the test is skipped; in continuous integration (CI is set) it fails.
+// Open loads a page in headless Chromium. path is a file or a URL that starts with
+// http://127.0.0.1. The test fails if the page writes to the console or requests anything
+// other than local files and URLs under path. If Chromium is not installed, the test is
+// skipped, or fails if the CI variable is set.
 func Open(t *testing.T, path string) Seen {
 	t.Helper()
 	seen := Look(t, path)
@@ -42,7 +42,7 @@ func Open(t *testing.T, path string) Seen {
 	return seen
 }
 
-// Look is Open without its judgement.
+// Look is like Open but does not fail the test on console output or requests.
 func Look(t *testing.T, path string) Seen {
 	t.Helper()
 	chromium, err := exec.LookPath("chromium")
@@ -62,21 +62,21 @@ func Look(t *testing.T, path string) Seen {
 	}
 	dir := t.TempDir()
 	log := filepath.Join(dir, "net.json")
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), browserTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, chromium, "--headless", "--no-sandbox", "--disable-gpu", "--disable-breakpad",
 		"--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-extensions", "--disable-sync",
-		"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", // what the browser asks for on its own account leads nowhere
+		"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", // block the browser's own background requests
 		"--user-data-dir="+filepath.Join(dir, "profile"), "--log-net-log="+log, "--enable-logging=stderr", "--dump-dom", address)
 	var dom, errs strings.Builder
 	cmd.Stdout, cmd.Stderr = &dom, &errs
-	// Its children are a group, so that none outlives the test.
+	// Use a process group, so that no child process outlives the test.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = patience / 2 // its children may outlive it by a moment
+	cmd.WaitDelay = browserTimeout / 2 // child processes may outlive the browser briefly
 	err = cmd.Run()
 	if cmd.Process != nil {
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // usually nobody is left
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // usually the group is already empty
 	}
 	if err != nil {
 		t.Fatalf("open %s in chromium: %v\n%s", path, err, errs.String())
@@ -97,9 +97,8 @@ func Look(t *testing.T, path string) Seen {
 	return seen
 }
 
-// requested reads Chromium's log of its network: the requests that do not stay
-// with files. One that the browser makes on its own account has no origin; the
-// end of one has no address.
+// requested returns the non-file URLs in Chromium's network log. It skips the browser's own
+// requests, which have no origin, and end-of-request events, which have no URL.
 func requested(path string) ([]string, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -133,14 +132,14 @@ func requested(path string) ([]string, error) {
 	return list, nil
 }
 
-// console is how a line of the console begins in the log, which versions write
-// as CONSOLE(12) or CONSOLE:12.
+// console matches the prefix of a console line in Chromium's log: CONSOLE(12) or
+// CONSOLE:12, depending on the version.
 var console = regexp.MustCompile(`:CONSOLE[:(][0-9]+\)?\]`)
 
 var tags = regexp.MustCompile(`<[^>]*>`)
 
-// Texts returns what a reader sees of each element of that name, in order,
-// with single spaces. Elements of one name must not be nested.
+// Texts returns the visible text of each element with the given tag name, in order, with
+// whitespace collapsed. Such elements must not be nested.
 func (s Seen) Texts(name string) []string {
 	name = regexp.QuoteMeta(name)
 	var list []string
@@ -150,7 +149,7 @@ func (s Seen) Texts(name string) []string {
 	return list
 }
 
-// Text is what a reader sees of a piece of HTML.
+// Text returns the visible text of an HTML fragment.
 func Text(source string) string {
 	return strings.Join(strings.Fields(html.UnescapeString(tags.ReplaceAllString(source, " "))), " ")
 }

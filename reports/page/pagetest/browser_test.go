@@ -10,8 +10,8 @@ import (
 	"pestle/reports/page/pagetest"
 )
 
-// A browser test that could not fail would prove nothing: this page errs and
-// asks.
+// Look must detect a page that logs an error and makes a request. Otherwise the browser
+// tests could never fail.
 func TestABadPageIsSeen(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "bad.html")
 	const bad = `<!doctype html><title>bad</title><p>before</p>

@@ -1,8 +1,6 @@
-// Package pagetest is what the tests of pages share: a reader as strict as
-// XML, the rules that every page keeps, and a headless browser that tells what
-// a page said and asked for.
-//
-// It owns no page and is imported by tests alone.
+// Package pagetest provides helpers for testing HTML pages: a strict parser, checks that a
+// page is self-contained, and a headless browser that records console output and requests.
+// Only tests import it.
 //
 //	for _, e := range pagetest.Alone(t, content, func(link string) bool { return link == "plan.json" }) {
 //		fmt.Println(e.Name, e.Attrs["id"])
@@ -29,11 +27,11 @@ type Element struct {
 	Attrs map[string]string
 }
 
-// Parse reads a page as strictly as XML would, but for attributes without a
-// value: every element is closed where it was opened.
+// Parse returns a page's elements and fails the test unless they are properly nested and
+// closed, as in XML. Attributes without a value are allowed.
 func Parse(t *testing.T, content []byte) []Element {
 	t.Helper()
-	for _, code := range []string{page.Style, page.Script} { // not markup
+	for _, code := range []string{page.Style, page.Script} { // remove CSS and JavaScript, which are not markup
 		content = bytes.Replace(content, []byte(code), nil, 1)
 	}
 	d := xml.NewDecoder(bytes.NewReader(content))
@@ -73,10 +71,9 @@ func Parse(t *testing.T, content []byte) []Element {
 	return elements
 }
 
-// Alone checks that a page is whole and needs nothing beside itself: ids are
-// there once and links within the page lead somewhere; a link out of it is one
-// that allowed accepts; no element or attribute could load or run anything. It
-// returns the page's elements.
+// Alone checks that a page is self-contained, and returns its elements. IDs must be unique,
+// internal links must resolve, allowed must accept every external link, and no element or
+// attribute may load or run anything.
 func Alone(t *testing.T, content []byte, allowed func(link string) bool) []Element {
 	t.Helper()
 	elements := Parse(t, content)

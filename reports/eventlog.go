@@ -11,28 +11,28 @@ import (
 )
 
 const (
-	maxMoments = 40 // lines of one life
-	// around is how far from a message's own lines a fault is still told.
+	maxMoments = 40 // maximum lines in a finding's event log
+	// around is the margin before and after a message's events within which faults are
+	// shown.
 	around = second
-	// before is how much of the run is told ahead of a violation that names
-	// no message.
+	// before is how much of the run is shown before a violation that names no message.
 	before = 10 * second
 )
 
-// moment is one line of a life.
+// moment is one line of a finding's event log.
 type moment struct {
-	At    string // into the run
-	Since string // since the life's first line, signed
-	Class string // its look
-	Glyph string // its look without colours
-	ID    string // the message, when the life tells several
+	At    string // time since the start of the run
+	Since string // signed time since the message's first event
+	Class string // CSS class
+	Glyph string // symbol that conveys the class without colour
+	ID    string // message ID; set only if the log covers several messages
 	Text  string
 
 	t    int64
-	rank int // among moments of one time: phases, then what happened, then conclusions
+	rank int // orders moments that have the same time
 }
 
-// Ranks of moments of one time.
+// Sort order of moments that have the same time.
 const (
 	rankPhase = iota
 	rankFault
@@ -41,9 +41,9 @@ const (
 	rankProof
 )
 
-// tell fills the life of a finding: its messages' lines, what is missing of
-// them, the phases and faults around them, and the moment of proof.
-func (f *finding) tell(plan scenarios.Plan, events []history.Event, list []fault, lines map[string][]int) {
+// fillEventLog sets f.Life to the events of the finding's messages, the expected events
+// that are missing, the surrounding phases and faults, and the detection of the violation.
+func (f *finding) fillEventLog(plan scenarios.Plan, events []history.Event, list []fault, lines map[string][]int) {
 	if len(events) == 0 {
 		return
 	}
@@ -66,7 +66,7 @@ func (f *finding) tell(plan scenarios.Plan, events []history.Event, list []fault
 		}
 		first = from
 		from, to = from-around, to+around
-		from, to = reach(list, from, to)
+		from, to = widenToFaults(list, from, to)
 	} else {
 		from, to = f.t-before, f.t+around
 		first = max(from, origin)
@@ -86,7 +86,7 @@ func (f *finding) tell(plan scenarios.Plan, events []history.Event, list []fault
 		return cmp.Or(cmp.Compare(a.t, b.t), cmp.Compare(a.rank, b.rank))
 	})
 	if n := len(life) - maxMoments; n > 0 {
-		// Beginnings and ends tell more than the middle.
+		// Omit the middle: the first and last events are the most informative.
 		f.Left, f.Half = n, maxMoments/2
 		life = slices.Concat(life[:f.Half], life[len(life)-f.Half:])
 	}
@@ -97,7 +97,7 @@ func (f *finding) tell(plan scenarios.Plan, events []history.Event, list []fault
 	f.Life = life
 }
 
-// messageMoment tells one line about a message.
+// messageMoment converts a history event about a message to a line of the event log.
 func messageMoment(e *history.Event) moment {
 	m := moment{t: e.T, rank: rankMessage, Class: "note", Glyph: "·"}
 	switch e.Ev {
@@ -122,7 +122,7 @@ func messageMoment(e *history.Event) moment {
 	case history.Requeue:
 		m.Text = fmt.Sprintf("given back by %s on channel %s", e.Src, e.Channel)
 	default:
-		m.Text = noteWords(e)
+		m.Text = describeNote(e)
 	}
 	if e.Text != "" {
 		m.Text += ": " + e.Text
@@ -131,7 +131,7 @@ func messageMoment(e *history.Event) moment {
 	return m
 }
 
-func noteWords(e *history.Event) string {
+func describeNote(e *history.Event) string {
 	switch e.What {
 	case history.NoteGaveUp:
 		return fmt.Sprintf("%s gives up after try %d", e.Src, e.Try)
@@ -155,7 +155,8 @@ func noteWords(e *history.Event) string {
 	return string(e.Ev) + " " + e.What + " " + e.Src
 }
 
-// readBack returns when the topic had been read back to its end; 0: it was not.
+// readBack returns the time at which the topic was read back to its end, or 0 if it never
+// was.
 func readBack(events []history.Event) int64 {
 	for _, e := range slices.Backward(events) {
 		if e.What == history.NoteReadBack {
@@ -165,8 +166,8 @@ func readBack(events []history.Event) int64 {
 	return 0
 }
 
-// missing tells what a message's lines should have held and do not: an
-// attempt, or an acked message's delivery on a channel of the plan.
+// missing returns a line for each expected event that a message lacks: its send attempt or,
+// for an acked message, its presence in the read-back and its delivery on each channel.
 func missing(plan scenarios.Plan, events []history.Event, lines []int, proven, end int64) []moment {
 	if len(lines) == 0 {
 		return []moment{{t: proven, rank: rankMissing, Class: "missing", Glyph: "✕", Text: "the history has no line about this message"}}
@@ -197,22 +198,22 @@ func missing(plan scenarios.Plan, events []history.Event, lines []int, proven, e
 	}
 	for _, c := range plan.Workload.Consumers {
 		if !delivered[c.Channel] {
-			delivered[c.Channel] = true // two consumers of one channel miss it once
+			delivered[c.Channel] = true // report each channel once, even with several consumers
 			list = append(list, moment{t: end, rank: rankMissing, Class: "missing", Glyph: "✕", Text: "the run ends; never delivered on channel " + c.Channel})
 		}
 	}
 	return list
 }
 
-// reach widens a stretch of time in which no fault was on to the nearest one
-// on either side: what broke a message may come a while after its ack.
-func reach(list []fault, from, to int64) (int64, int64) {
+// widenToFaults extends an interval that has no active fault to the nearest fault on each
+// side, because the fault that lost a message may come well after its ack.
+func widenToFaults(list []fault, from, to int64) (int64, int64) {
 	var prev, next *fault
 	for i := range list {
 		f := &list[i]
 		switch {
 		case !f.effective:
-		case f.on(from, to):
+		case f.activeBetween(from, to):
 			return from, to
 		case f.from > to && (next == nil || f.from < next.from):
 			next = f
@@ -229,12 +230,12 @@ func reach(list []fault, from, to int64) (int64, int64) {
 	return from, to
 }
 
-// faultMoments tells both edges of every fault that was on at some time
-// between from and to.
+// faultMoments returns lines for the start and end of every fault that was active between
+// from and to.
 func faultMoments(list []fault, from, to int64) []moment {
 	var life []moment
 	for _, f := range list {
-		if !f.on(from, to) {
+		if !f.activeBetween(from, to) {
 			continue
 		}
 		life = append(life, moment{
@@ -251,8 +252,8 @@ func faultMoments(list []fault, from, to int64) []moment {
 	return life
 }
 
-// worldMoments tells the phases begun and the processes that exited by
-// themselves between from and to.
+// worldMoments returns lines for the phase changes and unexpected process exits between
+// from and to.
 func worldMoments(events []history.Event, from, to int64) []moment {
 	var life []moment
 	for i := range events {
@@ -262,7 +263,7 @@ func worldMoments(events []history.Event, from, to int64) []moment {
 		}
 		switch {
 		case e.Ev == history.Phase:
-			life = append(life, moment{t: e.T, rank: rankPhase, Class: "phase", Glyph: "–", Text: phaseWords(e.What)})
+			life = append(life, moment{t: e.T, rank: rankPhase, Class: "phase", Glyph: "–", Text: describePhase(e.What)})
 		case e.Ev == history.Note && e.What == history.NoteExited:
 			life = append(life, moment{t: e.T, rank: rankFault, Class: "fault", Glyph: "✕", Text: page.Clip(e.Target + " exited by itself: " + e.Text)})
 		}
@@ -270,7 +271,7 @@ func worldMoments(events []history.Event, from, to int64) []moment {
 	return life
 }
 
-func phaseWords(phase string) string {
+func describePhase(phase string) string {
 	switch phase {
 	case history.PhaseQuiet:
 		return "a quiet window begins"

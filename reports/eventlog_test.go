@@ -17,7 +17,7 @@ func lives(s *synthetic) []group {
 	return newFindings(s.plan, s.verdict, s.events, faultRows(s.plan, s.run, s.events))
 }
 
-// transcript writes a life as the page shows it.
+// transcript formats a finding's event log as text.
 func transcript(f finding) string {
 	var b strings.Builder
 	for _, m := range f.Life {
@@ -100,7 +100,7 @@ func TestLives(t *testing.T) {
 	}
 }
 
-// A topic that was read back tells whether a message is still there.
+// If the topic was read back, the event log says whether the message was still stored.
 func TestWhatWasReadBack(t *testing.T) {
 	gone := "the topic was read back to its end; it is not there"
 	for _, there := range []bool{false, true} {
@@ -120,8 +120,8 @@ func TestWhatWasReadBack(t *testing.T) {
 	}
 }
 
-// A message that was redelivered a thousand times is told by its beginning and
-// its end.
+// The event log of a message that was redelivered a thousand times shows only its first and
+// last events.
 func TestLongLifeLosesItsMiddle(t *testing.T) {
 	s := small()
 	for i := range int64(1_000) {
@@ -173,8 +173,8 @@ func TestFindingsAreShared(t *testing.T) {
 	}
 }
 
-// A fault on whom leads is listed on the process that led, and says what the
-// plan asked for; so does one that nobody was found for.
+// A fault that targets the leader is listed with the actual process and the plan's
+// selector. A fault whose selector matched no process is listed too.
 func TestFaultRowsOfSelectors(t *testing.T) {
 	plan := scenarios.Plan{Faults: []faults.Fault{
 		{Ref: 1, Kind: faults.Kill, Target: faults.Leader, Anchor: faults.Anchor{At: 2 * second}},

@@ -9,16 +9,16 @@ import (
 	"pestle/sim"
 )
 
-// holder is a broker with a message.
+// holder identifies one broker's copy of one message.
 type holder struct{ broker, id string }
 
-// holding is how a broker holds a message.
+// holding is the state of a broker's copy of a message.
 type holding struct {
 	how     held
-	from    string // the broker that it got it from; "": a client
-	syncing bool   // a sync was requested after it was written
-	token   uint64 // of that sync
-	place   *place // where it was written last; nil if it was not
+	from    string // broker that sent the copy; "" if it came from a client
+	syncing bool   // a sync was requested after the write
+	token   uint64 // identifies the pending sync
+	place   *place // position of the latest write; nil if never written
 }
 
 // place is a position in a broker's journal.
@@ -32,16 +32,16 @@ type held int
 // Values of held.
 const (
 	inMemory held = iota + 1
-	written       // and not synced yet
+	written       // written but not yet synced
 	onDisk
 )
 
-// inside adds the steps that only a simulation can see: which disks hold a message, where
-// its replication failed, and which broker led.
-func (t *teller) inside(moments []sim.Moment, troubles []trouble) {
+// addBrokerSteps adds the steps that only a simulation can see: which disks hold a message,
+// where its replication failed, and which broker was leader.
+func (t *storyBuilder) addBrokerSteps(moments []sim.Moment, troubles []effectiveFault) {
 	type way struct{ from, to string }
 	tells, arrived := map[uint64]way{}, map[way]bool{}
-	var passed []sim.Moment // the first one of each way
+	var passed []sim.Moment // first send for each pair of brokers
 	var led []Step
 	for _, m := range moments {
 		if role, _ := faults.RoleOf(m.Who); role != faults.Broker || m.T > t.proven {
@@ -55,7 +55,7 @@ func (t *teller) inside(moments []sim.Moment, troubles []trouble) {
 		}
 		switch {
 		case m.Code == history.MomentProcessEnded:
-			t.ended(m, slices.ContainsFunc(troubles, func(f trouble) bool {
+			t.addLostMessages(m, slices.ContainsFunc(troubles, func(f effectiveFault) bool {
 				return f.kind == string(faults.PowerLoss) && f.from == m.T && f.links[0][0] == m.Who
 			}))
 		case m.Code == history.MomentSyncRequested, m.Code == history.MomentSyncFinished:
@@ -101,12 +101,12 @@ func (t *teller) inside(moments []sim.Moment, troubles []trouble) {
 			t.add(m.T, StepNotReplicated, w.from, "", "%s passes it on to %s, where it does not arrive", w.from, w.to)
 		}
 	}
-	t.leaders(led, len(troubles) <= few)
+	t.addElections(led, len(troubles) <= few)
 }
 
 // sync follows a broker's syncs. A message is on its disk once the first sync requested
 // after the write has succeeded.
-func (t *teller) sync(m sim.Moment) {
+func (t *storyBuilder) sync(m sim.Moment) {
 	for _, id := range t.ids {
 		h := holder{m.Who, id}
 		now := t.holds[h]
@@ -127,8 +127,8 @@ func (t *teller) sync(m sim.Moment) {
 	}
 }
 
-// ended adds a step for each message that a broker lost when its process ended.
-func (t *teller) ended(m sim.Moment, power bool) {
+// addLostMessages adds a step for each message that a broker lost when its process exited.
+func (t *storyBuilder) addLostMessages(m sim.Moment, power bool) {
 	for _, id := range t.ids {
 		h := holder{m.Who, id}
 		switch now := t.holds[h]; {
@@ -143,19 +143,19 @@ func (t *teller) ended(m sim.Moment, power bool) {
 	}
 }
 
-// leaders tells who led a cluster, all of them or those that did while a message was
-// under way; of a broker alone it is no news.
-func (t *teller) leaders(led []Step, all bool) {
+// addElections adds the leader elections: every one if all is true, otherwise only those of
+// leaders in office while a message was in flight. It adds none for a single broker.
+func (t *storyBuilder) addElections(led []Step, all bool) {
 	alone := !slices.ContainsFunc(led, func(s Step) bool { return s.At[0] != led[0].At[0] })
 	if alone && !slices.ContainsFunc(t.steps, func(s Step) bool { return side(s.To) == 1 && s.To != "" && s.Code == StepStored }) {
 		return
 	}
 	for i, s := range led {
-		f := trouble{from: s.T}
+		f := effectiveFault{from: s.T}
 		if i+1 < len(led) {
 			f.to = led[i+1].T
 		}
-		if all || t.meanwhile(&f) {
+		if all || t.overlapsMessages(&f) {
 			t.steps = append(t.steps, s)
 		}
 	}

@@ -11,9 +11,9 @@ import (
 	"pestle/sim/invariant"
 )
 
-// plain says what a violation means to those who use a queue, by property, and for an
-// invariant by its name. ID stands for that of the message.
-var plain = map[string]string{
+// headlines maps a property or invariant name to a description of its violation for queue
+// users. "ID" is a placeholder for the message ID.
+var headlines = map[string]string{
 	checker.NoDataCorruption:  "Message ID was delivered with other bytes than were sent",
 	checker.NoPhantomMessages: "A message was delivered that nobody had sent",
 	checker.MessageOrdering:   "Message ID was delivered after one that was sent later",
@@ -66,7 +66,8 @@ var plain = map[string]string{
 	history.InvariantNeighbours: "Another user of the brokers did not get what it was promised",
 }
 
-// nouns name the kinds of fault whose own names are none.
+// nouns holds a noun phrase for each fault kind whose name does not read well in a
+// sentence.
 var nouns = map[faults.Kind]string{
 	faults.Replace: "replacement", faults.OutOfMemory: "kill for want of memory", faults.CPUSlow: "slow processor",
 	faults.DiskFull: "full disk", faults.DiskSlow: "slow disk", faults.DiskStuck: "stuck disk", faults.DiskReadError: "failed read",
@@ -76,9 +77,9 @@ var nouns = map[faults.Kind]string{
 	faults.Refuse: "refusal of connections", faults.Reset: "reset of connections", faults.HalfOpen: "half-open connection",
 }
 
-// what says what went wrong, in one sentence.
-func (t *teller) what(slug string, v checker.Violation) string {
-	words := plain[slug]
+// describeViolation returns one sentence that says what went wrong.
+func (t *storyBuilder) describeViolation(slug string, v checker.Violation) string {
+	words := headlines[slug]
 	switch slug {
 	case checker.NoDataLoss:
 		if v.Code == checker.CauseBatchTorn {
@@ -92,7 +93,7 @@ func (t *teller) what(slug string, v checker.Violation) string {
 			words += "it is gone"
 		}
 	case checker.Invariants:
-		words = plain[checker.IdentifyCause(slug, v.Code, v.Cause).Code]
+		words = headlines[checker.IdentifyCause(slug, v.Code, v.Cause).Code]
 	}
 	words = strings.Replace(words, "ID", v.ID, 1)
 	return page.Clip(cmp.Or(words, v.Detail)) + "."

@@ -7,10 +7,10 @@ import (
 	"unicode"
 )
 
-// MaxText bounds one text that came from a run, in characters.
+// MaxText is the maximum length, in characters, of a text from a run that a page shows.
 const MaxText = 600
 
-// Nanoseconds of the units people read.
+// Time units, in nanoseconds.
 const (
 	microsecond = 1_000
 	millisecond = 1_000_000
@@ -19,8 +19,8 @@ const (
 	hour        = 60 * minute
 )
 
-// Span writes a length of time with three or four digits that matter: 850 µs,
-// 24.3 ms, 1.250 s, 3 min 5 s, 33 h 20 min.
+// Span formats a duration with three or four significant digits: 850 µs, 24.3 ms, 1.25 s, 3
+// min 5 s, 33 h 20 min.
 func Span(ns int64) string {
 	switch a := max(ns, -ns); {
 	case a < millisecond:
@@ -39,8 +39,8 @@ func Span(ns int64) string {
 	return fmt.Sprintf("%d h %d min", ns/hour, ns%hour/minute)
 }
 
-// Clock writes a moment of the run as seconds since its start, to the
-// millisecond: the unit in which a person compares two moments.
+// Clock formats a time since the start of the run as seconds with three decimals, so that
+// times are easy to compare.
 func Clock(ns int64) string { return fmt.Sprintf("%.3f s", float64(ns)/second) }
 
 // Number groups digits by three: 1,234,567.
@@ -56,7 +56,7 @@ func Number(n int64) string {
 	return s
 }
 
-// Counted writes a number with its noun: 1 message, 2 messages.
+// Counted formats a number with its noun: 1 message, 2 messages.
 func Counted(n int64, noun string) string {
 	if n == 1 {
 		return "1 " + noun
@@ -67,8 +67,8 @@ func Counted(n int64, noun string) string {
 	return Number(n) + " " + noun + "s"
 }
 
-// Share writes parts per million as percents, the rarer the finer: 15.0 %,
-// 2.35 %, 0.030 %.
+// Share formats parts per million as a percentage, with more decimals for smaller values:
+// 15.0 %, 2.35 %, 0.030 %.
 func Share(ppm int64) string {
 	digits := 3
 	switch {
@@ -82,7 +82,7 @@ func Share(ppm int64) string {
 	return strconv.FormatFloat(float64(ppm)/10_000, 'f', digits, 64) + " %"
 }
 
-// Signed writes a distance between two moments with its sign.
+// Signed formats a duration like Span, with a leading + or − sign.
 func Signed(ns int64) string {
 	if ns < 0 {
 		return "−" + Span(-ns)
@@ -90,7 +90,7 @@ func Signed(ns int64) string {
 	return "+" + Span(ns)
 }
 
-// Clip bounds a text that came from the run, which may be of any length.
+// Clip truncates s to MaxText characters and appends an ellipsis if it was longer.
 func Clip(s string) string {
 	runes := 0
 	for i := range s {
@@ -102,22 +102,22 @@ func Clip(s string) string {
 	return s
 }
 
-// Printable makes a text one harmless line.
+// Printable returns s as a single line without control characters.
 func Printable(s string) string {
-	return strings.Map(harmless, strings.ReplaceAll(s, "\n", " "))
+	return strings.Map(sanitizeRune, strings.ReplaceAll(s, "\n", " "))
 }
 
-// harmless replaces control characters and those that turn the direction of
-// writing: ids and errors come from the system under test and must neither
-// steer a terminal nor make a line read as another one.
-func harmless(r rune) rune {
+// sanitizeRune replaces control characters other than newline, including bidirectional
+// ones. IDs and errors come from the system under test and must not be able to control a
+// terminal or disguise a line.
+func sanitizeRune(r rune) rune {
 	if r != '\n' && (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r)) {
 		return unicode.ReplacementChar
 	}
 	return r
 }
 
-// UpperFirst begins a sentence with s.
+// UpperFirst returns s with its first letter in upper case.
 func UpperFirst(s string) string {
 	if s == "" {
 		return s
@@ -125,10 +125,10 @@ func UpperFirst(s string) string {
 	return strings.ToUpper(s[:1]) + s[1:]
 }
 
-// StatusWord writes a status or an outcome as people say it.
+// StatusWord returns a status or outcome with spaces in place of hyphens.
 func StatusWord(status string) string { return strings.ReplaceAll(status, "-", " ") }
 
-// Glyph tells a status or an outcome without colours.
+// Glyph returns a symbol that conveys a status or outcome without colour.
 func Glyph(status string) string {
 	switch status {
 	case "pass":

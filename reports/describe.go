@@ -8,7 +8,7 @@ import (
 	"pestle/reports/page"
 )
 
-// Nanoseconds of the units people read.
+// Time units, in nanoseconds.
 const (
 	microsecond = 1_000
 	millisecond = 1_000_000
@@ -16,8 +16,9 @@ const (
 	minute      = 60 * second
 )
 
-// exposureWords lists a property's counters as "1,204 messages consumed".
-func exposureWords(p checker.Property) []string {
+// describeExposure formats each of a property's counters, such as "1,204 messages
+// consumed".
+func describeExposure(p checker.Property) []string {
 	var words []string
 	for _, c := range p.Counts() {
 		words = append(words, page.Number(c.Value)+" "+c.Label)
@@ -25,8 +26,8 @@ func exposureWords(p checker.Property) []string {
 	return words
 }
 
-// failedWords says which required properties failed and how often.
-func failedWords(v checker.Verdict) string {
+// describeFailures lists the required properties that failed and their violation counts.
+func describeFailures(v checker.Verdict) string {
 	var parts []string
 	for _, p := range v.Properties {
 		if p.Status == checker.Fail && p.Required {
@@ -39,7 +40,7 @@ func failedWords(v checker.Verdict) string {
 	return "violated: " + strings.Join(parts, "; ")
 }
 
-// headline is the outcome in one sentence.
+// headline returns the run's outcome as one sentence.
 func headline(run Run, v checker.Verdict) string {
 	switch run.Outcome(v) {
 	case HarnessError:
