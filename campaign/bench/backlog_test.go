@@ -24,16 +24,16 @@ import (
 
 const (
 	messageSize = 200   // bytes
-	together    = 2_000 // messages published at a time
+	together    = 2_000 // messages per batch
 )
 
-// BenchmarkBacklog tells what waiting messages cost one broker in a process of its own:
-// memory, its next start, publishes, and the time to drain them in order.
+// BenchmarkBacklog measures how a backlog affects a single broker process: its memory,
+// restart time, publish latency and the time to drain the backlog in order.
 //
 //	go test -run - -bench Backlog -benchtime 10000000x -timeout 1h ./campaign/bench
 func BenchmarkBacklog(b *testing.B) {
 	if b.N == 1 {
-		return // the first try of the testing package
+		return // skip the testing package's initial trial run
 	}
 	c := newFixture(b, 1)
 	c.make("t")
@@ -53,14 +53,14 @@ func BenchmarkBacklog(b *testing.B) {
 	b.ReportMetric(c.drain(), "drained/s")
 }
 
-// BenchmarkReplacement puts 1,000 publishes a second on three brokers while messages wait,
-// kills one that does not lead them for a minute, then replaces it by one without data, and
-// tells how long each takes until it is level, and what publishes take meanwhile.
+// BenchmarkReplacement publishes 1,000 messages per second to three brokers that have a
+// backlog. It kills a follower for a minute, then replaces it with an empty node. It
+// reports each catch-up time and the publish latency meanwhile.
 //
 //	go test -run - -bench Replacement -benchtime 10000000x -timeout 1h ./campaign/bench
 func BenchmarkReplacement(b *testing.B) {
 	if b.N == 1 {
-		return // the first try of the testing package
+		return // skip the testing package's initial trial run
 	}
 	c := newFixture(b, 3)
 	leader := c.make("t")
@@ -70,7 +70,7 @@ func BenchmarkReplacement(b *testing.B) {
 		b.Logf("broker %d: %.0f MiB, at most %.0f", i+1, now, most)
 	}
 	busy := Load{Rate: 1000, Size: messageSize, Connections: 20}
-	time.Sleep(20 * time.Second) // the disk is still busy with what it got
+	time.Sleep(20 * time.Second) // let the disk finish writing the backlog
 	c.during(leader, busy, "before", func() { time.Sleep(time.Minute) })
 
 	lost := (leader + 1) % 3
@@ -97,13 +97,13 @@ func BenchmarkReplacement(b *testing.B) {
 	c.elections(before, c.status(leader), lost+1)
 }
 
-// BenchmarkDeferred tells what deferred messages over 500 channels cost a broker, and how
-// late others are beside them; with two messages, what they are without.
+// BenchmarkDeferred measures the cost of deferred messages spread over 500 channels, and
+// how much they delay other messages. Run it with -benchtime 2x for a baseline.
 //
 //	go test -run - -bench Deferred -benchtime 1000000x -timeout 1h ./campaign/bench
 func BenchmarkDeferred(b *testing.B) {
 	if b.N == 1 {
-		return // the first try of the testing package
+		return // skip the testing package's initial trial run
 	}
 	const topics = 500
 	c := newFixture(b, 1)
@@ -137,7 +137,7 @@ func BenchmarkDeferred(b *testing.B) {
 	b.ReportMetric(float64(late.ValueAtPercentile(99))/1e6, "ms-late-p99")
 }
 
-// fixture is brokers of this tree. What fails ends the benchmark.
+// fixture runs brokers built from this source tree. Any error fails the benchmark.
 type fixture struct {
 	*testing.B
 	*cluster
@@ -155,7 +155,7 @@ func newFixture(b *testing.B, brokers int) *fixture {
 	f.check(err)
 	b.Cleanup(func() {
 		for i := range f.nodes {
-			f.kill(i) // what it has is not needed any more
+			f.kill(i) // no graceful stop: the data is discarded
 		}
 	})
 	return f
@@ -168,7 +168,7 @@ func (f *fixture) check(err error) {
 	}
 }
 
-// make makes a topic with a channel, and returns who leads it.
+// make creates a topic with one channel and returns the index of its leader.
 func (f *fixture) make(topic string) int {
 	leader, err := leaderOf(f.Context(), f.brokers, topic)
 	f.check(err)
@@ -177,7 +177,7 @@ func (f *fixture) make(topic string) int {
 	return leader
 }
 
-// fill publishes b.N numbered messages, and returns how many a second.
+// fill publishes b.N numbered messages and returns the rate in messages per second.
 func (f *fixture) fill(broker int) float64 {
 	began, l := time.Now(), f.connect(broker)
 	const ahead = 4
@@ -197,8 +197,8 @@ func (f *fixture) fill(broker int) float64 {
 	return float64(f.N) / time.Since(began).Seconds()
 }
 
-// drain takes the messages of fill, which have to come in order, and returns how many a
-// second.
+// drain consumes the messages published by fill, checks their order, and returns the rate
+// in messages per second.
 func (f *fixture) drain() float64 {
 	began, l := time.Now(), f.connect(0)
 	l.session.Subscribe("t", "ch")
@@ -209,7 +209,7 @@ func (f *fixture) drain() float64 {
 		number := binary.BigEndian.Uint64(message.Body)
 		if number == want {
 			want++
-		} else if number > 0 { // else it is one of a load
+		} else if number > 0 { // unnumbered messages come from the background load
 			f.Fatalf("message %d came where %d is due", number, want)
 		}
 		l.session.Finish(message.ID)
@@ -217,13 +217,13 @@ func (f *fixture) drain() float64 {
 	return float64(f.N) / time.Since(began).Seconds()
 }
 
-// during publishes a load while work goes on, and reports what the publishes took.
+// during sends load while work runs, and reports the publish latency.
 func (f *fixture) during(broker int, load Load, name string, work func()) {
 	ctx, cancel := context.WithCancel(f.Context())
 	load.For = time.Hour
 	done := make(chan outcome)
 	go func() {
-		out, _ := send(ctx, f.brokers[broker].TCP, "t", load) // it is cancelled
+		out, _ := send(ctx, f.brokers[broker].TCP, "t", load) // always ends with a cancellation error
 		done <- out
 	}()
 	work()
@@ -238,8 +238,8 @@ func (f *fixture) report(name string, out outcome) {
 	f.Logf("%s: %d publishes, p50 %v, p99 %v, p99.9 %v, longest %v; %d failed %s", name, took.Count, took.P50, took.P99, took.P999, took.Max, out.failed, out.why)
 }
 
-// besideEmpty times publishes at the broker and at an empty one, a second of each in turn: what
-// the slowest syncs of a disk take changes from one minute to the next.
+// besideEmpty compares publish latency with that of an empty broker. It alternates between
+// the two every second, because the disk's worst sync latency varies from minute to minute.
 func (f *fixture) besideEmpty() {
 	n, err := startNode(f.program, []string{
 		"broker", "--tcp-address=" + address(1, 4150), "--http-address=" + address(1, 4151), "--data-path=" + f.TempDir(), "--die-with-stdin",
@@ -268,8 +268,8 @@ func (f *fixture) kill(broker int) {
 	<-f.nodes[broker].over
 }
 
-// start starts a killed broker again, and returns how long it took until it had
-// acknowledged a message; among several, until it was ready.
+// start restarts a killed broker. It returns the time until the broker acknowledged a
+// message or, in a cluster, until it was ready.
 func (f *fixture) start(broker int) time.Duration {
 	began := time.Now()
 	n, err := startNode(f.program, f.nodes[broker].cmd.Args[1:])
@@ -292,8 +292,8 @@ func (f *fixture) start(broker int) time.Duration {
 	return time.Since(began)
 }
 
-// resident is the memory of a broker's process in MiB: now that it had a moment to give
-// some back, and the most that it ever was.
+// resident returns a broker's current and peak resident memory in MiB, after a pause that
+// lets it release memory.
 func (f *fixture) resident(broker int) (now, most float64) {
 	time.Sleep(3 * time.Second)
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", f.nodes[broker].cmd.Process.Pid))
@@ -317,7 +317,7 @@ func (f *fixture) status(broker int) (status server.ClusterStatus) {
 	return status
 }
 
-// replace puts broker 4, which has nothing, into the place of another one.
+// replace replaces the broker at index lost with an empty broker 4.
 func (f *fixture) replace(leader, lost int) {
 	var others []string
 	for i := range 3 {
@@ -339,8 +339,8 @@ func (f *fixture) replace(leader, lost int) {
 	f.check(err)
 }
 
-// level waits until a node votes in every group, and has all that was committed a moment
-// before. It asks seldom: its questions are load, too.
+// level waits until a node is a voter in every group and has caught up with the commit
+// index. It polls rarely, to avoid adding load.
 func (f *fixture) level(leader, node int) {
 	reached := map[uint32]uint64{}
 	for done := false; !done; time.Sleep(250 * time.Millisecond) {
@@ -351,8 +351,8 @@ func (f *fixture) level(leader, node int) {
 	}
 }
 
-// has asks a group's leader for a node. Reached is what was committed when it was asked
-// before.
+// has asks a group's leader whether node has caught up. reached holds each group's commit
+// index at the previous poll.
 func (f *fixture) has(node uint64, group uint32, reached map[uint32]uint64) bool {
 	for i, n := range f.nodes {
 		select {
@@ -362,7 +362,7 @@ func (f *fixture) has(node uint64, group uint32, reached map[uint32]uint64) bool
 		}
 		groups := f.status(i).Groups
 		if int(group) >= len(groups) {
-			continue // it has just joined
+			continue // this broker has only just joined
 		}
 		if g := groups[group]; g.Role == "leader" {
 			before := cmp.Or(reached[group], g.Commit)
@@ -378,7 +378,7 @@ func (f *fixture) has(node uint64, group uint32, reached map[uint32]uint64) bool
 	return false
 }
 
-// settle waits until a node that has come back leads again what it led before.
+// settle waits until every group has the same leader as in before.
 func (f *fixture) settle(before server.ClusterStatus, broker int) {
 	lead := func(a, b server.GroupStatus) bool { return a.Lead == b.Lead }
 	for !slices.EqualFunc(before.Groups, f.status(broker).Groups, lead) {
@@ -386,7 +386,8 @@ func (f *fixture) settle(before server.ClusterStatus, broker int) {
 	}
 }
 
-// elections fails if a group that the lost node did not lead changed its leader.
+// elections fails the benchmark if there was an election in a group that the lost node did
+// not lead.
 func (f *fixture) elections(before, after server.ClusterStatus, lost int) {
 	for i, g := range before.Groups {
 		if now := after.Groups[i]; now.Term != g.Term {
@@ -398,7 +399,7 @@ func (f *fixture) elections(before, after server.ClusterStatus, lost int) {
 	}
 }
 
-// talk is a connection that waits for what it is owed.
+// talk is a synchronous client connection.
 type talk struct {
 	*testing.B
 	sock    net.Conn
@@ -413,8 +414,8 @@ func (f *fixture) connect(broker int) *talk {
 	return &talk{f.B, sock, nsq.NewClient(nsq.ClientConfig{ClientID: "bench", HeartbeatMS: 30_000}), make([]byte, 256<<10)}
 }
 
-// await writes what the session has to say whenever nothing is left to read, and returns
-// the last of so many notices of a kind.
+// await reads until count notices of the given kind have arrived, and returns the last one.
+// It flushes pending output before each read.
 func (t *talk) await(kind nsq.NoticeKind, count int) (notice nsq.Notice) {
 	for count > 0 {
 		next, more := t.session.Next()

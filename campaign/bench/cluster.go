@@ -19,19 +19,19 @@ import (
 )
 
 const (
-	bootWithin = 20 * time.Second // for every broker to know a leader of every group
+	bootWithin = 20 * time.Second // time for every broker to learn each group's leader
 	stopWithin = 15 * time.Second
 	callWithin = 2 * time.Second
 	askEvery   = 20 * time.Millisecond
 )
 
-// Broker is one that is measured.
+// Broker holds the addresses of a broker under measurement.
 type Broker struct {
 	TCP  string `json:"tcp"`
 	HTTP string `json:"http"`
 }
 
-// cluster is brokers in processes of their own.
+// cluster is a set of brokers, each in its own process.
 type cluster struct {
 	brokers []Broker
 	nodes   []*node
@@ -39,19 +39,19 @@ type cluster struct {
 
 type node struct {
 	cmd   *exec.Cmd
-	stdin io.Closer    // its end is the node's
-	log   bytes.Buffer // read once the process has ended
+	stdin io.Closer    // closing it makes the broker exit
+	log   bytes.Buffer // read only after the process has exited
 	over  chan struct{}
 }
 
-// address is where a broker listens, by its number from 0: at a loopback address of
-// this process's own, as every run of Pestle's has one.
+// address returns a listen address for the broker with the given zero-based index. The
+// loopback IP is derived from this process's ID, so that concurrent runs do not collide.
 func address(broker, port int) string {
 	pid := os.Getpid()
 	return fmt.Sprintf("127.%d.%d.%d:%d", 64+pid>>16&63, pid>>8&255, pid&255, port+10*broker)
 }
 
-// startCluster runs brokers of program with their data under dir.
+// startCluster starts count brokers from the binary program, with their data under dir.
 func startCluster(ctx context.Context, program, dir string, count int) (*cluster, error) {
 	var members []string
 	c := &cluster{}
@@ -83,7 +83,7 @@ func startCluster(ctx context.Context, program, dir string, count int) (*cluster
 func startNode(program string, args []string) (*node, error) {
 	n := &node{cmd: exec.Command(program, args...), over: make(chan struct{})}
 	n.cmd.Stderr = &n.log
-	n.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // a Ctrl-C is for the bench, which ends it
+	n.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C reaches only the benchmark, which then stops the broker
 	var err error
 	if n.stdin, err = n.cmd.StdinPipe(); err == nil {
 		err = n.cmd.Start()
@@ -92,13 +92,13 @@ func startNode(program string, args []string) (*node, error) {
 		return nil, fmt.Errorf("start a broker: %w", err)
 	}
 	go func() {
-		_ = n.cmd.Wait() // stop looks at the state
+		_ = n.cmd.Wait() // stop checks the exit status
 		close(n.over)
 	}()
 	return n, nil
 }
 
-// ready waits until every broker can acknowledge.
+// ready waits until every broker can acknowledge publishes.
 func (c *cluster) ready(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, bootWithin)
 	defer cancel()
@@ -120,10 +120,10 @@ func (c *cluster) ready(ctx context.Context) error {
 	return nil
 }
 
-// stop ends the brokers in order, and kills who does not.
+// stop shuts the brokers down gracefully and kills any that do not exit in time.
 func (c *cluster) stop() (failed error) {
 	for _, n := range c.nodes {
-		_ = n.cmd.Process.Signal(syscall.SIGTERM) // one that has ended needs none
+		_ = n.cmd.Process.Signal(syscall.SIGTERM) // fails only if the broker has already exited
 	}
 	late := time.After(stopWithin)
 	for i, n := range c.nodes {
@@ -142,7 +142,8 @@ func (c *cluster) stop() (failed error) {
 	return failed
 }
 
-// leaderOf finds who leads a topic; the topic is made if there is none.
+// leaderOf returns the index of the broker that leads the topic, creating the topic if
+// necessary.
 func leaderOf(ctx context.Context, brokers []Broker, topic string) (int, error) {
 	if _, err := call(ctx, http.MethodPost, brokers[0].HTTP, "topic/create?topic="+topic); err != nil {
 		return 0, err
@@ -180,7 +181,7 @@ func leads(ctx context.Context, b Broker, topic string) (bool, error) {
 	return len(stats.Topics) == 1 && stats.Topics[0].Leads, nil
 }
 
-// call makes one HTTP call and returns the answer.
+// call sends one HTTP request and returns the response body.
 func call(ctx context.Context, method, address, path string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, callWithin)
 	defer cancel()

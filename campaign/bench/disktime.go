@@ -8,11 +8,11 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// syncs is how many times the disk is timed at once.
+// syncs is the number of appends that one call of timeDisk measures.
 const syncs = 200
 
-// timeDisk measures appends of so many bytes to a file of its own in dir, each
-// with the broker's sync call: the least that any journal on this disk has to pay.
+// timeDisk measures the latency of appending size bytes to a temporary file in dir and
+// syncing it as the broker does. This is a lower bound for any journal on that disk.
 func timeDisk(dir string, size int) (*hdrhistogram.Histogram, error) {
 	f, err := os.CreateTemp(dir, "disk-time-")
 	if err != nil {
@@ -20,7 +20,7 @@ func timeDisk(dir string, size int) (*hdrhistogram.Histogram, error) {
 	}
 	defer func() {
 		f.Close()
-		_ = os.Remove(f.Name()) // what is left behind shows where it is
+		_ = os.Remove(f.Name()) // best effort; a leftover file is easy to recognize
 	}()
 	times, block := newHistogram(), make([]byte, size)
 	for range syncs {

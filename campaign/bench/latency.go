@@ -7,7 +7,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// Latencies are kept to three digits, from 1 µs to a minute.
+// Histograms record latencies from 1 µs to one minute, with three significant digits.
 const (
 	shortest = 1_000          // ns
 	longest  = 60_000_000_000 // ns
@@ -16,12 +16,12 @@ const (
 
 func newHistogram() *hdrhistogram.Histogram { return hdrhistogram.New(shortest, longest, digits) }
 
-// record counts a time; one beyond a minute counts as a minute.
+// record adds a duration to h, clamped to the histogram's range.
 func record(h *hdrhistogram.Histogram, took time.Duration) {
-	_ = h.RecordValue(min(max(int64(took), shortest), longest)) // within bounds it never fails
+	_ = h.RecordValue(min(max(int64(took), shortest), longest)) // cannot fail for a value in range
 }
 
-// Latency is the distribution of a time, in nanoseconds as JSON.
+// Latency summarizes a latency distribution. Durations are nanoseconds in JSON.
 type Latency struct {
 	Count int64         `json:"count"`
 	P50   time.Duration `json:"p50"`
@@ -36,8 +36,8 @@ func latencyOf(h *hdrhistogram.Histogram) Latency {
 	return Latency{Count: h.TotalCount(), P50: at(50), P90: at(90), P99: at(99), P999: at(99.9), Max: time.Duration(h.Max())}
 }
 
-// deviation is how far values lie apart: the range of them as a part of their
-// median. 0: there are none.
+// deviation returns the range of values as a fraction of their median, or 0 if there are no
+// values.
 func deviation(values []time.Duration) float64 {
 	if len(values) == 0 {
 		return 0

@@ -13,37 +13,38 @@ import (
 	"pestle/broker/nsq"
 )
 
-// answersWithin is how long answers are waited for after the last send.
-const answersWithin = 5 * time.Second
+// responseTimeout is how long to wait for responses after the last send. It also limits the
+// time to connect.
+const responseTimeout = 5 * time.Second
 
-// Load is what is sent, at an even pace whatever becomes of it.
+// Load describes an open-loop workload: messages are sent at a fixed rate, regardless of
+// the responses.
 type Load struct {
 	Rate        int           `json:"rate"`        // messages per second
-	Size        int           `json:"size"`        // bytes of each
-	For         time.Duration `json:"for"`         // ns
-	Connections int           `json:"connections"` // taken in turn
+	Size        int           `json:"size"`        // bytes per message
+	For         time.Duration `json:"for"`         // duration; ns in JSON
+	Connections int           `json:"connections"` // number of connections, used round-robin
 }
 
-// outcome is what became of a load. Times count from the moment a message
-// should have been sent: what waits for a slow answer, or for this process, is
-// not left out.
+// outcome is the result of sending a Load. Latencies are measured from each message's
+// scheduled send time, which avoids coordinated omission.
 type outcome struct {
-	answers *hdrhistogram.Histogram // until the ack
-	late    *hdrhistogram.Histogram // until the message was handed to the socket
-	failed  int64                   // refused, or without an answer
-	why     string                  // the first one failed
+	answers *hdrhistogram.Histogram // time until the ack
+	late    *hdrhistogram.Histogram // time until the message was written to the socket
+	failed  int64                   // messages that were refused or got no response
+	why     string                  // reason for the first failure
 }
 
 // send publishes a load to a topic at a broker's address.
 func send(ctx context.Context, address, topic string, load Load) (outcome, error) {
-	var lines []*line
+	var lines []*connection
 	defer func() {
 		for _, l := range lines {
 			l.sock.Close()
 		}
 	}()
 	for range load.Connections {
-		l, err := openLine(address)
+		l, err := openConnection(address)
 		if err != nil {
 			return outcome{}, err
 		}
@@ -57,10 +58,9 @@ func send(ctx context.Context, address, topic string, load Load) (outcome, error
 	return out, ctx.Err()
 }
 
-// pace sends one message after another when it is due. It sleeps in the kernel
-// on a thread of its own: Go's timers are late by up to a millisecond in a
-// process that has nothing else to do.
-func pace(ctx context.Context, lines []*line, topic string, load Load, late *hdrhistogram.Histogram) {
+// pace sends each message at its scheduled time. It sleeps in the kernel on a dedicated
+// thread, because Go's timers fire up to a millisecond late in an idle process.
+func pace(ctx context.Context, lines []*connection, topic string, load Load, late *hdrhistogram.Histogram) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	sharpenTimers()
@@ -79,28 +79,29 @@ func pace(ctx context.Context, lines []*line, topic string, load Load, late *hdr
 	}
 }
 
-// line is one connection. The pacer sends on it, a goroutine reads.
-type line struct {
+// connection is one client connection. pace writes to it, and a goroutine reads the
+// responses.
+type connection struct {
 	sock net.Conn
-	over chan struct{} // closed when nothing more is read
+	over chan struct{} // closed when the reader goroutine exits
 
 	mu       sync.Mutex
 	session  *nsq.Client
-	due      map[uint64]time.Time // of publishes without an answer, by ticket
+	due      map[uint64]time.Time // scheduled send time of each pending publish, by ticket
 	took     []time.Duration
 	failed   int64
 	why      string
-	finished bool // nothing more is published
-	broken   bool // nothing more is answered
+	finished bool // all messages have been sent
+	broken   bool // the session failed, so no more responses will arrive
 }
 
-// openLine connects and introduces itself.
-func openLine(address string) (*line, error) {
-	sock, err := net.DialTimeout("tcp", address, answersWithin)
+// openConnection connects to a broker and sends the NSQ handshake.
+func openConnection(address string) (*connection, error) {
+	sock, err := net.DialTimeout("tcp", address, responseTimeout)
 	if err != nil {
 		return nil, fmt.Errorf("connect to the broker: %w", err)
 	}
-	l := &line{
+	l := &connection{
 		sock: sock, over: make(chan struct{}), due: map[uint64]time.Time{},
 		session: nsq.NewClient(nsq.ClientConfig{ClientID: "bench", HeartbeatMS: 30_000}),
 	}
@@ -112,34 +113,34 @@ func openLine(address string) (*line, error) {
 	return l, nil
 }
 
-func (l *line) publish(topic string, body []byte, due time.Time) {
+func (l *connection) publish(topic string, body []byte, due time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.due[l.session.Publish(topic, body)] = due
 	l.flush()
 }
 
-// flush writes what the session has to say.
-func (l *line) flush() {
+// flush writes the session's pending output to the socket.
+func (l *connection) flush() {
 	if out := l.session.TakeOutput(); len(out) > 0 {
-		_, _ = l.sock.Write(out) // the reader learns of a broken connection
+		_, _ = l.sock.Write(out) // the reader detects a broken connection
 	}
 }
 
-// read takes answers until all are there or the connection ends.
-func (l *line) read() {
+// read processes responses until all have arrived or the connection closes.
+func (l *connection) read() {
 	defer close(l.over)
 	block := make([]byte, 64<<10)
 	for {
 		n, err := l.sock.Read(block)
-		if done := l.take(time.Now(), block[:n], err); done {
+		if done := l.consume(time.Now(), block[:n], err); done {
 			return
 		}
 	}
 }
 
-// take counts the answers in what was read at a time.
-func (l *line) take(now time.Time, block []byte, err error) (done bool) {
+// consume processes the bytes read at time now and reports whether the reader should stop.
+func (l *connection) consume(now time.Time, block []byte, err error) (done bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.session.Feed(block)
@@ -150,14 +151,14 @@ func (l *line) take(now time.Time, block []byte, err error) (done bool) {
 		}
 		l.note(now, notice)
 	}
-	l.flush() // an answer to a heartbeat, perhaps
+	l.flush() // there may be a heartbeat response to send
 	if err != nil {
-		l.blame(err.Error())
+		l.recordFailure(err.Error())
 	}
 	return err != nil || l.broken || l.finished && len(l.due) == 0
 }
 
-func (l *line) note(now time.Time, notice nsq.Notice) {
+func (l *connection) note(now time.Time, notice nsq.Notice) {
 	switch notice.Kind {
 	case nsq.NoticePublished:
 		l.took = append(l.took, now.Sub(l.due[notice.Ticket]))
@@ -167,29 +168,28 @@ func (l *line) note(now time.Time, notice nsq.Notice) {
 			delete(l.due, notice.Ticket)
 			l.failed++
 		}
-		l.blame(notice.Text)
+		l.recordFailure(notice.Text)
 	case nsq.NoticeBroken:
 		l.broken = true
-		l.blame(notice.Text)
+		l.recordFailure(notice.Text)
 	}
 }
 
-// blame remembers why the first one failed.
-func (l *line) blame(why string) {
+// recordFailure saves why, unless an earlier failure was already recorded.
+func (l *connection) recordFailure(why string) {
 	if l.why == "" {
 		l.why = why
 	}
 }
 
-// collect waits for the last answers and adds what became of this line's
-// messages.
-func (l *line) collect(out *outcome) {
+// collect waits for the remaining responses and adds this connection's results to out.
+func (l *connection) collect(out *outcome) {
 	l.mu.Lock()
 	l.finished = true
 	open := len(l.due)
 	l.mu.Unlock()
 	if open > 0 {
-		_ = l.sock.SetReadDeadline(time.Now().Add(answersWithin)) // a socket that is closed fails its reads, too
+		_ = l.sock.SetReadDeadline(time.Now().Add(responseTimeout)) // if the socket is closed, the read fails anyway
 	} else {
 		l.sock.Close()
 	}

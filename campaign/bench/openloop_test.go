@@ -11,8 +11,8 @@ import (
 	"pestle/broker/nsq"
 )
 
-// broker answers the publishes of each connection with answer, given how many
-// came before.
+// broker starts a fake broker that responds to the n-th publish of each connection with
+// answer(n), counting from 0.
 func broker(t *testing.T, answer func(publish int) []byte) (address string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -32,8 +32,8 @@ func broker(t *testing.T, answer func(publish int) []byte) (address string) {
 	return l.Addr().String()
 }
 
-// converse counts the commands that were begun, which is enough for a body
-// without their names.
+// converse serves one connection of the fake broker. It finds commands by counting their
+// names, so message bodies must not contain those names.
 func converse(sock net.Conn, answer func(publish int) []byte) {
 	defer sock.Close()
 	var in []byte
@@ -47,7 +47,7 @@ func converse(sock net.Conn, answer func(publish int) []byte) {
 		in = append(in, block[:n]...)
 		if !introduced && bytes.Contains(in, []byte("IDENTIFY")) {
 			introduced = true
-			_, _ = sock.Write(nsq.AppendFrame(nil, nsq.FrameResponse, []byte(`{"max_rdy_count":1}`))) // the test sees what is missing
+			_, _ = sock.Write(nsq.AppendFrame(nil, nsq.FrameResponse, []byte(`{"max_rdy_count":1}`))) // a failed write shows up as a missing response
 		}
 		for ; publishes < bytes.Count(in, []byte("PUB topic\n")); publishes++ {
 			out := answer(publishes)
@@ -70,8 +70,7 @@ func TestEveryMessageIsSentAndCounted(t *testing.T) {
 	}
 }
 
-// One answer is slow. Every message that should have been answered meanwhile
-// counts, though they were sent behind it.
+// When one response is slow, the delay must also count for every message queued behind it.
 func TestWhatWaitsForASlowAnswerIsNotLeftOut(t *testing.T) {
 	const pause = 300 * time.Millisecond
 	address := broker(t, func(publish int) []byte {
@@ -85,14 +84,14 @@ func TestWhatWaitsForASlowAnswerIsNotLeftOut(t *testing.T) {
 	if err != nil || got.answers.TotalCount() != 100 {
 		t.Fatalf("%d answers, %v", got.answers.TotalCount(), err)
 	}
-	if least := time.Duration(got.answers.Min()); least < pause-load.For-time.Millisecond { // it keeps three digits
+	if least := time.Duration(got.answers.Min()); least < pause-load.For-time.Millisecond { // allow for the histogram's three-digit precision
 		t.Errorf("one of them is counted with %v, and none was answered within %v", least, pause-load.For)
 	}
 }
 
-// A message that could not be sent when it was due counts from then on.
+// The latency of a message that is sent late is measured from its scheduled time.
 func TestTimesBeginWhenAMessageIsDue(t *testing.T) {
-	l, err := openLine(broker(t, func(int) []byte { return frame(nsq.FrameResponse, "OK") }))
+	l, err := openConnection(broker(t, func(int) []byte { return frame(nsq.FrameResponse, "OK") }))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +111,7 @@ func TestWhatIsNotAcknowledgedIsCountedAndToldWhy(t *testing.T) {
 		why    string
 	}{
 		{"refused", func(n int) []byte {
-			if n == 10 { // as the protocol has it, the broker hangs up after it
+			if n == 10 { // the protocol closes the connection after this error
 				return frame(nsq.FrameError, "E_PUB_FAILED READ_ONLY_DEGRADED none")
 			}
 			return frame(nsq.FrameResponse, "OK")

@@ -15,62 +15,62 @@ import (
 const (
 	publishTopic = "bench"
 
-	// Beyond these the machine does too many other things for a conclusion:
-	// how far the medians of rounds lie apart, and how late messages are sent.
+	// Thresholds above which the machine is considered too busy for reliable results: the
+	// relative spread of the rounds' medians, and the p99 send delay.
 	noisyRounds = 0.25
 	noisyLate   = time.Millisecond
 )
 
-// PublishConfig says what RunPublish measures.
+// PublishConfig configures RunPublish.
 type PublishConfig struct {
 	Load
-	WarmUp  time.Duration // of the same load at each place, not counted
-	Rounds  int           // at each place
-	Program string        // Pestle's own binary, whose brokers are measured …
-	Nodes   int           // … so many of them …
-	Dir     string        // … with their data in this directory, whose disk is timed, too
-	Brokers []Broker      // run already, and are measured instead; Dir may be empty then
+	WarmUp  time.Duration // unmeasured load sent to each broker first
+	Rounds  int           // measured rounds per broker
+	Program string        // pestle binary from which brokers are started
+	Nodes   int           // number of brokers to start
+	Dir     string        // the brokers' data directory, whose disk is also timed
+	Brokers []Broker      // running brokers to measure instead; Dir may then be empty
 }
 
-// Publish is what RunPublish measured. Times are nanoseconds in JSON.
+// Publish is the result of RunPublish. Durations are nanoseconds in JSON.
 type Publish struct {
 	Load
 	Nodes      int      `json:"nodes"`
 	Processors int      `json:"processors"`
-	Busy       []string `json:"load_average"`   // of the last minute, before and after
-	Disk       *Disk    `json:"disk,omitempty"` // nil: where the data are is not known
+	Busy       []string `json:"load_average"`   // one-minute load average, before and after the benchmark
+	Disk       *Disk    `json:"disk,omitempty"` // nil if the data directory is unknown
 	Places     []Place  `json:"places"`
-	Noise      []string `json:"noise"` // why the figures do not tell much; empty: they do
+	Noise      []string `json:"noise"` // reasons why the results are unreliable; empty if there are none
 }
 
-// Disk is an append of one message to a file with its sync, while nothing else
-// is written: before each round.
+// Disk holds the latency of appending and syncing one message on the otherwise idle disk.
+// It is measured before each round.
 type Disk struct {
 	Rounds []Latency `json:"rounds"`
 	All    Latency   `json:"all"`
 }
 
-// Place is a broker that is published to.
+// Place holds the results for one broker that receives publishes.
 type Place struct {
 	Broker
-	Leads    bool      `json:"leads"` // the group of the topic; else it has to forward
+	Leads    bool      `json:"leads"` // the broker leads the topic's group; a follower forwards publishes
 	Rounds   []Round   `json:"rounds"`
 	All      Latency   `json:"all"`
-	Segments []Segment `json:"segments"` // append to commit as the leader has them
+	Segments []Segment `json:"segments"` // latency breakdown; append to commit are measured at the leader
 
 	answers  *hdrhistogram.Histogram
 	segments map[string]*histogram
 }
 
-// Round is one load.
+// Round is the result of sending the Load once.
 type Round struct {
 	Latency
-	Late   time.Duration `json:"late"` // p99 of how late messages were sent, which counts
+	Late   time.Duration `json:"late"` // p99 delay of sends behind schedule; included in the latency
 	Failed int64         `json:"failed"`
 	Why    string        `json:"why,omitempty"`
 }
 
-// publishing is a RunPublish under way.
+// publishing holds the state of one call of RunPublish.
 type publishing struct {
 	PublishConfig
 	leader Broker
@@ -78,8 +78,8 @@ type publishing struct {
 	out    Publish
 }
 
-// RunPublish measures publishes at the broker that leads and at one that does
-// not, in turn. Done is called after each round.
+// RunPublish measures publish latency, alternating between the leader and one follower. It
+// calls done after each round.
 func RunPublish(ctx context.Context, cfg PublishConfig, done func(Place, Round)) (out Publish, err error) {
 	p := &publishing{PublishConfig: cfg, disk: newHistogram()}
 	if len(cfg.Brokers) == 0 {
@@ -94,7 +94,7 @@ func RunPublish(ctx context.Context, cfg PublishConfig, done func(Place, Round))
 	if cfg.Dir != "" {
 		p.out.Disk = &Disk{}
 	}
-	if err := p.place(ctx); err != nil {
+	if err := p.chooseBrokers(ctx); err != nil {
 		return out, err
 	}
 	for range cfg.Rounds {
@@ -109,8 +109,8 @@ func RunPublish(ctx context.Context, cfg PublishConfig, done func(Place, Round))
 	return p.summary(), nil
 }
 
-// place chooses where is published, and warms it up.
-func (p *publishing) place(ctx context.Context) error {
+// chooseBrokers selects the leader and one follower to publish to, and warms both up.
+func (p *publishing) chooseBrokers(ctx context.Context) error {
 	leader, err := leaderOf(ctx, p.Brokers, publishTopic)
 	if err != nil {
 		return err
@@ -165,8 +165,8 @@ func (p *publishing) round(ctx context.Context, at *Place) (round Round, err err
 	return round, nil
 }
 
-// scrape reads the segments of the way through a place: its ends are there,
-// the rest is at the leader.
+// scrape reads the latency histograms for publishes sent to at. Decode and reply come from
+// that broker, and the other segments from the leader.
 func (p *publishing) scrape(ctx context.Context, at *Place) (map[string]histogram, error) {
 	segments, err := segmentsOf(ctx, p.leader)
 	if err != nil || at.Leads {
@@ -203,7 +203,7 @@ func (p *publishing) summary() Publish {
 	return out
 }
 
-// noise says what shows that the machine did other things.
+// noise returns a warning for each sign that the machine was busy with other work.
 func (at *Place) noise() (lines []string) {
 	var medians []time.Duration
 	late := time.Duration(0)
@@ -220,8 +220,8 @@ func (at *Place) noise() (lines []string) {
 	return lines
 }
 
-// loadAverage is how many processes were running or waiting during the last
-// minute; "unknown" where the system does not tell.
+// loadAverage returns the one-minute load average, or "unknown" if the system does not
+// provide it.
 func loadAverage() string {
 	text, err := os.ReadFile("/proc/loadavg")
 	first, _, found := strings.Cut(string(text), " ")

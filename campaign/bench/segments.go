@@ -15,8 +15,8 @@ import (
 
 const segmentMetric = "pestle_publish_segment_seconds"
 
-// budgets are what each part of a publish's way may take at three nodes, in
-// its order. Commit and reply share theirs.
+// budgets lists the stages of a publish in order, with the latency budget of each in a
+// three-node cluster. Commit and reply share one budget.
 var budgets = []struct {
 	name   string
 	budget time.Duration
@@ -29,17 +29,17 @@ var budgets = []struct {
 	{"reply", 100 * time.Microsecond},
 }
 
-// Segment is a part of a publish's way, as the leader's broker measured it.
+// Segment is the latency of one stage of a publish, as measured by the broker.
 type Segment struct {
 	Name   string        `json:"name"`
 	Budget time.Duration `json:"budget"`
 	Count  uint64        `json:"count"`
 	Mean   time.Duration `json:"mean"`
-	P50    time.Duration `json:"p50"` // between the bounds of its bucket it is a guess
+	P50    time.Duration `json:"p50"` // interpolated within a histogram bucket
 	P99    time.Duration `json:"p99"`
 }
 
-// histogram has counts of what is not above each of its bounds.
+// histogram is a cumulative histogram: counts[i] is the number of values up to bounds[i].
 type histogram struct {
 	bounds []float64 // seconds, ascending
 	counts []uint64
@@ -78,7 +78,7 @@ func histogramOf(h *dto.Histogram) histogram {
 	return out
 }
 
-// add counts what h has more than an earlier state of it.
+// add adds the difference between two snapshots, now minus before, to h.
 func (h *histogram) add(now, before histogram) {
 	if h.bounds == nil {
 		h.bounds, h.counts = now.bounds, make([]uint64, len(now.counts))
@@ -94,8 +94,8 @@ func (h *histogram) mean() time.Duration {
 	return time.Duration(h.sum / float64(max(1, h.count)) * float64(time.Second))
 }
 
-// quantile takes the values of a bucket to be spread evenly. What is beyond
-// the last bound counts as the last bound.
+// quantile estimates quantile q, assuming that values are evenly spread within each bucket.
+// Values above the last finite bound count as that bound.
 func (h *histogram) quantile(q float64) time.Duration {
 	if h.count == 0 {
 		return 0
@@ -113,7 +113,7 @@ func (h *histogram) quantile(q float64) time.Duration {
 	return time.Duration(from * float64(time.Second))
 }
 
-// describe puts the segments into their order, beside their budgets.
+// describe summarizes the segments in publish order, each with its budget.
 func describe(segments map[string]*histogram) []Segment {
 	var out []Segment
 	for _, s := range budgets {

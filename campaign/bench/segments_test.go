@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// serve answers one path with a text.
+// serve starts an HTTP server that responds to path with text.
 func serve(t *testing.T, path, text string) Broker {
 	t.Helper()
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -19,7 +19,7 @@ func serve(t *testing.T, path, text string) Broker {
 			http.NotFound(w, r)
 			return
 		}
-		_, _ = io.WriteString(w, text) // the test sees what is missing
+		_, _ = io.WriteString(w, text) // a failed write shows up as a missing response
 	}))
 	t.Cleanup(s.Close)
 	return Broker{HTTP: strings.TrimPrefix(s.URL, "http://")}
@@ -74,7 +74,7 @@ func TestQuantilesAreWithinTheirBucket(t *testing.T) {
 		{0.25, 2 * time.Second},
 		{0.5, 3 * time.Second},
 		{0.75, 4 * time.Second},
-		{0.99, 4 * time.Second}, // beyond every bound
+		{0.99, 4 * time.Second}, // above the highest bucket bound
 	} {
 		if got := h.quantile(test.q); got != test.want {
 			t.Errorf("quantile %v is %v, want %v", test.q, got, test.want)

@@ -1,6 +1,6 @@
-// Package bench measures Pestle itself, for docs/performance.md and for people
-// who wonder what their machine can do. Its figures are about one machine and
-// one moment: compare them only within one run.
+// Package bench measures the performance of Pestle's simulator and broker, for
+// docs/performance.md and for users who want to size a machine. The results depend on the
+// machine and its current load, so compare them only within one run.
 package bench
 
 import (
@@ -18,8 +18,8 @@ import (
 	"pestle/sim"
 )
 
-// simScenario is what the simulator is measured with: a minute of a small,
-// usual load with a fault now and then, judged like every other run.
+// simScenario is the workload for the simulator benchmark: one minute of light load with
+// occasional faults, checked like any other run.
 const simScenario = `
 name: bench-sim
 about: A minute of 50 messages/s from two producers to two consumers, with faults.
@@ -47,17 +47,17 @@ faults:
 properties: [no-data-corruption, no-phantom-messages, no-data-loss]
 `
 
-// SimCount is the work of one worker.
+// SimCount is the amount of work that one worker process completed.
 type SimCount struct {
 	Seeds   int64         `json:"seeds"`
-	Steps   uint64        `json:"steps"`  // of ring-0 machines
-	Events  uint64        `json:"events"` // in the trace: steps, effects, network and disk
+	Steps   uint64        `json:"steps"`  // steps of the deterministic (ring-0) state machines
+	Events  uint64        `json:"events"` // trace events: steps, effects, network and disk operations
 	Virtual int64         `json:"virtual"`
 	Took    time.Duration `json:"took"`
 }
 
-// CountSim runs and judges seeds, one after another, for a while. None
-// may fail: a fast simulator of a broken broker would prove nothing.
+// CountSim runs and checks consecutive seeds, starting at first, for the given duration. It
+// returns an error if a seed fails, because timing a broken broker would be meaningless.
 func CountSim(first uint64, while time.Duration) (SimCount, error) {
 	scenario, err := scenarios.Parse("bench-sim.yaml", []byte(simScenario), nil)
 	if err != nil {
@@ -87,21 +87,21 @@ func CountSim(first uint64, while time.Duration) (SimCount, error) {
 	return n, nil
 }
 
-// Spread is a figure over several rounds.
+// Spread summarizes one measurement over several rounds.
 type Spread struct{ Min, Median, Max float64 }
 
-// Sim is what the rounds of `pestle bench sim` measured.
+// Sim is the result of `pestle bench sim`.
 type Sim struct {
 	Workers      int
 	Rounds       int
-	StepsPerCore Spread // steps of ring-0 machines, per second of one worker
-	EventsPer    Spread // trace events, per second of one worker
-	SeedsPerHour Spread // of all workers together
-	Speed        Spread // virtual seconds per second of one worker
+	StepsPerCore Spread // state machine steps per second, per worker
+	EventsPer    Spread // trace events per second, per worker
+	SeedsPerHour Spread // total over all workers
+	Speed        Spread // simulated seconds per real second, per worker
 }
 
-// RunSim measures rounds of so many seconds each with worker processes of
-// program, which is run with the arguments args and has to print a SimCount.
+// RunSim runs the simulator benchmark. Each round starts the given number of worker
+// processes, which run program with args and must print a SimCount as JSON.
 func RunSim(ctx context.Context, program string, args []string, workers, rounds int) (Sim, error) {
 	out := Sim{Workers: workers, Rounds: rounds}
 	var steps, events, seeds, speed []float64
@@ -124,7 +124,7 @@ func RunSim(ctx context.Context, program string, args []string, workers, rounds 
 	return out, nil
 }
 
-// round runs the workers at once, each on one processor.
+// round runs the workers concurrently, each limited to one CPU.
 func round(ctx context.Context, program string, args []string, workers int) ([]SimCount, error) {
 	type done struct {
 		count SimCount
