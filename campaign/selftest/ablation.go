@@ -13,18 +13,19 @@ import (
 	"pestle/scenarios"
 )
 
-// Ablated is the scenario that parts are left out of.
+// Ablated is the name of the scenario used for ablation experiments.
 const Ablated = "everything"
 
-// Ablation is what is found when a part of the harness is left out.
+// Ablation holds the detection results with one part of the harness disabled.
 type Ablation struct {
 	Name    string   `json:"name"`
 	Results []Result `json:"results"`
 
-	Settings []string `json:"-"` // overridden keys of the scenario that leave the part out
+	Settings []string `json:"-"` // scenario overrides that disable the part
 }
 
-// Ablations are the parts that are left out, one at a time; nothing is, first.
+// Ablations returns one Ablation for each part of the harness to disable. The first is the
+// baseline, which disables nothing.
 func Ablations(source string) ([]Ablation, error) {
 	file, text, err := scenarios.Read(filepath.Join(source, "scenarios", Ablated+".yaml"))
 	var s struct {
@@ -48,9 +49,9 @@ func Ablations(source string) ([]Ablation, error) {
 		}
 	}
 	faults := func(list []map[string]any) string {
-		text, err := json.Marshal(list) // which is YAML
+		text, err := json.Marshal(list) // JSON is valid YAML
 		if err != nil {
-			panic(err) // it was YAML before
+			panic(err) // cannot happen: the values were parsed from YAML
 		}
 		return "faults=" + string(text)
 	}
@@ -67,7 +68,7 @@ func Ablations(source string) ([]Ablation, error) {
 	}, nil
 }
 
-// ablationTable tells after how many runs each bug was found.
+// ablationTable returns a Markdown table of how many runs it took to find each bug.
 func ablationTable(list []Ablation) string {
 	if len(list) == 0 {
 		return ""

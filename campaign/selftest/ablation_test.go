@@ -7,7 +7,7 @@ import (
 	"pestle/scenarios"
 )
 
-// What is left of the scenario is one, whatever is left out.
+// Every ablation must leave a valid scenario.
 func TestEachAblationHasPlans(t *testing.T) {
 	const source = "../.."
 	list, err := Ablations(source)

@@ -13,23 +13,24 @@ import (
 	"pestle/campaign/selftest/bugs"
 )
 
-// Record is what was found the last time.
+// Record holds the most recently recorded selftest results.
 type Record struct {
 	Date    string   `json:"date"`
 	Machine string   `json:"machine"`
 	Command string   `json:"command"`
-	Results []Result `json:"results"` // in the order of the list of bugs
+	Results []Result `json:"results"` // in the order of bugs.All
 
 	Ablations []Ablation `json:"ablations,omitempty"`
 }
 
-// Where a record is kept in the source tree, and told to people.
+// Paths, in the source tree, of the record and of the page generated from it.
 const (
 	recordFile = "campaign/selftest/record.json"
 	pageFile   = "docs/detection.md"
 )
 
-// ReadRecord returns what is kept in the source tree; nothing, if nothing is.
+// ReadRecord reads the record in the source tree. It returns a zero Record if the file does
+// not exist.
 func ReadRecord(source string) (r Record, err error) {
 	err = read(filepath.Join(source, recordFile), &r)
 	if errors.Is(err, os.ErrNotExist) {
@@ -38,7 +39,8 @@ func ReadRecord(source string) (r Record, err error) {
 	return r, err
 }
 
-// Keep writes down new results, for people too. Those of other bugs stay.
+// Keep merges results into the record, saves it and regenerates docs/detection.md. Results
+// for other bugs are preserved.
 func (r Record) Keep(source string, results []Result) error {
 	list, err := bugs.All()
 	if err != nil {
@@ -79,7 +81,7 @@ func (t tally) row(name string) string {
 	return fmt.Sprintf("| %s | %d | %d | %d | %s |\n", name, t.all, t.found, t.all-t.found, tests)
 }
 
-// page is docs/detection.md.
+// page returns the content of docs/detection.md.
 func (r Record) page(list []bugs.Bug) string {
 	var found, missed, quiet, unmeasured strings.Builder
 	var classes []string

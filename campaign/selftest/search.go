@@ -19,19 +19,19 @@ import (
 )
 
 const (
-	step        = 25 // seeds of each scenario before the processor time is looked at
-	nearby      = 10 // seeds that are tried from a known one on
-	processRuns = 2  // seeds of each scenario with real processes, which take a minute each
+	step        = 25 // seeds per scenario between checks of the CPU budget
+	nearby      = 10 // seeds tried, starting at one known to find the bug
+	processRuns = 2  // seeds per scenario with real processes, which take a minute each
 )
 
 // onProcesses are the scenarios that are run with real processes.
 var onProcesses = []string{"over-http", "clock", "first-light", "leader-kill", "neighbours"}
 
-// search builds a program with the bug and runs campaigns of it until one finds
-// a violation or the processor time is used up.
+// search builds a binary with the bug and runs campaigns until one finds a violation or the
+// CPU budget runs out.
 func (o Options) search(ctx context.Context, bug bugs.Bug) (Result, error) {
 	dir := filepath.Join(o.Dir, bug.Name)
-	if err := os.RemoveAll(dir); err != nil { // of a search that was interrupted
+	if err := os.RemoveAll(dir); err != nil { // left over from an interrupted search
 		return Result{}, err
 	}
 	program := dir + ".program"
@@ -53,7 +53,7 @@ func (o Options) search(ctx context.Context, bug bugs.Bug) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	r, began := Result{Bug: bug.Name}, spent()
+	r, began := Result{Bug: bug.Name}, childCPUTime()
 	for ; ; seeds += step {
 		c, err := fleet.Run(ctx, fleet.Options{
 			Scenarios: sources, Settings: o.Settings, From: from, Seeds: seeds, Parallel: o.Parallel, UntilFinding: true,
@@ -68,7 +68,7 @@ func (o Options) search(ctx context.Context, bug bugs.Bug) (Result, error) {
 		if err != nil {
 			return r, fmt.Errorf("look for %s: %w", bug.Name, err)
 		}
-		r.CPU = int64(spent() - began)
+		r.CPU = int64(childCPUTime() - began)
 		r.note(c, bug)
 		if r.Found || seeds >= most || time.Duration(r.CPU) >= o.CPU {
 			break
@@ -83,8 +83,8 @@ func (o Options) search(ctx context.Context, bug bugs.Bug) (Result, error) {
 	return r, err
 }
 
-// control runs the seed that shows the bug with this program, which has none.
-// What it breaks as well is not found.
+// control reruns the failing seed with this binary, which has no planted bug. If the same
+// property fails again, the bug does not count as found.
 func (o Options) control(ctx context.Context, sources []fleet.Source, r *Result) error {
 	if !r.Found || r.Cause == "" {
 		return nil
@@ -116,7 +116,7 @@ func (o Options) control(ctx context.Context, sources []fleet.Source, r *Result)
 	return nil
 }
 
-// note takes over what a campaign has found.
+// note copies a campaign's counts and first finding into r.
 func (r *Result) note(c result.Campaign, bug bugs.Bug) {
 	r.Runs, r.Broken = c.Runs.Done, c.Runs.HarnessError
 	if len(c.HarnessErrors) > 0 {
@@ -146,19 +146,19 @@ func (o Options) sources(names []string, world string) ([]fleet.Source, error) {
 	return list, nil
 }
 
-// spent is the processor time of all processes that have ended.
-func spent() time.Duration {
+// childCPUTime returns the CPU time used by all child processes that have exited.
+func childCPUTime() time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_CHILDREN, &u); err != nil {
-		panic(err) // the arguments are right
+		panic(err) // cannot fail with these arguments
 	}
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// findIt is what Result says of unit tests that fail.
+// findIt is the value of Result.UnitTests when the unit tests catch the bug.
 const findIt = "find it"
 
-// unitTests says what the broker's own tests make of the bug.
+// unitTests runs the broker's unit tests with the bug planted and returns findIt or "pass".
 func unitTests(ctx context.Context, bug bugs.Bug, source string) (string, error) {
 	_, err := bug.Test(ctx, source)
 	var failed *exec.ExitError

@@ -1,12 +1,12 @@
-// Package selftest measures what the harness finds: it builds programs with a
-// bug in the broker, one after another, and lets campaigns look for it. Only a
-// violation counts; that a run broke down, or proved nothing, does not.
+// Package selftest measures how well the harness detects bugs. For each planted bug it
+// builds a binary and runs campaigns against it. Only a property violation counts as
+// detection; harness errors and inconclusive runs do not.
 //
 //	results, err := selftest.Run(ctx, selftest.Options{Source: ".", Dir: "selftest-out", CPU: 10 * time.Minute, …})
 //	worse := selftest.Worse(results, kept)
 //
-// The bugs and what they do stand in package bugs. What was found the last time
-// is kept in record.json, and told to people in docs/detection.md.
+// Package bugs lists the planted bugs. The latest results are stored in record.json and
+// published in docs/detection.md.
 package selftest
 
 import (
@@ -22,39 +22,38 @@ import (
 	"pestle/campaign/selftest/bugs"
 )
 
-// Options say what is measured, and how.
+// Options configure a selftest.
 type Options struct {
 	Source    string        // the module's source tree
-	Dir       string        // where results are kept: whoever starts again there goes on
-	Bugs      []bugs.Bug    // in this order
-	Scenarios []string      // names of those that are run
-	Settings  []string      // overridden keys of the scenarios, path=value
-	CPU       time.Duration // processor time for each bug
-	Parallel  int           // runs at the same time
-	UnitTests bool          // whether the broker's own tests find it, too
-	Known     []Result      // look first where a bug was found before, and hardly further; nil: look everywhere
-	Line      func(string)  // gets a line for each bug that is done
+	Dir       string        // results directory; a rerun resumes from its contents
+	Bugs      []bugs.Bug    // bugs to plant, in order
+	Scenarios []string      // names of the scenarios to run
+	Settings  []string      // scenario overrides, as path=value
+	CPU       time.Duration // CPU time budget per bug
+	Parallel  int           // number of concurrent runs
+	UnitTests bool          // also run the broker's unit tests against each bug
+	Known     []Result      // earlier results; if not nil, try only a few seeds, starting where each bug was found
+	Line      func(string)  // called with a summary line after each bug
 }
 
-// Result is what became of the search for one bug.
+// Result is the outcome of the search for one bug.
 type Result struct {
 	Bug      string `json:"bug"`
 	Found    bool   `json:"found"`
-	Scenario string `json:"scenario,omitempty"` // of the first run that shows it …
-	Seed     uint64 `json:"seed,omitempty"`     // … and its seed
-	Property string `json:"property,omitempty"` // which it breaks
+	Scenario string `json:"scenario,omitempty"` // scenario of the first run that detected the bug
+	Seed     uint64 `json:"seed,omitempty"`     // seed of the first run that detected the bug
+	Property string `json:"property,omitempty"` // the violated property
 	Cause    string `json:"cause,omitempty"`
 
 	Runs   int64  `json:"runs"`
-	CPU    int64  `json:"cpu"`              // ns of processor time, without the build
-	Broken int64  `json:"broken,omitempty"` // runs that were an error of the harness
-	Error  string `json:"error,omitempty"`  // what the first of them says
+	CPU    int64  `json:"cpu"`              // CPU time in ns, excluding the build
+	Broken int64  `json:"broken,omitempty"` // number of runs that ended in a harness error
+	Error  string `json:"error,omitempty"`  // text of the first harness error
 
-	UnitTests string `json:"unit_tests,omitempty"` // whether the broker's own tests find it; "": not asked
+	UnitTests string `json:"unit_tests,omitempty"` // "find it" if unit tests catch the bug, "pass" if not, "" if not run
 }
 
-// Run looks for each bug. Those that have their result in o.Dir are not looked
-// for again.
+// Run searches for each bug, skipping those that already have a result in o.Dir.
 func Run(ctx context.Context, o Options) ([]Result, error) {
 	if err := os.MkdirAll(o.Dir, 0o755); err != nil {
 		return nil, fmt.Errorf("make the directory of the results: %w", err)
@@ -73,7 +72,7 @@ func Run(ctx context.Context, o Options) ([]Result, error) {
 			return results, err
 		}
 		results = append(results, r)
-		o.Line(fmt.Sprintf("%d/%d %s: %s", i+1, len(o.Bugs), bug.Name, r.words()))
+		o.Line(fmt.Sprintf("%d/%d %s: %s", i+1, len(o.Bugs), bug.Name, r.summary()))
 	}
 	return results, nil
 }
@@ -86,7 +85,7 @@ func read(path string, v any) error {
 	return json.Unmarshal(text, v)
 }
 
-// write leaves a whole file, or none.
+// write atomically writes v to path as JSON.
 func write(path string, v any) error {
 	text, err := json.MarshalIndent(v, "", "\t")
 	if err == nil {
@@ -98,7 +97,7 @@ func write(path string, v any) error {
 	return err
 }
 
-func (r Result) words() string {
+func (r Result) summary() string {
 	text := "missed"
 	if r.Found {
 		text = fmt.Sprintf("%s, %s seed %d", r.Property, r.Scenario, r.Seed)
@@ -113,8 +112,8 @@ func (r Result) words() string {
 	return text
 }
 
-// Worse tells in which way results are worse than those that were kept: a bug
-// is not found any more, or a harmless change raises an alarm.
+// Worse lists the regressions in results compared with kept: bugs that were found before
+// and are now missed, and harmless changes that cause a false positive.
 func Worse(results, kept []Result) (list []string, err error) {
 	for _, r := range results {
 		bug, err := bugs.Find(r.Bug)

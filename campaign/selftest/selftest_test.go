@@ -18,7 +18,7 @@ func TestWorse(t *testing.T) {
 		{Result{Bug: "ack-before-fsync", Found: true}, ""},
 		{Result{Bug: "ack-before-fsync"}, "ack-before-fsync is not found any more"},
 		{Result{Bug: "lease-forgotten"}, ""},
-		{Result{Bug: "ready-overrun"}, ""}, // new, and nobody knows that it could be found
+		{Result{Bug: "ready-overrun"}, ""}, // never found before, so missing it is no regression
 		{Result{Bug: "equal-timers-backwards"}, ""},
 		{Result{Bug: "equal-timers-backwards", Found: true, Property: "drain", Scenario: "swarm", Seed: 7}, "equal-timers-backwards is harmless, and drain has an alarm at seed 7 of swarm: "},
 	} {
@@ -29,7 +29,7 @@ func TestWorse(t *testing.T) {
 	}
 }
 
-// Whoever starts again looks only for what has no result.
+// A restarted selftest searches only for bugs that have no result yet.
 func TestRunGoesOn(t *testing.T) {
 	dir := t.TempDir()
 	want := Result{Bug: "ack-before-fsync", Found: true, Runs: 3}
@@ -51,7 +51,7 @@ func TestRunGoesOn(t *testing.T) {
 	}
 }
 
-// New results take the place of old ones, and the page counts them all.
+// New results replace old ones for the same bug, and the generated page counts all bugs.
 func TestKeep(t *testing.T) {
 	source := t.TempDir()
 	for _, file := range []string{recordFile, pageFile} {

@@ -1,7 +1,6 @@
-// Package bugs is the list of mistakes that can be built into the broker, to see
-// whether the harness finds them. What goes wrong stands in list.yaml; how, in a
-// patch beside it that is applied when a program is built. The broker's source
-// knows nothing of them.
+// Package bugs lists the bugs that can be planted in the broker to test whether the harness
+// finds them. list.yaml describes each bug, and a patch file of the same name is applied at
+// build time. The broker's source contains no trace of them.
 //
 //	bug, err := bugs.Find("ack-before-fsync")
 //	…
@@ -20,28 +19,28 @@ import (
 //go:embed list.yaml *.patch
 var files embed.FS
 
-// Effect is what a change of the broker does to its users.
+// Effect classifies how a planted change affects the broker's users.
 type Effect string
 
-// The effects.
+// Values of Effect.
 const (
 	Harmful      Effect = "harmful"
-	Harmless     Effect = "harmless"     // nobody may raise an alarm
-	Unrepeatable Effect = "unrepeatable" // only the repetition of a run shows it
+	Harmless     Effect = "harmless"     // any reported violation is a false positive
+	Unrepeatable Effect = "unrepeatable" // visible only as nondeterminism when a run is repeated
 )
 
-// Bug is one change that can be built in.
+// Bug is one change that can be planted in the broker.
 type Bug struct {
 	Name   string `yaml:"name"`
 	Class  string `yaml:"class"` // durability, replication, delivery, protocol, clock, liveness, memory; determinism
 	Effect Effect `yaml:"effect"`
-	World  string `yaml:"world"`  // where it can be seen
-	Sample bool   `yaml:"sample"` // one of the few that stand for all in a quick look
+	World  string `yaml:"world"`  // world in which the bug can be detected
+	Sample bool   `yaml:"sample"` // part of the representative subset for selftest --quick
 	Does   string `yaml:"does"`   // what goes wrong, and when
-	Missed string `yaml:"missed"` // why campaigns do not find it; "": nobody said
+	Missed string `yaml:"missed"` // why campaigns miss the bug; "" if no reason is recorded
 }
 
-// All returns the list, in its order.
+// All returns the bugs in the order of list.yaml.
 func All() ([]Bug, error) {
 	text, err := files.ReadFile("list.yaml")
 	var list []Bug
@@ -58,7 +57,7 @@ func All() ([]Bug, error) {
 	return list, nil
 }
 
-// Find returns the bug of a name.
+// Find returns the bug with the given name.
 func Find(name string) (Bug, error) {
 	list, err := All()
 	if err != nil {
@@ -74,15 +73,13 @@ func Find(name string) (Bug, error) {
 	return Bug{}, fmt.Errorf("there is no bug %q to be built in; there are %s", name, strings.Join(names, ", "))
 }
 
-// built is the name of the bug that this program has: the linker sets it.
+// built is the name of the bug planted in this binary. The linker sets it.
 var built string
 
-// Built returns the name of the bug that this program was built with, "" for
-// none.
+// Built returns the name of the bug planted in this binary, or "" if there is none.
 func Built() string { return built }
 
-// Check says whether this program can do what asks for a bug: it needs the very
-// one it was built with. Nothing is asked for by "".
+// Check returns an error unless name is "" or the bug planted in this binary.
 func Check(name string) error {
 	if name == "" || name == built {
 		return nil

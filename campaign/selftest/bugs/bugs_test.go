@@ -14,8 +14,7 @@ import (
 
 const source = "../../.."
 
-// Every bug has all that there is to know of it, and its patch fits the broker
-// and compiles.
+// Every bug is fully described, and its patch applies to the broker and compiles.
 func TestEachBugCanBeBuilt(t *testing.T) {
 	list, err := All()
 	if err != nil {
@@ -57,7 +56,7 @@ func load(t *testing.T) []*packages.Package {
 	return list
 }
 
-// check type-checks a package with some of its files changed.
+// check type-checks pkg with the files in changed replacing the originals.
 func check(pkg *packages.Package, changed map[string]string) error {
 	syntax := slices.Clone(pkg.Syntax)
 	touched := false
@@ -80,7 +79,7 @@ func check(pkg *packages.Package, changed map[string]string) error {
 	return err
 }
 
-// imports finds what a package imports among what it did before.
+// imports is a types.Importer that resolves paths from a list of already loaded packages.
 type imports []*types.Package
 
 func (list imports) Import(path string) (*types.Package, error) {

@@ -11,9 +11,8 @@ import (
 	"strings"
 )
 
-// Overlay writes the changed files to a directory, and what the Go tool needs
-// to take them for those of the source tree: its flag -overlay gets the path
-// returned.
+// Overlay writes the patched files and an overlay description to dir. It returns the path
+// to pass to the go command's -overlay flag.
 func (b Bug) Overlay(source, dir string) (string, error) {
 	changed, err := b.Apply(source)
 	if err != nil {
@@ -33,8 +32,8 @@ func (b Bug) Overlay(source, dir string) (string, error) {
 	return path, errors.Join(err, os.WriteFile(path, list, 0o600))
 }
 
-// Build makes a program that has the bug, from the source tree at source. It is
-// fit for every world, containers too.
+// Build compiles a pestle binary with the bug from the source tree at source, and writes it
+// to out. The binary works in every world, including containers.
 func (b Bug) Build(ctx context.Context, source, out string) error {
 	out, err := filepath.Abs(out)
 	if err != nil {
@@ -48,8 +47,8 @@ func (b Bug) Build(ctx context.Context, source, out string) error {
 	return nil
 }
 
-// Test runs the broker's own tests with the bug in it, and returns what they
-// say. The error is an *exec.ExitError when they fail.
+// Test runs the broker's unit tests with the bug planted and returns their output. The
+// error is an *exec.ExitError if they fail.
 func (b Bug) Test(ctx context.Context, source string) (string, error) {
 	return b.run(ctx, source, "test", "./broker/...")
 }
@@ -60,14 +59,14 @@ func (b Bug) run(ctx context.Context, source, verb string, args ...string) (stri
 	if err != nil {
 		return "", err
 	}
-	defer func() { _ = os.RemoveAll(dir) }() // it is in the temporary directory
+	defer func() { _ = os.RemoveAll(dir) }() // best effort: it is a temporary directory
 	overlay, err := b.Overlay(source, dir)
 	if err != nil {
 		return "", err
 	}
 	cmd := exec.CommandContext(ctx, "go", append([]string{verb, "-overlay=" + overlay}, args...)...)
 	cmd.Dir = source
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=", "GOGC=400") // builds are half of a selftest, and their garbage costs time
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=", "GOGC=400") // less GC: builds take half of a selftest's time
 	said, err := cmd.CombinedOutput()
 	return string(said), err
 }
