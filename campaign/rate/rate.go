@@ -1,13 +1,12 @@
-// Package rate says how often something happens, judged by few tries: a share
-// k of n and the 95 % Wilson score interval of the true one.
+// Package rate estimates a probability from a small sample: k occurrences in n trials, with
+// a 95 % Wilson score interval.
 //
 //	r := rate.Of(3, 20)
 //	fmt.Println(r) // 3 of 20, 15.0 % (95 %: 5.2 % to 36.0 %)
 //
-// The Wilson interval is the one of the usual ones that stays inside 0 to 1 and
-// keeps its promise for few tries and for shares near 0 and 1, which is what
-// runs of a test are. Shares are whole parts per million, so that a report that
-// holds them has the same bytes everywhere.
+// The Wilson interval stays within 0 to 1 and remains accurate for small samples and for
+// rates near 0 or 1, which are typical of test runs. Rates are integers in parts per
+// million, so that reports are byte-identical on every machine.
 package rate
 
 import (
@@ -15,22 +14,22 @@ import (
 	"math"
 )
 
-// Million is the share 1.
+// Million is a probability of 1, in parts per million.
 const Million = 1_000_000
 
-// z is the quantile of the normal distribution for 95 % on both sides.
+// z is the normal quantile for a two-sided 95 % confidence interval.
 const z = 1.959963984540054
 
-// Rate is a share with its interval.
+// Rate is an observed proportion with its 95 % confidence interval.
 type Rate struct {
-	K    int64 `json:"k"`    // how often it happened
-	N    int64 `json:"n"`    // in so many tries
-	Low  int64 `json:"low"`  // parts per million: the true share is between
-	High int64 `json:"high"` // these two, with a confidence of 95 %
+	K    int64 `json:"k"`    // number of occurrences
+	N    int64 `json:"n"`    // number of trials
+	Low  int64 `json:"low"`  // lower bound of the interval, in parts per million
+	High int64 `json:"high"` // upper bound of the interval, in parts per million
 }
 
-// Of returns the rate of k in n. Nothing is known after no try: the interval is
-// then everything. It panics unless 0 ≤ k ≤ n.
+// Of returns the rate of k occurrences in n trials. If n is 0, the interval is 0 to 100 %.
+// Of panics unless 0 ≤ k ≤ n.
 func Of(k, n int64) Rate {
 	low, high := Wilson(k, n)
 	return Rate{K: k, N: n, Low: low, High: high}
@@ -53,7 +52,7 @@ func Wilson(k, n int64) (low, high int64) {
 	return low, high
 }
 
-// Share is K of N in parts per million, rounded down; 0 after no try.
+// Share returns K/N in parts per million, rounded down, or 0 if N is 0.
 func (r Rate) Share() int64 {
 	if r.N == 0 {
 		return 0
@@ -61,7 +60,7 @@ func (r Rate) Share() int64 {
 	return int64(float64(r.K) / float64(r.N) * Million)
 }
 
-// String is the rate for people.
+// String formats the rate and its confidence interval as percentages.
 func (r Rate) String() string {
 	if r.N == 0 {
 		return "0 of 0"
@@ -69,7 +68,7 @@ func (r Rate) String() string {
 	return fmt.Sprintf("%d of %d, %s (95 %%: %s to %s)", r.K, r.N, percent(r.Share()), percent(r.Low), percent(r.High))
 }
 
-// percent writes parts per million with one digit behind the point.
+// percent formats parts per million as a percentage with one decimal.
 func percent(ppm int64) string {
 	tenths := (ppm + 500) / 1000
 	return fmt.Sprintf("%d.%d %%", tenths/10, tenths%10)

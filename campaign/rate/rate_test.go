@@ -8,7 +8,7 @@ import (
 	"pestle/campaign/rate"
 )
 
-// The values are those of the formula, worked out by another program.
+// The expected values were computed from the formula by a separate program.
 func TestWilson(t *testing.T) {
 	for _, c := range []struct{ k, n, low, high int64 }{
 		{0, 0, 0, 1_000_000},
@@ -29,7 +29,7 @@ func TestWilson(t *testing.T) {
 	}
 }
 
-// The interval holds the share, mirrors, and narrows with more tries.
+// The interval contains k/n, is symmetric between k and n-k, and narrows with more trials.
 func TestWilsonIsAnInterval(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.Int64Range(1, 1_000_000).Draw(t, "n")

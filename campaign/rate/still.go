@@ -1,24 +1,24 @@
 package rate
 
-// Still tells how likely a bug is still there that was seen in k of n runs and then
-// in none of so many clean ones, in parts per million. Before the first clean run it
-// is surely there.
+// Still returns the probability, in parts per million, that a bug is still present after it
+// appeared in k of n runs and then in none of the next clean runs. With no clean runs it
+// returns Million.
 //
-// What it was seen in says how often it would show: p is drawn from Beta(k+1, n-k+1).
-// Whether somebody mended it is an even bet until the clean runs speak.
+// The bug's failure rate is modelled as Beta(k+1, n-k+1), and the prior probability that it
+// was fixed is 50 %.
 func Still(k, n, clean int64) int64 {
 	if clean <= 0 {
 		return Million
 	}
-	unseen := 1.0 // how likely so many runs miss it, if it is there
+	unseen := 1.0 // probability that all clean runs miss the bug if it is present
 	for i := range clean {
 		unseen *= step(k, n, i)
 	}
 	return odds(unseen)
 }
 
-// Clean is how many clean runs it takes until Still is at most so many parts per
-// million, which is 1 at least.
+// Clean returns the number of clean runs needed to bring Still down to ppm parts per
+// million. A ppm below 1 is treated as 1.
 func Clean(k, n, ppm int64) int64 {
 	unseen := 1.0
 	for i := int64(0); ; i++ {
