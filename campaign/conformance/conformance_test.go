@@ -13,7 +13,8 @@ import (
 	"pestle/scenarios"
 )
 
-// control is for people: it takes another two minutes.
+// control enables the fault-free control runs in containers. They are off by default
+// because they take two more minutes.
 var control = flag.Bool("control", false, "also see in containers that every statement is denied where nothing happens")
 
 func TestEveryKindOfBothWorldsHasARow(t *testing.T) {
@@ -48,7 +49,7 @@ func TestFaultsLookAsTheyShouldInSimulation(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if unseen := looks(t, p, run); len(unseen) > 0 {
+			if unseen := checkStages(t, p, run); len(unseen) > 0 {
 				t.Errorf("%d faults do not look as they should", len(unseen))
 			}
 		})
@@ -62,21 +63,21 @@ func TestNothingLooksLikeAFaultWithoutOneInSimulation(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			denies(t, p, run)
+			checkNoEffects(t, p, run)
 		})
 	}
 }
 
-// On a busy machine a process may not get to do in its time what is to be seen
-// of it. What was not seen is looked for again, with more time.
+// On a busy machine, a fault's effect may not appear in time. Stages that fail are retried
+// with longer gaps between faults.
 func TestFaultsLookAsTheyShouldInContainers(t *testing.T) {
 	const runs = 6
-	reachable(t)
+	requireDocker(t)
 	for _, p := range Plans() {
 		t.Run(p.Name, func(t *testing.T) {
 			t.Parallel()
 			for range runs {
-				unseen := looks(t, p, contained(t, p.With()))
+				unseen := checkStages(t, p, contained(t, p.With()))
 				if len(unseen) == 0 {
 					return
 				}
@@ -91,18 +92,18 @@ func TestNothingLooksLikeAFaultWithoutOneInContainers(t *testing.T) {
 	if !*control {
 		t.Skip("not run: it is with -control")
 	}
-	reachable(t)
+	requireDocker(t)
 	for _, p := range Plans() {
 		t.Run(p.Name, func(t *testing.T) {
 			t.Parallel()
-			denies(t, p, contained(t, p.Without()))
+			checkNoEffects(t, p, contained(t, p.Without()))
 		})
 	}
 }
 
-// looks holds a run to all that is said of its faults, and returns the stages
-// that do not look so.
-func looks(t *testing.T, p Plan, run *Run) (unseen []Stage) {
+// checkStages checks a run against the predicate of each stage and returns the stages whose
+// effect was not observed.
+func checkStages(t *testing.T, p Plan, run *Run) (unseen []Stage) {
 	t.Helper()
 	for _, why := range run.LeftOut {
 		t.Errorf("left out: %s", why)
@@ -118,16 +119,15 @@ func looks(t *testing.T, p Plan, run *Run) (unseen []Stage) {
 		}
 	}
 	for _, property := range run.Verdict.Properties {
-		if property.Status == checker.Fail && slices.Contains(run.Plan.Properties, property.Slug) { // what one copy can keep
+		if property.Status == checker.Fail && slices.Contains(run.Plan.Properties, property.Slug) { // only properties that the plan requires
 			t.Errorf("%s: %s %+v", property.Slug, property.Reason, property.Violations)
 		}
 	}
 	return unseen
 }
 
-// denies wants that a run in which nothing happened is not taken for one in
-// which something did.
-func denies(t *testing.T, p Plan, run *Run) {
+// checkNoEffects checks that every predicate rejects a run without its fault.
+func checkNoEffects(t *testing.T, p Plan, run *Run) {
 	t.Helper()
 	for _, s := range p.Stages {
 		if err := s.Seen(run, run.Window(s)); err == nil {
@@ -136,8 +136,8 @@ func denies(t *testing.T, p Plan, run *Run) {
 	}
 }
 
-// reachable skips the test, in one line, where no engine answers.
-func reachable(t *testing.T) {
+// requireDocker skips the test if no Docker engine is reachable.
+func requireDocker(t *testing.T) {
 	t.Helper()
 	e, err := compose.Connect(context.Background())
 	if err != nil {

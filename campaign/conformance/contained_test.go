@@ -19,14 +19,14 @@ import (
 	"pestle/scenarios"
 )
 
-// Contained carries a plan out in containers, with dir, which has to be empty,
-// as its run directory, and in as its host.
+// Contained runs a plan in containers on the host in. dir is the run directory and must be
+// empty.
 func Contained(ctx context.Context, p scenarios.Plan, dir string, in driver.Host) (*Run, error) {
 	if err := scenarios.WritePlan(filepath.Join(dir, driver.PlanName), p); err != nil {
 		return nil, err
 	}
 	r := &Run{World: campaign.WorldDocker, Plan: p}
-	host := &askedHost{Host: in, brokers: brokersOf(p)}
+	host := &pollingHost{Host: in, brokers: brokersOf(p)}
 	var events []history.Event
 	outcome, err := driver.Run(ctx, driver.Options{
 		Plan: p, Dir: dir, Host: host,
@@ -40,13 +40,13 @@ func Contained(ctx context.Context, p scenarios.Plan, dir string, in driver.Host
 	}
 	r.Faults, r.LeftOut, r.Samples = outcome.Faults, outcome.LeftOut, host.samples
 	r.readNotes()
-	if err := r.take(events); err != nil {
+	if err := r.setHistory(events); err != nil {
 		return nil, fmt.Errorf("run %s in containers: %w", p.Scenario, err)
 	}
 	return r, nil
 }
 
-// brokersOf counts the brokers of a plan, those that replace others too.
+// brokersOf returns the number of brokers in a plan, including replacements.
 func brokersOf(p scenarios.Plan) int {
 	n := max(p.Target.Nodes, 1)
 	for _, f := range p.Faults {
@@ -57,8 +57,8 @@ func brokersOf(p scenarios.Plan) int {
 	return n
 }
 
-// readNotes takes from what became of the faults what the agents have counted and
-// how processes ended.
+// readNotes extracts packet counts and process exit statuses from the notes in the fault
+// log.
 func (r *Run) readNotes() {
 	r.Orderly = map[int]bool{}
 	for _, f := range r.Faults {
@@ -70,8 +70,7 @@ func (r *Run) readNotes() {
 
 var counters = regexp.MustCompile(`(\d+) (doubled|damaged)`)
 
-// counted returns the number before a word in a line of evidence; 0: the word
-// does not stand there.
+// counted returns the number that precedes word in evidence, or 0 if word does not occur.
 func counted(evidence, word string) int64 {
 	for _, found := range counters.FindAllStringSubmatch(evidence, -1) {
 		if found[2] == word {
@@ -86,22 +85,22 @@ func counted(evidence, word string) int64 {
 
 const (
 	sampleEvery  = 250 * time.Millisecond
-	sampleWithin = 500 * time.Millisecond // a broker that is down or frozen says nothing
+	sampleWithin = 500 * time.Millisecond // timeout, since a dead or frozen broker never responds
 )
 
-// askedHost is a host whose brokers are asked for their statistics all the time.
-type askedHost struct {
+// pollingHost wraps a Host and continuously polls its brokers' statistics.
+type pollingHost struct {
 	driver.Host
 	brokers int
-	stop    context.CancelFunc // nil: nobody asks
+	stop    context.CancelFunc // stops the polling; nil before Prepare
 	asking  sync.WaitGroup
 
 	mu      sync.Mutex
 	samples []Sample
 }
 
-// Prepare prepares the host, and begins to ask.
-func (h *askedHost) Prepare(ctx context.Context, l driver.Layout) error {
+// Prepare prepares the host and starts polling.
+func (h *pollingHost) Prepare(ctx context.Context, l driver.Layout) error {
 	if err := h.Host.Prepare(ctx, l); err != nil {
 		return err
 	}
@@ -113,8 +112,8 @@ func (h *askedHost) Prepare(ctx context.Context, l driver.Layout) error {
 	return nil
 }
 
-// Close ends the asking, and closes the host.
-func (h *askedHost) Close() error {
+// Close stops polling and closes the host.
+func (h *pollingHost) Close() error {
 	if h.stop != nil {
 		h.stop()
 		h.asking.Wait()
@@ -122,7 +121,7 @@ func (h *askedHost) Close() error {
 	return h.Host.Close()
 }
 
-func (h *askedHost) ask(ctx context.Context, broker, call string) {
+func (h *pollingHost) ask(ctx context.Context, broker, call string) {
 	web := http.Client{Timeout: sampleWithin, Transport: &http.Transport{DisableKeepAlives: true}}
 	for ctx.Err() == nil {
 		if s, err := sample(ctx, &web, broker, call); err == nil {
@@ -137,7 +136,7 @@ func (h *askedHost) ask(ctx context.Context, broker, call string) {
 	}
 }
 
-// client is the part of a connection in /stats that a Sample has.
+// client holds the fields of a /stats client entry that a Sample needs.
 type client struct {
 	ID        string `json:"client_id"`
 	Connected int64  `json:"connect_ts"` // s since the epoch

@@ -1,23 +1,21 @@
-// Package conformance says of every kind of fault what it looks like from
-// outside, and sees whether it looks so in each world that can carry it out.
+// Package conformance checks that every kind of fault has the same observable effect in
+// each world that supports it.
 //
-// It owns one table: per kind a statement, a small plan in which it can be seen,
-// and one function that judges it. What the function gets is a Run, which both
-// worlds fill in from the same sources: the histories of the clients and the
-// harness, the journal of faults, the brokers' statistics, and counters of
-// packets. So a fault that means one thing in simulation and another in
-// containers fails in one of them.
+// A table gives, for each kind, a description of the effect, a small plan that shows it,
+// and a predicate that checks it. The predicate receives a Run, which both worlds build
+// from the same sources: the histories of the clients and the harness, the fault log, the
+// brokers' statistics, and packet counters. A fault that behaves differently in simulation
+// and in containers therefore fails in one of them.
 //
 //	for _, p := range conformance.Plans() {
 //		run, err := conformance.Simulated(p.With())    // or Contained(ctx, p.With(), dir)
 //		for _, s := range p.Stages {
-//			err := s.Seen(run, run.Window(s))      // nil: it looks as it should
+//			err := s.Seen(run, run.Window(s))      // nil: the effect was observed
 //		}
-//		run, err = conformance.Simulated(p.Without())  // now every Seen has to object
+//		run, err = conformance.Simulated(p.Without())  // now every Seen must return an error
 //	}
 //
-// Containers run on machines that do other things too, which makes everything
-// late and nothing early. So a statement is about what came before what, and about
-// how long something took at least; and what a machine was too busy to show is
-// looked for again, with Plan.Again.
+// Containers run on shared machines, where load can delay events but never make them early.
+// Predicates therefore check only the order of events and minimum durations. Plan.Again
+// retries the checks that failed because the machine was busy.
 package conformance

@@ -12,10 +12,10 @@ import (
 	"pestle/run/driver"
 )
 
-// idleHost is a host of containers to which nothing is done, though it says that it is.
+// idleHost is a container host that reports faults as injected but does nothing.
 type idleHost struct {
 	driver.Host
-	spared sync.Map // process → the next signal does not reach it
+	spared sync.Map // names of the processes whose next signal is dropped
 }
 
 func (h *idleHost) Signal(process string, s syscall.Signal) error {
@@ -25,19 +25,21 @@ func (h *idleHost) Signal(process string, s syscall.Signal) error {
 	return h.Host.Signal(process, s)
 }
 
-// A fault that changes nothing is no exposure, whatever its kind, and the verdict says so.
+// A fault of any kind that has no effect must not count as coverage, and the verdict must
+// say so.
 func TestFaultsThatDoNothingProveNothingInContainers(t *testing.T) {
 	t.Parallel()
-	reachable(t)
+	requireDocker(t)
 	host := &idleHost{Host: compose.New(compose.Options{Idle: true})}
-	// What ends a process is waited for in vain for more than a minute: each has a target of its own.
+	// Give each fault that stops a process its own target, because the harness waits over a
+	// minute for an exit that never comes.
 	apart := map[faults.Kind]string{
 		faults.Kill: other, faults.OutOfMemory: shared, faults.Stop: "broker-2", faults.PowerLoss: "broker-3",
 		faults.Wipe: "broker-4", faults.Replace: "broker-5", faults.Pause: ordered,
 	}
 	g := group{name: "idle", cast: clustered()}
 	g.cast.target.Nodes = 5
-	g.cast.properties = []string{checker.NoDataCorruption} // media faults are among them
+	g.cast.properties = []string{checker.NoDataCorruption} // the plan includes media faults, which may lose data
 	var kinds []faults.Kind
 	had := map[faults.Kind]bool{}
 	for _, row := range Table() {
@@ -49,14 +51,14 @@ func TestFaultsThatDoNothingProveNothingInContainers(t *testing.T) {
 		kinds = append(kinds, f.Kind)
 		if target := apart[f.Kind]; target != "" {
 			f.Target = target
-			if f.Kind != faults.OutOfMemory && f.Kind != faults.PowerLoss { // which are no signals of the harness
+			if f.Kind != faults.OutOfMemory && f.Kind != faults.PowerLoss { // these two kinds do not use Host.Signal
 				host.spared.Store(target, true)
 			}
 		}
 		if spec, _ := faults.Find(f.Kind); f.Kind != faults.Pause {
 			f.For = min(f.For, max(spec.MinFor, 200*millisecond))
 		} else {
-			f.For = 4 * second // that its target works all the same takes a while to show
+			f.For = 4 * second // it takes a while to notice that the target kept running
 		}
 		g.rows = append(g.rows, Row{Fault: f, Rest: 900 * millisecond})
 	}

@@ -9,25 +9,25 @@ import (
 	"pestle/systems/target"
 )
 
-// Plan is one run in which several rows are seen, each in its own time.
+// Plan is one run that tests several rows in sequence.
 type Plan struct {
 	Name   string
 	Stages []Stage
 	cast   cast
-	rests  int64          // times the rest that each row wants
-	beside []faults.Fault // with their moments
+	rests  int64          // multiplier for each row's rest period
+	beside []faults.Fault // supporting faults, with their start times set
 	chaos  int64
 }
 
-// Stage is a row with its moment: Fault.Anchor is set, Fault.Ref is not.
+// Stage is a Row scheduled in a Plan: Fault.Anchor is set, but Fault.Ref is not.
 type Stage struct{ Row }
 
 const (
-	lead      = 2 * second // before the first fault: what the run is like without
+	lead      = 2 * second // fault-free baseline period before the first fault
 	usualRest = 1800 * millisecond
 )
 
-// Plans has the rows of the table, in as few runs as they allow.
+// Plans returns the plans that together cover all rows of the table.
 func Plans() []Plan {
 	var list []Plan
 	for _, g := range groups() {
@@ -36,8 +36,7 @@ func Plans() []Plan {
 	return list
 }
 
-// Again is a plan for those of the stages that were not seen, with twice the
-// time between them.
+// Again returns a plan that retries the given stages with twice the rest between them.
 func (p Plan) Again(unseen []Stage) Plan {
 	g := group{name: p.Name, cast: p.cast}
 	for _, s := range unseen {
@@ -50,7 +49,7 @@ func newPlan(g group, rests int64) Plan {
 	p := Plan{Name: g.name, cast: g.cast, rests: rests}
 	at := lead
 	for _, row := range g.rows {
-		first := int64(0) // of what goes with it, some begins before it
+		first := int64(0) // earliest offset of a supporting fault; may be negative
 		for _, f := range row.Beside {
 			first = min(first, f.Anchor.At)
 		}
@@ -74,7 +73,7 @@ func (r Row) rest() int64 {
 	return usualRest
 }
 
-// With is the plan with its faults.
+// With returns the plan with all its faults.
 func (p Plan) With() scenarios.Plan {
 	list := slices.Clone(p.beside)
 	for _, s := range p.Stages {
@@ -83,7 +82,7 @@ func (p Plan) With() scenarios.Plan {
 	return p.plan(list)
 }
 
-// Without is the same plan in which nothing happens, but for what goes beside.
+// Without returns the control plan, which has only the supporting faults.
 func (p Plan) Without() scenarios.Plan { return p.plan(slices.Clone(p.beside)) }
 
 func (p Plan) plan(list []faults.Fault) scenarios.Plan {
@@ -103,7 +102,7 @@ func (p Plan) plan(list []faults.Fault) scenarios.Plan {
 	return out
 }
 
-// cast is who takes part in a run.
+// cast is the setup of a run: the target, the workload and the properties to check.
 type cast struct {
 	target     scenarios.Target
 	workload   scenarios.Workload
@@ -111,7 +110,7 @@ type cast struct {
 	properties []string
 }
 
-// The names of those whom the rows are about.
+// Process names and workload timings that the rows refer to.
 const (
 	one        = "broker-1"
 	third      = "broker-3"
@@ -120,11 +119,11 @@ const (
 	ordered    = "consumer-ordered-1"
 	shared     = "consumer-shared-1"
 	sendEvery  = 25 * millisecond
-	heldBackBy = 800 * millisecond // what the shared channel's consumer gives back
+	heldBackBy = 800 * millisecond // requeue delay of the shared channel's consumer
 )
 
-// together is a broker under load from both sides. Its files are small, so that
-// a disk without room is met, and its memory too, so that what waits is read.
+// together returns a single broker with active producers and consumers. Small journal files
+// make a full disk take effect quickly, and a small cache forces reads from disk.
 func together() cast {
 	return cast{
 		target: scenarios.Target{
@@ -148,7 +147,7 @@ func sender(name string, seed uint64) scenarios.Producer {
 	return scenarios.Producer{Name: name, Interval: sendEvery, Pending: 64, MinSize: 200, MaxSize: 300, Seed: seed}
 }
 
-// clustered is three brokers.
+// clustered returns a cluster of three brokers.
 func clustered() cast {
 	c := together()
 	c.target.Nodes = 3
@@ -156,18 +155,19 @@ func clustered() cast {
 	return c
 }
 
-// harmed is a broker whose medium is to go wrong: only damage would be its fault.
+// harmed returns the setup for media faults. Data loss is expected, so only the delivery of
+// corrupt data is a violation.
 func harmed() cast {
 	c := together()
 	c.target.Knobs.FileSize = 1 << 20
 	c.workload.Tries, c.workload.Timeout = 2, 2*second
-	c.drain = 8 * second // a message that is damaged stays where it is
+	c.drain = 8 * second // a corrupt message is never drained
 	c.properties = []string{checker.NoDataCorruption}
 	return c
 }
 
-// lonely is a broker whose messages wait until chaos is over: what its disk does
-// to them nobody has seen before.
+// lonely returns a setup in which consumers start only after the chaos phase, so that every
+// message is exposed to the disk faults before its delivery.
 func lonely() cast {
 	c := together()
 	c.target.Knobs = nil
@@ -179,7 +179,7 @@ func lonely() cast {
 	return c
 }
 
-// lying is the same on a disk that acknowledges syncs it did not do.
+// lying is like lonely, but on a disk that acknowledges syncs without performing them.
 func lying() cast {
 	c := lonely()
 	c.target.Disk = target.DiskLying

@@ -8,21 +8,21 @@ import (
 	"pestle/history"
 )
 
-// fewest acks or sends show that somebody works, at 40 a second.
+// fewest is the minimum number of acks or sends that counts as activity. Producers send 40
+// messages per second.
 const fewest = 5
 
-// both are all producers.
+// both returns the names of both producers.
 func both() []string { return []string{producer, other} }
 
-// halted wants that producers went on trying from one moment to another, and
-// that none of their sends was acknowledged in that time from its middle on at
-// the latest: what was on its way when it began arrives, and a process that is
-// being stopped needs a processor for that.
+// halted checks that the producers kept sending between from and to, and that at least the
+// second half of those sends got no ack by then. Early acks are tolerated, because some are
+// already in flight and stopping a process takes time.
 func halted(r *Run, from, to int64, producers ...string) error {
 	var errs []error
 	for _, p := range producers {
 		list := r.sends(p, from, to)
-		vain := 0 // the last ones
+		vain := 0 // number of consecutive unacknowledged sends at the end
 		for _, s := range list {
 			if vain++; s.answer == history.Ack && s.ended <= to {
 				vain = 0
@@ -35,7 +35,7 @@ func halted(r *Run, from, to int64, producers ...string) error {
 	return errors.Join(errs...)
 }
 
-// works wants acks in a stretch of time.
+// works checks that each producer received acks between from and to.
 func works(r *Run, from, to int64, producers ...string) error {
 	var errs []error
 	for _, p := range producers {
@@ -46,13 +46,13 @@ func works(r *Run, from, to int64, producers ...string) error {
 	return errors.Join(errs...)
 }
 
-// resumes wants acks after the end of a window.
+// resumes checks that each producer received acks after the fault was healed.
 func resumes(r *Run, w Window, producers ...string) error {
 	return works(r, w.Ended, w.Next, producers...)
 }
 
-// told wants that producers lost their connections in a stretch of time.
-func told(r *Run, from, to int64, producers ...string) error {
+// disconnected checks that each producer lost its connection between from and to.
+func disconnected(r *Run, from, to int64, producers ...string) error {
 	var errs []error
 	for _, p := range producers {
 		if _, ok := r.noted(history.NoteDisconnected, p, "", from, to); !ok {
@@ -62,8 +62,8 @@ func told(r *Run, from, to int64, producers ...string) error {
 	return errors.Join(errs...)
 }
 
-// untold wants that they did not.
-func untold(r *Run, from, to int64, producers ...string) error {
+// stayedConnected checks that no producer lost its connection between from and to.
+func stayedConnected(r *Run, from, to int64, producers ...string) error {
 	var errs []error
 	for _, p := range producers {
 		if e, ok := r.noted(history.NoteDisconnected, p, "", from, to); ok {
@@ -73,7 +73,7 @@ func untold(r *Run, from, to int64, producers ...string) error {
 	return errors.Join(errs...)
 }
 
-// restarted wants that the target was started again and is ready.
+// restarted checks that the fault's target restarted and became ready.
 func restarted(r *Run, w Window) error {
 	if _, ok := r.noted(history.NoteReady, "", w.Fault.Target, w.From, w.Next); !ok {
 		return fmt.Errorf("%s is not ready again", w.Fault.Target)
@@ -81,15 +81,16 @@ func restarted(r *Run, w Window) error {
 	return nil
 }
 
-// lives wants that it was not.
-func lives(r *Run, w Window) error {
+// notRestarted checks that the fault's target did not restart during the fault.
+func notRestarted(r *Run, w Window) error {
 	if e, ok := r.noted(history.NoteReady, "", w.Fault.Target, w.Asked, w.Ended); ok {
 		return fmt.Errorf("%s was started again at %.3f s", w.Fault.Target, seconds(e.T))
 	}
 	return nil
 }
 
-// orderly wants that the fault ended its target in one way or the other.
+// orderly checks that the fault's target exited, gracefully if want is true and abruptly
+// otherwise.
 func orderly(r *Run, w Window, want bool) error {
 	switch how, known := r.Orderly[w.Fault.Ref]; {
 	case !known:
@@ -100,24 +101,24 @@ func orderly(r *Run, w Window, want bool) error {
 	return nil
 }
 
-// intact wants that no consumer got what nobody had sent.
+// intact checks that no consumer received a corrupt message.
 func intact(r *Run) error {
-	if e, ok := r.noted(history.NoteMalformed, "", "", -hourOf, hourOf); ok {
+	if e, ok := r.noted(history.NoteMalformed, "", "", -hour, hour); ok {
 		return fmt.Errorf("%s was delivered damaged at %.3f s: %s", e.ID, seconds(e.T), e.Text)
 	}
 	return nil
 }
 
-const hourOf = 3600 * second
+const hour = 3600 * second
 
-// refusedOrLost wants that damage on the disk has shown: the target has ended or
-// refused to start, or what it had acknowledged was never delivered. No consumer
-// must have got anything that is damaged.
+// refusedOrLost checks that disk damage had a visible effect: the target exited or refused
+// to start, or an acknowledged message was never delivered. No consumer may have received
+// corrupt data.
 func refusedOrLost(r *Run, w Window) error {
 	if err := intact(r); err != nil {
 		return err
 	}
-	if _, ended := r.noted(history.NoteExited, "", w.Fault.Target, w.Asked, hourOf); ended {
+	if _, ended := r.noted(history.NoteExited, "", w.Fault.Target, w.Asked, hour); ended {
 		return nil
 	}
 	if r.lost() == 0 {
@@ -126,9 +127,9 @@ func refusedOrLost(r *Run, w Window) error {
 	return nil
 }
 
-// slower wants that even the quickest send of a window waited several times as
-// long as the quickest one before it. Other work on the machine makes sends
-// slow, never quick.
+// slower checks that the fastest send during the fault was at least times slower than the
+// fastest send before it. It compares minimums because other load on the machine can only
+// slow sends down.
 func slower(r *Run, w Window, times int64, producers ...string) error {
 	var errs []error
 	for _, p := range producers {
@@ -143,7 +144,7 @@ func slower(r *Run, w Window, times int64, producers ...string) error {
 	return errors.Join(errs...)
 }
 
-// late wants that a tenth of the sends of a window waited so long at least.
+// late checks that the 90th percentile of send latency during the fault is at least wait.
 func late(r *Run, w Window, wait int64, producers ...string) error {
 	var errs []error
 	for _, p := range producers {
@@ -157,22 +158,23 @@ func late(r *Run, w Window, wait int64, producers ...string) error {
 	return errors.Join(errs...)
 }
 
-// separated wants that one producer was cut off and not told, that the other was
-// not, and that the first goes on afterwards.
+// separated checks that the first producer was cut off without losing its connection and
+// resumed afterwards, and that the other producer was unaffected.
 func separated(r *Run, w Window) error {
 	return errors.Join(
-		halted(r, w.From, w.To, producer), untold(r, w.Asked, w.To, producer),
-		works(r, w.From, w.To, other), resumes(r, w, producer), lives(r, w))
+		halted(r, w.From, w.To, producer), stayedConnected(r, w.Asked, w.To, producer),
+		works(r, w.From, w.To, other), resumes(r, w, producer), notRestarted(r, w))
 }
 
-// comeback is how long a message stayed away that was given back, and for how
-// long it should have, by the consumer's clock.
+// comeback records the actual and the requested delay of a requeued message, on the
+// consumer's clock.
 type comeback struct {
 	began, took, wanted int64
 	came                bool
 }
 
-// comebacks are of the messages that a consumer gave back in a stretch of time.
+// comebacks returns a comeback for each message that the consumer requeued with a delay
+// between from and to.
 func (r *Run) comebacks(consumer string, from, to int64) []comeback {
 	var list []comeback
 	open := map[string]int{}
@@ -192,8 +194,9 @@ func (r *Run) comebacks(consumer string, from, to int64) []comeback {
 	return list
 }
 
-// connectedBy returns what the target said of a client's connection in the last
-// sample before a moment, or the first one after it.
+// connectedBy returns the connection time that the broker reported for the client of. It
+// uses the last sample before moment if before is true, and otherwise the first sample
+// after it.
 func (r *Run) connectedBy(broker, of string, moment int64, before bool) (wall int64, ok bool) {
 	samples := slices.Clone(r.Samples)
 	slices.SortStableFunc(samples, func(a, b Sample) int { return int(a.T - b.T) })

@@ -9,8 +9,8 @@ import (
 	"pestle/history"
 )
 
-// clockRows are about the clocks of a broker: by its wall clock it stamps
-// connections, by the other one it holds messages back.
+// clockRows returns the rows for clock faults. A broker uses its wall clock to timestamp
+// connections and its monotonic clock to delay messages.
 func clockRows() []Row {
 	return []Row{
 		{
@@ -32,15 +32,15 @@ func clockRows() []Row {
 	}
 }
 
-// jumped compares two connections of one client, whose distance in time the
-// client's own clock knows.
+// jumped checks the clock offset by comparing the broker's timestamps for two connections
+// with the interval that the client measured between them.
 func jumped(r *Run, w Window) error {
-	const tolerance = 60 * second // a machine may take its time, and the statistics have whole seconds
+	const tolerance = 60 * second // allows for a slow machine and whole-second timestamps
 	again, ok := r.noted(history.NoteConnected, shared, "", w.From, w.To)
 	if !ok {
 		return fmt.Errorf("%s has made no connection meanwhile", shared)
 	}
-	first := history.Event{T: -hourOf}
+	first := history.Event{T: -hour}
 	for _, e := range r.Events {
 		if e.Ev == history.Note && e.What == history.NoteConnected && e.Src == shared && e.T < w.Asked {
 			first = e
@@ -54,26 +54,26 @@ func jumped(r *Run, w Window) error {
 	if off := (is - was) - (again.T - first.T) - w.Fault.Offset; off < -tolerance || off > tolerance {
 		return fmt.Errorf("the new connection's time is off by %.1f s, want %.1f s", seconds(off+w.Fault.Offset), seconds(w.Fault.Offset))
 	}
-	return lives(r, w)
+	return notRestarted(r, w)
 }
 
-// drifted looks at messages that were held back while the clock was fast.
+// drifted checks that requeued messages came back early while the clock ran fast.
 func drifted(r *Run, w Window) error {
 	during, n := pace(r.comebacks(shared, w.From, w.To-heldBackBy))
 	if n < fewest {
 		return fmt.Errorf("only %d messages came back", n)
 	}
-	if during > 960 { // a clock that is a tenth fast makes 909
+	if during > 960 { // a clock that is 10 % fast gives 909
 		return fmt.Errorf("messages that were given back stayed away for %d of 1000 parts of their time, want about %d", during, 1000*1_000_000/(1_000_000+w.Fault.Drift))
 	}
 	if before, n := pace(r.comebacks(shared, w.Asked-heldBackBy-second, w.Asked-heldBackBy)); n > 0 && before < 990 {
 		return fmt.Errorf("messages stayed away for %d of 1000 parts of their time before it already", before)
 	}
-	return lives(r, w)
+	return notRestarted(r, w)
 }
 
-// pace is for how many of 1000 parts of its time that message stayed away that
-// was back first, and of how many: load only ever keeps them away longer.
+// pace returns the smallest ratio of actual to requested delay, in permille, and the number
+// of messages that came back. It uses the minimum because load can only lengthen delays.
 func pace(list []comeback) (permille int64, of int) {
 	var all []int64
 	for _, c := range list {
@@ -87,7 +87,8 @@ func pace(list []comeback) (permille int64, of int) {
 	return slices.Min(all), len(all)
 }
 
-// frozen looks at messages whose time came while the clock stood still.
+// frozen checks that messages that became due while the clock was frozen were redelivered
+// only afterwards.
 func frozen(r *Run, w Window) error {
 	var errs []error
 	due := 0
@@ -103,5 +104,5 @@ func frozen(r *Run, w Window) error {
 	if due < fewest {
 		errs = append(errs, fmt.Errorf("the time of only %d messages came", due))
 	}
-	return errors.Join(append(errs[:min(len(errs), 3)], lives(r, w), resumes(r, w, both()...))...)
+	return errors.Join(append(errs[:min(len(errs), 3)], notRestarted(r, w), resumes(r, w, both()...))...)
 }

@@ -10,7 +10,7 @@ import (
 	"pestle/history"
 )
 
-// clusterRows are about what several brokers have to do with each other.
+// clusterRows returns the rows for faults that need several brokers.
 func clusterRows() []Row {
 	return []Row{
 		{
@@ -20,7 +20,7 @@ func clusterRows() []Row {
 				if r.Met.Doubled == 0 {
 					return errors.New("no packet came twice")
 				}
-				return errors.Join(works(r, w.From, w.To, both()...), untold(r, w.Asked, w.Ended, both()...), lives(r, w))
+				return errors.Join(works(r, w.From, w.To, both()...), stayedConnected(r, w.Asked, w.Ended, both()...), notRestarted(r, w))
 			},
 		},
 		{
@@ -31,7 +31,7 @@ func clusterRows() []Row {
 				if r.Met.Damaged == 0 {
 					return errors.New("no bit has turned")
 				}
-				return errors.Join(intact(r), lives(r, w), resumes(r, w, both()...))
+				return errors.Join(intact(r), notRestarted(r, w), resumes(r, w, both()...))
 			},
 		},
 		{
@@ -64,10 +64,10 @@ func replaced(r *Run, w Window) error {
 	if _, ok := r.noted(history.NoteReady, "", fmt.Sprintf("%s-%d", faults.Broker, come), w.From, w.Next); !ok {
 		errs = append(errs, fmt.Errorf("broker %d is not ready", come))
 	}
-	if e, ok := r.noted(history.NoteReady, "", w.Fault.Target, w.From, hourOf); ok {
+	if e, ok := r.noted(history.NoteReady, "", w.Fault.Target, w.From, hour); ok {
 		errs = append(errs, fmt.Errorf("%s is back at %.3f s", w.Fault.Target, seconds(e.T)))
 	}
-	last := map[string]Sample{} // by broker: catching up takes its time
+	last := map[string]Sample{} // latest sample of each broker, since catching up takes time
 	for _, s := range r.Samples {
 		if len(s.Votes) > 0 && s.Broker != w.Fault.Target {
 			last[s.Broker] = s

@@ -8,12 +8,12 @@ import (
 	"pestle/history"
 )
 
-// diskRows are about a disk that fails and loses nothing.
+// diskRows returns the rows for disk faults that lose no data.
 func diskRows() []Row {
 	return []Row{
 		{
 			Fault: faults.Fault{Kind: faults.DiskFull, Target: one, For: 2 * second},
-			// While a consumer is away no file becomes free.
+			// Kill a consumer so that the broker cannot free any journal file.
 			Beside: []faults.Fault{{Kind: faults.Kill, Target: ordered, For: 3300 * millisecond, Anchor: faults.Anchor{At: -1500 * millisecond}}},
 			Says:   "publishes are refused with E_PUB_FAILED, until there is room again; the broker lives",
 			Rest:   3 * second,
@@ -24,7 +24,7 @@ func diskRows() []Row {
 			Says:  "acknowledgements take several times as long",
 			Rest:  2500 * millisecond,
 			Seen: func(r *Run, w Window) error {
-				return errors.Join(slower(r, w, 3, both()...), lives(r, w), resumes(r, w, both()...))
+				return errors.Join(slower(r, w, 3, both()...), notRestarted(r, w), resumes(r, w, both()...))
 			},
 		},
 		{
@@ -54,7 +54,7 @@ func diskRows() []Row {
 	}
 }
 
-// full wants refusals in place of acks, once what room there was is used up.
+// full checks that publishes are refused once the remaining disk space is used up.
 func full(r *Run, w Window) error {
 	var errs []error
 	for _, p := range both() {
@@ -64,10 +64,11 @@ func full(r *Run, w Window) error {
 		}
 	}
 	return errors.Join(append(errs, halted(r, w.To-second/2, w.To, both()...),
-		lives(r, w), resumes(r, w, both()...))...)
+		notRestarted(r, w), resumes(r, w, both()...))...)
 }
 
-// unread wants that a consumer with a backlog got nothing of it.
+// unread checks that a consumer with a backlog received nothing during the fault and
+// resumed afterwards.
 func unread(r *Run, w Window) error {
 	var errs []error
 	began, ok := r.noted(history.NoteConnected, ordered, "", w.From, w.To)
@@ -80,10 +81,11 @@ func unread(r *Run, w Window) error {
 	if n := r.count(ordered, history.Consume, w.Ended, w.Next); n < fewest {
 		errs = append(errs, fmt.Errorf("%s got only %d messages afterwards", ordered, n))
 	}
-	return errors.Join(append(errs, lives(r, w))...)
+	return errors.Join(append(errs, notRestarted(r, w))...)
 }
 
-// endedItself wants that the target did, and was back soon.
+// endedItself checks that the target exited on its own, restarted and served publishes
+// again.
 func endedItself(r *Run, w Window) error {
 	if _, ok := r.noted(history.NoteExited, "", w.Fault.Target, w.Asked, w.Next); !ok {
 		return fmt.Errorf("%s did not end itself", w.Fault.Target)
@@ -95,7 +97,7 @@ func endedItself(r *Run, w Window) error {
 	return works(r, back.T, w.Next, both()...)
 }
 
-// bitRotRow damages what is stored, and has the broker read it.
+// bitRotRow corrupts stored data and restarts the broker so that it reads that data.
 func bitRotRow() Row {
 	return Row{
 		Fault:  faults.Fault{Kind: faults.BitRot, Target: one, For: 4 * second, Count: 1000},
@@ -105,8 +107,8 @@ func bitRotRow() Row {
 	}
 }
 
-// misdirectedRow and lostRow spoil all writes for a while, and have the broker
-// read them meanwhile: a medium that is healed has all of them.
+// misdirectedRow and lostRow corrupt all writes for a while and make the broker read them
+// during the fault, because healing restores the data.
 func misdirectedRow() Row { return spoiltRow(faults.MisdirectedWrite) }
 
 func lostRow() Row { return spoiltRow(faults.LostWrite) }
@@ -121,7 +123,8 @@ func spoiltRow(kind faults.Kind) Row {
 	}
 }
 
-// spoilt wants that a consumer got nothing that was written while it was away.
+// spoilt checks that the consumer received no message that was written to disk while the
+// consumer was down, until the fault ended.
 func spoilt(r *Run, w Window) error {
 	if _, ended := r.noted(history.NoteExited, "", w.Fault.Target, w.Asked, w.Ended); ended {
 		return intact(r)
@@ -135,7 +138,7 @@ func spoilt(r *Run, w Window) error {
 		switch {
 		case e.Ev == history.Attempt && e.T > w.From:
 			sent[e.ID] = true
-		case e.Ev == history.Ack && sent[e.ID] && e.T < back.T-second/4: // later ones are in the broker's memory
+		case e.Ev == history.Ack && sent[e.ID] && e.T < back.T-second/4: // later messages are still in the broker's cache
 			written[e.ID] = true
 		case e.Ev == history.Consume && e.Src == ordered && e.T > back.T && e.T < w.To && written[e.ID]:
 			return fmt.Errorf("%s got %s of that time at %.3f s", ordered, e.ID, seconds(e.T))
@@ -147,8 +150,8 @@ func spoilt(r *Run, w Window) error {
 	return intact(r)
 }
 
-// unsyncedRow is on a disk that syncs nothing. A kill goes before: it loses
-// nothing, on that disk either.
+// unsyncedRow tests power loss on a disk that ignores syncs. A kill comes first, to show
+// that a kill alone loses nothing on that disk.
 func unsyncedRow() Row {
 	return Row{
 		Fault:  faults.Fault{Kind: faults.PowerLoss, Target: one, For: 200 * millisecond},

@@ -9,13 +9,13 @@ import (
 )
 
 const (
-	outage   = 800 * millisecond // shorter than anybody's patience, so that nobody hangs up
+	outage   = 800 * millisecond // shorter than every timeout, so no connection is closed
 	slowLink = 2000              // bytes per second
 	longWay  = 150 * millisecond
 )
 
-// networkRows are about the link between one producer and the broker; the other
-// producer's is as it was.
+// networkRows returns the rows for faults on the link between one producer and the broker.
+// The other producer serves as a control.
 func networkRows() []Row {
 	return []Row{
 		{
@@ -54,14 +54,14 @@ func networkRows() []Row {
 			Says:  "some sends wait for a packet to be sent again; all are acknowledged",
 			Rest:  2500 * millisecond,
 			Seen: func(r *Run, w Window) error {
-				return errors.Join(late(r, w, 100*millisecond, producer), untold(r, w.Asked, w.Ended, producer), works(r, w.From, w.To, other), resumes(r, w, producer))
+				return errors.Join(late(r, w, 100*millisecond, producer), stayedConnected(r, w.Asked, w.Ended, producer), works(r, w.From, w.To, other), resumes(r, w, producer))
 			},
 		},
 		{
 			Fault: faults.Fault{Kind: faults.Reorder, Target: one, Peer: producer, For: 1500 * millisecond, Rate: 500, Delay: 100 * millisecond},
 			Says:  "some sends wait for a packet that was overtaken; the connection stands",
 			Seen: func(r *Run, w Window) error {
-				return errors.Join(late(r, w, 50*millisecond, producer), untold(r, w.Asked, w.Ended, producer), works(r, w.From, w.To, other), resumes(r, w, producer))
+				return errors.Join(late(r, w, 50*millisecond, producer), stayedConnected(r, w.Asked, w.Ended, producer), works(r, w.From, w.To, other), resumes(r, w, producer))
 			},
 		},
 		{
@@ -81,8 +81,8 @@ func networkRows() []Row {
 			Rest:  2500 * millisecond,
 			Seen: func(r *Run, w Window) error {
 				return errors.Join(
-					untold(r, w.Asked, w.To, both()...), halted(r, w.From, w.To, both()...),
-					told(r, w.To, w.Next, both()...), lives(r, w), resumes(r, w, both()...))
+					stayedConnected(r, w.Asked, w.To, both()...), halted(r, w.From, w.To, both()...),
+					disconnected(r, w.To, w.Next, both()...), notRestarted(r, w), resumes(r, w, both()...))
 			},
 		},
 	}
@@ -98,12 +98,12 @@ func jammed(r *Run, w Window) error {
 }
 
 func clogged(r *Run, w Window) error {
-	const message = 200 // bytes at least
+	const message = 200 // minimum message size, in bytes
 	n := int64(len(r.waits(producer, w.From, w.To)))
 	if most := slowLink*(w.To-w.From)/second/message + 1; n > most {
 		return fmt.Errorf("%s got %d acks; its link carries %d messages", producer, n, most)
 	}
-	return errors.Join(works(r, w.From, w.To, other), untold(r, w.Asked, w.Ended, producer), resumes(r, w, producer))
+	return errors.Join(works(r, w.From, w.To, other), stayedConnected(r, w.Asked, w.Ended, producer), resumes(r, w, producer))
 }
 
 func farAway(r *Run, w Window) error {
@@ -129,13 +129,13 @@ func refused(r *Run, w Window) error {
 	if _, ok := r.noted(history.NoteConnected, producer, "", w.To, w.Next); !ok {
 		errs = append(errs, fmt.Errorf("%s has no connection afterwards", producer))
 	}
-	return errors.Join(append(errs, told(r, w.Asked, w.To, producer), halted(r, w.From, w.To, producer),
-		works(r, w.From, w.To, other), resumes(r, w, producer), lives(r, w))...)
+	return errors.Join(append(errs, disconnected(r, w.Asked, w.To, producer), halted(r, w.From, w.To, producer),
+		works(r, w.From, w.To, other), resumes(r, w, producer), notRestarted(r, w))...)
 }
 
 func torn(r *Run, w Window) error {
 	if _, ok := r.noted(history.NoteConnected, producer, "", w.Asked, w.Next); !ok {
 		return fmt.Errorf("%s has made no new connection", producer)
 	}
-	return errors.Join(told(r, w.Asked, w.Next, producer), untold(r, w.Asked, w.Next, other), resumes(r, w, producer))
+	return errors.Join(disconnected(r, w.Asked, w.Next, producer), stayedConnected(r, w.Asked, w.Next, other), resumes(r, w, producer))
 }

@@ -6,9 +6,8 @@ import (
 	"pestle/faults"
 )
 
-// processRows are about the process of a broker. What ends it leaves the file of
-// its journal as it is, and the checker holds the broker to all it had
-// acknowledged.
+// processRows returns the rows for faults of the broker's process. They leave the journal
+// intact, so the checker requires every acknowledged message to survive.
 func processRows() []Row {
 	return []Row{
 		{
@@ -19,7 +18,7 @@ func processRows() []Row {
 		{
 			Fault: faults.Fault{Kind: faults.OutOfMemory, Target: one, For: second},
 			Says:  "the broker is gone at once, its clients are told; nothing is acknowledged until it is back",
-			Rest:  4 * second, // it begins late: an engine takes its time
+			Rest:  4 * second, // this fault starts late, because the Docker engine is slow
 			Seen:  killed,
 		},
 		{
@@ -32,8 +31,8 @@ func processRows() []Row {
 			Says:  "the broker is gone at once, and no client is told before it is back",
 			Seen: func(r *Run, w Window) error {
 				return errors.Join(
-					orderly(r, w, false), untold(r, w.Asked, w.To, both()...), halted(r, w.From, w.To, both()...),
-					restarted(r, w), told(r, w.To, w.Next, both()...), resumes(r, w, both()...))
+					orderly(r, w, false), stayedConnected(r, w.Asked, w.To, both()...), halted(r, w.From, w.To, both()...),
+					restarted(r, w), disconnected(r, w.To, w.Next, both()...), resumes(r, w, both()...))
 			},
 		},
 		{
@@ -46,7 +45,7 @@ func processRows() []Row {
 			Fault: faults.Fault{Kind: faults.CPUSlow, Target: one, For: 1500 * millisecond, Factor: 50},
 			Says:  "some acknowledgements wait for the processor",
 			Seen: func(r *Run, w Window) error {
-				return errors.Join(late(r, w, 20*millisecond, both()...), lives(r, w), resumes(r, w, both()...))
+				return errors.Join(late(r, w, 20*millisecond, both()...), notRestarted(r, w), resumes(r, w, both()...))
 			},
 		},
 	}
@@ -54,18 +53,18 @@ func processRows() []Row {
 
 func killed(r *Run, w Window) error { return gone(r, w, false) }
 
-// gone wants that the target ended, and that its clients learnt it.
+// gone checks that the target exited, that its clients were disconnected, and that it
+// recovered.
 func gone(r *Run, w Window, inOrder bool) error {
 	return errors.Join(
-		orderly(r, w, inOrder), told(r, w.Asked, w.To, both()...), halted(r, w.From, w.To, both()...),
+		orderly(r, w, inOrder), disconnected(r, w.Asked, w.To, both()...), halted(r, w.From, w.To, both()...),
 		restarted(r, w), resumes(r, w, both()...))
 }
 
-// stoodStill wants that the target did nothing for a while and forgot nothing.
-// What it does about clients that it has not heard of, once it goes on, is its
-// own affair.
+// stoodStill checks that the target stalled without dropping connections and then resumed
+// without a restart. After resuming, it may disconnect clients that timed out.
 func stoodStill(r *Run, w Window) error {
 	return errors.Join(
-		halted(r, w.From, w.To, both()...), untold(r, w.Asked, w.To, both()...),
-		lives(r, w), resumes(r, w, both()...))
+		halted(r, w.From, w.To, both()...), stayedConnected(r, w.Asked, w.To, both()...),
+		notRestarted(r, w), resumes(r, w, both()...))
 }

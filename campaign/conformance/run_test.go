@@ -16,45 +16,45 @@ const (
 	second      = 1000 * millisecond
 )
 
-// Run is what a plan came to in one world. All times are ns since the start of
-// chaos; those before are negative.
+// Run is the result of running a plan in one world. All times are ns since the start of the
+// chaos phase; earlier times are negative.
 type Run struct {
 	World   string
 	Plan    scenarios.Plan
-	Events  []history.Event // of all processes, in merged order
-	Faults  []faults.Entry  // by Ref
-	LeftOut []string        // why faults of the plan were not carried out, as clauses
-	Orderly map[int]bool    // by ref of a fault that ended its target: the process ended by itself, and all was well
-	Samples []Sample        // of the brokers' statistics, in the order of time
+	Events  []history.Event // merged history of all processes
+	Faults  []faults.Entry  // fault log, ordered by Ref
+	LeftOut []string        // reasons why planned faults were skipped
+	Orderly map[int]bool    // by fault Ref: whether the fault's target exited gracefully
+	Samples []Sample        // the brokers' statistics, in time order
 	Met     Met
 	Verdict checker.Verdict
 }
 
-// Sample is a part of what one broker said of itself at one moment.
+// Sample is an excerpt of one broker's statistics at one time.
 type Sample struct {
-	T          int64 // not before it: it was asked then
+	T          int64 // time of the request; the statistics are no older than this
 	Broker     string
-	Quarantine string           // why it takes part in nothing; "": it does
-	Connected  map[string]int64 // client → when its connection was made, by the broker's wall clock, ns since the epoch
-	Votes      map[uint64]bool  // node → it has a vote, for the nodes in groups that this broker leads, but itself
+	Quarantine string           // why the broker is quarantined; "" if it is not
+	Connected  map[string]int64 // connection time by client, in Unix ns on the broker's wall clock
+	Votes      map[uint64]bool  // by node ID: whether the peer is a voter in the groups that this broker leads
 }
 
-// Met counts what faults did to packets between processes.
+// Met counts the packets that faults duplicated or corrupted.
 type Met struct{ Doubled, Damaged int64 }
 
-// Window is when a fault was there. It began between Asked and From, and was
-// there for certain until To; what it broke was whole again at Ended, and was
-// left alone until Next.
+// Window is the time span of a fault. The fault started between Asked and From, was
+// certainly active until To, and was healed by Ended. The next fault was requested at Next.
 type Window struct {
 	Fault                        faults.Fault
 	Asked, From, To, Ended, Next int64
 }
 
-// errNoChaos means that a run has nothing to judge.
+// errNoChaos means that a run ended before its chaos phase.
 var errNoChaos = errors.New("the run has not come to its chaos")
 
-// take gives the run its history, and has it judged.
-func (r *Run) take(events []history.Event) error {
+// setHistory checks the events and stores them, with times relative to the start of the
+// chaos phase.
+func (r *Run) setHistory(events []history.Event) error {
 	check := checker.New(campaign.Config(r.Plan, r.World))
 	for _, e := range events {
 		if err := check.Observe(&e); err != nil {
@@ -77,8 +77,8 @@ func (r *Run) take(events []history.Event) error {
 	return nil
 }
 
-// Window returns when the fault of a stage was there. Of a run without it, it is
-// when the plan would have had it.
+// Window returns the time span of a stage's fault. If the fault did not occur in this run,
+// it returns the planned span.
 func (r *Run) Window(s Stage) Window {
 	f := s.Fault
 	i := slices.IndexFunc(r.Plan.Faults, func(o faults.Fault) bool {
@@ -90,8 +90,8 @@ func (r *Run) Window(s Stage) Window {
 	}
 	e := r.Faults[i]
 	f.Ref = e.Ref
-	// It is lifted no earlier than For after it was asked for.
-	w := Window{Fault: f, Asked: e.Asked, From: e.Effective, To: max(e.Effective, e.Asked+f.For), Ended: e.Ended, Next: hourOf}
+	// A fault is healed no earlier than f.For after it was requested.
+	w := Window{Fault: f, Asked: e.Asked, From: e.Effective, To: max(e.Effective, e.Asked+f.For), Ended: e.Ended, Next: hour}
 	for _, other := range r.Faults {
 		if other.Effective != faults.Never && other.Asked > e.Ended {
 			w.Next = min(w.Next, other.Asked)
@@ -100,5 +100,5 @@ func (r *Run) Window(s Stage) Window {
 	return w
 }
 
-// Happened tells whether the fault of a stage took effect and ended.
+// Happened reports whether a stage's fault took effect and ended.
 func (r *Run) Happened(s Stage) bool { return r.Window(s).Fault.Ref != 0 }

@@ -8,15 +8,15 @@ import (
 	"pestle/history"
 )
 
-// send is one try of a producer to send a message.
+// send is one attempt by a producer to send a message.
 type send struct {
 	began  int64
-	ended  int64        // when it was answered; 0 with outcome ""
-	answer history.Kind // Ack, Fail or Unknown; "": none came
-	text   string       // of the answer
+	ended  int64        // time of the response; 0 if there was none
+	answer history.Kind // Ack, Fail or Unknown; "" if there was no response
+	text   string       // text of the response
 }
 
-// sends are those that a producer began from one moment to another.
+// sends returns the sends that a producer started between from and to.
 func (r *Run) sends(producer string, from, to int64) []send {
 	type key struct {
 		id  string
@@ -44,8 +44,7 @@ func (r *Run) sends(producer string, from, to int64) []send {
 	return list
 }
 
-// count counts the events of a kind that a process wrote from one moment to
-// another.
+// count returns the number of events of a kind that a process recorded between from and to.
 func (r *Run) count(process string, kind history.Kind, from, to int64) int {
 	n := 0
 	for _, e := range r.Events {
@@ -56,8 +55,8 @@ func (r *Run) count(process string, kind history.Kind, from, to int64) int {
 	return n
 }
 
-// waits are how long the sends of a stretch of time, begun and answered in it,
-// waited for their acks, in ascending order.
+// waits returns, in ascending order, the latencies of the sends that both started and were
+// acked between from and to.
 func (r *Run) waits(producer string, from, to int64) []int64 {
 	var list []int64
 	for _, s := range r.sends(producer, from, to) {
@@ -69,8 +68,8 @@ func (r *Run) waits(producer string, from, to int64) []int64 {
 	return list
 }
 
-// quantile returns the value below which so many percent of an ascending list
-// are; of too few values there is none.
+// quantile returns the given percentile of a sorted list, or an error if the list is too
+// short.
 func quantile(list []int64, percent int) (int64, error) {
 	if len(list) < fewest {
 		return 0, fmt.Errorf("only %d sends were acknowledged", len(list))
@@ -78,7 +77,8 @@ func quantile(list []int64, percent int) (int64, error) {
 	return list[min(len(list)*percent/100, len(list)-1)], nil
 }
 
-// noted returns the first note of a process, or about one, in a stretch of time.
+// noted returns the first note of type what between from and to. An empty src or target
+// matches any process.
 func (r *Run) noted(what, src, target string, from, to int64) (history.Event, bool) {
 	i := slices.IndexFunc(r.Events, func(e history.Event) bool {
 		return e.Ev == history.Note && e.What == what && (src == "" || e.Src == src) && (target == "" || e.Target == target) &&
@@ -90,7 +90,7 @@ func (r *Run) noted(what, src, target string, from, to int64) (history.Event, bo
 	return r.Events[i], true
 }
 
-// answered counts sends whose answer says something.
+// answered counts the sends whose response text contains says.
 func answered(list []send, says string) int {
 	n := 0
 	for _, s := range list {
@@ -101,11 +101,11 @@ func answered(list []send, says string) int {
 	return n
 }
 
-// lost counts the messages that were acknowledged and that no consumer ever got,
-// although it got later ones of the same producer: a drain that was cut short
-// leaves the last ones.
+// lost counts the acknowledged messages that were never delivered although later messages
+// of the same producer were. This excludes the final messages, which a short drain phase
+// may leave undelivered.
 func (r *Run) lost() int {
-	const later = second // more than sends that are open together can differ by
+	const later = second // exceeds any reordering among concurrent sends
 	acked, last := map[string]history.Event{}, map[string]int64{}
 	consumed := map[string]bool{}
 	for _, e := range r.Events {

@@ -13,7 +13,7 @@ import (
 	"pestle/sim"
 )
 
-// Simulated carries a plan out in simulation.
+// Simulated runs a plan in the simulation.
 func Simulated(p scenarios.Plan) (*Run, error) {
 	r := &Run{World: campaign.WorldSim, Plan: p}
 	var events []history.Event
@@ -27,7 +27,7 @@ func Simulated(p scenarios.Plan) (*Run, error) {
 		return nil, fmt.Errorf("simulate %s: %w", p.Scenario, err)
 	}
 	r.Faults, r.Met = result.Faults, Met{Doubled: result.Met.Doubled, Damaged: result.Met.Damaged}
-	if err := r.take(events); err != nil {
+	if err := r.setHistory(events); err != nil {
 		return nil, fmt.Errorf("simulate %s: %w", p.Scenario, err)
 	}
 	chaosBegan := events[0].T - r.Events[0].T
@@ -55,10 +55,10 @@ func sampled(now int64, broker string, s *step.Stats) Sample {
 	return out
 }
 
-// endings follow the log of a simulated run for how its processes end.
+// endings collects process exits from the log of a simulated run.
 type endings struct {
 	list  []ending
-	asked map[string]bool // process → it was asked to stop, and has not ended
+	asked map[string]bool // processes that were asked to stop and have not exited yet
 }
 
 type ending struct {
@@ -67,7 +67,7 @@ type ending struct {
 	orderly bool
 }
 
-// read takes one line: number, time in seconds, who, what.
+// read parses one log line, which has the form "number seconds process event".
 func (n *endings) read(line string) {
 	if n.asked == nil {
 		n.asked = map[string]bool{}
@@ -81,16 +81,16 @@ func (n *endings) read(line string) {
 	case what == "event stop":
 		n.asked[who] = true
 	case strings.HasPrefix(what, "end "):
-		t, err := strconv.ParseInt(strings.Replace(words[1], ".", "", 1), 10, 64) // nine digits behind the point: ns
+		t, err := strconv.ParseInt(strings.Replace(words[1], ".", "", 1), 10, 64) // nine decimals, so removing the point gives ns
 		if err != nil {
-			return // no line of that form
+			return // not a line of the expected form
 		}
 		n.list = append(n.list, ending{t: t, process: who, orderly: n.asked[who]})
 		delete(n.asked, who)
 	}
 }
 
-// orderly finds the end that each fault brought.
+// orderly returns, by fault Ref, whether the exit that the fault caused was graceful.
 func (n *endings) orderly(entries []faults.Entry, chaosBegan int64) map[int]bool {
 	of := map[int]bool{}
 	for _, e := range entries {

@@ -2,18 +2,18 @@ package conformance
 
 import "pestle/faults"
 
-// Row is one statement about a kind of fault.
+// Row describes and checks one observable effect of a kind of fault.
 type Row struct {
-	Fault  faults.Fault   // with its target and parameters
-	Says   string         // what it looks like from outside
-	Beside []faults.Fault // faults that it takes to see it; Anchor.At counts from the start of Fault
-	Rest   int64          // ns that the target has to itself afterwards; 0: usualRest
+	Fault  faults.Fault   // the fault to inject, with its target and parameters
+	Says   string         // description of the expected effect
+	Beside []faults.Fault // supporting faults needed to see the effect; Anchor.At is relative to Fault
+	Rest   int64          // fault-free time afterwards, in ns; 0 means usualRest
 
-	// Seen says what is missing, or nil.
+	// Seen returns nil if the run shows the effect, or an error that says what is missing.
 	Seen func(*Run, Window) error
 }
 
-// Table has at least one row for each kind of fault that both worlds have.
+// Table returns all rows: at least one for each kind of fault that both worlds support.
 func Table() []Row {
 	var rows []Row
 	for _, g := range groups() {
@@ -22,14 +22,15 @@ func Table() []Row {
 	return rows
 }
 
-// group is what can be seen in one run, one after the other.
+// group is a sequence of rows that can share one run.
 type group struct {
 	name string
 	cast cast
 	rows []Row
 }
 
-// groups are the runs. What ends a broker for good has a run of its own.
+// groups divides the rows into runs. A fault that may stop a broker permanently gets its
+// own run.
 func groups() []group {
 	return []group{
 		{"process", together(), append(processRows(), clockRows()...)},
