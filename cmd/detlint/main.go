@@ -1,13 +1,14 @@
-// Command detlint is a vet tool that keeps Pestle's ring 0 pure. The rules, the
-// table of ring-0 packages and what the tool cannot see are in package purity.
+// Command detlint is a vet tool that checks that Pestle's deterministic packages (ring 0)
+// stay deterministic. Package purity describes the rules and their limits, and lists the
+// ring-0 packages.
 //
 //	go build -o /tmp/detlint ./cmd/detlint
 //	go vet -vettool=/tmp/detlint ./...
 //	go test -race $(/tmp/detlint packages)
 //
-// As a vet tool it exits 0 when nothing was found; a finding names file, line,
-// the rule and what to do instead. "detlint packages" prints the import paths
-// of ring 0, one a line.
+// As a vet tool it exits with 0 if there are no findings. A finding gives the file, the
+// line, the rule and an alternative. "detlint packages" prints the import paths of ring 0,
+// one per line.
 package main
 
 import (

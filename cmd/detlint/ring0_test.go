@@ -20,8 +20,8 @@ func TestRing0IsPure(t *testing.T) {
 	run(t, "vet", "-vettool="+tool, "pestle/...")
 }
 
-// TestTableMatchesTree: each row names a package that exists, and driver files
-// that exist, so that a renamed file does not leave a hole behind.
+// TestTableMatchesTree checks that every package and driver file in the ring-0 table
+// exists, so that a rename cannot disable the checks.
 func TestTableMatchesTree(t *testing.T) {
 	dependOnTree(t)
 	for _, p := range purity.Pestle {
@@ -34,9 +34,9 @@ func TestTableMatchesTree(t *testing.T) {
 	}
 }
 
-// closure lists the standard packages that ring 0 rests on, directly or not;
-// Go's own internal packages aside. Those that ring 0 could not import itself
-// come with fmt, encoding/json or crypto/sha256.
+// closure lists the standard packages that ring 0 imports directly or indirectly, except
+// Go's internal ones. Those that are not on the allow-list are dependencies of fmt,
+// encoding/json or crypto/sha256.
 var closure = []string{
 	"bytes", "cmp", "container/heap", "crypto", "crypto/cipher", "crypto/fips140", "crypto/sha256",
 	"crypto/subtle", "encoding", "encoding/base64", "encoding/binary", "encoding/hex", "encoding/json",
@@ -45,10 +45,9 @@ var closure = []string{
 	"syscall", "time", "unicode", "unicode/utf16", "unicode/utf8", "unsafe",
 }
 
-// TestImportClosure: whatever ring 0 reaches through imports is ring 0 or a
-// listed standard package. Packages with driver files reach further by right,
-// and so does who imports them; there the analyzer looks at each pure file's
-// imports instead.
+// TestImportClosure checks that ring 0 transitively imports only ring-0 packages and those
+// in closure. Packages with driver files, and their importers, may import more; for them
+// the analyzer checks each file's imports instead.
 func TestImportClosure(t *testing.T) {
 	dependOnTree(t)
 	var pure, mixed []string
@@ -73,13 +72,13 @@ func TestImportClosure(t *testing.T) {
 	}
 }
 
-// imported is a package that others import, directly or not.
+// imported is one package in a transitive import list.
 type imported struct {
 	path     string
 	standard bool
 }
 
-// imports lists what packages reach, and themselves.
+// imports returns the given packages and all their dependencies.
 func imports(t *testing.T, packages []string) (list []imported) {
 	t.Helper()
 	args := append([]string{"list", "-deps", "-f", "{{.ImportPath}} {{.Standard}}"}, packages...)
@@ -90,15 +89,16 @@ func imports(t *testing.T, packages []string) (list []imported) {
 	return list
 }
 
-// isInternal tells whether a standard package is one of Go's own parts.
+// isInternal reports whether path is an internal or vendored package of the standard
+// library.
 func isInternal(path string) bool {
 	parts := strings.Split(path, "/")
 	return slices.Contains(parts, "internal") || parts[0] == "vendor"
 }
 
-// dependOnTree reads the module's folders. The go command repeats a remembered
-// result as long as the files that the test itself looked at are unchanged; it
-// does not see what the commands started by the test read.
+// dependOnTree reads the module's directories so that changes invalidate the test cache.
+// The go command tracks only files that the test itself reads, not those read by its
+// subprocesses.
 func dependOnTree(t *testing.T) {
 	t.Helper()
 	root := strings.TrimSpace(run(t, "list", "-m", "-f", "{{.Dir}}"))

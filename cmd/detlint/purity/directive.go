@@ -8,14 +8,14 @@ import (
 
 const directivePrefix = "//det:"
 
-// Names of the exceptions.
+// Names of the directives that exempt a line from a rule.
 const (
-	orderFree  = "orderfree" // a walk over a map whose order cannot be seen
-	table      = "table"     // a package-level variable that nobody writes
-	floatingOK = "float"     // floating point that decides nothing
+	orderFree  = "orderfree" // map iteration whose order has no visible effect
+	table      = "table"     // a package-level variable that is never written
+	floatingOK = "float"     // floating point that affects no decision
 )
 
-// ring0 is the directive that claims a file for ring 0.
+// ring0 is the directive that marks a file as part of ring 0.
 const ring0 = "ring0"
 
 // directive is one //det: comment.
@@ -23,12 +23,12 @@ type directive struct {
 	pos    token.Pos
 	name   string
 	reason string
-	line   int  // the line it excuses
-	used   bool // it excused something
+	line   int  // number of the line that the directive exempts
+	used   bool // the directive suppressed a finding
 }
 
-// readDirectives collects the file's directives. One excuses the line after
-// it; of several in a row each excuses the line after the last.
+// readDirectives collects the file's directives. A directive applies to the next line;
+// consecutive directives all apply to the line after the last.
 func (f *file) readDirectives(parsed *ast.File) {
 	for _, group := range parsed.Comments {
 		target := 0
@@ -50,9 +50,9 @@ func (f *file) readDirectives(parsed *ast.File) {
 	}
 }
 
-// excused tells whether a directive called name covers the line of pos, and
-// notes that it was needed.
-func (f *file) excused(name string, pos token.Pos) bool {
+// isExempt reports whether a directive with the given name covers the line of pos, and
+// marks that directive as used.
+func (f *file) isExempt(name string, pos token.Pos) bool {
 	line := f.line(pos)
 	for _, d := range f.directives {
 		if d.name == name && d.line == line && d.reason != "" {
@@ -63,7 +63,8 @@ func (f *file) excused(name string, pos token.Pos) bool {
 	return false
 }
 
-// checkDirectives reports directives that are wrong or idle. It comes last.
+// checkDirectives reports invalid and unused directives. It must run after all other
+// checks.
 func (f *file) checkDirectives() {
 	for _, d := range f.directives {
 		switch {

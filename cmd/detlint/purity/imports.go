@@ -38,10 +38,10 @@ var allowedImports = []string{
 	"unicode/utf8",
 }
 
-// raftImports are the one library ring 0 may use: consensus, as a state machine
-// that is stepped. It has no clock, goroutine, file or map order that shows, and
-// draws one thing, election timeouts, from crypto/rand.Reader, which package
-// sim lends to one run at a time.
+// raftImports are the only third-party packages that ring 0 may import. etcd's raft is a
+// stepped state machine with no clock, goroutines, files or visible map order. Its only
+// randomness, the election timeout, comes from crypto/rand.Reader, which package sim
+// replaces for one run at a time.
 var raftImports = []string{
 	"go.etcd.io/raft/v3",
 	"go.etcd.io/raft/v3/raftpb",
@@ -49,8 +49,7 @@ var raftImports = []string{
 	"google.golang.org/protobuf/proto",
 }
 
-// refusedNames are the impure parts of allowed packages, each with what to do
-// instead.
+// refusedNames maps the impure members of allowed packages to a suggested alternative.
 var refusedNames = map[string]string{
 	"encoding/binary.NativeEndian": "name the byte order",
 	"fmt.Print":                    "return the text as an effect",
@@ -64,7 +63,7 @@ var refusedNames = map[string]string{
 	"iter.Pull2":                   "it runs a coroutine: range over the sequence",
 }
 
-// mapOrderNames walk a map in its random order.
+// mapOrderNames are the functions that iterate over a map in random order.
 var mapOrderNames = []string{"maps.All", "maps.DeleteFunc", "maps.EqualFunc", "maps.Keys", "maps.Values"}
 
 // checkImports reports imports that are not on the allow-list.
@@ -81,7 +80,7 @@ func (f *file) checkImports(parsed *ast.File) {
 	}
 }
 
-// insteadOf says what to do without an import.
+// insteadOf suggests an alternative to importing path.
 func insteadOf(path string) string {
 	switch first, _, _ := strings.Cut(path, "/"); {
 	case path == "time":
@@ -120,14 +119,14 @@ func (f *file) checkUses() {
 		if instead, refused := refusedNames[name]; refused {
 			f.report(ident.Pos(), "ring 0 must not use %s: %s", name, instead)
 		}
-		if slices.Contains(mapOrderNames, name) && !f.isSorted(cursor) && !f.excused(orderFree, ident.Pos()) {
+		if slices.Contains(mapOrderNames, name) && !f.isSorted(cursor) && !f.isExempt(orderFree, ident.Pos()) {
 			f.report(ident.Pos(), "%s follows the map's random order: put slices.Sorted around it, or say why order cannot matter with %sorderfree", name, directivePrefix)
 		}
 	}
 }
 
-// isSorted tells whether the cursor, at the name of a maps function, stands in
-// slices.Sorted(maps.Keys(m)).
+// isSorted reports whether the maps function at the cursor is called as the argument of
+// slices.Sorted, as in slices.Sorted(maps.Keys(m)).
 func (f *file) isSorted(cursor inspector.Cursor) bool {
 	if kind, _ := cursor.ParentEdge(); kind == edge.SelectorExpr_Sel {
 		cursor = cursor.Parent()
@@ -142,14 +141,15 @@ func (f *file) isSorted(cursor inspector.Cursor) bool {
 	return f.calls(cursor.Parent().Node().(*ast.CallExpr), "slices", "Sorted")
 }
 
-// calls tells whether call is of the package-level function name of the package at path.
+// calls reports whether call invokes the package-level function path.name.
 func (f *file) calls(call *ast.CallExpr, path, name string) bool {
 	obj := f.callee(call)
 	return obj != nil && obj.Pkg() != nil && obj.Pkg().Path() == path && obj.Name() == name &&
 		obj.Parent() == obj.Pkg().Scope()
 }
 
-// callee returns what call's function is called, or nil for a function value.
+// callee returns the object that call names as its function, or nil if the function is not
+// given by name.
 func (f *file) callee(call *ast.CallExpr) types.Object {
 	switch fun := ast.Unparen(call.Fun).(type) {
 	case *ast.Ident:

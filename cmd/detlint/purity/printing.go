@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// checkPrinting reports what would put an address into a text: the verb %p,
-// and operands that print as one. A function counts as printing when its last
-// parameter is ...any; with a string before it, that is the format. So the
-// project's own wrappers of fmt are covered too.
+// checkPrinting reports calls that would print a memory address, through the verb %p or an
+// operand's type. Any function whose last parameter is ...any counts as a print function,
+// and a string parameter before that as its format. This also covers the project's wrappers
+// of fmt.
 func (f *file) checkPrinting() {
 	for cursor := range f.root.Preorder((*ast.CallExpr)(nil)) {
 		call := cursor.Node().(*ast.CallExpr)
@@ -23,7 +23,7 @@ func (f *file) checkPrinting() {
 		if !ok || !takesAny(signature) {
 			continue
 		}
-		first := signature.Params().Len() - 1 // of the operands
+		first := signature.Params().Len() - 1 // index of the first operand
 		if first > 0 && isString(signature.Params().At(first-1).Type()) {
 			f.checkFormat(call.Args[first-1])
 		}
@@ -31,7 +31,7 @@ func (f *file) checkPrinting() {
 	}
 }
 
-// takesAny tells whether the last parameter is ...any.
+// takesAny reports whether the last parameter is ...any.
 func takesAny(s *types.Signature) bool {
 	if !s.Variadic() {
 		return false
@@ -56,8 +56,8 @@ func (f *file) checkFormat(format ast.Expr) {
 	}
 }
 
-// verbs returns the verbs of a format: the first letter or percent sign behind
-// each percent sign, past flags, width, precision and argument index.
+// verbs returns the verbs in a format string, skipping flags, width, precision and argument
+// indexes.
 func verbs(format string) []byte {
 	var found []byte
 	for {
@@ -83,11 +83,13 @@ func (f *file) checkOperands(operands []ast.Expr) {
 	}
 }
 
-// printsAddress tells whether fmt prints an address for a value of type t: a
-// pointer, channel or function, or one within. At the top, fmt follows one
-// pointer to a struct, array, slice or map. Below an unexported field it
-// cannot call the methods by which a type formats itself. What an interface
-// holds is not known. outer lists the types around t, which end the walk.
+// printsAddress reports whether fmt prints a memory address for a value of type t, that is,
+// whether t is or contains a pointer, channel or function.
+//
+// top is true for the operand itself, where fmt follows one pointer to a struct, array,
+// slice or map. unexported is true below an unexported field, where fmt cannot call
+// formatting methods. outer lists the enclosing types, to stop at recursive types. The
+// dynamic contents of interfaces are not checked.
 func printsAddress(t types.Type, top, unexported bool, outer []types.Type) bool {
 	if !unexported && formatsItself(t) {
 		return false
@@ -121,8 +123,8 @@ func printsAddress(t types.Type, top, unexported bool, outer []types.Type) bool 
 	return false
 }
 
-// fmtFollows tells whether fmt prints what a pointer at the top points to
-// when that is a t.
+// fmtFollows reports whether fmt prints the pointed-to value, instead of the address, for
+// an operand of type *t.
 func fmtFollows(t types.Type) bool {
 	switch t.Underlying().(type) {
 	case *types.Struct, *types.Array, *types.Slice, *types.Map:
@@ -131,7 +133,7 @@ func fmtFollows(t types.Type) bool {
 	return false
 }
 
-// formatsItself tells whether t has a method that fmt prints it by.
+// formatsItself reports whether t has an Error, String or Format method.
 func formatsItself(t types.Type) bool {
 	methods := types.NewMethodSet(t)
 	for _, name := range []string{"Error", "String", "Format"} {

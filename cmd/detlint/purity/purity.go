@@ -1,58 +1,53 @@
-// Package purity is the analyzer that keeps ring 0 pure: the same input gives
-// the same bytes, on every machine, in every run. It owns the table of ring-0
-// packages, the list of standard packages they may import and the rules below.
-// It never changes code and never looks at _test.go files.
+// Package purity is the analyzer that keeps ring 0 deterministic. Ring 0 is the set of
+// packages that must produce the same bytes for the same input, on every machine and in
+// every run. This package lists those packages and the standard packages they may import.
+// It never modifies code and ignores _test.go files.
 //
-// In a ring-0 file it reports:
+// In a ring-0 file it reports these constructs, for these reasons:
 //
-//	go, select, channel types and operations     the scheduler decides
+//	go, select, channel types and operations     depend on the scheduler
 //	imports that are neither on the allow-list   clocks, files, sockets, locks,
-//	  nor ring 0                                   chance, addresses
+//	  nor ring 0                                   randomness, addresses
 //	range over a map; maps.Keys and the like     the order differs in each run
-//	map keys that are or hold pointers, channels they cannot be sorted by meaning
+//	map keys that are or hold pointers, channels have no stable sort order
 //	  or interfaces
-//	package-level variables                      two nodes in one process share them
-//	writing, or taking the address of, one       the same
+//	package-level variables, and writing to or   nodes in one process share them
+//	  taking the address of one
 //	floating point                               fused multiply-add differs by CPU
 //	uintptr, %p, printing an address             ASLR
 //	init functions, print, fmt.Print…, iter.Pull hidden order, hidden output,
-//	  io.Pipe, binary.NativeEndian                 coroutines, locks, host facts
+//	  io.Pipe, binary.NativeEndian                 coroutines, locks, host byte order
 //	anything declared in a driver file           see Package.Drivers
 //
-// A file outside ring 0 is checked for one thing only: it must not write a
-// ring-0 package's variables.
+// A file outside ring 0 has only one rule: it must not write a ring-0 package's variables.
 //
 // # Exceptions
 //
-// A comment on the line before excuses a line, and says why:
+// A directive exempts the next line and must give a reason:
 //
 //	//det:orderfree summing is commutative
 //	for _, n := range counts {
 //		total += n
 //	}
-//
 //	//det:table bit-reversed CRC table, never written
 //	var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-//
-//	//det:float shown to people, decides nothing
+//	//det:float only for display
 //	ratio := float64(done) / float64(all)
 //
-// Three things need no comment: error sentinels made by errors.New or
-// fmt.Errorf, interface assertions (var _ I = T{}), and slices.Sorted around
-// maps.Keys or maps.Values. A comment without a reason, with an unknown name,
-// or that excuses nothing is itself reported.
+// Three things need no directive: error sentinels created by errors.New or fmt.Errorf,
+// interface assertions (var _ I = T{}), and slices.Sorted around maps.Keys or maps.Values.
+// A directive that has no reason, has an unknown name or is unused is itself reported.
 //
-// //det:ring0 in a file excuses nothing. It tells the reader of a package with
-// driver files which files are pure, and is reported where that is not so.
+// The directive //det:ring0 exempts nothing. It marks the deterministic files of a package
+// that also has driver files, and is reported in a file that is not ring 0.
 //
-// # What it cannot see
+// # Limits
 //
-// A call through an interface or function value goes wherever the caller
-// wired it. A table can be written through a copy of its slice, map or
-// pointer. Whether a comparator given to a sort is a total order is not
-// checked, nor that cap(), which belongs to the Go release, decides about
-// memory only. Running the same seed twice and comparing the bytes finds what
-// slips through here.
+// The analyzer does not follow calls through interfaces or function values, or writes to a
+// table through a copy of its slice, map or pointer. It does not check that a sort's
+// comparator is a total order, or that cap(), whose result depends on the Go release,
+// affects only memory use. Running the same seed twice and comparing the output catches
+// these cases.
 //
 // # Example
 //
@@ -115,7 +110,7 @@ func checkPackage(pass *analysis.Pass, rings Rings) {
 	}
 }
 
-// file is one file under check.
+// file holds the state for checking one source file.
 type file struct {
 	pass       *analysis.Pass
 	rings      Rings
@@ -128,5 +123,5 @@ func (f *file) report(pos token.Pos, format string, args ...any) {
 	f.pass.Reportf(pos, format, args...)
 }
 
-// line returns the line of pos; a file knows only its own lines.
+// line returns the line number of pos, which must be in this file.
 func (f *file) line(pos token.Pos) int { return f.pass.Fset.Position(pos).Line }

@@ -59,7 +59,8 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-// TestAssembly: ring 0 may not hide from the analyzer in another language.
+// TestAssembly checks that non-Go files in ring 0, which the analyzer cannot inspect, are
+// reported.
 func TestAssembly(t *testing.T) {
 	load := &loader{fset: token.NewFileSet(), std: importer.Default(), done: map[string]*analysis.Pass{}}
 	pass, err := load.pass("mixed")

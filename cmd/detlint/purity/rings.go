@@ -6,10 +6,9 @@ import "path"
 type Package struct {
 	Path string // import path
 
-	// Drivers names the files of the package that belong to ring 1, such as
-	// the one that opens files. Every other file is ring 0: a new file is pure
-	// until somebody writes its name here. Ring-0 code, in this package or
-	// another, must not use what a driver file declares.
+	// Drivers names the package's files that may do I/O or be nondeterministic (ring 1).
+	// All other files, including new ones, are ring 0. Ring-0 code in any package must not
+	// use anything declared in a driver file.
 	Drivers []string
 }
 
@@ -40,7 +39,7 @@ var Pestle = Rings{
 	{Path: "pestle/run"},
 	{Path: "pestle/scenarios", Drivers: []string{"load.go"}},
 	{Path: "pestle/scenarios/form", Drivers: []string{"expand.go", "repair.go", "source.go", "yaml.go"}},
-	{Path: "pestle/sim", Drivers: []string{"run.go"}}, // lends a run the chance of the process, see pestle/sim/chance
+	{Path: "pestle/sim", Drivers: []string{"run.go"}}, // run.go replaces crypto/rand.Reader during a run; see pestle/sim/chance
 	{Path: "pestle/faults/clock/skew"},
 	{Path: "pestle/sim/disk"},
 	{Path: "pestle/faults/disk/lot"},
@@ -64,8 +63,7 @@ func (r Rings) find(path string) (Package, bool) {
 	return Package{}, false
 }
 
-// isDriver tells whether file, with or without its folder, is one of p's
-// driver files.
+// isDriver reports whether the base name of file is one of p's driver files.
 func (p Package) isDriver(file string) bool {
 	for _, name := range p.Drivers {
 		if path.Base(file) == name {

@@ -39,12 +39,13 @@ func (f *file) checkRange(loop *ast.RangeStmt) {
 	switch over := f.pass.TypesInfo.TypeOf(loop.X); {
 	case ranges[*types.Chan](over):
 		f.report(loop.Pos(), "range over a channel in ring 0: take the values as events")
-	case ranges[*types.Map](over) && !f.excused(orderFree, loop.Pos()):
+	case ranges[*types.Map](over) && !f.isExempt(orderFree, loop.Pos()):
 		f.report(loop.Pos(), "range over a map in ring 0: walk its sorted keys, or say why order cannot matter with %sorderfree", directivePrefix)
 	}
 }
 
-// ranges tells whether t, or one of the types that the type parameter t allows, is a T.
+// ranges reports whether t's underlying type is a T or, if t is a type parameter, whether
+// its constraint allows a T.
 func ranges[T types.Type](t types.Type) bool {
 	param, ok := types.Unalias(t).(*types.TypeParam)
 	if !ok {
@@ -54,7 +55,7 @@ func ranges[T types.Type](t types.Type) bool {
 	return allows[T](param.Constraint())
 }
 
-// allows tells whether the constraint lists a type whose underlying type is a T.
+// allows reports whether the constraint lists a type whose underlying type is a T.
 func allows[T types.Type](constraint types.Type) bool {
 	switch c := constraint.Underlying().(type) {
 	case *types.Interface:
@@ -88,7 +89,7 @@ func (f *file) checkBuiltin(call *ast.CallExpr) {
 // checkTypes reports types whose values, or whose arithmetic, differ from
 // machine to machine or from run to run.
 func (f *file) checkTypes() {
-	reported := 0 // the last line reported for floating point: one report a line
+	reported := 0 // last line reported for floating point, to report each line once
 	for cursor := range f.root.Preorder() {
 		expr, ok := cursor.Node().(ast.Expr)
 		if !ok {
@@ -103,7 +104,7 @@ func (f *file) checkTypes() {
 		}
 		switch {
 		case basic.Info()&(types.IsFloat|types.IsComplex) != 0 && basic.Info()&types.IsUntyped == 0:
-			if line := f.line(expr.Pos()); line != reported && !f.excused(floatingOK, expr.Pos()) {
+			if line := f.line(expr.Pos()); line != reported && !f.isExempt(floatingOK, expr.Pos()) {
 				reported = line
 				f.report(expr.Pos(), "floating point in ring 0: use integers, or say why it decides nothing with %sfloat", directivePrefix)
 			}
@@ -113,7 +114,7 @@ func (f *file) checkTypes() {
 	}
 }
 
-// isTypeName tells whether expr names a type rather than a value of it.
+// isTypeName reports whether expr denotes a type rather than a value.
 func isTypeName(expr ast.Expr, info *types.Info) bool {
 	tv, ok := info.Types[expr]
 	return ok && tv.IsType()
@@ -133,11 +134,11 @@ func (f *file) checkKey(m *ast.MapType) {
 	}
 }
 
-// holdsIdentity tells whether values of the comparable type t are compared by
-// an address, or by a dynamic type that may be.
+// holdsIdentity reports whether comparing values of type t may compare addresses, that is,
+// whether t is or contains a pointer, channel or interface.
 func holdsIdentity(t types.Type) bool {
 	if _, ok := types.Unalias(t).(*types.TypeParam); ok {
-		return false // each instance names its own key type
+		return false // the key type is only known at instantiation
 	}
 	switch u := t.Underlying().(type) {
 	case *types.Pointer, *types.Chan, *types.Interface:

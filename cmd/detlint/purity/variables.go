@@ -16,7 +16,7 @@ func (f *file) checkVariables(parsed *ast.File) {
 		}
 		for _, spec := range group.Specs {
 			value := spec.(*ast.ValueSpec)
-			if allBlank(value.Names) || f.allSentinels(value) || f.excused(table, value.Pos()) {
+			if allBlank(value.Names) || f.allSentinels(value) || f.isExempt(table, value.Pos()) {
 				continue
 			}
 			f.report(value.Pos(), "package-level variable %s in ring 0: make it a constant, a field or a parameter; a table that nobody writes says so with %stable",
@@ -34,8 +34,8 @@ func allBlank(names []*ast.Ident) bool {
 	return true
 }
 
-// allSentinels tells whether every variable of the spec is made by errors.New
-// or fmt.Errorf.
+// allSentinels reports whether every variable in spec is initialized by errors.New or
+// fmt.Errorf.
 func (f *file) allSentinels(spec *ast.ValueSpec) bool {
 	for _, v := range spec.Values {
 		call, ok := ast.Unparen(v).(*ast.CallExpr)
@@ -46,9 +46,9 @@ func (f *file) allSentinels(spec *ast.ValueSpec) bool {
 	return len(spec.Values) == len(spec.Names)
 }
 
-// checkWrites reports what changes a package-level variable, or makes it
-// changeable from elsewhere by taking its address. In a ring-0 file that is
-// any package's variable; elsewhere only those of ring 0 count.
+// checkWrites reports code that modifies a package-level variable or takes its address. In
+// a ring-0 file this applies to the variables of any package; in other files, only to
+// ring-0 variables.
 func (f *file) checkWrites() {
 	for cursor := range f.root.Preorder() {
 		switch node := cursor.Node().(type) {
@@ -77,8 +77,8 @@ func (f *file) checkWrites() {
 	}
 }
 
-// checkWritingCall looks at builtins that write their first argument, and at
-// methods that get their receiver by address.
+// checkWritingCall checks calls of builtins that modify their first argument, and of
+// methods with a pointer receiver.
 func (f *file) checkWritingCall(call *ast.CallExpr) {
 	if builtin, ok := f.callee(call).(*types.Builtin); ok && len(call.Args) > 0 {
 		switch builtin.Name() {
@@ -101,8 +101,8 @@ func (f *file) checkWritingCall(call *ast.CallExpr) {
 	}
 }
 
-// checkWrite reports expr when the memory it names belongs to a guarded
-// package-level variable.
+// checkWrite reports expr if it refers to a package-level variable, or part of one, that
+// this file must not modify.
 func (f *file) checkWrite(expr ast.Expr, what string) {
 	v := f.rootVariable(expr)
 	if v == nil {
@@ -115,8 +115,8 @@ func (f *file) checkWrite(expr ast.Expr, what string) {
 	f.report(expr.Pos(), "%s the package-level variable %s: ring 0 has no state outside its values", what, v.Name())
 }
 
-// rootVariable returns the package-level variable that expr is, or is a part
-// of; nil when there is none or a call stands in between.
+// rootVariable returns the package-level variable that expr refers to, in whole or in part.
+// It returns nil if there is none, or if the variable is reached through a function call.
 func (f *file) rootVariable(expr ast.Expr) *types.Var {
 	for {
 		switch e := expr.(type) {
