@@ -10,14 +10,14 @@ import (
 )
 
 const (
-	enough = 2 // surveys in a row prove a channel empty
-	stuck  = 5 // and so many that a broker does not catch up: under load each is behind now and then
+	emptyPolls = 2 // consecutive status polls needed to prove a channel empty
+	stuckPolls = 5 // consecutive polls in which a broker must lag to count as stuck; brief lag is normal under load
 )
 
-// Emptiness is the proof that nothing is left of what producers have sent: each
-// sends one last message, every channel delivers all of these, and then the
-// target says twice in a row that it holds nothing more, but for what is due long
-// after the run.
+// Emptiness tracks the proof that all published messages have been drained. Each producer
+// sends one last message, every channel delivers all of those, and then the target reports
+// an empty backlog in two consecutive polls. Messages deferred until long after the run are
+// ignored.
 type Emptiness struct {
 	producers int
 	channels  []channel
@@ -26,13 +26,14 @@ type Emptiness struct {
 
 type channel struct {
 	name     string
-	consumed map[string]bool // ids
-	seen     int             // surveys in a row that showed nothing left
-	left     int64           // in the last one that told
-	told     bool            // one has
+	consumed map[string]bool // set of consumed message ids
+	seen     int             // consecutive status polls that showed the channel empty
+	left     int64           // backlog in the latest poll that reported this channel
+	reported bool            // at least one poll has reported this channel
 }
 
-// NewEmptiness returns a proof that has not begun, for so many producers.
+// NewEmptiness returns an Emptiness for the given number of producers and the given
+// channels.
 func NewEmptiness(producers int, channels []string) *Emptiness {
 	e := &Emptiness{producers: producers}
 	for _, name := range channels {
@@ -51,7 +52,7 @@ func channelsOf(load scenarios.Workload) (names []string) {
 	return names
 }
 
-// Observe sees a history line.
+// Observe records the producers' last messages and the consumed ids from a history line.
 func (e *Emptiness) Observe(line history.Event) {
 	switch {
 	case line.Ev == history.Note && line.What == history.NoteSentinel:
@@ -65,21 +66,22 @@ func (e *Emptiness) Observe(line history.Event) {
 	}
 }
 
-// Look takes the next survey, and returns the channels that it proves empty but for so
-// many messages that are far from due.
+// Look processes one status poll and returns the channels that it newly proves empty. left
+// is the backlog of each channel, and far is the number of far-deferred messages that may
+// remain.
 func (e *Emptiness) Look(left map[string]int64, far int64) (proven []string) {
 	for i := range e.channels {
 		c := &e.channels[i]
 		n, told := left[c.name]
 		if told {
-			c.left, c.told = n, true
+			c.left, c.reported = n, true
 		}
 		switch {
-		case c.seen >= enough:
+		case c.seen >= emptyPolls:
 		case !told || n > far || len(e.last) < e.producers || slices.ContainsFunc(e.last, func(id string) bool { return !c.consumed[id] }):
 			c.seen = 0
 		default:
-			if c.seen++; c.seen == enough {
+			if c.seen++; c.seen == emptyPolls {
 				proven = append(proven, c.name)
 			}
 		}
@@ -87,17 +89,18 @@ func (e *Emptiness) Look(left map[string]int64, far int64) (proven []string) {
 	return proven
 }
 
-// Done tells whether every channel is proven empty.
+// Done reports whether every channel is proven empty.
 func (e *Emptiness) Done() bool {
-	return !slices.ContainsFunc(e.channels, func(c channel) bool { return c.seen < enough })
+	return !slices.ContainsFunc(e.channels, func(c channel) bool { return c.seen < emptyPolls })
 }
 
-// Rest says of each channel that is not proven empty what is left.
+// Rest calls each for every channel that is not proven empty, with a description of its
+// backlog.
 func (e *Emptiness) Rest(each func(channel, text string)) {
 	for _, c := range e.channels {
 		switch {
-		case c.seen >= enough:
-		case !c.told:
+		case c.seen >= emptyPolls:
+		case !c.reported:
 			each(c.name, "no broker that leads the topic gave statistics")
 		default:
 			each(c.name, fmt.Sprintf("%d messages left", c.left))
@@ -105,10 +108,10 @@ func (e *Emptiness) Rest(each func(channel, text string)) {
 	}
 }
 
-// beginDrain stops the producers, each after one last message that was acked. What the
-// first start took tells how busy the machine is: the drain may take so much longer.
+// beginDrain makes each producer stop after one last acknowledged message. It extends the
+// drain's timeout by the boot time, which indicates how busy the machine is.
 func (m *Machine) beginDrain() {
-	m.stages[m.stage].within += m.boot
+	m.stages[m.stage].timeout += m.boot
 	m.drain = NewEmptiness(len(m.plan.Workload.Producers), channelsOf(m.plan.Workload))
 	for _, p := range m.processes {
 		if p.Role == faults.Producer {
@@ -117,23 +120,23 @@ func (m *Machine) beginDrain() {
 	}
 }
 
-// look has the target asked, unless it is being asked already.
-func (m *Machine) look() {
-	if !m.looking {
-		m.looking, m.lookNext = true, m.now+surveyEvery
+// pollStatus requests a status poll of the target unless one is in flight.
+func (m *Machine) pollStatus() {
+	if !m.polling {
+		m.polling, m.nextPoll = true, m.now+surveyEvery
 		m.do(Effect{Kind: Look})
 	}
 }
 
-// surveyed takes what the target says of itself.
-func (m *Machine) surveyed(s history.Survey) {
-	m.looking, m.survey = false, &s
+// handleStatus processes the result of a status poll.
+func (m *Machine) handleStatus(s history.Survey) {
+	m.polling, m.survey = false, &s
 	for _, p := range m.processes {
 		if why := s.Apart[p.Name]; why != "" {
 			m.quarantined(p, why)
 		}
-		if p.behind++; !p.running || p.out || s.Apart[p.Name] != "" || !slices.Contains(s.Behind, p.Name) {
-			p.behind = 0
+		if p.lagPolls++; !p.running || p.retired || s.Apart[p.Name] != "" || !slices.Contains(s.Behind, p.Name) {
+			p.lagPolls = 0
 		}
 	}
 	if m.drain != nil {
@@ -142,28 +145,29 @@ func (m *Machine) surveyed(s history.Survey) {
 			if n := s.Left[channel]; n > 0 {
 				e.Text = fmt.Sprintf("%d messages left", n)
 			}
-			m.say(e)
+			m.record(e)
 		}
 	}
 }
 
-// drained tells whether every channel has delivered all and holds nothing, and
-// every broker has all that the others have: the next failure would find it out.
+// drained reports whether every channel is proven empty and no broker lags behind the
+// others. A lagging broker could lose data in the next failure.
 func (m *Machine) drained() bool {
-	if !m.looking && m.reached(m.lookNext) {
-		m.look()
+	if !m.polling && m.reached(m.nextPoll) {
+		m.pollStatus()
 	}
-	return m.drain.Done() && !slices.ContainsFunc(m.processes, func(p *process) bool { return p.behind > 0 })
+	return m.drain.Done() && !slices.ContainsFunc(m.processes, func(p *process) bool { return p.lagPolls > 0 })
 }
 
-// undrained notes what is left. The checker sees that the drain was not proven.
-func (m *Machine) undrained() {
+// drainTimedOut records the stuck brokers and the remaining backlog, from which the checker
+// sees that the drain was not proven.
+func (m *Machine) drainTimedOut() {
 	for _, p := range m.processes {
-		if p.behind >= stuck {
+		if p.lagPolls >= stuckPolls {
 			m.note(history.NoteAbsent, p, "it has not caught up with the other brokers")
 		}
 	}
 	m.drain.Rest(func(channel, text string) {
-		m.say(history.Event{Ev: history.Note, What: history.NoteBacklog, Topic: m.plan.Workload.Topic, Channel: channel, Text: text})
+		m.record(history.Event{Ev: history.Note, What: history.NoteBacklog, Topic: m.plan.Workload.Topic, Channel: channel, Text: text})
 	})
 }

@@ -6,8 +6,8 @@ import (
 	"pestle/history"
 )
 
-// What is due long after the run may be left, and nothing else.
-func TestEmptyButForWhatIsFarOff(t *testing.T) {
+// A channel counts as empty if it holds only messages deferred until long after the run.
+func TestEmptyExceptForFarDeferredMessages(t *testing.T) {
 	e := NewEmptiness(1, []string{"a"})
 	e.Observe(history.Event{Ev: history.Note, What: history.NoteSentinel, ID: "producer-1-3"})
 	e.Observe(history.Event{Ev: history.Consume, Channel: "a", ID: "producer-1-3"})
@@ -21,9 +21,9 @@ func TestEmptyButForWhatIsFarOff(t *testing.T) {
 	}
 }
 
-// A broker that is behind holds the drain up, and is accused only when it stays behind.
-func TestWhoIsBehind(t *testing.T) {
-	for surveys, verdict := range map[int64]string{stuck - 1: "", stuck: "absent broker-3, "} {
+// A lagging broker delays the drain, and is reported only if it keeps lagging.
+func TestLaggingBrokerDelaysDrain(t *testing.T) {
+	for surveys, verdict := range map[int64]string{stuckPolls - 1: "", stuckPolls: "absent broker-3, "} {
 		m := booted(t, planOf())
 		steps := []script{
 			{20000, "-", "phase quiet, phase quiet-end, phase heal, phase drain, drain producer-1, look"},

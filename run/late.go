@@ -8,73 +8,74 @@ import (
 	"pestle/scenarios"
 )
 
-// absent is a channel whose consumers start when its topic has messages already.
-type absent struct {
+// lateChannel is a channel whose consumers start after the topic already has messages.
+type lateChannel struct {
 	channel   string
-	after     int64 // the producers, so long
-	at        int64 // never: they have not started
+	after     int64 // delay between the start of the producers and of these consumers, in ns
+	at        int64 // when the consumers start; never until the producers have started
 	consumers []string
 }
 
-func absentOf(plan scenarios.Plan) (list []*absent) {
+func lateChannelsOf(plan scenarios.Plan) (list []*lateChannel) {
 	for _, c := range plan.Workload.Consumers {
 		if c.Late == 0 || plan.Workload.ConsumeAfterChaos {
 			continue
 		}
-		i := slices.IndexFunc(list, func(a *absent) bool { return a.channel == c.Channel })
+		i := slices.IndexFunc(list, func(a *lateChannel) bool { return a.channel == c.Channel })
 		if i < 0 {
 			i = len(list)
-			list = append(list, &absent{channel: c.Channel, after: c.Late, at: never})
+			list = append(list, &lateChannel{channel: c.Channel, after: c.Late, at: never})
 		}
 		list[i].consumers = append(list[i].consumers, c.Name)
 	}
 	return list
 }
 
-// startReaders starts the consumers that are there from the beginning.
+// startReaders starts all consumers except the late ones.
 func (m *Machine) startReaders() {
 	for _, p := range m.processes {
-		if p.Role == faults.Consumer && !slices.ContainsFunc(m.late, func(a *absent) bool { return slices.Contains(a.consumers, p.Name) }) {
+		if p.Role == faults.Consumer && !slices.ContainsFunc(m.late, func(a *lateChannel) bool { return slices.Contains(a.consumers, p.Name) }) {
 			m.start(p)
 		}
 	}
 }
 
-// schedule counts the time of the others from now.
-func (m *Machine) schedule() {
+// scheduleLate sets the start times of the late consumers, relative to now.
+func (m *Machine) scheduleLate() {
 	for _, a := range m.late {
 		a.at = m.now + a.after
 	}
 }
 
-// bringLate starts consumers whose time has come. Their channel is made first,
-// one at a time, if it is not there yet.
-func (m *Machine) bringLate() {
-	for m.making == nil {
-		i := slices.IndexFunc(m.late, func(a *absent) bool { return a.at != never && m.reached(a.at) })
+// startDueConsumers starts the late consumers that are due. Channels that do not exist yet
+// are created first, one at a time.
+func (m *Machine) startDueConsumers() {
+	for m.creating == nil {
+		i := slices.IndexFunc(m.late, func(a *lateChannel) bool { return a.at != never && m.reached(a.at) })
 		if i < 0 {
 			return
 		}
 		if a := m.late[i]; m.plan.Workload.LateChannels {
-			m.making = a
+			m.creating = a
 			m.do(Effect{Kind: Create, Channels: []string{a.channel}})
 		} else {
-			m.bring(a)
+			m.startLateConsumers(a)
 		}
 	}
 }
 
-// made goes on when a late channel is there.
-func (m *Machine) made() {
-	if a := m.making; a != nil {
-		m.making = nil
-		m.say(history.Event{Ev: history.Note, What: history.NoteCreated, Topic: m.plan.Workload.Topic, Channel: a.channel})
-		m.bring(a)
+// lateChannelCreated starts the consumers of the late channel that was just created, if
+// any.
+func (m *Machine) lateChannelCreated() {
+	if a := m.creating; a != nil {
+		m.creating = nil
+		m.record(history.Event{Ev: history.Note, What: history.NoteCreated, Topic: m.plan.Workload.Topic, Channel: a.channel})
+		m.startLateConsumers(a)
 	}
 }
 
-func (m *Machine) bring(a *absent) {
-	m.late = slices.DeleteFunc(m.late, func(other *absent) bool { return other == a })
+func (m *Machine) startLateConsumers(a *lateChannel) {
+	m.late = slices.DeleteFunc(m.late, func(other *lateChannel) bool { return other == a })
 	for _, name := range a.consumers {
 		m.start(m.process(name))
 	}

@@ -7,11 +7,11 @@ import (
 	"pestle/scenarios"
 )
 
-// A channel's consumers may come when it has messages already, and so may the
-// channel itself.
+// A channel's consumers, and the channel itself, may be added after the topic already has
+// messages.
 func TestLateConsumers(t *testing.T) {
 	for _, c := range []struct {
-		made        bool // the channel is there before them
+		made        bool // the channel exists before its consumers start
 		first, last string
 	}{
 		{true, "ready broker-3, create a b", "start consumer-b-1"},
@@ -34,7 +34,8 @@ func TestLateConsumers(t *testing.T) {
 	}
 }
 
-// A silence ends with its window, and after the drain the target is left alone.
+// Producers are silenced at the end of a quiet window, and the target is left idle after
+// the drain.
 func TestSilence(t *testing.T) {
 	plan := planOf()
 	plan.Phases.Silence = 3 * second
@@ -46,7 +47,8 @@ func TestSilence(t *testing.T) {
 	})
 }
 
-// The starts after a kill are cut short as often as it says, wherever they are.
+// A kill with a Count interrupts that many of the following restarts, however far they have
+// got.
 func TestStartsThatAreCutShort(t *testing.T) {
 	f := at(1000, faults.Kill, "broker-1", 100)
 	f.Count = 2

@@ -10,78 +10,79 @@ import (
 	"pestle/workload"
 )
 
-// Config is what a machine needs to know.
+// Config configures a Machine.
 type Config struct {
 	Plan scenarios.Plan
-	Seed uint64 // of what the plan leaves open
+	Seed uint64 // seeds the random choices that the plan leaves open, such as restart delays
 
-	// Cannot says why the world cannot carry a fault out, in a clause, or "". The
-	// run does without it. nil: it can do everything.
+	// Cannot returns a clause explaining why this world cannot inject a fault, or "" if it
+	// can. The run skips such faults. If Cannot is nil, every fault is supported.
 	Cannot func(faults.Fault) string
-	// Blind says that the world does not see a broker pass a point of its code.
+	// Blind is true if this world cannot observe a broker passing a named point in its
+	// code.
 	Blind bool
 }
 
-// Machine is one run.
+// Machine is the state machine of one run.
 type Machine struct {
-	plan   scenarios.Plan
-	chance *random.Stream
+	plan scenarios.Plan
+	rng  *random.Stream
 
-	now      int64 // of the step
+	now      int64 // time of the current step
 	fx       *Effects
 	deadline int64
-	stood    int64 // how long the machine did that the run is on
-	boot     int64 // how long the first start took
+	stalled  int64 // total time for which the host machine was stalled
+	boot     int64 // duration of the boot phase
 
 	stages    []stage
-	stage     int   // that the run is in; len(stages): it is over
-	entered   int64 // awake: when that began
+	stage     int   // index of the current stage; len(stages) once the run is over
+	entered   int64 // when the current stage started, in activeTime
 	phase     string
-	spoke     int64 // when the harness wrote its last line
+	lastWrite int64 // when the harness wrote its last history line
 	processes []*process
 	created   bool
-	late      []*absent // channels whose consumers have not started
-	making    *absent   // the one that is being made
+	late      []*lateChannel // channels whose consumers have not started
+	creating  *lateChannel   // the late channel being created, or nil
 
-	acks     int64
-	consumes int64
-	took     int // faults that took effect
+	acks      int64
+	consumes  int64
+	effective int // number of faults that took effect
 
-	planned    []faults.Fault // as this world carries them out
-	leave      []left         // that this world leaves out
+	planned    []faults.Fault // the plan's faults, adapted to this world
+	skipped    []skippedFault // faults that this world cannot inject
 	leftOut    []string
-	chaosBegan int64             // by the plan's time
-	latest     int64             // of planTime
-	scheduler  *faults.Scheduler // from chaos on
+	chaosBegan int64             // time at which planTime is zero; moves forward when a quiet window is extended
+	latest     int64             // highest value that planTime has returned
+	scheduler  *faults.Scheduler // nil until the chaos phase starts
 	actions    []*action
 	quiet      quiet
 	operator   operator
 
-	far      int64 // tries of messages that are due long after the run
-	looking  bool  // a survey is under way
+	far      int64 // number of publish attempts for messages deferred until long after the run
+	polling  bool  // a status poll is in flight
 	survey   *history.Survey
-	lookNext int64
-	drain    *Emptiness // from the drain on
+	nextPoll int64
+	drain    *Emptiness // nil until the drain starts
 }
 
-// New returns the machine of a run that has not begun.
+// New returns the Machine for a run. The first call of Step starts the run.
 func New(c Config) *Machine {
-	m := &Machine{plan: c.Plan, chance: random.New(c.Seed, "supervisor"), processes: newCast(c.Plan), late: absentOf(c.Plan), quiet: quiet{calm: never}}
-	m.programme(c)
+	m := &Machine{plan: c.Plan, rng: random.New(c.Seed, "supervisor"), processes: newProcesses(c.Plan), late: lateChannelsOf(c.Plan), quiet: quiet{faultFreeSince: never}}
+	m.adaptFaults(c)
 	m.stages = m.timetable()
 	m.stage = -1
 	return m
 }
 
-// stage is a part of a phase. The run is in it until it is done, or its time is
-// over.
+// stage is one step of a phase. The run stays in a stage until the stage is done or times
+// out.
 type stage struct {
-	phase  string      // that begins with it; "": it belongs to the one before
-	skip   func() bool // it has no part in this run; nil: it has
-	enter  func()      // nil: there is nothing to begin
-	done   func() bool
-	within int64  // 0: it has no end of its own
-	late   func() // its time was over first; nil: that does not matter
+	phase     string      // phase that starts with this stage; "" continues the previous phase
+	skip      func() bool // reports whether this run skips the stage; may be nil
+	enter     func()      // called when the stage starts; may be nil
+	done      func() bool
+	timeout   int64  // timeout in ns; 0 means none
+	onTimeout func() // called if the stage times out; may be nil
 }
 
 // timetable lists the stages of a run.
@@ -95,52 +96,54 @@ func (m *Machine) timetable() []stage {
 	consumers, reading := m.startReaders, func() bool { return m.settled(faults.Consumer) }
 	producers, sending := all(faults.Producer)
 	return []stage{
-		{phase: history.PhaseBoot, enter: func() { brokers(); m.boot = -m.awake() }, done: served},
-		{enter: m.create, done: func() bool { return m.created }, within: createWithin + fillEach*m.plan.Workload.Neighbours.Backlog, late: m.uncreated},
+		{phase: history.PhaseBoot, enter: func() { brokers(); m.boot = -m.activeTime() }, done: served},
+		{enter: m.create, done: func() bool { return m.created }, timeout: createWithin + fillEach*m.plan.Workload.Neighbours.Backlog, onTimeout: m.createTimedOut},
 		{skip: func() bool { return late }, enter: consumers, done: reading},
-		{enter: func() { producers(); m.schedule() }, done: sending},
-		// A run that does not warm up goes on to its end, and is inconclusive.
-		{phase: history.PhaseWarmUp, enter: func() { m.boot += m.awake() }, done: func() bool { return !cold() }, within: p.WarmUpWithin},
+		{enter: func() { producers(); m.scheduleLate() }, done: sending},
+		// A run that fails to warm up skips chaos and ends as inconclusive.
+		{phase: history.PhaseWarmUp, enter: func() { m.boot += m.activeTime() }, done: func() bool { return !cold() }, timeout: p.WarmUpWithin},
 		{phase: history.PhaseChaos, skip: cold, enter: m.beginChaos, done: func() bool { return m.reached(m.chaosBegan + p.Chaos) }},
-		{phase: history.PhaseHeal, skip: cold, done: func() bool { return len(m.actions) == 0 && m.attends() && served() && reading() && sending() }},
+		{phase: history.PhaseHeal, skip: cold, done: func() bool { return len(m.actions) == 0 && m.operatorIdle() && served() && reading() && sending() }},
 		{phase: history.PhaseDrain, skip: func() bool { return !late }, enter: consumers, done: reading},
-		{phase: history.PhaseDrain, enter: m.beginDrain, done: m.drained, within: p.DrainWithin, late: m.undrained},
-		{skip: func() bool { return p.Silence == 0 }, done: func() bool { return false }, within: p.Silence},
+		{phase: history.PhaseDrain, enter: m.beginDrain, done: m.drained, timeout: p.DrainWithin, onTimeout: m.drainTimedOut},
+		{skip: func() bool { return p.Silence == 0 }, done: func() bool { return false }, timeout: p.Silence},
 		{phase: history.PhaseVerify, enter: func() { m.endAll(false) }, done: func() bool { return m.ended(false) }},
-		{skip: m.borrowed, enter: func() { m.endAll(true) }, done: func() bool { return m.ended(true) }},
+		{skip: m.externalBrokers, enter: func() { m.endAll(true) }, done: func() bool { return m.ended(true) }},
 	}
 }
 
-// Step takes an event, and adds to fx what a host has to do. Times never go back.
+// Step processes an event and appends the resulting effects to fx. The time now must never
+// decrease.
 func (m *Machine) Step(now int64, ev Event, fx *Effects) {
 	m.now, m.fx = now, fx
 	if m.Over() {
 		return
 	}
-	m.take(&ev)
+	m.handleEvent(&ev)
 	m.deadline = never
 	if m.stage < 0 {
-		m.next()
+		m.nextStage()
 	}
-	for m.tend(); !m.Over(); m.tend() {
+	for m.advance(); !m.Over(); m.advance() {
 		s := &m.stages[m.stage]
 		done := s.done()
-		if !done && (s.within == 0 || !m.over(m.entered, s.within)) {
+		if !done && (s.timeout == 0 || !m.timedOut(m.entered, s.timeout)) {
 			break
 		}
-		if !done && s.late != nil {
-			s.late()
+		if !done && s.onTimeout != nil {
+			s.onTimeout()
 		}
-		m.next()
+		m.nextStage()
 	}
-	if !m.Over() && m.now >= m.spoke+tickEvery {
-		m.say(history.Event{Ev: history.Note, What: history.NoteTick})
+	if !m.Over() && m.now >= m.lastWrite+tickEvery {
+		m.record(history.Event{Ev: history.Note, What: history.NoteTick})
 	}
-	m.reached(m.spoke + tickEvery)
+	m.reached(m.lastWrite + tickEvery)
 }
 
-// next goes on to the next stage that has a part in this run.
-func (m *Machine) next() {
+// nextStage enters the next stage that is not skipped, or ends the run after the last
+// stage.
+func (m *Machine) nextStage() {
 	if m.Over() {
 		return
 	}
@@ -149,7 +152,7 @@ func (m *Machine) next() {
 		if s.skip != nil && s.skip() {
 			continue
 		}
-		if m.entered = m.awake(); s.phase != "" && s.phase != m.phase {
+		if m.entered = m.activeTime(); s.phase != "" && s.phase != m.phase {
 			m.closeWindow()
 			m.enter(s.phase)
 		}
@@ -161,10 +164,10 @@ func (m *Machine) next() {
 	m.do(Effect{Kind: Done})
 }
 
-// Over tells whether nothing more is to happen.
+// Over reports whether the run has ended.
 func (m *Machine) Over() bool { return m.stage >= len(m.stages) }
 
-// fail ends the run for what the harness cannot do.
+// fail ends the run with a harness error.
 func (m *Machine) fail(why string) {
 	if !m.Over() {
 		m.stage = len(m.stages)
@@ -172,8 +175,8 @@ func (m *Machine) fail(why string) {
 	}
 }
 
-// take notes what has happened.
-func (m *Machine) take(ev *Event) {
+// handleEvent updates the machine's state with an event from the host.
+func (m *Machine) handleEvent(ev *Event) {
 	switch ev.Kind {
 	case Ready:
 		m.ready(m.process(ev.Process), ev.Text)
@@ -188,22 +191,22 @@ func (m *Machine) take(ev *Event) {
 		if m.created = true; ev.Text != "" {
 			m.fail(ev.Text)
 		}
-		m.made()
+		m.lateChannelCreated()
 	case Operated:
 		m.operated()
 	case Surveyed:
-		m.surveyed(ev.Survey)
+		m.handleStatus(ev.Survey)
 	case Asked:
 		m.quiet.wanted = max(m.quiet.wanted, ev.For)
 	case Stood:
-		m.stood += ev.For
+		m.stalled += ev.For
 	case Touched, Imposed, Missed, Lifted:
-		m.heard(ev)
+		m.handleFaultEvent(ev)
 	}
 }
 
-// Observe sees a history line of any process as soon as it is written. It has no
-// effects, but may bring the deadline forward.
+// Observe passes the machine a history line of any process as soon as the line is written.
+// It produces no effects but may make NextDeadline earlier.
 func (m *Machine) Observe(now int64, e history.Event) {
 	switch e.Ev {
 	case history.Ack:
@@ -217,7 +220,7 @@ func (m *Machine) Observe(now int64, e history.Event) {
 	case history.Consume:
 		m.consumes++
 	case history.Note:
-		if p := m.process(e.Src); p != nil && e.What == history.NoteStarted && p.running { // an end comes after the last line
+		if p := m.process(e.Src); p != nil && e.What == history.NoteStarted && p.running { // a process's exit is always reported after its last line
 			p.ready, m.deadline = true, now
 		}
 	}
@@ -229,21 +232,22 @@ func (m *Machine) Observe(now int64, e history.Event) {
 	}
 }
 
-// Point sees a broker pass a point of its code, like Observe.
+// Point records that a broker passed the named point in its code. Like Observe, it may make
+// NextDeadline earlier.
 func (m *Machine) Point(now int64, broker, name string) {
 	if m.scheduler != nil && m.scheduler.Point(m.planTime(now), broker, name) {
 		m.deadline = now
 	}
 }
 
-// NextDeadline returns when the machine wants to be stepped, if nothing happens
-// until then.
+// NextDeadline returns the time at which Step must be called if no event arrives earlier.
 func (m *Machine) NextDeadline() int64 { return m.deadline }
 
-// awake is how long the run has gone on while its machine did.
-func (m *Machine) awake() int64 { return m.now - m.stood }
+// activeTime returns the current time minus the time for which the host machine was
+// stalled.
+func (m *Machine) activeTime() int64 { return m.now - m.stalled }
 
-// reached tells whether a moment has come; one that has not is a deadline.
+// reached reports whether time t has come. If not, it schedules a step for t at the latest.
 func (m *Machine) reached(t int64) bool {
 	if t <= m.now {
 		return true
@@ -252,41 +256,42 @@ func (m *Machine) reached(t int64) bool {
 	return false
 }
 
-// over tells whether a bound has passed since a moment by awake.
-func (m *Machine) over(since, within int64) bool { return m.reached(since + within + m.stood) }
+// timedOut reports whether the timeout within has passed since the given activeTime.
+func (m *Machine) timedOut(since, within int64) bool { return m.reached(since + within + m.stalled) }
 
 func (m *Machine) do(e Effect) { m.fx.List = append(m.fx.List, e) }
 
-// say writes a line of the harness.
-func (m *Machine) say(e history.Event) {
-	m.spoke = m.now
+// record appends a line to the harness's history.
+func (m *Machine) record(e history.Event) {
+	m.lastWrite = m.now
 	m.do(Effect{Kind: Write, Line: e})
 }
 
 func (m *Machine) note(what string, p *process, text string) {
-	m.say(history.Event{Ev: history.Note, What: what, Target: p.Name, Text: text})
+	m.record(history.Event{Ev: history.Note, What: what, Target: p.Name, Text: text})
 }
 
 func (m *Machine) enter(phase string) {
 	m.phase = phase
-	m.say(history.Event{Ev: history.Phase, What: phase})
+	m.record(history.Event{Ev: history.Phase, What: phase})
 }
 
-// create has the topic and the channels made, all before the first message. With
-// late consumers the topic keeps its messages to itself, for the first channel.
+// create asks the host to create the topic and its channels before the first message is
+// sent. If consumers start only after chaos, no channel is created, so the topic holds its
+// messages for the first channel.
 func (m *Machine) create() {
 	var channels []string
 	if !m.plan.Workload.ConsumeAfterChaos {
 		channels = slices.DeleteFunc(channelsOf(m.plan.Workload), func(name string) bool {
-			return m.plan.Workload.LateChannels && slices.ContainsFunc(m.late, func(a *absent) bool { return a.channel == name })
+			return m.plan.Workload.LateChannels && slices.ContainsFunc(m.late, func(a *lateChannel) bool { return a.channel == name })
 		})
 	}
 	m.do(Effect{Kind: Create, Channels: channels})
 }
 
-// uncreated notes that the target does not make them. The run goes on: clients
-// may have more luck.
-func (m *Machine) uncreated() {
+// createTimedOut records that the target did not create the topic and its channels. The run
+// continues, because the clients may still succeed.
+func (m *Machine) createTimedOut() {
 	for _, p := range m.processes {
 		if p.ready && p.Role == faults.Broker {
 			m.note(history.NoteAbsent, p, "it does not make topic "+m.plan.Workload.Topic+" and its channels")
@@ -295,36 +300,39 @@ func (m *Machine) uncreated() {
 	}
 }
 
-// tend looks after everything that goes on beside the stages.
-func (m *Machine) tend() {
+// advance runs the work that is independent of the stages: process supervision, late
+// consumers, admin operations, faults and quiet windows.
+func (m *Machine) advance() {
 	for _, p := range m.processes {
 		if m.Over() {
 			return
 		}
 		m.supervise(p)
 	}
-	m.bringLate()
+	m.startDueConsumers()
 	m.operate()
-	m.act()
+	m.advanceFaults()
 	m.keepQuiet()
 }
 
-// Progress is where a run is.
+// Progress is a snapshot of a run's phase and counters.
 type Progress struct {
 	Phase          string
 	Acks, Consumes int64
-	Faults         int // that took effect
+	Faults         int // number of faults that took effect
 }
 
-// Progress returns where the run is.
+// Progress returns the run's current phase and counters.
 func (m *Machine) Progress() Progress {
-	return Progress{Phase: m.phase, Acks: m.acks, Consumes: m.consumes, Faults: m.took}
+	return Progress{Phase: m.phase, Acks: m.acks, Consumes: m.consumes, Faults: m.effective}
 }
 
-// WarmedUp tells whether the plan's floor of acks was reached.
+// WarmedUp reports whether the run reached the number of acks that the plan requires for
+// warm-up.
 func (m *Machine) WarmedUp() bool { return m.scheduler != nil }
 
-// Faults tells what became of the plan's faults; nil when chaos never began.
+// Faults returns the outcome of each planned fault, or nil if the chaos phase never
+// started.
 func (m *Machine) Faults() []faults.Entry {
 	if m.scheduler == nil {
 		return nil
@@ -332,6 +340,5 @@ func (m *Machine) Faults() []faults.Entry {
 	return m.scheduler.Entries()
 }
 
-// LeftOut says why faults of the plan were not carried out, each reason once, as
-// clauses.
+// LeftOut returns the distinct reasons why planned faults were skipped, each as a clause.
 func (m *Machine) LeftOut() []string { return m.leftOut }

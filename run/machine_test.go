@@ -12,7 +12,7 @@ func at(ms int64, k faults.Kind, target string, length int64) faults.Fault {
 	return faults.Fault{Kind: k, Target: target, For: length * millisecond, Anchor: faults.Anchor{At: ms * millisecond}}
 }
 
-// What happens in a run, phase by phase, and what comes of it.
+// Scripted runs produce the expected effects in each phase, and the expected outcome.
 func TestRuns(t *testing.T) {
 	for name, c := range map[string]struct {
 		faults []faults.Fault
@@ -112,21 +112,21 @@ func TestRuns(t *testing.T) {
 	}
 }
 
-// A run that does not warm up has no chaos, and a target that does not make its
-// topic is told of.
+// A run that fails to warm up skips chaos, and a target that does not create its topic is
+// noted in the history.
 func TestColdRun(t *testing.T) {
 	play(t, New(Config{Plan: planOf()}), []script{
 		{0, "-", "phase boot, start broker-1, start broker-2, start broker-3"},
 		{0, "ready broker-1", "ready broker-1"}, {0, "ready broker-2", "ready broker-2"}, {0, "ready broker-3", "ready broker-3, create a"},
 		{60000, "-", "absent broker-1, start consumer-a-1"}, {60000, "began consumer-a-1", "start producer-1"}, {60000, "began producer-1", "phase warm-up"},
 		{65000, "-", "phase drain, drain producer-1, look"},
-		{134999, "-", ""}, // the drain has the minute more that the start took
+		{134999, "-", ""}, // the drain's timeout is extended by the minute that booting took
 		{135000, "-", "backlog a, phase verify, stop consumer-a-1, stop producer-1"},
 	})
 }
 
-// A quiet window waits for a target that is slow to serve again, as long as its first
-// start took, and the rest of the plan waits with it.
+// A quiet window is extended, by up to the boot time, for a target that recovers slowly.
+// The rest of the plan is delayed equally.
 func TestLongWindow(t *testing.T) {
 	start := []script{
 		{0, "-", "phase boot, start broker-1, start broker-2, start broker-3"},
@@ -152,9 +152,9 @@ func TestLongWindow(t *testing.T) {
 	}
 }
 
-// When the machine stood still until the silence of a window, a producer that is being
-// killed is told nothing: it may be gone, and the run with it.
-func TestSilenceOfTheDying(t *testing.T) {
+// If the host machine stalls until a window's silence is due, a producer that is being
+// killed gets no hush command. It may have exited, and the failed write would end the run.
+func TestKilledProducerIsNotSilenced(t *testing.T) {
 	for name, c := range map[string]struct {
 		faults []faults.Fault
 		steps  []script
@@ -167,15 +167,15 @@ func TestSilenceOfTheDying(t *testing.T) {
 			plan.Phases.Silence = second
 			m := booted(t, plan)
 			play(t, m, c.steps)
-			m.deadline = never // nobody was there to step it
+			m.deadline = never // no step happened during the stall
 			play(t, m, []script{{13500, "stood 5", ""}})
 		})
 	}
 }
 
-// What the world cannot do is left out with its reason, once; what waits for a
-// point that nobody sees gets a time, always the same one, where there is room.
-func TestProgramme(t *testing.T) {
+// Unsupported faults are skipped, with each reason listed once. A fault anchored to an
+// unobservable code point gets a deterministic time at which it fits.
+func TestAdaptFaults(t *testing.T) {
 	cut := at(0, faults.Cut, "broker-1", 100)
 	point := faults.Fault{Kind: faults.Kill, Target: "broker-1", For: 2 * second, Anchor: faults.Anchor{After: &faults.Event{Point: "ack", Count: 1, Process: "broker-1"}}}
 	list := []faults.Fault{cut, cut}
@@ -192,8 +192,8 @@ func TestProgramme(t *testing.T) {
 		}})
 	}
 	m, again := make(), make()
-	if len(m.leave) != 2 || len(m.LeftOut()) != 1 || m.LeftOut()[0] != "no cut was carried out: no nft" {
-		t.Errorf("left out: %v, %q", m.leave, m.LeftOut())
+	if len(m.skipped) != 2 || len(m.LeftOut()) != 1 || m.LeftOut()[0] != "no cut was carried out: no nft" {
+		t.Errorf("left out: %v, %q", m.skipped, m.LeftOut())
 	}
 	before, after := 0, 0
 	for i, f := range m.planned[2:] {
@@ -209,7 +209,7 @@ func TestProgramme(t *testing.T) {
 	if before+after != 100 || before < 20 || after < 5 {
 		t.Errorf("%d before the quiet window and %d behind it, of 100", before, after)
 	}
-	if at := instead(scenarios.Plan{Phases: scenarios.Phases{Chaos: second}}, point); at != 0 {
+	if at := fallbackTime(scenarios.Plan{Phases: scenarios.Phases{Chaos: second}}, point); at != 0 {
 		t.Errorf("without room it is due at %d ns", at)
 	}
 }

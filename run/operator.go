@@ -7,29 +7,30 @@ import (
 	"pestle/scenarios"
 )
 
-// operator looks after the queues while they are used: at the start of chaos, and
-// at the end of each quiet window, he does the next of the plan's deeds. He acts
-// only while no fault is active, for what a broker that is away was asked for may
-// be done at any later time. What he has paused he lets go on before the next quiet
-// window, or when chaos is over; likewise a broker that he has kept from leading.
+// operator performs the plan's admin operations on live queues: one at the start of chaos
+// and one after each quiet window. It acts only while no fault is active, because a request
+// to an unavailable broker could be executed at any later time. Before the next quiet
+// window, or at the end of chaos, it resumes a paused queue or lets a drained broker lead
+// again.
 type operator struct {
-	next   int             // of the deeds
-	asked  *scenarios.Deed // the target is about to do it
-	since  int64           // awake
+	next   int             // index of the next admin operation in the plan
+	asked  *scenarios.Deed // the operation in flight, or nil
+	since  int64           // activeTime at which that operation was requested
 	paused *scenarios.Deed
 }
 
-// operate lets the operator do what is due. Faults and windows wait for him.
+// operate starts the admin operation that is due. Faults and quiet windows wait until it
+// completes.
 func (m *Machine) operate() {
 	o, deeds := &m.operator, m.plan.Workload.Deeds
 	switch {
 	case o.asked != nil:
-		if m.over(o.since, createWithin) {
-			m.unoperated()
+		if m.timedOut(o.since, createWithin) {
+			m.operationTimedOut()
 		}
 	case len(m.actions) > 0 || m.scheduler == nil:
 	case o.paused != nil:
-		if m.phase == history.PhaseHeal || m.resumes() && m.reached(m.chaosBegan+m.plan.Phases.Quiet[o.next-1].From) {
+		if m.phase == history.PhaseHeal || m.mustResume() && m.reached(m.chaosBegan+m.plan.Phases.Quiet[o.next-1].From) {
 			d := o.paused.Undone()
 			if then := o.paused.Then; then != nil {
 				d, o.paused.Then = *then, then.Then
@@ -40,29 +41,30 @@ func (m *Machine) operate() {
 		if o.next > 0 && !m.reached(m.chaosBegan+m.plan.Phases.Quiet[o.next-1].To) {
 			return
 		}
-		if o.next++; !m.lacks(deeds[o.next-1].Channel) {
+		if o.next++; !m.awaitsCreation(deeds[o.next-1].Channel) {
 			m.ask(deeds[o.next-1])
 		}
 	}
 }
 
-// resumes tells whether something is paused that a quiet window waits for.
-func (m *Machine) resumes() bool {
+// mustResume reports whether a pause must be undone before the next quiet window can open.
+func (m *Machine) mustResume() bool {
 	return m.operator.paused != nil && m.operator.next <= len(m.plan.Phases.Quiet)
 }
 
-// lacks tells whether a channel is still to be made.
-func (m *Machine) lacks(channel string) bool {
-	return m.plan.Workload.LateChannels && slices.ContainsFunc(m.late, func(a *absent) bool { return a.channel == channel })
+// awaitsCreation reports whether channel is a late channel that has not been created yet.
+func (m *Machine) awaitsCreation(channel string) bool {
+	return m.plan.Workload.LateChannels && slices.ContainsFunc(m.late, func(a *lateChannel) bool { return a.channel == channel })
 }
 
 func (m *Machine) ask(d scenarios.Deed) {
-	m.operator.asked, m.operator.since = &d, m.awake()
-	m.do(Effect{Kind: Operate, Deed: d, Channels: m.renewed(d)})
+	m.operator.asked, m.operator.since = &d, m.activeTime()
+	m.do(Effect{Kind: Operate, Deed: d, Channels: m.channelsToRecreate(d)})
 }
 
-// renewed lists the channels that have to be made again; "" is the topic itself.
-func (m *Machine) renewed(d scenarios.Deed) (list []string) {
+// channelsToRecreate returns the channels that must be created again after d. "" stands for
+// the topic.
+func (m *Machine) channelsToRecreate(d scenarios.Deed) (list []string) {
 	switch {
 	case d.Do != scenarios.Renew:
 		return nil
@@ -71,10 +73,10 @@ func (m *Machine) renewed(d scenarios.Deed) (list []string) {
 	case d.Channel != scenarios.EveryChannel:
 		return []string{d.Channel}
 	}
-	return append(list, slices.DeleteFunc(channelsOf(m.plan.Workload), m.lacks)...)
+	return append(list, slices.DeleteFunc(channelsOf(m.plan.Workload), m.awaitsCreation)...)
 }
 
-// operated notes what was done.
+// operated records the completed admin operation in the history.
 func (m *Machine) operated() {
 	o := &m.operator
 	d := o.asked
@@ -82,7 +84,7 @@ func (m *Machine) operated() {
 		return
 	}
 	note := func(what, channel string) {
-		m.say(history.Event{Ev: history.Note, What: what, Topic: m.plan.Workload.Topic, Channel: channel})
+		m.record(history.Event{Ev: history.Note, What: what, Topic: m.plan.Workload.Topic, Channel: channel})
 	}
 	say := func(what string) { note(what, d.Channel) }
 	switch d.Do {
@@ -101,7 +103,7 @@ func (m *Machine) operated() {
 	case scenarios.Empty:
 		say(history.NoteEmptied)
 	case scenarios.Renew:
-		again := m.renewed(*d)
+		again := m.channelsToRecreate(*d)
 		gone := d.Gone(again)
 		if o.paused != nil && (d.Channel == "" || slices.Contains(gone, o.paused.Channel)) {
 			o.paused = nil
@@ -115,8 +117,8 @@ func (m *Machine) operated() {
 	}
 }
 
-// unoperated notes that the target does not do it.
-func (m *Machine) unoperated() {
+// operationTimedOut records that the target did not perform the admin operation.
+func (m *Machine) operationTimedOut() {
 	d := m.operator.asked
 	m.operator.asked, m.operator.paused = nil, nil
 	i := slices.IndexFunc(m.processes, func(p *process) bool { return p.member && p.ready })
@@ -125,5 +127,5 @@ func (m *Machine) unoperated() {
 	}
 }
 
-// attends tells whether the operator has nothing left to do.
-func (m *Machine) attends() bool { return m.operator.asked == nil && m.operator.paused == nil }
+// operatorIdle reports whether no admin operation is in flight or waiting to be undone.
+func (m *Machine) operatorIdle() bool { return m.operator.asked == nil && m.operator.paused == nil }

@@ -7,7 +7,8 @@ import (
 	"pestle/scenarios"
 )
 
-// What he has paused goes on before a quiet window, and something may be done to it first.
+// A paused queue is resumed before a quiet window, possibly after a further admin operation
+// on it.
 func TestAPauseEndsBeforeAQuietWindow(t *testing.T) {
 	plan := planOf()
 	plan.Workload.Deeds = []scenarios.Deed{{Do: scenarios.Pause, Channel: "a", Then: &scenarios.Deed{Do: scenarios.Empty, Channel: "a"}}, {Do: scenarios.Pause, Then: &scenarios.Deed{Do: scenarios.Renew}}}
@@ -27,8 +28,8 @@ func TestAPauseEndsBeforeAQuietWindow(t *testing.T) {
 	})
 }
 
-// Faults wait while the operator is at work, and what he has paused goes on when chaos
-// is over.
+// Faults wait while an admin operation is in flight, and a paused queue is resumed when
+// chaos ends.
 func TestAnOperatorActsWhileNoFaultIsActive(t *testing.T) {
 	plan := planOf(faults.Fault{Kind: faults.Pause, Target: "broker-1", For: second, Anchor: faults.Anchor{At: 0}})
 	plan.Workload.Deeds = []scenarios.Deed{{Do: scenarios.Renew, Channel: "a"}, {Do: scenarios.Pause, Channel: "a"}}
@@ -51,7 +52,7 @@ func TestAnOperatorActsWhileNoFaultIsActive(t *testing.T) {
 	})
 }
 
-// A paused topic stays so when its channels are made anew, and goes on before the quiet
+// A topic stays paused when its channels are recreated, and is resumed before the quiet
 // window.
 func TestChannelsOfAPausedTopicAreMadeAnew(t *testing.T) {
 	plan := planOf()

@@ -5,37 +5,36 @@ import (
 	"pestle/history"
 )
 
-// quiet is the quiet of a run: the windows of its plan, and what its workload
-// asks for while it runs. Both stand in the history as one window when they
-// overlap, and progress is judged in both by the same rules.
+// quiet tracks a run's fault-free windows: those in the plan and those that the workload
+// requests while it runs. Overlapping windows appear in the history as one, and the same
+// progress checks apply to both kinds.
 type quiet struct {
-	wanted int64 // the workload asked for so long, and waits for it
-	until  int64 // it was granted until then
-	calm   int64 // since when no fault is active; never: one is
-	open   bool  // a window stands in the history and has not ended
-	hushed int   // windows of the plan whose silence has begun
+	wanted         int64 // length of the pending quiet request in ns, or 0
+	until          int64 // end of the granted quiet period
+	faultFreeSince int64 // when the last fault ended; never while a fault is active
+	open           bool  // a quiet window has started in the history and not yet ended
+	hushed         int   // number of planned windows in which the producers have been silenced
 
-	planned        int   // the window of the plan that it is, from 1; 0: none
-	acks, consumes int64 // before the open one
-	more           int64 // how much longer than planned it may last
+	planned        int   // 1-based index of the current planned window, or 0
+	acks, consumes int64 // the run's ack and consume counts when the window opened
+	more           int64 // remaining time by which the window may be extended
 }
 
-// wants tells whether the workload wants no fault now.
+// wants reports whether a quiet request of the workload is pending or in force.
 func (q *quiet) wants(now int64) bool { return q.wanted > 0 || now < q.until }
 
-// keepQuiet begins and ends windows. They begin when nothing is done to anybody
-// any more: what the target then needs to recover is its own affair.
+// keepQuiet opens and closes quiet windows. A window opens once no fault is active, without
+// waiting for the target to recover.
 func (m *Machine) keepQuiet() {
 	q := &m.quiet
 	switch {
 	case len(m.actions) > 0:
-		q.calm = never
-	case q.calm == never:
-		q.calm = m.now
+		q.faultFreeSince = never
+	case q.faultFreeSince == never:
+		q.faultFreeSince = m.now
 	}
-	// Like a window of the plan, one that was asked for begins some time after the
-	// last fault.
-	granted := q.wanted > 0 && q.calm != never && m.reached(q.calm+faults.Settle)
+	// Like a planned window, a requested window starts faults.Settle after the last fault.
+	granted := q.wanted > 0 && q.faultFreeSince != never && m.reached(q.faultFreeSince+faults.Settle)
 	if granted {
 		q.until, q.wanted = max(q.until, m.now+q.wanted), 0
 	}
@@ -50,25 +49,25 @@ func (m *Machine) keepQuiet() {
 		}
 		if !m.reached(m.chaosBegan + w.To) {
 			inside, q.planned = true, i+1
-			m.hush(i, m.chaosBegan+w.To)
+			m.silenceProducers(i, m.chaosBegan+w.To)
 		}
 	}
-	if open := inside && q.calm != never && m.phase == history.PhaseChaos && m.operator.asked == nil && !m.resumes(); open && !q.open {
+	if open := inside && q.faultFreeSince != never && m.phase == history.PhaseChaos && m.operator.asked == nil && !m.mustResume(); open && !q.open {
 		q.open, q.acks, q.consumes, q.more = true, m.acks, m.consumes, m.boot
-		m.say(history.Event{Ev: history.Phase, What: history.PhaseQuiet})
+		m.record(history.Event{Ev: history.Phase, What: history.PhaseQuiet})
 	} else if !open && q.open {
 		m.closeWindow()
-		m.deadline = m.now // faults may begin again
+		m.deadline = m.now // step again at once, because faults may resume
 	}
-	if granted { // it is in the history before anyone relies on it
+	if granted { // grant only now, so that the window is in the history before the workload relies on it
 		m.do(Effect{Kind: Grant, Until: q.until})
 	}
 }
 
-// prolong lets a window of the plan go on whose time is over while the target does not
-// serve as it did to warm up: on a busy machine a restart alone can outlast it, and
-// nothing would be judged. The rest of the plan is later by so much. What the first
-// start took tells how busy the machine is; so many whole seconds are the most.
+// prolong extends an expired planned window by one second if the target has handled fewer
+// messages in it than warm-up requires. On a busy machine a restart alone can outlast the
+// window, which would leave no progress to check. The rest of the plan is delayed equally.
+// The total extension is limited to the boot time, which indicates how busy the machine is.
 func (m *Machine) prolong(w faults.Window) {
 	q, floor := &m.quiet, m.plan.Phases.WarmUpAcks
 	serves := m.acks-q.acks >= floor && (m.consumes-q.consumes >= floor || m.plan.Workload.ConsumeAfterChaos)
@@ -78,23 +77,23 @@ func (m *Machine) prolong(w faults.Window) {
 	}
 }
 
-// hush silences the producers for the last part of a window of the plan.
-func (m *Machine) hush(window int, until int64) {
+// silenceProducers silences the producers for the last part of a planned quiet window.
+func (m *Machine) silenceProducers(window int, until int64) {
 	if length := m.plan.Phases.Silence; length == 0 || m.quiet.hushed > window || !m.reached(until-length) {
 		return
 	}
 	m.quiet.hushed = window + 1
 	for _, p := range m.processes {
-		if p.Role == faults.Producer && p.ready && !p.asked { // one that is being ended may hear nothing any more
-			m.do(Effect{Kind: Hush, Process: p.Name, Until: until + lull})
+		if p.Role == faults.Producer && p.ready && !p.asked { // a producer that is being stopped may no longer read commands
+			m.do(Effect{Kind: Hush, Process: p.Name, Until: until + silenceOverrun})
 		}
 	}
 }
 
-// closeWindow ends the window, if there is one.
+// closeWindow ends the open quiet window, if any.
 func (m *Machine) closeWindow() {
 	if m.quiet.open {
 		m.quiet.open = false
-		m.say(history.Event{Ev: history.Phase, What: history.PhaseQuietEnd})
+		m.record(history.Event{Ev: history.Phase, What: history.PhaseQuietEnd})
 	}
 }

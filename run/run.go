@@ -1,23 +1,23 @@
-// Package run leads a run through its phases: boot, warm-up, chaos with its
-// quiet windows, heal, drain and the end. It decides when each fault of the plan
-// begins and ends, starts again what ended by itself, has brokers replaced, and
-// proves that a drain left nothing behind.
+// Package run takes a run through its phases: boot, warm-up, chaos with its quiet windows,
+// heal, drain and shutdown. It decides when each fault of the plan starts and ends,
+// restarts processes that exit unexpectedly, has brokers replaced, and proves that the
+// drain left no messages.
 //
-// It is a pure machine and the same for every world. A host tells it what it has
-// seen, as events, and carries its effects out: the simulation in virtual time,
-// package run/host with real processes. It never judges, and it never claims that
-// a fault took effect: only a host that saw a difference does.
+// Machine is a pure state machine, shared by all worlds. A host passes it events and
+// executes its effects: the simulation in virtual time, package run/driver with real
+// processes. The machine checks no properties, and it records a fault as having taken
+// effect only after the host has reported that.
 //
 //	m := run.New(run.Config{Plan: plan, Seed: plan.Seed})
-//	m.Step(now, run.Event{}, &fx) // the first one begins the run
+//	m.Step(now, run.Event{}, &fx) // the first step starts the run
 //	for _, e := range fx.List {
-//		host.carryOut(e) // answers come as events
+//		host.execute(e) // results come back as events
 //	}
 //	wake(m.NextDeadline())
 //
-// What a target does wrong is no error: that it panics, ends, never gets ready or
-// does not stop when asked to becomes a note in the history, and the run goes on
-// to its verdict. Only what the harness itself cannot do ends a run early.
+// Misbehaviour of the target is not an error. If a broker panics, exits, never becomes
+// ready or ignores a stop request, the machine writes a note to the history and the run
+// continues to its verdict. Only a failure of the harness itself ends a run early.
 //
 //det:ring0
 package run
@@ -34,104 +34,109 @@ const (
 	minute      = 60 * second
 )
 
-// All times of a run that the plan leaves open. Bounds count while the machine
-// that everything runs on goes on, see Stood; they are generous, because an
-// engine of containers on a busy machine takes seconds for a call.
+// Timeouts and intervals that the plan does not set, in ns. Timeouts exclude time in which
+// the host machine was stalled (see Stood). They are generous because one call to a
+// container engine can take seconds on a busy machine.
 const (
-	readyWithin  = 2 * minute  // a process that was started works; a spare has joined
-	stopWithin   = 20 * second // a process has ended that was asked to
-	actWithin    = 75 * second // a host has done what it was told to, and has bounds of its own that say more
-	createWithin = 60 * second // topic and channels are made …
-	fillEach     = 50_000      // … and each message of the neighbours' backlog may add so much
+	readyWithin = 2 * minute  // timeout for a started process to become ready, and for a spare to join
+	stopWithin  = 20 * second // timeout for a process to exit after a stop request
+	// actWithin is the timeout for the host to execute an effect. Hosts also have their own
+	// timeouts, which give more specific errors.
+	actWithin    = 75 * second
+	createWithin = 60 * second // timeout for creating the topic and its channels
+	fillEach     = 50_000      // added to createWithin for each message in the neighbours' backlog
 
-	minRestart  = 100 * millisecond // a supervisor starts a process again that ended by itself …
-	maxRestart  = 500 * millisecond // … after so long
-	mostRestart = 5                 // times in a row, if it never gets ready
+	minRestart      = 100 * millisecond // shortest delay before restarting a process that exited unexpectedly
+	maxRestart      = 500 * millisecond // longest such delay
+	maxFailedStarts = 5                 // consecutive failed starts after which a broker is abandoned
 
-	tickEvery   = 200 * millisecond // a harness that has nothing to say writes a watermark
-	surveyEvery = 50 * millisecond  // how often the drain asks for the backlog
+	tickEvery   = 200 * millisecond // an idle harness writes a watermark to the history at this interval
+	surveyEvery = 50 * millisecond  // interval between polls of the backlog during the drain
 
-	// A silence lasts so much longer than its window: the next faults find a target
-	// that has had nothing to do.
-	lull = second
+	// silenceOverrun is how long the producers stay silent after their quiet window has
+	// ended, so that the next faults hit an idle target.
+	silenceOverrun = second
 
-	// A start that a fault cuts short has come so far.
+	// A fault that interrupts a restart kills the process between minCut and maxCut after
+	// its start.
 	minCut = millisecond
 	maxCut = 60 * millisecond
 
-	// patience is how many times as long as planned a fault may last that has
-	// changed nothing yet.
-	patience = 3
+	// maxFaultStretch limits a fault that has not taken effect yet to this multiple of its
+	// planned duration.
+	maxFaultStretch = 3
 )
 
 const never = int64(1<<63 - 1)
 
-// EventKind says what a host has seen, and which fields of the event are set.
+// EventKind identifies a host's observation and determines which fields of an Event are
+// set.
 type EventKind uint8
 
 // The kinds of events. Processes are named as in the plan.
 const (
-	Woke     EventKind = iota // nothing but that time has passed
-	Ready                     // Process works; Text: it answers, but takes part in nothing, for this reason
-	Exited                    // Process has ended: End says how, Text has its last words
-	Touched                   // the fault Ref has changed something of Process, or on its link to Peer, for the first time
-	Imposed                   // the fault Ref was carried out; Text is what shows it
-	Missed                    // the fault Ref could not be: its target had just ended
-	Lifted                    // the fault Ref is healed; Text is what shows it
-	Created                   // topic and channels are there, and neighbours have taken For to settle; Text: they cannot be, for this reason
-	Surveyed                  // the target was asked: Survey
-	Joined                    // Process is a member of the cluster, and the one it replaces is none
-	Operated                  // the last Deed is done
-	Asked                     // the workload wants no faults for so long: For
-	Stood                     // the machine stood still for so long: For
+	Woke     EventKind = iota // time has passed; no other field is set
+	Ready                     // Process is ready; if Text is set, the broker responds but is quarantined for that reason
+	Exited                    // Process has exited; End is how, and Text has its exit status and log tail
+	Touched                   // fault Ref took effect for the first time on Process, or on its link to Peer
+	Imposed                   // fault Ref was injected; Text is the evidence
+	Missed                    // fault Ref could not be injected because its target had just exited
+	Lifted                    // fault Ref was healed; Text is the evidence
+	Created                   // the topic and channels exist, or Text is the error; For is the time spent setting up neighbours
+	Surveyed                  // a status poll of the target returned Survey
+	Joined                    // Process has joined the cluster, and the broker it replaces has left
+	Operated                  // the last admin operation (Effect.Deed) has completed
+	Asked                     // the workload requested a fault-free period of length For
+	Stood                     // the host machine was stalled for the duration For
 )
 
-// Event is one thing that a host has seen.
+// Event is an observation that a host passes to Machine.Step.
 type Event struct {
 	Kind    EventKind
 	Process string
 	Peer    string
 	Ref     int
-	At      int64 // Touched: when it was not so yet, if that is known; else 0
+	At      int64 // for Touched: the last time the fault was known to have had no effect, or 0 if unknown
 	For     int64
 	End     End
 	Text    string
 	Survey  history.Survey
 }
 
-// End is how a process has ended.
+// End describes how a process exited.
 type End uint8
 
-// The ways to end.
+// The ways in which a process can exit.
 const (
-	Killed   End = iota // by SIGKILL
-	InOrder             // as one does that was asked to stop
-	ByItself            // it gave up, and said so: an exit code that is not 0
-	Crashed             // a panic, a fatal error, another signal
+	Killed   End = iota // killed by SIGKILL
+	InOrder             // shut down gracefully
+	ByItself            // exited on its own with a non-zero code
+	Crashed             // panicked, hit a fatal error or died of another signal
 )
 
-// EffectKind says what a host has to do, and which fields of the effect are set.
+// EffectKind identifies a command for the host and determines which fields of an Effect are
+// set.
 type EffectKind uint8
 
-// The kinds of effects.
+// The kinds of effects. The events after "->" are the host's response.
 const (
-	Write   EffectKind = iota + 1 // Line in the harness's own history
-	Start                         // Process begins an incarnation: Ready or Exited
-	Stop                          // Process is asked to end in order: Exited
-	Kill                          // Process is ended by force: Exited
-	Hush                          // Process, a producer, starts nothing until Until, but for one message in the middle
-	Drain                         // Process, a producer, sends one last message
-	Impose                        // Fault begins: Touched, then Imposed or Missed; Exited, if it ends its target
-	Lift                          // Fault ends: Lifted
-	Create                        // the workload's topic, and Channels of it, in this order: Created
-	Operate                       // Deed is done to the topic or a channel of it, and then Channels are made again, of which "" is the topic: Operated
-	Look                          // the target is asked: Surveyed
-	Replace                       // Process takes the place of Peer in the cluster: Joined
-	Grant                         // whoever Asked has what it wants until Until
-	Done                          // the run is over; Text: because the harness failed
+	Write   EffectKind = iota + 1 // append Line to the harness's history
+	Start                         // start a new incarnation of Process -> Ready or Exited
+	Stop                          // ask Process to shut down gracefully -> Exited
+	Kill                          // kill Process -> Exited
+	Hush                          // silence the producer Process until Until, except for one message halfway
+	Drain                         // make the producer Process send its last message
+	Impose                        // inject Fault -> Touched, then Imposed or Missed; also Exited if the fault ends its target
+	Lift                          // heal Fault -> Lifted
+	Create                        // create the workload's topic, then its Channels in order -> Created
+	Operate                       // perform the admin operation Deed, then recreate Channels ("" is the topic) -> Operated
+	Look                          // poll the target's status -> Surveyed
+	Replace                       // replace Peer with Process in the cluster -> Joined
+	Grant                         // answer pending Asked requests: no fault starts before Until
+	Done                          // the run is over; Text is the error if the harness failed
 )
 
-// Effect is one thing that a host has to do.
+// Effect is a command that the machine gives to its host.
 type Effect struct {
 	Kind     EffectKind
 	Process  string
@@ -139,13 +144,13 @@ type Effect struct {
 	Fault    faults.Fault
 	Channels []string
 	Deed     scenarios.Deed
-	Line     history.Event // without T, where it happens now
+	Line     history.Event // history line to write; a zero T means now
 	Until    int64
 	Text     string
 }
 
-// Effects collects effects, in the order in which they are to be carried out.
+// Effects collects effects in the order in which the host must execute them.
 type Effects struct{ List []Effect }
 
-// Reset forgets the effects, and keeps the memory.
+// Reset empties the list but keeps its capacity.
 func (fx *Effects) Reset() { fx.List = fx.List[:0] }

@@ -11,15 +11,16 @@ import (
 	"pestle/scenarios"
 )
 
-// A script plays the host: at a time, in ms, something happens, and these are the
-// effects. Watermarks are left out, and what a supervisor draws is rounded: the
-// effects up to the time of a step count for it.
+// script is one step of a simulated host: an event at a time in ms, and the expected
+// effects. Watermarks are omitted. Restart delays are random, so a step collects all
+// effects up to its time. The events are:
 //
 //	ready broker-1            exited broker-1 killed|stopped|ended|crashed
 //	touched 1 broker-1 [x]    imposed 1, missed 1, lifted 1
-//	created, operated, joined broker-4  survey broker-2 0 [x]  the leader, what is left, who is behind
-//	acks 3, began consumer-1, sentinel, consumed     lines of the history
-//	asked 5, stood 9          seconds
+//	created, operated, joined broker-4
+//	survey broker-2 0 [x]     the leader, the backlog, a lagging broker
+//	acks 3, began consumer-1, sentinel, consumed     history lines
+//	asked 5, stood 9          in seconds
 //	-                         time passes
 type script struct {
 	at    int64
@@ -45,7 +46,7 @@ func planOf(list ...faults.Fault) scenarios.Plan {
 	}
 }
 
-// booted is a machine at the start of chaos, at time 0.
+// booted returns a machine at the start of the chaos phase, at time 0.
 func booted(t *testing.T, plan scenarios.Plan) *Machine {
 	t.Helper()
 	m := New(Config{Plan: plan})

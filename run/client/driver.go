@@ -1,10 +1,9 @@
-// Package client runs the workload's machines as processes: it gives them the
-// time and what happened, and carries out what they answer, on real files and
-// connections.
+// Package client runs a workload state machine (a producer or consumer) as a real process.
+// It feeds the machine time and events, and executes the machine's effects on real files
+// and connections.
 //
-// It owns a process's state file and history file while that process lives,
-// and their reconciliation after a kill. It decides nothing: what is sent,
-// written and confirmed, and in which order, is the machines' word.
+// The package owns the process's state file and history file, and reconciles them after a
+// kill. The machine alone decides what is sent, written and confirmed, and in which order.
 //
 //	err := client.Run(ctx, client.Options{
 //		Plan: plan, Name: "producer-1", Dir: "runs/x", Connect: system.Connect,
@@ -13,17 +12,21 @@
 //
 // Files, under the run directory:
 //
-//	state/<name>.state       what must survive a SIGKILL, see package workload
-//	history/<name>.ndjson    what the checker reads
+//	state/<name>.state       state that must survive a SIGKILL; see package workload
+//	history/<name>.ndjson    events for the checker
 //
-// Each line is one write(2), without any buffer in the process, so a SIGKILL
-// at any instant loses at most a torn last line.
+// Each line is written with one unbuffered write(2), so a SIGKILL at any instant loses at
+// most a torn last line.
 //
-// Control is a stream of lines. "hush T": start no new message until T, in ns of
-// the history's clock, but for one in the middle. "drain": start no new messages, resolve the
-// open ones, publish the sentinel, stay (a consumer just goes on). "quit": end
-// in order, as SIGTERM does. The end of the stream: the harness is gone, end at
-// once.
+// Options.Control carries one command per line:
+//
+//   - "hush T": send no new message until T (ns on the history's clock), except for one
+//     halfway.
+//   - "drain": send no new messages, resolve the pending ones, publish the sentinel and
+//     keep running. A consumer just continues.
+//   - "quit": shut down gracefully, as on SIGTERM.
+//
+// When the stream ends, the harness is gone and the process exits at once.
 package client
 
 import (
@@ -43,24 +46,24 @@ import (
 	"pestle/workload"
 )
 
-// ErrHarnessGone says that the control stream has ended.
+// ErrHarnessGone is returned by Run when the control stream ends.
 var ErrHarnessGone = errors.New("the harness is gone: standard input was closed")
 
-// Options says which process of which run this is.
+// Options identifies the run and the client process to execute.
 type Options struct {
 	Plan      scenarios.Plan
-	Name      string    // of the process, as in the plan
+	Name      string    // process name, as in the plan
 	Dir       string    // the run directory
-	Addresses []string  // host:port of each of the target's brokers, broker-1 first; one element may hold several, with commas between them
-	Control   io.Reader // commands of the harness, line by line
+	Addresses []string  // host:port of each broker, broker-1 first; an element may be a comma-separated list
+	Control   io.Reader // commands from the harness, one per line
 
-	// Connect makes the client that speaks to the target. It reports to a
-	// function that may be called from several goroutines and never waits.
+	// Connect creates the protocol client for the target. The client passes its events to
+	// report, which is safe for concurrent use and never blocks.
 	Connect func(client string, config workload.ClientConfig, report func(workload.Event)) (workload.Client, error)
 }
 
-// Run runs the process Name until it was told to end. Every error is a harness
-// error; a canceled ctx is an orderly end.
+// Run runs the client process o.Name until it is asked to stop. Canceling ctx stops it
+// gracefully. Every returned error is a harness error.
 func Run(ctx context.Context, o Options) error {
 	brokers, err := o.brokers()
 	if err != nil {
@@ -80,7 +83,7 @@ func Run(ctx context.Context, o Options) error {
 	if wants.Channel != "" {
 		lines, err := workload.ParseConsumerLines(book.past)
 		if err != nil {
-			return err // it was read before
+			return err // not expected: open has parsed the same lines
 		}
 		for _, l := range lines {
 			wants.Consumed = append(wants.Consumed, l.Position)
@@ -93,8 +96,8 @@ func Run(ctx context.Context, o Options) error {
 	return run(ctx, m, c, book, box, o.Control)
 }
 
-// brokers names the addresses by their places. Producers do not all begin with
-// the same one.
+// brokers returns the addresses as broker-1, broker-2 and so on. The list is rotated for
+// each producer, so that producers do not all connect to the same broker first.
 func (o Options) brokers() ([]workload.Broker, error) {
 	var list []workload.Broker
 	for _, several := range o.Addresses {
@@ -119,8 +122,9 @@ func (o Options) brokers() ([]workload.Broker, error) {
 	return list, nil
 }
 
-// run is the process's loop: one event at a time, each carried out to its end.
-func run(ctx context.Context, m workload.Machine, c workload.Client, b *book, box *mailbox, control io.Reader) error {
+// run is the process's main loop. It executes all effects of one event before handling the
+// next.
+func run(ctx context.Context, m workload.Machine, c workload.Client, b *clientFiles, box *mailbox, control io.Reader) error {
 	commands, problems := readCommands(control)
 	ended := ctx.Done()
 	timer := time.NewTimer(0)
@@ -131,7 +135,7 @@ func run(ctx context.Context, m workload.Machine, c workload.Client, b *book, bo
 		for _, e := range pending {
 			fx.Reset()
 			m.Step(stream.Now(), e, &fx)
-			done, err := b.carryOut(fx.List, c)
+			done, err := b.execute(fx.List, c)
 			if done || err != nil {
 				return err
 			}
@@ -170,7 +174,8 @@ func run(ctx context.Context, m workload.Machine, c workload.Client, b *book, bo
 	}
 }
 
-// readCommands passes on the lines of the harness, and what ended them.
+// readCommands returns a channel of the lines read from control, and a channel for the
+// error that ends the stream.
 func readCommands(control io.Reader) (<-chan string, <-chan error) {
 	commands, problems := make(chan string), make(chan error, 1)
 	go func() {

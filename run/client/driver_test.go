@@ -17,7 +17,7 @@ import (
 	"pestle/workload"
 )
 
-// patience is how long a test waits for what must come.
+// patience is the timeout for an event that a test expects.
 const patience = 2 * time.Minute
 
 func options(dir, name string, control io.Reader) Options {
@@ -32,8 +32,8 @@ func options(dir, name string, control io.Reader) Options {
 	}
 }
 
-// willing is a client whose target confirms everything, and hands out a message
-// for each one that is answered.
+// willing is a fake client that acknowledges every send and delivers a new message for each
+// one the consumer responds to.
 type willing struct {
 	report  func(workload.Event)
 	counter uint64
@@ -65,7 +65,7 @@ func (c *willing) deliver() {
 
 func (c *willing) Stop() { c.report(workload.Event{Kind: workload.EvStop}) }
 
-// process is Run, running.
+// process is a call of Run in a background goroutine.
 type process struct {
 	t       *testing.T
 	control *io.PipeWriter
@@ -95,7 +95,7 @@ func (p *process) say(command string) {
 	}
 }
 
-// await reads the history until n lines satisfy is.
+// await reads the history until n lines satisfy the predicate is.
 func await(t *testing.T, tail *stream.Tail, n int, is func(history.Event) bool) {
 	t.Helper()
 	poll, end := time.NewTicker(time.Millisecond), time.After(patience)
@@ -150,7 +150,7 @@ func TestProducerDrainsAndQuits(t *testing.T) {
 	await(t, p.tail, 20, kind(history.Ack))
 	p.say("drain")
 	await(t, p.tail, 1, note(history.NoteSentinel))
-	await(t, p.tail, 1, note(history.NoteTick)) // it stays
+	await(t, p.tail, 1, note(history.NoteTick)) // the producer keeps running after the drain
 	p.say("quit")
 	p.end(nil)
 	events := consistent(t, dir, "producer-1")
@@ -159,8 +159,7 @@ func TestProducerDrainsAndQuits(t *testing.T) {
 	}
 }
 
-// A second life takes up the counters, the lines and the incarnations where
-// the first one ended.
+// A restarted producer continues its message counter, line numbers and incarnation number.
 func TestProducerResumes(t *testing.T) {
 	dir := t.TempDir()
 	for range 3 {
@@ -186,7 +185,7 @@ func TestConsumerRecordsAndConfirms(t *testing.T) {
 	dir := t.TempDir()
 	p := start(t, dir, "consumer-shared-1")
 	await(t, p.tail, 50, kind(history.Finish))
-	p.say("drain") // means nothing to a consumer
+	p.say("drain") // a consumer ignores drain
 	await(t, p.tail, 10, kind(history.Requeue))
 	p.say("quit")
 	p.end(nil)
@@ -213,8 +212,8 @@ func TestUnknownCommand(t *testing.T) {
 	}
 }
 
-// consistent checks a process's files against each other: each state line has
-// its history line, in order, and each counter one checksum.
+// consistent checks a process's state file against its history: each state line has its
+// history line, in order, and each counter has only one checksum.
 func consistent(t *testing.T, dir, name string) []history.Event {
 	t.Helper()
 	before, err := os.ReadFile(historyPath(dir, name))
@@ -313,7 +312,7 @@ func TestBadOptions(t *testing.T) {
 	}
 }
 
-// Producers do not all begin with the same broker.
+// Each producer's broker list starts at a different broker.
 func TestBrokers(t *testing.T) {
 	for name, want := range map[string]string{"producer-1": "1 2 3", "producer-3": "3 1 2", "producer-5": "2 3 1", "consumer-shared-1": "1 2 3"} {
 		brokers, err := Options{Name: name, Addresses: []string{"h:1,h:2", "h:3"}}.brokers()
@@ -330,7 +329,7 @@ func TestBrokers(t *testing.T) {
 	}
 }
 
-// Nothing follows a line that could not be written, least of all a send.
+// After a failed write, no further effect is executed, in particular no send.
 func TestFullDisk(t *testing.T) {
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
 	if err != nil {
@@ -341,10 +340,10 @@ func TestFullDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := &book{state: full, history: writer}
+	b := &clientFiles{state: full, history: writer}
 	defer b.close()
 	var carried wires
-	done, err := b.carryOut([]workload.Effect{
+	done, err := b.execute([]workload.Effect{
 		{Kind: workload.FxState, Line: []byte("producer-1-1, attempt\n")},
 		{Kind: workload.FxSend},
 	}, &carried)

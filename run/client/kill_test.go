@@ -11,7 +11,7 @@ import (
 	"pestle/history/stream"
 )
 
-// The test's own program is the process that gets killed.
+// These environment variables make the test binary run as the client process to be killed.
 const (
 	envDir  = "PESTLE_TEST_DIR"
 	envName = "PESTLE_TEST_NAME"
@@ -28,9 +28,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// Real processes are killed at whatever instant it is, four times each. No
-// kill costs a line that the next life does not rebuild, and no counter is
-// used twice.
+// A real producer and consumer are each killed four times at arbitrary moments. The next
+// incarnation rebuilds every lost line, and no counter is used twice.
 func TestKilledProcesses(t *testing.T) {
 	for _, name := range []string{"producer-1", "consumer-shared-1"} {
 		dir := t.TempDir()
@@ -51,7 +50,7 @@ func TestKilledProcesses(t *testing.T) {
 			if err := cmd.Process.Kill(); err != nil {
 				t.Fatal(err)
 			}
-			_ = cmd.Wait() // says that it was killed
+			_ = cmd.Wait() // returns the expected "killed" error
 			_, _ = stdin.Close(), tail.Close()
 		}
 		if err := Reconcile(options(dir, name, nil).Plan, dir, name); err != nil {

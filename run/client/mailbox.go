@@ -6,14 +6,13 @@ import (
 	"pestle/workload"
 )
 
-// mailbox holds the events that clients report until the loop takes them. Put
-// never waits, because the loop may at that moment be waiting for the client.
-// What it holds is bounded by the plan: one answer per open send, and at most
-// RDY deliveries.
+// mailbox queues the client's events for the main loop. put never blocks, because the loop
+// may be waiting for the client at that moment. The plan bounds the queue: one response per
+// pending send, and at most RDY deliveries.
 type mailbox struct {
 	mu     sync.Mutex
 	events []workload.Event
-	filled chan struct{} // holds one when there are events
+	filled chan struct{} // receives a signal when events becomes non-empty
 }
 
 func newMailbox() *mailbox { return &mailbox{filled: make(chan struct{}, 1)} }
@@ -27,8 +26,8 @@ func (b *mailbox) put(e workload.Event) {
 	}
 }
 
-// take returns what was put since the last take, in order. Call it after a
-// receive from filled.
+// take removes and returns all queued events, in order. Call it after receiving from
+// filled.
 func (b *mailbox) take() []workload.Event {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 	"pestle/workload"
 )
 
-// noRequeues is a client that cannot give a delivery back.
+// noRequeues is a client that does not support requeueing.
 type noRequeues struct{ workload.Client }
 
 func (noRequeues) Check(e workload.Effect) error {
@@ -20,7 +20,7 @@ func (noRequeues) Check(e workload.Effect) error {
 	return nil
 }
 
-// The process fails before its history records what its client cannot do.
+// The process fails before its history records an action that its client does not support.
 func TestUnsupportedEffectEndsTheProcess(t *testing.T) {
 	control, harness := io.Pipe()
 	defer func() { _ = harness.Close() }()

@@ -1,10 +1,9 @@
-// Package driver lets a run happen with real processes: it steps the machine of
-// package run, and carries out what that wants. It reads the history streams
-// while they grow, asks the system under test how it is, and writes the harness's
-// own history.
+// Package driver executes a run with real processes. It steps the state machine of package
+// run and executes its effects. It also tails the history streams, polls the status of the
+// system under test, and writes the harness's own history.
 //
-// It never starts or hurts a process itself: where they live is a Host. It never
-// judges: events go to the caller's sink in merged order.
+// A Host starts the processes and injects the faults. The driver checks no properties: it
+// passes events to the caller's sink in merged order.
 //
 //	outcome, err := driver.Run(ctx, driver.Options{Plan: plan, Dir: dir, Host: host, Sink: check.Observe})
 package driver
@@ -30,86 +29,86 @@ import (
 )
 
 const (
-	cycle           = 4 * time.Millisecond   // how often streams are read and the machine looked after
-	longestCycle    = time.Second            // one that took longer was none: the machine stood still
-	requestEvery    = 20 * time.Millisecond  // how often requests of quiet are looked for
-	findWithin      = 5 * time.Second        // how long a broker is looked for that runs already
-	createEvery     = 20 * time.Millisecond  // pause between two tries to make a topic
-	surveyWithin    = 250 * time.Millisecond // how long a survey waits for the slowest broker
-	surveyDoublings = 2                      // how often that is doubled at most
+	cycle           = 4 * time.Millisecond   // interval at which the main loop reads the streams and steps the machine
+	longestCycle    = time.Second            // a longer loop iteration means that the host machine was stalled
+	requestEvery    = 20 * time.Millisecond  // interval between checks for stop-faults requests
+	findWithin      = 5 * time.Second        // timeout for reaching an external broker
+	createEvery     = 20 * time.Millisecond  // pause between attempts to create a topic
+	surveyWithin    = 250 * time.Millisecond // initial timeout of a status poll
+	surveyDoublings = 2                      // maximum number of times that surveyWithin is doubled
 )
 
-// Options say what to run and where.
+// Options configures Run.
 type Options struct {
 	Plan     scenarios.Plan
-	Dir      string                     // run directory with plan.json in it, absolute
-	Host     Host                       // where the processes live; Run closes it
-	Sink     func(*history.Event) error // gets every event in merged order; an error ends the run
-	Progress func(Progress)             // called every cycle; nil: not
+	Dir      string                     // absolute path of the run directory, which contains plan.json
+	Host     Host                       // runs the processes; Run closes it
+	Sink     func(*history.Event) error // receives every event in merged order; an error ends the run
+	Progress func(Progress)             // called on every iteration of the main loop; may be nil
 }
 
-// Progress is where a run is.
+// Progress is a snapshot of a run's phase, counters and elapsed time.
 type Progress struct {
 	run.Progress
-	Elapsed, Total time.Duration // Total is what the plan's timetable foresees at most
-	Planned        int           // faults of the plan
+	Elapsed, Total time.Duration // Total is the longest duration that the plan's phases allow
+	Planned        int           // number of faults in the plan
 }
 
-// Outcome is what there is to say of a run beyond its history.
+// Outcome holds the results of a run that are not in its history.
 type Outcome struct {
 	TargetVersion string
 	Faults        []faults.Entry
 	WarmedUp      bool
-	Interrupted   bool // the context ended first
+	Interrupted   bool // the context was canceled before the run finished
 
-	// LeftOut says why faults of the plan were not carried out, each reason once,
-	// as clauses. A run that left any out proves too little to pass.
+	// LeftOut holds the distinct reasons why planned faults were skipped, each as a clause.
+	// A run that skipped any fault cannot pass.
 	LeftOut []string
 }
 
-// live is one run.
-type live struct {
+// runner holds the state of one call of Run.
+type runner struct {
 	Options
-	system systems.System
-	nodes  []systems.Node
-	lives  map[string]int // by process: incarnations started
+	system       systems.System
+	nodes        []systems.Node
+	incarnations map[string]int // number of incarnations started, by process name
 
-	probing  map[string]context.CancelFunc // by broker: ends the readiness probes of its incarnation
+	probing  map[string]context.CancelFunc // cancels the readiness probes of each broker's current incarnation
 	stopping map[string]bool               // processes whose incarnation was sent SIGTERM
 	graceful []int                         // the system's additional exit codes of a graceful stop
 
-	machine *run.Machine
-	fx      run.Effects
-	news    []run.Event
-	told    chan func() // what goes on beside has something to tell, which is done here
-	ctx     context.Context
+	machine   *run.Machine
+	fx        run.Effects
+	pending   []run.Event
+	callbacks chan func() // callbacks from background goroutines, to be run on the main loop
+	ctx       context.Context
 
-	moveIn     sync.Once
-	neighbours systems.Neighbours // nil: none have settled
-	replaced   []systems.Node
-	sighted    []string         // the topic ("") and the channels that a broker has shown to exist, sorted
-	logMarks   map[string]int64 // by broker: the size of its log when the first of them was shown
+	neighboursOnce sync.Once
+	neighbours     systems.Neighbours // nil until the neighbour workload has been set up
+	replaced       []systems.Node
+	sighted        []string         // sorted names of the channels that a broker has reported; "" is the topic
+	logMarks       map[string]int64 // size of each broker's log when the topic or a channel was first reported
 
-	inbox    *inbox
-	diary    *diary
-	desk     *quiet.Desk
-	asked    []quiet.Request
-	looked   time.Time            // at the desk
-	hurting  map[int]faults.Fault // by Ref: carried out, and not over
-	timeouts int                  // surveys in a row that had too little time
-	began    time.Time
-	version  string
-	failed   error
-	over     bool
+	inbox           *inbox
+	history         *historyWriter
+	desk            *quiet.Desk
+	asked           []quiet.Request
+	lastRequestPoll time.Time            // when stop-faults requests were last checked
+	activeFaults    map[int]faults.Fault // active faults, by Ref
+	timeouts        int                  // consecutive status polls that timed out
+	began           time.Time
+	version         string
+	failed          error
+	over            bool
 }
 
-// Run carries the plan out. An error is a failure of the harness or its
-// surroundings, systems.ErrMissing among them; what happened until then is in the
-// history. The host is closed when it returns.
+// Run executes the plan and closes the host before it returns. An error, such as
+// systems.ErrMissing, is a failure of the harness or its environment. The history holds the
+// events up to that failure.
 func Run(ctx context.Context, o Options) (Outcome, error) {
 	inside, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	l := &live{Options: o, lives: map[string]int{}, told: make(chan func(), 64), ctx: inside, hurting: map[int]faults.Fault{}, began: time.Now()}
+	l := &runner{Options: o, incarnations: map[string]int{}, callbacks: make(chan func(), 64), ctx: inside, activeFaults: map[int]faults.Fault{}, began: time.Now()}
 	if err := l.prepare(ctx); err != nil {
 		interrupted := ctx.Err() != nil && errors.Is(err, ctx.Err())
 		if interrupted {
@@ -117,15 +116,15 @@ func Run(ctx context.Context, o Options) (Outcome, error) {
 		}
 		return Outcome{Interrupted: interrupted}, errors.Join(err, l.Host.Close(), l.closeDesk())
 	}
-	l.inform(run.Event{})
+	l.enqueue(run.Event{})
 	for last := time.Now(); !l.over && l.failed == nil && ctx.Err() == nil; {
-		l.turn()
+		l.runCycle()
 		select {
 		case <-ctx.Done():
 		case <-time.After(cycle):
 		}
 		if took := time.Since(last); took > longestCycle {
-			l.inform(run.Event{Kind: run.Stood, For: int64(took)})
+			l.enqueue(run.Event{Kind: run.Stood, For: int64(took)})
 		}
 		last = time.Now()
 	}
@@ -137,8 +136,9 @@ func Run(ctx context.Context, o Options) (Outcome, error) {
 	return out, errors.Join(l.failed, l.shutDown())
 }
 
-// prepare makes everything but processes.
-func (l *live) prepare(ctx context.Context) error {
+// prepare sets up the directories, the host, the state machine and the history streams. It
+// starts no processes.
+func (l *runner) prepare(ctx context.Context) error {
 	layout := Layout{Plan: l.Plan, Dir: l.Dir, Processes: scenarios.Cast(l.Plan)}
 	if err := layout.makeDirs(); err != nil {
 		return err
@@ -159,26 +159,27 @@ func (l *live) prepare(ctx context.Context) error {
 	}
 	l.nodes = layout.nodes(l.Host.Address)
 	for i := range l.Plan.Target.Running {
-		if err := l.find(ctx, l.nodes[i]); err != nil {
+		if err := l.checkExternal(ctx, l.nodes[i]); err != nil {
 			return err
 		}
 	}
 	l.machine = run.New(run.Config{Plan: l.Plan, Seed: l.Plan.Seed, Cannot: l.cannot, Blind: true})
 	l.inbox = newInbox(l.Dir, scenarios.Streams(l.Plan), l.Sink)
-	l.diary, err = newDiary(filepath.Join(l.Dir, "history", scenarios.Harness+".ndjson"))
+	l.history, err = newHistoryWriter(filepath.Join(l.Dir, "history", scenarios.Harness+".ndjson"))
 	return err
 }
 
 // use sets the system under test.
-func (l *live) use(system systems.System) {
+func (l *runner) use(system systems.System) {
 	l.system, l.probing, l.stopping = system, map[string]context.CancelFunc{}, map[string]bool{}
 	if stopper, ok := system.(systems.GracefulStopper); ok {
 		l.graceful = stopper.GracefulExitCodes()
 	}
 }
 
-// find checks that a broker of target.running is ready, and of a release that can work.
-func (l *live) find(ctx context.Context, n systems.Node) error {
+// checkExternal checks that a broker in target.running is ready and has a supported
+// version.
+func (l *runner) checkExternal(ctx context.Context, n systems.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, findWithin)
 	defer cancel()
 	ready, _ := l.awaitReady(ctx, n)
@@ -192,30 +193,31 @@ func (l *live) find(ctx context.Context, n systems.Node) error {
 		return fmt.Errorf("%s at %s (target.running.%d): %w", n.Name, n.TCP, n.Number-1, err)
 	}
 	if !ready {
-		why := strings.TrimPrefix(version, "unknown: ") // without an answer, the version is the error
+		why := strings.TrimPrefix(version, "unknown: ") // if the broker did not respond, version holds the error
 		return fmt.Errorf("%s, which should run at %s, is not ready: %s; start it, or correct target.running.%d", n.Name, n.TCP, why, n.Number-1)
 	}
 	return nil
 }
 
-// turn takes what has happened since the last one.
-func (l *live) turn() {
-	l.hear()
+// runCycle runs one iteration of the main loop: it collects new events, steps the machine
+// and executes the effects.
+func (l *runner) runCycle() {
+	l.collectReports()
 	l.check(l.inbox.read(l.observe))
-	l.requests()
-	if len(l.news) == 0 && stream.Now() >= l.machine.NextDeadline() {
-		l.inform(run.Event{})
+	l.pollQuietRequests()
+	if len(l.pending) == 0 && stream.Now() >= l.machine.NextDeadline() {
+		l.enqueue(run.Event{})
 	}
-	for len(l.news) > 0 && !l.over && l.failed == nil {
-		ev := l.news[0]
-		l.news = l.news[1:]
+	for len(l.pending) > 0 && !l.over && l.failed == nil {
+		ev := l.pending[0]
+		l.pending = l.pending[1:]
 		l.fx.Reset()
 		l.machine.Step(stream.Now(), ev, &l.fx)
 		for i := range l.fx.List {
-			l.carryOut(&l.fx.List[i])
+			l.execute(&l.fx.List[i])
 		}
 	}
-	l.check(l.diary.written())
+	l.check(l.history.applyWatermarks())
 	if l.Progress != nil {
 		p := l.Plan.Phases
 		l.Progress(Progress{
@@ -225,23 +227,24 @@ func (l *live) turn() {
 	}
 }
 
-// hear takes everything that the host and what goes on beside have to tell.
-func (l *live) hear() {
+// collectReports handles all pending exits, fault reports and background callbacks without
+// blocking.
+func (l *runner) collectReports() {
 	for {
 		select {
 		case e := <-l.Host.Exits():
-			for told := true; told; { // what it had felt is told before
+			for told := true; told; { // handle fault reports before the exit that they may have caused
 				select {
 				case a := <-l.Host.Actuations():
-					l.actuated(a)
+					l.handleActuation(a)
 				default:
 					told = false
 				}
 			}
 			l.exited(e)
 		case a := <-l.Host.Actuations():
-			l.actuated(a)
-		case tell := <-l.told:
+			l.handleActuation(a)
+		case tell := <-l.callbacks:
 			tell()
 		default:
 			return
@@ -249,66 +252,67 @@ func (l *live) hear() {
 	}
 }
 
-// inform has something for the machine.
-func (l *live) inform(ev run.Event) { l.news = append(l.news, ev) }
+// enqueue queues an event for the state machine.
+func (l *runner) enqueue(ev run.Event) { l.pending = append(l.pending, ev) }
 
-// later does something here that goes on beside has found out.
-func (l *live) later(do func()) {
+// post schedules do to run on the main loop. Background goroutines use it to deliver their
+// results.
+func (l *runner) post(do func()) {
 	select {
-	case l.told <- do:
+	case l.callbacks <- do:
 	case <-l.ctx.Done():
 	}
 }
 
-func (l *live) observe(e history.Event) { l.machine.Observe(stream.Now(), e) }
+func (l *runner) observe(e history.Event) { l.machine.Observe(stream.Now(), e) }
 
-// check keeps the first failure of the harness, which ends the run.
-func (l *live) check(err error) {
+// check records the first harness error, which ends the run.
+func (l *runner) check(err error) {
 	if l.failed == nil {
 		l.failed = err
 	}
 }
 
-// requests takes what the workload asks for.
-func (l *live) requests() {
-	if time.Since(l.looked) < requestEvery {
+// pollQuietRequests passes the workload's new stop-faults requests to the state machine.
+func (l *runner) pollQuietRequests() {
+	if time.Since(l.lastRequestPoll) < requestEvery {
 		return
 	}
-	l.looked = time.Now()
+	l.lastRequestPoll = time.Now()
 	came, err := l.desk.Requests()
 	l.check(err)
 	for _, r := range came {
 		l.asked = append(l.asked, r)
-		l.inform(run.Event{Kind: run.Asked, For: int64(r.Seconds) * int64(time.Second)})
+		l.enqueue(run.Event{Kind: run.Asked, For: int64(r.Seconds) * int64(time.Second)})
 	}
 }
 
-// grant tells those who wait that there is quiet.
-func (l *live) grant(until int64) {
+// grant answers all pending stop-faults requests: no fault starts before until.
+func (l *runner) grant(until int64) {
 	for _, r := range l.asked {
 		l.check(l.desk.Answer(r, quiet.Answer{Quiet: true, Until: until}))
 	}
 	l.asked = nil
 }
 
-func (l *live) closeDesk() error {
+func (l *runner) closeDesk() error {
 	if l.desk == nil {
 		return nil
 	}
 	return l.desk.Close()
 }
 
-// shutDown ends what still runs and closes the streams. It goes on whatever
-// fails: nothing may stay behind. The histories of the workload are completed
-// from its state files, now that all of it is gone.
-func (l *live) shutDown() error {
+// shutDown stops all remaining processes and closes the history streams. It continues after
+// errors so that nothing is left behind. Once the clients have exited, it completes their
+// histories from their state files.
+func (l *runner) shutDown() error {
 	errs := []error{l.Host.Close()}
 	for _, name := range scenarios.Streams(l.Plan) {
-		if l.lives[name] > 0 {
+		if l.incarnations[name] > 0 {
 			errs = append(errs, client.Reconcile(l.Plan, l.Dir, name))
-			l.inbox.open(name) // what was added is still to be read
+			l.inbox.open(name) // reopen the stream to read the lines that Reconcile added
 		}
 	}
-	errs = append(errs, l.diary.end(history.Event{Ev: history.Phase, What: history.PhaseEnd}))
+	errs = append(errs, l.history.end(history.Event{Ev: history.Phase, What: history.PhaseEnd}))
 	return errors.Join(append(errs, l.inbox.finish(l.observe), l.closeDesk())...)
 }

@@ -23,14 +23,14 @@ import (
 	"pestle/systems"
 )
 
-// scripted is a host whose processes are only names. What a signal does is the
-// test's affair; the brokers answer.
+// scripted is a fake Host without real processes. The test decides what signals do, and the
+// brokers always respond.
 type scripted struct {
 	address string
 	exits   chan Exit
 	answers chan Actuation
-	numb    bool  // signals and faults do nothing, and the host does not know
-	refuse  error // of the preparation
+	numb    bool  // signals and faults silently have no effect
+	refuse  error // error for Prepare to return
 
 	mu    sync.Mutex
 	lives map[string]int
@@ -99,21 +99,21 @@ func (s *scripted) Impose(f faults.Fault) {
 	s.answers <- Actuation{Ref: f.Ref, Edge: Imposed}
 }
 
-// begun is a run whose machine has not been stepped.
-func begun(t *testing.T, host *scripted, list ...faults.Fault) *live {
+// begun returns a prepared runner whose state machine has not been stepped yet.
+func begun(t *testing.T, host *scripted, list ...faults.Fault) *runner {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
-	l := &live{
+	l := &runner{
 		Options: Options{
 			Plan: scenarios.Plan{Target: scenarios.Target{Kind: "pestle", Nodes: 3}, Faults: list, Phases: scenarios.Phases{Chaos: int64(time.Hour), WarmUpWithin: int64(time.Hour)}},
 			Dir:  t.TempDir(), Host: host, Sink: func(*history.Event) error { return nil },
 		},
-		lives: map[string]int{}, told: make(chan func(), 64), ctx: ctx, hurting: map[int]faults.Fault{}, began: time.Now(),
+		incarnations: map[string]int{}, callbacks: make(chan func(), 64), ctx: ctx, activeFaults: map[int]faults.Fault{}, began: time.Now(),
 	}
 	if err := l.prepare(ctx); err != nil {
 		t.Fatal(err)
 	}
-	l.inform(run.Event{})
+	l.enqueue(run.Event{})
 	t.Cleanup(func() {
 		cancel()
 		if err := errors.Join(l.failed, l.shutDown()); err != nil {
@@ -123,20 +123,20 @@ func begun(t *testing.T, host *scripted, list ...faults.Fault) *live {
 	return l
 }
 
-// until turns until done says so.
-func until(t *testing.T, l *live, done func() bool) {
+// until runs the main loop until done returns true.
+func until(t *testing.T, l *runner, done func() bool) {
 	t.Helper()
 	for !done() {
 		if l.failed != nil || t.Context().Err() != nil {
 			t.Fatal(l.failed, t.Context().Err())
 		}
-		l.turn()
+		l.runCycle()
 		time.Sleep(time.Millisecond)
 	}
 }
 
 // lines returns the harness's own history as "what target edge", without notes.
-func lines(t *testing.T, l *live) (list []string) {
+func lines(t *testing.T, l *runner) (list []string) {
 	t.Helper()
 	events, err := stream.ReadFile(filepath.Join(l.Dir, "history", scenarios.Harness+".ndjson"))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -150,13 +150,13 @@ func lines(t *testing.T, l *live) (list []string) {
 	return list
 }
 
-// ended tells whether a fault has.
-func ended(l *live, ref int) func() bool {
+// ended returns a function that reports whether fault ref has ended.
+func ended(l *runner, ref int) func() bool {
 	return func() bool { f := l.machine.Faults(); return f != nil && f[ref-1].Ended != faults.Never }
 }
 
-// Each kind that is a signal, and one that is the host's, has a line that it took
-// effect when something is different by it, not when it was asked for.
+// A fault, whether a signal or injected by the host, is recorded as effective only when it
+// changes something, not when it is requested.
 func TestEvidence(t *testing.T) {
 	for _, k := range []faults.Kind{faults.Kill, faults.Stop, faults.Wipe, faults.Cut} {
 		for _, numb := range []bool{false, true} {
@@ -168,7 +168,7 @@ func TestEvidence(t *testing.T) {
 			} else {
 				until(t, l, func() bool { f := l.machine.Faults(); return f != nil && f[0].Asked != faults.Never })
 			}
-			l.turn()
+			l.runCycle()
 			want := []string{string(k) + " broker-1 effective", string(k) + " broker-1 ended"}
 			if numb {
 				want = nil
@@ -180,11 +180,11 @@ func TestEvidence(t *testing.T) {
 	}
 }
 
-// What a fault has changed is told later than it was, and bears a moment before
-// it: whatever the harness writes meanwhile comes behind.
+// A fault's effect is reported late but backdated, so lines that the harness writes in the
+// meantime come after it.
 func TestAConsequenceIsNotOlderThanItsCause(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "harness.ndjson")
-	d, err := newDiary(path)
+	d, err := newHistoryWriter(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -192,9 +192,9 @@ func TestAConsequenceIsNotOlderThanItsCause(t *testing.T) {
 	asked := d.open[1]
 	for _, do := range []func() error{
 		func() error { return d.note(history.Event{Ev: history.Note, What: history.NoteReady}) },
-		func() error { d.settle(1, asked); return d.written() },
+		func() error { d.settle(1, asked); return d.applyWatermarks() },
 		func() error { return d.note(history.Event{T: asked, Ev: history.Fault, What: "cut"}) },
-		func() error { d.settle(1, stream.Now()+1e9); return d.written() },
+		func() error { d.settle(1, stream.Now()+1e9); return d.applyWatermarks() },
 	} {
 		if len(d.waiting) == 0 && d.open[1] != asked {
 			t.Error("something was written before it was known what the fault had changed")
@@ -212,7 +212,7 @@ func TestAConsequenceIsNotOlderThanItsCause(t *testing.T) {
 	}
 }
 
-// How a process has ended is told by its signal, its exit code and its log.
+// An exit is classified by its signal, its exit code and the log.
 func TestEndOf(t *testing.T) {
 	for name, c := range map[string]struct {
 		exit  Exit
@@ -233,8 +233,7 @@ func TestEndOf(t *testing.T) {
 	}
 }
 
-// A host that cannot be prepared is closed all the same, and an interrupt is no
-// failure.
+// A host is closed even if Prepare fails, and an interrupt is not an error.
 func TestEndsOfARun(t *testing.T) {
 	host := newScripted(t)
 	host.refuse = systems.ErrMissing
@@ -273,7 +272,7 @@ func TestLastWords(t *testing.T) {
 	}
 }
 
-// slow is a system that tells who leads only to who has time.
+// slow is a system whose status poll names the leader only if its timeout is long enough.
 type slow struct{ systems.System }
 
 func (slow) Survey(ctx context.Context, _ []systems.Node, _ string) (s history.Survey) {
@@ -284,11 +283,11 @@ func (slow) Survey(ctx context.Context, _ []systems.Node, _ string) (s history.S
 }
 
 func TestASurveyGetsMoreTimeUntilItFindsTheLeader(t *testing.T) {
-	l := &live{system: slow{}, told: make(chan func(), 1), ctx: t.Context()}
+	l := &runner{system: slow{}, callbacks: make(chan func(), 1), ctx: t.Context()}
 	var got []int
 	for _, within := range []time.Duration{0, 0, 0, time.Hour} {
-		l.survey(nil, within)
-		(<-l.told)()
+		l.pollStatus(nil, within)
+		(<-l.callbacks)()
 		got = append(got, l.timeouts)
 	}
 	if want := []int{1, 2, 2, 0}; !slices.Equal(got, want) {
@@ -296,7 +295,7 @@ func TestASurveyGetsMoreTimeUntilItFindsTheLeader(t *testing.T) {
 	}
 }
 
-// grumbler is neighbours who always complain.
+// grumbler is a neighbour workload that always reports a problem.
 type grumbler struct{}
 
 func (grumbler) Disturb(context.Context) {}
@@ -304,14 +303,15 @@ func (grumbler) Complaints(context.Context, []systems.Node, []systems.Node) []st
 	return []string{"this", "that"}
 }
 
-// What the neighbours complain of until their time is over is in the history.
+// A problem that the neighbour workload reports until the timeout is recorded in the
+// history.
 func TestComplaintsAreNoted(t *testing.T) {
 	l := begun(t, newScripted(t))
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
 	l.neighbours, l.ctx = grumbler{}, over
-	l.visit()
-	l.check(l.diary.written())
+	l.checkNeighbours()
+	l.check(l.history.applyWatermarks())
 	events, err := stream.ReadFile(filepath.Join(l.Dir, "history", scenarios.Harness+".ndjson"))
 	if err != nil || !slices.ContainsFunc(events, func(e history.Event) bool {
 		return e.What == history.NoteInvariant && e.Text == "neighbours: this; that"

@@ -8,118 +8,116 @@ import (
 	"pestle/systems"
 )
 
-// Host is where the processes of a run live: this machine, containers, a test.
-// It knows how a process is started and hurt, and nothing of phases, schedules
-// or verdicts.
+// Host runs the processes of a run, for example on this machine or in containers. It starts
+// processes and injects faults, but knows nothing of phases, schedules or verdicts.
 //
-// One goroutine, the driver's, calls it, but for Signal and Pid. No call waits for what
-// it begins: what became of it comes on the channels. A call may take some ten
-// milliseconds; while it does, the whole run stands still. An error of a call
-// is a failure of the harness and ends the run.
+// All methods except Signal and Pid are called from the driver's goroutine only. They start
+// their work without waiting for it, and report results on the Exits and Actuations
+// channels. A call blocks the whole run, so it should take no more than tens of
+// milliseconds. A returned error is a harness failure and ends the run.
 type Host interface {
-	// Prepare makes everything but processes, and does wait: after it every
-	// process of the layout can be started. It fails with systems.ErrMissing when
-	// the system under test is not to be had here. Close is called whether it
-	// failed or not.
+	// Prepare blocks until every process of the layout can be started, but starts none. It
+	// fails with systems.ErrMissing if the system under test is not available. Close is
+	// called even if Prepare fails.
 	Prepare(ctx context.Context, l Layout) error
 
-	// Address tells where a broker is reached, by its number from 1. It is known
-	// once Prepare is over, and stays the same when the broker is started again.
+	// Address returns the endpoints of a broker, numbered from 1. They are known after
+	// Prepare and do not change when the broker restarts.
 	Address(broker int) systems.Endpoints
 
-	// Start begins an incarnation of a process that does not run. Its output is
-	// appended to logs/<process>.log of the run directory. That it could not be
-	// started is the error, or an Exit with Err.
+	// Start starts a new incarnation of a stopped process. Its output is appended to
+	// logs/<process>.log in the run directory. A failure to start is either returned or
+	// reported as an Exit with Err set.
 	Start(process string) error
 
-	// Signal sends SIGTERM, SIGKILL, SIGSTOP or SIGCONT, and has sent it when it
-	// returns; after SIGSTOP the process does stand still. It is called while other
-	// calls, also of itself, are under way, and may take its time. Of a process that
-	// has just ended by itself its error is os.ErrProcessDone: its Exit is on the
-	// way.
+	// Signal sends SIGTERM, SIGKILL, SIGSTOP or SIGCONT and returns once the signal is
+	// sent, or for SIGSTOP once the process has stopped. It may block and must be safe for
+	// concurrent use. If the process has just exited, Signal returns os.ErrProcessDone and
+	// an Exit follows.
 	Signal(process string, s syscall.Signal) error
 
-	// Pid returns the id that a process has on this machine, or 0 if it has none now.
-	// It is called while other calls are under way, and may take its time.
+	// Pid returns the process's id on this machine, or 0 if it currently has none. It may
+	// block and must be safe for concurrent use.
 	Pid(ctx context.Context, process string) int
 
-	// Tell writes one control line, without its newline, to a workload process.
+	// Tell sends a control command to a workload process. line has no trailing newline.
 	Tell(process, line string) error
 
-	// Exits has one value for each incarnation that was started, once it is gone
-	// and its last output is in its log.
+	// Exits delivers one value for each started incarnation, after it has exited and all
+	// its output is in its log.
 	Exits() <-chan Exit
 
-	// LastWords are the last lines of a process's log, and whether they are those
-	// of a crash.
+	// LastWords returns the tail of a process's log and reports whether the log shows a
+	// crash.
 	LastWords(process string) (words string, crash bool)
 
-	// LoseData empties the data directory of a broker that does not run.
+	// LoseData empties the data directory of a stopped broker.
 	LoseData(broker string) error
 
-	// Can tells why it cannot carry a fault out, in a clause for the verdict
-	// ("the kernel has no nfqueue: …"), or "". It is asked once for each fault of
-	// the plan after Prepare. The fault's target may be a selector still. Kill,
-	// stop, pause, wipe and replace are not asked for: every host has them.
+	// Can returns "" if the host can inject f, and otherwise a clause for the verdict ("the
+	// kernel has no nfqueue: …"). It is called once for each planned fault, after Prepare,
+	// when the fault's target may still be a selector. It is not called for kill, stop,
+	// pause, wipe and replace, which every host supports.
 	Can(f faults.Fault) (why string)
 
-	// Impose begins a fault that is none of those five. Its target, peer and side
-	// are processes. The host answers with one Actuation of Imposed, or one with
-	// Err, and tells by others what the fault has changed, as it finds out.
+	// Impose injects a fault other than kill, stop, pause, wipe or replace. The fault's
+	// target, peer and side are process names. The host responds with one Actuation that
+	// has the edge Imposed or an Err, and reports the fault's effects in further Actuations
+	// as it observes them.
 	//
-	// Faults that end a process (power-loss, out-of-memory) end it by SIGKILL; its
-	// Exit shows it. They are not lifted: the process is started again after
-	// Fault.For, and the host undoes then what kept it from working.
+	// Faults that end a process (power-loss, out-of-memory) use SIGKILL and produce an
+	// Exit. Lift is not called for them: the process is restarted after Fault.For, and the
+	// host removes the fault at that restart.
 	Impose(f faults.Fault)
 
-	// Lift ends a fault. The host tells what it has changed by then, and answers
-	// with one Actuation of Lifted, or one with Err. Faults that are over at once
-	// (Spec.MaxFor 0) are not lifted. That the target does not run any more is no
-	// error.
+	// Lift heals a fault. The host reports the fault's effects so far and then sends one
+	// Actuation that has the edge Lifted or an Err. Lift is not called for instantaneous
+	// faults (Spec.MaxFor 0). It is not an error if the target has exited.
 	Lift(f faults.Fault)
 
-	// Actuations tells of Impose and Lift.
+	// Actuations delivers the results of Impose and Lift.
 	Actuations() <-chan Actuation
 
-	// Close ends what still runs, removes what the host made, but for the files
-	// of the run directory, and waits until it is gone.
+	// Close stops all remaining processes and removes everything the host created, except
+	// the files in the run directory. It waits until the cleanup is complete.
 	Close() error
 }
 
-// Exit is the end of an incarnation.
+// Exit reports that an incarnation of a process has exited.
 type Exit struct {
 	Process string
-	Life    int            // which incarnation, from 1: how often Start was called; 0 with Err: none in particular
-	Code    int            // exit code; meaningless when Signal is set or Err is
-	Signal  syscall.Signal // that ended it; 0: it ended itself
-	How     string         // the same for people: "exit status 2", "signal: killed", "out of memory"
-	Err     error          // the incarnation could not be started, its end not be seen, or what it lives in is lost
+	Life    int            // incarnation number, from 1; may be 0 if Err is set and concerns no particular incarnation
+	Code    int            // exit code; meaningless if Signal or Err is set
+	Signal  syscall.Signal // the signal that ended the process, or 0 if it exited on its own
+	How     string         // human-readable cause: "exit status 2", "signal: killed", "out of memory"
+	Err     error          // set if the process could not be started or waited for, or its environment was lost
 }
 
-// Edge is what an Actuation tells of a fault.
+// Edge is the kind of report that an Actuation makes about a fault.
 type Edge uint8
 
-// The edges.
+// The kinds of fault reports.
 const (
-	Looked  Edge = iota // somebody has looked at what it has changed: On, until At
-	Imposed             // it was carried out; what it changes from now on it is the cause of
-	Lifted              // it is healed, and has changed nothing more than was told
+	Looked  Edge = iota // the host sampled the fault's effects: On lists those up to time At
+	Imposed             // the fault was injected and may take effect from now on
+	Lifted              // the fault was healed, and all its effects have been reported
 )
 
-// Actuation tells what became of a fault.
+// Actuation is a host's report that a fault was injected, took effect, was healed or
+// failed.
 type Actuation struct {
 	Ref      int
 	Edge     Edge
-	On       []Link // Looked: what it had changed something of when it was looked at
-	At       int64  // Looked: CLOCK_MONOTONIC ns of before the look; a later one finds all that is not in On
-	Evidence string // for people, one line: a counter, an exit code
-	Err      error  // it could not be done, and says which fault and why: the run ends
+	On       []Link // for Looked: the processes and links on which the fault had taken effect
+	At       int64  // for Looked: CLOCK_MONOTONIC ns just before sampling; effects missing from On are later
+	Evidence string // one human-readable line, such as a counter or an exit code
+	Err      error  // names the fault and why injecting or healing it failed; ends the run
 }
 
-// Link is a process, or two: what is between them.
+// Link identifies the connection between two processes, or a single process if Peer is "".
 type Link struct{ Process, Peer string }
 
-// Links returns pairs of a process and its peer as links.
+// Links converts (process, peer) pairs to Links.
 func Links(pairs [][2]string) (links []Link) {
 	for _, p := range pairs {
 		links = append(links, Link{p[0], p[1]})

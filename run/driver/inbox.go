@@ -8,10 +8,9 @@ import (
 	"pestle/scenarios"
 )
 
-// inbox reads the run's history streams while they grow and hands their
-// events on in merged order.
+// inbox tails the run's history streams and passes their events to sink in merged order.
 type inbox struct {
-	tails  []tail // in the order of the names: what is read first never depends on a map
+	tails  []tail // a slice, not a map, so that the read order is deterministic
 	merger *history.Merger
 	sink   func(*history.Event) error
 }
@@ -35,13 +34,13 @@ func newInbox(dir string, names []string, sink func(*history.Event) error) *inbo
 	return b
 }
 
-// open says that the process is about to be started.
+// open resumes reading the stream of a process that is about to start.
 func (b *inbox) open(name string) {
 	b.merger.Reopen(name)
 	b.tail(name).closed = false
 }
 
-// close says that the process is gone; its last lines are read first.
+// close reads the last lines of an exited process and marks its stream closed.
 func (b *inbox) close(name string, observe func(history.Event)) error {
 	t := b.tail(name)
 	if err := b.drain(t, observe); err != nil {
@@ -61,8 +60,8 @@ func (b *inbox) tail(name string) *tail {
 	panic("driver: no history stream of " + name)
 }
 
-// read takes what was written since the last call: observe sees it at once,
-// the sink in merged order as far as that is settled.
+// read reads the events written since the previous call. observe receives them at once; the
+// sink receives them as soon as their merged order is certain.
 func (b *inbox) read(observe func(history.Event)) error {
 	for i := range b.tails {
 		if b.tails[i].closed {
@@ -102,8 +101,8 @@ func (b *inbox) release() error {
 	return nil
 }
 
-// finish reads to the end of every stream, hands on all that is left and
-// closes the files.
+// finish reads every stream to its end, passes all remaining events to the sink and closes
+// the files.
 func (b *inbox) finish(observe func(history.Event)) error {
 	for i := range b.tails {
 		t := &b.tails[i]

@@ -14,27 +14,27 @@ import (
 	"pestle/systems/catalog"
 )
 
-// PlanName is the plan's file in a run directory; the workload reads it.
+// PlanName is the name of the plan file in a run directory. The workload processes read it.
 const PlanName = "plan.json"
 
-// Layout is what a run consists of: the processes that a Host has to be able
-// to start.
+// Layout describes a run's directory and the processes that a Host must be able to start.
 type Layout struct {
 	Plan      scenarios.Plan
-	Dir       string // run directory on this machine, absolute, with plan.json, history/, logs/, state/ and data/<broker>/ in it
+	Dir       string // absolute path of the run directory, which holds plan.json, history/, logs/, state/ and data/<broker>/
 	Processes []scenarios.Process
 }
 
-// Site is how the processes see the place they live in.
+// Site holds paths and addresses as a run's processes see them, for example from inside a
+// container.
 type Site struct {
-	Program string                             // Pestle's own binary
+	Program string                             // path of the Pestle binary
 	Dir     string                             // the run directory
-	Address func(broker int) systems.Endpoints // from 1
-	Flags   []string                           // for each of Pestle's brokers beside those of the plan
+	Address func(broker int) systems.Endpoints // returns the endpoints of a broker, numbered from 1
+	Flags   []string                           // flags for each Pestle broker, in addition to the plan's
 	Quiet   string                             // path of the stop-faults command
 }
 
-// makeDirs makes the directories of the run.
+// makeDirs creates the subdirectories of the run directory.
 func (l Layout) makeDirs() error {
 	dirs := []string{"history", "logs", "state"}
 	for _, p := range l.Processes {
@@ -60,8 +60,8 @@ func (l Layout) nodes(address func(int) systems.Endpoints) (list []systems.Node)
 	return list
 }
 
-// Prepare has the system under test make what its nodes need, and returns the
-// processes beside them.
+// Prepare lets the system under test create the resources its nodes need, and returns the
+// companion processes to run beside them.
 func (l Layout) Prepare(ctx context.Context, at Site) ([]systems.Companion, error) {
 	system, err := catalog.Open(l.Plan.Target)
 	if err != nil {
@@ -77,7 +77,7 @@ func (l Layout) site(at Site) systems.Site {
 	return systems.Site{Program: at.Program, Dir: at.Dir, Nodes: l.nodes(at.Address), Flags: at.Flags}
 }
 
-// Command returns how a process is started, the same at every start.
+// Command returns the command that starts process p. It is the same for every incarnation.
 func (l Layout) Command(p scenarios.Process, at Site) (systems.Command, error) {
 	site := l.site(at)
 	if p.Role == faults.Broker {

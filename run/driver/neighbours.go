@@ -13,12 +13,13 @@ import (
 	"pestle/systems/target"
 )
 
-// A complaint of the neighbours counts when it has stood for so long; they are asked so often.
+// A problem reported by the neighbour workload is a violation if it persists for
+// complaintFor. It is rechecked every complaintEvery.
 const complaintFor, complaintEvery = 20 * time.Second, 200 * time.Millisecond
 
-// settle gives the brokers the neighbours of the plan. It goes on beside the run, and returns
-// how long it took, in ns.
-func (l *live) settle(nodes []systems.Node) (took int64) {
+// setUpNeighbours creates the plan's neighbour workload on the brokers and returns how long
+// that took, in ns. It runs on a background goroutine.
+func (l *runner) setUpNeighbours(nodes []systems.Node) (took int64) {
 	system, shared := l.system.(systems.Shared)
 	if !shared || l.Plan.Workload.Neighbours == (target.Neighbours{}) {
 		return 0
@@ -29,23 +30,23 @@ func (l *live) settle(nodes []systems.Node) (took int64) {
 		return 0 // the run is over
 	}
 	took = int64(time.Since(began))
-	l.later(func() {
-		l.check(l.diary.note(history.Event{Ev: history.Note, What: history.NoteSettled, Defer: took}))
+	l.post(func() {
+		l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteSettled, Defer: took}))
 		l.neighbours = neighbours
-		l.weigh()
+		l.recordMemory()
 		neighbours.Disturb(l.ctx)
 	})
 	return took
 }
 
-// visit notes, after the drain, what the neighbours complain of, and what they have cost.
-// The run stands still meanwhile.
-func (l *live) visit() {
+// checkNeighbours records, after the drain, the brokers' memory use and any problem that
+// the neighbour workload keeps reporting. It blocks the run.
+func (l *runner) checkNeighbours() {
 	if l.neighbours == nil {
 		return
 	}
-	l.weigh()
-	l.check(l.diary.note(history.Event{Ev: history.Note, What: history.NoteWatched, Text: history.InvariantNeighbours}))
+	l.recordMemory()
+	l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteWatched, Text: history.InvariantNeighbours}))
 	ctx, cancel := context.WithTimeout(l.ctx, complaintFor)
 	defer cancel()
 	var stands string
@@ -54,8 +55,8 @@ func (l *live) visit() {
 		if complaint == "" {
 			return
 		}
-		if ctx.Err() != nil { // which may have cut this one short
-			l.check(l.diary.note(history.Event{
+		if ctx.Err() != nil { // the timeout may have cut the last check short, so prefer the previous result
+			l.check(l.history.note(history.Event{
 				Ev: history.Note, What: history.NoteInvariant, Target: "the cluster", Text: history.InvariantNeighbours + ": " + cmp.Or(stands, complaint),
 			}))
 			return
@@ -64,11 +65,11 @@ func (l *live) visit() {
 	}
 }
 
-// weigh notes how much memory each broker has that runs.
-func (l *live) weigh() {
+// recordMemory records the resident memory of each running broker.
+func (l *runner) recordMemory() {
 	for _, n := range l.members("") {
 		if bytes := proctree.Resident(l.Host.Pid(l.ctx, n.Name)); bytes > 0 {
-			l.check(l.diary.note(history.Event{Ev: history.Note, What: history.NoteMemory, Target: n.Name, Size: min(bytes, math.MaxInt32)})) // the most that a line takes
+			l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteMemory, Target: n.Name, Size: min(bytes, math.MaxInt32)})) // MaxInt32 is the largest size a history line can hold
 		}
 	}
 }

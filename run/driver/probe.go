@@ -17,24 +17,25 @@ const (
 	probePauseShare = 8
 )
 
-// probe tells the machine when a starting broker is ready. It gives up when that incarnation
-// of the broker exits.
-func (l *live) probe(n systems.Node) {
+// probe notifies the state machine when a starting broker becomes ready. It gives up when
+// that incarnation of the broker exits.
+func (l *runner) probe(n systems.Node) {
 	ctx, cancel := context.WithCancel(l.ctx)
 	l.probing[n.Name] = cancel
 	go func() {
 		if ready, apart := l.awaitReady(ctx, n); ready {
-			l.later(func() {
+			l.post(func() {
 				if ctx.Err() == nil {
-					l.inform(run.Event{Kind: run.Ready, Process: n.Name, Text: apart})
+					l.enqueue(run.Event{Kind: run.Ready, Process: n.Name, Text: apart})
 				}
 			})
 		}
 	}()
 }
 
-// awaitReady asks a broker until it is ready or ctx ends.
-func (l *live) awaitReady(ctx context.Context, n systems.Node) (ready bool, apart string) {
+// awaitReady polls a broker until it is ready or ctx is done. apart is the reason if the
+// broker is quarantined.
+func (l *runner) awaitReady(ctx context.Context, n systems.Node) (ready bool, apart string) {
 	for began := time.Now(); ; {
 		if ready, apart := l.system.Ready(ctx, n); ready {
 			return true, apart

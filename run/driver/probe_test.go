@@ -22,17 +22,17 @@ func (s *slowStarter) Ready(context.Context, systems.Node) (bool, string) {
 	return !time.Now().Before(s.readyAt), ""
 }
 
-func starting(t *testing.T, system systems.System) *live {
-	l := &live{
+func starting(t *testing.T, system systems.System) *runner {
+	l := &runner{
 		Options: Options{Host: &scripted{lives: map[string]int{}}}, nodes: []systems.Node{{Name: "broker-1"}},
-		lives: map[string]int{"broker-1": 1}, told: make(chan func(), 1), ctx: t.Context(),
+		incarnations: map[string]int{"broker-1": 1}, callbacks: make(chan func(), 1), ctx: t.Context(),
 	}
 	l.use(system)
 	l.start("broker-1")
 	return l
 }
 
-// NATS logs a warning for each failed health check.
+// Readiness probes back off, because NATS logs a warning for each failed health check.
 func TestProbesBackOff(t *testing.T) {
 	for _, c := range []struct {
 		start, delay time.Duration
@@ -44,7 +44,7 @@ func TestProbesBackOff(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			system := &slowStarter{readyAt: time.Now().Add(c.start)}
-			<-starting(t, system).told
+			<-starting(t, system).callbacks
 			if delay, probes := time.Since(system.readyAt), system.probes.Load(); delay > c.delay || probes > c.probes {
 				t.Errorf("a start of %v is seen %v late after %d probes, want at most %v and %d", c.start, delay, probes, c.delay, c.probes)
 			}
@@ -58,7 +58,7 @@ func TestProbesEndWithTheIncarnation(t *testing.T) {
 		l := starting(t, system)
 		synctest.Wait()
 		l.exited(Exit{Process: "broker-1", Code: 1})
-		time.Sleep(2 * time.Minute) // of the test's fake clock
+		time.Sleep(2 * time.Minute) // on the test's fake clock
 		if probes := system.probes.Load(); probes != 1 {
 			t.Errorf("%d probes, want only the one before the exit", probes)
 		}

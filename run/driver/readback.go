@@ -8,12 +8,13 @@ import (
 	"pestle/systems"
 )
 
-// readBackWithin is how long it may take to read a topic to its end, in all of so many tries.
+// Reading a topic back gets up to readBackTries attempts, within a total of readBackWithin.
 const readBackWithin, readBackTries = time.Minute, 3
 
-// readBack notes what the target holds of the topic, if it keeps what was finished, or
-// that it could not be read. The run stands still meanwhile: nobody sends any more.
-func (l *live) readBack() {
+// readBack records the messages that the topic still holds, or that it could not be read.
+// It applies only to systems that retain consumed messages. It blocks the run, which is
+// harmless because the producers have finished.
+func (l *runner) readBack() {
 	keeper, keeps := l.system.(systems.Keeper)
 	if !keeps {
 		return
@@ -22,9 +23,9 @@ func (l *live) readBack() {
 	defer cancel()
 	note := func(e history.Event) {
 		e.Ev, e.Topic = history.Note, l.Plan.Workload.Topic
-		l.check(l.diary.note(e))
+		l.check(l.history.note(e))
 	}
-	seen := map[[2]string]bool{} // a later try begins at the beginning
+	seen := map[[2]string]bool{} // a retry reads the topic from the start again
 	for try := 1; ; try++ {
 		err := keeper.Kept(ctx, l.members(""), l.Plan.Workload.Topic, func(id, position string) {
 			if key := [2]string{id, position}; !seen[key] {
@@ -40,6 +41,6 @@ func (l *live) readBack() {
 			note(history.Event{What: history.NoteUnreadable, Text: err.Error()})
 			return
 		}
-		time.Sleep(time.Second) // a lead may be moving
+		time.Sleep(time.Second) // leadership may be changing
 	}
 }

@@ -7,13 +7,14 @@ import (
 	"pestle/history"
 )
 
-// meterEvery is how often it is read how long a broker has waited for a processor.
+// meterEvery is the interval at which a broker's CPU wait time is sampled.
 const meterEvery = time.Second
 
-// meter notes, until the run ends, each stretch in which a broker was starved: it
-// waited for a processor for half of the time or more, and for longer than it ran. One
-// that hangs does not wait, and one that spins on a calm machine runs.
-func (l *live) meter(broker string) {
+// watchStarvation records, until the run ends, each interval in which a broker was starved
+// of CPU: it waited for a CPU for at least half of the interval, and for longer than it
+// ran. This excludes a hung broker, which does not wait for a CPU, and one that spins on an
+// idle machine.
+func (l *runner) watchStarvation(broker string) {
 	var m proctree.Meter
 	for last := time.Now(); ; {
 		select {
@@ -25,8 +26,8 @@ func (l *live) meter(broker string) {
 		length := time.Since(last)
 		last = last.Add(length)
 		if waited > ran && 2*waited >= length {
-			l.later(func() {
-				l.check(l.diary.note(history.Event{Ev: history.Note, What: history.NoteStarved, Target: broker, Defer: int64(length)}))
+			l.post(func() {
+				l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteStarved, Target: broker, Defer: int64(length)}))
 			})
 		}
 	}

@@ -43,8 +43,8 @@ func TestStopCountsWithDeclaredExitCode(t *testing.T) {
 			l := begun(t, host, faults.Fault{Ref: 1, Kind: faults.Stop, Target: "broker-1"})
 			l.Host = stoppedWith{host, c.code, c.crash}
 			l.use(exitsWithOne{l.system})
-			until(t, l, func() bool { return l.lives["broker-1"] == 2 })
-			l.turn()
+			until(t, l, func() bool { return l.incarnations["broker-1"] == 2 })
+			l.runCycle()
 			if counts := slices.Contains(lines(t, l), "stop broker-1 effective"); counts != c.counts {
 				t.Errorf("the stop counts: %t, want %t", counts, c.counts)
 			}
@@ -52,14 +52,15 @@ func TestStopCountsWithDeclaredExitCode(t *testing.T) {
 	}
 }
 
-// The same exit code also follows a fatal error, for example at the start.
+// A declared graceful exit code counts as a failure if no SIGTERM was sent, because a fatal
+// error can produce the same code.
 func TestDeclaredExitCodeWithoutSIGTERMIsAFailure(t *testing.T) {
 	l := begun(t, newScripted(t))
 	l.use(exitsWithOne{l.system})
 	l.signal("broker-1", syscall.SIGTERM)
 	for life, want := range []run.End{run.InOrder, run.ByItself} {
 		l.exited(Exit{Process: "broker-1", Code: 1})
-		if got := l.news[len(l.news)-1].End; got != want {
+		if got := l.pending[len(l.pending)-1].End; got != want {
 			t.Errorf("incarnation %d ends as %d, want %d", life+1, got, want)
 		}
 	}

@@ -17,29 +17,32 @@ import (
 )
 
 const (
-	inventoryTimeout = 5 * time.Second // of one question to one broker
+	inventoryTimeout = 5 * time.Second // timeout of one request to one broker
 
-	// After Create, an object is looked for this often until a broker shows it.
+	// After Create, brokers are polled up to sightingTries times until one reports the new
+	// object.
 	sightingTries, sightingPause = 20, 250 * time.Millisecond
 
-	// An object has vanished when all brokers say so in this many rounds.
+	// An object has vanished if all brokers report it missing in absenceRounds consecutive
+	// rounds.
 	absenceRounds, absencePause = 3, time.Second
 
-	// tickEvery keeps the history going while the brokers are asked. The checker takes a
-	// gap of a second for a machine that stood still.
+	// tickEvery is the interval between tick notes while the brokers are polled. The
+	// checker would mistake a one-second gap in the history for a stalled machine.
 	tickEvery = 200 * time.Millisecond
 
-	// The report quotes so many lines of each broker's log, each cut to so many bytes.
+	// Limits on the log lines that the report quotes: lines per broker, and bytes per line.
 	maxQuotedLines, maxQuotedBytes = 3, 400
 )
 
-// sight records a topic ("") or channel as existing once a broker shows it. Only what was seen
-// can vanish: a broker of target.running may have had an object of that name before the run.
-func (l *live) sight(inventory systems.Inventory, nodes []systems.Node, channel string) {
+// confirmExists records a topic ("") or channel as existing once a broker reports it. Only
+// objects seen this way can be reported as vanished, because a broker in target.running may
+// have had an object of that name before the run.
+func (l *runner) confirmExists(inventory systems.Inventory, nodes []systems.Node, channel string) {
 	for try := range sightingTries {
 		evidence, err := l.missing(inventory, nodes[try%len(nodes)], channel)
 		if err == nil && evidence == "" {
-			l.later(func() {
+			l.post(func() {
 				if l.sighted == nil {
 					l.markLogs(nodes)
 				}
@@ -55,9 +58,9 @@ func (l *live) sight(inventory systems.Inventory, nodes []systems.Node, channel 
 	}
 }
 
-// markLogs remembers where the brokers' logs end. What they logged before the topic existed,
-// such as an empty data directory at the first start, does not explain its loss.
-func (l *live) markLogs(nodes []systems.Node) {
+// markLogs records the current size of each broker's log. Lines logged before the topic
+// existed, such as a warning about an empty data directory, cannot explain its loss.
+func (l *runner) markLogs(nodes []systems.Node) {
 	l.logMarks = map[string]int64{}
 	for _, n := range nodes {
 		if info, err := os.Stat(l.logOf(n)); err == nil {
@@ -66,11 +69,11 @@ func (l *live) markLogs(nodes []systems.Node) {
 	}
 }
 
-func (l *live) logOf(n systems.Node) string { return filepath.Join(l.Dir, "logs", n.Name+".log") }
+func (l *runner) logOf(n systems.Node) string { return filepath.Join(l.Dir, "logs", n.Name+".log") }
 
-// noteVanished notes, after the drain, the topic or the channels that no longer exist, and
-// before that the log lines which may explain it. The run's machine waits meanwhile.
-func (l *live) noteVanished() {
+// noteVanished records, after the drain, the topic or channels that no longer exist,
+// preceded by the log lines that may explain the loss. It blocks the run.
+func (l *runner) noteVanished() {
 	inventory, ok := l.system.(systems.Inventory)
 	if !ok {
 		return
@@ -81,23 +84,24 @@ func (l *live) noteVanished() {
 		select {
 		case notes := <-found:
 			for _, e := range notes {
-				l.check(l.diary.note(e))
+				l.check(l.history.note(e))
 			}
 			return
 		case <-time.After(tickEvery):
-			l.check(l.diary.note(history.Event{Ev: history.Note, What: history.NoteTick}))
+			l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteTick}))
 		}
 	}
 }
 
-// vanished returns the notes of noteVanished.
-func (l *live) vanished(inventory systems.Inventory, nodes []systems.Node) (notes []history.Event) {
+// vanished returns a note for each topic or channel that no longer exists, preceded by
+// notes quoting the relevant log lines.
+func (l *runner) vanished(inventory systems.Inventory, nodes []systems.Node) (notes []history.Event) {
 	topic := l.Plan.Workload.Topic
-	for _, channel := range l.sighted { // the topic is first
+	for _, channel := range l.sighted { // the topic ("") sorts first
 		if evidence := l.confirmAbsence(inventory, nodes, channel); evidence != "" {
 			notes = append(notes, history.Event{Ev: history.Note, What: history.NoteVanished, Topic: topic, Channel: channel, Text: evidence})
 			if channel == "" {
-				break // its channels went with it
+				break // the topic's channels vanished with it
 			}
 		}
 	}
@@ -108,7 +112,7 @@ func (l *live) vanished(inventory systems.Inventory, nodes []systems.Node) (note
 	for _, n := range nodes {
 		log, err := os.Open(l.logOf(n))
 		if err != nil {
-			continue // a broker of target.running logs elsewhere
+			continue // an external broker has no log in the run directory
 		}
 		sinceMark := io.NewSectionReader(log, l.logMarks[n.Name], math.MaxInt64)
 		for _, line := range matchingLines(sinceMark, inventory.LossKeywords()) {
@@ -119,10 +123,10 @@ func (l *live) vanished(inventory systems.Inventory, nodes []systems.Node) (note
 	return append(quotes, notes...)
 }
 
-// confirmAbsence returns the evidence that a topic ("") or channel is gone, or "" unless that
-// is certain. One broker that has it, cannot tell or does not answer is enough for doubt: it
-// may hold the only copy, and the others may lag.
-func (l *live) confirmAbsence(inventory systems.Inventory, nodes []systems.Node, channel string) (evidence string) {
+// confirmAbsence returns the evidence that a topic ("") or channel is gone, or "" if that
+// is not certain. Every broker must report it missing: a broker that has it, cannot tell or
+// does not respond may hold the only copy while the others lag.
+func (l *runner) confirmAbsence(inventory systems.Inventory, nodes []systems.Node, channel string) (evidence string) {
 	for round := range absenceRounds {
 		if round > 0 && !l.sleep(absencePause) {
 			return ""
@@ -137,14 +141,14 @@ func (l *live) confirmAbsence(inventory systems.Inventory, nodes []systems.Node,
 	return evidence
 }
 
-func (l *live) missing(inventory systems.Inventory, n systems.Node, channel string) (evidence string, err error) {
+func (l *runner) missing(inventory systems.Inventory, n systems.Node, channel string) (evidence string, err error) {
 	ctx, cancel := context.WithTimeout(l.ctx, inventoryTimeout)
 	defer cancel()
 	return inventory.Missing(ctx, n, l.Plan.Workload.Topic, channel)
 }
 
-// sleep waits, and reports whether the run still goes on.
-func (l *live) sleep(d time.Duration) bool {
+// sleep waits for d and reports whether the run is still active.
+func (l *runner) sleep(d time.Duration) bool {
 	select {
 	case <-time.After(d):
 		return true

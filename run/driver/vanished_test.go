@@ -14,7 +14,7 @@ import (
 	"pestle/systems"
 )
 
-// inventory is a system whose answers the test gives.
+// inventory is a system whose Missing responses are supplied by the test.
 type inventory struct {
 	systems.System
 	answer func(node, channel string) (string, error)
@@ -65,7 +65,7 @@ func TestOnlyCertainAbsenceIsNoted(t *testing.T) {
 			}
 			write("broker-1", "orphaned before the topic was created\n")
 			synctest.Test(t, func(t *testing.T) {
-				l := &live{Options: Options{Dir: dir}, ctx: t.Context(), sighted: []string{"", "ordered", "shared"}}
+				l := &runner{Options: Options{Dir: dir}, ctx: t.Context(), sighted: []string{"", "ordered", "shared"}}
 				l.markLogs(threeNodes)
 				write("broker-2", "started\n[WRN] Detected Orphaned stream\r\nready\n")
 				var got []string
@@ -82,17 +82,17 @@ func TestOnlyCertainAbsenceIsNoted(t *testing.T) {
 
 func TestWhatWasNeverSeenCannotVanish(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := &live{ctx: t.Context(), told: make(chan func(), 2)}
+		l := &runner{ctx: t.Context(), callbacks: make(chan func(), 2)}
 		before := inventory{answer: func(node, channel string) (string, error) {
 			if channel == "seen" && node == "broker-3" {
 				return "", nil
 			}
 			return "not found", nil
 		}}
-		l.sight(before, threeNodes, "never")
-		l.sight(before, threeNodes, "seen")
-		for len(l.told) > 0 {
-			(<-l.told)()
+		l.confirmExists(before, threeNodes, "never")
+		l.confirmExists(before, threeNodes, "seen")
+		for len(l.callbacks) > 0 {
+			(<-l.callbacks)()
 		}
 		notes := l.vanished(inventory{answer: func(string, string) (string, error) { return "not found", nil }}, threeNodes)
 		if len(notes) != 1 || notes[0].What != history.NoteVanished || notes[0].Channel != "seen" {
@@ -108,7 +108,7 @@ func TestMatchingLines(t *testing.T) {
 	}
 }
 
-// Whatever a broker logs, the quotes fit into lines of the history.
+// Whatever a broker logs, the quoted lines fit into a history line.
 func FuzzMatchingLines(f *testing.F) {
 	f.Add("orphaned \xff" + strings.Repeat("\x01", 5000))
 	f.Fuzz(func(t *testing.T, log string) {

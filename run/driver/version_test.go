@@ -10,7 +10,8 @@ import (
 	"pestle/systems"
 )
 
-// unsupported is a system whose node is ready, and of a release that the harness cannot use.
+// unsupported is a system whose node is ready but runs a version that the harness does not
+// support.
 type unsupported struct{ systems.System }
 
 var errTooOld = errors.New("1.0 is too old")
@@ -26,13 +27,13 @@ func (unsupported) CheckVersion(version string) error {
 }
 
 func TestRunningBrokerOfUnsupportedReleaseIsRefused(t *testing.T) {
-	l := &live{system: unsupported{}, ctx: t.Context()}
-	if err := l.find(t.Context(), systems.Node{Name: "broker-1"}); !errors.Is(err, errTooOld) || !errors.Is(err, systems.ErrMissing) {
+	l := &runner{system: unsupported{}, ctx: t.Context()}
+	if err := l.checkExternal(t.Context(), systems.Node{Name: "broker-1"}); !errors.Is(err, errTooOld) || !errors.Is(err, systems.ErrMissing) {
 		t.Errorf("the error is %v, want %v as a kind of ErrMissing", err, errTooOld)
 	}
 }
 
-// The user is not sent to install a release that would be refused there.
+// An unsupported version is rejected at once, instead of telling the user to install it.
 func TestNamedUnsupportedReleaseIsRefused(t *testing.T) {
 	host := newScripted(t)
 	host.refuse = systems.ErrMissing

@@ -8,18 +8,20 @@ import (
 	"pestle/history/stream"
 )
 
-// watchEvery is how often somebody looks what a fault has changed. What the harness
-// notes waits for so long.
+// watchEvery is the interval at which a fault's effects are sampled. The harness's history
+// lines are delayed by up to this long.
 const watchEvery = 50 * time.Millisecond
 
-// Watches are the faults that a host looks at while they last. The zero value has none.
+// Watches tracks the active faults whose effects a host is sampling. The zero value is
+// ready to use.
 type Watches struct {
 	mu   sync.Mutex
-	stop map[int]chan chan struct{} // by Ref
+	stop map[int]chan chan struct{} // stops the sampling of each fault, by Ref
 }
 
-// Watch tells what a fault has changed until it is about to be lifted, or ctx ends. An
-// error of look means that nobody can say it now: the process is down, or about to be.
+// Watch samples the effects of fault ref with look and reports them to tell, until End is
+// called or ctx is done. A sample is skipped if look fails, which means that the process is
+// down or about to be.
 func (w *Watches) Watch(ctx context.Context, ref int, look func() ([]Link, error), tell func(Actuation)) {
 	stop := make(chan chan struct{})
 	w.mu.Lock()
@@ -44,7 +46,7 @@ func (w *Watches) Watch(ctx context.Context, ref int, look func() ([]Link, error
 	}
 }
 
-// End ends that, and waits for it.
+// End stops the Watch of fault ref and waits for it to return.
 func (w *Watches) End(ctx context.Context, ref int) {
 	w.mu.Lock()
 	stop := w.stop[ref]

@@ -14,21 +14,21 @@ import (
 	"pestle/faults/agent"
 )
 
-// bridge joins the network namespaces of a run's processes with each other, and with this
-// machine at the gateway's address. No namespace has a name, and the bridge is in one of its
-// own: the kernel takes all of it away with the harness, however that ends.
+// bridge connects the network namespaces of a run's processes to each other, and to the
+// host machine at the gateway address. All namespaces are unnamed and the bridge device has
+// its own, so the kernel removes everything when the harness exits, even if it is killed.
 type bridge struct {
-	nursery *nursery
+	spawner *spawner
 	subnet  agent.Subnet
 	device  *netlink.Bridge
-	uplink  netlink.Link // this machine's end
+	uplink  netlink.Link // the host machine's end of the link to the bridge
 
 	home, own netns.NsHandle
-	pods      map[string]netns.NsHandle // by process
+	pods      map[string]netns.NsHandle // network namespace of each process, by name
 }
 
-func (n *nursery) makeBridge() (*bridge, error) {
-	b := &bridge{nursery: n, home: netns.None(), own: netns.None(), pods: map[string]netns.NsHandle{}}
+func (n *spawner) makeBridge() (*bridge, error) {
+	b := &bridge{spawner: n, home: netns.None(), own: netns.None(), pods: map[string]netns.NsHandle{}}
 	if err := n.do(b.make); err != nil {
 		return nil, errors.Join(err, b.close())
 	}
@@ -47,7 +47,8 @@ func (b *bridge) make() (err error) {
 		return fmt.Errorf("make a bridge: %w", err)
 	}
 	for b.subnet = range agent.Subnets(byte(os.Getpid())) {
-		// The name claims the subnet: of two runs that want it one gets the device.
+		// The device name reserves the subnet: if two runs pick the same subnet, only one
+		// can create the device.
 		b.uplink, err = b.wire(fmt.Sprintf("pestle%d", b.subnet.Addr().As4()[2]), b.subnet.Gateway())
 		if !errors.Is(err, syscall.EEXIST) {
 			return err
@@ -56,9 +57,9 @@ func (b *bridge) make() (err error) {
 	return fmt.Errorf("all of %s is taken", agent.Range)
 }
 
-// plug makes the namespace of a process.
+// plug creates a process's network namespace and connects it to the bridge.
 func (b *bridge) plug(process string, address netip.Addr) error {
-	return b.nursery.do(func() error {
+	return b.spawner.do(func() error {
 		ns, err := b.namespace()
 		if err != nil {
 			return err
@@ -71,7 +72,7 @@ func (b *bridge) plug(process string, address netip.Addr) error {
 	})
 }
 
-// wire gives the namespace of this thread a device whose other end is at the bridge.
+// wire creates a veth pair between the calling thread's namespace and the bridge.
 func (b *bridge) wire(name string, address netip.Addr) (netlink.Link, error) {
 	port := fmt.Sprintf("port%d", address.As4()[3])
 	link := netlink.NewVeth(netlink.LinkAttrs{Name: name, TxQLen: -1})
@@ -92,7 +93,7 @@ func (b *bridge) wire(name string, address netip.Addr) (netlink.Link, error) {
 	)
 }
 
-// namespace makes a new one, and does not stay in it.
+// namespace creates a network namespace and moves the calling thread back to the host's.
 func (b *bridge) namespace() (netns.NsHandle, error) {
 	ns, err := netns.New()
 	if err != nil {
@@ -101,8 +102,9 @@ func (b *bridge) namespace() (netns.NsHandle, error) {
 	return ns, netns.Set(b.home)
 }
 
-// within has the nursery's thread do something in the network of a process: what it starts
-// stays there. Without a bridge, and for anybody else, that is the network of this machine.
+// within calls do inside the process's network namespace, which any process started by do
+// inherits. It must run on the spawner's thread. If b is nil or the process has no
+// namespace, do runs in the host's network.
 func (b *bridge) within(process string, do func() error) error {
 	if b != nil {
 		if ns, ok := b.pods[process]; ok {
@@ -114,7 +116,8 @@ func (b *bridge) within(process string, do func() error) error {
 
 func (b *bridge) in(ns netns.NsHandle, do func() error) error { return visit(ns, b.home, do) }
 
-// visit moves the calling thread, which is locked, into a namespace for a while.
+// visit calls do inside namespace ns and then switches to namespace back. The calling
+// goroutine must be locked to its thread.
 func visit(ns, back netns.NsHandle, do func() error) error {
 	if err := netns.Set(ns); err != nil {
 		return fmt.Errorf("enter a network namespace: %w", err)
@@ -122,7 +125,8 @@ func visit(ns, back netns.NsHandle, do func() error) error {
 	return errors.Join(do(), netns.Set(back))
 }
 
-// close frees the subnet at once; the kernel would take its time.
+// close releases the subnet immediately, instead of waiting for the kernel's slower
+// cleanup.
 func (b *bridge) close() error {
 	if b == nil {
 		return nil

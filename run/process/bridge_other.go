@@ -9,10 +9,10 @@ import (
 	"pestle/faults/agent"
 )
 
-// bridge is for Linux.
+// bridge is a stub, because network namespaces exist only on Linux.
 type bridge struct{ subnet agent.Subnet }
 
-func (n *nursery) makeBridge() (*bridge, error) {
+func (n *spawner) makeBridge() (*bridge, error) {
 	return nil, errors.New("only Linux has network namespaces")
 }
 

@@ -13,51 +13,51 @@ import (
 	"pestle/systems"
 )
 
-// child is one process of the run over all its incarnations.
+// child is one process of the run, across all its incarnations.
 type child struct {
-	systems.Command        // the same at every start
-	name            string //
-	pod             string // the process in whose network it lives
-	log             string // file of its output
-	companion       bool   // of the system under test; no process of the plan
-	dark            bool   // its power is being cut
+	systems.Command // the same for every incarnation
+	name            string
+	pod             string // name of the process whose network namespace this one uses
+	log             string // path of the log file
+	companion       bool   // an auxiliary process of the system under test, not listed in the plan
+	losingPower     bool   // a power loss is being injected
 	clocks          vdso.Clocks
 
-	process *os.Process    // nil while it is down
-	stdin   io.WriteCloser // control lines; its end tells the child that the harness is gone
-	lives   int            // incarnations started
+	process      *os.Process    // nil while the process is down
+	stdin        io.WriteCloser // carries control commands; EOF tells the child that the harness is gone
+	incarnations int            // number of incarnations started
 }
 
-// nursery starts processes. The kernel ties a child's parent-death signal to
-// the thread that started it, so one locked thread starts them all and lives
-// as long as the harness.
-type nursery struct{ starts chan func() }
+// spawner starts all child processes from one locked OS thread. The kernel ties a child's
+// parent-death signal to the thread that started it, so that thread must live as long as
+// the harness.
+type spawner struct{ starts chan func() }
 
-func newNursery() *nursery {
-	n := &nursery{starts: make(chan func())}
+func newSpawner() *spawner {
+	n := &spawner{starts: make(chan func())}
 	go func() {
 		runtime.LockOSThread()
 		for start := range n.starts {
 			start()
 		}
-		// Returning without UnlockOSThread would end the thread and with it
-		// the children; the nursery closes only after they are gone.
+		// Returning without UnlockOSThread ends the thread, which would kill the children.
+		// The spawner is closed only after they have exited.
 	}()
 	return n
 }
 
-func (n *nursery) close() { close(n.starts) }
+func (n *spawner) close() { close(n.starts) }
 
-// do has the children's parent do something.
-func (n *nursery) do(what func() error) error {
+// do runs a function on the spawner's thread and returns its error.
+func (n *spawner) do(what func() error) error {
 	done := make(chan error)
 	n.starts <- func() { done <- what() }
 	return <-done
 }
 
-// start begins a new incarnation of c, for which the caller has to wait. Its
-// output is appended to its log.
-func (n *nursery) start(c *child, at *bridge) (*exec.Cmd, error) {
+// start starts a new incarnation of c, with its output appended to its log. The caller must
+// Wait for the returned command.
+func (n *spawner) start(c *child, at *bridge) (*exec.Cmd, error) {
 	if c.process != nil {
 		return nil, fmt.Errorf("start %s: it is running already (pid %d)", c.name, c.process.Pid)
 	}
@@ -69,9 +69,9 @@ func (n *nursery) start(c *child, at *bridge) (*exec.Cmd, error) {
 	cmd := exec.Command(c.Args[0], c.Args[1:]...)
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.Env = append(os.Environ(), c.Env...)
-	// Its own session: a Ctrl-C at the terminal reaches the harness only, which then
-	// ends its children in order. And kernels that share processors out by session give
-	// it as much as all of a build beside it.
+	// Use a new session, so that Ctrl-C reaches only the harness, which then stops its
+	// children gracefully. Kernels that share CPU time by session also give the child as
+	// much as a whole build running beside it.
 	cmd.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{Setsid: true})
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
@@ -81,11 +81,11 @@ func (n *nursery) start(c *child, at *bridge) (*exec.Cmd, error) {
 		return nil, fmt.Errorf("start %s: %w", c.name, err)
 	}
 	c.process, c.stdin = cmd.Process, stdin
-	c.lives++
+	c.incarnations++
 	return cmd, nil
 }
 
-// gone notes that c's process has ended.
+// gone records that c's process has exited.
 func (c *child) gone() {
 	if c.stdin != nil {
 		c.stdin.Close()
@@ -93,8 +93,8 @@ func (c *child) gone() {
 	c.process, c.stdin = nil, nil
 }
 
-// signal sends sig to the child's process; os.ErrProcessDone when there is none
-// any more.
+// signal sends sig to the child's process. It returns os.ErrProcessDone if the process has
+// exited.
 func (c *child) signal(sig syscall.Signal) error {
 	if c.process == nil {
 		return fmt.Errorf("send %v to %s: %w", sig, c.name, os.ErrProcessDone)
@@ -105,8 +105,8 @@ func (c *child) signal(sig syscall.Signal) error {
 	return nil
 }
 
-// tell writes one control line to the child.
-func (c *child) tell(line string) error {
+// sendCommand writes one control command to the child's standard input.
+func (c *child) sendCommand(line string) error {
 	if c.stdin == nil {
 		return fmt.Errorf("tell %s to %s: it is not running", c.name, line)
 	}

@@ -8,22 +8,22 @@ import (
 	"pestle/run/driver"
 )
 
-// missetting is the clock of a process of the run, which goes wrong for it alone.
-type missetting struct {
+// clockInjector injects clock faults into a single process.
+type clockInjector struct {
 	host *Host
 	of   *child
 }
 
-func (m missetting) pid() int { return m.host.Pid(m.host.ctx, m.of.name) }
+func (m clockInjector) pid() int { return m.host.Pid(m.host.ctx, m.of.name) }
 
-func (m missetting) impose(f faults.Fault, _ uint64) (effect, error) {
+func (m clockInjector) inject(f faults.Fault, _ uint64) (effect, error) {
 	if err := m.of.clocks.Impose(f, m.pid()); err != nil {
 		return effect{}, err
 	}
-	return m.look(f)
+	return m.sample(f)
 }
 
-func (m missetting) look(f faults.Fault) (effect, error) {
+func (m clockInjector) sample(f faults.Fault) (effect, error) {
 	felt, err := m.of.clocks.Follow(m.pid())
 	e := effect{evidence: vdso.Evidence(felt)}
 	if felt {
@@ -32,8 +32,8 @@ func (m missetting) look(f faults.Fault) (effect, error) {
 	return e, err
 }
 
-func (m missetting) lift(f faults.Fault) (effect, error) {
-	e, unseen := m.look(f)
+func (m clockInjector) heal(f faults.Fault) (effect, error) {
+	e, unseen := m.sample(f)
 	_, err := m.of.clocks.Lift(f.Ref, m.pid())
 	return e, errors.Join(unseen, err)
 }

@@ -16,29 +16,29 @@ import (
 	"pestle/run/driver"
 )
 
-// imageSize is the room of a broker's own disk, in bytes. Its image takes what is
-// written.
+// imageSize is the capacity of a broker's dedicated disk, in bytes. The image file is
+// sparse.
 const imageSize = 2 << 30
 
-// volume is where a broker has its files, in the mounts of the children.
+// volume is a broker's data directory, as mounted in the children's mount namespace.
 type volume struct {
 	dir string
-	mu  sync.Mutex // of over
+	mu  sync.Mutex // guards over
 
-	// image is a file system of the broker's own, mounted there, so that its power can
-	// be lost: what the kernel has not written to it yet when the broker is killed is
-	// what no sync had made durable. "": the files are in the run directory.
+	// image is the path of the file system image mounted at dir, which allows power-loss
+	// faults: data that the kernel has not written to the image when the broker is killed
+	// is lost. If image is "", the files are directly in the run directory.
 	image string
 
-	// disk is what fails for the broker alone, by a file system over the other; nil:
-	// no fault of the plan is about it.
+	// disk holds this broker's disk faults, which a FUSE file system mounted over dir
+	// applies. It is nil if no disk fault in the plan can hit the broker.
 	disk *disk.Loose
 	over *mount.Mount
 }
 
-// makeImage gives a broker a file system of its own, with what is in its directory.
-// Whoever is not born in the nursery goes on seeing the directory as it was.
-func (n *nursery) makeImage(v *volume) error {
+// makeImage mounts a new file system image over a broker's data directory, with the same
+// content. Only the spawner's children see the mount.
+func (n *spawner) makeImage(v *volume) error {
 	image := v.dir + ".img"
 	file, err := os.Create(image)
 	if err != nil {
@@ -55,19 +55,19 @@ func (n *nursery) makeImage(v *volume) error {
 		return err
 	}
 	v.image = image
-	return n.run("rmdir", filepath.Join(v.dir, "lost+found")) // which brokers do not expect among their files
+	return n.run("rmdir", filepath.Join(v.dir, "lost+found")) // brokers do not expect lost+found in their data directory
 }
 
-// cover puts the file system over a broker's files that its disk fails by.
-func (n *nursery) cover(v *volume) error {
+// cover mounts the fault-injecting file system over a broker's data directory.
+func (n *spawner) cover(v *volume) error {
 	return n.do(func() (err error) {
 		v.over, err = mount.Over(v.dir, v.disk)
 		return err
 	})
 }
 
-// uncover takes it away.
-func (n *nursery) uncover(v *volume) error {
+// uncover unmounts the fault-injecting file system, if it is mounted.
+func (n *spawner) uncover(v *volume) error {
 	if v.over == nil {
 		return nil
 	}
@@ -76,8 +76,9 @@ func (n *nursery) uncover(v *volume) error {
 	return n.do(over.Close)
 }
 
-// cut leaves on a disk what a loss of power does. Its broker has just been killed.
-func (n *nursery) cut(v *volume) error {
+// cutPower simulates a power loss by discarding the volume's unsynced data. The broker must
+// have just been killed.
+func (n *spawner) cutPower(v *volume) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if err := n.uncover(v); err != nil {
@@ -88,7 +89,7 @@ func (n *nursery) cut(v *volume) error {
 	}
 	err := n.run("umount", v.dir)
 	for end := time.Now().Add(goneWithin); err != nil && time.Now().Before(end); err = n.run("umount", v.dir) {
-		time.Sleep(time.Millisecond) // what the broker had started was killed, and is about to close its files
+		time.Sleep(time.Millisecond) // the broker's killed child processes may still have files open
 	}
 	if err != nil {
 		return err
@@ -102,9 +103,8 @@ func (n *nursery) cut(v *volume) error {
 	return n.cover(v)
 }
 
-// settle has a disk keep what the broker wrote before there were clients: a machine
-// that loses its power during the first boot is another story.
-func (n *nursery) settle(v *volume) error {
+// syncVolume makes everything written to the volume so far durable.
+func (n *spawner) syncVolume(v *volume) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.over != nil {
@@ -113,23 +113,24 @@ func (n *nursery) settle(v *volume) error {
 	return n.run("sync", "--file-system", v.dir)
 }
 
-// idle tells the disk whether the broker uses it; one that is killed is not held back.
+// idle tells the disk whether the broker is down, so that disk faults do not block a killed
+// broker.
 func (v *volume) idle(idle bool) {
 	if v != nil && v.disk != nil {
 		v.disk.Idle(idle)
 	}
 }
 
-func (v *volume) impose(f faults.Fault, seed uint64) (effect, error) {
+func (v *volume) inject(f faults.Fault, seed uint64) (effect, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if err := v.over.Impose(f, seed); err != nil {
 		return effect{}, err
 	}
-	return v.look(f)
+	return v.sample(f)
 }
 
-func (v *volume) look(f faults.Fault) (e effect, _ error) {
+func (v *volume) sample(f faults.Fault) (e effect, _ error) {
 	for _, now := range v.disk.Faults() {
 		if now.Ref != f.Ref {
 			continue
@@ -142,17 +143,17 @@ func (v *volume) look(f faults.Fault) (e effect, _ error) {
 	return e, nil
 }
 
-func (v *volume) lift(f faults.Fault) (effect, error) {
-	e, _ := v.look(f)
+func (v *volume) heal(f faults.Fault) (effect, error) {
+	e, _ := v.sample(f)
 	_, err := v.disk.Lift(f.Ref)
 	return e, err
 }
 
-// run runs a program of the system among the children, and waits for its end.
-func (n *nursery) run(args ...string) error {
+// run runs a system command in the children's mount namespace and waits for it to exit.
+func (n *spawner) run(args ...string) error {
 	program := args[0]
 	if _, err := exec.LookPath(program); err != nil {
-		program = filepath.Join("/usr/sbin", program) // which only root has in its PATH
+		program = filepath.Join("/usr/sbin", program) // /usr/sbin is usually only in root's PATH
 	}
 	var said bytes.Buffer
 	cmd := exec.Command(program, args[1:]...)

@@ -1,14 +1,13 @@
-// Package process is this machine as the place where the processes of a run
-// live: it starts the system under test and the workload as real processes and
-// sends them real signals. Package driver leads the run.
+// Package process implements driver.Host on the local machine. It runs the system under
+// test and the workload as real processes and sends them real signals. Package driver
+// controls the run.
 //
-// It owns the processes it starts: they die with the harness, even when the
-// harness itself is killed.
+// The processes that it starts die with the harness, even if the harness itself is killed.
 //
-// Every run has a loopback address of its own (127.x.y.z, from the process
-// id), so concurrent runs never meet, a port is never stolen by an outgoing
-// connection, and a client never connects to itself while a broker is down. With
-// faults of the network in its plan, each process has a network namespace instead.
+// Every run has its own loopback address (127.x.y.z, derived from the process id).
+// Concurrent runs therefore never collide, an outgoing connection never takes a broker's
+// port, and a client never connects to itself while a broker is down. If the plan has
+// network faults, each process gets a network namespace instead.
 //
 //	host := process.NewHost(os.Args[0])
 //	outcome, err := driver.Run(ctx, driver.Options{Plan: plan, Dir: dir, Host: host, Sink: check.Observe})

@@ -23,49 +23,48 @@ import (
 	"pestle/systems"
 )
 
-// goneWithin is how long a killed process may take to be gone.
+// goneWithin is the timeout for a killed process to exit.
 const goneWithin = 5 * time.Second
 
-// Host is this machine as the place where the processes of a run live. It
-// implements driver.Host.
+// Host runs the processes of one run on the local machine. It implements driver.Host.
 type Host struct {
-	program string // Pestle's own binary
+	program string // path of the Pestle binary
 	layout  driver.Layout
-	nursery *nursery // nil before Prepare and after Close
+	spawner *spawner // nil before Prepare and after Close
 	exits   chan driver.Exit
 
-	lent  map[string]*lent // brokers that ran before this run, by name
-	proxy *proxy.Proxy     // between these and the clients
-	deeds sync.WaitGroup   // what is being done in the background
-	owing sync.Mutex
-	payer *payer // nil: nothing was owed yet
+	external   map[string]*externalBroker // external brokers (target.running), by name
+	proxy      *proxy.Proxy               // sits between the clients and the external brokers
+	background sync.WaitGroup             // tracks background goroutines
+	restorerMu sync.Mutex
+	restorer   *restorer // nil until the first restore command is registered
 
-	watches driver.Watches // of faults that last
+	watches driver.Watches // samples the effects of active faults
 	ctx     context.Context
 	cancel  context.CancelFunc
 
-	bridge    *bridge       // nil: all processes are on the loopback device
-	network   agent.Network // their namespaces at the bridge
-	noNetwork error         // why there is none here
+	bridge     *bridge       // nil if all processes use the loopback device
+	network    agent.Network // the processes' network namespaces and their agents
+	networkErr error         // why network namespaces could not be created
 
-	volumes    map[string]*volume // of brokers that have one of their own
-	noPower    error              // why no power can be lost here
-	noFailure  error              // why no disk can fail here
-	actuations chan driver.Actuation
+	volumes      map[string]*volume // dedicated volumes, by broker name
+	powerLossErr error              // why power-loss faults are unavailable
+	diskFaultErr error              // why disk faults are unavailable
+	actuations   chan driver.Actuation
 
 	mu       sync.Mutex
 	children map[string]*child
 	closing  bool
-	settled  bool           // the disks keep what was there before the clients
-	living   sync.WaitGroup // their incarnations
+	synced   bool           // the volumes' sync at the first client start has been triggered
+	living   sync.WaitGroup // tracks the running incarnations of children
 }
 
-// NewHost returns the host of one run. program is Pestle's own binary, which is
-// the broker and the workload.
+// NewHost returns a Host for one run. program is the path of the Pestle binary, which
+// provides both the broker and the workload.
 func NewHost(program string) *Host {
 	h := &Host{
 		program: program, exits: make(chan driver.Exit, 64), actuations: make(chan driver.Actuation, faults.MaxFaults), children: map[string]*child{},
-		lent: map[string]*lent{}, proxy: proxy.New(),
+		external: map[string]*externalBroker{}, proxy: proxy.New(),
 	}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
 	return h
@@ -76,19 +75,19 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 	h.layout = l
 	site := driver.Site{Program: h.program, Dir: l.Dir, Address: h.Address, Flags: []string{"--die-with-stdin"},
 		Quiet: filepath.Join(l.Dir, quiet.Dir, quiet.LinkName)}
-	reach, err := h.borrow()
+	reach, err := h.proxyExternal()
 	if err != nil {
 		return err
 	}
-	h.nursery = newNursery()
+	h.spawner = newSpawner()
 	if err := h.makeNetwork(ctx); err != nil {
 		return err
 	}
 	for _, p := range l.Processes {
-		if h.lent[p.Name] != nil {
+		if h.external[p.Name] != nil {
 			continue
 		}
-		if len(h.lent) > 0 {
+		if len(h.external) > 0 {
 			site.Address = func(broker int) systems.Endpoints { return systems.Endpoints{TCP: reach(p.Name, broker)} }
 		}
 		command, err := l.Command(p, site)
@@ -98,7 +97,7 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 		h.add(p.Name, command)
 	}
 	var companions []systems.Companion
-	if len(h.lent) == 0 {
+	if len(h.external) == 0 {
 		if companions, err = l.Prepare(ctx, site); err != nil {
 			return err
 		}
@@ -119,7 +118,8 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 	return nil
 }
 
-// makeVolumes gives each broker whose disk can lose its power or fail one of its own.
+// makeVolumes creates a dedicated volume for each broker that a power-loss or disk fault
+// may hit.
 func (h *Host) makeVolumes() {
 	loses := slices.ContainsFunc(h.layout.Plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.PowerLoss })
 	h.volumes = map[string]*volume{}
@@ -127,23 +127,23 @@ func (h *Host) makeVolumes() {
 		fails := slices.ContainsFunc(h.layout.Plan.Faults, func(f faults.Fault) bool {
 			return disk.Does(f.Kind) && (f.Target == p.Name || faults.IsSelector(f.Target))
 		})
-		if p.Role != faults.Broker || h.lent[p.Name] != nil || !loses && !fails {
+		if p.Role != faults.Broker || h.external[p.Name] != nil || !loses && !fails {
 			continue
 		}
 		if len(h.volumes) == 0 {
-			if err := h.nursery.private(); err != nil {
-				h.noPower, h.noFailure = err, err
+			if err := h.spawner.private(); err != nil {
+				h.powerLossErr, h.diskFaultErr = err, err
 				return
 			}
 		}
 		v := &volume{dir: h.dataDir(p.Name)}
 		h.volumes[p.Name] = v
-		if loses && h.noPower == nil {
-			h.noPower = h.nursery.makeImage(v)
+		if loses && h.powerLossErr == nil {
+			h.powerLossErr = h.spawner.makeImage(v)
 		}
-		if fails && h.noFailure == nil {
+		if fails && h.diskFaultErr == nil {
 			v.disk = disk.NewLoose()
-			if h.noFailure = h.nursery.cover(v); h.noFailure != nil {
+			if h.diskFaultErr = h.spawner.cover(v); h.diskFaultErr != nil {
 				v.disk = nil
 			}
 		}
@@ -158,7 +158,7 @@ func (h *Host) add(name string, command systems.Command) *child {
 
 // Address implements driver.Host.
 func (h *Host) Address(broker int) systems.Endpoints {
-	if b := h.lent[scenarios.BrokerName(broker)]; b != nil {
+	if b := h.external[scenarios.BrokerName(broker)]; b != nil {
 		return systems.Endpoints{Call: b.HTTP, TCP: b.Address, HTTP: b.HTTP}
 	}
 	for _, pod := range h.network {
@@ -173,60 +173,60 @@ func (h *Host) dataDir(broker string) string { return filepath.Join(h.layout.Dir
 
 // Start implements driver.Host.
 func (h *Host) Start(process string) error {
-	if b := h.lent[process]; b != nil {
-		h.startLent(b)
+	if b := h.external[process]; b != nil {
+		h.startExternal(b)
 		return nil
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	c := h.children[process]
 	h.volumes[process].idle(false)
-	cmd, err := h.nursery.start(c, h.bridge)
+	cmd, err := h.spawner.start(c, h.bridge)
 	if err != nil {
 		return err
 	}
 	h.living.Add(1)
-	go h.await(c, c.lives, cmd)
+	go h.await(c, c.incarnations, cmd)
 	if _, err := c.clocks.Follow(cmd.Process.Pid); err != nil {
 		return err
 	}
-	if _, broker := h.volumes[process]; !broker && !c.companion && !h.settled {
-		h.settled = true
-		h.living.Go(h.settle)
+	if _, broker := h.volumes[process]; !broker && !c.companion && !h.synced {
+		h.synced = true
+		h.living.Go(h.syncVolumes)
 	}
 	return nil
 }
 
-// settle has the disks keep what the brokers wrote before there were clients: a
-// machine that loses its power during the first boot is another story.
-func (h *Host) settle() {
+// syncVolumes syncs the data that the brokers wrote before the first client started,
+// because power loss during the first boot is not under test.
+func (h *Host) syncVolumes() {
 	for _, v := range h.volumes {
 		if v.image != "" {
-			_ = h.nursery.settle(v) // a disk that fails is the broker's to notice
+			_ = h.spawner.syncVolume(v) // disk errors are left for the broker to detect
 		}
 	}
 }
 
-// await reports the end of an incarnation.
+// await waits for an incarnation to exit, cleans up and reports the exit.
 func (h *Host) await(c *child, life int, cmd *exec.Cmd) {
 	err := cmd.Wait()
 	var status *exec.ExitError
 	if errors.As(err, &status) {
-		err = nil // the state says it
+		err = nil // ProcessState has the exit status
 	}
-	// As with any supervisor, what it had started ends with it, if there is something: it
-	// would keep the broker's disk in use, and outlive the run.
+	// Kill the whole process group, as a supervisor would. Leftover children would keep the
+	// broker's disk busy and outlive the run.
 	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
 	h.mu.Lock()
 	c.gone()
-	closing, dark := h.closing, c.dark && !h.closing
-	c.dark = false
+	closing, dark := h.closing, c.losingPower && !h.closing
+	c.losingPower = false
 	h.mu.Unlock()
 	h.volumes[c.name].idle(true)
-	h.feltBy(c.name)
+	h.reportDiskEffects(c.name)
 	e := exitOf(c.name, life, cmd.ProcessState, err)
 	if dark {
-		if err := h.nursery.cut(h.volumes[c.name]); err != nil {
+		if err := h.spawner.cutPower(h.volumes[c.name]); err != nil {
 			e.Err = fmt.Errorf("cut the power of its disk: %w", err)
 		}
 	}
@@ -234,13 +234,13 @@ func (h *Host) await(c *child, life int, cmd *exec.Cmd) {
 	switch {
 	case c.companion && closing:
 		return
-	case c.companion && e.Err == nil: // the system cannot do without it, and no fault has ended it
+	case c.companion && e.Err == nil: // no fault targets a companion, and the system cannot work without it
 		e.Err = fmt.Errorf("%s, which the system under test needs beside its nodes, has ended: %s; see %s", c.name, e.How, c.log)
 	}
 	h.exits <- e
 }
 
-// exitOf tells how an incarnation ended.
+// exitOf converts a process's final state to a driver.Exit.
 func exitOf(process string, life int, state *os.ProcessState, err error) driver.Exit {
 	e := driver.Exit{Process: process, Life: life, Err: err}
 	if state == nil {
@@ -255,8 +255,8 @@ func exitOf(process string, life int, state *os.ProcessState, err error) driver.
 
 // Signal implements driver.Host.
 func (h *Host) Signal(process string, s syscall.Signal) error {
-	if b := h.lent[process]; b != nil {
-		return h.strikeLent(b, s)
+	if b := h.external[process]; b != nil {
+		return h.signalExternal(b, s)
 	}
 	h.mu.Lock()
 	c := h.children[process]
@@ -272,10 +272,10 @@ func (h *Host) Signal(process string, s syscall.Signal) error {
 	if err != nil || s != syscall.SIGSTOP {
 		return err
 	}
-	return standsStill(pid)
+	return awaitStopped(pid)
 }
 
-// Pid implements driver.Host. It does not know that of a broker that ran already.
+// Pid implements driver.Host. It returns 0 for an external broker.
 func (h *Host) Pid(_ context.Context, process string) int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -289,7 +289,7 @@ func (h *Host) Pid(_ context.Context, process string) int {
 func (h *Host) Tell(process, line string) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.children[process].tell(line)
+	return h.children[process].sendCommand(line)
 }
 
 // Exits implements driver.Host.
@@ -303,7 +303,7 @@ func (h *Host) LastWords(process string) (words string, crash bool) {
 // LoseData implements driver.Host.
 func (h *Host) LoseData(broker string) error {
 	if v := h.volumes[broker]; v != nil {
-		return h.nursery.run("find", v.dir, "-mindepth", "1", "-delete")
+		return h.spawner.run("find", v.dir, "-mindepth", "1", "-delete")
 	}
 	if err := os.RemoveAll(h.dataDir(broker)); err != nil {
 		return fmt.Errorf("empty the data directory of %s: %w", broker, err)
@@ -314,48 +314,48 @@ func (h *Host) LoseData(broker string) error {
 	return nil
 }
 
-// Can implements driver.Host. Beside signals this world has a broker's clock, its disk
-// and its power, and the network or, before brokers that run already, a proxy.
+// Can implements driver.Host. Besides signals, this host supports clock, disk, power-loss
+// and network faults. For external brokers, network faults go through a proxy.
 func (h *Host) Can(f faults.Fault) (why string) {
 	switch spec, _ := faults.Find(f.Kind); {
-	case len(h.lent) > 0 && spec.ByProxy():
+	case len(h.external) > 0 && spec.ByProxy():
 		return ""
-	case spec.Class == faults.OfNetwork && h.noNetwork != nil:
-		return "a process has no network of its own that could fail, which takes root: " + h.noNetwork.Error()
-	case spec.Class == faults.OfNetwork && len(h.lent) == 0:
+	case spec.Class == faults.OfNetwork && h.networkErr != nil:
+		return "a process has no network of its own that could fail, which takes root: " + h.networkErr.Error()
+	case spec.Class == faults.OfNetwork && len(h.external) == 0:
 		return h.network.Can(f)
 	case spec.Class == faults.OfClock:
 		if err := vdso.Can(); err != nil {
 			return err.Error()
 		}
-	case disk.Does(f.Kind) && h.noFailure != nil:
-		return "a broker has no disk of its own that could fail, which takes root and /dev/fuse (modprobe fuse): " + h.noFailure.Error()
-	case f.Kind == faults.PowerLoss && h.noPower != nil:
-		return "a broker has no disk of its own whose power could be lost, which takes root and loop devices: " + h.noPower.Error()
+	case disk.Does(f.Kind) && h.diskFaultErr != nil:
+		return "a broker has no disk of its own that could fail, which takes root and /dev/fuse (modprobe fuse): " + h.diskFaultErr.Error()
+	case f.Kind == faults.PowerLoss && h.powerLossErr != nil:
+		return "a broker has no disk of its own whose power could be lost, which takes root and loop devices: " + h.powerLossErr.Error()
 	case f.Kind != faults.PowerLoss && !disk.Does(f.Kind):
 		return fmt.Sprintf("the world of processes has no %s", f.Kind)
 	}
 	return ""
 }
 
-// Impose implements driver.Host. After a loss of power a broker's disk is as that left
-// it before the exit is told.
+// Impose implements driver.Host. For a power loss, the broker's unsynced data is discarded
+// before its exit is reported.
 func (h *Host) Impose(f faults.Fault) {
 	if f.Kind != faults.PowerLoss {
-		h.deeds.Go(func() { h.disturb(f) })
+		h.background.Go(func() { h.inject(f) })
 		return
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	c := h.children[f.Target]
 	err := c.signal(syscall.SIGKILL)
-	c.dark = err == nil
+	c.losingPower = err == nil
 	h.volumes[f.Target].idle(true)
 	h.actuations <- driver.Actuation{Ref: f.Ref, Edge: driver.Imposed, Err: err}
 }
 
 // Lift implements driver.Host.
-func (h *Host) Lift(f faults.Fault) { h.deeds.Go(func() { h.calm(f) }) }
+func (h *Host) Lift(f faults.Fault) { h.background.Go(func() { h.heal(f) }) }
 
 // Actuations implements driver.Host.
 func (h *Host) Actuations() <-chan driver.Actuation { return h.actuations }
@@ -366,10 +366,10 @@ func (h *Host) Close() error {
 	h.closing = true
 	h.mu.Unlock()
 	h.cancel()
-	h.deeds.Wait()
+	h.background.Wait()
 	h.proxy.Close()
-	errs := []error{h.giveBack()}
-	if h.nursery == nil {
+	errs := []error{h.restoreExternal()}
+	if h.spawner == nil {
 		return errors.Join(errs...)
 	}
 	h.mu.Lock()
@@ -391,10 +391,10 @@ func (h *Host) Close() error {
 		errs = append(errs, fmt.Errorf("killed processes are not gone after %v", goneWithin))
 	}
 	for _, v := range h.volumes {
-		errs = append(errs, h.nursery.uncover(v))
+		errs = append(errs, h.spawner.uncover(v))
 	}
 	errs = append(errs, h.bridge.close())
-	h.nursery.close()
-	h.nursery = nil
+	h.spawner.close()
+	h.spawner = nil
 	return errors.Join(errs...)
 }

@@ -19,8 +19,7 @@ import (
 	"pestle/systems/target"
 )
 
-// newHost returns a prepared host of one broker whose program is a shell
-// script.
+// newHost returns a prepared Host with one broker, played by the given shell script.
 func newHost(t *testing.T, script string, harm ...faults.Fault) *Host {
 	t.Helper()
 	dir := t.TempDir()
@@ -48,7 +47,7 @@ func newHost(t *testing.T, script string, harm ...faults.Fault) *Host {
 	return h
 }
 
-// patience is how long what a process does is waited for.
+// patience is the timeout for an event that a test expects from a process.
 const patience = 2 * time.Minute
 
 // next waits for the next exit.
@@ -63,7 +62,7 @@ func next(t *testing.T, h *Host) driver.Exit {
 	}
 }
 
-// An exit tells how the process ended: by which signal, or with which code.
+// An Exit reports the signal or exit code with which the process ended.
 func TestAnExitTellsHow(t *testing.T) {
 	for _, c := range []struct {
 		script string
@@ -88,8 +87,8 @@ func TestAnExitTellsHow(t *testing.T) {
 	}
 }
 
-// A process that has just ended by itself is told apart: its exit is about to
-// say more.
+// Signalling a process that has just exited returns os.ErrProcessDone, so that the caller
+// can wait for its Exit.
 func TestSignalToAProcessThatIsGone(t *testing.T) {
 	cmd := exec.Command("/bin/true")
 	if err := cmd.Run(); err != nil {
@@ -102,8 +101,7 @@ func TestSignalToAProcessThatIsGone(t *testing.T) {
 	}
 }
 
-// Nothing is left behind when the host is closed, and what a process printed
-// is in its log.
+// Closing the host leaves no process running, and each process's output is in its log.
 func TestCloseEndsEverything(t *testing.T) {
 	h := newHost(t, "echo up\nexec sleep 60")
 	if err := h.Start("broker-1"); err != nil {
@@ -128,7 +126,7 @@ func TestCloseEndsEverything(t *testing.T) {
 	}
 }
 
-// A broker that lost its power has what it had synced, and not what it wrote last.
+// After a power loss, a broker keeps its synced data and loses its unsynced writes.
 func TestPowerLossTakesWhatWasNotSynced(t *testing.T) {
 	loss := faults.Fault{Ref: 1, Kind: faults.PowerLoss, Target: "broker-1"}
 	h := newHost(t, `cd "$(dirname "$0")/data/broker-1"
@@ -148,8 +146,8 @@ exec sleep 60`, loss)
 	}
 }
 
-// liveAndLose starts the broker, waits until it is up for so many times, and takes its
-// power. It returns the log.
+// liveAndLose starts the broker, waits until its incarnation number life is up, and injects
+// the power loss. It returns the broker's log.
 func liveAndLose(t *testing.T, h *Host, life int, loss faults.Fault) string {
 	t.Helper()
 	if err := h.Start("broker-1"); err != nil {
@@ -160,7 +158,7 @@ func liveAndLose(t *testing.T, h *Host, life int, loss faults.Fault) string {
 		if time.Now().After(deadline) {
 			t.Fatalf("its log is %q in life %d", said, life)
 		}
-		log, _ := os.ReadFile(h.children["broker-1"].log) // there is none before the first start
+		log, _ := os.ReadFile(h.children["broker-1"].log) // the log does not exist before the first start
 		said = string(log)
 	}
 	h.Impose(loss)
@@ -171,8 +169,8 @@ func liveAndLose(t *testing.T, h *Host, life int, loss faults.Fault) string {
 	return said
 }
 
-// awaitEdge waits until a fault has begun or ended, and returns on whom it took effect
-// until then.
+// awaitEdge waits until a fault is injected or healed, and returns the links on which it
+// took effect until then.
 func awaitEdge(t *testing.T, h *Host, f faults.Fault, edge driver.Edge) (on []driver.Link) {
 	t.Helper()
 	for end := time.After(patience); ; {
@@ -190,8 +188,8 @@ func awaitEdge(t *testing.T, h *Host, f faults.Fault, edge driver.Edge) (on []dr
 	}
 }
 
-// The disk of one broker fails for that alone. What a failed sync was to make durable a
-// later one does not, and a loss of power takes it.
+// A disk fault affects only its target broker. A later sync does not persist the data of a
+// failed sync, so a power loss discards it.
 func TestAFailedSyncIsForGood(t *testing.T) {
 	failure := faults.Fault{Ref: 1, Kind: faults.FsyncError, Target: "broker-1", Count: 1}
 	loss := faults.Fault{Ref: 2, Kind: faults.PowerLoss, Target: "broker-1"}
@@ -222,14 +220,15 @@ exec sleep 60`, failure, loss)
 	}
 }
 
-// The clock of a broker is wrong also when it was started again, and right afterwards.
+// A clock fault survives a restart of the broker, and the clock is correct again after
+// healing.
 func TestAWrongClock(t *testing.T) {
 	jump := faults.Fault{Ref: 1, Kind: faults.ClockJump, Target: "broker-1", Offset: int64(time.Hour), For: int64(time.Hour)}
 	h := newHost(t, "exec bash -c 'while :; do echo $EPOCHSECONDS; sleep 0.01; done'", jump)
 	if why := h.Can(jump); why != "" {
 		t.Skip(why)
 	}
-	// reads waits until the broker has read a clock that is ahead by so much.
+	// reads waits until the broker has read a clock that is ahead by the given duration.
 	reads := func(ahead time.Duration) {
 		t.Helper()
 		for deadline := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {
@@ -242,7 +241,7 @@ func TestAWrongClock(t *testing.T) {
 			}
 		}
 	}
-	// told waits until the host has told something of the fault.
+	// told waits until the host sends an Actuation that satisfies is.
 	told := func(what string, is func(driver.Actuation) bool) {
 		t.Helper()
 		for {
@@ -280,8 +279,8 @@ func TestAWrongClock(t *testing.T) {
 	reads(0)
 }
 
-// A power loss takes also what the broker has started, such as Redis when it saves: it has
-// files open on the disk.
+// A power loss also kills the broker's child processes, such as Redis's background save,
+// which hold files open on the disk.
 func TestPowerLossTakesTheWholeFamily(t *testing.T) {
 	loss := faults.Fault{Ref: 1, Kind: faults.PowerLoss, Target: "broker-1"}
 	h := newHost(t, `cd "$(dirname "$0")/data/broker-1"; sleep 20 & echo up; exec sleep 60`, loss)
@@ -293,7 +292,7 @@ func TestPowerLossTakesTheWholeFamily(t *testing.T) {
 	}
 }
 
-// A broker that loses its data comes back to an empty directory.
+// LoseData leaves the broker's data directory empty.
 func TestLosingData(t *testing.T) {
 	h := newHost(t, "exit 0")
 	if err := os.WriteFile(filepath.Join(h.dataDir("broker-1"), "00000001.journal"), []byte("acknowledged"), 0o600); err != nil {
@@ -307,7 +306,7 @@ func TestLosingData(t *testing.T) {
 	}
 }
 
-// A target that is not installed tested nothing: the error says how to get it.
+// If the target is not installed, the error says how to install it.
 func TestMissingTargetSaysHowToGetIt(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
@@ -321,7 +320,7 @@ func TestMissingTargetSaysHowToGetIt(t *testing.T) {
 	}
 }
 
-// The address of an nsqd that runs already is taken as it is; nothing is started.
+// An external nsqd is reached at its configured address, and no process is started for it.
 func TestRunningNsqdIsNotStarted(t *testing.T) {
 	h := NewHost("pestle")
 	l := driver.Layout{Plan: scenarios.Plan{Target: scenarios.Target{Kind: "nsq", Running: []target.Node{{Address: "127.0.0.1:1", HTTP: "127.0.0.1:2"}}}}}
@@ -338,7 +337,7 @@ func TestRunningNsqdIsNotStarted(t *testing.T) {
 	}
 }
 
-// The brokers of one machine share its address, and no two a port.
+// Brokers on one machine share an IP address but never a port.
 func TestAddressesDiffer(t *testing.T) {
 	var all []string
 	for n := 1; n <= 5; n++ {
@@ -355,8 +354,7 @@ func TestAddressesDiffer(t *testing.T) {
 	}
 }
 
-// Every process id has an address of its own, on loopback and away from the
-// address that everybody uses.
+// Every process id maps to a distinct loopback address, away from 127.0.0.1.
 func TestLoopbackAddressesDiffer(t *testing.T) {
 	seen := map[string]int{}
 	for _, pid := range []int{1, 2, 255, 256, 65535, 65536, 1 << 17, 1<<22 - 1} {

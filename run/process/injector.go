@@ -7,51 +7,52 @@ import (
 	"pestle/run/driver"
 )
 
-// injector carries out faults that are no signals. Each call tells what the fault has
-// changed so far.
+// injector injects, samples and heals faults that are not signals. Each method returns the
+// fault's effects so far.
 type injector interface {
-	impose(f faults.Fault, seed uint64) (effect, error)
-	look(f faults.Fault) (effect, error)
-	lift(f faults.Fault) (effect, error)
+	inject(f faults.Fault, seed uint64) (effect, error)
+	sample(f faults.Fault) (effect, error)
+	heal(f faults.Fault) (effect, error)
 }
 
-// effect is what a fault has changed something of, and how people see that.
+// effect lists the processes and links on which a fault took effect, with human-readable
+// evidence.
 type effect struct {
 	on       []driver.Link
 	evidence string
 }
 
-// injector returns whose affair a fault is: of a proxy before brokers that run already,
-// of the agents, or of the target's clock or disk.
+// injector returns the injector for f: the proxy for external brokers, the agents for
+// network faults, or else the target's clock or disk.
 func (h *Host) injector(f faults.Fault) injector {
 	switch spec, _ := faults.Find(f.Kind); {
-	case len(h.lent) > 0:
+	case len(h.external) > 0:
 		return byProxy{h.proxy}
 	case spec.Class == faults.OfNetwork:
 		return byAgents{h.ctx, h.network}
 	case spec.Class == faults.OfClock:
-		return missetting{h, h.children[f.Target]}
+		return clockInjector{h, h.children[f.Target]}
 	}
 	return h.volumes[f.Target]
 }
 
-// disturb begins a fault, and looks what it does.
-func (h *Host) disturb(f faults.Fault) {
+// inject injects a fault and samples its effects until it is healed.
+func (h *Host) inject(f faults.Fault) {
 	by := h.injector(f)
-	e, err := by.impose(f, h.layout.Plan.SeedOf(f))
+	e, err := by.inject(f, h.layout.Plan.SeedOf(f))
 	h.reportEdge(f, driver.Imposed, e, err)
 	if spec, _ := faults.Find(f.Kind); spec.MaxFor > 0 {
 		h.watches.Watch(h.ctx, f.Ref, func() ([]driver.Link, error) {
-			e, err := by.look(f)
+			e, err := by.sample(f)
 			return e.on, err
 		}, h.report)
 	}
 }
 
-// calm ends it.
-func (h *Host) calm(f faults.Fault) {
+// heal stops sampling a fault, heals it and reports the result.
+func (h *Host) heal(f faults.Fault) {
 	h.watches.End(h.ctx, f.Ref)
-	e, err := h.injector(f).lift(f)
+	e, err := h.injector(f).heal(f)
 	h.reportEdge(f, driver.Lifted, e, err)
 }
 
@@ -60,9 +61,9 @@ func (h *Host) reportEdge(f faults.Fault, edge driver.Edge, e effect, err error)
 	h.report(driver.Actuation{Ref: f.Ref, Edge: edge, Evidence: e.evidence, Err: err})
 }
 
-// feltBy tells what the faults of a broker's disk had changed when it ended, which may
-// be why.
-func (h *Host) feltBy(broker string) {
+// reportDiskEffects reports the disk faults that had taken effect on a broker when it
+// exited. They may be the cause of the exit.
+func (h *Host) reportDiskEffects(broker string) {
 	v := h.volumes[broker]
 	if v == nil || v.disk == nil {
 		return
@@ -81,20 +82,20 @@ func (h *Host) report(a driver.Actuation) {
 	}
 }
 
-// byProxy is a proxy as an injector.
+// byProxy injects network faults through the proxy.
 type byProxy struct{ *proxy.Proxy }
 
-func (p byProxy) impose(f faults.Fault, seed uint64) (effect, error) {
+func (p byProxy) inject(f faults.Fault, seed uint64) (effect, error) {
 	p.Impose(f, seed)
-	return p.look(f)
+	return p.sample(f)
 }
 
-func (p byProxy) look(f faults.Fault) (effect, error) {
+func (p byProxy) sample(f faults.Fault) (effect, error) {
 	links, hits := p.Met(f)
 	return effect{driver.Links(links), "proxy: " + hits.Words()}, nil
 }
 
-func (p byProxy) lift(f faults.Fault) (effect, error) {
-	e, _ := p.look(f)
+func (p byProxy) heal(f faults.Fault) (effect, error) {
+	e, _ := p.sample(f)
 	return e, p.Lift(f)
 }

@@ -18,7 +18,7 @@ import (
 	"pestle/run/driver"
 )
 
-// answerWithin is how long an agent may take to start, or to answer.
+// answerWithin is the timeout for an agent to start or to respond.
 const answerWithin = time.Minute
 
 func ofNetwork(f faults.Fault) bool {
@@ -26,14 +26,14 @@ func ofNetwork(f faults.Fault) bool {
 	return spec.Class == faults.OfNetwork
 }
 
-// makeNetwork gives each process a network namespace of its own, with an agent in it, if
-// the plan has faults of the network. Where that is not allowed all stay on the loopback
-// device, and Can says why.
+// makeNetwork gives each process its own network namespace with an agent in it, if the plan
+// has network faults. If namespaces cannot be created, all processes stay on the loopback
+// device and Can returns the reason.
 func (h *Host) makeNetwork(ctx context.Context) error {
-	if len(h.lent) > 0 || !slices.ContainsFunc(h.layout.Plan.Faults, ofNetwork) {
+	if len(h.external) > 0 || !slices.ContainsFunc(h.layout.Plan.Faults, ofNetwork) {
 		return nil
 	}
-	if h.bridge, h.noNetwork = h.nursery.makeBridge(); h.noNetwork != nil {
+	if h.bridge, h.networkErr = h.spawner.makeBridge(); h.networkErr != nil {
 		return nil //nolint:nilerr // the run goes on without these faults, and is inconclusive
 	}
 	for n, p := range h.layout.Processes {
@@ -66,8 +66,9 @@ func (h *Host) agentLog(process string) string {
 	return filepath.Join(h.layout.Dir, "logs", process+".agent.log")
 }
 
-// startAgent starts the owner of a process's network, which lives until the host is closed.
-// One that ends before ends the run: nobody could heal what it has imposed.
+// startAgent starts the agent that injects faults into a process's network namespace. The
+// agent runs until the host is closed. If it exits earlier the run fails, because its
+// faults could not be healed.
 func (h *Host) startAgent(process string) (*agent.Client, error) {
 	log, err := os.Create(h.agentLog(process))
 	if err != nil {
@@ -79,7 +80,7 @@ func (h *Host) startAgent(process string) (*agent.Client, error) {
 	in, noIn := cmd.StdinPipe()
 	out, noOut := cmd.StdoutPipe()
 	if err = errors.Join(noIn, noOut); err == nil {
-		err = h.nursery.do(func() error { return h.bridge.within(process, cmd.Start) })
+		err = h.spawner.do(func() error { return h.bridge.within(process, cmd.Start) })
 	}
 	if err != nil {
 		return nil, errors.Join(err, log.Close())
@@ -88,10 +89,10 @@ func (h *Host) startAgent(process string) (*agent.Client, error) {
 		io.Reader
 		io.Writer
 	}{out, in}, func(a agent.Answer) { fmt.Fprintf(log, "%s: %s\n", a.Op, a.Err) })
-	h.deeds.Go(func() {
+	h.background.Go(func() {
 		defer log.Close()
 		<-client.Done()
-		_ = cmd.Wait() // the state says it
+		_ = cmd.Wait() // ProcessState has the exit status
 		if h.ctx.Err() != nil {
 			return
 		}
@@ -104,18 +105,18 @@ func (h *Host) startAgent(process string) (*agent.Client, error) {
 	return client, nil
 }
 
-// byAgents is the network of a run as an injector.
+// byAgents injects network faults through the agents in the run's network namespaces.
 type byAgents struct {
 	ctx     context.Context
 	network agent.Network
 }
 
-func (a byAgents) impose(f faults.Fault, seed uint64) (effect, error) {
+func (a byAgents) inject(f faults.Fault, seed uint64) (effect, error) {
 	return a.ask(f, func(ctx context.Context, f faults.Fault) (agent.Effect, error) { return a.network.Impose(ctx, f, seed) })
 }
 
-func (a byAgents) look(f faults.Fault) (effect, error) { return a.ask(f, a.network.Look) }
-func (a byAgents) lift(f faults.Fault) (effect, error) { return a.ask(f, a.network.Lift) }
+func (a byAgents) sample(f faults.Fault) (effect, error) { return a.ask(f, a.network.Look) }
+func (a byAgents) heal(f faults.Fault) (effect, error)   { return a.ask(f, a.network.Lift) }
 
 func (a byAgents) ask(f faults.Fault, do func(context.Context, faults.Fault) (agent.Effect, error)) (effect, error) {
 	ctx, cancel := context.WithTimeout(a.ctx, answerWithin)

@@ -16,7 +16,8 @@ import (
 
 var cut = faults.Fault{Ref: 1, Kind: faults.Cut, Target: "broker-1", Peer: "broker-2"}
 
-// threeApart returns the host of three brokers that each have a network, and print which.
+// threeApart returns a Host with three brokers, each of which has its own network namespace
+// and prints it.
 func threeApart(t *testing.T) *Host {
 	t.Helper()
 	self, err := os.Executable()
@@ -78,11 +79,11 @@ func TestEachProcessHasANetworkOfItsOwn(t *testing.T) {
 	}
 }
 
-// A cut is between its two brokers: the third one and the harness get through.
+// A cut affects only its two brokers: the third broker and the harness still get through.
 func TestACutIsBetweenTwoProcesses(t *testing.T) {
 	h := threeApart(t)
 	within := func(process string, do func() error) error {
-		return h.nursery.do(func() error { return h.bridge.within(process, do) })
+		return h.spawner.do(func() error { return h.bridge.within(process, do) })
 	}
 	var door net.Listener
 	if err := within("broker-1", func() (err error) { door, err = net.Listen("tcp", h.Address(1).TCP); return err }); err != nil {

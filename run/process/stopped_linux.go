@@ -7,15 +7,16 @@ import (
 	"time"
 )
 
-// standsStill waits until the kernel says that a process was stopped.
-func standsStill(pid int) error {
+// awaitStopped waits until the kernel reports that the process is stopped.
+func awaitStopped(pid int) error {
 	const within = 5 * time.Second
 	for began := time.Now(); time.Since(began) < within; time.Sleep(time.Millisecond) {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 		if err != nil {
 			return fmt.Errorf("look whether process %d stands still: %w", pid, os.ErrProcessDone)
 		}
-		// The name of the program, in brackets, may hold anything.
+		// The command name, in parentheses, may contain any character, so parse after the
+		// last ')'.
 		if state := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:]); len(state) > 0 && state[0][0] == 'T' {
 			return nil
 		}

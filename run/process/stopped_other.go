@@ -2,5 +2,5 @@
 
 package process
 
-// standsStill trusts the signal: nobody here tells the state of a process.
-func standsStill(int) error { return nil }
+// awaitStopped assumes that SIGSTOP worked, because this platform has no /proc to check.
+func awaitStopped(int) error { return nil }

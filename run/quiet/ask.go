@@ -14,18 +14,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// pollEvery is how often an asker looks for its answer.
+// pollEvery is the interval at which Ask checks for the response.
 const pollEvery = 10 * time.Millisecond
 
-// ErrNoHarness means that nobody leads the run: there is no one to ask.
+// ErrNoHarness means that no running harness serves the request directory.
 var ErrNoHarness = errors.New("no harness is there to stop faults")
 
-// ErrRefused means that the harness cannot keep quiet.
+// ErrRefused means that the harness refused to stop faults.
 var ErrRefused = errors.New("the harness refuses")
 
-// Ask asks for seconds of quiet and waits until quiet is real: every fault has
-// ended and every process is ready. From then on no fault begins for as long.
-// It fails with ErrNoHarness, ErrRefused or the context's error.
+// Ask requests a fault-free period and waits until every fault has ended and every process
+// is ready. No fault starts for the given number of seconds after that. Ask fails with
+// ErrNoHarness, ErrRefused or the context's error.
 func Ask(ctx context.Context, dir string, seconds int) (Answer, error) {
 	if err := checkSeconds(seconds); err != nil {
 		return Answer{}, err
@@ -33,7 +33,7 @@ func Ask(ctx context.Context, dir string, seconds int) (Answer, error) {
 	if dir == "" {
 		return Answer{}, fmt.Errorf("%w: %s is not set", ErrNoHarness, DirVariable)
 	}
-	if err := attended(dir); err != nil {
+	if err := checkHarness(dir); err != nil {
 		return Answer{}, err
 	}
 	var number [8]byte
@@ -47,16 +47,16 @@ func Ask(ctx context.Context, dir string, seconds int) (Answer, error) {
 	return await(ctx, dir, name)
 }
 
-// await waits for the answer to a request.
+// await waits for the response to the named request.
 func await(ctx context.Context, dir, name string) (Answer, error) {
 	path := filepath.Join(dir, name+answerEnd)
 	for {
-		// First whether somebody is there, then the answer: a harness that has
-		// ended has answered before.
-		gone := attended(dir)
+		// Check the harness before reading the response: a harness writes its responses
+		// before it exits, so none is missed.
+		gone := checkHarness(dir)
 		data, err := readSmall(path)
 		if err == nil {
-			return understood(path, data)
+			return consumeAnswer(path, data)
 		}
 		if !errors.Is(err, fs.ErrNotExist) {
 			return Answer{}, fmt.Errorf("read the answer to a request of quiet: %w", err)
@@ -66,16 +66,16 @@ func await(ctx context.Context, dir, name string) (Answer, error) {
 		}
 		select {
 		case <-ctx.Done():
-			// A request that was not read yet is not to be kept.
-			return Answer{}, errors.Join(ctx.Err(), removed(filepath.Join(dir, name+requestEnd)))
+			// Withdraw the request if the harness has not read it yet.
+			return Answer{}, errors.Join(ctx.Err(), removeIfExists(filepath.Join(dir, name+requestEnd)))
 		case <-time.After(pollEvery):
 		}
 	}
 }
 
-// understood reads an answer and removes its file.
-func understood(path string, data []byte) (Answer, error) {
-	if err := removed(path); err != nil {
+// consumeAnswer removes a response file and parses its content, data.
+func consumeAnswer(path string, data []byte) (Answer, error) {
+	if err := removeIfExists(path); err != nil {
 		return Answer{}, err
 	}
 	var file answerFile
@@ -92,15 +92,16 @@ func understood(path string, data []byte) (Answer, error) {
 	return a, nil
 }
 
-func removed(path string) error {
+func removeIfExists(path string) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove a request of quiet: %w", err)
 	}
 	return nil
 }
 
-// attended tells whether a harness holds the lock.
-func attended(dir string) error {
+// checkHarness returns nil if a harness holds the directory's lock, and ErrNoHarness if
+// none does.
+func checkHarness(dir string) error {
 	file, err := os.Open(filepath.Join(dir, lockName))
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w: %s is no directory of a run that goes on", ErrNoHarness, dir)

@@ -10,21 +10,21 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Desk is where the harness takes requests. One goroutine uses it.
+// Desk is the harness's end of the request directory. It is not safe for concurrent use.
 type Desk struct {
 	dir  string
 	lock *os.File
-	open []Request // taken and not answered
+	open []Request // requests that were read but not yet answered
 }
 
-// Open makes the directory, or takes one that nobody uses, and holds its lock
-// until Close. The processes of a run may have other users than the harness, so
-// that anyone may write there.
+// Open creates the request directory, or reuses an unlocked one, and holds its lock until
+// Close. The directory is world-writable because a run's processes may run as other users
+// than the harness.
 func Open(dir string) (*Desk, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, fmt.Errorf("make the desk for requests of quiet: %w", err)
 	}
-	if err := os.Chmod(dir, 0o777); err != nil { // whatever the umask
+	if err := os.Chmod(dir, 0o777); err != nil { // override the umask
 		return nil, fmt.Errorf("make the desk for requests of quiet: %w", err)
 	}
 	lock, err := os.OpenFile(filepath.Join(dir, lockName), os.O_CREATE|os.O_RDWR, 0o644)
@@ -37,9 +37,8 @@ func Open(dir string) (*Desk, error) {
 	return &Desk{dir: dir, lock: lock}, nil
 }
 
-// Requests returns the requests that came since it was called last. One that is
-// damaged is refused, with the reason, and not returned. Each one returned has
-// to be answered.
+// Requests returns the requests that arrived since the previous call. The caller must
+// answer each of them. Malformed requests are refused with a reason and are not returned.
 func (d *Desk) Requests() ([]Request, error) {
 	entries, err := os.ReadDir(d.dir)
 	if err != nil {
@@ -50,9 +49,9 @@ func (d *Desk) Requests() ([]Request, error) {
 		if !requestName.MatchString(entry.Name()) {
 			continue
 		}
-		r, damage := d.take(entry.Name())
+		r, damage := d.readRequest(entry.Name())
 		path := filepath.Join(d.dir, entry.Name())
-		if err := os.RemoveAll(path); err != nil { // whatever it is
+		if err := os.RemoveAll(path); err != nil { // the entry may be a directory
 			return nil, fmt.Errorf("take a request of quiet: %w", err)
 		}
 		if damage != nil {
@@ -67,8 +66,8 @@ func (d *Desk) Requests() ([]Request, error) {
 	return list, nil
 }
 
-// take reads one request.
-func (d *Desk) take(name string) (Request, error) {
+// readRequest reads and validates one request file.
+func (d *Desk) readRequest(name string) (Request, error) {
 	r := Request{name: name}
 	data, err := readSmall(filepath.Join(d.dir, name))
 	if err != nil {
@@ -85,7 +84,7 @@ func (d *Desk) take(name string) (Request, error) {
 	return r, checkSeconds(file.Seconds)
 }
 
-// Answer tells the asker what became of its request.
+// Answer writes the response to a request.
 func (d *Desk) Answer(r Request, a Answer) error {
 	for i := range d.open {
 		if d.open[i] == r {
@@ -103,7 +102,7 @@ func (d *Desk) Answer(r Request, a Answer) error {
 
 func (d *Desk) refuse(r Request, reason string) error { return d.Answer(r, Answer{Reason: reason}) }
 
-// Close refuses what was not answered and lets go of the lock.
+// Close refuses all unanswered requests and releases the lock.
 func (d *Desk) Close() error {
 	_, err := d.Requests()
 	errs := []error{err}

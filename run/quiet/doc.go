@@ -1,46 +1,44 @@
-// Package quiet carries a request for quiet from a process of a run to the
-// harness that leads it, and the answer back. A request asks, for a number of
-// seconds, for no faults: what Antithesis' stop-faults command does there.
+// Package quiet lets a process of a run ask the harness to stop injecting faults for a
+// number of seconds, like Antithesis' stop-faults command.
 //
-// It owns the files of the request in a directory that both sides see, and the
-// lock by which the harness shows that it is there. It never ends a fault and
-// never says what quiet is: package run does both.
+// The package handles the request and response files in a shared directory, and the lock
+// that shows that the harness is alive. Healing the faults and deciding when the run is
+// quiet is left to package run.
 //
-// The side of the harness:
+// In the harness:
 //
 //	desk, err := quiet.Open(filepath.Join(runDir, quiet.Dir))
-//	requests, err := desk.Requests() // new ones
+//	requests, err := desk.Requests() // new requests only
 //	err = desk.Answer(requests[0], quiet.Answer{Quiet: true, Until: until})
 //
-// The side of a process, which waits until quiet is real:
+// In a process, which blocks until the faults have stopped:
 //
 //	answer, err := quiet.Ask(ctx, os.Getenv(quiet.DirVariable), 30)
 //
-// Files, each written under another name and renamed, so that nobody sees a
-// part of one; n is 16 hex digits:
+// Requests and responses are written to a temporary name and renamed, so a reader never
+// sees a partial file. In these file names, n is 16 hex digits:
 //
-//	harness      empty; the harness holds a lock (flock) on it while it lives
-//	n.request    {"schema":1,"seconds":30}; the harness removes it when it has read it
-//	n.answer     {"schema":1,"quiet":true,"until":…} or {"schema":1,"quiet":false,"reason":"…"}; the asker removes it
-//	stop-faults  process world: a link to Pestle's program, which then asks
+//	harness      empty; the harness holds a lock (flock) on it while it runs
+//	n.request    {"schema":1,"seconds":30}; the harness removes it after reading it
+//	n.answer     {"schema":1,"quiet":true,"until":…} or {"schema":1,"quiet":false,"reason":"…"}; the requester removes it
+//	stop-faults  process world only: a link to the Pestle binary, which sends the request
 package quiet
 
 const (
-	// Dir is the directory's name in a run directory.
+	// Dir is the name of the request directory inside a run directory.
 	Dir = "quiet"
 
-	// LinkName is the name under which Pestle's program is the stop-faults
-	// command.
+	// LinkName is the name under which the Pestle binary acts as the stop-faults command.
 	LinkName = "stop-faults"
 
-	// Variable has the path of the stop-faults command, in the environment of
-	// every process of a workload. Its name is Antithesis'.
+	// Variable is the environment variable that gives every workload process the path of
+	// the stop-faults command. Antithesis defines the name.
 	Variable = "ANTITHESIS_STOP_FAULTS"
 
-	// DirVariable has the path of the directory, in the same environment.
+	// DirVariable is the environment variable that holds the path of the request directory.
 	DirVariable = "PESTLE_QUIET_DIR"
 
-	// MaxSeconds is the longest quiet that can be asked for at once: an hour,
-	// longer than any run. Whoever wants more asks again.
+	// MaxSeconds is the longest fault-free period that one request can ask for: an hour,
+	// longer than any run. For more, send another request.
 	MaxSeconds = 3600
 )

@@ -16,8 +16,8 @@ import (
 const (
 	schema = 1
 
-	// maxFile bounds a request or an answer, in bytes. Real ones have less than
-	// a hundred, or a reason of a line.
+	// maxFile is the size limit of a request or response file, in bytes. Real files are
+	// under 100 bytes, plus at most a one-line reason.
 	maxFile = 4096
 
 	lockName   = "harness"
@@ -25,21 +25,21 @@ const (
 	answerEnd  = ".answer"
 )
 
-// requestName is what the name of a request has to look like.
+// requestName matches the name of a request file.
 var requestName = regexp.MustCompile(`^[0-9a-f]{16}\.request$`)
 
-// Request asks for quiet.
+// Request asks the harness for a period without faults.
 type Request struct {
-	Seconds int // 1 to MaxSeconds, from the moment at which quiet is real
+	Seconds int // length of the period, 1 to MaxSeconds, counted from when the faults have stopped
 
-	name string // of its file
+	name string // name of the request file
 }
 
-// Answer tells what became of a request.
+// Answer is the harness's response to a Request.
 type Answer struct {
-	Quiet  bool   // every fault has ended, every process is ready, and no fault begins before Until
-	Until  int64  // CLOCK_MONOTONIC ns
-	Reason string // why there is no quiet
+	Quiet  bool   // granted: all faults have ended, all processes are ready, and no fault starts before Until
+	Until  int64  // end of the fault-free period, in CLOCK_MONOTONIC ns
+	Reason string // why the request was refused
 }
 
 type requestFile struct {
@@ -54,7 +54,7 @@ type answerFile struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-// checkSeconds says what is wrong with a number of seconds.
+// checkSeconds returns an error unless n is between 1 and MaxSeconds.
 func checkSeconds(n int) error {
 	if n < 1 || n > MaxSeconds {
 		return fmt.Errorf("%d seconds of quiet: want 1 to %d", n, MaxSeconds)
@@ -62,7 +62,7 @@ func checkSeconds(n int) error {
 	return nil
 }
 
-// decode reads one JSON object and nothing else.
+// decode parses exactly one JSON value, rejecting unknown fields and trailing data.
 func decode(data []byte, into any) error {
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.DisallowUnknownFields()
@@ -75,8 +75,8 @@ func decode(data []byte, into any) error {
 	return nil
 }
 
-// readSmall reads a file that another process made: no link, no device, and not
-// longer than maxFile.
+// readSmall reads a file written by another process. It rejects symlinks, other non-regular
+// files and files larger than maxFile.
 func readSmall(path string) ([]byte, error) {
 	file, err := os.OpenFile(path, os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
 	if err != nil {
@@ -100,11 +100,11 @@ func readSmall(path string) ([]byte, error) {
 	return data, nil
 }
 
-// write puts a file there in one step.
+// write atomically creates the file dir/name with content encoded as JSON.
 func write(dir, name string, content any) error {
 	data, err := json.Marshal(content)
 	if err != nil {
-		panic("quiet: encode " + name + ": " + err.Error()) // integers and strings: cannot fail
+		panic("quiet: encode " + name + ": " + err.Error()) // encoding integers and strings cannot fail
 	}
 	temp := filepath.Join(dir, "."+name)
 	if err := os.WriteFile(temp, append(data, '\n'), 0o644); err != nil {

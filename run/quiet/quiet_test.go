@@ -12,10 +12,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// patience is how long a test waits for what must come.
+// patience is the timeout for an event that a test expects.
 const patience = 2 * time.Minute
 
-// desk is one that is open for the test.
+// desk opens a Desk in a temporary directory and returns both.
 func desk(t *testing.T) (*Desk, string) {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), Dir)
@@ -23,7 +23,7 @@ func desk(t *testing.T) (*Desk, string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = d.Close() }) // closed by some tests themselves
+	t.Cleanup(func() { _ = d.Close() }) // some tests have already closed it
 	return d, dir
 }
 
@@ -32,7 +32,7 @@ type said struct {
 	err    error
 }
 
-// asking asks in the background.
+// asking calls Ask in the background and returns a channel for its result.
 func asking(ctx context.Context, dir string, seconds int) <-chan said {
 	out := make(chan said, 1)
 	go func() {
@@ -58,7 +58,7 @@ func take(t *testing.T, d *Desk) Request {
 	return Request{}
 }
 
-// The asker hears what the harness says, and no file stays behind.
+// Ask returns the harness's response, and leaves no file behind.
 func TestARequestIsAnswered(t *testing.T) {
 	for _, c := range []struct {
 		answer Answer
@@ -87,8 +87,7 @@ func TestARequestIsAnswered(t *testing.T) {
 	}
 }
 
-// A request that cannot be read is refused with the reason, harms nothing, and
-// is not seen again.
+// A malformed request is refused with a reason, causes no error, and is not read again.
 func TestADamagedRequest(t *testing.T) {
 	const name = "00112233445566aa"
 	for _, c := range []struct {
@@ -128,7 +127,7 @@ func TestADamagedRequest(t *testing.T) {
 	})
 }
 
-// refused checks that the only request there is refused.
+// refused checks that the only pending request is refused with the reason want.
 func refused(t *testing.T, d *Desk, dir, name, want string) {
 	t.Helper()
 	for range 2 {
@@ -141,7 +140,7 @@ func refused(t *testing.T, d *Desk, dir, name, want string) {
 	}
 }
 
-// Files of other names are nobody's requests.
+// Files whose names do not match the request pattern are ignored.
 func TestOtherFilesAreLeftAlone(t *testing.T) {
 	d, dir := desk(t)
 	for _, name := range []string{"request", "..request", ".0011223344556677.request", "0011223344556677.request.tmp", "00112233445566GG.request"} {
@@ -157,8 +156,8 @@ func TestOtherFilesAreLeftAlone(t *testing.T) {
 	}
 }
 
-// Nobody there, nobody there any more, and gone while the asker waits: each is
-// told from a refusal.
+// Ask returns ErrNoHarness, not ErrRefused, if the harness never existed, has exited, or
+// exits during the wait.
 func TestWithoutAHarness(t *testing.T) {
 	if _, err := Ask(t.Context(), "", 1); !errors.Is(err, ErrNoHarness) || !strings.Contains(err.Error(), "PESTLE_QUIET_DIR is not set") {
 		t.Errorf("without a directory: %v", err)
@@ -169,7 +168,7 @@ func TestWithoutAHarness(t *testing.T) {
 	d, dir := desk(t)
 	heard := asking(t.Context(), dir, 1)
 	take(t, d)
-	if err := d.lock.Close(); err != nil { // killed
+	if err := d.lock.Close(); err != nil { // simulate a killed harness
 		t.Fatal(err)
 	}
 	if got := <-heard; !errors.Is(got.err, ErrNoHarness) {
@@ -180,7 +179,7 @@ func TestWithoutAHarness(t *testing.T) {
 	}
 }
 
-// Whoever still waits at the end of a run hears so.
+// Requests still pending at the end of a run are refused.
 func TestTheEndOfTheRun(t *testing.T) {
 	d, dir := desk(t)
 	taken := asking(t.Context(), dir, 1)

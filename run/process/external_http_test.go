@@ -34,7 +34,7 @@ func TestHTTPClientReachesRunningBrokers(t *testing.T) {
 		}
 	}()
 	h.layout = driver.Layout{Plan: plan, Processes: scenarios.Cast(plan)}
-	reach, err := h.borrow()
+	reach, err := h.proxyExternal()
 	if err != nil {
 		t.Fatal(err)
 	}

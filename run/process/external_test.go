@@ -19,8 +19,8 @@ import (
 	"pestle/systems/target"
 )
 
-// asBroker makes this program a broker that sends back what it gets. It writes its pid to
-// a file.
+// asBroker is the argument that makes the test binary run as an echo server standing in for
+// a broker. It writes its pid to a file.
 const asBroker = "as-broker"
 
 func TestMain(m *testing.M) {
@@ -64,15 +64,14 @@ func serve(address, pid string) error {
 	}
 }
 
-// owned is a broker that its owner started: this test's own program, see TestMain.
+// owned is a fake external broker, played by the test binary; see TestMain.
 type owned struct {
 	*testing.T
 	target.Node
 	dir string
 }
 
-// own returns one that runs. Its commands are those of an owner who keeps its pid in a
-// file.
+// own starts a fake external broker. Its control commands find it through a pid file.
 func own(t *testing.T) owned {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -92,10 +91,10 @@ func own(t *testing.T) owned {
 		Address: l.Addr().String(), Start: []string{program, asBroker, l.Addr().String(), pid},
 		Kill: signal("KILL"), Stop: signal("TERM"), Pause: signal("STOP"), Resume: signal("CONT"),
 	}
-	if err := (debt{Address: o.Address, Args: o.Start, Log: filepath.Join(o.dir, "log")}).pay(t.Context()); err != nil {
+	if err := (brokerCommand{Address: o.Address, Args: o.Start, Log: filepath.Join(o.dir, "log")}).run(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	o.answers() // its pid is written then
+	o.answers() // once it responds, its pid file exists
 	t.Cleanup(func() { _ = syscall.Kill(o.pid(), syscall.SIGKILL) })
 	return o
 }
@@ -112,7 +111,7 @@ func (o owned) pid() int {
 	return pid
 }
 
-// borrowed is the host of a run on that broker.
+// borrowed returns a prepared Host that has o as its external broker.
 func (o owned) borrowed() *Host {
 	program, err := os.Executable()
 	if err != nil {
@@ -128,15 +127,15 @@ func (o owned) borrowed() *Host {
 	if err := h.Prepare(o.Context(), l); err != nil {
 		o.Fatal(err)
 	}
-	if err := h.Start("broker-1"); err != nil { // it runs already
+	if err := h.Start("broker-1"); err != nil { // does nothing: the broker is already running
 		o.Fatal(err)
 	}
 	return h
 }
 
-// A broker that was killed or paused when its run ends goes on afterwards, and one that
-// its run never touched is the same as before.
-func TestLentBrokersAreGivenBack(t *testing.T) {
+// An external broker that is killed or paused when the run ends is restored. A broker that
+// no fault hit is left unchanged.
+func TestExternalBrokersAreRestored(t *testing.T) {
 	for name, s := range map[string]syscall.Signal{"untouched": 0, "killed": syscall.SIGKILL, "stopped": syscall.SIGTERM, "paused": syscall.SIGSTOP} {
 		t.Run(name, func(t *testing.T) {
 			o := own(t)
@@ -162,7 +161,7 @@ func TestLentBrokersAreGivenBack(t *testing.T) {
 	}
 }
 
-// answers makes sure that the broker runs and does not stand still.
+// answers checks that the broker is running and not paused.
 func (o owned) answers() {
 	o.Helper()
 	conn, err := net.Dial("tcp", o.Address)
@@ -181,16 +180,15 @@ func (o owned) answers() {
 	}
 }
 
-// A harness that was killed cannot close anything: its debts are paid all the same, the
-// last one of each broker.
-func TestDebtsOfADeadRun(t *testing.T) {
+// Even if the harness is killed, each broker's latest pending restore command is run.
+func TestRestoreAfterHarnessIsKilled(t *testing.T) {
 	o := own(t)
 	if err := syscall.Kill(o.pid(), syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
 	log := filepath.Join(o.dir, "log")
 	var run strings.Builder
-	for _, d := range []debt{
+	for _, d := range []brokerCommand{
 		{Broker: "broker-1", Key: "resume", Args: o.Resume, Log: log},
 		{Broker: "broker-1", Key: "start", Address: o.Address, Args: o.Start, Log: log},
 		{Broker: "broker-2", Key: "resume", Args: []string{"false"}, Log: log},
@@ -206,11 +204,11 @@ func TestDebtsOfADeadRun(t *testing.T) {
 	o.answers()
 }
 
-// Commands that do not do what they are for are told with their key.
+// A command that fails or has no effect is reported with its scenario key.
 func TestWrongCommands(t *testing.T) {
-	if _, err := (&Host{lent: map[string]*lent{}, layout: driver.Layout{Plan: scenarios.Plan{Target: target.Target{
+	if _, err := (&Host{external: map[string]*externalBroker{}, layout: driver.Layout{Plan: scenarios.Plan{Target: target.Target{
 		Running: []target.Node{{Kill: []string{"no-such", "x"}}},
-	}}}}).borrow(); err == nil || !strings.Contains(err.Error(), `command ["no-such" "x"] of target.running.0`) {
+	}}}}).proxyExternal(); err == nil || !strings.Contains(err.Error(), `command ["no-such" "x"] of target.running.0`) {
 		t.Errorf("a program that is not there: %v", err)
 	}
 	for want, change := range map[string]func(*target.Node){
@@ -229,8 +227,8 @@ func TestWrongCommands(t *testing.T) {
 	}
 }
 
-// A broker that is gone already cannot be hit.
-func TestLentBrokerIsGone(t *testing.T) {
+// Signalling an external broker that has already exited returns os.ErrProcessDone.
+func TestExternalBrokerIsGone(t *testing.T) {
 	o := own(t)
 	h := o.borrowed()
 	if err := syscall.Kill(o.pid(), syscall.SIGKILL); err != nil {

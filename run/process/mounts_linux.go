@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// shutDown ends a file system at once: nothing that it still has in memory reaches
-// its disk, neither data nor its journal.
+// shutDown shuts an ext4 file system down at once, without flushing its cached data or its
+// journal to disk.
 func shutDown(dir string) error {
 	const request, withoutFlush = 0x8004587d, 2 // EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH
 	file, err := os.Open(dir)
@@ -23,8 +23,9 @@ func shutDown(dir string) error {
 	return nil
 }
 
-// private gives the children mounts of their own, which end with the last of them.
-func (n *nursery) private() error {
+// private moves the spawner's thread into a private mount namespace, which the children
+// inherit. Its mounts disappear when the last of them exits.
+func (n *spawner) private() error {
 	err := n.do(func() error {
 		if err := syscall.Unshare(syscall.CLONE_NEWNS); err != nil {
 			return err

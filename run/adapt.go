@@ -9,38 +9,38 @@ import (
 	"pestle/scenarios"
 )
 
-// left is a fault that is left out, and why.
-type left struct {
+// skippedFault is a planned fault that this world cannot inject, with the reason.
+type skippedFault struct {
 	ref int
 	why string
 }
 
-// programme makes of the plan's faults what this world carries out: it leaves out
-// what the world cannot do, and gives a time to faults that wait for a point of
-// the broker's code where nobody sees one.
-func (m *Machine) programme(c Config) {
+// adaptFaults adapts the plan's faults to this world. It skips unsupported faults. If the
+// world cannot observe points in the broker's code, faults anchored to such a point get a
+// fixed time instead.
+func (m *Machine) adaptFaults(c Config) {
 	m.planned = slices.Clone(c.Plan.Faults)
 	for i := range m.planned {
 		f := &m.planned[i]
 		if c.Cannot != nil {
 			if why := c.Cannot(*f); why != "" {
-				m.leave = append(m.leave, left{f.Ref, why})
+				m.skipped = append(m.skipped, skippedFault{f.Ref, why})
 				if clause := fmt.Sprintf("no %s was carried out: %s", f.Kind, why); !slices.Contains(m.leftOut, clause) {
 					m.leftOut = append(m.leftOut, clause)
 				}
 			}
 		}
 		if after := f.Anchor.After; c.Blind && after != nil && after.Point != "" {
-			f.Anchor = faults.Anchor{At: instead(c.Plan, *f)}
+			f.Anchor = faults.Anchor{At: fallbackTime(c.Plan, *f)}
 		}
 	}
 }
 
-// instead is the moment of a fault that waits for a point in a world that sees
-// none: drawn from the plan's seed and the fault's number, evenly over the parts
-// of chaos in which the fault can be over in time. Where there is none it is the
-// start, and the scheduler finds that there is no room.
-func instead(plan scenarios.Plan, f faults.Fault) int64 {
+// fallbackTime returns the start time for a fault anchored to a code point that this world
+// cannot observe. The time is drawn from the plan's seed and the fault's Ref, uniformly
+// over the parts of the chaos phase in which the fault can finish before a quiet window. If
+// there is no such part, it returns 0 and the scheduler finds no room for the fault.
+func fallbackTime(plan scenarios.Plan, f faults.Fault) int64 {
 	quiet := append(slices.Clone(plan.Phases.Quiet), faults.Window{From: plan.Phases.Chaos})
 	var open []faults.Window
 	room, from := int64(0), int64(0)

@@ -12,17 +12,16 @@ import (
 	"pestle/workload"
 )
 
-// book is a process's state file and history file, open for writing.
-type book struct {
-	past    []byte // what state held when it was opened
+// clientFiles holds a client process's state file and history file, open for writing.
+type clientFiles struct {
+	past    []byte // content of the state file when it was opened
 	state   *os.File
 	history *stream.Writer
 }
 
-// carryOut does effects in their order, and says whether the last was reached.
-// After an error the process must end: nothing may follow a line that is
-// missing.
-func (b *book) carryOut(effects []workload.Effect, c workload.Client) (done bool, err error) {
+// execute executes effects in order and reports whether it reached FxDone. After an error
+// the process must exit, because no line may be written after a missing one.
+func (b *clientFiles) execute(effects []workload.Effect, c workload.Client) (done bool, err error) {
 	if err := supported(effects, c); err != nil {
 		return false, err
 	}
@@ -45,8 +44,8 @@ func (b *book) carryOut(effects []workload.Effect, c workload.Client) (done bool
 	return false, nil
 }
 
-// supported returns an error if the client cannot carry out one of the effects that are
-// meant for it.
+// supported returns an error if client c does not support one of the effects addressed to
+// it.
 func supported(effects []workload.Effect, c workload.Client) error {
 	limited, ok := c.(workload.Limited)
 	if !ok {
@@ -63,15 +62,15 @@ func supported(effects []workload.Effect, c workload.Client) error {
 	return nil
 }
 
-func (b *book) close() {
-	// Each line was written when it was due; there is nothing left to fail.
+func (b *clientFiles) close() {
+	// Writes are unbuffered, so a failed Close loses nothing.
 	_ = b.state.Close()
 	_ = b.history.Close()
 }
 
-// Reconcile rebuilds what the history of a process that is not running lacks
-// of its state file. A process does so itself when it starts again; the
-// harness calls it in the end for those that did not.
+// Reconcile appends to a stopped process's history the lines that its state file implies
+// but the history lacks. A process does this itself when it restarts. The harness calls
+// Reconcile at the end of a run for processes that did not restart.
 func Reconcile(plan scenarios.Plan, dir, name string) error {
 	config, err := plan.Client(name)
 	if err != nil {
@@ -85,10 +84,10 @@ func Reconcile(plan scenarios.Plan, dir, name string) error {
 	return nil
 }
 
-// open opens both files of a process, cuts torn last lines off, writes the
-// history lines that are missing, and returns the machine that goes on there.
-func open(dir, name string, config workload.Config) (*book, workload.Machine, error) {
-	if _, _, err := config.Resume(nil, nil); err != nil { // without a past only the plan can be wrong
+// open opens a process's state and history files, truncates torn last lines and appends any
+// missing history lines. It returns the files and the workload machine resumed from them.
+func open(dir, name string, config workload.Config) (*clientFiles, workload.Machine, error) {
+	if _, _, err := config.Resume(nil, nil); err != nil { // with no state or history, an error can only come from the plan
 		return nil, nil, fmt.Errorf("plan: %w", err)
 	}
 	statePath := filepath.Join(dir, "state", name+".state")
@@ -114,7 +113,7 @@ func open(dir, name string, config workload.Config) (*book, workload.Machine, er
 	if err != nil {
 		return nil, nil, errors.Join(err, state.Close())
 	}
-	b := &book{past: content, state: state, history: writer}
+	b := &clientFiles{past: content, state: state, history: writer}
 	for _, e := range lacking {
 		if _, err := writer.Append(e); err != nil {
 			b.close()
@@ -124,8 +123,8 @@ func open(dir, name string, config workload.Config) (*book, workload.Machine, er
 	return b, m, nil
 }
 
-// openState opens or creates a state file for appending, cuts a torn last line
-// off and returns the whole lines.
+// openState opens or creates a state file for appending, truncates a torn last line and
+// returns the complete lines.
 func openState(path string) (*os.File, []byte, error) {
 	content, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -144,7 +143,7 @@ func openState(path string) (*os.File, []byte, error) {
 	return file, content[:whole], nil
 }
 
-// locate says in which files the lines of an error are.
+// locate adds the file paths and line numbers to an error from Resume.
 func locate(err error, statePath, historyPath string) error {
 	var c *workload.Contradiction
 	if !errors.As(err, &c) {

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// LastWords returns the last lines of a process's log, for a message; of a Go
-// program that crashed, the line that says why, far above the end.
+// LastWords returns the last lines of a log file, for use in a message. If the log shows
+// that a Go program crashed, it returns the line with the cause instead, and crash is true.
 func LastWords(log string) (words string, crash bool) {
 	const tail, most, lines = 64 << 10, 64 << 20, 3
 	file, err := os.Open(log)
@@ -38,8 +38,8 @@ func LastWords(log string) (words string, crash bool) {
 				}
 			}
 		}
-		// The stacks of many goroutines are longer than any tail, and a crash that is taken
-		// for an orderly end may be excused.
+		// Read further back while the tail contains goroutine stacks. They can be longer
+		// than any fixed tail, and a crash mistaken for an ordinary exit might be excused.
 		if length >= min(info.Size(), most) || !bytes.Contains(text, []byte("\ngoroutine ")) {
 			break
 		}

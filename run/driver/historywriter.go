@@ -1,0 +1,105 @@
+package driver
+
+import (
+	"math"
+	"slices"
+
+	"pestle/history"
+	"pestle/history/stream"
+	"pestle/scenarios"
+)
+
+// historyWriter writes the harness's own history stream in timestamp order. A fault's
+// effect is observed with a delay, and its line is backdated so that no consequence
+// precedes its cause. Later lines are therefore buffered until the fault's effects are
+// known.
+type historyWriter struct {
+	file    *stream.Writer
+	open    map[int]int64   // for each active fault's Ref, the time up to which its effects are recorded
+	settled []watermark     // pending updates to open, applied once the lines they depend on are queued
+	waiting []history.Event // buffered lines, sorted by T
+}
+
+// watermark states that all effects of fault ref up to the time until are known.
+type watermark struct {
+	ref   int
+	until int64
+}
+
+func newHistoryWriter(path string) (*historyWriter, error) {
+	file, err := stream.OpenWriter(path, scenarios.Harness)
+	if err != nil {
+		return nil, err
+	}
+	return &historyWriter{file: file, open: map[int]int64{}}, nil
+}
+
+// note queues a line with the timestamp e.T, or with the current time if e.T is 0.
+func (d *historyWriter) note(e history.Event) error {
+	if e.T == 0 {
+		e.T = stream.Now()
+	}
+	at, _ := slices.BinarySearchFunc(d.waiting, e.T+1, func(w history.Event, t int64) int {
+		if w.T < t {
+			return -1
+		}
+		return 1
+	}) // insert after lines with the same timestamp
+	d.waiting = slices.Insert(d.waiting, at, e)
+	return d.flush()
+}
+
+// expect registers a fault that starts now, so that later lines are buffered.
+func (d *historyWriter) expect(ref int) { d.open[ref] = stream.Now() }
+
+// settle records that a fault's effects are known up to the time until; math.MaxInt64 means
+// that the fault is over. The update applies at the next call of applyWatermarks.
+func (d *historyWriter) settle(ref int, until int64) {
+	d.settled = append(d.settled, watermark{ref, until})
+}
+
+// applyWatermarks applies the updates from settle and flushes. Call it after the lines
+// about those faults have been queued.
+func (d *historyWriter) applyWatermarks() error {
+	for _, s := range d.settled {
+		if d.open[s.ref] = s.until; s.until == math.MaxInt64 {
+			delete(d.open, s.ref)
+		}
+	}
+	d.settled = d.settled[:0]
+	return d.flush()
+}
+
+// flush writes the buffered lines that no future line can precede.
+func (d *historyWriter) flush() error {
+	free := 0
+	for free < len(d.waiting) && d.before(d.waiting[free].T) {
+		free++
+	}
+	for _, e := range d.waiting[:free] {
+		if _, err := d.file.Append(e); err != nil {
+			return err
+		}
+	}
+	d.waiting = slices.Delete(d.waiting, 0, free)
+	return nil
+}
+
+// before reports whether t is earlier than every line that may still arrive.
+func (d *historyWriter) before(t int64) bool {
+	for _, until := range d.open {
+		if t >= until {
+			return false
+		}
+	}
+	return true
+}
+
+// end writes the last line, and closes the file.
+func (d *historyWriter) end(last history.Event) error {
+	clear(d.open)
+	if err := d.note(last); err != nil {
+		return err
+	}
+	return d.file.Close()
+}

@@ -1,0 +1,243 @@
+package run
+
+import (
+	"slices"
+
+	"pestle/faults"
+	"pestle/history"
+)
+
+// action is the state of an active fault.
+type action struct {
+	fault    faults.Fault
+	spec     faults.Spec
+	on       *process
+	since    int64  // activeTime at which the host was asked to inject or heal the fault
+	began    int64  // when the fault was injected; never until then
+	healing  bool   // the host was asked to heal the fault
+	healed   bool   // the host has healed the fault
+	exitedAt int64  // when the fault's target process exited; never until then
+	cut      int64  // when to kill the restarting process again, or never
+	cuts     int64  // number of restarts interrupted so far
+	affected []link // processes and links on which the fault took effect
+	evidence string // evidence that the fault happened
+}
+
+// link identifies a pair of processes, or a single process if peer is "".
+type link struct{ process, peer string }
+
+// beginChaos starts the scheduler for the plan's faults.
+func (m *Machine) beginChaos() {
+	m.chaosBegan = m.now
+	m.scheduler = faults.New(m.planned, m.plan.Phases.Quiet, m.plan.Phases.Chaos)
+	for _, l := range m.skipped {
+		m.scheduler.LeaveOut(l.ref, l.why)
+	}
+}
+
+// planTime returns the time since the start of chaos on the plan's timeline. That time
+// pauses while a quiet window is extended.
+func (m *Machine) planTime(now int64) int64 {
+	m.latest = max(m.latest, now-m.chaosBegan)
+	return m.latest
+}
+
+// advanceFaults advances every active fault and injects the faults that are due.
+func (m *Machine) advanceFaults() {
+	m.actions = slices.DeleteFunc(m.actions, m.advanceFault)
+	if m.scheduler == nil || m.phase != history.PhaseChaos || m.quiet.open || m.quiet.wants(m.now) || m.operator.asked != nil {
+		return
+	}
+	t := m.planTime(m.now)
+	if m.scheduler.Seeks(t) {
+		if m.survey == nil {
+			m.pollStatus()
+			return // due faults wait for the status poll
+		}
+		m.scheduler.Lead(faults.Cluster{Leader: m.survey.Leader, Metadata: m.survey.Metadata, Brokers: m.members()})
+	}
+	m.survey = nil
+	m.scheduler.Away(m.unavailableBrokers())
+	for _, f := range m.scheduler.Due(t) {
+		m.inject(f)
+	}
+	if at, ok := m.scheduler.Next(); ok {
+		m.reached(m.chaosBegan + at)
+	}
+}
+
+// members returns the names of the brokers that are members of the cluster.
+func (m *Machine) members() (names []string) {
+	for _, p := range m.processes {
+		if p.member {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
+
+// unavailableBrokers returns the names of the brokers that are still starting or are still
+// replacing another broker.
+func (m *Machine) unavailableBrokers() (names []string) {
+	for _, p := range m.processes {
+		if p.member && !p.ready || p.replaces != "" {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
+
+// inject asks the host to inject f, or records f as missed if its target is absent.
+func (m *Machine) inject(f faults.Fault) {
+	p := m.process(f.Target)
+	a := &action{fault: f, on: p, since: m.activeTime(), began: never, exitedAt: never, cut: never}
+	a.spec, _ = faults.Find(f.Kind) // a plan contains only known fault kinds
+	if p.incarnations == 0 || p.retired || !p.running && (a.spec.Ends || f.Kind == faults.Pause) {
+		m.scheduler.Missed(f.Ref, m.planTime(m.now), faults.ReasonTargetAbsent)
+		return
+	}
+	if a.spec.Ends {
+		by := Killed
+		if f.Kind == faults.Stop {
+			by = InOrder
+		}
+		p.expect(by, m.activeTime())
+	}
+	m.actions = append(m.actions, a)
+	m.do(Effect{Kind: Impose, Fault: f})
+}
+
+// advanceFault moves an active fault to its next state and reports whether the fault is
+// over.
+func (m *Machine) advanceFault(a *action) (over bool) {
+	switch {
+	case a.cut != never && a.exitedAt != never: // the process exited before its restart could be interrupted
+		a.cut = never
+		return m.advanceFault(a)
+	case a.cut != never:
+		if m.reached(a.cut) && a.on.running {
+			a.cut, a.exitedAt = never, never
+			m.end(a.on, Killed)
+		}
+		return false
+	case a.spec.Ends:
+		if a.exitedAt == never || !m.reached(a.exitedAt+a.fault.For) && !m.quiet.wants(m.now) {
+			return false
+		}
+		m.startSuccessor(a)
+		if a.cuts < a.fault.Count && !m.quiet.wants(m.now) {
+			a.cuts++
+			a.exitedAt, a.cut = never, m.now+m.rng.Between(minCut, maxCut)
+			m.reached(a.cut)
+			return false
+		}
+	case a.began == never || a.healing && !a.healed:
+		if m.timedOut(a.since, actWithin) {
+			m.fail("the host has not done what it was told to about the " + string(a.fault.Kind) + " of " + a.on.Name)
+		}
+		return false
+	case a.spec.MaxFor > 0 && !a.healed:
+		if m.healDue(a) {
+			a.healing, a.since = true, m.activeTime()
+			m.do(Effect{Kind: Lift, Fault: a.fault})
+		}
+		return false
+	}
+	if len(a.affected) > 0 {
+		m.recordFault(a, history.EdgeEnded, link{process: a.on.Name}, 0)
+	}
+	m.scheduler.Ended(a.fault.Ref, m.planTime(m.now), a.evidence)
+	return true
+}
+
+// healDue reports whether it is time to heal a fault. A fault that has not taken effect yet
+// is extended, up to a limit.
+func (m *Machine) healDue(a *action) bool {
+	end := a.began + a.fault.For
+	if len(a.affected) == 0 {
+		most := min(a.began+maxFaultStretch*a.fault.For, m.chaosBegan+m.scheduler.Room(a.began-m.chaosBegan))
+		end = max(end, most)
+	}
+	return m.quiet.wants(m.now) || m.reached(end)
+}
+
+// startSuccessor restarts the process that a fault ended or, for a Replace fault, starts a
+// spare in its place.
+func (m *Machine) startSuccessor(a *action) {
+	next := a.on
+	if a.fault.Kind == faults.Replace {
+		i := slices.IndexFunc(m.processes, func(p *process) bool { return p.Spare && p.incarnations == 0 }) // the plan has one spare for each Replace fault
+		next = m.processes[i]
+		next.replaces, a.on.retired = a.on.Name, true
+	}
+	m.start(next)
+}
+
+// handleFaultEvent processes the host's report about a fault. Reports about faults that are
+// over are ignored.
+func (m *Machine) handleFaultEvent(ev *Event) {
+	i := slices.IndexFunc(m.actions, func(a *action) bool { return a.fault.Ref == ev.Ref })
+	if i < 0 {
+		return
+	}
+	a := m.actions[i]
+	if ev.Text != "" {
+		a.evidence = ev.Text
+	}
+	switch ev.Kind {
+	case Touched:
+		m.recordEffect(a, ev)
+	case Imposed:
+		a.began = m.now
+	case Lifted:
+		a.healed = true
+	case Missed:
+		m.giveUp(a, faults.ReasonTargetAbsent)
+	}
+}
+
+// giveUp records a fault as missed and drops it, because it failed to end its target
+// process.
+func (m *Machine) giveUp(a *action, why faults.Reason) {
+	a.on.asked = false
+	m.actions = slices.DeleteFunc(m.actions, func(other *action) bool { return other == a })
+	m.scheduler.Missed(a.fault.Ref, m.planTime(m.now), why)
+}
+
+// recordEffect records that a fault took effect, once for each process or link.
+func (m *Machine) recordEffect(a *action, ev *Event) {
+	at := link{ev.Process, ev.Peer}
+	if at.peer == a.on.Name || at.process != a.on.Name && at.peer != "" && at.peer < at.process {
+		at.process, at.peer = at.peer, at.process
+	}
+	if slices.Contains(a.affected, at) {
+		return
+	}
+	if a.affected = append(a.affected, at); len(a.affected) == 1 {
+		m.effective++
+		m.scheduler.Effective(a.fault.Ref, m.planTime(m.now))
+		a.on.diskDamaged = a.on.diskDamaged || a.spec.Class == faults.OfMedia
+	}
+	m.recordFault(a, history.EdgeEffective, at, ev.At)
+}
+
+func (m *Machine) recordFault(a *action, edge string, at link, t int64) {
+	m.record(history.Event{
+		T: t, Ev: history.Fault, What: string(a.fault.Kind), Target: at.process, Peer: at.peer, Edge: edge, Ref: a.fault.Ref,
+	})
+}
+
+// terminatingFault returns the active fault that ended p or is about to end it, or nil.
+func (m *Machine) terminatingFault(p *process) *action {
+	for _, a := range m.actions {
+		if a.on == p && a.spec.Ends {
+			return a
+		}
+	}
+	return nil
+}
+
+// underFault reports whether an active fault targets p.
+func (m *Machine) underFault(p *process) bool {
+	return slices.ContainsFunc(m.actions, func(a *action) bool { return a.on == p })
+}

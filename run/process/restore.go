@@ -1,0 +1,140 @@
+package process
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"sync"
+	"syscall"
+	"time"
+)
+
+const (
+	// commandWithin is the timeout for a user-supplied command in target.running.
+	commandWithin = time.Minute
+
+	// failWithin is how long to wait, after a start command has failed, for an outside
+	// supervisor to start the broker.
+	failWithin = 5 * time.Second
+
+	// pollEvery is the pause between checks of whether a broker is listening, and
+	// dialTimeout is the timeout of one check.
+	pollEvery   = 50 * time.Millisecond
+	dialTimeout = time.Second
+)
+
+// brokerCommand is a user-supplied command that controls an external broker. The start and
+// resume commands also serve to restore the broker when the run ends.
+type brokerCommand struct {
+	Broker  string
+	Address string   // for a start command, the address on which the broker will listen; otherwise ""
+	Key     string   // the command's key in the scenario file
+	Args    []string // the command line; empty if there is nothing to restore
+	Log     string   // file that receives the command's output
+}
+
+// run runs the command. A start command succeeds as soon as the broker listens, even if the
+// command is the broker process itself and keeps running, or failed because a supervisor
+// restarted the broker first.
+func (d brokerCommand) run(ctx context.Context) error {
+	ended, err := d.start()
+	if err != nil {
+		return err
+	}
+	starts, end := d.Address != "", time.Now().Add(commandWithin)
+	for {
+		select {
+		case err = <-ended:
+			if err == nil || !starts {
+				return err
+			}
+			end = time.Now().Add(failWithin)
+		case <-time.After(pollEvery):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		switch late := time.Now().After(end); {
+		case starts && listens(d.Address):
+			return nil
+		case late && !starts:
+			return fmt.Errorf("%s %q: no end after %v", d.Key, d.Args, commandWithin)
+		case late:
+			return err
+		}
+	}
+}
+
+// start starts the command in its own session, so that it is detached from the terminal and
+// its children outlive this process.
+func (d brokerCommand) start() (ended <-chan error, err error) {
+	log, err := os.OpenFile(d.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
+	if err != nil {
+		return nil, err
+	}
+	defer log.Close()
+	info, err := log.Stat()
+	if err != nil {
+		return nil, err
+	}
+	cmd := exec.Command(d.Args[0], d.Args[1:]...)
+	cmd.Stdout, cmd.Stderr = log, log
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	if err := cmd.Start(); err != nil {
+		return nil, fmt.Errorf("%s: %w", d.Key, err)
+	}
+	done := make(chan error, 1)
+	go func() {
+		err := cmd.Wait()
+		if err != nil {
+			said, _ := os.ReadFile(d.Log) // if the log is unreadable, the error simply quotes no output
+			err = fmt.Errorf("%s %q: %w: %.300s", d.Key, d.Args, err, bytes.TrimSpace(said[min(int(info.Size()), len(said)):]))
+		}
+		done <- err
+	}()
+	return done, nil
+}
+
+func listens(address string) bool {
+	conn, err := net.DialTimeout("tcp", address, dialTimeout)
+	if err == nil {
+		conn.Close()
+	}
+	return err == nil
+}
+
+// PayDebts restores external brokers after a run, however the run ended. It reads each
+// broker's pending start or resume command from run as JSON lines, and at the end of the
+// stream executes those that are still pending.
+func PayDebts(run io.Reader) error {
+	owed := map[string]brokerCommand{}
+	for lines := json.NewDecoder(run); ; {
+		var d brokerCommand
+		if err := lines.Decode(&d); err != nil { // end of the stream, possibly in the middle of a line
+			break
+		}
+		owed[d.Broker] = d
+	}
+	var all sync.WaitGroup
+	var mu sync.Mutex
+	var errs []error
+	for _, d := range owed {
+		if len(d.Args) == 0 {
+			continue
+		}
+		all.Go(func() {
+			if err := d.run(context.Background()); err != nil {
+				mu.Lock()
+				defer mu.Unlock()
+				errs = append(errs, fmt.Errorf("%s is left as a fault made it, do this yourself: %w", d.Broker, err))
+			}
+		})
+	}
+	all.Wait()
+	return errors.Join(errs...)
+}

@@ -1,0 +1,248 @@
+package run
+
+import (
+	"strconv"
+
+	"pestle/faults"
+	"pestle/history"
+	"pestle/scenarios"
+	"pestle/systems/target"
+)
+
+// process is the machine's view of one broker, producer or consumer.
+type process struct {
+	scenarios.Process
+	incarnations int   // number of incarnations started
+	running      bool  // the current incarnation has not exited
+	ready        bool  // the current incarnation is ready
+	asked        bool  // the process is being stopped or killed on purpose
+	by           End   // the expected kind of exit, if asked is set
+	since        int64 // activeTime at which the current start or stop timeout began; faults reset it
+	restartAt    int64 // when the supervisor restarts the process, or never
+	failures     int   // consecutive incarnations that exited before becoming ready
+
+	// The remaining fields describe brokers.
+	member      bool   // in the cluster; false for a spare that has not joined and for a replaced or wiped broker
+	diskDamaged bool   // the disk may have lost acknowledged data, which justifies a quarantine
+	retired     bool   // the process will not be started again
+	lagPolls    int    // consecutive status polls in which the broker lagged behind the others
+	replaces    string // name of the broker that this spare is replacing; "" once it has joined
+}
+
+func newProcesses(plan scenarios.Plan) []*process {
+	var list []*process
+	for _, p := range scenarios.Cast(plan) {
+		list = append(list, &process{
+			Process: p, restartAt: never,
+			member: p.Role == faults.Broker && !p.Spare, diskDamaged: plan.Target.Disk == target.DiskLying,
+		})
+	}
+	return list
+}
+
+func (m *Machine) process(name string) *process {
+	for _, p := range m.processes {
+		if p.Name == name {
+			return p
+		}
+	}
+	return nil
+}
+
+// start starts a new incarnation of p.
+func (m *Machine) start(p *process) {
+	p.incarnations++
+	p.running, p.ready, p.asked, p.restartAt, p.since = true, false, false, never, m.activeTime()
+	if p.incarnations > 1 && p.Role == faults.Broker {
+		m.note(history.NoteRestarted, p, "")
+	}
+	m.do(Effect{Kind: Start, Process: p.Name})
+}
+
+// externalBrokers reports whether the target is an existing cluster, which runs before and
+// after this run.
+func (m *Machine) externalBrokers() bool { return len(m.plan.Target.Running) > 0 }
+
+// startAll starts every process of a role.
+func (m *Machine) startAll(role faults.Role) {
+	for _, p := range m.processes {
+		if p.Role == role && !p.Spare {
+			m.start(p)
+		}
+	}
+}
+
+// settled reports whether all started processes of a role are ready, ignoring abandoned
+// ones.
+func (m *Machine) settled(role faults.Role) bool {
+	for _, p := range m.processes {
+		if p.Role == role && p.incarnations > 0 && !p.retired && (!p.ready || p.replaces != "") {
+			return false
+		}
+	}
+	return true
+}
+
+// end asks the host to stop p gracefully or to kill it.
+func (m *Machine) end(p *process, by End) {
+	p.expect(by, m.activeTime())
+	kind := Stop
+	if by == Killed {
+		kind = Kill
+	}
+	m.do(Effect{Kind: kind, Process: p.Name})
+}
+
+// expect records that p is about to exit on purpose, and how.
+func (p *process) expect(by End, now int64) {
+	p.asked, p.by, p.since, p.restartAt = true, by, now, never
+}
+
+// endAll gracefully stops all brokers, or all clients if brokers is false.
+func (m *Machine) endAll(brokers bool) {
+	for _, p := range m.processes {
+		if (p.Role == faults.Broker) == brokers {
+			p.retired = true
+			if p.restartAt = never; p.running {
+				m.end(p, InOrder)
+			}
+		}
+	}
+}
+
+// ended reports whether all brokers have exited, or all clients if brokers is false.
+func (m *Machine) ended(brokers bool) bool {
+	for _, p := range m.processes {
+		if (p.Role == faults.Broker) == brokers && p.running {
+			return false
+		}
+	}
+	return true
+}
+
+// ready records that p is ready. A non-empty apart is the reason why the broker is
+// quarantined.
+func (m *Machine) ready(p *process, apart string) {
+	if !p.running || p.ready {
+		return
+	}
+	p.ready, p.failures = true, 0
+	switch {
+	case p.Role != faults.Broker: // a client records its readiness in its own history
+	case apart != "":
+		m.quarantined(p, apart)
+	default:
+		m.note(history.NoteReady, p, "")
+	}
+	if p.replaces != "" {
+		p.since = m.activeTime()
+		m.do(Effect{Kind: Replace, Process: p.Name, Peer: p.replaces})
+	}
+}
+
+// quarantined records that a broker has excluded itself from the cluster. That is correct
+// if its disk may have lost data. Otherwise the broker lost state through its own fault,
+// which violates an invariant.
+func (m *Machine) quarantined(p *process, why string) {
+	if p.member && !p.diskDamaged {
+		m.note(history.NoteInvariant, p, "quarantine: "+p.Name+" takes part in nothing although its disk has lost nothing: "+why)
+	}
+	p.member = false
+}
+
+// exited handles the exit of p. An exit that was not requested, or that differs from the
+// requested kind, is recorded as a failure of the process.
+func (m *Machine) exited(p *process, how End, words string) {
+	asAsked := p.asked && p.by == how
+	if !p.ready {
+		p.failures++
+	}
+	p.running, p.ready, p.asked = false, false, false
+	if !asAsked {
+		what := history.NoteExited
+		if how == Killed || how == Crashed {
+			what = history.NoteCrashed
+		}
+		m.note(what, p, words)
+		if p.Role != faults.Broker {
+			m.fail(p.Name + " ended by itself: " + words)
+		}
+	}
+	switch a := m.terminatingFault(p); {
+	case a != nil: // the fault that ended the process will restart it
+		a.exitedAt, a.evidence = m.now, words
+		if a.fault.Kind == faults.Wipe || a.fault.Kind == faults.Replace {
+			p.member = false
+		}
+	case p.retired:
+	case p.failures >= maxFailedStarts && !m.underFault(p):
+		m.leaveOut(p, "it ended "+strconv.Itoa(p.failures)+" times in a row before it was ready")
+	default:
+		p.restartAt = m.now + m.rng.Between(minRestart, maxRestart)
+	}
+}
+
+// leaveOut abandons a broker that does not come back. The run continues without it.
+func (m *Machine) leaveOut(p *process, why string) {
+	m.note(history.NoteAbsent, p, why)
+	p.retired, p.member, p.replaces = true, false, ""
+}
+
+// lostQuorum reports whether a third-party broker is being stopped at the end of the run
+// after its cluster has lost its majority. Some systems cannot shut down gracefully without
+// a majority.
+func (m *Machine) lostQuorum(p *process) bool {
+	here := 0
+	for _, other := range m.processes {
+		if other.Role == faults.Broker && other.running {
+			here++
+		}
+	}
+	return p.retired && !scenarios.Own(m.plan.Target) && 2*here <= m.plan.Target.Size()
+}
+
+// supervise restarts p when that is due, and enforces the timeouts for becoming ready,
+// joining and exiting.
+func (m *Machine) supervise(p *process) {
+	if p.running && !p.ready && !p.asked && len(m.actions) > 0 {
+		p.since = m.activeTime() // the readiness timeout runs only while no fault is active
+	}
+	switch {
+	case !p.running:
+		if p.restartAt != never && m.reached(p.restartAt) {
+			m.start(p)
+		}
+	case p.asked && p.by == InOrder:
+		if !m.timedOut(p.since, stopWithin) {
+			return
+		}
+		if p.Role != faults.Broker {
+			m.fail(p.Name + " does not stop when it is asked to")
+		}
+		if !m.lostQuorum(p) {
+			m.note(history.NoteAbsent, p, "it does not stop when it is asked to")
+		}
+		m.end(p, Killed)
+	case p.asked:
+		if !m.timedOut(p.since, actWithin) {
+			return
+		}
+		a := m.terminatingFault(p)
+		if a == nil {
+			m.fail(p.Name + " was killed and does not end")
+			return
+		}
+		m.giveUp(a, faults.ReasonNoEffect)
+	case !p.ready && !p.retired && m.timedOut(p.since, readyWithin):
+		if p.Role != faults.Broker {
+			m.fail(p.Name + " does not begin")
+			return
+		}
+		m.leaveOut(p, "it is not ready")
+		if !m.externalBrokers() {
+			m.end(p, Killed)
+		}
+	case p.ready && p.replaces != "" && m.timedOut(p.since, readyWithin):
+		m.leaveOut(p, "it has not taken the place of "+p.replaces)
+	}
+}
