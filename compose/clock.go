@@ -11,9 +11,9 @@ import (
 	"pestle/run/driver"
 )
 
-// misset sets the clock of a broker wrong that knows nothing of faults: from outside, in the
-// memory of its processes, which are this machine's when the engine is.
-func (h *Host) misset(ctx context.Context, f faults.Fault) (outcome, error) {
+// skewClock injects a clock fault into a third-party broker from outside, by patching the
+// vDSO in the memory of its processes. The engine must run on this machine.
+func (h *Host) skewClock(ctx context.Context, f faults.Fault) (outcome, error) {
 	pod, pid, err := h.pidOf(ctx, f.Target)
 	if err != nil {
 		return outcome{}, err
@@ -21,7 +21,7 @@ func (h *Host) misset(ctx context.Context, f faults.Fault) (outcome, error) {
 	return outcome{evidence: "vDSO: changed"}, pod.clocks.Impose(f, pid)
 }
 
-func (h *Host) misread(ctx context.Context, f faults.Fault) (outcome, error) {
+func (h *Host) sampleClock(ctx context.Context, f faults.Fault) (outcome, error) {
 	pod, pid, err := h.pidOf(ctx, f.Target)
 	if err != nil {
 		return outcome{}, err
@@ -30,7 +30,7 @@ func (h *Host) misread(ctx context.Context, f faults.Fault) (outcome, error) {
 	return outcome{on: readBy(f, felt)}, err
 }
 
-func (h *Host) setRight(ctx context.Context, f faults.Fault) (outcome, error) {
+func (h *Host) healClock(ctx context.Context, f faults.Fault) (outcome, error) {
 	pod, pid, err := h.pidOf(ctx, f.Target)
 	if err != nil {
 		return outcome{}, err
@@ -46,7 +46,8 @@ func readBy(f faults.Fault, felt bool) []driver.Link {
 	return []driver.Link{{Process: f.Target}}
 }
 
-// pidOf returns a process as this machine sees it; 0: it does not run.
+// pidOf returns a process's pod and its pid on the engine's machine. The pid is 0 if the
+// process is not running.
 func (h *Host) pidOf(ctx context.Context, process string) (*pod, int, error) {
 	p, err := h.pod(process)
 	if err != nil {
@@ -59,7 +60,7 @@ func (h *Host) pidOf(ctx context.Context, process string) (*pod, int, error) {
 	return p, seen.State.Pid, nil
 }
 
-// Pid implements driver.Host. The containers of an engine on another machine have none.
+// Pid implements driver.Host. It returns 0 if the engine runs on another machine.
 func (h *Host) Pid(ctx context.Context, process string) int {
 	if p, pid, err := h.pidOf(ctx, process); err == nil && runsHere(pid, p.process.id) {
 		return pid
@@ -67,14 +68,15 @@ func (h *Host) Pid(ctx context.Context, process string) int {
 	return 0
 }
 
-// runsHere tells whether a process of this machine is in a container.
+// runsHere reports whether the local process pid belongs to the given container.
 func runsHere(pid int, container string) bool {
 	groups, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid))
 	return strings.Contains(string(groups), container)
 }
 
-// canMisset looks whether the process of some agent is the one that the engine says.
-func (h *Host) canMisset(faults.Fault) string {
+// canSkewClock returns the reason why clock faults cannot be injected from outside, or "".
+// It uses an agent's container to check that the engine's pids are this machine's.
+func (h *Host) canSkewClock(faults.Fault) string {
 	ctx, cancel := context.WithTimeout(h.ctx, callWithin)
 	defer cancel()
 	agent := h.pods[0].owner

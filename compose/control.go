@@ -21,31 +21,31 @@ import (
 	"pestle/run/driver"
 )
 
-// askAgain is how soon a control port is asked again that did not answer: its
-// process is being started.
-const askAgain = 10 * time.Millisecond
+// retryEvery is the retry interval for a control port that does not respond because its
+// broker is still starting.
+const retryEvery = 10 * time.Millisecond
 
-// troubles are the faults of disk and clock that a broker is under. They live
-// in its process, so its successor has to be put under them again.
-type troubles struct {
+// activeFaults tracks a broker's active disk and clock faults. They are implemented inside
+// the broker process, so they must be injected again after a restart.
+type activeFaults struct {
 	mu   sync.Mutex
 	list []faults.Fault
 
-	live  bool // the process runs: its files are its own
-	dying bool // it is losing its power
+	live  bool // the broker process is running and owns its files
+	dying bool // a power loss is being injected
 }
 
-func (t *troubles) index(ref int) int {
+func (t *activeFaults) index(ref int) int {
 	return slices.IndexFunc(t.list, func(f faults.Fault) bool { return f.Ref == ref })
 }
 
-func (t *troubles) add(f faults.Fault) {
+func (t *activeFaults) add(f faults.Fault) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.list = append(t.list, f)
 }
 
-func (t *troubles) remove(ref int) {
+func (t *activeFaults) remove(ref int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if i := t.index(ref); i >= 0 {
@@ -53,24 +53,24 @@ func (t *troubles) remove(ref int) {
 	}
 }
 
-func (t *troubles) setLive(live bool) {
+func (t *activeFaults) setLive(live bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.live, t.dying = live, false
 }
 
-// losePower notes that the process is about to lose its power: from then on it
-// answers nothing, and is as good as gone.
-func (t *troubles) losePower() {
+// losePower records that a power loss is about to hit the process. From then on its control
+// port must not be called.
+func (t *activeFaults) losePower() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.dying = true
 }
 
-// tend does something by the process, or to its files where it does not run: it
-// is not started meanwhile, and does not lose its power. While it is neither
-// here nor gone the error is errDown.
-func (t *troubles) tend(by, without func() error) error {
+// withProcess calls by if the broker is running, and without if it is not. The broker can
+// neither start nor lose power during the call. While a power loss is in progress,
+// withProcess calls neither function and returns errDown.
+func (t *activeFaults) withProcess(by, without func() error) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
@@ -82,8 +82,9 @@ func (t *troubles) tend(by, without func() error) error {
 	return by()
 }
 
-// ifThere does something if a fault was not lifted yet, and is not meanwhile.
-func (t *troubles) ifThere(ref int, do func() error) error {
+// ifActive calls do if fault ref is still active. The fault cannot be healed during the
+// call.
+func (t *activeFaults) ifActive(ref int, do func() error) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.index(ref) < 0 {
@@ -92,7 +93,7 @@ func (t *troubles) ifThere(ref int, do func() error) error {
 	return do()
 }
 
-// brokerFlags are those of every broker in this world beside the plan's.
+// brokerFlags returns the flags that every broker gets in addition to the plan's.
 func (h *Host) brokerFlags() []string {
 	return []string{"--chaos-address=" + controlAddress().String()}
 }
@@ -101,8 +102,8 @@ func controlAddress() netip.AddrPort {
 	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), controlPort)
 }
 
-// control returns the client of a broker's control port, which listens in its
-// own pod only: the agent there relays.
+// control returns a client for a broker's control port. The port is reachable only inside
+// the pod, so the pod's agent relays the requests.
 func (p *pod) control() *control.Client {
 	return control.NewClientOver(func(ctx context.Context, method, path string, request []byte) (int, []byte, error) {
 		a, err := p.agent.Call(ctx, agent.Request{Op: agent.Control, Relay: &agent.Relay{
@@ -118,22 +119,23 @@ func (p *pod) control() *control.Client {
 	})
 }
 
-// errDown means that there is no process to ask.
+// errDown means that the broker process is not running.
 var errDown = errors.New("its process does not run")
 
-// isDeaf tells that a process could not be asked, now.
-func isDeaf(err error) bool {
-	var unreached *agent.RemoteError // the agent could not
+// isUnreachable reports whether err means that the broker's control port cannot be reached
+// at the moment.
+func isUnreachable(err error) bool {
+	var unreached *agent.RemoteError // the agent could not reach the port
 	return errors.Is(err, errDown) || errors.As(err, &unreached)
 }
 
-// reach makes one call to a control port, and waits for one that is about to
-// listen. When down says that none is, it is errDown.
+// reach calls a control port, retrying while the port is unreachable. It returns errDown
+// once down reports that the process is not running.
 func reach(ctx context.Context, down func() bool, call func() error) error {
 	for {
 		err := call()
 		switch {
-		case !isDeaf(err):
+		case !isUnreachable(err):
 			return err
 		case down():
 			return errDown
@@ -141,19 +143,19 @@ func reach(ctx context.Context, down func() bool, call func() error) error {
 		select {
 		case <-ctx.Done():
 			return err
-		case <-time.After(askAgain):
+		case <-time.After(retryEvery):
 		}
 	}
 }
 
-// spoil puts a broker under a fault of its disk or clock. One that is down is
-// about to be started again, and waited for.
-func (h *Host) spoil(ctx context.Context, f faults.Fault) (outcome, error) {
+// injectByControl injects a disk or clock fault through the broker's control port. If the
+// broker is down, it waits for the restart.
+func (h *Host) injectByControl(ctx context.Context, f faults.Fault) (outcome, error) {
 	pod, err := h.pod(f.Target)
 	if err != nil {
 		return outcome{}, err
 	}
-	pod.troubles.add(f)
+	pod.activeFaults.add(f)
 	never := func() bool { return false }
 	if err := reach(ctx, never, func() error { return pod.control().Impose(ctx, f, h.layout.Plan.SeedOf(f)) }); err != nil {
 		return outcome{}, err
@@ -161,8 +163,9 @@ func (h *Host) spoil(ctx context.Context, f faults.Fault) (outcome, error) {
 	return outcome{evidence: "control port: imposed"}, nil
 }
 
-// bitten asks whether a fault of a disk or a clock has changed anything.
-func (h *Host) bitten(ctx context.Context, f faults.Fault) (outcome, error) {
+// sampleByControl asks the broker's control port whether a disk or clock fault has taken
+// effect.
+func (h *Host) sampleByControl(ctx context.Context, f faults.Fault) (outcome, error) {
 	pod, err := h.pod(f.Target)
 	if err != nil {
 		return outcome{}, err
@@ -176,21 +179,22 @@ func (h *Host) bitten(ctx context.Context, f faults.Fault) (outcome, error) {
 	return outcome{}, err
 }
 
-// feltBy tells of the faults that a process, which has ended, had felt by its log:
-// nobody can ask it any more.
-func (h *Host) feltBy(p *pod) {
-	p.troubles.mu.Lock()
-	list := slices.Clone(p.troubles.list)
-	p.troubles.mu.Unlock()
+// reportLoggedEffects reports the faults that took effect on an exited broker. It reads the
+// broker's log, because the control port is gone.
+func (h *Host) reportLoggedEffects(p *pod) {
+	p.activeFaults.mu.Lock()
+	list := slices.Clone(p.activeFaults.list)
+	p.activeFaults.mu.Unlock()
 	for _, f := range list {
-		if on := h.felt(p, f.Ref); on != nil {
-			h.tell(driver.Actuation{Ref: f.Ref, On: on, At: stream.Now()})
+		if on := h.loggedEffect(p, f.Ref); on != nil {
+			h.report(driver.Actuation{Ref: f.Ref, On: on, At: stream.Now()})
 		}
 	}
 }
 
-// felt looks in the log of a process for what it felt of a fault.
-func (h *Host) felt(p *pod, ref int) []driver.Link {
+// loggedEffect returns the pod's process as a link if its log shows that fault ref took
+// effect, and otherwise nil.
+func (h *Host) loggedEffect(p *pod, ref int) []driver.Link {
 	log, err := os.ReadFile(h.project.logPath(p.Name))
 	if err != nil || !bytes.Contains(log, fmt.Appendf(nil, control.Felt, ref)) {
 		return nil
@@ -198,17 +202,18 @@ func (h *Host) felt(p *pod, ref int) []driver.Link {
 	return []driver.Link{{Process: p.Name}}
 }
 
-// mend ends a fault of a disk or a clock. Where the process is gone its faults
-// are, but for what the medium has kept.
-func (h *Host) mend(ctx context.Context, f faults.Fault) (outcome, error) {
+// healByControl heals a disk or clock fault through the broker's control port. If the
+// broker is down, its faults have ended with it, and only those stored in its files need
+// healing.
+func (h *Host) healByControl(ctx context.Context, f faults.Fault) (outcome, error) {
 	pod, err := h.pod(f.Target)
 	if err != nil {
 		return outcome{}, err
 	}
-	pod.troubles.remove(f.Ref)
+	pod.activeFaults.remove(f.Ref)
 	var out outcome
 	for {
-		err := pod.troubles.tend(func() error {
+		err := pod.activeFaults.withProcess(func() error {
 			bites, err := pod.control().Lift(ctx, f.Ref)
 			out.evidence = fmt.Sprintf("control port: lifted, it bit %d times", bites)
 			if bites > 0 {
@@ -216,48 +221,47 @@ func (h *Host) mend(ctx context.Context, f faults.Fault) (outcome, error) {
 			}
 			return err
 		}, func() error {
-			out.evidence, out.on = "its process was gone when it was lifted", h.felt(pod, f.Ref)
-			return h.mendAtRest(f)
+			out.evidence, out.on = "its process was gone when it was lifted", h.loggedEffect(pod, f.Ref)
+			return h.healAtRest(f)
 		})
-		if !isDeaf(err) {
+		if !isUnreachable(err) {
 			return out, err
 		}
 		select {
 		case <-ctx.Done():
 			return out, err
-		case <-time.After(askAgain):
+		case <-time.After(retryEvery):
 		}
 	}
 }
 
-// mendAtRest ends a fault in the files of a broker that does not run, for when it
-// runs again.
-func (h *Host) mendAtRest(f faults.Fault) error {
+// healAtRest heals a media fault in the files of a stopped broker, before it restarts.
+func (h *Host) healAtRest(f faults.Fault) error {
 	if spec, _ := faults.Find(f.Kind); spec.Class != faults.OfMedia {
 		return nil
 	}
 	return control.Mend(filepath.Join(h.layout.Dir, "data", f.Target), f.Ref)
 }
 
-// spoils tells whether a kind is for a broker's control port.
-func spoils(k faults.Kind) bool { return control.Carries(k) }
+// usesControlPort reports whether faults of kind k are injected through a broker's control
+// port.
+func usesControlPort(k faults.Kind) bool { return control.Carries(k) }
 
-// again puts a process that is being started under the faults that its
-// predecessor was under. Operations that were to fail have had their chance:
-// they are what it ended by.
-func (h *Host) again(ctx context.Context, p *pod) error {
-	p.troubles.mu.Lock()
-	list := slices.Clone(p.troubles.list)
-	p.troubles.mu.Unlock()
+// reinject injects the still active faults into a restarting broker. It skips fsync errors
+// and short writes, because those are what ended the previous incarnation.
+func (h *Host) reinject(ctx context.Context, p *pod) error {
+	p.activeFaults.mu.Lock()
+	list := slices.Clone(p.activeFaults.list)
+	p.activeFaults.mu.Unlock()
 	for _, f := range list {
 		if f.Kind == faults.FsyncError || f.Kind == faults.DiskWriteShort {
 			continue
 		}
 		err := reach(ctx, p.process.isDown, func() error {
-			return p.troubles.ifThere(f.Ref, func() error { return p.control().Impose(ctx, f, h.layout.Plan.SeedOf(f)) })
+			return p.activeFaults.ifActive(f.Ref, func() error { return p.control().Impose(ctx, f, h.layout.Plan.SeedOf(f)) })
 		})
 		if errors.Is(err, errDown) {
-			return nil // the next one's affair
+			return nil // the next incarnation will get the faults
 		}
 		if err != nil {
 			return fmt.Errorf("put %s under fault %d, %s, again: %w", p.Name, f.Ref, f.Kind, err)
@@ -266,10 +270,10 @@ func (h *Host) again(ctx context.Context, p *pod) error {
 	return nil
 }
 
-// loseUnsynced rolls back what a broker had written and not synced. From then
-// on its disk does nothing any more.
+// loseUnsynced rolls back the data that a broker has written but not synced, and freezes
+// its disk.
 func (h *Host) loseUnsynced(ctx context.Context, p *pod, f faults.Fault) (string, error) {
-	p.troubles.losePower()
+	p.activeFaults.losePower()
 	var loss control.Loss
 	err := reach(ctx, p.process.isDown, func() error {
 		var err error
@@ -282,7 +286,7 @@ func (h *Host) loseUnsynced(ctx context.Context, p *pod, f faults.Fault) (string
 	return fmt.Sprintf("control port: of the operations that were not synced %d kept, %d torn, %d dropped", loss.Kept, loss.Torn, loss.Dropped), err
 }
 
-// decode reads one JSON value of bounded length.
+// decode reads one JSON value of at most 1 MiB.
 func decode(r io.Reader, into any) error {
 	const longest = 1 << 20
 	if err := json.NewDecoder(io.LimitReader(r, longest)).Decode(into); err != nil {

@@ -16,25 +16,24 @@ import (
 	"pestle/systems/target"
 )
 
-// Diagnosis tells what of the Docker world works on an engine.
+// Diagnosis describes which features of the Docker world work on an engine.
 type Diagnosis struct {
 	Engine    Facts           `json:"engine"`
-	Program   string          `json:"program"`   // path of what goes into the containers
-	Abilities []agent.Ability `json:"abilities"` // of the kernel, for containers
-	Kinds     []KindHere      `json:"kinds"`     // every kind of fault of this world
+	Program   string          `json:"program"`   // path of the binary used in the containers
+	Abilities []agent.Ability `json:"abilities"` // kernel features available to containers
+	Kinds     []KindHere      `json:"kinds"`     // support for each kind of fault in the Docker world
 }
 
-// KindHere tells whether a kind of fault can be carried out here.
+// KindHere states whether a kind of fault can be injected on this engine.
 type KindHere struct {
 	Kind faults.Kind `json:"kind"`
 	OK   bool        `json:"ok"`
-	Why  string      `json:"why,omitempty"` // not
+	Why  string      `json:"why,omitempty"` // the reason, if OK is false
 }
 
-// Diagnose tries out what a run needs: the engine, the program, the image, a
-// network and one agent. What it has made is gone when it returns. An error
-// means that nothing can run in this world here; what was found out by then is
-// in the diagnosis.
+// Diagnose tests the prerequisites of a run: the engine, the binary, the image, a network
+// and one agent. It removes everything it created before returning. An error means that the
+// Docker world cannot run here; the Diagnosis then holds the results so far.
 func Diagnose(ctx context.Context, o Options) (d Diagnosis, err error) {
 	if err := platform.RequireWorld(scenarios.WorldDocker); err != nil {
 		return d, err
@@ -51,7 +50,7 @@ func Diagnose(ctx context.Context, o Options) (d Diagnosis, err error) {
 	}
 	h := New(o)
 	defer func() { err = errors.Join(err, h.Close()) }()
-	h.layout = driver.Layout{Dir: dir, Plan: scenarios.Plan{Target: scenarios.Target{Kind: target.Kinds()[0].Name}}} // our own broker
+	h.layout = driver.Layout{Dir: dir, Plan: scenarios.Plan{Target: scenarios.Target{Kind: target.Kinds()[0].Name}}} // Pestle's own broker
 	if h.engine, err = Connect(ctx); err != nil {
 		return d, err
 	}
@@ -59,7 +58,7 @@ func Diagnose(ctx context.Context, o Options) (d Diagnosis, err error) {
 	return d, h.examine(ctx, &d)
 }
 
-// examine makes a run of one agent and asks it.
+// examine sets up a run with a single agent and fills d from the agent's report.
 func (h *Host) examine(ctx context.Context, d *Diagnosis) error {
 	var err error
 	if h.owner, err = self(); err != nil {
@@ -80,10 +79,10 @@ func (h *Host) examine(ctx context.Context, d *Diagnosis) error {
 		return err
 	}
 	h.pods = append(h.pods, trial)
-	ctx, cancel := whole(ctx)
+	ctx, cancel := uncancelable(ctx)
 	defer cancel()
 	if err := h.project.startAgent(ctx, trial); err != nil {
-		if trial.log == nil { // there never was a container to write one
+		if trial.log == nil { // no container was created, so there is no log
 			return fmt.Errorf("start an agent: %w", err)
 		}
 		words, _ := driver.LastWords(trial.log.Name())
@@ -95,7 +94,7 @@ func (h *Host) examine(ctx context.Context, d *Diagnosis) error {
 			continue
 		}
 		k := KindHere{Kind: spec.Kind, OK: true}
-		if _, ours := deedOf(spec.Kind); ours { // others are signals
+		if _, ours := injectorOf(spec.Kind); ours { // faults without an injector are signals, which always work
 			k.Why = h.Can(faults.Fault{Kind: spec.Kind})
 			k.OK = k.Why == ""
 		}

@@ -1,24 +1,23 @@
-// Package compose is the Docker world: it puts every process of a run into a
-// container, with a network namespace of its own that faults can act upon, and
-// takes everything away again.
+// Package compose implements the Docker world. It runs every process of a run in a
+// container with its own network namespace, injects faults, and removes everything
+// afterwards.
 //
-// Each process is a pod of two containers. The agent container owns the
-// network namespace and its address, and runs `pestle agent`, which carries
-// network faults out; the process container joins that namespace, has no
-// privileges at all, and is killed and started at will while the namespace, its
-// address and its faults stay. All containers run one image, made of one static
-// program: Pestle itself, built with the tag chaos.
+// Each process is a pod of two containers. The agent container owns the network namespace
+// and its address, and runs `pestle agent`, which injects network faults. The unprivileged
+// process container joins that namespace, so it can be killed and restarted while the
+// address and the network faults persist. All containers use one image with one static
+// binary: Pestle itself, built with the chaos tag.
 //
-// History, state, logs and data stay in the run directory, through volumes
-// bound there, so that the harness reads them as files.
+// History, state, logs and data are kept in the run directory through bind mounts, so the
+// harness reads them as ordinary files.
 //
-// It owns every Docker object with the label pestle.run of its own run, and
-// those of runs whose harness is dead. It never touches any other object, never
-// judges, and never decides when a fault begins.
+// The package touches only Docker objects with the label pestle.run that belong to its own
+// run or to a run whose harness is dead. It checks no properties and does not decide when
+// faults start.
 //
 //	engine, err := compose.Connect(ctx)
 //	defer engine.Close()
-//	removed, err := engine.Sweep(ctx)      // what dead runs left behind
+//	removed, err := engine.Sweep(ctx) // leftovers of dead runs
 //	host := compose.New(compose.Options{Engine: engine, Program: path})
 //	outcome, err := driver.Run(ctx, driver.Options{Host: host, Plan: plan})
 package compose

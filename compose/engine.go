@@ -11,21 +11,20 @@ import (
 	"github.com/docker/docker/client"
 )
 
-// ErrNoEngine means that no Docker engine answers: nothing can run in the
-// Docker world here.
+// ErrNoEngine means that no Docker engine responds, so the Docker world cannot run here.
 var ErrNoEngine = errors.New("no Docker engine answers")
 
 // Engine is a connection to a Docker engine. It is safe for concurrent use.
 type Engine struct {
 	api         *client.Client
 	info        system.Info
-	contextName string // of the Docker context that named the engine
+	contextName string // name of the Docker context that selected the engine
 }
 
-// Facts are what an engine says of itself, for people.
+// Facts is an engine's description of itself, for display.
 type Facts struct {
 	Version       string `json:"version"`
-	API           string `json:"api"` // the version that is spoken with it
+	API           string `json:"api"` // negotiated API version
 	System        string `json:"system"`
 	Kernel        string `json:"kernel"`
 	Architecture  string `json:"architecture"`
@@ -34,13 +33,13 @@ type Facts struct {
 	Processors    int    `json:"processors"`
 	Memory        int64  `json:"memory"` // bytes
 	Host          string `json:"host"`
-	Context       string `json:"context"` // the Docker context that named the host
+	Context       string `json:"context"` // the Docker context that selected Host
 	Rootless      bool   `json:"rootless"`
 }
 
-// Connect finds the engine as the docker command does, by DOCKER_HOST or the
-// current Docker context, and negotiates an API version with it. The error is
-// ErrNoEngine when none answers.
+// Connect finds the engine as the docker command does, by DOCKER_HOST or the current Docker
+// context, and negotiates an API version with it. The error wraps ErrNoEngine if no engine
+// responds.
 func Connect(ctx context.Context) (*Engine, error) {
 	ctx, cancel := context.WithTimeout(ctx, callWithin)
 	defer cancel()
@@ -52,7 +51,7 @@ func Connect(ctx context.Context) (*Engine, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoEngine, err)
 	}
-	info, err := api.Info(ctx) // negotiates as a side effect
+	info, err := api.Info(ctx) // also negotiates the API version
 	if err != nil {
 		at := api.DaemonHost()
 		if contextName != defaultContext {
@@ -67,18 +66,19 @@ func Connect(ctx context.Context) (*Engine, error) {
 	return e, nil
 }
 
-// noEngine says what to do about an engine that gave no first answer.
+// noEngine wraps the error of the first call to an engine in ErrNoEngine, with advice on
+// how to fix it.
 func noEngine(at string, err error) error {
-	if errors.Is(err, fs.ErrPermission) || strings.Contains(err.Error(), "permission denied") { // the client does not always wrap it
+	if errors.Is(err, fs.ErrPermission) || strings.Contains(err.Error(), "permission denied") { // the Docker client does not always wrap fs.ErrPermission
 		return fmt.Errorf("%w to this user at %s, who has no permission for it; run this as root or as a user of the group that owns it, often docker, or point DOCKER_HOST to another: %w", ErrNoEngine, at, err)
 	}
 	return fmt.Errorf("%w at %s: %w; start one (dockerd, which may be rootless), or point DOCKER_HOST to it", ErrNoEngine, at, err)
 }
 
-// Close ends the connection.
+// Close closes the connection to the engine.
 func (e *Engine) Close() error { return e.api.Close() }
 
-// Facts returns what the engine said of itself when it was connected to.
+// Facts returns the engine's description of itself at the time of Connect.
 func (e *Engine) Facts() Facts {
 	return Facts{
 		Version: e.info.ServerVersion, API: e.api.ClientVersion(),
@@ -89,7 +89,7 @@ func (e *Engine) Facts() Facts {
 	}
 }
 
-// architecture turns the kernel's name of an architecture into Go's.
+// architecture converts a kernel architecture name to its GOARCH name.
 func architecture(kernel string) string {
 	switch strings.ToLower(kernel) {
 	case "x86_64":

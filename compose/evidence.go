@@ -11,20 +11,20 @@ import (
 	"github.com/docker/docker/api/types/filters"
 )
 
-// eventsName is the file in the run directory with what the engine saw of the
-// run's containers, one JSON object a line.
+// eventsName is the file in the run directory that logs the engine's events for the run's
+// containers, one JSON object per line.
 const eventsName = "docker.ndjson"
 
-// sighting is one event of a container: a line of the file.
-type sighting struct {
+// containerEvent is one line of the file eventsName.
+type containerEvent struct {
 	Time      int64  `json:"time"` // ns since 1970, by the engine's clock
 	Container string `json:"container"`
 	Action    string `json:"action"`              // start, kill, die, oom, update, …
-	Signal    string `json:"signal,omitempty"`    // of kill
-	ExitCode  string `json:"exit_code,omitempty"` // of die
+	Signal    string `json:"signal,omitempty"`    // set for kill events
+	ExitCode  string `json:"exit_code,omitempty"` // set for die events
 }
 
-// evidence follows the engine's events of a run.
+// evidence records the engine's container events for one run.
 type evidence struct {
 	file *os.File
 	done chan struct{}
@@ -33,7 +33,7 @@ type evidence struct {
 	err error // set before done is closed
 }
 
-// watch begins to follow the events of a run, which end in the file at path.
+// watch starts recording a run's container events in the file at path.
 func (e *Engine) watch(ctx context.Context, run, path string) (*evidence, error) {
 	file, err := os.Create(path)
 	if err != nil {
@@ -52,7 +52,7 @@ func (v *evidence) follow(ctx context.Context, messages <-chan events.Message, f
 	for {
 		select {
 		case m := <-messages:
-			line, err := json.Marshal(sightingOf(m))
+			line, err := json.Marshal(containerEventOf(m))
 			if err == nil {
 				_, err = v.file.Write(append(line, '\n'))
 			}
@@ -69,15 +69,15 @@ func (v *evidence) follow(ctx context.Context, messages <-chan events.Message, f
 	}
 }
 
-func sightingOf(m events.Message) sighting {
-	action, _, _ := strings.Cut(string(m.Action), ":") // "exec_start: sh" and the like
-	return sighting{
+func containerEventOf(m events.Message) containerEvent {
+	action, _, _ := strings.Cut(string(m.Action), ":") // drop the detail from actions such as "exec_start: sh"
+	return containerEvent{
 		Time: m.TimeNano, Container: m.Actor.Attributes["name"], Action: action,
 		Signal: m.Actor.Attributes["signal"], ExitCode: m.Actor.Attributes["exitCode"],
 	}
 }
 
-// close ends the following and the file.
+// close stops recording and closes the file.
 func (v *evidence) close() error {
 	v.stop()
 	<-v.done

@@ -24,9 +24,8 @@ import (
 	"pestle/systems"
 )
 
-// The ports of every broker, each at an address of its own: NSQ's usual ones,
-// one for the other brokers, and one for its control, which only its own pod
-// reaches.
+// The ports of every broker, each on its own address: NSQ's default ports, one for traffic
+// between brokers, and a control port reachable only from the broker's own pod.
 const (
 	tcpPort     = 4150
 	httpPort    = 4151
@@ -34,21 +33,19 @@ const (
 	controlPort = 4159
 )
 
-// ordinaryUser is who processes run as when the harness is root: nobody in
-// particular, as in images that are made to run without privileges. Another
-// harness has its processes run as itself, so that it can read and remove what
-// they write.
+// ordinaryUser is the uid that processes run as when the harness is root, the same as in
+// common non-root images. A harness that is not root runs them as its own user, so that it
+// can read and remove their files.
 const ordinaryUser = 65532
 
-// Options say how the Docker world is set up.
+// Options configures a Host.
 type Options struct {
-	Program  string       // static program for the containers; "": it is found or built
-	Progress func(string) // gets a line before something that takes a while, and about what dead runs left; nil: nobody wants it
-	Idle     bool         // faults are not carried out, though all that is to show them is looked at: a test of the evidence
+	Program  string       // path of the static binary for the containers; if "", it is found or built
+	Progress func(string) // receives a line before each slow step and about leftovers of dead runs; may be nil
+	Idle     bool         // sample the faults' effects without injecting the faults, to test for false evidence
 }
 
-// Host is the Docker world as package driver drives it: a driver.Host. It is
-// for one run.
+// Host runs the processes of one run in Docker containers. It implements driver.Host.
 type Host struct {
 	options Options
 	engine  *Engine
@@ -58,19 +55,19 @@ type Host struct {
 	pods    []*pod
 	byName  map[string]*pod
 
-	ctx        context.Context // of everything in the background
+	ctx        context.Context // context of all background work
 	cancel     context.CancelFunc
 	background sync.WaitGroup
 	exits      chan driver.Exit
 	actuations chan driver.Actuation
-	powerless  map[string]int // process that lost its power and is silent since → that fault's ref
+	powerless  map[string]int // Ref of the power-loss fault that has cut each process off the network, by process name
 	evidence   *evidence
 	watches    driver.Watches
 }
 
 var _ driver.Host = (*Host)(nil)
 
-// New returns the host of one run.
+// New returns a Host for one run.
 func New(o Options) *Host {
 	if o.Progress == nil {
 		o.Progress = func(string) {}
@@ -83,9 +80,8 @@ func New(o Options) *Host {
 	return h
 }
 
-// Prepare connects to the engine, removes what dead runs left there, and makes
-// the image, the network, the volumes and the pods of this run, whose agents
-// run then.
+// Prepare connects to the engine, removes leftovers of dead runs, creates this run's image,
+// network, volumes and pods, and starts the pods' agents.
 func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 	h.layout = l
 	var err error
@@ -114,16 +110,16 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 		return err
 	}
 	for _, p := range h.pods {
-		h.background.Go(func() { h.guard(p) })
+		h.background.Go(func() { h.watchAgent(p) })
 	}
 	return nil
 }
 
-// tidyWithin bounds the removal of what dead runs left.
+// tidyWithin is the timeout for removing the leftovers of dead runs.
 const tidyWithin = 15 * time.Second
 
-// tidy removes what dead runs left. An engine that does not let go of something is no
-// reason not to begin: nothing of it is in the way.
+// tidy removes the leftovers of dead runs. A failure is only reported, because leftovers do
+// not interfere with this run.
 func (h *Host) tidy(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, tidyWithin)
 	defer cancel()
@@ -136,10 +132,9 @@ func (h *Host) tidy(ctx context.Context) {
 	}
 }
 
-// guard ends the run when an agent does that nobody has ended. Its pod's network
-// goes on as it was, so a run that did not look would judge what no fault has
-// touched.
-func (h *Host) guard(p *pod) {
+// watchAgent fails the run if a pod's agent exits unexpectedly. The pod's network would
+// keep working, so the run would otherwise reach a verdict without its network faults.
+func (h *Host) watchAgent(p *pod) {
 	select {
 	case <-p.agent.Done():
 	case <-h.ctx.Done():
@@ -154,19 +149,19 @@ func (h *Host) guard(p *pod) {
 	}
 }
 
-// stepWithin bounds one step of the preparation.
+// stepWithin is the timeout for one step of Prepare.
 const stepWithin = 3 * time.Minute
 
-// whole returns the context of a step that is finished also when the run is
-// given up meanwhile: what the engine was asked for it would make all the same,
-// after everything was removed.
-func whole(ctx context.Context) (context.Context, context.CancelFunc) {
+// uncancelable returns a context for a step that must finish even if the run is canceled.
+// The engine would complete an abandoned request anyway, and create its object after the
+// cleanup.
+func uncancelable(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), stepWithin)
 }
 
-// makeProject makes what all containers of the run have in common.
+// makeProject creates the image, network and volumes that the run's containers share.
 func (h *Host) makeProject(ctx context.Context) error {
-	ctx, cancel := whole(ctx)
+	ctx, cancel := uncancelable(ctx)
 	defer cancel()
 	user, err := h.engine.processUser(os.Geteuid(), os.Getegid())
 	if err != nil {
@@ -198,7 +193,8 @@ func (h *Host) makeProject(ctx context.Context) error {
 	}, func(step func() error) error { return step() })
 }
 
-// makeVolumes binds the parts of the run directory that containers write to.
+// makeVolumes creates a bind volume for each part of the run directory that containers
+// write to.
 func (h *Host) makeVolumes(ctx context.Context) error {
 	dirs := map[string]string{"history": "history", "state": "state", "quiet": quiet.Dir}
 	for _, p := range h.layout.Processes {
@@ -218,7 +214,7 @@ func (h *Host) makeVolumes(ctx context.Context) error {
 	return nil
 }
 
-// makePods gives every process its address and makes its containers.
+// makePods assigns every process an address and creates its containers.
 func (h *Host) makePods(ctx context.Context) error {
 	for n, process := range h.layout.Processes {
 		address, err := h.project.subnet.Pod(n)
@@ -244,7 +240,7 @@ func (h *Host) makePods(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		ctx, cancel := whole(ctx)
+		ctx, cancel := uncancelable(ctx)
 		defer cancel()
 		if !h.isInstalled(p.Process) {
 			command, err := h.layout.Command(p.Process, site)
@@ -265,7 +261,7 @@ func (h *Host) makePods(ctx context.Context) error {
 	})
 }
 
-// mounts are the parts of the run directory that a process has.
+// mounts returns the parts of the run directory to mount in a process's container.
 func (h *Host) mounts(p scenarios.Process) []mount.Mount {
 	if p.Role == faults.Broker {
 		list := []mount.Mount{{Type: mount.TypeVolume, Source: h.project.name(p.Name), Target: runPath + "/data/" + p.Name}}
@@ -282,7 +278,7 @@ func (h *Host) mounts(p scenarios.Process) []mount.Mount {
 	}
 }
 
-// Address tells where a broker is reached.
+// Address returns the endpoints of a broker, numbered from 1.
 func (h *Host) Address(broker int) systems.Endpoints {
 	for _, p := range h.pods {
 		if p.Number == broker {
@@ -301,7 +297,7 @@ func (h *Host) pod(process string) (*pod, error) {
 	return p, nil
 }
 
-// Start begins an incarnation of a process.
+// Start starts a new incarnation of a process.
 func (h *Host) Start(process string) error {
 	p, err := h.pod(process)
 	if err != nil {
@@ -309,27 +305,28 @@ func (h *Host) Start(process string) error {
 	}
 	power := h.power(p)
 	before := func(ctx context.Context) error {
-		p.troubles.setLive(true) // its files may be being mended: that is waited for
+		p.activeFaults.setLive(true) // blocks while a fault is being healed in the stopped broker's files
 		return power(ctx)
 	}
 	h.background.Add(1)
-	up := p.process.begin(h.ctx, before, func(e driver.Exit) {
+	up := p.process.start(h.ctx, before, func(e driver.Exit) {
 		defer h.background.Done()
-		p.troubles.setLive(false)
-		h.feltBy(p)
+		p.activeFaults.setLive(false)
+		h.reportLoggedEffects(p)
 		select {
 		case h.exits <- e:
-		case <-h.ctx.Done(): // nobody listens any more
+		case <-h.ctx.Done(): // the host is closing
 		}
 	})
 	if p.Role == faults.Broker {
-		h.background.Go(func() { h.goOn(p, up) })
+		h.background.Go(func() { h.reinjectAfterStart(p, up) })
 	}
 	return nil
 }
 
-// goOn puts a broker that was started under the faults that go on.
-func (h *Host) goOn(p *pod, up <-chan struct{}) {
+// reinjectAfterStart waits until a broker has started and injects its still active faults
+// again.
+func (h *Host) reinjectAfterStart(p *pod, up <-chan struct{}) {
 	select {
 	case <-up:
 	case <-h.ctx.Done():
@@ -337,7 +334,7 @@ func (h *Host) goOn(p *pod, up <-chan struct{}) {
 	}
 	ctx, cancel := context.WithTimeout(h.ctx, callWithin)
 	defer cancel()
-	if err := h.again(ctx, p); err != nil {
+	if err := h.reinject(ctx, p); err != nil {
 		select {
 		case h.exits <- driver.Exit{Process: p.Name, Err: err}:
 		case <-h.ctx.Done():
@@ -345,7 +342,7 @@ func (h *Host) goOn(p *pod, up <-chan struct{}) {
 	}
 }
 
-// LastWords are the last lines of a process's log.
+// LastWords returns the tail of a process's log and reports whether the log shows a crash.
 func (h *Host) LastWords(process string) (words string, crash bool) {
 	return driver.LastWords(h.project.logPath(process))
 }
@@ -359,19 +356,19 @@ func (h *Host) Signal(process string, s syscall.Signal) error {
 	return p.process.signal(h.ctx, s)
 }
 
-// Tell writes one control line to a process.
+// Tell sends one control command to a workload process.
 func (h *Host) Tell(process, line string) error {
 	p, err := h.pod(process)
 	if err != nil {
 		return err
 	}
-	return p.process.tell(h.ctx, line)
+	return p.process.sendCommand(h.ctx, line)
 }
 
-// Exits has the ends of incarnations.
+// Exits delivers one value for each incarnation that exits.
 func (h *Host) Exits() <-chan driver.Exit { return h.exits }
 
-// Actuations answers Impose and Lift.
+// Actuations delivers the results of Impose and Lift.
 func (h *Host) Actuations() <-chan driver.Actuation { return h.actuations }
 
 // LoseData empties the data directory of a broker. The directory itself stays:
@@ -390,7 +387,7 @@ func (h *Host) LoseData(broker string) error {
 	return nil
 }
 
-// closeWithin bounds the removal of everything.
+// closeWithin is the timeout for removing all Docker objects of a run.
 const closeWithin = 4 * time.Minute
 
 // Close removes every Docker object of the run and waits until they are gone.
@@ -413,8 +410,8 @@ func (h *Host) Close() error {
 	return errors.Join(append(errs, h.engine.Close())...)
 }
 
-// removeRun removes what the engine holds of this run: whatever it is, also
-// what a step that failed half-way has made.
+// removeRun removes all Docker objects labelled with this run, including those created by a
+// step that failed halfway.
 func (h *Host) removeRun(ctx context.Context) error {
 	runs, err := h.engine.Runs(ctx)
 	if err != nil {
@@ -428,10 +425,10 @@ func (h *Host) removeRun(ctx context.Context) error {
 	return err
 }
 
-// runID turns a run directory into a name for Docker: its last part, and a few
-// digits of the whole path, for directories in two places may be named alike.
+// runID derives a name for Docker objects from a run directory: its base name plus a short
+// hash of the full path, because base names may repeat.
 func runID(dir string) string {
-	const longest = 40 // a container's name has the process's behind it, and is a host name somewhere
+	const longest = 40 // container names append the process name and must still be valid host names
 	base := strings.Map(func(r rune) rune {
 		switch {
 		case r >= 'a' && r <= 'z', r >= '0' && r <= '9':
@@ -451,11 +448,11 @@ func runID(dir string) string {
 	return fmt.Sprintf("%s-%x", base, sum[:3])
 }
 
-// ownDirs gives the parts of the run directory that processes write to to the
-// user they run as.
+// ownDirs makes the containers' user the owner of the directories that the processes write
+// to.
 func ownDirs(l driver.Layout) error {
 	if os.Geteuid() != 0 {
-		return nil // they are its already
+		return nil // the containers run as this user, who already owns the directories
 	}
 	dirs := []string{"history", "state"}
 	for _, p := range l.Processes {

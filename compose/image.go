@@ -16,15 +16,15 @@ import (
 	"pestle/run/quiet"
 )
 
-// Where things are in a container.
+// Paths inside a container.
 const (
 	programPath    = "/pestle"
-	runPath        = "/run/pestle"        // the run directory, as far as the container has it
-	stopFaultsPath = "/" + quiet.LinkName // the link to the program that workloads call to stop faults
+	runPath        = "/run/pestle"        // mount point of the container's parts of the run directory
+	stopFaultsPath = "/" + quiet.LinkName // symlink to the binary, which workloads run to stop faults
 )
 
-// importImage makes the run's image: the program, and the places where the run
-// directory's parts appear. It returns the image's name.
+// importImage creates the run's image from the binary and the run directory's mount points.
+// It returns the image's name.
 func (e *Engine) importImage(ctx context.Context, program, run string, labels map[string]string) (string, error) {
 	sum, err := hashFile(program)
 	if err != nil {
@@ -41,14 +41,15 @@ func (e *Engine) importImage(ctx context.Context, program, run string, labels ma
 	if err == nil {
 		err = errors.Join(imported(answer), answer.Close())
 	}
-	_ = content.Close() // the writer is to end in any case; a pipe's Close cannot fail
+	_ = content.Close() // unblock the writing goroutine; closing a pipe cannot fail
 	if err != nil {
 		return "", fmt.Errorf("make the image %s: %w", name, err)
 	}
 	return name, nil
 }
 
-// imported reads the engine's answer: an error comes as one of its lines.
+// imported reads the engine's response to an image import and returns the first error line
+// in it.
 func imported(answer io.Reader) error {
 	lines := json.NewDecoder(answer)
 	for {
@@ -66,8 +67,8 @@ func imported(answer io.Reader) error {
 	}
 }
 
-// writeImage writes the files of the image as a tar archive. No time is in it:
-// images of one program share their layer.
+// writeImage writes the image's files as a tar archive. The archive has no timestamps, so
+// images of the same binary share their layer.
 func writeImage(w io.Writer, program string) error {
 	file, err := os.Open(program)
 	if err != nil {

@@ -18,20 +18,22 @@ import (
 	"pestle/systems"
 )
 
-// A system under test that is not Pestle's own broker is what is installed on this
-// machine: its containers see the programs and libraries here, and cannot write to
-// them. So nothing has to be fetched for a run, and a version is the same one in
-// both worlds of real processes. The run directory has the same path inside, as its
-// configuration names files there.
+// A third-party system under test runs from its installation on this machine: its
+// containers mount the host's binaries and libraries read-only. Nothing has to be
+// downloaded for a run, and the process and Docker worlds test the same version. The run
+// directory has the same path inside the containers, because the system's configuration
+// refers to files in it.
 
-// installedDirs are where a Linux machine has programs, libraries and what
-// configures them.
+// installedDirs are the directories in which Linux keeps binaries, libraries and their
+// configuration.
 var installedDirs = []string{"/bin", "/etc", "/lib", "/lib32", "/lib64", "/opt", "/sbin", "/usr"}
 
-// ofThisMachine is what the environment of a broker has of the harness's.
-var ofThisMachine = []string{"PATH", "JAVA_HOME", "LANG"}
+// inheritedEnv lists the environment variables that an installed broker inherits from the
+// harness.
+var inheritedEnv = []string{"PATH", "JAVA_HOME", "LANG"}
 
-// installedMounts returns what the container of an installed system's command sees.
+// installedMounts returns the mounts for the container that runs an installed system's
+// command.
 func (h *Host) installedMounts(command systems.Command) ([]mount.Mount, error) {
 	releases, err := systems.Releases()
 	if err != nil {
@@ -51,8 +53,8 @@ func (h *Host) installedMounts(command systems.Command) ([]mount.Mount, error) {
 	return list, nil
 }
 
-// prepareInstalled has an installed system make what its nodes need, and gives it to
-// the user that they run as.
+// prepareInstalled lets an installed system create the files its nodes need, and makes the
+// containers' user their owner.
 func (h *Host) prepareInstalled(ctx context.Context, site driver.Site) error {
 	companions, err := h.layout.Prepare(ctx, site)
 	if err != nil {
@@ -64,17 +66,18 @@ func (h *Host) prepareInstalled(ctx context.Context, site driver.Site) error {
 		}
 	}
 	if os.Geteuid() != 0 {
-		return nil // all of it is that user's
+		return nil // the containers run as this user, who already owns the files
 	}
 	return filepath.WalkDir(h.layout.Dir, func(path string, _ fs.DirEntry, err error) error {
 		return errors.Join(err, os.Lchown(path, ordinaryUser, ordinaryUser))
 	})
 }
 
-// installedCommand gives a command what the environment of its container lacks.
+// installedCommand returns c with the inherited environment variables and HOME added,
+// unless c sets them.
 func installedCommand(c systems.Command) systems.Command {
 	c.Env = slices.Clone(c.Env)
-	for _, name := range ofThisMachine {
+	for _, name := range inheritedEnv {
 		if value, ok := os.LookupEnv(name); ok && !named(c.Env, name) {
 			c.Env = append(c.Env, name+"="+value)
 		}
@@ -89,13 +92,14 @@ func named(env []string, name string) bool {
 	return slices.ContainsFunc(env, func(pair string) bool { return strings.HasPrefix(pair, name+"=") })
 }
 
-// isInstalled tells whether a process is a node of such a system.
+// isInstalled reports whether p is a broker of a third-party system installed on this
+// machine.
 func (h *Host) isInstalled(p scenarios.Process) bool {
 	return p.Role == faults.Broker && !scenarios.Own(h.layout.Plan.Target)
 }
 
-// onlyOwn says why a fault that a broker has to carry out itself hits none that is
-// installed, or "".
+// onlyOwn returns "" if the target is Pestle's own broker. Otherwise it explains that f,
+// which is implemented inside that broker, cannot be injected.
 func (h *Host) onlyOwn(f faults.Fault) string {
 	if scenarios.Own(h.layout.Plan.Target) {
 		return ""

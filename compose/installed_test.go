@@ -32,7 +32,7 @@ func TestFaultsOfAnInstalledSystem(t *testing.T) {
 	h := paper()
 	h.engine, h.layout.Plan.Target = &Engine{}, scenarios.Target{Kind: "nats"}
 	for _, spec := range faults.Kinds() {
-		d, ours := deedOf(spec.Kind)
+		d, ours := injectorOf(spec.Kind)
 		if !ours || spec.Class == faults.OfClock { // which goes wrong from outside
 			continue
 		}

@@ -17,31 +17,29 @@ import (
 	"github.com/docker/docker/api/types/volume"
 )
 
-// State is what is known of the process that leads a run.
+// State describes whether a run's harness process is still alive.
 type State string
 
 // The states of a run.
 const (
-	Alive     State = "running"                    // its harness lives
-	Dead      State = "its harness is gone"        // what it made is left over
-	Elsewhere State = "led from another machine"   // by the name of the machine; nobody here can tell whether it lives
-	Unsigned  State = "by whom cannot be read off" // somebody else uses our label
+	Alive     State = "running"                    // the harness is running
+	Dead      State = "its harness is gone"        // the harness has exited, so the run's objects are leftovers
+	Elsewhere State = "led from another machine"   // the harness is on another machine, so its state is unknown
+	Unsigned  State = "by whom cannot be read off" // the owner label is missing or malformed; another tool uses our run label
 )
 
-// Run is what the engine holds of one run. The objects are in the order of
-// their names.
+// Run lists the Docker objects that belong to one run. Each list is sorted by name.
 type Run struct {
 	ID         string   `json:"run"`
 	State      State    `json:"state"`
-	Owner      string   `json:"owner"` // pid:start of its harness
+	Owner      string   `json:"owner"` // the harness process, as <pid>:<start time>
 	Containers []string `json:"containers,omitempty"`
 	Networks   []string `json:"networks,omitempty"`
 	Volumes    []string `json:"volumes,omitempty"`
 	Images     []string `json:"images,omitempty"`
 }
 
-// Runs lists the runs that the engine holds something of, in the order of their
-// ids.
+// Runs returns the runs that have objects on the engine, sorted by id.
 func (e *Engine) Runs(ctx context.Context) ([]Run, error) {
 	runs := map[string]*Run{}
 	ours := filters.NewArgs(filters.Arg("label", labelRun))
@@ -50,7 +48,7 @@ func (e *Engine) Runs(ctx context.Context) ([]Run, error) {
 		return nil, fmt.Errorf("list containers: %w", err)
 	}
 	for _, c := range containers {
-		r := enter(runs, c.Labels)
+		r := runFor(runs, c.Labels)
 		name := c.ID
 		if len(c.Names) > 0 {
 			name = strings.TrimPrefix(c.Names[0], "/")
@@ -62,7 +60,7 @@ func (e *Engine) Runs(ctx context.Context) ([]Run, error) {
 		return nil, fmt.Errorf("list networks: %w", err)
 	}
 	for _, n := range networks {
-		r := enter(runs, n.Labels)
+		r := runFor(runs, n.Labels)
 		r.Networks = append(r.Networks, n.Name)
 	}
 	volumes, err := e.api.VolumeList(ctx, volume.ListOptions{Filters: ours})
@@ -70,7 +68,7 @@ func (e *Engine) Runs(ctx context.Context) ([]Run, error) {
 		return nil, fmt.Errorf("list volumes: %w", err)
 	}
 	for _, v := range volumes.Volumes {
-		r := enter(runs, v.Labels)
+		r := runFor(runs, v.Labels)
 		r.Volumes = append(r.Volumes, v.Name)
 	}
 	images, err := e.api.ImageList(ctx, image.ListOptions{Filters: ours})
@@ -78,9 +76,9 @@ func (e *Engine) Runs(ctx context.Context) ([]Run, error) {
 		return nil, fmt.Errorf("list images: %w", err)
 	}
 	for _, i := range images {
-		r := enter(runs, i.Labels)
+		r := runFor(runs, i.Labels)
 		name := i.ID
-		if len(i.RepoTags) > 0 && i.RepoTags[0] != "<none>:<none>" { // so older engines call one without a tag
+		if len(i.RepoTags) > 0 && i.RepoTags[0] != "<none>:<none>" { // older engines list an untagged image as <none>:<none>
 			name = i.RepoTags[0]
 		}
 		r.Images = append(r.Images, name)
@@ -98,9 +96,9 @@ func (e *Engine) Runs(ctx context.Context) ([]Run, error) {
 	return list, nil
 }
 
-// enter returns the run that an object with these labels is of. Two harnesses
-// that use one id are two runs.
-func enter(runs map[string]*Run, labels map[string]string) *Run {
+// runFor returns the entry of runs for an object with these labels, adding one if needed.
+// Two harnesses that use the same run id get separate entries.
+func runFor(runs map[string]*Run, labels map[string]string) *Run {
 	key := strings.Join([]string{labels[labelRun], labels[labelOwner], labels[labelMachine]}, "\x00")
 	r := runs[key]
 	if r == nil {
@@ -123,20 +121,21 @@ func stateOf(labels map[string]string) State {
 	return Alive
 }
 
-// Sweep removes what runs left behind whose harness is gone, and returns those
-// runs. It touches nothing else. Two sweeps at once do no harm.
+// Sweep removes the Docker objects of runs whose harness has exited, and returns those
+// runs. It touches nothing else. Concurrent sweeps are safe.
 func (e *Engine) Sweep(ctx context.Context) ([]Run, error) {
 	return e.Clear(ctx, func(r Run) bool { return r.State == Dead })
 }
 
-// What a harness had asked for when it was killed the engine goes on to make.
+// The engine still completes the requests of a killed harness, so objects can appear after
+// a removal and Clear must check again.
 const (
-	settle = 300 * time.Millisecond // how long it may take for that
-	rounds = 5                      // how often it is looked for
+	settle = 300 * time.Millisecond // pause before checking again
+	rounds = 5                      // maximum number of checks
 )
 
-// Clear removes every run that is wanted, and looks again until none of them
-// has anything left. It returns what it has removed.
+// Clear removes the objects of every run for which wanted returns true, and repeats until
+// none remain, up to a limit. It returns the removed runs.
 func (e *Engine) Clear(ctx context.Context, wanted func(Run) bool) ([]Run, error) {
 	var cleared []Run
 	for range rounds {
@@ -163,7 +162,7 @@ func (e *Engine) Clear(ctx context.Context, wanted func(Run) bool) ([]Run, error
 	return cleared, nil
 }
 
-// addTo adds what was found of a run to what was found of it before.
+// addTo merges r's objects into the same run's entry in list, or appends r.
 func addTo(list []Run, r Run) []Run {
 	i := slices.IndexFunc(list, func(other Run) bool { return other.ID == r.ID && other.Owner == r.Owner })
 	if i < 0 {
@@ -177,26 +176,27 @@ func addTo(list []Run, r Run) []Run {
 	return list
 }
 
-// removeWithin bounds the removal of one object. The engine takes its time to
-// end processes and to let go of what they used.
+// removeWithin is the timeout for removing one object. The engine can be slow to stop
+// processes and release their resources.
 const removeWithin = 2 * time.Minute
 
-// Remove removes everything that is listed in r, and goes on whatever fails.
+// Remove removes all objects listed in r. It continues after errors and returns them
+// joined.
 func (e *Engine) Remove(ctx context.Context, r Run) error {
 	err := parallel(r.Containers, func(name string) error {
-		return insist(ctx, "container "+name, func(ctx context.Context) error {
+		return removeWithRetry(ctx, "container "+name, func(ctx context.Context) error {
 			return e.api.ContainerRemove(ctx, name, container.RemoveOptions{Force: true, RemoveVolumes: true})
 		})
 	})
 	errs := []error{briefly(err)}
 	for _, name := range r.Networks {
-		errs = append(errs, insist(ctx, "network "+name, func(ctx context.Context) error { return e.api.NetworkRemove(ctx, name) }))
+		errs = append(errs, removeWithRetry(ctx, "network "+name, func(ctx context.Context) error { return e.api.NetworkRemove(ctx, name) }))
 	}
 	for _, name := range r.Volumes {
-		errs = append(errs, insist(ctx, "volume "+name, func(ctx context.Context) error { return e.api.VolumeRemove(ctx, name, false) }))
+		errs = append(errs, removeWithRetry(ctx, "volume "+name, func(ctx context.Context) error { return e.api.VolumeRemove(ctx, name, false) }))
 	}
 	for _, name := range r.Images {
-		errs = append(errs, insist(ctx, "image "+name, func(ctx context.Context) error {
+		errs = append(errs, removeWithRetry(ctx, "image "+name, func(ctx context.Context) error {
 			_, err := e.api.ImageRemove(ctx, name, image.RemoveOptions{Force: true, PruneChildren: true})
 			return err
 		}))
@@ -204,8 +204,8 @@ func (e *Engine) Remove(ctx context.Context, r Run) error {
 	return errors.Join(errs...)
 }
 
-// briefly names the first of several errors only: an engine that does not answer
-// says the same of every container.
+// briefly shortens a joined error to its first error and a count, because an unresponsive
+// engine gives the same error for every container.
 func briefly(err error) error {
 	all, several := err.(interface{ Unwrap() []error })
 	if !several || len(all.Unwrap()) < 2 {
@@ -214,9 +214,9 @@ func briefly(err error) error {
 	return fmt.Errorf("%w (the same befell %d more; pestle down removes them once the engine answers)", all.Unwrap()[0], len(all.Unwrap())-1)
 }
 
-// insist removes one object, again and again while the engine says that it is
-// in use or on its way out, until it is gone.
-func insist(ctx context.Context, what string, remove func(context.Context) error) error {
+// removeWithRetry removes one object, retrying while the engine reports that it is in use
+// or already being removed.
+func removeWithRetry(ctx context.Context, what string, remove func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, removeWithin)
 	defer cancel()
 	for {
@@ -235,7 +235,8 @@ func insist(ctx context.Context, what string, remove func(context.Context) error
 	}
 }
 
-// Words tells in one line what is there of a run.
+// Words returns a one-line summary of the run's objects, such as "id: 2 containers, 1
+// network".
 func (r Run) Words() string {
 	var parts []string
 	for _, kind := range []struct {

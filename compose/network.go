@@ -13,8 +13,7 @@ import (
 	"pestle/run/driver"
 )
 
-// makeNetwork makes the run's bridge network. Where others have taken a subnet it goes on
-// to the next.
+// makeNetwork creates the run's bridge network on the first free subnet.
 func (e *Engine) makeNetwork(ctx context.Context, name, run string, labels map[string]string) (agent.Subnet, error) {
 	hash := fnv.New32a()
 	hash.Write([]byte(run))
@@ -27,14 +26,14 @@ func (e *Engine) makeNetwork(ctx context.Context, name, run string, labels map[s
 		if err == nil {
 			return subnet, nil
 		}
-		if !strings.Contains(err.Error(), "overlaps") { // it has no kind of its own
+		if !strings.Contains(err.Error(), "overlaps") { // the engine has no error type for an overlapping subnet
 			return agent.Subnet{}, fmt.Errorf("make network %s: %w", name, err)
 		}
 	}
 	return agent.Subnet{}, fmt.Errorf("make network %s: all of %s is taken; remove what dead runs left with pestle down", name, agent.Range)
 }
 
-// network is the pods as their agents know them.
+// network returns the run's pods in the form that package agent uses.
 func (h *Host) network() (all agent.Network) {
 	for _, p := range h.pods {
 		all = append(all, &agent.Pod{Name: p.Name, Address: p.address, Agent: p.agent, Abilities: p.report.Abilities})
@@ -42,17 +41,17 @@ func (h *Host) network() (all agent.Network) {
 	return all
 }
 
-func (h *Host) canDisturb(f faults.Fault) string { return h.network().Can(f) }
+func (h *Host) canInjectNetwork(f faults.Fault) string { return h.network().Can(f) }
 
-func (h *Host) disturb(ctx context.Context, f faults.Fault) (outcome, error) {
+func (h *Host) injectNetwork(ctx context.Context, f faults.Fault) (outcome, error) {
 	return outcomeOf(h.network().Impose(ctx, f, h.layout.Plan.SeedOf(f)))
 }
 
-func (h *Host) count(ctx context.Context, f faults.Fault) (outcome, error) {
+func (h *Host) sampleNetwork(ctx context.Context, f faults.Fault) (outcome, error) {
 	return outcomeOf(h.network().Look(ctx, f))
 }
 
-func (h *Host) calm(ctx context.Context, f faults.Fault) (outcome, error) {
+func (h *Host) healNetwork(ctx context.Context, f faults.Fault) (outcome, error) {
 	return outcomeOf(h.network().Lift(ctx, f))
 }
 

@@ -7,22 +7,22 @@ import (
 	"strings"
 )
 
-// The labels of every Docker object that this package makes.
+// The labels on every Docker object that this package creates.
 const (
 	labelRun     = "pestle.run"     // id of the run
-	labelOwner   = "pestle.owner"   // process that leads the run: <pid>:<start time>
-	labelMachine = "pestle.machine" // where that process is: one engine may serve several machines
+	labelOwner   = "pestle.owner"   // the run's harness process: <pid>:<start time>
+	labelMachine = "pestle.machine" // the harness's machine; one engine may serve several machines
 )
 
-// owner is the process that leads a run, so that others can tell whether it
-// still lives.
+// owner identifies a run's harness process, so that other processes can check whether it is
+// still alive.
 type owner struct {
 	pid     int
-	start   string // moment of its start in words of the system; two processes of one pid differ in it
+	start   string // start time in an OS-specific format; distinguishes processes that reuse a pid
 	machine string
 }
 
-// self returns the owner that this process is.
+// self returns the owner value of the current process.
 func self() (owner, error) {
 	pid := os.Getpid()
 	start, err := startOf(pid)
@@ -32,7 +32,7 @@ func self() (owner, error) {
 	return owner{pid: pid, start: start, machine: machine()}, nil
 }
 
-// labels are those of an object of a run of this owner.
+// labels returns the Docker labels for the objects of one of this owner's runs.
 func (o owner) labels(run string) map[string]string {
 	return map[string]string{
 		labelRun:     run,
@@ -41,8 +41,8 @@ func (o owner) labels(run string) map[string]string {
 	}
 }
 
-// ownerOf reads the labels of an object. It reports false where they are not
-// what this package writes.
+// ownerOf parses the owner from an object's labels. It returns false if the labels are not
+// in this package's format.
 func ownerOf(labels map[string]string) (owner, bool) {
 	number, start, ok := strings.Cut(labels[labelOwner], ":")
 	pid, err := strconv.Atoi(number)
@@ -52,8 +52,8 @@ func ownerOf(labels map[string]string) (owner, bool) {
 	return owner{pid: pid, start: start, machine: labels[labelMachine]}, true
 }
 
-// dead tells that the owner was a process of this machine and is gone. Of a
-// process elsewhere nothing is known, so it is not dead.
+// dead reports whether the owner ran on this machine and has exited. An owner on another
+// machine is never considered dead.
 func (o owner) dead() bool {
 	if o.machine != machine() {
 		return false

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// startOf returns when a process began: ticks since the boot that the id tells.
-// The error says that it does not exist when there is no such process.
+// startOf returns a process's start time as clock ticks since boot, followed by a prefix of
+// the boot id. If there is no such process, the error matches os.ErrNotExist.
 func startOf(pid int) (string, error) {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
@@ -18,22 +18,24 @@ func startOf(pid int) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	// The name of the program, in brackets, may hold anything.
+	// The command name, in parentheses, may contain any character, so parse after the last
+	// ')'.
 	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
 	const start, state = 19, 0 // fields 22 and 3 of proc(5)
 	if len(fields) <= start {
 		return "", fmt.Errorf("/proc/%d/stat has %d fields after the name", pid, len(fields))
 	}
 	if s := fields[state][0]; s == 'Z' || s == 'X' {
-		return "", os.ErrNotExist // it is dead; only its parent has not noticed
+		return "", os.ErrNotExist // a zombie: exited but not yet reaped
 	}
 	return fmt.Sprintf("%s.%.8s", fields[start], strings.TrimSpace(string(boot))), nil
 }
 
-// machine names what a process id means something in: a host and a process
-// namespace, for a container shares its engine with others.
+// machine identifies the scope in which a pid is meaningful: the host name and the pid
+// namespace. The namespace matters because harnesses in different containers may share an
+// engine.
 func machine() string {
-	host, _ := os.Hostname() // without a name, the namespace has to do
+	host, _ := os.Hostname() // without a host name, the namespace alone is used
 	namespace, _ := os.Readlink("/proc/self/ns/pid")
 	return host + "/" + namespace
 }

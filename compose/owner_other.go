@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// startOf returns when a process began, as ps tells it. The error says that it
-// does not exist when there is no such process.
+// startOf returns a process's start time as printed by ps. If there is no such process, it
+// returns os.ErrNotExist.
 func startOf(pid int) (string, error) {
 	out, err := exec.Command("ps", "-o", "lstart=", "-p", strconv.Itoa(pid)).Output()
 	start := strings.Join(strings.Fields(string(out)), "_")
@@ -27,8 +27,8 @@ func startOf(pid int) (string, error) {
 	return start, nil
 }
 
-// machine names what a process id means something in.
+// machine identifies the scope in which a pid is meaningful: the host name.
 func machine() string {
-	host, _ := os.Hostname() // all machines without a name are one
+	host, _ := os.Hostname() // machines without a host name are treated as the same machine
 	return host
 }

@@ -5,12 +5,12 @@ import (
 	"sync"
 )
 
-// atOnce is how many calls of one sort go to the engine at the same time. It
-// creates and starts containers in parallel, but more than a few wait for one
-// another inside.
+// atOnce limits the concurrent calls of one kind to the engine. The engine handles a few in
+// parallel and queues the rest internally.
 const atOnce = 8
 
-// parallel calls do for every item, some at a time, and waits for all.
+// parallel calls do for every item, at most atOnce at a time, and returns the joined
+// errors.
 func parallel[T any](items []T, do func(T) error) error {
 	errs := make([]error, len(items))
 	slots := make(chan struct{}, atOnce)

@@ -225,14 +225,14 @@ func TestDiskAndClockFaultsReachABroker(t *testing.T) {
 func TestAClockSetWrongFromOutside(t *testing.T) {
 	h := pestles(t, 1, "")
 	jump := faults.Fault{Ref: 1, Kind: faults.ClockJump, Target: "broker-1", Offset: int64(5 * time.Hour)}
-	if why := h.canMisset(jump); why != "" {
+	if why := h.canSkewClock(jump); why != "" {
 		t.Fatal(why)
 	}
-	if _, err := h.misset(t.Context(), jump); err != nil {
+	if _, err := h.skewClock(t.Context(), jump); err != nil {
 		t.Fatal(err)
 	}
 	felt := func() bool {
-		out, err := h.misread(t.Context(), jump)
+		out, err := h.sampleClock(t.Context(), jump)
 		return err == nil && len(out.on) == 1
 	}
 	eventually(t, "it reads a wrong clock", felt)
@@ -242,7 +242,7 @@ func TestAClockSetWrongFromOutside(t *testing.T) {
 	exitOn(t, h)
 	start(t, h, 1)
 	eventually(t, "it serves", func() bool { return felt() && answers(h.Address(1).Call) })
-	if out, err := h.setRight(t.Context(), jump); err != nil || len(out.on) != 1 {
+	if out, err := h.healClock(t.Context(), jump); err != nil || len(out.on) != 1 {
 		t.Errorf("set right: %+v, %v", out, err)
 	}
 }

@@ -23,27 +23,27 @@ import (
 	"pestle/systems"
 )
 
-// pod is one process of the run with the network namespace it lives in.
+// pod is one process of the run together with its network namespace and agent.
 type pod struct {
 	scenarios.Process
 	address netip.Addr
-	call    string // 127.0.0.1:port where this machine reaches a broker's HTTP
+	call    string // 127.0.0.1:port at which the harness reaches the broker's HTTP API
 
-	process   process
-	throttled uint64 // periods of the kernel in which it had to wait for a processor, before the fault that slows it
-	troubles  troubles
-	clocks    vdso.Clocks // of a broker that is installed
-	owner     string      // id of the agent's container, which owns the namespace
-	agent     *agent.Client
-	report    agent.Answer // what its kernel can do
-	stream    types.HijackedResponse
-	log       *os.File // what the agent says on its standard error
+	process      process
+	throttled    uint64 // the container's count of throttled CPU periods before the cpu-slow fault
+	activeFaults activeFaults
+	clocks       vdso.Clocks // clock faults of a third-party broker
+	owner        string      // id of the agent's container, which owns the namespace
+	agent        *agent.Client
+	report       agent.Answer // the agent's report of the kernel's features
+	stream       types.HijackedResponse
+	log          *os.File // receives the agent's standard error
 }
 
-// project is what all containers of a run have in common.
+// project holds the settings and Docker objects that all containers of a run share.
 type project struct {
 	engine  *Engine
-	run     string // id in Docker
+	run     string // run id used in Docker names and labels
 	dir     string // run directory
 	labels  map[string]string
 	image   string
@@ -52,14 +52,14 @@ type project struct {
 	user    string // uid:gid of the processes
 }
 
-// name is that of an object of the run.
+// name returns the Docker name for one of the run's objects.
 func (p *project) name(of string) string { return "pestle-" + p.run + "-" + of }
 
-// logPath is where the output of a process goes.
+// logPath returns the path of a process's log file.
 func (p *project) logPath(process string) string { return filepath.Join(p.dir, "logs", process+".log") }
 
-// makePod makes both containers and starts the agent. What it has begun it
-// leaves to the removal of the run.
+// makePod creates both containers of a pod and starts the agent. After an error, Close
+// removes any containers already created.
 func (p *project) makePod(ctx context.Context, pod *pod, command systems.Command, mounts []mount.Mount) error {
 	if err := p.startAgent(ctx, pod); err != nil {
 		return fmt.Errorf("agent of %s: %w", pod.Name, err)
@@ -81,7 +81,7 @@ func (p *project) makePod(ctx context.Context, pod *pod, command systems.Command
 	return nil
 }
 
-// startAgent makes the agent's container, starts it and waits for its report.
+// startAgent creates and starts the agent's container and waits for the agent's report.
 func (p *project) startAgent(ctx context.Context, pod *pod) error {
 	config := &container.Config{
 		Image: p.image, Cmd: p.subnet.Command(), User: "0:0", Hostname: pod.Name, Labels: p.labels,
@@ -91,7 +91,7 @@ func (p *project) startAgent(ctx context.Context, pod *pod) error {
 		NetworkMode: container.NetworkMode(p.network), CapAdd: []string{"NET_ADMIN", "NET_RAW"},
 	})
 	port := nat.Port(fmt.Sprintf("%d/tcp", httpPort))
-	if pod.Number > 0 { // a broker: the harness calls it
+	if pod.Number > 0 { // a broker: publish its HTTP port for the harness
 		config.ExposedPorts = nat.PortSet{port: {}}
 		host.PortBindings = nat.PortMap{port: {{HostIP: "127.0.0.1"}}}
 	}
@@ -148,11 +148,11 @@ func sameClock(before, inContainer, after int64) error {
 		"choose an engine on this machine with `docker context use` or DOCKER_HOST, or use --world process")
 }
 
-// hardened adds what all containers of the run have: no privilege that is not
-// named, nothing written but to volumes, logs that do not fill the disk.
+// hardened adds the restrictions common to all of the run's containers: no capabilities
+// except those in h.CapAdd, a read-only root file system, and size-limited logs.
 func (p *project) hardened(h container.HostConfig) *container.HostConfig {
 	noInit := false
-	h.Init = &noInit // the program is the process, and gets its signals
+	h.Init = &noInit // no init process, so signals go directly to the binary
 	h.ReadonlyRootfs = true
 	h.CapDrop = []string{"ALL"}
 	h.SecurityOpt = []string{"no-new-privileges"}
@@ -160,7 +160,7 @@ func (p *project) hardened(h container.HostConfig) *container.HostConfig {
 	return &h
 }
 
-// published tells where this machine reaches a port of a running container.
+// published returns the host address at which a running container's port is published.
 func (e *Engine) published(ctx context.Context, id string, port nat.Port) (string, error) {
 	seen, err := e.api.ContainerInspect(ctx, id)
 	if err != nil {
@@ -174,7 +174,7 @@ func (e *Engine) published(ctx context.Context, id string, port nat.Port) (strin
 	return "", fmt.Errorf("the engine published no port for %s", port)
 }
 
-// howItEnded tells, for people, how a container has ended.
+// howItEnded returns a human-readable description of how a container exited.
 func (p *project) howItEnded(ctx context.Context, id string) string {
 	ctx, cancel := context.WithTimeout(ctx, callWithin)
 	defer cancel()
@@ -187,7 +187,7 @@ func (p *project) howItEnded(ctx context.Context, id string) string {
 	}
 }
 
-// close lets go of the agent, which ends by that.
+// close disconnects from the agent, which makes it exit.
 func (p *pod) close() error {
 	if p.stream.Conn == nil {
 		return nil

@@ -7,12 +7,12 @@ import (
 	"pestle/faults"
 )
 
-// cutPower freezes the broker's disk with what it had synced, makes the pod
-// silent, and kills the process, which nobody is told then.
+// cutPower simulates a power loss. It freezes the broker's disk at its synced state, cuts
+// the pod off the network, and kills the process, so that peers see no connection close.
 //
-// Disk and network go at the same moment, as near as can be. Were the network
-// gone first, a broker that acknowledges too early would have time to write
-// down what it had promised.
+// Disk and network are cut as close to simultaneously as possible. If the network went
+// first, a broker that acknowledges too early would have time to persist the messages it
+// had acknowledged.
 func (h *Host) cutPower(ctx context.Context, f faults.Fault) (outcome, error) {
 	pod, err := h.pod(f.Target)
 	if err != nil {
@@ -22,12 +22,12 @@ func (h *Host) cutPower(ctx context.Context, f faults.Fault) (outcome, error) {
 	var silence outcome
 	err = parallel([]func() error{
 		func() (err error) { lost, err = h.loseUnsynced(ctx, pod, f); return err },
-		func() (err error) { silence, err = h.disturb(ctx, f); return err },
+		func() (err error) { silence, err = h.injectNetwork(ctx, f); return err },
 	}, func(step func() error) error { return step() })
 	if err != nil {
 		return outcome{}, err
 	}
-	if err := h.killed(ctx, pod); err != nil {
+	if err := h.kill(ctx, pod); err != nil {
 		return outcome{}, err
 	}
 	return outcome{evidence: fmt.Sprintf("%s; %s; docker: kill signal=9", lost, silence.evidence)}, nil
@@ -37,11 +37,11 @@ func (h *Host) canCutPower(f faults.Fault) string {
 	if why := h.onlyOwn(f); why != "" {
 		return why
 	}
-	return h.canDisturb(f)
+	return h.canInjectNetwork(f)
 }
 
-// power gives a process that is about to be started after a power loss its
-// network back.
+// power returns a function that reconnects a pod's network before its process restarts
+// after a power loss. The function does nothing if there was no power loss.
 func (h *Host) power(p *pod) func(context.Context) error {
 	ref, lost := h.powerless[p.Name]
 	if !lost {
@@ -49,7 +49,7 @@ func (h *Host) power(p *pod) func(context.Context) error {
 	}
 	delete(h.powerless, p.Name)
 	return func(ctx context.Context) error {
-		if _, err := h.calm(ctx, faults.Fault{Ref: ref, Kind: faults.PowerLoss, Target: p.Name}); err != nil {
+		if _, err := h.healNetwork(ctx, faults.Fault{Ref: ref, Kind: faults.PowerLoss, Target: p.Name}); err != nil {
 			return fmt.Errorf("end the silence after the power loss of %s: %w", p.Name, err)
 		}
 		return nil

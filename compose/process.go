@@ -20,37 +20,37 @@ import (
 )
 
 const (
-	callWithin = time.Minute // one call to the engine
-	tellWithin = time.Second // a control line has to be taken
+	callWithin    = time.Minute // timeout for one call to the engine
+	commandWithin = time.Second // timeout for writing a control command
 )
 
-// process is the container of one process of the run, made once and started
-// again and again.
+// process is the container of one process of the run. It is created once and restarted for
+// each incarnation.
 type process struct {
 	engine *Engine
-	name   string // in the plan
-	id     string // of its container
-	log    string // path of its log
+	name   string // process name, as in the plan
+	id     string // container id
+	log    string // path of the log file
 
-	mu      sync.Mutex
-	life    int           // incarnations begun
-	up      chan struct{} // closed when this incarnation was started, or could not be
-	over    bool          // this incarnation is
-	starved bool          // the memory of this incarnation is being taken
-	stdin   net.Conn      // of this incarnation; nil: it is not up
+	mu          sync.Mutex
+	incarnation int           // number of incarnations started
+	up          chan struct{} // closed once the current incarnation has started or failed to start
+	over        bool          // the current incarnation has exited
+	starved     bool          // an out-of-memory fault is being injected into the current incarnation
+	stdin       net.Conn      // standard input of the current incarnation; nil while it is down
 }
 
-// begin starts an incarnation in the background, after first; exit gets its
-// end. What it returns is closed when the incarnation was started, or could not
-// be.
-func (p *process) begin(ctx context.Context, first func(context.Context) error, exit func(driver.Exit)) <-chan struct{} {
+// start calls first and then starts an incarnation, both in the background. exit is called
+// when the incarnation ends. The returned channel is closed once the incarnation has
+// started or failed to start.
+func (p *process) start(ctx context.Context, first func(context.Context) error, exit func(driver.Exit)) <-chan struct{} {
 	p.mu.Lock()
-	p.life++
-	life, up := p.life, make(chan struct{})
+	p.incarnation++
+	life, up := p.incarnation, make(chan struct{})
 	p.up, p.over, p.starved = up, false, false
 	p.mu.Unlock()
 	go func() {
-		end := p.live(ctx, first, up)
+		end := p.runIncarnation(ctx, first, up)
 		end.Process, end.Life = p.name, life
 		p.mu.Lock()
 		p.over = true
@@ -60,15 +60,16 @@ func (p *process) begin(ctx context.Context, first func(context.Context) error, 
 	return up
 }
 
-// isDown tells that no incarnation runs or is about to.
+// isDown reports whether no incarnation is running or starting.
 func (p *process) isDown() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.life == 0 || p.over
+	return p.incarnation == 0 || p.over
 }
 
-// live carries one incarnation from its start to its end.
-func (p *process) live(ctx context.Context, first func(context.Context) error, up chan struct{}) driver.Exit {
+// runIncarnation starts the container, copies its output to the log and waits for it to
+// exit.
+func (p *process) runIncarnation(ctx context.Context, first func(context.Context) error, up chan struct{}) driver.Exit {
 	begun := sync.OnceFunc(func() { close(up) })
 	defer begun()
 	if err := first(ctx); err != nil {
@@ -79,8 +80,8 @@ func (p *process) live(ctx context.Context, first func(context.Context) error, u
 		return driver.Exit{Err: fmt.Errorf("start %s: open its log: %w", p.name, err)}
 	}
 	defer log.Close()
-	// Attach before start: the first line of output is not missed. Ask for the
-	// end before start: not even the shortest life is.
+	// Attach and register for the exit before starting the container, so that neither the
+	// first output nor an immediate exit is missed.
 	stream, err := p.engine.attach(ctx, p.id)
 	if err != nil {
 		return driver.Exit{Err: fmt.Errorf("start %s: attach to its container: %w", p.name, err)}
@@ -93,7 +94,7 @@ func (p *process) live(ctx context.Context, first func(context.Context) error, u
 	copied := make(chan struct{})
 	go func() {
 		defer close(copied)
-		_, _ = stdcopy.StdCopy(log, log, stream.Reader) // it ends with the process, and with the engine
+		_, _ = stdcopy.StdCopy(log, log, stream.Reader) // returns when the process exits or the engine connection closes
 	}()
 	p.setInput(stream.Conn)
 	begun()
@@ -115,7 +116,7 @@ func (p *process) live(ctx context.Context, first func(context.Context) error, u
 	}
 }
 
-// exit tells how an incarnation ended, from its code and what the engine knows.
+// exit builds an incarnation's Exit from its exit code and the engine's out-of-memory flag.
 func (p *process) exit(ctx context.Context, code int) driver.Exit {
 	ctx, cancel := context.WithTimeout(ctx, callWithin)
 	defer cancel()
@@ -128,16 +129,16 @@ func (p *process) exit(ctx context.Context, code int) driver.Exit {
 	return exitOf(code, seen.State.OOMKilled || p.starved)
 }
 
-// starve notes that from now on a SIGKILL is for want of memory. False: it has
-// ended already.
-func (p *process) starve() bool {
+// expectOOM records that a SIGKILL from now on means out of memory. It returns false if the
+// incarnation has already exited.
+func (p *process) expectOOM() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.starved = !p.over
 	return p.starved
 }
 
-// exitOf reads a container's exit code: 128 and more are signals.
+// exitOf interprets a container's exit code. A code of 128+n means signal n.
 func exitOf(code int, outOfMemory bool) driver.Exit {
 	end := driver.Exit{Code: code, How: fmt.Sprintf("exit status %d", code)}
 	if code > 128 && code < 128+65 {
@@ -150,7 +151,7 @@ func exitOf(code int, outOfMemory bool) driver.Exit {
 	return end
 }
 
-// signal sends a signal to this incarnation, which is up then.
+// signal waits until the current incarnation has started and sends it a signal.
 func (p *process) signal(ctx context.Context, s syscall.Signal) error {
 	if err := p.await(ctx); err != nil {
 		return fmt.Errorf("send %v to %s: %w", s, p.name, err)
@@ -158,7 +159,7 @@ func (p *process) signal(ctx context.Context, s syscall.Signal) error {
 	ctx, cancel := context.WithTimeout(ctx, callWithin)
 	defer cancel()
 	err := p.engine.api.ContainerKill(ctx, p.id, fmt.Sprint(int(s)))
-	if errdefs.IsConflict(err) { // it is not running
+	if errdefs.IsConflict(err) { // the container is not running
 		return fmt.Errorf("send %v to %s: %w", s, p.name, os.ErrProcessDone)
 	}
 	if err != nil {
@@ -167,7 +168,7 @@ func (p *process) signal(ctx context.Context, s syscall.Signal) error {
 	return nil
 }
 
-// await waits until this incarnation was started.
+// await waits until the current incarnation has started or failed to start.
 func (p *process) await(ctx context.Context) error {
 	p.mu.Lock()
 	up := p.up
@@ -183,8 +184,8 @@ func (p *process) await(ctx context.Context) error {
 	}
 }
 
-// tell writes one control line.
-func (p *process) tell(ctx context.Context, line string) error {
+// sendCommand writes one control command to the container's standard input.
+func (p *process) sendCommand(ctx context.Context, line string) error {
 	if err := p.await(ctx); err != nil {
 		return fmt.Errorf("tell %s to %s: %w", p.name, line, err)
 	}
@@ -193,7 +194,7 @@ func (p *process) tell(ctx context.Context, line string) error {
 	if p.stdin == nil {
 		return fmt.Errorf("tell %s to %s: it is not running", p.name, line)
 	}
-	err := p.stdin.SetWriteDeadline(time.Now().Add(tellWithin))
+	err := p.stdin.SetWriteDeadline(time.Now().Add(commandWithin))
 	if err == nil {
 		_, err = io.WriteString(p.stdin, line+"\n")
 	}
@@ -209,8 +210,8 @@ func (p *process) setInput(stdin net.Conn) {
 	p.mu.Unlock()
 }
 
-// attach connects to the standard streams of a container, which lives on
-// without them. Its standard input ends with the connection.
+// attach connects to a container's standard streams. Closing the connection closes the
+// container's standard input but does not stop the container.
 func (e *Engine) attach(ctx context.Context, id string) (types.HijackedResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, callWithin)
 	defer cancel()

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// programDirs returns the paths outside those in mounted that a command needs in
-// its container: the installation of its program, its Java class path, and the
-// Java that a start script would find. These are often below the user's home
+// programDirs returns the additional paths, outside those in mounted, that a command needs
+// in its container: its binary's installation, its Java class path, and the Java
+// installation that a start script would find. These are often below the user's home
 // directory (SDKMAN, conda, ~/go/bin).
 func programDirs(args, mounted []string) []string {
 	paths := installations(args[0])
@@ -37,8 +37,9 @@ func programDirs(args, mounted []string) []string {
 	return covered[len(mounted):]
 }
 
-// installations returns what belongs to a program and to each link that leads to
-// it: the directory above bin, or else the program's directory, or else the file.
+// installations returns the installation path of a binary and of each symlink leading to
+// it: the parent of its bin directory or, if that is shared, its own directory, or else
+// just the file.
 func installations(program string) (paths []string) {
 	for _, path := range linkChain(program) {
 		dir := filepath.Dir(path)
@@ -53,8 +54,8 @@ func installations(program string) (paths []string) {
 	return paths
 }
 
-// linkChain returns an absolute path that exists, each symbolic link that it
-// leads through, and its real location.
+// linkChain returns path, each symlink it leads through, and its real location. It returns
+// nil unless path is absolute and exists.
 func linkChain(path string) []string {
 	resolved, err := filepath.EvalSymlinks(path) // this also rejects a cycle of links
 	if err != nil || !filepath.IsAbs(path) {
@@ -82,7 +83,7 @@ func linkChain(path string) []string {
 // that a container must not get all of it: the home directory, the directories
 // that the container has its own version of, and their parents.
 func isShared(dir string) bool {
-	home, _ := os.UserHomeDir() // an empty path is in no directory
+	home, _ := os.UserHomeDir() // an empty home matches no directory
 	return slices.ContainsFunc([]string{home, "/tmp", runPath}, func(path string) bool { return contains(dir, path) })
 }
 

@@ -14,9 +14,9 @@ import (
 	"pestle/run/driver"
 )
 
-const wholeProcessor = int64(1e9) // NanoCPUs
+const oneCPU = int64(1e9) // one CPU, in Docker's NanoCPUs unit
 
-// slowDown leaves the process a share of one processor.
+// slowDown limits the process's container to 1/f.Factor of one CPU.
 func (h *Host) slowDown(ctx context.Context, f faults.Fault) (outcome, error) {
 	pod, err := h.pod(f.Target)
 	if err != nil {
@@ -27,24 +27,25 @@ func (h *Host) slowDown(ctx context.Context, f faults.Fault) (outcome, error) {
 		return outcome{}, err
 	}
 	pod.throttled = stats.CPUStats.ThrottlingData.ThrottledPeriods
-	share := wholeProcessor / f.Factor
+	share := oneCPU / f.Factor
 	if err := h.update(ctx, f.Target, container.Resources{NanoCPUs: share}); err != nil {
 		return outcome{}, err
 	}
 	return outcome{evidence: fmt.Sprintf("docker: update NanoCPUs=%d", share)}, nil
 }
 
-// speedUp gives the process all processors back: the engine does not take 0 for
-// no limit.
+// speedUp raises the container's limit to all CPUs, because the engine does not accept 0 as
+// "no limit" in an update.
 func (h *Host) speedUp(ctx context.Context, f faults.Fault) (outcome, error) {
-	all := wholeProcessor * int64(h.engine.info.NCPU)
+	all := oneCPU * int64(h.engine.info.NCPU)
 	if err := h.update(ctx, f.Target, container.Resources{NanoCPUs: all}); err != nil {
 		return outcome{}, err
 	}
 	return outcome{evidence: fmt.Sprintf("docker: update NanoCPUs=%d", all)}, nil
 }
 
-// throttled looks whether the kernel has kept the process waiting for its share.
+// throttled checks whether the kernel has throttled the container's CPU since the fault was
+// injected.
 func (h *Host) throttled(ctx context.Context, f faults.Fault) (outcome, error) {
 	pod, err := h.pod(f.Target)
 	if err != nil {
@@ -64,32 +65,32 @@ func (h *Host) canSlowDown(faults.Fault) string {
 	return ""
 }
 
-// The numbers of running a container out of memory.
+// Parameters of the out-of-memory fault.
 const (
-	headroom   = 8 << 20 // bytes it may still take when the limit is set: less, and the limit is refused
-	limitTries = 20      // it grows while the limit is being set
-	lookEvery  = 5 * time.Millisecond
+	headroom   = 8 << 20 // bytes allowed above current usage; the engine rejects a tighter limit
+	limitTries = 20      // attempts to set the limit, since usage may grow past it meanwhile
+	pollEvery  = 5 * time.Millisecond
 )
 
-// hogCommand is the command of the program in the image that runs package hog
-// against the first process of its container.
+// hogCommand is the Pestle subcommand that runs package hog against the main process of its
+// container.
 const hogCommand = "hog"
 
-// exhaust limits the container to little more than it has, lets a second
-// process in it take that, and waits until the kernel has killed the first.
-// Then the limit is gone again: the process is to be started anew. That one
-// which has ended before is os.ErrProcessDone.
+// exhaust injects an out-of-memory fault. It limits the container to slightly more than its
+// current usage, starts a second process that consumes the rest, and waits until the kernel
+// kills the main process. It then removes the limit for the restart. If the process had
+// already exited, it returns os.ErrProcessDone.
 func (h *Host) exhaust(ctx context.Context, f faults.Fault) (out outcome, err error) {
 	pod, err := h.pod(f.Target)
 	if err != nil {
 		return outcome{}, err
 	}
-	if !pod.process.starve() {
+	if !pod.process.expectOOM() {
 		return outcome{}, os.ErrProcessDone
 	}
 	defer func() {
 		free := h.engine.info.MemTotal
-		ctx, cancel := whole(ctx) // whatever became of it: its successor needs memory
+		ctx, cancel := uncancelable(ctx) // remove the limit even after a failure: the next incarnation needs memory
 		defer cancel()
 		err = errors.Join(err, h.update(ctx, f.Target, container.Resources{Memory: free, MemorySwap: -1}))
 	}()
@@ -97,7 +98,7 @@ func (h *Host) exhaust(ctx context.Context, f faults.Fault) (out outcome, err er
 	if err != nil {
 		return outcome{}, err
 	}
-	if err := h.engine.run(ctx, pod.process.id, programPath, hogCommand); err != nil && !isGone(err) { // it may have taken the rest itself
+	if err := h.engine.run(ctx, pod.process.id, programPath, hogCommand); err != nil && !isGone(err) { // the process may have hit the limit on its own
 		return outcome{}, fmt.Errorf("take its memory: %w", err)
 	}
 	died, err := h.awaitDeath(ctx, pod)
@@ -107,8 +108,8 @@ func (h *Host) exhaust(ctx context.Context, f faults.Fault) (out outcome, err er
 	return outcome{evidence: fmt.Sprintf("docker: update Memory=%d; %s", limit, died)}, nil
 }
 
-// run begins a second process in a container. Where the first does not run any
-// more the error is os.ErrProcessDone.
+// run starts a second process in a container. It returns os.ErrProcessDone if the container
+// is not running.
 func (e *Engine) run(ctx context.Context, id string, command ...string) error {
 	second, err := e.api.ContainerExecCreate(ctx, id, container.ExecOptions{Cmd: command})
 	if err == nil {
@@ -123,8 +124,8 @@ func (e *Engine) run(ctx context.Context, id string, command ...string) error {
 	return err
 }
 
-// squeeze sets the limit of a container's memory just above what it has, and
-// returns the limit.
+// squeeze sets a container's memory limit just above its current usage and returns the
+// limit.
 func (h *Host) squeeze(ctx context.Context, p *pod) (int64, error) {
 	room := int64(headroom)
 	for try := 1; ; try++ {
@@ -137,15 +138,16 @@ func (h *Host) squeeze(ctx context.Context, p *pod) (int64, error) {
 		if err == nil || try == limitTries {
 			return limit, err
 		}
-		room += headroom // it took more meanwhile
+		room += headroom // usage grew in the meantime
 	}
 }
 
-// awaitDeath waits until the kernel has killed the container's process for
-// want of memory, and returns what shows it: that a SIGKILL ended it, which
-// nobody else sends to a process under this fault. Whether the engine has heard
-// of the cause as well is chance: where the cgroups are of version 1 that notice
-// can be lost.
+// awaitDeath waits until the kernel's OOM killer has killed the container's process and
+// returns the evidence.
+//
+// The evidence is the exit by SIGKILL, which has no other source during this fault. The
+// engine's own out-of-memory flag is unreliable: with cgroup v1 the notification can be
+// lost.
 func (h *Host) awaitDeath(ctx context.Context, p *pod) (string, error) {
 	for {
 		seen, err := h.engine.api.ContainerInspect(ctx, p.process.id)
@@ -161,7 +163,7 @@ func (h *Host) awaitDeath(ctx context.Context, p *pod) (string, error) {
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(lookEvery):
+		case <-time.After(pollEvery):
 		}
 	}
 }
@@ -173,7 +175,7 @@ func (h *Host) canExhaust(faults.Fault) string {
 	return ""
 }
 
-// update changes the limits of a process's container.
+// update changes the resource limits of a process's container.
 func (h *Host) update(ctx context.Context, process string, r container.Resources) error {
 	p, err := h.pod(process)
 	if err != nil {
@@ -185,7 +187,7 @@ func (h *Host) update(ctx context.Context, process string, r container.Resources
 	return nil
 }
 
-// usage returns what a container takes.
+// usage returns a container's CPU and memory statistics.
 func (e *Engine) usage(ctx context.Context, id string) (stats container.StatsResponse, err error) {
 	answer, err := e.api.ContainerStatsOneShot(ctx, id)
 	if err != nil {
@@ -198,11 +200,12 @@ func (e *Engine) usage(ctx context.Context, id string) (stats container.StatsRes
 	return stats, nil
 }
 
-// isGone tells that a process had ended before it could be hurt.
+// isGone reports whether err means that the process had already exited.
 func isGone(err error) bool { return errors.Is(err, os.ErrProcessDone) }
 
-// killed sends SIGKILL; that the process is gone already is fine.
-func (h *Host) killed(ctx context.Context, p *pod) error {
+// kill sends SIGKILL to a pod's process. It is not an error if the process has already
+// exited.
+func (h *Host) kill(ctx context.Context, p *pod) error {
 	if err := p.process.signal(ctx, syscall.SIGKILL); err != nil && !isGone(err) {
 		return err
 	}

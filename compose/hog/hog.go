@@ -1,9 +1,9 @@
-// Package hog lets a process run out of memory: it is the second process that
-// the Docker world puts beside it into its container.
+// Package hog makes another process run out of memory. The Docker world runs it as a second
+// process in the victim's container.
 //
-// It names its victim to the kernel as the first to be killed, then takes
-// memory until there is none. What it takes are pages of a file that lies
-// nowhere, which count for the container.
+// It marks the victim as the OOM killer's first choice, then allocates memory until none is
+// left. It allocates pages of an anonymous in-memory file, which count against the
+// container's limit.
 //
-//	err := hog.Starve(1, 1<<30) // does not return where the container has less
+//	err := hog.Starve(1, 1<<30) // does not return if the container's limit is lower
 package hog

@@ -7,13 +7,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const block = 1 << 20 // bytes that are taken at a time
+const block = 1 << 20 // bytes allocated at a time
 
-// Starve makes the process of that id the first to be killed when memory is
-// short, and takes limit bytes, rounded up to whole blocks of 1 MiB. It has to
-// run as the same user.
+// Starve marks the process victim as the OOM killer's first choice and allocates limit
+// bytes, rounded up to a multiple of 1 MiB. The caller must run as the same user as the
+// victim.
 func Starve(victim int, limit int64) error {
-	const first = "1000" // the highest score: of all processes, this one
+	const first = "1000" // the highest oom_score_adj, so the victim is killed first
 	if err := os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", victim), []byte(first), 0); err != nil {
 		return fmt.Errorf("name the process to be killed: %w", err)
 	}

@@ -4,7 +4,7 @@ package hog
 
 import "errors"
 
-// Starve is for containers, and these are Linux.
+// Starve always fails on this platform. It works only in Linux containers.
 func Starve(int, int64) error {
 	return errors.New("starve a process: that works in a Linux container only")
 }

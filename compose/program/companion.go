@@ -10,14 +10,14 @@ import (
 	"path/filepath"
 )
 
-// companionName is the build with the tag chaos that Linux releases ship beside
-// the ordinary one, whose broker has no way to inject faults.
+// companionName is the name of the chaos-tagged binary in Linux releases. It ships beside
+// the ordinary binary, whose broker cannot inject faults.
 const companionName = "pestle-chaos"
 
 var errNoCompanion = errors.New("no " + companionName + " is installed with this program")
 
-// companion returns the chaos build that was installed with the program at own:
-// beside it (an archive), or in ../libexec/pestle (the Debian package).
+// companion returns the path of the chaos binary installed with the binary at own: in the
+// same directory (release archive) or in ../libexec/pestle (Debian package).
 func companion(ctx context.Context, own, arch string) (string, error) {
 	dir := filepath.Dir(own)
 	for _, path := range []string{filepath.Join(dir, companionName), filepath.Join(dir, "..", "libexec", module, companionName)} {

@@ -1,12 +1,10 @@
-// Package program finds the program that goes into the containers of the Docker
-// world: Pestle itself for Linux, static, for there is nothing else in its
-// image, and with the tag chaos, for its broker has to take disk and clock
-// faults.
+// Package program finds the binary that runs in the Docker world's containers. It must be a
+// Linux build of Pestle that is static, because the image holds nothing else, and has the
+// chaos tag, so that its broker can inject disk and clock faults.
 //
-// The running program is used if it is all that. Otherwise the pestle-chaos of a
-// release is used if it is installed with the running program. Otherwise one is
-// built from the module's source, if that is at hand; the Go build cache makes
-// this quick when nothing has changed.
+// The running binary is used if it qualifies. Otherwise the pestle-chaos binary installed
+// with it is used. Failing that, a binary is built from the module's source, if available;
+// the Go build cache makes this quick when nothing has changed.
 //
 //	path, err := program.Find(ctx, program.Wanted{Arch: "amd64", Progress: print})
 package program
@@ -29,17 +27,18 @@ import (
 
 const (
 	module = "pestle"
-	main   = module + "/cmd/pestle" // the package that becomes the program
-	chaos  = "chaos"                // the build tag of brokers that take faults
+	main   = module + "/cmd/pestle" // import path of the binary's main package
+	chaos  = "chaos"                // build tag that enables fault injection in the broker
 )
 
-// Wanted says what program is wanted.
+// Wanted holds the parameters of Find.
 type Wanted struct {
 	Arch     string       // GOARCH of the engine
-	Progress func(string) // gets one line before something that takes a while; nil: nobody wants it
+	Progress func(string) // receives one line before a slow build; may be nil
 }
 
-// Find returns the path of the program. The error says what to do.
+// Find returns the path of a binary for the containers, building it if necessary. Its error
+// tells the user how to get one.
 func Find(ctx context.Context, w Wanted) (string, error) {
 	own, err := os.Executable()
 	if err != nil {
@@ -64,8 +63,8 @@ func Find(ctx context.Context, w Wanted) (string, error) {
 		unfit, err, companionName, strings.Join(append([]string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + w.Arch, "go"}, arguments("pestle", tags())...), " "))
 }
 
-// Unfit says why the file at path cannot be the program of containers on a
-// machine of that architecture; nil: it can.
+// Unfit returns an error explaining why the binary at path cannot run in the containers on
+// architecture arch, or nil if it can.
 func Unfit(path, arch string) error {
 	info, err := buildinfo.ReadFile(path)
 	if err != nil {
@@ -82,16 +81,16 @@ func Unfit(path, arch string) error {
 	case !slices.Contains(strings.Split(settings["-tags"], ","), chaos):
 		return fmt.Errorf("%s was built without the tag %s", path, chaos)
 	}
-	return dynamic(path)
+	return requireStatic(path)
 }
 
-// dynamic says that a program needs a loader and libraries; nil: it does not.
-func dynamic(path string) error {
+// requireStatic returns an error if the binary at path is dynamically linked.
+func requireStatic(path string) error {
 	file, err := elf.Open(path)
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
-	defer func() { _ = file.Close() }() // it was only read
+	defer func() { _ = file.Close() }() // the file is read-only, so Close cannot lose data
 	for _, segment := range file.Progs {
 		if segment.Type == elf.PT_INTERP {
 			return fmt.Errorf("%s is not static: it was built with CGO_ENABLED=1", path)
@@ -108,7 +107,7 @@ func settingsOf(info *debug.BuildInfo) map[string]string {
 	return settings
 }
 
-// tags are those of the running program, and chaos.
+// tags returns the running binary's build tags plus chaos, sorted.
 func tags() []string {
 	var list []string
 	if info, ok := debug.ReadBuildInfo(); ok {
@@ -145,7 +144,7 @@ func Source() (string, error) {
 	return "", errNoSource
 }
 
-// isRoot tells whether dir holds the go.mod of this module.
+// isRoot reports whether dir holds the go.mod of this module.
 func isRoot(dir string) bool {
 	text, err := os.ReadFile(filepath.Join(dir, "go.mod"))
 	if err != nil {
@@ -155,13 +154,13 @@ func isRoot(dir string) bool {
 	return strings.TrimSpace(string(first)) == "module "+module
 }
 
-// arguments are those of the Go tool.
+// arguments returns the arguments of the go command that builds the binary at out.
 func arguments(out string, tags []string) []string {
 	return []string{"build", "-tags=" + strings.Join(tags, ","), "-ldflags=-s", "-buildvcs=false", "-o", out, "./cmd/pestle"}
 }
 
-// build makes the program from source, in the user's cache directory, where the
-// next call finds it up to date.
+// build builds the binary from source into the user's cache directory, where later calls
+// reuse it if it is up to date.
 func build(ctx context.Context, source string, w Wanted) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {

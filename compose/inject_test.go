@@ -34,7 +34,7 @@ func paper() *Host {
 func TestEveryKindOfTheWorldCanBeCarriedOut(t *testing.T) {
 	signals := []faults.Kind{faults.Kill, faults.Stop, faults.Pause, faults.Wipe, faults.Replace}
 	for _, spec := range faults.Kinds() {
-		d, ours := deedOf(spec.Kind)
+		d, ours := injectorOf(spec.Kind)
 		if theirs := slices.Contains(signals, spec.Kind); spec.In(scenarios.WorldDocker) != (ours || theirs) || ours && theirs {
 			t.Errorf("%s: in the world docker %v, a signal %v, a deed %v", spec.Kind, spec.In(scenarios.WorldDocker), theirs, ours)
 		}
@@ -43,8 +43,8 @@ func TestEveryKindOfTheWorldCanBeCarriedOut(t *testing.T) {
 		}
 		// What ends its target, and what is over at once, is not lifted.
 		lifted := spec.MaxFor > 0 && spec.Kind != faults.PowerLoss && spec.Kind != faults.OutOfMemory
-		if (d.end != nil) != lifted {
-			t.Errorf("%s: it has an end %v, want %v", spec.Kind, d.end != nil, lifted)
+		if (d.heal != nil) != lifted {
+			t.Errorf("%s: it has an end %v, want %v", spec.Kind, d.heal != nil, lifted)
 		}
 	}
 }
@@ -69,7 +69,7 @@ func TestCanNamesWhatTheKernelLacks(t *testing.T) {
 			}
 		}
 		for _, spec := range faults.Kinds() {
-			if d, ours := deedOf(spec.Kind); !ours || spec.Class != faults.OfNetwork && spec.Kind != faults.PowerLoss || d.can == nil {
+			if d, ours := injectorOf(spec.Kind); !ours || spec.Class != faults.OfNetwork && spec.Kind != faults.PowerLoss || d.can == nil {
 				continue
 			}
 			why := h.Can(faults.Fault{Kind: spec.Kind, Target: faults.Leader, Rate: 1})
@@ -89,7 +89,7 @@ func TestCanNamesWhatTheKernelLacks(t *testing.T) {
 func TestPacketsAreEvidence(t *testing.T) {
 	passed := agent.Hits{Packets: 9, Bytes: 900}
 	for _, spec := range faults.Kinds() {
-		if d, ours := deedOf(spec.Kind); !ours || spec.Class != faults.OfNetwork || d.look == nil {
+		if d, ours := injectorOf(spec.Kind); !ours || spec.Class != faults.OfNetwork || d.sample == nil {
 			continue
 		}
 		changed := agent.Hits{Packets: 9}
