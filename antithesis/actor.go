@@ -20,35 +20,35 @@ import (
 
 const (
 	topic   = "pestle-composer"
-	ordered = "ordered" // channel of consumer-ordered-1 alone
-	shared  = "shared"  // channel of any number of consumers
+	ordered = "ordered" // channel read only by consumer-ordered-1
+	shared  = "shared"  // channel read by any number of consumers
 
 	msgTimeout = 5 * time.Second
 	maxReady   = 20 // the largest RDY of any consumer
 
-	// maxActor bounds the file of an actor, in bytes; real ones have some
-	// hundreds.
+	// maxActor is the size limit of an actor's file, in bytes. Real files have a few
+	// hundred.
 	maxActor = 64 << 10
 )
 
-// channels are those of the topic.
+// channels returns the names of the topic's channels.
 func channels() []string { return []string{ordered, shared} }
 
 // actor is one producer or consumer.
 type actor struct {
 	name string
-	plan scenarios.Plan // that has it alone
-	file *os.File       // locked while it is this process's
+	plan scenarios.Plan // a plan that contains only this actor
+	file *os.File       // the actor's file, locked while this process uses the actor
 }
 
-// release lets others have the actor.
+// release unlocks the actor for other commands.
 func (a *actor) release() { a.file.Close() }
 
-// errTaken means that another process has the actor.
+// errTaken means that another process holds the actor's lock.
 var errTaken = errors.New("another command has it")
 
-// workload is what all actors have in common. Times are those of a client that
-// does not give up lightly, for a target on the same machine.
+// workload returns the settings that all actors share. The timeouts suit a persistent
+// client whose target is on the same machine.
 func workload() scenarios.Workload {
 	return scenarios.Workload{
 		Topic: topic, Tries: 4, Backoff: int64(100 * time.Millisecond), Timeout: int64(time.Second),
@@ -56,22 +56,23 @@ func workload() scenarios.Workload {
 	}
 }
 
-// newProducer makes a producer of its own. How it works is drawn; its payloads
-// follow from its name, so that a later life knows them again.
-func (g *stage) newProducer() (*actor, error) {
+// newProducer creates a producer with random rate, concurrency and message sizes. Its
+// payloads are derived from its name, so a later incarnation can reproduce them.
+func (g *commandEnv) newProducer() (*actor, error) {
 	largest := oneOf(1, 100, 1<<10, 1<<12, 1<<16)
 	interval, pending := between(time.Millisecond, 20*time.Millisecond), oneOf(1, 2, 8)
-	return g.recruit("producer-", func(name string, n uint64) scenarios.Workload {
+	return g.newActor("producer-", func(name string, n uint64) scenarios.Workload {
 		w := workload()
 		w.Producers = []scenarios.Producer{{Name: name, Interval: int64(interval), Pending: pending, MinSize: 1, MaxSize: largest, Seed: n}}
 		return w
 	})
 }
 
-// newSharer makes a consumer of the shared channel.
-func (g *stage) newSharer(requeue int64) (*actor, error) {
+// newSharer creates a consumer of the shared channel that requeues the given share of
+// messages, in permille.
+func (g *commandEnv) newSharer(requeue int64) (*actor, error) {
 	ready := oneOf(1, 2, 5, maxReady)
-	return g.recruit("consumer-"+shared+"-", func(name string, n uint64) scenarios.Workload {
+	return g.newActor("consumer-"+shared+"-", func(name string, n uint64) scenarios.Workload {
 		return consumer(name, shared, ready, requeue, n)
 	})
 }
@@ -85,9 +86,9 @@ func consumer(name, channel string, ready int, requeue int64, seed uint64) scena
 	return w
 }
 
-// theOrdered returns the one consumer of the ordered channel; errTaken while
-// another process is it.
-func (g *stage) theOrdered() (*actor, error) {
+// theOrdered locks and returns the only consumer of the ordered channel. It fails with
+// errTaken while another process runs that consumer.
+func (g *commandEnv) theOrdered() (*actor, error) {
 	const name = "consumer-" + ordered + "-1"
 	if err := g.write(name, consumer(name, ordered, maxReady, 100, 1)); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
@@ -95,8 +96,8 @@ func (g *stage) theOrdered() (*actor, error) {
 	return g.take(name)
 }
 
-// recruit makes an actor of the first name of its kind that nobody had.
-func (g *stage) recruit(prefix string, of func(name string, n uint64) scenarios.Workload) (*actor, error) {
+// newActor creates and locks an actor whose name is prefix plus the next unused number.
+func (g *commandEnv) newActor(prefix string, of func(name string, n uint64) scenarios.Workload) (*actor, error) {
 	names, err := g.names()
 	if err != nil {
 		return nil, err
@@ -104,7 +105,7 @@ func (g *stage) recruit(prefix string, of func(name string, n uint64) scenarios.
 	n := uint64(0)
 	for _, name := range names {
 		if digits, ok := strings.CutPrefix(name, prefix); ok {
-			had, _ := strconv.ParseUint(digits, 10, 31) // another kind's name has no number here
+			had, _ := strconv.ParseUint(digits, 10, 31) // a suffix that is not a number counts as 0
 			n = max(n, had)
 		}
 	}
@@ -112,27 +113,26 @@ func (g *stage) recruit(prefix string, of func(name string, n uint64) scenarios.
 		name := prefix + strconv.FormatUint(n, 10)
 		err := g.write(name, of(name, n))
 		if errors.Is(err, fs.ErrExist) {
-			continue // another command was faster
+			continue // another command took this name first
 		}
 		if err != nil {
 			return nil, err
 		}
 		a, err := g.take(name)
 		if errors.Is(err, errTaken) {
-			continue // one that settles accounts looked at it first, and gives it back unused
+			continue // reconcile locked the new actor first and will release it unused
 		}
 		return a, err
 	}
 }
 
-func (g *stage) path(name string) string { return filepath.Join(g.State, "actors", name+".json") }
+func (g *commandEnv) path(name string) string { return filepath.Join(g.State, "actors", name+".json") }
 
-// write makes the file of an actor, whole or not at all; fs.ErrExist when there
-// is one.
-func (g *stage) write(name string, w scenarios.Workload) error {
+// write atomically creates an actor's file. It fails with fs.ErrExist if the file exists.
+func (g *commandEnv) write(name string, w scenarios.Workload) error {
 	content, err := json.Marshal(w)
 	if err != nil {
-		panic("composer: encode " + name + ": " + err.Error()) // integers and strings: cannot fail
+		panic("composer: encode " + name + ": " + err.Error()) // encoding integers and strings cannot fail
 	}
 	temp, err := os.CreateTemp(filepath.Join(g.State, "actors"), ".new-")
 	if err != nil {
@@ -149,8 +149,9 @@ func (g *stage) write(name string, w scenarios.Workload) error {
 	return nil
 }
 
-// take reads an actor and holds its lock, or fails with errTaken.
-func (g *stage) take(name string) (*actor, error) {
+// take locks an actor and reads its plan. It fails with errTaken if the actor is already
+// locked.
+func (g *commandEnv) take(name string) (*actor, error) {
 	file, err := os.Open(g.path(name))
 	if err != nil {
 		return nil, fmt.Errorf("take actor %s: %w", name, err)
@@ -170,8 +171,8 @@ func (g *stage) take(name string) (*actor, error) {
 	return a, nil
 }
 
-// read reads the file of an actor.
-func (g *stage) read(name string) (scenarios.Workload, error) {
+// read reads and validates an actor's file.
+func (g *commandEnv) read(name string) (scenarios.Workload, error) {
 	var w scenarios.Workload
 	info, err := os.Stat(g.path(name))
 	if err == nil && info.Size() > maxActor {
@@ -195,8 +196,8 @@ func (g *stage) read(name string) (scenarios.Workload, error) {
 	return w, nil
 }
 
-// names lists every actor there ever was, sorted.
-func (g *stage) names() ([]string, error) {
+// names returns the sorted names of all actors created so far.
+func (g *commandEnv) names() ([]string, error) {
 	entries, err := os.ReadDir(filepath.Join(g.State, "actors"))
 	if err != nil {
 		return nil, fmt.Errorf("list the actors: %w", err)

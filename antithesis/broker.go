@@ -14,19 +14,19 @@ import (
 )
 
 const (
-	callWithin  = 2 * time.Second        // one HTTP call
-	askEvery    = 200 * time.Millisecond // between two rounds of calls
-	setUpWithin = 2 * time.Minute        // the brokers have to answer
-	maxAnswer   = 16 << 20               // bytes of an answer
+	callWithin  = 2 * time.Second        // timeout for one HTTP request
+	askEvery    = 200 * time.Millisecond // pause between rounds of requests to the brokers
+	setUpWithin = 2 * time.Minute        // timeout for the brokers to respond during setup
+	maxAnswer   = 16 << 20               // size limit of a response body, in bytes
 )
 
 var web = direct.Client(callWithin)
 
-// errRefused means that a broker answered, with an error.
+// errRefused means that a broker responded with an HTTP status other than 200.
 var errRefused = errors.New("refused")
 
-// call makes one HTTP call to a broker and decodes a JSON answer into out, if
-// wanted.
+// call sends one HTTP request to a broker. If out is not nil, it decodes the JSON response
+// into it.
 func call(ctx context.Context, method, broker, path string, query url.Values, out any) error {
 	address := url.URL{Scheme: "http", Host: broker, Path: path, RawQuery: query.Encode()}
 	request, err := http.NewRequestWithContext(ctx, method, address.String(), http.NoBody)
@@ -54,8 +54,9 @@ func call(ctx context.Context, method, broker, path string, query url.Values, ou
 	return nil
 }
 
-// anyBroker makes a call to one broker after another until one has done it.
-func (g *stage) anyBroker(ctx context.Context, path string, query url.Values) error {
+// anyBroker sends a POST request to each broker in turn until one succeeds or setUpWithin
+// has passed.
+func (g *commandEnv) anyBroker(ctx context.Context, path string, query url.Values) error {
 	ctx, cancel := context.WithTimeout(ctx, setUpWithin)
 	defer cancel()
 	for {
@@ -73,7 +74,7 @@ func (g *stage) anyBroker(ctx context.Context, path string, query url.Values) er
 }
 
 // setUp is the entry point of the workload's container.
-func (g *stage) setUp(ctx context.Context) error {
+func (g *commandEnv) setUp(ctx context.Context) error {
 	if err := g.ready(ctx); err != nil {
 		return err
 	}
@@ -84,8 +85,8 @@ func (g *stage) setUp(ctx context.Context) error {
 	return nil
 }
 
-// ready waits until every broker answers.
-func (g *stage) ready(ctx context.Context) error {
+// ready waits until every broker responds to /ping.
+func (g *commandEnv) ready(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, setUpWithin)
 	defer cancel()
 	for _, broker := range g.HTTP {
@@ -103,10 +104,10 @@ func (g *stage) ready(ctx context.Context) error {
 	return nil
 }
 
-// makeTopic makes the topic and its channels, so that each channel has every
-// message. It runs before any fault; where nobody has said so yet, it says that
-// the test may begin.
-func (g *stage) makeTopic(ctx context.Context) error {
+// makeTopic creates the topic and its channels before any message is published, so that
+// each channel receives every message. It runs before any fault, and signals that setup is
+// complete if that has not been signalled yet.
+func (g *commandEnv) makeTopic(ctx context.Context) error {
 	if err := g.anyBroker(ctx, "/topic/create", url.Values{"topic": {topic}}); err != nil {
 		return fmt.Errorf("make topic %s: %w", topic, err)
 	}

@@ -11,36 +11,36 @@ import (
 	"pestle/reports/sdk"
 )
 
-// ErrViolation means that something happened that must never happen.
+// ErrViolation means that the system under test violated a property or an invariant.
 var ErrViolation = errors.New("violation")
 
-// Command is one executable of the test template. The prefix of its name says
-// when the composer runs it.
+// Command is one executable of the Antithesis test template. The prefix of its name
+// determines when the composer runs it.
 type Command struct {
 	Name  string
-	Short string // one line, for people
-	work  func(*stage, context.Context) error
+	Short string // one-line description for the help text
+	work  func(*commandEnv, context.Context) error
 }
 
 // Commands returns the commands of the template.
 func Commands() []Command {
 	return []Command{
-		{"first_topic", "Make the topic and its channels", (*stage).makeTopic},
-		{"parallel_driver_produce", "Publish for a few seconds", (*stage).produce},
-		{"parallel_driver_consume", "Consume for a few seconds", (*stage).consume},
-		{"anytime_health", "Check that what each broker says of itself fits together", (*stage).health},
-		{"eventually_drained", "With faults stopped, see everything acked consumed in time, and judge", (*stage).conclude},
-		{"finally_verdict", "The same where no command was cut off", (*stage).conclude},
+		{"first_topic", "Make the topic and its channels", (*commandEnv).makeTopic},
+		{"parallel_driver_produce", "Publish for a few seconds", (*commandEnv).produce},
+		{"parallel_driver_consume", "Consume for a few seconds", (*commandEnv).consume},
+		{"anytime_health", "Check that what each broker says of itself fits together", (*commandEnv).health},
+		{"eventually_drained", "With faults stopped, see everything acked consumed in time, and judge", (*commandEnv).conclude},
+		{"finally_verdict", "The same where no command was cut off", (*commandEnv).conclude},
 	}
 }
 
-// Setup waits until every broker answers, says that the test may begin, and
-// stays until ctx ends: the entry point of the workload's container.
+// Setup is the entry point of the workload's container. It waits until every broker
+// responds, signals that setup is complete, and blocks until ctx is done.
 func Setup(ctx context.Context, s Settings) error {
-	return Command{Name: "setup", work: (*stage).setUp}.Run(ctx, s)
+	return Command{Name: "setup", work: (*commandEnv).setUp}.Run(ctx, s)
 }
 
-// Run carries the command out. A canceled ctx is an orderly end.
+// Run executes the command. Canceling ctx stops it gracefully.
 func (c Command) Run(ctx context.Context, s Settings) (err error) {
 	g, err := open(s, c.Name)
 	if err != nil {
@@ -53,14 +53,14 @@ func (c Command) Run(ctx context.Context, s Settings) (err error) {
 	return nil
 }
 
-// stage is where a command works.
-type stage struct {
+// commandEnv holds the settings and the assertion log of one running command.
+type commandEnv struct {
 	Settings
 	assertions *sdk.Log
 }
 
-// open makes the directories and the command's log of assertions.
-func open(s Settings, command string) (*stage, error) {
+// open creates the shared directories and the command's assertion log.
+func open(s Settings, command string) (*commandEnv, error) {
 	for _, sub := range []string{"actors", "state", "history", "sdk"} {
 		if err := os.MkdirAll(filepath.Join(s.State, sub), 0o755); err != nil {
 			return nil, fmt.Errorf("make the directory of the workload: %w; name another with %s", err, VariableState)
@@ -78,5 +78,5 @@ func open(s Settings, command string) (*stage, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &stage{Settings: s, assertions: log}, nil
+	return &commandEnv{Settings: s, assertions: log}, nil
 }

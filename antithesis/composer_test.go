@@ -22,7 +22,7 @@ import (
 	"pestle/reports/sdk"
 )
 
-func newStage(t *testing.T, settings Settings) *stage {
+func newStage(t *testing.T, settings Settings) *commandEnv {
 	t.Helper()
 	t.Setenv(sdk.OutputVariable, "")
 	settings.State = t.TempDir()
@@ -59,7 +59,7 @@ func TestSettings(t *testing.T) {
 	}
 }
 
-// The names are those that the composer knows what to do with.
+// Every command name has a prefix that the Antithesis composer recognises.
 func TestCommandNames(t *testing.T) {
 	prefixes := []string{"first_", "parallel_driver_", "serial_driver_", "singleton_driver_", "anytime_", "eventually_", "finally_"}
 	drivers := 0
@@ -76,8 +76,7 @@ func TestCommandNames(t *testing.T) {
 	}
 }
 
-// Commands that start at the same time get actors of their own, and there is
-// one consumer of the ordered channel.
+// Concurrent commands get distinct actors, and the ordered channel has only one consumer.
 func TestActors(t *testing.T) {
 	g := newStage(t, Settings{})
 	var mu sync.Mutex
@@ -123,7 +122,7 @@ func TestActors(t *testing.T) {
 	}
 }
 
-// A plan of an actor that is damaged is named, not guessed at.
+// A malformed actor file causes an error that names the file.
 func TestADamagedActor(t *testing.T) {
 	for _, c := range []struct{ content, want string }{
 		{"", "EOF"},
@@ -142,14 +141,13 @@ func TestADamagedActor(t *testing.T) {
 	}
 }
 
-// sound is what a broker says that is well.
+// sound is the /stats response of a healthy broker.
 const sound = `{"node":1,"groups":[{"group":2,"term":3,"first":2,"commit":40,"applied":39,"last":41}],
 "topics":[{"topic_name":"a","group":2,"leads":true,"depth":0,"message_count":42,"channels":[
  {"channel_name":"c","depth":2,"in_flight_count":3,"deferred_count":1,"message_count":42,"finished_below":36,
   "clients":[{"client_id":"x","ready_count":48,"in_flight_count":2},{"client_id":"y","ready_count":0,"in_flight_count":1}]}]}]}`
 
-// Each of the assertions on the statistics is broken by one change, and by no
-// other.
+// Each change to the healthy /stats response violates exactly the expected invariant.
 func TestHealth(t *testing.T) {
 	for i, c := range []struct{ from, to, want string }{
 		{"", "", ""},
@@ -183,8 +181,8 @@ func TestHealth(t *testing.T) {
 	}
 }
 
-// A consumer that was killed is known to be gone from the moment after its last
-// line; one that ended in order, or never lived, is not.
+// A killed consumer gets an exit note just after its last line. A consumer that stopped
+// gracefully or never started gets none.
 func TestKilled(t *testing.T) {
 	g := newStage(t, Settings{})
 	for name, notes := range map[string][]string{
@@ -218,8 +216,7 @@ func TestKilled(t *testing.T) {
 	}
 }
 
-// Every command declares the whole catalog, each assertion once, in a file of
-// its own.
+// Every command declares each assertion exactly once, in its own log file.
 func TestEveryCommandDeclaresTheCatalog(t *testing.T) {
 	g := newStage(t, Settings{})
 	again, err := open(g.Settings, "test")
@@ -247,7 +244,7 @@ func TestEveryCommandDeclaresTheCatalog(t *testing.T) {
 	}
 }
 
-// Without a broker a test cannot begin, and the error says what to do.
+// Setup fails without a broker, and the error says what to do.
 func TestSetupWithoutABroker(t *testing.T) {
 	g := newStage(t, Settings{HTTP: []string{"127.0.0.1:1"}})
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
@@ -257,8 +254,8 @@ func TestSetupWithoutABroker(t *testing.T) {
 	}
 }
 
-// What is judged without a journal of faults is every actor's, and asks for no
-// window.
+// The checker's configuration covers every actor and, since the faults are unknown,
+// requires no quiet window.
 func TestTheCheckersConfig(t *testing.T) {
 	g := newStage(t, Settings{})
 	for _, recruit := range []func() (*actor, error){g.newProducer, g.newProducer, g.theOrdered, func() (*actor, error) { return g.newSharer(0) }} {

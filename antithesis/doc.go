@@ -1,32 +1,32 @@
-// Package antithesis is Pestle's workload in the form that Antithesis' test
-// composer runs: short commands, which it starts when and as often as it likes,
-// side by side, under faults that are its own.
+// Package antithesis provides Pestle's workload as commands for the Antithesis test
+// composer. The composer runs these short commands concurrently, whenever and as often as
+// it likes, while injecting its own faults.
 //
-// It owns what each command does and the directory in which they leave what they
-// did for one another. Producers, consumers and the judgement are those of every
-// run: run/client and checker. It injects no fault and learns of none: the
-// history tells what clients saw, and only what is wrong whatever the faults were
-// counts as wrong.
+// The package implements the commands and the directory through which they share state. The
+// producers, consumers and checks are those of any other run (run/client and checker). It
+// neither injects faults nor learns of them: the history records what the clients saw, and
+// only behaviour that no fault could justify counts as a violation.
 //
-//	settings, err := composer.FromEnvironment(os.Getenv)
-//	for _, c := range composer.Commands() {
+//	settings, err := antithesis.FromEnvironment(os.Getenv)
+//	for _, c := range antithesis.Commands() {
 //		if c.Name == "parallel_driver_produce" {
 //			err = c.Run(ctx, settings)
 //		}
 //	}
 //
-// A command returns nil when it did its work, or could not for want of a broker:
-// under faults that is no news. ErrViolation is what must never happen.
+// A command returns nil if it did its work, and also if no broker was reachable, which is
+// expected under faults. It returns ErrViolation if a property was violated.
 //
-// Files, under Settings.State, which all containers of the workload share:
+// Files under Settings.State, which all workload containers share:
 //
-//	actors/<name>.json       the plan of one producer or consumer, locked (flock) while it lives
-//	state/<name>.state       as in every run, see package workload
+//	actors/<name>.json       the plan of one producer or consumer, locked (flock) while it runs
+//	state/<name>.state       as in every run; see package workload
 //	history/<name>.ndjson    as in every run
-//	sdk/<command>-<n>.jsonl  assertions of one command, see reports/sdk
-//	verdict.json             the last judgement, see reports
+//	sdk/<command>-<n>.jsonl  assertions of one command; see reports/sdk
+//	verdict.json             the latest verdict; see reports
 //
-// Each producer has its own name; so does each consumer of the channel "shared",
-// of which any number may run. The channel "ordered" has one consumer,
-// consumer-ordered-1, whoever gets its lock, so that order can be judged there.
+// Each producer has a unique name, and so has each of the consumers of the channel
+// "shared", of which any number may run. The channel "ordered" has the single consumer
+// consumer-ordered-1, run by whichever command holds its lock, so that message order can be
+// checked there.
 package antithesis

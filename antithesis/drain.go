@@ -14,56 +14,56 @@ import (
 	"pestle/run/client"
 )
 
-// sealers is how many producers send their last message at the same time.
+// sealers limits how many producers send their last message concurrently.
 const sealers = 8
 
-// drainage is the end of a test: with faults stopped, every producer sends a
-// last message, and everything is consumed.
-type drainage struct {
-	*stage
-	diary   *stream.Writer             // what a harness would note
-	lastIDs map[string]string          // of producers: their last message; "": none is acked yet
-	seen    map[string]map[string]bool // by channel: last messages that were consumed
-	follow  []*stream.Tail             // histories of the consumers that run
+// drainer runs the final phase of a test: with faults stopped, every producer sends a last
+// message, and the consumers empty the channels.
+type drainer struct {
+	*commandEnv
+	notes   *stream.Writer             // history stream for the lines that the harness writes in other runs
+	lastIDs map[string]string          // id of each producer's last message; "" if none was acknowledged yet
+	seen    map[string]map[string]bool // for each channel, the ids of last messages that it has delivered
+	follow  []*stream.Tail             // history streams of the running consumers
 }
 
-// drain brings the test to its end and tells whether everything was consumed
-// within the bound.
-func (g *stage) drain(ctx context.Context) (done bool, err error) {
+// drain runs the final phase of the test and reports whether all messages were consumed
+// within Settings.Drain.
+func (g *commandEnv) drain(ctx context.Context) (done bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, g.Drain)
 	defer cancel()
 	dead, err := g.reconcile(ctx)
 	if err != nil {
 		return false, err
 	}
-	d := &drainage{stage: g, lastIDs: map[string]string{}, seen: map[string]map[string]bool{}}
-	if d.diary, err = g.newDiary(); err != nil {
+	d := &drainer{commandEnv: g, lastIDs: map[string]string{}, seen: map[string]map[string]bool{}}
+	if d.notes, err = g.newHarnessHistory(); err != nil {
 		return false, err
 	}
-	defer func() { err = errors.Join(err, d.diary.Close()) }()
+	defer func() { err = errors.Join(err, d.notes.Close()) }()
 	for _, e := range dead {
-		if _, err := d.diary.Append(e); err != nil {
+		if _, err := d.notes.Append(e); err != nil {
 			return false, err
 		}
 	}
-	if err := d.remember(); err != nil {
+	if err := d.loadLastMessages(); err != nil {
 		return false, err
 	}
-	if _, err := d.diary.Append(history.Event{Ev: history.Phase, What: history.PhaseDrain}); err != nil {
+	if _, err := d.notes.Append(history.Event{Ev: history.Phase, What: history.PhaseDrain}); err != nil {
 		return false, err
 	}
 	left, err := d.whileConsuming(ctx)
 	if err != nil {
 		return false, err
 	}
-	_, err = d.diary.Append(history.Event{Ev: history.Phase, What: history.PhaseVerify})
+	_, err = d.notes.Append(history.Event{Ev: history.Phase, What: history.PhaseVerify})
 	return len(left) == 0, err
 }
 
-// reconcile completes the history of every actor from its state file, and
-// returns, in order of time, that those ended which were killed. They have to be
-// gone: the composer ends them before it comes here.
-func (g *stage) reconcile(ctx context.Context) (dead []history.Event, err error) {
+// reconcile completes every actor's history from its state file. It returns an exit note
+// for each actor that was killed, in time order. No actor may still be running; the
+// composer stops them before the final command.
+func (g *commandEnv) reconcile(ctx context.Context) (dead []history.Event, err error) {
 	names, err := g.names()
 	if err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func (g *stage) reconcile(ctx context.Context) (dead []history.Event, err error)
 	for _, name := range names {
 		a, err := g.take(name)
 		for errors.Is(err, errTaken) && ctx.Err() == nil {
-			pause(ctx, lookEvery)
+			pause(ctx, pollEvery)
 			a, err = g.take(name)
 		}
 		if err != nil {
@@ -92,9 +92,9 @@ func (g *stage) reconcile(ctx context.Context) (dead []history.Event, err error)
 	return dead, nil
 }
 
-// killed returns the end of an actor that did not end by itself. It bears the
-// moment after its last line: whatever followed from its end came later.
-func (g *stage) killed(name string) ([]history.Event, error) {
+// killed returns an exit note if the actor's history shows no graceful stop. The note is
+// dated 1 ns after the actor's last line, so it precedes every consequence of the kill.
+func (g *commandEnv) killed(name string) ([]history.Event, error) {
 	events, err := stream.ReadFile(g.history(name))
 	if err != nil {
 		return nil, err
@@ -112,9 +112,9 @@ func (g *stage) killed(name string) ([]history.Event, error) {
 	return []history.Event{{T: last.T + 1, Ev: history.Note, What: history.NoteExited, Target: name, Text: "killed, or cut off"}}, nil
 }
 
-// newDiary opens a history of its own: each drain writes of times before it, and
-// a stream never goes back.
-func (g *stage) newDiary() (*stream.Writer, error) {
+// newHarnessHistory creates a new history stream for this drain. Each drain needs its own,
+// because it writes backdated lines and timestamps within a stream must not decrease.
+func (g *commandEnv) newHarnessHistory() (*stream.Writer, error) {
 	for n := 1; ; n++ {
 		name := fmt.Sprintf("composer-%d", n)
 		file, err := os.OpenFile(g.history(name), os.O_CREATE|os.O_EXCL, 0o644)
@@ -128,8 +128,9 @@ func (g *stage) newDiary() (*stream.Writer, error) {
 	}
 }
 
-// remember reads what every producer sent last, and what of that was consumed.
-func (d *drainage) remember() error {
+// loadLastMessages reads from the histories each producer's last message, and which
+// channels have delivered it.
+func (d *drainer) loadLastMessages() error {
 	names, err := d.names()
 	if err != nil {
 		return err
@@ -161,8 +162,8 @@ func (d *drainage) remember() error {
 	return nil
 }
 
-// lastOf reads a producer's last message that is acked.
-func (d *drainage) lastOf(producer string) error {
+// lastOf reads the id of a producer's last acknowledged sentinel message into lastIDs.
+func (d *drainer) lastOf(producer string) error {
 	tail, last := stream.NewTail(d.history(producer)), ""
 	_, err := d.drainTail(tail, func(e history.Event) {
 		if e.Ev == history.Note && e.What == history.NoteSentinel {
@@ -173,9 +174,9 @@ func (d *drainage) lastOf(producer string) error {
 	return errors.Join(err, tail.Close())
 }
 
-// consumed notes a last message that was consumed. It keeps no other: there may
-// be very many.
-func (d *drainage) consumed(e history.Event) {
+// consumed records e if it is the delivery of a producer's last message. Other deliveries
+// are not stored, because there may be very many.
+func (d *drainer) consumed(e history.Event) {
 	if e.Ev != history.Consume || d.seen[e.Channel] == nil {
 		return
 	}
@@ -186,9 +187,9 @@ func (d *drainage) consumed(e history.Event) {
 	}
 }
 
-// whileConsuming runs a consumer of each channel until nothing is left, or ctx
-// ends, and returns the channels where something may be.
-func (d *drainage) whileConsuming(ctx context.Context) (left []string, err error) {
+// whileConsuming runs one consumer per channel until all channels are empty or ctx is done.
+// It returns the channels that were not proven empty.
+func (d *drainer) whileConsuming(ctx context.Context) (left []string, err error) {
 	var consumers []*actor
 	for _, make := range []func() (*actor, error){d.theOrdered, func() (*actor, error) { return d.newSharer(0) }} {
 		a, err := make()
@@ -199,7 +200,7 @@ func (d *drainage) whileConsuming(ctx context.Context) (left []string, err error
 		consumers = append(consumers, a)
 		tail := stream.NewTail(d.history(a.name))
 		defer func() { err = errors.Join(err, tail.Close()) }()
-		if _, err := d.drainTail(tail, nil); err != nil { // known from remember
+		if _, err := d.drainTail(tail, nil); err != nil { // skip the lines that loadLastMessages has read
 			return nil, err
 		}
 		d.follow = append(d.follow, tail)
@@ -208,7 +209,7 @@ func (d *drainage) whileConsuming(ctx context.Context) (left []string, err error
 	ended := make(chan error, len(consumers))
 	for _, a := range consumers {
 		go func() {
-			ended <- d.live(context.WithoutCancel(ctx), a, func(context.Context, func(string)) error {
+			ended <- d.runActor(context.WithoutCancel(ctx), a, func(context.Context, func(string)) error {
 				<-done
 				return nil
 			})
@@ -224,10 +225,10 @@ func (d *drainage) whileConsuming(ctx context.Context) (left []string, err error
 	return left, err
 }
 
-// seal has every producer send a last message of which none is acked, or whose
-// last one some channel has not consumed: it may be lost, and only one that
-// comes proves that nothing is left to come.
-func (d *drainage) seal(ctx context.Context) error {
+// seal makes a producer send a new last message if it has no acknowledged one, or if some
+// channel has not delivered it. The old one may be lost, and only a delivered last message
+// proves that nothing more will arrive.
+func (d *drainer) seal(ctx context.Context) error {
 	var names []string
 	for name, last := range d.lastIDs {
 		if last == "" || len(d.missing(last)) > 0 {
@@ -256,7 +257,7 @@ func (d *drainage) seal(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-func (d *drainage) sealOne(ctx context.Context, name string) error {
+func (d *drainer) sealOne(ctx context.Context, name string) error {
 	a, err := d.take(name)
 	if err != nil {
 		return err
@@ -266,8 +267,8 @@ func (d *drainage) sealOne(ctx context.Context, name string) error {
 	return err
 }
 
-// missing names the channels that have not consumed a message.
-func (d *drainage) missing(id string) []string {
+// missing returns the channels that have not delivered the message id.
+func (d *drainer) missing(id string) []string {
 	var list []string
 	for _, channel := range channels() {
 		if !d.seen[channel][id] {
@@ -277,9 +278,10 @@ func (d *drainage) missing(id string) []string {
 	return list
 }
 
-// watch follows the consumers and the statistics until every channel has
-// consumed all last messages and holds nothing, or ctx ends.
-func (d *drainage) watch(ctx context.Context) (left []string, err error) {
+// watch polls the consumers' histories and the brokers' statistics until every channel has
+// delivered all last messages and is empty, or ctx is done. It returns the channels that
+// were not proven empty.
+func (d *drainer) watch(ctx context.Context) (left []string, err error) {
 	proof := run.NewEmptiness(len(d.lastIDs), channels())
 	for _, last := range d.lastIDs {
 		if last != "" {
@@ -314,7 +316,7 @@ func (d *drainage) watch(ctx context.Context) (left []string, err error) {
 	}
 }
 
-func (d *drainage) note(what, channel, text string) error {
-	_, err := d.diary.Append(history.Event{Ev: history.Note, What: what, Topic: topic, Channel: channel, Text: text})
+func (d *drainer) note(what, channel, text string) error {
+	_, err := d.notes.Append(history.Event{Ev: history.Note, What: what, Topic: topic, Channel: channel, Text: text})
 	return err
 }

@@ -6,23 +6,23 @@ import (
 	"time"
 )
 
-// Everything that a command decides is drawn from the system when it is
-// decided, never ahead and never from a generator: on the platform the system's
-// randomness is what is steered and replayed.
+// Every random decision of a command reads the operating system's randomness at the moment
+// it is made, never in advance or from a PRNG. Antithesis steers and replays the operating
+// system's randomness.
 
-// below draws a number from 0 to n-1.
+// below returns a random number from 0 to n-1.
 func below(n int64) int64 {
 	drawn, err := rand.Int(rand.Reader, big.NewInt(n))
 	if err != nil {
-		panic("composer: the system has no randomness: " + err.Error()) // crypto/rand ends the program itself
+		panic("composer: the system has no randomness: " + err.Error()) // unreachable: crypto/rand crashes the program instead of failing
 	}
 	return drawn.Int64()
 }
 
-// oneOf draws an element of a menu.
+// oneOf returns one of its arguments at random.
 func oneOf[T any](menu ...T) T { return menu[below(int64(len(menu)))] }
 
-// between draws a duration, in whole milliseconds.
+// between returns a random duration from least to most, in whole milliseconds.
 func between(least, most time.Duration) time.Duration {
 	return least + time.Duration(below(int64((most-least)/time.Millisecond)+1))*time.Millisecond
 }

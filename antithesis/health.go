@@ -8,14 +8,13 @@ import (
 	"pestle/reports/sdk"
 )
 
-// check is something that the statistics of one broker, which are of one
-// moment, always show.
+// check is an invariant that every /stats snapshot of a single broker must satisfy.
 type check struct {
 	assertion sdk.Assertion
-	wrong     func(stats) string // what they show instead, or ""
+	wrong     func(stats) string // returns a description of the violation, or ""
 }
 
-// checks are the assertions on a live /stats.
+// checks returns the invariants to assert on a running broker's /stats.
 func checks() []check {
 	of := func(message string, wrong func(stats) string) check {
 		return check{sdk.Assertion{Message: "stats: " + message, Kind: sdk.Always, File: "antithesis/health.go"}, wrong}
@@ -48,7 +47,8 @@ func logsBeginInTime(s stats) string {
 	return ""
 }
 
-// eachChannel looks at the channels of topics that the broker leads.
+// eachChannel applies wrong to each channel of the topics that the broker leads, and
+// returns the first violation or "".
 func eachChannel(s stats, wrong func(topicStats, channelStats) string) string {
 	for _, t := range s.Topics {
 		if !t.Leads {
@@ -63,8 +63,9 @@ func eachChannel(s stats, wrong func(topicStats, channelStats) string) string {
 	return ""
 }
 
-// withinCredit allows for a consumer that ends, which asks for nothing more and
-// has still in flight what it had asked for.
+// withinCredit checks each consumer's in-flight count against its RDY. It allows up to
+// maxReady in any case, because a closing consumer sets RDY to 0 while it still has
+// messages in flight.
 func withinCredit(s stats) string {
 	return eachChannel(s, func(_ topicStats, c channelStats) string {
 		sum := int64(0)
@@ -120,13 +121,13 @@ func listedOnce(s stats) string {
 	return ""
 }
 
-// health checks every broker that answers.
-func (g *stage) health(ctx context.Context) error {
+// health asserts the /stats invariants on every broker that responds.
+func (g *commandEnv) health(ctx context.Context) error {
 	var found error
 	for _, broker := range g.HTTP {
 		s, err := g.stats(ctx, broker)
 		if err != nil {
-			continue // under faults that is no news
+			continue // an unreachable broker is expected under faults
 		}
 		for _, c := range checks() {
 			wrong := c.wrong(s)

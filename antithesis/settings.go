@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Names of the environment variables.
+// The environment variables that FromEnvironment reads.
 const (
 	VariableTCP   = "PESTLE_NSQD_TCP"
 	VariableHTTP  = "PESTLE_NSQD_HTTP"
@@ -15,17 +15,18 @@ const (
 	VariableDrain = "PESTLE_DRAIN_WITHIN"
 )
 
-// Settings say where the target and the shared directory are.
+// Settings configures the commands: the brokers' addresses, the shared directory and the
+// drain timeout.
 type Settings struct {
 	TCP     []string      // host:port of each broker's NSQ protocol, broker-1 first
 	HTTP    []string      // host:port of each broker's HTTP interface, in the same order
-	State   string        // directory
-	Drain   time.Duration // how long, once faults have stopped, until nothing is left
-	Release string        // of Pestle, for the assertions
+	State   string        // directory shared by all commands
+	Drain   time.Duration // timeout for consuming all messages once faults have stopped
+	Release string        // Pestle's version, recorded with the assertions
 }
 
-// FromEnvironment reads settings from variables; each has a default, for one
-// broker on this machine.
+// FromEnvironment reads the settings from environment variables through get. The defaults
+// describe a single broker on this machine.
 func FromEnvironment(get func(string) string) (Settings, error) {
 	s := Settings{
 		TCP:   list(get(VariableTCP), "127.0.0.1:4150"),

@@ -6,7 +6,7 @@ import (
 	"net/url"
 )
 
-// stats is the part of /stats that is looked at.
+// stats holds the fields of a broker's /stats response that the commands use.
 type stats struct {
 	Node   uint64 `json:"node"`
 	Groups []struct {
@@ -23,7 +23,7 @@ type stats struct {
 type topicStats struct {
 	Name         string         `json:"topic_name"`
 	Group        uint32         `json:"group"`
-	Leads        bool           `json:"leads"` // only then is known what is in flight and deferred
+	Leads        bool           `json:"leads"` // the broker leads this topic; only then are the in-flight and deferred counts known
 	Depth        int64          `json:"depth"`
 	MessageCount int64          `json:"message_count"`
 	Channels     []channelStats `json:"channels"`
@@ -43,19 +43,20 @@ type channelStats struct {
 	} `json:"clients"`
 }
 
-// left is how many messages a channel still has to deliver.
+// left returns the number of messages that the channel still holds, including in-flight and
+// deferred ones.
 func (c channelStats) left() int64 { return c.Depth + c.InFlight + c.Deferred }
 
-// stats asks one broker.
-func (g *stage) stats(ctx context.Context, broker string) (stats, error) {
+// stats fetches one broker's /stats.
+func (g *commandEnv) stats(ctx context.Context, broker string) (stats, error) {
 	var s stats
 	err := call(ctx, http.MethodGet, broker, "/stats", url.Values{"format": {"json"}, "include_mem": {"false"}}, &s)
 	return s, err
 }
 
-// backlog returns what the channels of the topic hold, as the broker of the
-// highest term that leads it says; nil when none does.
-func (g *stage) backlog(ctx context.Context) map[string]int64 {
+// backlog returns the number of messages left in each of the topic's channels, according to
+// the leader with the highest term. It returns nil if no broker leads the topic.
+func (g *commandEnv) backlog(ctx context.Context) map[string]int64 {
 	var left map[string]int64
 	var highest uint64
 	for _, broker := range g.HTTP {

@@ -14,9 +14,9 @@ import (
 	"pestle/scenarios"
 )
 
-// conclude ends the test and judges it. Both terminal commands do so: only one
-// of them runs in a timeline.
-func (g *stage) conclude(ctx context.Context) error {
+// conclude drains the channels and checks the history. Both final commands call it, because
+// the composer runs only one of them in a timeline.
+func (g *commandEnv) conclude(ctx context.Context) error {
 	done, err := g.drain(ctx)
 	if err != nil {
 		return err
@@ -24,7 +24,7 @@ func (g *stage) conclude(ctx context.Context) error {
 	if err := g.assertions.Hit(drained, done, map[string]any{"within": g.Drain.String()}); err != nil {
 		return err
 	}
-	verdict, err := g.judge()
+	verdict, err := g.checkHistories()
 	if err != nil {
 		return err
 	}
@@ -40,8 +40,9 @@ func (g *stage) conclude(ctx context.Context) error {
 	return found
 }
 
-// judge has the checker read every history, and writes down what it says.
-func (g *stage) judge() (checker.Verdict, error) {
+// checkHistories runs the checker over all histories and writes the verdict to verdict.json
+// and the assertion log.
+func (g *commandEnv) checkHistories() (checker.Verdict, error) {
 	config, err := g.config()
 	if err != nil {
 		return checker.Verdict{}, err
@@ -70,8 +71,8 @@ func (g *stage) judge() (checker.Verdict, error) {
 	return verdict, g.assert(verdict)
 }
 
-// assert writes the verdict as assertions.
-func (g *stage) assert(v checker.Verdict) error {
+// assert writes the verdict's properties and claims to the assertion log.
+func (g *commandEnv) assert(v checker.Verdict) error {
 	var errs []error
 	sdk.Judged(
 		func(a sdk.Assertion) { errs = append(errs, g.assertions.Declare(a)) },
@@ -81,11 +82,10 @@ func (g *stage) assert(v checker.Verdict) error {
 	return errors.Join(errs...)
 }
 
-// config is what the checker has to know. Nobody tells which faults there were,
-// so that progress under faults is not judged, and a property that wants to have
-// met one stays inconclusive; what is judged holds under any fault but that of a
-// clock.
-func (g *stage) config() (checker.Config, error) {
+// config returns the checker's configuration. The composer does not reveal its faults, so
+// progress is not checked, and a property that requires exposure to a fault stays
+// inconclusive. The checked properties must hold under any fault except clock faults.
+func (g *commandEnv) config() (checker.Config, error) {
 	names, err := g.names()
 	if err != nil {
 		return checker.Config{}, err

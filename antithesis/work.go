@@ -15,15 +15,16 @@ import (
 )
 
 const (
-	lookEvery = 20 * time.Millisecond // how often a history is looked at
+	pollEvery = 20 * time.Millisecond // interval between polls of a history file
 
-	// sealWithin is how long a producer tries to send its last message before
-	// it leaves that to the end of the test: under faults nobody may answer.
+	// sealWithin is how long a producer tries to send its last message. After that the
+	// final drain sends it, because under faults no broker may respond.
 	sealWithin = 10 * time.Second
 )
 
-// produce is a bounded piece of a producer's work, with its last message.
-func (g *stage) produce(ctx context.Context) error {
+// produce runs a new producer for a random time of up to 4 s and then has it send its last
+// message.
+func (g *commandEnv) produce(ctx context.Context) error {
 	a, err := g.newProducer()
 	if err != nil {
 		return err
@@ -36,21 +37,21 @@ func (g *stage) produce(ctx context.Context) error {
 	return g.assertions.Hit(produced, sealed, map[string]any{"producer": a.name})
 }
 
-// publish lets a producer live for a time, and then until its last message is
-// acked, but no longer than a bound. It tells whether that was acked.
-func (g *stage) publish(ctx context.Context, a *actor, work, bound time.Duration) (sealed bool, err error) {
+// publish runs a producer for the duration work, then waits up to bound for its last
+// message to be acknowledged. It reports whether that happened.
+func (g *commandEnv) publish(ctx context.Context, a *actor, work, bound time.Duration) (sealed bool, err error) {
 	tail := stream.NewTail(g.history(a.name))
 	defer func() { err = errors.Join(err, tail.Close()) }()
-	if _, err := g.drainTail(tail, nil); err != nil { // what earlier lives left
+	if _, err := g.drainTail(tail, nil); err != nil { // skip the lines of earlier incarnations
 		return false, err
 	}
-	err = g.live(ctx, a, func(ctx context.Context, say func(string)) error {
+	err = g.runActor(ctx, a, func(ctx context.Context, say func(string)) error {
 		pause(ctx, work)
 		say("drain")
 		ctx, cancel := context.WithTimeout(ctx, bound)
 		defer cancel()
 		for !sealed && ctx.Err() == nil {
-			pause(ctx, lookEvery)
+			pause(ctx, pollEvery)
 			_, err := g.drainTail(tail, func(e history.Event) {
 				sealed = sealed || e.Ev == history.Note && e.What == history.NoteSentinel
 			})
@@ -63,8 +64,8 @@ func (g *stage) publish(ctx context.Context, a *actor, work, bound time.Duration
 	return sealed, err
 }
 
-// consume is a bounded piece of a consumer's work.
-func (g *stage) consume(ctx context.Context) error {
+// consume runs a consumer for a random time of up to 5 s.
+func (g *commandEnv) consume(ctx context.Context) error {
 	a, err := g.anyConsumer()
 	if err != nil {
 		return err
@@ -74,7 +75,7 @@ func (g *stage) consume(ctx context.Context) error {
 	if _, err := g.drainTail(tail, nil); err != nil {
 		return err
 	}
-	err = g.live(ctx, a, func(ctx context.Context, _ func(string)) error {
+	err = g.runActor(ctx, a, func(ctx context.Context, _ func(string)) error {
 		pause(ctx, between(200*time.Millisecond, 5*time.Second))
 		return nil
 	})
@@ -90,9 +91,9 @@ func (g *stage) consume(ctx context.Context) error {
 	return g.assertions.Hit(consumed, count > 0, map[string]any{"consumer": a.name, "messages": count})
 }
 
-// anyConsumer draws which channel is read. Of the ordered one there is one
-// consumer.
-func (g *stage) anyConsumer() (*actor, error) {
+// anyConsumer returns a consumer of a randomly chosen channel. It falls back to the shared
+// channel if the ordered channel's only consumer is in use.
+func (g *commandEnv) anyConsumer() (*actor, error) {
 	if oneOf(true, false) {
 		a, err := g.theOrdered()
 		if !errors.Is(err, errTaken) {
@@ -102,9 +103,9 @@ func (g *stage) anyConsumer() (*actor, error) {
 	return g.newSharer(oneOf[int64](0, 50, 200))
 }
 
-// live runs an actor's process while script goes on, and ends it in order. The
-// script says what the harness would say.
-func (g *stage) live(ctx context.Context, a *actor, script func(context.Context, func(string)) error) error {
+// runActor runs an actor's client until script returns, then stops it gracefully. The
+// script sends the control commands that the harness sends in other runs.
+func (g *commandEnv) runActor(ctx context.Context, a *actor, script func(context.Context, func(string)) error) error {
 	system, err := catalog.Open(target.Target{Kind: target.Kinds()[0].Name})
 	if err != nil {
 		return err
@@ -112,7 +113,7 @@ func (g *stage) live(ctx context.Context, a *actor, script func(context.Context,
 	reader, writer := io.Pipe()
 	scripted, ended := context.WithCancel(ctx)
 	told := make(chan error, 1)
-	say := func(line string) { _, _ = io.WriteString(writer, line+"\n") } // fails when the process has ended, which is told below
+	say := func(line string) { _, _ = io.WriteString(writer, line+"\n") } // fails only if the client has exited, which Run reports below
 	go func() {
 		err := script(scripted, say)
 		say("quit")
@@ -123,12 +124,13 @@ func (g *stage) live(ctx context.Context, a *actor, script func(context.Context,
 	return errors.Join(err, reader.Close(), <-told)
 }
 
-func (g *stage) history(name string) string {
+func (g *commandEnv) history(name string) string {
 	return filepath.Join(g.State, "history", name+".ndjson")
 }
 
-// drainTail hands what was added to a history to take, and counts it.
-func (g *stage) drainTail(tail *stream.Tail, take func(history.Event)) (n int, err error) {
+// drainTail passes the new events of a history to take, which may be nil, and returns their
+// number.
+func (g *commandEnv) drainTail(tail *stream.Tail, take func(history.Event)) (n int, err error) {
 	for {
 		events, err := tail.Read()
 		if err != nil || len(events) == 0 {
@@ -143,7 +145,7 @@ func (g *stage) drainTail(tail *stream.Tail, take func(history.Event)) (n int, e
 	}
 }
 
-// pause waits, or until ctx ends.
+// pause waits for d or until ctx is done.
 func pause(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():
