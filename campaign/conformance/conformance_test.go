@@ -10,6 +10,7 @@ import (
 	"pestle/checker"
 	"pestle/compose"
 	"pestle/faults"
+	"pestle/internal/testsize"
 	"pestle/scenarios"
 )
 
@@ -139,6 +140,7 @@ func checkNoEffects(t *testing.T, p Plan, run *Run) {
 // requireDocker skips the test if no Docker engine is reachable.
 func requireDocker(t *testing.T) {
 	t.Helper()
+	testsize.Integration(t)
 	e, err := compose.Connect(context.Background())
 	if err != nil {
 		t.Skipf("not run: %v", err)
