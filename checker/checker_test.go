@@ -321,8 +321,8 @@ func TestVerdictChangesNothing(t *testing.T) {
 			if err := c.Observe(&e); err != nil {
 				t.Fatal(err)
 			}
-			if diff := cmp.Diff(c.Verdict(), c.Verdict()); diff != "" {
-				t.Fatalf("%s: two verdicts at one place differ:\n%s", test.name, diff)
+			if first, second := c.Verdict(), c.Verdict(); !reflect.DeepEqual(first, second) { // much faster than cmp.Diff
+				t.Fatalf("%s: two verdicts at one place differ:\n%s", test.name, cmp.Diff(first, second))
 			}
 		}
 		if diff := cmp.Diff(judge(t, testConfig(), events), c.Verdict()); diff != "" {

@@ -44,6 +44,7 @@ func TestThePlansAreSound(t *testing.T) {
 }
 
 func TestFaultsLookAsTheyShouldInSimulation(t *testing.T) {
+	testsize.Slow(t)
 	for _, p := range Plans() {
 		t.Run(p.Name, func(t *testing.T) {
 			run, err := Simulated(p.With())
@@ -58,6 +59,7 @@ func TestFaultsLookAsTheyShouldInSimulation(t *testing.T) {
 }
 
 func TestNothingLooksLikeAFaultWithoutOneInSimulation(t *testing.T) {
+	testsize.Slow(t)
 	for _, p := range Plans() {
 		t.Run(p.Name, func(t *testing.T) {
 			run, err := Simulated(p.Without())

@@ -11,6 +11,7 @@ import (
 
 	"pestle/campaign"
 	"pestle/campaign/shrink"
+	"pestle/internal/testsize"
 	"pestle/reports"
 	"pestle/scenarios"
 )
@@ -33,6 +34,7 @@ func many(t testing.TB, seed uint64, set ...string) scenarios.Plan {
 // A broker that acknowledges before writing to disk loses messages when it crashes. The
 // plan must shrink to one kill or power loss and the lost message.
 func TestShrinkALoss(t *testing.T) {
+	testsize.Slow(t)
 	for seed := uint64(1); seed <= 2; seed++ {
 		o := shrink.Options{
 			Plan: many(t, seed), World: scenarios.WorldSim, Oracle: shrink.Simulate, Accept: shrink.Simulated(), CPU: time.Minute,
@@ -65,6 +67,7 @@ func TestShrinkALoss(t *testing.T) {
 
 // Shrinking writes an ordinary run directory whose report has a failure timeline.
 func TestShrinkARunDirectory(t *testing.T) {
+	testsize.Slow(t)
 	dir := t.TempDir()
 	run, out := filepath.Join(dir, "run"), filepath.Join(dir, "small")
 	if _, err := campaign.Run(t.Context(), many(t, 1), campaign.Options{World: campaign.WorldSim, Noise: 3, Dir: run}); err != nil {
@@ -117,6 +120,7 @@ func TestShrinkARunDirectory(t *testing.T) {
 }
 
 func TestShrinkAPass(t *testing.T) {
+	testsize.Slow(t)
 	dir := filepath.Join(t.TempDir(), "run")
 	if _, err := campaign.Run(t.Context(), many(t, 1, "target.durability=fsync"), campaign.Options{World: campaign.WorldSim, Dir: dir}); err != nil {
 		t.Fatal(err)

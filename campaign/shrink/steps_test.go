@@ -6,11 +6,13 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/internal/testsize"
 	"pestle/scenarios"
 )
 
 // Shrinking keeps exactly the parts of the plan that the failure needs.
 func TestShrink(t *testing.T) {
+	testsize.Slow(t)
 	for name, c := range map[string]struct {
 		needs func(p scenarios.Plan) bool
 		want  Size
@@ -124,6 +126,7 @@ func TestShrinkKeepsNarrowPoints(t *testing.T) {
 // If the violation's message does not fail on its own, the search tries a broker crash at a
 // point in its code, with the consumer running and with it down.
 func TestShrinkAtAPoint(t *testing.T) {
+	testsize.Slow(t)
 	for _, away := range []bool{false, true} {
 		f := &fake{verdict: func(p scenarios.Plan, noise uint64) checker.Verdict {
 			lucky := len(p.Faults) >= 11 && sends(p.Workload.Producers[0], 1)

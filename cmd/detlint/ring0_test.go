@@ -9,11 +9,13 @@ import (
 	"testing"
 
 	"pestle/cmd/detlint/purity"
+	"pestle/internal/testsize"
 )
 
 // TestRing0IsPure runs detlint over the whole module, so that plain
 // "go test ./..." refuses what CI would refuse.
 func TestRing0IsPure(t *testing.T) {
+	testsize.Slow(t)
 	dependOnTree(t)
 	tool := filepath.Join(t.TempDir(), "detlint")
 	run(t, "build", "-o", tool, "pestle/cmd/detlint")

@@ -10,12 +10,15 @@ import (
 	"testing"
 
 	"golang.org/x/tools/go/packages"
+
+	"pestle/internal/testsize"
 )
 
 const source = "../../.."
 
 // Every bug is fully described, and its patch applies to the broker and compiles.
 func TestEachBugCanBeBuilt(t *testing.T) {
+	testsize.Slow(t)
 	list, err := All()
 	if err != nil {
 		t.Fatal(err)

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/tools/go/analysis"
 
 	"pestle/cmd/detlint/purity"
+	"pestle/internal/testsize"
 )
 
 // TestFindings runs the analyzer over the packages of testdata, whose comments
@@ -24,6 +25,7 @@ import (
 // // want-above "text" on the line after. The text is a part of the message.
 // Nothing else may be found.
 func TestFindings(t *testing.T) {
+	testsize.Slow(t)
 	rings := purity.Rings{
 		{Path: "mixed", Drivers: []string{"open.go"}},
 		{Path: "pure"},

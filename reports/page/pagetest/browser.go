@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"pestle/internal/testsize"
 )
 
 // browserTimeout stops a browser that hangs. Opening a page normally takes about a second.
@@ -45,6 +47,7 @@ func Open(t *testing.T, path string) Seen {
 // Look is like Open but does not fail the test on console output or requests.
 func Look(t *testing.T, path string) Seen {
 	t.Helper()
+	testsize.Slow(t)
 	chromium, err := exec.LookPath("chromium")
 	if err != nil {
 		const missing = "no chromium on PATH, so no page was opened; on Debian: apt-get install chromium"
