@@ -1,11 +1,10 @@
-// Package adapter makes a workload.Client of a client library whose calls wait
-// for the system under test.
+// Package adapter turns a blocking client library into a workload.Client.
 //
-// It owns what such libraries have in common: each send is answered once by its
-// deadline, and at most once more when the library knows better afterwards; a
-// delivery has a token until the workload has answered it; lost connections are
-// made again, at the next broker; the end is orderly. It knows no system, and
-// tries nothing again that may have arrived.
+// It implements the logic that all such libraries need. Each send gets a result by its
+// deadline, and at most one more if the library learns the outcome later. Each delivery has
+// a token until the workload responds to it. A lost connection is reopened to the next
+// broker, and shutdown is graceful. The package is independent of any system, and never
+// retries a send that may have arrived.
 //
 //	func Open(config workload.ClientConfig, report func(workload.Event)) workload.Client {
 //		if config.Channel == "" {
@@ -16,7 +15,7 @@
 //
 //	func publish(ctx context.Context, e workload.Effect) (positions []string, err error) {
 //		…
-//		return nil, adapter.Refused(err) // surely not stored; other errors: nobody knows
+//		return nil, adapter.Refused(err) // definitely not stored; other errors mean unknown
 //	}
 package adapter
 
@@ -26,24 +25,24 @@ import (
 	"pestle/workload"
 )
 
-// Links tells the workload which connections work. It tells each change once,
-// and may be used by several goroutines.
+// Links reports connects and disconnects to the workload, once per change of state. It is
+// safe for concurrent use.
 type Links struct {
 	report func(workload.Event)
 
 	mu sync.Mutex
-	up map[string]bool // by broker
+	up map[string]bool // whether the connection is up, by broker name
 }
 
-// NewLinks returns links that are all down.
+// NewLinks returns a Links in which every connection starts as down.
 func NewLinks(report func(workload.Event)) *Links {
 	return &Links{report: report, up: map[string]bool{}}
 }
 
-// Up notes that a connection to a broker works.
+// Up records that the connection to a broker is up.
 func (l *Links) Up(broker string) { l.set(broker, true, "") }
 
-// Down notes that it is lost, and why.
+// Down records that the connection to a broker was lost, and the reason.
 func (l *Links) Down(broker, reason string) { l.set(broker, false, reason) }
 
 func (l *Links) set(broker string, up bool, reason string) {

@@ -13,10 +13,10 @@ import (
 	"pestle/workload"
 )
 
-// patience is how long a test waits for what must come.
+// patience is the timeout for events that a test expects.
 const patience = 2 * time.Minute
 
-// reported is what a client tells the workload.
+// reported collects the events that a client reports to the workload.
 type reported struct {
 	t      *testing.T
 	events chan workload.Event
@@ -54,7 +54,7 @@ func publish(deadline time.Duration) workload.Effect {
 		Sends: []workload.Send{{ID: workload.ID{Producer: 1, Counter: 1}, Try: 1, Body: []byte("hello")}}}
 }
 
-// What a call comes to is what the workload is told.
+// The result of a Publish call determines the outcome reported to the workload.
 func TestAnswers(t *testing.T) {
 	full := errors.New("full")
 	for want, err := range map[string]error{
@@ -77,7 +77,7 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// A call that waits for ever is answered by the deadline.
+// A send whose Publish call blocks still gets an outcome at its deadline.
 func TestDeadline(t *testing.T) {
 	r := listen(t)
 	answered := make(chan struct{})
@@ -91,7 +91,7 @@ func TestDeadline(t *testing.T) {
 	r.expect("ack")
 }
 
-// After its deadline a send is answered once more, if there is more to say.
+// After its deadline, a send gets a second outcome only if that outcome is definite.
 func TestLateAnswers(t *testing.T) {
 	for name, c := range map[string]struct {
 		do   func(*send)
@@ -110,11 +110,11 @@ func TestLateAnswers(t *testing.T) {
 	}
 }
 
-// two is what a consumer with two brokers wants.
+// two configures a consumer with two brokers and two in-flight slots.
 var two = workload.ClientConfig{Brokers: []workload.Broker{{Name: "broker-1"}, {Name: "broker-2"}}, InFlight: 2}
 
-// A consumer has no more deliveries than it wants, answers each in its way, and
-// ends when all are answered.
+// A consumer respects its in-flight limit, forwards each response to the system, and stops
+// once no delivery is outstanding.
 func TestConsumer(t *testing.T) {
 	r := listen(t)
 	rooms, answers, closed := make(chan int, 1), make(chan string, 1), make(chan bool, 1)
@@ -176,7 +176,7 @@ func TestConsumer(t *testing.T) {
 	r.expect("stopped")
 }
 
-// What the system gets no answer to takes up its place until its lease is over.
+// An abandoned delivery occupies its in-flight slot until its lease expires.
 func TestLeases(t *testing.T) {
 	r := listen(t)
 	config := two
@@ -205,7 +205,7 @@ func TestLeases(t *testing.T) {
 	r.expect("stopped")
 }
 
-// A consumer that loses its broker turns to the next.
+// A consumer that loses its connection reconnects to the next broker.
 func TestConsumerGoesOn(t *testing.T) {
 	r := listen(t)
 	c := NewConsumer(two, r.put, func(_ context.Context, c *Consumer, to workload.Broker) error {
@@ -225,7 +225,8 @@ type conn struct{ closed chan string }
 
 func (c conn) Close() error { c.closed <- "closed"; return nil }
 
-// A line goes to the first broker that takes it, and on to the next when it is lost.
+// A Line connects to the first reachable broker, and to the next one after the connection
+// is lost.
 func TestLine(t *testing.T) {
 	r := listen(t)
 	down := map[string]bool{"broker-1": true}
@@ -262,7 +263,7 @@ func TestLine(t *testing.T) {
 	}
 }
 
-// failed is what the workload is told of a send with this error.
+// failed returns the event that the workload receives for a send that fails with err.
 func failed(err error) (told workload.Event) {
 	s := &send{Effect: publish(time.Hour), timer: time.NewTimer(time.Hour), report: func(e workload.Event) { told = e }}
 	s.end(nil, err)

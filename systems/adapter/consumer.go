@@ -11,25 +11,25 @@ import (
 )
 
 const (
-	// again is the pause before a lost connection is made again, if the workload
-	// does not say.
-	again = 100 * time.Millisecond
+	// minReconnectDelay is the shortest delay before a consumer reconnects. The workload
+	// may configure a longer one.
+	minReconnectDelay = 100 * time.Millisecond
 
-	// answerWithin is how long a call may take that answers a delivery.
-	answerWithin = 2 * time.Second
+	// answerTimeout limits each call that finishes, requeues or touches a delivery.
+	answerTimeout = 2 * time.Second
 
-	// stopWithin is how long an orderly end may take.
-	stopWithin = 2 * time.Second
+	// stopTimeout limits a graceful stop.
+	stopTimeout = 2 * time.Second
 )
 
-// Read connects to a system, to the given broker if it does not choose itself, and
-// hands its deliveries to c until ctx ends or the connection is lost. It is called
-// again then, with the next broker. When ctx has ended it has to wait for
-// c.Settled before it closes the connection, for what came is still answered.
+// Read connects to the given broker, unless the library chooses brokers itself, and passes
+// deliveries to c until ctx is done or the connection is lost. After a lost connection it
+// is called again with the next broker. When ctx is done, Read must wait for c.Settled
+// before it closes the connection, so that outstanding deliveries can still be finished.
 type Read func(ctx context.Context, c *Consumer, to workload.Broker) error
 
-// Answer tells the system what becomes of a delivery: FxFinish, FxRequeue or
-// FxTouch. When it fails, the system will find out by itself.
+// Answer sends the workload's response to a delivery (FxFinish, FxRequeue or FxTouch) to
+// the system. A failed call is not retried: redelivery is left to the system.
 type Answer func(ctx context.Context, e workload.Effect) error
 
 // Consumer is the workload.Client of a consumer.
@@ -38,24 +38,26 @@ type Consumer struct {
 	workload.ClientConfig
 	report func(workload.Event)
 
-	reading context.Context // ends with Stop
+	reading context.Context // cancelled by Stop
 	stop    context.CancelFunc
 	settled chan struct{}
 
-	mu      sync.Mutex
-	changed *sync.Cond // for what follows
-	token   uint64     // of the last delivery
-	open    map[uint64]Answer
-	telling int // answers that are on their way to the system
-	leased  int // deliveries that the system gets no answer to, until their lease is over
-	ready   int // deliveries at a time
-	over    bool
+	mu        sync.Mutex
+	changed   *sync.Cond // signals changes to the fields below
+	token     uint64     // token of the latest delivery
+	open      map[uint64]Answer
+	answering int // number of Answer calls in progress
+	leased    int // number of abandoned deliveries whose lease has not expired
+	ready     int // maximum number of deliveries in flight
+	stopped   bool
 }
 
 // NewConsumer returns the client of a consumer.
 func NewConsumer(config workload.ClientConfig, report func(workload.Event), read Read) *Consumer {
 	links := NewLinks(func(e workload.Event) {
-		e.Answerable = true // a dropped delivery would keep its place for ever, and hold commits up
+		// Deliveries can still be answered after a disconnect. A dropped delivery would
+		// hold its in-flight slot forever and block offset commits.
+		e.Answerable = true
 		report(e)
 	})
 	c := &Consumer{
@@ -65,13 +67,14 @@ func NewConsumer(config workload.ClientConfig, report func(workload.Event), read
 	c.changed = sync.NewCond(&c.mu)
 	c.reading, c.stop = context.WithCancel(context.Background())
 	context.AfterFunc(c.reading, c.settle)
-	go c.keep(read)
+	go c.readLoop(read)
 	return c
 }
 
-// keep reads until the end, whatever becomes of the connections.
-func (c *Consumer) keep(read Read) {
-	pause := max(time.Duration(c.Reconnect), again)
+// readLoop calls read until the consumer stops, moving to the next broker after each lost
+// connection.
+func (c *Consumer) readLoop(read Read) {
+	pause := max(time.Duration(c.Reconnect), minReconnectDelay)
 	for turn := 0; c.reading.Err() == nil; turn++ {
 		to := c.Brokers[turn%len(c.Brokers)]
 		err := read(c.reading, c, to)
@@ -88,13 +91,14 @@ func (c *Consumer) keep(read Read) {
 	c.report(workload.Event{Kind: workload.EvStop})
 }
 
-// Room waits until a delivery may come, and returns how many may; 0: no more will. One
-// takes up its place until the system has its answer, or its lease is over.
+// Room blocks until an in-flight slot is free and returns the number of free slots, or 0
+// once the consumer is stopping. A delivery holds its slot until the response to it is sent
+// or its lease expires.
 func (c *Consumer) Room() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for c.reading.Err() == nil {
-		if room := c.ready - len(c.open) - c.telling - c.leased; room > 0 {
+		if room := c.ready - len(c.open) - c.answering - c.leased; room > 0 {
 			return room
 		}
 		c.changed.Wait()
@@ -102,30 +106,31 @@ func (c *Consumer) Room() int {
 	return 0
 }
 
-// Deliver reports a delivery, to which it gives a token. What the workload makes of it
-// goes to answer; calls for several deliveries do not wait for each other.
+// Deliver assigns a token to a delivery and reports it to the workload. The workload's
+// responses are passed to the answer callback. Callbacks for different deliveries run
+// concurrently.
 func (c *Consumer) Deliver(d workload.Delivery, answer Answer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.over {
+	if c.stopped {
 		return
 	}
 	c.token++
 	d.Token = c.token
-	if len(c.Brokers) == 1 { // in a cluster only some systems tell
+	if len(c.Brokers) == 1 { // in a cluster, only some systems identify the delivering broker
 		d.Target = c.Brokers[0].Name
 	}
 	c.open[d.Token] = answer
 	c.report(workload.Event{Kind: workload.EvDelivery, Delivery: d})
 }
 
-// Settled is closed when all that came is answered, or nobody waits for it any
-// more.
+// Settled returns a channel that is closed after Stop, once every delivery has been
+// responded to or the stop timeout has expired.
 func (c *Consumer) Settled() <-chan struct{} { return c.settled }
 
-// Check implements workload.Limited. It refuses the effects on a connection, which belongs
-// to Read: hanging up, unsubscribing and not reading. Which of the others a system's Answer
-// and Read honour is for Implementing to say.
+// Check implements workload.Limited. It rejects the effects that act on the connection,
+// which Read owns: hanging up, unsubscribing and pausing reads. Use Implementing to declare
+// which of the other effects a system supports.
 func (c *Consumer) Check(e workload.Effect) error {
 	return check(e, target.Requeue, target.RequeueDelay, target.Forget, target.Touch, target.Credit)
 }
@@ -151,24 +156,25 @@ func (c *Consumer) Carry(e workload.Effect) {
 		c.abandon()
 		return
 	}
-	c.telling++
-	go c.tell(answer, e)
+	c.answering++
+	go c.sendAnswer(answer, e)
 }
 
-func (c *Consumer) tell(answer Answer, e workload.Effect) {
-	ctx, cancel := context.WithTimeout(context.Background(), answerWithin)
+func (c *Consumer) sendAnswer(answer Answer, e workload.Effect) {
+	ctx, cancel := context.WithTimeout(context.Background(), answerTimeout)
 	defer cancel()
 	err := answer(ctx, e)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.telling--
-	if err != nil && e.Kind != workload.FxTouch { // the message comes again, which is the system's affair
+	c.answering--
+	if err != nil && e.Kind != workload.FxTouch { // the system is responsible for redelivering the message
 		c.abandon()
 	}
 	c.changed.Broadcast()
 }
 
-// abandon leaves a delivery to the end of its lease.
+// abandon gives up on a delivery. Its in-flight slot stays occupied until its lease
+// expires.
 func (c *Consumer) abandon() {
 	c.leased++
 	time.AfterFunc(time.Duration(c.MsgTimeout), func() {
@@ -182,11 +188,11 @@ func (c *Consumer) abandon() {
 // Stop implements workload.Client.
 func (c *Consumer) Stop() { c.stop() }
 
-// settle waits after Stop until everything is answered, but not for ever.
+// settle runs after Stop and waits up to stopTimeout for all deliveries to be responded to.
 func (c *Consumer) settle() {
 	defer close(c.settled)
 	late := false
-	timer := time.AfterFunc(stopWithin, func() {
+	timer := time.AfterFunc(stopTimeout, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		late = true
@@ -195,9 +201,9 @@ func (c *Consumer) settle() {
 	defer timer.Stop()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.changed.Broadcast() // Room has to know
-	for len(c.open)+c.telling > 0 && !late {
+	c.changed.Broadcast() // wake Room so that it sees the stop
+	for len(c.open)+c.answering > 0 && !late {
 		c.changed.Wait()
 	}
-	c.over = true
+	c.stopped = true
 }

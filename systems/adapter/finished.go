@@ -7,22 +7,22 @@ import (
 	"time"
 )
 
-// Finished is how far a reader of a log is finished without a gap: the log keeps nothing
-// but that one position.
+// Finished tracks the offset below which a log consumer has finished every message.
+// Messages may finish out of order, but a log stores only this one committed offset.
 type Finished struct {
 	changed chan struct{}
 
 	mu   sync.Mutex
-	open []int64 // offsets that were handed over, ascending
-	next int64   // that follows the last one handed over
+	open []int64 // offsets that are delivered but not finished, ascending
+	next int64   // offset after the last delivered message
 }
 
-// FinishedTo returns that of a reader who begins at an offset.
+// FinishedTo returns a tracker for a consumer that starts reading at offset.
 func FinishedTo(offset int64) *Finished {
 	return &Finished{next: offset, changed: make(chan struct{}, 1)}
 }
 
-// Begin notes that the message at an offset is handed over.
+// Begin records that the message at offset was delivered.
 func (f *Finished) Begin(offset int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -30,30 +30,30 @@ func (f *Finished) Begin(offset int64) {
 	f.next = offset + 1
 }
 
-// Pass notes that there is nothing to hand over before an offset.
+// Pass advances the tracker to offset, skipping entries that are not for consumers.
 func (f *Finished) Pass(offset int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.next = offset
-	f.changes()
+	f.notifyChanged()
 }
 
-// End notes that it is finished.
+// End records that the message at offset is finished.
 func (f *Finished) End(offset int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.open = slices.DeleteFunc(f.open, func(o int64) bool { return o == offset })
-	f.changes()
+	f.notifyChanged()
 }
 
-func (f *Finished) changes() {
+func (f *Finished) notifyChanged() {
 	select {
 	case f.changed <- struct{}{}:
 	default:
 	}
 }
 
-// Position is the first offset that is not finished.
+// Position returns the first offset that is not finished.
 func (f *Finished) Position() int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -63,8 +63,9 @@ func (f *Finished) Position() int64 {
 	return f.next
 }
 
-// Commit has the position written down when more is finished, with a pause after each, and
-// once more when ctx ends. It returns then, or when that fails.
+// Commit calls write with the current Position whenever messages finish, and sleeps for
+// pause between calls. It returns when write fails, or after a final write when ctx is
+// done.
 func (f *Finished) Commit(ctx context.Context, pause time.Duration, write func(position int64) error) {
 	for last := false; !last; {
 		select {

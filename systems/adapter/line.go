@@ -10,67 +10,67 @@ import (
 	"pestle/workload"
 )
 
-// dialWithin is how long a connection may take to be made.
-const dialWithin = 3 * time.Second
+// dialTimeout limits one connection attempt.
+const dialTimeout = 3 * time.Second
 
-// Line is the connection over which a producer sends, for libraries that do not
-// make a lost one again: it is made when it is needed, at the next broker if one
-// refuses. Its fields are set before it is used, by several goroutines.
+// Line manages a producer's connection for libraries that do not reconnect by themselves.
+// It dials on demand, and tries the next broker if a dial fails. Set the exported fields
+// before first use; the methods are safe for concurrent use.
 type Line[C io.Closer] struct {
 	Links   *Links
 	Brokers []workload.Broker
 	Dial    func(ctx context.Context, to workload.Broker) (C, error)
 
-	mu   sync.Mutex
-	turn int // of the broker that it goes to
-	made bool
-	conn C
-	life int // how many were made
+	mu         sync.Mutex
+	turn       int // index of the current broker, modulo len(Brokers)
+	connected  bool
+	conn       C
+	generation int // number of connections opened so far; identifies the current one
 }
 
-// Get returns the connection and its number, for Lost. Its error is one of those
-// that Refused makes: nothing was sent.
-func (l *Line[C]) Get(ctx context.Context) (conn C, life int, err error) {
+// Get returns the connection, dialing if necessary, and a generation number to pass to
+// Lost. Errors are marked with Refused, because nothing was sent.
+func (l *Line[C]) Get(ctx context.Context) (conn C, generation int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for range l.Brokers {
-		if l.made {
+		if l.connected {
 			break
 		}
 		if err = l.dial(ctx); err != nil {
 			l.turn++
 		}
 	}
-	if !l.made {
+	if !l.connected {
 		return conn, 0, Refused(fmt.Errorf("not sent: %w", err))
 	}
-	return l.conn, l.life, nil
+	return l.conn, l.generation, nil
 }
 
 func (l *Line[C]) dial(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, dialWithin)
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	to := l.Brokers[l.turn%len(l.Brokers)]
 	conn, err := l.Dial(ctx, to)
 	if err != nil {
 		return err
 	}
-	l.conn, l.made = conn, true
-	l.life++
+	l.conn, l.connected = conn, true
+	l.generation++
 	l.Links.Up(to.Name)
 	return nil
 }
 
-// Lost says that a connection is of no use any more. The next one goes to the next
-// broker.
-func (l *Line[C]) Lost(life int, why error) {
+// Lost closes the connection of the given generation, if it is still the current one. The
+// next Get dials the next broker.
+func (l *Line[C]) Lost(generation int, why error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.made || life != l.life {
+	if !l.connected || generation != l.generation {
 		return
 	}
-	l.made = false
+	l.connected = false
 	l.Links.Down(l.Brokers[l.turn%len(l.Brokers)].Name, why.Error())
 	l.turn++
-	go l.conn.Close() // may wait for the other side
+	go l.conn.Close() // Close may block on the broker
 }

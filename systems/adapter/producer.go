@@ -13,31 +13,30 @@ import (
 )
 
 const (
-	// atOnce is how many calls of a Publish may be under way. The workload has
-	// fewer sends open; the rest are calls that outlive their deadline.
-	atOnce = 64
+	// maxConcurrent limits concurrent Publish calls. It exceeds the workload's number of
+	// pending sends, to leave room for calls that outlive their deadline.
+	maxConcurrent = 64
 
-	// queued is how many sends may wait for that.
-	queued = 4096
+	// maxQueued limits the sends that wait for a Publish call to start.
+	maxQueued = 4096
 
-	// lateness is how long a call may go on after its deadline: what it comes to
-	// is known then, though late.
-	lateness = 5 * time.Second
+	// gracePeriod is how long a Publish call may continue after the send's deadline, so
+	// that a late outcome can still be reported.
+	gracePeriod = 5 * time.Second
 )
 
-// Publish sends the messages of an FxSend, all of them or none, and waits until
-// the system has confirmed them or ctx ends, which is some time after the
-// deadline. It returns the positions of the messages where the system tells them.
-// An error made by Refused says that nothing was stored, and nothing will be;
-// after any other nobody knows.
+// Publish sends the messages of an FxSend, all or none, and waits until the system
+// acknowledges them or ctx is done, which is some time after the send's deadline. It
+// returns the messages' positions if the system reports them. An error marked with Refused
+// means that nothing was or will be stored. After any other error the outcome is unknown.
 type Publish func(ctx context.Context, e workload.Effect) (positions []string, err error)
 
-// refusal is an error of a send that surely has no effect.
+// refusal wraps the error of a send that definitely had no effect.
 type refusal struct{ error }
 
 func (r refusal) Unwrap() error { return r.error }
 
-// Refused marks the error of a send that surely has no effect.
+// Refused marks err as the error of a send that definitely had no effect.
 func Refused(err error) error { return refusal{err} }
 
 // producer is the workload.Client of a producer.
@@ -47,16 +46,16 @@ type producer struct {
 	sends   chan *send
 }
 
-// NewProducer returns the client of a producer. Calls of publish do not wait for
-// each other.
+// NewProducer returns a producer client that sends with publish. It may call publish
+// concurrently.
 func NewProducer(report func(workload.Event), publish Publish) workload.Client {
-	p := &producer{report: report, publish: publish, sends: make(chan *send, queued)}
+	p := &producer{report: report, publish: publish, sends: make(chan *send, maxQueued)}
 	go p.run()
 	return p
 }
 
-// Check implements workload.Limited. A producer carries out sends only; whether its Publish
-// honours delays and batches is for Implementing to say.
+// Check implements workload.Limited. A producer accepts only sends. Use Implementing to
+// declare whether a system supports deferred and batched sends.
 func (p *producer) Check(e workload.Effect) error {
 	if err := check(e, target.Defer, target.Batch); err != nil || e.Kind == workload.FxSend {
 		return err
@@ -74,12 +73,12 @@ func (p *producer) Carry(e workload.Effect) {
 	p.sends <- s
 }
 
-// Stop implements workload.Client. It has nothing to end: the workload waits for
-// its sends.
+// Stop implements workload.Client. It reports EvStop immediately, because the workload
+// itself waits for pending sends.
 func (p *producer) Stop() { p.report(workload.Event{Kind: workload.EvStop}) }
 
 func (p *producer) run() {
-	places := make(chan struct{}, atOnce)
+	places := make(chan struct{}, maxConcurrent)
 	for s := range p.sends {
 		places <- struct{}{}
 		go func() {
@@ -87,31 +86,31 @@ func (p *producer) run() {
 			if !s.begin() {
 				return
 			}
-			ctx, cancel := context.WithTimeout(context.Background(), time.Duration(s.Deadline-stream.Now())+lateness)
+			ctx, cancel := context.WithTimeout(context.Background(), time.Duration(s.Deadline-stream.Now())+gracePeriod)
 			defer cancel()
 			s.end(p.publish(ctx, s.Effect))
 		}()
 	}
 }
 
-// send is a publish. It is answered when its deadline passes, if not before, and
-// then once more if there is more to say.
+// send tracks one publish. Its outcome is reported by its deadline at the latest, and once
+// more if a definite outcome arrives after the deadline.
 type send struct {
 	workload.Effect
 	report func(workload.Event)
 	timer  *time.Timer
 
-	mu    sync.Mutex
-	begun bool // it may arrive
-	told  bool // it was answered
-	late  bool // by its deadline
+	mu       sync.Mutex
+	begun    bool // Publish was called, so the message may reach the broker
+	reported bool // an outcome was reported to the workload
+	late     bool // the deadline passed before Publish returned
 }
 
-// begin marks the send as under way, unless its time has passed.
+// begin marks the send as started and returns true, unless its deadline has already passed.
 func (s *send) begin() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.begun = !s.told
+	s.begun = !s.reported
 	return s.begun
 }
 
@@ -119,17 +118,18 @@ func (s *send) expire() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
-	case s.told:
+	case s.reported:
 		return
 	case s.begun:
-		s.tell(workload.EvUnknown, "no answer in time", nil)
+		s.reportOutcome(workload.EvUnknown, "no answer in time", nil)
 	default:
-		s.tell(workload.EvFail, fmt.Sprintf("not sent: %d others wait for an answer", atOnce), nil)
+		s.reportOutcome(workload.EvFail, fmt.Sprintf("not sent: %d others wait for an answer", maxConcurrent), nil)
 	}
 	s.late = true
 }
 
-// end answers with what the call has come to.
+// end reports the result of the Publish call to the workload. After the deadline, it
+// reports only a definite outcome.
 func (s *send) end(positions []string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -141,13 +141,13 @@ func (s *send) end(positions []string, err error) {
 			kind = workload.EvFail
 		}
 	}
-	if !s.told || s.late && kind != workload.EvUnknown {
-		s.tell(kind, text, positions)
+	if !s.reported || s.late && kind != workload.EvUnknown {
+		s.reportOutcome(kind, text, positions)
 	}
 }
 
-func (s *send) tell(kind workload.EventKind, text string, positions []string) {
-	s.told = true
+func (s *send) reportOutcome(kind workload.EventKind, text string, positions []string) {
+	s.reported = true
 	for i, one := range s.Sends {
 		e := workload.Event{Kind: kind, ID: one.ID, Try: one.Try, Text: text}
 		if i < len(positions) {

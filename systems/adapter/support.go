@@ -9,8 +9,9 @@ import (
 	"pestle/workload"
 )
 
-// Needs lists the capabilities that a client must have to carry an effect out. It is empty
-// for what every client does: publish one message, and finish a delivery.
+// Needs returns the capabilities that a client needs to execute an effect. The list is
+// empty for the effects that every client supports: publishing one message and finishing a
+// delivery.
 func Needs(e workload.Effect) (needs []target.Capability) {
 	need := func(c target.Capability, when bool) {
 		if when {
@@ -42,9 +43,9 @@ func check(e workload.Effect, implemented ...target.Capability) error {
 	return nil
 }
 
-// mustSupport panics if a client is handed an effect that it has refused. Ignoring the
-// effect, or taking it for an acknowledgement, would make the history untrue and blame the
-// system under test.
+// mustSupport panics if the client does not support the effect. Ignoring the effect, or
+// treating it as an acknowledgement, would falsify the history and blame the system under
+// test.
 func mustSupport(c workload.Limited, e workload.Effect) {
 	if err := c.Check(e); err != nil {
 		panic(err)

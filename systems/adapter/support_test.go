@@ -9,7 +9,7 @@ import (
 	"pestle/workload"
 )
 
-// refuses checks that a client refuses an effect, and panics if it is handed it anyway.
+// refuses checks that a client's Check rejects an effect and that its Carry panics on it.
 func refuses(t *testing.T, c workload.Client, e workload.Effect) {
 	t.Helper()
 	if err := c.(workload.Limited).Check(e); !errors.Is(err, errors.ErrUnsupported) {
@@ -23,7 +23,7 @@ func refuses(t *testing.T, c workload.Client, e workload.Effect) {
 	c.Carry(e)
 }
 
-// An effect that is not implemented never reaches the system as an answer.
+// A consumer never forwards an unsupported effect to the system.
 func TestConsumerRefusesWhatItCannotDo(t *testing.T) {
 	r, answers := listen(t), make(chan workload.EffectKind, 10)
 	config := workload.ClientConfig{Channel: "a", InFlight: 1, Brokers: []workload.Broker{{Name: "broker-1"}}}
