@@ -1,8 +1,9 @@
-// Package artemis is ActiveMQ, in its newer line Artemis, as a system under test: one
-// broker, spoken to in AMQP 1.0.
+// Package artemis runs a single ActiveMQ Artemis broker as a system under test, over AMQP
+// 1.0.
 //
-// A topic is an address, and a channel a queue that gets all of it. Artemis tells no
-// position of a message; each has a name, which the producer gives to every try anew.
+// A topic is an Artemis address, and a channel is a queue that receives all messages of the
+// address. Artemis does not report message positions, so the producer gives each send
+// attempt a unique message ID that serves as its position.
 package artemis
 
 import (
@@ -27,8 +28,7 @@ import (
 	"pestle/workload"
 )
 
-// newest is the last release that its project has published as an archive where Maven
-// finds it.
+// newest is the latest Artemis release whose binary archive is available through Maven.
 const newest = "2.40.0"
 
 // System is ActiveMQ Artemis.
@@ -69,15 +69,16 @@ func (System) Install(ctx context.Context, dir, version string, progress io.Writ
 	return nil
 }
 
-// program returns the command that makes brokers.
+// program returns the path of the artemis command, which creates broker instances.
 func (s System) program() (string, error) { return systems.Program(s.Target, "bin/artemis") }
 
-// instanceOf is where a broker has its configuration and its own command.
+// instanceOf returns a broker's instance directory, which holds its configuration and start
+// script.
 func instanceOf(n systems.Node, at systems.Site) string {
 	return filepath.Join(at.Dir, "artemis", n.Name)
 }
 
-// Prepare implements systems.System. One port speaks every protocol.
+// Prepare implements systems.System. Each broker serves all protocols on one port.
 func (s System) Prepare(ctx context.Context, at systems.Site) error {
 	program, err := s.program()
 	if err != nil {
@@ -92,7 +93,7 @@ func (s System) Prepare(ctx context.Context, at systems.Site) error {
 			"create", instanceOf(n, at), "--silent", "--user", "pestle", "--password", "pestle", "--allow-anonymous",
 			"--host", host, "--default-port", port, "--data", at.Data(n), "--nio", "--no-autotune", "--no-web",
 			"--no-amqp-acceptor", "--no-mqtt-acceptor", "--no-stomp-acceptor", "--no-hornetq-acceptor",
-			"--java-options", "-Xms256M -Xmx512M -XX:TieredStopAtLevel=1", // which starts sooner
+			"--java-options", "-Xms256M -Xmx512M -XX:TieredStopAtLevel=1", // TieredStopAtLevel=1 speeds up JVM startup
 		}
 		if out, err := exec.CommandContext(ctx, program, append(args, s.Flags...)...).CombinedOutput(); err != nil {
 			return fmt.Errorf("configure %s: %w: %s", n.Name, err, out)
@@ -117,7 +118,8 @@ func liftDiskLimit(config string) error {
 	return os.WriteFile(config, maxDiskUsage.ReplaceAll(text, []byte("<max-disk-usage>100</max-disk-usage>")), 0o644)
 }
 
-// Command implements systems.System. The script becomes the broker.
+// Command implements systems.System. The start script execs the broker, so signals reach it
+// directly.
 func (s System) Command(n systems.Node, at systems.Site) (c systems.Command, err error) {
 	if _, err := s.program(); err != nil {
 		return c, err
@@ -127,27 +129,27 @@ func (s System) Command(n systems.Node, at systems.Site) (c systems.Command, err
 
 // Ready implements systems.System.
 func (System) Ready(ctx context.Context, n systems.Node) (ready bool, apart string) {
-	return ask(ctx, n, "isStarted", nil) == nil, ""
+	return manage(ctx, n, "isStarted", nil) == nil, ""
 }
 
 // Version implements systems.System.
 func (System) Version(ctx context.Context, n systems.Node) (version string) {
-	if err := ask(ctx, n, "getVersion", &version); err != nil {
+	if err := manage(ctx, n, "getVersion", &version); err != nil {
 		return "unknown: " + err.Error()
 	}
 	return version
 }
 
-// Create implements systems.System. An address is made with its first queue.
+// Create implements systems.System. Creating a queue also creates its address.
 func (System) Create(ctx context.Context, n systems.Node, topic, channel string) error {
 	if channel == "" {
-		return ask(ctx, n, "createAddress", nil, topic, "MULTICAST")
+		return manage(ctx, n, "createAddress", nil, topic, "MULTICAST")
 	}
 	queue, err := json.Marshal(map[string]any{"name": queueOf(topic, channel), "address": topic, "routing-type": "MULTICAST", "durable": true, "auto-delete": false})
 	if err != nil {
 		return err
 	}
-	return ask(ctx, n, "createQueue", nil, string(queue), true) // that it is there is no error
+	return manage(ctx, n, "createQueue", nil, string(queue), true) // true: succeed if the queue already exists
 }
 
 func queueOf(topic, channel string) string { return topic + "." + channel }
@@ -182,9 +184,10 @@ func (s System) Connect(_ string, config workload.ClientConfig, report func(work
 	return open(config, report, s.Settings["messages"] == "durable"), nil
 }
 
-// ask has a broker carry an operation out: a message to an address of its own, whose
-// answer comes to one that it makes for it.
-func ask(ctx context.Context, n systems.Node, operation string, out any, args ...any) error {
+// manage invokes a management operation on a broker and decodes the result into out. The
+// request is a message to the management address, and the response arrives at a temporary
+// address.
+func manage(ctx context.Context, n systems.Node, operation string, out any, args ...any) error {
 	l, err := dial(ctx, "harness", n.TCP)
 	if err != nil {
 		return err

@@ -12,7 +12,7 @@ import (
 	"pestle/workload"
 )
 
-// link is a connection with one session and, of a producer, one sender.
+// link is an AMQP connection with one session. A producer's link also has a sender.
 type link struct {
 	conn    *amqp.Conn
 	session *amqp.Session
@@ -49,7 +49,7 @@ func open(config workload.ClientConfig, report func(workload.Event), durable boo
 		if err != nil {
 			return nil, err
 		}
-		if l.sender, err = l.session.NewSender(ctx, "", nil); err != nil { // each message says where it goes
+		if l.sender, err = l.session.NewSender(ctx, "", nil); err != nil { // no fixed target: each message carries its own address
 			return nil, errors.Join(err, l.Close())
 		}
 		return l, nil
@@ -58,7 +58,7 @@ func open(config workload.ClientConfig, report func(workload.Event), durable boo
 }
 
 func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, error) {
-	l, life, err := p.line.Get(ctx)
+	l, generation, err := p.line.Get(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, er
 		state, err = receipt.Wait(ctx)
 	}
 	if err != nil {
-		p.line.Lost(life, err)
+		p.line.Lost(generation, err)
 		return nil, err
 	}
 	if err := outcome(state); err != nil {
@@ -102,7 +102,7 @@ func outcome(state amqp.DeliveryState) error {
 	return fmt.Errorf("not accepted: %T", state)
 }
 
-// read takes deliveries as they are pushed, no more than InFlight at a time.
+// read implements adapter.Read. The broker pushes deliveries, at most c.InFlight at a time.
 func read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 	l, err := dial(ctx, c.Name, to.Address)
 	if err != nil {
@@ -124,7 +124,7 @@ func read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 			return err
 		}
 		d := workload.Delivery{Attempts: 1, Body: m.GetData()}
-		if m.Header != nil { // without it all of it is zero
+		if m.Header != nil { // a missing header means a delivery count of 0
 			d.Attempts += int(m.Header.DeliveryCount)
 		}
 		if m.Properties != nil {
@@ -140,7 +140,7 @@ func answer(ctx context.Context, from *amqp.Receiver, m *amqp.Message, e workloa
 	case workload.FxFinish:
 		return from.AcceptMessage(ctx, m)
 	case workload.FxRequeue:
-		return from.ModifyMessage(ctx, m, &amqp.ModifyMessageOptions{DeliveryFailed: true}) // it counts
+		return from.ModifyMessage(ctx, m, &amqp.ModifyMessageOptions{DeliveryFailed: true}) // DeliveryFailed increments the delivery count
 	}
 	return nil // there are no leases to extend
 }

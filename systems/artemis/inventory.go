@@ -14,7 +14,7 @@ var _ systems.Inventory = System{}
 // queue is a row of the broker's list of queues.
 type queue struct {
 	Name        string      `json:"name"`
-	Left        json.Number `json:"messageCount"` // including those in flight
+	Left        json.Number `json:"messageCount"` // messages in the queue, including those in flight
 	AutoCreated any         `json:"autoCreated"`  // a boolean or a string, depending on the release
 }
 
@@ -23,7 +23,7 @@ const maxQueues = 1000
 
 func listQueues(ctx context.Context, n systems.Node) ([]queue, error) {
 	var answer string
-	if err := ask(ctx, n, "listQueues", &answer, "", 1, maxQueues); err != nil {
+	if err := manage(ctx, n, "listQueues", &answer, "", 1, maxQueues); err != nil {
 		return nil, err
 	}
 	var list struct {
@@ -43,7 +43,7 @@ func (System) Missing(ctx context.Context, n systems.Node, topic, channel string
 		return missingQueue(queues, queueOf(topic, channel))
 	}
 	var addresses []string
-	if err := ask(ctx, n, "getAddressNames", &addresses); err != nil || slices.Contains(addresses, topic) {
+	if err := manage(ctx, n, "getAddressNames", &addresses); err != nil || slices.Contains(addresses, topic) {
 		return "", err
 	}
 	return "there is no such address", nil
