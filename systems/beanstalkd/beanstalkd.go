@@ -1,9 +1,9 @@
-// Package beanstalkd is beanstalkd as a system under test: one server.
+// Package beanstalkd runs a single beanstalkd server as a system under test.
 //
-// It knows no topics, only queues of jobs, its tubes. So each channel of a topic is a
-// tube, and a producer puts a job into each. A job has another id in each tube, and
-// ids begin anew when a server starts empty: the position of a message is a name that
-// the producer gives to every try, as the first line of the job.
+// beanstalkd has no topics, only job queues called tubes. Each channel is therefore a tube,
+// and a producer puts a copy of each message into every tube. Job IDs differ between tubes
+// and restart when a server starts empty, so they cannot serve as positions. Instead, the
+// producer writes a unique name for each send attempt as the first line of the job.
 package beanstalkd
 
 import (
@@ -27,9 +27,9 @@ import (
 	"pestle/workload"
 )
 
-// largest is the size of a job that a server takes, in bytes: a message of the largest
-// kind, and its name.
-const largest = 2 << 20
+// maxJobSize is the server's job size limit in bytes. It fits the workload's largest
+// message plus the name line.
+const maxJobSize = 2 << 20
 
 // System is beanstalkd.
 type System struct {
@@ -57,7 +57,7 @@ func (System) Install(ctx context.Context, dir, version string, progress io.Writ
 	return debian.Unpack(ctx, dir, version, progress, "beanstalkd")
 }
 
-// Command implements systems.System. All of its configuration is in the arguments.
+// Command implements systems.System. The server is configured entirely by flags.
 func (s System) Command(n systems.Node, at systems.Site) (c systems.Command, err error) {
 	program := "beanstalkd"
 	if dir, ok := systems.Installed(s.Kind, s.Target.Version); ok {
@@ -72,7 +72,7 @@ func (s System) Command(n systems.Node, at systems.Site) (c systems.Command, err
 	if err != nil {
 		return c, fmt.Errorf("address of %s: %w", n.Name, err)
 	}
-	c.Args = []string{program, "-l", host, "-p", port, "-z", strconv.Itoa(largest)}
+	c.Args = []string{program, "-l", host, "-p", port, "-z", strconv.Itoa(maxJobSize)}
 	switch s.Settings["binlog"] {
 	case "always":
 		c.Args = append(c.Args, "-b", at.Data(n), "-f", "0")
@@ -83,8 +83,8 @@ func (s System) Command(n systems.Node, at systems.Site) (c systems.Command, err
 	return c, nil
 }
 
-// Ready implements systems.System. A server does not listen before it has read its
-// log, and takes nothing once it was told to end.
+// Ready implements systems.System. A server listens only after it has replayed its binlog,
+// and rejects new jobs while it is draining.
 func (System) Ready(ctx context.Context, n systems.Node) (ready bool, apart string) {
 	about, err := stats(ctx, n)
 	return err == nil && about["draining"] == "false", ""
@@ -100,16 +100,17 @@ func (System) Version(ctx context.Context, n systems.Node) string {
 }
 
 func stats(ctx context.Context, n systems.Node) (about map[string]string, err error) {
-	err = ask(ctx, n, func(c *beanstalk.Conn) error {
+	err = withConn(ctx, n, func(c *beanstalk.Conn) error {
 		about, err = c.Stats()
 		return err
 	})
 	return about, err
 }
 
-// ask does something over a connection of its own.
-func ask(ctx context.Context, n systems.Node, do func(*beanstalk.Conn) error) error {
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+// withConn calls do with a new connection to the node, and closes the connection
+// afterwards.
+func withConn(ctx context.Context, n systems.Node, do func(*beanstalk.Conn) error) error {
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	l, err := dial(ctx, n.TCP)
 	if err != nil {
@@ -124,7 +125,8 @@ func (System) Connect(_ string, config workload.ClientConfig, report func(worklo
 	return open(config, report), nil
 }
 
-// Create implements systems.System: a tube is there as soon as somebody names it.
+// Create implements systems.System. It only checks that the server responds, because
+// beanstalkd creates a tube on first use.
 func (System) Create(ctx context.Context, n systems.Node, _, _ string) error {
 	_, err := stats(ctx, n)
 	return err
@@ -132,12 +134,13 @@ func (System) Create(ctx context.Context, n systems.Node, _, _ string) error {
 
 func tubeOf(topic, channel string) string { return topic + "." + channel }
 
-// Survey implements systems.System. A tube that nobody uses is gone once it is empty.
+// Survey implements systems.System. beanstalkd deletes a tube once it is empty and no
+// client uses it.
 func (System) Survey(ctx context.Context, nodes []systems.Node, topic string) history.Survey {
 	found := history.Survey{}
 	for _, n := range nodes {
 		left := map[string]int64{}
-		err := ask(ctx, n, func(c *beanstalk.Conn) error {
+		err := withConn(ctx, n, func(c *beanstalk.Conn) error {
 			tubes, err := c.ListTubes()
 			for _, tube := range tubes {
 				channel, ok := strings.CutPrefix(tube, tubeOf(topic, ""))
@@ -170,7 +173,8 @@ func (System) Replace(context.Context, []systems.Node, systems.Node, systems.Nod
 	return fmt.Errorf("%w: beanstalkd has no cluster", systems.ErrRefused)
 }
 
-// seconds is what beanstalkd makes of a time: whole seconds, and never less.
+// seconds rounds a duration in nanoseconds up to whole seconds, the unit that beanstalkd
+// uses.
 func seconds(ns int64) time.Duration {
 	return (time.Duration(ns) + time.Second - 1).Truncate(time.Second)
 }

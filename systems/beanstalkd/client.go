@@ -19,32 +19,33 @@ import (
 )
 
 const (
-	answerWithin = 3 * time.Second
+	responseTimeout = 3 * time.Second
 
-	// lookEvery is the pause of a consumer that found nothing. It never waits at the
-	// server, which would take no answers to other jobs over that connection meanwhile.
-	lookEvery = 20 * time.Millisecond
+	// pollInterval is how long a consumer sleeps after it finds no job. The consumer polls
+	// because a blocking reserve would stop the connection from finishing other jobs.
+	pollInterval = 20 * time.Millisecond
 )
 
-// link is a connection over which one thing is done at a time: the library's calls
-// know no deadline, and wait for ever for one that was given up.
+// link is a connection that runs one call at a time. The library's calls have no deadline,
+// and would wait forever behind an abandoned call.
 type link struct {
 	net.Conn
 	client *beanstalk.Conn
 
 	mu     sync.Mutex
-	broken error // why nothing can be done any more
+	broken error // the error that made the connection unusable, or nil
 }
 
 func dial(ctx context.Context, address string) (*link, error) {
-	conn, err := (&net.Dialer{Timeout: answerWithin}).DialContext(ctx, "tcp", address)
+	conn, err := (&net.Dialer{Timeout: responseTimeout}).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
 	return &link{Conn: conn, client: beanstalk.NewConn(conn)}, nil
 }
 
-// do makes a call, which ends with ctx. The error is a refusal when nothing was sent.
+// do runs call on the connection with ctx's deadline. If nothing was sent, the error is
+// marked with adapter.Refused.
 func (l *link) do(ctx context.Context, call func(*beanstalk.Conn) error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -59,20 +60,21 @@ func (l *link) do(ctx context.Context, call func(*beanstalk.Conn) error) error {
 	if err = l.SetDeadline(until); err == nil {
 		err = call(l.client)
 	}
-	if err != nil && !answered(err) { // an answer that comes late would be taken for the next one
+	if err != nil && !isServerResponse(err) { // close, or a late response would be matched to the next call
 		l.broken = err
 		l.Close()
 	}
 	return err
 }
 
-// noes are the answers after which a put has stored nothing.
-var noes = []error{beanstalk.ErrDraining, beanstalk.ErrJobTooBig, beanstalk.ErrOOM}
+// putRejections are the server responses that mean a put stored nothing.
+var putRejections = []error{beanstalk.ErrDraining, beanstalk.ErrJobTooBig, beanstalk.ErrOOM}
 
-// answered tells whether an error is what the server said.
-func answered(err error) bool {
+// isServerResponse reports whether err is an error response from the server rather than a
+// connection failure.
+func isServerResponse(err error) bool {
 	said := func(one error) bool { return errors.Is(err, one) }
-	return slices.ContainsFunc(noes, said) || said(beanstalk.ErrTimeout) || said(beanstalk.ErrDeadline) || said(beanstalk.ErrNotFound)
+	return slices.ContainsFunc(putRejections, said) || said(beanstalk.ErrTimeout) || said(beanstalk.ErrDeadline) || said(beanstalk.ErrNotFound)
 }
 
 type producer struct {
@@ -90,10 +92,10 @@ func open(config workload.ClientConfig, report func(workload.Event)) workload.Cl
 	return adapter.Implementing(adapter.NewProducer(report, p.publish), target.Defer)
 }
 
-// publish puts a job into the tube of each channel. It is refused only if the first
-// one is: what is in one tube comes.
+// publish puts a job into the tube of each channel. The send counts as refused only if the
+// first put is refused, because a job in any tube will be delivered.
 func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, error) {
-	l, life, err := p.line.Get(ctx)
+	l, generation, err := p.line.Get(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -108,20 +110,20 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, er
 		switch {
 		case err == nil:
 			continue
-		case !answered(err):
-			p.line.Lost(life, err)
+		case !isServerResponse(err):
+			p.line.Lost(generation, err)
 		default:
 			err = adapter.Refused(err)
 		}
 		if i > 0 {
-			err = fmt.Errorf("in %d tubes of %d: %s", i, len(p.Channels), err.Error()) // no refusal any more
+			err = fmt.Errorf("in %d tubes of %d: %s", i, len(p.Channels), err.Error()) // drops the Refused mark: some tubes have the job
 		}
 		return nil, err
 	}
 	return []string{name}, nil
 }
 
-// read reserves one job after the other.
+// read implements adapter.Read. It reserves jobs one at a time.
 func read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 	l, err := dial(ctx, to.Address)
 	if err != nil {
@@ -130,13 +132,13 @@ func read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 	defer l.Close()
 	for c.Room() > 0 {
 		err := l.reserve(c)
-		if err != nil && !answered(err) {
+		if err != nil && !isServerResponse(err) {
 			return err
 		}
 		c.Up(to.Name)
-		if err != nil { // there is none
+		if err != nil { // no job is ready
 			select {
-			case <-time.After(lookEvery):
+			case <-time.After(pollInterval):
 			case <-ctx.Done():
 			}
 		}
@@ -145,10 +147,11 @@ func read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 	return nil
 }
 
-// reserve delivers the next job.
+// reserve reserves the next job and delivers it to the workload.
 func (l *link) reserve(c *adapter.Consumer) error {
-	// It does not end with the consumer: what the answer has would be lost for a lease.
-	ctx, cancel := context.WithTimeout(context.Background(), answerWithin)
+	// Do not cancel this call when the consumer stops: a job reserved by an abandoned call
+	// would be unavailable until its lease expired.
+	ctx, cancel := context.WithTimeout(context.Background(), responseTimeout)
 	defer cancel()
 	return l.do(ctx, func(server *beanstalk.Conn) error {
 		id, job, err := beanstalk.NewTubeSet(server, tubeOf(c.Topic, c.Channel)).Reserve(0)

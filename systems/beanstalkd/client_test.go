@@ -11,16 +11,16 @@ import (
 	"pestle/workload"
 )
 
-// A message goes into a tube for each channel: it is acked when it is in all of them,
-// and refused only when it is in none.
+// A message is put into one tube per channel. It is acknowledged if every put succeeds, and
+// refused only if no tube stored it.
 func TestOutcomes(t *testing.T) {
 	for answers, want := range map[string]workload.EventKind{
 		"INSERTED 1, INSERTED 2": workload.EvAck,
 		"DRAINING":               workload.EvFail,
 		"JOB_TOO_BIG":            workload.EvFail,
 		"INSERTED 1, DRAINING":   workload.EvUnknown,
-		"INSERTED 1, BURIED 2":   workload.EvUnknown, // it is in memory only
-		"INSERTED 1":             workload.EvUnknown, // and the connection is lost
+		"INSERTED 1, BURIED 2":   workload.EvUnknown, // a buried job exists only in memory
+		"INSERTED 1":             workload.EvUnknown, // the connection drops before the second response
 		"":                       workload.EvUnknown,
 	} {
 		t.Run(answers, func(t *testing.T) {
@@ -42,7 +42,8 @@ func TestOutcomes(t *testing.T) {
 	}
 }
 
-// serve answers the puts of one connection, and then ends it.
+// serve starts a mock server that sends the given responses to the puts on one connection,
+// and then closes it.
 func serve(t *testing.T, answers string) (address string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -66,7 +67,7 @@ func serve(t *testing.T, answers string) (address string) {
 			case use:
 				err = c.PrintfLine("USING %s", tube)
 			default:
-				_, _ = c.ReadLine() // the job, up to its message
+				_, _ = c.ReadLine() // skip the job's name line
 				_, _ = c.ReadLine()
 				err = c.PrintfLine("%s", left[0])
 				left = left[1:]
