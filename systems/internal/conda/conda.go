@@ -1,5 +1,5 @@
-// Package conda takes programs from conda-forge for one user: they and all that they need
-// lie in one directory, and no service starts.
+// Package conda installs packages from conda-forge for the current user. A package and all
+// its dependencies go into one directory, and no service is started.
 //
 //	err := conda.Install(ctx, dir, progress, "rabbitmq-server", "4.2.5")
 //	exec.Command(filepath.Join(dir, "bin/rabbitmq-server"))
@@ -13,12 +13,13 @@ import (
 	"os/exec"
 )
 
-// Advice tells the user how to get a release of a system when apt has no suitable one.
+// Advice returns a hint on how to install a system from conda-forge, for use when apt has
+// no suitable release.
 func Advice(system, example string) string {
 	return fmt.Sprintf("pestle systems install %[1]s@VERSION (for example %[1]s@%[2]s) fetches a release from conda-forge, with micromamba, mamba or conda", system, example)
 }
 
-// Install puts a release of a package into a directory that is not there yet.
+// Install installs a version of a package into dir, which must not exist yet.
 func Install(ctx context.Context, dir string, progress io.Writer, pkg, version string) error {
 	for _, name := range []string{"micromamba", "mamba", "conda"} {
 		program, err := exec.LookPath(name)

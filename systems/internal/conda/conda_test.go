@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// Whichever of the programs is there is asked for the packages, and for nothing of other
-// channels.
+// Install uses whichever conda client is on PATH, and restricts it to the conda-forge
+// channel.
 func TestInstall(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("PATH", dir)

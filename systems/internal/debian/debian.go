@@ -1,5 +1,5 @@
-// Package debian takes programs out of Debian's packages for one user: nothing is
-// installed, no script of a package runs, and no service starts.
+// Package debian extracts Debian packages into a directory for the current user. It
+// installs nothing system-wide, runs no package scripts and starts no service.
 //
 //	version, err := debian.Newest(ctx, "redis-server")
 //	err = debian.Unpack(ctx, dir, version, progress, "redis-server", "redis-tools")
@@ -19,39 +19,38 @@ import (
 	"strings"
 )
 
-// Libraries is an environment variable by which programs find the libraries that
-// were unpacked with them.
+// Libraries returns the LD_LIBRARY_PATH setting that lets binaries unpacked in dir find
+// their shared libraries.
 func Libraries(dir string) string {
-	found, _ := filepath.Glob(filepath.Join(dir, "usr/lib/*-linux-gnu*")) // the pattern is right
+	found, _ := filepath.Glob(filepath.Join(dir, "usr/lib/*-linux-gnu*")) // Glob fails only on a malformed pattern
 	return "LD_LIBRARY_PATH=" + strings.Join(found, ":")
 }
 
-// offer is a version of a package that this machine's lists have.
-type offer struct {
-	full     string // 5:7.0.15-1~deb12u10
-	upstream string // 7.0.15
+// candidate is a version of a package that is available in apt's package lists.
+type candidate struct {
+	full     string // Debian version, such as 5:7.0.15-1~deb12u10
+	upstream string // upstream version, such as 7.0.15
 }
 
-// Newest returns the newest version of a package that is to be had, as those who
-// made the program count.
+// Newest returns the newest upstream version of a package that apt offers.
 func Newest(ctx context.Context, name string) (string, error) {
-	offers, err := offersOf(ctx, name)
+	offers, err := listCandidates(ctx, name)
 	if err != nil {
 		return "", err
 	}
 	return offers[0].upstream, nil
 }
 
-// offersOf lists them, the newest first.
-func offersOf(ctx context.Context, name string) (offers []offer, err error) {
+// listCandidates returns the versions of a package that apt offers, newest first.
+func listCandidates(ctx context.Context, name string) (offers []candidate, err error) {
 	out, err := exec.CommandContext(ctx, "apt-cache", "madison", name).Output()
 	if err != nil {
 		return nil, fmt.Errorf("ask apt for %s, which needs Debian or Ubuntu: %w", name, err)
 	}
-	for line := range strings.Lines(string(out)) { // " name | version | where"
+	for line := range strings.Lines(string(out)) { // each line is " name | version | source"
 		if fields := strings.Split(line, "|"); len(fields) == 3 {
 			full := strings.TrimSpace(fields[1])
-			offers = append(offers, offer{full, upstreamOf(full)})
+			offers = append(offers, candidate{full, upstreamOf(full)})
 		}
 	}
 	if len(offers) == 0 {
@@ -75,11 +74,11 @@ func upstreamOf(full string) string {
 // Dependencies whose names match a pattern in bundled (see path.Match) are extracted even
 // if the machine has them.
 func Unpack(ctx context.Context, dir, version string, progress io.Writer, name string, bundled ...string) error {
-	offers, err := offersOf(ctx, name)
+	offers, err := listCandidates(ctx, name)
 	if err != nil {
 		return err
 	}
-	at := slices.IndexFunc(offers, func(o offer) bool { return o.upstream == version })
+	at := slices.IndexFunc(offers, func(o candidate) bool { return o.upstream == version })
 	if at < 0 {
 		var all []string
 		for _, o := range offers {
@@ -116,7 +115,7 @@ func toInstall(ctx context.Context, args ...string) (packages []string, err erro
 	if err != nil {
 		return nil, fmt.Errorf("ask apt for the dependencies of %s: %w: %s", strings.Join(args, " "), err, out)
 	}
-	for line := range strings.Lines(string(out)) { // "Inst name (version …"
+	for line := range strings.Lines(string(out)) { // package lines start with "Inst name (version"
 		if words := strings.Fields(line); len(words) > 1 && words[0] == "Inst" {
 			packages = append(packages, words[1])
 		}
@@ -138,7 +137,8 @@ func unpack(ctx context.Context, dir string, packages []string, progress io.Writ
 		}
 		return nil
 	}
-	// Root's downloads are done by another user, who cannot write here.
+	// When run as root, apt downloads as a sandbox user that cannot write to this
+	// directory. Disable that.
 	if err := run("apt-get", append([]string{"-o", "APT::Sandbox::User=root", "download"}, packages...)...); err != nil {
 		return err
 	}

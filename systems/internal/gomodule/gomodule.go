@@ -1,5 +1,5 @@
-// Package gomodule builds programs from the source of Go modules, for one user: nothing
-// is installed but what Go keeps in its caches.
+// Package gomodule builds binaries from Go modules for the current user. It writes only to
+// the output directory and to Go's caches.
 //
 //	version, err := gomodule.Newest(ctx, "github.com/nsqio/nsq")
 //	err = gomodule.Build(ctx, dir, "github.com/nsqio/nsq", version, "./apps/nsqd", progress)
@@ -19,15 +19,15 @@ import (
 
 // Newest returns the version of a module's newest release.
 func Newest(ctx context.Context, module string) (string, error) {
-	found, err := ask(ctx, "list", "-m", "-json", module+"@latest")
+	found, err := queryModule(ctx, "list", "-m", "-json", module+"@latest")
 	return strings.TrimPrefix(found.Version, "v"), err
 }
 
-// Build puts a program of a module into dir, by a newer Go where the release asks for
-// one. It is built in the module's own folder, since "go install" refuses modules that
-// replace others.
+// Build compiles one of a module's commands into dir, with a newer Go toolchain if the
+// release requires one. It builds inside the module's source directory, because "go
+// install" rejects modules that have replace directives.
 func Build(ctx context.Context, dir, module, version, program string, progress io.Writer) error {
-	source, err := ask(ctx, "mod", "download", "-json", module+"@v"+version)
+	source, err := queryModule(ctx, "mod", "download", "-json", module+"@v"+version)
 	if err != nil {
 		return err
 	}
@@ -39,10 +39,11 @@ func Build(ctx context.Context, dir, module, version, program string, progress i
 	return nil
 }
 
-// about is what Go says of a module. Error is its reason not to load it.
-type about struct{ Version, Dir, Error string }
+// moduleInfo is the go command's JSON description of a module. Error is set if the module
+// could not be loaded.
+type moduleInfo struct{ Version, Dir, Error string }
 
-func ask(ctx context.Context, args ...string) (found about, err error) {
+func queryModule(ctx context.Context, args ...string) (found moduleInfo, err error) {
 	var said bytes.Buffer
 	cmd := command(ctx, args...)
 	cmd.Stderr = &said

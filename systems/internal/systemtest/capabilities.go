@@ -10,21 +10,22 @@ import (
 )
 
 const (
-	// delay is asked for in deferrals and requeues. Some systems count in whole seconds.
+	// delay is the delay used for deferred publishes and requeues. Some systems support
+	// only whole seconds.
 	delay = time.Second
 
 	// largest is the size of the workload's largest message.
 	largest = 1 << 20
 )
 
-// trial is a producer and a consumer of a running system.
+// trial holds the producer and consumer that test a running system's capabilities.
 type trial struct {
 	producer, consumer client
-	counter            uint64 // of the last message
+	counter            uint64 // counter of the last published message
 }
 
-// capabilities checks on the real system that each effect which its clients accept does
-// what the history would record.
+// capabilities checks against the real system that every effect its clients accept behaves
+// as the history would record it.
 func (s *site) capabilities(producer client) {
 	t := &trial{producer: producer, counter: 100}
 	t.consumer = s.connect(workload.ClientConfig{Name: "consumer-1", Topic: "orders", Channel: "shared", InFlight: 10, MsgTimeout: int64(2 * time.Second)})
@@ -44,14 +45,15 @@ func (s *site) capabilities(producer client) {
 			s.Errorf("a message deferred by %v came after %v", delay, waited)
 		}
 	}
-	t.comesAgain(0, workload.Effect{Kind: workload.FxRequeue})
-	t.comesAgain(delay, workload.Effect{Kind: workload.FxRequeue, Delay: int64(delay)})
-	t.comesAgain(0, workload.Effect{Kind: workload.FxTouch}, workload.Effect{Kind: workload.FxForget})
+	t.checkRedelivery(0, workload.Effect{Kind: workload.FxRequeue})
+	t.checkRedelivery(delay, workload.Effect{Kind: workload.FxRequeue, Delay: int64(delay)})
+	t.checkRedelivery(0, workload.Effect{Kind: workload.FxTouch}, workload.Effect{Kind: workload.FxForget})
 }
 
-// comesAgain checks, if the consumer accepts the answers, that none of them acknowledges a
-// message, and that the message stays away for at least the given time.
-func (t *trial) comesAgain(least time.Duration, answers ...workload.Effect) {
+// checkRedelivery responds to a delivery with the given effects, and checks that the
+// message is redelivered, no sooner than least. It does nothing if the consumer does not
+// support the effects.
+func (t *trial) checkRedelivery(least time.Duration, answers ...workload.Effect) {
 	for _, e := range answers {
 		if !t.consumer.accepts(e) {
 			return
@@ -86,7 +88,7 @@ func (t *trial) publish(messages, size int) workload.Effect {
 	return e
 }
 
-// send carries a publish out, expects an ack for each message, and returns the bodies.
+// send executes a publish, expects an ack for each message, and returns the message bodies.
 func (t *trial) send(e workload.Effect) (bodies [][]byte) {
 	e.Deadline = stream.Now() + int64(patience)
 	t.producer.Carry(e)
@@ -103,7 +105,8 @@ func (t *trial) send(e workload.Effect) (bodies [][]byte) {
 	return bodies
 }
 
-// receive waits for the delivery of a message, and finishes all others.
+// receive waits for the delivery with the given body, and finishes any other deliveries
+// that arrive first.
 func (t *trial) receive(body []byte) workload.Delivery {
 	for {
 		d := t.consumer.wait(workload.EvDelivery).Delivery

@@ -1,6 +1,6 @@
-// Package systemtest tries the folder of a system under test out: on real nodes,
-// with its own client, and with a kill in the middle. Where the system is not
-// installed the test is skipped, and says how to get it.
+// Package systemtest is an integration test shared by all system adapters. It starts real
+// nodes, uses the adapter's client, and kills the nodes midway. If the system is not
+// installed, the test is skipped with installation instructions.
 //
 //	func TestSystem(t *testing.T) {
 //		systemtest.Run(t, nats.System{Target: target.Target{Kind: "nats"}.Complete()}, 1, workload.FxRequeue)
@@ -25,10 +25,10 @@ import (
 	"pestle/workload"
 )
 
-// patience is how long what must come is waited for.
+// patience is the timeout for events that the test expects.
 const patience = 2 * time.Minute
 
-// site is a system that runs for a test.
+// site is a running instance of the system under test.
 type site struct {
 	*testing.T
 	systems.System
@@ -36,9 +36,10 @@ type site struct {
 	running map[string]*exec.Cmd
 }
 
-// Run has a system of so many nodes take messages, deliver them, get one back (by
-// FxRequeue or, where it knows nothing but leases, FxForget; a log gets none: FxFinish),
-// and keep those that are left over the kill of all its nodes.
+// Run starts a system with the given number of nodes. It checks that the system accepts,
+// delivers and redelivers messages, and that unfinished messages survive a kill of all
+// nodes. back is the effect that triggers the redelivery: FxRequeue, FxForget for a system
+// that has only leases, or FxFinish for a log, which does not redeliver.
 func Run(t *testing.T, system systems.System, nodes int, back workload.EffectKind) {
 	s := &site{T: t, System: system, running: map[string]*exec.Cmd{}}
 	s.Dir = t.TempDir()
@@ -62,7 +63,7 @@ func Run(t *testing.T, system systems.System, nodes int, back workload.EffectKin
 		t.Errorf("its version is %q", version)
 	}
 	s.eventually("make the topic", func(ctx context.Context) error { return system.Create(ctx, s.Nodes[0], "orders", "") })
-	for range 2 { // that it is there is no error
+	for range 2 { // creating an existing channel must succeed
 		s.eventually("make a channel", func(ctx context.Context) error { return system.Create(ctx, s.Nodes[0], "orders", "shared") })
 	}
 
@@ -75,7 +76,7 @@ func Run(t *testing.T, system systems.System, nodes int, back workload.EffectKin
 	consumer := s.connect(workload.ClientConfig{Name: "consumer-1", Topic: "orders", Channel: "shared", InFlight: 2, MsgTimeout: int64(5 * time.Second)})
 	first := consumer.delivery(1)
 	consumer.Carry(workload.Effect{Kind: back, Token: first.Token})
-	more := 4 // the one that came back among them, and no other twice
+	more := 4 // deliveries still expected: three new messages and the redelivery
 	if back == workload.FxFinish {
 		more--
 	}
@@ -85,15 +86,15 @@ func Run(t *testing.T, system systems.System, nodes int, back workload.EffectKin
 			t.Errorf("%q came from %s for the %d. time; message 1 was at %s and given back once", d.Body, d.Position, d.Attempts, first.Position)
 		}
 	}
-	s.left(0)
+	s.waitForBacklog(0)
 	consumer.stop()
 
 	producer.publish(5)
-	s.left(1)
+	s.waitForBacklog(1)
 	s.kill()
 	s.up()
 	consumer = s.connect(workload.ClientConfig{Name: "consumer-1", Topic: "orders", Channel: "shared", InFlight: 2, MsgTimeout: int64(5 * time.Second)})
-	for string(consumer.finish().Body) != "message 5" { // what was finished a moment before may come again
+	for string(consumer.finish().Body) != "message 5" { // messages finished just before the kill may be redelivered
 	}
 	s.eventually("finish all", func(ctx context.Context) error {
 		for len(consumer.events) > 0 {
@@ -101,18 +102,19 @@ func Run(t *testing.T, system systems.System, nodes int, back workload.EffectKin
 				consumer.Carry(workload.Effect{Kind: workload.FxFinish, Token: e.Delivery.Token})
 			}
 		}
-		return s.holds(ctx, 0)
+		return s.checkBacklog(ctx, 0)
 	})
 	consumer.stop()
 	producer.publish(6)
 	s.readBack(6)
 	s.inventory()
-	if !testing.Short() { // it waits for delays and a lease
+	if !testing.Short() { // the capability checks are slow: they wait for delays and a lease
 		s.capabilities(producer)
 	}
 }
 
-// inventory checks that each node of a systems.Inventory tells what was created from what was not.
+// inventory checks that every node of a systems.Inventory distinguishes existing topics and
+// channels from missing ones.
 func (s *site) inventory() {
 	s.Helper()
 	inventory, ok := s.System.(systems.Inventory)
@@ -138,7 +140,8 @@ func (s *site) inventory() {
 	}
 }
 
-// readBack has a system that keeps messages show them.
+// readBack checks that a systems.Keeper returns at least want messages. It skips other
+// systems.
 func (s *site) readBack(want int) {
 	s.Helper()
 	keeper, keeps := s.System.(systems.Keeper)
@@ -148,14 +151,14 @@ func (s *site) readBack(want int) {
 	s.eventually("read it back", func(ctx context.Context) error {
 		positions := map[string]bool{}
 		err := keeper.Kept(ctx, s.Nodes, "orders", func(_, position string) { positions[position] = true })
-		if err == nil && len(positions) < want { // one that was sent twice may be there twice
+		if err == nil && len(positions) < want { // a retried send may be stored twice
 			err = fmt.Errorf("it keeps %d messages, want %d or more", len(positions), want)
 		}
 		return err
 	})
 }
 
-// endpoints returns addresses that are free.
+// endpoints returns unused loopback addresses for one node.
 func endpoints(t *testing.T) systems.Endpoints {
 	var e systems.Endpoints
 	for _, address := range []*string{&e.TCP, &e.HTTP, &e.Peer} {
@@ -207,7 +210,7 @@ func (s *site) start(name string, c systems.Command) {
 	s.must(cmd.Start())
 	s.running[name] = cmd
 	s.Cleanup(func() {
-		end(cmd)
+		killGroup(cmd)
 		if s.Failed() {
 			text, _ := os.ReadFile(path)
 			s.Logf("%s ends: %s", path, text[max(0, len(text)-2000):])
@@ -215,16 +218,16 @@ func (s *site) start(name string, c systems.Command) {
 	})
 }
 
-// end kills a process with all its children; it may be gone.
-func end(cmd *exec.Cmd) {
+// killGroup kills a process and its children. The process may have exited already.
+func killGroup(cmd *exec.Cmd) {
 	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
 	_ = cmd.Wait()
 }
 
-// kill ends all nodes at once.
+// kill sends SIGKILL to all nodes.
 func (s *site) kill() {
 	for _, n := range s.Nodes {
-		end(s.running[n.Name])
+		killGroup(s.running[n.Name])
 	}
 }
 
@@ -243,13 +246,13 @@ func (s *site) eventually(what string, do func(context.Context) error) {
 	}
 }
 
-// left waits until the system says that so many messages are not finished.
-func (s *site) left(want int64) {
+// waitForBacklog waits until the system reports exactly want unfinished messages.
+func (s *site) waitForBacklog(want int64) {
 	s.Helper()
-	s.eventually("look what is left", func(ctx context.Context) error { return s.holds(ctx, want) })
+	s.eventually("look what is left", func(ctx context.Context) error { return s.checkBacklog(ctx, want) })
 }
 
-func (s *site) holds(ctx context.Context, want int64) error {
+func (s *site) checkBacklog(ctx context.Context, want int64) error {
 	survey := s.Survey(ctx, s.Nodes, "orders")
 	if n, told := survey.Left["shared"]; !told || n != want || survey.Leader == "" {
 		return fmt.Errorf("the system says %+v, want %d left and a leader", survey, want)
@@ -257,7 +260,7 @@ func (s *site) holds(ctx context.Context, want int64) error {
 	return nil
 }
 
-// client is a client of the system, and what it reports.
+// client is a client of the system, together with the events that it reports.
 type client struct {
 	*testing.T
 	workload.Client
@@ -275,7 +278,7 @@ func (s *site) connect(config workload.ClientConfig) client {
 	return client{s.T, c, events}
 }
 
-// publish sends a message until it is confirmed.
+// publish sends a message, retrying until it is acknowledged.
 func (c client) publish(counter uint64) {
 	c.Helper()
 	for try := 1; ; try++ {
@@ -309,7 +312,7 @@ func (c client) wait(kinds ...workload.EventKind) workload.Event {
 	}
 }
 
-// finish waits for a delivery and confirms it.
+// finish waits for the next delivery and finishes it.
 func (c client) finish() workload.Delivery {
 	c.Helper()
 	d := c.wait(workload.EvDelivery).Delivery
@@ -317,7 +320,8 @@ func (c client) finish() workload.Delivery {
 	return d
 }
 
-// delivery expects the first delivery of a message.
+// delivery waits for the next delivery and checks that it is the first attempt of the given
+// message.
 func (c client) delivery(counter int) workload.Delivery {
 	c.Helper()
 	d := c.wait(workload.EvDelivery).Delivery

@@ -1,4 +1,4 @@
-// Package web asks the nodes of systems under test over HTTP, for answers in JSON.
+// Package web calls the HTTP APIs of the nodes under test and decodes their JSON responses.
 //
 //	var about struct{ Version string }
 //	err := web.Get(ctx, node, "/info", nil, &about)
@@ -17,14 +17,12 @@ import (
 	"pestle/systems"
 )
 
-// callWithin bounds one HTTP call: a node that is paused or gone must not hold
-// the run up.
-const callWithin = time.Second
+// callTimeout limits one HTTP call, so that a paused or dead node cannot stall the run.
+const callTimeout = time.Second
 
-// client makes the calls.
-var client = direct.Client(callWithin)
+var client = direct.Client(callTimeout)
 
-// StatusError is an answer that is no success.
+// StatusError is an HTTP response with a status other than 200 OK.
 type StatusError struct {
 	Call, Status, Body string
 	Code               int
@@ -32,7 +30,8 @@ type StatusError struct {
 
 func (e *StatusError) Error() string { return fmt.Sprintf("%s: %s: %.200s", e.Call, e.Status, e.Body) }
 
-// Unwrap tells that what is wrong with the call itself no other node does.
+// Unwrap returns systems.ErrRefused for a status below 500: the request itself is wrong, so
+// retrying on another node cannot help.
 func (e *StatusError) Unwrap() error {
 	if e.Code < http.StatusInternalServerError {
 		return systems.ErrRefused
@@ -40,13 +39,13 @@ func (e *StatusError) Unwrap() error {
 	return nil
 }
 
-// Get asks a node, and decodes the JSON of its answer into out, if wanted. The
-// error is a StatusError when the node answered.
+// Get sends a GET request to a node and decodes the JSON response into out, unless out is
+// nil. It returns a StatusError if the status is not 200 OK.
 func Get(ctx context.Context, n systems.Node, path string, query map[string]string, out any) error {
 	return call(ctx, http.MethodGet, n, path, query, out)
 }
 
-// Post has a node do something.
+// Post sends a POST request to a node and discards the response body.
 func Post(ctx context.Context, n systems.Node, path string, query map[string]string) error {
 	return call(ctx, http.MethodPost, n, path, query, nil)
 }
@@ -57,7 +56,7 @@ func call(ctx context.Context, method string, n systems.Node, path string, query
 	for key, value := range query {
 		values.Set(key, value)
 	}
-	address, err := url.Parse("http://" + n.Call) // which may begin with a user, "name:password@"
+	address, err := url.Parse("http://" + n.Call) // n.Call may start with "user:password@"
 	if err != nil {
 		return err
 	}
