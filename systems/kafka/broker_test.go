@@ -14,11 +14,11 @@ import (
 	"pestle/systems/target"
 )
 
-// patience is how long a test waits for what must come.
+// patience is the timeout for events that a test expects.
 const patience = 2 * time.Minute
 
-// start starts Kafka with so many nodes, and returns them once topic orders is
-// there.
+// start starts a Kafka cluster of the given size, and returns once the topic "orders"
+// exists.
 func start(t *testing.T, size int, settings map[string]string, flags ...string) (*System, []systems.Node) {
 	t.Helper()
 	s := New(target.Target{Kind: "kafka", Nodes: size, Settings: settings, Flags: flags}.Complete())
@@ -74,7 +74,7 @@ func start(t *testing.T, size int, settings map[string]string, flags ...string) 
 	return s, at.Nodes
 }
 
-// until waits for something that comes true.
+// until retries try until it succeeds, and fails the test on a timeout.
 func until(t *testing.T, what string, try func() error) {
 	t.Helper()
 	var err error

@@ -8,15 +8,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// fetchCommitted is the fetcher of a log with transactions: it leaves out what was
-// aborted, and stops before one that is open. kafka-go does not leave it out.
+// fetchCommitted is the fetcher for transactional topics. It skips aborted messages, which
+// kafka-go does not do, and stops at the first open transaction.
 func (r route) fetchCommitted(ctx context.Context, conn *kafka.Conn, topic string, partition int, at int64) (list []kafka.Message, next int64, err error) {
 	one := kmsg.NewFetchRequestTopicPartition()
 	one.Partition, one.FetchOffset, one.PartitionMaxBytes = int32(partition), at, fetchBytes
 	request := kmsg.NewPtrFetchRequest()
 	request.Version, request.MaxWaitMillis, request.MinBytes, request.MaxBytes, request.IsolationLevel = 11, int32(fetchWait.Milliseconds()), 1, fetchBytes, 1
 	request.Topics = []kmsg.FetchRequestTopic{{Topic: topic, Partitions: []kmsg.FetchRequestTopicPartition{one}}}
-	answer, err := r.ask(ctx, addressOf(conn.Broker()), request)
+	answer, err := r.roundTrip(ctx, addressOf(conn.Broker()), request)
 	if err != nil {
 		return nil, at, err
 	}

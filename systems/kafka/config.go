@@ -17,11 +17,11 @@ import (
 	"pestle/systems"
 )
 
-// libs is the folder of a release that has its Java archives.
+// libs is the subdirectory of a release that holds its JAR files.
 const libs = "libs"
 
-// home returns the folder of the release that the target names; of the newest that
-// is installed, if it names none.
+// home returns the directory of the target's Kafka release. If the target names no version,
+// it uses the newest installed release, or else KAFKA_HOME.
 func (s *System) home() (string, error) {
 	if dir, ok := systems.Installed(s.Kind, s.Target.Version); ok {
 		return dir, nil
@@ -32,8 +32,8 @@ func (s *System) home() (string, error) {
 	return "", fmt.Errorf("%w; or unpack a release of Kafka 4 and set KAFKA_HOME to it", systems.Missing(s.Target))
 }
 
-// java returns the command line of a class of the release. Nodes are small and
-// short-lived: what they save by it they start faster.
+// java returns the command line that runs a Java class from the release. The JVM flags
+// favor fast startup, because the nodes are small and short-lived.
 func (s *System) java(class string, args ...string) ([]string, error) {
 	home, err := s.home()
 	if err != nil {
@@ -60,7 +60,7 @@ func (s *System) Prepare(ctx context.Context, at systems.Site) error {
 		if err := os.WriteFile(file, []byte(s.properties(n, at)), 0o644); err != nil {
 			return fmt.Errorf("configure %s: %w", n.Name, err)
 		}
-		format, err := s.java("kafka.tools.StorageTool", "format", "--cluster-id="+cluster, "--config", file) // it may begin with a dash
+		format, err := s.java("kafka.tools.StorageTool", "format", "--cluster-id="+cluster, "--config", file) // use "=": the cluster ID may start with a dash
 		if err != nil {
 			return err
 		}
@@ -74,12 +74,13 @@ func (s *System) Prepare(ctx context.Context, at systems.Site) error {
 	return all.Wait()
 }
 
-// controllers lists those that are no brokers.
+// controllers returns the dedicated controller nodes. There are none if the brokers also
+// act as controllers.
 func (s *System) controllers(at systems.Site) []systems.Node {
 	if s.Settings["controller"] != "apart" {
 		return nil
 	}
-	const number = 100 // more than any broker has
+	const number = 100 // node ID above that of any broker
 	return []systems.Node{{Name: "controller", Number: number, Endpoints: systems.Endpoints{Peer: systems.Beside(at.Nodes[0].TCP, 0)}}}
 }
 
@@ -95,7 +96,7 @@ func (s *System) Companions(at systems.Site) (list []systems.Companion, err erro
 	return list, nil
 }
 
-// propertiesOf is the configuration file of a node.
+// propertiesOf returns the path of a node's configuration file.
 func propertiesOf(n systems.Node, at systems.Site) string {
 	return path.Join(at.Dir, n.Name+".properties")
 }
@@ -106,8 +107,9 @@ func (s *System) Command(n systems.Node, at systems.Site) (systems.Command, erro
 	return systems.Command{Args: args}, err
 }
 
-// properties returns the configuration of a node. Sessions are short, so that a
-// run of a minute sees several leaders; the rest is what operators are told to set.
+// properties returns the contents of a node's configuration file. Session timeouts are
+// short, so that a one-minute run sees several leader changes. The other values follow the
+// usual recommendations for operators.
 func (s *System) properties(n systems.Node, at systems.Site) string {
 	voters := s.controllers(at)
 	controls := len(voters) == 0 || n.TCP == ""
@@ -135,7 +137,7 @@ func (s *System) properties(n systems.Node, at systems.Site) string {
 		{"inter.broker.listener.name", "PLAINTEXT"},
 		{"listener.security.protocol.map", "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT"},
 		{"log.dirs", at.Data(n)},
-		{"message.max.bytes", 8 << 20}, // the workload's largest batch has 5 MiB, and headers beside them
+		{"message.max.bytes", 8 << 20}, // fits the workload's largest batch (5 MiB) plus headers
 		{"auto.create.topics.enable", false},
 		{"default.replication.factor", copies},
 		{"min.insync.replicas", majority(copies)},
@@ -154,7 +156,7 @@ func (s *System) properties(n systems.Node, at systems.Site) string {
 		fmt.Fprintf(&text, "%s=%v\n", p[0], p[1])
 	}
 	if n.TCP != "" {
-		fmt.Fprintf(&text, "advertised.listeners=PLAINTEXT://%s\n", n.TCP) // a controller has none, not even an empty one
+		fmt.Fprintf(&text, "advertised.listeners=PLAINTEXT://%s\n", n.TCP) // a dedicated controller must not set this key, even to ""
 	}
 	return text.String()
 }

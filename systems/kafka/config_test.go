@@ -8,7 +8,7 @@ import (
 	"pestle/systems/target"
 )
 
-// Who leads the metadata is a voter, and listens for the others.
+// A node with the controller role is a quorum voter and has a controller listener.
 func TestRoles(t *testing.T) {
 	at := systems.Site{Nodes: []systems.Node{{Name: "broker-1", Number: 1, Endpoints: systems.Endpoints{TCP: "127.0.0.1:4150", Peer: "127.0.0.1:4152"}}}}
 	for controller, want := range map[string][]string{

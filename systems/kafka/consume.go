@@ -13,59 +13,60 @@ import (
 	"pestle/workload"
 )
 
-// How a consumer takes part in its group. The group is without a member for a
-// session when that was killed, and nobody gets its partitions meanwhile.
+// Timing and size limits for consumers. After a consumer is killed, its partitions stay
+// unassigned until its session times out.
 const (
-	sessionWithin   = 3 * time.Second
-	longerSession   = 6 * time.Second // the shortest that brokers allow unless they are told otherwise
-	heartbeatEvery  = 300 * time.Millisecond
-	rebalanceWithin = 3 * time.Second
-	joinPause       = 200 * time.Millisecond
-	answerWithin    = 2 * time.Second // of any call
+	sessionTimeout         = 3 * time.Second
+	externalSessionTimeout = 6 * time.Second // the minimum that brokers allow by default
+	heartbeatEvery         = 300 * time.Millisecond
+	rebalanceTimeout       = 3 * time.Second
+	joinPause              = 200 * time.Millisecond
+	requestTimeout         = 2 * time.Second // timeout for any single request
 
-	fetchWait  = 250 * time.Millisecond // for the next message, at the broker
+	fetchWait  = 250 * time.Millisecond // how long a broker may hold a fetch while it waits for messages
 	fetchBytes = 1 << 20
 
-	// commitPause is the pause after a commit, which costs a cluster as much as a
-	// message does.
+	// commitPause is the delay between offset commits. A commit costs the cluster as much
+	// as a message.
 	commitPause = 50 * time.Millisecond
 )
 
-// groupOf names the group of a channel: all topics of a cluster share the names of its
-// groups.
+// groupOf returns the consumer group name for a channel. It includes the topic, because
+// group names are global to a cluster.
 func groupOf(topic, channel string) string { return topic + "." + channel }
 
 // consumer is a member of the channel's group.
 type consumer struct {
 	*adapter.Consumer
-	report  func(workload.Event)
-	own     *reader // nil: the group knows how far it has read
-	once    bool    // positions are committed before their messages are handed over
-	route   route
-	fetch   fetcher
-	session time.Duration
+	report     func(workload.Event)
+	own        *offsetTracker // offsets tracked by the client; nil means use the group's committed offsets
+	atMostOnce bool           // at-most-once mode: commit each offset before delivering the message
+	route      route
+	fetch      fetcher
+	session    time.Duration
 }
 
-// read implements adapter.Read: it is a member of the group until it loses it.
+// read implements adapter.Read. It joins the group and consumes the assigned partitions
+// until an error occurs or ctx is done.
 func (c consumer) read(ctx context.Context, to workload.Broker) error {
-	brokers := c.beginningWith(to)
+	brokers := c.addressesFrom(to)
 	dialer := c.route.dialer()
 	dialer.ClientID = c.Name
 	group, err := kafka.NewConsumerGroup(kafka.ConsumerGroupConfig{
 		ID: groupOf(c.Topic, c.Channel), Topics: []string{c.Topic}, Brokers: brokers, StartOffset: kafka.FirstOffset,
 		Dialer:         dialer,
-		SessionTimeout: c.session, HeartbeatInterval: heartbeatEvery, RebalanceTimeout: rebalanceWithin,
-		JoinGroupBackoff: joinPause, Timeout: answerWithin,
+		SessionTimeout: c.session, HeartbeatInterval: heartbeatEvery, RebalanceTimeout: rebalanceTimeout,
+		JoinGroupBackoff: joinPause, Timeout: requestTimeout,
 	})
 	if err != nil {
 		return err
 	}
-	defer group.Close() // it leaves: others need not wait for the end of its session
+	defer group.Close() // leave the group, so that other members need not wait for a session timeout
 	for {
 		generation, err := group.Next(ctx)
 		switch {
 		case ctx.Err() != nil:
-			<-c.Settled() // what was handed over is still answered
+			<-c.Settled() // wait for responses to outstanding deliveries
 			return ctx.Err()
 		case errors.Is(err, kafka.RebalanceInProgress):
 			continue
@@ -73,11 +74,11 @@ func (c consumer) read(ctx context.Context, to workload.Broker) error {
 			return err
 		}
 		for _, a := range generation.Assignments[c.Topic] {
-			if next, known := c.own.after(a.ID); known {
+			if next, known := c.own.nextOffset(a.ID); known {
 				a.Offset = next
 			}
 			p := &partition{consumer: c, generation: generation, number: a.ID, brokers: brokers, Finished: adapter.FinishedTo(a.Offset), committed: a.Offset}
-			if !c.once {
+			if !c.atMostOnce {
 				generation.Start(func(ctx context.Context) { p.Commit(ctx, commitPause, p.commitAt) })
 			}
 			generation.Start(p.follow)
@@ -85,25 +86,26 @@ func (c consumer) read(ctx context.Context, to workload.Broker) error {
 	}
 }
 
-// beginningWith lists the brokers' addresses, that one first: whoever asks a
-// paused one waits in vain.
-func (c consumer) beginningWith(first workload.Broker) []string {
+// addressesFrom returns the brokers' addresses, rotated to start with first. Rotation keeps
+// the consumer from always waiting on the same paused broker.
+func (c consumer) addressesFrom(first workload.Broker) []string {
 	i := slices.Index(c.Brokers, first)
 	return addresses(slices.Concat(c.Brokers[i:], c.Brokers[:i]))
 }
 
-// partition is one that was assigned to the consumer, for one generation.
+// partition is a partition that is assigned to the consumer for one group generation.
 type partition struct {
 	consumer
-	generation *kafka.Generation
-	number     int
-	brokers    []string
-	told       bool // the workload knows from where on it reads
+	generation         *kafka.Generation
+	number             int
+	brokers            []string
+	assignmentReported bool // the starting offset was reported to the workload (EvAssigned)
 	*adapter.Finished
 	committed int64
 }
 
-// follow hands the messages over, whoever leads, until the generation ends.
+// follow delivers the partition's messages until the generation ends, reconnecting when the
+// leader changes.
 func (p *partition) follow(ctx context.Context) {
 	at := p.Position()
 	for ctx.Err() == nil {
@@ -119,7 +121,7 @@ func (p *partition) follow(ctx context.Context) {
 			p.Down(leader, err.Error())
 		}
 		if errors.Is(err, errStopped) {
-			<-ctx.Done() // what was handed over is still to be committed
+			<-ctx.Done() // keep the generation alive, so that outstanding deliveries are committed
 		}
 		select {
 		case <-time.After(joinPause):
@@ -129,15 +131,15 @@ func (p *partition) follow(ctx context.Context) {
 }
 
 var (
-	errStopped    = errors.New("stopped") // it reads no more
+	errStopped    = errors.New("stopped") // the consumer is stopping
 	errRebalanced = errors.New("the group gives its partitions out anew")
 )
 
-// dialLeader connects to the leader of a partition, of which the brokers are asked in
-// turn.
+// dialLeader connects to a partition's leader. It tries each broker in turn to find the
+// leader.
 func (r route) dialLeader(ctx context.Context, brokers []string, topic string, partition int) (conn *kafka.Conn, err error) {
 	for _, address := range brokers {
-		within, cancel := context.WithTimeout(ctx, dialWithin)
+		within, cancel := context.WithTimeout(ctx, dialTimeout)
 		conn, err = r.dialer().DialLeader(within, "tcp", address, topic, partition)
 		cancel()
 		if err == nil {
@@ -147,12 +149,12 @@ func (r route) dialLeader(ctx context.Context, brokers []string, topic string, p
 	return nil, err
 }
 
-// readFrom hands over what is in the log from an offset on. It returns the next
-// one when the connection is of no more use.
+// readFrom delivers the partition's messages from offset at until an error occurs. It
+// returns the offset at which to resume.
 func (p *partition) readFrom(ctx context.Context, conn *kafka.Conn, leader string, at int64) (next int64, err error) {
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	if at < 0 { // kafka.FirstOffset: nothing was committed
-		if err := conn.SetReadDeadline(time.Now().Add(answerWithin)); err != nil {
+		if err := conn.SetReadDeadline(time.Now().Add(requestTimeout)); err != nil {
 			return at, err
 		}
 		if next, err = conn.ReadFirstOffset(); err != nil {
@@ -160,15 +162,15 @@ func (p *partition) readFrom(ctx context.Context, conn *kafka.Conn, leader strin
 		}
 		at = next
 	}
-	if !p.told {
-		p.told = true
+	if !p.assignmentReported {
+		p.assignmentReported = true
 		p.report(workload.Event{Kind: workload.EvAssigned, Position: position(p.number, at), Try: int(p.generation.ID)})
 	}
 	for {
 		messages, next, err := p.fetch(ctx, conn, p.Topic, p.number, at)
 		if errors.Is(err, kafka.OffsetOutOfRange) {
-			p.told = false
-			return kafka.FirstOffset, err // the log has lost what was there; whatever it has is read again
+			p.assignmentReported = false
+			return kafka.FirstOffset, err // the log no longer has this offset; reread it from the start
 		}
 		if err != nil {
 			return at, err
@@ -180,28 +182,28 @@ func (p *partition) readFrom(ctx context.Context, conn *kafka.Conn, leader strin
 			if ctx.Err() != nil {
 				return at, errRebalanced
 			}
-			if err := p.hand(m, leader); err != nil {
+			if err := p.deliver(m, leader); err != nil {
 				return at, err
 			}
 			at = m.Offset + 1
 		}
-		if next > at { // what is there is not for consumers
+		if next > at { // skip transaction markers and aborted messages
 			at = next
 			p.Pass(at)
 		}
 	}
 }
 
-// fetcher returns the next messages of a partition from an offset on, and the offset
-// after them; none when there were none for a while.
+// fetcher returns the next messages of a partition, starting at offset at, and the offset
+// that follows them. The list is empty if no message arrives within fetchWait.
 type fetcher func(ctx context.Context, conn *kafka.Conn, topic string, partition int, at int64) (list []kafka.Message, next int64, err error)
 
-// fetchAll is the fetcher of a log without transactions.
+// fetchAll is the fetcher for topics without transactions.
 func fetchAll(_ context.Context, conn *kafka.Conn, _ string, _ int, at int64) (list []kafka.Message, next int64, err error) {
 	if _, err := conn.Seek(at, kafka.SeekAbsolute|kafka.SeekDontCheck); err != nil {
 		return nil, at, err
 	}
-	if err := conn.SetReadDeadline(time.Now().Add(fetchWait + answerWithin)); err != nil {
+	if err := conn.SetReadDeadline(time.Now().Add(fetchWait + requestTimeout)); err != nil {
 		return nil, at, err
 	}
 	batch := conn.ReadBatchWith(kafka.ReadBatchConfig{MinBytes: 1, MaxBytes: fetchBytes, MaxWait: fetchWait})
@@ -220,9 +222,10 @@ func fetchAll(_ context.Context, conn *kafka.Conn, _ string, _ int, at int64) (l
 	}
 }
 
-// hand gives a message to the workload.
-func (p *partition) hand(m kafka.Message, leader string) error {
-	if p.once {
+// deliver passes a message to the workload. In at-most-once mode it commits the offset
+// first.
+func (p *partition) deliver(m kafka.Message, leader string) error {
+	if p.atMostOnce {
 		if err := p.commitAt(m.Offset + 1); err != nil {
 			return err
 		}
@@ -239,7 +242,8 @@ func (p *partition) hand(m kafka.Message, leader string) error {
 	return nil
 }
 
-// bodyOf puts a message back into its envelope, if its key is an id.
+// bodyOf rebuilds the workload's message encoding from a Kafka record. damage describes the
+// corruption if the key is not a message ID or the checksum does not match.
 func bodyOf(m kafka.Message) (body []byte, damage string) {
 	id, err := workload.ParseID(string(m.Key))
 	if err != nil {
@@ -252,8 +256,8 @@ func bodyOf(m kafka.Message) (body []byte, damage string) {
 	return body, damage
 }
 
-// commitAt has the group go on from an offset, unless it does already. It fails when the
-// consumer is no member any more.
+// commitAt commits offset for the group, unless it is already committed. It fails if the
+// consumer has lost its group membership.
 func (p *partition) commitAt(offset int64) error {
 	if offset == p.committed {
 		return nil

@@ -14,8 +14,8 @@ import (
 
 var _ systems.Installer = (*System)(nil)
 
-// project has Maven collect a release of Kafka with all that it needs to run. The
-// binding of slf4j, which a release leaves open, writes to standard error.
+// project is a Maven POM that collects a Kafka release and its runtime dependencies. Kafka
+// has no slf4j binding of its own, so the POM adds one that logs to standard error.
 const project = `<project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>pestle</groupId>
@@ -28,11 +28,12 @@ const project = `<project xmlns="http://maven.apache.org/POM/4.0.0">
 </project>
 `
 
-// Newest implements systems.Installer. It is the newest that was run here.
+// Newest implements systems.Installer. It returns the newest release that Pestle was tested
+// with.
 func (*System) Newest(context.Context) (string, error) { return "4.4.0", nil }
 
-// Install implements systems.Installer: it has Maven fetch the published Java
-// program, from wherever the user's own settings say.
+// Install implements systems.Installer. It downloads Kafka's JAR files with Maven, from the
+// repositories in the user's Maven settings.
 func (*System) Install(ctx context.Context, dir, version string, progress io.Writer) error {
 	maven, err := exec.LookPath("mvn")
 	if err != nil {

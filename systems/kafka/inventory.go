@@ -19,7 +19,7 @@ func (*System) Missing(ctx context.Context, n systems.Node, topic, channel strin
 	if channel != "" {
 		return "", errors.ErrUnsupported
 	}
-	brokers, partitions, err := look(ctx, n)
+	brokers, partitions, err := readMetadata(ctx, n)
 	switch {
 	case err != nil:
 		return "", err

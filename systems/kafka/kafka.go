@@ -1,11 +1,10 @@
-// Package kafka is Apache Kafka as a system under test: its published Java
-// program in KRaft mode, each node a broker and a controller, and a client over
-// kafka-go.
+// Package kafka runs Apache Kafka as a system under test. It starts the official Java
+// release in KRaft mode, by default with every node as both broker and controller, and uses
+// a client built on kafka-go.
 //
 // A channel is the consumer group <topic>.<channel>, and a position is
-// "<partition>/<offset>". On the wire a message is what any Kafka client would
-// send: its id is the key, its payload the value, and the header "checksum" has
-// the SHA-256 of the value in hex.
+// "<partition>/<offset>". A message is an ordinary Kafka record: the key is the message ID,
+// the value is the payload, and the "checksum" header holds the hex SHA-256 of the value.
 //
 //	system := kafka.New(target.Target{Kind: "kafka", Nodes: 3}.Complete())
 //	err := system.Prepare(ctx, site) // configuration files and formatted directories
@@ -27,7 +26,7 @@ import (
 	"pestle/workload"
 )
 
-// System is Kafka. Make one with New.
+// System implements systems.System for Kafka. Create one with New.
 type System struct {
 	systems.Alone
 	target.Target
@@ -41,11 +40,12 @@ var (
 	_ systems.Keeper = (*System)(nil)
 )
 
-// New returns the system of a complete target.
+// New returns the Kafka system for t, which must have its defaults filled in by
+// Target.Complete.
 func New(t target.Target) *System { return &System{Target: t} }
 
-// Promises implements systems.System. What is promised does not depend on
-// settings: those that lose messages have to be caught.
+// Promises implements systems.System. The guarantees do not depend on the settings, so that
+// the checker catches settings that lose messages.
 func (*System) Promises() systems.Promises {
 	return systems.Promises{Order: checker.OrderPartition, Not: map[string]string{
 		checker.AckFinality:      "a commit can be lost with the member that made it",
@@ -58,16 +58,16 @@ func (*System) Promises() systems.Promises {
 // Connect implements systems.System.
 func (s *System) Connect(_ string, config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
 	if config.Channel != "" {
-		session := sessionWithin
+		session := sessionTimeout
 		if len(s.Running) > 0 {
-			session = longerSession
+			session = externalSessionTimeout
 		}
-		var own *reader
+		var own *offsetTracker
 		if s.Settings["positions"] == "reader" {
-			own = newReader(config.Consumed)
+			own = newOffsetTracker(config.Consumed)
 		}
 		return adapter.Implementing(adapter.NewConsumer(config, report, func(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
-			return consumer{Consumer: c, report: report, own: own, once: (config.Once || s.Settings["positions"] == "early") && own == nil, route: config.Brokers, fetch: s.fetcher(config.Brokers), session: session}.read(ctx, to)
+			return consumer{Consumer: c, report: report, own: own, atMostOnce: (config.Once || s.Settings["positions"] == "early") && own == nil, route: config.Brokers, fetch: s.fetcher(config.Brokers), session: session}.read(ctx, to)
 		}), target.Credit), nil
 	}
 	acks := map[string]kafka.RequiredAcks{"all": kafka.RequireAll, "leader": kafka.RequireOne, "none": kafka.RequireNone}[s.Settings["acks"]]
@@ -79,7 +79,7 @@ func (s *System) Connect(_ string, config workload.ClientConfig, report func(wor
 	return adapter.Implementing(adapter.NewProducer(report, p.publish), target.Batch), nil
 }
 
-// transactional tells whether producers send in transactions.
+// transactional reports whether producers use transactions.
 func (s *System) transactional() bool {
 	t := s.Settings["transactions"]
 	return t != "" && t != "no"
@@ -92,7 +92,7 @@ func (s *System) fetcher(by route) fetcher {
 	return fetchAll
 }
 
-// partitions is how many the topic has.
+// partitions returns the configured number of partitions per topic.
 func (s *System) partitions() int {
 	n, err := strconv.Atoi(s.Settings["partitions"])
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"pestle/workload"
 )
 
-// client is one that was connected, and what it reports.
+// client is a connected workload client, together with the events that it reports.
 type client struct {
 	workload.Client
 	t      *testing.T
@@ -36,7 +36,7 @@ func connectWith(t *testing.T, s *System, nodes []systems.Node, config workload.
 	return c
 }
 
-// next waits for the next event of a kind; 0: of any.
+// next waits for the next event of the given kind, or of any kind if kind is 0.
 func (c client) next(kind workload.EventKind) workload.Event {
 	c.t.Helper()
 	for timer := time.After(patience); ; {
@@ -58,7 +58,8 @@ func (c client) send(counter uint64) {
 	c.Carry(workload.Effect{Kind: workload.FxSend, Topic: "orders", Deadline: stream.Now() + int64(patience), Sends: []workload.Send{{ID: m.ID, Try: 1, Body: body}}})
 }
 
-// publish sends a message until it is acked: a client does not know a new topic at once.
+// publish retries a message until it is acknowledged, because a client takes time to
+// discover a new topic.
 func (c client) publish(counter uint64) workload.Event {
 	c.t.Helper()
 	for {
@@ -70,8 +71,8 @@ func (c client) publish(counter uint64) workload.Event {
 	}
 }
 
-// What is sent to a real Kafka comes back as it was, in order, and once it is
-// finished nothing is left.
+// A real Kafka broker delivers messages intact and in order, and reports no backlog once
+// they are finished.
 func TestOneNode(t *testing.T) {
 	s, nodes := start(t, 1, nil)
 	if err := s.Create(t.Context(), nodes[0], "orders", "shared"); err != nil {
@@ -115,7 +116,8 @@ func TestOneNode(t *testing.T) {
 	p.next(workload.EvStop)
 }
 
-// holds tells whether so many messages are left for the group.
+// holds returns an error unless broker-1 is the leader and the group has exactly want
+// unfinished messages.
 func holds(t *testing.T, s *System, nodes []systems.Node, want int64) error {
 	survey := s.Survey(t.Context(), nodes, "orders")
 	if left, told := survey.Left["shared"]; survey.Leader != "broker-1" || survey.Metadata != "broker-1" || !told || left != want {
@@ -124,7 +126,8 @@ func holds(t *testing.T, s *System, nodes []systems.Node, want int64) error {
 	return nil
 }
 
-// At most once, what was handed over does not come again, although nobody finished it.
+// In at-most-once mode, a delivered message is not redelivered even if it was never
+// finished.
 func TestAtMostOnce(t *testing.T) {
 	s, nodes := start(t, 1, nil)
 	p := connect(t, s, nodes, "producer-1", "")
@@ -141,7 +144,8 @@ func TestAtMostOnce(t *testing.T) {
 	}
 }
 
-// A reader that knows by itself how far it came goes on there, whatever the group says.
+// A consumer that tracks its own offsets resumes from them and ignores the group's
+// committed offsets.
 func TestOwnPositions(t *testing.T) {
 	s, nodes := start(t, 1, map[string]string{"positions": "reader"})
 	p := connect(t, s, nodes, "producer-1", "")
@@ -154,11 +158,11 @@ func TestOwnPositions(t *testing.T) {
 	}
 }
 
-// Brokers that somebody else has configured make topics by themselves, and have members
-// of groups wait for longer.
+// The adapter works with Kafka's defaults, as on external brokers: topic auto-creation and
+// a longer minimum session timeout.
 func TestBrokersWithTheirDefaults(t *testing.T) {
 	s, nodes := start(t, 1, map[string]string{"partitions": "2"}, "--override=auto.create.topics.enable=true", "--override=group.min.session.timeout.ms=6000")
-	if _, partitions, err := look(t.Context(), nodes[0], "orders"); err != nil || len(partitions) != 2 {
+	if _, partitions, err := readMetadata(t.Context(), nodes[0], "orders"); err != nil || len(partitions) != 2 {
 		t.Errorf("the topic has the partitions %+v: %v", partitions, err)
 	}
 	s.Running = []target.Node{{Address: nodes[0].TCP}}

@@ -19,33 +19,35 @@ import (
 )
 
 const (
-	// dialWithin is how long a connection may take to be made.
-	dialWithin = time.Second
+	// dialTimeout limits one connection attempt.
+	dialTimeout = time.Second
 
-	// lookEvery is how old the client's knowledge of who leads may be. kafka-go
-	// never asks because of an error.
-	lookEvery = 500 * time.Millisecond
+	// metadataTTL is how often the client refreshes partition leaders. It is short because
+	// kafka-go does not refresh them after an error.
+	metadataTTL = 500 * time.Millisecond
 
-	// answerLater is how long a broker may wait for its replicas, if a call has no
-	// earlier end: longer than the workload, which then knows no less.
-	answerLater = time.Minute
+	// produceTimeout is how long a broker may wait for its replicas if the call has no
+	// earlier deadline. It exceeds the workload's send timeout, so it never hides an
+	// outcome from the workload.
+	produceTimeout = time.Minute
 
-	// checksum is the header with the SHA-256 of the value, in hex.
+	// checksum is the name of the record header that holds the hex SHA-256 of the value.
 	checksum = "checksum"
 )
 
-// producer sends messages, each id always to the same partition.
+// producer publishes messages without transactions. It chooses the partition by hashing the
+// message ID.
 type producer struct {
 	client     *kafka.Client
 	acks       kafka.RequiredAcks
 	partitions int
 }
 
-// newClient returns a client that finds who leads by itself, and tries nothing
-// twice.
+// newClient returns a client that discovers partition leaders itself and never retries a
+// request.
 func newClient(addresses []string, by route) *kafka.Client {
-	return &kafka.Client{Addr: kafka.TCP(addresses...), Timeout: answerLater, Transport: &kafka.Transport{
-		Dial: by.dial, DialTimeout: dialWithin, MetadataTTL: lookEvery,
+	return &kafka.Client{Addr: kafka.TCP(addresses...), Timeout: produceTimeout, Transport: &kafka.Transport{
+		Dial: by.dial, DialTimeout: dialTimeout, MetadataTTL: metadataTTL,
 	}}
 }
 
@@ -56,8 +58,8 @@ func addresses(brokers []workload.Broker) (list []string) {
 	return list
 }
 
-// publish implements adapter.Publish. Messages that are sent together are one
-// batch, of the partition of the first.
+// publish implements adapter.Publish. All messages of one send form a single batch, which
+// goes to the first message's partition.
 func (p *producer) publish(ctx context.Context, e workload.Effect) (positions []string, err error) {
 	var records []kafka.Record
 	for _, one := range e.Sends {
@@ -76,12 +78,12 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) (positions []
 		return nil, adapter.Refused(fmt.Errorf("not sent: %w", err))
 	case err != nil:
 		return nil, err
-	case answer == nil: // nobody was asked for one
+	case answer == nil: // with acks=0 the broker sends no response
 		return nil, nil
 	case answer.Error != nil && refused(answer.Error, p.acks):
-		return nil, adapter.Refused(coded(answer.Error))
+		return nil, adapter.Refused(withErrorName(answer.Error))
 	case answer.Error != nil:
-		return nil, coded(answer.Error)
+		return nil, withErrorName(answer.Error)
 	}
 	for i := range e.Sends {
 		positions = append(positions, position(partition, answer.BaseOffset+int64(i)))
@@ -89,7 +91,7 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) (positions []
 	return positions, nil
 }
 
-// partitionOf spreads ids as Kafka's clients spread keys.
+// partitionOf returns the partition for a message ID, by hashing the ID as a record key.
 func (p *producer) partitionOf(id workload.ID) int {
 	all := make([]int, p.partitions)
 	for i := range all {
@@ -98,7 +100,8 @@ func (p *producer) partitionOf(id workload.ID) int {
 	return (&kafka.Hash{}).Balance(kafka.Message{Key: []byte(id.String())}, all...)
 }
 
-// recordOf takes a message out of its envelope: Kafka has a place for each part.
+// recordOf decodes a workload message into a Kafka record: the ID becomes the key, the
+// payload the value, and the checksum a header.
 func recordOf(topic string, body []byte) (kafka.Record, error) {
 	m, _, err := workload.Decode(topic, "", body)
 	if err != nil {
@@ -115,24 +118,24 @@ func sumOf(value []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// position names a place in a log.
+// position formats a log position as "<partition>/<offset>".
 func position(partition int, offset int64) string {
 	return strconv.Itoa(partition) + "/" + strconv.FormatInt(offset, 10)
 }
 
-// unsent tells of an error without an answer that nothing was sent: nobody is
-// known to lead, or does not take connections.
+// unsent reports whether a client-side error proves that the request was never sent,
+// because no leader is known or the dial failed.
 func unsent(err error) bool {
 	var dial *net.OpError
-	var own kafka.Error // an answer's would not be here
+	var own kafka.Error // raised by the client; a broker's error would be in the response
 	return errors.As(err, &own) || errors.As(err, &dial) && dial.Op == "dial" ||
 		errors.Is(err, protocol.ErrNoTopic) || errors.Is(err, protocol.ErrNoPartition) || errors.Is(err, protocol.ErrNoLeader)
 }
 
-// refused tells of an answer that nothing was stored. A leader that waits for its
-// followers answers that it does not lead, or has no such partition, also when it
-// has lost it meanwhile. After an error of its disk it may have written the message: it
-// syncs last (log.flush.interval.messages).
+// refused reports whether a broker's error code proves that nothing was stored. With
+// acks=all, "not leader" and "unknown partition" prove nothing: a leader also returns them
+// if it loses the partition while it waits for its followers. A disk error proves nothing
+// either, because the broker writes before it syncs (log.flush.interval.messages).
 func refused(err error, acks kafka.RequiredAcks) bool {
 	switch {
 	case errors.Is(err, kafka.NotEnoughReplicas), errors.Is(err, kafka.InvalidMessage), errors.Is(err, kafka.MessageSizeTooLarge),
@@ -144,8 +147,9 @@ func refused(err error, acks kafka.RequiredAcks) bool {
 	return false
 }
 
-// coded puts the code of an answer before its text, as Kafka spells it.
-func coded(err error) error {
+// withErrorName prefixes a broker's error with the name of its code, in Kafka's UPPER_CASE
+// style.
+func withErrorName(err error) error {
 	var code kafka.Error
 	if !errors.As(err, &code) {
 		return err

@@ -14,8 +14,7 @@ import (
 	"pestle/workload"
 )
 
-// fake starts something that speaks Kafka's protocol, for answers that a real one
-// gives rarely.
+// fake starts a fake Kafka cluster, for testing responses that a real broker rarely sends.
 func fake(t *testing.T) (*kfake.Cluster, []systems.Node) {
 	t.Helper()
 	c, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders"))
@@ -26,13 +25,13 @@ func fake(t *testing.T) (*kfake.Cluster, []systems.Node) {
 	return c, []systems.Node{{Name: "broker-1", Number: 1, Endpoints: systems.Endpoints{TCP: c.ListenAddrs()[0]}}}
 }
 
-// What an error says of a message depends on what a leader has done before it
-// gives that answer.
+// Whether an error code means a failed or an unknown send depends on whether the leader may
+// have appended the message first.
 func TestWhatBecameOfASend(t *testing.T) {
 	const failed, unknown = workload.EvFail, workload.EvUnknown
 	for _, c := range []struct {
 		answer            *kerr.Error
-		all, leader, none workload.EventKind // by acks
+		all, leader, none workload.EventKind // expected outcome for each acks setting
 	}{
 		{kerr.NotEnoughReplicas, failed, failed, workload.EvAck},
 		{kerr.NotEnoughReplicasAfterAppend, unknown, unknown, workload.EvAck},
@@ -57,7 +56,7 @@ func TestWhatBecameOfASend(t *testing.T) {
 	}
 }
 
-// Without an answer it depends on whether anything was sent.
+// A send without a response has failed if it was never sent, and is otherwise unknown.
 func TestSendWithoutAnAnswer(t *testing.T) {
 	cluster, nodes := fake(t)
 	cluster.ControlKey(int16(kmsg.Produce), func(kmsg.Request) (kmsg.Response, error, bool) {

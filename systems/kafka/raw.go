@@ -11,18 +11,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// maxAnswer is how long an answer may be, in bytes.
-const maxAnswer = 16 << 20
+// maxResponse is the largest response that roundTrip accepts, in bytes.
+const maxResponse = 16 << 20
 
-// ask sends a node a request that kafka-go does not know, and returns the answer.
-func (r route) ask(ctx context.Context, address string, request kmsg.Request) (kmsg.Response, error) {
+// roundTrip sends a request over a new connection and returns the response. It is for
+// requests that kafka-go does not support.
+func (r route) roundTrip(ctx context.Context, address string, request kmsg.Request) (kmsg.Response, error) {
 	conn, err := r.dial(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	if err := conn.SetDeadline(time.Now().Add(answerWithin)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(requestTimeout)); err != nil {
 		return nil, err
 	}
 	if _, err := conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, request, 1)); err != nil {
@@ -32,17 +33,17 @@ func (r route) ask(ctx context.Context, address string, request kmsg.Request) (k
 	if err := binary.Read(conn, binary.BigEndian, &size); err != nil {
 		return nil, err
 	}
-	if size > maxAnswer {
-		return nil, fmt.Errorf("an answer of %d bytes, at most %d are taken", size, maxAnswer)
+	if size > maxResponse {
+		return nil, fmt.Errorf("an answer of %d bytes, at most %d are taken", size, maxResponse)
 	}
 	body := make([]byte, size)
 	if _, err := io.ReadFull(conn, body); err != nil {
 		return nil, err
 	}
 	reader := kbin.Reader{Src: body}
-	reader.Int32() // the number of the request: there is one
+	reader.Int32() // skip the correlation ID; only one request is outstanding
 	answer := request.ResponseKind()
-	if answer.IsFlexible() && answer.Key() != int16(kmsg.ApiVersions) { // which those understand who know no tags
+	if answer.IsFlexible() && answer.Key() != int16(kmsg.ApiVersions) { // ApiVersions response headers have no tags, so that old clients can parse them
 		kmsg.SkipTags(&reader)
 	}
 	if err := reader.Complete(); err != nil {
@@ -51,14 +52,15 @@ func (r route) ask(ctx context.Context, address string, request kmsg.Request) (k
 	return answer, answer.ReadFrom(reader.Src)
 }
 
-// controller asks a node who leads the metadata; 0: nobody is known to.
+// controller asks a node for the ID of the metadata quorum's leader. It returns 0 if the
+// leader is unknown.
 func controller(ctx context.Context, address string) int {
 	request := kmsg.NewPtrDescribeQuorumRequest()
 	topic := kmsg.NewDescribeQuorumRequestTopic()
 	topic.Topic = "__cluster_metadata"
 	topic.Partitions = []kmsg.DescribeQuorumRequestTopicPartition{kmsg.NewDescribeQuorumRequestTopicPartition()}
 	request.Topics = []kmsg.DescribeQuorumRequestTopic{topic}
-	answer, err := route(nil).ask(ctx, address, request)
+	answer, err := route(nil).roundTrip(ctx, address, request)
 	if err != nil {
 		return 0
 	}

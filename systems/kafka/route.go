@@ -11,8 +11,8 @@ import (
 	"pestle/workload"
 )
 
-// route is how a client reaches the brokers, which tell it the addresses by which the
-// cluster knows them. One without brokers takes every address as it is.
+// route maps the addresses that brokers advertise to the addresses that a client must dial.
+// An empty route dials every address unchanged.
 type route []workload.Broker
 
 func (r route) dial(ctx context.Context, network, address string) (net.Conn, error) {
@@ -27,12 +27,13 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 	if !known {
 		return nil, fmt.Errorf("the cluster has a broker at %s, which the scenario does not name", address)
 	}
-	return (&net.Dialer{Timeout: dialWithin}).DialContext(ctx, network, address)
+	return (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, network, address)
 }
 
-func (r route) dialer() *kafka.Dialer { return &kafka.Dialer{Timeout: dialWithin, DialFunc: r.dial} }
+func (r route) dialer() *kafka.Dialer { return &kafka.Dialer{Timeout: dialTimeout, DialFunc: r.dial} }
 
-// nameOf returns what events call a broker.
+// nameOf returns the broker's name for use in events, or its address if the route does not
+// list it.
 func (r route) nameOf(b kafka.Broker) string {
 	address := addressOf(b)
 	for _, known := range r {
@@ -43,5 +44,5 @@ func (r route) nameOf(b kafka.Broker) string {
 	return address
 }
 
-// addressOf is where the cluster says that a broker is.
+// addressOf returns a broker's advertised host:port.
 func addressOf(b kafka.Broker) string { return net.JoinHostPort(b.Host, strconv.Itoa(b.Port)) }

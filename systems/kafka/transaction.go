@@ -18,8 +18,9 @@ import (
 	"pestle/workload"
 )
 
-// What the setting "transactions" can be beside "no" and "yes". By late, both are late
-// in turn.
+// Values of the "transactions" setting, besides "no" and "yes", that delay part of an
+// aborted transaction: its messages, its EndTxn request, or (late) each of the two
+// alternately.
 const (
 	late         = "late"
 	lateMessages = "late-messages"
@@ -27,55 +28,57 @@ const (
 )
 
 const (
-	// abortEvery is how many transactions there are for each one that is given up.
+	// abortEvery makes the producer abort one in this many transactions.
 	abortEvery = 10
 
-	// coordinateAgain is the pause before a coordinator is asked again that is busy.
-	coordinateAgain = 20 * time.Millisecond
+	// coordinatorBackoff is the delay before retrying a request to a busy transaction
+	// coordinator.
+	coordinatorBackoff = 20 * time.Millisecond
 
-	// transactionWithin is how long brokers wait for the end of a transaction.
-	transactionWithin = 10 * time.Second
+	// transactionTimeout is how long brokers let a transaction stay open.
+	transactionTimeout = 10 * time.Second
 
-	// Requests of brokers that give each transaction an epoch of its own, and take a
-	// partition in with the first message for it.
+	// The EndTxn and Produce request versions with which brokers bump the epoch for every
+	// transaction, and add a partition to the transaction on its first message.
 	newEnd, newProduce = 5, 12
 )
 
-// transactor is a producer that sends each publish as one transaction: what it has
-// messages of is seen whole or not at all. Every tenth is given up. It writes its
-// requests itself, and so decides what of those a slow network delivers late.
+// transactor is a producer that sends each publish as one transaction, and aborts every
+// tenth. It builds its own protocol requests, so that it can simulate a network that
+// delivers some of them late.
 type transactor struct {
 	producer
 	name    string
 	route   route
 	brokers []string
-	late    string // late, lateMessages, lateEnds or none of them
+	late    string // the "transactions" setting: selects which requests to delay, if any
 
-	mu      sync.Mutex // held by one transaction at a time
-	id      string     // <topic>.<name>: all topics of a cluster share them
-	began   int        // transactions
-	known   bool       // what follows is; else the producer has to register
-	number  int64      // of the producer
-	epoch   int16
-	newer   bool                // brokers take newEnd and newProduce
-	next    map[int]int32       // sequence number, by partition
-	joined  []int               // partitions of the transaction
-	delayed *kmsg.EndTxnRequest // copy of one that is under way still
+	mu         sync.Mutex // serializes transactions
+	id         string     // transactional ID, <topic>.<name>; these IDs are global to a cluster
+	began      int        // number of transactions started
+	registered bool       // the fields below are valid; if false, the producer must register first
+	producerID int64      // producer ID assigned by the coordinator
+	epoch      int16
+	newer      bool                // the brokers support the request versions newEnd and newProduce
+	next       map[int]int32       // next sequence number, by partition
+	joined     []int               // partitions added to the current transaction
+	delayed    *kmsg.EndTxnRequest // duplicate abort request to send late, during a later transaction
 }
 
-// publish implements adapter.Publish. What is not committed is never seen.
+// publish implements adapter.Publish. A failure before the commit is a definite refusal,
+// because consumers never see uncommitted messages.
 func (t *transactor) publish(ctx context.Context, e workload.Effect) (positions []string, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.id = e.Topic + "." + t.name
-	if !t.known {
+	if !t.registered {
 		if err := t.register(ctx); err != nil {
 			return nil, adapter.Refused(fmt.Errorf("register: %w", err))
 		}
 	}
 	t.joined = nil
 	if t.began++; t.began%abortEvery == 0 {
-		return nil, adapter.Refused(t.giveUp(ctx, e))
+		return nil, adapter.Refused(t.abort(ctx, e))
 	}
 	positions = make([]string, len(e.Sends))
 	parts := t.partsOf(e.Sends)
@@ -86,32 +89,32 @@ func (t *transactor) publish(ctx context.Context, e workload.Effect) (positions 
 			offset, err = t.write(ctx, e.Topic, part, t.epoch)
 		}
 		if err != nil {
-			t.known = false
+			t.registered = false
 			return nil, adapter.Refused(fmt.Errorf("not committed: %w", err))
 		}
 		for i, at := range part.at {
 			positions[at] = position(part.partition, offset+int64(i))
 		}
 		if t.delayed != nil && len(parts) > 1 {
-			_, _ = t.coordinate(ctx, t.delayed) // nobody waits for its answer any more
+			_, _ = t.coordinate(ctx, t.delayed) // simulates a late duplicate, so the response is ignored
 			t.delayed = nil
 		}
 	}
 	if _, err := t.end(ctx, true); err != nil {
-		t.known = false
+		t.registered = false
 		return nil, fmt.Errorf("commit: %w", err)
 	}
 	return positions, nil
 }
 
-// part is what a transaction writes to one partition.
+// part holds the messages that a transaction writes to one partition.
 type part struct {
 	partition int
 	bodies    [][]byte
-	at        []int // of each in the publish
+	at        []int // index of each body in the publish's list of sends
 }
 
-// partsOf splits a publish, in the order in which its partitions come up.
+// partsOf groups sends by partition, in order of each partition's first appearance.
 func (t *transactor) partsOf(sends []workload.Send) (parts []part) {
 	for at, one := range sends {
 		partition := t.partitionOf(one.ID)
@@ -125,9 +128,9 @@ func (t *transactor) partsOf(sends []workload.Send) (parts []part) {
 	return parts
 }
 
-// giveUp aborts a transaction with what a publish has for its first partition, and
-// returns that as an error.
-func (t *transactor) giveUp(ctx context.Context, e workload.Effect) error {
+// abort runs a transaction with the publish's messages for its first partition, and aborts
+// it. It always returns an error.
+func (t *transactor) abort(ctx context.Context, e workload.Effect) error {
 	first, epoch := t.partsOf(e.Sends)[0], t.epoch
 	err := t.join(ctx, e.Topic, first.partition)
 	if err == nil && !t.delays(lateMessages) {
@@ -139,19 +142,19 @@ func (t *transactor) giveUp(ctx context.Context, e workload.Effect) error {
 	}
 	switch {
 	case err != nil:
-		t.known = false
+		t.registered = false
 		return err
 	case t.delays(lateEnds):
 		t.delayed = request
 	case t.delays(lateMessages):
-		_, _ = t.write(ctx, e.Topic, first, epoch) // nobody waits for its answer any more
-		t.known = false                            // a client that has heard nothing of a message begins anew
+		_, _ = t.write(ctx, e.Topic, first, epoch) // simulates a write that arrives after the abort, so the response is ignored
+		t.registered = false                       // like a real client whose write got no response, register again
 	}
 	return errors.New("aborted")
 }
 
-// delays tells whether the network is slow with that part of the transaction that is
-// being given up.
+// delays reports whether the transaction being aborted should delay the given requests
+// (lateMessages or lateEnds).
 func (t *transactor) delays(what string) bool {
 	turn := lateMessages
 	if t.began/abortEvery%2 == 0 {
@@ -160,9 +163,10 @@ func (t *transactor) delays(what string) bool {
 	return t.late == what || t.late == late && turn == what
 }
 
-// register gets the producer its number and epoch, which ends what it has left open.
+// register obtains a producer ID and epoch, which also aborts any transaction that the
+// producer left open.
 func (t *transactor) register(ctx context.Context) error {
-	versions, err := t.route.ask(ctx, t.brokers[0], kmsg.NewPtrApiVersionsRequest())
+	versions, err := t.route.roundTrip(ctx, t.brokers[0], kmsg.NewPtrApiVersionsRequest())
 	if err != nil {
 		return err
 	}
@@ -170,57 +174,57 @@ func (t *transactor) register(ctx context.Context) error {
 		return k.ApiKey == int16(kmsg.EndTxn) && k.MaxVersion >= newEnd
 	})
 	request := kmsg.NewPtrInitProducerIDRequest()
-	request.Version, request.TransactionalID, request.TransactionTimeoutMillis = 3, &t.id, int32(transactionWithin.Milliseconds())
+	request.Version, request.TransactionalID, request.TransactionTimeoutMillis = 3, &t.id, int32(transactionTimeout.Milliseconds())
 	answer, err := t.coordinate(ctx, request)
 	if err != nil {
 		return err
 	}
 	got := answer.(*kmsg.InitProducerIDResponse)
-	t.known, t.number, t.epoch, t.next = true, got.ProducerID, got.ProducerEpoch, map[int]int32{}
+	t.registered, t.producerID, t.epoch, t.next = true, got.ProducerID, got.ProducerEpoch, map[int]int32{}
 	return nil
 }
 
-// join takes a partition into the transaction.
+// join adds a partition to the current transaction, unless the brokers do that implicitly.
 func (t *transactor) join(ctx context.Context, topic string, partition int) error {
 	if t.newer || slices.Contains(t.joined, partition) {
 		return nil
 	}
 	request := kmsg.NewPtrAddPartitionsToTxnRequest()
-	request.Version, request.TransactionalID, request.ProducerID, request.ProducerEpoch = 3, t.id, t.number, t.epoch
+	request.Version, request.TransactionalID, request.ProducerID, request.ProducerEpoch = 3, t.id, t.producerID, t.epoch
 	request.Topics = []kmsg.AddPartitionsToTxnRequestTopic{{Topic: topic, Partitions: []int32{int32(partition)}}}
 	_, err := t.coordinate(ctx, request)
 	t.joined = append(t.joined, partition)
 	return err
 }
 
-// end ends the transaction, and returns the request that did it.
+// end commits or aborts the transaction, and returns the request that it sent.
 func (t *transactor) end(ctx context.Context, commit bool) (*kmsg.EndTxnRequest, error) {
 	request := kmsg.NewPtrEndTxnRequest()
-	request.Version, request.TransactionalID, request.ProducerID, request.ProducerEpoch, request.Commit = 3, t.id, t.number, t.epoch, commit
+	request.Version, request.TransactionalID, request.ProducerID, request.ProducerEpoch, request.Commit = 3, t.id, t.producerID, t.epoch, commit
 	if t.newer {
 		request.Version = newEnd
 	}
 	answer, err := t.coordinate(ctx, request)
 	if err == nil && t.newer {
 		got := answer.(*kmsg.EndTxnResponse)
-		t.number, t.epoch, t.next = got.ProducerID, got.ProducerEpoch, map[int]int32{}
+		t.producerID, t.epoch, t.next = got.ProducerID, got.ProducerEpoch, map[int]int32{}
 	}
 	return request, err
 }
 
-// coordinate asks the coordinator of the producer's transactions, again while it is
-// busy.
+// coordinate sends a request to the producer's transaction coordinator, and retries while
+// the coordinator is busy or moving.
 func (t *transactor) coordinate(ctx context.Context, request kmsg.Request) (kmsg.Response, error) {
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.Version, find.CoordinatorKey, find.CoordinatorType = 3, t.id, 1
 	for {
-		answer, err := t.route.ask(ctx, t.brokers[0], find)
+		answer, err := t.route.roundTrip(ctx, t.brokers[0], find)
 		if err != nil {
 			return nil, err
 		}
 		at := answer.(*kmsg.FindCoordinatorResponse)
 		if err = kerr.ErrorForCode(at.ErrorCode); err == nil {
-			if answer, err = t.route.ask(ctx, net.JoinHostPort(at.Host, strconv.Itoa(int(at.Port))), request); err != nil {
+			if answer, err = t.route.roundTrip(ctx, net.JoinHostPort(at.Host, strconv.Itoa(int(at.Port))), request); err != nil {
 				return nil, err
 			}
 			err = kerr.ErrorForCode(codeOf(answer))
@@ -230,7 +234,7 @@ func (t *transactor) coordinate(ctx context.Context, request kmsg.Request) (kmsg
 			return answer, err
 		}
 		select {
-		case <-time.After(coordinateAgain):
+		case <-time.After(coordinatorBackoff):
 		case <-ctx.Done():
 			return nil, err
 		}
@@ -249,7 +253,7 @@ func codeOf(answer kmsg.Response) int16 {
 	return 0
 }
 
-// write sends the messages of a part, and returns the offset of the first.
+// write sends the messages for one partition and returns the offset of the first.
 func (t *transactor) write(ctx context.Context, topic string, p part, epoch int16) (offset int64, err error) {
 	at, err := t.route.dialer().LookupPartition(ctx, "tcp", t.brokers[0], topic, p.partition)
 	if err != nil {
@@ -260,12 +264,12 @@ func (t *transactor) write(ctx context.Context, topic string, p part, epoch int1
 		return 0, err
 	}
 	request := kmsg.NewPtrProduceRequest()
-	request.Version, request.TransactionID, request.Acks, request.TimeoutMillis = 9, &t.id, -1, int32(answerWithin.Milliseconds())
+	request.Version, request.TransactionID, request.Acks, request.TimeoutMillis = 9, &t.id, -1, int32(requestTimeout.Milliseconds())
 	if t.newer {
 		request.Version = newProduce
 	}
 	request.Topics = []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: int32(p.partition), Records: batch}}}}
-	answer, err := t.route.ask(ctx, net.JoinHostPort(at.Leader.Host, strconv.Itoa(at.Leader.Port)), request)
+	answer, err := t.route.roundTrip(ctx, net.JoinHostPort(at.Leader.Host, strconv.Itoa(at.Leader.Port)), request)
 	if err != nil {
 		return 0, err
 	}
@@ -274,7 +278,7 @@ func (t *transactor) write(ctx context.Context, topic string, p part, epoch int1
 	return got.BaseOffset, kerr.ErrorForCode(got.ErrorCode)
 }
 
-// batchOf writes the messages of a part as Kafka's log has them.
+// batchOf encodes the messages for one partition as a transactional record batch.
 func (t *transactor) batchOf(topic string, p part, epoch int16) ([]byte, error) {
 	var records []byte
 	for i, body := range p.bodies {
@@ -286,18 +290,18 @@ func (t *transactor) batchOf(topic string, p part, epoch int16) ([]byte, error) 
 			OffsetDelta: int32(i), Key: []byte(m.ID.String()), Value: m.Payload,
 			Headers: []kmsg.Header{{Key: checksum, Value: []byte(sumOf(m.Payload))}},
 		}
-		record.Length = int32(len(record.AppendTo(nil)) - 1) // a length of 0 takes one byte
+		record.Length = int32(len(record.AppendTo(nil)) - 1) // subtract the length field, which takes one byte while it is 0
 		records = record.AppendTo(records)
 	}
 	const (
 		transactional = 1 << 4
-		upToLength    = 12 // the offset, and the length itself
+		upToLength    = 12 // size of the batch's base offset and length fields
 		upToSum       = 21
 	)
 	now, last := time.Now().UnixMilli(), int32(len(p.bodies)-1)
 	batch := kmsg.RecordBatch{
 		PartitionLeaderEpoch: -1, Magic: 2, Attributes: transactional, LastOffsetDelta: last, FirstTimestamp: now, MaxTimestamp: now,
-		ProducerID: t.number, ProducerEpoch: epoch, FirstSequence: t.next[p.partition], NumRecords: last + 1, Records: records,
+		ProducerID: t.producerID, ProducerEpoch: epoch, FirstSequence: t.next[p.partition], NumRecords: last + 1, Records: records,
 	}
 	written := batch.AppendTo(nil)
 	batch.Length = int32(len(written) - upToLength)

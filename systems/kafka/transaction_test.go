@@ -7,9 +7,8 @@ import (
 	"pestle/workload"
 )
 
-// What a transaction has written is read once it is committed, and what was aborted
-// never is, also when a part of it comes late: the fake broker has an epoch for each
-// transaction.
+// Consumers see committed transactions and never aborted ones, even if requests of an
+// aborted transaction arrive late. The fake broker bumps the epoch for every transaction.
 func TestTransactions(t *testing.T) {
 	for _, setting := range []string{"yes", late, lateMessages, lateEnds} {
 		t.Run(setting, func(t *testing.T) {

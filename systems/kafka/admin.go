@@ -15,10 +15,10 @@ import (
 	"pestle/systems"
 )
 
-// look asks one node for what it knows of a topic's partitions; of all of them
-// when no topic is named.
-func look(ctx context.Context, n systems.Node, topic ...string) (brokers []kafka.Broker, partitions []kafka.Partition, err error) {
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+// readMetadata returns one node's view of the brokers and of the partitions of the given
+// topics, or of all topics if none is given.
+func readMetadata(ctx context.Context, n systems.Node, topic ...string) (brokers []kafka.Broker, partitions []kafka.Partition, err error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	conn, err := (&kafka.Dialer{}).DialContext(ctx, "tcp", n.TCP)
 	if err != nil {
@@ -32,10 +32,10 @@ func look(ctx context.Context, n systems.Node, topic ...string) (brokers []kafka
 	return brokers, partitions, err
 }
 
-// Ready implements systems.System: the others count on the node, and it has caught
-// up with all that it holds a copy of.
+// Ready implements systems.System. A node is ready when it is in the cluster's broker list
+// and is an in-sync replica of every partition assigned to it.
 func (*System) Ready(ctx context.Context, n systems.Node) (ready bool, apart string) {
-	brokers, partitions, err := look(ctx, n)
+	brokers, partitions, err := readMetadata(ctx, n)
 	if err != nil || !has(brokers, n) {
 		return false, ""
 	}
@@ -50,8 +50,8 @@ func has(brokers []kafka.Broker, n systems.Node) bool {
 
 // Version implements systems.System.
 func (s *System) Version(ctx context.Context, n systems.Node) string {
-	if len(s.Running) > 0 { // it does not say
-		brokers, _, err := look(ctx, n)
+	if len(s.Running) > 0 { // external brokers do not report their version
+		brokers, _, err := readMetadata(ctx, n)
 		if err == nil && !has(brokers, n) {
 			var there []string
 			for _, b := range brokers {
@@ -71,22 +71,24 @@ func (s *System) Version(ctx context.Context, n systems.Node) string {
 	return filepath.Base(home)
 }
 
-// createWithin is how long one try to make a topic may take.
-const createWithin = 5 * time.Second
+// createTimeout limits one attempt to create a topic.
+const createTimeout = 5 * time.Second
 
-// Create implements systems.System. A group is there when its first member joins;
-// a topic once each partition has a leader and all its copies.
+// Create implements systems.System. It succeeds for a topic once every partition has a
+// leader and all replicas are in sync. It does nothing for a channel, because Kafka creates
+// a group when its first member joins.
 func (s *System) Create(ctx context.Context, n systems.Node, topic, channel string) error {
 	if channel != "" {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, createWithin)
+	ctx, cancel := context.WithTimeout(ctx, createTimeout)
 	defer cancel()
-	// Made first: a broker may make a topic that it is asked about by itself, with one copy.
+	// Create the topic before reading its metadata, or the broker may auto-create it with
+	// only one replica.
 	if err := s.createTopic(ctx, n, topic); err != nil {
 		return fmt.Errorf("make topic %s: %w", topic, err)
 	}
-	_, partitions, err := look(ctx, n, topic)
+	_, partitions, err := readMetadata(ctx, n, topic)
 	if err != nil {
 		return err
 	}
@@ -98,7 +100,7 @@ func (s *System) Create(ctx context.Context, n systems.Node, topic, channel stri
 	return nil
 }
 
-// createTopic makes a topic unless it is there.
+// createTopic creates a topic unless it already exists.
 func (s *System) createTopic(ctx context.Context, n systems.Node, topic string) error {
 	conn, err := (&kafka.Dialer{}).DialContext(ctx, "tcp", n.TCP)
 	if err != nil {
@@ -112,15 +114,17 @@ func (s *System) createTopic(ctx context.Context, n systems.Node, topic string) 
 	})
 }
 
-// Survey implements systems.System. What is left for a group is what the log has
-// behind its committed positions.
+// Survey implements systems.System. A group's backlog is the number of offsets after its
+// committed offsets.
 func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string) history.Survey {
-	type said struct{ by, leader, controller string } // addresses; "": nobody is known
+	type said struct{ by, leader, controller string } // broker addresses; "" if unknown
 	answers := make(chan said, len(nodes))
 	for _, n := range nodes {
 		go func() {
-			brokers, partitions, err := look(ctx, n, topic)
-			a, leads := said{by: n.TCP}, controller(ctx, n.TCP) // last: it is passed on, and may take all the time
+			brokers, partitions, err := readMetadata(ctx, n, topic)
+			// Query the controller last: the broker forwards that request, so it may use up
+			// the whole timeout.
+			a, leads := said{by: n.TCP}, controller(ctx, n.TCP)
 			if err == nil && len(partitions) > 0 {
 				first := slices.MinFunc(partitions, func(a, b kafka.Partition) int { return a.ID - b.ID })
 				a.leader = addressOf(first.Leader)
@@ -133,7 +137,7 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 			answers <- a
 		}()
 	}
-	survey := history.Survey{Left: s.left(ctx, nodes, topic)}
+	survey := history.Survey{Left: s.groupLag(ctx, nodes, topic)}
 	leads, controls := map[string]int{}, map[string]int{}
 	self := map[string]bool{}
 	for range nodes {
@@ -143,8 +147,9 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 		self[a.leader] = self[a.leader] || a.leader == a.by
 	}
 	for _, n := range nodes {
-		// One that was cut off or paused may know an old one. Whoever leads while all
-		// others stand still is alone to say so.
+		// A partitioned or paused node may report a stale leader, so require a majority.
+		// Count only nodes that named a leader, because the leader may be the only node
+		// that responds.
 		if self[n.TCP] && leads[n.TCP] > (len(nodes)-leads[""])/2 {
 			survey.Leader = n.Name
 		}
@@ -155,9 +160,9 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 	return survey
 }
 
-// left returns how many messages each group has not finished; nil when nobody
-// knows.
-func (s *System) left(ctx context.Context, nodes []systems.Node, topic string) map[string]int64 {
+// groupLag returns the number of unfinished messages of each consumer group, or nil if any
+// query fails.
+func (s *System) groupLag(ctx context.Context, nodes []systems.Node, topic string) map[string]int64 {
 	s.mu.Lock()
 	if s.client == nil {
 		var list []string
