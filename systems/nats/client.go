@@ -16,12 +16,12 @@ import (
 )
 
 const (
-	// fetchFor is how long a server may wait for messages before it answers a
-	// request of a consumer with none. One that dies does not answer.
-	fetchFor = 500 * time.Millisecond
+	// fetchWait is how long a server may hold a consumer's fetch before it returns no
+	// messages. A server that crashes never responds.
+	fetchWait = 500 * time.Millisecond
 
-	// again is the pause before a consumer asks again after an error.
-	again = 100 * time.Millisecond
+	// retryDelay is the delay before a consumer fetches again after an error.
+	retryDelay = 100 * time.Millisecond
 )
 
 // notStored lists the API errors after which no server has the message: a leader sends them
@@ -52,14 +52,14 @@ func open(config workload.ClientConfig, report func(workload.Event)) (workload.C
 	})), nil
 }
 
-// connect returns a connection that is made, and made again, beside. Nothing is kept
-// for later while there is none.
+// connect returns a connection that connects and reconnects in the background. It buffers
+// nothing while it is disconnected.
 func connect(name string, brokers []workload.Broker, links *adapter.Links) (*nats.Conn, error) {
 	o := nats.GetDefaultOptions()
 	o.Name, o.NoRandomize, o.RetryOnFailedConnect = name, true, true
 	o.MaxReconnect, o.ReconnectWait, o.ReconnectBufSize = -1, 200*time.Millisecond, -1
 	o.PingInterval, o.Timeout = 2*time.Second, time.Second
-	o.IgnoreDiscoveredServers = true // the cluster may call them by other addresses
+	o.IgnoreDiscoveredServers = true // the cluster may advertise addresses other than the ones to dial
 	names := map[string]string{}
 	for _, b := range brokers {
 		o.Servers = append(o.Servers, "nats://"+b.Address)
@@ -67,7 +67,7 @@ func connect(name string, brokers []workload.Broker, links *adapter.Links) (*nat
 	}
 	if links != nil {
 		var mu sync.Mutex
-		var server string // that it was connected to last
+		var server string // name of the most recently connected server
 		o.ConnectedCB = func(c *nats.Conn) {
 			mu.Lock()
 			defer mu.Unlock()
@@ -87,8 +87,8 @@ func connect(name string, brokers []workload.Broker, links *adapter.Links) (*nat
 	return o.Connect()
 }
 
-// publish names a message by its id: a stream takes no second copy of it for two
-// minutes.
+// publish sends a message with its ID as the JetStream message ID, so the stream drops
+// duplicates for two minutes.
 func publish(ctx context.Context, js jetstream.JetStream, e workload.Effect) ([]string, error) {
 	ack, err := js.Publish(ctx, e.Topic, e.Sends[0].Body, jetstream.WithMsgID(e.Sends[0].ID.String()), jetstream.WithRetryAttempts(0))
 	if err != nil {
@@ -102,7 +102,7 @@ func publish(ctx context.Context, js jetstream.JetStream, e workload.Effect) ([]
 func outcome(err error) error {
 	answer, answered := errors.AsType[*jetstream.APIError](err)
 	switch {
-	case errors.Is(err, jetstream.ErrNoStreamResponse), // nobody was there to take it
+	case errors.Is(err, jetstream.ErrNoStreamResponse), // no server was listening for the subject
 		errors.Is(err, nats.ErrReconnectBufExceeded), // there was no connection
 		answered && slices.Contains(notStored, answer.ErrorCode):
 		return adapter.Refused(err)
@@ -110,12 +110,14 @@ func outcome(err error) error {
 	return err
 }
 
-// reader is the durable consumer of a channel. A lease of 0 is NATS' own.
-func reader(channel string, lease time.Duration) jetstream.ConsumerConfig {
+// consumerConfig returns the configuration of a channel's durable consumer. A lease of 0
+// selects NATS's default.
+func consumerConfig(channel string, lease time.Duration) jetstream.ConsumerConfig {
 	return jetstream.ConsumerConfig{Durable: channel, AckPolicy: jetstream.AckExplicitPolicy, AckWait: lease}
 }
 
-// read takes deliveries by requests, each for as many as there is room for.
+// read implements adapter.Read. Each fetch asks for as many messages as there are free
+// in-flight slots.
 func read(ctx context.Context, c *adapter.Consumer, _ workload.Broker) error {
 	conn, err := connect(c.Name, c.Brokers, c.Links)
 	if err != nil {
@@ -126,23 +128,24 @@ func read(ctx context.Context, c *adapter.Consumer, _ workload.Broker) error {
 	if err != nil {
 		return err
 	}
-	consumer, err := js.CreateOrUpdateConsumer(ctx, c.Topic, reader(c.Channel, time.Duration(c.MsgTimeout)))
+	consumer, err := js.CreateOrUpdateConsumer(ctx, c.Topic, consumerConfig(c.Channel, time.Duration(c.MsgTimeout)))
 	if err != nil {
 		return err
 	}
 	for room := c.Room(); room > 0; room = c.Room() {
 		if err := fetch(c, consumer, room); err != nil {
-			time.Sleep(again)
+			time.Sleep(retryDelay)
 		}
 	}
 	<-c.Settled()
 	return conn.FlushTimeout(time.Second)
 }
 
-// fetch waits for the server to end the request, and for one second more. What it sent to
-// a client that is gone would come again later, behind others.
+// fetch requests a batch of messages and delivers them. It waits until the server ends the
+// request, or one second past the request's expiry. Returning earlier would cause messages
+// in transit to be redelivered later, out of order.
 func fetch(c *adapter.Consumer, from jetstream.Consumer, most int) error {
-	batch, err := from.Fetch(most, jetstream.FetchMaxWait(fetchFor))
+	batch, err := from.Fetch(most, jetstream.FetchMaxWait(fetchWait))
 	if err != nil {
 		return err
 	}
@@ -158,8 +161,9 @@ func fetch(c *adapter.Consumer, from jetstream.Consumer, most int) error {
 	return batch.Error()
 }
 
-// answer waits until the server has taken a finish. One that syncs for each takes them more
-// slowly than it delivers, and the leases of those that wait there would run out.
+// answer sends the workload's response to a delivery. For a finish it waits for the
+// server's confirmation: a server that syncs every write processes acks more slowly than it
+// delivers, so unconfirmed acks would queue up until their leases expired.
 func answer(ctx context.Context, m jetstream.Msg, e workload.Effect) error {
 	switch {
 	case e.Kind == workload.FxTouch:

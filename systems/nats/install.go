@@ -8,7 +8,7 @@ import (
 	"pestle/systems/internal/gomodule"
 )
 
-// module is the program's.
+// module is the Go module path of nats-server.
 const module = "github.com/nats-io/nats-server/v2"
 
 var _ systems.Installer = System{}

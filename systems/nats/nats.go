@@ -1,8 +1,9 @@
-// Package nats is NATS with JetStream as a system under test: one server, or a
-// cluster of three.
+// Package nats runs NATS JetStream as a system under test, as one server or a cluster of
+// three.
 //
-// A topic is a stream with one subject, both of its name. A channel is a durable consumer
-// that reads it from the beginning. The position of a message is its sequence in the stream.
+// A topic is a stream with a single subject, both named after the topic. A channel is a
+// durable consumer that reads the stream from the start. A message's position is its stream
+// sequence number.
 package nats
 
 import (
@@ -31,7 +32,8 @@ type System struct {
 	target.Target
 }
 
-// Log is NATS with streams that keep what was acknowledged.
+// Log is a System whose streams retain messages after consumers acknowledge them. It
+// implements systems.Keeper.
 type Log struct{ System }
 
 var (
@@ -39,7 +41,7 @@ var (
 	_ systems.GracefulStopper = System{}
 )
 
-// New returns NATS as a target says.
+// New returns the NATS system for t: a System with interest retention, and otherwise a Log.
 func New(t target.Target) systems.System {
 	if s := (System{Target: t}); s.queue() {
 		return s
@@ -57,13 +59,13 @@ func (s System) Promises() systems.Promises {
 		checker.AttemptsTruthful: "NATS also counts what it has sent to a request that had ended meanwhile",
 		checker.FlowControl:      "NATS counts what is in flight to a consumer by its requests, not by its connections",
 	}
-	if s.Size() > 1 { // a new leader does not say that the one before had sent a message
+	if s.Size() > 1 { // a new leader does not mark messages that the old leader sent as redeliveries
 		return systems.Promises{Order: checker.OrderUndisturbed, Not: not}
 	}
 	return systems.Promises{Order: checker.OrderPartition, Not: not}
 }
 
-// Prepare implements systems.System: a server reads its configuration from a file.
+// Prepare implements systems.System. It writes a configuration file for each server.
 func (s System) Prepare(ctx context.Context, at systems.Site) error {
 	var routes []string
 	sync := ""
@@ -79,7 +81,7 @@ func (s System) Prepare(ctx context.Context, at systems.Site) error {
 	for _, n := range at.Nodes {
 		text := fmt.Sprintf("server_name: %s\nlisten: %q\nhttp: %q\njetstream { store_dir: %q%s }\n",
 			n.Name, n.TCP, n.HTTP, at.Data(n), sync)
-		text += "max_payload: 2MB\n" // the workload's largest message has 1 MiB, and a header beside it
+		text += "max_payload: 2MB\n" // fits the workload's largest message (1 MiB) plus its header
 		if len(at.Nodes) > 1 {
 			text += fmt.Sprintf("cluster { name: pestle, listen: %q, routes: [%s] }\n", n.Peer, strings.Join(routes, ", "))
 		}
@@ -133,20 +135,20 @@ func (System) Ready(ctx context.Context, n systems.Node) (ready bool, apart stri
 
 // Version implements systems.System.
 func (System) Version(ctx context.Context, n systems.Node) string {
-	about, err := ask(ctx, n)
+	about, err := getVarz(ctx, n)
 	if err != nil {
 		return "unknown: " + err.Error()
 	}
 	return about.Version
 }
 
-// server is what a node says of itself.
+// server is the part of a node's /varz response that identifies it.
 type server struct {
 	Version string `json:"version"`
 	Name    string `json:"server_name"`
 }
 
-func ask(ctx context.Context, n systems.Node) (about server, err error) {
+func getVarz(ctx context.Context, n systems.Node) (about server, err error) {
 	err = web.Get(ctx, n, "/varz", nil, &about)
 	return about, err
 }
@@ -168,7 +170,7 @@ func (s System) Create(ctx context.Context, n systems.Node, topic, channel strin
 		return err
 	}
 	if channel != "" {
-		_, err = js.CreateOrUpdateConsumer(ctx, topic, reader(channel, 0))
+		_, err = js.CreateOrUpdateConsumer(ctx, topic, consumerConfig(channel, 0))
 	} else {
 		_, err = js.CreateOrUpdateStream(ctx, s.stream(topic))
 	}
@@ -178,7 +180,8 @@ func (s System) Create(ctx context.Context, n systems.Node, topic, channel strin
 	return err
 }
 
-// noPeers is the code of a cluster whose servers have not all found one another yet.
+// noPeers is the API error code that a cluster returns while its servers are still
+// discovering each other.
 const noPeers jetstream.ErrorCode = 10005
 
 func (s System) stream(topic string) jetstream.StreamConfig {
@@ -195,14 +198,15 @@ func (s System) stream(topic string) jetstream.StreamConfig {
 	return config
 }
 
-// Survey implements systems.System. Who leads a stream, or a consumer, knows about it.
+// Survey implements systems.System. It takes the state of each stream and consumer only
+// from the node that leads it.
 func (s System) Survey(ctx context.Context, nodes []systems.Node, topic string) history.Survey {
 	found := history.Survey{}
-	names := map[string]string{} // of nodes, by those of their servers
+	names := map[string]string{} // maps NATS server names to Pestle's node names
 	for _, n := range nodes {
 		names[n.Name] = n.Name
 		if len(s.Running) > 0 {
-			if about, err := ask(ctx, n); err == nil {
+			if about, err := getVarz(ctx, n); err == nil {
 				names[about.Name] = n.Name
 			}
 		}
@@ -236,11 +240,11 @@ func (s System) Survey(ctx context.Context, nodes []systems.Node, topic string) 
 				if stream.Name != topic {
 					continue
 				}
-				if stream.Cluster.led(n, names, s.Size()) {
+				if stream.Cluster.ledBy(n, names, s.Size()) {
 					found.Leader = n.Name
 				}
 				for _, c := range stream.Consumers {
-					if !c.Cluster.led(n, names, s.Size()) {
+					if !c.Cluster.ledBy(n, names, s.Size()) {
 						continue
 					}
 					if found.Left == nil {
@@ -271,7 +275,7 @@ func (Log) Kept(ctx context.Context, nodes []systems.Node, topic string, each fu
 	}
 	stream, err := js.Stream(ctx, topic)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
-		return nil // it holds nothing any more
+		return nil // a deleted stream has no messages
 	}
 	if err != nil {
 		return err
@@ -293,7 +297,7 @@ func (Log) Kept(ctx context.Context, nodes []systems.Node, topic string, each fu
 		}
 		for _, m := range batch {
 			if m != nil {
-				found, _, _ := workload.Decode(topic, "", m.Data) // a damaged one has no id
+				found, _, _ := workload.Decode(topic, "", m.Data) // a corrupt message yields the zero ID
 				each(found.ID.String(), positionOf(m.Sequence))
 			}
 		}
@@ -301,21 +305,22 @@ func (Log) Kept(ctx context.Context, nodes []systems.Node, topic string, each fu
 	return nil
 }
 
-// readAtOnce is how many messages are asked for together. One by one, a busy machine took a
-// minute for those of a run.
+// readAtOnce is the number of messages that Kept requests concurrently. Reading a run's
+// messages one by one can take a minute on a busy machine.
 const readAtOnce = 64
 
-// positionOf is how a history writes a sequence in a stream, which is a log of one partition.
+// positionOf formats a stream sequence number as a position in a single-partition log.
 func positionOf(sequence uint64) string { return "0/" + strconv.FormatUint(sequence, 10) }
 
-// cluster is who has a copy of something.
+// cluster is the replication state of a stream or consumer in a /jsz response.
 type cluster struct {
 	Leader string `json:"leader"`
 }
 
-// led tells whether a node leads it: a server alone says nothing of that. In a cluster
-// that says nothing of it, nobody leads yet, and those who follow count nothing as left.
-func (c cluster) led(n systems.Node, names map[string]string, size int) bool {
+// ledBy reports whether n leads the stream or consumer. A standalone server names no leader
+// and counts as the leader. In a cluster, an empty name means that no leader is elected
+// yet, and the followers' pending counts of 0 are meaningless.
+func (c cluster) ledBy(n systems.Node, names map[string]string, size int) bool {
 	return names[c.Leader] == n.Name || c.Leader == "" && size == 1
 }
 

@@ -18,7 +18,8 @@ import (
 	"pestle/systems/target"
 )
 
-// While a cluster elects, each server counts nothing as pending: that proves nothing.
+// During an election every server reports 0 pending messages, and Survey must not trust
+// that.
 func TestSurveyWithoutALeader(t *testing.T) {
 	for leader, want := range map[string]history.Survey{
 		"":         {Metadata: "broker-1"},
@@ -40,7 +41,7 @@ func TestSurveyWithoutALeader(t *testing.T) {
 	}
 }
 
-// A send is refused only when no server of a cluster can have it.
+// A send counts as refused only if no server can have stored it.
 func TestOutcome(t *testing.T) {
 	for _, c := range []struct {
 		err     error
@@ -48,10 +49,10 @@ func TestOutcome(t *testing.T) {
 	}{
 		{jetstream.ErrNoStreamResponse, true},
 		{nats.ErrReconnectBufExceeded, true},
-		{&jetstream.APIError{Code: 400, ErrorCode: 10054}, true},  // it is too large
+		{&jetstream.APIError{Code: 400, ErrorCode: 10054}, true},  // the message is too large
 		{&jetstream.APIError{Code: 503, ErrorCode: 10077}, false}, // the store failed
-		{&jetstream.APIError{Code: 503, ErrorCode: 10023}, false}, // the server has no room
-		{&jetstream.APIError{Code: 400, ErrorCode: 10002}, false}, // the account has no room
+		{&jetstream.APIError{Code: 503, ErrorCode: 10023}, false}, // the server is out of storage
+		{&jetstream.APIError{Code: 400, ErrorCode: 10002}, false}, // the account is out of storage
 		{&jetstream.APIError{Code: 503, ErrorCode: 10063}, false}, // sequence mismatch while applying a committed entry
 		{&jetstream.APIError{Code: 503}, false},                   // the Raft proposal failed
 		{&jetstream.APIError{Code: 400, ErrorCode: 19999}, false}, // a code of a future release

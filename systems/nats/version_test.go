@@ -12,7 +12,8 @@ import (
 	"pestle/systems/target"
 )
 
-// provide makes a release available in one of the ways in which a run can find it.
+// provide sets up a fake release that is named in the target, installed, or on PATH,
+// depending on how.
 func provide(t *testing.T, how, version string) System {
 	cache, bin := t.TempDir(), t.TempDir()
 	t.Setenv("XDG_CACHE_HOME", cache)
@@ -38,7 +39,8 @@ func provide(t *testing.T, how, version string) System {
 	return s
 }
 
-// What depends on the release is the same however the release was chosen.
+// Version-dependent behavior is the same whether the release is named, installed or found
+// on PATH.
 func TestResolvedVersionDecides(t *testing.T) {
 	for _, how := range []string{"named", "installed", "on PATH"} {
 		for version, want := range map[string]struct {
