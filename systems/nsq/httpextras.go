@@ -9,11 +9,11 @@ import (
 	"pestle/workload"
 )
 
-// extraWithin is how long a publish may take whose answer nobody waits for.
-const extraWithin = 5 * time.Second
+// extraTimeout limits a publish whose response is ignored.
+const extraTimeout = 5 * time.Second
 
-// httpProducer adds the publishes that have no history to a producer over HTTP: those that
-// the broker must reject, and those to other topics.
+// httpProducer extends the HTTP producer with publishes that the history does not record:
+// invalid ones that the broker must reject, and ones to other topics.
 type httpProducer struct {
 	workload.Client
 	publisher *publisher
@@ -28,8 +28,9 @@ func (p httpProducer) Carry(e workload.Effect) {
 	go p.publisher.extra(e)
 }
 
-// extra sends an FxMistake or FxAside. It ignores the answer: a broker that stores a
-// mistake delivers a message that nobody has published, and the checker reports that.
+// extra sends an FxMistake or FxAside and ignores the response. If the broker wrongly
+// stores an invalid publish, the checker reports its delivery as a message that was never
+// published.
 func (p *publisher) extra(e workload.Effect) {
 	query, body := url.Values{"topic": {e.Topic}}, []byte("aside")
 	switch {
@@ -43,7 +44,7 @@ func (p *publisher) extra(e workload.Effect) {
 	default:
 		body = make([]byte, p.largest+1)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), extraWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), extraTimeout)
 	defer cancel()
 	to := p.brokers[int(p.turn.Load())%len(p.brokers)]
 	_ = call(ctx, to.Address, "/pub", query, bytes.NewReader(body))

@@ -13,7 +13,7 @@ import (
 	"pestle/workload"
 )
 
-// A producer over HTTP sends the mistakes and the publishes to other topics of its plan.
+// The HTTP producer sends the plan's invalid publishes and its publishes to other topics.
 func TestMistakesOverHTTP(t *testing.T) {
 	calls := make(chan string)
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -6,11 +6,13 @@ import (
 	"pestle/systems"
 )
 
-// discovers tells whether there is an nsqlookupd, which consumers of go-nsq ask.
+// discovers reports whether the run has an nsqlookupd, through which go-nsq consumers
+// discover brokers.
 func (s System) discovers() bool { return s.Settings["discovery"] == "nsqlookupd" }
 
-// lookupdOf returns where nsqlookupd listens for brokers and for consumers: beside the
-// first broker, at ports that no other one has.
+// lookupdOf returns nsqlookupd's TCP address (for brokers) and HTTP address (for
+// consumers). Both are derived from the first broker's address, on ports that no broker
+// uses.
 func lookupdOf(first string) (tcp, http string) {
 	return systems.Beside(first, 0), systems.Beside(first, 1)
 }

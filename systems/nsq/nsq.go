@@ -1,5 +1,5 @@
-// Package nsq is NSQ's nsqd as a system under test, and the statistics that others have
-// of it.
+// Package nsq runs NSQ's nsqd as a system under test. It also parses the /stats response,
+// which Pestle's own broker shares with nsqd.
 package nsq
 
 import (
@@ -29,7 +29,7 @@ var (
 	_ systems.Installer = System{}
 )
 
-// module is NSQ's own.
+// module is the Go module path of NSQ.
 const module = "github.com/nsqio/nsq"
 
 // Promises implements systems.System.
@@ -64,7 +64,7 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 	}
 	args := []string{
 		nsqd, "--tcp-address=" + n.TCP, "--http-address=" + n.HTTP, "--broadcast-address=" + host, "--data-path=" + at.Data(n),
-		"--node-id=" + strconv.Itoa(n.Number), // a part of the messages' ids
+		"--node-id=" + strconv.Itoa(n.Number), // nsqd embeds the node ID in message IDs
 	}
 	if s.discovers() {
 		tcp, _ := lookupdOf(at.Nodes[0].TCP)
@@ -105,8 +105,8 @@ func (System) Operate(ctx context.Context, n systems.Node, verb, topic, channel 
 	return web.Post(ctx, n, "/channel/"+verb, map[string]string{"topic": topic, "channel": channel})
 }
 
-// Survey implements systems.System. Each nsqd has a part of the topic, without a copy:
-// only all together know what is left.
+// Survey implements systems.System. Each nsqd holds an unreplicated share of the topic, so
+// the backlog is known only if every node responds.
 func (s System) Survey(ctx context.Context, nodes []systems.Node, topic string) history.Survey {
 	found, answers := history.Survey{Left: map[string]int64{}}, 0
 	for _, n := range nodes {
@@ -118,7 +118,7 @@ func (s System) Survey(ctx context.Context, nodes []systems.Node, topic string) 
 		for channel, left := range stats.Left(topic) {
 			found.Left[channel] += left
 		}
-		if s.Size() == 1 { // else nobody leads
+		if s.Size() == 1 { // several nsqd nodes are independent and have no leader
 			found.Leader, found.Metadata = n.Name, n.Name
 		}
 	}

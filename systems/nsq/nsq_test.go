@@ -11,7 +11,7 @@ import (
 	"pestle/systems/target"
 )
 
-// What is left of a topic is known when every nsqd has told its part.
+// Survey reports a topic's backlog only if every nsqd responds.
 func TestSurvey(t *testing.T) {
 	var nodes []systems.Node
 	for depth := 1; depth <= 2; depth++ {

@@ -22,13 +22,13 @@ import (
 	"pestle/workload"
 )
 
-// publisher publishes over HTTP, as scripts and services without a library do. It
-// goes on to the next broker when one fails. Now and then such a script hangs while it
-// uploads, and nobody ends it; or it pipes in more than the broker takes.
+// publisher publishes over HTTP, like a script that uses no client library, and moves to
+// the next broker after a failure. It also imitates misbehaving scripts: it periodically
+// leaves an upload hanging or streams an oversized body.
 type publisher struct {
 	*adapter.Links
 	brokers []workload.Broker
-	largest int64 // message that they take, in bytes; 0: it is not known
+	largest int64 // the brokers' message size limit in bytes; 0 if unknown
 	turn    atomic.Int64
 	calls   atomic.Int64
 
@@ -37,9 +37,9 @@ type publisher struct {
 }
 
 const (
-	hangEvery = 32 // publishes
-	pipeEvery = 5  // likewise
-	mostHung  = 32 // uploads of one producer
+	hangEvery      = 32 // start a hanging upload once per this many publishes
+	oversizedEvery = 5  // stream an oversized body once per this many publishes
+	maxHung        = 32 // maximum number of hanging uploads per producer
 )
 
 func openPublisher(config workload.ClientConfig, report func(workload.Event)) workload.Client {
@@ -52,8 +52,8 @@ func (p *publisher) publish(ctx context.Context, e workload.Effect) ([]string, e
 	to := p.brokers[int(turn)%len(p.brokers)]
 	if n := p.calls.Add(1); n%hangEvery == 0 {
 		p.hang(ctx, to.Address, e.Topic)
-	} else if n%pipeEvery == 0 && p.largest > 0 {
-		p.pipe(ctx, to.Address, e.Topic)
+	} else if n%oversizedEvery == 0 && p.largest > 0 {
+		p.sendOversized(ctx, to.Address, e.Topic)
 	}
 	err := post(ctx, to.Address, e)
 	if err == nil {
@@ -64,31 +64,31 @@ func (p *publisher) publish(ctx context.Context, e workload.Effect) ([]string, e
 	return nil, err
 }
 
-// hang begins an upload that never ends.
+// hang starts an upload and never completes it.
 func (p *publisher) hang(ctx context.Context, address, topic string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	host, err := httpOf(address)
-	if err != nil || len(p.hung) >= mostHung {
+	if err != nil || len(p.hung) >= maxHung {
 		return
 	}
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", host)
 	if err != nil {
-		return // the publish beside it finds out
+		return // the real publish that follows reports the failure
 	}
 	fmt.Fprintf(conn, "POST /pub?topic=%s HTTP/1.1\r\nHost: %s\r\nContent-Length: 100\r\n\r\nso far", topic, host)
 	p.hung = append(p.hung, conn)
 }
 
-// pipe uploads a message that is too large by a byte, without saying its length before. A
-// broker that stores any of it delivers what nobody has published.
-func (p *publisher) pipe(ctx context.Context, address, topic string) {
-	body := io.MultiReader(bytes.NewReader(make([]byte, p.largest+1))) // which hides the length
-	_ = call(ctx, address, "/pub", url.Values{"topic": {topic}}, body) // the publish beside it tells how the broker is
+// sendOversized uploads a message that is one byte too large, without a Content-Length. If
+// the broker stores any of it, the checker sees a delivery that was never published.
+func (p *publisher) sendOversized(ctx context.Context, address, topic string) {
+	body := io.MultiReader(bytes.NewReader(make([]byte, p.largest+1))) // MultiReader hides the length from net/http
+	_ = call(ctx, address, "/pub", url.Values{"topic": {topic}}, body) // the real publish that follows reports any broker failure
 }
 
-// httpOf returns the HTTP address of a broker, given its TCP address. Every host provides
-// HTTP at the next port; for target.running that is a port of the harness's proxy.
+// httpOf returns a broker's HTTP address, which is always the port after its TCP address.
+// With target.running, that port belongs to the harness's proxy.
 func httpOf(address string) (string, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -98,7 +98,8 @@ func httpOf(address string) (string, error) {
 	return net.JoinHostPort(host, strconv.Itoa(number+1)), err
 }
 
-// post publishes at the broker with an address of NSQ's protocol.
+// post publishes a send over HTTP. address is the broker's TCP address, from which the HTTP
+// address is derived.
 func post(ctx context.Context, address string, e workload.Effect) error {
 	path, query, body := "/pub", url.Values{"topic": {e.Topic}}, e.Sends[0].Body
 	if e.Delay > 0 {
@@ -135,8 +136,8 @@ func call(ctx context.Context, address, path string, query url.Values, body io.R
 	return outcome(answer)
 }
 
-// outcome says what a publish has come to. The broker has stored nothing when the call
-// was wrong, or when it has no majority behind it.
+// outcome converts an HTTP response to the result of a publish. A status below 500 or
+// READ_ONLY_DEGRADED (no quorum) is a refusal: the broker stored nothing.
 func outcome(answer *http.Response) error {
 	const most = 4 << 10
 	text, err := io.ReadAll(io.LimitReader(answer.Body, most))
@@ -154,7 +155,8 @@ func outcome(answer *http.Response) error {
 	return err
 }
 
-// lines writes a message on each line; nil: one has a line break.
+// lines encodes messages one per line, for /mpub. It returns nil if a message contains a
+// newline.
 func lines(sends []workload.Send) (body []byte) {
 	for _, s := range sends {
 		if bytes.IndexByte(s.Body, '\n') >= 0 {
@@ -162,10 +164,11 @@ func lines(sends []workload.Send) (body []byte) {
 		}
 		body = fmt.Appendf(body, "%s\n", s.Body)
 	}
-	return bytes.TrimSuffix(body, []byte("\n")) // many leave the last one out
+	return bytes.TrimSuffix(body, []byte("\n")) // many clients omit the final newline
 }
 
-// framed writes messages as MPUB does: how many, then the size of each before it.
+// framed encodes messages in MPUB's binary format: the count, then each message prefixed
+// with its size.
 func framed(sends []workload.Send) []byte {
 	body := binary.BigEndian.AppendUint32(nil, uint32(len(sends)))
 	for _, s := range sends {

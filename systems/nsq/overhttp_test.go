@@ -16,7 +16,8 @@ import (
 	"pestle/workload"
 )
 
-// What a producer that speaks HTTP calls, and what it makes of the answer.
+// The HTTP producer sends the right request for each kind of publish, and maps each
+// response to the right outcome.
 func TestOverHTTP(t *testing.T) {
 	two := func(bodies ...string) (list []workload.Send) {
 		for i, body := range bodies {
@@ -67,9 +68,10 @@ func TestOverHTTP(t *testing.T) {
 	}
 }
 
-// Now and then it uploads a byte more than the broker takes, and does not say so before.
+// The HTTP producer periodically uploads one byte more than the broker's limit, without a
+// Content-Length.
 func TestAnUploadThatIsTooLarge(t *testing.T) {
-	calls := make(chan string, 2*pipeEvery)
+	calls := make(chan string, 2*oversizedEvery)
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		calls <- fmt.Sprintf("%d bytes, said %d", len(body), r.ContentLength)
@@ -77,7 +79,7 @@ func TestAnUploadThatIsTooLarge(t *testing.T) {
 	defer server.Close()
 	address := "127.0.0.1:" + strconv.Itoa(server.Listener.Addr().(*net.TCPAddr).Port-1)
 	p := &publisher{Links: adapter.NewLinks(func(workload.Event) {}), brokers: []workload.Broker{{Name: "broker-1", Address: address}}, largest: 100}
-	for range pipeEvery {
+	for range oversizedEvery {
 		if _, err := p.publish(t.Context(), workload.Effect{Topic: "orders", Sends: []workload.Send{{Body: []byte("a")}}}); err != nil {
 			t.Fatal(err)
 		}
@@ -86,7 +88,7 @@ func TestAnUploadThatIsTooLarge(t *testing.T) {
 	for len(calls) > 0 {
 		got[<-calls]++
 	}
-	if want := map[string]int{"1 bytes, said 1": pipeEvery, "101 bytes, said -1": 1}; !maps.Equal(got, want) {
+	if want := map[string]int{"1 bytes, said 1": oversizedEvery, "101 bytes, said -1": 1}; !maps.Equal(got, want) {
 		t.Errorf("it uploads %v, want %v", got, want)
 	}
 }

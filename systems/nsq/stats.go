@@ -7,20 +7,20 @@ import (
 	"pestle/systems/internal/web"
 )
 
-// Stats is the part of /stats that a run is led by: NSQ's keys, and those that
-// Pestle's cluster has beside them.
+// Stats is the part of the /stats response that the harness uses: NSQ's fields, plus the
+// cluster fields that Pestle's broker adds.
 type Stats struct {
-	Quarantine string `json:"quarantine"` // why the node takes part in nothing; "": it does
+	Quarantine string `json:"quarantine"` // why the node is quarantined from the cluster; "" if it is not
 	Groups     []struct {
-		Group   uint32 `json:"group"` // 0: the metadata
+		Group   uint32 `json:"group"` // Raft group ID; 0 is the metadata group
 		Role    string `json:"role"`
 		Term    uint64 `json:"term"`
 		Applied uint64 `json:"applied"`
 	} `json:"groups"`
 	Topics []struct {
 		Name     string `json:"topic_name"`
-		Group    uint32 `json:"group"` // that holds its messages
-		Leads    bool   `json:"leads"` // this node leads that group
+		Group    uint32 `json:"group"` // Raft group that stores the topic's messages
+		Leads    bool   `json:"leads"` // whether this node leads the topic's group
 		Depth    int64  `json:"depth"`
 		Channels []struct {
 			Name     string `json:"channel_name"`
@@ -31,7 +31,7 @@ type Stats struct {
 	} `json:"topics"`
 }
 
-// Statistics returns what a node says of a topic.
+// Statistics fetches a node's /stats for one topic.
 func Statistics(ctx context.Context, n systems.Node, topic string) (s Stats, err error) {
 	err = web.Get(ctx, n, "/stats", map[string]string{
 		"format": "json", "topic": topic, "include_clients": "false", "include_mem": "false",
@@ -39,8 +39,8 @@ func Statistics(ctx context.Context, n systems.Node, topic string) (s Stats, err
 	return s, err
 }
 
-// Left returns how many messages each channel of a topic still holds: waiting, in
-// the topic or the channel, in flight or deferred.
+// Left returns the number of unfinished messages in each channel of a topic: those queued
+// in the topic or the channel, in flight, or deferred.
 func (s *Stats) Left(topic string) map[string]int64 {
 	left := map[string]int64{}
 	for _, t := range s.Topics {

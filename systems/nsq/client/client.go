@@ -1,29 +1,27 @@
-// Package client is what a producer or consumer process has to say to NSQ, as a
-// state machine: it keeps a connection to each broker that it needs, publishes,
-// subscribes, answers deliveries, and reports what became of everything.
+// Package client implements the workload's NSQ client as a state machine. It keeps a
+// connection to each broker that it needs, publishes, subscribes, responds to deliveries,
+// and reports every outcome.
 //
-// It owns connecting and reconnecting, the deadline of each send, and the answer
-// to the question what became of a send: confirmed, refused for sure, or
-// unknown. It never retries a send, never confirms a delivery by itself, and
-// touches neither a socket nor a clock: the simulation hosts it, and Sockets
-// does on a real machine.
+// The client handles connecting, reconnecting and send deadlines, and classifies each send
+// as acknowledged, failed or unknown. It never retries a send and never finishes a delivery
+// by itself. It uses no sockets and no clock: a host performs its I/O, either the simulator
+// or, on a real machine, Sockets.
 //
 //	c := client.New(workload.ClientConfig{Name: "producer-1", Brokers: brokers})
 //	var fx client.Effects
 //	c.Step(now, client.Event{Kind: client.EvStart}, &fx)
-//	c.Carry(now, &send, &fx) // an effect of the workload's machine
+//	c.Carry(now, &send, &fx) // an effect from the workload
 //	for _, e := range fx.List {
-//		// FxDial, FxWrite, FxClose …; FxReport: an event for the machine
+//		// FxDial, FxWrite, FxClose …; FxReport carries an event for the workload
 //	}
 //
-// A consumer's client subscribes at every broker: whichever leads the partition
-// delivers. A producer's publishes over one connection at a time. When that
-// fails or leaves a send without an answer it turns to the next broker, and
-// keeps the connection for answers that come late.
+// A consumer subscribes at every broker, and the broker that leads the partition delivers.
+// A producer publishes over one connection at a time. If that connection fails or a send
+// times out, the producer moves to the next broker. After a timeout it keeps the old
+// connection open for late responses.
 //
-// A send has failed for sure when the broker refused it before it stored
-// anything, or when nothing of it was handed to a connection. Everything else
-// that is no confirmation is unknown.
+// A send has definitely failed if the broker rejected it before storing anything, or if it
+// was never written to a connection. Any other unacknowledged send has an unknown outcome.
 package client
 
 import "pestle/workload"
@@ -31,21 +29,21 @@ import "pestle/workload"
 // EventKind says which fields of an Event are set.
 type EventKind uint8
 
-// What a host tells its client. Nothing is told of a connection that FxClose
-// has ended.
+// The events that a host passes to a Client. The host passes no more events for a
+// connection after FxClose.
 const (
-	EvStart     EventKind = iota + 1 // the process is up
-	EvTimer                          // NextDeadline has passed
-	EvConnected                      // Link works
-	EvData                           // Data was read from Link; it is not kept
-	EvClosed                         // Link could not be connected, or has ended; Text says how
-	EvStop                           // end in order: once nothing is left to answer, the machine's EvStop is reported
+	EvStart     EventKind = iota + 1 // the process has started
+	EvTimer                          // the time returned by NextDeadline has passed
+	EvConnected                      // the connection for Link is established
+	EvData                           // Data was read from Link; the client does not retain the slice
+	EvClosed                         // Link failed to connect or was closed; Text gives the reason
+	EvStop                           // stop gracefully, and report workload.EvStop when no deliveries are outstanding
 )
 
-// Event is one input.
+// Event is an input from the host to a Client.
 type Event struct {
 	Kind EventKind
-	Link int // number of a broker in ClientConfig.Brokers, for the connection to it
+	Link int // identifies the connection by its broker's index in ClientConfig.Brokers
 	Data []byte
 	Text string
 }
@@ -53,71 +51,73 @@ type Event struct {
 // EffectKind says which fields of an Effect are set.
 type EffectKind uint8
 
-// What a client wants of its host.
+// The actions that a Client asks its host to perform.
 const (
-	FxDial   EffectKind = iota + 1 // connect Link
-	FxWrite                        // send Data over Link, and call Sent when the network has taken it
-	FxClose                        // end the connection, if there is one, once what was written has left
-	FxHold                         // read nothing more from Link
-	FxRead                         // go on reading
-	FxReport                       // Event is for the workload's machine
+	FxDial   EffectKind = iota + 1 // open the connection for Link
+	FxWrite                        // write Data to Link, and call Sent when the network accepts the bytes
+	FxClose                        // flush and close Link's connection, if it has one
+	FxHold                         // pause reading from Link
+	FxRead                         // resume reading from Link
+	FxReport                       // pass Event to the workload
 )
 
-// Effect is one output.
+// Effect is an action that a Client asks its host to perform.
 type Effect struct {
 	Kind  EffectKind
 	Link  int
-	Data  []byte // the host's
+	Data  []byte // bytes for FxWrite; the host takes ownership
 	Event workload.Event
 }
 
-// Effects collects what one or more calls want done, in order. Hosts reuse it.
+// Effects collects the effects of one or more Client calls, in order. A host can reuse it
+// between calls.
 type Effects struct{ List []Effect }
 
 func (fx *Effects) add(e Effect) { fx.List = append(fx.List, e) }
 
 func (fx *Effects) report(e workload.Event) { fx.add(Effect{Kind: FxReport, Event: e}) }
 
-// Client is one process's side of the protocol.
+// Client is the NSQ protocol state machine of one producer or consumer process.
 type Client struct {
 	cfg   workload.ClientConfig
-	links []*link // by broker
-	ready int     // RDY
-	token uint64  // of the last delivery
+	links []*link // one per broker, in the order of cfg.Brokers
+	ready int     // RDY count to request from each broker
+	token uint64  // token of the latest delivery
 
-	turn  *link   // of a producer: the link that it publishes over
-	sends []*send // not answered by the broker, in the order they came
+	current *link   // link that a producer currently publishes over; nil for a consumer
+	sends   []*send // sends that await the broker's response, oldest first
 
 	stopping bool
-	stopAt   int64 // latest end of an orderly stop; never: there is none, or it is over
+	stopAt   int64 // deadline of the graceful stop in progress; never if there is none
 }
 
-// stopped is why connections end in an orderly stop.
+// stopped is the disconnect reason reported during a graceful stop.
 const stopped = "the client stops"
 
-// stopTimeout is how long an orderly stop may wait for answers.
+// stopTimeout limits how long a graceful stop waits for outstanding deliveries and
+// responses.
 const stopTimeout = 2 * second
 
-// New returns a client that expects EvStart.
+// New returns a client. The first event passed to Step must be EvStart.
 func New(cfg workload.ClientConfig) *Client {
 	c := &Client{cfg: cfg, ready: cfg.InFlight, stopAt: never}
 	for number := range cfg.Brokers {
 		c.links = append(c.links, &link{Client: c, number: number, state: Disconnected})
 	}
 	if cfg.Channel == "" {
-		c.turn = c.links[0]
+		c.current = c.links[0]
 	}
 	return c
 }
 
-// Step takes one event at the time now and appends what is to be done.
+// Step handles one event at time now and appends the resulting effects to fx.
 func (c *Client) Step(now int64, e Event, fx *Effects) {
 	l := c.links[e.Link]
 	switch e.Kind {
 	case EvTimer:
 		c.expire(now, fx)
 	case EvConnected:
-		l.take(now, reached, fx)
+		l.advance(now, reached, fx)
 		l.flush(now, fx)
 	case EvData:
 		l.read(now, e.Data, fx)
@@ -130,13 +130,14 @@ func (c *Client) Step(now int64, e Event, fx *Effects) {
 	c.endWhenAnswered(now, fx)
 }
 
-// Carry does what the workload's machine wants of the target.
+// Carry executes an effect from the workload, such as a send or a finish, and appends the
+// resulting I/O to fx.
 func (c *Client) Carry(now int64, e *workload.Effect, fx *Effects) {
 	switch e.Kind {
 	case workload.FxSend:
 		c.send(now, e, fx)
 	case workload.FxMistake, workload.FxAside:
-		c.err(now, e, fx)
+		c.sendUntracked(now, e, fx)
 	case workload.FxReady:
 		c.ready = e.Count
 		for _, l := range c.links {
@@ -149,7 +150,7 @@ func (c *Client) Carry(now int64, e *workload.Effect, fx *Effects) {
 		c.ready = 0
 		for _, l := range c.links {
 			if l.state == Streaming {
-				l.back = e.Deadline
+				l.resubscribeAt = e.Deadline
 				l.leave(now, fx)
 			}
 		}
@@ -161,8 +162,8 @@ func (c *Client) Carry(now int64, e *workload.Effect, fx *Effects) {
 		}
 	case workload.FxPause:
 		for _, l := range c.links {
-			if l.works {
-				l.held = e.Deadline
+			if l.connected {
+				l.pausedUntil = e.Deadline
 				fx.add(Effect{Kind: FxHold, Link: l.number})
 			}
 		}
@@ -172,8 +173,8 @@ func (c *Client) Carry(now int64, e *workload.Effect, fx *Effects) {
 	}
 }
 
-// answer tells the broker what became of a delivery, whose connection may be
-// gone.
+// answer sends the workload's response to a delivery (FIN, REQ or TOUCH). It does nothing
+// if the delivery's connection has closed.
 func (c *Client) answer(now int64, e *workload.Effect, fx *Effects) {
 	for _, l := range c.links {
 		id, ok := l.delivered[e.Token]
@@ -196,11 +197,11 @@ func (c *Client) answer(now int64, e *workload.Effect, fx *Effects) {
 	}
 }
 
-// Sent notes that the network has taken n bytes of what was written to a link.
+// Sent records that the network accepted n of the bytes written to a link.
 func (c *Client) Sent(now int64, link, n int) {
 	l := c.links[link]
 	l.unsent = max(0, l.unsent-n)
-	l.moved = now
+	l.lastWrite = now
 }
 
 // NextDeadline returns when the next EvTimer is due.
@@ -227,29 +228,29 @@ func (c *Client) expire(now int64, fx *Effects) {
 	}
 }
 
-// connect has a connection made where one is wanted and none is under way, and
-// ends what an orderly stop needs no more.
+// connect dials each link that is needed and not yet connected. During a graceful stop it
+// instead closes the links that are not needed.
 func (c *Client) connect(now int64, fx *Effects) {
 	for _, l := range c.links {
 		switch {
 		case !c.stopping:
 			if l.wanted() {
-				l.take(now, opened, fx)
+				l.advance(now, opened, fx)
 			}
-		case c.turn != nil && !c.waits(), l.state == Backoff, l.state == Fatal:
+		case c.current != nil && !c.hasPendingSends(), l.state == Backoff, l.state == Fatal:
 			l.close(now, stopped, fx)
 		}
 	}
 }
 
-// stop asks for no more deliveries. A producer's machine waits for its own
-// sends after that.
+// stop starts a graceful stop. A consumer unsubscribes. A producer reports EvStop
+// immediately, because the workload itself waits for pending sends.
 func (c *Client) stop(now int64, fx *Effects) {
 	if c.stopping {
 		return
 	}
 	c.stopping = true
-	if c.turn != nil {
+	if c.current != nil {
 		fx.report(workload.Event{Kind: workload.EvStop})
 		return
 	}
@@ -263,15 +264,16 @@ func (c *Client) stop(now int64, fx *Effects) {
 	}
 }
 
-// leave ends the subscription. Libraries that share their RDY out among brokers may
-// send one behind that, which means nothing.
+// leave unsubscribes by sending CLS. It then sends a RDY, which the broker must ignore, to
+// mimic libraries that redistribute their RDY count among brokers.
 func (l *link) leave(now int64, fx *Effects) {
 	l.nsq.StartClose()
 	l.nsq.Ready(int64(l.cfg.InFlight))
 	l.flush(now, fx)
 }
 
-// endWhenAnswered ends an orderly stop that has nothing to wait for.
+// endWhenAnswered completes a graceful stop once every link is unsubscribed and has no
+// outstanding deliveries.
 func (c *Client) endWhenAnswered(now int64, fx *Effects) {
 	if c.stopAt == never {
 		return

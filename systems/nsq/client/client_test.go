@@ -310,8 +310,8 @@ func TestConsumer(t *testing.T) {
 	}
 }
 
-// Each broker has a connection of its own; deliveries, answers and losses stay
-// with theirs.
+// A consumer has one connection per broker. Deliveries, responses and disconnects affect
+// only their own connection.
 func TestConsumerOfSeveralBrokers(t *testing.T) {
 	transcript(t, consumer(2), `
 0 start
@@ -347,7 +347,7 @@ func TestConsumerOfSeveralBrokers(t *testing.T) {
 `)
 }
 
-// A broker that says no to the client itself is left alone for a while.
+// The client backs off for longer from a broker that keeps rejecting it.
 func TestDenied(t *testing.T) {
 	c := New(consumer(1))
 	now, dials := int64(0), 0
@@ -376,7 +376,7 @@ func TestDenied(t *testing.T) {
 	}
 }
 
-// Wherever the broker falls silent, the client gives it up and calls again.
+// If the broker stops responding at any stage, the client times out and reconnects.
 func TestNothingHoldsAClient(t *testing.T) {
 	for _, cfg := range []workload.ClientConfig{producer(1), consumer(1)} {
 		for steps := range 4 {
@@ -404,8 +404,7 @@ func TestNothingHoldsAClient(t *testing.T) {
 	}
 }
 
-// Output that the network does not take is given up a second after the last of
-// it that moved.
+// The client drops a connection whose writes have made no progress for a second.
 func TestStuckOutput(t *testing.T) {
 	transcript(t, producer(1), `
 0 start
@@ -422,7 +421,7 @@ func TestStuckOutput(t *testing.T) {
 `)
 }
 
-// What an answer from the server means.
+// Outcome classifies each error frame as a failed or an unknown send.
 func TestOutcome(t *testing.T) {
 	for frame, want := range map[string]workload.EventKind{
 		"E_PUB_FAILED QUORUM_LOST no majority in time":  workload.EvUnknown,

@@ -10,51 +10,52 @@ const (
 	second      = 1000 * millisecond
 	never       = int64(1<<63 - 1)
 
-	connectTimeout   = second // to connect, and again for the answer to IDENTIFY
+	connectTimeout   = second // limits the dial, and separately the wait for the IDENTIFY response
 	subscribeTimeout = 10 * second
-	writeTimeout     = second // without any progress
+	writeTimeout     = second // how long a write may make no progress
 
-	// The broker sends a heartbeat each interval. Two missed ones and a half
-	// mean that it hangs.
+	// The broker sends a heartbeat once per interval. After 2.5 intervals of silence the
+	// client treats the broker as hung.
 	heartbeat   = second
 	readTimeout = 5 * heartbeat / 2
-	readAgain   = second / 2 // after a pause in reading, for what came in it
+	resumeGrace = second / 2 // time allowed to read buffered data after reads resume
 
-	// The pause before the next attempt to connect doubles with each one that
-	// fails, from the first to the last.
-	firstPause = 50 * millisecond
-	lastPause  = 400 * millisecond
+	// The reconnect delay starts at minBackoff and doubles after each failed attempt, up to
+	// maxBackoff.
+	minBackoff = 50 * millisecond
+	maxBackoff = 400 * millisecond
 
-	// A broker that refuses IDENTIFY or SUB so many times in a row is left
-	// alone for a while.
-	maxDenials = 10
-	denialRest = 5 * second
+	// After a broker rejects IDENTIFY or SUB maxDenials times in a row, the client waits
+	// for denialBackoff before it reconnects.
+	maxDenials    = 10
+	denialBackoff = 5 * second
 )
 
-// link is the client's connection to one broker, and those that follow it.
+// link holds the client's connection state for one broker, across reconnects.
 type link struct {
 	*Client
-	number int // of the broker
+	number int // index of the broker in cfg.Brokers
 	state  State
-	since  int64 // when it came into its state
+	since  int64 // time of the last state transition
 
-	nsq       *nsq.Client              // of the connection there is; nil: it does not work yet
-	delivered map[uint64]nsq.MessageID // by token: on this connection, and not answered
-	heard     int64                    // when something was read last
-	unsent    int                      // bytes that the network has not taken
-	moved     int64                    // when it last took some
-	held      int64                    // nothing is read until then; 0: it is
-	back      int64                    // the subscription was ended, and a new one begins then; 0: it was not
-	works     bool                     // reported as connected
+	nsq           *nsq.Client              // protocol state of the current connection; nil until it is established
+	delivered     map[uint64]nsq.MessageID // outstanding deliveries on this connection, by token
+	lastRead      int64                    // time of the last read from the broker
+	unsent        int                      // bytes written but not yet accepted by the network
+	lastWrite     int64                    // time at which writing last made progress
+	pausedUntil   int64                    // time until which reads are paused; 0 if they are not paused
+	resubscribeAt int64                    // time at which to resubscribe after an FxLeave; 0 if there was none
+	connected     bool                     // EvConnected was reported to the workload for this connection
 
-	failures int    // connections in a row that did not work
-	denials  int    // refusals in a row
-	retryAt  int64  // end of Backoff
-	reason   string // of the last failure
+	failures int    // number of consecutive failed connections
+	denials  int    // number of consecutive rejections of IDENTIFY or SUB
+	retryAt  int64  // time at which the Backoff state ends
+	reason   string // reason for the last failure
 }
 
-// take moves the link on.
-func (l *link) take(now int64, s signal, fx *Effects) {
+// advance applies a signal to the link's state machine and performs the transition's
+// action.
+func (l *link) advance(now int64, s signal, fx *Effects) {
 	t := machine[l.state][s]
 	if t.do == ignore {
 		return
@@ -73,44 +74,44 @@ func (l *link) take(now int64, s signal, fx *Effects) {
 			HeartbeatMS: beat, MsgTimeoutMS: l.cfg.MsgTimeout / millisecond,
 		})
 		l.delivered = map[uint64]nsq.MessageID{}
-		l.heard = now
+		l.lastRead = now
 	case begin:
 		if l.cfg.Channel != "" {
 			l.nsq.Subscribe(l.cfg.Topic, l.cfg.Channel)
 			return
 		}
-		l.worked(fx)
+		l.reportConnected(fx)
 		l.publishWaiting()
 	case receive:
 		l.nsq.Ready(int64(l.ready))
-		l.worked(fx)
-	case retreat:
+		l.reportConnected(fx)
+	case backOff:
 		l.hangUp(fx)
-		l.retryAt = now + min(max(l.cfg.Reconnect, firstPause)<<min(l.failures, 10), max(l.cfg.Reconnect, lastPause))
+		l.retryAt = now + min(max(l.cfg.Reconnect, minBackoff)<<min(l.failures, 10), max(l.cfg.Reconnect, maxBackoff))
 		l.failures++
 	case hangUp:
 		l.hangUp(fx)
 	}
 }
 
-// worked reports the connection.
-func (l *link) worked(fx *Effects) {
-	l.works, l.failures, l.denials = true, 0, 0
+// reportConnected reports the connection to the workload and resets the failure counters.
+func (l *link) reportConnected(fx *Effects) {
+	l.connected, l.failures, l.denials = true, 0, 0
 	fx.report(workload.Event{Kind: workload.EvConnected, Target: l.name()})
 }
 
-// hangUp ends the connection and forgets it.
+// hangUp closes the connection and resets the link's per-connection state.
 func (l *link) hangUp(fx *Effects) {
 	fx.add(Effect{Kind: FxClose, Link: l.number})
-	if l.works {
+	if l.connected {
 		fx.report(workload.Event{Kind: workload.EvDisconnected, Target: l.name(), Text: l.reason})
 	}
-	l.nsq, l.delivered, l.unsent, l.held, l.back, l.works = nil, nil, 0, 0, 0, false
+	l.nsq, l.delivered, l.unsent, l.pausedUntil, l.resubscribeAt, l.connected = nil, nil, 0, 0, 0, false
 }
 
 func (l *link) name() string { return l.cfg.Brokers[l.number].Name }
 
-// due returns when the link has to be looked at if nothing happens.
+// due returns the link's next deadline, or never if it has none.
 func (l *link) due() int64 {
 	switch l.state {
 	case Disconnected:
@@ -120,34 +121,34 @@ func (l *link) due() int64 {
 	case Backoff:
 		return l.retryAt
 	case Fatal:
-		return l.since + denialRest
+		return l.since + denialBackoff
 	}
-	at := l.heard + readTimeout
+	at := l.lastRead + readTimeout
 	switch {
-	case l.held > 0:
-		at = l.held
+	case l.pausedUntil > 0:
+		at = l.pausedUntil
 	case l.cfg.Mute:
 		at = never
 	}
 	if l.unsent > 0 {
-		at = min(at, l.moved+writeTimeout)
+		at = min(at, l.lastWrite+writeTimeout)
 	}
-	if l.back > 0 {
-		at = min(at, l.back)
+	if l.resubscribeAt > 0 {
+		at = min(at, l.resubscribeAt)
 	} else if l.state == Ready && l.cfg.Channel != "" {
 		at = min(at, l.since+subscribeTimeout)
 	}
 	return at
 }
 
-// flush hands the network what there is to send.
+// flush emits an FxWrite with the connection's buffered output, if there is any.
 func (l *link) flush(now int64, fx *Effects) {
 	if l.nsq == nil {
 		return
 	}
 	if out := l.nsq.TakeOutput(); len(out) > 0 {
 		if l.unsent == 0 {
-			l.moved = now
+			l.lastWrite = now
 		}
 		l.unsent += len(out)
 		fx.add(Effect{Kind: FxWrite, Link: l.number, Data: out})

@@ -1,47 +1,47 @@
 package client
 
-// State is where a link is with its broker.
+// State is the state of the client's connection to one broker.
 type State uint8
 
-// The states of a link. A producer publishes when it is Ready; a consumer
-// subscribes then, and is Streaming when the broker has agreed.
+// The states of a link. A producer publishes in Ready. A consumer sends SUB in Ready, and
+// moves to Streaming when the broker accepts it.
 const (
-	Disconnected   State = iota + 1 // no connection, and none is wanted
-	Connecting                      // the connection is being made
-	Authenticating                  // IDENTIFY was sent
-	Ready                           // and answered
-	Streaming                       // deliveries may come
-	Backoff                         // the connection failed; the next attempt has to wait
-	Fatal                           // the broker refuses this client, again and again
+	Disconnected   State = iota + 1 // no connection exists or is needed
+	Connecting                      // a dial is in progress
+	Authenticating                  // waiting for the response to IDENTIFY
+	Ready                           // the broker accepted IDENTIFY
+	Streaming                       // subscribed, so deliveries may arrive
+	Backoff                         // waiting to reconnect after a failure
+	Fatal                           // the broker has repeatedly rejected this client
 )
 
-// signal is what happens to a link.
+// signal is an input to a link's state machine.
 type signal uint8
 
 const (
-	opened     signal = iota // a connection is wanted
-	reached                  // there is one
-	accepted                 // IDENTIFY was answered
-	subscribed               // SUB was answered
-	ended                    // CLS was answered: no delivery follows
-	lost                     // the connection failed, broke or hung
-	denied                   // the broker refused IDENTIFY or SUB once too often
-	waited                   // the pause of Backoff is over
-	closed                   // no connection is wanted
+	opened     signal = iota // the client needs a connection
+	reached                  // the dial succeeded
+	accepted                 // the broker accepted IDENTIFY
+	subscribed               // the broker accepted SUB
+	ended                    // the broker confirmed CLS, so no more deliveries follow
+	lost                     // the connection failed, broke or timed out
+	denied                   // the broker rejected IDENTIFY or SUB maxDenials times in a row
+	waited                   // the backoff delay has elapsed
+	closed                   // the client does not need the connection any more
 )
 
-// action is what a link does on its way into a state.
+// action is the side effect of a link's state transition.
 type action uint8
 
 const (
 	undefined action = iota
-	ignore           // and stays where it is
+	ignore           // ignore the signal and keep the current state
 	dial
 	identify
-	begin   // publishes what waits, or subscribes
-	receive // lets deliveries come
-	rest    // has nothing more to ask for
-	retreat // hangs up, and sets the pause
+	begin   // publish the waiting sends, or subscribe
+	receive // send RDY so that deliveries start
+	rest    // change state without a side effect
+	backOff // close the connection and schedule a reconnect
 	hangUp
 )
 
@@ -50,9 +50,9 @@ type transition struct {
 	to State
 }
 
-// machine says for each state and signal what a link does and where it is then.
-// Every state that waits for the broker has a deadline, see link.due: when that
-// has passed the connection is lost.
+// machine is the transition table: it maps a state and a signal to an action and the next
+// state. Every state that waits for the broker has a deadline (see link.due), after which
+// the connection counts as lost.
 //
 //det:table never written
 var machine = [...][closed + 1]transition{
@@ -64,22 +64,22 @@ var machine = [...][closed + 1]transition{
 	Connecting: {
 		opened: {do: ignore}, reached: {identify, Authenticating}, accepted: {do: ignore},
 		subscribed: {do: ignore}, ended: {do: ignore}, waited: {do: ignore},
-		lost: {retreat, Backoff}, denied: {retreat, Fatal}, closed: {hangUp, Disconnected},
+		lost: {backOff, Backoff}, denied: {backOff, Fatal}, closed: {hangUp, Disconnected},
 	},
 	Authenticating: {
 		opened: {do: ignore}, reached: {do: ignore}, accepted: {begin, Ready},
 		subscribed: {do: ignore}, ended: {do: ignore}, waited: {do: ignore},
-		lost: {retreat, Backoff}, denied: {retreat, Fatal}, closed: {hangUp, Disconnected},
+		lost: {backOff, Backoff}, denied: {backOff, Fatal}, closed: {hangUp, Disconnected},
 	},
 	Ready: {
 		opened: {do: ignore}, reached: {do: ignore}, accepted: {do: ignore},
 		subscribed: {receive, Streaming}, ended: {do: ignore}, waited: {do: ignore},
-		lost: {retreat, Backoff}, denied: {retreat, Fatal}, closed: {hangUp, Disconnected},
+		lost: {backOff, Backoff}, denied: {backOff, Fatal}, closed: {hangUp, Disconnected},
 	},
 	Streaming: {
 		opened: {do: ignore}, reached: {do: ignore}, accepted: {do: ignore},
 		subscribed: {do: ignore}, ended: {rest, Ready}, waited: {do: ignore},
-		lost: {retreat, Backoff}, denied: {retreat, Fatal}, closed: {hangUp, Disconnected},
+		lost: {backOff, Backoff}, denied: {backOff, Fatal}, closed: {hangUp, Disconnected},
 	},
 	Backoff: {
 		opened: {do: ignore}, reached: {do: ignore}, accepted: {do: ignore},

@@ -20,7 +20,7 @@ func TestEveryPairIsDefined(t *testing.T) {
 	}
 }
 
-// From everywhere the client comes back to work, and to rest.
+// From every state, a link can reach both a working state and Disconnected.
 func TestNoStateIsASink(t *testing.T) {
 	for _, from := range states() {
 		reached := map[State]bool{}

@@ -6,10 +6,10 @@ import (
 	"pestle/workload"
 )
 
-// Outcome says what a command has come to that NSQ answered with an error
-// frame, such as "E_PUB_FAILED READ_ONLY_DEGRADED …". It is a refusal (EvFail)
-// if the code says that the command was not even begun; a failure while
-// storing may have stored (EvUnknown), and so may one that nobody here knows.
+// Outcome classifies an NSQ error frame, such as "E_PUB_FAILED READ_ONLY_DEGRADED …". It
+// returns EvFail if the code proves that the broker did not start the command. It returns
+// EvUnknown for a failure while storing and for an unrecognized code, because the message
+// may have been stored.
 func Outcome(frame string) workload.EventKind {
 	code, text, _ := strings.Cut(frame, " ")
 	switch code {
@@ -17,8 +17,8 @@ func Outcome(frame string) workload.EventKind {
 		"E_AUTH_FIRST", "E_AUTH_FAILED", "E_UNAUTHORIZED":
 		return workload.EvFail
 	case "E_PUB_FAILED", "E_DPUB_FAILED", "E_MPUB_FAILED":
-		// A broker without a majority behind it; one that loses it while it
-		// stores says QUORUM_LOST.
+		// READ_ONLY_DEGRADED means that the broker had no quorum and stored nothing. A
+		// broker that loses its quorum while storing sends QUORUM_LOST instead.
 		if strings.HasPrefix(text, "READ_ONLY_DEGRADED") {
 			return workload.EvFail
 		}

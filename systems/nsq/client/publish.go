@@ -6,18 +6,19 @@ import (
 	"pestle/workload"
 )
 
-// send is a publish that its broker has not answered.
+// send is a publish that awaits the broker's response.
 type send struct {
 	workload.Effect
-	link   *link  // that it was handed to: it may have arrived; nil: it waits for a connection
-	ticket uint64 // of the link
-	late   bool   // it was reported as unknown
+	link   *link  // link that the send was written to; nil while it waits for a connection
+	ticket uint64 // matches the broker's response to this send on that link
+	late   bool   // the deadline passed, and the outcome was reported as unknown
 }
 
-// send publishes, or waits for the connection that is being made.
+// send publishes over the current link, or queues the publish if the link is still
+// connecting. If the link is down, the send fails immediately.
 func (c *Client) send(now int64, e *workload.Effect, fx *Effects) {
 	s := &send{Effect: *e}
-	switch l := c.turn; l.state {
+	switch l := c.current; l.state {
 	case Disconnected, Backoff, Fatal:
 		s.report(workload.EvFail, "not sent: "+l.name()+": "+l.reason, fx)
 		return
@@ -44,11 +45,11 @@ func (l *link) publish(s *send) {
 	}
 }
 
-// err publishes what is of interest to nobody, behind what waits for an answer: a
-// message to another topic, or what the broker has to refuse. The answer to that is
-// the end of the connection.
-func (c *Client) err(now int64, e *workload.Effect, fx *Effects) {
-	l := c.turn
+// sendUntracked pipelines a publish whose outcome is not recorded: a message to another
+// topic (FxAside) or an invalid one (FxMistake). The broker must reject an invalid publish
+// and close the connection.
+func (c *Client) sendUntracked(now int64, e *workload.Effect, fx *Effects) {
+	l := c.current
 	if l.state != Ready {
 		return
 	}
@@ -67,12 +68,12 @@ func (c *Client) err(now int64, e *workload.Effect, fx *Effects) {
 	l.flush(now, fx)
 }
 
-// waits reports that some send may still get its first answer.
-func (c *Client) waits() bool {
+// hasPendingSends reports whether any send is still within its deadline.
+func (c *Client) hasPendingSends() bool {
 	return slices.ContainsFunc(c.sends, func(s *send) bool { return !s.late })
 }
 
-// publishWaiting hands over what has waited for the connection.
+// publishWaiting writes the sends that were queued while the link was connecting.
 func (l *link) publishWaiting() {
 	for _, s := range l.sends {
 		if s.link == nil {
@@ -81,16 +82,16 @@ func (l *link) publishWaiting() {
 	}
 }
 
-// report tells the machine what became of each message.
+// report sends the workload one outcome event for each message of the send.
 func (s *send) report(kind workload.EventKind, text string, fx *Effects) {
 	for _, one := range s.Sends {
 		fx.report(workload.Event{Kind: kind, ID: one.ID, Try: one.Try, Text: text})
 	}
 }
 
-// answered takes the broker's word on a publish. Late, it adds to what was
-// reported, unless it says no more than that.
-func (l *link) answered(ticket uint64, kind workload.EventKind, text string, fx *Effects) {
+// handleResponse reports the broker's response to the publish with the given ticket. After
+// the send's deadline, it reports only a definite outcome.
+func (l *link) handleResponse(ticket uint64, kind workload.EventKind, text string, fx *Effects) {
 	for i, s := range l.sends {
 		if s.link == l && s.ticket == ticket {
 			l.sends = append(l.sends[:i], l.sends[i+1:]...)
@@ -102,8 +103,8 @@ func (l *link) answered(ticket uint64, kind workload.EventKind, text string, fx 
 	}
 }
 
-// expireSends reports what has had no answer in time. Another broker may give
-// one.
+// expireSends reports the sends whose deadline has passed. If one of them was written to
+// the current link, the producer moves to the next broker.
 func (c *Client) expireSends(now int64, fx *Effects) {
 	hangs := false
 	kept := c.sends[:0]
@@ -115,51 +116,51 @@ func (c *Client) expireSends(now int64, fx *Effects) {
 			continue
 		default:
 			s.late = true
-			hangs = hangs || s.link == c.turn
+			hangs = hangs || s.link == c.current
 			s.report(workload.EvUnknown, "no answer in time", fx)
 		}
 		kept = append(kept, s)
 	}
 	c.sends = kept
 	if hangs {
-		c.turnFrom(now, c.turn, fx)
+		c.rotateFrom(now, c.current, fx)
 	}
 }
 
-// abandon answers for the sends of a link that is lost: what was handed to it
-// may have arrived, and what waited for it was not sent.
+// abandon reports the outcomes of a lost link's sends: unknown for those written to it, and
+// failed for those still queued for it.
 func (c *Client) abandon(now int64, l *link, fx *Effects) {
 	kept := c.sends[:0]
 	for _, s := range c.sends {
 		switch {
 		case s.link == l && !s.late:
 			s.report(workload.EvUnknown, "connection lost: "+l.reason, fx)
-		case s.link == nil && c.turn == l:
+		case s.link == nil && c.current == l:
 			s.report(workload.EvFail, "not sent: "+l.name()+": "+l.reason, fx)
 		case s.link != l:
 			kept = append(kept, s)
 		}
 	}
 	c.sends = kept
-	c.turnFrom(now, l, fx)
+	c.rotateFrom(now, l, fx)
 }
 
-// turnFrom gives the next broker its turn if it is that of l. NSQ answers in
-// order: where an answer is overdue it would hold up all that follow, so that
-// such a connection is not used again.
-func (c *Client) turnFrom(now int64, l *link, fx *Effects) {
-	if c.turn != l || len(c.links) == 1 {
+// rotateFrom moves the producer to the next broker if l is the current link. If the next
+// broker's connection has an overdue response, it is closed first: NSQ responds in order,
+// so that response would block all later ones.
+func (c *Client) rotateFrom(now int64, l *link, fx *Effects) {
+	if c.current != l || len(c.links) == 1 {
 		return
 	}
-	c.turn = c.links[(l.number+1)%len(c.links)]
-	if !slices.ContainsFunc(c.sends, func(s *send) bool { return s.link == c.turn && s.late }) {
+	c.current = c.links[(l.number+1)%len(c.links)]
+	if !slices.ContainsFunc(c.sends, func(s *send) bool { return s.link == c.current && s.late }) {
 		return
 	}
-	c.turn.close(now, "an answer is overdue", fx)
+	c.current.close(now, "an answer is overdue", fx)
 	c.sends = slices.DeleteFunc(c.sends, func(s *send) bool {
-		if s.link == c.turn && !s.late { // the next connection counts its tickets anew
+		if s.link == c.current && !s.late { // resolve it now: tickets restart on the next connection
 			s.report(workload.EvUnknown, "connection lost: an answer is overdue", fx)
 		}
-		return s.link == c.turn
+		return s.link == c.current
 	})
 }

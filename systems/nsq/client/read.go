@@ -7,12 +7,12 @@ import (
 	"pestle/workload"
 )
 
-// read acts on what the broker says.
+// read parses data from the broker and handles each complete frame.
 func (l *link) read(now int64, data []byte, fx *Effects) {
 	if l.nsq == nil {
 		return
 	}
-	l.heard = now
+	l.lastRead = now
 	l.nsq.Feed(data)
 	for l.nsq != nil {
 		n, ok := l.nsq.Next()
@@ -22,24 +22,24 @@ func (l *link) read(now int64, data []byte, fx *Effects) {
 		}
 		switch n.Kind {
 		case nsq.NoticeIdentified:
-			l.take(now, accepted, fx)
+			l.advance(now, accepted, fx)
 		case nsq.NoticeSubscribed:
-			l.take(now, subscribed, fx)
+			l.advance(now, subscribed, fx)
 		case nsq.NoticeCloseWait:
-			l.take(now, ended, fx)
+			l.advance(now, ended, fx)
 		case nsq.NoticePublished:
-			l.answered(n.Ticket, workload.EvAck, "", fx)
+			l.handleResponse(n.Ticket, workload.EvAck, "", fx)
 		case nsq.NoticeDelivered:
 			l.deliver(&n, fx)
 		case nsq.NoticeRefused:
-			l.refused(now, n.Ticket, strings.TrimSpace(string(n.Code)+" "+n.Text), fx)
+			l.handleError(now, n.Ticket, strings.TrimSpace(string(n.Code)+" "+n.Text), fx)
 		case nsq.NoticeBroken:
 			l.lose(now, "broke the protocol: "+n.Text, fx)
 		}
 	}
 }
 
-// deliver hands a message to the machine.
+// deliver assigns a token to a message and reports the delivery to the workload.
 func (l *link) deliver(n *nsq.Notice, fx *Effects) {
 	l.token++
 	l.delivered[l.token] = n.ID
@@ -49,63 +49,64 @@ func (l *link) deliver(n *nsq.Notice, fx *Effects) {
 	}})
 }
 
-// refused takes an error frame that ends the connection.
-func (l *link) refused(now int64, ticket uint64, frame string, fx *Effects) {
+// handleError handles a fatal error frame from the broker and drops the connection.
+func (l *link) handleError(now int64, ticket uint64, frame string, fx *Effects) {
 	if ticket != 0 {
-		l.answered(ticket, Outcome(frame), frame, fx)
+		l.handleResponse(ticket, Outcome(frame), frame, fx)
 	} else if Outcome(frame) == workload.EvFail {
 		l.denials++
 	}
 	l.lose(now, frame, fx)
 }
 
-// lose gives the connection up.
+// lose drops a failed connection and reports the outcomes of its pending sends.
 func (l *link) lose(now int64, reason string, fx *Effects) {
 	l.reason = reason
 	if l.denials == maxDenials {
 		l.denials = 0
-		l.take(now, denied, fx)
+		l.advance(now, denied, fx)
 	} else {
-		l.take(now, lost, fx)
+		l.advance(now, lost, fx)
 	}
-	if l.turn != nil {
+	if l.current != nil {
 		l.abandon(now, l, fx)
 	}
 }
 
-// close ends a connection that works.
+// close closes the connection deliberately, without counting a failure.
 func (l *link) close(now int64, reason string, fx *Effects) {
 	l.reason = reason
-	l.take(now, closed, fx)
+	l.advance(now, closed, fx)
 }
 
-// wanted reports that the client has use for a connection to this broker.
-func (l *link) wanted() bool { return l.turn == nil || l.turn == l }
+// wanted reports whether the client needs a connection to this broker.
+func (l *link) wanted() bool { return l.current == nil || l.current == l }
 
-// expire does what the link's deadline is for.
+// expire handles the link's deadline, if it has passed: it ends a backoff, resumes reading,
+// or drops the connection.
 func (l *link) expire(now int64, fx *Effects) {
 	if now < l.due() {
 		return
 	}
 	switch {
 	case l.state == Backoff && l.wanted():
-		l.take(now, waited, fx)
+		l.advance(now, waited, fx)
 	case l.state == Backoff || l.state == Fatal:
-		l.take(now, closed, fx)
+		l.advance(now, closed, fx)
 	case l.state == Connecting:
 		l.lose(now, "connect: no answer in time", fx)
 	case l.state == Authenticating:
 		l.lose(now, "IDENTIFY: no answer in time", fx)
-	case l.unsent > 0 && now >= l.moved+writeTimeout:
+	case l.unsent > 0 && now >= l.lastWrite+writeTimeout:
 		l.lose(now, "write: no progress in time", fx)
-	case l.back > 0 && now >= l.back:
+	case l.resubscribeAt > 0 && now >= l.resubscribeAt:
 		l.lose(now, "the subscription was ended", fx)
-	case l.held > 0:
-		// What came meanwhile is read at once; where nothing did, the pause must not
-		// hide that the broker is gone.
-		l.held, l.heard = 0, max(l.heard, now-readTimeout+readAgain)
+	case l.pausedUntil > 0:
+		// Allow at least resumeGrace for reading buffered data, but do not restart the read
+		// timeout: the pause must not hide a dead broker.
+		l.pausedUntil, l.lastRead = 0, max(l.lastRead, now-readTimeout+resumeGrace)
 		fx.add(Effect{Kind: FxRead, Link: l.number})
-	case now >= l.heard+readTimeout:
+	case now >= l.lastRead+readTimeout:
 		l.lose(now, "read: no heartbeat in time", fx)
 	default:
 		l.lose(now, "SUB: no answer in time", fx)

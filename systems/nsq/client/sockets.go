@@ -12,15 +12,16 @@ import (
 )
 
 const (
-	maxRead  = 64 << 10 // bytes
-	maxWrite = 64 << 10 // so that a slow network shows progress
+	maxRead  = 64 << 10 // size of the read buffer, in bytes
+	maxWrite = 64 << 10 // bytes per write; small enough to see progress on a slow network
 
-	// lingering bounds how long the last bytes of a connection may take, and the
-	// broker's end of it.
-	lingering = time.Second
+	// lingerTimeout limits how long a closing connection may take to flush its output and
+	// be closed by the broker.
+	lingerTimeout = time.Second
 )
 
-// Sockets hosts a Client on this machine. It is a workload.Client.
+// Sockets runs a Client over real TCP connections and timers. It implements
+// workload.Client.
 type Sockets struct {
 	cfg    workload.ClientConfig
 	report func(workload.Event)
@@ -28,27 +29,27 @@ type Sockets struct {
 	mu       sync.Mutex
 	client   *Client
 	fx       Effects
-	conns    []*conn // by link; nil: there is none
+	conns    []*conn // indexed by link; nil if the link has no connection
 	timer    *time.Timer
-	timerFor int64           // never: it is not set
-	ending   int             // connections that were given up and are not over
-	last     *workload.Event // to be reported when they are
+	timerFor int64           // deadline for which timer is set; never if it is not set
+	ending   int             // number of connections that are still closing
+	last     *workload.Event // EvStop event, held back until all connections have closed
 }
 
-// conn is one connection: a goroutine that connects and reads, and one that
-// writes. Its fields are under the mutex of Sockets.
+// conn is a TCP connection, served by one goroutine that dials and reads and one that
+// writes. Sockets.mu guards its fields.
 type conn struct {
 	link    int
 	dial    context.Context
-	cancel  context.CancelFunc // ends dial
-	sock    *net.TCPConn       // nil: it is being connected
-	changed *sync.Cond         // for what follows
-	out     []byte             // not yet taken by the writer
-	held    bool               // the reader has to wait
-	over    bool               // the client has given it up
+	cancel  context.CancelFunc // cancels the dial
+	sock    *net.TCPConn       // nil while dialing
+	changed *sync.Cond         // signals changes to the fields below
+	out     []byte             // output that waits for the writer goroutine
+	held    bool               // reads are paused by FxHold
+	closed  bool               // the client has closed the connection with FxClose
 }
 
-// Open starts a client that reports to report, which must not wait for it.
+// Open starts a client that passes its events to the report callback, which must not block.
 func Open(cfg workload.ClientConfig, report func(workload.Event)) *Sockets {
 	s := &Sockets{cfg: cfg, report: report, client: New(cfg), conns: make([]*conn, len(cfg.Brokers)), timerFor: never}
 	s.timer = time.AfterFunc(time.Hour, func() { s.step(Event{Kind: EvTimer}) })
@@ -56,15 +57,15 @@ func Open(cfg workload.ClientConfig, report func(workload.Event)) *Sockets {
 	return s
 }
 
-// Carry does what the workload's machine wants of the target.
+// Carry implements workload.Client.
 func (s *Sockets) Carry(e workload.Effect) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.client.Carry(stream.Now(), &e, &s.fx)
-	s.carryOut()
+	s.applyEffects()
 }
 
-// Stop ends in order, as workload.Client says.
+// Stop implements workload.Client. It starts a graceful stop.
 func (s *Sockets) Stop() { s.step(Event{Kind: EvStop}) }
 
 func (s *Sockets) step(e Event) {
@@ -78,14 +79,15 @@ func (s *Sockets) stepLocked(e Event) {
 		s.timerFor = never
 	}
 	s.client.Step(stream.Now(), e, &s.fx)
-	s.carryOut()
+	s.applyEffects()
 }
 
-// carryOut does the client's effects and sets its timer.
-func (s *Sockets) carryOut() {
+// applyEffects performs the client's pending effects and sets the timer for its next
+// deadline.
+func (s *Sockets) applyEffects() {
 	for _, e := range s.fx.List {
 		if e.Kind == FxReport {
-			s.tell(e.Event)
+			s.reportEvent(e.Event)
 			continue
 		}
 		c := s.conns[e.Link]
@@ -102,10 +104,10 @@ func (s *Sockets) carryOut() {
 		case FxClose:
 			s.conns[e.Link] = nil
 			s.ending++
-			c.over = true
+			c.closed = true
 			c.cancel()
 			if c.sock != nil {
-				_ = c.sock.SetDeadline(time.Now().Add(lingering)) // fails if it is broken, and then needs none
+				_ = c.sock.SetDeadline(time.Now().Add(lingerTimeout)) // fails only on a broken socket, which needs no deadline
 			}
 		}
 		c.changed.Broadcast()
@@ -117,8 +119,9 @@ func (s *Sockets) carryOut() {
 	}
 }
 
-// tell reports an event; that nothing follows, when the last answer has left.
-func (s *Sockets) tell(e workload.Event) {
+// reportEvent passes an event to the workload. It holds EvStop back until all connections
+// have flushed and closed.
+func (s *Sockets) reportEvent(e workload.Event) {
 	if e.Kind == workload.EvStop && s.ending > 0 {
 		s.last = &e
 		return
@@ -126,12 +129,12 @@ func (s *Sockets) tell(e workload.Event) {
 	s.report(e)
 }
 
-// read connects and reads until the connection ends.
+// read dials the broker, then reads until the connection closes.
 func (s *Sockets) read(c *conn) {
 	defer s.ended(c)
 	made, err := new(net.Dialer).DialContext(c.dial, "tcp", s.cfg.Brokers[c.link].Address)
 	if err != nil {
-		s.happened(c, Event{Kind: EvClosed, Text: reason(err)})
+		s.dispatch(c, Event{Kind: EvClosed, Text: reason(err)})
 		return
 	}
 	defer made.Close()
@@ -143,36 +146,38 @@ func (s *Sockets) read(c *conn) {
 	for err == nil {
 		var n int
 		if n, err = made.Read(block); n > 0 {
-			s.happened(c, Event{Kind: EvData, Data: block[:n]})
+			s.dispatch(c, Event{Kind: EvData, Data: block[:n]})
 		}
 	}
-	s.happened(c, Event{Kind: EvClosed, Text: reason(err)})
+	s.dispatch(c, Event{Kind: EvClosed, Text: reason(err)})
 }
 
 func (s *Sockets) connected(c *conn, sock *net.TCPConn) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !c.over {
+	if !c.closed {
 		c.sock = sock
 		s.stepLocked(Event{Kind: EvConnected, Link: c.link})
 	}
-	return !c.over
+	return !c.closed
 }
 
-// happened tells the client of a connection that it has not given up.
-func (s *Sockets) happened(c *conn, e Event) {
+// dispatch passes a connection's event to the client, unless the client has closed that
+// connection. Data events block while reads are paused.
+func (s *Sockets) dispatch(c *conn, e Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for c.held && !c.over && e.Kind == EvData {
+	for c.held && !c.closed && e.Kind == EvData {
 		c.changed.Wait()
 	}
-	if !c.over {
+	if !c.closed {
 		e.Link = c.link
 		s.stepLocked(e)
 	}
 }
 
-// ended notes that nothing is left of a connection.
+// ended records that a connection has fully closed. After the last one, it reports the
+// held-back EvStop.
 func (s *Sockets) ended(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -181,31 +186,32 @@ func (s *Sockets) ended(c *conn) {
 	}
 }
 
-// write sends what there is. In the end it says that nothing follows and leaves
-// the rest to the reader: closing with input unread would take back what the
-// broker has not read.
+// write sends the connection's output. At the end it half-closes the socket and leaves the
+// full close to the reader, because closing with unread input would reset the connection
+// and discard data that the broker has not read yet.
 func (s *Sockets) write(c *conn) {
 	for {
 		piece := s.next(c)
 		if len(piece) == 0 {
-			_ = c.sock.CloseWrite() // fails if it is over, which the reader sees
+			_ = c.sock.CloseWrite() // if the connection is broken, the reader notices
 			return
 		}
 		n, err := c.sock.Write(piece)
 		if err != nil {
-			s.happened(c, Event{Kind: EvClosed, Text: reason(err)})
-			_ = c.sock.Close() // it is over either way
+			s.dispatch(c, Event{Kind: EvClosed, Text: reason(err)})
+			_ = c.sock.Close() // the connection is already broken
 			return
 		}
 		s.sent(c, n)
 	}
 }
 
-// next waits for something to write; nothing comes when the connection is over.
+// next blocks until there is output and returns up to maxWrite bytes of it. An empty result
+// means that the connection is closed and flushed.
 func (s *Sockets) next(c *conn) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for len(c.out) == 0 && !c.over {
+	for len(c.out) == 0 && !c.closed {
 		c.changed.Wait()
 	}
 	piece := c.out[:min(len(c.out), maxWrite)]
@@ -216,12 +222,12 @@ func (s *Sockets) next(c *conn) []byte {
 func (s *Sockets) sent(c *conn, n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !c.over {
+	if !c.closed {
 		s.client.Sent(stream.Now(), c.link, n)
 	}
 }
 
-// reason leaves out of an error what differs with each connection.
+// reason returns an error's text without the addresses, which differ for every connection.
 func reason(err error) string {
 	var op *net.OpError
 	if errors.As(err, &op) {

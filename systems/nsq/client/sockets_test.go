@@ -12,8 +12,8 @@ import (
 	"pestle/workload"
 )
 
-// patience is how long a test waits for what must come. It never decides
-// whether a test that passes takes long.
+// patience is the timeout for events that a test expects. It does not slow down a passing
+// test.
 const patience = 20 * time.Second
 
 // inbox collects what a client reports.
@@ -22,7 +22,7 @@ type inbox struct {
 	events chan workload.Event
 }
 
-// open starts a client that is stopped with the test.
+// open starts a client and stops it when the test ends.
 func open(t *testing.T, cfg workload.ClientConfig, addresses ...string) (*Sockets, *inbox) {
 	for i, address := range addresses {
 		cfg.Brokers[i].Address = address
@@ -33,7 +33,7 @@ func open(t *testing.T, cfg workload.ClientConfig, addresses ...string) (*Socket
 	return s, box
 }
 
-// expect waits for the next event, written as transcripts do.
+// expect waits for the next event and compares it with want, in transcript notation.
 func (b *inbox) expect(want string) workload.Event {
 	b.t.Helper()
 	e := await(b.t, b.events)
@@ -60,14 +60,14 @@ func publish(counter uint64, deadline int64) workload.Effect {
 
 func far() int64 { return stream.Now() + int64(time.Hour) }
 
-// identified reads a client's beginning and answers it.
+// identified reads the client's magic and IDENTIFY, and sends the response.
 func identified(c *nsqscript.Conn) {
 	c.Magic()
 	c.Command()
 	c.Respond(`{"max_rdy_count":2500}`)
 }
 
-// closedAddress is one where nobody listens.
+// closedAddress returns a loopback address with no listener.
 func closedAddress(t *testing.T) string {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -84,7 +84,7 @@ func TestSocketsPublish(t *testing.T) {
 		c.Command()
 		<-proceed
 		c.Respond("OK")
-		c.Command() // and hangs up
+		c.Command() // read one more command, then hang up
 	})
 	s, box := open(t, producer(1), server.Address)
 	box.expect("connected broker-1")
@@ -107,8 +107,8 @@ func TestSocketsRefused(t *testing.T) {
 	box.expect("connected broker-1")
 }
 
-// What was answered in the end reaches the broker, although it goes on sending,
-// and only then is the stop reported.
+// On a graceful stop, the client's last responses reach the broker even while the broker
+// keeps sending. EvStop is reported only afterwards.
 func TestSocketsStop(t *testing.T) {
 	read := make(chan string, 100)
 	server := nsqscript.Listen(t, "127.0.0.1:0", func(c *nsqscript.Conn) {
@@ -142,14 +142,14 @@ func TestSocketsStop(t *testing.T) {
 	}
 }
 
-// While the client reads nothing, its socket fills up.
+// While reads are paused, incoming data waits in the socket.
 func TestSocketsPause(t *testing.T) {
 	server := nsqscript.Listen(t, "127.0.0.1:0", func(c *nsqscript.Conn) {
 		identified(c)
 		c.Command()
 		c.Respond("OK")
 		c.Command() // RDY
-		c.Command() // RDY, from when it reads nothing
+		c.Command() // second RDY, sent after the client paused its reads
 		c.Message("1", 1, []byte("a"))
 		c.Command()
 	})
@@ -164,7 +164,7 @@ func TestSocketsPause(t *testing.T) {
 	}
 }
 
-// A broker that accepts and says nothing keeps nobody from stopping.
+// The client can stop even if the broker accepts the connection and never responds.
 func TestSocketsStopWithoutAnAnswer(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -28,13 +28,15 @@ func consumer(n int) workload.ClientConfig {
 	return workload.ClientConfig{Name: "consumer-1", Brokers: brokers(n), Topic: "orders", Channel: "shared", InFlight: 3, MsgTimeout: 5 * second}
 }
 
-// transcript plays a script and writes down what the client does. A script has
-// one step a line, "<ms> <step> [arguments]"; lines that start with a space are
-// the effects expected of it. Links are named by their brokers' numbers, from 1.
+// transcript runs a script against a client and checks the client's effects. Each line is a
+// step, "<ms> <step> [arguments]", and the indented lines after it are the expected
+// effects. Links are numbered by broker, from 1. The steps are:
 //
-//	up 1               the connection works       read 1 <frame> …   identified, ok, close_wait, heartbeat,
-//	down 1 <why>       it does not, or has ended                     error:<frame>, message:<n>; + is a space
-//	took 1 <n>         the network took n bytes   send <id>,… by <ms> [after <ms>]
+//	up 1                the connection is established
+//	down 1 <why>        the connection failed or closed
+//	took 1 <n>          the network accepted n bytes
+//	read 1 <frame> …    identified, ok, close_wait, heartbeat, error:<frame>, message:<n>; + is a space
+//	send <id>,… by <ms> [after <ms>]
 //	finish <token>, requeue <token>, touch <token>, forget <token>, ready <n>, pause <until>,
 //	leave <until>, mistake <way>, hangup <token>
 func transcript(t *testing.T, cfg workload.ClientConfig, script string) {
@@ -50,7 +52,7 @@ func transcript(t *testing.T, cfg workload.ClientConfig, script string) {
 		play(t, c, int64(number(t, words[0]))*ms, words[1:], &fx)
 		fmt.Fprintln(&out, line)
 		for _, e := range fx.List {
-			if e.Kind == FxWrite { // the network takes it at once, but for what a script says
+			if e.Kind == FxWrite { // writes complete immediately, unless the script has "took" steps
 				if !strings.Contains(script, "took") {
 					c.Sent(int64(number(t, words[0]))*ms, e.Link, len(e.Data))
 				}
@@ -124,7 +126,7 @@ func number(t *testing.T, word string) int {
 	return n
 }
 
-// frameOf returns what a broker sends.
+// frameOf encodes a script's frame notation as the bytes that a broker would send.
 func frameOf(words string) []byte {
 	kind, text, _ := strings.Cut(strings.ReplaceAll(words, "+", " "), ":")
 	frame := func(kind uint32, data string) []byte {
@@ -179,7 +181,8 @@ func effectText(e Effect) string {
 	return "stopped"
 }
 
-// commands names what a client sent, with the bodies that are published.
+// commands parses a client's output into a list of commands, including the bodies of
+// publishes.
 func commands(data []byte) []string {
 	var list []string
 	data = []byte(strings.TrimPrefix(string(data), "  V2"))

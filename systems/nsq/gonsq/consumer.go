@@ -13,28 +13,29 @@ import (
 )
 
 const (
-	// again is when a consumer that could not connect at all tries again, as
-	// its supervisor would. go-nsq reconnects only what was connected once.
-	again = time.Second
+	// connectRetryDelay is the delay before retrying a failed first connection, as a
+	// process supervisor would. go-nsq itself reconnects only after it has connected once.
+	connectRetryDelay = time.Second
 
-	// touches is how many may wait for go-nsq to write the first.
-	touches = 16
+	// maxPendingTouches is the number of responses to one delivery that can queue while
+	// go-nsq writes an earlier TOUCH.
+	maxPendingTouches = 16
 
-	// stopTimeout is how long an orderly end may take.
+	// stopTimeout limits a graceful stop.
 	stopTimeout = 2 * time.Second
 )
 
-// consumer subscribes to a channel at every broker that it knows. Its handler takes one
-// message after the other.
+// consumer subscribes to a channel at every known broker. Its handler processes one message
+// at a time.
 type consumer struct {
 	*links
 	nsq *nsq.Consumer
 
 	mu      sync.Mutex
-	token   uint64                          // of the last delivery
-	answers map[uint64]chan workload.Effect // to the handlers that wait
+	token   uint64                          // token of the latest delivery
+	answers map[uint64]chan workload.Effect // passes responses to the waiting handler, by delivery token
 	quit    chan struct{}
-	once    sync.Once // for Stop
+	once    sync.Once // makes Stop idempotent
 }
 
 func openConsumer(config workload.ClientConfig, lookupd string, settings *nsq.Config, l *links) (workload.Client, error) {
@@ -56,7 +57,8 @@ func openConsumer(config workload.ClientConfig, lookupd string, settings *nsq.Co
 	return client, nil
 }
 
-// connect makes the first connection to a broker.
+// connect opens the first connection to a broker, retrying until it succeeds or the
+// consumer stops.
 func (c *consumer) connect(address string) {
 	for {
 		err := c.nsq.ConnectToNSQD(address)
@@ -64,18 +66,18 @@ func (c *consumer) connect(address string) {
 			return
 		}
 		select {
-		case <-time.After(again):
+		case <-time.After(connectRetryDelay):
 		case <-c.quit:
 			return
 		}
 	}
 }
 
-// HandleMessage reports a delivery and returns when the machine has answered:
-// go-nsq finishes it then, if it was not given back.
+// HandleMessage reports a delivery and blocks until the workload responds. go-nsq then
+// finishes the message, unless it was requeued.
 func (c *consumer) HandleMessage(m *nsq.Message) error {
 	c.Up(c.name(m.NSQDAddress))
-	answers := make(chan workload.Effect, touches)
+	answers := make(chan workload.Effect, maxPendingTouches)
 	c.mu.Lock()
 	c.token++
 	token := c.token
@@ -97,11 +99,13 @@ func (c *consumer) HandleMessage(m *nsq.Message) error {
 	}
 }
 
-// LogFailedMessage is called with a message that go-nsq gives up because it was
-// delivered too often, and finishes. The target did deliver it.
+// LogFailedMessage is called by go-nsq, instead of HandleMessage, for a message that
+// exceeded its maximum attempts. The broker did deliver the message, so it is reported like
+// any other.
 func (c *consumer) LogFailedMessage(m *nsq.Message) { _ = c.HandleMessage(m) }
 
-// Carry answers a delivery, or changes how many may come at a time.
+// Carry passes the workload's response to the waiting handler, or changes the in-flight
+// limit.
 func (c *consumer) Carry(e workload.Effect) {
 	if e.Kind == workload.FxReady {
 		c.nsq.ChangeMaxInFlight(e.Count)
@@ -119,7 +123,7 @@ func (c *consumer) Carry(e workload.Effect) {
 	answers <- e
 }
 
-// Stop ends the subscriptions, and waits for go-nsq a little.
+// Stop unsubscribes, and reports EvStop when go-nsq has stopped or stopTimeout has passed.
 func (c *consumer) Stop() {
 	c.once.Do(func() {
 		close(c.quit)

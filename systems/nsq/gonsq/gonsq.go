@@ -1,11 +1,9 @@
-// Package gonsq speaks to NSQ as most of its users do: through go-nsq with its
-// default settings. How long it waits before it reconnects, backs off, tries
-// again and gives a message up is go-nsq's own.
+// Package gonsq is a workload client built on go-nsq, the library that most NSQ users run.
+// It keeps go-nsq's defaults for reconnecting, backoff, retries and maximum attempts.
 //
-// It owns what the workload's machines and go-nsq have to know of each other,
-// and sets nothing but the client's name and what a scenario says of a consumer:
-// how many deliveries it takes at a time, from all brokers together, and their
-// lease. It cannot tell how many it holds, nor forget one.
+// It sets only the client's name and the scenario's consumer options: the in-flight limit
+// across all brokers, and the message timeout. It cannot report how many deliveries it
+// holds, and does not support FxForget.
 //
 //	c, err := gonsq.Open(config, "", report)
 //	c.Carry(effect)
@@ -20,9 +18,9 @@ import (
 	"pestle/workload"
 )
 
-// Open returns the client of a producer or consumer. A consumer asks the nsqlookupd at an
-// HTTP address for brokers, if there is one. It reports to a function that is called from
-// several goroutines and must not wait.
+// Open returns a producer or consumer client. If lookupd is not "", a consumer discovers
+// brokers through the nsqlookupd at that HTTP address. The report callback is called from
+// several goroutines and must not block.
 func Open(config workload.ClientConfig, lookupd string, report func(workload.Event)) (workload.Client, error) {
 	settings := nsq.NewConfig()
 	settings.ClientID = config.Name
@@ -33,15 +31,16 @@ func Open(config workload.ClientConfig, lookupd string, report func(workload.Eve
 	return openProducer(settings, &l)
 }
 
-// links tells of connections as far as go-nsq does: one works when something
-// came over it, and is lost when a log line says so.
+// links infers connection state, which go-nsq does not expose. A connection counts as up
+// when data arrives on it, and as down when go-nsq logs an I/O error.
 type links struct {
 	*adapter.Links
 	brokers []workload.Broker
 	report  func(workload.Event)
 }
 
-// name returns what events call the broker at an address.
+// name returns the name of the broker at address, or the address itself if the broker is
+// unknown.
 func (l *links) name(address string) string {
 	for _, b := range l.brokers {
 		if b.Address == address {
@@ -51,7 +50,8 @@ func (l *links) name(address string) string {
 	return address
 }
 
-// Output takes a log line of go-nsq: "ERR    1 [topic/channel] (address) IO error - EOF".
+// Output implements go-nsq's logger. It detects lost connections from lines such as "ERR 1
+// [topic/channel] (address) IO error - EOF".
 func (l *links) Output(_ int, line string) error {
 	if before, reason, found := strings.Cut(line, ") IO error - "); found {
 		l.Down(l.name(before[strings.LastIndexByte(before, '(')+1:]), reason)

@@ -13,10 +13,10 @@ import (
 	"pestle/workload"
 )
 
-// patience is how long a test waits for what must come.
+// patience is the timeout for events that a test expects.
 const patience = 20 * time.Second
 
-// opened is a client and what it reports.
+// opened is a client, together with the events that it reports.
 type opened struct {
 	workload.Client
 	t      *testing.T
@@ -77,7 +77,7 @@ func TestProducer(t *testing.T) {
 	p.expect("connected broker-1")
 	p.expect("ack")
 	p.Carry(publish(time.Hour))
-	for range 2 { // the loss may be told first
+	for range 2 { // the disconnect and the failure may be reported in either order
 		if e := p.expect(""); e.Kind != workload.EvDisconnected && (e.Kind != workload.EvFail || e.Text != "E_PUB_FAILED READ_ONLY_DEGRADED no majority") {
 			t.Errorf("got %+v", e)
 		}
@@ -102,7 +102,7 @@ func TestConsumer(t *testing.T) {
 				c.Respond("OK")
 				c.Message("1", 1, []byte("a"))
 				c.Message("2", 1, []byte("b"))
-				c.Message("3", 6, []byte("c")) // once more than go-nsq lets its handler see
+				c.Message("3", 6, []byte("c")) // attempt 6 exceeds go-nsq's default maximum
 			case "CLS":
 				c.Respond("CLOSE_WAIT")
 			case "FIN", "REQ", "TOUCH":
@@ -133,7 +133,7 @@ func TestConsumer(t *testing.T) {
 	c.expect("stopped")
 }
 
-// A consumer that is told of an nsqlookupd finds the brokers of its topic there.
+// A consumer that is given an nsqlookupd address discovers its brokers there.
 func TestDiscovery(t *testing.T) {
 	server := nsqscript.Listen(t, "127.0.0.1:0", func(c *nsqscript.Conn) {
 		c.Handshake()
@@ -152,7 +152,7 @@ func TestDiscovery(t *testing.T) {
 	c.expect("connected " + server.Address)
 }
 
-// A lost connection is known from go-nsq's log.
+// The client detects a lost connection from go-nsq's log output.
 func TestLoss(t *testing.T) {
 	server := nsqscript.Listen(t, "127.0.0.1:0", func(c *nsqscript.Conn) {
 		c.Handshake()
@@ -160,7 +160,7 @@ func TestLoss(t *testing.T) {
 		c.Respond("OK")
 		c.Message("1", 1, []byte("a"))
 		c.Command() // RDY
-		c.Command() // FIN, and hangs up
+		c.Command() // read FIN, then hang up
 	})
 	c := open(t, "shared", server.Address)
 	c.expect("connected broker-1")

@@ -12,7 +12,8 @@ import (
 	"pestle/workload"
 )
 
-// producer publishes to one broker: go-nsq knows of no other.
+// producer publishes to the first broker only, because a go-nsq producer supports a single
+// address.
 type producer struct {
 	*links
 	nsq *nsq.Producer
@@ -28,7 +29,7 @@ func openProducer(settings *nsq.Config, l *links) (workload.Client, error) {
 	return adapter.NewProducer(l.report, p.publish), nil
 }
 
-// publish has go-nsq publish, which may connect first, and waits for the answer.
+// publish implements adapter.Publish. go-nsq connects first if necessary.
 func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, error) {
 	var err error
 	answer := make(chan *nsq.ProducerTransaction, 1)
@@ -44,7 +45,7 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, er
 	default:
 		err = p.nsq.PublishAsync(e.Topic, body, answer)
 	}
-	if err != nil { // it was not taken
+	if err != nil { // go-nsq did not accept the publish, so nothing was sent
 		return nil, adapter.Refused(err)
 	}
 	select {
@@ -58,8 +59,9 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, er
 	}
 }
 
-// outcome says what a publish has come to that go-nsq took and ended with err.
-// One that it had no connection for may have been written to the last one.
+// outcome marks err as a refusal if the broker definitely rejected the publish. A "not
+// connected" error stays unknown, because the publish may have been written to the previous
+// connection.
 func outcome(err error) error {
 	if frame, ok := errors.AsType[nsq.ErrProtocol](err); ok && client.Outcome(frame.Reason) == workload.EvFail {
 		return adapter.Refused(err)

@@ -1,6 +1,6 @@
-// Package nsqscript is a TCP server for tests that does to a client what a
-// script says: answer, stay silent, refuse, hang up. It speaks just enough of
-// NSQ's protocol V2 for that, and checks nothing beyond it.
+// Package nsqscript is a scripted NSQ server for client tests. A script can respond, stay
+// silent, send an error or hang up. The server implements just enough of NSQ's V2 protocol
+// for that and validates nothing else.
 //
 //	server := nsqscript.Listen(t, "127.0.0.1:0", func(c *nsqscript.Conn) {
 //		c.Handshake()
@@ -9,8 +9,8 @@
 //	})
 //	client := client.NewNSQProducer(… server.Address …)
 //
-// The script runs once for each connection, from its first byte; when it
-// returns, the connection is closed.
+// The script runs once for each connection, from its first byte. The connection is closed
+// when the script returns.
 package nsqscript
 
 import (
@@ -24,7 +24,7 @@ import (
 	"testing"
 )
 
-// maxBody bounds what a client may send after a command.
+// maxBody is the largest command body that the server accepts, in bytes.
 const maxBody = 1 << 20
 
 // Server accepts connections until Close or the end of the test.
@@ -99,11 +99,11 @@ func (c *Conn) Handshake() {
 	c.Respond("OK")
 }
 
-// Magic reads the four bytes that come first.
+// Magic reads and discards the four-byte protocol magic.
 func (c *Conn) Magic() { _, _ = io.ReadFull(c.reader, make([]byte, 4)) }
 
-// Command reads the next command but NOP, with its body if it has one. It
-// returns an empty command when there is none.
+// Command reads the next command other than NOP, and its body if it has one. It returns an
+// empty command if the read fails.
 func (c *Conn) Command() (command string, body []byte) {
 	for {
 		line, err := c.reader.ReadString('\n')
