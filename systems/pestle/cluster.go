@@ -15,16 +15,16 @@ import (
 	"pestle/systems/nsq"
 )
 
-// said is what a node answered.
-type said struct {
+// nodeStats is one node's response to /stats.
+type nodeStats struct {
 	node  systems.Node
 	stats nsq.Stats
 }
 
-// Survey implements systems.System. Nobody waits for a node that says nothing
-// longer than ctx allows.
+// Survey implements systems.System. It polls all nodes concurrently, and waits for
+// unresponsive nodes only until ctx is done.
 func (s System) Survey(ctx context.Context, nodes []systems.Node, topic string) history.Survey {
-	answers := make(chan *said, len(nodes))
+	answers := make(chan *nodeStats, len(nodes))
 	for _, n := range nodes {
 		go func() {
 			stats, err := nsq.Statistics(ctx, n, topic)
@@ -32,10 +32,10 @@ func (s System) Survey(ctx context.Context, nodes []systems.Node, topic string) 
 				answers <- nil
 				return
 			}
-			answers <- &said{n, stats}
+			answers <- &nodeStats{n, stats}
 		}()
 	}
-	var list []*said
+	var list []*nodeStats
 	apart := map[string]string{}
 	for range nodes {
 		switch a := <-answers; {
@@ -57,16 +57,18 @@ func (s System) Survey(ctx context.Context, nodes []systems.Node, topic string) 
 	return found
 }
 
-// mark is the most that any node had applied of each group at an earlier survey. Nodes
-// are held to that, and not to each other: they do not answer at the same moment.
-type mark struct {
+// watermark holds the highest applied index of each Raft group at an earlier status poll.
+// Nodes are compared with it rather than with each other, because they respond at different
+// times.
+type watermark struct {
 	mu      sync.Mutex
 	applied map[uint32]uint64
 }
 
-// reached names the nodes that have applied as much as the mark, and moves it on if a
-// majority has answered: a minority may be just those that are behind.
-func (m *mark) reached(list []*said, size int) (names []string) {
+// reached returns the names of the nodes that have caught up with the watermark in every
+// group. It then updates the watermark, but only if a majority responded, because a
+// minority might consist entirely of lagging nodes.
+func (m *watermark) reached(list []*nodeStats, size int) (names []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	next := map[uint32]uint64{}
@@ -89,10 +91,10 @@ func (m *mark) reached(list []*said, size int) (names []string) {
 	return names
 }
 
-// summary tells who leads, and what that node says of the topic: only it knows
-// what is in flight.
-func summary(list []*said, size int, topic string) (s history.Survey) {
-	lead := leading(list, size, func(a *nsq.Stats) (leads bool, term uint64) {
+// summary finds the leaders of the topic and of the metadata group. It takes the backlog
+// from the topic's leader, the only node that knows which messages are in flight.
+func summary(list []*nodeStats, size int, topic string) (s history.Survey) {
+	lead := findLeader(list, size, func(a *nsq.Stats) (leads bool, term uint64) {
 		for _, t := range a.Topics {
 			if t.Name == topic {
 				_, term := role(a, t.Group)
@@ -104,7 +106,7 @@ func summary(list []*said, size int, topic string) (s history.Survey) {
 	if lead != nil {
 		s.Leader, s.Left = lead.node.Name, lead.stats.Left(topic)
 	}
-	if lead := leading(list, size, func(a *nsq.Stats) (bool, uint64) { return role(a, 0) }); lead != nil {
+	if lead := findLeader(list, size, func(a *nsq.Stats) (bool, uint64) { return role(a, 0) }); lead != nil {
 		s.Metadata = lead.node.Name
 	}
 	return s
@@ -119,11 +121,11 @@ func role(a *nsq.Stats, group uint32) (leads bool, term uint64) {
 	return false, 0
 }
 
-// leading returns the answer of the node that leads a group, of which role tells
-// what an answer says; nil: none is known to. One that was cut off or paused may
-// still believe that it leads: the highest term is right, and of any majority one
-// knows it. A node alone leads, whatever it says.
-func leading(list []*said, size int, role func(*nsq.Stats) (leads bool, term uint64)) (lead *said) {
+// findLeader returns the response of a group's leader, or nil if the leader is unknown.
+// role extracts a node's role and term in that group. A partitioned or paused node may be a
+// stale leader, so findLeader requires a majority of responses and accepts only a leader in
+// the highest term. The node of a one-node cluster is always the leader.
+func findLeader(list []*nodeStats, size int, role func(*nsq.Stats) (leads bool, term uint64)) (lead *nodeStats) {
 	if size == 1 && len(list) == 1 {
 		return list[0]
 	}
@@ -143,8 +145,8 @@ func leading(list []*said, size int, role func(*nsq.Stats) (leads bool, term uin
 	return lead
 }
 
-// Operate implements systems.Operated. A broker can be kept from leading, too: drain and
-// serve take its name for that of a channel.
+// Operate implements systems.Operated. It adds the verbs "drain", which keeps a broker from
+// leading, and "serve", which undoes that. For these verbs, channel is the broker's name.
 func (s System) Operate(ctx context.Context, n systems.Node, verb, topic, channel string) error {
 	if verb != "drain" && verb != "serve" {
 		return s.System.Operate(ctx, n, verb, topic, channel)
@@ -154,8 +156,8 @@ func (s System) Operate(ctx context.Context, n systems.Node, verb, topic, channe
 	})
 }
 
-// joinEvery is how often the others are asked whether a new node has joined.
-const joinEvery = 100 * time.Millisecond
+// joinPollInterval is how often Replace checks whether the new node has joined.
+const joinPollInterval = 100 * time.Millisecond
 
 // Replace implements systems.System.
 func (System) Replace(ctx context.Context, others []systems.Node, gone, come systems.Node) error {
@@ -166,20 +168,20 @@ func (System) Replace(ctx context.Context, others []systems.Node, gone, come sys
 				"node": strconv.Itoa(gone.Number), "new": strconv.Itoa(come.Number), "address": come.Peer,
 			})
 			asked = last == nil
-		} else if taken(lookAt(ctx, append(others, come)), uint64(gone.Number), uint64(come.Number)) {
+		} else if replacementDone(pollMembership(ctx, append(others, come)), uint64(gone.Number), uint64(come.Number)) {
 			return nil
 		}
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("%s has not taken the place of %s; what became of asking for it: %w", come.Name, gone.Name, last)
-		case <-time.After(joinEvery):
+		case <-time.After(joinPollInterval):
 		}
 	}
 }
 
-// membership is the part of GET /cluster that tells who is in which group.
+// membership is the part of the GET /cluster response that lists each Raft group's members.
 type membership struct {
-	Node   uint64 `json:"node"` // that was asked
+	Node   uint64 `json:"node"` // ID of the responding node
 	Groups []struct {
 		Group uint32 `json:"group"`
 		Role  string `json:"role"`
@@ -187,12 +189,12 @@ type membership struct {
 		Peers []struct {
 			Node    uint64 `json:"node"`
 			Learner bool   `json:"learner"`
-		} `json:"peers"` // the others, as the group's leader knows them
+		} `json:"peers"` // the other members, as known to the group's leader
 	} `json:"groups"`
 }
 
-// lookAt collects what those nodes say that answer.
-func lookAt(ctx context.Context, nodes []systems.Node) []membership {
+// pollMembership returns the membership reported by each node that responds.
+func pollMembership(ctx context.Context, nodes []systems.Node) []membership {
 	var list []membership
 	for _, n := range nodes {
 		var m membership
@@ -203,9 +205,9 @@ func lookAt(ctx context.Context, nodes []systems.Node) []membership {
 	return list
 }
 
-// taken tells whether every group has a leader that counts the node come as a
-// voter and gone not at all.
-func taken(list []membership, gone, come uint64) bool {
+// replacementDone reports whether every group has a leader that lists the new node (come)
+// as a voter and does not list the old node (gone).
+func replacementDone(list []membership, gone, come uint64) bool {
 	highest, done := map[uint32]uint64{}, map[uint32]bool{}
 	for _, m := range list {
 		for _, g := range m.Groups {

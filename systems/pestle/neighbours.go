@@ -12,7 +12,7 @@ import (
 	"pestle/systems/target"
 )
 
-// The topics of the neighbours, and the channel that keeps the backlog.
+// The topics that the neighbours use, and the unread channel that holds the backlog.
 const (
 	backlogTopic  = "neighbours.backlog"
 	listenerTopic = "neighbours.listeners"
@@ -22,16 +22,16 @@ const (
 )
 
 const (
-	batchOf    = 2000 // messages of the backlog at once, as far as a broker takes them
-	batchCost  = 8    // bytes of each in a batch, or more
-	deferEvery = 500 * time.Millisecond
-	stallEvery = 5 * time.Second // after a stalled upload was ended
-	againEvery = 100 * time.Millisecond
-	ackWithin  = 3 * time.Second
+	backlogBatch = 2000 // backlog messages per MPUB, unless the broker's size limit allows fewer
+	batchCost    = 8    // bytes to allow per message in an MPUB
+	deferEvery   = 500 * time.Millisecond
+	stallEvery   = 5 * time.Second // delay before a stalled upload is restarted
+	retryDelay   = 100 * time.Millisecond
+	ackTimeout   = 3 * time.Second
 
-	// awayAtMost is for how long a broker surely keeps the ephemeral channel of a client that
-	// it has lost: half of what it promises.
-	awayAtMost = time.Minute
+	// maxAbsence is how long a listener may be disconnected and still expect its ephemeral
+	// channel to exist. It is half of what the broker guarantees.
+	maxAbsence = time.Minute
 )
 
 // neighbours implements systems.Neighbours.
@@ -42,12 +42,12 @@ type neighbours struct {
 	listeners []*listener
 }
 
-// listener keeps an ephemeral channel at one node, and takes nothing from it. It never
-// ends its connection, and makes another one when the node has.
+// listener holds an ephemeral channel open at one node without consuming from it. It never
+// disconnects voluntarily, and reconnects if the node closes the connection.
 type listener struct {
 	node       systems.Node
 	subscribed atomic.Bool
-	excused    atomic.Bool // it was away for so long that its channel may have gone
+	excused    atomic.Bool // was disconnected for longer than maxAbsence, so its channel may be gone
 }
 
 func (l *listener) channel() string { return l.node.Name + "#ephemeral" }
@@ -63,7 +63,7 @@ func (s System) Settle(ctx context.Context, nodes []systems.Node, who target.Nei
 			l := &listener{node: node}
 			n.listeners = append(n.listeners, l)
 			go l.listen(ctx)
-			for !l.subscribed.Load() && sleep(ctx, againEvery) {
+			for !l.subscribed.Load() && sleep(ctx, retryDelay) {
 			}
 		}
 		n.publish(ctx, listenerTopic, 1)
@@ -74,18 +74,19 @@ func (s System) Settle(ctx context.Context, nodes []systems.Node, who target.Nei
 // fill publishes the backlog.
 func (n *neighbours) fill(ctx context.Context) {
 	for n.Create(ctx, n.nodes[0], backlogTopic, "") != nil || n.Create(ctx, n.nodes[0], backlogTopic, unread) != nil {
-		if !sleep(ctx, againEvery) {
+		if !sleep(ctx, retryDelay) {
 			return
 		}
 	}
 	n.publish(ctx, backlogTopic, n.Backlog)
 }
 
-// publish returns when so many small messages were acked, by whichever node does it.
+// publish publishes small messages until left of them are acknowledged, trying the nodes in
+// turn.
 func (n *neighbours) publish(ctx context.Context, topic string, left int64) {
-	batch := slices.Repeat([][]byte{[]byte("wait")}, int(min(batchOf, n.largestBatch()/batchCost-1)))
-	for turn := 0; left > 0 && sleep(ctx, againEvery); turn++ {
-		talk(ctx, n.nodes[turn%len(n.nodes)], func(c *conversation) {
+	batch := slices.Repeat([][]byte{[]byte("wait")}, int(min(backlogBatch, n.largestBatch()/batchCost-1)))
+	for turn := 0; left > 0 && sleep(ctx, retryDelay); turn++ {
+		withNSQConn(ctx, n.nodes[turn%len(n.nodes)], func(c *syncConn) {
 			for left > 0 {
 				size := min(left, int64(len(batch)))
 				if c.MultiPublish(topic, batch[:size]); !c.await(wire.NoticePublished) {
@@ -97,7 +98,7 @@ func (n *neighbours) publish(ctx context.Context, topic string, left int64) {
 	}
 }
 
-// largestBatch is the size of the largest MPUB that the brokers take, in bytes.
+// largestBatch returns the size of the largest MPUB that the brokers accept, in bytes.
 func (n *neighbours) largestBatch() int64 {
 	if n.Knobs != nil && n.Knobs.Largest > 0 {
 		return n.Knobs.Largest
@@ -106,12 +107,12 @@ func (n *neighbours) largestBatch() int64 {
 }
 
 func (l *listener) listen(ctx context.Context) {
-	for left := time.Now(); ctx.Err() == nil; sleep(ctx, againEvery) {
-		talk(ctx, l.node, func(c *conversation) {
+	for left := time.Now(); ctx.Err() == nil; sleep(ctx, retryDelay) {
+		withNSQConn(ctx, l.node, func(c *syncConn) {
 			if c.Subscribe(listenerTopic, l.channel()); !c.await(wire.NoticeSubscribed) {
 				return
 			}
-			if time.Since(left) > awayAtMost {
+			if time.Since(left) > maxAbsence {
 				l.excused.Store(true)
 			}
 			l.subscribed.Store(true)
@@ -125,30 +126,30 @@ func (l *listener) listen(ctx context.Context) {
 // Disturb implements systems.Neighbours.
 func (n *neighbours) Disturb(ctx context.Context) {
 	for _, l := range n.listeners {
-		go postpone(ctx, l.node)
+		go publishDeferred(ctx, l.node)
 	}
 	if n.Stalled > 0 {
-		upload := n.unfinished()
+		upload := n.truncatedUpload()
 		for range n.Stalled {
 			go stall(ctx, n.nodes[0], upload)
 		}
 	}
 }
 
-// postpone publishes messages that are deferred by 1 to 8 hours. What a node allows of that
-// is for it to say.
-func postpone(ctx context.Context, node systems.Node) {
+// publishDeferred periodically publishes messages deferred by 1 to 8 hours. The node is
+// free to reject delays above its limit.
+func publishDeferred(ctx context.Context, node systems.Node) {
 	for turn := 0; sleep(ctx, deferEvery); turn++ {
-		talk(ctx, node, func(c *conversation) {
+		withNSQConn(ctx, node, func(c *syncConn) {
 			c.DeferredPublish(deferralTopic, time.Hour.Milliseconds()<<(turn%4), []byte("later"))
 			c.await(wire.NoticePublished)
 		})
 	}
 }
 
-// unfinished returns what a client without heartbeats sends for the largest batch, but for
-// the last byte.
-func (n *neighbours) unfinished() []byte {
+// truncatedUpload returns the bytes that a client with heartbeats disabled sends for the
+// largest allowed MPUB, minus the last byte.
+func (n *neighbours) truncatedUpload() []byte {
 	const messages = 8
 	c := wire.NewClient(wire.ClientConfig{HeartbeatMS: -1})
 	c.MultiPublish(stalledTopic, slices.Repeat([][]byte{make([]byte, n.largestBatch()/messages-batchCost)}, messages))
@@ -169,25 +170,27 @@ func (n *neighbours) Complaints(ctx context.Context, nodes, replaced []systems.N
 	}
 	list := n.complaints(left[backlogTopic][unread], left[listenerTopic], replaced)
 	for _, l := range n.listeners {
-		if l.subscribed.Load() && !takes(ctx, l.node) {
+		if l.subscribed.Load() && !acceptsPublish(ctx, l.node) {
 			list = append(list, l.node.Name+" has subscribers, and takes no message for topic "+deferralTopic)
 		}
 	}
 	return list
 }
 
-// takes tells whether a node acks a plain message behind the deferred ones.
-func takes(ctx context.Context, node systems.Node) (acked bool) {
-	ctx, cancel := context.WithTimeout(ctx, ackWithin)
+// acceptsPublish reports whether a node acknowledges an ordinary message on the topic that
+// holds the deferred messages.
+func acceptsPublish(ctx context.Context, node systems.Node) (acked bool) {
+	ctx, cancel := context.WithTimeout(ctx, ackTimeout)
 	defer cancel()
-	talk(ctx, node, func(c *conversation) {
+	withNSQConn(ctx, node, func(c *syncConn) {
 		c.Publish(deferralTopic, []byte("now"))
 		acked = c.await(wire.NoticePublished)
 	})
 	return acked
 }
 
-// complaints judges how many messages the backlog has, and the channels of the listeners.
+// complaints checks the backlog's depth and the listeners' channels, and returns a
+// description of each violation.
 func (n *neighbours) complaints(backlog int64, channels map[string]int64, replaced []systems.Node) (list []string) {
 	if backlog < n.Backlog {
 		list = append(list, fmt.Sprintf("topic %s holds %d messages of %d that were acked, and nobody has read any", backlogTopic, backlog, n.Backlog))

@@ -14,7 +14,7 @@ import (
 	"pestle/systems/target"
 )
 
-// running returns a real broker, which ends with the test or with stop.
+// running starts a real broker, which runs until stop is called or the test ends.
 func running(t *testing.T) (node systems.Node, stop func()) {
 	t.Helper()
 	fs, err := datadir.OpenDir(t.TempDir())
@@ -38,18 +38,19 @@ func running(t *testing.T) (node systems.Node, stop func()) {
 	return systems.Node{Name: "broker-1", Endpoints: systems.Endpoints{TCP: s.TCPAddr().String(), Call: s.HTTPAddr().String()}}, stop
 }
 
-// Neighbours of a broker that works have no complaint, and one for each thing that is taken from them.
+// Complaints returns nothing for a healthy broker, and one complaint for each violated
+// guarantee.
 func TestWhatNeighboursComplainOf(t *testing.T) {
 	node, stop := running(t)
 	nodes, system := []systems.Node{node}, New(target.Target{})
-	n, err := system.Settle(t.Context(), nodes, target.Neighbours{Backlog: 2*batchOf + 1, Regular: true})
+	n, err := system.Settle(t.Context(), nodes, target.Neighbours{Backlog: 2*backlogBatch + 1, Regular: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := func(replaced []systems.Node, complaints string) {
 		t.Helper()
 		got := ""
-		for range 20 { // on a busy machine a call runs out of time
+		for range 20 { // retry: a call may time out on a busy machine
 			if got = strings.Join(n.Complaints(t.Context(), nodes, replaced), "; "); got == complaints {
 				return
 			}
@@ -66,13 +67,14 @@ func TestWhatNeighboursComplainOf(t *testing.T) {
 	}
 	want(nil, "topic neighbours.backlog holds 0 messages of 4001 that were acked, and nobody has read any; "+
 		"channel broker-1#ephemeral has lost its message, though its client never left")
-	if stop(); takes(t.Context(), node) {
+	if stop(); acceptsPublish(t.Context(), node) {
 		t.Error("a broker that has ended takes a message")
 	}
 	want(nil, "no broker that leads topic neighbours.backlog gives statistics")
 }
 
-// What stalls is a valid batch that lacks one byte: a broker has no cause to refuse it.
+// The stalled upload is a valid batch minus its last byte, so a broker has no reason to
+// reject it.
 func TestAnUnfinishedUploadLacksOneByte(t *testing.T) {
 	for _, largest := range []int64{0, 4 << 10} {
 		limits := wire.DefaultLimits()
@@ -81,7 +83,7 @@ func TestAnUnfinishedUploadLacksOneByte(t *testing.T) {
 		}
 		n := neighbours{System: New(target.Target{Knobs: &target.Knobs{Largest: largest}})}
 		s := wire.NewSession(limits, "")
-		s.Feed(n.unfinished())
+		s.Feed(n.truncatedUpload())
 		s.Next() // IDENTIFY
 		if _, whole := s.Next(); whole || int64(s.Buffered()) < limits.MaxBodySize-64 {
 			t.Errorf("%d bytes wait, and a batch may have %d", s.Buffered(), limits.MaxBodySize)

@@ -1,5 +1,5 @@
-// Package pestle is Pestle's own broker as a system under test: NSQ's interface,
-// and that of a cluster.
+// Package pestle runs Pestle's own broker as a system under test. It builds on the NSQ
+// adapter and adds the broker's cluster API.
 package pestle
 
 import (
@@ -21,7 +21,7 @@ import (
 // System is Pestle's broker.
 type System struct {
 	nsq.System
-	applied *mark
+	applied *watermark
 }
 
 var (
@@ -29,12 +29,12 @@ var (
 	_ systems.Shared = System{}
 )
 
-// New returns the broker as a target has it.
-func New(t target.Target) System { return System{nsq.System{Target: t}, new(mark)} }
+// New returns the system for Pestle's broker, configured by t.
+func New(t target.Target) System { return System{nsq.System{Target: t}, new(watermark)} }
 
 // Promises implements systems.System.
 func (s System) Promises() systems.Promises {
-	// A broker that does not sync may lose the end of its log, and then reuses its positions.
+	// A broker that does not sync may lose the tail of its log and then reuse positions.
 	durable := s.Target.Durability != "memory"
 	return systems.Promises{Order: checker.OrderPartition, Available: true, AtomicBatches: durable, UniquePositions: durable}
 }
@@ -59,7 +59,7 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 		if k.Log > 0 {
 			args = append(args, fmt.Sprintf("--log-bytes=%d", k.Log))
 		}
-		if k.Uneven { // as in the midst of a rolling change; the workload defers by an hour at most
+		if k.Uneven { // limits differ between nodes, as in a rolling change; the workload defers by at most an hour
 			args = append(args, fmt.Sprintf("--max-req-timeout=%s", time.Duration(k.Times(n.Number, 0))*time.Hour))
 		}
 		if k.Groups > 0 {
@@ -79,7 +79,7 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 	return systems.Command{Args: args}, nil
 }
 
-// cluster lists the nodes that the cluster begins with.
+// cluster returns the value of the --cluster flag: the initial members, without spares.
 func cluster(at systems.Site) string {
 	var members []string
 	for _, n := range at.Nodes {

@@ -11,8 +11,8 @@ import (
 	"pestle/systems/target"
 )
 
-// answer is what a node says about topic orders.
-func answer(t *testing.T, n int, leads bool, term uint64, left int64) *said {
+// answer builds a node's /stats response for the topic "orders".
+func answer(t *testing.T, n int, leads bool, term uint64, left int64) *nodeStats {
 	t.Helper()
 	var s nsq.Stats
 	text := fmt.Sprintf(`{"groups":[{"group":0,"role":"follower","term":99},{"group":2,"role":"x","term":%d}],
@@ -21,22 +21,22 @@ func answer(t *testing.T, n int, leads bool, term uint64, left int64) *said {
 	if err := json.Unmarshal([]byte(text), &s); err != nil {
 		t.Fatal(err)
 	}
-	return &said{systems.Node{Name: fmt.Sprintf("broker-%d", n)}, s}
+	return &nodeStats{systems.Node{Name: fmt.Sprintf("broker-%d", n)}, s}
 }
 
 func TestWhoLeads(t *testing.T) {
 	for name, c := range map[string]struct {
 		size    int
-		answers []*said
+		answers []*nodeStats
 		want    string
 	}{
-		"the one that says so":                  {3, []*said{answer(t, 1, false, 4, 9), answer(t, 2, true, 4, 0), answer(t, 3, false, 4, 9)}, "broker-2"},
-		"nobody while they elect":               {3, []*said{answer(t, 1, false, 4, 0), answer(t, 2, false, 4, 0), answer(t, 3, false, 4, 0)}, ""},
-		"the later one of two":                  {3, []*said{answer(t, 1, true, 4, 0), answer(t, 2, false, 5, 0), answer(t, 3, true, 5, 0)}, "broker-3"},
-		"nobody once a later term has begun":    {3, []*said{answer(t, 1, true, 4, 0), answer(t, 2, false, 5, 0), answer(t, 3, false, 5, 0)}, ""},
-		"a majority is enough":                  {3, []*said{answer(t, 1, true, 4, 0), answer(t, 2, false, 4, 0)}, "broker-1"},
-		"a minority cannot know":                {3, []*said{answer(t, 1, true, 4, 0)}, ""},
-		"a broker alone leads whatever it says": {1, []*said{answer(t, 1, false, 0, 0)}, "broker-1"},
+		"the one that says so":                  {3, []*nodeStats{answer(t, 1, false, 4, 9), answer(t, 2, true, 4, 0), answer(t, 3, false, 4, 9)}, "broker-2"},
+		"nobody while they elect":               {3, []*nodeStats{answer(t, 1, false, 4, 0), answer(t, 2, false, 4, 0), answer(t, 3, false, 4, 0)}, ""},
+		"the later one of two":                  {3, []*nodeStats{answer(t, 1, true, 4, 0), answer(t, 2, false, 5, 0), answer(t, 3, true, 5, 0)}, "broker-3"},
+		"nobody once a later term has begun":    {3, []*nodeStats{answer(t, 1, true, 4, 0), answer(t, 2, false, 5, 0), answer(t, 3, false, 5, 0)}, ""},
+		"a majority is enough":                  {3, []*nodeStats{answer(t, 1, true, 4, 0), answer(t, 2, false, 4, 0)}, "broker-1"},
+		"a minority cannot know":                {3, []*nodeStats{answer(t, 1, true, 4, 0)}, ""},
+		"a broker alone leads whatever it says": {1, []*nodeStats{answer(t, 1, false, 0, 0)}, "broker-1"},
 		"a broker alone has to answer":          {1, nil, ""},
 	} {
 		got := summary(c.answers, c.size, "orders")
@@ -49,8 +49,8 @@ func TestWhoLeads(t *testing.T) {
 	}
 }
 
-// A new broker counts when the leader of every group says so, in the latest
-// term that anybody knows.
+// A replacement is complete when every group's leader, in the highest known term, lists the
+// new broker as a voter.
 func TestANewBrokerIsTakenByEveryGroup(t *testing.T) {
 	const (
 		before  = `"peers":[{"node":2},{"node":3}]`
@@ -90,13 +90,14 @@ func TestANewBrokerIsTakenByEveryGroup(t *testing.T) {
 			}
 			list = append(list, m)
 		}
-		if got := taken(list, 2, 4); got != c.want {
+		if got := replacementDone(list, 2, 4); got != c.want {
 			t.Errorf("%s: taken %t, want %t", name, got, c.want)
 		}
 	}
 }
 
-// The command of a broker is made of the plan and of what the place knows.
+// A broker's command line combines the target's options with the site's addresses and
+// paths.
 func TestCommand(t *testing.T) {
 	one := target.Target{Durability: "fsync"}
 	three := one
@@ -138,29 +139,30 @@ func TestCommand(t *testing.T) {
 	}
 }
 
-// A node is level when it has what any had at the survey before, in every group.
+// A node has caught up when it has reached, in every group, the highest applied index of
+// the previous poll.
 func TestWhoIsLevel(t *testing.T) {
-	at := func(name string, applied ...int) *said {
+	at := func(name string, applied ...int) *nodeStats {
 		var groups []string
 		for group, n := range applied {
 			groups = append(groups, fmt.Sprintf(`{"group":%d,"applied":%d}`, group, n))
 		}
-		a := &said{node: systems.Node{Name: name}}
+		a := &nodeStats{node: systems.Node{Name: name}}
 		if err := json.Unmarshal([]byte(`{"groups":[`+strings.Join(groups, ",")+`]}`), &a.stats); err != nil {
 			t.Fatal(err)
 		}
 		return a
 	}
-	var m mark
-	m.reached([]*said{at("a", 5, 10), at("b", 4, 12)}, 3)
-	m.reached([]*said{at("alone, and behind", 1, 1)}, 3)
-	got := m.reached([]*said{at("ahead", 9, 20), at("under load", 5, 12), at("stuck in one group", 9, 11), at("without a group", 9)}, 5)
+	var m watermark
+	m.reached([]*nodeStats{at("a", 5, 10), at("b", 4, 12)}, 3)
+	m.reached([]*nodeStats{at("alone, and behind", 1, 1)}, 3)
+	got := m.reached([]*nodeStats{at("ahead", 9, 20), at("under load", 5, 12), at("stuck in one group", 9, 11), at("without a group", 9)}, 5)
 	if want := "ahead, under load"; strings.Join(got, ", ") != want {
 		t.Errorf("level are %q, want %s", got, want)
 	}
 }
 
-// Who says nothing may be too busy catching up.
+// A node that does not respond counts as lagging, because it may be busy catching up.
 func TestWhoDoesNotAnswerIsBehind(t *testing.T) {
 	s := New(target.Target{}).Survey(t.Context(), []systems.Node{{Name: "broker-1", Endpoints: systems.Endpoints{Call: "127.0.0.1:1"}}}, "orders")
 	if len(s.Behind) != 1 {
