@@ -15,27 +15,27 @@ import (
 )
 
 const (
-	dialWithin = 3 * time.Second
-	heartbeat  = 5 * time.Second
+	dialTimeout = 3 * time.Second
+	heartbeat   = 5 * time.Second
 
-	// returned is how many messages that no queue took may wait to be looked at. There
-	// are never as many sends open.
-	returned = 4096
+	// returnBuffer is the capacity for unroutable messages that RabbitMQ has returned. It
+	// exceeds the number of pending sends.
+	returnBuffer = 4096
 )
 
-// link is a connection with its one channel, as the protocol calls it.
+// link is an AMQP connection with a single AMQP channel.
 type link struct {
 	*amqp091.Channel
 	conn *amqp091.Connection
 
 	mu       sync.Mutex
 	returns  chan amqp091.Return
-	unrouted map[string]bool // messages that came back, by their names
+	unrouted map[string]bool // IDs of messages that RabbitMQ returned as unroutable
 }
 
-// refused tells whether no queue took a message that was confirmed: it comes back
-// before that.
-func (l *link) refused(message string) bool {
+// wasReturned reports whether a confirmed message reached no queue. RabbitMQ returns an
+// unroutable message before it confirms it.
+func (l *link) wasReturned(message string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for len(l.returns) > 0 {
@@ -46,7 +46,7 @@ func (l *link) refused(message string) bool {
 }
 
 // Close implements io.Closer.
-func (l *link) Close() error { return l.conn.CloseDeadline(time.Now().Add(dialWithin)) }
+func (l *link) Close() error { return l.conn.CloseDeadline(time.Now().Add(dialTimeout)) }
 
 // call makes requests that wait for the node's answer. The library's requests take no
 // context, so call closes the connection when ctx ends first.
@@ -56,7 +56,7 @@ func (l *link) call(ctx context.Context, requests func(*amqp091.Channel) error) 
 }
 
 func dial(name, address string) (*link, error) {
-	config := amqp091.Config{Heartbeat: heartbeat, Dial: amqp091.DefaultDial(dialWithin), Properties: amqp091.Table{"connection_name": name}}
+	config := amqp091.Config{Heartbeat: heartbeat, Dial: amqp091.DefaultDial(dialTimeout), Properties: amqp091.Table{"connection_name": name}}
 	conn, err := amqp091.DialConfig("amqp://guest:guest@"+address+"/", config)
 	if err != nil {
 		return nil, err
@@ -65,7 +65,7 @@ func dial(name, address string) (*link, error) {
 	if l.Channel, err = conn.Channel(); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
-	l.returns = l.NotifyReturn(make(chan amqp091.Return, returned))
+	l.returns = l.NotifyReturn(make(chan amqp091.Return, returnBuffer))
 	return l, nil
 }
 
@@ -94,7 +94,7 @@ type producer struct {
 }
 
 func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, error) {
-	l, life, err := p.line.Get(ctx)
+	l, generation, err := p.line.Get(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -103,10 +103,11 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, er
 	if p.persistent {
 		m.DeliveryMode = amqp091.Persistent
 	}
-	// Without mandatory it confirms what no queue has taken.
+	// Set the mandatory flag, or RabbitMQ would silently confirm a message that reached no
+	// queue.
 	sent, err := l.PublishWithDeferredConfirmWithContext(ctx, e.Topic, "", true, false, m)
 	if err != nil {
-		p.line.Lost(life, err)
+		p.line.Lost(generation, err)
 		return nil, err
 	}
 	select {
@@ -114,19 +115,19 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, er
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	if !sent.Acked() { // it was refused, or the connection is lost: the library does not say
+	if !sent.Acked() { // a nack or a lost connection; the library does not distinguish them
 		if l.IsClosed() {
-			p.line.Lost(life, amqp091.ErrClosed)
+			p.line.Lost(generation, amqp091.ErrClosed)
 		}
 		return nil, errors.New("not confirmed")
 	}
-	if l.refused(m.MessageId) {
+	if l.wasReturned(m.MessageId) {
 		return nil, adapter.Refused(errors.New("NO_ROUTE: no queue took it"))
 	}
 	return []string{m.MessageId}, nil
 }
 
-// read takes deliveries as they are pushed, no more than InFlight at a time.
+// read implements adapter.Read. The broker pushes deliveries, at most c.InFlight at a time.
 func (s *System) read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 	l, err := dial(c.Name, to.Address)
 	if err != nil {
@@ -164,9 +165,9 @@ func (s *System) read(ctx context.Context, c *adapter.Consumer, to workload.Brok
 	}
 }
 
-// whyEnded returns why a subscription's deliveries have ended. The library reports a lost
-// channel before it ends them. After basic.cancel, which a node sends when the queue is down
-// or deleted, the channel stays open and lost stays empty.
+// whyEnded returns the reason that a subscription's delivery channel closed. If the AMQP
+// channel was lost, the library has already put the error in lost. Otherwise the node sent
+// basic.cancel, because the queue is down or deleted.
 func whyEnded(lost <-chan *amqp091.Error) error {
 	select {
 	case why := <-lost:
@@ -178,9 +179,9 @@ func whyEnded(lost <-chan *amqp091.Error) error {
 	return errors.New("the node has cancelled the subscription")
 }
 
-// attempts is how often a message was delivered: a quorum queue counts, a classic one
-// knows whether it was before. From RabbitMQ 4.3 on the older header leaves out what was
-// given back by a nack, and the newer one has all.
+// attempts returns how many times a message has been delivered. A quorum queue counts
+// deliveries; a classic queue only flags a redelivery. Since RabbitMQ 4.3, x-delivery-count
+// excludes nacked deliveries, while x-acquired-count includes them.
 func attempts(d amqp091.Delivery) int {
 	for _, header := range []string{"x-acquired-count", "x-delivery-count"} {
 		if before, counted := d.Headers[header].(int64); counted {

@@ -119,7 +119,7 @@ func startConsumer(t *testing.T, address string) (workload.Client, func(workload
 	}
 }
 
-// patience only ends a test that has already failed.
+// patience is the timeout for expected events. It expires only in a failing test.
 const patience = 10 * time.Second
 
 // RabbitMQ cancels a subscription, and keeps the connection, when the queue's node goes down.

@@ -13,12 +13,13 @@ var (
 	_ systems.Inventory = (*Streams)(nil)
 )
 
-// marker is an argument with which only Create declares exchanges and queues. Consumers declare
-// them too, so one without it has replaced the original. RabbitMQ stores arguments that it does
-// not know, and ignores them when it compares declarations.
+// marker is an argument that only Create sets when it declares an exchange or queue.
+// Consumers also declare them, so an object without the marker has replaced the original.
+// RabbitMQ stores unknown arguments but ignores them when it compares declarations.
 const marker = "pestle-original"
 
-// Missing implements systems.Inventory. The lists also have the queues whose nodes are down.
+// Missing implements systems.Inventory. The management API also lists queues whose nodes
+// are down.
 func (*System) Missing(ctx context.Context, n systems.Node, topic, channel string) (evidence string, err error) {
 	kind, name := "exchange", topic
 	if channel != "" {
@@ -29,7 +30,7 @@ func (*System) Missing(ctx context.Context, n systems.Node, topic, channel strin
 		Vhost     string         `json:"vhost"`
 		Arguments map[string]any `json:"arguments"`
 	}
-	if err := ask(ctx, n, "/api/"+kind+"s", &list); err != nil {
+	if err := getAPI(ctx, n, "/api/"+kind+"s", &list); err != nil {
 		return "", err
 	}
 	for _, one := range list {

@@ -1,8 +1,8 @@
-// Package rabbitmq is RabbitMQ as a system under test: one node, or a cluster of
-// three.
+// Package rabbitmq runs RabbitMQ as a system under test, as one node or a cluster of three.
 //
-// A topic is an exchange, and a channel a queue that gets all of it. RabbitMQ gives
-// messages no position; each has a name, which the producer gives to every try anew.
+// A topic is a fanout exchange, and a channel is a queue bound to it. RabbitMQ does not
+// report message positions, so the producer gives each send attempt a unique message ID
+// that serves as its position.
 package rabbitmq
 
 import (
@@ -32,20 +32,20 @@ import (
 	"pestle/workload"
 )
 
-// calm is for how long a queue has to say that it is empty: its statistics are
-// gathered every half second, and later on a busy machine. Those of nodes that Pestle
-// has not configured are every 5 seconds.
-const calm, longerCalm = 3 * time.Second, 12 * time.Second
+// emptyWindow is how long a queue must be reported as empty before Survey trusts the
+// report. Statistics refresh every 500 ms, or less often on a busy machine.
+// externalEmptyWindow applies to external nodes, which refresh every 5 seconds.
+const emptyWindow, externalEmptyWindow = 3 * time.Second, 12 * time.Second
 
 // System is RabbitMQ.
 type System struct {
 	target.Target
 
 	mu    sync.Mutex
-	empty map[string]span // by queue: for how long it has said so
+	empty map[string]span // period during which each queue was reported as empty, by queue name
 }
 
-// span is from when to when a queue was seen empty, without a break.
+// span is a period during which a queue was continuously observed to be empty.
 type span struct{ first, last time.Time }
 
 var (
@@ -53,7 +53,7 @@ var (
 	_ systems.Installer = (*System)(nil)
 )
 
-// New returns RabbitMQ as a target says.
+// New returns the RabbitMQ system for t.
 func New(t target.Target) *System { return &System{Target: t, empty: map[string]span{}} }
 
 // Promises implements systems.System.
@@ -109,17 +109,17 @@ func (s *System) Install(ctx context.Context, dir, version string, progress io.W
 	return nil
 }
 
-// erlang is where Erlang is below the root of a release.
+// erlang is the path of the Erlang runtime relative to a release's root.
 const erlang = "usr/lib/erlang"
 
-// release returns the root of a release, and the script that starts a node: never the
-// one on PATH, which turns into another user.
+// release returns the release's root directory and the script that starts a node. It avoids
+// the script on PATH, which switches to another user.
 func (s *System) release() (root, script string, err error) {
 	root, ok := systems.Installed(s.Kind, s.Target.Version)
 	if !ok && s.Target.Version == "" {
 		root = "/"
 	}
-	for _, place := range []string{"lib/rabbitmq_server-*/sbin", "sbin"} { // Debian's, and conda-forge's
+	for _, place := range []string{"lib/rabbitmq_server-*/sbin", "sbin"} { // Debian's layout, then conda-forge's
 		scripts, err := filepath.Glob(filepath.Join(root, "usr/lib/rabbitmq", place, "rabbitmq-server"))
 		if err == nil && root != "" && len(scripts) > 0 {
 			return root, scripts[len(scripts)-1], checkErlang(root)
@@ -141,42 +141,42 @@ func checkErlang(root string) error {
 	return nil
 }
 
-// environment is that of every program of a release.
+// environment returns the environment variables that all of a release's binaries need.
 func environment(root string, n systems.Node, at systems.Site) []string {
 	home := filepath.Join(root, erlang)
-	host, port := mapper(n, at)
+	host, port := epmdAddress(n, at)
 	return []string{
 		"PATH=" + filepath.Join(home, "bin") + ":" + os.Getenv("PATH"), "ERL_ROOTDIR=" + home, debian.Libraries(root),
 		"HOME=" + homeOf(at), "ERL_EPMD_ADDRESS=" + host, "ERL_EPMD_PORT=" + port,
-		// On a busy machine a scheduler that spins, or is bound to a processor, makes a start take a minute.
+		// On a busy machine, Erlang schedulers that busy-wait or are pinned to a CPU can
+		// make startup take a minute.
 		"ERL_AFLAGS=+sbwt none +sbwtdcpu none +sbwtdio none", "RABBITMQ_SCHEDULER_BIND_TYPE=u",
 	}
 }
 
-// homeOf is the home directory of all nodes, with the secret that they share.
+// homeOf returns the home directory that all nodes share. It holds their Erlang cookie.
 func homeOf(at systems.Site) string { return filepath.Join(at.Dir, "rabbitmq") }
 
 func configOf(n systems.Node, at systems.Site) string {
 	return filepath.Join(homeOf(at), n.Name+".conf")
 }
 
-// mapper is where epmd listens on the machine of a node, which tells others the ports
-// of the nodes there. It is one port everywhere.
-func mapper(n systems.Node, at systems.Site) (host, port string) {
+// epmdAddress returns the address of epmd, Erlang's port mapper, on a node's host. All
+// hosts of a run use the same port.
+func epmdAddress(n systems.Node, at systems.Site) (host, port string) {
 	return hostOf(n), portFor("epmd of " + at.Nodes[0].Peer)
 }
 
 func hostOf(n systems.Node) string {
-	host, _, _ := net.SplitHostPort(n.Peer) // it was made by JoinHostPort
+	host, _, _ := net.SplitHostPort(n.Peer) // cannot fail: the address came from JoinHostPort
 	return host
 }
 
-// distribution is the port on which a node listens for others.
+// distribution returns the port on which a node listens for other Erlang nodes.
 func distribution(n systems.Node) string { return portFor(n.Peer) }
 
-// portFor returns a port for a purpose. Erlang wants to be the only one who has it on
-// any address of the machine, so two runs need different ones: one of 20,000 below
-// those that outgoing connections take.
+// portFor hashes purpose to one of 20,000 ports below the ephemeral range. Erlang needs a
+// port to be free on every local address, so concurrent runs must use different ports.
 func portFor(purpose string) string {
 	sum := fnv.New32a()
 	_, _ = sum.Write([]byte(purpose)) // never fails
@@ -188,8 +188,8 @@ func (s *System) Prepare(_ context.Context, at systems.Site) error {
 	return prepare(at, "rabbitmq_management", func(n systems.Node) string { return "listeners.tcp.1 = " + n.TCP + "\n" })
 }
 
-// prepare writes the nodes' configuration, with the plugins that they run and the lines
-// that say where each listens for its clients.
+// prepare writes the nodes' configuration files. plugins lists the plugins to enable, and
+// listeners returns a node's client listener settings.
 func prepare(at systems.Site, plugins string, listeners func(systems.Node) string) error {
 	home := homeOf(at)
 	errs := []error{
@@ -214,11 +214,11 @@ func prepare(at systems.Site, plugins string, listeners func(systems.Node) strin
 	return nil
 }
 
-// nameOf is what Erlang calls a node.
+// nameOf returns a node's Erlang node name.
 func nameOf(n systems.Node) string { return n.Name + "@" + hostOf(n) }
 
-// Companions implements systems.System: an epmd for each address, or a node would leave one
-// behind.
+// Companions implements systems.System. It starts one epmd per host address. Otherwise a
+// node would start its own epmd daemon, which would outlive the run.
 func (s *System) Companions(at systems.Site) (list []systems.Companion, err error) {
 	root, _, err := s.release()
 	if err != nil {
@@ -228,7 +228,7 @@ func (s *System) Companions(at systems.Site) (list []systems.Companion, err erro
 		if n.Number > 1 && hostOf(n) == hostOf(at.Nodes[0]) {
 			continue
 		}
-		host, port := mapper(n, at)
+		host, port := epmdAddress(n, at)
 		list = append(list, systems.Companion{Name: fmt.Sprint("epmd-", n.Number), Of: n.Name, Command: systems.Command{
 			Args: []string{filepath.Join(root, erlang, "bin/epmd"), "-address", host, "-port", port},
 			Env:  environment(root, n, at),
@@ -245,10 +245,10 @@ func (s *System) Command(n systems.Node, at systems.Site) (c systems.Command, er
 	}
 	data, args := at.Data(n), append([]string{script}, s.Flags...)
 	if n.Number > 1 && joinsOneByOne.MatchString(script) {
-		args = after(at.Nodes[n.Number-2], filepath.Join(homeOf(at), n.Name+".begun"), args)
+		args = startAfter(at.Nodes[n.Number-2], filepath.Join(homeOf(at), n.Name+".begun"), args)
 	}
 	return systems.Command{Args: args, Env: append(environment(root, n, at),
-		"RUNNING_UNDER_SYSTEMD=1", // the script becomes the node, which can then be killed
+		"RUNNING_UNDER_SYSTEMD=1", // makes the script exec the node, so that signals reach it
 		"RABBITMQ_NODENAME="+nameOf(n), "RABBITMQ_USE_LONGNAME=true", "RABBITMQ_DIST_PORT="+distribution(n),
 		"RABBITMQ_CONFIG_FILE="+configOf(n, at), "RABBITMQ_ENABLED_PLUGINS_FILE="+filepath.Join(homeOf(at), "plugins"),
 		"ERL_CRASH_DUMP="+filepath.Join(data, "erl_crash.dump"), "RABBITMQ_MNESIA_BASE="+data, "RABBITMQ_LOG_BASE="+data, "RABBITMQ_LOGS=-", "RABBITMQ_PID_FILE="+filepath.Join(data, "pid"),
@@ -256,28 +256,29 @@ func (s *System) Command(n systems.Node, at systems.Site) (c systems.Command, er
 	)}, nil
 }
 
-// joinsOneByOne matches the paths of releases before 3.11. Their nodes may end with
-// incompatible_feature_flags when they join one that is still starting.
+// joinsOneByOne matches the paths of releases before 3.11. Their nodes may exit with
+// incompatible_feature_flags if they join a node that is still starting.
 var joinsOneByOne = regexp.MustCompile(`[-/]3\.(\d|10)\.\d`)
 
-// after makes a command wait until another node takes clients, the first time only: the
-// file begun tells later ones, when nodes may have to wait for each other.
-func after(other systems.Node, begun string, args []string) []string {
+// startAfter wraps a command so that its first start waits until the other node accepts
+// connections. Restarts find the marker file begun and do not wait, because restarting
+// nodes may depend on each other.
+func startAfter(other systems.Node, begun string, args []string) []string {
 	const wait = `until [[ -e $1 ]] || (: <"$2") 2>/dev/null; do sleep 0.2; done; : >"$1"; exec "${@:3}"`
 	return append([]string{"/bin/bash", "-c", wait, "rabbitmq", begun, "/dev/tcp/" + strings.Replace(other.TCP, ":", "/", 1)}, args...)
 }
 
 // Ready implements systems.System.
 func (s *System) Ready(ctx context.Context, n systems.Node) (ready bool, apart string) {
-	return s.together(ctx, n) && s.over(ctx, n, func(*amqp091.Channel) error { return nil }) == nil, ""
+	return s.allRunning(ctx, n) && s.withChannel(ctx, n, func(*amqp091.Channel) error { return nil }) == nil, ""
 }
 
-// together tells whether a node says that all of them run.
-func (s *System) together(ctx context.Context, n systems.Node) bool {
+// allRunning reports whether node n lists every node of the cluster as running.
+func (s *System) allRunning(ctx context.Context, n systems.Node) bool {
 	var all []struct {
 		Running bool `json:"running"`
 	}
-	if ask(ctx, n, "/api/nodes", &all) != nil || len(all) < s.Size() {
+	if getAPI(ctx, n, "/api/nodes", &all) != nil || len(all) < s.Size() {
 		return false
 	}
 	for _, one := range all {
@@ -288,14 +289,14 @@ func (s *System) together(ctx context.Context, n systems.Node) bool {
 	return true
 }
 
-// ask calls the management interface as its first user.
-func ask(ctx context.Context, n systems.Node, path string, out any) error {
+// getAPI sends a GET request to the management API as the default guest user.
+func getAPI(ctx context.Context, n systems.Node, path string, out any) error {
 	n.Call = "guest:guest@" + n.Call
 	return web.Get(ctx, n, path, nil, out)
 }
 
-// over makes requests to a node over a new connection.
-func (s *System) over(ctx context.Context, n systems.Node, do func(*amqp091.Channel) error) error {
+// withChannel calls do with an AMQP channel on a new connection to the node.
+func (s *System) withChannel(ctx context.Context, n systems.Node, do func(*amqp091.Channel) error) error {
 	l, err := dial("harness", n.TCP)
 	if err != nil {
 		return err
@@ -309,7 +310,7 @@ func (*System) Version(ctx context.Context, n systems.Node) string {
 	var about struct {
 		Version string `json:"rabbitmq_version"`
 	}
-	if err := ask(ctx, n, "/api/overview", &about); err != nil {
+	if err := getAPI(ctx, n, "/api/overview", &about); err != nil {
 		return "unknown: " + err.Error()
 	}
 	return about.Version
@@ -317,11 +318,11 @@ func (*System) Version(ctx context.Context, n systems.Node) string {
 
 // Create implements systems.System.
 func (s *System) Create(ctx context.Context, n systems.Node, topic, channel string) error {
-	return s.over(ctx, n, func(c *amqp091.Channel) error { return s.declare(c, topic, channel, true) })
+	return s.withChannel(ctx, n, func(c *amqp091.Channel) error { return s.declare(c, topic, channel, true) })
 }
 
-// declare creates an exchange and, if channel is not "", a queue that gets all of it. Originals
-// carry the marker.
+// declare creates a topic's exchange and, if channel is not "", a queue bound to it. If
+// original is true, both get the marker argument.
 func (s *System) declare(c *amqp091.Channel, topic, channel string, original bool) error {
 	how := amqp091.Table{}
 	if original {
@@ -349,9 +350,9 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 			Name   string `json:"name"`
 			Leader string `json:"leader"`
 			Node   string `json:"node"`
-			Left   *int64 `json:"messages"` // with those that are in flight
+			Left   *int64 `json:"messages"` // messages in the queue, including those in flight
 		}
-		if ask(ctx, n, "/api/queues", &queues) != nil {
+		if getAPI(ctx, n, "/api/queues", &queues) != nil {
 			continue
 		}
 		found.Left = map[string]int64{}
@@ -365,19 +366,20 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 				q.Leader = q.Node
 			}
 			leader = q.Leader
-			if q.Left != nil && s.believe(q.Name, *q.Left) {
+			if q.Left != nil && s.trustDepth(q.Name, *q.Left) {
 				found.Left[channel] = *q.Left
 			}
 		}
-		found.Leader = s.called(ctx, nodes, leader)
+		found.Leader = s.nodeName(ctx, nodes, leader)
 		found.Metadata = found.Leader
-		return found // every node knows of all
+		return found // one response is enough: every node lists all queues
 	}
 	return found
 }
 
-// called returns the name of the node that Erlang calls so.
-func (s *System) called(ctx context.Context, nodes []systems.Node, erlang string) string {
+// nodeName maps an Erlang node name to Pestle's name for that node, or to "" if none
+// matches.
+func (s *System) nodeName(ctx context.Context, nodes []systems.Node, erlang string) string {
 	if len(s.Running) == 0 {
 		name, _, _ := strings.Cut(erlang, "@")
 		return name
@@ -386,26 +388,26 @@ func (s *System) called(ctx context.Context, nodes []systems.Node, erlang string
 		var about struct {
 			Node string `json:"node"`
 		}
-		if ask(ctx, n, "/api/overview", &about) == nil && about.Node == erlang {
+		if getAPI(ctx, n, "/api/overview", &about) == nil && about.Node == erlang {
 			return n.Name
 		}
 	}
 	return ""
 }
 
-// believe tells whether a number is more than an old one: that a queue is empty counts
-// once it has said so for a while. What it said before nobody asked for some time, as
-// between two faults, proves nothing: it may have been filled meanwhile.
-func (s *System) believe(queue string, left int64) bool {
+// trustDepth reports whether a queue depth can be trusted, given that statistics lag. A
+// depth of 0 is trusted only after it has been reported for a whole emptyWindow. A long gap
+// between polls restarts the window, because the queue may have filled in the meantime.
+func (s *System) trustDepth(queue string, left int64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if left > 0 {
 		delete(s.empty, queue)
 		return true
 	}
-	enough := calm
+	enough := emptyWindow
 	if len(s.Running) > 0 {
-		enough = longerCalm
+		enough = externalEmptyWindow
 	}
 	now, seen := time.Now(), s.empty[queue]
 	if now.Sub(seen.last) > enough {

@@ -40,8 +40,9 @@ func TestStream(t *testing.T) {
 	systemtest.Run(t, &keptStreams{Streams: NewStreams(target.Target{Kind: "rabbitmq-stream"}.Complete())}, 1, workload.FxFinish)
 }
 
-// keptStreams has made a stream when its node would still know of it after a kill. That
-// takes RabbitMQ 4.2.5 some seconds after the first one: see docs/track-record.md.
+// keptStreams wraps Streams so that Create succeeds only once the stream would survive a
+// kill of its node. For the first stream, RabbitMQ 4.2.5 needs several seconds: see
+// docs/track-record.md.
 type keptStreams struct {
 	*Streams
 	data string
@@ -67,7 +68,8 @@ func (s *keptStreams) Create(ctx context.Context, n systems.Node, topic, channel
 	return err
 }
 
-// A release whose streams have no groups says so, instead of giving every consumer all.
+// A release without consumer groups on streams is rejected, because it would deliver every
+// message to every consumer.
 func TestStreamWithoutGroups(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"rabbitmq_version":"3.10.8"}`) }))
 	defer server.Close()
@@ -78,12 +80,13 @@ func TestStreamWithoutGroups(t *testing.T) {
 	}
 }
 
-// Erlang listens on every address of the machine with some of its ports.
+// Concurrent runs must use different ports, because Erlang binds some ports on all
+// addresses.
 func TestRunsShareNoPort(t *testing.T) {
 	used := map[string]bool{}
 	for _, peer := range []string{"127.64.0.1:4152", "127.64.0.2:4152"} {
 		n := systems.Node{Endpoints: systems.Endpoints{Peer: peer}}
-		_, epmd := mapper(n, systems.Site{Nodes: []systems.Node{n}})
+		_, epmd := epmdAddress(n, systems.Site{Nodes: []systems.Node{n}})
 		used[epmd], used[distribution(n)] = true, true
 	}
 	if len(used) != 4 {
@@ -91,7 +94,7 @@ func TestRunsShareNoPort(t *testing.T) {
 	}
 }
 
-// Which header counts a delivery depends on the release.
+// The header that holds the delivery count depends on the RabbitMQ release.
 func TestAttempts(t *testing.T) {
 	for _, c := range []struct {
 		headers amqp091.Table
@@ -110,8 +113,8 @@ func TestAttempts(t *testing.T) {
 	}
 }
 
-// Nodes that Pestle has not started have names of their own, and look at their queues
-// every 5 seconds only.
+// Survey handles external nodes, which have their own Erlang names and refresh queue
+// statistics only every 5 seconds.
 func TestSurveyOfRunningNodes(t *testing.T) {
 	var nodes []systems.Node
 	for i, name := range []string{"rabbit@west", "rabbit@east"} {
@@ -129,7 +132,7 @@ func TestSurveyOfRunningNodes(t *testing.T) {
 	now := time.Now()
 	s.empty = map[string]span{
 		"orders.new": {now.Add(-5 * time.Second), now}, "orders.old": {now.Add(-time.Minute), now},
-		"orders.unwatched": {now.Add(-time.Minute), now.Add(-30 * time.Second)}, // it may have been full since
+		"orders.unwatched": {now.Add(-time.Minute), now.Add(-30 * time.Second)}, // stale: the queue may have filled since the last poll
 	}
 	want := history.Survey{Leader: "broker-2", Metadata: "broker-2", Left: map[string]int64{"old": 0}}
 	if found := s.Survey(t.Context(), nodes, "orders"); !reflect.DeepEqual(found, want) {

@@ -14,11 +14,12 @@ import (
 )
 
 const (
-	// storePause is the pause after an offset was stored, for which the stream gets a chunk.
+	// storePause is the delay between offset commits, each of which appends a chunk to the
+	// stream.
 	storePause = 100 * time.Millisecond
 
-	// round is that of every assignment: RabbitMQ does not number them, and gives a stream
-	// to another member only when the one that had it is gone.
+	// round is the group generation reported for every assignment. RabbitMQ does not number
+	// generations, and reassigns a stream only when its active consumer is gone.
 	round = 1
 )
 
@@ -38,10 +39,10 @@ func (*Streams) Connect(_ string, config workload.ClientConfig, report func(work
 }
 
 func publishOver(ctx context.Context, line *adapter.Line[*stream.Conn], e workload.Effect) error {
-	conn, life, err := line.Get(ctx)
-	if err == nil && conn.Err() != nil { // it was lost while nobody sent
-		line.Lost(life, conn.Err())
-		conn, life, err = line.Get(ctx)
+	conn, generation, err := line.Get(ctx)
+	if err == nil && conn.Err() != nil { // the connection was lost while idle
+		line.Lost(generation, conn.Err())
+		conn, generation, err = line.Get(ctx)
 	}
 	if err != nil {
 		return err
@@ -57,7 +58,7 @@ func publishOver(ctx context.Context, line *adapter.Line[*stream.Conn], e worklo
 		err = to.Publish(ctx, message)
 	}
 	if conn.Err() != nil {
-		line.Lost(life, conn.Err())
+		line.Lost(generation, conn.Err())
 	}
 	if code, told := errors.AsType[stream.Code](err); told && code.NotStored() {
 		return adapter.Refused(err)
@@ -65,16 +66,17 @@ func publishOver(ctx context.Context, line *adapter.Line[*stream.Conn], e worklo
 	return err
 }
 
-// member is a consumer in its channel's group, over one connection.
+// member is a consumer in a channel's consumer group, for the lifetime of one connection.
 type member struct {
 	*adapter.Consumer
 	report func(workload.Event)
 	broker string
 }
 
-// read implements adapter.Read. It gets messages once it is the one that reads.
+// read implements adapter.Read. The member receives messages only after it becomes the
+// group's active consumer.
 func (m member) read(ctx context.Context, address string) error {
-	within, cancel := context.WithTimeout(ctx, dialWithin)
+	within, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	conn, err := stream.Dial(within, m.Name, address)
 	if err != nil {
@@ -88,7 +90,7 @@ func (m member) read(ctx context.Context, address string) error {
 	m.Up(m.broker)
 	var from uint64
 	err = group.Turn(ctx, func() (stream.From, error) {
-		within, cancel := context.WithTimeout(ctx, dialWithin)
+		within, cancel := context.WithTimeout(ctx, dialTimeout)
 		defer cancel()
 		from, err = storedOf(within, conn, m.Topic, m.Channel)
 		return stream.At(from), err
@@ -113,13 +115,13 @@ func (m member) read(ctx context.Context, address string) error {
 	<-m.Settled()
 	stop()
 	<-stored
-	within, cancel = context.WithTimeout(context.Background(), dialWithin)
+	within, cancel = context.WithTimeout(context.Background(), dialTimeout)
 	defer cancel()
-	_, err = conn.Stored(within, m.Topic, m.Channel) // what was stored has arrived by then
+	_, err = conn.Stored(within, m.Topic, m.Channel) // this round trip ensures that the node received the last Store
 	return err
 }
 
-// follow hands messages over from an offset on.
+// follow delivers the stream's messages to the workload, starting at offset from.
 func (m member) follow(ctx context.Context, conn *stream.Conn, group *stream.Subscription, from uint64, finished *adapter.Finished) error {
 	for {
 		chunk, err := group.Next(ctx)

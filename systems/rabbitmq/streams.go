@@ -20,14 +20,14 @@ import (
 	"pestle/workload"
 )
 
-// Streams is RabbitMQ with a stream in place of queues. A topic is a stream, and a
-// channel a group of which one member reads at a time; how far it has read stands in the
-// stream. A position is "0/<offset>", as of a log with one partition.
+// Streams is RabbitMQ with streams instead of queues. A topic is a stream, and a channel is
+// a single-active-consumer group that stores its offset in the stream. A position is
+// "0/<offset>", as in a log with one partition.
 type Streams struct {
 	*System
 
 	mu     sync.Mutex
-	groups map[string]bool // RabbitMQ does not say which there are
+	groups map[string]bool // groups passed to Create; RabbitMQ cannot list them
 }
 
 var (
@@ -37,7 +37,7 @@ var (
 	_ systems.VersionChecker = (*Streams)(nil)
 )
 
-// NewStreams returns RabbitMQ as a target says.
+// NewStreams returns the RabbitMQ streams system for t.
 func NewStreams(t target.Target) *Streams { return &Streams{System: New(t), groups: map[string]bool{}} }
 
 // Promises implements systems.System.
@@ -50,8 +50,8 @@ func (*Streams) Promises() systems.Promises {
 	}}
 }
 
-// Newest implements systems.Installer. It is the newest that was run here: streams have no
-// groups in Debian's.
+// Newest implements systems.Installer. It returns the newest release that Pestle was tested
+// with, because Debian's release has no consumer groups on streams.
 func (*Streams) Newest(context.Context) (string, error) { return "4.2.5", nil }
 
 // CheckVersion implements systems.VersionChecker.
@@ -65,14 +65,14 @@ func (*Streams) CheckVersion(version string) error {
 // Prepare implements systems.System.
 func (*Streams) Prepare(_ context.Context, at systems.Site) error {
 	return prepare(at, "rabbitmq_management,rabbitmq_stream", func(n systems.Node) string {
-		host, port, _ := net.SplitHostPort(n.TCP) // it was made by JoinHostPort
+		host, port, _ := net.SplitHostPort(n.TCP) // cannot fail: the address came from JoinHostPort
 		return fmt.Sprintf("listeners.tcp = none\nstream.listeners.tcp.1 = %s\nstream.advertised_host = %s\nstream.advertised_port = %s\n", n.TCP, host, port)
 	})
 }
 
 // Ready implements systems.System.
 func (s *Streams) Ready(ctx context.Context, n systems.Node) (ready bool, apart string) {
-	if !s.together(ctx, n) {
+	if !s.allRunning(ctx, n) {
 		return false, ""
 	}
 	c, err := stream.Dial(ctx, "harness", n.TCP)
@@ -82,7 +82,8 @@ func (s *Streams) Ready(ctx context.Context, n systems.Node) (ready bool, apart 
 	return c.Close() == nil, ""
 }
 
-// Create implements systems.System. A group is there when its first member joins.
+// Create implements systems.System. For a channel it only records the name, because
+// RabbitMQ creates a group when its first member joins.
 func (s *Streams) Create(ctx context.Context, n systems.Node, topic, channel string) error {
 	if channel != "" {
 		s.mu.Lock()
@@ -90,7 +91,7 @@ func (s *Streams) Create(ctx context.Context, n systems.Node, topic, channel str
 		s.groups[channel] = true
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, dialWithin)
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	if err := s.CheckVersion(s.Version(ctx, n)); err != nil {
 		return fmt.Errorf("%w: %w", systems.ErrRefused, err)
@@ -120,13 +121,13 @@ func (s *Streams) Survey(ctx context.Context, nodes []systems.Node, topic string
 	s.mu.Lock()
 	groups := slices.Collect(maps.Keys(s.groups))
 	s.mu.Unlock()
-	if left, err := left(ctx, leader, topic, groups); err == nil {
+	if left, err := groupLag(ctx, leader, topic, groups); err == nil {
 		found.Left = left
 	}
 	return found
 }
 
-// leaderOf returns the node that leads a stream, as most of them say.
+// leaderOf returns the node that a majority of the nodes name as the stream's leader.
 func leaderOf(ctx context.Context, nodes []systems.Node, topic string) (leader systems.Node, ok bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -155,8 +156,8 @@ func leaderOf(ctx context.Context, nodes []systems.Node, topic string) (leader s
 	return leader, false
 }
 
-// left returns how many messages each group has not finished.
-func left(ctx context.Context, leader systems.Node, topic string, groups []string) (map[string]int64, error) {
+// groupLag returns the number of messages that each group has not finished.
+func groupLag(ctx context.Context, leader systems.Node, topic string, groups []string) (map[string]int64, error) {
 	if len(groups) == 0 {
 		return map[string]int64{}, nil
 	}
@@ -172,7 +173,8 @@ func left(ctx context.Context, leader systems.Node, topic string, groups []strin
 			return nil, err
 		}
 	}
-	// What was stored takes offsets too: only the messages themselves can be counted.
+	// Stored offsets also occupy offsets in the stream, so count the messages instead of
+	// subtracting offsets.
 	err = read(ctx, c, topic, slices.Min(slices.Collect(maps.Values(stored))), func(m stream.Message) {
 		for g, offset := range stored {
 			if m.Offset >= offset {
@@ -183,7 +185,8 @@ func left(ctx context.Context, leader systems.Node, topic string, groups []strin
 	return left, err
 }
 
-// storedOf returns the offset from which on a group has not finished a stream.
+// storedOf returns the first offset that a group has not finished, or 0 if it has stored
+// none.
 func storedOf(ctx context.Context, c *stream.Conn, topic, group string) (uint64, error) {
 	offset, err := c.Stored(ctx, topic, group)
 	if errors.Is(err, stream.NoOffset) {
@@ -232,14 +235,15 @@ func (*Streams) Kept(ctx context.Context, nodes []systems.Node, topic string, ea
 	defer c.Close()
 	return read(ctx, c, topic, 0, func(m stream.Message) {
 		body, _ := bodyOf(m)
-		one, _, _ := workload.Decode(topic, "", body) // without an id it is nobody's
+		one, _, _ := workload.Decode(topic, "", body) // a corrupt message yields the zero ID
 		each(one.ID.String(), position(m.Offset))
 	})
 }
 
 func position(offset uint64) string { return "0/" + strconv.FormatUint(offset, 10) }
 
-// bodyOf takes a message out of what all clients of streams put around it.
+// bodyOf unwraps a message from the AMQP 1.0 envelope that stream clients use. damage
+// describes any corruption.
 func bodyOf(m stream.Message) (body []byte, damage string) {
 	var one amqp.Message
 	if err := one.UnmarshalBinary(m.Data); err != nil {

@@ -6,26 +6,26 @@ import (
 	"hash/crc32"
 )
 
-// Message is one of a stream, as its producer encoded it.
+// Message is a message read from a stream, still in its producer's encoding.
 type Message struct {
 	Offset uint64
 	Data   []byte
-	Damage string // what is wrong with the chunk that it came in; "": nothing
+	Damage string // describes the corruption of the message's chunk; "" if the chunk is intact
 }
 
-// readChunk returns the messages of a chunk, the unit in which a stream is stored and
+// readChunk decodes the messages of a chunk, the unit in which a stream is stored and
 // delivered:
 //
-//	bytes  what
-//	1      5 and the version
-//	1      0: messages
-//	2, 4   entries, messages; more messages than entries where several are compressed
-//	8, 8   time, epoch
+//	bytes  field
+//	1      magic (5) and version
+//	1      chunk type; 0 means messages
+//	2, 4   entry count, message count; a compressed entry holds several messages
+//	8, 8   timestamp, epoch
 //	8      offset of the first message
 //	4      CRC-32 of the entries
-//	4      their length
-//	8      of no use here
-//	…      each entry: its length, of which the highest bit is 0, and a message
+//	4      total length of the entries
+//	8      ignored
+//	…      each entry: its length, with the highest bit 0, then a message
 func readChunk(f fields) ([]Message, error) {
 	f.u8()
 	if kind := f.u8(); kind != 0 {

@@ -1,10 +1,9 @@
-// Package stream speaks the protocol of RabbitMQ's streams over one connection to one
-// node.
+// Package stream is a minimal client for the RabbitMQ stream protocol, over one connection
+// to one node.
 //
-// RabbitMQ's own client for Go chooses the node by itself and does not tell which it is,
-// and tries to reach it for ever. Here every call ends with its context, nothing is tried
-// twice, and who calls knows which node has answered. It reads single messages only, no
-// compressed batches of them.
+// RabbitMQ's own Go client picks a node without revealing which, and retries forever. In
+// this package every call honors its context, nothing is retried, and the caller knows
+// which node responded. Compressed message batches are not supported.
 //
 //	c, err := stream.Dial(ctx, "producer-1", "127.0.0.1:5552")
 //	p, err := c.Publisher(ctx, "orders")
@@ -24,21 +23,21 @@ import (
 	"time"
 )
 
-// heartbeatEvery is how often both sides say that they are there. Who says nothing for
-// twice as long is gone.
+// heartbeatEvery is the heartbeat interval in both directions. A peer that is silent for
+// two intervals is considered dead.
 const heartbeatEvery = 5 * time.Second
 
-// Code is the answer of a node that did not do what it was asked for.
+// Code is a response code from a node. Every code except ok is an error.
 type Code uint16
 
-// The codes that callers tell apart.
+// The response codes that need specific handling.
 const (
 	ok                 Code = 1
 	NoStream           Code = 2 // the stream does not exist
 	accessRefused      Code = 16
 	preconditionFailed Code = 17
 	noPublisher        Code = 18
-	NoOffset           Code = 19 // none was stored
+	NoOffset           Code = 19 // the group has no stored offset
 )
 
 func (c Code) Error() string {
@@ -55,31 +54,32 @@ func (c Code) NotStored() bool {
 	return c == NoStream || c == accessRefused || c == preconditionFailed || c == noPublisher
 }
 
-// errMoved is why a connection is of no use any more although it works.
+// errMoved ends a connection when the node announces that its replica of the stream has
+// stopped, even though the socket still works.
 var errMoved = errors.New("the node's part of the stream has ended: it follows another leader, or is started again")
 
-// call is a request, or a message of a publisher, that waits for its answer.
+// call identifies a request or a published message that awaits its response.
 type call struct {
 	command uint16
 	number  uint64
 }
 
-// Conn is a connection. It may be used by several goroutines.
+// Conn is a connection to one node. It is safe for concurrent use.
 type Conn struct {
 	sock  net.Conn
-	ended context.Context // its cause is why
+	ended context.Context // cancelled when the connection fails or closes; its cause is the reason
 	end   context.CancelCauseFunc
 
 	mu            sync.Mutex
-	last          uint64 // number of a call
+	last          uint64 // correlation ID of the latest call
 	waiting       map[call]chan fields
 	subscriptions []*Subscription
 
 	declaring  sync.Mutex
-	publishers map[string]Publisher // by stream
+	publishers map[string]Publisher // declared publishers, by stream name
 }
 
-// Dial connects to a node, as its first user and under a name for people.
+// Dial connects to a node as the default guest user. name is the connection's display name.
 func Dial(ctx context.Context, name, address string) (*Conn, error) {
 	sock, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
 	if err != nil {
@@ -89,7 +89,7 @@ func Dial(ctx context.Context, name, address string) (*Conn, error) {
 	c.ended, c.end = context.WithCancelCause(context.Background())
 	context.AfterFunc(c.ended, func() { sock.Close() })
 	go c.read()
-	if err := c.introduce(ctx, name); err != nil {
+	if err := c.handshake(ctx, name); err != nil {
 		c.end(err)
 		return nil, fmt.Errorf("connect to %s: %w", address, err)
 	}
@@ -97,36 +97,38 @@ func Dial(ctx context.Context, name, address string) (*Conn, error) {
 	return c, nil
 }
 
-// introduce is what a node wants to hear first. It answers to the password with its
-// limits, too (tune).
-func (c *Conn) introduce(ctx context.Context, name string) error {
-	_, err := c.ask(ctx, peerProperties, func(f frame) frame { return f.properties("connection_name", name) })
+// handshake sends the peer properties, authenticates, responds to the node's tune command
+// with the frame and heartbeat limits, and opens the default virtual host.
+func (c *Conn) handshake(ctx context.Context, name string) error {
+	_, err := c.request(ctx, peerProperties, func(f frame) frame { return f.properties("connection_name", name) })
 	if err == nil {
-		_, err = c.ask(ctx, saslHandshake, func(f frame) frame { return f })
+		_, err = c.request(ctx, saslHandshake, func(f frame) frame { return f })
 	}
 	if err == nil {
-		_, err = c.ask(ctx, saslAuthenticate, func(f frame) frame { return f.text("PLAIN").bytes([]byte("\x00guest\x00guest")) })
+		_, err = c.request(ctx, saslAuthenticate, func(f frame) frame { return f.text("PLAIN").bytes([]byte("\x00guest\x00guest")) })
 	}
 	if err == nil {
 		err = c.write(newFrame(tune).u32(maxFrame).u32(uint32(heartbeatEvery / time.Second)))
 	}
 	if err == nil {
-		_, err = c.ask(ctx, open, func(f frame) frame { return f.text("/") })
+		_, err = c.request(ctx, open, func(f frame) frame { return f.text("/") })
 	}
 	return err
 }
 
-// Close ends the connection at once. What was sent may still have an effect.
+// Close closes the connection immediately. Commands that were already sent may still take
+// effect.
 func (c *Conn) Close() error {
-	err := c.write(newFrame(closing).u32(0).u16(uint16(ok)).text("done")) // else the node warns of it
+	err := c.write(newFrame(closing).u32(0).u16(uint16(ok)).text("done")) // without a close frame, the node logs a warning
 	c.end(net.ErrClosed)
 	return err
 }
 
-// Ended is closed once the connection is of no use any more; Err tells why.
+// Ended returns a channel that is closed when the connection fails or closes. Err returns
+// the reason.
 func (c *Conn) Ended() <-chan struct{} { return c.ended.Done() }
 
-// Err returns why the connection is of no use any more, nil before.
+// Err returns the reason that the connection failed or closed, or nil while it is usable.
 func (c *Conn) Err() error { return context.Cause(c.ended) }
 
 func (c *Conn) beat() {
@@ -150,7 +152,8 @@ func (c *Conn) write(f frame) error {
 	return c.writeLocked(f)
 }
 
-// writeLocked writes a frame whole, or ends the connection.
+// writeLocked writes a complete frame, and closes the connection if that fails. The caller
+// holds c.mu.
 func (c *Conn) writeLocked(f frame) error {
 	err := c.sock.SetWriteDeadline(time.Now().Add(2 * heartbeatEvery))
 	if err == nil {
@@ -162,8 +165,9 @@ func (c *Conn) writeLocked(f frame) error {
 	return err
 }
 
-// ask sends a request and returns what came back behind its code.
-func (c *Conn) ask(ctx context.Context, command uint16, with func(frame) frame) (fields, error) {
+// request sends a command and returns the response fields after the response code. A code
+// other than ok is returned as the error.
+func (c *Conn) request(ctx context.Context, command uint16, with func(frame) frame) (fields, error) {
 	f, err := c.await(ctx, command, func(number uint64) frame { return with(newFrame(command).u32(uint32(number))) })
 	if err != nil {
 		return f, err
@@ -174,7 +178,8 @@ func (c *Conn) ask(ctx context.Context, command uint16, with func(frame) frame) 
 	return f, f.err()
 }
 
-// await sends what gets a number, and waits for what comes back with it.
+// await sends the frame that numbered builds from a new correlation ID, and waits for the
+// response with that ID.
 func (c *Conn) await(ctx context.Context, command uint16, numbered func(number uint64) frame) (fields, error) {
 	answered := make(chan fields, 1)
 	c.mu.Lock()
@@ -201,8 +206,8 @@ func (c *Conn) await(ctx context.Context, command uint16, numbered func(number u
 	}
 }
 
-// answers gives what has come back to who waits for it.
-func (c *Conn) answers(this call, f fields) {
+// completeCall passes a response to the call that waits for it, if any.
+func (c *Conn) completeCall(this call, f fields) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if answered := c.waiting[this]; answered != nil {
@@ -211,7 +216,7 @@ func (c *Conn) answers(this call, f fields) {
 	}
 }
 
-// read takes what the node sends until the connection ends.
+// read handles incoming frames until the connection fails or closes.
 func (c *Conn) read() {
 	from := bufio.NewReader(c.sock)
 	for {
@@ -221,7 +226,7 @@ func (c *Conn) read() {
 			f, err = readFrame(from)
 		}
 		if err == nil {
-			err = c.take(f)
+			err = c.handleFrame(f)
 		}
 		if err != nil {
 			c.end(err)
@@ -230,17 +235,17 @@ func (c *Conn) read() {
 	}
 }
 
-func (c *Conn) take(f fields) error {
+func (c *Conn) handleFrame(f fields) error {
 	command := f.u16()
-	f.u16() // its version
+	f.u16() // skip the command version
 	switch command {
 	case publishConfirm:
-		f.u8() // the publisher: no two messages have one number
+		f.u8() // skip the publisher ID: message numbers are unique per connection
 		for range f.u32() {
 			if f.bad {
 				break
 			}
-			c.answers(call{publish, f.u64()}, fields{rest: []byte{0, byte(ok)}})
+			c.completeCall(call{publish, f.u64()}, fields{rest: []byte{0, byte(ok)}})
 		}
 	case publishError:
 		f.u8()
@@ -248,18 +253,20 @@ func (c *Conn) take(f fields) error {
 			if f.bad {
 				break
 			}
-			c.answers(call{publish, f.u64()}, fields{rest: f.take(2)})
+			c.completeCall(call{publish, f.u64()}, fields{rest: f.take(2)})
 		}
 	case deliver, consumerUpdate:
-		return c.subscribed(command, f)
+		return c.handleSubscriptionFrame(command, f)
 	case metadataUpdate:
 		return errMoved
 	case closing:
 		f.u32()
-		return fmt.Errorf("the node ends the connection: %s: %s", Code(f.u16()).Error(), f.text()) // no Code: it says nothing of what was sent
+		// Do not wrap the Code: it says nothing about whether pending publishes were
+		// stored.
+		return fmt.Errorf("the node ends the connection: %s: %s", Code(f.u16()).Error(), f.text())
 	default:
-		if command&answer != 0 {
-			c.answers(call{command &^ answer, uint64(f.u32())}, f)
+		if command&responseBit != 0 {
+			c.completeCall(call{command &^ responseBit, uint64(f.u32())}, f)
 		}
 	}
 	return f.err()

@@ -8,8 +8,8 @@ import (
 	"math"
 )
 
-// Commands, as the protocol numbers them. An answer has the number of its request, with
-// the bit answer set.
+// Command keys of the stream protocol. A response has its request's key with responseBit
+// set.
 const (
 	declarePublisher = 1
 	publish          = 2
@@ -32,14 +32,14 @@ const (
 	heartbeat        = 23
 	consumerUpdate   = 26
 
-	answer = 1 << 15
+	responseBit = 1 << 15
 )
 
-// maxFrame is how many bytes a frame may have, in both directions.
+// maxFrame is the frame size limit in bytes, in both directions.
 const maxFrame = 16 << 20
 
-// frame is a command that is being written: its length, filled in at last, its number
-// and version, and what belongs to it.
+// frame is an outgoing command under construction: a length prefix that is filled in last,
+// the command key and version, and the payload.
 type frame []byte
 
 func newFrame(command uint16) frame { return make(frame, 4, 64).u16(command).u16(1) }
@@ -68,8 +68,8 @@ func (f frame) whole() []byte {
 	return f
 }
 
-// fields is what is still to be read of a frame. Reading on after its end gives zeros,
-// and bad.
+// fields is the unread remainder of an incoming frame. Reading past its end returns zeros
+// and sets bad.
 type fields struct {
 	rest []byte
 	bad  bool

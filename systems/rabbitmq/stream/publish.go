@@ -8,7 +8,7 @@ type Publisher struct {
 	id   uint8
 }
 
-// Publisher returns that of a stream. It is made once a connection.
+// Publisher returns the connection's publisher for a stream, and declares it on first use.
 func (c *Conn) Publisher(ctx context.Context, stream string) (Publisher, error) {
 	c.declaring.Lock()
 	defer c.declaring.Unlock()
@@ -17,15 +17,16 @@ func (c *Conn) Publisher(ctx context.Context, stream string) (Publisher, error) 
 		return p, nil
 	}
 	p = Publisher{c, uint8(len(c.publishers))}
-	_, err := c.ask(ctx, declarePublisher, func(f frame) frame { return f.u8(p.id).text("").text(stream) })
+	_, err := c.request(ctx, declarePublisher, func(f frame) frame { return f.u8(p.id).text("").text(stream) })
 	if err == nil {
 		c.publishers[stream] = p
 	}
 	return p, err
 }
 
-// Publish sends a message, and waits until the node confirms that most copies of the
-// stream have it. After an error the outcome is unknown, unless it is a Code whose NotStored is true.
+// Publish sends a message and waits until the node confirms that a majority of replicas
+// have it. After an error the outcome is unknown, unless the error is a Code whose
+// NotStored is true.
 func (p Publisher) Publish(ctx context.Context, message []byte) error {
 	f, err := p.conn.await(ctx, publish, func(number uint64) frame {
 		return newFrame(publish).u8(p.id).u32(1).u64(number).bytes(message)

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// node plays one: it welcomes every client, and leaves the rest to then. A nil answer ends
-// the connection.
+// node starts a mock node that completes every handshake and passes all other commands to
+// then. If then returns nil, the node closes the connection.
 func node(t *testing.T, then func(command uint16, f fields) []frame) (address string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -43,7 +43,7 @@ func serve(sock net.Conn, then func(command uint16, f fields) []frame) {
 		var answers []frame
 		switch command {
 		case peerProperties, saslHandshake, saslAuthenticate, open, declarePublisher, subscribe:
-			answers = []frame{newFrame(answer | command).u32(f.u32()).u16(uint16(ok)).u32(0)}
+			answers = []frame{newFrame(responseBit | command).u32(f.u32()).u16(uint16(ok)).u32(0)}
 			if command == subscribe {
 				answers = append(answers, then(command, f)...)
 			}
@@ -72,7 +72,7 @@ func dial(t *testing.T, address string) *Conn {
 	return c
 }
 
-// What becomes of a message is told as it is: stored, not stored, or unknown.
+// Publish distinguishes three outcomes: stored, not stored and unknown.
 func TestPublish(t *testing.T) {
 	for name, c := range map[string]struct {
 		answer func(number uint64) frame
@@ -105,7 +105,7 @@ func TestPublish(t *testing.T) {
 	}
 }
 
-// A call ends with its context, whatever the node does.
+// A call returns when its context is done, even if the node never responds.
 func TestSilentNode(t *testing.T) {
 	conn := dial(t, node(t, func(uint16, fields) []frame { return []frame{} }))
 	ctx, cancel := context.WithCancel(t.Context())
@@ -122,7 +122,7 @@ func TestSilentNode(t *testing.T) {
 	}
 }
 
-// chunk is one as a node sends it.
+// chunk encodes a chunk as a node would send it.
 func chunk(kind uint8, entries uint16, sum uint32, offset uint64, messages ...string) frame {
 	data := frame{}
 	for _, m := range messages {
@@ -157,13 +157,14 @@ func TestChunk(t *testing.T) {
 	}
 }
 
-// Who joins a group gets messages once it is asked where to begin, and has said it.
+// A group member receives messages only after the node activates it and it responds with a
+// start position.
 func TestGroup(t *testing.T) {
 	conn := dial(t, node(t, func(command uint16, f fields) []frame {
 		switch command {
 		case subscribe:
 			return []frame{newFrame(consumerUpdate).u32(3).u8(0).u8(1)}
-		case consumerUpdate | answer:
+		case consumerUpdate | responseBit:
 			if want := (fields{rest: frame{}.u32(3).u16(1).u16(4).u64(5)}); !reflect.DeepEqual(f, want) {
 				t.Errorf("it begins at %x, want %x", f.rest, want.rest)
 			}
@@ -209,10 +210,10 @@ func FuzzFrame(f *testing.F) {
 	f.Add([]byte(newFrame(publishConfirm).u8(0).u32(1).u64(1))[4:])
 	f.Add([]byte(newFrame(publishError).u8(0).u32(1).u64(1).u16(18))[4:])
 	f.Add([]byte(append(newFrame(deliver).u8(0), chunk(0, 2, 0, 7, "a", "b")...))[4:])
-	f.Add([]byte(newFrame(answer | queryOffset).u32(1).u16(1).u64(1))[4:])
+	f.Add([]byte(newFrame(responseBit | queryOffset).u32(1).u16(1).u64(1))[4:])
 	f.Fuzz(func(_ *testing.T, data []byte) {
 		c := &Conn{waiting: map[call]chan fields{}}
 		c.subscriptions = []*Subscription{{conn: c, chunks: make(chan []Message, 1), turns: make(chan uint32, 1)}}
-		_ = c.take(fields{rest: data}) // it may be wrong, and must not panic or take for ever
+		_ = c.handleFrame(fields{rest: data}) // an error is fine; a panic or a hang is not
 	})
 }

@@ -11,16 +11,16 @@ var (
 	errReplaced = errors.New("another member of the group reads now")
 )
 
-// From is where a subscription begins.
+// From is the starting position of a subscription.
 type From struct {
 	kind   uint16
 	offset uint64
 }
 
-// Last is the newest chunk that has messages.
+// Last starts a subscription at the newest chunk that has messages.
 var Last = From{kind: 2}
 
-// At is the chunk that has an offset, or the first one behind it.
+// At starts a subscription at the chunk that contains offset, or else at the next chunk.
 func At(offset uint64) From { return From{at, offset} }
 
 const at = 4
@@ -33,41 +33,41 @@ func (from From) write(f frame) frame {
 	return f
 }
 
-// ahead is how many chunks a node may send before they are asked for.
-const ahead = 2
+// initialCredit is the number of chunks that a node may send ahead of calls to Next.
+const initialCredit = 2
 
-// Subscription is what a node sends of a stream.
+// Subscription receives the chunks of one stream from a node.
 type Subscription struct {
 	conn   *Conn
 	id     uint8
 	chunks chan []Message
-	turns  chan uint32 // numbers of the node's questions where to begin, now that it is the one that reads
+	turns  chan uint32 // correlation IDs of requests that make this member the active consumer
 }
 
-// Subscribe begins to read a stream, of which the node has a copy.
+// Subscribe starts reading a stream. The node must have a replica of the stream.
 func (c *Conn) Subscribe(ctx context.Context, stream string, from From) (*Subscription, error) {
 	return c.subscribe(ctx, stream, from)
 }
 
-// Join makes the connection a member of a group, of which one reads at a time. It gets
-// nothing until Turn has returned.
+// Join subscribes as a member of a single-active-consumer group. The subscription receives
+// no messages until Turn has returned.
 func (c *Conn) Join(ctx context.Context, stream, group string) (*Subscription, error) {
 	return c.subscribe(ctx, stream, At(0), "name", group, "single-active-consumer", "true")
 }
 
 func (c *Conn) subscribe(ctx context.Context, stream string, from From, properties ...string) (*Subscription, error) {
 	c.mu.Lock()
-	s := &Subscription{conn: c, id: uint8(len(c.subscriptions)), chunks: make(chan []Message, ahead), turns: make(chan uint32, 1)}
+	s := &Subscription{conn: c, id: uint8(len(c.subscriptions)), chunks: make(chan []Message, initialCredit), turns: make(chan uint32, 1)}
 	c.subscriptions = append(c.subscriptions, s)
 	c.mu.Unlock()
-	_, err := c.ask(ctx, subscribe, func(f frame) frame {
-		return from.write(f.u8(s.id).text(stream)).u16(ahead).properties(properties...)
+	_, err := c.request(ctx, subscribe, func(f frame) frame {
+		return from.write(f.u8(s.id).text(stream)).u16(initialCredit).properties(properties...)
 	})
 	return s, err
 }
 
-// subscribed takes what belongs to a subscription.
-func (c *Conn) subscribed(command uint16, f fields) error {
+// handleSubscriptionFrame routes a deliver or consumerUpdate frame to its subscription.
+func (c *Conn) handleSubscriptionFrame(command uint16, f fields) error {
 	number := uint32(0)
 	if command == consumerUpdate {
 		number = f.u32()
@@ -90,7 +90,8 @@ func (c *Conn) subscribed(command uint16, f fields) error {
 	return offer(s.chunks, chunk, err)
 }
 
-// offer hands on what the node may only send when there is room for it.
+// offer sends a value to a channel without blocking. A full channel means that the node
+// exceeded its credit, and returns errEager. A non-nil err is returned unchanged.
 func offer[T any](to chan T, what T, err error) error {
 	if err != nil {
 		return err
@@ -103,8 +104,8 @@ func offer[T any](to chan T, what T, err error) error {
 	}
 }
 
-// Turn waits until the member of a group is the one that reads, and then begins where at
-// says.
+// Turn waits until this member becomes the group's active consumer, and then starts reading
+// at the position that the at callback returns.
 func (s *Subscription) Turn(ctx context.Context, at func() (From, error)) error {
 	number, err := receive(ctx, s.conn, s.turns)
 	if err != nil {
@@ -114,11 +115,11 @@ func (s *Subscription) Turn(ctx context.Context, at func() (From, error)) error 
 	if err != nil {
 		return err
 	}
-	return s.conn.write(from.write(newFrame(consumerUpdate | answer).u32(number).u16(uint16(ok))))
+	return s.conn.write(from.write(newFrame(consumerUpdate | responseBit).u32(number).u16(uint16(ok))))
 }
 
-// Next waits for the next chunk. The first one may begin before the offset that was asked
-// for.
+// Next waits for the next chunk and returns its messages. The first chunk may start before
+// the requested offset.
 func (s *Subscription) Next(ctx context.Context) ([]Message, error) {
 	chunk, err := receive(ctx, s.conn, s.chunks)
 	if err != nil {

@@ -7,12 +7,13 @@ import (
 	"strconv"
 )
 
-// exists is the answer of a node that was asked for a stream that it has.
+// exists is the response code for creating a stream that already exists.
 const exists Code = 5
 
-// Create makes a stream with so many copies. That it is there already is no error.
+// Create creates a stream with the given number of replicas. It succeeds if the stream
+// already exists.
 func (c *Conn) Create(ctx context.Context, stream string, copies int) error {
-	_, err := c.ask(ctx, create, func(f frame) frame {
+	_, err := c.request(ctx, create, func(f frame) frame {
 		return f.text(stream).properties("initial-cluster-size", strconv.Itoa(copies))
 	})
 	if errors.Is(err, exists) {
@@ -21,8 +22,8 @@ func (c *Conn) Create(ctx context.Context, stream string, copies int) error {
 	return err
 }
 
-// Copies returns where the nodes are that have a copy of a stream and can be reached, as
-// they call themselves: first that of the leader, which is "" while there is none.
+// Copies returns the advertised addresses of a stream's reachable replicas. The first is
+// the leader's address, or "" if there is no leader.
 func (c *Conn) Copies(ctx context.Context, stream string) (addresses []string, err error) {
 	f, err := c.await(ctx, metadata, func(number uint64) frame { return newFrame(metadata).u32(uint32(number)).u32(1).text(stream) })
 	if err != nil {
@@ -36,7 +37,7 @@ func (c *Conn) Copies(ctx context.Context, stream string) (addresses []string, e
 		}
 		nodes[reference] = net.JoinHostPort(host, strconv.Itoa(int(port)))
 	}
-	f.u32() // there is one stream
+	f.u32() // skip the stream count, which is 1
 	f.text()
 	if code := Code(f.u16()); code != ok {
 		return nil, code
@@ -53,13 +54,14 @@ func (c *Conn) Copies(ctx context.Context, stream string) (addresses []string, e
 	return addresses, f.err()
 }
 
-// Store has the leader of a stream remember how far a group has read. It does not answer.
+// Store saves a consumer group's offset at the stream's leader. The protocol has no
+// response to this command.
 func (c *Conn) Store(stream, group string, offset uint64) error {
 	return c.write(newFrame(storeOffset).text(group).text(stream).u64(offset))
 }
 
-// Stored returns what was stored last of a group. It is NoOffset when there is nothing.
+// Stored returns a group's last stored offset. The error is NoOffset if none was stored.
 func (c *Conn) Stored(ctx context.Context, stream, group string) (offset uint64, err error) {
-	f, err := c.ask(ctx, queryOffset, func(f frame) frame { return f.text(group).text(stream) })
+	f, err := c.request(ctx, queryOffset, func(f frame) frame { return f.text(group).text(stream) })
 	return f.u64(), err
 }
