@@ -15,21 +15,21 @@ import (
 )
 
 const (
-	answerWithin = 3 * time.Second
+	responseTimeout = 3 * time.Second
 
-	// sendWithin is how long the answer to a send may take, which mostly has an earlier
-	// end. A primary that stood still answers all that waits for it.
-	sendWithin = 10 * time.Second
+	// sendTimeout is the socket timeout for sends, most of which have an earlier deadline.
+	// It is long because a paused primary still responds to all pending commands when it
+	// resumes.
+	sendTimeout = 10 * time.Second
 
-	// blockFor is how long a server may wait for entries before it answers a reader
-	// with none.
+	// blockFor is how long XREADGROUP waits for new entries before it returns none.
 	blockFor = 200 * time.Millisecond
 
-	// field of an entry that holds the message.
+	// field is the name of the stream entry field that holds the message.
 	field = "message"
 )
 
-// server is a client of one.
+// server is a client for one Redis server.
 type server struct {
 	*redis.Client
 	*adapter.Links
@@ -43,17 +43,18 @@ func open(config workload.ClientConfig, report func(workload.Event), copies int)
 	p := &producer{copies: copies}
 	links := adapter.NewLinks(report)
 	for _, to := range config.Brokers {
-		patient := connect(config.Name, to.Address).WithTimeout(sendWithin)
+		patient := connect(config.Name, to.Address).WithTimeout(sendTimeout)
 		p.servers = append(p.servers, server{patient, links, to})
 	}
 	return adapter.Implementing(adapter.NewProducer(report, p.publish), target.Batch)
 }
 
-// producer sends to the primary: a replica refuses.
+// producer publishes to the primary, which it finds by trying each server: replicas reject
+// writes.
 type producer struct {
 	servers []server
-	turn    atomic.Int64 // of the one that it takes for the primary
-	copies  int          // replicas that have to have what it sends
+	turn    atomic.Int64 // index of the presumed primary, modulo len(servers)
+	copies  int          // number of replicas that must acknowledge each send
 }
 
 func (p *producer) publish(ctx context.Context, e workload.Effect) (positions []string, err error) {
@@ -72,11 +73,11 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) (positions []
 	return nil, adapter.Refused(err)
 }
 
-// errNoCopy says that the primary has a message, and its replicas may not.
+// errNoCopy means that the primary stored a message but too few replicas acknowledged it.
 var errNoCopy = errors.New("not every replica says that it has it")
 
-// publish adds an entry, or several in one transaction. A stream that is gone is not
-// made again.
+// publish appends one entry to the stream, or several in a transaction. It does not
+// recreate a stream that has vanished.
 func (s server) publish(ctx context.Context, e workload.Effect, copies int) ([]string, error) {
 	var added []*redis.StringCmd
 	add := func(to redis.Cmdable) error {
@@ -85,19 +86,19 @@ func (s server) publish(ctx context.Context, e workload.Effect, copies int) ([]s
 		}
 		return added[0].Err()
 	}
-	conn := s.Conn()                    // whose writes WAIT is about
-	defer func() { _ = conn.Close() }() // it goes back to the others
+	conn := s.Conn()                    // WAIT covers only the writes made on the same connection
+	defer func() { _ = conn.Close() }() // returns the connection to the pool
 	var err error
 	if len(e.Sends) == 1 {
 		err = add(conn)
 	} else {
 		_, err = conn.TxPipelined(ctx, func(p redis.Pipeliner) error { return add(p) })
 	}
-	if s.tell(err); err != nil {
+	if s.reportLink(err); err != nil {
 		return nil, err
 	}
 	if copies > 0 {
-		if have, err := conn.Wait(ctx, copies, answerWithin).Result(); err != nil || int(have) < copies {
+		if have, err := conn.Wait(ctx, copies, responseTimeout).Result(); err != nil || int(have) < copies {
 			return nil, errNoCopy
 		}
 	}
@@ -108,8 +109,9 @@ func (s server) publish(ctx context.Context, e workload.Effect, copies int) ([]s
 	return positions, nil
 }
 
-// tell reports a connection by what comes over it.
-func (s server) tell(err error) {
+// reportLink reports the connection as up if the server responded, even with an error, and
+// otherwise as down.
+func (s server) reportLink(err error) {
 	if _, answered := errors.AsType[redis.Error](err); err == nil || answered {
 		s.Up(s.Name)
 	} else {
@@ -117,20 +119,20 @@ func (s server) tell(err error) {
 	}
 }
 
-// refused tells whether nothing is stored after an error: the server has said so, or was
-// not there.
+// refused reports whether an error proves that nothing was stored: the server rejected the
+// command, or the dial failed.
 func refused(err error) bool {
 	_, answered := errors.AsType[redis.Error](err)
 	broken, ok := errors.AsType[*net.OpError](err)
 	return answered || ok && broken.Op == "dial"
 }
 
-// read takes what is new, and now and then what no consumer of the group has
-// confirmed for as long as its lease.
+// read implements adapter.Read. It reads new entries, and periodically claims the group's
+// pending entries whose lease has expired.
 func read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 	s := server{connect(c.Name, to.Address), c.Links, to}
 	defer s.Close()
-	if err := join(ctx, s.Client, c.Topic, c.Channel); err != nil {
+	if err := createGroup(ctx, s.Client, c.Topic, c.Channel); err != nil {
 		return err
 	}
 	lease := time.Duration(c.MsgTimeout)
@@ -143,7 +145,8 @@ func read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 			}
 			continue
 		}
-		// It is not ended by ctx: what the answer has would be lost for a lease.
+		// Do not cancel this call with ctx: entries in an abandoned response would be
+		// unavailable until their lease expired.
 		streams, err := s.XReadGroup(context.Background(), &redis.XReadGroupArgs{
 			Group: c.Channel, Consumer: c.Name, Streams: []string{c.Topic, ">"}, Count: int64(room), Block: blockFor,
 		}).Result()
@@ -161,7 +164,7 @@ func read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 	return nil
 }
 
-// claim takes over what was delivered and not confirmed in time.
+// claim takes over and delivers the pending entries whose lease has expired.
 func (s server) claim(c *adapter.Consumer, most int, lease time.Duration) error {
 	ctx := context.Background()
 	entries, _, err := s.XAutoClaim(ctx, &redis.XAutoClaimArgs{
@@ -182,7 +185,8 @@ func (s server) claim(c *adapter.Consumer, most int, lease time.Duration) error 
 	return nil
 }
 
-// bodyOf returns the message of an entry. Without one it is damaged.
+// bodyOf returns the message in an entry. It is empty if the entry is corrupt and lacks the
+// field.
 func bodyOf(entry redis.XMessage) []byte {
 	body, _ := entry.Values[field].(string)
 	return []byte(body)
@@ -190,7 +194,7 @@ func bodyOf(entry redis.XMessage) []byte {
 
 func (s server) deliver(c *adapter.Consumer, entry redis.XMessage, attempts int) {
 	c.Deliver(workload.Delivery{Position: entry.ID, Attempts: attempts, Body: bodyOf(entry)}, func(ctx context.Context, e workload.Effect) error {
-		if e.Kind == workload.FxTouch { // to claim one's own begins its lease anew
+		if e.Kind == workload.FxTouch { // claiming an entry again restarts its lease
 			return s.XClaimJustID(ctx, &redis.XClaimArgs{Stream: c.Topic, Group: c.Channel, Consumer: c.Name, Messages: []string{entry.ID}}).Err()
 		}
 		return s.XAck(ctx, c.Topic, c.Channel, entry.ID).Err()

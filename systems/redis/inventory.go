@@ -12,13 +12,14 @@ import (
 
 var _ systems.Inventory = System{}
 
-// markerGroup is the group that Create gives each stream, and that nobody reads. A consumer
-// creates a missing stream together with its own group, but not with this one.
+// markerGroup is an unused consumer group that Create adds to each stream. A consumer that
+// recreates a missing stream does not add it, so its absence shows that the original stream
+// was lost.
 const markerGroup = "none"
 
 // Missing implements systems.Inventory.
 func (System) Missing(ctx context.Context, n systems.Node, topic, channel string) (evidence string, err error) {
-	err = ask(n, func(c *redis.Client) error {
+	err = withClient(n, func(c *redis.Client) error {
 		role, err := roleOf(ctx, c)
 		if err != nil {
 			return err

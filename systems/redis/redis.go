@@ -1,8 +1,8 @@
-// Package redis is Redis, with its streams, as a system under test: one server, or a
-// primary with replicas, of which a sentinel promotes one when the primary is gone.
+// Package redis runs Redis Streams as a system under test: either one server, or a primary
+// with replicas and a sentinel that promotes a replica when the primary fails.
 //
-// A topic is a stream, and a channel a consumer group that reads it from the
-// beginning. The position of a message is the id of its entry.
+// A topic is a stream, and a channel is a consumer group that reads it from the start. A
+// message's position is its entry ID.
 package redis
 
 import (
@@ -70,15 +70,16 @@ func (System) CheckVersion(version string) error {
 	return nil
 }
 
-// Install implements systems.Installer. What Debian does not have comes from conda-forge.
+// Install implements systems.Installer. Releases that apt does not offer come from
+// conda-forge.
 func (s System) Install(ctx context.Context, dir, version string, progress io.Writer) error {
 	if newest, err := s.Newest(ctx); err != nil || version != newest {
 		return conda.Install(ctx, filepath.Join(dir, "usr"), progress, "redis-server", version)
 	}
-	return debian.Unpack(ctx, dir, version, progress, "redis-server", "redis-tools") // whose program is redis-server, too
+	return debian.Unpack(ctx, dir, version, progress, "redis-server", "redis-tools") // redis-tools contains the actual server binary
 }
 
-// server returns how Redis is started.
+// server returns the command that runs redis-server, without arguments.
 func (s System) server() (c systems.Command, err error) {
 	program := "redis-server"
 	if dir, ok := systems.Installed(s.Kind, s.Target.Version); ok {
@@ -102,22 +103,22 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 	if len(at.Nodes) > 1 {
 		c.Args = append(c.Args, configOf(n, at))
 	}
-	host, port := place(n.TCP)
+	host, port := splitAddress(n.TCP)
 	c.Args = append(c.Args,
 		"--bind", host, "--port", port, "--replica-announce-ip", host, "--repl-diskless-sync-delay", "0",
 		"--protected-mode", "no", "--dir", at.Data(n),
 		"--appendonly", s.Settings["appendonly"], "--appendfsync", s.Settings["appendfsync"])
-	if s.Settings["appendonly"] == "yes" { // else snapshots are all that a server has, also of an orderly end
+	if s.Settings["appendonly"] == "yes" { // without an AOF, keep snapshots: they are the only persistence, even on a graceful stop
 		c.Args = append(c.Args, "--save", "")
 	}
 	c.Args = append(c.Args, s.Flags...)
 	return c, nil
 }
 
-// Ready implements systems.System. A server that still loads its files refuses, and a
-// replica has to have what its primary has.
+// Ready implements systems.System. A server is ready once it has loaded its files and, if
+// it is a replica, has synced with its primary.
 func (System) Ready(ctx context.Context, n systems.Node) (ready bool, apart string) {
-	err := ask(n, func(c *redis.Client) error {
+	err := withClient(n, func(c *redis.Client) error {
 		role, err := roleOf(ctx, c)
 		ready = role["role"] == primary || role["master_link_status"] == "up"
 		return errors.Join(err, c.Ping(ctx).Err())
@@ -127,7 +128,7 @@ func (System) Ready(ctx context.Context, n systems.Node) (ready bool, apart stri
 
 // Version implements systems.System.
 func (System) Version(ctx context.Context, n systems.Node) (version string) {
-	err := ask(n, func(c *redis.Client) error {
+	err := withClient(n, func(c *redis.Client) error {
 		info, err := c.InfoMap(ctx, "server").Result()
 		version = info["Server"]["redis_version"]
 		return err
@@ -138,23 +139,23 @@ func (System) Version(ctx context.Context, n systems.Node) (version string) {
 	return version
 }
 
-// ask does something over a connection of its own.
-func ask(n systems.Node, do func(*redis.Client) error) error {
+// withClient calls do with a new client for the node, and closes the client afterwards.
+func withClient(n systems.Node, do func(*redis.Client) error) error {
 	c := connect("harness", n.TCP)
 	defer c.Close()
 	return do(c)
 }
 
-// hush keeps the library from writing to standard error whatever it also returns.
-var hush = sync.OnceFunc(logging.Disable)
+// disableLogging stops go-redis from logging errors that it also returns.
+var disableLogging = sync.OnceFunc(logging.Disable)
 
 func connect(name, address string) *redis.Client {
-	hush()
+	disableLogging()
 	return redis.NewClient(&redis.Options{
 		Addr: address, ClientName: name,
-		// What the library tried again by itself would not be what the history says.
+		// Disable retries: the history would not record the library's own attempts.
 		MaxRetries: -1, DialerRetries: 1,
-		DialTimeout: time.Second, ReadTimeout: answerWithin, WriteTimeout: answerWithin, ContextTimeoutEnabled: true,
+		DialTimeout: time.Second, ReadTimeout: responseTimeout, WriteTimeout: responseTimeout, ContextTimeoutEnabled: true,
 	})
 }
 
@@ -167,17 +168,18 @@ func (s System) Connect(_ string, config workload.ClientConfig, report func(work
 	return open(config, report, copies), nil
 }
 
-// Create implements systems.System. A stream is only there with a group or an entry,
-// so a topic gets a group that nobody reads.
+// Create implements systems.System. Redis creates a stream only together with a group or an
+// entry, so a topic is created with the unused markerGroup.
 func (System) Create(ctx context.Context, n systems.Node, topic, channel string) error {
 	if channel == "" {
 		channel = markerGroup
 	}
-	return ask(n, func(c *redis.Client) error { return join(ctx, c, topic, channel) })
+	return withClient(n, func(c *redis.Client) error { return createGroup(ctx, c, topic, channel) })
 }
 
-// join makes a group that begins with the first entry, unless there is one.
-func join(ctx context.Context, c *redis.Client, topic, group string) error {
+// createGroup creates a consumer group that reads from the first entry, unless the group
+// exists.
+func createGroup(ctx context.Context, c *redis.Client, topic, group string) error {
 	err := c.XGroupCreateMkStream(ctx, topic, group, "0").Err()
 	if err != nil && strings.HasPrefix(err.Error(), "BUSYGROUP") {
 		return nil
@@ -185,12 +187,12 @@ func join(ctx context.Context, c *redis.Client, topic, group string) error {
 	return err
 }
 
-// Survey implements systems.System. While an old primary does not know yet that it is
-// none any more, nobody leads.
+// Survey implements systems.System. It reports no leader while two servers both claim to be
+// the primary.
 func (System) Survey(ctx context.Context, nodes []systems.Node, topic string) (found history.Survey) {
 	answers := make(chan history.Survey, len(nodes))
 	for _, n := range nodes {
-		go func() { answers <- look(ctx, n, topic) }()
+		go func() { answers <- pollServer(ctx, n, topic) }()
 	}
 	primaries := 0
 	for range nodes {
@@ -205,9 +207,10 @@ func (System) Survey(ctx context.Context, nodes []systems.Node, topic string) (f
 	return found
 }
 
-// look asks one server, which knows something if it is a primary.
-func look(ctx context.Context, n systems.Node, topic string) (found history.Survey) {
-	_ = ask(n, func(c *redis.Client) error { // one that does not answer says nothing
+// pollServer returns one server's status. The result is empty unless the server is a
+// primary.
+func pollServer(ctx context.Context, n systems.Node, topic string) (found history.Survey) {
+	_ = withClient(n, func(c *redis.Client) error { // on an error, the result stays empty
 		role, err := roleOf(ctx, c)
 		if err != nil || role["role"] != primary {
 			return err
@@ -222,10 +225,10 @@ func look(ctx context.Context, n systems.Node, topic string) (found history.Surv
 		}
 		found.Leader, found.Metadata, found.Left = n.Name, n.Name, map[string]int64{}
 		for _, g := range groups {
-			// Before Redis 7 nothing says how many entries a group has not had, which reads
-			// as 0. That it has had the newest one does.
+			// Redis before 7 does not report a group's lag, so it reads as 0. Trust a lag
+			// of 0 only if the group has received the newest entry.
 			silent := g.Lag == 0 && len(newest) > 0 && g.LastDeliveredID != newest[0].ID
-			if g.Lag >= 0 && !silent { // else it does not know
+			if g.Lag >= 0 && !silent { // otherwise the lag is unknown
 				found.Left[g.Name] = g.Lag + g.Pending
 			}
 		}
@@ -241,14 +244,14 @@ func (s System) Kept(ctx context.Context, nodes []systems.Node, topic string, ea
 	if i < 0 {
 		return errors.New("no server is the only primary")
 	}
-	return ask(nodes[i], func(c *redis.Client) error {
+	return withClient(nodes[i], func(c *redis.Client) error {
 		for from := "-"; ; {
 			entries, err := c.XRangeN(ctx, topic, from, "+", 1000).Result()
 			if err != nil || len(entries) == 0 {
 				return err
 			}
 			for _, entry := range entries {
-				m, _, _ := workload.Decode(topic, "", bodyOf(entry)) // a damaged one has no id
+				m, _, _ := workload.Decode(topic, "", bodyOf(entry)) // a corrupt message yields the zero ID
 				each(m.ID.String(), entry.ID)
 				from = "(" + entry.ID
 			}

@@ -20,9 +20,9 @@ func TestPrimaryWithReplicas(t *testing.T) {
 	systemtest.Run(t, System{Target: target.Target{Kind: "redis", Nodes: 3}.Complete()}, 3, workload.FxForget)
 }
 
-// Who has Redis write nothing down still has its snapshots, as anyone has who installs it.
+// With the append-only file disabled, Redis keeps its default snapshots.
 func TestSnapshots(t *testing.T) {
-	t.Setenv("XDG_CACHE_HOME", t.TempDir()) // nothing is installed
+	t.Setenv("XDG_CACHE_HOME", t.TempDir()) // an empty cache, so that no installed release is found
 	dir := t.TempDir()
 	t.Setenv("PATH", dir)
 	if err := os.WriteFile(filepath.Join(dir, "redis-server"), []byte("#!/bin/sh\n"), 0o755); err != nil {

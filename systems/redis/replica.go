@@ -14,17 +14,17 @@ import (
 )
 
 const (
-	// goneAfter is for how many milliseconds a primary has no answer for the sentinel
-	// before a replica is promoted, and failoverWithin how long that may take.
-	goneAfter, failoverWithin = 3000, 5000
+	// downAfterMS is how long a primary may be unresponsive before the sentinel promotes a
+	// replica. failoverTimeoutMS limits the failover.
+	downAfterMS, failoverTimeoutMS = 3000, 5000
 
-	// sentinel is its configuration.
+	// sentinel is the name of the sentinel's configuration file.
 	sentinel = "sentinel.conf"
 )
 
-// place returns the two words by which Redis knows an address.
-func place(address string) (host, port string) {
-	host, port, _ = net.SplitHostPort(address) // it was made by JoinHostPort
+// splitAddress splits host:port, because Redis takes them as separate arguments.
+func splitAddress(address string) (host, port string) {
+	host, port, _ = net.SplitHostPort(address) // cannot fail: the address came from JoinHostPort
 	return host, port
 }
 
@@ -43,16 +43,16 @@ func (s System) Prepare(ctx context.Context, at systems.Site) error {
 	if len(at.Nodes) == 1 {
 		return nil
 	}
-	host, port := place(at.Nodes[0].TCP)
-	own, ownPort := place(systems.Beside(at.Nodes[0].TCP, 0))
+	host, port := splitAddress(at.Nodes[0].TCP)
+	own, ownPort := splitAddress(systems.Beside(at.Nodes[0].TCP, 0))
 	watch := fmt.Sprintf("bind %s\nport %s\nsentinel monitor pestle %s %s 1\n", own, ownPort, host, port)
 	failed := os.WriteFile(configOf(at.Nodes[0], at), nil, 0o644)
 	for _, n := range at.Nodes[1:] {
-		other, otherPort := place(n.TCP)
+		other, otherPort := splitAddress(n.TCP)
 		watch += fmt.Sprintf("sentinel known-replica pestle %s %s\n", other, otherPort)
 		failed = errors.Join(failed, os.WriteFile(configOf(n, at), fmt.Appendf(nil, "replicaof %s %s\n", host, port), 0o644))
 	}
-	watch += fmt.Sprintf("sentinel down-after-milliseconds pestle %d\nsentinel failover-timeout pestle %d\n", goneAfter, failoverWithin)
+	watch += fmt.Sprintf("sentinel down-after-milliseconds pestle %d\nsentinel failover-timeout pestle %d\n", downAfterMS, failoverTimeoutMS)
 	return errors.Join(failed, os.WriteFile(filepath.Join(at.Dir, sentinel), []byte(watch), 0o644))
 }
 
@@ -66,10 +66,10 @@ func (s System) Companions(at systems.Site) ([]systems.Companion, error) {
 	return []systems.Companion{{Name: "sentinel", Command: c}}, err
 }
 
-// primary is the role of a server that takes writes.
+// primary is Redis's name for the role of the server that accepts writes.
 const primary = "master"
 
-// roleOf returns what a server says of its part in the replication.
+// roleOf returns the replication section of a server's INFO output.
 func roleOf(ctx context.Context, c *redis.Client) (map[string]string, error) {
 	info, err := c.InfoMap(ctx, "replication").Result()
 	return info["Replication"], err

@@ -12,7 +12,7 @@ import (
 	"pestle/systems"
 )
 
-// Redis 6.2 does not say how many entries a group has not had.
+// Survey handles Redis 6.2, which does not report a group's lag.
 func TestSurveyWithoutLag(t *testing.T) {
 	const newest = "*1\r\n*2\r\n$3\r\n9-0\r\n*2\r\n$7\r\nmessage\r\n$1\r\nm\r\n"
 	group := func(name, last string) string {
@@ -22,13 +22,14 @@ func TestSurveyWithoutLag(t *testing.T) {
 		"CLIENT": "+OK\r\n", "INFO": "$28\r\n# Replication\r\nrole:master\r\n\r\n", "XREVRANGE": newest,
 		"XINFO": "*2\r\n" + group("behind", "5-0") + group("done", "9-0"),
 	})
-	found := look(t.Context(), systems.Node{Name: "broker-1", Endpoints: systems.Endpoints{TCP: address}}, "orders")
+	found := pollServer(t.Context(), systems.Node{Name: "broker-1", Endpoints: systems.Endpoints{TCP: address}}, "orders")
 	if want := map[string]int64{"done": 0}; found.Leader != "broker-1" || !reflect.DeepEqual(found.Left, want) {
 		t.Errorf("it says %+v, want %v left", found, want)
 	}
 }
 
-// serve answers commands by their first word, and refuses all others.
+// serve starts a mock Redis server that looks up responses by command name and rejects
+// unknown commands.
 func serve(t *testing.T, answers map[string]string) (address string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

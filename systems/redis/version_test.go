@@ -11,7 +11,8 @@ import (
 	"pestle/systems/target"
 )
 
-// onlyOnPath makes shell scripts the only programs of a machine without installed releases.
+// onlyOnPath hides all installed releases and makes the given shell scripts the only
+// commands on PATH.
 func onlyOnPath(t *testing.T, scripts map[string]string) {
 	bin := t.TempDir()
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
