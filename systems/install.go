@@ -15,26 +15,25 @@ import (
 	"pestle/systems/target"
 )
 
-// Installer is a System of which Pestle can fetch releases, for its user alone:
-// nothing outside of their folder changes, and no service is started.
+// Installer is a System whose releases Pestle can download. An installation is per user: it
+// changes nothing outside the release's directory and starts no service.
 type Installer interface {
-	// Newest returns the version that is installed unless one is named.
+	// Newest returns the version to install when the user names none.
 	Newest(ctx context.Context) (string, error)
 
-	// Install puts a release into an empty directory, and tells progress what it
-	// does.
+	// Install installs a release into an empty directory and logs its steps to progress.
 	Install(ctx context.Context, dir, version string, progress io.Writer) error
 }
 
-// Install has a release of a system installed, if it is not yet. A version of ""
-// is the newest.
+// Install installs a release of a system unless it is already installed, and returns its
+// directory. An empty version means the newest.
 func Install(ctx context.Context, name string, i Installer, version string, progress io.Writer) (dir string, err error) {
 	if version == "" {
 		if version, err = i.Newest(ctx); err != nil {
 			return "", fmt.Errorf("look for the newest release of %s: %w", name, err)
 		}
 	}
-	if strings.ContainsAny(version, `/\`) || strings.HasPrefix(version, ".") { // it names a directory
+	if strings.ContainsAny(version, `/\`) || strings.HasPrefix(version, ".") { // the version becomes a directory name
 		return "", fmt.Errorf("install %s: %q is not a version; write one such as 4.0.0", name, version)
 	}
 	if err := CheckVersion(i, version); err != nil {
@@ -55,21 +54,21 @@ func Install(ctx context.Context, name string, i Installer, version string, prog
 	if err != nil {
 		return "", fmt.Errorf("install %s: %w", name, err)
 	}
-	defer func() { _ = os.RemoveAll(begun) }() // gone when all went well
+	defer func() { _ = os.RemoveAll(begun) }() // no-op after a successful rename
 	if err := os.Chmod(begun, 0o755); err != nil {
 		return "", fmt.Errorf("install %s: %w", name, err)
 	}
 	if err := i.Install(ctx, begun, version, progress); err != nil {
 		return "", fmt.Errorf("install %s %s: %w", name, version, err)
 	}
-	if err := os.Rename(begun, dir); err != nil && !errors.Is(err, os.ErrExist) { // somebody else was faster
+	if err := os.Rename(begun, dir); err != nil && !errors.Is(err, os.ErrExist) { // ErrExist: a concurrent install finished first
 		return "", fmt.Errorf("install %s: %w", name, err)
 	}
 	return dir, nil
 }
 
-// Installed returns where a release of a system is that Install has put there. A
-// version of "" is the newest of them.
+// Installed returns the directory of a release that Install has installed. An empty version
+// means the newest installed release.
 func Installed(name, version string) (dir string, ok bool) {
 	versions := Versions(name)
 	if len(versions) == 0 || version != "" && !slices.Contains(versions, version) {
@@ -78,40 +77,40 @@ func Installed(name, version string) (dir string, ok bool) {
 	if version == "" {
 		version = versions[len(versions)-1]
 	}
-	releases, _ := releasesOf(name) // Versions knew it
+	releases, _ := releasesOf(name) // cannot fail: Versions just made the same call
 	return filepath.Join(releases, version), true
 }
 
-// Program returns the path of a program of a system: of the release that the target
-// names, which has it there, or else of the one on PATH.
-func Program(t target.Target, there string) (string, error) {
+// Program returns the path of one of a system's binaries. It resolves relPath in the
+// target's installed release. If no release is installed and the target names no version,
+// it searches PATH.
+func Program(t target.Target, relPath string) (string, error) {
 	if dir, ok := Installed(t.Kind, t.Version); ok {
-		return filepath.Join(dir, there), nil
+		return filepath.Join(dir, relPath), nil
 	}
-	if path, err := exec.LookPath(filepath.Base(there)); err == nil && t.Version == "" {
+	if path, err := exec.LookPath(filepath.Base(relPath)); err == nil && t.Version == "" {
 		return path, nil
 	}
 	return "", Missing(t)
 }
 
-// Versions lists the releases of a system that Install has put here, the newest
-// last.
+// Versions returns the installed versions of a system, oldest first.
 func Versions(name string) (versions []string) {
 	releases, err := releasesOf(name)
 	if err != nil {
 		return nil
 	}
-	entries, _ := os.ReadDir(releases) // without the directory there are none
+	entries, _ := os.ReadDir(releases) // a missing directory means no releases
 	for _, e := range entries {
 		if !strings.HasPrefix(e.Name(), ".") {
 			versions = append(versions, e.Name())
 		}
 	}
-	slices.SortFunc(versions, older)
+	slices.SortFunc(versions, compareVersions)
 	return versions
 }
 
-// Releases returns the directory that has everything that Install has put here.
+// Releases returns the cache directory that holds all installed releases.
 func Releases() (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
@@ -125,8 +124,8 @@ func releasesOf(name string) (string, error) {
 	return filepath.Join(all, name), err
 }
 
-// older compares versions by their numbers: 2.9.0 comes before 2.10.0.
-func older(a, b string) int {
+// compareVersions orders versions numerically, so that 2.9.0 comes before 2.10.0.
+func compareVersions(a, b string) int {
 	parts := func(version string) []string {
 		return strings.FieldsFunc(version, func(r rune) bool { return r == '.' || r == '-' })
 	}
@@ -140,7 +139,8 @@ func older(a, b string) int {
 	})
 }
 
-// Missing says how a system that is not installed is to be had. It is ErrMissing.
+// Missing returns an error that wraps ErrMissing and explains how to install the target's
+// system.
 func Missing(t target.Target) error {
 	name := t.Kind
 	if t.Version != "" {

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// installer writes one file, or fails.
+// installer is a fake Installer that writes one file or returns failure.
 type installer struct {
 	failure error
 	calls   int
@@ -23,7 +23,7 @@ func (i *installer) Install(_ context.Context, dir, version string, _ io.Writer)
 	return errors.Join(os.WriteFile(filepath.Join(dir, "server"), []byte(version), 0o700), i.failure)
 }
 
-// A release is there as a whole or not at all, and only once.
+// Install is atomic, and does not install a release twice.
 func TestInstall(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	broken := &installer{failure: errors.New("no network")}

@@ -2,18 +2,18 @@ package systems
 
 import "context"
 
-// Inventory is a System that can say that a topic or a channel does not exist. After the
-// drain, the harness uses it to report what has vanished.
+// Inventory is a System that can report that a topic or channel does not exist. After the
+// drain phase, the harness uses it to report topics and channels that vanished.
 //
-// A system that silently creates whatever a client names can implement it only if it can tell
-// the object that Create made from a new one of the same name.
+// A system that auto-creates any object that a client names can implement Inventory only if
+// it can distinguish the object from Create from a new object of the same name.
 type Inventory interface {
-	// Missing asks one node about a topic or, if channel is not "", a channel of it. It
-	// returns "" if the object that Create made exists, and otherwise a clause for people
-	// that says how the node shows its absence.
+	// Missing asks one node whether a topic or, if channel is not "", a channel of the
+	// topic is missing. It returns "" if the object from Create still exists, and otherwise
+	// a clause for the report that describes the evidence.
 	//
-	// If the node cannot know, for example because it is unreachable, still loading or
-	// without a leader, the result is an error. It is errors.ErrUnsupported if the system
+	// It returns an error if the node cannot know, for example because it is unreachable,
+	// still loading or without a leader. The error is errors.ErrUnsupported if the system
 	// can never know.
 	Missing(ctx context.Context, n Node, topic, channel string) (evidence string, err error)
 

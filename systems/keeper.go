@@ -2,10 +2,10 @@ package systems
 
 import "context"
 
-// Keeper is a System that keeps messages after they were finished, so that what it
-// has acked can be read back.
+// Keeper is a System that retains messages after consumers finish them, so that the harness
+// can read acknowledged messages back.
 type Keeper interface {
-	// Kept reads a topic from its beginning to its end, and calls each with the id
-	// and the position of every message. Without an error that was all.
+	// Kept reads a topic from start to end and calls each with the ID and position of every
+	// message. A nil error means that the whole topic was read.
 	Kept(ctx context.Context, nodes []Node, topic string, each func(id, position string)) error
 }

@@ -6,19 +6,21 @@ import (
 	"pestle/systems/target"
 )
 
-// Shared is a System that can be given other users beside the workload.
+// Shared is a System that supports neighbours: background clients that use the brokers
+// alongside the workload.
 type Shared interface {
-	// Settle has them publish what they publish once, at nodes that are all well. The
-	// error is that of ctx.
+	// Settle sets up the neighbours and publishes their initial messages. All nodes must be
+	// healthy. It fails only if ctx is done.
 	Settle(ctx context.Context, nodes []Node, who target.Neighbours) (Neighbours, error)
 }
 
-// Neighbours are the other users. No fault is meant for them, and they have no history.
+// Neighbours are background clients that share the brokers with the workload. No fault
+// targets them, and their operations are not recorded in the history.
 type Neighbours interface {
-	// Disturb begins what they do again and again, until ctx ends.
+	// Disturb starts the neighbours' recurring traffic, which runs until ctx is done.
 	Disturb(ctx context.Context)
 
-	// Complaints asks the nodes, and says what the neighbours were promised and have not
-	// got, in clauses. Replaced are the nodes whose place another one has.
+	// Complaints queries the nodes and returns one clause for each guarantee to the
+	// neighbours that was violated. replaced lists the nodes that spares have replaced.
 	Complaints(ctx context.Context, nodes, replaced []Node) []string
 }

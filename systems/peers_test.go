@@ -63,7 +63,8 @@ func (p *pestlePeer) take() (int, error) {
 	return n, p.write()
 }
 
-// count reads until there is a notice of a kind, and all that came with it.
+// count reads until at least one notice of the given kind arrives, and returns how many
+// arrived.
 func (p *pestlePeer) count(kind nsq.NoticeKind) (n int, err error) {
 	for n == 0 {
 		read, err := p.sock.Read(p.block)
@@ -88,7 +89,7 @@ func (p *pestlePeer) count(kind nsq.NoticeKind) (n int, err error) {
 
 func (p *pestlePeer) close() { p.sock.Close() }
 
-// natsPeer is NATS' own client.
+// natsPeer is a benchmark peer that uses the official NATS client.
 type natsPeer struct {
 	conn     *natsgo.Conn
 	js       jetstream.JetStream
@@ -201,7 +202,7 @@ func (p *redisPeer) acked() (n int, err error) {
 	return n, nil
 }
 
-// answer reads one, and tells each text in it.
+// answer reads one Redis reply and calls each for every string in it.
 func (p *redisPeer) answer(each func([]byte)) error {
 	line, err := p.in.ReadSlice('\n')
 	if err != nil {
@@ -237,7 +238,7 @@ func (p *redisPeer) take() (int, error) {
 	}
 	words, texts := [][]byte{[]byte("XACK"), []byte("t"), []byte("ch")}, 0
 	err := p.answer(func(text []byte) {
-		if texts%3 == 1 { // the stream's name, then of each message its id, its one field and the body
+		if texts%3 == 1 { // keep entry IDs: the reply is the stream name, then an ID, field and body per entry
 			words = append(words, text)
 		}
 		texts++

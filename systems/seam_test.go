@@ -13,13 +13,13 @@ import (
 	"pestle/systems/target"
 )
 
-// The harness knows no system but through this package: outside this folder
-// nobody imports the folder of a system, or has its name in the code.
+// The harness reaches systems only through this package: no code outside this directory
+// imports a system's package or mentions its name.
 func TestNobodyElseKnowsASystem(t *testing.T) {
-	// The simulated world is that of Pestle's own broker and the client it shares
-	// with real processes.
+	// The simulator runs Pestle's own broker, with the same NSQ client that real processes
+	// use.
 	allowed := map[string]string{"sim": "pestle/systems/nsq/client"}
-	// The project and the broker's command have the name of the first kind.
+	// Skip the first kind, "pestle", which is also the name of the project and its command.
 	var names []string
 	for _, k := range target.Kinds()[1:] {
 		names = append(names, k.Name)

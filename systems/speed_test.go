@@ -23,8 +23,9 @@ import (
 	"pestle/systems/target"
 )
 
-// BenchmarkBesideNATS and BenchmarkBesideRedis measure Pestle's broker beside another one
-// that also syncs what it acknowledges, with clients that write as much as they may at once.
+// BenchmarkBesideNATS and BenchmarkBesideRedis compare Pestle's broker with another broker
+// that also syncs before it acknowledges. The clients batch their writes as much as they
+// can.
 //
 //	go test -run - -bench BesideNATS -benchtime 5x -timeout 1h ./systems
 //	go test -run - -bench BesideRedis -benchtime 5x -timeout 1h ./systems
@@ -36,29 +37,30 @@ func BenchmarkBesideRedis(b *testing.B) {
 	beside(b, 1, side{"redis", map[string]string{"appendonly": "yes", "appendfsync": "always"}, openRedis})
 }
 
-// side is a system that is measured.
+// side is one of the two systems that a benchmark compares.
 type side struct {
 	kind     string
 	settings map[string]string
 	open     func(address string) (peer, error)
 }
 
-// peer is one connection. It has a topic "t" with a channel "ch".
+// peer is a benchmark client's connection. It uses topic "t" and channel "ch".
 type peer interface {
-	send(messages int) error // in one write where the client can
-	acked() (int, error)     // waits for acks; how many there were
-	take() (int, error)      // waits for messages and finishes them; how many there were
+	send(messages int) error // publishes messages, in a single write if the client can
+	acked() (int, error)     // waits for acks and returns their number
+	take() (int, error)      // waits for messages, finishes them and returns their number
 	close()
 }
 
-// load is connections that each keep so many publishes waiting for their acks.
+// load is a benchmark workload: a number of producers that each keep window publishes
+// unacknowledged, and takes consumers.
 type load struct {
 	name                     string
 	producers, window, takes int
 }
 
 var loads = []load{
-	{"end-to-end", 4, 256, 4}, // first, while nothing waits
+	{"end-to-end", 4, 256, 4}, // runs first, while the queue is still empty
 	{"1-waiting", 1, 1, 0},
 	{"16-waiting", 16, 1, 0},
 	{"64-waiting", 64, 1, 0},
@@ -70,14 +72,14 @@ const (
 	warmFor = 500 * time.Millisecond
 )
 
-// figures are what one load came to.
+// figures holds the results of one load.
 type figures struct {
-	rate float64 // messages acknowledged, or finished, a second
-	cpu  float64 // µs of the servers' processors for each
+	rate float64 // messages acknowledged or finished per second
+	cpu  float64 // server CPU time per message, in µs
 }
 
-// beside measures Pestle's broker and another one in turn, b.N rounds, and reports
-// the medians and what Pestle's are in parts of the other's.
+// beside measures Pestle's broker and another system alternately for b.N rounds. It reports
+// the medians and the ratio of Pestle's to the other's.
 func beside(b *testing.B, nodes int, other side) {
 	program := filepath.Join(b.TempDir(), "pestle")
 	if out, err := exec.Command("go", "build", "-o", program, "pestle/cmd/pestle").CombinedOutput(); err != nil {
@@ -116,7 +118,7 @@ func median(all []figures, of func(figures) float64) float64 {
 	return values[len(values)/2]
 }
 
-// measure starts a system and puts each load on the broker that leads.
+// measure starts a system and runs each load against its leader.
 func measure(b *testing.B, s side, nodes int, program string) map[string]figures {
 	system, err := catalog.Open(target.Target{Kind: s.kind, Nodes: nodes, Settings: s.settings}.Complete())
 	if err != nil {
@@ -155,7 +157,7 @@ func measure(b *testing.B, s side, nodes int, program string) map[string]figures
 		pids = append(pids, server.Process.Pid)
 		defer func() {
 			_ = server.Process.Kill()
-			_ = server.Wait() // it was killed
+			_ = server.Wait() // an error is expected: the server was killed
 			if b.Failed() {
 				b.Logf("%s: %.1000s", n.Name, said.String())
 			}
@@ -164,15 +166,15 @@ func measure(b *testing.B, s side, nodes int, program string) map[string]figures
 	leader := lead(ctx, b, system, at.Nodes)
 	found := map[string]figures{}
 	for _, l := range loads {
-		before, began := processor(b, pids), time.Now()
+		before, began := cpuTime(b, pids), time.Now()
 		done := run(b, l, s, leader)
 		rate := float64(done) / time.Since(began).Seconds()
-		found[l.name] = figures{rate, (processor(b, pids) - before).Seconds() * 1e6 / float64(done)}
+		found[l.name] = figures{rate, (cpuTime(b, pids) - before).Seconds() * 1e6 / float64(done)}
 	}
 	return found
 }
 
-// lead waits until all work, makes the topic, and returns who leads it.
+// lead waits until all nodes are ready, creates the topic, and returns the topic's leader.
 func lead(ctx context.Context, b *testing.B, system systems.System, nodes []systems.Node) string {
 	for _, n := range nodes {
 		for {
@@ -206,8 +208,8 @@ func pause(ctx context.Context, b *testing.B, why string) {
 	}
 }
 
-// run puts a load on a broker, and returns how many messages were acknowledged or,
-// where some take them, finished.
+// run applies a load to a broker and returns the number of messages acknowledged or, if the
+// load has consumers, finished.
 func run(b *testing.B, l load, s side, address string) int64 {
 	var sent, taken atomic.Int64
 	var wait sync.WaitGroup
@@ -241,7 +243,7 @@ func run(b *testing.B, l load, s side, address string) int64 {
 	}
 	for range l.takes {
 		p := open()
-		stop := time.AfterFunc(time.Until(over), p.close) // it may wait for messages
+		stop := time.AfterFunc(time.Until(over), p.close) // unblocks a consumer that is waiting for messages
 		wait.Go(func() {
 			defer stop.Stop()
 			for {
@@ -264,14 +266,14 @@ func run(b *testing.B, l load, s side, address string) int64 {
 	return sent.Load()
 }
 
-// processor is the time that processes have had.
-func processor(b *testing.B, pids []int) (all time.Duration) {
+// cpuTime returns the total CPU time used by the given processes.
+func cpuTime(b *testing.B, pids []int) (all time.Duration) {
 	for _, pid := range pids {
 		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 		if err != nil {
 			b.Fatal(err)
 		}
-		_, rest, _ := strings.Cut(string(text), ") ") // a name may have spaces
+		_, rest, _ := strings.Cut(string(text), ") ") // the process name may contain spaces
 		for _, ticks := range strings.Fields(rest)[11:13] {
 			n, _ := strconv.Atoi(ticks)
 			all += time.Duration(n) * 10 * time.Millisecond

@@ -1,10 +1,10 @@
-// Package systems is the seam to the systems under test: what the harness has to
-// know of one to start it, to find out how it is, and to judge it by what it
-// promises. Each has a folder here, and nothing outside it knows its name;
-// package catalog lists them.
+// Package systems defines the interface between the harness and a system under test: how to
+// start the system, how to poll its status, and which guarantees to check. Each system has
+// a subdirectory here, and no code outside this directory refers to a system by name.
+// Package catalog lists the systems.
 //
-// A topic may have partitions, and whoever reads it as one is a channel or a
-// consumer group: here both are called channels.
+// A topic may have partitions. The consumers that share a topic's messages form an NSQ
+// channel or a Kafka consumer group; this package calls both a channel.
 //
 //	system, err := catalog.Open(plan.Target)
 //	command, err := system.Command(node, site)
@@ -23,54 +23,55 @@ import (
 	"pestle/workload"
 )
 
-// System is one system under test, configured as a target says. Calls that take a
-// context ask nodes that may be paused, cut off or gone, and return when it ends
-// at the latest.
+// System is a system under test, configured by a target. Methods that take a context may
+// contact nodes that are paused, partitioned or down, and must return when the context is
+// done.
 type System interface {
-	// Promises tells what it promises when it is configured like this.
+	// Promises returns the guarantees that the system gives in this configuration.
 	Promises() Promises
 
-	// Prepare makes what must be there before anything starts: configuration
-	// files, formatted directories. It is called once a run.
+	// Prepare creates the configuration files and formatted directories that the nodes
+	// need. It is called once per run, before any process starts.
 	Prepare(ctx context.Context, at Site) error
 
-	// Companions are the processes that it needs beside its nodes. They are
-	// started before these, and get no faults.
+	// Companions returns the auxiliary processes that the system needs. They start before
+	// the nodes, and no faults are injected into them.
 	Companions(at Site) ([]Companion, error)
 
-	// Command returns how a node is started, the same at each start. The error is
-	// ErrMissing when the system is not installed here.
+	// Command returns the command that starts a node, which is the same for every restart.
+	// The error is ErrMissing if the system is not installed.
 	Command(n Node, at Site) (Command, error)
 
-	// Ready tells whether a node does its work. apart says why one that answers
-	// takes part in nothing.
+	// Ready reports whether a node has finished starting. If the node responds but has
+	// quarantined itself from the cluster, apart gives the reason.
 	Ready(ctx context.Context, n Node) (ready bool, apart string)
 
-	// Version returns what a node says of itself, for people.
+	// Version returns the version that a node reports, as text for display.
 	Version(ctx context.Context, n Node) string
 
-	// Connect returns the client through which a process of the workload speaks to
-	// the system: the harness's own, or one that a scenario names. It reports to a
-	// function that may be called from several goroutines, and must not wait.
+	// Connect returns the client that a workload process uses to reach the system: the
+	// harness's own client, or the one that the scenario names. The report callback may be
+	// called from several goroutines and must not block.
 	Connect(client string, config workload.ClientConfig, report func(workload.Event)) (workload.Client, error)
 
-	// Create makes a topic or, where it is named, a channel of it. That it is
-	// there already is no error. The error is ErrRefused when it never can be.
+	// Create creates a topic or, if channel is not "", a channel of the topic. It succeeds
+	// if the object already exists. The error is ErrRefused if retrying cannot help.
 	Create(ctx context.Context, n Node, topic, channel string) error
 
-	// Survey asks the nodes of the cluster who leads, and what is left of a topic.
+	// Survey polls the nodes for the current leaders and for the number of unfinished
+	// messages in each channel of a topic.
 	Survey(ctx context.Context, nodes []Node, topic string) history.Survey
 
-	// Replace puts one node in the place of another in the cluster, by asking the
-	// others, and returns once it is done.
+	// Replace asks the other nodes to replace the node gone with the node come, and returns
+	// when the membership change is complete.
 	Replace(ctx context.Context, others []Node, gone, come Node) error
 }
 
-// Operated is a System whose topics and channels can be paused, emptied and deleted
-// while they are used. The others' kinds lack features.operators.
+// Operated is a System whose topics and channels can be paused, emptied and deleted while
+// in use. Scenarios cannot use features.operators with other systems.
 type Operated interface {
-	// Operate has a node pause, unpause, empty or delete a topic or, where it is named,
-	// a channel of it. The error is ErrRefused when there is none.
+	// Operate asks a node to pause, unpause, empty or delete a topic or, if channel is not
+	// "", a channel of the topic. The error is ErrRefused if the object does not exist.
 	Operate(ctx context.Context, n Node, verb, topic, channel string) error
 }
 
@@ -82,7 +83,8 @@ type GracefulStopper interface {
 	GracefulExitCodes() []int
 }
 
-// Alone is for systems that need nothing but their nodes.
+// Alone provides no-op Prepare and Companions methods. A system embeds it if it needs no
+// setup or no auxiliary processes.
 type Alone struct{}
 
 // Prepare implements System.
@@ -91,13 +93,17 @@ func (Alone) Prepare(context.Context, Site) error { return nil }
 // Companions implements System.
 func (Alone) Companions(Site) ([]Companion, error) { return nil, nil }
 
-// Promises is what a system promises.
+// Promises lists the guarantees that a system gives, which decide the properties that the
+// checker enforces.
 type Promises struct {
 	Order checker.Order
-	// Available says that it serves its clients again within the recovery bound, while a
-	// minority of its nodes still does nothing. Else the bound begins when the fault ends.
+	// Available is true if the system serves clients again within the recovery bound even
+	// while a minority of its nodes is still down. Otherwise the bound starts when the
+	// fault is healed.
 	Available bool
-	Not       map[string]string // properties that it does not promise → why, as a clause
+	// Not maps each property that the system does not guarantee to the reason, written as a
+	// clause for reports.
+	Not map[string]string
 
 	// AtomicBatches says that a channel receives all messages of one request or none.
 	AtomicBatches bool
@@ -106,23 +112,25 @@ type Promises struct {
 	UniquePositions bool
 }
 
-// Command is a program with its arguments, and what its environment has beside
-// the host's own ("NAME=value").
+// Command is a command line, plus the variables ("NAME=value") to add to the host's
+// environment.
 type Command struct{ Args, Env []string }
 
-// Companion is a process beside the nodes; its log has its name.
+// Companion is an auxiliary process that runs alongside the nodes, such as nsqlookupd. Its
+// log file is named after it.
 type Companion struct {
 	Name string
-	// Of is the node in whose network it lives, and which would start it as a daemon if it
-	// were not there: in a container it is left to that. "": it is where the harness is.
+	// Of names the node in whose network the companion runs; "" means the harness's
+	// network. The node starts the companion as a daemon if none is running, so in a
+	// container the harness leaves that to the node.
 	Of string
 	Command
 }
 
-// Beside returns an address for a companion that is where the harness is, from the one that
-// the first node has for its clients. The first is 0; there are five.
+// Beside returns the nth address, for n from 0 to 4, that is reserved for companions in the
+// harness's network. tcp is the client address of the first node.
 func Beside(tcp string, n int) string {
-	at, _ := netip.ParseAddrPort(tcp) // a host has made it
+	at, _ := netip.ParseAddrPort(tcp) // the harness generated the address, so it parses
 	host := at.Addr()
 	if !host.IsLoopback() {
 		host = agent.SubnetOf(host).Gateway()
@@ -133,32 +141,33 @@ func Beside(tcp string, n int) string {
 // Node is one broker of the system under test.
 type Node struct {
 	Name   string
-	Number int  // from 1
-	Spare  bool // it is to replace another one
+	Number int  // node number, starting at 1
+	Spare  bool // the node is a spare that will replace another node
 	Endpoints
 }
 
 // Endpoints are the addresses, host:port, of one node.
 type Endpoints struct {
-	Call string // where the harness calls its administration
-	TCP  string // where the clients connect; the node listens there
-	HTTP string // where it listens for its administration
-	Peer string // where the other nodes reach it, and it listens for them
+	Call string // address that the harness dials to reach the node's admin API
+	TCP  string // address on which the node listens for clients
+	HTTP string // address on which the node serves its admin API
+	Peer string // address on which the node listens for other nodes
 }
 
-// Site is how the nodes see the place they live in.
+// Site describes the environment of a run, with paths as the nodes see them.
 type Site struct {
-	Program string   // Pestle's own binary
-	Dir     string   // the run directory; a node's own files are below data/<name>
-	Nodes   []Node   // of the whole run, by number
-	Flags   []string // for Pestle's brokers, beside those of the plan
+	Program string   // path of the pestle binary
+	Dir     string   // run directory; each node's files are under data/<name>
+	Nodes   []Node   // all nodes of the run, ordered by number
+	Flags   []string // flags for Pestle's own broker, in addition to the plan's flags
 }
 
-// Data returns the directory of a node's files. It is there, and empty at first.
+// Data returns a node's data directory. The directory exists, and is empty at the start of
+// the run.
 func (at Site) Data(n Node) string { return path.Join(at.Dir, "data", n.Name) }
 
 // ErrMissing means that a system is not installed here: nothing was tested.
 var ErrMissing = errors.New("the system under test is not installed")
 
-// ErrRefused means that a system will never do what it was asked for.
+// ErrRefused means that the system rejected a request permanently, so retrying cannot help.
 var ErrRefused = errors.New("it refuses")

@@ -11,9 +11,9 @@ import (
 	"time"
 )
 
-// VersionChecker is a System that cannot work with some releases. The harness asks it before
-// it installs a release, and before a run, about target.version and about the version that
-// each broker of target.running reports.
+// VersionChecker is a System that does not support some releases. The harness checks the
+// version before it installs a release. Before a run it checks target.version and the
+// version that each broker in target.running reports.
 type VersionChecker interface {
 	// CheckVersion returns an error that names the version if the release cannot work. It
 	// accepts text that is not a version.
