@@ -7,6 +7,7 @@ import (
 
 	"pestle/broker/cluster"
 	"pestle/broker/step"
+	"pestle/internal/testsize"
 )
 
 // publishBurst publishes n messages of the given size at the leader, all at once.
@@ -22,6 +23,7 @@ func (l *lagging) publishBurst(n, size int) {
 // A large snapshot arrives in pieces that are small enough to leave room for publishes on
 // the network and in the journal, and in no more pieces than necessary.
 func TestSnapshotComesInPieces(t *testing.T) {
+	testsize.Slow(t)
 	const messages = 200_000
 	l := newLagging(t, step.Config{FileSize: 16 << 20}, 100)
 	for range 10 {
@@ -60,6 +62,7 @@ func TestSnapshotComesInPieces(t *testing.T) {
 // A disk that hangs during a snapshot transfer does not lengthen the pause between bursts
 // of pieces.
 func TestCatchesUpWithADiskThatHung(t *testing.T) {
+	testsize.Slow(t)
 	l := newLagging(t, step.Config{FileSize: 16 << 20}, 100)
 	for range 10 {
 		l.publishBurst(1000, 1000)
@@ -84,6 +87,7 @@ func TestCatchesUpWithADiskThatHung(t *testing.T) {
 // is in transit. If the leader writes more than it retains for catching up, it sends a
 // newer state.
 func TestCatchesUpWithALeaderThatGoesOn(t *testing.T) {
+	testsize.Slow(t)
 	for name, beyond := range map[string]bool{"more than LogBytes": false, "more than is kept for such nodes": true} {
 		t.Run(name, func(t *testing.T) {
 			l := newLagging(t, step.Config{FileSize: 1 << 20, LogBytes: 4 << 10}, 1000)
@@ -284,6 +288,7 @@ func TestNothingIsKeptForANodeWithoutAddress(t *testing.T) {
 // A long log is sent to a follower in limited batches. Encoding blocks the leader, and
 // encoding the whole retained log at once would take about as long as an election timeout.
 func TestALongLogIsSentBitByBit(t *testing.T) {
+	testsize.Slow(t)
 	l := newLagging(t, step.Config{FileSize: 64 << 20, LogBytes: 32 << 20}, 100)
 	for range 200 {
 		l.publishBurst(1, 100<<10)

@@ -10,6 +10,7 @@ import (
 
 	"pestle/broker/journal"
 	"pestle/broker/step"
+	"pestle/internal/testsize"
 )
 
 // The journal rotates to new files, and drops old files once no message in them is needed.
@@ -44,6 +45,7 @@ func TestFilesComeAndGo(t *testing.T) {
 // data. A power loss at any step must neither revive the old content nor lose an
 // acknowledged message.
 func TestFilesAreUsedAgain(t *testing.T) {
+	testsize.Slow(t)
 	const stories = 2000
 	for stop := range stories {
 		r := newRig(t, step.Config{FileSize: 4 << 10})
@@ -282,6 +284,7 @@ func TestLeaderWithAFullDiskHandsOver(t *testing.T) {
 // A follower with a full disk recovers automatically once its messages are finished,
 // whether or not the other nodes still have the entries that it declined.
 func TestFollowerWithAFullDiskComesBack(t *testing.T) {
+	testsize.Slow(t)
 	for _, late := range []int64{0, 15 * second} {
 		c := newCluster(t, 3, step.Config{FileSize: 32 << 10, LogBytes: 8 << 10})
 		c.publish(1, "OK", "first")
@@ -485,6 +488,7 @@ func TestUnreadableBodyIsGivenUp(t *testing.T) {
 // A message that no node of the cluster can read is eventually skipped, but not while a
 // node that may have it is down.
 func TestBodyThatNobodyHasIsGivenUp(t *testing.T) {
+	testsize.Slow(t)
 	c := newCluster(t, 3, step.Config{})
 	publish := func(bodies ...string) {
 		c.publish(1, "OK", bodies...)

@@ -12,6 +12,7 @@ import (
 	"pestle/broker/codec"
 	"pestle/broker/step"
 	"pestle/history/random"
+	"pestle/internal/testsize"
 )
 
 // capturedFrame is a frame that one node sent to another, without its checksum.
@@ -176,6 +177,7 @@ func tampered(t testing.TB, at int, change func(items []byte) []byte) (frames in
 
 // A frame with one changed byte and a valid checksum makes no node panic.
 func TestMalformedItemsCauseNoPanic(t *testing.T) {
+	testsize.Slow(t)
 	draw := random.New(1)
 	frames := tampered(t, -1, nil)
 	for range 100 {

@@ -12,6 +12,7 @@ import (
 	"pestle/broker/journal"
 	"pestle/broker/state"
 	"pestle/broker/step"
+	"pestle/internal/testsize"
 )
 
 // Copies of unexported constants of package storage.
@@ -103,6 +104,7 @@ func TestNeededMessagesMove(t *testing.T) {
 
 // Compaction lists the messages to move once per file, not once per round.
 func TestManyMessagesMove(t *testing.T) {
+	testsize.Slow(t)
 	if testing.Short() {
 		t.Skip("the race detector takes ten times as long")
 	}
@@ -185,6 +187,7 @@ func TestBacklogIsNotMoved(t *testing.T) {
 
 // A power loss at any step of a compaction neither loses nor duplicates a message.
 func TestPowerLossDuringMoves(t *testing.T) {
+	testsize.Slow(t)
 	const stories = 3000
 	for stop := 0; stop < stories; stop += 3 {
 		r := newRig(t, step.Config{FileSize: 4 << 10})

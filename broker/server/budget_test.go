@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"pestle/broker/nsq"
+	"pestle/internal/testsize"
 )
 
 // Clients that declare a body and never send it do not block other publishers.
@@ -51,6 +52,7 @@ func (b *budget) waitUntil(t *testing.T, what string, is func() bool) {
 // Clients that stall in the middle of large commands hold no more memory than the budget,
 // and a client that keeps sending still gets through.
 func TestUnfinishedInputSharesOneBudget(t *testing.T) {
+	testsize.Slow(t)
 	b := startIn(t, t.TempDir())
 	const part = 300 << 10
 	b.input.mu.Lock()

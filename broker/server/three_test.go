@@ -12,6 +12,8 @@ import (
 	"time"
 
 	gonsq "github.com/nsqio/go-nsq"
+
+	"pestle/internal/testsize"
 )
 
 // spawnThree starts a cluster of three processes and waits until each knows the leader of
@@ -175,6 +177,7 @@ func TestAcknowledgedMessagesSurviveTheLeadersEnd(t *testing.T) {
 // The only surviving node of three acknowledges no publishes and reports why, but still
 // serves reads of its log. It recovers when a second node returns.
 func TestOneOfThreeIsReadOnly(t *testing.T) {
+	testsize.Slow(t)
 	peers := strings.Join(freeAddresses(t, 3), ",")
 	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir()}
 	begin := func(i int) *child {

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"pestle/campaign/result"
+	"pestle/internal/testsize"
 	"pestle/reports"
 )
 
@@ -226,6 +227,7 @@ func TestTakeTellsWhatIsBroken(t *testing.T) {
 // TestTakeIsKilled: who is killed while a campaign is taken in loses nothing, since it
 // is taken in again.
 func TestTakeIsKilled(t *testing.T) {
+	testsize.Slow(t)
 	if folder := os.Getenv(folderToTake); folder != "" {
 		a, err := Open(folder)
 		if err == nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"pestle/campaign/result"
+	"pestle/internal/testsize"
 	"pestle/reports"
 )
 
@@ -347,6 +348,7 @@ func names(t *testing.T, dir string) string {
 
 // Each finding's shortest run is made small, once.
 func TestShrink(t *testing.T) {
+	testsize.Slow(t)
 	o := options(t, losing, 30)
 	o.Shrink = time.Minute
 	c := carryOut(t, o)

@@ -12,11 +12,13 @@ import (
 	"time"
 
 	"pestle/campaign/result"
+	"pestle/internal/testsize"
 )
 
 // Parent and workers are killed twice while seeds run; the third start ends
 // with what an unbroken campaign finds.
 func TestKilledTwice(t *testing.T) {
+	testsize.Slow(t)
 	const seeds = 300
 	o := options(t, losing, seeds)
 	for _, least := range []int{seeds / 5, seeds / 2} {
@@ -64,6 +66,7 @@ func TestKilledWithAHangingWorker(t *testing.T) {
 // A worker that breaks down or hangs costs its seed, which is named; the
 // campaign goes on with another worker.
 func TestLostWorkers(t *testing.T) {
+	testsize.Slow(t)
 	for _, c := range []struct {
 		trouble string
 		within  time.Duration

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"pestle/campaign/result"
+	"pestle/internal/testsize"
 	"pestle/internal/textfile/texttest"
 	"pestle/reports"
 )
@@ -57,6 +58,7 @@ func written(t *testing.T, seeds ...uint64) (dir, path string) {
 // Wherever the last line is torn, the whole lines before it stay and new ones
 // follow them.
 func TestTornLine(t *testing.T) {
+	testsize.Slow(t)
 	dir, path := written(t, 1, 2, 3)
 	whole, err := os.ReadFile(path)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"pestle/internal/testsize"
 	"pestle/systems"
 	"pestle/systems/target"
 )
@@ -21,6 +22,7 @@ const patience = 2 * time.Minute
 // exists.
 func start(t *testing.T, size int, settings map[string]string, flags ...string) (*System, []systems.Node) {
 	t.Helper()
+	testsize.Integration(t)
 	s := New(target.Target{Kind: "kafka", Nodes: size, Settings: settings, Flags: flags}.Complete())
 	if _, err := s.home(); errors.Is(err, systems.ErrMissing) {
 		t.Skip(err)

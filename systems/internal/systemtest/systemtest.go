@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"pestle/history/stream"
+	"pestle/internal/testsize"
 	"pestle/systems"
 	"pestle/workload"
 )
@@ -41,6 +42,7 @@ type site struct {
 // nodes. back is the effect that triggers the redelivery: FxRequeue, FxForget for a system
 // that has only leases, or FxFinish for a log, which does not redeliver.
 func Run(t *testing.T, system systems.System, nodes int, back workload.EffectKind) {
+	testsize.Integration(t)
 	s := &site{T: t, System: system, running: map[string]*exec.Cmd{}}
 	s.Dir = t.TempDir()
 	for number := 1; number <= nodes; number++ {
