@@ -64,7 +64,6 @@ step_test() {
 	need_go
 	need_programs gcc:build-essential ip:iproute2 nft:nftables git:git chromium:chromium
 	need_schema_checkers
-	need_docker_engine
 	if ! grep -qF 'go test ./...' README.md; then
 		echo 'README.md does not name "go test ./...", the command that this step runs' >&2
 		return 1
@@ -256,6 +255,17 @@ step_systems() {
 	run_targets {activemq,nats,beanstalkd}-{safe,unsafe}
 	run_targets kafka-safe # three Kafka brokers keep two cores busy
 	run_targets kafka-unsafe
+}
+
+step integration 'the Go tests that start containers or the installed third-party brokers'
+step_integration() {
+	need_root
+	need_go
+	need_docker_engine
+	export PESTLE_TEST_INTEGRATION=1
+	go test -timeout 20m ./campaign/conformance ./compose ./systems/...
+	go test -run 'TestRunOnRunningServer|TestScripts/^docker$' ./cmd/pestle
+	unset PESTLE_TEST_INTEGRATION
 }
 
 step leftovers 'the steps left no process, container, network, volume or image behind'

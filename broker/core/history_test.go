@@ -12,6 +12,7 @@ import (
 	"pestle/broker/nsq"
 	"pestle/broker/step"
 	"pestle/history/random"
+	"pestle/internal/testsize"
 )
 
 // action is one randomly drawn test step. The meaning of a and b depends on kind.
@@ -495,6 +496,7 @@ func play(t testing.TB, cfg step.Config, actions []action) (uint64, int) {
 //   - a message whose FIN is in the ledger is never delivered again;
 //   - the same events produce byte-identical effects.
 func TestRandomActionsOnOneNode(t *testing.T) {
+	testsize.Slow(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		cfg := step.Config{
 			FileSize:   rapid.SampledFrom([]int64{1 << 10, 2 << 10, 8 << 10}).Draw(rt, "file size"),

@@ -16,6 +16,7 @@ import (
 	"pestle/broker/nsq"
 	"pestle/broker/step"
 	"pestle/history/random"
+	"pestle/internal/testsize"
 )
 
 // network drops, duplicates, delays and reorders the frames between nodes.
@@ -396,6 +397,7 @@ func (o *faultyCluster) bodiesAt(id uint64) (bodies []string) {
 //   - no leader's log time runs fast;
 //   - all nodes reach the same state.
 func TestRandomFaultsInACluster(t *testing.T) {
+	testsize.Slow(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		cfg := step.Config{
 			FileSize:   rapid.SampledFrom([]int64{4 << 10, 16 << 10}).Draw(rt, "file size"),

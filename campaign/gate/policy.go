@@ -106,7 +106,7 @@ func Keys() form.Table {
 		{Path: "allowed[].scenario", Shape: form.Slug, Required: true, About: "the scenario that it is allowed in"},
 		{Path: "allowed[].owner", Shape: form.Text, Hi: 100, Required: true, About: "who will fix it"},
 		{Path: "allowed[].reason", Shape: form.Text, Hi: 2000, Required: true, About: "why it may wait"},
-		{Path: "allowed[].until", Shape: form.Text, Hi: 10, Required: true, About: "the last day, such as 2027-01-31, or fixed: until it is no longer met"},
+		{Path: "allowed[].until", Shape: form.Text, Hi: 100, Required: true, About: "the last day, such as 2027-01-31, or fixed: until it is no longer met"},
 		{Path: "allowed[].one_in", Shape: form.Number, Lo: 1, Hi: million, Default: "1", About: "it is met once in so many runs: when it is met clearly more often, or no longer, the gate is red"},
 	}
 }

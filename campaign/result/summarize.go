@@ -333,7 +333,7 @@ func bound(runs Outcomes) Bound {
 	case runs.Failed > 0:
 		return Bound{Text: fmt.Sprintf("%d of %d judged runs failed: see the findings for their rates", runs.Failed, runs.judged())}
 	case n < 3:
-		return Bound{Runs: n, Text: fmt.Sprintf("%d passing runs are too few to bound the rate of failures", n)}
+		return Bound{Runs: n, Text: fmt.Sprintf("too few passing runs (%d) to bound the rate of failures", n)}
 	default:
 		return Bound{
 			Runs: n, PerMillion: (3*rate.Million + n - 1) / n,

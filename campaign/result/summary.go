@@ -57,9 +57,11 @@ func headline(b *strings.Builder, c Campaign, color bool) {
 	ended := map[Ended]string{
 		EndedDone: "all of them", EndedBudget: "the time was up", EndedFinding: "stopped at the first failure", EndedInterrupted: "interrupted",
 	}[c.Ended]
-	fmt.Fprintf(b, "%s of %s (%s), %s a minute with %s\n",
-		page.Counted(c.Runs.Done, "run"), page.Number(int64(c.Seeds)*int64(len(c.Scenarios))), ended,
-		page.Number(c.Throughput.PerMinute), page.Counted(int64(c.Throughput.Workers), "worker"))
+	fmt.Fprintf(b, "%s of %s (%s)", page.Counted(c.Runs.Done, "run"), page.Number(int64(c.Seeds)*int64(len(c.Scenarios))), ended)
+	if c.Throughput.PerMinute > 0 { // a merge runs nothing, so it has no rate
+		fmt.Fprintf(b, ", %s a minute with %s", page.Number(c.Throughput.PerMinute), page.Counted(int64(c.Throughput.Workers), "worker"))
+	}
+	b.WriteString("\n")
 	b.WriteString(c.FaultSummary.Text())
 }
 

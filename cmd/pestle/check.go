@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -54,13 +53,15 @@ type checkLine struct {
 func checkPath(cmd *cobra.Command, path string, asJSON bool) error {
 	found, err := campaign.Inspect(path)
 	line := checkLine{VerdictFile: found.File, Warnings: found.Warnings}
+	problem := found.Invalid
 	if err != nil {
+		problem = err
 		line.VerdictFile = reports.NewVerdictFile(reports.Run{}, checker.Verdict{}, reports.NewTally(scenarios.Plan{}))
 		line.Status = unreadableInput
 	}
 	end := ended(found.Outcome)
 	summary := summaryOut(cmd, asJSON)
-	if problem := cmp.Or(err, found.Invalid); problem != nil {
+	if problem != nil {
 		failure := badInput(path, problem)
 		line.ExitCode, line.Reason, line.InvalidInput, end = failure.Code, failure.Error(), true, failure
 	} else if err := reports.Summary(summary, found.Dir, found.Run, found.Verdict, isTerminal(summary)); err != nil {
