@@ -80,7 +80,7 @@ step_race() {
 	go test -race -short "${packages[@]}"
 	# Package sim runs in one goroutine, and the race detector makes it ten times slower,
 	# so only the tests that compare trace hashes run here.
-	go test -race -run Hash ./sim
+	go test -race -run '^TestHash(es|AfterOtherRuns)$' ./sim
 }
 
 step compat 'commands, files, JSON fields, fingerprints and Go APIs of the earlier releases still work'

@@ -8,6 +8,7 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/internal/testsize"
 	"pestle/scenarios"
 	"pestle/sim"
 )
@@ -51,6 +52,7 @@ func requireNoViolations(t *testing.T, verdict checker.Verdict) {
 // In a cluster without faults, every broker has all the data, nothing fails, and the same
 // plan gives the same run.
 func TestCluster(t *testing.T) {
+	testsize.Slow(t)
 	for _, nodes := range []int{3, 5} {
 		p := cluster(t, 1, nodes, func(int) faults.Fault { return example(faults.Kill) })
 		p.Faults = nil
@@ -72,6 +74,7 @@ func TestCluster(t *testing.T) {
 // A cluster survives every kind of fault on one broker, whether leader or follower. For
 // each class of fault, a repeated run is identical.
 func TestEveryKindInACluster(t *testing.T) {
+	testsize.Slow(t)
 	repeated := map[faults.Class]bool{}
 	for _, spec := range faults.Kinds() {
 		if !spec.In("sim") || !slices.Contains(spec.Roles, faults.Broker) {
@@ -200,6 +203,7 @@ func TestWipe(t *testing.T) {
 // A frame corrupted by a bit flip is detected and harmless. A duplicated frame is harmless
 // too.
 func TestCorruptAndDuplicateFrames(t *testing.T) {
+	testsize.Slow(t)
 	for kind, noticed := range map[faults.Kind]func(lines []string) bool{
 		faults.Corrupt: func(lines []string) bool {
 			return slices.ContainsFunc(lines, func(l string) bool { return strings.HasSuffix(l, "its checksum is wrong") })

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"pestle/faults"
+	"pestle/internal/testsize"
 	"pestle/sim"
 )
 
@@ -22,6 +23,7 @@ const swarm = "../scenarios/swarm.yaml"
 // TestHashes prints the scenario, seed, event count and hash of each run if hashesVariable
 // is set.
 func TestHashes(t *testing.T) {
+	testsize.Slow(t)
 	for _, path := range []string{firstLight, swarm} {
 		for seed := uint64(1); seed <= 3; seed++ {
 			result, err := sim.Run(sim.Options{Plan: plan(t, path, seed)})
@@ -38,6 +40,7 @@ func TestHashes(t *testing.T) {
 // The same plans give the same hashes in a separate process, regardless of Go runtime
 // settings.
 func TestHashIsEverywhereTheSame(t *testing.T) {
+	testsize.Slow(t)
 	hashes := func(environment ...string) string {
 		cmd := exec.Command(os.Args[0], "-test.run=^TestHashes$", "-test.count=1")
 		cmd.Env = append(append(os.Environ(), hashesVariable+"=1"), environment...)
@@ -69,6 +72,7 @@ func TestHashIsEverywhereTheSame(t *testing.T) {
 // A run's hash depends neither on earlier runs in the same process nor on whether it has an
 // observer.
 func TestHashAfterOtherRuns(t *testing.T) {
+	testsize.Slow(t)
 	p := withFaults(t, 1, func(int) faults.Fault { return example(faults.PowerLoss) })
 	first, _, err := runAndCheck(p, sim.Options{})
 	if err != nil {
@@ -93,6 +97,7 @@ func TestHashAfterOtherRuns(t *testing.T) {
 }
 
 func TestBisect(t *testing.T) {
+	testsize.Slow(t)
 	at := func(delay int64) sim.Options {
 		p := withFaults(t, 1, func(int) faults.Fault { return example(faults.Kill) })
 		p.Faults[1].Anchor.At += delay

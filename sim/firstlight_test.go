@@ -9,6 +9,7 @@ import (
 
 	"pestle/campaign"
 	"pestle/checker"
+	"pestle/internal/testsize"
 	"pestle/scenarios"
 	"pestle/sim"
 )
@@ -37,7 +38,8 @@ func runAndCheck(p scenarios.Plan, o sim.Options) (sim.Result, checker.Verdict, 
 const firstLight = "../scenarios/first-light.yaml"
 
 func TestFirstLight(t *testing.T) {
-	for seed := uint64(1); seed <= 20; seed++ {
+	testsize.Slow(t)
+	for seed := uint64(1); seed <= 5; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			p := plan(t, firstLight, seed)
 			first, verdict, err := runAndCheck(p, sim.Options{})

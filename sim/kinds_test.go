@@ -7,6 +7,7 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/internal/testsize"
 	"pestle/scenarios"
 	"pestle/sim"
 )
@@ -75,6 +76,7 @@ func withFaults(t testing.TB, seed uint64, make func(i int) faults.Fault) scenar
 // A single broker survives every kind of fault except media faults. Even under those, it
 // must not deliver corrupted messages.
 func TestEveryKind(t *testing.T) {
+	testsize.Slow(t)
 	for _, spec := range faults.Kinds() {
 		if !spec.In("sim") || spec.Cluster {
 			continue

@@ -5,6 +5,7 @@ import (
 
 	"pestle/broker/step"
 	"pestle/faults"
+	"pestle/internal/testsize"
 	"pestle/sim"
 )
 
@@ -24,6 +25,7 @@ func TestPointsHaveOneTable(t *testing.T) {
 // A fault anchored to a code point starts when the point has been reached the specified
 // number of times.
 func TestFaultsWaitForPoints(t *testing.T) {
+	testsize.Slow(t)
 	for _, point := range []string{"journal-sync", "ack", "ledger-written", "file-rotated"} {
 		t.Run(point, func(t *testing.T) {
 			p := withFaults(t, 1, func(int) faults.Fault {

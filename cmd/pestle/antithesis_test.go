@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"pestle/checker"
+	"pestle/internal/testsize"
 	"pestle/reports"
 )
 
@@ -112,6 +113,7 @@ func (l *timeline) until(what, text string) {
 // The broker keeps its promises while it and the drivers are killed: every
 // command ends with 0, and the verdict is a pass.
 func TestTheTestTemplate(t *testing.T) {
+	testsize.Slow(t)
 	l := newTimeline(t, "fsync")
 	l.run("first_topic")
 	drivers := []*exec.Cmd{
@@ -147,6 +149,7 @@ func TestTheTestTemplate(t *testing.T) {
 
 // A broker that acknowledges before the disk is found out by the last command.
 func TestTheTestTemplateFindsALoss(t *testing.T) {
+	testsize.Slow(t)
 	l := newTimeline(t, "memory")
 	l.run("first_topic")
 	producing := l.start("parallel_driver_produce")
@@ -168,6 +171,7 @@ func TestTheTestTemplateFindsALoss(t *testing.T) {
 // With no broker there, drivers have nothing to say: only the end of the test
 // wants one.
 func TestTheTestTemplateWithoutABroker(t *testing.T) {
+	testsize.Slow(t)
 	l := newTimeline(t, "fsync")
 	l.run("first_topic")
 	l.end(l.broker)
@@ -232,6 +236,7 @@ properties: [no-data-corruption, no-phantom-messages, no-data-loss]
 // A real run keeps quiet when one of its processes asks: no fault of the plan
 // begins, and it passes all the same.
 func TestStopFaultsInARun(t *testing.T) {
+	testsize.Slow(t)
 	dir, scenario := filepath.Join(t.TempDir(), "run"), filepath.Join(t.TempDir(), "kills.yaml")
 	if err := os.WriteFile(scenario, []byte(someKills), 0o600); err != nil {
 		t.Fatal(err)

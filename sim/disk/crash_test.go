@@ -10,6 +10,7 @@ import (
 
 	"pestle/faults/disk/lot"
 	"pestle/history/random"
+	"pestle/internal/testsize"
 )
 
 // steps are the operations from which the test sequences are built. Creating or removing a
@@ -116,6 +117,7 @@ func (m *naive) content() string {
 // TestPowerLoss checks, for every sequence of up to three steps, that a power loss leaves a
 // state that the reference model allows.
 func TestPowerLoss(t *testing.T) {
+	testsize.Slow(t)
 	played := 0
 	for i := range len(steps) * len(steps) * len(steps) {
 		sequence := []int{i % len(steps), i / len(steps) % len(steps), i / len(steps) / len(steps)}
