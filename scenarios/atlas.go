@@ -10,22 +10,21 @@ import (
 	"pestle/faults"
 )
 
-// atlasAllows refuses what the target cannot survive, where surviving it is
-// required: that more brokers lose what they held than others can make up for,
-// over the whole run.
-func (s Scenario) atlasAllows(f faultLine, spec faults.Spec) error {
+// checkDataLoss rejects a fault line if, over the whole run, more brokers could lose their
+// data than the cluster tolerates. A scenario that requires only no-data-corruption is
+// exempt.
+func (s Scenario) checkDataLoss(f faultLine, spec faults.Spec) error {
 	if !spec.Loses() || onlyCorruption(s.properties) {
 		return nil
 	}
-	lost, brokers := s.lost(), s.Target.Size()
+	lost, brokers := s.maxBrokersLosingData(), s.Target.Size()
 	if lost <= faults.Expendable(brokers) {
 		return nil
 	}
 	return s.contradiction(f.path+".kind", "is %s, and %s: require properties: [%s], which a clean refusal meets, or leave the line out", f.kind, tooManyLost(lost, brokers), checker.NoDataCorruption)
 }
 
-// onlyCorruption tells whether no more is required than that nothing is
-// delivered corrupted.
+// onlyCorruption reports whether no-data-corruption is the only required property.
 func onlyCorruption(properties []string) bool {
 	return !slices.ContainsFunc(properties, func(p string) bool { return p != checker.NoDataCorruption })
 }
@@ -37,11 +36,11 @@ func tooManyLost(lost, brokers int) string {
 	return fmt.Sprintf("%d of %d brokers may lose what they held: more than %d, and what a majority loses is lost", lost, brokers, faults.Expendable(brokers))
 }
 
-// lost is how many brokers lose what they held, at most: those that the lines
-// name, one more for each time of a line with a selector, and at least one where
-// a broker is drawn.
-func (s Scenario) lost() int {
-	named, selected, drawn := s.losing()
+// maxBrokersLosingData returns how many brokers can lose their data in one run. It counts
+// each named broker, each occurrence of a line with a selector, and one drawn broker if no
+// line names a broker.
+func (s Scenario) maxBrokersLosingData() int {
+	named, selected, drawn := s.dataLossTargets()
 	n := len(named) + selected
 	if drawn && n == selected {
 		n++
@@ -49,9 +48,10 @@ func (s Scenario) lost() int {
 	return n
 }
 
-// losing looks through the lines whose faults lose what a broker held: brokers
-// they name, how often they hit a selector, and whether one draws its broker.
-func (s Scenario) losing() (named []string, selected int, drawn bool) {
+// dataLossTargets examines the fault lines that destroy a broker's data. It returns the
+// brokers that they name, how many times they can hit a selector such as leader, and
+// whether any line picks a broker at random.
+func (s Scenario) dataLossTargets() (named []string, selected int, drawn bool) {
 	for _, f := range s.faults {
 		if spec, _ := faults.Find(faults.Kind(f.kind)); !spec.Loses() {
 			continue
@@ -66,23 +66,23 @@ func (s Scenario) losing() (named []string, selected int, drawn bool) {
 				named = append(named, target)
 			}
 			if faults.IsSelector(target) {
-				break // the others are further words for one
+				break // count the line once: each occurrence hits only one of its selectors
 			}
 		}
 	}
 	return named, selected, drawn
 }
 
-// targets lists whom a fault of the line can hit. Lines that draw a broker that
-// loses what it held all draw from the same few, so that over the whole run no
-// more lose it than others can make up for.
+// targets returns the processes that a fault of the line can hit. All lines that destroy
+// the data of a random broker draw from the same minority, so that the run never loses more
+// copies than the cluster tolerates.
 func (s Scenario) targets(seed uint64, f faultLine) []string {
 	all := s.candidates(f.target)
 	spec, _ := faults.Find(faults.Kind(f.kind))
 	if f.target != anyBroker || !spec.Loses() || onlyCorruption(s.properties) {
 		return all
 	}
-	named, selected, _ := s.losing()
+	named, selected, _ := s.dataLossTargets()
 	others := without(all, named...)
 	shuffle(stream(seed, []string{"target"}, "losing"), others)
 	few := append(named, others...)[:faults.Expendable(len(all))-selected]

@@ -12,7 +12,7 @@ import (
 	"pestle/systems/target"
 )
 
-// bind makes the scenario of the checked values.
+// bind builds a Scenario from the validated values of a scenario file.
 func bind(v form.Values) Scenario {
 	s := Scenario{
 		Name:    v.Text("name"),
@@ -30,12 +30,12 @@ func bind(v form.Values) Scenario {
 			HTTP:       v.Text("target.http"),
 		},
 		nodes:      []int64{1},
-		properties: v.List("properties", usualProperties(v)),
+		properties: v.List("properties", defaultProperties(v)),
 		claims:     v.List("claims", nil),
 		file:       v,
 	}
 	s.settings = settingsOf(v)
-	s = s.set(func(string) int64 { return 0 })
+	s = s.withSettings(func(string) int64 { return 0 })
 	for i := range v.Count("target.running") {
 		at := "target.running." + strconv.Itoa(i) + "."
 		s.Target.Running = append(s.Target.Running, target.Node{
@@ -58,7 +58,7 @@ func bind(v form.Values) Scenario {
 		s.phases.Recovery = min(8*second, v.Number("phases.quiet.for")*2/3)
 	}
 	s.phases.Quiet = windows(v.Number("phases.quiet.every"), v.Number("phases.quiet.for"), s.phases.Chaos)
-	if s.Target.Address != "" && s.isDefault("faults") { // such a broker gets no faults
+	if s.Target.Address != "" && s.isDefault("faults") { // a broker at target.address gets no faults
 		return s.withWorlds()
 	}
 	for i := range v.Count("faults") {
@@ -67,7 +67,7 @@ func bind(v form.Values) Scenario {
 	return s.withWorlds()
 }
 
-// settingsOf returns what the file lets the target's settings be.
+// settingsOf returns the values that the file allows for each setting of the target.
 func settingsOf(v form.Values) map[string][]string {
 	all := map[string][]string{}
 	for _, k := range v.Keys.Children("target.settings") {
@@ -83,10 +83,10 @@ func settingsOf(v form.Values) map[string][]string {
 	return all
 }
 
-// usualProperties are the core seven, without what nobody could see: the order of
-// messages where several consumers share each channel, and progress of consumers
-// where no message waits for them but by order, or they come after chaos.
-func usualProperties(v form.Values) []string {
+// defaultProperties returns the seven core properties, except those that the workload
+// cannot check. It omits message-ordering if every channel has several consumers, and
+// consumer-progress if every message is deferred or consumers start after chaos.
+func defaultProperties(v form.Values) []string {
 	ordered := false
 	for i := range v.Count("workload.channels") {
 		ordered = ordered || v.Number("workload.channels."+strconv.Itoa(i)+".consumers") == 1
@@ -96,10 +96,10 @@ func usualProperties(v form.Values) []string {
 	})
 }
 
-// defersAll tells whether every message is deferred.
+// defersAll reports whether every message is deferred.
 func defersAll(v form.Values) bool { return v.Span("workload.defer.share").Lo == 1000 }
 
-// atLeast and atMost choose the ends of every range.
+// atLeast and atMost return choosers that pick the low and the high end of every range.
 func atLeast(...string) chooser {
 	return func(form.Key) func(form.Span) int64 { return func(s form.Span) int64 { return s.Lo } }
 }
@@ -107,7 +107,7 @@ func atMost(...string) chooser {
 	return func(form.Key) func(form.Span) int64 { return func(s form.Span) int64 { return s.Hi } }
 }
 
-// windows returns the quiet windows that fit into the chaos whole.
+// windows returns the quiet windows that fit entirely within the chaos phase.
 func windows(every, length, chaos int64) []Quiet {
 	var out []Quiet
 	for from := every; from+length <= chaos; from += every {

@@ -11,22 +11,21 @@ import (
 	"io"
 )
 
-// MaxPlan is the largest plan that is read, in bytes.
+// MaxPlan is the maximum size of a plan file, in bytes.
 const MaxPlan = 16 << 20
 
-// Canonical returns the plan's one representation in bytes: JSON on one line,
-// keys sorted, integers only, nothing escaped that need not be, a newline at
-// the end. Equal plans have equal bytes.
+// Canonical returns the canonical encoding of the plan: JSON on one line, with sorted keys,
+// integers only, minimal escaping and a final newline. Equal plans have equal encodings.
 func (p Plan) Canonical() []byte {
 	if p.Target.Address != "" {
-		p.Target.Running = nil // it repeats the address; ParsePlan restores it
+		p.Target.Running = nil // Running only repeats the address; ParsePlan restores it
 	}
 	p.Phases.Quiet = orEmpty(p.Phases.Quiet)
 	p.Faults = orEmpty(p.Faults)
 	p.Properties = orEmpty(p.Properties)
 	p.Claims = orEmpty(p.Claims)
-	// A struct is written in the order of its fields, a map in the order of its
-	// keys: going through a map sorts the keys on every level.
+	// encoding/json writes structs in field order and maps in key order, so a round trip
+	// through a map sorts the keys at every level.
 	typed, err := json.Marshal(p)
 	if err != nil {
 		panic(fmt.Sprintf("scenarios: encode plan: %v", err)) // integers, strings and lists: cannot fail
@@ -46,7 +45,7 @@ func (p Plan) Canonical() []byte {
 	return out.Bytes()
 }
 
-// orEmpty makes a missing list an empty one: they are the same plan.
+// orEmpty replaces a nil list with an empty one, so that both encode the same way.
 func orEmpty[T any](list []T) []T {
 	if list == nil {
 		return []T{}
@@ -54,18 +53,18 @@ func orEmpty[T any](list []T) []T {
 	return list
 }
 
-// Hash names the plan: SHA-256 of its canonical bytes in hex, which is what
-// sha256sum prints for plan.json. What Apart has changed does not count.
+// Hash returns the hex SHA-256 of the plan's canonical encoding, as sha256sum prints it for
+// plan.json. It ignores the topic suffix that Apart adds.
 func (p Plan) Hash() string {
-	sum := sha256.Sum256(p.together().Canonical())
+	sum := sha256.Sum256(p.withoutRunSuffix().Canonical())
 	return hex.EncodeToString(sum[:])
 }
 
-// ShortHash is the first 16 digits of Hash, for people.
+// ShortHash returns the first 16 digits of Hash, for display.
 func (p Plan) ShortHash() string { return p.Hash()[:16] }
 
-// ParsePlan reads a plan and checks every bound; whitespace and the order of
-// keys are free. The error says what is wrong; the caller adds the file.
+// ParsePlan decodes and validates a plan. Whitespace and key order do not matter. Errors do
+// not name the file; the caller adds it.
 func ParsePlan(data []byte) (Plan, error) {
 	if len(data) > MaxPlan {
 		return Plan{}, fmt.Errorf("plan of %d bytes; the largest is %d", len(data), MaxPlan)

@@ -8,16 +8,16 @@ import (
 	"pestle/faults"
 )
 
-// Process is one process of a run over all its incarnations.
+// Process identifies one process of a run, across all its restarts.
 type Process struct {
 	Name   string
 	Role   faults.Role
-	Number int  // of a broker, from 1: its node id
-	Spare  bool // a broker that is to replace another one
+	Number int  // Node ID of a broker, from 1; 0 for clients.
+	Spare  bool // Whether this is a spare broker, which replaces another one.
 }
 
-// Cast lists the processes of a plan: the brokers in the order of their numbers,
-// those that replace others last, then the consumers and the producers.
+// Cast lists the processes of a plan: the brokers by number, with the spares last, then the
+// consumers, then the producers.
 func Cast(plan Plan) []Process {
 	var list []Process
 	size := plan.Target.Size()
@@ -39,14 +39,14 @@ func Cast(plan Plan) []Process {
 	return list
 }
 
-// BrokerName is the name of the broker with a number, from 1.
+// BrokerName returns the name of broker n, counting from 1.
 func BrokerName(n int) string { return string(faults.Broker) + "-" + strconv.Itoa(n) }
 
-// Harness is the source of the harness's own history lines.
+// Harness is the source name of the history events that the harness itself records.
 const Harness = "harness"
 
-// Streams names the history streams of a run: the harness's own, and one of
-// each workload process.
+// Streams returns the names of a run's history streams: one for the harness, and one for
+// each producer and consumer.
 func Streams(plan Plan) []string {
 	names := []string{Harness}
 	for _, p := range Cast(plan) {

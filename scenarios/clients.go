@@ -8,8 +8,8 @@ import (
 	"pestle/workload"
 )
 
-// Client returns what the producer or consumer of a name does; an error says
-// that the plan has none.
+// Client returns the configuration of the named producer or consumer, or an error if the
+// plan has no such client.
 func (p Plan) Client(name string) (workload.Config, error) {
 	w := p.Workload
 	for _, producer := range w.Producers {

@@ -12,31 +12,31 @@ import (
 	"pestle/systems/target"
 )
 
-// consistent returns the first contradiction between keys that are each fine,
-// or nil.
-func (s Scenario) consistent() error {
+// checkConsistency returns an error for the first contradiction between keys that are each
+// valid on their own.
+func (s Scenario) checkConsistency() error {
 	return firstError(
-		s.targetFits(),
-		s.workloadFits(),
-		s.phasesFit(),
-		s.judgementFits(),
-		s.faultsFitEveryNumber(),
-		s.worldsFit(),
+		s.checkTarget(),
+		s.checkWorkload(),
+		s.checkPhases(),
+		s.checkRequirements(),
+		s.checkFaultsForAllSizes(),
+		s.checkWorlds(),
 	)
 }
 
-// gives tells whether the file has a key.
-func (s Scenario) gives(path string) bool {
+// hasKey reports whether the scenario file contains the key.
+func (s Scenario) hasKey(path string) bool {
 	_, given := s.file.Where[path]
 	return given
 }
 
-func (s Scenario) targetFits() error {
-	if s.gives("target.address") && s.gives("target.running") {
+func (s Scenario) checkTarget() error {
+	if s.hasKey("target.address") && s.hasKey("target.running") {
 		return s.contradiction("target.address", "cannot be with target.running; list every broker there")
 	}
 	for _, t := range s.variants() {
-		if s.gives("target.knobs") {
+		if s.hasKey("target.knobs") {
 			t.Knobs = &Knobs{}
 		}
 		if key, why := t.Contradiction(); key != "" {
@@ -49,17 +49,18 @@ func (s Scenario) targetFits() error {
 	return s.workloadSupported()
 }
 
-// choices is how long the longest list of a setting is, 1 without any.
+// choices returns the largest number of values listed for any target setting, and at least
+// 1.
 func (s Scenario) choices() int64 {
 	most := 1
-	//det:orderfree the longest is the longest
+	//det:orderfree a maximum does not depend on the order
 	for _, list := range s.settings {
 		most = max(most, len(list))
 	}
 	return int64(most)
 }
 
-func (s Scenario) workloadFits() error {
+func (s Scenario) checkWorkload() error {
 	w := s.most
 	var names []string
 	for i := range s.file.Count("workload.channels") {
@@ -79,22 +80,23 @@ func (s Scenario) workloadFits() error {
 	if can := s.acksWithin(p.WarmUpWithin, rate.Lo); p.WarmUpAcks > can {
 		return s.contradiction("phases.warm_up.acks", "is %d, but %d producers at %d/s send only %d messages in %s", p.WarmUpAcks, len(w.Producers), rate.Lo, can, form.FormatDuration(p.WarmUpWithin))
 	}
-	need := resolving(w.Tries, w.Timeout, w.Backoff)
+	need := maxSendTime(w.Tries, w.Timeout, w.Backoff)
 	if p.DrainWithin < need {
 		return s.contradiction("phases.drain", "is %s, but a producer may need %s to resolve its open sends (tries, timeout and backoff of workload.send)", form.FormatDuration(p.DrainWithin), form.FormatDuration(need))
 	}
-	if need += w.holding(); p.DrainWithin < need {
+	if need += w.maxMessageDelay(); p.DrainWithin < need {
 		return s.contradiction("phases.drain", "is %s, but the last messages may need %s: to be sent, and then to wait until their deferral, requeue_delay or, when forgotten, msg_timeout is over", form.FormatDuration(p.DrainWithin), form.FormatDuration(need))
 	}
 	if w.Client != "" && w.Client != target.OverHTTP && slices.ContainsFunc(features(), func(f feature) bool { return !s.switchedOff("features." + f.name) }) {
 		return s.contradiction("features", "cannot be with workload.client: %s, which does what it always does", w.Client)
 	}
-	return firstError(s.holdingBackFits(), s.consumersKeepUp())
+	return firstError(s.checkMessageDelays(), s.consumersKeepUp())
 }
 
-// consumersKeepUp finds a channel whose consumers work for so long that they leave
-// messages over, so that nothing could be said of the drain. In doubt they keep up: a
-// quarter of the messages do not count, for faults hold producers up, and an ack takes 10 ms.
+// consumersKeepUp rejects a channel whose consumers are too slow to finish all messages
+// before the drain ends, which would make the run inconclusive. The estimate is lenient: it
+// discounts a quarter of the messages, because faults delay producers, and assumes that an
+// ack takes 10 ms.
 func (s Scenario) consumersKeepUp() error {
 	rate := min(s.file.Span("workload.producers.rate").Lo, 100*s.file.Span("workload.producers.pending").Lo)
 	sent := s.acksWithin(s.phases.Chaos, rate)
@@ -104,8 +106,8 @@ func (s Scenario) consumersKeepUp() error {
 		if work == 0 {
 			continue
 		}
-		// On average a message takes half of the longest time.
-		// One that takes longer than the lease is for nothing.
+		// On average a message takes half the maximum work time. Work that outlasts the
+		// lease is wasted.
 		lease := s.file.Span("workload.msg_timeout").Lo
 		done := min(lease, work) * 1000 / work * ((s.phases.Chaos + s.phases.DrainWithin) * 2 / work * s.file.Number(at+".consumers") * s.file.Span(at+".in_flight").Hi) / 1000
 		if done < sent*3/4 {
@@ -115,9 +117,9 @@ func (s Scenario) consumersKeepUp() error {
 	return nil
 }
 
-// holdingBackFits looks at what keeps messages from being done: deferrals and
-// consumers that forget.
-func (s Scenario) holdingBackFits() error {
+// checkMessageDelays checks the keys that delay the completion of messages: deferred
+// publishes, and deliveries that consumers never answer.
+func (s Scenario) checkMessageDelays() error {
 	if by := s.file.Span("workload.defer.by"); by.Lo%millisecond != 0 || by.Hi%millisecond != 0 {
 		return s.contradiction("workload.defer.by", "is not in whole milliseconds, which is what NSQ counts in")
 	}
@@ -131,14 +133,15 @@ func (s Scenario) holdingBackFits() error {
 	return nil
 }
 
-// holdsBack tells whether the target is asked to hold any message back.
-func (s Scenario) holdsBack() bool {
+// delaysMessages reports whether the workload defers any publish or requeues with a delay.
+func (s Scenario) delaysMessages() bool {
 	return slices.ContainsFunc(s.most.Producers, func(p Producer) bool { return p.DeferPermille > 0 }) ||
 		slices.ContainsFunc(s.most.Consumers, func(c Consumer) bool { return c.RequeuePermille > 0 && c.RequeueDelay >= millisecond })
 }
 
-// holdBackAdvice names the ways to hold messages back that the target supports.
-func (s Scenario) holdBackAdvice() string {
+// delayAdvice returns advice that lists the ways of delaying messages that the target
+// supports.
+func (s Scenario) delayAdvice() string {
 	var ways []string
 	if s.supports(target.Defer) {
 		ways = append(ways, "workload.defer")
@@ -152,15 +155,15 @@ func (s Scenario) holdBackAdvice() string {
 	return "set " + strings.Join(ways, ", or ")
 }
 
-// acksWithin is how many messages are sent in a stretch of time at most, if
-// each producer sends that many in a second.
+// acksWithin returns how many messages all producers can send in length ns, if each sends
+// rate messages per second.
 func (s Scenario) acksWithin(length, rate int64) int64 {
 	return int64(len(s.most.Producers)) * rate * (length / millisecond) / 1000
 }
 
-// resolving is how long the outcome of a message can stay open at most; beyond
-// an hour the exact length does not matter.
-func resolving(tries int, timeout, backoff int64) int64 {
+// maxSendTime returns the longest time that sending one message can take, including all
+// retries and backoffs. It stops adding once the total exceeds an hour.
+func maxSendTime(tries int, timeout, backoff int64) int64 {
 	total := timeout
 	for range tries - 1 {
 		total += timeout + backoff
@@ -172,7 +175,7 @@ func resolving(tries int, timeout, backoff int64) int64 {
 	return total
 }
 
-func (s Scenario) phasesFit() error {
+func (s Scenario) checkPhases() error {
 	every, length := s.file.Number("phases.quiet.every"), s.file.Number("phases.quiet.for")
 	if length >= every {
 		return s.contradiction("phases.quiet.for", "is %s, but a window begins every %s; make it shorter%s", form.FormatDuration(length), form.FormatDuration(every), s.defaultAdvice("phases.quiet.every", ", or set a longer phases.quiet.every, which has its default"))
@@ -184,16 +187,17 @@ func (s Scenario) phasesFit() error {
 	return nil
 }
 
-// judgementFits finds what is required but could not be judged or met.
-func (s Scenario) judgementFits() error {
-	if slices.Contains(s.properties, checker.NotEarly) && !s.holdsBack() {
-		return s.contradiction("properties", "contain not-early, but nothing is held back: %s", s.holdBackAdvice())
+// checkRequirements rejects required properties and claims that the scenario could never
+// check or satisfy.
+func (s Scenario) checkRequirements() error {
+	if slices.Contains(s.properties, checker.NotEarly) && !s.delaysMessages() {
+		return s.contradiction("properties", "contain not-early, but nothing is held back: %s", s.delayAdvice())
 	}
 	progress := slices.Contains(s.properties, checker.ProducerProgress) || slices.Contains(s.properties, checker.ConsumerProgress)
 	if progress && len(s.phases.Quiet) == 0 {
 		every, length := s.file.Number("phases.quiet.every"), s.file.Number("phases.quiet.for")
 		shorten := "phases.quiet.every"
-		if s.phases.Chaos <= 2*length { // every has to be longer than a window
+		if s.phases.Chaos <= 2*length { // phases.quiet.every must be longer than a window
 			shorten += " and phases.quiet.for"
 		}
 		return s.contradiction("phases.chaos", "is %s and ends before the first quiet window (%s to %s), where the progress properties are judged; make it longer, make %s shorter or leave those properties out",

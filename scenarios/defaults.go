@@ -23,10 +23,10 @@ func (s Scenario) fromCommandLine(path string) bool {
 	return strings.HasPrefix(s.file.Where[path], "--set ")
 }
 
-// written returns the path itself or the nearest mapping around it that the user wrote. The
-// empty path is the whole file.
-func (s Scenario) written(path string) string {
-	for path != "" && (!s.gives(path) || s.isDefault(path)) {
+// nearestWritten returns path if the user wrote that key, or else the nearest enclosing
+// mapping that the user wrote. The empty path means the whole file.
+func (s Scenario) nearestWritten(path string) string {
+	for path != "" && (!s.hasKey(path) || s.isDefault(path)) {
 		path = path[:max(0, strings.LastIndexByte(path, '.'))]
 	}
 	return path
@@ -35,14 +35,14 @@ func (s Scenario) written(path string) string {
 // contradiction returns an error about the key at path. If the user did not write the key,
 // the error is placed in the user's file and says how to override the default.
 func (s Scenario) contradiction(path, format string, args ...any) error {
-	return fmt.Errorf("%s: %s %s%s", s.file.Where[s.written(path)], path, fmt.Sprintf(format, args...), s.overrideAdvice(path))
+	return fmt.Errorf("%s: %s %s%s", s.file.Where[s.nearestWritten(path)], path, fmt.Sprintf(format, args...), s.overrideAdvice(path))
 }
 
 // overrideAdvice says that the value at a path is a default and how to override it. It
 // returns "" for a value that the user wrote, and for a missing key without a default.
 func (s Scenario) overrideAdvice(path string) string {
 	key, _ := s.file.Keys.At(form.Pattern(path))
-	if s.written(path) == path || !s.isDefault(path) && key.Default == "" {
+	if s.nearestWritten(path) == path || !s.isDefault(path) && key.Default == "" {
 		return ""
 	}
 	for _, list := range []string{"workload.channels", "faults"} {
@@ -53,10 +53,11 @@ func (s Scenario) overrideAdvice(path string) string {
 	return fmt.Sprintf(" (this value is a default; set it in the scenario, or use --set %s=VALUE)", path)
 }
 
-// defaultAdvice returns the advice if the scenario leaves a key at its default, else "". It
-// is for errors about one key whose other side the user never wrote.
+// defaultAdvice returns advice if the scenario leaves the key at its default, and ""
+// otherwise. It is for errors in which a key conflicts with a default that the user never
+// wrote.
 func (s Scenario) defaultAdvice(path, advice string) string {
-	if s.gives(path) {
+	if s.hasKey(path) {
 		return ""
 	}
 	return advice

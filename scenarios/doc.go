@@ -1,11 +1,10 @@
-// Package scenarios turns a scenario file and a seed into a plan: the fully
-// expanded run as data. Nothing that matters is drawn later.
+// Package scenarios turns a scenario file and a seed into a plan: a complete description of
+// a run, with every significant random choice already made.
 //
-// It owns the scenario's keys and their checks, the expansion, and the plan
-// with its canonical bytes and hash. It never starts anything and never looks
-// at a clock; the only files it touches are the scenario and plan.json, in
-// load.go. Everything else in it is pure: the same scenario and seed give the
-// same bytes on every machine.
+// The package defines the scenario keys and their validation, the expansion, and the plan
+// with its canonical encoding and hash. It starts no processes and reads no clock. Only
+// load.go touches files: the scenario and plan.json. The rest is pure, so the same scenario
+// and seed give the same bytes on every machine.
 //
 //	s, err := scenarios.Load("first-light", []string{"target.durability=memory"})
 //	if err != nil {
@@ -18,9 +17,8 @@
 //	fmt.Println(plan.ShortHash())
 //	err = scenarios.WritePlan("plan.json", plan)
 //
-// A scenario is YAML; its keys stand in keys.go, in schema.json for editors and
-// in docs/writing-a-scenario.md for people, all from one table. A plan is JSON
-// on one line:
+// A scenario is YAML. The table in keys.go defines its keys; schema.json and the key tables
+// in docs/writing-a-scenario.md are generated from it. A plan is JSON on one line:
 //
 //	{"claims":[…],"faults":[…],"phases":{…},"properties":[…],"scenario":"…",
 //	 "schema":1,"seed":…,"target":{…},"workload":{…}}

@@ -11,9 +11,9 @@ import (
 	"pestle/systems/target"
 )
 
-// draft makes a scenario that ships a first one of the reader's own: it gets the
-// name, says how to go on and what else the system can be, and each part tells
-// what it is.
+// draft turns a built-in scenario into a starter file for the user. It sets the name, and
+// adds comments on how to run the file, what each top-level key means, and which options
+// the system has.
 func draft(k target.Kind, name, source string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# A first scenario for %s: change it, and run it again.\n#\n", k.About)
@@ -26,7 +26,7 @@ func draft(k target.Kind, name, source string) string {
 		known, top := table.At(word)
 		switch {
 		case strings.HasPrefix(line, "# yaml-language-server:"):
-			continue // the schema lies beside the file that this one is made of
+			continue // the schema path is relative to the original file
 		case !isKey || !top || word == "about":
 		case word == "name":
 			line = "name: " + name
@@ -45,7 +45,8 @@ func draft(k target.Kind, name, source string) string {
 	return b.String()
 }
 
-// alternatives tells what else can be said of the target, and what never.
+// alternatives returns YAML comments that list the options of a system and the keys that it
+// does not support.
 func alternatives(k target.Kind) string {
 	var b strings.Builder
 	if len(k.Nodes) > 1 {

@@ -12,25 +12,25 @@ import (
 	"pestle/scenarios/form"
 )
 
-// occurrence is one fault on its way into the plan.
+// occurrence is one fault drawn from a fault line, while the plan is being built.
 type occurrence struct {
-	line   int      // index in Scenario.faults
-	nth    int      // of its line, from 0
-	of     int      // how many its line has
-	key    []string // of its draws
-	fault  faults.Fault
-	also   []faults.Fault // the same on other brokers at once
-	cause  *occurrence    // that it waits for
-	effect []*occurrence  // that wait for it
-	left   bool           // out of the plan: no place
+	line    int      // index in Scenario.faults
+	nth     int      // Index among the occurrences of the same line, from 0.
+	of      int      // Number of occurrences of the same line.
+	key     []string // Key of the occurrence's random streams.
+	fault   faults.Fault
+	also    []faults.Fault // Copies of the fault that hit other brokers at the same time.
+	cause   *occurrence    // Occurrence that triggers this one, or nil.
+	effect  []*occurrence  // Occurrences that this one triggers.
+	dropped bool           // Whether the fault was dropped because no time slot was free.
 }
 
-// faults lists the faults of an occurrence.
+// faults returns the occurrence's fault and its copies on other brokers.
 func (o *occurrence) faults() []faults.Fault {
 	return append([]faults.Fault{o.fault}, o.also...)
 }
 
-// allowAway lets so many brokers be away while the occurrence lasts.
+// allowAway sets how many brokers may be unavailable during the occurrence.
 func (o *occurrence) allowAway(brokers int) {
 	o.fault.Away = brokers
 	for i := range o.also {
@@ -38,23 +38,23 @@ func (o *occurrence) allowAway(brokers int) {
 	}
 }
 
-// draw draws everything about the faults but the times of those that are not
-// triggered. Lines that the seed leaves out are not there, nor what waits for
-// them.
+// draw makes every random choice about the faults, except the start times, which place
+// chooses. It skips the lines that the seed leaves out, and the lines that those would
+// trigger.
 func (s Scenario) draw(seed uint64) []*occurrence {
 	var all []*occurrence
-	for _, i := range s.present(seed) {
+	for _, i := range s.selectLines(seed) {
 		line, key := s.faults[i], s.drawKey(i)
 		times := between(stream(seed, key, "times"), line.times)
 		for nth := range int(times) {
 			o := &occurrence{line: i, nth: nth, of: int(times), key: slices.Concat(key, []string{strconv.Itoa(nth)})}
-			o.fault.Kind, o.fault.Maybe = faults.Kind(line.kind), s.leftToChance(line)
+			o.fault.Kind, o.fault.Maybe = faults.Kind(line.kind), s.isOptional(line)
 			o.fault.For = duration(stream(seed, o.key, "for"), line.length)
 			line.drawParameters(seed, o)
 			all = append(all, o)
 		}
 	}
-	// Targets and triggers come second: a line may wait for a later one.
+	// Targets and triggers need a second pass, because a line may wait for a later line.
 	for _, o := range all {
 		if after := s.faults[o.line].after; after != nil {
 			o.fault.Anchor.After = after.draw(seed, o.key)
@@ -77,7 +77,7 @@ func (s Scenario) draw(seed uint64) []*occurrence {
 		for _, held := range o.cause.faults() {
 			switch {
 			case !faults.Together(held.Kind, o.fault.Kind):
-				if others := without(targets, held.Target); len(others) > 0 { // else it is over by then
+				if others := without(targets, held.Target); len(others) > 0 { // with no other target, validation ensures that the cause is over by then
 					targets = others
 				}
 			case slices.Contains(targets, held.Target):
@@ -85,7 +85,7 @@ func (s Scenario) draw(seed uint64) []*occurrence {
 			}
 		}
 		s.drawTarget(seed, o, targets)
-		if s.faults[o.cause.line].target == allFollowers && o.fault.Away > 0 { // it is the last that was left
+		if s.faults[o.cause.line].target == allFollowers && o.fault.Away > 0 { // this fault takes down the last remaining broker
 			o.allowAway(s.Target.Size())
 			o.cause.allowAway(s.Target.Size())
 		}
@@ -93,13 +93,15 @@ func (s Scenario) draw(seed uint64) []*occurrence {
 	return all
 }
 
-// present lists the lines that the seed has and that can be: those without a chance, or that come last,
-// a few of the others, and those that wait for one of them.
-func (s Scenario) present(seed uint64) []int {
+// selectLines returns the indexes of the fault lines in this seed's plan: the unconditional
+// lines, the lines that pass their chance (limited by few.faults, unless they have when:
+// last), and the lines that those trigger. It skips lines that a running cluster cannot
+// support.
+func (s Scenario) selectLines(seed uint64) []int {
 	var sure, maybe, waiting []int
 	for i, line := range s.faults {
 		switch {
-		case !stream(seed, s.drawKey(i), "chance").Permille(line.chance), s.runningAllows(line) != "":
+		case !stream(seed, s.drawKey(i), "chance").Permille(line.chance), s.externalLineRefusal(line) != "":
 		case line.after != nil && line.after.fault != "":
 			waiting = append(waiting, i)
 		case line.chance < 1000 && !line.last:
@@ -108,19 +110,19 @@ func (s Scenario) present(seed uint64) []int {
 			sure = append(sure, i)
 		}
 	}
-	on := append(sure, atMostOf(s, seed, "faults", maybe, s.drawKey)...)
+	on := append(sure, limitByFew(s, seed, "faults", maybe, s.drawKey)...)
 	for _, i := range waiting {
 		if slices.ContainsFunc(on, func(j int) bool { return s.faults[j].name == s.faults[i].after.fault }) {
-			on = append(on, i) // which nothing waits for: chains are not allowed
+			on = append(on, i) // one pass is enough: triggers cannot be chained
 		}
 	}
 	slices.Sort(on)
 	return on
 }
 
-// leftToChance tells whether some seeds do not have the line: it has a chance,
-// or what it waits for has one.
-func (s Scenario) leftToChance(line faultLine) bool {
+// isOptional reports whether some seeds omit the line, because the line or its trigger has
+// a chance below 100%.
+func (s Scenario) isOptional(line faultLine) bool {
 	if line.chance < 1000 {
 		return true
 	}
@@ -144,7 +146,7 @@ func (f faultLine) drawParameters(seed uint64, o *occurrence) {
 	o.fault.Shape = faults.Shape(f.shape)
 }
 
-// drawTarget draws whom the fault hits, and all that depends on it.
+// drawTarget draws the fault's target and the fields that depend on it.
 func (s Scenario) drawTarget(seed uint64, o *occurrence, candidates []string) {
 	f, line := &o.fault, s.faults[o.line]
 	if several(line.target) {
@@ -153,15 +155,16 @@ func (s Scenario) drawTarget(seed uint64, o *occurrence, candidates []string) {
 	}
 	f.Target = pick(stream(seed, o.key, "target"), candidates)
 	if line.peer != "" {
-		f.Peer = pick(stream(seed, o.key, "peer"), apart(s.candidates(line.peer), f.Target))
+		f.Peer = pick(stream(seed, o.key, "peer"), distinctPeers(s.candidates(line.peer), f.Target))
 	}
-	s.drawPasser(o)
+	s.setTriggerProcess(o)
 	f.Among = s.among(f.Shape, f.Target)
 	f.Side = s.drawSide(stream(seed, o.key, "side"), *f)
-	f.Away = s.away(*f, 1)
+	f.Away = s.maxAway(*f, 1)
 }
 
-// drawSeveral draws the brokers that are hit at once, each for its own time.
+// drawSeveral draws the brokers that a fault hits at the same time, each with its own
+// duration.
 func (s Scenario) drawSeveral(seed uint64, o *occurrence, brokers []string) {
 	line := s.faults[o.line]
 	if line.target == mostBrokers {
@@ -170,8 +173,8 @@ func (s Scenario) drawSeveral(seed uint64, o *occurrence, brokers []string) {
 		slices.Sort(brokers)
 	}
 	o.fault.Target = brokers[0]
-	s.drawPasser(o)
-	o.fault.Away = s.away(o.fault, len(brokers))
+	s.setTriggerProcess(o)
+	o.fault.Away = s.maxAway(o.fault, len(brokers))
 	for _, name := range brokers[1:] {
 		f := o.fault
 		f.Target = name
@@ -180,10 +183,10 @@ func (s Scenario) drawSeveral(seed uint64, o *occurrence, brokers []string) {
 	}
 }
 
-// drawPasser says whose points the fault waits for, if it waits for any: those
-// of the broker that the line names, or else of the target, where that is one
-// broker, or of any.
-func (s Scenario) drawPasser(o *occurrence) {
+// setTriggerProcess sets which broker must reach the code point that triggers the fault, if
+// the fault has such a trigger. It prefers the broker that the line names, then the target
+// if that is a single broker, then any broker.
+func (s Scenario) setTriggerProcess(o *occurrence) {
 	after := o.fault.Anchor.After
 	if after == nil || after.Point == "" {
 		return
@@ -202,9 +205,10 @@ func (s Scenario) drawPasser(o *occurrence) {
 	}
 }
 
-// among tells who takes part in a partition: of a cluster, where the target is
-// one of the brokers, the brokers only. The clients reach both sides then. Nobody can
-// come between brokers that run already.
+// among returns the role that a partition is limited to, or "" for all processes. A
+// partition that targets a broker of a cluster splits only the brokers, and clients reach
+// both sides. This does not apply to an external cluster, whose internal links Pestle
+// cannot cut.
 func (s Scenario) among(shape faults.Shape, target string) faults.Role {
 	if role, _ := faults.TargetRole(target); shape != "" && clustered(s.Target) && len(s.Target.Running) == 0 && role == faults.Broker {
 		return faults.Broker
@@ -212,9 +216,9 @@ func (s Scenario) among(shape faults.Shape, target string) faults.Role {
 	return ""
 }
 
-// away is how many brokers may be away at once beside a fault that takes one
-// away, and so many others with it.
-func (s Scenario) away(f faults.Fault, together int) int {
+// maxAway returns how many brokers may be unavailable during f, which hits together brokers
+// at once. It returns 0 unless f takes down a broker of a cluster.
+func (s Scenario) maxAway(f faults.Fault, together int) int {
 	spec, _ := faults.Find(f.Kind)
 	if role, _ := faults.TargetRole(f.Target); !clustered(s.Target) || !spec.TakesAway || role != faults.Broker {
 		return 0
@@ -222,23 +226,23 @@ func (s Scenario) away(f faults.Fault, together int) int {
 	return max(together, faults.Expendable(s.Target.Size()))
 }
 
-// drawSide draws who stands where in a partition; see faults.Shape.
+// drawSide draws the processes on one side of a partition; see faults.Shape.
 func (s Scenario) drawSide(r *random.Stream, f faults.Fault) []string {
 	all := s.processes()
 	if f.Among != "" {
-		all = family(s.Target, f.Target)
+		all = brokersNamedLike(s.Target, f.Target)
 	}
 	others := without(all, f.Target)
 	brokers := s.Target.Size()
 	switch f.Shape {
 	case faults.Halves:
-		return append([]string{f.Target}, half(r, others, 0)...)
+		return append([]string{f.Target}, drawProperSubset(r, others, 0)...)
 	case faults.Majority:
-		return append([]string{f.Target}, some(r, others, majority(brokers)-1)...)
+		return append([]string{f.Target}, drawSubset(r, others, majority(brokers)-1)...)
 	case faults.Minority:
-		return append([]string{f.Target}, some(r, others, faults.Expendable(brokers)-1)...)
+		return append([]string{f.Target}, drawSubset(r, others, faults.Expendable(brokers)-1)...)
 	case faults.Bridge:
-		return half(r, others, 1)
+		return drawProperSubset(r, others, 1)
 	case faults.Ring:
 		shuffle(r, others)
 		return append([]string{f.Target}, others...)
@@ -246,16 +250,17 @@ func (s Scenario) drawSide(r *random.Stream, f faults.Fault) []string {
 	return nil
 }
 
-// half draws some of the list: at least so many, and never all.
-func half(r *random.Stream, list []string, least int64) []string {
+// drawProperSubset returns a sorted random subset of list that has at least least elements
+// and is never the whole list.
+func drawProperSubset(r *random.Stream, list []string, least int64) []string {
 	shuffle(r, list)
 	side := list[:r.Between(least, int64(len(list))-1)]
 	slices.Sort(side)
 	return side
 }
 
-// some draws so many of the list.
-func some(r *random.Stream, list []string, n int) []string {
+// drawSubset returns n random elements of list, sorted.
+func drawSubset(r *random.Stream, list []string, n int) []string {
 	shuffle(r, list)
 	side := list[:n]
 	slices.Sort(side)
@@ -287,12 +292,12 @@ func (a afterLine) draw(seed uint64, key []string) *faults.Event {
 	return e
 }
 
-// anyPoint has one drawn for each time: who writes a scenario thinks of few of the pairs of
-// a fault and a point.
+// anyPoint, as the value of after.point, draws a random code point for each occurrence.
+// This covers pairs of fault and point that a scenario's author would not think of.
 const anyPoint = "any"
 
-// causeOf finds the fault that o waits for: the n-th of the line it names for
-// the n-th of its own. The scenario's checks leave no other case.
+// causeOf returns the occurrence that triggers o: the n-th occurrence of a line waits for
+// the n-th occurrence of the line that it names. Validation guarantees that it exists.
 func (s Scenario) causeOf(o *occurrence, all []*occurrence) *occurrence {
 	name := s.faults[o.line].after.fault
 	for _, cause := range all {
@@ -303,8 +308,9 @@ func (s Scenario) causeOf(o *occurrence, all []*occurrence) *occurrence {
 	panic("scenarios: no fault is named " + name)
 }
 
-// drawKey keys the draws of a fault line by what it is, not by where it
-// stands: its name, or else its kind, target and number among its like.
+// drawKey returns the random stream key of fault line i. The key is the line's name, or
+// else its kind, its target and its index among such lines, so it does not depend on
+// unrelated lines.
 func (s Scenario) drawKey(i int) []string {
 	f := s.faults[i]
 	if f.name != "" {
@@ -319,9 +325,10 @@ func (s Scenario) drawKey(i int) []string {
 	return []string{"fault", f.kind, f.target, strconv.Itoa(nth)}
 }
 
-// number gives the faults their refs: those with a time in its order, each
-// followed by those that wait for it, then the others in the order of the file.
-func number(all []*occurrence) []faults.Fault {
+// assignRefs numbers the faults and returns them in plan order: timed faults by start time,
+// then event-triggered faults in file order. Each fault is followed by the faults that it
+// triggers.
+func assignRefs(all []*occurrence) []faults.Fault {
 	var out []faults.Fault
 	add := func(o *occurrence) {
 		for _, f := range o.faults() {
@@ -333,7 +340,7 @@ func number(all []*occurrence) []faults.Fault {
 		ref := len(out) + 1
 		add(o)
 		for _, e := range o.effect {
-			e.fault.Anchor.After.Fault = ref // it is that of its companions too
+			e.fault.Anchor.After.Fault = ref // the copies in e.also share this pointer
 			add(e)
 		}
 	}

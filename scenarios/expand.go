@@ -12,21 +12,21 @@ import (
 	"pestle/scenarios/form"
 )
 
-// Expand draws every choice of a run. The same scenario and seed give the same
-// plan; each draw has a stream of its own, keyed by what it is for, so that a
-// change of one key or fault line leaves the draws of the others alone.
+// Expand makes every random choice of a run and returns the plan. The same scenario and
+// seed give the same plan. Each choice has its own random stream, keyed by its purpose, so
+// changing one key or fault line does not affect the other choices.
 //
-// The error says that the faults do not fit into the chaos, or that the target cannot
-// carry the plan out (ErrUnsupported).
+// Expand fails if the faults do not fit into the chaos phase, or if the target cannot carry
+// out the plan (ErrUnsupported).
 func Expand(s Scenario, seed uint64) (Plan, error) {
-	s = s.of(s.nodes[stream(seed, []string{"target"}, "nodes").Below(int64(len(s.nodes)))])
-	s = s.set(func(setting string) int64 {
+	s = s.withNodes(s.nodes[stream(seed, []string{"target"}, "nodes").Below(int64(len(s.nodes)))])
+	s = s.withSettings(func(setting string) int64 {
 		return stream(seed, []string{"target", "settings"}, setting).Below(int64(len(s.settings[setting])))
 	})
 	draw := func(of ...string) chooser {
 		return func(k form.Key) func(form.Span) int64 {
 			r := stream(seed, of, streamOf(k.Path))
-			return func(s form.Span) int64 { return drawn(k, r, s) }
+			return func(s form.Span) int64 { return drawValue(k, r, s) }
 		}
 	}
 	p := Plan{
@@ -39,11 +39,11 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 		Properties: s.properties,
 		Claims:     s.claims,
 	}
-	if s.gives("network") {
+	if s.hasKey("network") {
 		p.Network = &Network{}
 		fill(s.file, "network", 0, p.Network, draw("network"))
 	}
-	if s.gives("target.knobs") {
+	if s.hasKey("target.knobs") {
 		p.Target.Knobs = &Knobs{}
 		fill(s.file, "knobs", 0, p.Target.Knobs, draw("knobs"))
 	}
@@ -53,12 +53,12 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
-	p.Faults = number(occurrences)
-	for i := range p.Faults { // in a silence they may find nothing that could be lost
+	p.Faults = assignRefs(occurrences)
+	for i := range p.Faults { // while producers are idle, a fault may have no effect
 		p.Faults[i].Maybe = p.Faults[i].Maybe || p.Phases.Silence > 0
 	}
 	for _, f := range p.Faults {
-		p.Phases.Chaos = max(p.Phases.Chaos, f.Anchor.At+f.For+faults.Settle) // of those that come last
+		p.Phases.Chaos = max(p.Phases.Chaos, f.Anchor.At+f.For+faults.Settle) // extend chaos to cover faults with when: last
 	}
 	if err := p.Supported(); err != nil {
 		return Plan{}, fmt.Errorf("%s: seed %d: %w", s.file.Where[""], seed, err)
@@ -66,8 +66,8 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 	return p, nil
 }
 
-// workload makes the clients' part of a plan, with the numbers that choose
-// returns for each process.
+// workloadOf builds the workload of a plan. choose picks each process's numbers from their
+// ranges.
 func workloadOf(v form.Values, seed uint64, choose func(of ...string) chooser) Workload {
 	w := Workload{
 		Topic:             v.Text("workload.topic"),
@@ -109,8 +109,8 @@ func workloadOf(v form.Values, seed uint64, choose func(of ...string) chooser) W
 	return w
 }
 
-// drawn draws a number of the key's range.
-func drawn(k form.Key, r *random.Stream, s form.Span) int64 {
+// drawValue draws a number from s, with the granularity that suits the key.
+func drawValue(k form.Key, r *random.Stream, s form.Span) int64 {
 	switch {
 	case k.Fine:
 		return microseconds(r, s)
@@ -122,16 +122,16 @@ func drawn(k form.Key, r *random.Stream, s form.Span) int64 {
 	return between(r, s)
 }
 
-// stream returns the stream of one draw.
+// stream returns the random stream for one choice, identified by key and purpose.
 func stream(seed uint64, key []string, purpose string) *random.Stream {
 	return random.New(seed, slices.Concat(key, []string{purpose})...)
 }
 
-// between draws a number of a span.
+// between draws a number from s.
 func between(r *random.Stream, s form.Span) int64 { return r.Between(s.Lo, s.Hi) }
 
-// duration draws a duration of a span, in whole milliseconds where the span
-// allows it: nobody wants to read more digits.
+// duration draws a duration from s. For readability the result is in whole milliseconds if
+// both ends of s are, and in whole microseconds otherwise.
 func duration(r *random.Stream, s form.Span) int64 {
 	if s.Lo%millisecond == 0 && s.Hi%millisecond == 0 {
 		return r.Between(s.Lo/millisecond, s.Hi/millisecond) * millisecond
@@ -139,8 +139,7 @@ func duration(r *random.Stream, s form.Span) int64 {
 	return microseconds(r, s)
 }
 
-// size draws a number of bytes of a span, in whole KiB where the span allows
-// it.
+// size draws a byte count from s, in whole KiB if both ends of s are.
 func size(r *random.Stream, s form.Span) int64 {
 	const kib = 1 << 10
 	if s.Lo%kib == 0 && s.Hi%kib == 0 {
@@ -149,7 +148,7 @@ func size(r *random.Stream, s form.Span) int64 {
 	return between(r, s)
 }
 
-// microseconds draws a duration of a span in whole microseconds.
+// microseconds draws a duration from s, rounded to whole microseconds.
 func microseconds(r *random.Stream, s form.Span) int64 {
 	return r.Between(s.Lo/microsecond, s.Hi/microsecond) * microsecond
 }

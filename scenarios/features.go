@@ -11,17 +11,17 @@ import (
 	"pestle/systems/target"
 )
 
-// feature is something that clients do, or a state that they bring the target
-// into, in some seeds and not in others: what everybody does all the time hides
-// what only one of them would show. All that it draws goes into the plan.
+// feature is a client behaviour or target configuration that is enabled in only some seeds
+// (swarm testing). Enabling everything at once would hide bugs that one behaviour exposes
+// on its own. All of a feature's random choices are stored in the plan.
 type feature struct {
-	name string // the key below features, and what a plan lists
+	name string // Key under features in a scenario, and the name listed in a plan.
 
 	// stream keys the feature's random draws. It decides what existing seeds expand to, so
 	// it never changes, even if the name does.
 	stream string
 
-	needsInFlight bool // it changes only consumers with more than one message in flight
+	needsInFlight bool // Whether the feature affects only consumers with more than one message in flight.
 
 	about string
 	apply func(r *random.Stream, p *Plan)
@@ -30,8 +30,8 @@ type feature struct {
 // key returns the key of the feature's random streams.
 func (f feature) key() []string { return []string{"feature", f.stream} }
 
-// features lists all features; each is a key below features. One that not every system can
-// carry out is listed with the capabilities that it needs in target.Capabilities.
+// features lists all features, each of which is a key under features in a scenario. A
+// feature that only some systems support is also listed in target.Capabilities.
 func features() []feature {
 	return []feature{
 		{name: "batches", stream: "batches", about: "2 to 100 messages are published at once (MPUB)", apply: eachProducer(func(r *random.Stream, p *Producer) {
@@ -104,7 +104,7 @@ func features() []feature {
 			for i := range p.Workload.Consumers {
 				if c := &p.Workload.Consumers[i]; c.InFlight > 1 {
 					c.WorkPermille, c.WorkMax = r.Between(50, 200), r.Between(10, 300)*millisecond
-				} else { // it has to keep up
+				} else { // a consumer with one message in flight must work fast to keep up
 					c.WorkPermille, c.WorkMax = 1000, r.Between(2, 20)*millisecond
 				}
 			}
@@ -152,14 +152,14 @@ func features() []feature {
 		}},
 		{name: operators, stream: "operators", about: "at the start of chaos, and after each quiet window, somebody empties a channel or the topic, or deletes it and makes it again, also when much waits there; later he may pause it until the next window, or to the end of chaos, and do some of that, or pause it once more, before it goes on", apply: func(r *random.Stream, p *Plan) {
 			if p.Workload.ConsumeAfterChaos {
-				return // there is no channel
+				return // no channel exists during chaos
 			}
 			for n := range len(p.Phases.Quiet) + 1 {
 				d := Deed{Do: pick(r, []string{Pause, Pause, Pause, Pause, Empty, Renew}), Channel: pick(r, append(p.Workload.channels(), "", "", ""))}
 				if n == 0 && d.Do == Pause {
-					d.Do = Empty // at first there is to be some use for consumers
+					d.Do = Empty // do not start with a pause, so that consumers get messages early on
 				}
-				for then := &d.Then; d.Do == Pause && r.Below(3) > 0; then = &(*then).Then { // a topic that is made anew would hide what came before
+				for then := &d.Then; d.Do == Pause && r.Below(3) > 0; then = &(*then).Then { // only channels are recreated: recreating the topic would hide earlier effects
 					channel := pick(r, p.Workload.channels())
 					list := []Deed{{Do: Empty}, {Do: Empty, Channel: channel}, {Do: Renew, Channel: channel}, {Do: Renew, Channel: pick(r, []string{channel, EveryChannel})}}
 					*then = &list[r.Below(4)]
@@ -185,7 +185,7 @@ func features() []feature {
 				return
 			} else if list[last].Channel != list[i].Channel || last == i || r.Below(2) == 0 {
 				p.Workload.rename(list[i].Channel, list[i].Channel+Ephemeral)
-			} else { // each time that it leaves the channel goes
+			} else { // a channel with one consumer is deleted whenever that consumer leaves
 				list[last].Channel += Ephemeral
 			}
 			eachConsumer(func(r *random.Stream, c *Consumer) {
@@ -211,26 +211,28 @@ func features() []feature {
 	}
 }
 
-// So many tenants, and data groups, a plan has at most.
+// The maximum numbers of tenants and of data groups in a plan.
 const maxTenants, maxGroups = 3, 4
 
-// No plan has both of these features.
+// These two features are mutually exclusive.
 const noHeartbeats, patience = "no-heartbeats", "patience"
 
-// The features of an operator.
+// The features that add admin operations.
 const operators, maintenance = "operators", "maintenance"
 
-// The features that not every world can have.
+// The features that only some worlds support.
 const slowDisks, neighbours, stalledUploads, unreadBacklog = "slow-disks", "neighbours", "stalled-uploads", "unread-backlog"
 
-// So many messages the neighbours leave, and so many uploads, at most.
+// The maximum unread backlog, in messages, and the maximum number of stalled uploads that
+// background clients create.
 const maxBacklog, maxStalled = 6_000_000, 200
 
-// backlogLog is how many bytes a log has at least, so that followers keep up while the
-// neighbours publish their backlog in batches.
+// backlogLog is the minimum size of the in-memory log, in bytes, when background clients
+// publish a backlog in batches. It lets followers keep up.
 const backlogLog = 256 << 10
 
-// smallFiles gives small journal files to brokers of Pestle that the run starts.
+// smallFiles configures small journal files, cache and log, if the run starts Pestle's own
+// brokers.
 func smallFiles(r *random.Stream, p *Plan) {
 	if Own(p.Target) && len(p.Target.Running) == 0 {
 		k := knobs(p)
@@ -238,7 +240,7 @@ func smallFiles(r *random.Stream, p *Plan) {
 	}
 }
 
-// knobs returns the sizes of the broker, to be changed.
+// knobs returns the plan's broker sizes for modification, creating defaults if it has none.
 func knobs(p *Plan) *Knobs {
 	if p.Target.Knobs == nil {
 		p.Target.Knobs = &Knobs{FileSize: 64 << 10, Cache: 16 << 10, Log: 64 << 10}
@@ -254,8 +256,8 @@ func eachProducer(do func(*random.Stream, *Producer)) func(*random.Stream, *Plan
 	}
 }
 
-// eachConsumer changes consumers that have several messages in flight. One that
-// reads in order stays as it is: what holds a message up there holds up all.
+// eachConsumer returns a function that applies do to every consumer with several messages
+// in flight. It skips the others, where delaying one message would delay all.
 func eachConsumer(do func(*random.Stream, *Consumer)) func(*random.Stream, *Plan) {
 	return func(r *random.Stream, p *Plan) {
 		for i := range p.Workload.Consumers {
@@ -266,7 +268,8 @@ func eachConsumer(do func(*random.Stream, *Consumer)) func(*random.Stream, *Plan
 	}
 }
 
-// shortLeases is eachConsumer with leases that begin and end many times in a run.
+// shortLeases is like eachConsumer, but also shortens the message timeout so that leases
+// expire many times in a run.
 func shortLeases(do func(*random.Stream, *Consumer)) func(*random.Stream, *Plan) {
 	return func(r *random.Stream, p *Plan) {
 		p.Workload.MsgTimeout = min(p.Workload.MsgTimeout, r.Between(1000, 1500)*millisecond)
@@ -274,8 +277,8 @@ func shortLeases(do func(*random.Stream, *Consumer)) func(*random.Stream, *Plan)
 	}
 }
 
-// lateConsumers keeps the consumers of some channels away for a while, in ms: of one
-// at least, and all of a channel.
+// lateConsumers delays the start of all consumers of one or more random channels by least
+// to most milliseconds.
 func lateConsumers(r *random.Stream, p *Plan, least, most int64) {
 	channels := p.Workload.channels()
 	shuffle(r, channels)
@@ -289,7 +292,7 @@ func lateConsumers(r *random.Stream, p *Plan, least, most int64) {
 	}
 }
 
-// Ephemeral ends the name of a channel that goes with its last consumer.
+// Ephemeral is the name suffix of a channel that is deleted when its last consumer leaves.
 const Ephemeral = "#ephemeral"
 
 func (w *Workload) rename(channel, to string) {
@@ -307,7 +310,8 @@ func (w *Workload) rename(channel, to string) {
 	}
 }
 
-// silence makes each quiet window longer by it.
+// silence draws the length of the producers' idle period and extends each quiet window by
+// it.
 func silence(r *random.Stream, p *Plan) {
 	if p.Phases.Silence > 0 {
 		return
@@ -322,14 +326,16 @@ func silence(r *random.Stream, p *Plan) {
 	}
 }
 
-// logged is how many of the largest messages a broker keeps at least for who lags.
-const logged = 4
+// minLoggedMessages is the minimum number of maximum-size messages that a broker's
+// in-memory log must hold for lagging followers.
+const minLoggedMessages = 4
 
-// besidePayload is more than the envelope of a message and its place in a batch take.
-const besidePayload = 256
+// messageOverhead is an upper bound, in bytes, on a message's envelope plus its framing in
+// a batch.
+const messageOverhead = 256
 
-// withFeatures applies the features that the seed draws from the list, and lengthens the
-// drain for what they hold back.
+// withFeatures applies the features of list that the seed selects, and extends the drain
+// phase to cover the delays that they add.
 func (s Scenario) withFeatures(list []feature, seed uint64, p *Plan) {
 	var on []feature
 	for _, f := range list {
@@ -337,9 +343,10 @@ func (s Scenario) withFeatures(list []feature, seed uint64, p *Plan) {
 			on = append(on, f)
 		}
 	}
-	on = atMostOf(s, seed, "features", on, feature.key)
+	on = limitByFew(s, seed, "features", on, feature.key)
 	if slices.ContainsFunc(on, func(f feature) bool { return f.name == noHeartbeats }) {
-		// Such producers would wait patiently for a broker that is gone, too.
+		// Without heartbeats, a producer with a long timeout would keep waiting for a dead
+		// broker.
 		on = slices.DeleteFunc(on, func(f feature) bool { return f.name == patience })
 	}
 	for _, f := range on {
@@ -349,19 +356,19 @@ func (s Scenario) withFeatures(list []feature, seed uint64, p *Plan) {
 	slices.Sort(p.Features)
 	w := p.Workload
 	if k := p.Target.Knobs; k != nil {
-		if n := w.Neighbours.Backlog; n > 0 { // which fills some tens of files
+		if n := w.Neighbours.Backlog; n > 0 { // size the files so that the backlog fills a few dozen
 			k.FileSize, k.Log = max(k.FileSize, n), max(k.Log, backlogLog)
 		}
 		for i := range w.Producers {
 			x := &w.Producers[i]
 			if k.Largest > 0 {
-				x.MaxSize = min(x.MaxSize, int(k.Largest)-besidePayload)
+				x.MaxSize = min(x.MaxSize, int(k.Largest)-messageOverhead)
 			}
-			if p.Target.Disk == target.DiskSlow { // which makes few files a second
+			if p.Target.Disk == target.DiskSlow { // a slow disk can create only a few files per second
 				k.FileSize = max(k.FileSize, min(maxFileSize, 16*int64(x.MaxSize)*max(1, x.BatchMax)))
 			}
-			if k.Log > 0 { // else who lacks one message needs a snapshot
-				k.Log = max(k.Log, logged*int64(x.MaxSize))
+			if k.Log > 0 { // otherwise a follower that misses one message would need a snapshot
+				k.Log = max(k.Log, minLoggedMessages*int64(x.MaxSize))
 			}
 		}
 		for _, x := range w.Consumers {
@@ -370,14 +377,15 @@ func (s Scenario) withFeatures(list []feature, seed uint64, p *Plan) {
 			}
 		}
 	}
-	need := resolving(w.Tries, w.Timeout, w.Backoff) + w.holding()
+	need := maxSendTime(w.Tries, w.Timeout, w.Backoff) + w.maxMessageDelay()
 	p.Phases.DrainWithin = min(max(p.Phases.DrainWithin, need+p.Phases.Recovery), maxDrain)
 }
 
-// atMostOf leaves as many of a list as the key few.<what> allows: those whose own
-// draws are the lowest, so that one more takes the place of one at most.
-func atMostOf[T any](s Scenario, seed uint64, what string, list []T, key func(T) []string) []T {
-	if !s.gives("few." + what) {
+// limitByFew shortens list to the length that the scenario key few.<what> allows. It keeps
+// the items with the lowest random rank. Each item draws its own rank, so adding an item
+// displaces at most one other.
+func limitByFew[T any](s Scenario, seed uint64, what string, list []T, key func(T) []string) []T {
+	if !s.hasKey("few." + what) {
 		return list
 	}
 	rank := func(x T) uint64 { return stream(seed, key(x), "few").Uint64() }

@@ -46,19 +46,19 @@ func TestFew(t *testing.T) {
 			had[f] = true
 		}
 		maybe := 0
-		for _, i := range s.present(seed) {
+		for _, i := range s.selectLines(seed) {
 			if s.faults[i].chance < 1000 && !s.faults[i].last {
 				maybe++
 			}
 		}
-		if len(p.Features) > 2 || maybe > 3 || !slices.Contains(s.present(seed), 0) {
+		if len(p.Features) > 2 || maybe > 3 || !slices.Contains(s.selectLines(seed), 0) {
 			t.Fatalf("seed %d has %v and %d lines that are left to chance", seed, p.Features, maybe)
 		}
 		most = max(most, maybe)
 	}
 	given := 0
 	for _, f := range features() {
-		if s.gives("features." + f.name) {
+		if s.hasKey("features." + f.name) {
 			given++
 		}
 	}
@@ -71,7 +71,7 @@ func TestFew(t *testing.T) {
 func TestALogHoldsTheLargestMessages(t *testing.T) {
 	s := load(t, "everything.yaml", "features={large-messages: 100%, small-files: 100%}", "few={}")
 	for seed := uint64(1); seed <= 10; seed++ {
-		if p := expand(t, s, seed); p.Target.Knobs.Log < logged*int64(p.Workload.Producers[0].MaxSize) {
+		if p := expand(t, s, seed); p.Target.Knobs.Log < minLoggedMessages*int64(p.Workload.Producers[0].MaxSize) {
 			t.Errorf("seed %d: %d bytes, and messages of up to %d", seed, p.Target.Knobs.Log, p.Workload.Producers[0].MaxSize)
 		}
 	}

@@ -12,13 +12,14 @@ import (
 	"pestle/systems/target"
 )
 
-// keys makes the table; whoever looks up many keys makes it once.
+// keys builds the table of scenario keys. Callers that look up many keys should reuse the
+// result.
 func keys() form.Table {
 	all := append(topKeys(), workloadKeys()...)
 	all = append(all, phaseKeys()...)
 	all = append(all, featureKeys()...)
 	all = append(all, faultKeys()...)
-	return append(all, judgementKeys()...)
+	return append(all, requirementKeys()...)
 }
 
 func topKeys() []form.Key {
@@ -35,7 +36,7 @@ func scenarioKeys() []form.Key {
 	}
 }
 
-// targetKeys makes the keys of the system under test from what the kinds say.
+// targetKeys builds the keys under target from the declarations in target.Kinds.
 func targetKeys() []form.Key {
 	var kinds, abouts, durabilities, can []string
 	var sizes []int64
@@ -50,7 +51,7 @@ func targetKeys() []form.Key {
 			if len(s.Choices) == 0 {
 				one.Shape, one.Lo, one.Hi = form.Number, s.Least, s.Most
 			}
-			settings = merged(settings, one)
+			settings = mergeSetting(settings, one)
 		}
 		if len(k.Durability) > 0 {
 			durabilities = append(durabilities, k.Durability...)
@@ -90,13 +91,14 @@ func targetKeys() []form.Key {
 	})
 }
 
-// command is a key of what does something to a broker that runs already.
+// command returns the key for a command that controls an external broker, such as kill.
 func command(name, does string) form.Key {
 	return form.Key{Path: "target.running[]." + name, Shape: form.Command, Lo: 1, Hi: maxFlags, About: "program and arguments, for no shell, that " + does}
 }
 
-// merged adds a setting; kinds that have one of the same name share its key.
-func merged(list []form.Key, one form.Key) []form.Key {
+// mergeSetting adds a setting's key to list. Settings of different systems that have the
+// same name share one key.
+func mergeSetting(list []form.Key, one form.Key) []form.Key {
 	for i, k := range list {
 		if k.Path == one.Path {
 			list[i].Choices = distinct(append(slices.Clone(k.Choices), one.Choices...))
@@ -108,7 +110,7 @@ func merged(list []form.Key, one form.Key) []form.Key {
 	return append(list, one)
 }
 
-// distinct returns the words of a list, each once.
+// distinct returns list without duplicates, in its original order.
 func distinct(list []string) (out []string) {
 	for _, word := range list {
 		if !slices.Contains(out, word) {
@@ -128,10 +130,10 @@ func networkKeys() []form.Key {
 	}
 }
 
-// ownClient is the word for the client of workload.client that needs none.
+// ownClient is the value of workload.client that selects Pestle's own client.
 const ownClient = "pestle"
 
-// clients lists what can speak to any kind of target.
+// clients lists the values of workload.client, across all systems.
 func clients() []string {
 	list := []string{ownClient}
 	for _, k := range target.Kinds() {
@@ -236,8 +238,8 @@ func faultKeys() []form.Key {
 	}...)
 }
 
-// faultParameterKeys makes a key of each numeric parameter of the catalog; its
-// bounds are the widest that any kind takes.
+// faultParameterKeys returns a key for each numeric fault parameter, with the widest bounds
+// that any fault kind accepts.
 func faultParameterKeys() []form.Key {
 	var all []form.Key
 	for _, name := range faults.Numbers() {
@@ -247,7 +249,7 @@ func faultParameterKeys() []form.Key {
 			switch {
 			case !takes:
 				continue
-			case k.Shape == form.Map: // the first
+			case k.Shape == form.Map: // still the zero value: this is the first kind with the parameter
 				k.Shape, k.Lo, k.Hi = shapeOf(p), p.Min, p.Max
 			default:
 				k.Lo, k.Hi = min(k.Lo, p.Min), max(k.Hi, p.Max)
@@ -260,7 +262,7 @@ func faultParameterKeys() []form.Key {
 	return all
 }
 
-// shapeOf tells how a parameter of the catalog is written.
+// shapeOf returns the syntax in which a fault parameter is written.
 func shapeOf(p faults.Param) form.Shape {
 	switch {
 	case p.Unit == faults.InNanoseconds && p.Min < 0:
@@ -277,7 +279,7 @@ func shapeOf(p faults.Param) form.Shape {
 	return form.Numbers
 }
 
-func judgementKeys() []form.Key {
+func requirementKeys() []form.Key {
 	return []form.Key{
 		{Path: "properties", Shape: form.Choices, Lo: 1, Choices: propertySlugs(), About: "properties that decide the run's status; the first seven unless said otherwise, without message-ordering where each channel has several consumers, and without consumer-progress where every message is deferred"},
 		{Path: "claims", Shape: form.Choices, Choices: checker.ClaimNames(), About: "things the run must have met at least once, or it is inconclusive; none unless said otherwise"},

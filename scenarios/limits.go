@@ -19,13 +19,13 @@ const (
 	maxName = form.MaxName
 
 	maxProducers = 64
-	maxConsumers = 64 // of one channel
+	maxConsumers = 64 // per channel
 	maxChannels  = 16
-	maxRate      = 10_000  // messages/s of one producer
-	maxPending   = 1000    // open messages of one producer
-	maxOnly      = 10_000  // ranges of counters that one producer sends
-	maxCounter   = 1 << 32 // of a message: more than the longest run at the highest rate sends
-	maxPayload   = 900_000 // bytes: with the envelope around it under NSQ's default --max-msg-size of 1 MiB
+	maxRate      = 10_000  // messages per second, per producer
+	maxPending   = 1000    // unacknowledged messages per producer
+	maxOnly      = 10_000  // ranges in one producer's Only list
+	maxCounter   = 1 << 32 // highest message counter; more than the longest run can send
+	maxPayload   = 900_000 // bytes; with the envelope, stays below NSQ's default --max-msg-size of 1 MiB
 	maxInFlight  = 2500    // NSQ's default --max-rdy-count
 	maxTries     = 100
 	maxFlags     = 64
@@ -37,7 +37,7 @@ const (
 	maxTimeout = minute
 	minBackoff = millisecond
 	maxBackoff = 10 * second
-	// maxRequeuePermille leaves enough first deliveries that are finished.
+	// maxRequeuePermille ensures that enough messages are finished on their first delivery.
 	maxRequeuePermille = 500
 	maxRequeueDelay    = minute
 	maxDefer           = 10 * minute // within NSQ's default --max-req-timeout
@@ -56,17 +56,18 @@ const (
 	minDrain      = second
 	maxDrain      = hour
 
-	// minFileSize holds a few messages; smaller files would be made without end.
+	// minFileSize is large enough for a few messages. With smaller journal files the broker
+	// would create new ones constantly.
 	minFileSize = 16 << 10
 	maxFileSize = 1 << 30
 	maxCache    = 1 << 30
-	minLog      = 1 << 10 // a few entries
+	minLog      = 1 << 10 // bytes; enough for a few log entries
 	maxLog      = 1 << 30
-	maxLatency  = second // of the network without faults
+	maxLatency  = second // network latency without faults
 
 	maxWork = 10 * second
 
 	maxFaultLines = 200
-	maxTimes      = faults.MaxFaults // of one fault line
+	maxTimes      = faults.MaxFaults // occurrences per fault line
 	maxAfterCount = 1_000_000_000
 )

@@ -17,7 +17,7 @@ import (
 	"pestle/systems/target"
 )
 
-// MaxScenario is the largest scenario file that is read, in bytes.
+// MaxScenario is the maximum size of a scenario file, in bytes.
 const MaxScenario = 1 << 20
 
 // inBinary holds the scenarios that come with Pestle, so that they are at hand
@@ -26,41 +26,43 @@ const MaxScenario = 1 << 20
 //go:embed *.yaml known-bugs/*.yaml targets/*.yaml
 var inBinary embed.FS
 
-// What a scenario has that does not say otherwise, beside the defaults of its keys.
-// Any system can do what is asked here.
+// The default channels and faults, as YAML fragments, for scenarios that omit them. Every
+// system supports them.
 const (
-	usualChannels = `
+	defaultChannels = `
 workload:
   channels:
     - {name: ordered}
 `
-	// Some messages are always under way.
-	usualShared = `    - {name: shared, consumers: 2, in_flight: 50, work: 100ms}
+	// defaultSharedChannel adds slow consumers, so that some messages are always in flight.
+	defaultSharedChannel = `    - {name: shared, consumers: 2, in_flight: 50, work: 100ms}
 `
-	// With a chance below 100% faults give way where chaos is short.
-	usualFaults = `
+	// defaultFaults have a chance just below 100%, so that they are dropped if the chaos
+	// phase is too short.
+	defaultFaults = `
 faults:
   # For longer than a send waits, so that it is tried again.
   - {kind: pause, target: broker, times: 5, for: 1200ms..1500ms, chance: 99.9%}
 `
-	// One after the other, so that a channel has a backlog when a broker ends.
-	usualKills = `  - {name: absence, kind: kill, target: consumer, times: 5, for: 500ms..700ms, chance: 99.9%}
+	// defaultKills kills a consumer and then a broker, so that a channel has a backlog when
+	// the broker dies.
+	defaultKills = `  - {name: absence, kind: kill, target: consumer, times: 5, for: 500ms..700ms, chance: 99.9%}
   - {kind: kill, target: broker, times: 3, for: 200ms..500ms, after: {fault: absence, delay: 200ms..400ms}, chance: 99.9%}
 `
-	// usualEnds is for consumers that come after chaos.
-	usualEnds = `  - {kind: kill, target: broker, times: 3, for: 200ms..500ms, chance: 99.9%}
+	// defaultBrokerKills replaces defaultKills when consumers start only after chaos.
+	defaultBrokerKills = `  - {kind: kill, target: broker, times: 3, for: 200ms..500ms, chance: 99.9%}
 `
-	// usualWay is what else the clients of a cluster meet that runs already: it may come
-	// without a way to kill or pause its brokers.
-	usualWay = `  - {kind: silence, target: broker, times: 3, for: 1200ms..1500ms, chance: 99.9%}
+	// defaultProxyFaults are added for an external cluster, which may have no commands to
+	// kill or pause its brokers.
+	defaultProxyFaults = `  - {kind: silence, target: broker, times: 3, for: 1200ms..1500ms, chance: 99.9%}
   - {kind: reset, target: broker, times: 3, chance: 99.9%}
 `
 )
 
-// Load reads a scenario, applies the settings (path=value, as after --set) in
-// order and checks the whole. The scenario is a file, or the bare name of one in
-// the folder scenarios or in the binary. A mistake is one error that says where it
-// stands (file:line:column, or the setting), what was found and what is allowed.
+// Load reads a scenario, applies the settings in order (path=value, as for --set) and
+// validates the result. scenario is a file path, or the name of a scenario in the scenarios
+// directory or in the binary. An error gives the position (file:line:column, or the
+// setting), the value found and the values allowed.
 func Load(scenario string, settings []string) (Scenario, error) {
 	path, source, err := Read(scenario)
 	if err != nil {
@@ -69,8 +71,8 @@ func Load(scenario string, settings []string) (Scenario, error) {
 	return Parse(path, source, settings)
 }
 
-// Read returns what Load parses, for those who parse it elsewhere or again: the
-// file that is meant, or the name in the binary, and its content.
+// Read finds a scenario as Load does, but does not parse it. It returns the file path, or
+// the name of a built-in scenario, and the contents.
 func Read(scenario string) (file string, source []byte, err error) {
 	for _, file := range []string{scenario, filepath.Join("scenarios", scenario+".yaml")} {
 		if info, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) || err == nil && info.IsDir() {
@@ -88,17 +90,18 @@ func Read(scenario string) (file string, source []byte, err error) {
 	if info, err := os.Stat(scenario); err == nil && info.IsDir() {
 		return scenario, nil, fmt.Errorf("read scenario: %s is a directory; name a scenario file", scenario)
 	}
-	return scenario, nil, unknown(scenario)
+	return scenario, nil, unknownScenarioError(scenario)
 }
 
-// unknown is the error for a word that means no scenario.
-func unknown(scenario string) error {
+// unknownScenarioError returns the error for a scenario that was not found, with a
+// suggestion.
+func unknownScenarioError(scenario string) error {
 	names := Names()
 	bare := strings.TrimSuffix(filepath.Base(scenario), ".yaml")
 	near := form.DidYouMean(bare, names)
 	for _, name := range names {
-		// Who names a file of the checkout from elsewhere, or leaves its folder out,
-		// means the one in the binary.
+		// The user probably means the built-in scenario with the same base name, and gave a
+		// wrong or missing directory.
 		if filepath.Base(name) == bare {
 			near = "; the one in the binary is named " + name
 		}
@@ -109,7 +112,7 @@ func unknown(scenario string) error {
 	return fmt.Errorf("read scenario %s: no such file%s", scenario, near)
 }
 
-// Names lists the scenarios in the binary, in the order of the alphabet.
+// Names lists the built-in scenarios in alphabetical order.
 func Names() []string {
 	var names []string
 	err := fs.WalkDir(inBinary, ".", func(path string, entry fs.DirEntry, err error) error {
@@ -119,13 +122,13 @@ func Names() []string {
 		return err
 	})
 	if err != nil {
-		panic(fmt.Sprintf("scenarios: list those in the binary: %v", err)) // it is memory
+		panic(fmt.Sprintf("scenarios: list those in the binary: %v", err)) // an embedded file system cannot fail
 	}
 	return names
 }
 
-// Draft returns a scenario to begin with for a system: the one that it has to
-// pass, with comments on what can be changed. name becomes its name.
+// Draft returns a starter scenario with the given name for a system. It is a built-in
+// scenario that the system must pass, with comments on what can be changed.
 func Draft(system, name string) ([]byte, error) {
 	kind, err := target.Find(system)
 	if err != nil {
@@ -142,20 +145,21 @@ func Draft(system, name string) ([]byte, error) {
 	return []byte(draft(kind, name, string(source))), nil
 }
 
-// Parse is Load for a source in memory; file is its name in errors.
+// Parse is like Load for a scenario in memory. Errors use file as its name.
 func Parse(file string, source []byte, settings []string) (Scenario, error) {
 	root, err := form.Parse(source, form.In(file))
 	if err != nil {
 		return Scenario{}, err
 	}
-	// What is usual depends on the target, and can be changed itself.
+	// Apply the target's settings first, because the defaults depend on them. Apply the
+	// other settings last, so that they can override the defaults.
 	ofTarget := func(setting string) bool { return strings.HasPrefix(setting, "target") }
 	for _, setting := range settings {
 		if ofTarget(setting) {
 			err = firstError(err, set(root, setting))
 		}
 	}
-	err = firstError(err, withUsual(root))
+	err = firstError(err, addDefaults(root))
 	for _, setting := range settings {
 		if !ofTarget(setting) {
 			err = firstError(err, set(root, setting))
@@ -169,12 +173,12 @@ func Parse(file string, source []byte, settings []string) (Scenario, error) {
 		return Scenario{}, err
 	}
 	s := bind(v)
-	return s, s.consistent()
+	return s, s.checkConsistency()
 }
 
 // set replaces or adds one value, written path=value.
 func set(root *form.Node, setting string) error {
-	where := "--set " + shown(setting)
+	where := "--set " + displaySetting(setting)
 	path, text, ok := strings.Cut(setting, "=")
 	if !ok || path == "" {
 		return fmt.Errorf("%s: write --set path=value, such as --set target.durability=memory", where)
@@ -186,8 +190,9 @@ func set(root *form.Node, setting string) error {
 	return form.Override(root, path, value)
 }
 
-// shown returns a setting as errors name it: on one line, and cut if it is long.
-func shown(setting string) string {
+// displaySetting formats a setting for an error message: on one line, and truncated if
+// long.
+func displaySetting(setting string) string {
 	const most = 200
 	if utf8.RuneCountInString(setting) > most {
 		setting = fmt.Sprintf("%.*s…", most, setting)
@@ -198,14 +203,14 @@ func shown(setting string) string {
 	return setting
 }
 
-// withUsual gives a scenario what it leaves out.
-func withUsual(root *form.Node) error {
-	rest := usualChannels + usualShared + usualFaults + usualKills
+// addDefaults adds the default channels and faults to a scenario that omits them.
+func addDefaults(root *form.Node) error {
+	rest := defaultChannels + defaultSharedChannel + defaultFaults + defaultKills
 	if root.At("workload").At("consume").Says("after-chaos") {
-		rest = usualChannels + usualFaults + usualEnds
+		rest = defaultChannels + defaultFaults + defaultBrokerKills
 	}
 	if root.At("target").At("running") != nil {
-		rest += usualWay
+		rest += defaultProxyFaults
 	}
 	usual, err := form.Parse([]byte(rest), form.In(defaultsName))
 	if err != nil {
@@ -232,7 +237,7 @@ func ReadPlan(path string) (Plan, error) {
 	return p, nil
 }
 
-// WritePlan writes the canonical bytes of p to a new or emptied file.
+// WritePlan writes the canonical encoding of p to path, replacing any existing contents.
 func WritePlan(path string, p Plan) error {
 	if err := os.WriteFile(path, p.Canonical(), 0o644); err != nil {
 		return fmt.Errorf("write plan: %w", err)

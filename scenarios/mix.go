@@ -10,18 +10,18 @@ import (
 	"pestle/scenarios/form"
 )
 
-// faultsFitEveryNumber holds the mix to each number of brokers that a seed can
+// checkFaultsForAllSizes checks the fault lines against every cluster size that a seed can
 // draw.
-func (s Scenario) faultsFitEveryNumber() error {
+func (s Scenario) checkFaultsForAllSizes() error {
 	for _, n := range s.nodes {
-		if err := s.of(n).faultsFit(); err != nil {
+		if err := s.withNodes(n).checkFaultLines(); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s Scenario) faultsFit() error {
+func (s Scenario) checkFaultLines() error {
 	total := int64(0)
 	for _, f := range s.faults {
 		each := int64(1)
@@ -34,24 +34,24 @@ func (s Scenario) faultsFit() error {
 		return s.contradiction("faults", "happen up to %d times together; a plan holds %d", total, faults.MaxFaults)
 	}
 	for i, f := range s.faults {
-		if err := s.faultFits(i, f); err != nil {
+		if err := s.checkFaultLine(i, f); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s Scenario) faultFits(i int, f faultLine) error {
+func (s Scenario) checkFaultLine(i int, f faultLine) error {
 	spec, _ := faults.Find(faults.Kind(f.kind)) // the key table has no other kinds
-	// What no change of the line can make possible is refused first.
+	// Report first the errors that no change to the line's parameters could fix.
 	err := firstError(
-		s.runningFits(f),
+		s.checkExternal(f),
 		s.lineSupported(f),
-		s.lengthFits(f, spec),
-		s.parametersFit(f, spec),
-		s.targetsFit(f, spec),
-		s.shapeFits(f),
-		s.atlasAllows(f, spec),
+		s.checkDuration(f, spec),
+		s.checkParameters(f, spec),
+		s.checkFaultTargets(f, spec),
+		s.checkShape(f),
+		s.checkDataLoss(f, spec),
 	)
 	if err != nil {
 		return err
@@ -66,12 +66,12 @@ func (s Scenario) faultFits(i int, f faultLine) error {
 	if f.after == nil {
 		return nil
 	}
-	return s.afterFits(f)
+	return s.checkTrigger(f)
 }
 
-func (s Scenario) lengthFits(f faultLine, spec faults.Spec) error {
+func (s Scenario) checkDuration(f faultLine, spec faults.Spec) error {
 	path := f.path + ".for"
-	given := s.gives(path)
+	given := s.hasKey(path)
 	switch {
 	case spec.MaxFor == 0 && given:
 		return s.contradiction(path, "is not for a %s: it is over at once", f.kind)
@@ -85,13 +85,13 @@ func (s Scenario) lengthFits(f faultLine, spec faults.Spec) error {
 	return nil
 }
 
-// forBounds writes the bounds of a kind's length.
+// forBounds formats the range of durations that a fault kind allows.
 func forBounds(spec faults.Spec) string {
 	return form.FormatSpan(form.Span{Lo: spec.MinFor, Hi: spec.MaxFor}, form.FormatDuration)
 }
 
-// parametersFit holds the parameters of a line to those of its kind.
-func (s Scenario) parametersFit(f faultLine, spec faults.Spec) error {
+// checkParameters checks a fault line's parameters against those that its kind accepts.
+func (s Scenario) checkParameters(f faultLine, spec faults.Spec) error {
 	given := map[string]form.Span{}
 	for _, p := range f.params {
 		given[p.name] = p.span
@@ -122,12 +122,12 @@ func (s Scenario) parametersFit(f faultLine, spec faults.Spec) error {
 	return nil
 }
 
-// paramBounds writes the bounds of a numeric parameter.
+// paramBounds formats the allowed range of a numeric parameter.
 func paramBounds(p faults.Param) string {
 	return form.FormatSpan(form.Span{Lo: p.Min, Hi: p.Max}, shapeOf(p).Format())
 }
 
-func (s Scenario) afterFits(f faultLine) error {
+func (s Scenario) checkTrigger(f faultLine) error {
 	at, a := f.path+".after", f.after
 	set := 0
 	for _, on := range []bool{a.acks.Hi > 0, a.attempts.Hi > 0, a.fault != "", a.point != ""} {
@@ -141,28 +141,28 @@ func (s Scenario) afterFits(f faultLine) error {
 	if set != 1 {
 		return s.contradiction(at, "has %d of acks, attempts, fault and point; write exactly one", set)
 	}
-	if s.gives(at+".count") && a.point == "" {
+	if s.hasKey(at+".count") && a.point == "" {
 		return s.contradiction(at+".count", "is for point; acks and attempts are numbers themselves")
 	}
-	if err := s.passerFits(at+".process", a); err != nil {
+	if err := s.checkTriggerProcess(at+".process", a); err != nil {
 		return err
 	}
 	if a.fault != "" {
-		return s.causeFits(f)
+		return s.checkCause(f)
 	}
 	can := s.acksWithin(s.phases.Chaos, s.file.Span("workload.producers.rate").Hi)
 	if a.acks.Hi > can {
 		return s.contradiction(at+".acks", "is up to %d, but chaos of %s sees %d acks at most", a.acks.Hi, form.FormatDuration(s.phases.Chaos), can)
 	}
-	// Every message may be tried again and again.
+	// Each message may be attempted up to Tries times.
 	if can *= int64(s.most.Tries); a.attempts.Hi > can {
 		return s.contradiction(at+".attempts", "is up to %d, but chaos of %s sees %d attempts at most", a.attempts.Hi, form.FormatDuration(s.phases.Chaos), can)
 	}
 	return nil
 }
 
-// causeFits checks the line that f waits for.
-func (s Scenario) causeFits(f faultLine) error {
+// checkCause checks the fault line that f names in after.fault.
+func (s Scenario) checkCause(f faultLine) error {
 	at := f.path + ".after.fault"
 	var names []string
 	for _, cause := range s.faults {
@@ -180,15 +180,16 @@ func (s Scenario) causeFits(f faultLine) error {
 		case f.times.Hi > cause.times.Lo:
 			return s.contradiction(f.path+".times", "is up to %d, but %s happens only %d times for sure", f.times.Hi, cause.name, cause.times.Lo)
 		}
-		return s.besideFits(f, cause)
+		return s.checkOverlap(f, cause)
 	}
 	return s.contradiction(at, "is %q, but no line has that name%s", f.after.fault, form.DidYouMean(f.after.fault, names))
 }
 
-// besideFits looks at whom f can hit while what it waits for is still on: that
-// one holds its target, and may have taken as many brokers away as may be. What
-// ends a broker while its disk is rotten hits that one.
-func (s Scenario) besideFits(f, cause faultLine) error {
+// checkOverlap checks that f has a valid target if it starts while its trigger, cause, is
+// still active. cause occupies its own target, and may already have taken down as many
+// brokers as allowed. Kinds that may overlap, such as a kill during bit rot, hit the same
+// broker.
+func (s Scenario) checkOverlap(f, cause faultLine) error {
 	if f.after.delay.Lo >= cause.length.Hi+faults.Settle {
 		return nil
 	}
@@ -221,7 +222,8 @@ func (s Scenario) tooManyAway(f, cause faultLine) bool {
 	return s.takesAway(f) && s.takesAway(cause) && faults.Expendable(s.Target.Size()) < 2 && cause.target != allFollowers
 }
 
-// heldAdvice says how f can avoid the process that the fault which it waits for holds.
+// heldAdvice returns advice on how f can avoid the process that its trigger, cause, still
+// occupies.
 func (s Scenario) heldAdvice(f, cause faultLine) string {
 	spec, _ := faults.Find(faults.Kind(f.kind))
 	switch allHeld := !clustered(s.Target) || several(cause.target); {
@@ -233,7 +235,7 @@ func (s Scenario) heldAdvice(f, cause faultLine) string {
 	return "name another, or " + waitAdvice(cause)
 }
 
-// waitAdvice says how a line can wait until the fault before it is over.
+// waitAdvice returns advice on how a line can wait until its trigger, cause, has ended.
 func waitAdvice(cause faultLine) string {
 	if cause.length.Hi+faults.Settle <= maxTimeout {
 		return "wait longer with after.delay"
@@ -241,7 +243,7 @@ func waitAdvice(cause faultLine) string {
 	return "shorten " + cause.name + " to " + form.FormatDuration(maxTimeout-faults.Settle) + " and set after.delay to " + form.FormatDuration(maxTimeout) + ", which is the longest delay"
 }
 
-// takesAway tells whether a line takes brokers of a cluster away.
+// takesAway reports whether a fault line makes brokers of a cluster unavailable.
 func (s Scenario) takesAway(f faultLine) bool {
 	spec, _ := faults.Find(faults.Kind(f.kind))
 	return clustered(s.Target) && spec.TakesAway && slices.ContainsFunc(s.candidates(f.target), func(target string) bool {
@@ -250,8 +252,8 @@ func (s Scenario) takesAway(f faultLine) bool {
 	})
 }
 
-// passerFits looks at who has to pass a point.
-func (s Scenario) passerFits(path string, a *afterLine) error {
+// checkTriggerProcess checks after.process, the broker that must reach the code point.
+func (s Scenario) checkTriggerProcess(path string, a *afterLine) error {
 	words := append(brokersOf(s.Target), faults.AnyProcess)
 	switch {
 	case a.process == "":
@@ -263,7 +265,7 @@ func (s Scenario) passerFits(path string, a *afterLine) error {
 	return nil
 }
 
-// without returns the list without some of its members.
+// without returns a copy of list without the given members.
 func without(list []string, members ...string) []string {
 	var out []string
 	for _, s := range list {

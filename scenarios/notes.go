@@ -11,9 +11,9 @@ import (
 	"pestle/scenarios/form"
 )
 
-// Notes returns what a user should know before the scenario runs and cannot see in its
-// file: that it uses the default faults, and which of its lines and features will not do
-// what they say. Each note is a text of one or more lines.
+// Notes returns warnings to show before the scenario runs: that it uses the default faults,
+// or that some of its fault lines and features will not work as written. A note may have
+// several lines.
 func (s Scenario) Notes() (notes []string) {
 	if s.isDefault("faults") {
 		notes = s.defaultFaultsNote()
@@ -31,7 +31,7 @@ func (s Scenario) Notes() (notes []string) {
 	return notes
 }
 
-// defaultFaultsNote lists the default faults that the target can be given.
+// defaultFaultsNote returns a note that lists the default faults that apply to the target.
 func (s Scenario) defaultFaultsNote() []string {
 	var lines []string
 	for _, f := range s.faults {
@@ -51,12 +51,12 @@ func (s Scenario) defaultFaultsNote() []string {
 		s.Name, strings.Join(lines, "\n"))}
 }
 
-// possible reports whether some seed can have a fault line.
+// possible reports whether the fault line can appear in the plan of any seed.
 func (s Scenario) possible(f faultLine) bool {
-	return f.chance > 0 && s.of(s.nodes[0]).runningAllows(f) == ""
+	return f.chance > 0 && s.withNodes(s.nodes[0]).externalLineRefusal(f) == ""
 }
 
-// lineNotes says where a fault line does something else than it says.
+// lineNotes returns warnings about a fault line that will not work as written.
 func (s Scenario) lineNotes(f faultLine) (notes []string) {
 	note := func(key, format string, args ...any) {
 		notes = append(notes, s.contradiction(f.path+key, format, args...).Error())
@@ -64,7 +64,7 @@ func (s Scenario) lineNotes(f faultLine) (notes []string) {
 	if f.chance == 0 {
 		return nil
 	}
-	if why := s.of(s.nodes[0]).runningAllows(f); why != "" {
+	if why := s.withNodes(s.nodes[0]).externalLineRefusal(f); why != "" {
 		note("", "is left out of every plan: it is a %s, %s", f.kind, why)
 		return notes
 	}
@@ -79,7 +79,8 @@ func (s Scenario) lineNotes(f faultLine) (notes []string) {
 	return notes
 }
 
-// withoutEffect says why a supported feature finds nothing to change in this workload, or "".
+// withoutEffect returns why a supported feature has no effect on this workload, or "" if it
+// has one.
 func (s Scenario) withoutEffect(f feature) string {
 	switch {
 	case f.name == operators && s.most.ConsumeAfterChaos:

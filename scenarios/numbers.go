@@ -10,15 +10,14 @@ import (
 	"strings"
 )
 
-// This file takes the numbers of a scenario to their places in the plan, and
-// holds a plan's numbers to the bounds of their keys. Which number belongs
-// where stands in the key table (Key.To), by the names that plan.json has.
+// This file copies a scenario's numbers into the plan, and checks a plan's numbers against
+// the bounds of their keys. Key.To maps each key to its field in plan.json.
 
 // chooser picks one number out of a key's range.
 type chooser func(form.Key) func(form.Span) int64
 
-// fill sets the numbers of one part of the plan. item is the place in the list
-// that the part's keys are in, if they are in one.
+// fill sets the numeric fields of x, which is the named part of the plan. If the part's
+// keys are inside a list, item is the index in that list.
 func fill(v form.Values, part string, item int, x any, choose chooser) {
 	numbers := map[string]int64{}
 	for _, k := range v.Keys {
@@ -46,16 +45,16 @@ func fill(v form.Values, part string, item int, x any, choose chooser) {
 	}
 }
 
-// inPart tells whether the key's number stands in a part of the plan, and its name
-// or names there.
+// inPart reports whether the key belongs to the named part of the plan. It returns the
+// key's field name, or both field names if the plan stores a range.
 func inPart(k form.Key, part string) (name, last string, ok bool) {
 	of, name, _ := strings.Cut(k.To, ".")
 	name, last, _ = strings.Cut(name, "..")
 	return name, last, of == part
 }
 
-// inBounds holds the numbers of one part of a plan to the bounds of their keys.
-// One that the plan leaves out is not asked for.
+// inBounds checks the numeric fields of x, the named part of a plan, against the bounds of
+// their keys. It skips omitted fields.
 func inBounds(t form.Table, part string, x any) error {
 	data, err := json.Marshal(x)
 	if err != nil {
@@ -85,7 +84,7 @@ func inBounds(t form.Table, part string, x any) error {
 			if err != nil || n < lo || n > hi {
 				return fmt.Errorf("%s is %s, allowed is %d..%d", name, number, lo, hi)
 			}
-			lo = n // the end of a range is not before its beginning
+			lo = n // the end of a range must not be below its start
 		}
 	}
 	return nil

@@ -10,33 +10,33 @@ import (
 	"pestle/scenarios/form"
 )
 
-// placeTries is how many moments are drawn for a fault: half of them in its own
-// share of the chaos, the others anywhere.
+// placeTries is how many random start times are tried for a fault. The first half fall in
+// the fault's own share of the chaos phase, and the rest anywhere.
 const placeTries = 64
 
-// hold is a stretch of time in which a process is under a fault or settling
-// after it. In an occurrence it counts from the fault's start.
+// hold is an interval during which a process is under a fault or recovering from it. In the
+// result of occurrence.holds, times are relative to the fault's start.
 type hold struct {
 	kind   faults.Kind
 	target string
 	during faults.Window
-	away   int // Fault.Away, of a fault that takes a broker away; 0 where any number may be away
+	away   int // Limit on unavailable brokers, from Fault.Away; 0 means no limit.
 }
 
-// place draws the times of the faults that are not triggered, so that each
-// one, with those that wait for it, is over faults.Settle before the next quiet
-// window, and no process is under two faults at once. The n faults of a line
-// are spread: each has its n-th part of the time that is not quiet.
+// place chooses start times for the faults that have no trigger, and returns the faults
+// that stay in the plan. Each fault, and any fault that it triggers, ends at least
+// faults.Settle before the next quiet window. No process is under two conflicting faults at
+// once. The n faults of a line are spread out, each in its own n-th of the time outside
+// quiet windows.
 //
-// Where drawn times leave no room for all of them, they are packed without
-// gaps instead. Faults of lines with a chance come last and give way: where
-// they find no place they are left out, and with them, in number, those that
-// wait for them. It returns the faults that stay.
+// If random times do not leave room for all faults, they are packed without gaps. Faults of
+// lines with a chance below 100% are placed last, and dropped if they do not fit;
+// assignRefs then also drops the faults that they would trigger.
 //
-// Those of lines that come last follow the chaos, one after the other.
+// Faults with when: last run one after another at the end of the chaos phase.
 func (s Scenario) place(seed uint64, all []*occurrence, quiet []Quiet) ([]*occurrence, error) {
-	open := outside(quiet, s.phases.Chaos)
-	spread := func(o *occurrence, taken []hold) (int64, bool) { return o.moment(seed, open, taken) }
+	open := faultWindows(quiet, s.phases.Chaos)
+	spread := func(o *occurrence, taken []hold) (int64, bool) { return o.drawStart(seed, open, taken) }
 	packed := func(o *occurrence, taken []hold) (int64, bool) { return firstFree(open, o.holds(), taken) }
 
 	var sure, maybe []*occurrence
@@ -44,8 +44,8 @@ func (s Scenario) place(seed uint64, all []*occurrence, quiet []Quiet) ([]*occur
 	for _, o := range longestFirst(all) {
 		switch line := s.faults[o.line]; {
 		case line.last:
-			o.put(end+faults.Clearance, nil)
-			end += faults.Clearance + reach(o.holds())
+			o.scheduleAt(end+faults.Clearance, nil)
+			end += faults.Clearance + totalLength(o.holds())
 		case line.chance < 1000:
 			maybe = append(maybe, o)
 		default:
@@ -55,7 +55,7 @@ func (s Scenario) place(seed uint64, all []*occurrence, quiet []Quiet) ([]*occur
 	taken, crowded := placeAll(sure, spread)
 	if crowded != nil {
 		if taken, crowded = placeAll(sure, packed); crowded != nil {
-			return nil, s.tooShort(crowded)
+			return nil, s.tooShortError(crowded)
 		}
 	}
 	for _, o := range maybe {
@@ -64,60 +64,60 @@ func (s Scenario) place(seed uint64, all []*occurrence, quiet []Quiet) ([]*occur
 			at, ok = packed(o, taken)
 		}
 		if !ok {
-			o.left = true
+			o.dropped = true
 			continue
 		}
-		taken = o.put(at, taken)
+		taken = o.scheduleAt(at, taken)
 	}
 	var stay []*occurrence
 	for _, o := range all {
-		if !o.left {
+		if !o.dropped {
 			stay = append(stay, o)
 		}
 	}
 	return stay, nil
 }
 
-// tooShort is the error for a fault that finds no place.
-func (s Scenario) tooShort(o *occurrence) error {
-	// The stretches between windows do not grow with the chaos. Only the first one and the
-	// last one, where a window is left out, can be longer.
+// tooShortError returns the error for a fault that does not fit into the chaos phase.
+func (s Scenario) tooShortError(o *occurrence) error {
+	// A longer chaos phase does not widen the gaps between quiet windows. Only the first
+	// gap, and the last one if a window is omitted, can be longer than the others.
 	every := s.file.Number("phases.quiet.every")
-	if need := reach(o.holds()); need > every && len(s.phases.Quiet) > 0 {
+	if need := totalLength(o.holds()); need > every && len(s.phases.Quiet) > 0 {
 		return s.contradiction("phases.quiet.every", "is %s, but %s needs %s outside the quiet windows with its %s to settle; make phases.quiet.every and phases.chaos longer, shorten the fault, or give its line when: last",
 			form.FormatDuration(every), s.describe(o), form.FormatDuration(need), form.FormatDuration(faults.Settle))
 	}
 	return s.contradiction("phases.chaos", "of %s is too short: %s needs %s with its %s to settle and finds no place outside the quiet windows; make chaos longer, or ask for fewer or shorter faults",
-		form.FormatDuration(s.phases.Chaos), s.describe(o), form.FormatDuration(reach(o.holds())), form.FormatDuration(faults.Settle))
+		form.FormatDuration(s.phases.Chaos), s.describe(o), form.FormatDuration(totalLength(o.holds())), form.FormatDuration(faults.Settle))
 }
 
-// placeAll gives each fault the moment that choose finds beside those before
-// it. It returns what they take, or the first for which there is no place.
+// placeAll schedules each fault at the time that choose returns. It returns the occupied
+// intervals, or the first fault that does not fit.
 func placeAll(timed []*occurrence, choose func(o *occurrence, taken []hold) (int64, bool)) (taken []hold, crowded *occurrence) {
 	for _, o := range timed {
 		at, ok := choose(o, taken)
 		if !ok {
 			return nil, o
 		}
-		taken = o.put(at, taken)
+		taken = o.scheduleAt(at, taken)
 	}
 	return taken, nil
 }
 
-// put gives the fault its moment and adds what it takes.
-func (o *occurrence) put(at int64, taken []hold) []hold {
+// scheduleAt sets the fault's start time and appends its intervals to taken.
+func (o *occurrence) scheduleAt(at int64, taken []hold) []hold {
 	o.fault.Anchor.At = at
 	for i := range o.also {
 		o.also[i].Anchor.At = at
 	}
 	for _, h := range o.holds() {
-		taken = append(taken, h.from(at))
+		taken = append(taken, h.shifted(at))
 	}
 	return taken
 }
 
-// outside returns the stretches of chaos in which a fault can be.
-func outside(quiet []Quiet, chaos int64) []faults.Window {
+// faultWindows returns the parts of the chaos phase in which faults may be active.
+func faultWindows(quiet []Quiet, chaos int64) []faults.Window {
 	var open []faults.Window
 	from := int64(0)
 	for _, q := range quiet {
@@ -127,17 +127,17 @@ func outside(quiet []Quiet, chaos int64) []faults.Window {
 	return append(open, faults.Window{From: from, To: chaos})
 }
 
-// longestFirst returns the faults that need a time, those that need most room
-// first: they are the hardest to place.
+// longestFirst returns the faults that have no trigger, longest first, because those are
+// the hardest to place.
 func longestFirst(all []*occurrence) []*occurrence {
 	timed := withTime(all)
 	slices.SortStableFunc(timed, func(a, b *occurrence) int {
-		return cmp.Compare(reach(b.holds()), reach(a.holds()))
+		return cmp.Compare(totalLength(b.holds()), totalLength(a.holds()))
 	})
 	return timed
 }
 
-// byTime returns the faults that have a time, in its order.
+// byTime returns the faults that have no trigger, sorted by start time.
 func byTime(all []*occurrence) []*occurrence {
 	timed := withTime(all)
 	slices.SortStableFunc(timed, func(a, b *occurrence) int {
@@ -156,7 +156,8 @@ func withTime(all []*occurrence) []*occurrence {
 	return timed
 }
 
-// holds lists what the fault and those that wait for it hold, from its start.
+// holds returns the intervals occupied by the fault and by the faults that it triggers,
+// relative to its start.
 func (o *occurrence) holds() []hold {
 	var out []hold
 	for _, f := range o.faults() {
@@ -170,30 +171,31 @@ func (o *occurrence) holds() []hold {
 	return out
 }
 
-// holdOf is what a fault takes that begins so long after what it waits for.
+// holdOf returns the interval that f occupies if it starts at from.
 func holdOf(f faults.Fault, from int64) hold {
 	return hold{f.Kind, f.Target, faults.Window{From: from, To: from + f.For + faults.Settle}, f.Away}
 }
 
-// from is the hold of a fault that starts then.
-func (h hold) from(at int64) hold {
+// shifted returns the interval moved later by at.
+func (h hold) shifted(at int64) hold {
 	h.during.From += at
 	h.during.To += at
 	return h
 }
 
-// meets tells whether two holds overlap in time.
-func (h hold) meets(o hold) bool {
+// overlaps reports whether two intervals overlap in time.
+func (h hold) overlaps(o hold) bool {
 	return h.during.From < o.during.To && o.during.From < h.during.To
 }
 
-// clashes tells whether two holds must not overlap.
+// clashes reports whether two faults must not overlap, because they may hit the same
+// process and their kinds cannot be combined.
 func (h hold) clashes(o hold) bool {
 	return faults.MayMeet(h.target, o.target) && !faults.Together(h.kind, o.kind)
 }
 
-// reach is how long a fault and those that wait for it take.
-func reach(holds []hold) int64 {
+// totalLength returns the time from a fault's start to the end of its last interval.
+func totalLength(holds []hold) int64 {
 	longest := int64(0)
 	for _, h := range holds {
 		longest = max(longest, h.during.To)
@@ -201,14 +203,14 @@ func reach(holds []hold) int64 {
 	return longest
 }
 
-// moment draws a start for the fault: in its own share of the chaos, or else
-// anywhere.
-func (o *occurrence) moment(seed uint64, open []faults.Window, taken []hold) (int64, bool) {
+// drawStart draws a free start time for the fault, preferably in its own share of the chaos
+// phase. It reports false if it finds none.
+func (o *occurrence) drawStart(seed uint64, open []faults.Window, taken []hold) (int64, bool) {
 	holds := o.holds()
-	length := reach(holds)
-	room := int64(0) // number of milliseconds a start can be drawn of
+	length := totalLength(holds)
+	room := int64(0) // number of possible start times, one per millisecond
 	for _, w := range open {
-		room += starts(w, length)
+		room += countStarts(w, length)
 	}
 	if room == 0 {
 		return 0, false
@@ -220,26 +222,26 @@ func (o *occurrence) moment(seed uint64, open []faults.Window, taken []hold) (in
 		if try < placeTries/2 {
 			n = min(room-1, int64(o.nth)*share+r.Below(share))
 		}
-		if at := start(open, length, n); free(at, holds, taken) {
+		if at := nthStart(open, length, n); isFree(at, holds, taken) {
 			return at, true
 		}
 	}
 	return 0, false
 }
 
-// starts counts the moments, in milliseconds, at which something so long can
-// begin in a window.
-func starts(w faults.Window, length int64) int64 {
+// countStarts returns the number of start times, one per millisecond, at which a fault of
+// the given length fits into w.
+func countStarts(w faults.Window, length int64) int64 {
 	if w.To-w.From < length {
 		return 0
 	}
 	return (w.To-w.From-length)/millisecond + 1
 }
 
-// start returns the n-th of those moments over all windows, from 0.
-func start(open []faults.Window, length, n int64) int64 {
+// nthStart returns the n-th possible start time across all windows, counting from 0.
+func nthStart(open []faults.Window, length, n int64) int64 {
 	for _, w := range open {
-		if k := starts(w, length); n >= k {
+		if k := countStarts(w, length); n >= k {
 			n -= k
 			continue
 		}
@@ -248,19 +250,19 @@ func start(open []faults.Window, length, n int64) int64 {
 	panic("scenarios: start outside the open windows")
 }
 
-// free tells whether none of the holds meets one taken on the same target, and
-// no more brokers are away than may be.
-func free(at int64, holds, taken []hold) bool {
+// isFree reports whether a fault with the given holds can start at time at without clashing
+// with a scheduled fault or taking down too many brokers.
+func isFree(at int64, holds, taken []hold) bool {
 	for i, h := range holds {
-		h = h.from(at)
+		h = h.shifted(at)
 		away, most := 0, h.away
 		for j, o := range holds {
-			if o = o.from(at); o.away > 0 && (i == j || h.target != o.target && h.meets(o)) {
+			if o = o.shifted(at); o.away > 0 && (i == j || h.target != o.target && h.overlaps(o)) {
 				away++
 			}
 		}
 		for _, t := range taken {
-			if !h.meets(t) {
+			if !h.overlaps(t) {
 				continue
 			}
 			if h.clashes(t) {
@@ -277,10 +279,10 @@ func free(at int64, holds, taken []hold) bool {
 	return true
 }
 
-// firstFree returns the earliest free start. If there is any, there is one at
-// the beginning of a window or right behind something taken.
+// firstFree returns the earliest free start time. It only needs to try the start of each
+// window and the end of each occupied interval.
 func firstFree(open []faults.Window, holds, taken []hold) (int64, bool) {
-	length := reach(holds)
+	length := totalLength(holds)
 	var candidates []int64
 	for _, w := range open {
 		candidates = append(candidates, w.From)
@@ -295,7 +297,7 @@ func firstFree(open []faults.Window, holds, taken []hold) (int64, bool) {
 	slices.Sort(candidates)
 	for _, at := range candidates {
 		inside := slices.ContainsFunc(open, func(w faults.Window) bool { return at >= w.From && at+length <= w.To })
-		if inside && free(at, holds, taken) {
+		if inside && isFree(at, holds, taken) {
 			return at, true
 		}
 	}

@@ -8,28 +8,30 @@ import (
 	"pestle/workload"
 )
 
-// Plan is a fully expanded run: every workload choice and fault, as data. Its
-// canonical JSON (sorted keys, integers only) names it by hash. Times are
-// nanoseconds.
+// Plan is a fully expanded run: every workload choice and every fault. A plan is identified
+// by the hash of its canonical JSON. Times are in nanoseconds.
 type Plan struct {
-	Schema   int    `json:"schema"`   // PlanSchema
+	Schema   int    `json:"schema"`   // Format version; always PlanSchema.
 	Scenario string `json:"scenario"` // name of the scenario
 	Seed     uint64 `json:"seed"`
-	// Features names what the seed has of them, for people: what they mean is in
-	// the rest of the plan.
+	// Features lists the features that the seed enabled, for display only. Their effects
+	// are stored in the other fields.
 	Features []string `json:"features,omitempty"`
 
-	Target   Target         `json:"target"`
-	Network  *Network       `json:"network,omitempty"` // sim; nil, and in other worlds: the world's own
+	Target Target `json:"target"`
+	// Network describes the simulated network. If it is nil, and outside simulation, the
+	// world's own network applies.
+	Network  *Network       `json:"network,omitempty"`
 	Workload Workload       `json:"workload"`
 	Phases   Phases         `json:"phases"`
-	Faults   []faults.Fault `json:"faults"` // by Ref
+	Faults   []faults.Fault `json:"faults"` // Sorted by Ref.
 
-	Properties []string `json:"properties"` // required slugs
-	Claims     []string `json:"claims"`     // required reachability claims
+	Properties []string `json:"properties"` // Names of the properties that must hold.
+	Claims     []string `json:"claims"`     // Names of the situations that the run must reach at least once.
 }
 
-// SeedOf is the seed of everything that a world of real processes draws for a fault.
+// SeedOf returns the seed for the random choices that the process and Docker worlds make
+// when they inject f.
 func (p Plan) SeedOf(f faults.Fault) uint64 { return p.Seed ^ uint64(f.Ref)<<32 }
 
 // PlanSchema is the version of the plan's format.
@@ -38,52 +40,61 @@ const PlanSchema = 1
 // Target is the system under test.
 type Target = target.Target
 
-// Knobs are sizes of the broker.
+// Knobs holds the broker's tunable sizes.
 type Knobs = target.Knobs
 
-// Network is what the links of the run are like without any fault. Each packet
-// takes Latency, and on average Spread more, one way.
+// Network describes the links of a run when no fault is active. The one-way delay of a
+// packet is Latency plus a random delay with mean Spread.
 type Network struct {
 	Latency   int64 `json:"latency"`
-	Spread    int64 `json:"spread"`    // mean of an exponential distribution
-	Asymmetry int64 `json:"asymmetry"` // permille: chance of each directed link to be slower for the whole run,
-	SlowerBy  int64 `json:"slower_by"` // by up to so much
+	Spread    int64 `json:"spread"`    // Mean of the extra delay, which is exponentially distributed.
+	Asymmetry int64 `json:"asymmetry"` // Chance, in permille, that a directed link is slower for the whole run.
+	SlowerBy  int64 `json:"slower_by"` // Maximum extra delay of such a slower link.
 }
 
-// Workload is what the clients do.
+// Workload describes what the producers and consumers do.
 type Workload struct {
 	Topic      string `json:"topic"`
-	AtMostOnce bool   `json:"at_most_once"` // producers never retry
-	Tries      int    `json:"tries"`        // sends of one id at most; 1 when at most once
-	Backoff    int64  `json:"backoff"`      // before the second send; doubles with each further one
-	Timeout    int64  `json:"timeout"`      // of one send; after it the send is unknown
-	MsgTimeout int64  `json:"msg_timeout"`  // lease the consumers ask for
-	// ConsumeAfterChaos keeps the channel and its consumers from being there
-	// before the drain, so that nothing is in flight, or on its way from the
-	// topic to a channel, while faults are active. There is one channel then.
-	ConsumeAfterChaos bool       `json:"consume_after_chaos"`
-	LateChannels      bool       `json:"late_channels,omitempty"` // a channel is made when its first consumer starts; else all are before the first message
-	Client            string     `json:"client,omitempty"`        // "": Pestle's own; or one of the target's kind
-	Producers         []Producer `json:"producers"`
-	Consumers         []Consumer `json:"consumers"`
-	Deeds             []Deed     `json:"deeds,omitempty"`   // one at the start of chaos, and one after each quiet window
-	Tenants           int        `json:"tenants,omitempty"` // sim: other users, each with topics of its own
+	AtMostOnce bool   `json:"at_most_once"` // Whether producers never retry.
+	Tries      int    `json:"tries"`        // Maximum sends per message; 1 with AtMostOnce.
+	Backoff    int64  `json:"backoff"`      // Delay before the first retry; doubles with each retry.
+	Timeout    int64  `json:"timeout"`      // Timeout of one send, after which its outcome is unknown.
+	MsgTimeout int64  `json:"msg_timeout"`  // Lease duration that consumers request.
+	// ConsumeAfterChaos creates the channel and starts its consumers only in the drain
+	// phase. No message is then in flight, or moving from topic to channel, while faults
+	// are active. It allows only one channel.
+	ConsumeAfterChaos bool `json:"consume_after_chaos"`
+	// LateChannels creates each channel when its first consumer starts, instead of before
+	// the first message.
+	LateChannels bool `json:"late_channels,omitempty"`
+	// Client is one of the target's Kind.Clients, or "" for Pestle's own client.
+	Client    string     `json:"client,omitempty"`
+	Producers []Producer `json:"producers"`
+	Consumers []Consumer `json:"consumers"`
+	// Deeds are the admin operations: one at the start of chaos, and one after each quiet
+	// window.
+	Deeds []Deed `json:"deeds,omitempty"`
+	// Tenants is the number of other users, each with its own topics. Simulation only.
+	Tenants int `json:"tenants,omitempty"`
 
-	Neighbours target.Neighbours `json:"neighbours,omitzero"` // not in sim
+	Neighbours target.Neighbours `json:"neighbours,omitzero"` // Background clients; not available in simulation.
 }
 
-// Deed is something that an operator does to the topic, or to a channel of it.
+// Deed is an admin operation on the topic, a channel or a broker.
 type Deed struct {
-	Do      string `json:"do"`
-	Channel string `json:"channel,omitempty"` // "": the topic; or EveryChannel; of Drain and Serve, a broker
-	Then    *Deed  `json:"then,omitempty"`    // what is done at the end of a pause, before it is over, and after that; nil: nothing
+	Do string `json:"do"`
+	// Channel is a channel name, EveryChannel, or "" for the topic. For Drain and Serve it
+	// is a broker name.
+	Channel string `json:"channel,omitempty"`
+	// Then is the next operation in a chain that runs just before a pause ends, or nil.
+	Then *Deed `json:"then,omitempty"`
 }
 
-// EveryChannel is all channels of the topic: one is deleted after the other, and then
-// they are made again.
+// EveryChannel, as a Deed's Channel, means all channels of the topic. They are deleted one
+// by one and then recreated.
 const EveryChannel = "*"
 
-// Undone is what ends a pause, or lets a broker lead again.
+// Undone returns the operation that reverses d: Serve for Drain, and Unpause otherwise.
 func (d Deed) Undone() Deed {
 	if d.Do == Drain {
 		return Deed{Do: Serve, Channel: d.Channel}
@@ -91,7 +102,8 @@ func (d Deed) Undone() Deed {
 	return Deed{Do: Unpause, Channel: d.Channel}
 }
 
-// Gone lists what is deleted, of what is made again: "" is the topic.
+// Gone returns the channels that d deletes, given the channels that are recreated
+// afterwards. "" stands for the topic.
 func (d Deed) Gone(again []string) []string {
 	if d.Channel == EveryChannel {
 		return again
@@ -99,35 +111,35 @@ func (d Deed) Gone(again []string) []string {
 	return []string{d.Channel}
 }
 
-// What an operator does.
+// The admin operations, as values of Deed.Do.
 const (
-	Pause   = "pause"   // it delivers nothing, until …
-	Unpause = "unpause" // … this, which follows before the next quiet window, or after chaos
-	Empty   = "empty"   // what waits is thrown away
-	Renew   = "renew"   // it is deleted and made again, a topic with its channels
-	Drain   = "drain"   // the broker is not to lead, until …
-	Serve   = "serve"   // … this, which follows as Unpause does
+	Pause   = "pause"   // Stop deliveries until Unpause.
+	Unpause = "unpause" // Resume deliveries, before the next quiet window or after chaos.
+	Empty   = "empty"   // Discard the queued messages.
+	Renew   = "renew"   // Delete and recreate a channel, or the topic with its channels.
+	Drain   = "drain"   // Keep a broker from being leader until Serve.
+	Serve   = "serve"   // Let the broker be leader again; scheduled like Unpause.
 )
 
-// Producer is what the plan says of one producer process.
+// Producer is the plan of one producer process.
 type Producer = workload.ProducerPlan
 
-// Consumer is what the plan says of one consumer process.
+// Consumer is the plan of one consumer process.
 type Consumer = workload.ConsumerPlan
 
-// Phases is the timetable.
+// Phases is the timetable of a run: warm-up, chaos and drain.
 type Phases struct {
-	WarmUpAcks   int64   `json:"warm_up_acks"`   // acks before chaos may start
-	WarmUpWithin int64   `json:"warm_up_within"` // else the run is inconclusive
-	Chaos        int64   `json:"chaos"`          // length
-	Quiet        []Quiet `json:"quiet"`          // windows without faults, since the start of chaos
-	Recovery     int64   `json:"recovery"`       // liveness bound inside a quiet window
-	DrainWithin  int64   `json:"drain_within"`   // the backlog must be gone by then
-	// Silence is how long producers start nothing at the end of each quiet window,
-	// but for one message in the middle, and how long the target is left alone after
-	// the drain.
+	WarmUpAcks   int64   `json:"warm_up_acks"`   // Acks required before chaos starts.
+	WarmUpWithin int64   `json:"warm_up_within"` // Time limit of the warm-up; exceeding it makes the run inconclusive.
+	Chaos        int64   `json:"chaos"`          // Length of the chaos phase.
+	Quiet        []Quiet `json:"quiet"`          // Windows without faults, relative to the start of chaos.
+	Recovery     int64   `json:"recovery"`       // Time within which progress must resume in a quiet window.
+	DrainWithin  int64   `json:"drain_within"`   // Time limit for consuming the backlog after chaos.
+	// Silence is the length of the idle period at the end of each quiet window, in which
+	// producers send only one message, halfway through. The target is also left idle for
+	// this long after the drain.
 	Silence int64 `json:"silence,omitempty"`
 }
 
-// Quiet is one quiet window, since the start of chaos.
+// Quiet is a window without faults. Its times are relative to the start of chaos.
 type Quiet = faults.Window

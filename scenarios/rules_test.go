@@ -14,7 +14,7 @@ func brokenRules(s Scenario, p Plan) []string {
 	var wrong []string
 	bad := func(format string, args ...any) { wrong = append(wrong, fmt.Sprintf(format, args...)) }
 
-	s = s.of(int64(p.Target.Size()))
+	s = s.withNodes(int64(p.Target.Size()))
 	type stretch struct {
 		faults.Fault
 		from, to int64
@@ -85,7 +85,7 @@ func brokenRules(s Scenario, p Plan) []string {
 	sure := len(s.faults) > 0
 	for _, line := range s.faults {
 		least := line.times.Lo
-		if s.leftToChance(line) {
+		if s.isOptional(line) {
 			least, sure = 0, false
 		}
 		each := int64(1)

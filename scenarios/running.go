@@ -11,8 +11,8 @@ import (
 	"pestle/faults"
 )
 
-// commandsFor names the commands of a broker that runs already which carry a fault
-// out, and end it.
+// commandsFor returns the names of the commands that inject and heal a fault on an external
+// broker.
 func commandsFor(k faults.Kind) []string {
 	switch k {
 	case faults.Kill:
@@ -25,8 +25,9 @@ func commandsFor(k faults.Kind) []string {
 	return nil
 }
 
-// lacks lists which of these commands a broker does not have, as keys.
-func lacks(t Target, broker int, k faults.Kind) (keys []string) {
+// missingCommands returns the scenario keys of the commands that an external broker needs
+// for fault kind k but does not have.
+func missingCommands(t Target, broker int, k faults.Kind) (keys []string) {
 	n := t.Running[broker-1]
 	has := map[string][]string{"start": n.Start, "kill": n.Kill, "stop": n.Stop, "pause": n.Pause, "resume": n.Resume}
 	for _, name := range commandsFor(k) {
@@ -37,10 +38,10 @@ func lacks(t Target, broker int, k faults.Kind) (keys []string) {
 	return keys
 }
 
-// onRunning says why a fault cannot be on a cluster that runs already, as a clause,
-// or "". Pestle has its clients, the way between them and the brokers, and the
-// commands that it was given.
-func onRunning(t Target, f faults.Fault) string {
+// externalRefusal returns a clause that explains why f cannot be injected into an external
+// cluster, or "" if it can. Pestle controls only its own clients, the proxy in front of the
+// brokers, and the commands in the scenario.
+func externalRefusal(t Target, f faults.Fault) string {
 	if len(t.Running) == 0 {
 		return ""
 	}
@@ -62,7 +63,7 @@ func onRunning(t Target, f faults.Fault) string {
 	var missing []string
 	for broker := range t.Running {
 		if faults.IsSelector(f.Target) || f.Target == BrokerName(broker+1) {
-			missing = append(missing, lacks(t, broker+1, f.Kind)...)
+			missing = append(missing, missingCommands(t, broker+1, f.Kind)...)
 		}
 	}
 	if len(missing) == 0 {
@@ -71,11 +72,11 @@ func onRunning(t Target, f faults.Fault) string {
 	return "which takes " + strings.Join(missing, " and ") + ": a program with its arguments"
 }
 
-// runningFits refuses a line that a running cluster cannot be given. A line with a chance
-// that only lacks commands is left out of the plans instead, and Notes says so.
-func (s Scenario) runningFits(f faultLine) error {
-	why := s.runningAllows(f)
-	if why == "" || f.chance == 0 || s.leftToChance(f) && s.withEveryCommand().runningAllows(f) == "" {
+// checkExternal rejects a fault line that an external cluster cannot support. An optional
+// line that only lacks commands is left out of the plans instead, and Notes reports that.
+func (s Scenario) checkExternal(f faultLine) error {
+	why := s.externalLineRefusal(f)
+	if why == "" || f.chance == 0 || s.isOptional(f) && s.withEveryCommand().externalLineRefusal(f) == "" {
 		return nil
 	}
 	return s.contradiction(f.path+".kind", "is %s, %s", f.kind, why)
@@ -92,8 +93,9 @@ func (s Scenario) withEveryCommand() Scenario {
 	return s
 }
 
-// runningAllows says why a line cannot be on a cluster that runs already, or "".
-func (s Scenario) runningAllows(f faultLine) string {
+// externalLineRefusal returns why a fault line cannot run on an external cluster, or "" if
+// it can.
+func (s Scenario) externalLineRefusal(f faultLine) string {
 	count := slices.ContainsFunc(f.params, func(p parameter) bool { return p.name == "count" })
 	for _, target := range s.candidates(f.target) {
 		one := faults.Fault{Kind: faults.Kind(f.kind), Target: target, Shape: faults.Shape(f.shape)}
@@ -103,14 +105,15 @@ func (s Scenario) runningAllows(f faultLine) string {
 		if peers := s.candidates(f.peer); len(peers) > 0 {
 			one.Peer = peers[0]
 		}
-		if why := onRunning(s.Target, one); why != "" {
+		if why := externalRefusal(s.Target, one); why != "" {
 			return why
 		}
 	}
 	return ""
 }
 
-// writeRunning tells of the brokers that run already, and of what they are spared.
+// writeRunning prints each external broker's address and the faults for which it has no
+// commands.
 func writeRunning(b *strings.Builder, t Target) {
 	for i, n := range t.Running {
 		fmt.Fprintf(b, "          %s runs at %s", BrokerName(i+1), n.Address)
@@ -120,7 +123,7 @@ func writeRunning(b *strings.Builder, t Target) {
 		}
 		var spared []string
 		for _, k := range []faults.Kind{faults.Kill, faults.Stop, faults.Pause} {
-			if missing := lacks(t, i+1, k); len(missing) > 0 {
+			if missing := missingCommands(t, i+1, k); len(missing) > 0 {
 				spared = append(spared, fmt.Sprintf("no %s without %s", k, strings.Join(missing, " and ")))
 			}
 		}
@@ -131,23 +134,23 @@ func writeRunning(b *strings.Builder, t Target) {
 	}
 }
 
-// topicMark is between the name of a topic and what makes it that of one run.
+// topicMark separates a topic name from the suffix that makes it unique to one run.
 const topicMark = "-pestle-"
 
-// Apart gives the topic a name that nobody has on a cluster that runs already, neither its
-// owner nor another run of the plan. run is different each time, and short. With
-// target.address the topic keeps the name that the scenario gives it.
+// Apart returns the plan with run appended to its topic name, so that on an external
+// cluster the topic does not collide with the owner's topics or with other runs. run must
+// be short and unique. With target.address the topic name is unchanged.
 func (p Plan) Apart(run string) Plan {
 	if p.Target.Address != "" {
 		return p
 	}
-	name := p.together().Workload.Topic
+	name := p.withoutRunSuffix().Workload.Topic
 	p.Workload.Topic = name[:min(len(name), maxName-len(topicMark)-len(run))] + topicMark + run
 	return p
 }
 
-// together takes that back.
-func (p Plan) together() Plan {
+// withoutRunSuffix returns the plan without the topic suffix that Apart adds.
+func (p Plan) withoutRunSuffix() Plan {
 	if len(p.Target.Running) > 0 && p.Target.Address == "" {
 		p.Workload.Topic, _, _ = strings.Cut(p.Workload.Topic, topicMark)
 	}

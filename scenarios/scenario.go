@@ -7,41 +7,41 @@ import (
 	"slices"
 )
 
-// Scenario is a scenario file after its checks, defaults filled in. Values that
-// are ranges are drawn by Expand. Times are nanoseconds.
+// Scenario is a validated scenario file with its defaults filled in. Expand draws values
+// from its ranges. Times are in nanoseconds.
 type Scenario struct {
 	Name    string
-	About   string   // one sentence for people
-	Control string   // of one that shows a known bug: the setting with which it has to pass
-	General string   // likewise: a scenario that was not made for the bug and finds it as well; "": none
-	Worlds  []string // worlds it can run in, the preferred one first
+	About   string   // One-sentence description.
+	Control string   // For a known-bug scenario: the setting with which it must pass.
+	General string   // For a known-bug scenario: a general scenario that also finds the bug, or "".
+	Worlds  []string // Worlds in which the scenario can run, the preferred one first.
 	Target  Target
 
-	nodes      []int64             // brokers in the cluster, one of them for each seed
-	settings   map[string][]string // of the target, by name; one of each for each seed
+	nodes      []int64             // Possible cluster sizes; each seed draws one.
+	settings   map[string][]string // Possible values of each target setting; each seed draws one.
 	phases     Phases
-	least      Workload // with each number at the low end of its range
-	most       Workload // with each at the high end
+	least      Workload // The workload with every range at its minimum.
+	most       Workload // The workload with every range at its maximum.
 	faults     []faultLine
 	properties []string
 	claims     []string
 
-	file form.Values // what it says, and where
+	file form.Values // The file's values and their positions.
 }
 
-// faultLine is one line of the fault mix.
+// faultLine is one item of a scenario's faults list.
 type faultLine struct {
-	path   string // faults.3
-	name   string // "" when it has none
+	path   string // Key path in the file, such as faults.3.
+	name   string // Optional name, for after.fault to refer to.
 	kind   string
 	target string
-	chance int64 // permille
+	chance int64 // Chance, in permille, that a plan includes the line.
 	times  form.Span
-	length form.Span   // the key "for"
-	params []parameter // those that are given
-	shape  string      // "" when not given
-	peer   string      // likewise
-	last   bool        // it comes after those that have a time
+	length form.Span   // Duration of the fault (the key "for").
+	params []parameter // Numeric parameters that the line sets.
+	shape  string      // Partition shape, or "".
+	peer   string      // Other end of the affected link, or "".
+	last   bool        // Whether the line runs after all timed faults (when: last).
 	after  *afterLine
 }
 
@@ -51,14 +51,14 @@ type parameter struct {
 	span form.Span
 }
 
-// afterLine is what a triggered line waits for; one of acks, attempts, fault
-// and point is set.
+// afterLine is the trigger of a fault line. Exactly one of acks, attempts, fault and point
+// is set.
 type afterLine struct {
 	acks, attempts form.Span
-	fault          string // name of a line
+	fault          string // Name of the fault line to wait for.
 	point          string
-	count          form.Span // of point
-	process        string    // that passes the point; "" when not given
+	count          form.Span // How many times the point must be reached.
+	process        string    // Broker that must reach the point, or "" for the default.
 	delay          form.Span
 }
 

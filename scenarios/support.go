@@ -28,7 +28,7 @@ var ErrUnsupported = errors.New("the system under test cannot carry out this pla
 func (s Scenario) variants() (all []Target) {
 	for _, nodes := range s.nodes {
 		for nth := range s.choices() {
-			all = append(all, s.of(nodes).set(func(string) int64 { return nth }).Target)
+			all = append(all, s.withNodes(nodes).withSettings(func(string) int64 { return nth }).Target)
 		}
 	}
 	return all
@@ -71,7 +71,7 @@ func (s Scenario) workloadSupported() error {
 	return nil
 }
 
-// clientRefusal says why a client cannot be used with the target, or "".
+// clientRefusal returns why a client cannot be used with the target, or "" if it can.
 func clientRefusal(t Target, client string) string {
 	kind, err := target.Find(t.Kind)
 	if err != nil || client == "" || slices.Contains(kind.Clients, client) {
@@ -80,7 +80,7 @@ func clientRefusal(t Target, client string) string {
 	return "which does not speak to " + kind.Name
 }
 
-// switchedOff reports whether a key has the value that asks for nothing, such as 0%.
+// switchedOff reports whether a key has a value that disables it, such as 0%.
 func (s Scenario) switchedOff(path string) bool {
 	switch path {
 	case "workload.consume":
@@ -91,7 +91,8 @@ func (s Scenario) switchedOff(path string) bool {
 	return s.file.Span(path).Hi == 0
 }
 
-// switchOff advises how to do without a feature, also one of a built-in scenario.
+// switchOff returns advice on how to disable a feature, which also works for built-in
+// scenarios.
 func switchOff(path string) string {
 	if !strings.HasPrefix(path, "features.") {
 		return ""
@@ -99,7 +100,8 @@ func switchOff(path string) string {
 	return "; remove it, or use --set " + path + "=0%"
 }
 
-// moreBrokers advises how to get a cluster, if the target can have one.
+// moreBrokers returns advice on how to configure a cluster, or says that the system cannot
+// have one.
 func (s Scenario) moreBrokers() string {
 	kind, _ := target.Find(s.Target.Kind) // the key table has no other kinds
 	switch {
@@ -145,7 +147,8 @@ func faultNeeds(t Target, f faults.Fault) (needs []faultNeed) {
 	return needs
 }
 
-// selectorNeed returns what it takes to resolve a target word of a fault line or a plan.
+// selectorNeed reports whether a fault target is a selector such as leader, and returns the
+// capability needed to resolve it.
 func selectorNeed(word string) (c target.Capability, selects bool) {
 	if !faults.IsSelector(word) && word != anyFollower && word != allFollowers && word != anyMetadata {
 		return "", false
@@ -156,13 +159,13 @@ func selectorNeed(word string) (c target.Capability, selects bool) {
 	return target.Leader, true
 }
 
-// isBroker reports whether a target word of a fault line or a plan stands for brokers.
+// isBroker reports whether a fault target refers to one or more brokers.
 func isBroker(word string) bool {
 	role, _ := faults.TargetRole(word)
 	return role == faults.Broker || word == anyBroker || slices.Contains(clusterWords(), word)
 }
 
-// needs lists what the faults of a line need of a target.
+// needs lists the capabilities that the fault line requires of target t.
 func (f faultLine) needs(t Target) []faultNeed {
 	return faultNeeds(t, faults.Fault{Kind: faults.Kind(f.kind), Target: f.target, Peer: f.peer, Shape: faults.Shape(f.shape)})
 }
@@ -181,10 +184,10 @@ func (s Scenario) lineSupported(f faultLine) error {
 	return nil
 }
 
-// tolerates reports whether a line stays although a setting keeps it from taking effect.
-// That is so where the scenario draws the setting and other choices support the line, and
-// where --set pins the setting of a scenario file: the plan is then one that the file could
-// have drawn itself. Notes warns of such lines.
+// tolerates reports whether a fault line is accepted although a target setting makes it
+// ineffective. It is accepted if the scenario draws the setting and another value supports
+// the line, or if --set pins the setting and the line comes from the file. Notes warns
+// about such lines.
 func (s Scenario) tolerates(f faultLine, need faultNeed, r target.Refusal) bool {
 	if !bySetting(r) {
 		return false
@@ -218,11 +221,11 @@ func (p Plan) unsupported() string {
 		}
 	}
 	for _, f := range p.Faults {
-		if why := onRunning(t, f); why != "" {
+		if why := externalRefusal(t, f); why != "" {
 			return fmt.Sprintf("fault %d is a %s, %s", f.Ref, f.Kind, why)
 		}
 		for _, need := range faultNeeds(t, f) {
-			// For settings, see Scenario.tolerates.
+			// A refusal caused by a setting is accepted; see Scenario.tolerates.
 			if r, refused := t.Refuses(client, need.capability); refused && !bySetting(r) {
 				return fmt.Sprintf("the %s %s of fault %d cannot be with %s: %s", need.key, need.value, f.Ref, r.With, r.Why)
 			}
@@ -233,7 +236,7 @@ func (p Plan) unsupported() string {
 
 // planNeed is a capability that a field of a plan asks for.
 type planNeed struct {
-	field      string // as plan.json has it
+	field      string // Field name in plan.json.
 	capability target.Capability
 }
 

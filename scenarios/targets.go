@@ -13,12 +13,12 @@ import (
 	"pestle/systems/target"
 )
 
-// Words of a fault line's target that stand for several brokers at once.
+// Fault targets that refer to a group of processes rather than to one by name.
 const (
-	allBrokers   = "brokers"  // every one
-	mostBrokers  = "majority" // a bare majority, drawn
+	allBrokers   = "brokers"  // all brokers at once
+	mostBrokers  = "majority" // a random bare majority at once
 	anyFollower  = "follower"
-	allFollowers = "followers" // all that do not lead
+	allFollowers = "followers" // all brokers except the leader, at once
 	anyMetadata  = "metadata-follower"
 	anyBroker    = string(faults.Broker)
 	anyProducer  = string(faults.Producer)
@@ -35,11 +35,11 @@ func brokersOf(t Target) []string {
 	return names
 }
 
-// clustered tells whether the target has several brokers.
+// clustered reports whether the target has several brokers.
 func clustered(t Target) bool { return t.Size() > 1 }
 
-// selectors lists the words that stand for each of the brokers once, by who
-// leads: the leader first. They are all of one family: of the metadata, or not.
+// selectors returns one role-based name for each broker: leader, follower-1 and so on. If
+// metadata is true, the names refer to roles in the metadata group.
 func selectors(t Target, metadata bool) []string {
 	lead, follower := faults.Leader, faults.Follower
 	if metadata {
@@ -52,9 +52,9 @@ func selectors(t Target, metadata bool) []string {
 	return words
 }
 
-// family lists the words for all brokers that target, a broker, is one of: names
-// or selectors.
-func family(t Target, target string) []string {
+// brokersNamedLike lists all brokers in the same naming scheme as target: broker names,
+// topic selectors or metadata selectors.
+func brokersNamedLike(t Target, target string) []string {
 	for _, metadata := range []bool{false, true} {
 		if words := selectors(t, metadata); slices.Contains(words, target) {
 			return words
@@ -63,20 +63,20 @@ func family(t Target, target string) []string {
 	return brokersOf(t)
 }
 
-// of returns the scenario for seeds whose target has so many brokers.
-func (s Scenario) of(nodes int64) Scenario {
-	s.Target.Nodes = 0 // one has one form
+// withNodes returns the scenario with the given number of brokers.
+func (s Scenario) withNodes(nodes int64) Scenario {
+	s.Target.Nodes = 0 // a single broker is always encoded as 0
 	if nodes > 1 {
 		s.Target.Nodes = int(nodes)
 	}
 	return s
 }
 
-// set returns the scenario with one choice for each setting of the target: the n-th that
-// its list has.
-func (s Scenario) set(nth func(setting string) int64) Scenario {
+// withSettings returns the scenario with one value chosen for each target setting. nth
+// returns the index of the value in the setting's list.
+func (s Scenario) withSettings(nth func(setting string) int64) Scenario {
 	chosen := map[string]string{}
-	maps.Copy(chosen, s.Target.Settings) // which have their defaults
+	maps.Copy(chosen, s.Target.Settings) // start from the defaults
 	for _, name := range slices.Sorted(maps.Keys(s.settings)) {
 		list := s.settings[name]
 		chosen[name] = list[min(nth(name), int64(len(list))-1)]
@@ -87,11 +87,10 @@ func (s Scenario) set(nth func(setting string) int64) Scenario {
 	return s
 }
 
-// candidates lists whom a fault line's target or peer can stand for, one of
-// which is drawn: a process by its name; any of a role (producer) or of a
-// channel's consumers (consumer-ordered); of a cluster, a selector by its name
-// or any follower. For those words that mean several brokers at once it lists
-// all brokers. Nothing fits when it is empty.
+// candidates returns the processes from which a fault line's target or peer is drawn.
+// target can be a process name, a role (producer), a channel's consumers (consumer-ordered)
+// or, in a cluster, a selector (leader, follower). For a target that means several brokers
+// at once, all eligible brokers are returned. The result is empty if nothing matches.
 func (s Scenario) candidates(target string) []string {
 	t := s.Target
 	switch {
@@ -127,17 +126,17 @@ func roleOrChannel(process string, consumers []Consumer, target string) bool {
 	})
 }
 
-// several tells whether a target stands for several brokers at once.
+// several reports whether a fault target means several brokers at once.
 func several(target string) bool {
 	return target == allBrokers || target == mostBrokers || target == allFollowers
 }
 
-// clusterWords lists what a target can be only where there are several brokers.
+// clusterWords lists the fault targets that are valid only in a cluster.
 func clusterWords() []string {
 	return []string{faults.Leader, anyFollower, faults.MetadataLeader, anyMetadata, allFollowers, allBrokers, mostBrokers}
 }
 
-// targetWords lists what a fault line's target can be.
+// targetWords lists the valid fault targets of this scenario.
 func (s Scenario) targetWords() []string {
 	words := []string{anyBroker, anyProducer, anyConsumer}
 	for _, name := range s.most.channels() {
@@ -154,13 +153,14 @@ func (s Scenario) targetWords() []string {
 	return append(words, s.processes()...)
 }
 
-// targetsFit finds processes for the line's target and peer.
-func (s Scenario) targetsFit(f faultLine, spec faults.Spec) error {
+// checkFaultTargets checks that the line's target and peer match processes that the fault
+// can hit.
+func (s Scenario) checkFaultTargets(f faultLine, spec faults.Spec) error {
 	path := f.path + ".target"
 	if spec.Cluster && !clustered(s.Target) {
 		return s.contradiction(f.path+".kind", "is %s, which needs other brokers beside the target: %s", f.kind, s.moreBrokers())
 	}
-	if err := s.processFits(path, f.target); err != nil {
+	if err := s.checkProcess(path, f.target); err != nil {
 		return err
 	}
 	for _, target := range s.candidates(f.target) {
@@ -174,12 +174,12 @@ func (s Scenario) targetsFit(f faultLine, spec faults.Spec) error {
 	if f.peer == "" {
 		return nil
 	}
-	return s.peerFits(f, spec)
+	return s.checkPeer(f, spec)
 }
 
-func (s Scenario) peerFits(f faultLine, spec faults.Spec) error {
+func (s Scenario) checkPeer(f faultLine, spec faults.Spec) error {
 	path := f.path + ".peer"
-	if err := s.processFits(path, f.peer); err != nil {
+	if err := s.checkProcess(path, f.peer); err != nil {
 		return err
 	}
 	if peer, _ := spec.Param("peer"); several(f.peer) && !peer.Optional {
@@ -197,14 +197,15 @@ func (s Scenario) peerFits(f faultLine, spec faults.Spec) error {
 		switch peers := without(s.candidates(f.peer), target); {
 		case len(peers) == 0:
 			return s.contradiction(path, "is %s, the target itself; name another", target)
-		case len(apart(peers, target)) == 0:
+		case len(distinctPeers(peers, target)) == 0:
 			return s.contradiction(path, "is %s, and the target %s, which can be one broker; name two that are always apart, such as %s and %s", f.peer, f.target, faults.Leader, anyFollower)
 		}
 	}
 	return nil
 }
 
-// onePeer returns a word for one peer that is never the target of the line.
+// onePeer suggests a value for peer that can never be the same process as the line's
+// target.
 func (s Scenario) onePeer(f faultLine) string {
 	if isBroker(f.target) {
 		return anyProducer
@@ -212,13 +213,13 @@ func (s Scenario) onePeer(f faultLine) string {
 	return anyBroker
 }
 
-// apart lists the peers that are never the target itself.
-func apart(peers []string, target string) []string {
+// distinctPeers returns the peers that can never be the same process as target.
+func distinctPeers(peers []string, target string) []string {
 	return slices.DeleteFunc(without(peers), func(peer string) bool { return !faults.Apart(peer, target) })
 }
 
-// processFits tells whether a word stands for processes that run during chaos.
-func (s Scenario) processFits(path, word string) error {
+// checkProcess returns an error unless word matches processes that run during chaos.
+func (s Scenario) checkProcess(path, word string) error {
 	if !clustered(s.Target) && slices.Contains(clusterWords(), word) || faults.IsSelector(word) && !clustered(s.Target) {
 		return s.contradiction(path, "is %s, but the target has one broker: %s", word, s.moreBrokers())
 	}
@@ -236,8 +237,9 @@ func (s Scenario) processFits(path, word string) error {
 	return nil
 }
 
-// shapeFits finds shapes that split nobody.
-func (s Scenario) shapeFits(f faultLine) error {
+// checkShape rejects a partition shape that does not suit the line's target or the cluster
+// size.
+func (s Scenario) checkShape(f faultLine) error {
 	if f.shape == "" {
 		return nil
 	}
@@ -257,10 +259,11 @@ func (s Scenario) shapeFits(f faultLine) error {
 	return nil
 }
 
-// fewestInRing is how many have to stand in a circle for some to be apart.
+// fewestInRing is the smallest ring in which some members are not neighbours.
 const fewestInRing = 4
 
-// beyondKind returns a clause if the system cannot have so many brokers, else "".
+// beyondKind returns a clause for an error if the system does not support that many
+// brokers, and "" otherwise.
 func (s Scenario) beyondKind(brokers int) string {
 	if kind, err := target.Find(s.Target.Kind); err == nil && slices.Max(kind.Nodes) < brokers {
 		return fmt.Sprintf(", and %s can have %d; use another shape", kind.Name, slices.Max(kind.Nodes))

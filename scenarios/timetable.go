@@ -10,13 +10,13 @@ import (
 	"pestle/scenarios/form"
 )
 
-// Timetable returns the plan for people: who takes part and what happens when,
-// in lines. The times of faults count from the start of chaos.
+// Timetable formats the plan as readable text: the processes, then the faults in order.
+// Fault times are relative to the start of chaos.
 func (p Plan) Timetable() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s, seed %d, plan %s\n\n", p.Scenario, p.Seed, p.ShortHash())
 	p.writeParts(&b)
-	width := len("pause") // of the column kind
+	width := len("pause") // width of the kind column
 	for _, f := range p.Faults {
 		width = max(width, len(f.Kind))
 	}
@@ -33,7 +33,7 @@ func (p Plan) Timetable() string {
 			}
 			quiet = nil
 		}
-		line := fmt.Sprintf("%10s  %3d  %-*s  %-24s  %6s  %s", clock(f.Anchor), f.Ref, width, f.Kind, f.Target, form.FormatDuration(f.For), details(f))
+		line := fmt.Sprintf("%10s  %3d  %-*s  %-24s  %6s  %s", formatStart(f.Anchor), f.Ref, width, f.Kind, f.Target, form.FormatDuration(f.For), details(f))
 		b.WriteString(strings.TrimRight(line, " ") + "\n")
 	}
 	for _, q := range quiet {
@@ -81,7 +81,7 @@ func (p Plan) writeParts(b *strings.Builder) {
 			fmt.Fprintf(b, ", %s deferred by %s..%s", form.FormatPercent(x.DeferPermille), form.FormatDuration(x.DeferMin), form.FormatDuration(x.DeferMax))
 		}
 		if x.Only != nil {
-			fmt.Fprintf(b, "; only %s", ranges(x.Only))
+			fmt.Fprintf(b, "; only %s", formatRanges(x.Only))
 		}
 		b.WriteByte('\n')
 	}
@@ -109,8 +109,8 @@ func (p Plan) writeParts(b *strings.Builder) {
 		ph.WarmUpAcks, form.FormatDuration(ph.WarmUpWithin), form.FormatDuration(ph.Chaos), form.FormatDuration(ph.DrainWithin))
 }
 
-// ranges lists counters, the first few ranges of them.
-func ranges(only [][2]uint64) string {
+// formatRanges formats the first few ranges of message counters.
+func formatRanges(only [][2]uint64) string {
 	const shown = 8
 	var parts []string
 	for i, r := range only {
@@ -134,16 +134,16 @@ func writeQuiet(b *strings.Builder, q Quiet) {
 	fmt.Fprintf(b, "%10s  quiet until %s\n", seconds(q.From), seconds(q.To))
 }
 
-// clock is the first column of a fault: its time, or a mark that a trigger
-// decides.
-func clock(a faults.Anchor) string {
+// formatStart returns the timetable's first column: the fault's start time, or a dot if it
+// has a trigger.
+func formatStart(a faults.Anchor) string {
 	if a.After == nil {
 		return seconds(a.At)
 	}
 	return "·"
 }
 
-// details is the last column of a fault: its parameters and trigger.
+// details returns the timetable's last column: the fault's parameters and trigger.
 func details(f faults.Fault) string {
 	spec, _ := faults.Find(f.Kind)
 	var parts []string
@@ -172,7 +172,7 @@ func details(f faults.Fault) string {
 	return strings.Join(parts, ", ")
 }
 
-// trigger says in words what a fault waits for.
+// trigger describes the event that triggers a fault.
 func trigger(e *faults.Event) string {
 	var what string
 	switch {
@@ -195,7 +195,7 @@ func trigger(e *faults.Event) string {
 	return "after " + what
 }
 
-// seconds writes a moment in seconds with milliseconds.
+// seconds formats ns as seconds with three decimals.
 func seconds(ns int64) string {
 	return fmt.Sprintf("%d.%03ds", ns/second, ns%second/millisecond)
 }

@@ -13,8 +13,8 @@ import (
 	"pestle/workload"
 )
 
-// Validate says which value of the plan is out of its bounds or contradicts
-// another, or nil.
+// Validate returns an error for the first value of the plan that is out of bounds or
+// contradicts another.
 func (p Plan) Validate() error {
 	if p.Schema != PlanSchema {
 		return fmt.Errorf("schema is %d, not %d", p.Schema, PlanSchema)
@@ -32,11 +32,11 @@ func (p Plan) Validate() error {
 	if err := inBounds(bounds, "phases", p.Phases); err != nil {
 		return fmt.Errorf("phases: %w", err)
 	}
-	need := resolving(p.Workload.Tries, p.Workload.Timeout, p.Workload.Backoff)
+	need := maxSendTime(p.Workload.Tries, p.Workload.Timeout, p.Workload.Backoff)
 	if need > p.Phases.DrainWithin {
 		return fmt.Errorf("phases: drain_within is %d, shorter than the tries of one message may take", p.Phases.DrainWithin)
 	}
-	if need += p.Workload.holding(); need > p.Phases.DrainWithin {
+	if need += p.Workload.maxMessageDelay(); need > p.Phases.DrainWithin {
 		return fmt.Errorf("phases: drain_within is %d, shorter than the %d that a message may need to be sent, held back and given back", p.Phases.DrainWithin, need)
 	}
 	if err := faults.Validate(p.Faults, p.Phases.Quiet, p.Phases.Chaos); err != nil {
@@ -62,8 +62,8 @@ func (p Plan) Validate() error {
 	return knownOnce("claims", p.Claims, checker.ClaimNames())
 }
 
-// checkFault holds a fault to the plan's processes and to what a target with so
-// many brokers can be asked.
+// checkFault checks that a fault names only processes of the plan and suits the cluster
+// size.
 func (p Plan) checkFault(f faults.Fault) error {
 	processes := p.Processes()
 	if clustered(p.Target) {
@@ -92,13 +92,14 @@ func (p Plan) checkFault(f faults.Fault) error {
 	case f.Away > brokers:
 		return fmt.Errorf("away is %d; there are %d brokers", f.Away, brokers)
 	}
-	if why := onRunning(p.Target, f); why != "" {
+	if why := externalRefusal(p.Target, f); why != "" {
 		return fmt.Errorf("a %s, %s", f.Kind, why)
 	}
 	return p.checkSide(f)
 }
 
-// checkSide holds the side of a partition to those who take part.
+// checkSide checks that a partition's side has the number of processes that its shape
+// requires.
 func (p Plan) checkSide(f faults.Fault) error {
 	brokers, want := p.Target.Size(), len(f.Side)
 	switch f.Shape {
@@ -117,7 +118,7 @@ func (p Plan) checkSide(f faults.Fault) error {
 	return nil
 }
 
-// majority is how many of so many brokers are a bare majority.
+// majority returns the smallest majority of the given number of brokers.
 func majority(brokers int) int { return brokers/2 + 1 }
 
 // Processes lists the names of the run's processes: brokers, producers,
@@ -191,9 +192,9 @@ func (w Workload) validate(bounds form.Table) error {
 	return nil
 }
 
-// holding is how long a message may have to wait at most because the target is
-// asked for it, or because consumers forget it or work on it.
-func (w Workload) holding() int64 {
+// maxMessageDelay returns the longest time that the workload can delay a message through
+// deferral, requeues, expired leases and processing.
+func (w Workload) maxMessageDelay() int64 {
 	deferral, back := int64(0), int64(0)
 	for _, p := range w.Producers {
 		deferral = max(deferral, p.DeferMax+p.DeferTogether)
@@ -229,8 +230,8 @@ func validProducer(bounds form.Table, p Producer, n int) error {
 	)
 }
 
-// validOnly holds the ranges of counters to one form: ascending, and none that
-// could be one with its neighbour.
+// validOnly checks that the counter ranges are canonical: ascending, and neither
+// overlapping nor adjacent.
 func validOnly(only [][2]uint64) error {
 	if len(only) > maxOnly {
 		return fmt.Errorf("only: %d ranges; there may be %d", len(only), maxOnly)
@@ -278,8 +279,7 @@ func firstError(errs ...error) error {
 	return nil
 }
 
-// knownOnce checks that every name is one of the known ones and none comes
-// twice.
+// knownOnce checks that every name is in known and appears only once.
 func knownOnce(list string, names, known []string) error {
 	for i, n := range names {
 		if !slices.Contains(known, n) {

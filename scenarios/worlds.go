@@ -10,7 +10,7 @@ import (
 	"pestle/systems/target"
 )
 
-// The worlds.
+// The worlds, which are the environments in which a plan can run.
 const (
 	WorldSim     = "sim"     // everything simulated, in one process
 	WorldProcess = "process" // real processes on this machine
@@ -42,10 +42,10 @@ func (p Plan) RunsIn(world string) error {
 	return p.Supported()
 }
 
-// RunsIn returns an error that names the line of the scenario which a world cannot carry
-// out, or nil. It does not look at the scenario's own list of worlds.
+// RunsIn returns an error, with the position in the file, if the world cannot run the
+// scenario. It ignores the scenario's own list of worlds.
 func (s Scenario) RunsIn(world string) error {
-	if path, err := s.fits(world); err != nil {
+	if path, err := s.checkWorld(world); err != nil {
 		return s.contradiction(path, "cannot be: %v", err)
 	}
 	for _, f := range s.faults {
@@ -56,12 +56,12 @@ func (s Scenario) RunsIn(world string) error {
 	return nil
 }
 
-// worldsFit checks the scenario against every world that it names, and that some world
-// can carry it out.
-func (s Scenario) worldsFit() error {
+// checkWorlds checks the scenario against every world that it lists, and that at least one
+// world can run it.
+func (s Scenario) checkWorlds() error {
 	named := s.file.List("worlds", nil)
 	for _, world := range named {
-		if path, err := s.fits(world); err != nil {
+		if path, err := s.checkWorld(world); err != nil {
 			return s.contradiction(path, "cannot be with this list of worlds: %v", err)
 		}
 	}
@@ -76,9 +76,10 @@ func (s Scenario) worldsFit() error {
 	return fmt.Errorf("%w; and no other world can run the scenario: %w", s.RunsIn(WorldProcess), s.RunsIn(WorldDocker))
 }
 
-// fits finds what of the scenario a world cannot carry out, and its key.
-func (s Scenario) fits(world string) (path string, err error) {
-	if path, err := targetRunsIn(world, s.Target, s.gives("network")); err != nil {
+// checkWorld returns an error, and the key that causes it, if the world cannot run the
+// scenario.
+func (s Scenario) checkWorld(world string) (path string, err error) {
+	if path, err := targetRunsIn(world, s.Target, s.hasKey("network")); err != nil {
 		return path, err
 	}
 	if world == WorldProcess && s.file.Number("features."+slowDisks) > 0 {
@@ -100,8 +101,8 @@ func (s Scenario) fits(world string) (path string, err error) {
 	return "", nil
 }
 
-// withWorlds keeps the worlds that can carry the scenario out. Without a list of its own a
-// scenario prefers real processes, unless one of its faults needs root there.
+// withWorlds sets Worlds to the worlds that can run the scenario. If the file lists none,
+// real processes come first, unless a fault would require root there.
 func (s Scenario) withWorlds() Scenario {
 	order := []string{WorldProcess, WorldSim, WorldDocker}
 	if slices.ContainsFunc(s.faults, func(f faultLine) bool { return !faults.BySignal(faults.Kind(f.kind)) }) {
@@ -129,7 +130,7 @@ func neighboursRunIn(world string, t Target) error {
 }
 
 func faultRunsIn(world string, t Target, kind faults.Kind) error {
-	spec, _ := faults.Find(kind) // it is known: checked before
+	spec, _ := faults.Find(kind) // the kind was validated earlier
 	switch {
 	case !spec.In(world):
 		return fmt.Errorf("the world %s cannot carry out a %s", world, kind)
@@ -139,10 +140,11 @@ func faultRunsIn(world string, t Target, kind faults.Kind) error {
 	return nil
 }
 
-// storageFailsIn returns an error if a world cannot make the disk of this target fail. A
-// scenario may list such a world beside others; it is then not offered.
+// storageFailsIn returns an error if the world cannot inject this disk fault into the
+// target. A scenario may list such a world among others; it is then dropped from
+// Scenario.Worlds.
 func storageFailsIn(world string, t Target, kind faults.Kind) error {
-	spec, _ := faults.Find(kind) // it is known: checked before
+	spec, _ := faults.Find(kind) // the kind was validated earlier
 	onDisk := kind == faults.PowerLoss || (spec.Class == faults.OfDisk || spec.Class == faults.OfMedia) && !faults.BySignal(kind)
 	if world == WorldDocker && onDisk && !Own(t) {
 		return fmt.Errorf("the world docker injects a %s only into Pestle's own broker, not into %s; the world process can", kind, t.Kind)
@@ -150,14 +152,14 @@ func storageFailsIn(world string, t Target, kind faults.Kind) error {
 	return nil
 }
 
-// Own tells whether the target is Pestle's broker.
+// Own reports whether the target is Pestle's own broker.
 func Own(t Target) bool {
 	kind, err := target.Find(t.Kind)
 	return err == nil && kind.Own
 }
 
-// targetRunsIn finds what of the target a world does not have, and the key that
-// asks for it.
+// targetRunsIn returns an error, and the key that causes it, if the world does not support
+// the target's configuration.
 func targetRunsIn(world string, t Target, network bool) (path string, err error) {
 	switch {
 	case !slices.Contains(worlds(), world):
