@@ -43,7 +43,8 @@ func TestCanonicalBytesAreWhatSha256sumSees(t *testing.T) {
 	}
 }
 
-// TestOrderAndSpaceDoNotName: a plan somebody formatted is the same plan.
+// TestOrderAndSpaceDoNotName checks that reformatting a plan's JSON does not change its
+// identity.
 func TestOrderAndSpaceDoNotName(t *testing.T) {
 	p := firstLight(t)
 	spaced := bytes.ReplaceAll(p.Canonical(), []byte(`,"`), []byte(",\n  \""))
@@ -57,8 +58,8 @@ func TestOrderAndSpaceDoNotName(t *testing.T) {
 	}
 }
 
-// TestNothingIsEscapedThatNeedNotBe: the bytes are JSON's shortest, not those
-// for a web page.
+// TestNothingIsEscapedThatNeedNotBe checks that the canonical encoding does not use HTML
+// escaping.
 func TestNothingIsEscapedThatNeedNotBe(t *testing.T) {
 	p := firstLight(t)
 	p.Target.Flags = []string{"--a=<&>é\"\\"}
@@ -67,7 +68,8 @@ func TestNothingIsEscapedThatNeedNotBe(t *testing.T) {
 	}
 }
 
-// TestSeedsAreNotRounded: 64 bits do not fit into a float.
+// TestSeedsAreNotRounded checks that a 64-bit seed, which a float cannot hold, survives
+// encoding.
 func TestSeedsAreNotRounded(t *testing.T) {
 	p := firstLight(t)
 	p.Seed = 1<<64 - 1
@@ -123,8 +125,8 @@ func TestWrongPlans(t *testing.T) {
 	}
 }
 
-// TestWrongPlansOfSim: the same for what only sim has, in a plan with all of
-// it.
+// TestWrongPlansOfSim checks that invalid values are rejected in the plan fields that only
+// simulation uses.
 func TestWrongPlansOfSim(t *testing.T) {
 	p := expand(t, load(t, "swarm.yaml"), 1)
 	broker, consumer := p.Processes()[0], p.Workload.Consumers[0].Name
@@ -183,7 +185,7 @@ func TestWrongPlansOfSim(t *testing.T) {
 	}
 }
 
-// TestRunsIn: a world that is handed a plan it cannot carry out says so first.
+// TestRunsIn checks that Plan.RunsIn rejects a plan that the world cannot run.
 func TestRunsIn(t *testing.T) {
 	light := firstLight(t)
 	swarm := expand(t, load(t, "swarm.yaml"), 1)
@@ -193,7 +195,7 @@ func TestRunsIn(t *testing.T) {
 		name  string
 		plan  Plan
 		world string
-		want  string // "" for none
+		want  string // expected error, or "" for none
 	}{
 		{"first-light", light, WorldSim, ""},
 		{"first-light", light, WorldProcess, ""},
@@ -284,7 +286,8 @@ sha-256 ` + p.Hash() + "\n"
 	}
 }
 
-// TestTimetableOfSim: parameters, knobs and points are there to read.
+// TestTimetableOfSim checks that the timetable shows fault parameters, knobs and code
+// points.
 func TestTimetableOfSim(t *testing.T) {
 	p := expand(t, load(t, "swarm.yaml"), 3)
 	p.Target.Disk, p.Target.Plant = target.DiskLying, "lease-forgotten"

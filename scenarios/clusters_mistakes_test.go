@@ -66,7 +66,7 @@ func TestMistakesAboutClusters(t *testing.T) {
 	}
 }
 
-// TestWrongPlansOfClusters: a plan that was edited by hand.
+// TestWrongPlansOfClusters checks that invalid hand edits to a cluster's plan are rejected.
 func TestWrongPlansOfClusters(t *testing.T) {
 	s := parseCluster(t, "5", "kind: wipe, target: broker-1, for: 100ms", "kind: partition, target: leader, shape: minority, for: 1s",
 		"kind: partition, target: follower, shape: ring, for: 1s", "kind: kill, target: follower-4, for: 100ms, after: {point: ack, process: any}")
@@ -123,7 +123,8 @@ func TestWrongPlansOfClusters(t *testing.T) {
 	}
 }
 
-// side makes the first partition of the plan one of the leader.
+// side changes the plan's first partition to target the leader, with the given shape and
+// side.
 func side(p *Plan, shape faults.Shape, names ...string) {
 	for i := range p.Faults {
 		if f := &p.Faults[i]; f.Kind == faults.Partition {

@@ -9,7 +9,7 @@ import (
 	"pestle/faults"
 )
 
-// inCluster is the smallest scenario with so many nodes and these fault lines.
+// inCluster returns a minimal scenario with the given target.nodes and fault lines.
 func inCluster(nodes string, lines ...string) string {
 	source := "worlds: [sim]\ntarget: {nodes: " + nodes + "}\n" + smallest
 	if len(lines) > 0 {
@@ -30,8 +30,8 @@ func parseCluster(t *testing.T, nodes string, lines ...string) Scenario {
 	return s
 }
 
-// TestOneNodeIsNoCluster: the number that a scenario may leave out changes no
-// plan when it is written down.
+// TestOneNodeIsNoCluster checks that an explicit target.nodes=1 gives the same plans as the
+// default.
 func TestOneNodeIsNoCluster(t *testing.T) {
 	for seed := uint64(1); seed <= 20; seed++ {
 		with := expand(t, load(t, "swarm.yaml", "target.nodes=1"), seed)
@@ -58,8 +58,8 @@ func TestNodesOfAList(t *testing.T) {
 	}
 }
 
-// TestLogOfEntries: how much is kept for brokers that lag is drawn, and left to
-// the broker where the scenario does not say.
+// TestLogOfEntries checks that the size of the in-memory log is drawn from its range, and
+// stays at the broker's default if the scenario omits it.
 func TestLogOfEntries(t *testing.T) {
 	s := load(t, "swarm.yaml", "target.knobs.log=4KiB..8KiB", "few.features=0")
 	drawn := map[int64]bool{}
@@ -78,8 +78,8 @@ func TestLogOfEntries(t *testing.T) {
 	}
 }
 
-// TestSelectorsStayInThePlan: who a word stands for is not known before the
-// fault begins; which of the followers it is, is drawn.
+// TestSelectorsStayInThePlan checks that a plan keeps selectors such as leader unresolved,
+// since they are resolved when the fault starts. Only the follower's number is drawn.
 func TestSelectorsStayInThePlan(t *testing.T) {
 	s := parseCluster(t, "3",
 		"kind: kill, target: leader, for: 100ms",
@@ -123,9 +123,9 @@ func TestSelectorsStayInThePlan(t *testing.T) {
 	}
 }
 
-// TestSidesOfACluster: where the target is a broker, the brokers alone are
-// split, by the words that the target is one of, and in the sizes that the shape
-// says; otherwise everybody is.
+// TestSidesOfACluster checks that a partition that targets a broker splits only the
+// brokers, names them in the target's naming scheme, and has the sizes of its shape. Other
+// partitions split all processes.
 func TestSidesOfACluster(t *testing.T) {
 	for _, form := range faults.Shapes() {
 		for target, family := range map[string]string{"leader": "leader follower", "follower": "leader follower", "metadata-leader": "metadata-", "broker": "broker-", "broker-2": "broker-"} {
@@ -159,8 +159,8 @@ func TestSidesOfACluster(t *testing.T) {
 	}
 }
 
-// TestSeveralAtOnce: each broker that is hit is down for its own time, all from
-// one moment; what waits for the line waits for the first of them.
+// TestSeveralAtOnce checks that a fault on several brokers starts on all of them together,
+// with separate durations, and that a triggered fault waits for the first of them.
 func TestSeveralAtOnce(t *testing.T) {
 	s := parseCluster(t, "[3, 5]",
 		"name: all, kind: power-loss, target: brokers, for: 100ms..500ms",
@@ -207,8 +207,8 @@ func TestSeveralAtOnce(t *testing.T) {
 	}
 }
 
-// TestAMinorityLosesWhatItHeld: over a run all lines that draw a broker draw
-// from the same few, and those that lines name are among them.
+// TestAMinorityLosesWhatItHeld checks that all data-loss faults of a run hit the same
+// minority of brokers, which includes the brokers that lines name.
 func TestAMinorityLosesWhatItHeld(t *testing.T) {
 	for _, c := range []struct {
 		nodes string
@@ -236,8 +236,8 @@ func TestAMinorityLosesWhatItHeld(t *testing.T) {
 	}
 }
 
-// TestRotIsMetByRecovery: a fault that ends a broker and waits for rot hits the
-// rotten one, and while the bits are turned.
+// TestRotIsMetByRecovery checks that a kill triggered by bit rot hits the same broker while
+// its bits are still flipped.
 func TestRotIsMetByRecovery(t *testing.T) {
 	s := parseCluster(t, "3", "name: rot, kind: bit-rot, target: broker, for: 2s..3s, count: 1", "kind: kill, target: broker, for: 100ms, after: {fault: rot, delay: 1s}")
 	for seed := uint64(1); seed <= 50; seed++ {
@@ -248,8 +248,8 @@ func TestRotIsMetByRecovery(t *testing.T) {
 	}
 }
 
-// TestRotLeavesRoom: the other faults that end a broker find their times while
-// its disk is rotten; there would not be room for all of them beside it.
+// TestRotLeavesRoom checks that kills can be scheduled during bit rot on the same broker.
+// They would not all fit otherwise.
 func TestRotLeavesRoom(t *testing.T) {
 	source := "worlds: [sim]\n" + smallest + "faults: [{kind: bit-rot, target: broker, for: 13s, count: 1}, {kind: kill, target: broker, times: 16, for: 100ms}]\nproperties: [no-data-corruption]\n"
 	s, err := Parse("s.yaml", []byte(source), nil)
@@ -263,7 +263,7 @@ func TestRotLeavesRoom(t *testing.T) {
 	}
 }
 
-// TestTimetableOfACluster: what a plan of a cluster looks like.
+// TestTimetableOfACluster checks the timetable text of a cluster's plan.
 func TestTimetableOfACluster(t *testing.T) {
 	p := expand(t, parseCluster(t, "3", "kind: kill, target: follower-2, for: 100ms, after: {point: ack, process: any}", "kind: partition, target: broker-1, shape: minority, for: 1s"), 1)
 	p.Target.Knobs = &Knobs{FileSize: 1 << 16, Cache: 1, Log: 4096}
@@ -279,10 +279,10 @@ func TestTimetableOfACluster(t *testing.T) {
 	}
 }
 
-// TestEverythingHasTheWholeAtlas: every kind, and every shape but the ring,
-// which three brokers are too few for, is in some seed's plan; a producer's ring
-// is there.
-func TestEverythingHasTheWholeAtlas(t *testing.T) {
+// TestEverythingCoversAllFaults checks that every fault kind and partition shape appears in
+// some plan of everything. Three brokers are too few for a ring, so the ring targets a
+// producer.
+func TestEverythingCoversAllFaults(t *testing.T) {
 	s := load(t, "everything.yaml", "few={}")
 	if len(s.properties) != 12 || !slices.Contains(s.properties, "invariants") || len(s.claims) > 0 {
 		t.Errorf("requires %v and claims %v; those that every mix can show are wanted, and no claims", s.properties, s.claims)

@@ -10,8 +10,8 @@ import (
 	"pestle/faults"
 )
 
-// TestPlanOfEveryDraw pins the draws that first-light does not have: see
-// TestPlanOfSeed1.
+// TestPlanOfEveryDraw pins the hash of a plan with the random choices that first-light does
+// not make; see TestPlanOfSeed1.
 func TestPlanOfEveryDraw(t *testing.T) {
 	s, err := Parse("s.yaml", []byte(`name: every-draw
 worlds: [sim]
@@ -41,9 +41,9 @@ faults:
 	}
 }
 
-// TestSwarmHasTheWholeAtlas: every kind that one broker must survive, and every
-// shape of a partition, is in some seed's plan, and no other kind is.
-func TestSwarmHasTheWholeAtlas(t *testing.T) {
+// TestSwarmCoversAllFaults checks that the plans of swarm include every partition shape and
+// exactly the fault kinds that a single broker must survive.
+func TestSwarmCoversAllFaults(t *testing.T) {
 	s := load(t, "swarm.yaml", "few={}")
 	if len(s.properties) != 11 || slices.Contains(s.properties, "invariants") || len(s.claims) > 0 {
 		t.Errorf("requires %v and claims %v; those that every mix can show are wanted, without invariants, which a cluster has, and no claims", s.properties, s.claims)
@@ -67,8 +67,8 @@ func TestSwarmHasTheWholeAtlas(t *testing.T) {
 	}
 }
 
-// TestChances: a line is in as many plans as its chance says, one that gives
-// way in few less, and each on its own.
+// TestChances checks that each fault line appears, independently, in about as many plans as
+// its chance says. A line that can be dropped for lack of room appears slightly less often.
 func TestChances(t *testing.T) {
 	s, err := Parse("s.yaml", []byte(smallest+`faults:
   - {name: a, kind: kill, target: broker, for: 1s, chance: 40%}
@@ -110,8 +110,8 @@ func TestChances(t *testing.T) {
 	}
 }
 
-// TestChanceGivesWay: where faults do not all fit, those of lines with a chance
-// are left out, and the others have their places.
+// TestChanceGivesWay checks that, if not all faults fit, those with a chance below 100% are
+// dropped and the others are scheduled.
 func TestChanceGivesWay(t *testing.T) {
 	s, err := Parse("s.yaml", []byte(smallest+`faults:
   - {name: long, kind: pause, target: broker, times: 4, for: 5s, chance: 99.9%}
@@ -136,8 +136,8 @@ func TestChanceGivesWay(t *testing.T) {
 	}
 }
 
-// TestALineOfSwarmLeavesTheOthersAlone: whether a line is there, and what it
-// draws, changes nothing about faults on other targets.
+// TestALineOfSwarmLeavesTheOthersAlone checks that removing a fault line does not change
+// the faults on other targets.
 func TestALineOfSwarmLeavesTheOthersAlone(t *testing.T) {
 	source, err := os.ReadFile("swarm.yaml")
 	if err != nil {
@@ -163,7 +163,8 @@ func TestALineOfSwarmLeavesTheOthersAlone(t *testing.T) {
 	}
 }
 
-// TestRangesOfTheWorkload: each process draws its own, and all values come.
+// TestRangesOfTheWorkload checks that each process draws its own value from a range, and
+// that every value occurs.
 func TestRangesOfTheWorkload(t *testing.T) {
 	s, err := Parse("s.yaml", []byte(`name: ranges
 worlds: [sim]
@@ -217,8 +218,8 @@ phases: {warm_up: {acks: 1}, chaos: 40s, quiet: {every: 15s, for: 5s}}
 	}
 }
 
-// TestSides: every shape's sides are drawn from all processes, keep the rules
-// of faults.Validate, and are not always the same.
+// TestSides checks that the sides of every partition shape are drawn from all processes,
+// pass faults.Validate, and vary between seeds.
 func TestSides(t *testing.T) {
 	for _, form := range faults.Shapes() {
 		if form.Brokers {
@@ -252,7 +253,8 @@ func TestSides(t *testing.T) {
 	}
 }
 
-// TestPointsAreOfTheBroker: a fault on a client waits for its broker's points.
+// TestPointsAreOfTheBroker checks that a fault on a client is triggered by a code point of
+// the broker.
 func TestPointsAreOfTheBroker(t *testing.T) {
 	s, err := Parse("s.yaml", []byte("worlds: [sim]\n"+smallest+`faults:
   - {kind: kill, target: consumer, for: 1s, after: {point: redelivery, count: 2..3, delay: 5ms}}
@@ -271,7 +273,7 @@ func TestPointsAreOfTheBroker(t *testing.T) {
 	}
 }
 
-// TestAnyPoint: in the long run a fault waits for each of them.
+// TestAnyPoint checks that "point: any" draws every code point over many seeds.
 func TestAnyPoint(t *testing.T) {
 	s, err := Parse("s.yaml", []byte("worlds: [sim]\n"+smallest+"faults: [{kind: kill, target: broker, times: 2, for: 1s, after: {point: any}}]"), nil)
 	if err != nil {
@@ -288,8 +290,8 @@ func TestAnyPoint(t *testing.T) {
 	}
 }
 
-// TestMediaFaultsOfOneCopy: they are fine where a clean refusal is all that is
-// required.
+// TestMediaFaultsOfOneCopy checks that a single broker may get media faults if only
+// no-data-corruption is required.
 func TestMediaFaultsOfOneCopy(t *testing.T) {
 	s, err := Parse("s.yaml", []byte("worlds: [sim]\n"+smallest+`faults:
   - {kind: bit-rot, target: broker, for: 1s, count: 1..3}

@@ -32,8 +32,8 @@ func expand(t testing.TB, s Scenario, seed uint64) Plan {
 	return p
 }
 
-// TestPlanOfSeed1 pins the expansion: when this hash changes, every seed anyone
-// wrote down means another run. Say so in the changelog.
+// TestPlanOfSeed1 pins the expansion. If this hash changes, recorded seeds no longer
+// reproduce their runs, and the changelog must say so.
 func TestPlanOfSeed1(t *testing.T) {
 	const want = "37e203788dd8b9442fb191f61449c34734ba4e27995c93c831d4f11e3ae03c0b"
 	if got := expand(t, load(t, "first-light.yaml"), 1).Hash(); got != want {
@@ -41,8 +41,8 @@ func TestPlanOfSeed1(t *testing.T) {
 	}
 }
 
-// TestEverySeedKeepsTheRules holds every shipped scenario to what place.go
-// promises, over 300 seeds, or a few where time is short.
+// TestEverySeedKeepsTheRules checks the scheduling rules of place.go for every built-in
+// scenario, over 300 seeds (fewer with -short).
 func TestEverySeedKeepsTheRules(t *testing.T) {
 	seeds := uint64(300)
 	if testing.Short() {
@@ -70,11 +70,10 @@ func TestEverySeedKeepsTheRules(t *testing.T) {
 	}
 }
 
-// TestEveryFaultTakesEffect runs the shipped plans against a world in which
-// everything takes a while: each fault of each seed takes effect, outside the
-// quiet windows, and no later than its plan leaves room for. Where faults wait
-// for points, whose times are not in the plan, or are left to chance, they may
-// get in one another's way; most take effect all the same.
+// TestEveryFaultTakesEffect runs the built-in plans against a fake world with delays. Every
+// fault must take effect outside the quiet windows and within its planned time. Optional
+// faults and faults triggered by code points may block each other, so only most of those
+// must take effect.
 func TestEveryFaultTakesEffect(t *testing.T) {
 	seeds := uint64(100)
 	if testing.Short() {
@@ -107,10 +106,10 @@ func TestEveryFaultTakesEffect(t *testing.T) {
 	}
 }
 
-// rehearse carries a plan out in steps of a millisecond: a fault takes effect
-// after 3 ms, a process needs 150 ms to be ready again, half of the planned
-// messages are acked, and each broker passes each of its points ten times a second.
-// Of a cluster now one leads and now another, and for a while nobody.
+// rehearse simulates a plan in steps of a millisecond. A fault takes effect after 3 ms, a
+// process restarts in 150 ms, half of the planned messages are acked, and each broker
+// reaches each code point ten times a second. In a cluster the leader changes, and at times
+// there is none.
 func rehearse(p Plan) []faults.Entry {
 	type running struct {
 		fault faults.Fault
@@ -196,7 +195,7 @@ func TestALineLeavesTheOthersAlone(t *testing.T) {
 	}
 }
 
-// describeFaults writes the faults without their numbers.
+// describeFaults formats the plan's faults without their refs.
 func describeFaults(p Plan) []string {
 	var out []string
 	for _, f := range p.Faults {
@@ -281,8 +280,8 @@ func TestFaultsThatDoNotFit(t *testing.T) {
 	}
 }
 
-// TestTriggersFollowTheirCause: the n-th fault that waits for a line waits for
-// the n-th fault of it, and never on the process the cause holds.
+// TestTriggersFollowTheirCause checks that the n-th triggered fault waits for the n-th
+// fault of the line that it names, and never hits the process which that fault occupies.
 func TestTriggersFollowTheirCause(t *testing.T) {
 	s, err := Parse("s.yaml", []byte(smallest+`faults:
   - {kind: kill, target: producer, times: 2, for: 100ms, after: {fault: freeze, delay: 50ms..200ms}}
@@ -329,8 +328,9 @@ func TestDefaults(t *testing.T) {
 	}
 }
 
-// TestDeferralsAndForgetting: both shares are drawn for each process, the
-// length of a deferral for each message; the machines are told all of it.
+// TestDeferralsAndForgetting checks that the defer and forget shares are drawn per process
+// and the deferral length per message, and that all of them reach the client
+// configurations.
 func TestDeferralsAndForgetting(t *testing.T) {
 	s := load(t, "swarm.yaml", "few.features=0")
 	shares, forget := map[int64]bool{}, map[int64]bool{}

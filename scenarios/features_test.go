@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestEachFeature: a feature alone changes the plan of every seed, and its
-// processes can be made.
+// TestEachFeature checks that each feature, enabled alone, changes the plan of every seed,
+// and that the plan's clients can be created.
 func TestEachFeature(t *testing.T) {
 	for _, f := range features() {
 		with := load(t, "everything.yaml", "features={"+f.name+": 100%}", "few={}", "worlds=[docker]")
@@ -35,8 +35,8 @@ func TestEachFeature(t *testing.T) {
 	}
 }
 
-// TestFew: a seed has no more than few allows, over all seeds everything, and the
-// lines without a chance always.
+// TestFew checks that no seed exceeds the limits under few, that every optional item
+// appears in some seed, and that unconditional lines appear in all.
 func TestFew(t *testing.T) {
 	s := load(t, "swarm.yaml", "few={features: 1..2, faults: 0..3}")
 	had, most := map[string]bool{}, 0
@@ -67,7 +67,8 @@ func TestFew(t *testing.T) {
 	}
 }
 
-// TestALogHoldsTheLargestMessages, so that a broker that lacks one is not out of reach.
+// TestALogHoldsTheLargestMessages checks that the in-memory log fits the largest messages,
+// so that a follower that misses one needs no snapshot.
 func TestALogHoldsTheLargestMessages(t *testing.T) {
 	s := load(t, "everything.yaml", "features={large-messages: 100%, small-files: 100%}", "few={}")
 	for seed := uint64(1); seed <= 10; seed++ {
@@ -77,8 +78,8 @@ func TestALogHoldsTheLargestMessages(t *testing.T) {
 	}
 }
 
-// TestLast: a fault that comes last begins when all others that have a time are over,
-// and chaos lasts until it has settled.
+// TestLast checks that a fault with when: last starts after all timed faults have ended,
+// and that chaos lasts until it has settled.
 func TestLast(t *testing.T) {
 	p := expand(t, load(t, "everything.yaml", "few={faults: 0}"), 5)
 	last := p.Faults[len(p.Faults)-1]
@@ -89,7 +90,8 @@ func TestLast(t *testing.T) {
 	}
 }
 
-// What an operator does is for a channel that there is, whatever that is called.
+// Admin operations name only channels that exist, even after the ephemeral feature renames
+// one.
 func TestDeedsNameChannels(t *testing.T) {
 	s := load(t, "everything.yaml", "features={operators: 100%, ephemeral: 100%}", "few={}")
 	for seed := uint64(1); seed <= 50; seed++ {
@@ -105,8 +107,8 @@ func TestDeedsNameChannels(t *testing.T) {
 	}
 }
 
-// A producer without heartbeats does not notice that its broker is gone, and must not be
-// patient, whichever feature is drawn first (seed 29000264 of everything).
+// A producer without heartbeats does not notice a dead broker, so it must not also get the
+// long timeout of patience, whichever feature is drawn first (seed 29000264 of everything).
 func TestMuteProducersAreNotPatient(t *testing.T) {
 	s := load(t, "everything.yaml", "features={no-heartbeats: 100%, patience: 100%}", "few={features: 2}")
 	for seed := uint64(1); seed <= 10; seed++ {

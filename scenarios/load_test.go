@@ -180,7 +180,7 @@ func TestContradictionsInAFile(t *testing.T) {
 	}
 }
 
-// TestWorldsInAFile: a scenario names no world that cannot carry it out.
+// TestWorldsInAFile checks that a scenario cannot list a world that is unable to run it.
 func TestWorldsInAFile(t *testing.T) {
 	const sim, both, containers = "worlds: [sim]\n", "worlds: [sim, process]\n", "worlds: [docker]\n"
 	const starved = "faults:\n  - {kind: cpu-slow, target: broker, for: 1s, factor: 9}\n"
@@ -220,7 +220,7 @@ func TestSettings(t *testing.T) {
 	const source = smallest + "faults:\n  - {kind: kill, target: broker, times: 2, for: 1s}\n"
 	for _, c := range []struct {
 		setting string
-		want    string // error, or
+		want    string // expected error; if empty, check must pass
 		check   func(Scenario) bool
 	}{
 		{setting: "target.durability=memory", check: func(s Scenario) bool { return s.Target.Durability == "memory" }},
@@ -264,8 +264,8 @@ func TestLaterSettingsWin(t *testing.T) {
 	}
 }
 
-// TestLoadFindsAScenario: a path is a path; a bare name is a file, one of the folder
-// scenarios or one in the binary, in this order. A folder is none.
+// TestLoadFindsAScenario checks the search order for a name: a file, then the scenarios
+// directory, then the built-in scenarios. A directory does not count as a scenario.
 func TestLoadFindsAScenario(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.MkdirAll(filepath.Join("scenarios", "targets"), 0o755); err != nil {
@@ -301,8 +301,7 @@ func TestLoadFindsAScenario(t *testing.T) {
 	}
 }
 
-// TestDraft: each system has a scenario to begin with, which says what the system
-// can be.
+// TestDraft checks that every system has a starter scenario that lists its options.
 func TestDraft(t *testing.T) {
 	for _, k := range target.Kinds() {
 		text, err := Draft(k.Name, "mine")
@@ -363,7 +362,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// shipped lists the scenarios of this folder.
+// shipped lists the built-in scenario files.
 func shipped(t testing.TB) []string {
 	t.Helper()
 	var files []string

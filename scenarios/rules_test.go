@@ -8,8 +8,8 @@ import (
 	"pestle/scenarios/form"
 )
 
-// brokenRules checks a plan against its scenario by the plain meaning of the
-// keys, without the code that made it.
+// brokenRules returns the ways in which a plan violates its scenario. It checks the
+// documented meaning of the keys, independently of the expansion code.
 func brokenRules(s Scenario, p Plan) []string {
 	var wrong []string
 	bad := func(format string, args ...any) { wrong = append(wrong, fmt.Sprintf(format, args...)) }
@@ -24,7 +24,7 @@ func brokenRules(s Scenario, p Plan) []string {
 		from := f.Anchor.At
 		if e := f.Anchor.After; e != nil {
 			if e.Fault == 0 {
-				continue // its time is not in the plan
+				continue // the plan has no start time for this fault
 			}
 			from = p.Faults[e.Fault-1].Anchor.At + e.Delay
 		}
@@ -33,7 +33,7 @@ func brokenRules(s Scenario, p Plan) []string {
 	most := faults.Expendable(p.Target.Size())
 	related := func(a, b faults.Fault) bool {
 		waits := func(f, of faults.Fault) bool { return f.Anchor.After != nil && f.Anchor.After.Fault == of.Ref }
-		return waits(a, b) || waits(b, a) || min(a.Away, b.Away) > most && faults.Apart(a.Target, b.Target) // all at once, one by one
+		return waits(a, b) || waits(b, a) || min(a.Away, b.Away) > most && faults.Apart(a.Target, b.Target) // several brokers may be down on purpose
 	}
 	for i, a := range known {
 		if a.to > p.Phases.Chaos {
@@ -66,7 +66,7 @@ func brokenRules(s Scenario, p Plan) []string {
 	for _, f := range p.Faults {
 		if spec, _ := faults.Find(f.Kind); spec.Loses() {
 			who := f.Target
-			if faults.IsSelector(who) { // each time it may be another one
+			if faults.IsSelector(who) { // a selector may resolve to a different broker each time
 				who = fmt.Sprint(who, f.Ref)
 			}
 			lost[who] = true
@@ -112,8 +112,8 @@ func brokenRules(s Scenario, p Plan) []string {
 	return wrong
 }
 
-// countLine counts the faults of the plan that fit the line. One that may be of a line for any
-// point as well as of one for its own counts for neither.
+// countLine counts the faults of the plan that match the line. A fault that matches both a
+// "point: any" line and a line for its own point counts for neither.
 func countLine(s Scenario, p Plan, line faultLine) int {
 	n := 0
 	for _, f := range p.Faults {
@@ -125,15 +125,15 @@ func countLine(s Scenario, p Plan, line faultLine) int {
 	return n
 }
 
-// takesMany tells whether a line takes more brokers away than a minority, or the one that
-// such a line has left.
+// takesMany reports whether a line takes down more than a minority of the brokers, or is
+// triggered by a line that takes down all followers.
 func (s Scenario) takesMany(l faultLine) bool {
 	return several(l.target) || l.after != nil && l.after.fault != "" && slices.ContainsFunc(s.faults, func(cause faultLine) bool {
 		return cause.name == l.after.fault && cause.target == "followers"
 	})
 }
 
-// fits tells whether the line may have made the fault.
+// fits reports whether the line could have produced the fault.
 func fits(s Scenario, f faults.Fault, l faultLine) bool {
 	in := func(v int64, of form.Span) bool { return v >= of.Lo && v <= of.Hi }
 	if string(f.Kind) != l.kind || string(f.Shape) != l.shape || !in(f.For, l.length) ||
@@ -143,7 +143,7 @@ func fits(s Scenario, f faults.Fault, l faultLine) bool {
 	if f.Away > 0 && s.takesMany(l) != (f.Away > faults.Expendable(s.Target.Size())) || l.target == "brokers" && f.Away != s.Target.Size() {
 		return false
 	}
-	asked := map[string]form.Span{} // what the line leaves out is 0
+	asked := map[string]form.Span{} // a parameter that the line omits must be 0
 	for _, p := range l.params {
 		asked[p.name] = p.span
 	}

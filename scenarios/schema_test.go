@@ -12,27 +12,28 @@ import (
 	"testing"
 )
 
-// update writes what the key table says into schema.json and the handbook:
-// go test ./scenarios -run Documented -update
+// update regenerates schema.json and the documentation from the key table:
+//
+//	go test ./scenarios -run Documented -update
 var update = flag.Bool("update", false, "rewrite schema.json and the key tables of the handbook")
 
 const handbook = "../docs/writing-a-scenario.md"
 
-// TestDocumentedInSchema: editors check a scenario with the same keys, choices
-// and forms as the loader.
+// TestDocumentedInSchema checks that schema.json has the same keys, choices and value
+// syntax as the loader.
 func TestDocumentedInSchema(t *testing.T) {
 	formtest.Same(t, *update, "schema.json", func([]byte) []byte { return schema(t) })
 }
 
-// TestDocumentedInHandbook: the tables in the handbook are the loader's and the
-// catalog's.
+// TestDocumentedInHandbook checks that the tables in writing-a-scenario.md match the key
+// table and the fault catalog.
 func TestDocumentedInHandbook(t *testing.T) {
 	formtest.Same(t, *update, handbook, func(old []byte) []byte {
 		return formtest.Fill(t, formtest.Fill(t, old, "keys", formtest.Tables(keys())), "kinds", kindTable())
 	})
 }
 
-// TestDocumentedInFaults: the pages about faults are the catalog's.
+// TestDocumentedInFaults checks that the fault documentation matches the fault catalog.
 func TestDocumentedInFaults(t *testing.T) {
 	formtest.Same(t, *update, "../docs/faults.md", func(old []byte) []byte {
 		old = formtest.Fill(t, old, "kinds", kindSections())
@@ -41,7 +42,7 @@ func TestDocumentedInFaults(t *testing.T) {
 	})
 }
 
-// The forms of values as regular expressions, for editors.
+// Regular expressions for the value syntax, used in the JSON schema.
 const (
 	numberForm   = `(0|[1-9][0-9]*)`
 	durationForm = `([0-9]+(\.[0-9]+)?(us|µs|ms|s|m|h))+`
@@ -53,7 +54,7 @@ const (
 
 func rangeForm(form string) string { return "^" + form + `(\.\.` + form + ")?$" }
 
-// object is a JSON object in the order it is written down.
+// object is a JSON object that keeps the order of its fields.
 type object []field
 
 type field struct {
@@ -102,7 +103,7 @@ func schema(t *testing.T) []byte {
 	return out.Bytes()
 }
 
-// mappingSchema describes the keys below a pattern.
+// mappingSchema returns the JSON schema of the mapping at pattern.
 func mappingSchema(pattern string) object {
 	var properties object
 	var required []string
@@ -186,8 +187,8 @@ func valueSchema(k form.Key) object {
 	panic("shape without schema")
 }
 
-// TestFormsAgree: what an editor accepts as a form, the loader reads, and the
-// other way round.
+// TestFormsAgree checks that the schema's regular expressions and the loader accept the
+// same values.
 func TestFormsAgree(t *testing.T) {
 	texts := []string{
 		"0", "5", "05", "-5", "+5", "2..5", "2..", "..5", "1..2..3", "1.5", "1_000", "5 ", "",
@@ -199,7 +200,7 @@ func TestFormsAgree(t *testing.T) {
 	for _, k := range keys() {
 		read, isNumber := form.Reader(k.Shape)
 		if !isNumber || k.Shape == form.Number {
-			continue // YAML itself tells whole numbers
+			continue // plain integers have a schema type, not a pattern
 		}
 		form := formOf(t, valueSchema(k))
 		for _, text := range texts {
@@ -230,8 +231,8 @@ func formOf(t *testing.T, o object) *regexp.Regexp {
 	return regexp.MustCompile(s.Pattern)
 }
 
-// TestKeyTable: every key has a place, words and a default that its own bounds
-// allow.
+// TestKeyTable checks that every key has a parent and a description, and that its default
+// is within its bounds.
 func TestKeyTable(t *testing.T) {
 	seen := map[string]bool{}
 	for _, k := range keys() {
@@ -260,7 +261,7 @@ func TestKeyTable(t *testing.T) {
 	}
 }
 
-// TestHandbookExamples: what the handbook shows works.
+// TestHandbookExamples checks that the examples in writing-a-scenario.md work.
 func TestHandbookExamples(t *testing.T) {
 	text, err := os.ReadFile(handbook)
 	if err != nil {

@@ -30,7 +30,7 @@ func TestStreamKeysArePinned(t *testing.T) {
 		t.Errorf("the streams of the features are %v", ofFeatures)
 	}
 	for _, k := range keys() {
-		if k.To != "" && !strings.Contains(k.To, "..") && !strings.HasPrefix(k.To, "phases.") { // those are not drawn
+		if k.To != "" && !strings.Contains(k.To, "..") && !strings.HasPrefix(k.To, "phases.") { // these keys are not drawn at random
 			ofKeys = append(ofKeys, k.To+"="+streamOf(k.Path))
 		}
 	}
@@ -39,7 +39,7 @@ func TestStreamKeysArePinned(t *testing.T) {
 	}
 }
 
-// A feature under another name is in the same seeds, and draws the same numbers there.
+// Renaming a feature changes neither which seeds enable it nor the numbers that it draws.
 func TestRenamedFeatureDrawsTheSame(t *testing.T) {
 	s := mustParse(t, "features: {batches: 50%, edges: 50%}")
 	renamed := features()[0]

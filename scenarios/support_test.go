@@ -74,7 +74,8 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// What asks for nothing needs no capability, so that --set can switch a key or a line off.
+// A disabled key or fault line needs no capability, so --set can switch off an unsupported
+// one.
 func TestSwitchedOffIsAccepted(t *testing.T) {
 	s := mustParse(t, `target: {kind: rabbitmq, nodes: 3}
 workload: {consume: always, defer: {share: 0%, by: 1s}, channels: [{name: a, forget: 0%}]}
@@ -95,7 +96,8 @@ func TestCapabilitiesNameKeys(t *testing.T) {
 	}
 }
 
-// Features that work without small files do not size the files of a running broker.
+// On an external broker, the backlog and stragglers features still work, without setting
+// file sizes.
 func TestBacklogOnARunningBroker(t *testing.T) {
 	if err := expand(t, mustParse(t, runningPestle+"features: {backlog: 100%, stragglers: 100%}"), 1).Validate(); err != nil {
 		t.Error(err)
@@ -131,7 +133,8 @@ func TestExpandChecksThePlan(t *testing.T) {
 	}
 }
 
-// A listed world that cannot fail a foreign disk is not offered; the others stay.
+// A listed world that cannot inject disk faults into a third-party system is dropped; the
+// other worlds stay.
 func TestWorldThatIsNotOffered(t *testing.T) {
 	s := mustParse(t, "target: {kind: redis}\nworlds: [process, docker]\nfaults: [{kind: disk-full, target: broker, for: 1s}]")
 	if err := s.RunsIn(WorldDocker); !slices.Equal(s.Worlds, []string{WorldProcess}) || err == nil || !strings.HasPrefix(err.Error(), "s.yaml:4:") {
@@ -243,7 +246,7 @@ func TestAddress(t *testing.T) {
 	}
 }
 
-// Plans for NSQ that release 65b9c6a stored are read as they are: they have no settings.
+// NSQ plans stored by release 65b9c6a, which have no settings, are read unchanged.
 func TestPlansOf65b9c6a(t *testing.T) {
 	for name, running := range map[string]int{"address": 1, "nsq-safe": 0} {
 		stored, err := os.ReadFile("testdata/65b9c6a-" + name + ".json")
@@ -260,7 +263,7 @@ func TestPlansOf65b9c6a(t *testing.T) {
 	}
 }
 
-// The tables of capabilities in the docs are the declaration's.
+// The capability tables in the docs match the declarations in package target.
 func TestDocumentedInCapabilities(t *testing.T) {
 	formtest.Same(t, *update, "../docs/capabilities.md", func(old []byte) []byte {
 		return formtest.Fill(t, formtest.Fill(t, old, "meanings", capabilityMeanings()), "systems", capabilityMatrix())

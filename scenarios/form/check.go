@@ -11,37 +11,40 @@ import (
 	"unicode/utf8"
 )
 
-// value is one checked value of the file, in the terms of its shape.
+// value is one validated value of a file. The key's Shape decides which field is set.
 type value struct {
-	span  Span     // numbers: in ns, permille, bytes …; mappings: the lines in the file
-	text  string   // text, names and choices
-	list  []string // lists of texts
-	set   []int64  // numbers of a set
-	count int      // lists of mappings: how many
+	span  Span     // A number or range in base units (ns, permille, bytes), or a mapping's lines.
+	text  string   // A text, name or choice.
+	list  []string // A list of strings.
+	set   []int64  // The numbers of a OneOf.
+	count int      // The length of a list of mappings.
 }
 
-// Values holds what the file says by full path (faults.3.kind), and where.
+// Values holds the validated values of a file and their positions, indexed by full path,
+// such as faults.3.kind.
 type Values struct {
-	Keys  Table
-	of    map[string]value
-	Where map[string]string // file:line:column, or the setting; of "" the whole
+	Keys Table
+	of   map[string]value
+	// Where maps a path to its file:line:column, or to the --set that gave it. The path ""
+	// is the whole file.
+	Where map[string]string
 	whole string
 }
 
-// Check walks the tree along the key table. It returns the first mistake in
-// the order of the file. whole is what the file is, such as scenario.
+// Check validates a YAML tree against the key table, and returns the first error in file
+// order. whole names the kind of file in errors, such as "scenario".
 func Check(table Table, root *Node, whole string) (Values, error) {
 	v := Values{Keys: table, of: map[string]value{}, Where: map[string]string{}, whole: whole}
 	if root.kind != mapping {
 		return v, fmt.Errorf("%s: a %s is a mapping of keys such as %s", root.where, whole, strings.Join(table.Children(""), ", "))
 	}
 	v.Where[""] = root.where
-	return v, v.mapping(root, "", "")
+	return v, v.checkMapping(root, "", "")
 }
 
-// mapping checks the keys of n. path is where n stands in this file, pattern
-// the same with [] for each position in a list.
-func (v Values) mapping(n *Node, path, pattern string) error {
+// checkMapping validates the keys of n. path is the full path of n, and pattern is the same
+// path with [] for each list index.
+func (v Values) checkMapping(n *Node, path, pattern string) error {
 	for i, e := range n.keys {
 		if path == "" && strings.HasPrefix(e.name, extensionPrefix) {
 			continue
@@ -49,11 +52,11 @@ func (v Values) mapping(n *Node, path, pattern string) error {
 		k, ok := v.Keys.At(Join(pattern, e.name))
 		// The table also has paths such as target.kind, which are not keys of this mapping.
 		if !ok || strings.ContainsAny(e.name, ".[") {
-			return v.unknown(e, path, pattern)
+			return v.unknownKeyError(e, path, pattern)
 		}
 		for _, before := range n.keys[:i] {
 			if before.name == e.name {
-				return fmt.Errorf("%s: key %q stands twice in %s, first at %s", e.where, e.name, v.called(path), before.where)
+				return fmt.Errorf("%s: key %q stands twice in %s, first at %s", e.where, e.name, v.displayName(path), before.where)
 			}
 		}
 		switch {
@@ -62,21 +65,21 @@ func (v Values) mapping(n *Node, path, pattern string) error {
 		case e.value.kind == null:
 			return fmt.Errorf("%s: key %q has no value; write one, or leave the key out to get its default", e.where, e.name)
 		}
-		if err := v.key(e.value, Join(path, e.name), k); err != nil {
+		if err := v.checkKey(e.value, Join(path, e.name), k); err != nil {
 			return err
 		}
 	}
 	for _, name := range v.Keys.Children(pattern) {
 		k := v.Keys.Must(Join(pattern, name))
 		if k.Required && !slices.ContainsFunc(n.keys, func(e entry) bool { return e.name == name }) {
-			return fmt.Errorf("%s: key %q is missing in %s; write %s", n.where, name, v.called(path), k.Wanted())
+			return fmt.Errorf("%s: key %q is missing in %s; write %s", n.where, name, v.displayName(path), k.Wanted())
 		}
 	}
 	return nil
 }
 
-// unknown is the error for a key that the table does not have.
-func (v Values) unknown(e entry, path, pattern string) error {
+// unknownKeyError returns the error for a key that is not in the table.
+func (v Values) unknownKeyError(e entry, path, pattern string) error {
 	allowed := v.Keys.Children(pattern)
 	hint := DidYouMean(e.name, allowed)
 	switch {
@@ -87,28 +90,28 @@ func (v Values) unknown(e entry, path, pattern string) error {
 	case hint == "" && path == "" && e.value.hasAnchor:
 		hint = fmt.Sprintf("; to define anchors under a key of your own, start its name with %q;", extensionPrefix)
 	}
-	return fmt.Errorf("%s: unknown key %s in %s%s allowed: %s", e.where, quote(e.name), v.called(path), OrSemicolon(hint), strings.Join(allowed, ", "))
+	return fmt.Errorf("%s: unknown key %s in %s%s allowed: %s", e.where, quote(e.name), v.displayName(path), OrSemicolon(hint), strings.Join(allowed, ", "))
 }
 
-// key checks the value of one key and notes it.
-func (v Values) key(n *Node, path string, k Key) error {
+// checkKey validates the value of one key and stores it.
+func (v Values) checkKey(n *Node, path string, k Key) error {
 	v.Where[path] = n.where
 	switch k.Shape {
 	case Map:
 		if n.kind != mapping {
-			return wrong(n, path, k)
+			return wrongShapeError(n, path, k)
 		}
 		v.of[path] = value{span: n.lines}
-		return v.mapping(n, path, k.Path)
+		return v.checkMapping(n, path, k.Path)
 	case List:
 		if n.kind != sequence {
-			return wrong(n, path, k)
+			return wrongShapeError(n, path, k)
 		}
 		if got := int64(len(n.items)); got < k.Lo || got > k.Hi {
 			return fmt.Errorf("%s: %s has %d items; allowed: %d..%d", n.where, path, got, k.Lo, k.Hi)
 		}
 		for i, item := range n.items {
-			if err := v.key(item, Join(path, strconv.Itoa(i)), Key{Path: k.Path + "[]", Shape: Map}); err != nil {
+			if err := v.checkKey(item, Join(path, strconv.Itoa(i)), Key{Path: k.Path + "[]", Shape: Map}); err != nil {
 				return err
 			}
 		}
@@ -116,34 +119,34 @@ func (v Values) key(n *Node, path string, k Key) error {
 		return nil
 	case Drawn:
 		if n.kind == scalar {
-			got, err := single(n, path, Key{Path: k.Path, Shape: Choice, Choices: k.Choices})
+			got, err := checkScalar(n, path, Key{Path: k.Path, Shape: Choice, Choices: k.Choices})
 			v.of[path] = value{list: []string{got.text}}
 			return err
 		}
 		k.Shape, k.Lo = Choices, 1
 		fallthrough
 	case Choices, Flags, Command:
-		list, err := texts(n, path, k)
+		list, err := checkStrings(n, path, k)
 		v.of[path] = value{list: list}
 		return err
 	}
 	if k.Shape == OneOf {
-		set, err := numbersOf(n, path, k)
+		set, err := checkOneOf(n, path, k)
 		v.of[path] = value{set: set}
 		return err
 	}
 	if n.kind != scalar {
-		return wrong(n, path, k)
+		return wrongShapeError(n, path, k)
 	}
-	got, err := single(n, path, k)
+	got, err := checkScalar(n, path, k)
 	v.of[path] = got
 	return err
 }
 
-// texts checks a list of texts.
-func texts(n *Node, path string, k Key) ([]string, error) {
+// checkStrings validates a list of strings and returns it.
+func checkStrings(n *Node, path string, k Key) ([]string, error) {
 	if n.kind != sequence {
-		return nil, wrong(n, path, k)
+		return nil, wrongShapeError(n, path, k)
 	}
 	most := k.Hi
 	if k.Shape == Choices {
@@ -156,34 +159,34 @@ func texts(n *Node, path string, k Key) ([]string, error) {
 	for _, item := range n.items {
 		switch {
 		case item.kind != scalar || item.number && k.Shape != Command:
-			return nil, wrong(item, path, k)
+			return nil, wrongShapeError(item, path, k)
 		case k.Shape == Choices && !slices.Contains(k.Choices, item.text):
 			return nil, fmt.Errorf("%s: %s: unknown %s%s allowed: %s", item.where, path, quote(item.text), OrSemicolon(DidYouMean(item.text, k.Choices)), strings.Join(k.Choices, ", "))
 		case k.Shape == Choices && slices.Contains(list, item.text):
 			return nil, fmt.Errorf("%s: %s: %q stands there twice", item.where, path, item.text)
 		case k.Shape == Flags && !ValidFlag(item.text), k.Shape == Command && !ValidWord(item.text):
-			return nil, wrong(item, path, k)
+			return nil, wrongShapeError(item, path, k)
 		}
 		list = append(list, item.text)
 	}
 	return list, nil
 }
 
-// numbersOf checks a number of a set, or a list of such.
-func numbersOf(n *Node, path string, k Key) ([]int64, error) {
+// checkOneOf validates a number from k.Set, or a list of such numbers.
+func checkOneOf(n *Node, path string, k Key) ([]int64, error) {
 	items := n.items
 	if n.kind == scalar {
 		items = []*Node{n}
 	}
 	if len(items) == 0 {
-		return nil, wrong(n, path, k)
+		return nil, wrongShapeError(n, path, k)
 	}
 	var set []int64
 	for _, item := range items {
 		number, ok := ParseInt(item.text)
 		switch {
 		case item.kind != scalar || item.quoted || !ok || !slices.Contains(k.Set, number):
-			return nil, wrong(item, path, k)
+			return nil, wrongShapeError(item, path, k)
 		case slices.Contains(set, number):
 			return nil, fmt.Errorf("%s: %s: %d stands there twice", item.where, path, number)
 		}
@@ -192,21 +195,22 @@ func numbersOf(n *Node, path string, k Key) ([]int64, error) {
 	return set, nil
 }
 
-// single checks one scalar.
-func single(n *Node, path string, k Key) (value, error) {
+// checkScalar validates and parses one scalar.
+func checkScalar(n *Node, path string, k Key) (value, error) {
 	// Block scalars can bring line breaks at either end.
 	trimmed := *n
 	trimmed.text = strings.Trim(n.text, "\n")
 	n = &trimmed
 	parse, isNumber := Reader(k.Shape)
 	if isNumber {
-		// A quoted number is a text; a quoted 300ms is what it is unquoted.
+		// Quotes make a plain number a string, but they do not matter for a value such as
+		// 300ms.
 		if n.quoted && (k.Shape == Number) {
 			return value{}, fmt.Errorf("%s: %s is a text; write the number without quotes", n.where, path)
 		}
 		s, ok := parse(n.text)
 		if !ok {
-			return value{}, wrong(n, path, k)
+			return value{}, wrongShapeError(n, path, k)
 		}
 		if s.Lo > s.Hi {
 			return value{}, fmt.Errorf("%s: %s is %.64s, a range that ends before it begins", n.where, path, n.text)
@@ -235,7 +239,7 @@ func single(n *Node, path string, k Key) (value, error) {
 		}
 	}
 	if !ok {
-		return value{}, wrong(n, path, k)
+		return value{}, wrongShapeError(n, path, k)
 	}
 	return value{text: n.text}, nil
 }
@@ -261,7 +265,7 @@ func freeText(n *Node, path string, k Key) (value, error) {
 	return value{text: text}, nil
 }
 
-// Reader returns how values of a shape with numbers in it are read.
+// Reader returns the parser for a numeric shape, or false for any other shape.
 func Reader(s Shape) (func(string) (Span, bool), bool) {
 	one := func(parse func(string) (int64, bool)) func(string) (Span, bool) {
 		return func(s string) (Span, bool) {
@@ -297,8 +301,9 @@ func Reader(s Shape) (func(string) (Span, bool), bool) {
 	return nil, false
 }
 
-// wrong is the error for a value of another type or form than the key's.
-func wrong(n *Node, path string, k Key) error {
+// wrongShapeError returns the error for a value whose type or syntax does not match the
+// key.
+func wrongShapeError(n *Node, path string, k Key) error {
 	found := quote(n.text)
 	switch n.kind {
 	case mapping:
@@ -319,7 +324,7 @@ func wrong(n *Node, path string, k Key) error {
 	return fmt.Errorf("%s: %s is %s; write %s", n.where, path, found, k.Wanted())
 }
 
-// quote shows a user's text in an error message: escaped, and cut if it is long.
+// quote formats user input for an error message: escaped, and truncated if long.
 func quote(text string) string {
 	if utf8.RuneCountInString(text) > MaxName {
 		return fmt.Sprintf("%.*q…", MaxName, text)
@@ -327,7 +332,7 @@ func quote(text string) string {
 	return strconv.Quote(text)
 }
 
-// Join returns the path of a key below another; "" is the top.
+// Join appends a key name to a path. The empty path is the top level.
 func Join(path, name string) string {
 	if path == "" {
 		return name
@@ -335,15 +340,16 @@ func Join(path, name string) string {
 	return path + "." + name
 }
 
-// called is how errors name the mapping at a path.
-func (v Values) called(path string) string {
+// displayName returns the name that errors use for the mapping at path.
+func (v Values) displayName(path string) string {
 	if path == "" {
 		return "the " + v.whole
 	}
 	return path
 }
 
-// OrSemicolon puts a semicolon where no suggestion stands between two parts.
+// OrSemicolon returns suggestion, or ";" if it is empty, to separate two parts of an error
+// message.
 func OrSemicolon(suggestion string) string {
 	if suggestion == "" {
 		return ";"

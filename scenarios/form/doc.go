@@ -1,10 +1,10 @@
-// Package form reads YAML files that people write, and holds them to a table of
-// the keys that may stand there: a mistake is one line that says where it is, what
-// was found and what is allowed, with the nearest word for a wrong one.
+// Package form reads hand-written YAML files and validates them against a table of allowed
+// keys. An error is one line that gives the position, the value found and the values
+// allowed, with a suggestion for a misspelled word.
 //
-// It owns how values are written (300ms, 2..5, 1%, 64KiB) and the words about them.
-// What the keys mean is for the owner of the table: scenarios and the gate's
-// policies have one each.
+// The package defines the syntax of values (300ms, 2..5, 1%, 64KiB) and the errors about
+// them. The owner of a table defines what its keys mean: scenarios have one table, and gate
+// policies have another.
 //
 //	table := form.Table{
 //		{Path: "name", Shape: form.Slug, Required: true, About: "name of the policy"},

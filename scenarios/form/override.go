@@ -7,9 +7,8 @@ import (
 	"strings"
 )
 
-// Override replaces or adds one value of the tree. Words of the path are keys,
-// or positions in lists, counted from 0. The value is checked later, with the
-// rest of the file.
+// Override replaces or adds one value in the tree. The dot-separated elements of path are
+// keys, or list indexes from 0. Check validates the value later, with the rest of the file.
 func Override(root *Node, path string, value *Node) error {
 	where, at := value.where, root
 	words := strings.Split(path, ".")
@@ -44,8 +43,8 @@ func Override(root *Node, path string, value *Node) error {
 	return nil
 }
 
-// Complete gives a mapping what it lacks of another one, also within the mappings
-// that both have. An absent n has nothing and gets nothing.
+// Complete adds to mapping n the keys of from that it lacks, and recurses into the mappings
+// that both have. It does nothing if n is nil.
 func (n *Node) Complete(from *Node) {
 	if n == nil || n.kind != mapping || from.kind != mapping {
 		return
@@ -97,11 +96,11 @@ func (n *Node) At(name string) *Node {
 	return nil
 }
 
-// Says tells whether the node is this word; nil is none.
+// Says reports whether n is a scalar with the text word. n may be nil.
 func (n *Node) Says(word string) bool { return n != nil && n.kind == scalar && n.text == word }
 
-// child returns the value of a key, set to value when it is the last of its
-// path, and otherwise made when it is missing.
+// child returns the value of the key name. If last is true, it first sets the key to value.
+// Otherwise it creates an empty mapping if the key is missing.
 func (n *Node) child(name, where string, last bool, value *Node) *Node {
 	for i := range n.keys {
 		if n.keys[i].name != name {

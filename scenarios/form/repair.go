@@ -16,9 +16,10 @@ const repairBudget = 256 << 10
 // shift records that a repair made a line longer or shorter after a column.
 type shift struct{ line, column, by int }
 
-// repair rewrites the source at the position of a syntax error, if what stands there has
-// one clear meaning and most YAML parsers accept it. It reports whether it did. Only the
-// parser knows whether a position is inside a text, so this cannot be done beforehand.
+// repair rewrites the source at the position of a syntax error, if the text there is
+// unambiguous and most YAML parsers accept it. It reports whether it changed the source.
+// This cannot be done before parsing, because only the parser knows whether a position is
+// inside a string.
 func (s *source) repair(err error) bool {
 	var problem *yaml.LoadError
 	if !errors.As(err, &problem) || problem.Mark.Line < 1 || problem.Mark.Line > len(s.lines) {

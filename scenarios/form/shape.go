@@ -7,19 +7,19 @@ import (
 	"strings"
 )
 
-// Shape says how a key's value is written.
+// Shape is the type and syntax of a key's value.
 type Shape uint8
 
 // Values of a Shape.
 const (
 	Map        Shape = iota // mapping with keys of its own
 	List                    // list of mappings
-	Text                    // any words; line breaks are read as spaces
-	Name                    // topic or channel
+	Text                    // free text; line breaks are read as spaces
+	Name                    // name of a topic or channel
 	Slug                    // name of a scenario or fault line
 	Choice                  // one of Key.Choices
-	Choices                 // list of different choices
-	Drawn                   // one of Key.Choices or list of different ones
+	Choices                 // list of distinct values from Key.Choices
+	Drawn                   // one of Key.Choices, or a list of them to draw from
 	Flags                   // list of program flags
 	Command                 // a program with its arguments
 	Address                 // host:port
@@ -30,35 +30,35 @@ const (
 	Durations               // duration or range of them
 	Offsets                 // durations that may be negative
 	Rates                   // whole number of messages per second or range of them
-	Percent                 // share with one decimal place at most
-	Percents                // share or range of them
-	Millionths              // parts per million, negative ones too, or range of them
-	OneOf                   // one of Key.Set or list of different ones
+	Percent                 // percentage with at most one decimal place
+	Percents                // percentage or range of percentages
+	Millionths              // signed parts per million, or a range of them
+	OneOf                   // one of Key.Set, or a list of distinct ones
 )
 
-// Key is one key of a file. The table of all keys is the only place that knows
-// them: whoever reads the file, its schema for editors and the handbook follow it.
+// Key describes one key of a file. The key table is the single source for the loader, the
+// JSON schema and the documentation.
 type Key struct {
-	Path     string // from the top; the items of a list are [].
+	Path     string // Dotted path from the top level; [] stands for the items of a list.
 	Shape    Shape
-	Lo, Hi   int64    // bounds of a number (in ns, permille, bytes …) or of a list's length
-	Choices  []string // for choices
-	Set      []int64  // for a number of a set
-	Required bool     // in a mapping that is there
-	Default  string   // default, as it would be written; "" none
+	Lo, Hi   int64    // Bounds of a number in base units (ns, permille, bytes), or of a list's length.
+	Choices  []string // Allowed values for the shapes Choice, Choices and Drawn.
+	Set      []int64  // Allowed numbers for the shape OneOf.
+	Required bool     // Whether the key must be present when its parent mapping is.
+	Default  string   // Default value in file syntax, or "" for none.
 	About    string
 
-	// To says, in a scenario, which number of the plan it is: a part of the plan, a dot and the
-	// number's name there, such as producer.pending. With two names, min..max,
-	// both ends of the range stand in the plan; else one number of it is drawn.
+	// To names the plan field that a scenario key fills, as part.field, such as
+	// producer.pending. With two fields (min..max) the plan stores both ends of the range;
+	// with one, a number is drawn from the range.
 	To   string
-	Fine bool // a duration drawn in microseconds even where whole milliseconds would do
+	Fine bool // Whether a duration is drawn in microseconds even if its bounds are whole milliseconds.
 }
 
-// Table is the table of all keys, a mapping before its own keys.
+// Table lists all keys of a file format. A mapping comes before its own keys.
 type Table []Key
 
-// At returns the key of a path whose list positions are already [].
+// At looks up a key by its pattern, which is its path with [] for each list index.
 func (t Table) At(path string) (Key, bool) {
 	for _, k := range t {
 		if k.Path == path {
@@ -68,7 +68,8 @@ func (t Table) At(path string) (Key, bool) {
 	return Key{}, false
 }
 
-// Must is at for the paths that the loader itself spells out.
+// Must is like At but panics if the key does not exist. It is for paths that are constants
+// in the code.
 func (t Table) Must(path string) Key {
 	k, ok := t.At(path)
 	if !ok {
@@ -77,7 +78,7 @@ func (t Table) Must(path string) Key {
 	return k
 }
 
-// Children lists the last words of the keys directly below a pattern.
+// Children returns the names of the keys directly under pattern.
 func (t Table) Children(pattern string) []string {
 	var out []string
 	for _, k := range t {
@@ -92,7 +93,7 @@ func (t Table) Children(pattern string) []string {
 	return out
 }
 
-// Bounds writes the key's bounds as its values are written, "" without any.
+// Bounds formats the key's bounds in file syntax. It returns "" if the key is not numeric.
 func (k Key) Bounds() string {
 	format := k.Shape.Format()
 	if format == nil {
@@ -101,7 +102,7 @@ func (k Key) Bounds() string {
 	return fmt.Sprintf("%s..%s", format(k.Lo), format(k.Hi))
 }
 
-// Format returns how a number of the shape is written, nil for other shapes.
+// Format returns the formatter for a numeric shape, or nil for any other shape.
 func (s Shape) Format() func(int64) string {
 	switch s {
 	case Number, Numbers:
@@ -134,7 +135,7 @@ func (s Shape) longest() int {
 	return 0
 }
 
-// Wanted says in words how the key's value is written.
+// Wanted describes the values that the key accepts, for error messages.
 func (k Key) Wanted() string {
 	switch k.Shape {
 	case Map:
@@ -185,7 +186,7 @@ func (k Key) Wanted() string {
 	panic("form: shape without words")
 }
 
-// JoinNumbers writes a list of numbers for people.
+// JoinNumbers formats numbers as a comma-separated list.
 func JoinNumbers(list []int64) string {
 	var words []string
 	for _, n := range list {
@@ -194,7 +195,7 @@ func JoinNumbers(list []int64) string {
 	return strings.Join(words, ", ")
 }
 
-// Pattern replaces the positions in lists of a full path by [].
+// Pattern replaces each list index in a full path with [].
 func Pattern(path string) string {
 	var out []string
 	for _, word := range strings.Split(path, ".") {

@@ -4,8 +4,8 @@ package form
 
 import "fmt"
 
-// DidYouMean returns the clause that names the candidate nearest to what was
-// found, or nothing when none is near.
+// DidYouMean returns a "did you mean" clause for the candidate closest to found, or "" if
+// none is close.
 func DidYouMean(found string, candidates []string) string {
 	best, distance := "", 1+max(2, len(found)/3)
 	for _, c := range candidates {

@@ -2,7 +2,7 @@
 
 package form
 
-// Spans of time, in nanoseconds.
+// Units of time, in nanoseconds.
 const (
 	Microsecond = int64(1_000)
 	Millisecond = 1000 * Microsecond
@@ -11,9 +11,9 @@ const (
 	Hour        = 60 * Minute
 )
 
-// The longest words, in bytes.
+// Maximum lengths, in bytes.
 const (
-	MaxName = 64   // of a scenario, topic or channel: NSQ's limit
+	MaxName = 64   // name of a scenario, topic or channel; NSQ's limit
 	MaxFlag = 256  // one flag of a program
 	MaxWord = 4096 // a program or one argument of it
 )
@@ -30,19 +30,18 @@ const (
 // define anchors.
 const extensionPrefix = "x-"
 
-// Node is the part of YAML that files are made of: scalars as they are written,
-// lists, and mappings with their keys in order.
+// Node is a YAML value: a scalar as written, a list, or a mapping with its keys in order.
 type Node struct {
 	kind   nodeKind
-	text   string // scalar
-	quoted bool   // scalar: surely a text, never a number
-	number bool   // scalar: YAML reads a number or another non-text in it
+	text   string // Text of a scalar.
+	quoted bool   // Whether a scalar is explicitly a string, and so never a number.
+	number bool   // Whether YAML reads a scalar as a number or a boolean.
 	keys   []entry
 	items  []*Node
 	where  string // file:line:column, or the --set it comes from
 
 	hasAnchor bool // the node or one inside it defines an anchor
-	lines     Span // mapping: its first and last line; those of the alias if it is one
+	lines     Span // First and last line of a mapping, or the line of its alias.
 }
 
 type nodeKind uint8

@@ -22,7 +22,7 @@ func ParseInt(s string) (int64, bool) {
 	return n, err == nil
 }
 
-// unit is a suffix and what one of it counts.
+// unit is a suffix, such as ms or KiB, and its size in base units.
 type unit struct {
 	name string
 	size int64
@@ -74,8 +74,8 @@ func scale(decimal string, size int64) (int64, bool) {
 	return n, true
 }
 
-// FormatDuration writes nanoseconds as parseDuration reads them, in the
-// largest unit that leaves a whole number; what no unit fits is in ns.
+// FormatDuration formats nanoseconds in the largest unit that gives a whole number, in the
+// syntax of parseDuration. It uses ns if no larger unit fits.
 func FormatDuration(ns int64) string {
 	for _, u := range []unit{{"h", Hour}, {"m", Minute}, {"s", Second}, {"ms", Millisecond}, {"us", 1000}} {
 		if ns != 0 && ns%u.size == 0 {
@@ -97,7 +97,7 @@ func parseRate(s string) (int64, bool) {
 	return ParseInt(n)
 }
 
-// parsePPM reads millionths: 500ppm.
+// parsePPM reads parts per million, such as 500ppm.
 func parsePPM(s string) (int64, bool) {
 	n, ok := strings.CutSuffix(s, "ppm")
 	if !ok {
@@ -106,7 +106,7 @@ func parsePPM(s string) (int64, bool) {
 	return ParseInt(n)
 }
 
-// signed makes a parser read a minus sign too.
+// signed wraps a parser so that it also accepts a minus sign.
 func signed(parse func(string) (int64, bool)) func(string) (int64, bool) {
 	return func(s string) (int64, bool) {
 		positive, negative := strings.CutPrefix(s, "-")
@@ -133,8 +133,7 @@ func parseSize(s string) (int64, bool) {
 	return ParseInt(s)
 }
 
-// formatSize writes what parseSize reads, in the largest unit that leaves a
-// whole number.
+// formatSize formats a byte count in the largest unit that gives a whole number.
 func formatSize(n int64) string {
 	for _, u := range sizeUnits() {
 		if n != 0 && n%u.size == 0 {
@@ -144,12 +143,12 @@ func formatSize(n int64) string {
 	return FormatInt(n)
 }
 
-// FormatInt writes a number as ParseInt reads it.
+// FormatInt formats n in decimal.
 func FormatInt(n int64) string  { return strconv.FormatInt(n, 10) }
 func formatRate(n int64) string { return FormatInt(n) + "/s" }
 func formatPPM(n int64) string  { return FormatInt(n) + "ppm" }
 
-// FormatPercent writes permille as a percentage.
+// FormatPercent formats a value in permille as a percentage.
 func FormatPercent(permille int64) string {
 	if permille%10 == 0 {
 		return FormatInt(permille/10) + "%"
@@ -157,7 +156,7 @@ func FormatPercent(permille int64) string {
 	return fmt.Sprintf("%d.%d%%", permille/10, permille%10)
 }
 
-// parsePercent reads a share with one decimal place at most and returns it in
+// parsePercent reads a percentage with at most one decimal place and returns it in
 // permille: 1% is 10, 0.5% is 5.
 func parsePercent(s string) (int64, bool) {
 	n, ok := strings.CutSuffix(s, "%")
@@ -176,7 +175,7 @@ func parsePercent(s string) (int64, bool) {
 	return w*10 + t, ok && t <= 9
 }
 
-// parseSpan reads lo..hi or a single value, each end by parse.
+// parseSpan reads a range lo..hi or a single value, using parse for each end.
 func parseSpan(s string, parse func(string) (int64, bool)) (Span, bool) {
 	lo, hi, isRange := strings.Cut(s, "..")
 	a, ok := parse(lo)
@@ -187,7 +186,7 @@ func parseSpan(s string, parse func(string) (int64, bool)) (Span, bool) {
 	return Span{a, b}, ok
 }
 
-// FormatSpan writes what parseSpan reads.
+// FormatSpan formats s as lo..hi, or as a single value if both ends are equal.
 func FormatSpan(s Span, format func(int64) string) string {
 	if s.Lo == s.Hi {
 		return format(s.Lo)

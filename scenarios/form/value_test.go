@@ -26,7 +26,7 @@ func TestDurations(t *testing.T) {
 		{"12.5s", 12_500 * Millisecond, true},
 		{"0.001ms", Microsecond, true},
 		{"1.50000000000000000000h", 90 * Minute, true},
-		{"0.0005ms", 0, false}, // finer than a plan
+		{"0.0005ms", 0, false}, // finer than a plan's resolution of 1 us
 		{"1.s", 0, false},
 		{".5s", 0, false},
 		{"1.2.3s", 0, false},
@@ -87,7 +87,7 @@ func TestSpans(t *testing.T) {
 		want Span
 		ok   bool
 	}{
-		{"5", Span{5, 5}, true}, {"2..5", Span{2, 5}, true}, {"5..2", Span{5, 2}, true}, // refused later, with its own words
+		{"5", Span{5, 5}, true}, {"2..5", Span{2, 5}, true}, {"5..2", Span{5, 2}, true}, // a reversed range parses; Check rejects it
 		{"2..", Span{}, false}, {"..5", Span{}, false}, {"2...5", Span{}, false}, {"1..2..3", Span{}, false}, {"2-5", Span{}, false},
 	} {
 		got, ok := parseSpan(c.text, ParseInt)

@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// Has tells whether the file gives a key, by its full path: faults.3.kind.
+// Has reports whether the file sets the key at a full path, such as faults.3.kind.
 func (v Values) Has(path string) bool {
 	_, ok := v.of[path]
 	return ok
 }
 
-// Text returns a text the file gives, or the key's default.
+// Text returns the string at path, or the key's default.
 func (v Values) Text(path string) string {
 	if got, ok := v.of[path]; ok {
 		return got.text
@@ -21,7 +21,7 @@ func (v Values) Text(path string) string {
 	return v.Keys.Must(Pattern(path)).Default
 }
 
-// List returns a list of texts the file gives, or another.
+// List returns the list of strings at path, or byDefault if the key is absent.
 func (v Values) List(path string, byDefault []string) []string {
 	if got, ok := v.of[path]; ok {
 		return got.list
@@ -29,16 +29,16 @@ func (v Values) List(path string, byDefault []string) []string {
 	return byDefault
 }
 
-// Set returns the numbers the file gives for a OneOf.
+// Set returns the numbers at path, for a key of shape OneOf.
 func (v Values) Set(path string) []int64 { return v.of[path].set }
 
-// Count returns how many items a List has, 0 when the file does not give it.
+// Count returns the number of items in the List at path, or 0 if the key is absent.
 func (v Values) Count(path string) int { return v.of[path].count }
 
-// Span returns a number or range the file gives, or the key's default.
+// Span returns the number or range at path, or the key's default.
 func (v Values) Span(path string) Span { return v.SpanOf(path, v.Keys.Must(Pattern(path))) }
 
-// SpanOf is Span for those who know the key.
+// SpanOf is like Span, for callers that have already looked up the key.
 func (v Values) SpanOf(path string, k Key) Span {
 	if got, ok := v.of[path]; ok {
 		return got.span
@@ -54,15 +54,14 @@ func (v Values) SpanOf(path string, k Key) Span {
 	return s
 }
 
-// Number returns a number the file gives, or the key's default.
+// Number returns the number at path, or the key's default.
 func (v Values) Number(path string) int64 { return v.Span(path).Lo }
 
 // Lines returns the first and last line of a mapping in the file.
 func (v Values) Lines(path string) Span { return v.of[path].span }
 
-// Contradiction is the error for a value that does not go with others. It names
-// the place of the key, or of the nearest mapping around it when the file leaves
-// it out.
+// Contradiction returns an error for a value that conflicts with others. The error has the
+// key's position, or that of the nearest enclosing mapping if the key is absent.
 func (v Values) Contradiction(path, format string, args ...any) error {
 	at := path
 	for v.Where[at] == "" && at != "" {

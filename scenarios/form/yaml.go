@@ -12,11 +12,12 @@ import (
 	"pestle/internal/textfile"
 )
 
-// ReadBounded reads a file of at most limit bytes; it never holds more.
+// ReadBounded reads a file of at most limit bytes. It fails for a larger file without
+// loading all of it.
 func ReadBounded(path string, limit int64) ([]byte, error) { return textfile.Read(path, limit) }
 
-// Read reads a file's source and checks it; whole is what the file is, such as
-// policy.
+// Read parses source and validates it against table. Errors use file as the file name and
+// whole as the kind of file, such as "policy".
 func Read(file string, source []byte, table Table, whole string) (Values, error) {
 	root, err := Parse(source, In(file))
 	if err != nil {
@@ -25,7 +26,7 @@ func Read(file string, source []byte, table Table, whole string) (Values, error)
 	return Check(table, root, whole)
 }
 
-// In gives the words for a position in a file.
+// In returns a function that formats a position as file:line:column.
 func In(file string) func(line, column int) string {
 	return func(line, column int) string { return fmt.Sprintf("%s:%d:%d", file, line, column) }
 }
@@ -54,7 +55,7 @@ func Parse(data []byte, place func(line, column int) string) (*Node, error) {
 // onlyDocument returns the root of the one document that is not empty.
 func onlyDocument(src *source) (root *yaml.Node, err error) {
 	defer func() {
-		// The library panics when its own assertions fail. That is still about the input.
+		// The library panics when its own assertions fail. Report that as invalid input.
 		if problem := recover(); problem != nil {
 			root, err = nil, src.errorAt(1, 1, "invalid YAML: %v", problem)
 		}

@@ -23,7 +23,7 @@ func testTable() Table {
 	}
 }
 
-// flow writes a tree in one line, without its extension keys.
+// flow formats a tree on one line, without its x- extension keys.
 func flow(n *Node) string {
 	var parts []string
 	for _, item := range n.items {
@@ -197,7 +197,7 @@ func fill(head, part, tail string) string {
 	return head + strings.Repeat(part, (1<<20-len(head)-len(tail))/len(part)) + tail
 }
 
-// numbered writes format for 1 to n, with the number and the one before it.
+// numbered repeats format for i from 1 to n, with the arguments i and i-1.
 func numbered(n int, format string) string {
 	var b strings.Builder
 	for i := 1; i <= n; i++ {
@@ -206,8 +206,8 @@ func numbered(n int, format string) string {
 	return b.String()
 }
 
-// All allocations count, also those that the collector frees on the way, so the bound
-// on memory holds whenever it runs.
+// The test counts all allocations, including freed ones, so the memory bound does not
+// depend on when the garbage collector runs.
 func TestHostileInputIsRefusedCheaply(t *testing.T) {
 	const deep, large = "nested more than 16 levels", "too large"
 	for name, c := range map[string]struct{ source, want string }{

@@ -1,5 +1,5 @@
-// Package formtest keeps what a table of keys says and what the documentation says
-// the same.
+// Package formtest has test helpers that keep generated documentation in sync with a key
+// table.
 package formtest
 
 import (
@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// Fill returns a text with other words for what stands between the marks of a part.
+// Fill returns text with want in place of the content between the begin and end markers of
+// the named part.
 func Fill(t *testing.T, text []byte, part string, want []byte) []byte {
 	t.Helper()
 	begin, end := []byte("<!-- "+part+": begin -->\n"), []byte("<!-- "+part+": end -->\n")
@@ -23,7 +24,8 @@ func Fill(t *testing.T, text []byte, part string, want []byte) []byte {
 	return bytes.Join([][]byte{before, begin, want, end, after}, nil)
 }
 
-// Same fails unless a file is what want makes of it. With update it is written.
+// Same fails the test unless the file at path equals want(its current contents). If update
+// is true, it rewrites the file instead.
 func Same(t *testing.T, update bool, path string, want func(old []byte) []byte) {
 	t.Helper()
 	old, err := os.ReadFile(path)
@@ -42,8 +44,8 @@ func Same(t *testing.T, update bool, path string, want func(old []byte) []byte) 
 	}
 }
 
-// Tables writes a table of keys for a handbook: one table for the top and
-// one for each mapping.
+// Tables renders a key table as Markdown: one table for the top level and one for each
+// mapping.
 func Tables(table form.Table) []byte {
 	var b bytes.Buffer
 	b.WriteString("\n### At the top\n")
@@ -77,7 +79,7 @@ func writeKeys(b *bytes.Buffer, table form.Table, pattern string) {
 	}
 }
 
-// Briefly is key.wanted for readers who know how values are written.
+// Briefly is a shorter form of Key.Wanted, for readers who know the value syntax.
 func Briefly(k form.Key) string {
 	switch k.Shape {
 	case form.Map:

@@ -10,7 +10,7 @@ import (
 	"pestle/scenarios/form/formtest"
 )
 
-// kindTable writes the catalog of faults for the handbook: one line each.
+// kindTable renders the fault catalog as a Markdown table, one row per kind.
 func kindTable() []byte {
 	var b bytes.Buffer
 	b.WriteString("\n| kind | what happens | beside `for` |\n|---|---|---|\n")
@@ -35,7 +35,7 @@ func paramNames(k faults.Spec) string {
 	return strings.Join(names, ", ")
 }
 
-// kindSections writes the catalog of faults in full.
+// kindSections renders the fault catalog as Markdown, one section per kind.
 func kindSections() []byte {
 	var b bytes.Buffer
 	for _, k := range faults.Kinds() {
@@ -76,7 +76,7 @@ func roleList(roles []faults.Role) string {
 	return strings.Join(out, ", ")
 }
 
-// noKey tells of a parameter that follows from others or is drawn.
+// noKey reports whether a parameter has no scenario key, because it is derived or drawn.
 func noKey(p faults.Param) bool { return p.Name == "side" || p.Name == "among" }
 
 func paramValue(p faults.Param) string {

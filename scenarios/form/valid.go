@@ -4,8 +4,8 @@ package form
 
 import "strings"
 
-// ValidSlug tells whether s can name a scenario or a fault line: 1..64 of a-z,
-// 0-9 and -, beginning with a letter.
+// ValidSlug reports whether s can name a scenario or a fault line: 1 to 64 characters from
+// a-z, 0-9 and -, starting with a letter.
 func ValidSlug(s string) bool {
 	if s == "" || len(s) > MaxName || s[0] < 'a' || s[0] > 'z' {
 		return false
@@ -13,9 +13,9 @@ func ValidSlug(s string) bool {
 	return strings.Trim(s, "abcdefghijklmnopqrstuvwxyz0123456789-") == ""
 }
 
-// ValidTopic tells whether s can name a topic or channel: 1..64 of letters,
-// digits, dot, - and _. NSQ's #ephemeral suffix is left out: such queues
-// promise nothing that could be judged.
+// ValidTopic reports whether s can name a topic or channel: 1 to 64 letters, digits, dots,
+// - and _. NSQ's #ephemeral suffix is not accepted, because such queues give no guarantee
+// that could be checked.
 func ValidTopic(s string) bool {
 	if s == "" || len(s) > MaxName {
 		return false
@@ -31,7 +31,7 @@ func ValidTopic(s string) bool {
 	return true
 }
 
-// ValidAddress tells whether s is host:port with a port in 1..65535.
+// ValidAddress reports whether s is host:port with a port in 1..65535.
 func ValidAddress(s string) bool {
 	i := strings.LastIndexByte(s, ':')
 	if i < 1 || len(s) > 255 || strings.ContainsAny(s, " /@?#") {
@@ -41,10 +41,10 @@ func ValidAddress(s string) bool {
 	return ok && port >= 1 && port <= 65535
 }
 
-// ValidFlag tells whether s can be passed to the target's program.
+// ValidFlag reports whether s can be passed as a flag to the target's binary.
 func ValidFlag(s string) bool {
 	return len(s) > 1 && len(s) <= MaxFlag && s[0] == '-' && !strings.ContainsAny(s, "\x00\n")
 }
 
-// ValidWord tells whether s can be a program or an argument of one.
+// ValidWord reports whether s can be a command name or argument.
 func ValidWord(s string) bool { return s != "" && len(s) <= MaxWord && !strings.Contains(s, "\x00") }

@@ -8,7 +8,7 @@ import (
 	"pestle/systems/target"
 )
 
-// A scenario may say its name and its system, and nothing else.
+// A scenario needs only a name and a system.
 func TestUsual(t *testing.T) {
 	for _, k := range target.Kinds() {
 		s, err := Parse("two.yaml", []byte("name: two\ntarget: {kind: "+k.Name+"}\n"), nil)
@@ -34,7 +34,7 @@ func TestUsual(t *testing.T) {
 	}
 }
 
-// A scenario that names no world runs in each that can carry it out.
+// A scenario that lists no worlds can run in every world that supports it.
 func TestUsualWorlds(t *testing.T) {
 	const stuck = "faults: [{kind: disk-stuck, target: broker, for: 1s}]\n"
 	for lines, want := range map[string][]string{
@@ -50,7 +50,7 @@ func TestUsualWorlds(t *testing.T) {
 	}
 }
 
-// What nobody could see is not required, unless the scenario says so.
+// By default, a property that the workload cannot check is not required.
 func TestUsualProperties(t *testing.T) {
 	for lines, want := range map[string]bool{
 		"": true,
@@ -63,7 +63,7 @@ func TestUsualProperties(t *testing.T) {
 	}
 }
 
-// With consumers that come after chaos the usual faults leave them out.
+// If consumers start after chaos, the default faults do not target them.
 func TestUsualAfterChaos(t *testing.T) {
 	s, err := Parse("s.yaml", []byte("name: s\nworkload: {consume: after-chaos}\n"), nil)
 	if err != nil || slices.Contains(s.properties, checker.ConsumerProgress) || len(s.faults) == 0 {
@@ -71,8 +71,8 @@ func TestUsualAfterChaos(t *testing.T) {
 	}
 }
 
-// A fault can wait until another one on the same broker is over, or until that broker is
-// back and another one's turn has come.
+// A triggered fault may start once the first fault on the same broker has ended, or on
+// another broker once the first broker is back.
 func TestOneAfterTheOther(t *testing.T) {
 	const first = "name: s\ntarget: {nodes: 3}\nfaults:\n  - {name: first, kind: stop, target: broker-1, for: 4s}\n"
 	for next, want := range map[string]bool{
