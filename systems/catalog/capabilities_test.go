@@ -25,12 +25,12 @@ import (
 	"pestle/workload"
 )
 
-// These tests pair every system with every feature and every fault kind. A pair must be
-// refused when the scenario is loaded exactly if the adapter does not implement it. What an
-// adapter implements is found out from the adapter, not from the declaration in package
-// target: the real workload is stepped through a plan with the feature, and the system's real
-// clients are asked about every effect. Package systemtest checks on real brokers that the
-// effects which a client accepts do what they say.
+// These tests pair every system with every feature and fault kind. Loading a scenario must
+// reject a pair if and only if the adapter does not implement it. The tests ask the
+// adapter, not the declaration in package target: they step the real workload through a
+// plan with the feature, and ask the system's real clients whether they support each
+// resulting effect. Package systemtest checks on real brokers that the supported effects
+// work.
 
 // subject is a system with one of its clients.
 type subject struct {
@@ -41,7 +41,7 @@ type subject struct {
 	producer, consumer workload.Client
 }
 
-// probe reports whether an adapter implements what is not an effect of a client.
+// probe reports whether an adapter implements a capability that is not a client effect.
 type probe func(subject) bool
 
 func always(subject) bool { return true }
@@ -98,7 +98,7 @@ func replaces(s subject) bool {
 
 func hasCluster(s subject) bool { return s.target.Nodes > 1 }
 
-// featureProbes has what each feature needs beside its effects.
+// featureProbes maps each feature to a probe for what it needs beyond client effects.
 var featureProbes = map[string]probe{
 	"batches": always, "edges": always, "mistakes": always, "other-topics": always, "large-messages": always,
 	"stragglers": always, "long-deferrals": always, "far-deferrals": always, "silence": always, "patience": always,
@@ -111,13 +111,13 @@ var featureProbes = map[string]probe{
 	"operators":   implements[systems.Operated],
 	"maintenance": drains,
 
-	// Only a real broker could show these.
+	// These results are hard-coded, because only a real broker could confirm them.
 	"ephemeral":     only("pestle"),
 	"late-channels": except("activemq", "rabbitmq"),
 }
 
-// faultProbes has the parameters of each fault kind and what it needs of the adapter. The
-// worlds carry most kinds out from the outside.
+// faultProbes maps each fault kind to sample parameters and a probe of the adapter. Most
+// kinds need no support from the adapter, because the world injects them.
 var faultProbes = map[faults.Kind]struct {
 	parameters string
 	probe      probe
@@ -135,8 +135,9 @@ var faultProbes = map[faults.Kind]struct {
 
 	faults.Replace: {"for: 1s", replaces},
 
-	// Only real brokers could show these. The brokers of NSQ send each other nothing, and
-	// Kafka's do not start on a directory that is not formatted.
+	// These results are hard-coded, because only real brokers could confirm them. NSQ
+	// brokers do not talk to each other, and Kafka does not start on an unformatted
+	// directory.
 	faults.Partition: {"for: 1s, shape: isolate", except("nsq")},
 	faults.Corrupt:   {"for: 1s, rate: 5%", func(s subject) bool { return hasCluster(s) && except("nsq")(s) }},
 	faults.Wipe:      {"for: 1s", func(s subject) bool { return hasCluster(s) && except("kafka")(s) }},
@@ -181,7 +182,7 @@ func (s subject) connect(config workload.ClientConfig) workload.Client {
 	return c
 }
 
-// carries reports whether the subject's clients accept all the effects.
+// carries reports whether the subject's clients support all the effects.
 func (s subject) carries(effects []workload.Effect) bool {
 	for _, e := range effects {
 		c := s.consumer
@@ -199,7 +200,7 @@ func (s subject) carries(effects []workload.Effect) bool {
 	return true
 }
 
-// load loads a scenario for the subject whose fourth line is given.
+// load loads a scenario for the subject, with line as its fourth line.
 func (s subject) load(line string) (scenarios.Scenario, error) {
 	return load(s.target, s.client, line)
 }
@@ -213,7 +214,8 @@ func load(t target.Target, client, line string) (scenarios.Scenario, error) {
 	return scenarios.Parse("pair.yaml", []byte(source), nil)
 }
 
-// expect checks that a line is refused, with its place, unless it is implemented.
+// expect checks that a scenario line is rejected, with its position, unless it is
+// implemented.
 func (s subject) expect(line string, implemented bool) {
 	s.Helper()
 	scenario, err := s.load(line)
@@ -265,8 +267,9 @@ func planWith(t *testing.T, line string) scenarios.Plan {
 	return plan
 }
 
-// effectsOf steps the plan's clients through some minutes of simulated time in which every
-// send is acked and messages keep coming. It returns one effect of each sort that they ask for.
+// effectsOf steps the plan's clients through a few simulated minutes in which every send is
+// acked and messages keep arriving. It returns one example of each kind of effect that they
+// request.
 func effectsOf(t *testing.T, plan scenarios.Plan) []workload.Effect {
 	sorts := map[string]workload.Effect{}
 	for _, name := range []string{"producer-1", "consumer-a-2"} {
@@ -274,7 +277,7 @@ func effectsOf(t *testing.T, plan scenarios.Plan) []workload.Effect {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if producer, ok := config.(workload.ProducerConfig); ok { // sizes cost time, and change no effect's sort
+		if producer, ok := config.(workload.ProducerConfig); ok { // small payloads are faster and produce the same kinds of effect
 			producer.MinSize, producer.MaxSize, producer.EdgePermille = 1, 1, 0
 			config = producer
 		}
@@ -316,14 +319,15 @@ func TestEverySystemWithEveryFeature(t *testing.T) {
 	eachSubject(t, func(s subject) {
 		for _, name := range names {
 			implemented := s.carries(effects[name]) && featureProbes[name](s)
-			// With go-nsq a scenario has no features: it is there to show its default behaviour.
+			// go-nsq supports no features, because it is there to test its default
+			// behaviour.
 			s.expect("features: {"+name+": 0.1%}", implemented && s.client != "go-nsq")
 
-			// The same holds for a plan that no scenario has made.
+			// Plan.Supported must give the same answer for a hand-built plan.
 			plan := plans[name]
 			knobs, disk := plan.Target.Knobs, plan.Target.Disk
 			plan.Target, plan.Workload.Client, plan.Features = s.target, s.client, nil
-			if name != "stragglers" && name != "backlog" { // which leave the files of other systems alone
+			if name != "stragglers" && name != "backlog" { // these two set knobs only for Pestle's own broker
 				plan.Target.Knobs, plan.Target.Disk = knobs, disk
 			}
 			if err := plan.Supported(); (err == nil) != implemented {
@@ -348,8 +352,8 @@ func TestEverySystemWithEveryFaultKind(t *testing.T) {
 	})
 }
 
-// The declaration and the clients agree on each sort of effect, also where a key of the
-// workload asks for it and no feature does.
+// The declared capabilities match the clients for every kind of effect, including effects
+// that only a workload key, and no feature, requests.
 func TestClientsImplementWhatIsDeclared(t *testing.T) {
 	effects := []workload.Effect{
 		{Kind: workload.FxSend, Sends: make([]workload.Send, 2)},

@@ -1,4 +1,4 @@
-// Package catalog opens the systems under test.
+// Package catalog maps each kind of system under test to its adapter.
 package catalog
 
 import (
@@ -16,7 +16,7 @@ import (
 	"pestle/systems/target"
 )
 
-// Open returns the system of a target.
+// Open returns the adapter for the target's kind of system.
 func Open(t target.Target) (systems.System, error) {
 	switch t.Kind {
 	case "pestle":

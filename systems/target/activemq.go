@@ -11,7 +11,7 @@ func activemq() Kind {
 			{Name: "messages", About: "whether producers ask for them to be kept over the end of a broker", Choices: []string{"durable", "transient"}},
 		},
 		Can: []Capability{Requeue},
-		Cannot: library().
+		Cannot: clientLibraryLimits().
 			and("Pestle asks this system for no delays", Defer).
 			and("a queue takes one message at a time", Batch).
 			and("a queue delivers at once what it takes back", RequeueDelay).

@@ -9,7 +9,7 @@ import "slices"
 // (Can) or unsupported, with the reason (Cannot).
 type Capability string
 
-// What a client of the system can do.
+// Capabilities of a system's client. The function Capabilities describes each one.
 const (
 	Defer        Capability = "defer"
 	Batch        Capability = "batch"
@@ -27,7 +27,8 @@ const (
 	StallReads   Capability = "stall-reads"
 )
 
-// What the brokers of the system can do, and what Pestle can do to them.
+// Capabilities of a system's brokers, including the faults that Pestle can inject into
+// them.
 const (
 	LateSubscriber Capability = "late-subscriber"
 	LateChannel    Capability = "late-channel"
@@ -97,10 +98,11 @@ func Needs(key string) (needs []Capability) {
 	return needs
 }
 
-// Reasons maps each unsupported capability to the reason, which is a clause for people.
+// Reasons maps each unsupported capability to a clause that explains why, for error
+// messages.
 type Reasons map[Capability]string
 
-// and returns the reasons with one more reason, for all the given capabilities.
+// and records why as the reason for each listed capability, and returns r for chaining.
 func (r Reasons) and(why string, list ...Capability) Reasons {
 	for _, c := range list {
 		r[c] = why
@@ -108,7 +110,8 @@ func (r Reasons) and(why string, list ...Capability) Reasons {
 	return r
 }
 
-// byKey returns the reasons by the scenario keys that they rule out.
+// byKey returns the reasons indexed by the scenario keys that need the unsupported
+// capabilities.
 func (r Reasons) byKey() map[string]string {
 	keys := map[string]string{}
 	for _, c := range Capabilities() {
@@ -121,8 +124,8 @@ func (r Reasons) byKey() map[string]string {
 	return keys
 }
 
-// foreign returns what no system but Pestle's own broker supports.
-func foreign() Reasons {
+// thirdPartyLimits returns the capabilities that only Pestle's own broker supports.
+func thirdPartyLimits() Reasons {
 	return Reasons{
 		Ephemeral:   "Pestle tests ephemeral channels on its own broker only",
 		Maintenance: "only Pestle's own broker can be asked to stop leading",
@@ -131,10 +134,10 @@ func foreign() Reasons {
 	}
 }
 
-// library returns what is unsupported for a foreign system that Pestle reaches through
-// package adapter and a client library.
-func library() Reasons {
-	return foreign().
+// clientLibraryLimits returns the capabilities that a third-party system lacks when Pestle
+// reaches it through package adapter and a client library.
+func clientLibraryLimits() Reasons {
+	return thirdPartyLimits().
 		and("Pestle's client for this system sends only valid messages", BadPublish).
 		and("Pestle's client for this system publishes only to the topic of the run", OtherTopics).
 		and("Pestle's client for this system cannot turn heartbeats off", NoHeartbeats).
@@ -143,14 +146,15 @@ func library() Reasons {
 		and("Pestle's client for this system cannot stop reading from its connection", StallReads)
 }
 
-// oneBroker is the reason for what needs a cluster, of a system that runs without one.
+// oneBroker is the reason why a system that Pestle runs as a single broker lacks the
+// cluster capabilities.
 const oneBroker = "Pestle runs this system with one broker only"
 
-// Refusal says why a target cannot carry out what needs a capability.
+// Refusal explains why a target lacks a capability.
 type Refusal struct {
-	Key  string // the scenario key that rules it out: target.kind, target.running, workload.client or a setting
-	With string // that key's value, for people: "kafka", "target.settings.retention interest"
-	Why  string // a clause
+	Key  string // Scenario key responsible: target.kind, target.running, workload.client or a setting.
+	With string // That key's value for messages, such as "kafka" or "target.settings.retention interest".
+	Why  string // The reason, as a clause for an error message.
 }
 
 // Refuses reports whether the target lacks one of the capabilities, and why. client is the
@@ -182,14 +186,15 @@ func (t Target) Refuses(client string, needs ...Capability) (Refusal, bool) {
 	return Refusal{}, false
 }
 
-// runningCannot returns what is unsupported for any cluster that Pestle does not start.
+// runningCannot returns the capabilities that every external cluster lacks.
 func runningCannot() Reasons {
 	return Reasons{}.
 		and("it needs brokers that Pestle starts itself", Tuning, OtherUsers, Wipe, Replace).
 		and("these brokers reach one another without Pestle's proxy", PeerLinks)
 }
 
-// clientCannot returns what a client of Kind.Clients does not support, whatever the system.
+// clientCannot returns the capabilities that a client from Kind.Clients lacks with any
+// system.
 func clientCannot(client string) Reasons {
 	switch client {
 	case goNSQ:

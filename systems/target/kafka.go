@@ -18,7 +18,7 @@ func kafka() Kind {
 			{Name: "partitions", About: "of the topic; each keeps its order", Least: 1, Most: 64},
 		},
 		Can: []Capability{Batch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks},
-		Cannot: library().
+		Cannot: clientLibraryLimits().
 			and("a log holds nothing back", Defer).
 			and("a log takes nothing back", Requeue, RequeueDelay).
 			and("a log knows no leases", Lease, Touch).

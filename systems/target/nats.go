@@ -18,7 +18,7 @@ func nats() Kind {
 			},
 		},
 		Can: []Capability{Lease, Requeue, RequeueDelay, Forget, Touch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe},
-		Cannot: library().
+		Cannot: clientLibraryLimits().
 			and("a stream delivers at once", Defer).
 			and("a stream takes one message at a time", Batch).
 			and("Pestle does not implement pausing and emptying a stream", Operate).

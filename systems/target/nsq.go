@@ -22,14 +22,15 @@ func nsq() Kind {
 		},
 		Standalone: true,
 		Can:        append(nsqProtocol(), Wipe),
-		Cannot: foreign().
+		Cannot: thirdPartyLimits().
 			and("each nsqd stands alone, so there are no leaders or followers; use the target broker", Leader, MetadataLeader).
 			and("each nsqd stands alone and sends the others nothing; cut a broker off from its clients with silence", PeerLinks).
 			and("each nsqd stands alone, so there is no cluster for a new one to join", Replace),
 	}
 }
 
-// nsqProtocol lists what Pestle's own client can ask of a broker with NSQ's interface.
+// nsqProtocol lists the capabilities that Pestle's own client has with any broker that
+// speaks NSQ's protocol.
 func nsqProtocol() []Capability {
 	return []Capability{
 		Defer, Batch, BadPublish, OtherTopics, NoHeartbeats, Lease, Requeue, RequeueDelay, Forget, Touch,

@@ -13,7 +13,7 @@ func rabbitmq() Kind {
 			{Name: "messages", About: "whether producers ask for them to be kept over the end of a node", Choices: []string{"persistent", "transient"}},
 		},
 		Can: []Capability{Requeue, Leader, MetadataLeader, PeerLinks, Wipe},
-		Cannot: library().
+		Cannot: clientLibraryLimits().
 			and("a queue delivers at once", Defer).
 			and("a queue takes one message at a time", Batch).
 			and("a queue delivers at once what it takes back", RequeueDelay).
@@ -33,7 +33,7 @@ func rabbitmqStream() Kind {
 		HTTP:     true,
 		Versions: true,
 		Can:      []Capability{Credit, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe},
-		Cannot: library().
+		Cannot: clientLibraryLimits().
 			and("a log holds nothing back", Defer).
 			and("a log takes nothing back", Requeue, RequeueDelay).
 			and("a log knows no leases", Lease, Touch).

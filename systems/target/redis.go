@@ -13,7 +13,7 @@ func redis() Kind {
 			{Name: "acks", About: "whose copy a producer waits for, when a primary has replicas: that of all (WAIT), or of the primary alone", Choices: []string{"all", "primary"}},
 		},
 		Can: []Capability{Batch, Lease, Forget, Touch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe},
-		Cannot: library().
+		Cannot: clientLibraryLimits().
 			and("a stream delivers at once", Defer).
 			and("a consumer group takes nothing back; what is not confirmed comes again after its lease", Requeue, RequeueDelay).
 			and("a stream can neither be paused nor emptied", Operate).

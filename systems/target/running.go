@@ -7,24 +7,25 @@ import (
 	"strconv"
 )
 
-// Node is a broker that runs already, somewhere. Its owner's commands do to it what
-// signals do to a process of this machine. Each is a program with its arguments, which
-// no shell reads; an empty one does not exist.
+// Node is an external broker: one that is already running, possibly on another machine. Its
+// owner supplies commands that stand in for signals. Each command is a binary and its
+// arguments, run without a shell. An empty command means that the action is unavailable.
 type Node struct {
-	Address string   `json:"address"`          // host:port where clients connect, as the cluster itself tells them
-	HTTP    string   `json:"http,omitempty"`   // host:port of its administration, for kinds that have one
-	Start   []string `json:"start,omitempty"`  // after it was killed or stopped; fine with one that runs
-	Kill    []string `json:"kill,omitempty"`   // at once, as SIGKILL does
-	Stop    []string `json:"stop,omitempty"`   // in order, as SIGTERM does
-	Pause   []string `json:"pause,omitempty"`  // as SIGSTOP does
-	Resume  []string `json:"resume,omitempty"` // as SIGCONT does
+	Address string   `json:"address"`          // host:port for clients, as the cluster advertises it.
+	HTTP    string   `json:"http,omitempty"`   // host:port of the admin API, if the system has one.
+	Start   []string `json:"start,omitempty"`  // Starts the broker; must be harmless if it is running.
+	Kill    []string `json:"kill,omitempty"`   // Kills the broker immediately, like SIGKILL.
+	Stop    []string `json:"stop,omitempty"`   // Stops the broker gracefully, like SIGTERM.
+	Pause   []string `json:"pause,omitempty"`  // Freezes the broker, like SIGSTOP.
+	Resume  []string `json:"resume,omitempty"` // Resumes a frozen broker, like SIGCONT.
 }
 
-// MaxRunning is how many brokers a running cluster can have.
+// MaxRunning is the maximum number of brokers in an external cluster.
 const MaxRunning = 9
 
-// running looks at a target that runs already.
-func (t Target) running(k Kind) (key, why string) {
+// checkRunning validates an external cluster. It returns the first invalid key and the
+// reason.
+func (t Target) checkRunning(k Kind) (key, why string) {
 	theirs := "is for brokers that Pestle starts; those of " + t.runningKey() + " run already"
 	switch {
 	case len(t.Flags) > 0:
@@ -62,7 +63,7 @@ func (t Target) running(k Kind) (key, why string) {
 	return "", ""
 }
 
-// runningKey returns the scenario key that names the brokers which run already.
+// runningKey returns the scenario key that lists the external brokers.
 func (t Target) runningKey() string {
 	if t.Address != "" {
 		return "target.address"
@@ -70,8 +71,9 @@ func (t Target) runningKey() string {
 	return "target.running"
 }
 
-// standalone checks target.address and target.http, and returns the wrong key and why.
-func (t Target) standalone(k Kind) (key, why string) {
+// checkStandalone validates target.address and target.http. It returns the invalid key and
+// the reason.
+func (t Target) checkStandalone(k Kind) (key, why string) {
 	key = "target.address"
 	switch {
 	case t.Address == "" && t.HTTP == "":

@@ -1,8 +1,8 @@
 //det:ring0
 
-// Package target is what a scenario may say of a system under test: which there
-// are, what can be set of each, and what it cannot do. It is data; how a system is
-// run stands in its folder beside this one.
+// Package target describes the systems under test as a scenario sees them: which systems
+// exist, their settings and their capabilities. It holds only data. The code that runs each
+// system is in a sibling package.
 //
 //	kind, err := target.Find("nsq")
 //	key, why := t.Contradiction() // target.disk, "is for …"
@@ -18,54 +18,61 @@ import (
 
 // Target is the system under test of one run.
 type Target struct {
-	Kind       string            `json:"kind"`                 // name of a Kind
-	Version    string            `json:"version,omitempty"`    // of its release; "": the newest that is installed
-	Nodes      int               `json:"nodes,omitempty"`      // brokers in the cluster, broker-1 to broker-<nodes>; 0 means 1
-	Durability string            `json:"durability,omitempty"` // one of the kind's
-	Settings   map[string]string `json:"settings,omitempty"`   // of the kind's, by name; each has a value
-	Running    []Node            `json:"running,omitempty"`    // its brokers, when they run already and Pestle must not start them
-	Flags      []string          `json:"flags,omitempty"`      // extra flags for the target's program
+	Kind       string            `json:"kind"`                 // Name of a Kind.
+	Version    string            `json:"version,omitempty"`    // Release to run; "" means the newest installed.
+	Nodes      int               `json:"nodes,omitempty"`      // Number of brokers, named broker-1 and so on; 0 means 1.
+	Durability string            `json:"durability,omitempty"` // One of Kind.Durability.
+	Settings   map[string]string `json:"settings,omitempty"`   // Value of each of Kind.Settings, by name.
+	Running    []Node            `json:"running,omitempty"`    // External brokers, which Pestle must not start itself.
+	Flags      []string          `json:"flags,omitempty"`      // Extra flags for the target's binary.
 
-	// Address and HTTP name one broker that runs already and gets no faults. Complete
-	// makes it the only one of Running.
+	// Address and HTTP name a single external broker that gets no faults. Complete makes it
+	// the only element of Running.
 	Address string `json:"address,omitempty"` // host:port where clients connect
 	HTTP    string `json:"http,omitempty"`    // host:port of its HTTP interface
 
-	// What only a broker of this module has.
-	Program string `json:"program,omitempty"` // path of the Pestle whose broker it is, an older one for example; "": this one's
-	Disk    string `json:"disk,omitempty"`    // "" an honest disk, DiskSlow or DiskLying
-	Plant   string `json:"plant,omitempty"`   // id of the planted bug that it has; "" none
-	Knobs   *Knobs `json:"knobs,omitempty"`   // nil: its own
+	// The remaining fields apply only to Pestle's own broker.
+	Program string `json:"program,omitempty"` // Path of another pestle binary to test; "" means this one.
+	Disk    string `json:"disk,omitempty"`    // DiskSlow, DiskLying, or "" for a normal disk.
+	Plant   string `json:"plant,omitempty"`   // ID of the planted bug, or "" for none.
+	Knobs   *Knobs `json:"knobs,omitempty"`   // Tunable sizes; nil means the broker's defaults.
 }
 
-// DiskSlow is an honest disk that takes 20 ms and more for each sync, as one that
-// turns does.
+// DiskSlow is a correct disk that takes at least 20 ms per sync, like a spinning disk.
 const DiskSlow = "slow"
 
-// DiskLying is the disk that acknowledges syncs it did not do: a control that
-// must fail.
+// DiskLying is a disk that acknowledges syncs without performing them. It is a negative
+// control: runs with power losses must fail.
 const DiskLying = "lying"
 
-// Knobs are sizes of the broker that change when things happen and never what
-// it promises. Bytes.
+// Knobs holds the broker's tunable sizes. They affect its timing, but never its guarantees.
 type Knobs struct {
-	FileSize int64 `json:"file_size"`         // of a journal file
-	Cache    int64 `json:"cache"`             // of bodies in memory; others are read back
-	Log      int64 `json:"log,omitempty"`     // of entries in memory for brokers that lag, per group; who lags further gets a snapshot; 0: the broker's own
-	Uneven   bool  `json:"uneven,omitempty"`  // each node has others, up to eight times these; see Of
-	Largest  int64 `json:"largest,omitempty"` // message, and batch of them, that it takes; 0: 1 MiB and 5
-	Ready    int64 `json:"ready,omitempty"`   // most messages that a consumer may ask for; 0: 2,500
-	Groups   int64 `json:"groups,omitempty"`  // data groups that topics are spread over; 0: 4, and 1 in simulation
+	FileSize int64 `json:"file_size"` // Size of a journal file, in bytes.
+	Cache    int64 `json:"cache"`     // Bytes of message bodies cached in memory; the rest are read from disk.
+	// Log is the bytes of log entries that each group keeps in memory for lagging
+	// followers. A follower that lags further gets a snapshot. 0 means the broker's
+	// default.
+	Log int64 `json:"log,omitempty"`
+	// Uneven gives each node different sizes, up to eight times these; see Of.
+	Uneven bool `json:"uneven,omitempty"`
+	// Largest is the maximum size of a message and of a batch, in bytes. 0 means 1 MiB per
+	// message and 5 MiB per batch.
+	Largest int64 `json:"largest,omitempty"`
+	// Ready is the highest RDY count that a consumer may request. 0 means 2,500.
+	Ready int64 `json:"ready,omitempty"`
+	// Groups is the number of data groups over which topics are spread. 0 means 4, or 1 in
+	// simulation.
+	Groups int64 `json:"groups,omitempty"`
 }
 
-// unevenSizes is how many different sizes there are, each twice the one before.
+// unevenSizes is the number of size steps with Knobs.Uneven. Each step doubles the sizes.
 const unevenSizes = 4
 
 // Widest returns the largest sizes that a node may have.
 func (k Knobs) Widest() Knobs { return k.Of(unevenSizes-1, 0) }
 
-// Times returns how many times these sizes a node has, 1 to 8, in one of its lives
-// where the world can change them.
+// Times returns the factor, from 1 to 8, by which a node's sizes are scaled. life is the
+// node's incarnation, in worlds that can change the sizes at a restart.
 func (k Knobs) Times(node, life int) int64 {
 	if !k.Uneven {
 		return 1
@@ -73,35 +80,38 @@ func (k Knobs) Times(node, life int) int64 {
 	return 1 << ((node + life) % unevenSizes)
 }
 
-// Of returns the sizes of a node, likewise.
+// Of returns the sizes for one incarnation (life) of a node, scaled by Times.
 func (k Knobs) Of(node, life int) Knobs {
 	times := k.Times(node, life)
 	k.FileSize, k.Cache, k.Log = k.FileSize*times, k.Cache*times, k.Log*times
 	return k
 }
 
-// Neighbours are other users of real brokers, with topics of their own. They do more
-// than a history could hold, or a simulation afford. The zero value is none.
+// Neighbours describes background clients of real brokers, which use their own topics.
+// Their load is too large to record in a history or to simulate. The zero value means none.
 type Neighbours struct {
-	Backlog int64 `json:"backlog,omitempty"` // messages that are published before the run, and that nobody reads
-	Stalled int64 `json:"stalled,omitempty"` // connections to broker-1 that stop before the last byte of the largest batch
-	Regular bool  `json:"regular,omitempty"` // at each broker one keeps an ephemeral channel, and one defers messages by hours
+	Backlog int64 `json:"backlog,omitempty"` // Messages published before the run and never consumed.
+	Stalled int64 `json:"stalled,omitempty"` // Connections to broker-1 that stall before the last byte of a maximum-size batch.
+	// Regular adds two clients per broker: one keeps an ephemeral channel, and one defers
+	// messages by hours.
+	Regular bool `json:"regular,omitempty"`
 }
 
-// Kind describes a system. Texts are clauses for people.
+// Kind describes one system under test, such as Kafka. Its descriptions are phrases for
+// help and error messages.
 type Kind struct {
 	Name, About string
 
-	// Own tells that the brokers are of this module: they run in every world, and
-	// have points, sizes, planted bugs and disks that can be chosen.
+	// Own reports whether this is Pestle's own broker, which runs in every world and
+	// supports code points, knobs, planted bugs and a choice of disk.
 	Own bool
 
-	Nodes      []int     // sizes of a cluster, ascending
-	Durability []string  // the first is the default, and safe; empty: there is nothing to choose
-	Settings   []Setting //
-	Clients    []string  // that can be named beside the harness's own
-	HTTP       bool      // its brokers have an address of their own for their administration
-	Versions   bool      // a release can be chosen
+	Nodes      []int     // Supported cluster sizes, ascending.
+	Durability []string  // Durability modes, if any; the first is the safe default.
+	Settings   []Setting // Options specific to this system.
+	Clients    []string  // Clients available in addition to Pestle's own.
+	HTTP       bool      // Whether brokers have a separate admin address.
+	Versions   bool      // Whether a scenario can choose a release.
 
 	// Standalone reports that one broker of this kind can be named by target.address and
 	// target.http.
@@ -117,13 +127,13 @@ type Kind struct {
 	Lacks map[string]string
 }
 
-// Setting is something that can be chosen of a system. It has Choices, or is a
-// number.
+// Setting is a configuration option of a system. Its value is one of Choices or, if there
+// are none, a number.
 type Setting struct {
 	Name, About string
-	Choices     []string // the first is the default
-	Least, Most int64    // of a number; Least is the default
-	AtStart     bool     // a broker is told when it is started: there is nothing to choose of one that runs
+	Choices     []string // Allowed values; the first is the default.
+	Least, Most int64    // Bounds of a numeric setting; Least is the default.
+	AtStart     bool     // Whether it is applied at broker start, and so cannot be set for external brokers.
 
 	// Optional reports that plans of earlier releases do not have the setting. The adapter
 	// treats a missing value as the default.
@@ -136,7 +146,7 @@ type Setting struct {
 	Lacks map[string]map[string]string
 }
 
-// byDefault returns the value of a setting that nobody chose.
+// byDefault returns the setting's default value.
 func (s Setting) byDefault() string {
 	if len(s.Choices) > 0 {
 		return s.Choices[0]
@@ -162,17 +172,18 @@ func Find(name string) (Kind, error) {
 	return Kind{}, fmt.Errorf("there is no system %q; pestle systems list names them", name)
 }
 
-// versionLetters are those that a version can have: it names folders.
+// versionLetters are the characters allowed in a version, which is used as a directory
+// name.
 const versionLetters = "0123456789.-abcdefghijklmnopqrstuvwxyz"
 
-// Size is how many brokers the target begins with, at least 1.
+// Size returns the initial number of brokers, which is at least 1.
 func (t Target) Size() int { return max(1, t.Nodes) }
 
-// Copies is how many brokers have each message, where a cluster copies them: all of
-// three.
+// Copies returns the replication factor for systems that replicate: the number of brokers,
+// up to three.
 func (t Target) Copies() int { return min(t.Size(), 3) }
 
-// Complete gives everything that was not chosen its default.
+// Complete returns the target with defaults filled in.
 func (t Target) Complete() Target {
 	k, err := Find(t.Kind)
 	if err != nil {
@@ -197,14 +208,14 @@ func (t Target) Complete() Target {
 	return t
 }
 
-// Contradiction returns the first key of a complete target that does not go with
-// the others, as a scenario writes it, and why; "" when all do.
+// Contradiction validates a target whose defaults are filled in. It returns the first
+// scenario key that conflicts with the others and the reason, or two empty strings.
 func (t Target) Contradiction() (key, why string) {
 	k, err := Find(t.Kind)
 	if err != nil {
 		return "target.kind", "is wrong: " + err.Error()
 	}
-	if key, why := t.standalone(k); key != "" {
+	if key, why := t.checkStandalone(k); key != "" {
 		return key, why
 	}
 	switch {
@@ -225,10 +236,10 @@ func (t Target) Contradiction() (key, why string) {
 	case strings.Trim(t.Version, versionLetters) != "":
 		return "target.version", fmt.Sprintf("is %q; write one such as 4.0.0", t.Version)
 	case len(t.Running) > 0:
-		if key, why := t.running(k); key != "" {
+		if key, why := t.checkRunning(k); key != "" {
 			return key, why
 		}
-		return t.settings(k)
+		return t.checkSettings(k)
 	case !slices.Contains(k.Nodes, t.Size()) || t.Nodes < 0:
 		return "target.nodes", fmt.Sprintf("is %d; %s can have %s", t.Nodes, k.Name, numbers(k.Nodes))
 	case len(k.Durability) == 0 && t.Durability != "":
@@ -236,7 +247,7 @@ func (t Target) Contradiction() (key, why string) {
 	case len(k.Durability) > 0 && !slices.Contains(k.Durability, t.Durability):
 		return "target.durability", fmt.Sprintf("is %q; for %s it can be %s", t.Durability, k.Name, strings.Join(k.Durability, ", "))
 	}
-	return t.settings(k)
+	return t.checkSettings(k)
 }
 
 func numbers(list []int) string {
@@ -247,8 +258,9 @@ func numbers(list []int) string {
 	return strings.Join(words, ", ")
 }
 
-// settings looks at what was chosen of the kind's own settings.
-func (t Target) settings(k Kind) (key, why string) {
+// checkSettings validates the target's settings against its kind. It returns the first
+// invalid key and the reason.
+func (t Target) checkSettings(k Kind) (key, why string) {
 	var names []string
 	for _, s := range k.Settings {
 		names = append(names, s.Name)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Each kind is whole, and its defaults contradict nothing.
+// Every kind has its required fields, and its defaults are valid.
 func TestKinds(t *testing.T) {
 	for _, k := range Kinds() {
 		if k.Name == "" || k.About == "" || len(k.Nodes) == 0 {
@@ -33,7 +33,7 @@ func TestKinds(t *testing.T) {
 	}
 }
 
-// A new system, or a new capability, has to be declared one way or the other.
+// Every system must declare every capability as either supported or unsupported.
 func TestEveryCapabilityIsDeclared(t *testing.T) {
 	for _, k := range Kinds() {
 		for _, c := range Capabilities() {
