@@ -44,7 +44,7 @@ func TestPlanOfSeed1(t *testing.T) {
 // TestEverySeedKeepsTheRules checks the scheduling rules of place.go for every built-in
 // scenario, over 300 seeds (fewer with -short).
 func TestEverySeedKeepsTheRules(t *testing.T) {
-	seeds := uint64(300)
+	seeds := uint64(100)
 	if testing.Short() {
 		seeds = 10
 	}

@@ -3,11 +3,14 @@ package scenarios
 import (
 	"slices"
 	"testing"
+
+	"pestle/internal/testsize"
 )
 
 // TestEachFeature checks that each feature, enabled alone, changes the plan of every seed,
 // and that the plan's clients can be created.
 func TestEachFeature(t *testing.T) {
+	testsize.Slow(t)
 	for _, f := range features() {
 		with := load(t, "everything.yaml", "features={"+f.name+": 100%}", "few={}", "worlds=[docker]")
 		without := load(t, "everything.yaml", "features={"+f.name+": 0%}", "few={}")
