@@ -18,12 +18,12 @@ type Expected struct {
 	Shard result.Shard
 }
 
-// ErrStalled means that Await gave up.
+// ErrStalled means that Await timed out because no shard made progress.
 var ErrStalled = errors.New("no shard has made progress")
 
-// Await waits until each shard has run all its seeds, whatever their verdicts, and
-// reads them. It gives up when no shard has recorded a run for the time idle. It calls
-// waiting whenever the number of unfinished shards changes.
+// Await waits until each shard has run all its seeds, whatever their verdicts, and then
+// reads the shards. It returns ErrStalled if no shard records a run for the duration idle.
+// The waiting callback is called whenever the number of unfinished shards changes.
 func Await(ctx context.Context, shards []Expected, idle time.Duration, waiting func(pending int)) (*Parts, error) {
 	pending := slices.Clone(shards)
 	count, size, changed := 0, int64(0), time.Now()
@@ -54,7 +54,8 @@ func Await(ctx context.Context, shards []Expected, idle time.Duration, waiting f
 	return ReadParts(dirs)
 }
 
-// finished is false for an interrupted shard, which its next process resumes.
+// finished reports whether the shard has run all its seeds. An interrupted shard is not
+// finished, because it will be resumed.
 func (e Expected) finished() bool {
 	c, err := result.Read(e.Dir)
 	return err == nil && c.Ended == result.EndedDone && c.Shard != nil && *c.Shard == e.Shard

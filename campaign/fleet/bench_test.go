@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// BenchmarkWorkers tells how many times as fast two workers are as one, at the
-// same seeds of the swarm, and how many runs a second two make:
+// BenchmarkWorkers measures the speedup of two workers over one on the same swarm seeds,
+// and the runs per second with two workers:
 //
 //	go test ./campaign/fleet -run '^$' -bench Workers -benchtime 3x
 //
-// It needs two CPUs that nobody else uses.
+// It needs two idle CPUs.
 func BenchmarkWorkers(b *testing.B) {
 	const file, seeds = "../../scenarios/swarm.yaml", 100
 	text, err := os.ReadFile(file)

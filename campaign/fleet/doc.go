@@ -1,10 +1,9 @@
-// Package fleet runs campaigns: scenarios × seeds over worker processes, so
-// that a run that crashes or hangs costs one seed and every CPU is used by
-// single-threaded simulations.
+// Package fleet runs campaigns: every combination of scenario and seed, spread over worker
+// processes. A run that crashes or hangs costs only one seed, and single-threaded
+// simulations can use every CPU.
 //
-// It owns the workers, their protocol, and what a campaign's directory holds
-// while it grows. It judges no run itself: the checker does, in the worker; and
-// it groups no failures: package result does.
+// The package manages the workers, their protocol and the campaign directory. The checker
+// evaluates each run inside a worker, and package result groups the failures.
 //
 //	c, err := fleet.Run(ctx, fleet.Options{
 //		Scenarios: sources, From: 1, Seeds: 2000, Parallel: runtime.GOMAXPROCS(0), Dir: dir,
@@ -14,28 +13,26 @@
 //
 // # The directory
 //
-//	results.ndjson   the campaign's identity, then a record of each finished run, in the order they finished
-//	campaign.json    what they amount to; package result
-//	report.html      the same for people; package overview
-//	runs/            run directories: in sim of the first, the shortest and the smallest run of each finding, else of every run
-//	logs/            what workers wrote on standard error; absent when they wrote nothing
+//	results.ndjson  the campaign's identity, then one record per run, in completion order
+//	campaign.json   the summary; see package result
+//	report.html     the summary as a web page; see package overview
+//	runs/           run directories: all real runs; the first, shortest and shrunk simulated run of each finding
+//	logs/           the workers' standard error; absent if they wrote nothing
 //
-// A line of results.ndjson is written in one call when its run is over, and
-// nothing else is remembered: whoever starts the same campaign on the directory
-// again, after an interrupt or after parent and workers were killed, runs the
-// seeds that have no line. A torn last line is cut off. The lock on the file
-// keeps two campaigns apart and ends with the process.
+// Each line of results.ndjson is appended with a single write when its run finishes, and
+// there is no other state. Restarting the same campaign in the directory, after an
+// interrupt or a kill, runs the seeds that have no line. A torn last line is truncated. A
+// lock on the file excludes a second campaign and is released when the process exits.
 //
 // # The workers
 //
-// A worker is Pestle's own binary. It reads JSON lines on standard input and
-// answers each with one on standard output: first the scenarios, answered by
-// ready; then a job for one run at a time. Its input's end is its own. It is
-// started from a thread that lives as long as the worker, with the kernel told
-// to kill it when that thread is gone: a killed parent leaves none.
+// A worker is the pestle binary. It reads JSON lines from standard input and writes one
+// response line for each to standard output. The first request holds the scenarios and is
+// answered with "ready"; each later request is a job for one run. The worker exits at the
+// end of its input. It is started from a dedicated thread with a parent-death signal, so a
+// killed parent leaves no workers behind.
 //
-// Simulated runs are judged in memory, with GOMAXPROCS=1, and write nothing.
-// Every one that fails and 5 % of the others, chosen by a hash of the seed, are
-// run a second time: another trace is a harness error with the first event that
-// differs.
+// Simulated runs are checked in memory, with GOMAXPROCS=1, and write no files. Every
+// failing run and 5 % of the others, chosen by a hash of the seed, are run twice. A
+// different trace is a harness error that names the first differing event.
 package fleet

@@ -18,64 +18,66 @@ import (
 	"pestle/scenarios"
 )
 
-// MaxSeeds is how many seeds of each scenario a campaign runs at most: their
-// records are held in memory.
+// MaxSeeds is the maximum number of seeds per scenario in a campaign. The limit exists
+// because all records are held in memory.
 const MaxSeeds = 1_000_000
 
-// Options say what to run, and how.
+// Options configure a campaign.
 type Options struct {
-	Scenarios    []Source                           // each of another name
-	Settings     []string                           // overridden keys of the scenarios, path=value
-	From, Seeds  uint64                             // first seed, and how many, of each scenario
-	Shard        *result.Shard                      // the shard that these seeds are; nil: they are the whole
-	Parts        *Parts                             // with Merged: the campaigns that were copied into Dir
-	Parallel     int                                // workers, at least 1
-	Budget       time.Duration                      // what is still running then is left; 0: no bound
+	Scenarios    []Source                           // scenarios to run; names must be unique
+	Settings     []string                           // scenario overrides, each as path=value
+	From, Seeds  uint64                             // first seed and number of seeds, for each scenario
+	Shard        *result.Shard                      // the shard that these seeds form; nil if not sharded
+	Parts        *Parts                             // if Merged is set, the campaigns that were copied into Dir
+	Parallel     int                                // number of workers, at least 1
+	Budget       time.Duration                      // time limit, after which unfinished runs are abandoned; 0 means none
 	UntilFinding bool                               // stop at the first failing run
-	Merged       bool                               // run no seed: Merge has put there what others ran
-	Shrink       time.Duration                      // CPU time to spend on making each finding small; 0: none is made small
-	Dir          string                             // the campaign's
-	Worker       []string                           // command that calls Work: program and arguments
-	Command      string                             // goes on with the campaign, for the reports
-	Reproduce    func(s Source, seed uint64) string // the line that repeats a run
+	Merged       bool                               // run no seeds; only summarize the records that Merge copied into Dir
+	Shrink       time.Duration                      // CPU time for shrinking each finding; 0 disables shrinking
+	Dir          string                             // campaign directory
+	Worker       []string                           // binary and arguments of a process that calls Work
+	Command      string                             // command that resumes the campaign, shown in the reports
+	Reproduce    func(s Source, seed uint64) string // returns the command that reproduces a run
 
-	Progress func(Progress)                       // called after each run, and every second; nil: not
-	Failed   func(v result.Violation, how string) // called for the first violation of each fingerprint, with the line that repeats its run; nil: not
+	Progress func(Progress) // called after each run and every second; may be nil
+	// Failed, if not nil, is called for the first violation of each fingerprint, with the
+	// command that reproduces the run.
+	Failed func(v result.Violation, how string)
 
-	within time.Duration // tests: bound of every run; 0: from its timetable
+	within time.Duration // timeout per run, for tests; 0 derives it from the plan's phases
 }
 
-// Progress is how far a campaign is.
+// Progress is a snapshot of a running campaign's progress.
 type Progress struct {
-	Done, Total  int64         // runs, with those that were done before
-	Now          int64         // runs done since the start,
-	Elapsed      time.Duration // in this time
+	Done, Total  int64         // finished and planned runs, including those before a resume
+	Now          int64         // runs finished since the campaign was started or resumed
+	Elapsed      time.Duration // time since the campaign was started or resumed
 	Failed       int64
-	Fingerprints int    // that failing runs have shown
-	Doing        string // what is done once no more seeds are run; "" until then
-	Detail       string // how far that is
+	Fingerprints int    // distinct fingerprints seen in failing runs
+	Doing        string // current step after the last seed, such as shrinking; "" until then
+	Detail       string // progress of the step in Doing
 }
 
-// ErrScenarios means that what is asked for is no campaign, or none for this
-// build of Pestle.
+// ErrScenarios means that the requested scenarios are invalid, or that this build of Pestle
+// cannot run them.
 var ErrScenarios = errors.New("these scenarios cannot be run")
 
-// Run carries a campaign out, or goes on with it, and writes campaign.json and
-// report.html. An error means that it could not go on, with the records until
-// then in place; it is ErrScenarios or ErrInUse when it could not begin. That the
-// context ends is no error: the campaign is interrupted then.
+// Run runs or resumes a campaign, and writes campaign.json and report.html. After an error,
+// the records written so far remain on disk. The error is ErrScenarios or ErrInUse if the
+// campaign could not start. Cancelling ctx is not an error; it marks the campaign as
+// interrupted.
 func Run(ctx context.Context, o Options) (c result.Campaign, err error) {
 	f, err := newFleet(o)
 	if err != nil {
 		return c, err
 	}
-	defer func() { err = errors.Join(err, f.ledger.close()) }()
-	if err := f.seeds(ctx); err != nil {
+	defer func() { err = errors.Join(err, f.results.close()) }()
+	if err := f.runSeeds(ctx); err != nil {
 		return c, err
 	}
 	f.elapsed = time.Since(f.began)
 	if f.ended != result.EndedInterrupted || f.Merged && ctx.Err() == nil {
-		if err := f.stories(ctx); err != nil {
+		if err := f.reproduceFindings(ctx); err != nil {
 			return c, err
 		}
 	}
@@ -86,29 +88,29 @@ func Run(ctx context.Context, o Options) (c result.Campaign, err error) {
 	return c, overview.Write(f.Dir, c)
 }
 
-// fleet is a campaign that is being carried out.
+// fleet holds the state of a running campaign.
 type fleet struct {
 	Options
-	setup  setup
-	asked  []result.Asked
-	bounds []time.Duration // of one run, by scenario
-	ledger *ledger
+	setup   setup
+	asked   []result.Asked
+	bounds  []time.Duration // timeout of one run, indexed by scenario
+	results *resultsFile
 
 	// recordsOnly is set in a merge that lacks the build or the scenario files of its
 	// parts, and therefore cannot repeat their runs.
 	recordsOnly bool
 
 	records  []result.Record
-	runs     map[run]int // index of its record
+	runs     map[run]int // each run's index in records
 	began    time.Time
-	elapsed  time.Duration // of the seeds
+	elapsed  time.Duration // time spent running seeds
 	progress Progress
-	shown    map[[2]string]bool       // fingerprints, as property and cause
-	smallest map[string]*result.Story // by fingerprint, as findings write it
+	shown    map[[2]string]bool       // fingerprints seen so far, as property and cause
+	smallest map[string]*result.Story // minimal reproductions, keyed by Finding.Fingerprint
 	ended    result.Ended
 }
 
-// run is one that was asked for.
+// run identifies one run of the campaign.
 type run struct {
 	scenario string
 	seed     uint64
@@ -130,16 +132,16 @@ func newFleet(o Options) (*fleet, error) {
 	}
 	if o.Parts != nil && id.differs(o.Parts.id) != "" {
 		id, f.asked, f.recordsOnly = o.Parts.id, askedOf(o.Parts.List[0].Campaign), true
-	} else if err := f.askAll(); err != nil {
+	} else if err := f.addScenarios(); err != nil {
 		return nil, err
 	}
 	var had []result.Record
-	if f.ledger, had, err = openLedger(f.Dir, id); err != nil {
+	if f.results, had, err = openResults(f.Dir, id); err != nil {
 		return nil, err
 	}
 	f.progress.Total = int64(o.Seeds) * int64(len(o.Scenarios))
 	for _, r := range had {
-		f.take(r)
+		f.addRecord(r)
 	}
 	return f, nil
 }
@@ -160,24 +162,25 @@ func (o Options) identity() (Identity, error) {
 
 // Check returns the ErrScenarios that Run would return for the scenarios, settings and
 // first seed of these options. It runs and writes nothing.
-func Check(o Options) error { return (&fleet{Options: o}).askAll() }
+func Check(o Options) error { return (&fleet{Options: o}).addScenarios() }
 
-func (f *fleet) askAll() error {
+func (f *fleet) addScenarios() error {
 	names := map[string]bool{}
 	for _, s := range f.Scenarios {
 		if names[s.Name] {
 			return fmt.Errorf("%w: two are named %s, and their runs would be too: give one another name", ErrScenarios, s.Name)
 		}
 		names[s.Name] = true
-		if err := f.ask(s); err != nil {
+		if err := f.addScenario(s); err != nil {
 			return fmt.Errorf("%w: %w", ErrScenarios, err)
 		}
 	}
 	return nil
 }
 
-// ask looks at a scenario's first plan, for what the plans have in common.
-func (f *fleet) ask(s Source) error {
+// addScenario validates a scenario by expanding its first plan, and records the target,
+// required properties and timeout that all its plans share.
+func (f *fleet) addScenario(s Source) error {
 	scenario, err := scenarios.Parse(s.File, []byte(s.Text), f.Settings)
 	if err != nil {
 		return err
@@ -198,22 +201,21 @@ func (f *fleet) ask(s Source) error {
 	f.asked = append(f.asked, result.Asked{Name: s.Name, File: s.File, World: s.World, Target: plan.Target.Kind, Required: plan.Properties})
 	within := f.within
 	if within == 0 {
-		within = bound(plan.Phases)
+		within = runTimeout(plan.Phases)
 	}
 	f.bounds = append(f.bounds, within)
 	return nil
 }
 
-// bound is how long a worker may take for one run: as long as the timetable of
-// a real one at most, and as long again as a world waits for what is not in it.
-// Simulated runs are far faster, also when they are repeated.
-func bound(p scenarios.Phases) time.Duration {
-	const beside = 2 * time.Minute // boot, faults that heal late, an orderly end
+// runTimeout returns how long a worker may take for one run: the maximum length of the
+// plan's phases, plus a margin. Simulated runs are far faster, even when repeated.
+func runTimeout(p scenarios.Phases) time.Duration {
+	const beside = 2 * time.Minute // for startup, faults that heal late and graceful shutdown
 	return time.Duration(p.WarmUpWithin+p.Chaos+p.DrainWithin) + beside
 }
 
-// seeds runs every seed that has no record yet.
-func (f *fleet) seeds(ctx context.Context) error {
+// runSeeds runs every seed that has no record yet.
+func (f *fleet) runSeeds(ctx context.Context) error {
 	limited, cancel := ctx, context.CancelFunc(func() {})
 	if f.Budget > 0 {
 		limited, cancel = context.WithTimeout(ctx, f.Budget)
@@ -233,12 +235,12 @@ func (f *fleet) seeds(ctx context.Context) error {
 	if err := outdate(f.Dir); err != nil {
 		return err
 	}
-	err := f.crew(limited, f.Parallel, f.jobs, func(_ job, r result.Record) (bool, error) {
+	err := f.runJobs(limited, f.Parallel, f.jobs, func(_ job, r result.Record) (bool, error) {
 		r.At = time.Now().Unix()
-		if err := f.ledger.add(r); err != nil {
+		if err := f.results.add(r); err != nil {
 			return false, err
 		}
-		f.take(r)
+		f.addRecord(r)
 		f.progress.Now++
 		return !f.UntilFinding || r.Outcome != reports.Failed, nil
 	})
@@ -266,8 +268,8 @@ func outdate(dir string) error {
 	return nil
 }
 
-// jobs hands out the runs that have no record, each seed of every scenario
-// before the next seed.
+// jobs yields the runs that have no record yet. It covers all scenarios for one seed before
+// moving to the next seed.
 func (f *fleet) jobs(give func(job) bool) {
 	known := make(map[run]bool, len(f.runs))
 	for r := range f.runs {
@@ -290,14 +292,14 @@ func (f *fleet) jobs(give func(job) bool) {
 	}
 }
 
-// runDir is where a run is kept, relative to the campaign's directory.
+// runDir returns a run's directory, relative to the campaign's directory.
 func runDir(scenario string, seed uint64) string {
 	return filepath.Join("runs", fmt.Sprintf("%s-%d", scenario, seed))
 }
 
-// take counts a record. Those of seeds that are not asked for this time, and
-// second ones, do not count.
-func (f *fleet) take(r result.Record) {
+// addRecord adds a record to the campaign's totals. It ignores duplicates and seeds outside
+// the requested range.
+func (f *fleet) addRecord(r result.Record) {
 	at := run{r.Scenario, r.Seed}
 	if _, twice := f.runs[at]; twice || r.Seed < f.From || r.Seed-f.From >= f.Seeds {
 		return
@@ -317,13 +319,13 @@ func (f *fleet) take(r result.Record) {
 		f.shown[fingerprint] = true
 		f.progress.Fingerprints++
 		if f.Failed != nil {
-			f.Failed(v, f.reproduce(f.place(r.Scenario), r.Seed))
+			f.Failed(v, f.reproduce(f.scenarioIndex(r.Scenario), r.Seed))
 		}
 	}
 }
 
-// place is the index of a scenario.
-func (f *fleet) place(name string) int {
+// scenarioIndex returns the index of the named scenario, or -1.
+func (f *fleet) scenarioIndex(name string) int {
 	return slices.IndexFunc(f.Scenarios, func(s Source) bool { return s.Name == name })
 }
 

@@ -20,14 +20,15 @@ import (
 	"pestle/reports"
 )
 
-// The roles of this test binary; TestMain plays the one that is asked for.
+// Environment variables and values that make TestMain run this binary as a subprocess in a
+// given role.
 const (
 	roleVar      = "FLEET_TEST_ROLE"
 	roleWorker   = "worker"
 	roleCampaign = "campaign"
 
-	// What goes wrong with a worker, as <how>:<seed>. A job of that seed is
-	// noticed on its way in.
+	// troubleVar makes a worker misbehave when it receives the job for a seed. Its value is
+	// <how>:<seed>.
 	troubleVar = "FLEET_TEST_TROUBLE"
 )
 
@@ -52,7 +53,8 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// troubled hands lines on, and makes trouble when the seed comes.
+// troubled forwards the worker's input, and injects the failure in troubleVar when the job
+// for its seed arrives.
 func troubled(in io.Reader) io.Reader {
 	how, seed, _ := strings.Cut(os.Getenv(troubleVar), ":")
 	if how == "" {
@@ -106,16 +108,16 @@ faults:
 properties: [no-data-corruption, no-phantom-messages]
 `
 
-// losing requires what tiny breaks at times.
+// losing is the tiny scenario with no-data-loss required, so that some seeds fail.
 var losing = strings.Replace(tiny, "no-phantom-messages]", "no-phantom-messages, no-data-loss]", 1)
 
-// options are those of a campaign of a scenario in a new directory.
+// options returns the options for a campaign of one scenario in a new directory.
 func options(t *testing.T, text string, seeds uint64) Options {
 	t.Helper()
 	return campaignOf(text, seeds, filepath.Join(t.TempDir(), "campaign"))
 }
 
-// campaignOf has this binary as its workers.
+// campaignOf returns campaign options that use this test binary as the worker.
 func campaignOf(text string, seeds uint64, dir string) Options {
 	return Options{
 		Scenarios: []Source{{Name: "tiny", File: "tiny.yaml", Text: text, World: "sim"}},
@@ -134,7 +136,8 @@ func carryOut(t *testing.T, o Options) result.Campaign {
 	return c
 }
 
-// What a campaign found, without when and how fast.
+// sameFindings checks that two campaigns have the same results, ignoring timestamps and
+// throughput.
 func sameFindings(t *testing.T, what string, want, got result.Campaign) {
 	t.Helper()
 	for _, c := range []*result.Campaign{&want, &got} {
@@ -146,8 +149,8 @@ func sameFindings(t *testing.T, what string, want, got result.Campaign) {
 	}
 }
 
-// Every seed is run once, and what fails is one finding, with its first and
-// its shortest run in directories of their own.
+// Every seed runs once. The failures form one finding, whose first and shortest runs are
+// saved in run directories.
 func TestCampaign(t *testing.T) {
 	o := options(t, losing, 30)
 	c := carryOut(t, o)
@@ -188,7 +191,8 @@ func TestCampaign(t *testing.T) {
 	}
 }
 
-// A campaign of passing simulated runs leaves its records and what they amount to.
+// A campaign of passing simulations writes only its records and summary, and no run
+// directories.
 func TestPassingRunsLeaveNothing(t *testing.T) {
 	o := options(t, tiny, 6)
 	if c := carryOut(t, o); c.Status != reports.Passed || c.Bound.Runs != 6 {
@@ -199,7 +203,7 @@ func TestPassingRunsLeaveNothing(t *testing.T) {
 	}
 }
 
-// The records do not depend on who ran what.
+// The results do not depend on the number of workers.
 func TestOneWorkerAndThree(t *testing.T) {
 	one, three := options(t, losing, 24), options(t, losing, 24)
 	one.Parallel, three.Parallel = 1, 3
@@ -208,7 +212,7 @@ func TestOneWorkerAndThree(t *testing.T) {
 	sameFindings(t, "with one worker and with three", a, b)
 }
 
-// Done seeds are not run again, also when more are asked for.
+// Resuming a campaign does not rerun finished seeds, even if more seeds are requested.
 func TestGoOn(t *testing.T) {
 	o := options(t, losing, 12)
 	carryOut(t, o)
@@ -226,7 +230,7 @@ func TestGoOn(t *testing.T) {
 	whole := options(t, losing, 20)
 	sameFindings(t, "in two goes and in one", carryOut(t, whole), c)
 
-	// A line that is there twice counts once.
+	// A duplicate record counts once.
 	first := got[strings.Index(got, "\n")+1:]
 	first = first[:strings.Index(first, "\n")+1]
 	if err := os.WriteFile(filepath.Join(o.Dir, ResultsName), []byte(got+first), 0o600); err != nil {
@@ -235,8 +239,8 @@ func TestGoOn(t *testing.T) {
 	sameFindings(t, "with a line twice", c, carryOut(t, o))
 }
 
-// A campaign that goes on and does not get to its end leaves no result of the time before:
-// a gate would take it for the whole.
+// A resumed campaign that does not finish must not leave its earlier summary behind,
+// because a gate would treat that as the full result.
 func TestNoOldResult(t *testing.T) {
 	o := options(t, tiny, 2)
 	carryOut(t, o)
@@ -249,7 +253,8 @@ func TestNoOldResult(t *testing.T) {
 	}
 }
 
-// A command that is no worker ends the campaign at once, and says so.
+// A worker command that does not speak the protocol aborts the campaign at once with a
+// clear error.
 func TestNoWorker(t *testing.T) {
 	for _, c := range []struct{ command, want string }{
 		{"/bin/true", "start a campaign worker: the worker is lost: it ended with exit status 0; it wrote nothing"},
@@ -281,7 +286,7 @@ func TestUntilFinding(t *testing.T) {
 	}
 }
 
-// An interrupted campaign says what there is, and cannot pass.
+// An interrupted campaign reports its finished runs and cannot pass.
 func TestInterrupted(t *testing.T) {
 	o := options(t, tiny, 100_000)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -303,7 +308,7 @@ func TestInterrupted(t *testing.T) {
 	}
 }
 
-// The budget ends a campaign in good order: what passed has passed.
+// A campaign that runs out of its time budget stops gracefully and can still pass.
 func TestBudget(t *testing.T) {
 	var c result.Campaign
 	for budget := time.Second; c.Runs.Passed == 0; budget *= 2 { // on a busy machine no seed passes in a second
@@ -346,7 +351,7 @@ func names(t *testing.T, dir string) string {
 	return strings.Join(list, " ")
 }
 
-// Each finding's shortest run is made small, once.
+// Each finding's shortest run is shrunk exactly once.
 func TestShrink(t *testing.T) {
 	testsize.Slow(t)
 	o := options(t, losing, 30)
@@ -372,7 +377,8 @@ func TestShrink(t *testing.T) {
 	sameFindings(t, "again", c, carryOut(t, o))
 }
 
-// A kept run is the run that was judged, or the harness is at fault.
+// A rerun that saves a run directory must reproduce the original trace; otherwise it is a
+// harness error.
 func TestKeepFindsDivergence(t *testing.T) {
 	plan := planOf(t, losing, 1)
 	judged := simulate(plan)
@@ -380,7 +386,7 @@ func TestKeepFindsDivergence(t *testing.T) {
 		trace    string
 		diverged bool
 	}{{judged.TraceHash, false}, {"0123456789abcdef", true}} {
-		b := bench{setup: setup{Dir: t.TempDir()}}
+		b := jobRunner{setup: setup{Dir: t.TempDir()}}
 		r, err := b.keep(t.Context(), plan, job{Keep: "runs/tiny-1", Trace: c.trace})
 		if err != nil {
 			t.Fatal(err)

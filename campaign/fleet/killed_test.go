@@ -15,15 +15,15 @@ import (
 	"pestle/internal/testsize"
 )
 
-// Parent and workers are killed twice while seeds run; the third start ends
-// with what an unbroken campaign finds.
+// A campaign that is killed twice and then resumed has the same results as an uninterrupted
+// one.
 func TestKilledTwice(t *testing.T) {
 	testsize.Slow(t)
 	const seeds = 300
 	o := options(t, losing, seeds)
 	for _, least := range []int{seeds / 5, seeds / 2} {
 		parent := exec.Command(os.Args[0], o.Dir, fmt.Sprint(seeds))
-		parent.Env = append(os.Environ(), roleVar+"="+roleCampaign, fmt.Sprintf("%s=hang:%d", troubleVar, seeds)) // it is not over before it is killed
+		parent.Env = append(os.Environ(), roleVar+"="+roleCampaign, fmt.Sprintf("%s=hang:%d", troubleVar, seeds)) // hang on the last seed, so that the campaign cannot finish before the kill
 		if err := parent.Start(); err != nil {
 			t.Fatal(err)
 		}
@@ -44,8 +44,7 @@ func TestKilledTwice(t *testing.T) {
 	sameFindings(t, "killed twice and unbroken", carryOut(t, options(t, losing, seeds)), c)
 }
 
-// A killed campaign takes a worker with it that does not even look at its
-// input.
+// Killing a campaign also kills a hung worker that is not reading its input.
 func TestKilledWithAHangingWorker(t *testing.T) {
 	o := options(t, tiny, 0)
 	parent := exec.Command(os.Args[0], o.Dir, "1000000")
@@ -63,8 +62,8 @@ func TestKilledWithAHangingWorker(t *testing.T) {
 	until(t, "no worker is left", func() bool { return !others(t, o.Worker[2]) })
 }
 
-// A worker that breaks down or hangs costs its seed, which is named; the
-// campaign goes on with another worker.
+// A worker that crashes or hangs causes a harness error for its seed only. The campaign
+// continues with a new worker.
 func TestLostWorkers(t *testing.T) {
 	testsize.Slow(t)
 	for _, c := range []struct {
@@ -74,7 +73,7 @@ func TestLostWorkers(t *testing.T) {
 	}{
 		{"panic:5", 0, "the worker is lost: it ended with exit status 2; panic: planted: the worker breaks down; the stack is in "},
 		{"exit:5", 0, "the worker is lost: it ended with exit status 7; its last words: planted: one line | and another"},
-		{"hang:5", 10 * time.Second, "the worker is lost: it gave no answer within 10s and was killed"}, // the others need some of it on a busy machine
+		{"hang:5", 10 * time.Second, "the worker is lost: it gave no answer within 10s and was killed"}, // long enough for healthy seeds on a busy machine
 	} {
 		o := options(t, tiny, 9)
 		o.Worker = append([]string{"/usr/bin/env", troubleVar + "=" + c.trouble}, o.Worker[1:]...)
@@ -89,8 +88,8 @@ func TestLostWorkers(t *testing.T) {
 	}
 }
 
-// A worker of real processes that is late is asked to end first: else its containers stay.
-// What it still answers does not count.
+// A timed-out worker that runs real processes gets SIGTERM first, so that it can remove its
+// containers. Its late response is ignored.
 func TestLateWorkerTidiesUp(t *testing.T) {
 	const script = `trap 'echo tidy >&2; echo "{\"error\":\"interrupted\"}"' TERM
 		read setup; echo '{"ready":true}'; read job; while :; do sleep 0.05; done`
@@ -103,21 +102,21 @@ func TestLateWorkerTidiesUp(t *testing.T) {
 	if a, err := w.ask(t.Context(), job{}, 200*time.Millisecond); !errors.Is(err, errLost) {
 		t.Errorf("answer %+v, error %v; want it to be lost", a, err)
 	}
-	if words := w.lastWords(); words != "its last words: tidy" {
+	if words := w.logTail(); words != "its last words: tidy" {
 		t.Errorf("it was killed at once; %s", words)
 	}
 }
 
-// records is how many a campaign has written so far.
+// records returns the number of records that the campaign has written so far.
 func records(o Options) int {
 	text, err := os.ReadFile(filepath.Join(o.Dir, ResultsName))
 	if err != nil {
-		return 0 // not yet
+		return 0 // the file does not exist yet
 	}
 	return bytes.Count(text, []byte("\n")) - 1
 }
 
-// others tells whether another process runs this binary.
+// others reports whether another process is running the given binary.
 func others(t *testing.T, binary string) bool {
 	t.Helper()
 	entries, err := filepath.Glob("/proc/[0-9]*/exe")
@@ -133,10 +132,10 @@ func others(t *testing.T, binary string) bool {
 	return false
 }
 
-// patience is how long something that other processes do is waited for.
+// patience is the timeout for waiting on other processes.
 const patience = 5 * time.Minute
 
-// until polls for something that other processes do.
+// until polls done until it returns true, and fails the test on timeout.
 func until(t *testing.T, what string, done func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(patience)

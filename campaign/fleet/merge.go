@@ -22,16 +22,16 @@ func Merge(dirs []string, out string) error {
 	return p.CopyTo(out)
 }
 
-// CopyTo puts the records of the parts and the runs that they kept into one
-// directory, as if one machine had made them all; Run with Options.Parts then judges
-// them. The directory must be new, empty, or an earlier merge of the same parts.
+// CopyTo copies the parts' records and run directories into out, as if one machine had run
+// them all. Run with Options.Parts then summarizes them. The directory must be new, empty,
+// or an earlier merge of the same parts.
 func (p *Parts) CopyTo(out string) (err error) {
 	for _, part := range p.List {
 		if sameDir(part.Dir, out) {
 			return fmt.Errorf("%s is one of the campaigns to merge: name another directory with --out", out)
 		}
 	}
-	l, had, err := openLedger(out, p.id)
+	l, had, err := openResults(out, p.id)
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (p *Parts) recordsBeyond(had []result.Record) ([]result.Record, bool) {
 		at, worked int64
 	}
 	key := func(r result.Record) execution { return execution{run{r.Scenario, r.Seed}, r.At, r.Worked} }
-	inParts := map[execution]bool{} // for each record of had
+	inParts := map[execution]bool{} // for each record in had, whether a part contains it
 	for _, r := range had {
 		inParts[key(r)] = false
 	}
@@ -91,8 +91,8 @@ func (p *Parts) recordsBeyond(had []result.Record) ([]result.Record, bool) {
 	return beyond, !slices.ContainsFunc(had, func(r result.Record) bool { return !inParts[key(r)] })
 }
 
-// Records reads what a campaign's directory remembers: which campaign it is, and a
-// record of each run that is done, also while it goes on.
+// Records reads a campaign's identity and the record of each finished run. The campaign may
+// still be running.
 func Records(dir string) (*Identity, []result.Record, error) {
 	file, err := os.Open(filepath.Join(dir, ResultsName))
 	if err != nil {

@@ -46,7 +46,7 @@ func TestMergeShardsOfAnotherBuild(t *testing.T) {
 	}
 }
 
-// The first release knew fewer properties. The others must not appear as passed.
+// Properties that the first release did not check must not appear as passed after a merge.
 func TestMergeCampaignOfFirstRelease(t *testing.T) {
 	c, first := mergeReleased(t, "65b9c6a")
 	bySlug := func(list []result.Property) []result.Property {

@@ -28,7 +28,7 @@ type Parts struct {
 	leftOut map[string]bool // paths of runs whose seeds are outside their part's range
 }
 
-// ReadParts reads campaigns and checks that they are the parts of one.
+// ReadParts reads campaigns and checks that they can be merged into one.
 func ReadParts(dirs []string) (*Parts, error) {
 	if len(dirs) == 0 {
 		return nil, errors.New("there is no campaign to merge")
@@ -52,7 +52,8 @@ func ReadParts(dirs []string) (*Parts, error) {
 			return nil, err
 		}
 		for _, r := range records {
-			// The directory may have run other seeds earlier, which are now another part's.
+			// Skip seeds from an earlier use of the directory; they now belong to another
+			// part.
 			if r.Seed < c.From || r.Seed-c.From >= c.Seeds {
 				p.leftOut[filepath.Join(dir, runDir(r.Scenario, r.Seed))] = true
 				continue
@@ -83,7 +84,8 @@ func (p *Parts) add(part Part) error {
 	return nil
 }
 
-// checkCovered reports the seeds that belong to the whole and are in no part.
+// checkCovered returns an error that lists the seeds of the full range that no part
+// contains.
 func (p *Parts) checkCovered() error {
 	var have []result.Range
 	for _, part := range p.List {
@@ -122,15 +124,15 @@ func (p *Parts) shardsOf(gap result.Range) string {
 	return fmt.Sprintf(" (--shard %s to %s)", missing[0], missing[len(missing)-1])
 }
 
-// Differs says how the parts differ from the campaign that o would run: in the
-// build, the scenarios or the settings. It returns "" if they do not.
+// Differs describes how the parts' build, scenarios or settings differ from those of the
+// campaign that o would run. It returns "" if they match.
 func (p *Parts) Differs(o Options) (string, error) {
 	id, err := o.identity()
 	return id.differs(p.id), err
 }
 
-// describe corrects a summary of the parts' records with what only the parts know,
-// because the build that merges them may be newer than the one that ran them.
+// describe overrides fields of the merged summary with values from the parts, because the
+// merging build may be newer than the build that ran them.
 func (p *Parts) describe(c *result.Campaign) {
 	first := p.List[0]
 	c.Environment = first.Environment

@@ -14,48 +14,49 @@ import (
 
 // Source is one scenario of a campaign.
 type Source struct {
-	Name  string `json:"name"`  // as the scenario calls itself
-	File  string `json:"file"`  // as the user named it
-	Text  string `json:"text"`  // the file's content: it must not change while seeds run
-	World string `json:"world"` // sim or process
+	Name  string `json:"name"`  // name declared in the scenario file
+	File  string `json:"file"`  // scenario file, as named on the command line
+	Text  string `json:"text"`  // content of the file, copied so that later edits cannot affect the campaign
+	World string `json:"world"` // where the scenario runs, such as sim or process
 }
 
-// setup is a worker's first line: all that jobs refer to.
+// setup is the first message to a worker. It holds the data that all jobs share.
 type setup struct {
 	Scenarios []Source `json:"scenarios"`
 	Settings  []string `json:"settings"`
-	Dir       string   `json:"dir"` // of the campaign
+	Dir       string   `json:"dir"` // campaign directory
 }
 
-// hasProcesses tells whether some runs start processes, which have to be ended.
+// hasProcesses reports whether any scenario starts real processes, which need a graceful
+// shutdown.
 func (s setup) hasProcesses() bool {
 	return slices.ContainsFunc(s.Scenarios, func(s Source) bool { return s.World != campaign.WorldSim })
 }
 
-// job is one run. In sim it is judged in memory, or, to keep it, carried out
-// with a run directory, and must then have the trace that it had before.
+// job asks a worker for one run. A simulated job runs in memory unless Keep is set; then it
+// writes a run directory and must reproduce Trace.
 type job struct {
-	Scenario int    `json:"scenario"` // index of setup.Scenarios
+	Scenario int    `json:"scenario"` // index into setup.Scenarios
 	Seed     uint64 `json:"seed"`
-	Command  string `json:"command"`         // repeats the run
-	Keep     string `json:"keep,omitempty"`  // run directory, relative to the campaign's
-	Trace    string `json:"trace,omitempty"` // with Keep: what it has to be
+	Command  string `json:"command"`         // command that reproduces the run
+	Keep     string `json:"keep,omitempty"`  // run directory to write, relative to the campaign directory
+	Trace    string `json:"trace,omitempty"` // expected trace hash, when Keep is set
 }
 
-// answer is a worker's line. Error ends the campaign: it is for what no other
-// worker would do better.
-type answer struct {
+// response is a worker's reply to one request. Error aborts the campaign, so it is only
+// used for failures that every worker would hit.
+type response struct {
 	Ready  bool           `json:"ready,omitempty"`
 	Record *result.Record `json:"record,omitempty"`
 	Error  string         `json:"error,omitempty"`
 }
 
-// maxLine is the longest line of the protocol, in bytes: scenarios and records
-// are bounded far below.
+// maxLine is the maximum length of a protocol line, in bytes. Scenarios and records have
+// much lower limits.
 const maxLine = 16 << 20
 
-// line reads one line of the protocol into v. It is io.EOF when there is none.
-func line(in *bufio.Reader, v any) error {
+// readLine decodes one JSON line into v. It returns io.EOF at the end of the input.
+func readLine(in *bufio.Reader, v any) error {
 	var text []byte
 	for {
 		part, err := in.ReadSlice('\n')
@@ -74,7 +75,7 @@ func line(in *bufio.Reader, v any) error {
 	}
 }
 
-// send writes v as one line, in one call.
+// send encodes v as one JSON line, with a single write.
 func send(out io.Writer, v any) error {
 	text, err := json.Marshal(v)
 	if err != nil {

@@ -20,13 +20,13 @@ func TestLine(t *testing.T) {
 	in := bufio.NewReaderSize(&b, 16)
 	var j job
 	var s setup
-	if err := line(in, &j); err != nil || j.Seed != 7 {
+	if err := readLine(in, &j); err != nil || j.Seed != 7 {
 		t.Errorf("job %+v, error %v", j, err)
 	}
-	if err := line(in, &s); err != nil || len(s.Scenarios[0].Text) != 200_000 {
+	if err := readLine(in, &s); err != nil || len(s.Scenarios[0].Text) != 200_000 {
 		t.Errorf("a long line: %v", err)
 	}
-	if err := line(in, &j); !errors.Is(err, io.EOF) {
+	if err := readLine(in, &j); !errors.Is(err, io.EOF) {
 		t.Errorf("behind the last line: %v", err)
 	}
 	for _, c := range []struct{ text, want string }{
@@ -34,13 +34,13 @@ func TestLine(t *testing.T) {
 		{"{]\n", "invalid character"},
 		{strings.Repeat(" ", maxLine) + "{}\n", "a line of more than"},
 	} {
-		if err := line(bufio.NewReader(strings.NewReader(c.text)), &j); err == nil || !strings.Contains(err.Error(), c.want) {
+		if err := readLine(bufio.NewReader(strings.NewReader(c.text)), &j); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%.20q: error %v, want %s", c.text, err, c.want)
 		}
 	}
 }
 
-// What a worker is told wrongly it says, and dies of nothing.
+// A worker reports malformed requests as errors and does not crash.
 func TestWorkRefuses(t *testing.T) {
 	const none = `{"scenarios":[],"settings":null,"dir":"/"}`
 	for _, c := range []struct{ in, out, err string }{

@@ -16,10 +16,10 @@ import (
 	"pestle/reports/page"
 )
 
-// Read reads the result of a campaign that has ended. The campaign.json of the
-// first release lacks the target, the faults, the slowest recovery and the time of
-// the newest run; Read derives them from the other files in the directory. The command
-// resumes the campaign in dir, even if it was run elsewhere.
+// Read reads the result of a finished campaign. A campaign.json from the first release
+// lacks the target, the faults, the slowest recovery and the time of the newest run; Read
+// derives them from the other files in the directory. The returned Command resumes the
+// campaign in dir, even if the directory was moved.
 func Read(dir string) (result.Campaign, error) {
 	if err := checkEnded(dir); err != nil {
 		return result.Campaign{}, err
@@ -41,10 +41,10 @@ func Read(dir string) (result.Campaign, error) {
 		s.Target, s.Faults, s.Recovery = targetOf(dir, *s, records), derived.Scenarios[i].Faults, derived.Scenarios[i].Recovery
 		s.Unrecorded = []string{result.MeasureAcks, result.MeasureLatency}
 		if j := slices.IndexFunc(c.Recoveries, func(r result.Recovery) bool { return r.Scenario == s.Name }); j >= 0 {
-			s.Recovery = &c.Recoveries[j] // the same one, with its command
+			s.Recovery = &c.Recoveries[j] // the same recovery, but including its command
 		}
 	}
-	// The start only dates the runs if some were done after it.
+	// The start time dates the newest run only if runs finished after the last start.
 	if started, err := time.Parse(time.RFC3339, c.Started); err == nil && c.Throughput.Runs > 0 {
 		c.Newest = started.Add(time.Duration(c.Throughput.Elapsed)).UTC().Format(time.RFC3339)
 	}
@@ -69,7 +69,7 @@ func withOut(command, dir string) string {
 	return command
 }
 
-// ReadIdentity reads which campaign a directory holds, without reading all its records.
+// ReadIdentity reads the identity of the campaign in dir, without reading its records.
 func ReadIdentity(dir string) (*Identity, error) {
 	file, err := os.Open(filepath.Join(dir, ResultsName))
 	if err != nil {
@@ -124,7 +124,7 @@ func targetOf(dir string, s result.Scenario, records []result.Record) string {
 	return ""
 }
 
-// askedOf returns the scenarios of a campaign as they were asked for.
+// askedOf reconstructs the requested scenarios from a campaign's summary.
 func askedOf(c result.Campaign) []result.Asked {
 	var list []result.Asked
 	for _, s := range c.Scenarios {

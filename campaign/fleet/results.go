@@ -18,18 +18,20 @@ import (
 	"pestle/internal/textfile"
 )
 
-// ResultsName is the file of the records in a campaign's directory.
+// ResultsName is the name of the file in a campaign's directory that holds one record per
+// run.
 const ResultsName = "results.ndjson"
 
-// ErrInUse means that a directory holds something else than this campaign.
+// ErrInUse means that the output directory holds another campaign or unrelated files.
 var ErrInUse = errors.New("name another directory with --out, or remove it")
 
-// Identity is the first line of results.ndjson: what makes two campaigns the
-// same. The seeds are no part of it: more of them are more of the same.
+// Identity is the first line of results.ndjson. A campaign can be resumed or merged only
+// with an equal identity. Seeds are excluded, so that a campaign can be extended with more
+// seeds.
 type Identity struct {
-	Schema    int            `json:"schema"` // of the records
-	Pestle    string         `json:"pestle"` // version
-	Binary    string         `json:"binary"` // SHA-256 of the program, hex: another build may judge otherwise
+	Schema    int            `json:"schema"` // version of the record format
+	Pestle    string         `json:"pestle"` // Pestle's version line
+	Binary    string         `json:"binary"` // hex SHA-256 of the binary; another build may give other verdicts
 	Settings  []string       `json:"settings"`
 	Scenarios []sameScenario `json:"scenarios"`
 }
@@ -37,7 +39,7 @@ type Identity struct {
 type sameScenario struct {
 	Name  string `json:"name"`
 	World string `json:"world"`
-	Text  string `json:"text"` // SHA-256 of the file, hex
+	Text  string `json:"text"` // hex SHA-256 of the scenario file
 	// File is the scenario as it was named on the command line. It is only used to print
 	// commands, is not compared, and is empty in the records of older releases.
 	File string `json:"file,omitempty"`
@@ -51,7 +53,8 @@ func hashOf(data []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// differs says what of two campaigns is not the same, or "".
+// differs describes the first difference between two identities, or returns "" if they
+// match.
 func (a Identity) differs(b Identity) string {
 	switch {
 	case a.Schema != b.Schema:
@@ -74,15 +77,15 @@ func (a Identity) differs(b Identity) string {
 	return ""
 }
 
-// ledger is results.ndjson, open and locked.
-type ledger struct {
+// resultsFile is an open, locked results.ndjson.
+type resultsFile struct {
 	file *os.File
 }
 
-// openLedger opens the records of a campaign's directory, or begins them in an
-// empty one, and returns those that are there. The error is ErrInUse when the
-// directory is another's.
-func openLedger(dir string, id Identity) (*ledger, []result.Record, error) {
+// openResults opens results.ndjson, creating it if the directory is empty, and returns the
+// existing records. It returns ErrInUse if the directory holds another campaign or
+// unrelated files.
+func openResults(dir string, id Identity) (*resultsFile, []result.Record, error) {
 	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
 		return nil, nil, fmt.Errorf("%s is a file: %w", dir, ErrInUse)
 	}
@@ -103,7 +106,7 @@ func openLedger(dir string, id Identity) (*ledger, []result.Record, error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("open the campaign's records: %w", err)
 	}
-	l := &ledger{file: file}
+	l := &resultsFile{file: file}
 	records, err := l.load(dir, id)
 	if err != nil {
 		file.Close()
@@ -112,7 +115,7 @@ func openLedger(dir string, id Identity) (*ledger, []result.Record, error) {
 	return l, records, nil
 }
 
-func (l *ledger) load(dir string, id Identity) ([]result.Record, error) {
+func (l *resultsFile) load(dir string, id Identity) ([]result.Record, error) {
 	if err := syscall.Flock(int(l.file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		if errors.Is(err, syscall.EWOULDBLOCK) {
 			return nil, fmt.Errorf("another campaign is running in %s: wait for it, or %w", dir, ErrInUse)
@@ -138,10 +141,10 @@ func (l *ledger) load(dir string, id Identity) ([]result.Record, error) {
 	return records, nil
 }
 
-// prepareToAppend leaves the first whole bytes of the file's text, in UTF-8 and with a
-// final newline. That removes the torn line of a killed campaign, whose seed then runs
-// again, and undoes what an editor did to the encoding.
-func (l *ledger) prepareToAppend(whole int64) error {
+// prepareToAppend truncates the file's decoded text to the given length, and stores it as
+// UTF-8 with a final newline. This removes the torn last line of a killed campaign, whose
+// seed then runs again, and undoes an editor's change of encoding.
+func (l *resultsFile) prepareToAppend(whole int64) error {
 	saved, err := os.ReadFile(l.file.Name())
 	if err != nil {
 		return err
@@ -211,8 +214,8 @@ func parseIdentity(text []byte) (*Identity, error) {
 	return &id, nil
 }
 
-// add writes a record, in one call.
-func (l *ledger) add(r result.Record) error {
+// add appends a record with a single write.
+func (l *resultsFile) add(r result.Record) error {
 	text, err := result.AppendRecord(nil, r)
 	if err != nil {
 		return err
@@ -223,4 +226,4 @@ func (l *ledger) add(r result.Record) error {
 	return nil
 }
 
-func (l *ledger) close() error { return l.file.Close() }
+func (l *resultsFile) close() error { return l.file.Close() }

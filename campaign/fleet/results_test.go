@@ -20,10 +20,10 @@ func sampleIdentity() Identity {
 	}
 }
 
-// reopen opens a ledger and closes it, and returns what it held.
+// reopen opens and closes the results file in dir, and returns its records.
 func reopen(t *testing.T, dir string) []result.Record {
 	t.Helper()
-	l, records, err := openLedger(dir, sampleIdentity())
+	l, records, err := openResults(dir, sampleIdentity())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,18 +31,19 @@ func reopen(t *testing.T, dir string) []result.Record {
 	return records
 }
 
-func shut(t *testing.T, l *ledger) {
+func shut(t *testing.T, l *resultsFile) {
 	t.Helper()
 	if err := l.close(); err != nil {
 		t.Error(err)
 	}
 }
 
-// written makes a directory with records of these seeds, and returns its file.
+// written creates a campaign directory with records for the seeds, and returns the
+// directory and its results file.
 func written(t *testing.T, seeds ...uint64) (dir, path string) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "campaign")
-	l, _, err := openLedger(dir, sampleIdentity())
+	l, _, err := openResults(dir, sampleIdentity())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,8 +56,8 @@ func written(t *testing.T, seeds ...uint64) (dir, path string) {
 	return dir, filepath.Join(dir, ResultsName)
 }
 
-// Wherever the last line is torn, the whole lines before it stay and new ones
-// follow them.
+// Wherever the last line is torn, the complete lines before it are kept and new records can
+// be appended.
 func TestTornLine(t *testing.T) {
 	testsize.Slow(t)
 	dir, path := written(t, 1, 2, 3)
@@ -68,7 +69,7 @@ func TestTornLine(t *testing.T) {
 		if err := os.WriteFile(path, whole[:cut], 0o600); err != nil {
 			t.Fatal(err)
 		}
-		l, records, err := openLedger(dir, sampleIdentity())
+		l, records, err := openResults(dir, sampleIdentity())
 		if err != nil {
 			t.Fatalf("cut after %d bytes: %v", cut, err)
 		}
@@ -83,7 +84,7 @@ func TestTornLine(t *testing.T) {
 	}
 }
 
-// A file that an editor saved again keeps all its records, and takes new ones.
+// A results file that an editor saved again keeps all its records and accepts new ones.
 func TestResultsSavedAgain(t *testing.T) {
 	dir, path := written(t, 1, 2)
 	whole, err := os.ReadFile(path)
@@ -94,7 +95,7 @@ func TestResultsSavedAgain(t *testing.T) {
 		if err := os.WriteFile(path, []byte(form), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		l, records, err := openLedger(dir, sampleIdentity())
+		l, records, err := openResults(dir, sampleIdentity())
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -108,7 +109,7 @@ func TestResultsSavedAgain(t *testing.T) {
 	}
 }
 
-// Damage elsewhere is an error that names the line.
+// A damaged line that is not a torn last line causes an error with the line number.
 func TestDamagedLine(t *testing.T) {
 	_, path := written(t, 1, 2, 3)
 	whole, err := os.ReadFile(path)
@@ -123,14 +124,13 @@ func TestDamagedLine(t *testing.T) {
 		if err := os.WriteFile(path, []byte(strings.Replace(string(whole), c.from, c.to, 1)), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := openLedger(filepath.Dir(path), sampleIdentity()); err == nil || !strings.Contains(err.Error(), path+": "+c.want) {
+		if _, _, err := openResults(filepath.Dir(path), sampleIdentity()); err == nil || !strings.Contains(err.Error(), path+": "+c.want) {
 			t.Errorf("%q for %q: error %v, want one with %q", c.to, c.from, err, c.want)
 		}
 	}
 }
 
-// The directory of another campaign is refused, and the error says what
-// differs.
+// Opening another campaign's directory fails with an error that names the difference.
 func TestAnotherCampaign(t *testing.T) {
 	dir, _ := written(t, 1)
 	for _, c := range []struct {
@@ -148,7 +148,7 @@ func TestAnotherCampaign(t *testing.T) {
 	} {
 		id := sampleIdentity()
 		c.change(&id)
-		_, _, err := openLedger(dir, id)
+		_, _, err := openResults(dir, id)
 		if !errors.Is(err, ErrInUse) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("error %v, want one with %q", err, c.want)
 		}
@@ -158,16 +158,16 @@ func TestAnotherCampaign(t *testing.T) {
 	}
 }
 
-// Two campaigns cannot write into one directory at the same time, nor one into
-// somebody else's.
+// A campaign refuses a directory that another campaign has locked, or that holds unrelated
+// files.
 func TestDirectoryInUse(t *testing.T) {
 	dir, _ := written(t, 1)
-	l, _, err := openLedger(dir, sampleIdentity())
+	l, _, err := openResults(dir, sampleIdentity())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer shut(t, l)
-	if _, _, err := openLedger(dir, sampleIdentity()); !errors.Is(err, ErrInUse) || !strings.Contains(err.Error(), "another campaign is running") {
+	if _, _, err := openResults(dir, sampleIdentity()); !errors.Is(err, ErrInUse) || !strings.Contains(err.Error(), "another campaign is running") {
 		t.Errorf("while it is open: %v", err)
 	}
 
@@ -175,7 +175,7 @@ func TestDirectoryInUse(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(foreign, "file"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := openLedger(foreign, sampleIdentity()); !errors.Is(err, ErrInUse) || !strings.Contains(err.Error(), "not empty") {
+	if _, _, err := openResults(foreign, sampleIdentity()); !errors.Is(err, ErrInUse) || !strings.Contains(err.Error(), "not empty") {
 		t.Errorf("in another's directory: %v", err)
 	}
 	if _, err := os.Stat(filepath.Join(foreign, ResultsName)); !errors.Is(err, os.ErrNotExist) {

@@ -18,30 +18,31 @@ import (
 	"pestle/scenarios"
 )
 
-// Work is the worker: it takes jobs from in and answers them on out until in
-// ends. program is Pestle's own binary, which runs in the process world start.
+// Work is a worker's main loop. It reads jobs from in and writes responses to out until
+// EOF. program is the path of the pestle binary, which the process world uses to start its
+// child processes.
 func Work(ctx context.Context, in io.Reader, out io.Writer, program string) error {
 	platform.ExitWithParent()
 	lines := bufio.NewReader(in)
 	var s setup
-	if err := line(lines, &s); err != nil {
+	if err := readLine(lines, &s); err != nil {
 		return fmt.Errorf("campaign worker: read the scenarios: %w; workers are started by pestle campaign", err)
 	}
-	b := bench{setup: s, program: program}
+	b := jobRunner{setup: s, program: program}
 	if err := b.prepare(); err != nil {
-		return send(out, answer{Error: err.Error()})
+		return send(out, response{Error: err.Error()})
 	}
-	if err := send(out, answer{Ready: true}); err != nil {
+	if err := send(out, response{Ready: true}); err != nil {
 		return err
 	}
 	for {
 		var j job
-		if err := line(lines, &j); errors.Is(err, io.EOF) {
+		if err := readLine(lines, &j); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
 			return fmt.Errorf("campaign worker: read a job: %w", err)
 		}
-		a := answer{}
+		a := response{}
 		record, err := b.run(ctx, j)
 		if err != nil {
 			a.Error = err.Error()
@@ -54,14 +55,14 @@ func Work(ctx context.Context, in io.Reader, out io.Writer, program string) erro
 	}
 }
 
-// bench is what a worker works with.
-type bench struct {
+// jobRunner holds a worker's state: the setup and the parsed scenarios.
+type jobRunner struct {
 	setup
 	program string
 	parsed  []scenarios.Scenario
 }
 
-func (b *bench) prepare() error {
+func (b *jobRunner) prepare() error {
 	for _, source := range b.Scenarios {
 		s, err := scenarios.Parse(source.File, []byte(source.Text), b.Settings)
 		if err != nil {
@@ -69,17 +70,17 @@ func (b *bench) prepare() error {
 		}
 		b.parsed = append(b.parsed, s)
 		if source.World == campaign.WorldSim {
-			// A simulated run is one goroutine, and the collector beside it
-			// would take the CPU of another worker.
+			// A simulation uses one goroutine. A parallel garbage collector would take CPU
+			// time from other workers.
 			runtime.GOMAXPROCS(1)
 		}
 	}
 	return nil
 }
 
-// run does one job. An error is for the whole campaign; what breaks one run is
-// in its record.
-func (b *bench) run(ctx context.Context, j job) (result.Record, error) {
+// run executes one job. A returned error aborts the campaign; a failure that affects only
+// this run goes into the record.
+func (b *jobRunner) run(ctx context.Context, j job) (result.Record, error) {
 	if j.Scenario < 0 || j.Scenario >= len(b.parsed) {
 		return result.Record{}, fmt.Errorf("campaign worker: a job for scenario %d of %d", j.Scenario, len(b.parsed))
 	}
@@ -95,15 +96,16 @@ func (b *bench) run(ctx context.Context, j job) (result.Record, error) {
 	case b.Scenarios[j.Scenario].World == campaign.WorldSim:
 		r = simulate(plan)
 	default:
-		r, err = b.carryOut(ctx, plan, j)
+		r, err = b.runReal(ctx, plan, j)
 	}
 	r.Scenario, r.Seed, r.PlanHash = plan.Scenario, plan.Seed, plan.Hash()
 	r.Worked = int64(time.Since(began))
 	return r, err
 }
 
-// keep carries a simulated run out again, with a run directory.
-func (b *bench) keep(ctx context.Context, plan scenarios.Plan, j job) (result.Record, error) {
+// keep reruns a simulation to write its run directory, and checks that the trace is
+// unchanged.
+func (b *jobRunner) keep(ctx context.Context, plan scenarios.Plan, j job) (result.Record, error) {
 	carried, err := b.inDir(ctx, plan, j, campaign.WorldSim)
 	if err != nil {
 		return result.Record{}, err
@@ -117,9 +119,9 @@ func (b *bench) keep(ctx context.Context, plan scenarios.Plan, j job) (result.Re
 	return result.Record{Outcome: carried.Outcome, TraceHash: j.Trace, Dir: j.Keep}, nil
 }
 
-// inDir carries a run out in its directory under the campaign's. One that is
-// there already was left by a worker that did not get to its end.
-func (b *bench) inDir(ctx context.Context, plan scenarios.Plan, j job, world string) (campaign.Result, error) {
+// inDir runs a plan in the job's run directory, first removing any leftovers from an
+// unfinished attempt.
+func (b *jobRunner) inDir(ctx context.Context, plan scenarios.Plan, j job, world string) (campaign.Result, error) {
 	dir := filepath.Join(b.Dir, j.Keep)
 	if err := os.RemoveAll(dir); err != nil {
 		return campaign.Result{}, fmt.Errorf("remove what is left of a run that did not end: %w", err)
@@ -130,8 +132,8 @@ func (b *bench) inDir(ctx context.Context, plan scenarios.Plan, j job, world str
 	})
 }
 
-// carryOut runs a plan in the process world.
-func (b *bench) carryOut(ctx context.Context, plan scenarios.Plan, j job) (result.Record, error) {
+// runReal runs a plan with real processes or containers.
+func (b *jobRunner) runReal(ctx context.Context, plan scenarios.Plan, j job) (result.Record, error) {
 	carried, err := b.inDir(ctx, plan, j, b.Scenarios[j.Scenario].World)
 	if err != nil {
 		return result.Record{}, err
@@ -139,11 +141,11 @@ func (b *bench) carryOut(ctx context.Context, plan scenarios.Plan, j job) (resul
 	if ctx.Err() != nil {
 		return result.Record{}, fmt.Errorf("interrupted: %w", ctx.Err())
 	}
-	var w watch
-	if err := w.history(filepath.Join(b.Dir, j.Keep)); err != nil && carried.Outcome != reports.HarnessError {
+	var w runMetrics
+	if err := w.observeSaved(filepath.Join(b.Dir, j.Keep)); err != nil && carried.Outcome != reports.HarnessError {
 		return result.Record{}, err
 	}
-	r := judged(carried.Verdict, carried.Run, &w)
+	r := newRecord(carried.Verdict, carried.Run, &w)
 	r.Elapsed, r.Dir, r.Version = carried.Run.Elapsed, j.Keep, carried.Run.Environment.Target
 	return r, nil
 }

@@ -18,26 +18,26 @@ import (
 	"pestle/internal/platform"
 )
 
-// worker is a worker process, seen from the campaign. One goroutine uses it,
-// the one that started it, which is locked to its thread: the kernel ties the
-// parent-death signal to that.
+// worker is the campaign's handle on a worker process. Only the goroutine that started the
+// process may use it. That goroutine is locked to its thread, because the kernel ties the
+// parent-death signal to the thread.
 type worker struct {
-	cmd   *exec.Cmd
-	stdin io.WriteCloser
-	lines *bufio.Reader
-	log   *os.File // its standard error
-	heard int64    // length of the log when the job began
+	cmd       *exec.Cmd
+	stdin     io.WriteCloser
+	lines     *bufio.Reader
+	log       *os.File // the worker's standard error
+	logOffset int64    // size of the log when the current job started
 
-	orderly time.Duration // how long it may take to end a run when it is asked to
+	gracePeriod time.Duration // time allowed between SIGTERM and SIGKILL; 0 kills at once
 }
 
 const (
-	startWithin = time.Minute     // a worker has to be ready
-	endWithin   = 5 * time.Minute // it has to have ended the processes of its run: a busy Docker engine takes minutes to remove them
+	startWithin = time.Minute     // timeout for a worker to become ready
+	endWithin   = 5 * time.Minute // timeout for graceful shutdown; a busy Docker engine takes minutes
 )
 
-// start starts a worker. The calling goroutine is locked to its thread, and
-// stays so until the worker is gone.
+// start starts a worker process. The calling goroutine must stay locked to its thread until
+// the worker has exited.
 func start(ctx context.Context, command []string, logPath string, s setup) (*worker, error) {
 	if err := os.MkdirAll(filepath.Dir(logPath), 0o755); err != nil {
 		return nil, fmt.Errorf("start a campaign worker: %w", err)
@@ -48,11 +48,11 @@ func start(ctx context.Context, command []string, logPath string, s setup) (*wor
 	}
 	w := &worker{cmd: exec.Command(command[0], command[1:]...), log: log}
 	if s.hasProcesses() {
-		w.orderly = endWithin
+		w.gracePeriod = endWithin
 	}
 	w.cmd.Stderr = log
-	// Its own process group: a Ctrl-C at the terminal reaches the campaign
-	// only, which then ends its workers.
+	// Use a separate process group, so that Ctrl-C reaches only the campaign, which then
+	// stops its workers.
 	w.cmd.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{Setpgid: true})
 	w.stdin, err = w.cmd.StdinPipe()
 	var stdout io.ReadCloser
@@ -82,78 +82,78 @@ func start(ctx context.Context, command []string, logPath string, s setup) (*wor
 	return w, nil
 }
 
-// errLost means that a worker died or hung; it must be stopped then.
+// errLost means that a worker died or hung. The caller must then stop the worker.
 var errLost = errors.New("the worker is lost")
 
-// ask sends a worker a line and waits for its answer. The error is errLost
-// when it gave none within the time, or died; or that of the context.
-func (w *worker) ask(ctx context.Context, question any, within time.Duration) (answer, error) {
+// ask sends a request to the worker and waits for the response. It returns errLost if the
+// worker dies or times out, and the context's error if ctx is done.
+func (w *worker) ask(ctx context.Context, question any, within time.Duration) (response, error) {
 	if info, err := w.log.Stat(); err == nil {
-		w.heard = info.Size()
+		w.logOffset = info.Size()
 	}
 	var late atomic.Bool
-	timer := time.AfterFunc(within, func() { late.Store(true); w.end() })
+	timer := time.AfterFunc(within, func() { late.Store(true); w.terminate() })
 	defer timer.Stop()
-	defer context.AfterFunc(ctx, w.end)()
-	var a answer
+	defer context.AfterFunc(ctx, w.terminate)()
+	var a response
 	err := send(w.stdin, question)
 	if err == nil {
-		err = line(w.lines, &a)
+		err = readLine(w.lines, &a)
 	}
 	switch {
 	case ctx.Err() != nil && err != nil:
-		return answer{}, ctx.Err()
-	case late.Load(): // it was told to end, and may have answered that
-		return answer{}, fmt.Errorf("%w: it gave no answer within %v and was killed", errLost, within)
+		return response{}, ctx.Err()
+	case late.Load(): // timed out; any response may be a result of the termination signal
+		return response{}, fmt.Errorf("%w: it gave no answer within %v and was killed", errLost, within)
 	case err == nil:
 		return a, nil
 	}
 	w.stop()
-	return answer{}, fmt.Errorf("%w: it ended with %v; %s", errLost, w.cmd.ProcessState, w.lastWords())
+	return response{}, fmt.Errorf("%w: it ended with %v; %s", errLost, w.cmd.ProcessState, w.logTail())
 }
 
-// end asks the worker to end, and sees that it does. A simulated run has
-// nothing to put in order.
-func (w *worker) end() {
-	if w.orderly == 0 || w.cmd.Process.Signal(syscall.SIGTERM) != nil {
+// terminate sends SIGTERM to the worker and kills it after the grace period. A worker that
+// only simulates has nothing to clean up and is killed at once.
+func (w *worker) terminate() {
+	if w.gracePeriod == 0 || w.cmd.Process.Signal(syscall.SIGTERM) != nil {
 		w.kill()
 		return
 	}
-	time.AfterFunc(w.orderly, w.kill)
+	time.AfterFunc(w.gracePeriod, w.kill)
 }
 
 func (w *worker) kill() {
-	// An error says that it is gone already.
+	// An error means that the process has already exited.
 	_ = w.cmd.Process.Kill()
 }
 
-// stop ends the worker, and waits for it. It may be called again.
+// stop kills the worker and waits for it to exit. It is idempotent.
 func (w *worker) stop() {
 	if w.cmd.ProcessState != nil {
 		return
 	}
 	w.stdin.Close()
 	w.kill()
-	_ = w.cmd.Wait() // it was killed: how it ended is no news
+	_ = w.cmd.Wait() // the exit status of a killed process is irrelevant
 }
 
-// close is stop, and removes a log with nothing in it.
+// close stops the worker and removes its log if the log is empty.
 func (w *worker) close() {
 	w.stop()
 	info, err := w.log.Stat()
 	w.log.Close()
 	if err == nil && info.Size() == 0 {
-		// Whatever else is in the folder keeps it; so may a missing permission.
+		// Best effort: the directory may hold other logs, or permission may be denied.
 		_ = os.Remove(w.log.Name())
 		_ = os.Remove(filepath.Dir(w.log.Name()))
 	}
 }
 
-// lastWords is what the worker wrote on standard error since the last question,
-// for an error message: the line that says why Go gave up, or the last lines.
-func (w *worker) lastWords() string {
+// logTail returns an excerpt of the worker's standard error since the last request, for an
+// error message: the panic or fatal error line if there is one, otherwise the last lines.
+func (w *worker) logTail() string {
 	const most, lines = 64 << 10, 3
-	text, err := io.ReadAll(io.NewSectionReader(w.log, w.heard, most))
+	text, err := io.ReadAll(io.NewSectionReader(w.log, w.logOffset, most))
 	if err != nil {
 		return "its log cannot be read: " + err.Error()
 	}

@@ -15,10 +15,10 @@ import (
 	"pestle/reports/page"
 )
 
-// stories makes of each finding what people can look at: run directories of the
-// first and the shortest run, and of the smallest that fails for the same reason.
-func (f *fleet) stories(ctx context.Context) error {
-	if err := f.keep(ctx); err != nil {
+// reproduceFindings saves run directories for each finding: its first run, its shortest run
+// and, if shrinking is enabled, a minimal reproduction.
+func (f *fleet) reproduceFindings(ctx context.Context) error {
+	if err := f.saveExamples(ctx); err != nil {
 		return err
 	}
 	if f.Shrink == 0 {
@@ -29,8 +29,8 @@ func (f *fleet) stories(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		if f.Scenarios[f.place(finding.Shortest.Scenario)].World != campaign.WorldSim {
-			continue // hours of real runs: pestle shrink does it when it is worth them
+		if f.Scenarios[f.scenarioIndex(finding.Shortest.Scenario)].World != campaign.WorldSim {
+			continue // shrinking real runs takes hours; leave that to pestle shrink
 		}
 		if finding.Shortest.Dir == "" {
 			f.smallest[finding.Fingerprint] = &result.Story{Error: "its run was not kept; repeat it with its command, which also shrinks it"}
@@ -42,19 +42,19 @@ func (f *fleet) stories(ctx context.Context) error {
 	return nil
 }
 
-// keep carries the first and the shortest run of each finding out again, with
-// run directories.
-func (f *fleet) keep(ctx context.Context) error {
+// saveExamples reruns the first and the shortest simulated run of each finding to write
+// their run directories.
+func (f *fleet) saveExamples(ctx context.Context) error {
 	var wanted []job
 	for _, finding := range f.summarize().Findings {
 		for _, e := range []result.Example{finding.First, finding.Shortest} {
 			j := job{
-				Scenario: f.place(e.Scenario), Seed: e.Seed, Command: e.Command,
+				Scenario: f.scenarioIndex(e.Scenario), Seed: e.Seed, Command: e.Command,
 				Keep: runDir(e.Scenario, e.Seed), Trace: e.TraceHash,
 			}
 			switch r := f.record(e.Scenario, e.Seed); {
 			case r.Dir != "" || f.Scenarios[j.Scenario].World != campaign.WorldSim || slices.Contains(wanted, j):
-			case f.kept(e, j.Keep):
+			case f.alreadySaved(e, j.Keep):
 				r.Dir = j.Keep
 			default:
 				wanted = append(wanted, j)
@@ -65,7 +65,7 @@ func (f *fleet) keep(ctx context.Context) error {
 		return nil
 	}
 	f.show("keep the runs of the findings", "")
-	return f.crew(ctx, 1, func(give func(job) bool) {
+	return f.runJobs(ctx, 1, func(give func(job) bool) {
 		for _, j := range wanted {
 			if !give(j) {
 				return
@@ -88,25 +88,25 @@ func (f *fleet) record(scenario string, seed uint64) *result.Record {
 	return &f.records[f.runs[run{scenario, seed}]]
 }
 
-// kept tells whether a run directory holds that run, from a campaign that was
-// interrupted later.
-func (f *fleet) kept(e result.Example, dir string) bool {
+// alreadySaved reports whether dir already holds the example run, saved before the campaign
+// was interrupted.
+func (f *fleet) alreadySaved(e result.Example, dir string) bool {
 	v, err := reports.ReadVerdict(filepath.Join(f.Dir, dir))
 	return err == nil && v.TraceHash == e.TraceHash && v.PlanHash == e.PlanHash
 }
 
-// shrunkSuffix ends the name of the directory of a finding's smallest run.
+// shrunkSuffix is appended to a run directory's name to name its shrunk copy.
 const shrunkSuffix = "-shrunk"
 
-// shrinkOne makes the shortest run of a finding as small as it gets. That it
-// cannot is told with the finding: the campaign is over all the same.
+// shrinkOne shrinks the shortest run of a finding. A failure to shrink is stored in the
+// returned Story and does not fail the campaign.
 func (f *fleet) shrinkOne(ctx context.Context, finding result.Finding, doing string) *result.Story {
 	from := finding.Shortest.Dir
 	to := from + shrunkSuffix
 	out := filepath.Join(f.Dir, to)
 	var want shrink.Fingerprint
 	want.Property, want.Cause = finding.Worst()
-	report, done := shrunk(out, want)
+	report, done := readShrinkReport(out, want)
 	if !done {
 		if err := os.RemoveAll(out); err != nil {
 			return &result.Story{Error: fmt.Sprintf("remove what is left of an earlier try: %v", err)}
@@ -130,9 +130,9 @@ func (f *fleet) shrinkOne(ctx context.Context, finding result.Finding, doing str
 	}
 }
 
-// shrunk reads what shrinking left in a directory, if it came to its end there
-// with this failure.
-func shrunk(dir string, want shrink.Fingerprint) (r shrink.Report, done bool) {
+// readShrinkReport reads the shrink report in dir. done is true if an earlier shrink of
+// this failure finished there.
+func readShrinkReport(dir string, want shrink.Fingerprint) (r shrink.Report, done bool) {
 	text, err := os.ReadFile(filepath.Join(dir, shrink.ReportName))
 	if err != nil || json.Unmarshal(text, &r) != nil {
 		return r, false

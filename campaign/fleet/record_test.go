@@ -15,7 +15,7 @@ import (
 	"pestle/sim"
 )
 
-// One seed in twenty is run twice without having failed.
+// One in twenty non-failing seeds is run twice to check determinism.
 func TestRepeated(t *testing.T) {
 	n := 0
 	for seed := range uint64(100_000) {
@@ -41,8 +41,8 @@ func planOf(t *testing.T, text string, seed uint64) scenarios.Plan {
 	return plan
 }
 
-// A run that goes otherwise the second time is a failure of the harness,
-// whatever it was before.
+// A run whose repeat has a different trace becomes a harness error, whatever its first
+// outcome.
 func TestRepeatFindsDivergence(t *testing.T) {
 	plan := planOf(t, losing, 1)
 	first, err := sim.Run(sim.Options{Plan: plan})
@@ -53,7 +53,7 @@ func TestRepeatFindsDivergence(t *testing.T) {
 	if repeat(plan, first, &r); !r.Repeated || r.Diverged || r.Outcome != reports.Failed || r.Error != "" {
 		t.Errorf("a run and itself: %+v", r)
 	}
-	first.TraceHash++ // as if it had been another run
+	first.TraceHash++ // simulate a nondeterministic first run
 	if repeat(plan, first, &r); !r.Diverged || r.Outcome != reports.HarnessError ||
 		!strings.Contains(r.Error, "two runs of one plan have the traces "+traceText(first.TraceHash)) ||
 		!strings.HasSuffix(r.Error, "it is not deterministic; the difference did not come again") {
@@ -61,7 +61,7 @@ func TestRepeatFindsDivergence(t *testing.T) {
 	}
 }
 
-// What a record says of a verdict.
+// A run's record contains the relevant parts of its verdict.
 func TestJudged(t *testing.T) {
 	verdict := checker.Verdict{
 		Status: checker.Inconclusive,
@@ -78,7 +78,7 @@ func TestJudged(t *testing.T) {
 	happened := []faults.Entry{
 		{Ref: 1, Effective: faults.Never, Reason: faults.ReasonNoEffect}, {Ref: 2, Effective: 5}, {Ref: 3, Effective: faults.Never, Reason: faults.ReasonNoEffect},
 	}
-	got := judged(verdict, reports.Run{Faults: reports.NewFaultSummary(planned, happened, nil)}, &watch{})
+	got := newRecord(verdict, reports.Run{Faults: reports.NewFaultSummary(planned, happened, nil)}, &runMetrics{})
 	want := result.Record{
 		Outcome: reports.Inconclusive, Judged: true, MissedFaults: map[faults.Reason]int64{faults.ReasonNoEffect: 2},
 		Missing: []string{"the warm-up never ended", "no-data-loss: drain not proven; seen too little", "claim gave-up was not reached"},
@@ -95,7 +95,7 @@ func TestJudged(t *testing.T) {
 	verdict.Status, verdict.Reason = checker.Fail, ""
 	verdict.Properties[3].Required = true
 	verdict.Properties[3].Violations = []checker.Violation{{Cause: "late", T: 70, Detail: "a"}, {Cause: "late", T: 80}, {Cause: "stuck", T: 75, Detail: "b"}}
-	got = judged(verdict, reports.Run{}, &watch{origin: 50})
+	got = newRecord(verdict, reports.Run{}, &runMetrics{origin: 50})
 	violations := []result.Violation{
 		{Property: "consumer-progress", Cause: "late", At: 20, Detail: "a"},
 		{Property: "consumer-progress", Cause: "stuck", At: 25, Detail: "b"},
@@ -104,16 +104,15 @@ func TestJudged(t *testing.T) {
 		t.Errorf("failed: outcome %s\n%s", got.Outcome, diff)
 	}
 
-	got = judged(verdict, reports.Run{HarnessError: "no disk"}, &watch{})
+	got = newRecord(verdict, reports.Run{HarnessError: "no disk"}, &runMetrics{})
 	if got.Outcome != reports.Failed || got.Error != "no disk" {
 		t.Errorf("a violation, then a broken harness: %+v", got)
 	}
 }
 
-// Only sends that met a fault tell how fast the target is under faults; 99 in 100
-// kept to what is told.
+// Latency under faults is the 99th percentile of only those sends that overlapped a fault.
 func TestLatencyUnderFaults(t *testing.T) {
-	var w watch
+	var w runMetrics
 	at := func(t int64, kind history.Kind, id string) { w.observe(history.Event{T: t, Ev: kind, ID: id}) }
 	fault := func(t int64, edge string) {
 		w.observe(history.Event{T: t, Ev: history.Fault, What: "pause", Edge: edge})
@@ -125,7 +124,7 @@ func TestLatencyUnderFaults(t *testing.T) {
 	at(970, history.Fail, "refused")
 	at(980, history.Attempt, "tried again")
 	fault(1000, history.EdgeEffective)
-	fault(1005, history.EdgeEffective) // on another link
+	fault(1005, history.EdgeEffective) // the same fault takes effect on a second link
 	at(1010, history.Attempt, "tried again")
 	at(1040, history.Ack, "tried again")
 	fault(1100, history.EdgeEnded)
@@ -144,7 +143,7 @@ func TestLatencyUnderFaults(t *testing.T) {
 	}
 }
 
-// A recovery is from the end of the last active fault to the next ack.
+// Recovery time is measured from the end of the last active fault to the next ack.
 func TestSlowestRecovery(t *testing.T) {
 	type line = history.Event
 	refs := map[string]int{"kill": 1, "loss": 2, "pause": 3, "reset": 4}
@@ -172,7 +171,7 @@ func TestSlowestRecovery(t *testing.T) {
 			&result.Slowest{Kind: "pause", Took: 2}},
 		{"the producers stop first", []line{effective(1, "kill"), ended(2, "kill"), drain, ack(99)}, nil},
 	} {
-		var w watch
+		var w runMetrics
 		for _, e := range c.events {
 			w.observe(e)
 		}

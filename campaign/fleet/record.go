@@ -16,17 +16,18 @@ import (
 	"pestle/sim"
 )
 
-// repeatPercent of the runs in which nothing fails are run twice.
+// repeatPercent is the percentage of non-failing simulations that are run twice to check
+// determinism.
 const repeatPercent = 5
 
-// repeated tells whether a seed in which nothing fails is run twice. It depends on
-// the seed alone, so that a campaign that is gone on with chooses the same.
+// repeated reports whether a non-failing seed is run twice. The choice depends only on the
+// seed, so a resumed campaign makes the same choice.
 func repeated(seed uint64) bool { return random.Mix(seed)%100 < repeatPercent }
 
-// simulate runs a plan in memory, and judges it.
+// simulate runs a plan in memory and checks its history.
 func simulate(plan scenarios.Plan) result.Record {
 	check := checker.New(campaign.Config(plan, campaign.WorldSim))
-	var w watch
+	var w runMetrics
 	first, err := sim.Run(sim.Options{Plan: plan, Sink: func(e *history.Event) error {
 		w.observe(*e)
 		return check.Observe(e)
@@ -35,7 +36,7 @@ func simulate(plan scenarios.Plan) result.Record {
 	if err != nil {
 		run.HarnessError = err.Error()
 	}
-	r := judged(check.Verdict(), run, &w)
+	r := newRecord(check.Verdict(), run, &w)
 	r.TraceHash, r.Events, r.Elapsed = traceText(first.TraceHash), first.Events, first.Elapsed
 	for _, p := range first.Points {
 		if p.Times > 0 {
@@ -48,16 +49,16 @@ func simulate(plan scenarios.Plan) result.Record {
 	return r
 }
 
-// traceText writes a trace hash as every report does.
+// traceText formats a trace hash as the reports do.
 func traceText(hash uint64) string { return fmt.Sprintf("%016x", hash) }
 
-// repeat runs a plan again. When it does not go as before, the record becomes
-// a harness error: whatever else it says cannot be repeated either.
+// repeat reruns a plan to check determinism. If the trace differs, the record becomes a
+// harness error, because its verdict cannot be reproduced.
 func repeat(plan scenarios.Plan, first sim.Result, r *result.Record) {
 	r.Repeated = true
 	again, err := sim.Run(sim.Options{Plan: plan})
 	if again.TraceHash == first.TraceHash && again.Events == first.Events {
-		return // also when both failed: they did so alike
+		return // deterministic, even if both runs returned an error
 	}
 	r.Outcome, r.Diverged = reports.HarnessError, true
 	r.Error = fmt.Sprintf("two runs of one plan have the traces %s after %d events and %s after %d",
@@ -68,10 +69,10 @@ func repeat(plan scenarios.Plan, first sim.Result, r *result.Record) {
 	r.Error += ": it is not deterministic; " + firstDifference(plan)
 }
 
-// firstDifference finds where two runs of a plan begin to differ, in words.
+// firstDifference describes the first event at which two runs of a plan diverge.
 func firstDifference(plan scenarios.Plan) string {
-	// What is not deterministic may go alike for once, and differ elsewhere in
-	// each of the four runs that a search needs.
+	// Search several times: nondeterministic runs may agree by chance, or diverge at a
+	// different event in each of the four runs of a search.
 	const searches = 5
 	words := "the difference did not come again"
 	for range searches {
@@ -88,8 +89,8 @@ func firstDifference(plan scenarios.Plan) string {
 	return words
 }
 
-// judged is the record of a verdict.
-func judged(v checker.Verdict, run reports.Run, w *watch) result.Record {
+// newRecord builds a run's record from its verdict and measurements.
+func newRecord(v checker.Verdict, run reports.Run, w *runMetrics) result.Record {
 	r := result.Record{
 		Outcome: run.Outcome(v), Judged: true, Error: run.HarnessError,
 		Recovery: w.recovery, Acks: w.acks, Latency: w.latency(),
@@ -121,7 +122,7 @@ func judged(v checker.Verdict, run reports.Run, w *watch) result.Record {
 	return r
 }
 
-// missing lists why a run is inconclusive, a clause for each property and claim.
+// missing returns the reasons why a run is inconclusive, one clause per property or claim.
 func missing(v checker.Verdict, run reports.Run) []string {
 	list := v.Missing()
 	if len(list) == 0 {
@@ -130,37 +131,37 @@ func missing(v checker.Verdict, run reports.Run) []string {
 	return list
 }
 
-// watch looks at a history for what the checker does not tell: when it began,
-// how long after its faults the broker took to ack again, and how long sends took
-// that met a fault.
-type watch struct {
+// runMetrics measures values in a history that the checker does not report: the start time,
+// the recovery time after faults, and the latency of sends that overlapped a fault.
+type runMetrics struct {
 	any      bool
 	origin   int64        // time of the first event
-	active   map[int]bool // faults, by Ref
-	waiting  bool         // for an ack, since the last fault ended
+	active   map[int]bool // currently active faults, keyed by Ref
+	waiting  bool         // true from the end of the last active fault until the next ack
 	kind     string
 	since    int64
 	recovery *result.Slowest
 
 	acks int64
-	open map[string]sending // sends without an answer, by id
-	took []int64            // of those that met a fault
+	open map[string]pendingSend // sends awaiting a response, by message ID
+	took []int64                // latencies of acked sends that overlapped a fault, in ns
 }
 
-// sending is a try that waits for its answer.
-type sending struct {
+// pendingSend is a send attempt that is waiting for its response.
+type pendingSend struct {
 	at    int64
-	fault bool // it met one
+	fault bool // whether the attempt overlapped a fault
 }
 
-func (w *watch) observe(e history.Event) {
+func (w *runMetrics) observe(e history.Event) {
 	if !w.any {
 		w.any, w.origin = true, e.T
 	}
 	switch e.Ev {
 	case history.Fault:
 		if e.Edge == history.EdgeEffective {
-			// One on several links has a line for each of them, and ends with a single one.
+			// A fault on several links has one start event per link but only one end event,
+			// so track a set instead of a count.
 			if w.active == nil {
 				w.active = map[int]bool{}
 			}
@@ -176,13 +177,13 @@ func (w *watch) observe(e history.Event) {
 		w.waiting, w.kind, w.since = len(w.active) == 0, e.What, e.T
 	case history.Phase:
 		if e.What == history.PhaseDrain {
-			w.waiting = false // the producers stop
+			w.waiting = false // producers stop in the drain phase, so no ack will follow
 		}
 	case history.Attempt:
 		if w.open == nil {
-			w.open = map[string]sending{}
+			w.open = map[string]pendingSend{}
 		}
-		w.open[e.ID] = sending{at: e.T, fault: len(w.active) > 0}
+		w.open[e.ID] = pendingSend{at: e.T, fault: len(w.active) > 0}
 	case history.Fail:
 		delete(w.open, e.ID)
 	case history.Ack:
@@ -200,9 +201,9 @@ func (w *watch) observe(e history.Event) {
 	}
 }
 
-// latency is what 99 in 100 of the sends that met a fault kept to; 0 when there was
-// none.
-func (w *watch) latency() int64 {
+// latency returns the 99th percentile latency of the sends that overlapped a fault, or 0 if
+// there were none.
+func (w *runMetrics) latency() int64 {
 	if len(w.took) == 0 {
 		return 0
 	}
@@ -210,8 +211,8 @@ func (w *watch) latency() int64 {
 	return w.took[(len(w.took)*99+99)/100-1]
 }
 
-// history observes a saved one.
-func (w *watch) history(dir string) error {
+// observeSaved observes every event of the history saved in dir.
+func (w *runMetrics) observeSaved(dir string) error {
 	events, err := stream.ReadDir(dir)
 	if err != nil {
 		return err

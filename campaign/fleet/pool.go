@@ -13,23 +13,22 @@ import (
 	"pestle/reports"
 )
 
-// taken is what became of a job. The error is for the whole campaign.
-type taken struct {
+// jobResult is the outcome of one job. A non-nil err aborts the whole campaign.
+type jobResult struct {
 	job    job
 	record result.Record
 	err    error
 }
 
-// crew has workers do jobs until there are none left, took wants no more, or
-// the context ends. The jobs are handed out in order; took is called in the
-// order in which they were done.
-func (f *fleet) crew(ctx context.Context, workers int, jobs func(give func(job) bool), took func(job, result.Record) (more bool, err error)) error {
+// runJobs runs jobs on a pool of workers until none are left, the took callback returns
+// false, or ctx is done. Jobs are dispatched in order; took is called in completion order.
+func (f *fleet) runJobs(ctx context.Context, workers int, jobs func(give func(job) bool), took func(job, result.Record) (more bool, err error)) error {
 	if f.recordsOnly {
 		return nil
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	open, done := make(chan job), make(chan taken)
+	open, done := make(chan job), make(chan jobResult)
 	go func() {
 		defer close(open)
 		jobs(func(j job) bool {
@@ -43,17 +42,17 @@ func (f *fleet) crew(ctx context.Context, workers int, jobs func(give func(job) 
 	}()
 	var group sync.WaitGroup
 	for n := range workers {
-		group.Go(func() { f.workThrough(ctx, n+1, open, done) })
+		group.Go(func() { f.driveWorker(ctx, n+1, open, done) })
 	}
 	go func() { group.Wait(); close(done) }()
 	return f.collect(cancel, done, took)
 }
 
-// collect takes what the workers did until they are gone, and has them go with
-// the first error.
-func (f *fleet) collect(cancel context.CancelFunc, done <-chan taken, took func(job, result.Record) (bool, error)) error {
+// collect receives job results until all workers have exited. It cancels the workers on the
+// first error, or when took returns false.
+func (f *fleet) collect(cancel context.CancelFunc, done <-chan jobResult, took func(job, result.Record) (bool, error)) error {
 	var failed error
-	over := false // whatever comes after is no longer wanted
+	over := false // set after cancelling; later results are discarded
 	ticks := time.NewTicker(time.Second)
 	defer ticks.Stop()
 	for {
@@ -81,10 +80,11 @@ func (f *fleet) collect(cancel context.CancelFunc, done <-chan taken, took func(
 	}
 }
 
-// workThrough leads one worker, and its successors when it is lost.
-func (f *fleet) workThrough(ctx context.Context, number int, jobs <-chan job, done chan<- taken) {
-	// Never unlocked: the thread ends with this function, and a worker that
-	// were still there with it.
+// driveWorker sends jobs to one worker process, and replaces the process if it dies or
+// hangs.
+func (f *fleet) driveWorker(ctx context.Context, number int, jobs <-chan job, done chan<- jobResult) {
+	// The thread is never unlocked, so it exits with this goroutine, and the parent-death
+	// signal kills any remaining worker.
 	runtime.LockOSThread()
 	log := filepath.Join(f.setup.Dir, "logs", fmt.Sprintf("worker-%d.log", number))
 	var w *worker
@@ -98,14 +98,14 @@ func (f *fleet) workThrough(ctx context.Context, number int, jobs <-chan job, do
 			var err error
 			if w, err = start(ctx, f.Worker, log, f.setup); err != nil {
 				if ctx.Err() == nil {
-					done <- taken{job: j, err: err}
+					done <- jobResult{job: j, err: err}
 				}
 				return
 			}
 		}
 		began := time.Now()
 		a, err := w.ask(ctx, j, f.bounds[j.Scenario])
-		t := taken{job: j}
+		t := jobResult{job: j}
 		switch {
 		case ctx.Err() != nil:
 			return
