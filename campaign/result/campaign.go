@@ -1,10 +1,9 @@
-// Package result is what a campaign amounts to: the record of each run, the
-// findings in them, what was reached and what was not. It is the content of
-// campaign.json, and of results.ndjson, from which it is computed.
+// Package result summarizes a campaign: the record of each run, the findings, and the
+// coverage reached. It defines results.ndjson, which holds the records, and campaign.json,
+// which is computed from them.
 //
-// It owns the grouping of failures into findings and the two file formats. It
-// never runs anything: the records come from the fleet, and the same records,
-// in any order, give the same campaign.
+// The package groups failures into findings and never runs anything. The records come from
+// package fleet, and the same records in any order give the same summary.
 //
 //	c := result.Summarize(about, records)
 //	for _, f := range c.Findings {
@@ -15,35 +14,35 @@
 //
 // # Findings
 //
-// A run breaks a required property for a cause: the two are a fingerprint, and
-// a run may show several. A lost message is missed in a quiet window, too, and
-// that is no second bug. So the findings are the fewest fingerprints that explain
-// every failing run:
+// A fingerprint is a violated required property together with the cause of the violation. A
+// run may show several: a lost message also fails the check of a quiet window, which is not
+// a second bug. The findings are therefore the fewest fingerprints that explain every
+// failing run:
 //
-//  1. The fingerprint that most runs show is a finding; of equals a safety
-//     property goes before a liveness one, then the one that stands first in the
-//     catalog. Every run that shows it is filed under it.
-//  2. An echo of it is another cause of the same property, or any liveness
-//     property, which in at least half of the runs that show it comes with the
-//     finding's own. Runs that show nothing but echoes are filed under it as well.
-//  3. So on with the runs that are left.
+//   - The fingerprint that most runs show becomes a finding. Ties go to safety before
+//     liveness, then follow catalog order. Every run that shows the fingerprint is assigned
+//     to the finding.
+//   - An echo of the finding is another cause of the same property, or a violation of any
+//     liveness property, that accompanies the finding's fingerprint in at least half of the
+//     runs that show the echo. Runs that show only echoes are assigned to the finding too.
+//   - These steps repeat with the remaining runs.
 //
-// What else the filed runs show is listed with the finding as also seen. One bug
-// that mostly shows its main symptom is one finding; two bugs are two as soon as
-// some run shows the one without the other.
+// Other fingerprints of the assigned runs are listed with the finding as "also seen". A bug
+// that usually shows its main symptom is one finding; two bugs become two findings as soon
+// as a run shows one without the other.
 //
 // # States
 //
-// The state of a run is not seen as a whole; what counts as one abstract state
-// is a kind of fault that took effect in the same run as a named point of the
-// broker was passed 1, 2…3, 4…7, … times. "" stands for no fault at all. The
-// curve tells how many of these were met in the first n runs, by seed: while it
-// rises, more seeds still bring something new.
+// Coverage is measured in abstract states. A state combines a fault kind that took effect
+// in a run ("" for no fault), a named point in the broker's code, and the bucket (1, 2…3,
+// 4…7, …) of the number of times the run passed that point. The coverage curve gives the
+// number of distinct states in the first n runs, ordered by seed. While the curve rises,
+// more seeds still add coverage.
 //
 // # campaign.json
 //
-// One JSON object with the keys of Campaign in its order, times in nanoseconds,
-// lists never null.
+// The file holds one JSON object with the keys of Campaign, in the same order. Durations
+// are in nanoseconds, and lists are never null.
 package result
 
 import (
@@ -55,48 +54,48 @@ import (
 // Schema is the version of campaign.json's format.
 const Schema = 1
 
-// Name is the file's name in a campaign's directory.
+// Name is the name of the summary file in a campaign's directory.
 const Name = "campaign.json"
 
-// Ended says why a campaign ran no further seed.
+// Ended is the reason why a campaign stopped running seeds.
 type Ended string
 
-// Values of an Ended.
+// The reasons why a campaign stops.
 const (
-	EndedDone        Ended = "done"        // every seed asked for has its record
-	EndedBudget      Ended = "budget"      // the time was up
-	EndedFinding     Ended = "finding"     // the first failure was all that was wanted
-	EndedInterrupted Ended = "interrupted" // somebody stopped it
+	EndedDone        Ended = "done"        // every requested seed has been run
+	EndedBudget      Ended = "budget"      // the time budget ran out
+	EndedFinding     Ended = "finding"     // stopped at the first failure, as requested
+	EndedInterrupted Ended = "interrupted" // the campaign was interrupted
 )
 
-// Campaign is campaign.json.
+// Campaign is the summary of a campaign, as stored in campaign.json.
 type Campaign struct {
 	Schema   int             `json:"schema"`
 	Status   reports.Outcome `json:"status"`    // the worst over all runs: fail, harness-error, inconclusive, pass
-	ExitCode int             `json:"exit_code"` // 1, 2, 3 or 0, in that order
+	ExitCode int             `json:"exit_code"` // 1 for fail, 2 for harness-error, 3 for inconclusive, 0 for pass
 	Reason   string          `json:"reason"`    // why the status is not pass; "" for a pass
-	Command  string          `json:"command"`   // the line that goes on with it, or repeats it elsewhere
-	Started  string          `json:"started"`   // UTC, of the last start
-	Newest   string          `json:"newest"`    // UTC: when its newest run ended; "" when none is known
+	Command  string          `json:"command"`   // command that resumes the campaign, or repeats it elsewhere
+	Started  string          `json:"started"`   // when the campaign was last started or resumed, in UTC
+	Newest   string          `json:"newest"`    // when the newest run ended, in UTC; "" if unknown
 	Ended    Ended           `json:"ended"`
 
 	From     uint64   `json:"from"`     // first seed of each scenario
-	Seeds    uint64   `json:"seeds"`    // asked for, of each scenario
-	Settings []string `json:"settings"` // overridden keys of the scenarios, path=value
+	Seeds    uint64   `json:"seeds"`    // number of seeds requested for each scenario
+	Settings []string `json:"settings"` // scenario overrides, each as path=value
 
 	Shard *Shard `json:"shard,omitempty"` // absent unless the campaign was run with --shard
 
-	Runs      Outcomes   `json:"runs"`      // over all scenarios
-	Scenarios []Scenario `json:"scenarios"` // in the order given
+	Runs      Outcomes   `json:"runs"`      // run counts over all scenarios
+	Scenarios []Scenario `json:"scenarios"` // per-scenario results, in command-line order
 
-	FaultSummary reports.FaultSummary `json:"fault_summary"` // over all judged runs
+	FaultSummary reports.FaultSummary `json:"fault_summary"` // fault counts over all runs that have a verdict
 
-	Findings      []Finding `json:"findings"`       // most runs first
-	Inconclusive  []Reason  `json:"inconclusive"`   // most runs first
-	HarnessErrors []Reason  `json:"harness_errors"` // most runs first; divergences among them
+	Findings      []Finding `json:"findings"`       // distinct failures, most frequent first
+	Inconclusive  []Reason  `json:"inconclusive"`   // reasons for inconclusive runs, most frequent first
+	HarnessErrors []Reason  `json:"harness_errors"` // harness errors, including nondeterminism, most frequent first
 
 	Cover        Cover        `json:"cover"`
-	Recoveries   []Recovery   `json:"slowest_recoveries"` // slowest first, one of a run, at most MaxRecoveries
+	Recoveries   []Recovery   `json:"slowest_recoveries"` // slowest first; at most one per run and MaxRecoveries in total
 	NotExercised NotExercised `json:"not_exercised"`
 	Bound        Bound        `json:"bound"`
 	Determinism  Determinism  `json:"determinism"`
@@ -105,29 +104,29 @@ type Campaign struct {
 	Environment reports.Environment `json:"environment"`
 }
 
-// Outcomes counts runs by what they amount to.
+// Outcomes counts runs by outcome.
 type Outcomes struct {
-	Done         int64 `json:"done"` // the sum of the others
+	Done         int64 `json:"done"` // finished runs: the sum of the other fields
 	Passed       int64 `json:"pass"`
 	Failed       int64 `json:"fail"`
 	Inconclusive int64 `json:"inconclusive"`
 	HarnessError int64 `json:"harness_error"`
 }
 
-// Scenario is one scenario of the campaign, over its seeds.
+// Scenario holds the results of one scenario over all its seeds.
 type Scenario struct {
 	Name       string     `json:"name"`
-	File       string     `json:"file"`   // as given
-	World      string     `json:"world"`  // sim or process
+	File       string     `json:"file"`   // scenario file, as named on the command line
+	World      string     `json:"world"`  // where the scenario ran, such as sim or process
 	Target     string     `json:"target"` // kind of the system under test
 	Runs       Outcomes   `json:"runs"`
-	Properties []Property `json:"properties"` // in catalog order
+	Properties []Property `json:"properties"` // verdict counts per property, in catalog order
 
-	// What the runs put the target to, and how fast it was.
-	Acks     int64        `json:"acks"`               // messages that it acknowledged
-	Faults   []FaultCount `json:"faults"`             // by kind
-	Recovery *Recovery    `json:"recovery,omitempty"` // the slowest; absent when none was measured
-	Latency  *Latency     `json:"latency,omitempty"`  // of the slowest run; likewise
+	// The load and faults that the target was exposed to, and its performance.
+	Acks     int64        `json:"acks"`               // messages that the target acknowledged
+	Faults   []FaultCount `json:"faults"`             // fault counts, sorted by kind
+	Recovery *Recovery    `json:"recovery,omitempty"` // slowest recovery of any run; nil if none was measured
+	Latency  *Latency     `json:"latency,omitempty"`  // highest latency of any run; nil if none was measured
 
 	// Unrecorded lists the measurements that the release which ran the scenario did
 	// not record. Their fields above are empty, which does not mean zero.
@@ -140,19 +139,18 @@ const (
 	MeasureLatency = "latency"
 )
 
-// Latency is how long a run's sends took that met a fault and were acked.
+// Latency is one run's latency of acknowledged sends that overlapped a fault.
 type Latency struct {
 	Seed    uint64 `json:"seed"`
-	P99     int64  `json:"p99"` // ns: 99 in 100 took no longer
+	P99     int64  `json:"p99"` // 99th percentile, in ns
 	Command string `json:"command"`
 }
 
-// Property counts the verdicts on one property. Runs that failed of the harness
-// are not among them.
+// Property counts the verdicts on one property, excluding runs with a harness error.
 type Property struct {
 	Slug          string        `json:"slug"`
 	Class         checker.Class `json:"class"`
-	Required      bool          `json:"required"` // its failure is a finding
+	Required      bool          `json:"required"` // whether a violation counts as a finding
 	Passed        int64         `json:"pass"`
 	Failed        int64         `json:"fail"`
 	Inconclusive  int64         `json:"inconclusive"`
@@ -162,22 +160,26 @@ type Property struct {
 // Finding is one distinct failure.
 type Finding struct {
 	Fingerprint string        `json:"fingerprint"` // 8 hex digits, see checker.Cause
-	Property    string        `json:"property"`    // slug
+	Property    string        `json:"property"`    // slug of the violated property
 	Class       checker.Class `json:"class"`
 	Cause       string        `json:"cause"`
-	Code        string        `json:"code,omitempty"` // of the cause; older files lack it
+	Code        string        `json:"code,omitempty"` // identifier of the cause; missing in older files
 
-	Rate     rate.Rate `json:"rate"`      // of runs filed under it, over all judged runs
-	PerWhere []Where   `json:"scenarios"` // where it was met, in the order of the scenarios
-	AlsoSeen []Symptom `json:"also_seen"` // what else these runs show, most runs first
+	Rate     rate.Rate `json:"rate"`      // runs with this finding, out of all runs with a verdict
+	PerWhere []Where   `json:"scenarios"` // rate in each scenario where the finding occurred, in scenario order
+	AlsoSeen []Symptom `json:"also_seen"` // other violations in the same runs, most frequent first
 
-	First    Example `json:"first"`           // lowest seed that shows it, of the first scenario that has it
-	Shortest Example `json:"shortest"`        // fewest events, or least time where events are not counted, of those that show Worst; may be First
-	Story    *Story  `json:"story,omitempty"` // the smallest reproduction known; absent when there is none
+	// First is the run with the lowest seed in the first scenario that has the finding.
+	First Example `json:"first"`
+	// Shortest is the run with the fewest events (outside simulation, the shortest
+	// duration) among those that show the violation returned by Worst. It may equal First.
+	Shortest Example `json:"shortest"`
+	Story    *Story  `json:"story,omitempty"` // minimal reproduction; nil if there is none
 }
 
-// Worst is what the smallest run of the finding has to show, for nothing persuades like
-// it: a loss of data where some run has one, else the finding itself.
+// Worst returns the violation that the finding's minimal reproduction must show. That is
+// data loss, the most convincing symptom, if data loss accompanies the finding; otherwise
+// it is the finding's own violation.
 func (f Finding) Worst() (property, cause string) {
 	worst := f.worst()
 	return worst.property, worst.cause
@@ -192,131 +194,133 @@ func (f Finding) worst() fingerprint {
 	return fingerprint{f.Property, f.Code, f.Cause}
 }
 
-// Where is how often a finding was met in one scenario.
+// Where holds the rate of a finding in one scenario.
 type Where struct {
 	Scenario string    `json:"scenario"`
 	Rate     rate.Rate `json:"rate"`
 }
 
-// Symptom is a fingerprint that runs filed under another one show too.
+// Symptom is an additional violation seen in the runs of a finding.
 type Symptom struct {
 	Property string `json:"property"`
 	Cause    string `json:"cause"`
-	Code     string `json:"code,omitempty"` // of the cause; older files lack it
+	Code     string `json:"code,omitempty"` // identifier of the cause; missing in older files
 	Runs     int64  `json:"runs"`
-	Alone    int64  `json:"alone"`    // of them, without the finding's own
-	Scenario string `json:"scenario"` // of the first such run
-	Seed     uint64 `json:"seed"`     // of the first such run
-	Command  string `json:"command"`  // repeats it
+	Alone    int64  `json:"alone"`    // runs that show this symptom without the finding's own violation
+	Scenario string `json:"scenario"` // scenario of the first run with this symptom
+	Seed     uint64 `json:"seed"`     // seed of the first run with this symptom
+	Command  string `json:"command"`  // command that reproduces the first run with this symptom
 
-	Scenarios []string `json:"scenarios,omitempty"` // of all such runs; older files lack it
+	Scenarios []string `json:"scenarios,omitempty"` // all scenarios with this symptom; missing in older files
 }
 
-// Example is one run of a finding.
+// Example is one run that shows a finding.
 type Example struct {
 	Scenario  string `json:"scenario"`
 	Seed      uint64 `json:"seed"`
 	PlanHash  string `json:"plan_hash"`
-	TraceHash string `json:"trace_hash"` // "" outside sim
-	Events    uint64 `json:"events"`     // and effects, in sim; 0 elsewhere
-	Elapsed   int64  `json:"elapsed"`    // ns, virtual in sim
-	At        int64  `json:"at"`         // ns into the run: when the violation was proven
+	TraceHash string `json:"trace_hash"` // hash of the simulation trace; "" outside simulation
+	Events    uint64 `json:"events"`     // number of simulated events and effects; 0 outside simulation
+	Elapsed   int64  `json:"elapsed"`    // duration of the run in ns; virtual time in simulation
+	At        int64  `json:"at"`         // when the violation was detected, in ns since the run started
 	Detail    string `json:"detail"`     // the violation in one sentence
-	Command   string `json:"command"`    // repeats the run
-	Dir       string `json:"dir"`        // its run directory, relative to the campaign's; "" if none is kept
+	Command   string `json:"command"`    // command that reproduces the run
+	Dir       string `json:"dir"`        // run directory, relative to the campaign directory; "" if not kept
 }
 
-// Story is the smallest run that still fails for the same reason.
+// Story is a finding's minimal reproduction: the smallest known run that fails for the same
+// reason.
 type Story struct {
-	Dir       string `json:"dir"`      // run directory, relative to the campaign's
-	Command   string `json:"command"`  // repeats it
-	Told      string `json:"told"`     // what happens in it and which faults it takes, in two sentences
-	Faults    int    `json:"faults"`   // of the plan
-	Messages  int    `json:"messages"` // that its producers send
+	Dir       string `json:"dir"`      // run directory, relative to the campaign directory
+	Command   string `json:"command"`  // command that reproduces the run
+	Told      string `json:"told"`     // two-sentence description of the failure and the faults it requires
+	Faults    int    `json:"faults"`   // number of faults in the shrunk plan
+	Messages  int    `json:"messages"` // number of messages sent in the shrunk run
 	TraceHash string `json:"trace_hash"`
 
 	Timeline []reports.TimelineEvent `json:"timeline,omitempty"` // the steps that lead to the violation
 
-	WasFaults   int `json:"was_faults"` // before it was shrunk
+	WasFaults   int `json:"was_faults"` // number of faults before shrinking
 	WasMessages int `json:"was_messages"`
 
-	Error string `json:"error,omitempty"` // why it could not be shrunk; the rest is empty then
+	Error string `json:"error,omitempty"` // why shrinking failed; if set, the other fields are empty
 }
 
-// Reason counts runs that ended for one reason, whatever the numbers in it.
+// Reason counts the runs that ended with the same message, ignoring numbers in the message.
 type Reason struct {
-	Reason   string `json:"reason"`  // with N for each number
-	Example  string `json:"example"` // as the first such run says it
+	Reason   string `json:"reason"`  // the message, with each number replaced by N
+	Example  string `json:"example"` // the exact message of the first run with this reason
 	Runs     int64  `json:"runs"`
-	Scenario string `json:"scenario"` // of the first such run
-	Seed     uint64 `json:"seed"`     // of the first such run
-	Command  string `json:"command"`  // repeats the first such run
+	Scenario string `json:"scenario"` // scenario of the first run with this reason
+	Seed     uint64 `json:"seed"`     // seed of the first run with this reason
+	Command  string `json:"command"`  // command that reproduces the first run with this reason
 }
 
-// Cover is what the runs reached of the broker's named points, and how many
-// distinct states they met.
+// Cover is a campaign's coverage: the named points in the broker's code that the runs
+// reached, and the number of distinct states.
 type Cover struct {
-	Points  []Point `json:"points"`  // the declared list; empty where no world can see them
-	Reached int64   `json:"reached"` // points passed at least once
-	Curve   []Step  `json:"curve"`   // of distinct states over runs; see the package comment
+	Points  []Point `json:"points"`  // all declared points; empty if no scenario was simulated
+	Reached int64   `json:"reached"` // number of points reached at least once
+	Curve   []Step  `json:"curve"`   // distinct states by number of runs; see the package comment
 }
 
-// Point is one declared point.
+// Point holds the hit counts of one named point in the broker's code.
 type Point struct {
 	Name  string `json:"name"`
-	When  string `json:"when"`  // one sentence
-	Times int64  `json:"times"` // passed, over all runs
-	Runs  int64  `json:"runs"`  // that passed it
+	When  string `json:"when"`  // one sentence that describes when the broker reaches the point
+	Times int64  `json:"times"` // total hits over all runs
+	Runs  int64  `json:"runs"`  // number of runs that reached the point
 }
 
-// Step is one point of the curve.
+// Step is one point of the coverage curve: the distinct states after a number of runs.
 type Step struct {
 	Runs   int64 `json:"runs"`
 	States int64 `json:"states"`
 }
 
-// MaxRecoveries is how many of the slowest recoveries are told.
+// MaxRecoveries is the maximum length of Campaign.Recoveries.
 const MaxRecoveries = 10
 
-// Recovery is the slowest of one run: how long no send was acked after faults
-// were over and none was active.
+// Recovery is a run's longest time from the end of all active faults to the next
+// acknowledged send.
 type Recovery struct {
 	Scenario string `json:"scenario"`
 	Seed     uint64 `json:"seed"`
-	Kind     string `json:"kind"` // of the fault that ended last
-	Took     int64  `json:"took"` // ns from its end to the next ack
+	Kind     string `json:"kind"` // kind of the fault that ended last
+	Took     int64  `json:"took"` // time from the end of the fault to the next ack, in ns
 	Command  string `json:"command"`
 }
 
-// NotExercised is what no run met, so that its pass says nothing about it.
+// NotExercised lists the faults, claims and code points that no run covered. A passing
+// campaign proves nothing about them.
 type NotExercised struct {
-	FaultKinds []string `json:"fault_kinds"` // of the catalog, possible in these worlds, that never took effect
-	Planned    []string `json:"planned"`     // those of them that some plan had
-	Claims     []string `json:"claims"`      // reachability claims
-	Points     []string `json:"points"`      // named points of the broker
+	FaultKinds []string `json:"fault_kinds"` // fault kinds available in the campaign's worlds that never took effect
+	Planned    []string `json:"planned"`     // the subset of FaultKinds that appeared in a plan
+	Claims     []string `json:"claims"`      // reachability claims ("sometimes" assertions) that no run reached
+	Points     []string `json:"points"`      // named points in the broker's code that no run reached
 }
 
-// Bound is what the absence of failures proves: no failure in n runs bounds
-// the rate below 3/n, at 95 % confidence.
+// Bound is an upper bound on the failure rate: n runs without a failure put the rate below
+// 3/n, at 95 % confidence.
 type Bound struct {
-	Runs       int64  `json:"runs"`        // n: runs that passed; 0 where some failed
-	PerMillion int64  `json:"per_million"` // 3/n, rounded up; 0 without a bound
-	Text       string `json:"text"`        // the same for people
+	Runs       int64  `json:"runs"`        // n, the number of passing runs; 0 if any run failed
+	PerMillion int64  `json:"per_million"` // 3/n in parts per million, rounded up; 0 if there is no bound
+	Text       string `json:"text"`        // the bound as a sentence
 }
 
-// Determinism is how many simulated runs were repeated to compare their traces.
+// Determinism counts the simulated runs that were repeated to compare their traces.
 type Determinism struct {
-	Repeated int64 `json:"repeated"` // every failing run, and 5 % of the passing ones
-	Diverged int64 `json:"diverged"` // each is a harness error
+	Repeated int64 `json:"repeated"` // runs executed twice: all failing runs and 5 % of the others
+	Diverged int64 `json:"diverged"` // repeats with a different trace; each is a harness error
 }
 
-// Throughput is how fast the seeds went, over the last start of the campaign.
+// Throughput measures the campaign's speed since it was last started or resumed.
 type Throughput struct {
 	Workers   int   `json:"workers"`
-	Runs      int64 `json:"runs"`            // done since the last start
-	Elapsed   int64 `json:"elapsed"`         // ns since the last start, without the stories of findings
-	PerMinute int64 `json:"runs_per_minute"` //
-	Events    int64 `json:"events"`          // events and effects of all runs, in sim
-	Simulated int64 `json:"simulated"`       // virtual ns of all runs, in sim
-	Worked    int64 `json:"worked"`          // ns that workers spent on all runs
+	Runs      int64 `json:"runs"`    // runs finished since the last start
+	Elapsed   int64 `json:"elapsed"` // ns since the last start, excluding saving and shrinking failed runs
+	PerMinute int64 `json:"runs_per_minute"`
+	Events    int64 `json:"events"`    // total events and effects of all simulated runs
+	Simulated int64 `json:"simulated"` // total virtual time of all simulated runs, in ns
+	Worked    int64 `json:"worked"`    // ns that workers spent on all runs
 }

@@ -6,15 +6,15 @@ import (
 	"pestle/faults"
 )
 
-// state is one abstract state that a run was in; see the package comment.
+// state is one abstract coverage state of a run; see the package comment.
 type state struct {
-	fault string // kind that took effect, or "" for none
+	fault string // fault kind that took effect, or "" for none
 	point string
-	size  int // bits of the number of times the point was passed
+	size  int // bucket of the point's hit count: its bit length
 }
 
-// states calls met with each state of a run.
-func states(r *Record, met func(state)) {
+// forEachState calls the callback for each coverage state of a run.
+func forEachState(r *Record, met func(state)) {
 	any := false
 	for _, f := range r.Faults {
 		if f.Effective == 0 {
@@ -32,7 +32,7 @@ func states(r *Record, met func(state)) {
 	}
 }
 
-// cover sums up what the runs reached. They are in order of their seeds.
+// cover computes the coverage of the records, which must be sorted by seed.
 func cover(records []*Record, simulated bool) Cover {
 	c := Cover{Points: []Point{}, Curve: []Step{}}
 	if !simulated {
@@ -52,10 +52,10 @@ func cover(records []*Record, simulated bool) Cover {
 				c.Points[i].Runs++
 			}
 		}
-		states(r, func(s state) { known[s] = true })
+		forEachState(r, func(s state) { known[s] = true })
 		if n+1 == next || n+1 == len(records) {
 			c.Curve = append(c.Curve, Step{Runs: int64(n + 1), States: int64(len(known))})
-			next = following(next)
+			next = nextCurveStep(next)
 		}
 	}
 	for _, p := range c.Points {
@@ -66,9 +66,9 @@ func cover(records []*Record, simulated bool) Cover {
 	return c
 }
 
-// following is the next number of 1, 2, 5, 10, 20, 50, …: where the curve has a
-// point.
-func following(n int) int {
+// nextCurveStep returns the first number above n in the series 1, 2, 5, 10, 20, 50, …, at
+// which the coverage curve is sampled.
+func nextCurveStep(n int) int {
 	for unit := 1; ; unit *= 10 {
 		for _, step := range []int{1, 2, 5} {
 			if step*unit > n {

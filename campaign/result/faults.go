@@ -38,7 +38,8 @@ func faultKinds(counts []FaultCount) (kinds []reports.FaultKind) {
 	return kinds
 }
 
-// SetFaults records what became of the run's planned faults.
+// SetFaults records how many of the run's planned faults took effect, and why the others
+// did not.
 func (r *Record) SetFaults(s *reports.FaultSummary) {
 	r.Faults, r.MissedFaults = nil, nil
 	for _, k := range s.Kinds {
@@ -59,8 +60,9 @@ func (s Scenario) FaultTotals() *reports.FaultSummary {
 	return &sum
 }
 
-// FaultWarning is a sentence about each scenario in which most planned faults did not
-// take effect, or "". It goes by scenario so that a large one cannot hide a small one.
+// FaultWarning returns a sentence for each scenario in which most planned faults did not
+// take effect, or "". Scenarios are checked separately so that a large one cannot hide a
+// small one.
 func (c Campaign) FaultWarning() (warning string) {
 	for _, s := range c.Scenarios {
 		if w := s.FaultTotals().Warning; w != "" {

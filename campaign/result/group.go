@@ -8,8 +8,8 @@ import (
 	"pestle/reports"
 )
 
-// fingerprint is what the runs of one finding have in common. Its cause is the
-// current sentence, whichever release recorded the run.
+// fingerprint identifies a kind of violation by property and cause. The cause always has
+// its current wording, whichever release recorded the run.
 type fingerprint struct{ property, code, cause string }
 
 func (v Violation) fingerprint() fingerprint {
@@ -19,7 +19,7 @@ func (v Violation) fingerprint() fingerprint {
 	return fingerprint{v.Property, v.Code, v.Cause}
 }
 
-// name is its short form, for file names and tables.
+// name returns the fingerprint's 8 hex digits, for file names and tables.
 func (f fingerprint) name() string {
 	return checker.IdentifyCause(f.property, f.code, f.cause).Fingerprint
 }
@@ -35,7 +35,7 @@ func Fingerprint(property, cause string) string {
 	return checker.HashCause(property, cause)
 }
 
-// fingerprints are those that a run shows.
+// fingerprints returns the distinct fingerprints of a run's violations.
 func fingerprints(r *Record) []fingerprint {
 	var list []fingerprint
 	for _, v := range r.Violations {
@@ -46,36 +46,36 @@ func fingerprints(r *Record) []fingerprint {
 	return list
 }
 
-// Filed is a finding with the runs that are filed under it.
+// Filed is a finding together with the runs assigned to it.
 type Filed struct {
 	Property, Cause string
-	Code            string // of the cause
+	Code            string // identifier of the cause
 	Runs            []*Record
 }
 
-// File files failing runs under the fewest findings that explain them, by the rule of
-// the package comment.
+// File groups failing runs into the fewest findings that explain them, as described in the
+// package comment.
 func File(records []Record) []Filed {
 	var all []*Record
 	for i := range records {
 		all = append(all, &records[i])
 	}
 	var list []Filed
-	for _, g := range filed(all) {
+	for _, g := range groupFailures(all) {
 		list = append(list, Filed{Property: g.property, Cause: g.cause, Code: g.code, Runs: g.runs})
 	}
 	return list
 }
 
-// group is one finding in the making: the failing runs filed under it.
+// group holds the failing runs assigned to one finding.
 type group struct {
 	fingerprint
 	runs []*Record
 }
 
-// filed groups failing runs by the rule of the package comment. The runs stay
-// in their order.
-func filed(records []*Record) []group {
+// groupFailures groups failing runs as described in the package comment, preserving their
+// order.
+func groupFailures(records []*Record) []group {
 	failing := make([]*Record, 0, len(records))
 	for _, r := range records {
 		if r.Outcome == reports.Failed {
@@ -84,12 +84,12 @@ func filed(records []*Record) []group {
 	}
 	var groups []group
 	for left := failing; len(left) > 0; {
-		main := ranked(counted(left))[0]
+		main := ranked(countFingerprints(left))[0]
 		family := append(echoes(main, failing), main)
 		g := group{fingerprint: main}
 		var rest []*Record
 		for _, r := range left {
-			if shows(r, main) || within(r, family) {
+			if shows(r, main) || showsOnly(r, family) {
 				g.runs = append(g.runs, r)
 			} else {
 				rest = append(rest, r)
@@ -100,10 +100,10 @@ func filed(records []*Record) []group {
 	return groups
 }
 
-// echoes are the fingerprints that are no findings beside this one, also in a
-// run that does not show it.
+// echoes returns the fingerprints that usually accompany main and are treated as its side
+// effects, even in runs that do not show main.
 func echoes(main fingerprint, failing []*Record) []fingerprint {
-	total, beside := counted(failing), map[fingerprint]int64{}
+	total, beside := countFingerprints(failing), map[fingerprint]int64{}
 	for _, r := range failing {
 		if shows(r, main) {
 			for _, f := range fingerprints(r) {
@@ -123,13 +123,13 @@ func echoes(main fingerprint, failing []*Record) []fingerprint {
 
 func shows(r *Record, f fingerprint) bool { return slices.Contains(fingerprints(r), f) }
 
-// within tells whether a run shows nothing but these.
-func within(r *Record, family []fingerprint) bool {
+// showsOnly reports whether all of a run's fingerprints are in family.
+func showsOnly(r *Record, family []fingerprint) bool {
 	return !slices.ContainsFunc(fingerprints(r), func(f fingerprint) bool { return !slices.Contains(family, f) })
 }
 
-// counted is how many of the runs show each fingerprint.
-func counted(runs []*Record) map[fingerprint]int64 {
+// countFingerprints returns the number of runs that show each fingerprint.
+func countFingerprints(runs []*Record) map[fingerprint]int64 {
 	counts := map[fingerprint]int64{}
 	for _, r := range runs {
 		for _, f := range fingerprints(r) {
@@ -139,9 +139,8 @@ func counted(runs []*Record) map[fingerprint]int64 {
 	return counts
 }
 
-// ranked lists fingerprints by their counts, the highest first; of equals a
-// safety property before a liveness one, then in the order of
-// checker.Causes, which does not depend on their wording.
+// ranked returns the fingerprints by descending count. Ties go to safety before liveness,
+// then follow the order of checker.Causes, which does not depend on wording.
 func ranked(counts map[fingerprint]int64) []fingerprint {
 	list := make([]fingerprint, 0, len(counts))
 	for f := range counts {
@@ -164,7 +163,8 @@ func ranked(counts map[fingerprint]int64) []fingerprint {
 	return list
 }
 
-// catalogPlaces orders properties: safety first, then as in the catalog.
+// catalogPlaces returns each property's sort rank: safety properties first, then catalog
+// order.
 func catalogPlaces() map[string]int {
 	places := map[string]int{}
 	catalog := checker.Catalog()
@@ -177,10 +177,10 @@ func catalogPlaces() map[string]int {
 	return places
 }
 
-// alsoSeen counts what else the runs of a group show.
+// alsoSeen returns the other violations in the group's runs, with their counts.
 func (g group) alsoSeen() []Symptom {
 	list := []Symptom{}
-	for _, f := range ranked(counted(g.runs)) {
+	for _, f := range ranked(countFingerprints(g.runs)) {
 		if f == g.fingerprint {
 			continue
 		}
@@ -204,21 +204,23 @@ func (g group) alsoSeen() []Symptom {
 	return list
 }
 
-// clear are the runs that show the fingerprint itself.
-func (g group) clear() []*Record { return showing(g.runs, g.fingerprint) }
+// directRuns returns the runs that show the group's own fingerprint, not just its side
+// effects.
+func (g group) directRuns() []*Record { return showing(g.runs, g.fingerprint) }
 
 func showing(runs []*Record, f fingerprint) []*Record {
 	return slices.DeleteFunc(slices.Clone(runs), func(r *Record) bool { return !shows(r, f) })
 }
 
-// shortest is the run that is read fastest.
+// shortest returns the run with the fewest events, breaking ties by duration.
 func shortest(runs []*Record) *Record {
 	return slices.MinFunc(runs, func(a, b *Record) int {
 		return cmp.Or(cmp.Compare(a.Events, b.Events), cmp.Compare(a.Elapsed, b.Elapsed))
 	})
 }
 
-// violation is the group's violation in a run that shows it.
+// violation returns the violation in r that has the group's fingerprint. r must contain
+// one.
 func (g group) violation(r *Record) Violation {
 	i := slices.IndexFunc(r.Violations, func(v Violation) bool { return v.fingerprint() == g.fingerprint })
 	return r.Violations[i]

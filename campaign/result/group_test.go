@@ -12,7 +12,7 @@ import (
 	"pestle/reports"
 )
 
-// Symptoms of the tables below.
+// Symptoms used in the test tables, as property/cause.
 const (
 	loss     = checker.NoDataLoss + "/acked and gone"
 	requeued = checker.NoDataLoss + "/given back and gone"
@@ -20,15 +20,15 @@ const (
 	corrupt  = checker.NoDataCorruption + "/other bytes"
 	late     = checker.ConsumerProgress + "/late"
 	unacked  = checker.ProducerProgress + "/no ack"
-	again    = checker.DeliveryGuarantee + "/again" // safety, though it stands behind
+	again    = checker.DeliveryGuarantee + "/again" // a safety property that comes late in the catalog
 )
 
-// A finding is one bug, whatever else it breaks on its way.
+// One bug yields one finding, even if it violates several properties.
 func TestFindings(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		runs []string // what each shows, each on its own; "" passes
-		want []string // findings: fingerprint runs [+ also seen runs (alone) …]
+		runs []string // symptoms of each run, comma-separated; "" is a passing run
+		want []string // each finding as "fingerprint runs [+ symptom runs (alone) …]"
 	}{
 		{"nothing failed", repeat(3, ""), nil},
 		{"one bug in every run", repeat(500, loss), []string{loss + " 500"}},
@@ -67,7 +67,7 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-// The order in which runs were finished changes nothing.
+// The findings do not depend on the order in which runs finished.
 func TestFindingsDoNotDependOnOrder(t *testing.T) {
 	runs := append(repeat(40, loss), repeat(7, loss+","+late)...)
 	runs = append(runs, repeat(3, unacked)...)
@@ -85,8 +85,7 @@ func TestFindingsDoNotDependOnOrder(t *testing.T) {
 	}
 }
 
-// The first run of a finding is the one of the lowest seed, the shortest the
-// one of the fewest events.
+// A finding's first run has the lowest seed, and its shortest run has the fewest events.
 func TestExamples(t *testing.T) {
 	records := failing([]string{late, loss, loss, late + "," + loss, loss})
 	for i, n := range []uint64{50, 300, 100, 400, 200} {
@@ -101,7 +100,7 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-// What persuades most is the smallest run: one that loses data, where there is one.
+// If any run of a finding loses data, the shortest example is chosen among those runs.
 func TestShortestLosesData(t *testing.T) {
 	records := failing([]string{order, order, order + "," + loss, order + "," + loss, order})
 	for i, n := range []uint64{50, 300, 400, 350, 20} {
@@ -113,7 +112,7 @@ func TestShortestLosesData(t *testing.T) {
 	}
 }
 
-// A rate is over the runs that were judged, of all scenarios and of each.
+// A finding's rate counts only runs with a verdict, both overall and per scenario.
 func TestRates(t *testing.T) {
 	a := about(10)
 	a.Scenarios = append(a.Scenarios, Asked{Name: "other", World: "sim"})
@@ -142,7 +141,7 @@ func findingsOf(records []Record) []Finding {
 	return Summarize(about(uint64(len(records))), records).Findings
 }
 
-// described is the short form of the tables.
+// described formats findings in the short form that the test tables use.
 func described(list []Finding) []string {
 	var out []string
 	for _, f := range list {

@@ -11,48 +11,50 @@ import (
 	"pestle/reports"
 )
 
-// Record is what one run amounts to: one line of results.ndjson.
+// Record is the result of one run, stored as one line of results.ndjson.
 type Record struct {
 	Scenario string          `json:"scenario"`
 	Seed     uint64          `json:"seed"`
 	Outcome  reports.Outcome `json:"outcome"`
-	Missing  []string        `json:"missing,omitempty"` // inconclusive: what was, each a clause
-	Error    string          `json:"error,omitempty"`   // harness-error: what broke
+	Missing  []string        `json:"missing,omitempty"` // for an inconclusive run, one clause per missing piece of evidence
+	Error    string          `json:"error,omitempty"`   // message of the harness error, if any
 	Diverged bool            `json:"diverged,omitempty"`
-	Repeated bool            `json:"repeated,omitempty"` // sim: it was run twice
+	Repeated bool            `json:"repeated,omitempty"` // whether the simulation was run twice to check determinism
 
 	PlanHash  string `json:"plan_hash,omitempty"`
-	TraceHash string `json:"trace_hash,omitempty"` // sim
-	Events    uint64 `json:"events,omitempty"`     // and effects, in sim
-	Elapsed   int64  `json:"elapsed,omitempty"`    // ns, virtual in sim
-	Worked    int64  `json:"worked"`               // ns it took the worker
-	Version   string `json:"version,omitempty"`    // of the system under test, as it says; "" in sim, where it is Pestle's own
-	At        int64  `json:"at,omitempty"`         // when its record was written: UTC, seconds since 1970
+	TraceHash string `json:"trace_hash,omitempty"` // hash of the trace; simulation only
+	Events    uint64 `json:"events,omitempty"`     // number of events and effects; simulation only
+	Elapsed   int64  `json:"elapsed,omitempty"`    // duration of the run in ns; virtual time in simulation
+	Worked    int64  `json:"worked"`               // wall-clock time that the worker spent on the run, in ns
+	Version   string `json:"version,omitempty"`    // version reported by the system under test; "" in simulation
+	At        int64  `json:"at,omitempty"`         // when the record was written, in Unix seconds
 
-	// NotPassed are the properties of another status than pass; it is nil, and
-	// Judged false, when no verdict was reached.
-	Judged     bool                      `json:"judged"`
-	NotPassed  map[string]checker.Status `json:"not_passed,omitempty"`
-	Violations []Violation               `json:"violations,omitempty"` // of required properties: the first of each fingerprint, the earliest first
+	// Judged is true if the run reached a verdict. NotPassed holds the status of each
+	// property that did not pass, and is nil without a verdict.
+	Judged    bool                      `json:"judged"`
+	NotPassed map[string]checker.Status `json:"not_passed,omitempty"`
+	// Violations holds the first violation of each fingerprint, earliest first. Only
+	// required properties are included.
+	Violations []Violation `json:"violations,omitempty"`
 
-	Faults   []FaultCount `json:"faults,omitempty"` // of the plan, by kind
-	Points   []PointCount `json:"points,omitempty"` // that were passed
-	Claims   []string     `json:"claims,omitempty"` // that were reached
+	Faults   []FaultCount `json:"faults,omitempty"` // counts of the planned faults, by kind
+	Points   []PointCount `json:"points,omitempty"` // named points in the broker's code that the run reached
+	Claims   []string     `json:"claims,omitempty"` // reachability claims that the run reached
 	Recovery *Slowest     `json:"recovery,omitempty"`
 	Acks     int64        `json:"acks,omitempty"`    // messages that the target acknowledged
-	Latency  int64        `json:"latency,omitempty"` // ns: of the sends that met a fault and were acked, 99 in 100 took no longer
+	Latency  int64        `json:"latency,omitempty"` // p99 latency of acked sends that overlapped a fault, in ns
 
 	MissedFaults map[faults.Reason]int64 `json:"missed_faults,omitempty"` // planned faults that did not take effect, by reason
 
-	Dir string `json:"dir,omitempty"` // run directory, relative to the campaign's; "" where none is kept
+	Dir string `json:"dir,omitempty"` // run directory, relative to the campaign directory; "" if not kept
 }
 
-// Violation is the first one of a fingerprint in a run.
+// Violation is a run's first violation with a given property and cause.
 type Violation struct {
 	Property string `json:"property"`
 	Cause    string `json:"cause"`
-	Code     string `json:"code,omitempty"` // of the cause; older records lack it
-	At       int64  `json:"at"`             // ns into the run
+	Code     string `json:"code,omitempty"` // identifier of the cause; missing in older records
+	At       int64  `json:"at"`             // time since the run started, in ns
 	Detail   string `json:"detail"`
 }
 
@@ -64,14 +66,14 @@ func (v Violation) Identified() Violation {
 	return v
 }
 
-// FaultCount says what became of a plan's faults of one kind.
+// FaultCount counts the faults of one kind that were planned and that took effect.
 type FaultCount struct {
 	Kind      string `json:"kind"`
 	Planned   int64  `json:"planned"`
 	Effective int64  `json:"effective"`
 }
 
-// PointCount says how often a run passed a point.
+// PointCount counts how often a run reached a named point in the broker's code.
 type PointCount struct {
 	Name  string `json:"name"`
 	Times int64  `json:"times"`
@@ -80,10 +82,10 @@ type PointCount struct {
 // Slowest is the slowest recovery of a run.
 type Slowest struct {
 	Kind string `json:"kind"`
-	Took int64  `json:"took"` // ns
+	Took int64  `json:"took"` // time from the end of the fault to the next ack, in ns
 }
 
-// MaxRecord is the longest line of a record, in bytes.
+// MaxRecord is the maximum size of an encoded record, in bytes.
 const MaxRecord = 1 << 20
 
 // AppendRecord appends r as one line with its newline.

@@ -60,7 +60,7 @@ func TestParseRecordRefuses(t *testing.T) {
 	}
 }
 
-// What is parsed is written as it is parsed again.
+// Any record that parses survives an encode and parse round trip.
 func FuzzParseRecord(f *testing.F) {
 	line, err := AppendRecord(nil, fullRecord())
 	if err != nil {
@@ -76,7 +76,7 @@ func FuzzParseRecord(f *testing.F) {
 		}
 		again, err := AppendRecord(nil, r)
 		if err != nil {
-			return // longer when it is written out
+			return // the re-encoded record exceeds the size limit
 		}
 		back, err := ParseRecord(again)
 		if err != nil {

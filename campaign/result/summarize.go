@@ -15,7 +15,7 @@ import (
 	"pestle/scenarios"
 )
 
-// About is what a campaign is beyond its records.
+// About holds the campaign metadata that Summarize cannot derive from the records.
 type About struct {
 	Command     string
 	Started     string
@@ -23,16 +23,16 @@ type About struct {
 	From, Seeds uint64
 	Settings    []string
 	Scenarios   []Asked
-	Reproduce   func(scenario int, seed uint64) string // the line that repeats a run; scenario is an index of Scenarios
-	Throughput  Throughput                             // its sums over runs are set here
+	Reproduce   func(scenario int, seed uint64) string // returns the command that reproduces a run; scenario indexes Scenarios
+	Throughput  Throughput                             // Summarize fills in the totals over all runs
 	Environment reports.Environment
 }
 
-// Asked is one scenario that was asked for.
+// Asked describes a scenario that the campaign was asked to run.
 type Asked struct {
 	Name, File, World string
 	Target            string   // kind of the system under test
-	Required          []string // slugs that count; empty: all that apply
+	Required          []string // slugs of the required properties; empty means all applicable ones
 }
 
 // Summarize computes the campaign of these records, which may be in any order.
@@ -48,7 +48,8 @@ func Summarize(about About, records []Record) Campaign {
 			s.records = append(s.records, r)
 		}
 	}
-	// By seed, so that a curve over runs has every scenario from its start.
+	// Sort by seed first, so that the coverage curve includes every scenario from its
+	// start.
 	slices.SortFunc(s.records, func(a, b *Record) int {
 		return cmp.Or(cmp.Compare(a.Seed, b.Seed), cmp.Compare(s.index[a.Scenario], s.index[b.Scenario]))
 	})
@@ -85,8 +86,8 @@ func Summarize(about About, records []Record) Campaign {
 
 type summary struct {
 	About
-	index   map[string]int // of a scenario by its name
-	records []*Record      // by seed, then scenario
+	index   map[string]int // position in Scenarios, by scenario name
+	records []*Record      // sorted by seed, then by scenario
 }
 
 func (s *summary) runsIn(world string) bool {
@@ -124,7 +125,7 @@ func (s *summary) recovery(r *Record) *Recovery {
 	return &Recovery{Scenario: r.Scenario, Seed: r.Seed, Kind: r.Recovery.Kind, Took: r.Recovery.Took, Command: s.reproduce(r)}
 }
 
-// newest tells when the newest of the records was written.
+// newest returns the time of the newest record in RFC 3339 format, or "" if unknown.
 func newest(records []*Record) string {
 	at := int64(0)
 	for _, r := range records {
@@ -188,7 +189,7 @@ func (o *Outcomes) add(b Outcomes) {
 	o.HarnessError += b.HarnessError
 }
 
-// judged is how many runs had a verdict.
+// judged returns the number of runs that have a verdict.
 func (o Outcomes) judged() int64 { return o.Done - o.HarnessError }
 
 func (s *summary) findings() []Finding {
@@ -200,9 +201,9 @@ func (s *summary) findings() []Finding {
 		}
 	}
 	list := []Finding{}
-	for _, g := range filed(s.records) {
-		// Of the first scenario the lowest seed: runs are ordered by seed.
-		clear := g.clear()
+	for _, g := range groupFailures(s.records) {
+		// Runs are sorted by seed, so this picks the lowest seed of the first scenario.
+		clear := g.directRuns()
 		first := slices.MinFunc(clear, func(a, b *Record) int {
 			return cmp.Compare(s.index[a.Scenario], s.index[b.Scenario])
 		})
@@ -249,7 +250,8 @@ func (s *summary) example(g group, r *Record) Example {
 	}
 }
 
-// reasons groups texts of runs by their words, whatever the numbers in them.
+// reasons groups the messages that the callback returns for each run, ignoring numbers in
+// them.
 func (s *summary) reasons(of func(*Record) []string) []Reason {
 	list := []Reason{}
 	place := map[string]int{}
@@ -327,7 +329,7 @@ func (s *summary) notExercised(c Cover) NotExercised {
 	return n
 }
 
-// bound is the rule of three.
+// bound estimates an upper bound on the failure rate with the statistical rule of three.
 func bound(runs Outcomes) Bound {
 	switch n := runs.Passed; {
 	case runs.Failed > 0:
@@ -367,8 +369,8 @@ func (d *Determinism) add(r *Record) {
 	}
 }
 
-// status is the worst over the runs. An interrupted campaign can fail but not
-// pass: the runs it still owes might have.
+// status returns the worst outcome of all runs, and the reason. An interrupted campaign can
+// fail but cannot pass, because its remaining runs might have failed.
 func status(c *Campaign) (reports.Outcome, string) {
 	asked := c.Seeds * uint64(len(c.Scenarios))
 	switch runs := c.Runs; {

@@ -14,7 +14,7 @@ import (
 	"pestle/reports"
 )
 
-// about is a campaign of the scenario tiny in sim, with that many seeds from 1.
+// about describes a simulated campaign of the scenario "tiny", with seeds starting at 1.
 func about(seeds uint64) About {
 	a := About{
 		Command: "pestle campaign tiny", Started: "2026-05-04T03:02:01Z", Ended: EndedDone, From: 1, Seeds: seeds,
@@ -24,8 +24,8 @@ func about(seeds uint64) About {
 	return a
 }
 
-// failing makes records of tiny, with seeds from 1: each shows the symptoms
-// that are named, separated by commas, or passes.
+// failing returns one record per string, with seeds starting at 1. Each string lists the
+// run's symptoms, separated by commas; "" is a passing run.
 func failing(runs []string) []Record {
 	var list []Record
 	for i, symptoms := range runs {
@@ -44,8 +44,8 @@ func failing(runs []string) []Record {
 	return list
 }
 
-// Over a campaign a violation counts most, then a broken harness, then a run
-// that proved nothing.
+// A campaign's status is its most severe outcome: failed, then harness error, then
+// inconclusive.
 func TestStatus(t *testing.T) {
 	passed, failed := failing([]string{"", "", ""}), failing([]string{"", loss})
 	broken := Record{Scenario: "tiny", Seed: 8, Outcome: reports.HarnessError, Error: "no disk"}
@@ -74,7 +74,7 @@ func TestStatus(t *testing.T) {
 	}
 }
 
-// What proves nothing is grouped by its words, whatever the numbers in them.
+// Inconclusive runs are grouped by their message, ignoring numbers.
 func TestReasons(t *testing.T) {
 	var records []Record
 	for i, missing := range [][]string{
@@ -98,7 +98,7 @@ func TestReasons(t *testing.T) {
 	}
 }
 
-// Records of other seeds and scenarios are no part of the campaign.
+// Records of seeds and scenarios that were not requested are ignored.
 func TestOnlyWhatWasAskedFor(t *testing.T) {
 	records := failing(repeat(10, loss))
 	records[4].Scenario = "removed"
@@ -109,7 +109,7 @@ func TestOnlyWhatWasAskedFor(t *testing.T) {
 	}
 }
 
-// What a gate asks of a scenario is the sum, or the worst, over its runs.
+// The per-scenario values that a gate checks are sums or worst cases over the runs.
 func TestWhatTheRunsMet(t *testing.T) {
 	records := failing([]string{"", "", ""})
 	for i, faults := range [][]FaultCount{{{Kind: "kill", Planned: 3, Effective: 2}}, {{Kind: "cut", Planned: 1}, {Kind: "kill", Planned: 1, Effective: 1}}, nil} {
@@ -152,7 +152,7 @@ func TestProperties(t *testing.T) {
 	}
 }
 
-// No failure in n runs bounds the rate below 3/n; a failure bounds nothing.
+// n passing runs bound the failure rate below 3/n. There is no bound if any run failed.
 func TestBound(t *testing.T) {
 	for _, c := range []struct {
 		runs  []string
@@ -171,12 +171,13 @@ func TestBound(t *testing.T) {
 	}
 }
 
-// The curve counts kinds of fault with sizes of the points' counts, each once.
+// The coverage curve counts each combination of fault kind, point and hit-count bucket
+// once.
 func TestCover(t *testing.T) {
 	records := failing(repeat(12, ""))
 	for i := range records {
 		records[i].Faults = []FaultCount{{Kind: "kill", Planned: 1, Effective: 1}, {Kind: "reset", Planned: 1}}
-		records[i].Points = []PointCount{{Name: "ack", Times: int64(i + 1)}} // sizes 1, 2 2, 3 3 3 3, 4 …
+		records[i].Points = []PointCount{{Name: "ack", Times: int64(i + 1)}} // hit counts 1, 2, 3, 4, … fall into buckets 1, 2, 2, 3, …
 	}
 	records[2].Faults = nil
 	records[5].Points = append(records[5].Points, PointCount{Name: "delivery", Times: 2})
@@ -199,8 +200,7 @@ func TestCover(t *testing.T) {
 	}
 }
 
-// A fault of the catalog that never took effect is told, also one that was
-// planned.
+// Fault kinds that never took effect are reported, even if they were planned.
 func TestNotExercised(t *testing.T) {
 	records := failing([]string{""})
 	records[0].Faults = []FaultCount{{Kind: "kill", Planned: 2, Effective: 1}, {Kind: "reset", Planned: 1}}
@@ -238,7 +238,7 @@ func TestRecoveries(t *testing.T) {
 	}
 }
 
-// The summary says what a person does next.
+// The summary includes the commands that the user needs next.
 func TestSummary(t *testing.T) {
 	a := about(300)
 	a.Ended = EndedBudget

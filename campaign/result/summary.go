@@ -10,14 +10,14 @@ import (
 	"pestle/reports/page"
 )
 
-// SummaryLines bounds how many findings, reasons and names of one list the
-// summary prints; campaign.json has all.
+// SummaryLines limits how many findings, reasons or names Summary prints per list.
+// campaign.json has the full lists.
 const SummaryLines = 10
 
-// Summary prints the end of a campaign for a terminal: the outcome, runs ×
-// properties, the findings with the commands that repeat them, and what was not
-// tested. dir is the campaign's directory. Colours are used only when color is
-// true, and say nothing the words do not.
+// Summary prints a campaign's results for a terminal: the outcome, verdict counts per
+// property, the findings with commands that reproduce them, and the coverage gaps. dir is
+// the campaign's directory. If color is true the outcome is coloured; colour carries no
+// extra information.
 func Summary(w io.Writer, dir string, c Campaign, color bool) error {
 	var b strings.Builder
 	headline(&b, c, color)
@@ -65,7 +65,7 @@ func headline(b *strings.Builder, c Campaign, color bool) {
 	b.WriteString(c.FaultSummary.Text())
 }
 
-// table prints what came of one scenario, property by property.
+// table prints one scenario's verdict counts, one row per property.
 func table(b *strings.Builder, s Scenario) {
 	fmt.Fprintf(b, "\n%s in %s: %s, %s pass, %s fail, %s inconclusive", page.Printable(s.Name), s.World, page.Counted(s.Runs.Done, "run"),
 		page.Number(s.Runs.Passed), page.Number(s.Runs.Failed), page.Number(s.Runs.Inconclusive))
@@ -173,7 +173,7 @@ func coverage(b *strings.Builder, c Campaign) {
 	}
 }
 
-// names prints a list on the rest of the line, as far as people read it.
+// names finishes the current line with up to SummaryLines names from list.
 func names(b *strings.Builder, list []string, before string) {
 	if len(list) > 0 {
 		b.WriteString(before + strings.Join(list[:min(len(list), SummaryLines)], ", "))

@@ -10,11 +10,10 @@ import (
 	"pestle/reports/page"
 )
 
-// Line is the campaign as one JSON object on one line, without its newline.
+// Line returns the campaign as one line of JSON, without a trailing newline.
 func (c Campaign) Line() ([]byte, error) { return document.Line(c) }
 
-// Write writes campaign.json into the campaign's directory. A reader sees the
-// old file or the new one, never a part.
+// Write atomically writes campaign.json into the campaign's directory.
 func Write(dir string, c Campaign) error {
 	data, err := document.Encode(c, "  ")
 	if err != nil {
