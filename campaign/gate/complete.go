@@ -9,10 +9,10 @@ import (
 	"pestle/reports/page"
 )
 
-// complete reports runs that were asked for and are not there: those of an
-// interrupted campaign, and those of a shard that is missing or stopped early. Any of
-// them might have failed. Controls are exempt, because one failing run is all they need.
-func (g *judge) complete() {
+// checkComplete reports missing runs, any of which might have failed: those of an
+// interrupted campaign, and those of a shard that is absent or stopped early. Controls are
+// exempt, because they need only one failing run.
+func (g *evaluator) checkComplete() {
 	for i, s := range g.counted {
 		c := s.in
 		stopped := c.Ended == result.EndedInterrupted || c.Shard != nil && c.Runs.Done < c.Planned()
@@ -31,7 +31,7 @@ func (g *judge) complete() {
 
 // allShards reports the seeds of a shard's whole range that no campaign has. As in
 // a merge, runs of another binary or another scenario file do not fill a gap.
-func (g *judge) allShards(s part) {
+func (g *evaluator) allShards(s part) {
 	var have []result.Range
 	unfit := ""
 	for _, o := range g.counted {
@@ -60,7 +60,7 @@ func (p part) sameAs(o part) bool {
 
 // unrecorded reports a requirement that cannot be checked because an older release
 // did not record the measurement, and returns whether it did so.
-func (g *judge) unrecorded(rule, measure string, t Target, of []part) bool {
+func (g *evaluator) unrecorded(rule, measure string, t Target, of []part) bool {
 	i := slices.IndexFunc(of, func(s part) bool { return slices.Contains(s.Unrecorded, measure) })
 	if i >= 0 {
 		g.note(rule, reports.Inconclusive, t.At, t.Kind+" "+measure, "run the campaign again in a new directory, or remove "+measure+" from the policy",

@@ -33,31 +33,33 @@ func Read(dir string) (Campaign, error) {
 // Schema is the version of a decision's JSON, which docs/gate.schema.json describes.
 const Schema = 1
 
-// Decision is what the gate says.
+// Decision is the gate's verdict on a release.
 type Decision struct {
 	Schema    int             `json:"schema"`
-	Status    reports.Outcome `json:"status"`    // pass: green; fail: red; harness-error; inconclusive: not enough evidence
-	ExitCode  int             `json:"exit_code"` // 0, 1, 2, 3
-	Reason    string          `json:"reason"`    // the first thing that is not in order; for a pass what was looked at
-	Policy    string          `json:"policy"`    // its file
-	Day       string          `json:"day"`       // on which it was decided: exceptions end
+	Status    reports.Outcome `json:"status"`    // pass (green), fail (red), harness-error, or inconclusive (not enough evidence)
+	ExitCode  int             `json:"exit_code"` // 0 for pass, 1 for fail, 2 for harness-error, 3 for inconclusive
+	Reason    string          `json:"reason"`    // the most severe failed check; for a pass, the number of checks
+	Policy    string          `json:"policy"`    // path of the policy file
+	Day       string          `json:"day"`       // date of the decision, against which exceptions expire
 	Campaigns []Judged        `json:"campaigns"`
-	Results   []Result        `json:"results"` // what is not in order first
+	Results   []Result        `json:"results"` // all checks, most severe first
 }
 
-// Judged is one campaign that was looked at.
+// Judged summarizes one campaign that the gate evaluated.
 type Judged struct {
 	Dir    string `json:"dir"`
 	Runs   int64  `json:"runs"`
-	Newest string `json:"newest"` // UTC: when its newest run ended; "" when that is not known
-	Pestle string `json:"pestle"` // version
+	Newest string `json:"newest"` // when the newest run ended, in UTC; "" if unknown
+	Pestle string `json:"pestle"` // version of Pestle that ran the campaign
 
-	FaultsPlanned    int64  `json:"faults_planned"`
-	FaultsTookEffect int64  `json:"faults_took_effect"`
-	Warning          string `json:"warning,omitempty"` // most planned faults of a scenario did not take effect, or another binary ran it
+	FaultsPlanned    int64 `json:"faults_planned"`
+	FaultsTookEffect int64 `json:"faults_took_effect"`
+	// Warning is set if most planned faults of a scenario did not take effect, or if the
+	// campaigns were run by different binaries.
+	Warning string `json:"warning,omitempty"`
 }
 
-func (g *judge) newJudged(c *Campaign) Judged {
+func (g *evaluator) newJudged(c *Campaign) Judged {
 	j := Judged{Dir: c.Dir, Runs: c.Runs.Done, Newest: c.Newest, Pestle: c.Environment.Pestle}
 	j.Warning = strings.TrimSpace(c.FaultWarning() + " " + g.warnings[c])
 	for _, s := range c.Scenarios {
@@ -68,18 +70,18 @@ func (g *judge) newJudged(c *Campaign) Judged {
 	return j
 }
 
-// Result is what came of one rule for one thing.
+// Result is the outcome of one check: one rule applied to one subject.
 type Result struct {
 	Rule    string          `json:"rule"` // name of a Rule
 	Status  reports.Outcome `json:"status"`
-	Subject string          `json:"subject"` // what it is about, the same in each decision: kafka no-data-loss
-	Text    string          `json:"text"`    // what was found, in one sentence
-	Next    string          `json:"next"`    // what to do about it: a command or an edit; "" for nothing
-	At      string          `json:"at"`      // file:line:column of the policy; "" when it has no place there
-	File    string          `json:"file"`    // scenario that a finding was met in; else ""
+	Subject string          `json:"subject"` // the item checked, such as "kafka no-data-loss"; stable across decisions
+	Text    string          `json:"text"`    // one sentence that describes the outcome
+	Next    string          `json:"next"`    // suggested command or edit; "" if no action is needed
+	At      string          `json:"at"`      // position in the policy as file:line:column; "" if none applies
+	File    string          `json:"file"`    // for a finding, the scenario file in which it occurred; otherwise ""
 }
 
-// withNext returns what was found and, on a second line, what to do about it.
+// withNext returns the result's text and, on a second line, the suggested action.
 func (r Result) withNext() string {
 	text := r.Subject + ": " + r.Text
 	if r.Next != "" {
@@ -88,25 +90,26 @@ func (r Result) withNext() string {
 	return text
 }
 
-// Decide holds campaigns to a policy on a day, of which only the date counts.
+// Decide evaluates campaigns against a policy as of the given day. The time of day is
+// ignored.
 func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
 	y, m, d := day.Date()
-	g := &judge{Policy: p, campaigns: campaigns, met: map[int]rate.Rate{}, metIn: map[int][]part{}, warnings: map[*Campaign]string{}, day: time.Date(y, m, d, 0, 0, 0, 0, time.UTC)}
+	g := &evaluator{Policy: p, campaigns: campaigns, met: map[int]rate.Rate{}, metIn: map[int][]part{}, warnings: map[*Campaign]string{}, day: time.Date(y, m, d, 0, 0, 0, 0, time.UTC)}
 	decision := Decision{Schema: Schema, Policy: p.File, Day: g.day.Format(time.DateOnly), Campaigns: []Judged{}}
 	for _, c := range campaigns {
-		g.fresh(c)
+		g.checkFresh(c)
 	}
-	g.sort()
+	g.classifyScenarios()
 	for i := range campaigns {
 		decision.Campaigns = append(decision.Campaigns, g.newJudged(&campaigns[i]))
 	}
-	g.complete()
-	g.controls()
-	g.targets()
-	g.findings()
-	g.exceptions()
+	g.checkComplete()
+	g.checkControls()
+	g.checkTargets()
+	g.checkFindings()
+	g.checkExceptions()
 	slices.SortStableFunc(g.results, func(a, b Result) int { return cmp.Compare(rank(a.Status), rank(b.Status)) })
-	worst := g.results[0] // a policy has a target, which has a result
+	worst := g.results[0] // never empty: every policy has a target, and every target yields a result
 	decision.Results, decision.Status, decision.ExitCode = g.results, worst.Status, worst.Status.ExitCode()
 	decision.Reason = worst.Subject + ": " + worst.Text
 	if worst.Status == reports.Passed {
@@ -115,21 +118,21 @@ func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
 	return decision
 }
 
-// rank orders outcomes by what counts over several: a violation, then a broken
-// harness, then too little evidence.
+// rank returns an outcome's sort position, most severe first: failed, harness error,
+// inconclusive, passed.
 func rank(o reports.Outcome) int {
 	return slices.Index([]reports.Outcome{reports.Failed, reports.HarnessError, reports.Inconclusive, reports.Passed}, o)
 }
 
-// judge gathers results.
-type judge struct {
+// evaluator applies a policy's rules to campaigns and collects the results.
+type evaluator struct {
 	Policy
 	campaigns []Campaign
 	day       time.Time
-	counted   []part            // scenarios that are no control
-	unsafe    []part            // those that are
-	met       map[int]rate.Rate // exceptions whose finding was met, by index
-	metIn     map[int][]part    // where it was met
+	counted   []part            // scenarios that are not controls
+	unsafe    []part            // scenarios that ran as controls, which must fail
+	met       map[int]rate.Rate // observed rate of each allowed finding, by index in Allowed
+	metIn     map[int][]part    // scenarios in which each allowed finding occurred, by index in Allowed
 	warnings  map[*Campaign]string
 	results   []Result
 }
@@ -140,23 +143,25 @@ type part struct {
 	*result.Scenario
 }
 
-// judged is how many of its runs had a verdict.
+// judged returns the number of the scenario's runs that have a verdict.
 func (p part) judged() int64 { return p.Runs.Done - p.Runs.HarnessError }
 
-func (g *judge) note(rule string, status reports.Outcome, at, subject, next, format string, args ...any) {
+func (g *evaluator) note(rule string, status reports.Outcome, at, subject, next, format string, args ...any) {
 	g.results = append(g.results, Result{Rule: rule, Status: status, Subject: subject, Text: fmt.Sprintf(format, args...), Next: next, At: at})
 }
 
-// hold notes a rule that holds, or else what it says.
-func (g *judge) hold(holds bool, rule string, otherwise reports.Outcome, at, subject, next, format string, args ...any) {
+// check records a pass if holds is true. Otherwise it records the given status with the
+// suggested next step.
+func (g *evaluator) check(holds bool, rule string, otherwise reports.Outcome, at, subject, next, format string, args ...any) {
 	if holds {
 		otherwise, next = reports.Passed, ""
 	}
 	g.note(rule, otherwise, at, subject, next, format, args...)
 }
 
-// fresh finds campaigns that nothing was run for: yesterday's green is none.
-func (g *judge) fresh(c Campaign) {
+// checkFresh fails a campaign that has no runs, or whose newest run is older than the
+// policy allows.
+func (g *evaluator) checkFresh(c Campaign) {
 	next := c.Command
 	newest, err := time.Parse(time.RFC3339, c.Newest)
 	age := int(g.day.Sub(newest.Truncate(24*time.Hour)).Hours() / 24)
@@ -166,7 +171,7 @@ func (g *judge) fresh(c Campaign) {
 	case err != nil:
 		g.note(ruleNewRun, reports.Failed, "", c.Dir, next, "it does not record when its runs were: run it again, in a new directory")
 	default:
-		g.hold(age <= g.MaxAge, ruleNewRun, reports.Failed, "", c.Dir, "move the directory away, or the campaign only resumes; then run: "+next,
+		g.check(age <= g.MaxAge, ruleNewRun, reports.Failed, "", c.Dir, "move the directory away, or the campaign only resumes; then run: "+next,
 			"its newest run is of %s, %s", newest.Format(time.DateOnly), ago(age))
 	}
 }
@@ -181,18 +186,19 @@ func ago(days int) string {
 	return fmt.Sprintf("%d days ago", days)
 }
 
-// sort tells controls from what counts.
-func (g *judge) sort() {
+// classifyScenarios separates controls from ordinary scenarios, and checks the latter for
+// duplicate seeds and mixed builds.
+func (g *evaluator) classifyScenarios() {
 	for i := range g.campaigns {
 		c := &g.campaigns[i]
 		before := len(g.counted)
 		for j := range c.Scenarios {
 			s := part{c, &c.Scenarios[j]}
-			if slices.ContainsFunc(g.Controls, func(k Control) bool { return k.is(s) }) {
+			if slices.ContainsFunc(g.Controls, func(k Control) bool { return k.matches(s) }) {
 				g.unsafe = append(g.unsafe, s)
 				continue
 			}
-			g.twice(s)
+			g.checkDuplicateSeeds(s)
 			g.counted = append(g.counted, s)
 		}
 		if before < len(g.counted) {
@@ -201,14 +207,14 @@ func (g *judge) sort() {
 	}
 }
 
-// is tells whether a scenario was run as this control.
-func (k Control) is(s part) bool {
+// matches reports whether a scenario was run as this control.
+func (k Control) matches(s part) bool {
 	return k.Scenario == s.Name && (slices.Equal(s.in.Settings, k.Settings()) || strings.Join(s.in.Settings, "\n") == k.Set)
 }
 
-// twice finds runs that are in two campaigns: a campaign that is named twice, and
-// simulated ones, which go the second time as the first.
-func (g *judge) twice(s part) {
+// checkDuplicateSeeds fails if runs would be counted twice: the same campaign was given
+// twice, or two simulated campaigns share seeds and thus have identical runs.
+func (g *evaluator) checkDuplicateSeeds(s part) {
 	for _, o := range g.counted {
 		same := o.sameAs(s) &&
 			(s.World == scenarios.WorldSim || o.in.Started == s.in.Started)

@@ -1,10 +1,9 @@
-// Package gate decides whether a release may go out: a policy file over the
-// campaigns that were run for it.
+// Package gate decides whether a release may ship, by evaluating its campaigns against a
+// policy file.
 //
-// It owns the policy's keys, the rules and their names, and the forms that a
-// decision is told in: for people, as JSON, JUnit, SARIF and Markdown. It runs
-// nothing, and Decide reads neither files nor clocks: the same policy, campaigns and
-// day give the same decision.
+// The package defines the policy's keys, the rules, and the output formats of a decision:
+// text, JSON, JUnit, SARIF and Markdown. It runs no tests. Decide reads neither files nor
+// clocks, so the same policy, campaigns and day give the same decision.
 //
 //	policy, err := gate.Load("gate.yaml")
 //	if err != nil {
@@ -14,6 +13,6 @@
 //	decision := gate.Decide(policy, []gate.Campaign{campaign}, time.Now())
 //	os.Exit(decision.ExitCode)
 //
-// Silence is never green: a rule that nothing was evaluated for, a campaign without
-// a new run, and an exception that nobody needs are red.
+// Missing evidence never passes. The gate fails on a rule with no runs to evaluate, on a
+// campaign without a recent run, and on an exception that is no longer needed.
 package gate

@@ -46,12 +46,13 @@ const (
 
 var today = time.Date(2026, 12, 17, 23, 59, 0, 0, time.UTC)
 
-// allowing is the policy with an exception for the loss.
+// allowing returns the test policy plus an exception for the data loss finding.
 func allowing(until string, oneIn int) string {
 	return policy + fmt.Sprintf(exception, result.Fingerprint(checker.NoDataLoss, lost), until, oneIn)
 }
 
-// swarm is a campaign of 100 seeds against pestle in which all is well.
+// swarm returns a passing campaign of 100 seeds against Pestle's broker, with the changes
+// applied.
 func swarm(change ...func(*Campaign)) Campaign {
 	c := Campaign{Dir: "night", Campaign: result.Campaign{
 		Command: "pestle campaign swarm --seeds 100 --out night", From: 1, Seeds: 100, Newest: "2026-12-17T03:00:00Z", Settings: []string{},
@@ -76,7 +77,7 @@ func swarm(change ...func(*Campaign)) Campaign {
 	return c
 }
 
-// loses lets so many runs lose messages.
+// loses returns a change that makes k runs of a campaign lose messages.
 func loses(k int64) func(*Campaign) {
 	return func(c *Campaign) {
 		s := &c.Scenarios[0]
@@ -94,7 +95,8 @@ func broken(c *Campaign) {
 	c.HarnessErrors = []result.Reason{{Scenario: "swarm", Example: "no disk", Command: "pestle run swarm --seed 7"}}
 }
 
-// processes makes it a campaign of real processes that began at that time.
+// processes returns a change that sets a campaign's world to "process" and sets its start
+// time.
 func processes(started string) func(*Campaign) {
 	return func(c *Campaign) { c.Scenarios[0].World, c.Started = "process", started }
 }
@@ -105,7 +107,7 @@ func properties(list ...result.Property) func(*Campaign) {
 	return func(c *Campaign) { c.Scenarios[0].Properties = list }
 }
 
-// TestDecide: what the gate says of each situation, and how it ends.
+// TestDecide checks the gate's exit code and first result in each situation.
 func TestDecide(t *testing.T) {
 	with := func(line string) string { return policy + "    " + line + "\n" }
 	whole := func(change ...func(*Campaign)) []Campaign { return []Campaign{swarm(change...)} }
@@ -118,8 +120,8 @@ func TestDecide(t *testing.T) {
 		policy    string
 		campaigns []Campaign
 		code      int
-		rule      string // of the first result
-		text      string // that its subject and text contain
+		rule      string // expected rule of the first result
+		text      string // expected substring of the first result's subject and text
 	}{
 		{"all is well", policy, whole(), 0, "", ""},
 		{"a new finding", policy, whole(loses(3)), 1, "finding", lost + ", in 3 of 100 runs"},
@@ -203,7 +205,7 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-// wellFormed holds a decision's forms to what their readers take.
+// wellFormed checks that each output format of a decision is valid.
 func wellFormed(t *testing.T, d Decision) {
 	t.Helper()
 	var asJSON, asSARIF, asJUnit, summary bytes.Buffer
@@ -243,8 +245,8 @@ func wellFormed(t *testing.T, d Decision) {
 	}
 }
 
-// A promise that is broken beside a known finding is allowed where the policy says so, and
-// in no other scenario of the campaign.
+// An exception for a violation that accompanies a known finding applies only to the
+// scenario that it names.
 func TestAllowedInAnotherScenario(t *testing.T) {
 	two := swarm(loses(3))
 	other := two.Scenarios[0]
@@ -264,7 +266,7 @@ func TestAllowedInAnotherScenario(t *testing.T) {
 	}
 }
 
-// TestPolicyMistakes: each is one line that says where, and what to write.
+// Each policy error is one line with the position and a suggested fix.
 func TestPolicyMistakes(t *testing.T) {
 	for _, c := range []struct{ name, policy, want string }{
 		{"another key", policy + "control: []\n", `gate.yaml:5:1: unknown key "control" in the policy; did you mean "controls"? allowed: max_age_days, targets, controls, allowed`},
@@ -283,7 +285,7 @@ func TestPolicyMistakes(t *testing.T) {
 	}
 }
 
-// The lines to delete are those of the exception.
+// An unneeded exception is reported with the policy lines to delete.
 func TestUnneededException(t *testing.T) {
 	p, err := Parse("gate.yaml", []byte(allowing("fixed", 1)))
 	if err != nil {
@@ -294,7 +296,7 @@ func TestUnneededException(t *testing.T) {
 	}
 }
 
-// TestSameAgain: the same policy, campaigns and day give the same bytes.
+// The same policy, campaigns and day produce identical output.
 func TestSameAgain(t *testing.T) {
 	p, err := Parse("gate.yaml", []byte(policy+control))
 	if err != nil {
@@ -315,10 +317,10 @@ func TestSameAgain(t *testing.T) {
 	}
 }
 
-// update writes what the program says into docs/ci.md.
+// update regenerates the tables in docs/ci.md.
 var update = flag.Bool("update", false, "rewrite the tables of docs/ci.md")
 
-// TestDocumented: docs/ci.md has the keys and rules that there are.
+// docs/ci.md lists the current policy keys and rules.
 func TestDocumented(t *testing.T) {
 	formtest.Same(t, *update, "../../docs/ci.md", func(old []byte) []byte {
 		var rules bytes.Buffer
@@ -330,7 +332,7 @@ func TestDocumented(t *testing.T) {
 		table := Keys()
 		for i, k := range table {
 			if len(k.Choices) > 0 {
-				table[i].Choices = []string{k.Choices[0], "…"} // the pages about them have all
+				table[i].Choices = []string{k.Choices[0], "…"} // other pages list all the choices
 			}
 		}
 		return formtest.Fill(t, formtest.Fill(t, old, "keys", formtest.Tables(table)), "rules", rules.Bytes())
@@ -377,7 +379,7 @@ func TestPipelines(t *testing.T) {
 	}
 }
 
-// TestExample: the policy in the documentation is one.
+// The example policy in the documentation is valid.
 func TestExample(t *testing.T) {
 	if _, err := Load("../../docs/examples/gate.yaml"); err != nil {
 		t.Error(err)

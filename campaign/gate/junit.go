@@ -8,7 +8,7 @@ import (
 	"pestle/reports"
 )
 
-// What JUnit's readers know: a suite of cases, each with a failure, an error or none.
+// The elements of a JUnit XML report. A test case has a failure, an error or neither.
 type (
 	suites struct {
 		XMLName xml.Name `xml:"testsuites"`
@@ -33,8 +33,8 @@ type (
 	}
 )
 
-// JUnit writes a decision as a suite of tests: too little evidence and a broken
-// harness are errors, the rest is a failure.
+// JUnit writes a decision as a JUnit test suite. Inconclusive checks and harness errors
+// become errors; failed checks become failures.
 func JUnit(w io.Writer, d Decision) error {
 	s := suite{Name: "pestle gate " + d.Policy, Tests: len(d.Results)}
 	for _, r := range d.Results {

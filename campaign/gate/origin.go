@@ -8,10 +8,11 @@ import (
 	"pestle/reports"
 )
 
-// origin identifies what a campaign was run with. A field is empty if it is not known.
+// origin identifies the Pestle build and scenario files of a campaign. Unknown fields are
+// empty.
 type origin struct {
-	commit string            // of Pestle
-	binary string            // SHA-256 of Pestle
+	commit string            // Git commit of Pestle
+	binary string            // SHA-256 of the pestle binary
 	texts  map[string]string // SHA-256 of each scenario's file, by the scenario's name
 }
 
@@ -38,8 +39,8 @@ func originOf(c Campaign) origin {
 // differ reports whether two values are both known and not the same.
 func differ(a, b string) bool { return a != "" && b != "" && a != b }
 
-// originDiffers says what another campaign ran the same scenario with, if that was
-// not the same, or returns "".
+// originDiffers describes whether o ran the scenario with a different binary or scenario
+// file than p. It returns "" if both match.
 func (p part) originDiffers(o part) string {
 	switch {
 	case differ(p.in.origin.binary, o.in.origin.binary):
@@ -50,10 +51,10 @@ func (p part) originDiffers(o part) string {
 	return ""
 }
 
-// sameBuild checks that a campaign was run by the same Pestle as the first one that
-// counts: what another build did says nothing about this one. Binaries that differ
-// may still have one source, so that alone is only a warning.
-func (g *judge) sameBuild(c, first *Campaign) {
+// sameBuild checks that a campaign was run by the same version and commit of Pestle as the
+// first non-control campaign, since results do not carry over between builds. Different
+// binaries may come from the same source, so that alone is only a warning.
+func (g *evaluator) sameBuild(c, first *Campaign) {
 	const next = "run both with the program that is to go out"
 	switch {
 	case c.Environment.Pestle != first.Environment.Pestle:

@@ -15,27 +15,27 @@ import (
 // Policy is a policy file. Positions (At) are file:line:column.
 type Policy struct {
 	File    string
-	MaxAge  int // days since the newest run of a campaign, at most
+	MaxAge  int // maximum age of a campaign's newest run, in days
 	Targets []Target
-	// Controls are runs that must fail: a harness that finds nothing in them proves
-	// nothing elsewhere.
+	// Controls are scenarios with a known bug, which must fail. They prove that the harness
+	// can detect violations.
 	Controls []Control
 	Allowed  []Exception
 }
 
-// Target is what is asked of the runs against one kind of system.
+// Target holds the policy's requirements for one kind of system under test.
 type Target struct {
 	At         string
 	Kind       string
 	Properties []string
-	Seeds      int64 // runs in which each property was judged, at least
-	Acks       int64 // messages that the system acknowledged, at least
+	Seeds      int64 // minimum number of runs with a verdict on each property
+	Acks       int64 // minimum number of acknowledged messages, over all runs
 	Faults     []Fault
-	Recovery   int64 // ns, at most, until the first ack after faults; 0: not asked
-	Latency    int64 // ns, at most, for 99 in 100 sends that met a fault; 0: not asked
+	Recovery   int64 // maximum time from the end of faults to the next ack, in ns; 0 means no limit
+	Latency    int64 // maximum p99 latency of sends that overlap a fault, in ns; 0 means no limit
 }
 
-// Fault asks for faults of a kind that took effect.
+// Fault requires that faults of one kind took effect at least Times times.
 type Fault struct {
 	Kind  string
 	Times int64
@@ -45,8 +45,8 @@ type Fault struct {
 type Control struct {
 	At       string
 	Scenario string
-	Set      string // what the campaign had after its first --set; "" for none
-	Property string // that must be violated
+	Set      string // the campaign's arguments after its first --set; "" for none
+	Property string // slug of the property that the control must violate
 }
 
 // Settings returns the control's settings, each as path=value. In Set they are
@@ -55,24 +55,24 @@ func (k Control) Settings() []string {
 	return strings.FieldsFunc(strings.ReplaceAll(k.Set, " --set ", "\n"), func(r rune) bool { return r == '\n' })
 }
 
-// Exception allows a finding for a while.
+// Exception temporarily allows a known finding.
 type Exception struct {
 	At            string
-	Lines         string // where it stands in the file, to be deleted: "lines 12 to 17"
-	Finding       string // fingerprint
+	Lines         string // location in the policy file, such as "lines 12 to 17"
+	Finding       string // fingerprint of the allowed finding
 	Scenario      string
 	Owner, Reason string
-	Until         time.Time // its last day; zero: until the finding is gone
-	OneIn         int64     // the finding is met once in so many runs
+	Until         time.Time // last valid day; zero means until the finding is fixed
+	OneIn         int64     // the finding is expected in one of this many runs
 }
 
-// untilFixed is the end of an exception that has no date.
+// untilFixed is the value of "until" for an exception without an expiry date.
 const untilFixed = "fixed"
 
 // maxPolicy is the largest policy file that is read, in bytes.
 const maxPolicy = 1 << 20
 
-// Keys is the table of a policy's keys.
+// Keys returns the table of all keys that a policy file may contain.
 func Keys() form.Table {
 	const million = 1_000_000
 	var slugs, kinds, systems []string
@@ -111,7 +111,7 @@ func Keys() form.Table {
 	}
 }
 
-// Load reads a policy. A mistake is one error that says where it stands.
+// Load reads a policy file. A validation error includes its position in the file.
 func Load(file string) (Policy, error) {
 	source, err := form.ReadBounded(file, maxPolicy)
 	if err != nil {
@@ -189,7 +189,7 @@ func bindException(v form.Values, at string) (Exception, error) {
 	return e, nil
 }
 
-// lines names the lines of the file that an item occupies.
+// lines returns the line range of a policy entry, such as "lines 12 to 17".
 func lines(v form.Values, at string) string {
 	span := v.Lines(at)
 	if span.Lo == span.Hi {
@@ -198,7 +198,7 @@ func lines(v form.Values, at string) string {
 	return fmt.Sprintf("lines %d to %d", span.Lo, span.Hi)
 }
 
-// line returns the line of a position.
+// line returns the line number of a file:line:column position, or 0.
 func line(where string) int {
 	words := strings.Split(where, ":")
 	if len(words) < 3 {

@@ -14,10 +14,11 @@ import (
 	"pestle/reports/page"
 )
 
-// Rule is a kind of thing that the gate looks at.
+// Rule is the name and description of one kind of check.
 type Rule struct{ Name, About string }
 
-// Names of the rules. They stay: whoever reads SARIF or JUnit knows a result by them.
+// Rule names. They must stay stable, because SARIF and JUnit consumers identify results by
+// them.
 const (
 	ruleFinding   = "finding"
 	ruleControl   = "control"
@@ -37,7 +38,7 @@ const (
 	ruleUnneeded  = "exception-unneeded"
 )
 
-// Rules lists them.
+// Rules returns all rules of the gate.
 func Rules() []Rule {
 	return []Rule{
 		{ruleFinding, "A property is violated, and no exception allows it."},
@@ -59,11 +60,11 @@ func Rules() []Rule {
 	}
 }
 
-// goneBelow is how likely a finding may still be there, in parts per million, to
-// count as gone.
+// goneBelow is the probability, in parts per million, that a finding still exists, at or
+// below which the finding counts as fixed.
 const goneBelow = 50_000
 
-func (g *judge) controls() {
+func (g *evaluator) checkControls() {
 	for _, k := range g.Controls {
 		name := k.Scenario
 		if k.Set != "" {
@@ -71,7 +72,7 @@ func (g *judge) controls() {
 		}
 		judged, caught, next := int64(0), int64(0), ""
 		for _, s := range g.unsafe {
-			if !k.is(s) {
+			if !k.matches(s) {
 				continue
 			}
 			judged += s.judged()
@@ -82,7 +83,7 @@ func (g *judge) controls() {
 			g.note(ruleEvaluated, reports.Failed, k.At, "control "+name, g.controlCommand(k), "it was not run")
 			continue
 		}
-		g.hold(caught > 0, ruleControl, reports.Failed, k.At, "control "+name, "find out why before you trust the rest: "+next,
+		g.check(caught > 0, ruleControl, reports.Failed, k.At, "control "+name, "find out why before you trust the rest: "+next,
 			"%s was found violated in %d of %s", k.Property, caught, page.Counted(judged, "run"))
 	}
 }
@@ -90,7 +91,7 @@ func (g *judge) controls() {
 // controlCommand is the command that runs a control. A policy names the scenario, so
 // its file and world are taken from a campaign that ran the same scenario, if there is
 // one. The result goes next to the other campaigns, where their pattern matches it.
-func (g *judge) controlCommand(k Control) string {
+func (g *evaluator) controlCommand(k Control) string {
 	file, world, folder := k.Scenario, "", "."
 	for _, s := range slices.Concat(g.unsafe, g.counted) {
 		folder = filepath.Dir(filepath.Clean(s.in.Dir))
@@ -109,7 +110,7 @@ func (g *judge) controlCommand(k Control) string {
 	return command + " --until-finding --out " + page.Quoted(filepath.Join(folder, name))
 }
 
-// property returns what a scenario's runs say of a property.
+// property returns the scenario's verdict counts for a property.
 func (p part) property(slug string) result.Property {
 	i := slices.IndexFunc(p.Properties, func(p result.Property) bool { return p.Slug == slug })
 	if i < 0 {
@@ -118,7 +119,7 @@ func (p part) property(slug string) result.Property {
 	return p.Properties[i]
 }
 
-func (g *judge) targets() {
+func (g *evaluator) checkTargets() {
 	for _, t := range g.Targets {
 		var of []part
 		judged := int64(0)
@@ -132,10 +133,10 @@ func (g *judge) targets() {
 			g.note(ruleEvaluated, reports.Failed, t.At, t.Kind, "run a campaign against it, or delete the target", "no run against it was judged")
 			continue
 		}
-		g.hold(judged >= t.Seeds, ruleSeeds, reports.Inconclusive, t.At, t.Kind, "run more seeds",
+		g.check(judged >= t.Seeds, ruleSeeds, reports.Inconclusive, t.At, t.Kind, "run more seeds",
 			"%s judged, at least %s wanted", page.Counted(judged, "run"), page.Number(t.Seeds))
 		for _, slug := range t.Properties {
-			g.property(t, slug, of, min(judged, t.Seeds))
+			g.checkProperty(t, slug, of, min(judged, t.Seeds))
 		}
 		g.exposure(t, of)
 		g.budgets(t, of)
@@ -158,8 +159,9 @@ func (g *judge) targets() {
 	}
 }
 
-// property wants one judged in so many runs. Whether it holds is for the findings.
-func (g *judge) property(t Target, slug string, of []part, wanted int64) {
+// checkProperty requires that at least wanted runs reached a verdict on a property.
+// Violations are reported separately, by checkFindings.
+func (g *evaluator) checkProperty(t Target, slug string, of []part, wanted int64) {
 	subject := t.Kind + " " + slug
 	var sum result.Property
 	why := ""
@@ -186,10 +188,10 @@ func (g *judge) property(t Target, slug string, of []part, wanted int64) {
 	if judged < wanted {
 		text += fmt.Sprintf("; inconclusive in %s%s", page.Number(sum.Inconclusive), why)
 	}
-	g.hold(judged >= wanted, ruleProperty, reports.Inconclusive, t.At, subject, "run more seeds, or a scenario that shows it", "%s", text)
+	g.check(judged >= wanted, ruleProperty, reports.Inconclusive, t.At, subject, "run more seeds, or a scenario that shows it", "%s", text)
 }
 
-func (g *judge) exposure(t Target, of []part) {
+func (g *evaluator) exposure(t Target, of []part) {
 	acks, effective := int64(0), map[string]int64{}
 	for _, s := range of {
 		acks += s.Acks
@@ -198,16 +200,16 @@ func (g *judge) exposure(t Target, of []part) {
 		}
 	}
 	if t.Acks > 0 && (acks >= t.Acks || !g.unrecorded(ruleExposure, result.MeasureAcks, t, of)) {
-		g.hold(acks >= t.Acks, ruleExposure, reports.Inconclusive, t.At, t.Kind+" acks", "run more seeds",
+		g.check(acks >= t.Acks, ruleExposure, reports.Inconclusive, t.At, t.Kind+" acks", "run more seeds",
 			"%s acknowledged, at least %s wanted", page.Counted(acks, "message"), page.Number(t.Acks))
 	}
 	for _, f := range t.Faults {
-		g.hold(effective[f.Kind] >= f.Times, ruleExposure, reports.Inconclusive, t.At, t.Kind+" "+f.Kind, "run more seeds, or a scenario with this fault",
+		g.check(effective[f.Kind] >= f.Times, ruleExposure, reports.Inconclusive, t.At, t.Kind+" "+f.Kind, "run more seeds, or a scenario with this fault",
 			"took effect %s, at least %s wanted", page.Counted(effective[f.Kind], "time"), page.Number(f.Times))
 	}
 }
 
-func (g *judge) budgets(t Target, of []part) {
+func (g *evaluator) budgets(t Target, of []part) {
 	var recovery *result.Recovery
 	var latency *result.Latency
 	for _, s := range of {
@@ -224,7 +226,7 @@ func (g *judge) budgets(t Target, of []part) {
 	case recovery == nil:
 		g.note(ruleEvaluated, reports.Failed, t.At, subject, "run a scenario with faults", unmeasured)
 	default:
-		g.hold(recovery.Took <= t.Recovery, ruleRecovery, reports.Failed, t.At, subject, recovery.Command,
+		g.check(recovery.Took <= t.Recovery, ruleRecovery, reports.Failed, t.At, subject, recovery.Command,
 			"the slowest took %s after a %s, at most %s allowed", page.Span(recovery.Took), recovery.Kind, page.Span(t.Recovery))
 	}
 	switch subject := t.Kind + " latency"; {
@@ -233,13 +235,14 @@ func (g *judge) budgets(t Target, of []part) {
 	case latency == nil:
 		g.note(ruleEvaluated, reports.Failed, t.At, subject, "run a scenario with faults", unmeasured)
 	default:
-		g.hold(latency.P99 <= t.Latency, ruleLatency, reports.Failed, t.At, subject, latency.Command,
+		g.check(latency.P99 <= t.Latency, ruleLatency, reports.Failed, t.At, subject, latency.Command,
 			"99 in 100 sends under faults took up to %s, at most %s allowed", page.Span(latency.P99), page.Span(t.Latency))
 	}
 }
 
-// findings notes each finding that no exception allows, and which are met.
-func (g *judge) findings() {
+// checkFindings fails each finding that no exception allows, and records how often the
+// allowed findings occurred.
+func (g *evaluator) checkFindings() {
 	for i := range g.campaigns {
 		c := &g.campaigns[i]
 		for _, f := range c.Findings {
@@ -248,8 +251,9 @@ func (g *judge) findings() {
 					continue
 				}
 				known := g.finding(c, w.Scenario, checker.CurrentFingerprint(f.Fingerprint), f.Property, f.Cause, w.Rate, example(f, w.Scenario).Command)
-				// What comes with a known finding mostly is its echo, but a promise
-				// broken in another way may be another bug.
+				// Symptoms that accompany an allowed finding are usually its side effects.
+				// A different safety violation may be another bug, so it needs its own
+				// exception.
 				for _, s := range f.AlsoSeen {
 					here := s.Scenario == w.Scenario || slices.Contains(s.Scenarios, w.Scenario)
 					if known && here && safety(s.Property) {
@@ -262,7 +266,7 @@ func (g *judge) findings() {
 	}
 }
 
-// example returns a run that shows a finding, of that scenario if there is one.
+// example returns a run that shows the finding, preferring one from the given scenario.
 func example(f result.Finding, scenario string) result.Example {
 	if f.First.Scenario != scenario && f.Shortest.Scenario == scenario {
 		return f.Shortest
@@ -271,7 +275,7 @@ func example(f result.Finding, scenario string) result.Example {
 }
 
 // partsOf returns the scenario of that name in a campaign, unless it is a control.
-func (g *judge) partsOf(c *Campaign, scenario string) []part {
+func (g *evaluator) partsOf(c *Campaign, scenario string) []part {
 	return slices.DeleteFunc(slices.Clone(g.counted), func(s part) bool { return s.in != c || s.Name != scenario })
 }
 
@@ -281,7 +285,7 @@ func safety(slug string) bool {
 
 // finding records a finding and reports whether an exception allows it. An
 // exception may name it by the fingerprint of any release.
-func (g *judge) finding(c *Campaign, scenario, fingerprint, property, cause string, met rate.Rate, next string) bool {
+func (g *evaluator) finding(c *Campaign, scenario, fingerprint, property, cause string, met rate.Rate, next string) bool {
 	allowed := false
 	for i, e := range g.Allowed {
 		if e.Scenario == scenario && checker.CurrentFingerprint(e.Finding) == fingerprint {
@@ -305,8 +309,9 @@ func (g *judge) finding(c *Campaign, scenario, fingerprint, property, cause stri
 	return false
 }
 
-// exceptions looks at each: whether it may still be there, and has to be.
-func (g *judge) exceptions() {
+// checkExceptions checks that each exception is still needed, has not expired, and is
+// within its allowed rate.
+func (g *evaluator) checkExceptions() {
 	for i, e := range g.Allowed {
 		judged, clean := int64(0), int64(0)
 		met, isMet := g.met[i]
@@ -315,8 +320,9 @@ func (g *judge) exceptions() {
 				continue
 			}
 			judged += s.judged()
-			clean += s.judged() - s.Runs.Inconclusive // those may have missed the finding
-			// The rate includes the shards and other seed ranges that did not meet it.
+			clean += s.judged() - s.Runs.Inconclusive // inconclusive runs may have missed the finding
+			// The rate also counts shards and seed ranges in which the finding did not
+			// occur.
 			if slices.ContainsFunc(g.metIn[i], s.sameAs) && !slices.Contains(g.metIn[i], s) {
 				met = rate.Of(met.K, met.N+s.judged())
 			}

@@ -13,8 +13,8 @@ import (
 	"pestle/reports/page"
 )
 
-// SARIF writes what is not in order for code scanning. A result has the same rule
-// and fingerprint in each decision, so that a scanner knows it again.
+// SARIF writes the checks that did not pass in SARIF format, for code scanning. A result's
+// rule and fingerprint are stable across decisions, so that scanners can track it.
 func SARIF(w io.Writer, d Decision) error {
 	run := sarif.NewRun().WithTool(sarif.NewTool().WithDriver(sarif.NewToolComponent().WithName("Pestle")))
 	for _, r := range Rules() {
@@ -31,7 +31,7 @@ func SARIF(w io.Writer, d Decision) error {
 		}
 		file, from := place(d, r)
 		run.CreateResultForRule(r.Rule).WithLevel(level).WithMessage(sarif.NewTextMessage(r.withNext())).
-			WithPartialFingerprints(map[string]string{"primaryLocationLineHash": r.Identity() + ":1"}). // the one that GitHub goes by
+			WithPartialFingerprints(map[string]string{"primaryLocationLineHash": r.Identity() + ":1"}). // GitHub matches results by this key
 			AddLocation(sarif.NewLocationWithPhysicalLocation(sarif.NewPhysicalLocation().
 				WithArtifactLocation(sarif.NewSimpleArtifactLocation(file)).
 				WithRegion(sarif.NewSimpleRegion(from, from))))
@@ -42,14 +42,15 @@ func SARIF(w io.Writer, d Decision) error {
 	return nil
 }
 
-// Identity names what a result is about: 16 hex digits, the same in each decision.
+// Identity returns 16 hex digits that identify the result's rule and subject. The value is
+// stable across decisions.
 func (r Result) Identity() string {
 	sum := sha256.Sum256([]byte(r.Rule + "\n" + r.Subject))
 	return hex.EncodeToString(sum[:8])
 }
 
-// place is the URI and line that a scanner shows a result at: a scenario that is a
-// file, or the policy.
+// place returns the URI and line at which a scanner shows a result: the scenario file if
+// there is one, otherwise the policy.
 func place(d Decision, r Result) (string, int) {
 	if filepath.Ext(r.File) != "" {
 		return page.Link(r.File), 1

@@ -24,17 +24,18 @@ func JSON(w io.Writer, d Decision) error {
 	return nil
 }
 
-// listed is how many results the summary prints; the files have all of them.
+// listed is the maximum number of results that the summary prints. The report files contain
+// all results.
 const listed = 4
 
-// word is what people call an outcome of the gate.
+// word returns the display label of a gate outcome.
 func word(o reports.Outcome) string {
 	return map[reports.Outcome]string{
 		reports.Passed: "GREEN", reports.Failed: "RED", reports.HarnessError: "HARNESS ERROR", reports.Inconclusive: "NOT ENOUGH EVIDENCE",
 	}[o]
 }
 
-// headline says how it is, and over what.
+// headline returns a one-line summary: how many checks held or failed, over how many runs.
 func headline(d Decision) string {
 	runs, wrong := int64(0), 0
 	for _, c := range d.Campaigns {
@@ -51,7 +52,8 @@ func headline(d Decision) string {
 	return fmt.Sprintf("%d of %d checks of %s do not hold, over %s", wrong, len(d.Results), d.Policy, page.Counted(runs, "run"))
 }
 
-// faultLine says how many planned faults took effect in the campaigns, with their warnings.
+// faultLine returns a line with the number of planned faults that took effect, followed by
+// the campaigns' warnings.
 func faultLine(d Decision) string {
 	var sum reports.FaultSummary
 	var warnings []string
@@ -74,7 +76,7 @@ func Summary(w io.Writer, d Decision) error { return SummaryWithReport(w, d, "")
 func SummaryWithReport(w io.Writer, d Decision, report string) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s  %s\n", word(d.Status), page.Printable(headline(d)))
-	if d.Status == reports.Passed { // a green gate must not hide that little was tested
+	if d.Status == reports.Passed { // show fault coverage, so that a pass cannot hide weak testing
 		fmt.Fprintf(&b, "%s\n", page.Printable(faultLine(d)))
 	}
 	shown, rest := d.Results, "passed"
@@ -102,7 +104,7 @@ func SummaryWithReport(w io.Writer, d Decision, report string) error {
 	return nil
 }
 
-// Markdown writes a decision for the page of a pull request.
+// Markdown writes a decision as Markdown, for display on a pull request.
 func Markdown(w io.Writer, d Decision) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "### Pestle: %s\n\n%s\n\n", strings.ToLower(word(d.Status)), page.MarkdownCell(page.UpperFirst(headline(d)))+".")
