@@ -9,16 +9,16 @@ import (
 	"os"
 	"path/filepath"
 
-	_ "modernc.org/sqlite" // the driver, without C
+	_ "modernc.org/sqlite" // pure-Go SQLite driver
 
 	"pestle/campaign/fleet"
 	"pestle/reports"
 )
 
-// Name is the archive's file, beside the campaigns.
+// Name is the name of the archive's database file, in the folder that holds the campaigns.
 const Name = "history.db"
 
-// schema is the file's format; its number is kept in user_version.
+// schema is the version of the database format, stored in SQLite's user_version.
 const schema = 1
 
 const tables = `
@@ -65,7 +65,7 @@ type Archive struct {
 	db     *sql.DB
 }
 
-// Open opens the archive of a folder, or begins it.
+// Open opens the archive in a folder, creating it if needed.
 func Open(folder string) (*Archive, error) {
 	if info, err := os.Stat(folder); err != nil || !info.IsDir() {
 		return nil, fmt.Errorf("open the history: there is no folder %s; name the one that your campaigns are in", folder)
@@ -74,7 +74,8 @@ func Open(folder string) (*Archive, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the history: %w", err)
 	}
-	// Campaigns that end at the same time wait for each other.
+	// Immediate transactions and a busy timeout serialize campaigns that finish at the same
+	// time.
 	place := url.URL{Scheme: "file", Path: path, RawQuery: "_txlock=immediate&_pragma=busy_timeout(60000)"}
 	db, err := sql.Open("sqlite", place.String())
 	if err != nil {
@@ -91,7 +92,7 @@ func Open(folder string) (*Archive, error) {
 func (a *Archive) Close() error { return a.db.Close() }
 
 func (a *Archive) prepare() error {
-	return a.change(func(tx *sql.Tx) error {
+	return a.inTransaction(func(tx *sql.Tx) error {
 		var is int
 		if err := tx.QueryRow("PRAGMA user_version").Scan(&is); err != nil {
 			return err
@@ -107,8 +108,8 @@ func (a *Archive) prepare() error {
 	})
 }
 
-// change does all or nothing.
-func (a *Archive) change(do func(*sql.Tx) error) error {
+// inTransaction runs do in a transaction, and rolls back if do returns an error.
+func (a *Archive) inTransaction(do func(*sql.Tx) error) error {
 	tx, err := a.db.Begin()
 	if err != nil {
 		return err
@@ -119,11 +120,11 @@ func (a *Archive) change(do func(*sql.Tx) error) error {
 	return tx.Commit()
 }
 
-// Take takes in what the archive does not know yet of a campaign's directory, that of
-// a single run, or all of them that lie in a folder. The error tells which could not
-// be read; the others are in.
+// Take imports new results from folder, which is a campaign directory, a run directory, or
+// the parent of such directories. The error lists the directories that could not be read;
+// all others are imported.
 func (a *Archive) Take(folder string) error {
-	if taken, err := a.take(folder); taken || err != nil {
+	if taken, err := a.importDir(folder); taken || err != nil {
 		return err
 	}
 	entries, err := os.ReadDir(folder)
@@ -133,16 +134,16 @@ func (a *Archive) Take(folder string) error {
 	var wrong []error
 	for _, e := range entries {
 		if e.IsDir() {
-			_, err := a.take(filepath.Join(folder, e.Name()))
+			_, err := a.importDir(filepath.Join(folder, e.Name()))
 			wrong = append(wrong, err)
 		}
 	}
 	return errors.Join(wrong...)
 }
 
-// stampOf identifies the content of a file that was taken in. Earlier releases
-// recorded no settings for replays and shrunk runs; the prefix has single runs that
-// they took in read again.
+// stampOf identifies the version of an imported file by size and modification time. The
+// prefix for verdict files forces a re-import of single runs imported by earlier releases,
+// which recorded no settings for replays and shrunk runs.
 func stampOf(info fs.FileInfo) string {
 	stamp := fmt.Sprint(info.Size(), " ", info.ModTime().UnixNano())
 	if info.Name() == reports.VerdictName {
@@ -151,11 +152,11 @@ func stampOf(info fs.FileInfo) string {
 	return stamp
 }
 
-// take takes one directory in, and tells whether it is a campaign's or a run's.
-func (a *Archive) take(dir string) (bool, error) {
+// importDir imports one directory, and reports whether it holds a campaign or a run.
+func (a *Archive) importDir(dir string) (bool, error) {
 	for _, kind := range []struct {
 		file string
-		read func(dir string) (taken, error)
+		read func(dir string) (importedDir, error)
 	}{{fleet.ResultsName, readCampaign}, {reports.VerdictName, readRun}} {
 		info, err := os.Stat(filepath.Join(dir, kind.file))
 		if errors.Is(err, fs.ErrNotExist) {
@@ -177,7 +178,7 @@ func (a *Archive) take(dir string) (bool, error) {
 			return true, nil
 		}
 		if err == nil {
-			err = a.change(func(tx *sql.Tx) error { return t.write(tx, filepath.Base(dir), stamp) })
+			err = a.inTransaction(func(tx *sql.Tx) error { return t.write(tx, filepath.Base(dir), stamp) })
 		}
 		return true, err
 	}

@@ -16,8 +16,8 @@ import (
 	"pestle/reports"
 )
 
-// history makes runs of a line from a picture: a campaign a word, a run a letter. A
-// dot is clean, x shows the finding x, ! is a failure of the harness.
+// history builds runs from a compact notation with one word per campaign and one character
+// per run: "." is a clean run, "x" shows finding x, and "!" is a harness error.
 func history(picture string) []run {
 	var runs []run
 	for i, campaign := range strings.Fields(picture) {
@@ -38,7 +38,7 @@ func history(picture string) []run {
 	return runs
 }
 
-// TestStates: what became of a finding.
+// TestStates checks the state of a finding after various sequences of runs.
 func TestStates(t *testing.T) {
 	clean := func(n int) string { return strings.Repeat(".", n) }
 	for _, c := range []struct{ name, runs, want string }{
@@ -52,7 +52,7 @@ func TestStates(t *testing.T) {
 		{"a broken harness is no clean run", clean(9) + "x " + clean(35) + "!!!", "x rare 1/10 +35, 1 more"},
 		{"new ones first", "ab..b ..a..c", "c new 1/11 +0; a ongoing 2/8 +3; b rare 2/5 +6"},
 	} {
-		_, findings := judge(history(c.runs), nil)
+		_, findings := trackFindings(history(c.runs), nil)
 		var got []string
 		for _, f := range findings {
 			text := fmt.Sprintf("%s %s %d/%d +%d", f.Fingerprint, f.State, f.Met, f.Of, f.Clean)
@@ -67,7 +67,7 @@ func TestStates(t *testing.T) {
 	}
 }
 
-// The same simulated runs of the same program again prove nothing more.
+// Repeating the same simulations with the same binary adds no evidence.
 func TestRepeatedRunsAreNotClean(t *testing.T) {
 	runs := history("x... .... ....")
 	for i := range runs {
@@ -75,7 +75,7 @@ func TestRepeatedRunsAreNotClean(t *testing.T) {
 			runs[i].same = fmt.Sprint(i % 4)
 		}
 	}
-	_, findings := judge(runs, nil)
+	_, findings := trackFindings(runs, nil)
 	if f := findings[0]; f.Clean != 7 {
 		t.Errorf("%d clean runs, want the 3 of the first campaign and 4 others", f.Clean)
 	}
@@ -83,7 +83,7 @@ func TestRepeatedRunsAreNotClean(t *testing.T) {
 	for i := range runs {
 		runs[i].simulated = false
 	}
-	if _, findings = judge(runs, nil); findings[0].Clean != 11 {
+	if _, findings = trackFindings(runs, nil); findings[0].Clean != 11 {
 		t.Errorf("%d clean runs of real processes, want all 11", findings[0].Clean)
 	}
 }
@@ -106,7 +106,7 @@ func TestDifference(t *testing.T) {
 	}
 }
 
-// writeCampaign writes the records of a campaign of swarm as its directory has them.
+// writeCampaign writes a results.ndjson with the given records of the swarm scenario.
 func writeCampaign(t *testing.T, dir string, at int64, records ...result.Record) {
 	t.Helper()
 	text := []byte(`{"schema":1,"pestle":"1.0","binary":"aa","settings":["a=b"],"scenarios":[{"name":"swarm","world":"sim","text":"bb"}]}` + "\n")
@@ -139,8 +139,8 @@ func opened(t *testing.T, folder string) *Archive {
 	return a
 }
 
-// TestTake: a campaign comes in once, grows, and stays when its directory is gone or
-// used again.
+// A campaign is imported once, is updated as it grows, and stays in the archive after its
+// directory is deleted or reused.
 func TestTake(t *testing.T) {
 	folder := t.TempDir()
 	night := filepath.Join(folder, "night")
@@ -184,7 +184,8 @@ func TestTake(t *testing.T) {
 	expect("a campaign without a run", "swarm --set a=b sim: 3 in 2, newest 1 of night; ongoing no-data-loss lost")
 }
 
-// More runs may show that what looked like one finding is an echo of another.
+// Importing more runs regroups findings, since one finding may turn out to be a side effect
+// of another.
 func TestTakeFilesAgain(t *testing.T) {
 	folder := t.TempDir()
 	both := result.Record{Outcome: reports.Failed, Violations: []result.Violation{{Property: "no-data-corruption", Cause: "torn"}, {Property: "no-data-loss", Cause: "lost"}}}
@@ -205,7 +206,7 @@ func TestTakeFilesAgain(t *testing.T) {
 	}
 }
 
-// What cannot be read is told, and the rest comes in.
+// Unreadable directories are reported, and all others are imported.
 func TestTakeTellsWhatIsBroken(t *testing.T) {
 	folder := t.TempDir()
 	writeCampaign(t, filepath.Join(folder, "b"), 10, result.Record{Outcome: reports.Passed})
@@ -224,8 +225,7 @@ func TestTakeTellsWhatIsBroken(t *testing.T) {
 	}
 }
 
-// TestTakeIsKilled: who is killed while a campaign is taken in loses nothing, since it
-// is taken in again.
+// Killing an import loses nothing, because the campaign is imported again.
 func TestTakeIsKilled(t *testing.T) {
 	testsize.Slow(t)
 	if folder := os.Getenv(folderToTake); folder != "" {
@@ -246,7 +246,7 @@ func TestTakeIsKilled(t *testing.T) {
 	if err := victim.Start(); err != nil {
 		t.Fatal(err)
 	}
-	const tries = 100_000 // of a millisecond and more
+	const tries = 100_000 // each poll takes at least a millisecond
 	for n := 0; !writing(folder); n++ {
 		if n == tries {
 			t.Error("nothing was ever written")
@@ -270,11 +270,12 @@ func TestTakeIsKilled(t *testing.T) {
 	}
 }
 
-// folderToTake tells the test binary to be the one that is killed.
+// folderToTake is the environment variable that makes the test binary import a folder, as
+// the subprocess to be killed.
 const folderToTake = "PESTLE_TEST_FOLDER"
 
-// writing tells whether a campaign is being taken in: SQLite's journal is there until
-// that is done, and the tables are there before it begins.
+// writing reports whether an import is in progress: the tables exist, and so does SQLite's
+// journal file.
 func writing(folder string) bool {
 	file, err := os.Stat(filepath.Join(folder, Name))
 	if err != nil || file.Size() == 0 {

@@ -19,22 +19,22 @@ type Change struct {
 	World    string      `json:"world"`
 	A        Part        `json:"a"`
 	B        Part        `json:"b"`
-	Findings []Different `json:"findings"` // of either
+	Findings []Different `json:"findings"` // findings of either campaign
 }
 
-// Different is how often a finding was met in each.
+// Different compares the rate of one finding in campaigns A and B.
 type Different struct {
 	Fingerprint string    `json:"fingerprint"`
 	Property    string    `json:"property"`
 	Cause       string    `json:"cause"`
-	Code        string    `json:"code,omitempty"` // of the cause
+	Code        string    `json:"code,omitempty"` // identifier of the cause
 	A           rate.Rate `json:"a"`
 	B           rate.Rate `json:"b"`
-	Word        string    `json:"word"` // more, less, or same: no difference that chance would not make
+	Word        string    `json:"word"` // B relative to A: "more", "less", or "same" if not statistically significant
 }
 
-// campaignIn returns the id of the campaign that is in a directory. If the directory
-// is gone, it is the campaign that was last taken in under that name.
+// campaignIn returns the ID of the campaign in dir. If the directory is gone, it returns
+// the campaign most recently imported under that name.
 func (a *Archive) campaignIn(dir string) (id int64, err error) {
 	stamp := ""
 	for _, name := range []string{reports.VerdictName, fleet.ResultsName} {
@@ -66,7 +66,7 @@ func (a *Archive) Compare(first, second string) ([]Change, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read the history: %w", err)
 		}
-		sides[i], err = all(rows, func(l *Line) []any { return []any{&l.Scenario, &l.Settings, &l.World} })
+		sides[i], err = scanAll(rows, func(l *Line) []any { return []any{&l.Scenario, &l.Settings, &l.World} })
 		if err != nil {
 			return nil, err
 		}

@@ -1,15 +1,14 @@
-// Package archive remembers the runs of a folder's campaigns, also when their
-// directories are gone, and tells what became of each finding.
+// Package archive keeps the results of all campaigns in a folder, even after their
+// directories are deleted, and tracks each finding over time.
 //
-// It owns history.db, an SQLite file beside the campaigns, and how findings are told
-// to be new, ongoing, rare or resolved. It never judges a run. What a campaign's
-// directory holds is taken in whenever the archive is asked, so that nothing is lost
-// when a campaign, or the taking in, is killed.
+// The results are stored in history.db, an SQLite file next to the campaigns. The package
+// classifies findings but never checks a run. Campaign directories are imported before each
+// query, so killing a campaign or an import loses nothing.
 //
 //	a, err := archive.Open("campaigns")
 //	if err != nil { … }
 //	defer a.Close()
-//	err = a.Take("campaigns") // what is new there
+//	err = a.Take("campaigns") // import new results
 //	lines, err := a.Lines()
 //	for _, f := range lines[0].Findings {
 //		fmt.Println(f.State, f.Property, f.Cause)
@@ -17,15 +16,15 @@
 //
 // # Findings over time
 //
-// Runs belong together when their scenario, settings and world are the same: a line.
-// In a line a finding is
+// A line is the series of all runs with the same scenario, settings and world. Within a
+// line, a finding has one of these states:
 //
-//	new       met in the newest campaign, and never before
-//	ongoing   met in the newest campaign, and before
-//	rare      not met in the newest campaign, and too few runs were clean since
-//	resolved  so many runs were clean since that the chance of it being present is 5 % or less
+//	new       seen in the newest campaign, and never before
+//	ongoing   seen in the newest campaign, and before
+//	rare      not seen in the newest campaign, but too few clean runs have followed
+//	resolved  enough clean runs have followed that it is at most 5 % likely to remain
 //
-// A run is clean if it was conclusive and the finding's property held in it. A
-// repetition of a simulated run, a copy of a run and a shrunk run add no evidence and
-// are not counted. A replay and a shrunk run belong to the line of their original.
+// A run is clean if it was conclusive and the finding's property held. Repeated
+// simulations, copies of a run and shrunk runs add no evidence and are not counted. A
+// replay or a shrunk run belongs to the line of its original.
 package archive

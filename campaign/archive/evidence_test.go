@@ -11,7 +11,7 @@ import (
 	"pestle/reports"
 )
 
-// summaryOf takes a folder in and returns what pestle history prints.
+// summaryOf imports a folder and returns the output of "pestle history".
 func summaryOf(t *testing.T, folder string) string {
 	t.Helper()
 	a := opened(t, folder)
@@ -74,7 +74,7 @@ func TestCopiedAndShrunkRunsAreNotCounted(t *testing.T) {
 		runs[i].same, runs[i].part.At = runs[i-2].same, runs[i-2].part.At
 	}
 	runs[7].shrunk = true
-	if _, f := judge(runs, nil); f[0].Met != 1 || f[0].Of != 5 {
+	if _, f := trackFindings(runs, nil); f[0].Met != 1 || f[0].Of != 5 {
 		t.Errorf("met in %d of %d runs, want 1 of 5", f[0].Met, f[0].Of)
 	}
 }

@@ -14,10 +14,10 @@ import (
 	"pestle/scenarios"
 )
 
-// State is what became of a finding.
+// State classifies a finding by its history.
 type State string
 
-// Values of a State; the package comment tells them apart.
+// The states of a finding, as defined in the package comment.
 const (
 	New      State = "new"
 	Ongoing  State = "ongoing"
@@ -28,65 +28,65 @@ const (
 // Line is all runs of one scenario with the same settings in the same world.
 type Line struct {
 	Scenario  string    `json:"scenario"`
-	Settings  string    `json:"settings"` // --set path=value …; "" for none
+	Settings  string    `json:"settings"` // scenario overrides as "--set path=value …"; "" for none
 	World     string    `json:"world"`
 	Campaigns int       `json:"campaigns"`
 	Runs      int64     `json:"runs"`
 	Passed    int64     `json:"passed"`
 	Newest    Part      `json:"newest"`
-	Parts     []Part    `json:"parts"`    // of each campaign, oldest first
-	Findings  []Finding `json:"findings"` // new ones first, then as the states stand above
+	Parts     []Part    `json:"parts"`    // one entry per campaign, oldest first
+	Findings  []Finding `json:"findings"` // sorted by state: new, ongoing, rare, resolved
 
 	Repeats  int64 `json:"repeats"`         // runs that repeat or were shrunk from another one, and add no evidence
-	Distinct int64 `json:"distinct_passed"` // passed runs that are no repeats
+	Distinct int64 `json:"distinct_passed"` // passing runs, excluding repeats
 }
 
-// Part is what one campaign says of a line.
+// Part summarizes one campaign's runs within a Line.
 type Part struct {
-	Dir      string `json:"dir"` // name of its directory
-	At       int64  `json:"at"`  // UTC seconds, of its newest run; 0: not known
+	Dir      string `json:"dir"` // base name of the campaign's directory
+	At       int64  `json:"at"`  // time of the newest run, in Unix seconds; 0 if unknown
 	Pestle   string `json:"pestle"`
-	Version  string `json:"version"` // of the system under test; "" where it is Pestle's own
+	Version  string `json:"version"` // version of the system under test; "" for Pestle's own broker
 	Runs     int64  `json:"runs"`
 	Failed   int64  `json:"failed"`
-	Recovery int64  `json:"recovery"` // ns, the slowest; 0: none
-	Latency  int64  `json:"latency"`  // ns under faults, of the slowest run; 0: none
+	Recovery int64  `json:"recovery"` // slowest recovery after faults, in ns; 0 if not measured
+	Latency  int64  `json:"latency"`  // highest p99 latency under faults, in ns; 0 if not measured
 }
 
-// Finding is one over time.
+// Finding is the history of one finding across the campaigns of a Line.
 type Finding struct {
 	Fingerprint string `json:"fingerprint"`
 	Property    string `json:"property"`
 	Cause       string `json:"cause"`
-	Code        string `json:"code,omitempty"` // of the cause
+	Code        string `json:"code,omitempty"` // identifier of the cause
 	State       State  `json:"state"`
 
-	Met   int64 `json:"met"`   // runs that showed it
-	Of    int64 `json:"of"`    // runs until it was last met
-	Clean int64 `json:"clean"` // runs since then that were conclusive and in which its property held
-	Still int64 `json:"still"` // how likely it is still there, in parts per million
-	More  int64 `json:"more"`  // clean runs until it counts as gone; 0: it does
+	Met   int64 `json:"met"`   // number of runs that showed the finding
+	Of    int64 `json:"of"`    // number of runs up to the finding's last occurrence
+	Clean int64 `json:"clean"` // conclusive runs since the last occurrence in which the property held
+	Still int64 `json:"still"` // probability that the finding still exists, in parts per million
+	More  int64 `json:"more"`  // further clean runs needed to count as resolved; 0 if there are enough
 
-	First string `json:"first"` // directory of the campaign that met it first,
-	Last  string `json:"last"`  // and last
+	First string `json:"first"` // directory of the first campaign with this finding
+	Last  string `json:"last"`  // directory of the latest campaign with this finding
 }
 
-// goneBelow is how likely a finding may still be there, in parts per million, to
-// count as gone.
+// goneBelow is the probability, in parts per million, that a finding still exists, at or
+// below which the finding counts as resolved.
 const goneBelow = 50_000
 
-// run is one run of a line.
+// run is one archived run of a Line.
 type run struct {
 	campaign  int64
-	part      Part // of its campaign, without sums
+	part      Part // metadata of the run's campaign; the totals are not set
 	same      string
 	outcome   reports.Outcome
 	recovery  int64
 	latency   int64
-	met       []string // fingerprints
+	met       []string // fingerprints of the run's findings
 	simulated bool
 	shrunk    bool
-	repeat    bool // see markRepeats
+	repeat    bool // the run duplicates an earlier one; see markRepeats
 	notPassed map[string]checker.Status
 }
 
@@ -116,9 +116,10 @@ func (r run) clears(property string) bool {
 	return r.isSample() && r.outcome != reports.Inconclusive && status != checker.Fail && status != checker.Inconclusive
 }
 
-// judge works out what became of the findings of a line, whose runs are in the order
-// of time. causes has the cause of each fingerprint.
-func judge(runs []run, causes map[string]checker.Cause) (parts []Part, findings []Finding) {
+// trackFindings computes the per-campaign totals and the state of each finding from a
+// line's runs, which must be in chronological order. causes maps each fingerprint to its
+// cause.
+func trackFindings(runs []run, causes map[string]checker.Cause) (parts []Part, findings []Finding) {
 	markRepeats(runs)
 	last := runs[len(runs)-1].campaign
 	samples := int64(0)
@@ -176,7 +177,7 @@ func judge(runs []run, causes map[string]checker.Cause) (parts []Part, findings 
 	return parts, findings
 }
 
-// add counts a run of the part's campaign.
+// add returns p with the run added to its totals.
 func (p Part) add(r run) Part {
 	runs, failed := p.Runs+1, p.Failed
 	if r.outcome == reports.Failed {
@@ -208,7 +209,7 @@ func (a *Archive) Lines() ([]Line, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the history: %w", err)
 	}
-	lines, err := all(rows, func(l *Line) []any { return []any{&l.Scenario, &l.Settings, &l.World} })
+	lines, err := scanAll(rows, func(l *Line) []any { return []any{&l.Scenario, &l.Settings, &l.World} })
 	if err != nil {
 		return nil, err
 	}
@@ -228,7 +229,7 @@ func (a *Archive) Lines() ([]Line, error) {
 				}
 			}
 		}
-		l.Parts, l.Findings = judge(runs, causes)
+		l.Parts, l.Findings = trackFindings(runs, causes)
 		l.Newest, l.Campaigns = l.Parts[len(l.Parts)-1], len(l.Parts)
 		for _, r := range runs {
 			l.count(r)
@@ -240,8 +241,8 @@ func (a *Archive) Lines() ([]Line, error) {
 	return lines, nil
 }
 
-// runs reads the runs of a line in the order of time; those of one campaign only,
-// unless campaign is 0.
+// runs reads a line's runs in chronological order. A non-zero campaign ID restricts the
+// result to that campaign.
 func (a *Archive) runs(l Line, campaign int64) ([]run, error) {
 	rows, err := a.db.Query(`SELECT campaign, dir, pestle, version, build || plan, outcome, at, recovery, latency, not_passed,
 			(SELECT coalesce(group_concat(fingerprint), '') FROM met WHERE met.campaign = run.campaign AND met.scenario = run.scenario AND met.seed = run.seed)
@@ -257,7 +258,7 @@ func (a *Archive) runs(l Line, campaign int64) ([]run, error) {
 		run
 		statuses, met string
 	}
-	list, err := all(rows, func(r *row) []any {
+	list, err := scanAll(rows, func(r *row) []any {
 		return []any{&r.campaign, &r.part.Dir, &r.part.Pestle, &r.part.Version, &r.same, &r.outcome, &r.part.At, &r.recovery, &r.latency, &r.statuses, &r.met}
 	})
 	var runs []run
@@ -299,8 +300,9 @@ func (a *Archive) cause(fingerprint string) (checker.Cause, error) {
 	return checker.IdentifyCause(c.Property, "", c.Text), nil
 }
 
-// all reads rows; into gives the places of the columns.
-func all[T any](rows *sql.Rows, into func(*T) []any) ([]T, error) {
+// scanAll scans and closes rows. The into callback returns the scan destinations for one
+// row.
+func scanAll[T any](rows *sql.Rows, into func(*T) []any) ([]T, error) {
 	defer rows.Close()
 	var list []T
 	for rows.Next() {

@@ -11,7 +11,7 @@ import (
 	"pestle/reports/page"
 )
 
-// Summary prints lines for people.
+// Summary prints each Line and its findings as human-readable text.
 func Summary(w io.Writer, lines []Line) error {
 	var b strings.Builder
 	if len(lines) == 0 {
@@ -30,18 +30,19 @@ func Summary(w io.Writer, lines []Line) error {
 			fmt.Fprintf(&b, "  %s\n", l.withoutFindings())
 		}
 		for _, f := range l.Findings {
-			fmt.Fprintf(&b, "  %-8s  %s  %s: %s\n            %s\n", f.State, f.Fingerprint, f.Property, page.Printable(f.Cause), f.words())
+			fmt.Fprintf(&b, "  %-8s  %s  %s: %s\n            %s\n", f.State, f.Fingerprint, f.Property, page.Printable(f.Cause), f.describe())
 		}
 	}
 	return printed(w, b.String())
 }
 
-// withoutFindings says what the runs of a line without a finding prove.
+// withoutFindings describes the evidence of a Line that has no findings: an upper bound on
+// its failure rate.
 func (l Line) withoutFindings() string {
 	if l.Distinct == 0 {
 		return "no finding, but no run passed either, so this proves nothing"
 	}
-	// The failure rate at which so many runs would all pass in 5 % of cases.
+	// Find the failure rate at which all these runs would pass with 5 % probability.
 	bound := 1 - math.Pow(0.05, 1/float64(l.Distinct))
 	return fmt.Sprintf("no finding in %s: the failure rate is at most %s (95 %% confidence)",
 		page.Counted(l.Distinct, "passed run"), page.Share(int64(math.Ceil(bound*rate.Million))))
@@ -54,9 +55,9 @@ func on(at int64) string {
 	return " of " + time.Unix(at, 0).UTC().Format(time.DateOnly)
 }
 
-// words says how often the finding was met and, if the newest campaign did not meet
-// it, how likely it is that it is gone.
-func (f Finding) words() string {
+// describe returns how often the finding occurred and, if it is absent from the newest
+// campaign, the probability that it still exists.
+func (f Finding) describe() string {
 	text := fmt.Sprintf("met in %s of %s", page.Number(f.Met), page.Counted(f.Of, "run"))
 	if f.First != f.Last {
 		text += fmt.Sprintf(", first in %s, last in %s", page.Printable(f.First), page.Printable(f.Last))
@@ -71,7 +72,8 @@ func (f Finding) words() string {
 	return text
 }
 
-// Differences prints changes for people; first and second name the campaigns.
+// Differences prints a comparison of two campaigns, named first and second, as
+// human-readable text.
 func Differences(w io.Writer, first, second string, changes []Change) error {
 	var b strings.Builder
 	for _, c := range changes {

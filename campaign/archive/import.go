@@ -18,20 +18,20 @@ import (
 	"pestle/reports"
 )
 
-// errNotYet means that a campaign has no run that is done.
+// errNotYet means that a campaign has no finished run yet.
 var errNotYet = errors.New("no run is done")
 
-// unknownSettings stands in place of the settings of a replay or a shrunk run of an
-// older release whose original is gone.
+// unknownSettings is the placeholder for the settings of a replay or shrunk run from an
+// older release, when the original run is gone.
 const unknownSettings = "(settings unknown)"
 
-// shrunkSuffix ends the plan column of a run whose plan was shrunk.
+// shrunkSuffix is appended to the plan column of a run whose plan was shrunk.
 const shrunkSuffix = "/shrunk"
 
-// taken is what a directory holds.
-type taken struct {
+// importedDir holds the data read from one campaign or run directory.
+type importedDir struct {
 	mark, pestle, build, settings string
-	world                         map[string]string // by scenario
+	world                         map[string]string // world of each scenario, by scenario name
 	records                       []result.Record
 }
 
@@ -40,17 +40,17 @@ func markOf(x ...any) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-func readCampaign(dir string) (taken, error) {
+func readCampaign(dir string) (importedDir, error) {
 	id, records, err := fleet.Records(dir)
 	if err != nil {
-		return taken{}, err
+		return importedDir{}, err
 	}
 	if len(records) == 0 {
-		return taken{}, errNotYet
+		return importedDir{}, errNotYet
 	}
 	first := records[0]
-	t := taken{
-		// The time that the first run took tells two campaigns of the same seeds apart.
+	t := importedDir{
+		// The first run's timing distinguishes two campaigns with the same seeds.
 		mark:   markOf(identityText(id), first.Scenario, first.Seed, first.At, first.Worked),
 		pestle: id.Pestle, build: id.Binary, settings: asFlags(id.Settings), world: map[string]string{}, records: records,
 	}
@@ -60,8 +60,8 @@ func readCampaign(dir string) (taken, error) {
 	return t, nil
 }
 
-// identityText is the identity of a campaign as its mark includes it. The form is
-// frozen: with another mark, a campaign in an existing file would be counted twice.
+// identityText formats a campaign's identity for hashing into its unique key (mark). The
+// format must not change, or campaigns in existing archives would be counted twice.
 func identityText(id *fleet.Identity) string {
 	var scenarios []string
 	for _, s := range id.Scenarios {
@@ -78,11 +78,11 @@ func asFlags(settings []string) string {
 	return strings.TrimSpace(text)
 }
 
-// readRun reads a run that is no campaign's.
-func readRun(dir string) (taken, error) {
+// readRun reads a standalone run that is not part of a campaign.
+func readRun(dir string) (importedDir, error) {
 	v, err := reports.ReadVerdict(dir)
 	if err != nil {
-		return taken{}, err
+		return importedDir{}, err
 	}
 	r := result.Record{
 		Scenario: v.Scenario, Seed: v.Seed, Outcome: v.Status, PlanHash: v.PlanHash, Version: v.Environment.Target,
@@ -99,7 +99,7 @@ func readRun(dir string) (taken, error) {
 			r.Violations = append(r.Violations, result.Violation{Property: p.Slug, Cause: violation.Cause, Code: violation.Code}.Identified())
 		}
 	}
-	t := taken{
+	t := importedDir{
 		mark: markOf(v.Run, v.Started, v.PlanHash, v.TraceHash), pestle: v.Environment.Pestle, build: cmp.Or(v.Environment.Build, v.Environment.Pestle),
 		world: map[string]string{v.Scenario: v.World}, records: []result.Record{r},
 	}
@@ -117,15 +117,15 @@ func readRun(dir string) (taken, error) {
 	return t, nil
 }
 
-// write puts into the archive what it does not have yet.
-func (t taken) write(tx *sql.Tx, dir, stamp string) error {
+// write inserts or updates the campaign, its runs and its findings.
+func (t importedDir) write(tx *sql.Tx, dir, stamp string) error {
 	var id int64
 	if err := tx.QueryRow(`INSERT INTO campaign (mark, dir, stamp, pestle, build, settings) VALUES (?, ?, ?, ?, ?, ?)
 		ON CONFLICT (mark) DO UPDATE SET dir = excluded.dir, stamp = excluded.stamp, settings = excluded.settings RETURNING id`,
 		t.mark, dir, stamp, t.pestle, t.build, t.settings).Scan(&id); err != nil {
 		return err
 	}
-	run, err := tx.Prepare("INSERT OR REPLACE INTO run VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)") // it ends with the transaction
+	run, err := tx.Prepare("INSERT OR REPLACE INTO run VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)") // closed when the transaction ends
 	if err != nil {
 		return err
 	}
@@ -143,7 +143,7 @@ func (t taken) write(tx *sql.Tx, dir, stamp string) error {
 			return err
 		}
 	}
-	// More runs may be filed otherwise than fewer were.
+	// New runs can change how failures are grouped into findings, so regroup from scratch.
 	if _, err := tx.Exec("DELETE FROM met WHERE campaign = ?", id); err != nil {
 		return err
 	}
