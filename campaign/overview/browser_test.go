@@ -13,10 +13,10 @@ import (
 	"pestle/reports/page/pagetest"
 )
 
-// commas are those that group digits, for people.
+// commas matches a thousands separator.
 var commas = regexp.MustCompile(`([0-9]),([0-9]{3})`)
 
-// plain is a text as a machine would write its numbers.
+// plain removes thousands separators from the numbers in texts.
 func plain(texts []string) []string {
 	for i, text := range texts {
 		for commas.MatchString(text) {
@@ -27,8 +27,8 @@ func plain(texts []string) []string {
 	return texts
 }
 
-// A browser shows campaign.json's numbers, writes nothing to its console and
-// asks for nothing.
+// In a browser, the page shows the numbers from campaign.json, logs nothing to the console
+// and makes no further requests.
 func TestNumbersInABrowser(t *testing.T) {
 	for name, c := range map[string]result.Campaign{"sample": sample(), "clean": clean(), "process world": unseen()} {
 		t.Run(name, func(t *testing.T) {
@@ -103,7 +103,7 @@ func TestNumbersInABrowser(t *testing.T) {
 	}
 }
 
-// has checks that some element of that name reads exactly so, for each text.
+// has checks that each wanted string is the exact text of an element with the given name.
 func has(t *testing.T, seen pagetest.Seen, name string, wanted ...string) {
 	t.Helper()
 	texts := plain(seen.Texts(name))

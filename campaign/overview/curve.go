@@ -11,29 +11,29 @@ import (
 	"pestle/reports/page"
 )
 
-// Size of the curve's own coordinates.
+// Size of the chart in SVG coordinates.
 const (
 	curveWidth  = 1000
 	curveHeight = 1000
 )
 
-// curve is the picture of distinct states over runs. Runs are on a logarithmic
-// scale: the first ten bring as much as the next hundred.
+// curve is the chart of distinct states by number of runs. The run axis is logarithmic,
+// because early runs add most of the coverage.
 type curve struct {
 	Path   string
 	Dots   []dot
 	Ticks  []dot
 	Width  int
 	Height int
-	Top    string // states at the upper line
-	Label  string // the picture in one sentence
-	Rise   string // how much the second half of the runs brought
+	Top    string // label of the top grid line: the total number of states
+	Label  string // one-sentence text alternative for the chart
+	Rise   string // sentence about the coverage added by the second half of the runs
 }
 
-// dot is a place in the picture, in percents of it.
+// dot is a labelled position in the chart, in percent of the chart's size.
 type dot struct{ X, Y, Text string }
 
-// newCurve returns nil when no state was met.
+// newCurve builds the coverage chart. It returns nil if no state was reached.
 func newCurve(steps []result.Step) *curve {
 	if len(steps) == 0 || steps[len(steps)-1].States == 0 {
 		return nil
@@ -58,8 +58,8 @@ func newCurve(steps []result.Step) *curve {
 	return c
 }
 
-// place is where a step stands, from the upper left corner, in parts of the
-// picture.
+// place returns a step's position as fractions of the chart's size, measured from the top
+// left corner.
 func place(s, last result.Step) (x, y float64) {
 	x = 1
 	if last.Runs > 1 {
@@ -77,8 +77,8 @@ func isPowerOfTen(n int64) bool {
 	return n == 1
 }
 
-// rise says what the later runs brought. A curve that still rises asks for more
-// seeds, a flat one for a scenario that does more.
+// rise describes the share of states first reached in the later half of the runs. A rising
+// curve calls for more seeds, a flat one for a richer scenario.
 func rise(steps []result.Step) string {
 	last := steps[len(steps)-1]
 	for i := len(steps) - 1; i >= 0; i-- {

@@ -1,9 +1,8 @@
-// Package overview writes a campaign's page: report.html beside its
-// campaign.json, for a person who comes back in the morning.
+// Package overview writes a campaign's report.html, next to its campaign.json.
 //
-// It owns how a campaign is told to people, findings first. It never counts or
-// groups: every number on the page is one of campaign.json, from package
-// result. The page keeps the rules of package page.
+// The page presents the findings first. This package only formats: every number comes from
+// campaign.json, computed by package result. The page follows the conventions of package
+// page.
 //
 //	c, err := fleet.Run(ctx, options)
 //	if err != nil { … }

@@ -12,11 +12,11 @@ import (
 	"pestle/reports/page"
 )
 
-// Bounds of the page; campaign.json has everything.
+// Limits on the lists in the page. campaign.json has the full lists.
 const (
 	maxFindings = 100
 	maxReasons  = 50
-	maxSymptoms = 10 // other fingerprints told with one finding
+	maxSymptoms = 10 // additional symptoms shown per finding
 )
 
 //go:embed campaign.html.tmpl
@@ -24,8 +24,7 @@ var campaignText string
 
 var campaignPage = page.Parse("campaign", campaignText)
 
-// Write writes report.html into the campaign's directory. A reader sees the old
-// page or the new one, never a part.
+// Write atomically writes report.html into the campaign's directory.
 func Write(dir string, c result.Campaign) error {
 	content, err := render(c)
 	if err != nil {
@@ -34,7 +33,7 @@ func Write(dir string, c result.Campaign) error {
 	return page.Replace(filepath.Join(dir, reports.ReportName), content)
 }
 
-// view is what the page shows.
+// view is the data for the page template.
 type view struct {
 	page.Look
 	result.Campaign
@@ -47,8 +46,8 @@ type view struct {
 	Told                 []finding
 	MoreFindings         int
 	Doubts, Broken       reasons
-	Curve                *curve // nil where no state was met
-	ReachedShare         int64  // parts per million of the points
+	Curve                *curve // nil if no state was reached
+	ReachedShare         int64  // share of the broker's named points reached, in parts per million
 	Facts                []fact
 }
 
@@ -56,26 +55,26 @@ type tile struct{ Number, Name string }
 
 type fact struct{ Name, Text string }
 
-// finding is one finding with what the page says of it in words.
+// finding is a result.Finding with its display text.
 type finding struct {
 	result.Finding
 	Anchor string
 	Rate   string
 	Where  []string // the rate in each scenario; empty when there is only one
 	Also   []result.Symptom
-	More   int // symptoms that are not told
+	More   int // number of symptoms omitted from the page
 	Shrunk string
 	Runs   []example
 }
 
-// example is one run to look at.
+// example is an example run of a finding, with its display text.
 type example struct {
 	result.Example
 	Name string
 	Size string
 }
 
-// reasons are grouped endings of runs.
+// reasons is a page section that lists why runs were inconclusive or had a harness error.
 type reasons struct {
 	Heading string
 	List    []result.Reason
@@ -87,7 +86,7 @@ func render(c result.Campaign) ([]byte, error) {
 	v := view{
 		Look: page.NewLook(), Campaign: c,
 		Outcome: outcome, Word: page.StatusWord(outcome), Glyph: page.Glyph(outcome),
-		Headline: page.Clip(headline(c)), Which: page.Clip(which(c)), Tiles: tiles(c),
+		Headline: page.Clip(headline(c)), Which: page.Clip(seedRange(c)), Tiles: tiles(c),
 		BoundWords:   page.UpperFirst(c.Bound.Text),
 		MoreFindings: max(0, len(c.Findings)-maxFindings),
 		Doubts:       newReasons("Inconclusive, and why", c.Inconclusive),
@@ -104,10 +103,10 @@ func render(c result.Campaign) ([]byte, error) {
 	return page.Render(campaignPage, v)
 }
 
-// asked is how many runs the campaign is to have.
+// asked returns the number of runs requested for the campaign.
 func asked(c result.Campaign) int64 { return int64(c.Seeds) * int64(len(c.Scenarios)) }
 
-// headline is the campaign in one sentence.
+// headline summarizes the campaign in one sentence.
 func headline(c result.Campaign) string {
 	r := c.Runs
 	if r.Done == 0 {
@@ -145,8 +144,8 @@ func endedWords(c result.Campaign) string {
 	return "done"
 }
 
-// which names the seeds.
-func which(c result.Campaign) string {
+// seedRange describes the campaign's range of seeds.
+func seedRange(c result.Campaign) string {
 	switch {
 	case c.Seeds == 0:
 		return "no seed"
@@ -195,7 +194,7 @@ func sizeWords(e result.Example) string {
 	return page.Counted(int64(e.Events), "event") + ", " + page.Span(e.Elapsed)
 }
 
-// shrunkWords is what became of the attempt to find a smaller run.
+// shrunkWords describes the result of shrinking, or returns "" if it was not attempted.
 func shrunkWords(s *result.Story) string {
 	switch {
 	case s == nil:
@@ -250,7 +249,7 @@ func repeatedWords(c result.Campaign) string {
 	return fmt.Sprintf("%s run twice, of which %s went differently", page.Number(c.Determinism.Repeated), page.Number(c.Determinism.Diverged))
 }
 
-// rateWords writes a rate with its interval.
+// rateWords formats a rate with its 95 % confidence interval.
 func rateWords(r rate.Rate) string {
 	return fmt.Sprintf("%s of %s, %s; 95 %% interval %s to %s", page.Number(r.K), page.Counted(r.N, "run"), page.Share(r.Share()), page.Share(r.Low), page.Share(r.High))
 }

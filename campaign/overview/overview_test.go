@@ -27,7 +27,7 @@ func renderPage(t *testing.T, c result.Campaign) []byte {
 	return content
 }
 
-// What the page says, read from top to bottom, is a text that people can judge.
+// TestPageOfACampaign checks the text of the page for a sample campaign.
 func TestPageOfACampaign(t *testing.T) {
 	content := string(renderPage(t, sample()))
 	for _, code := range []string{page.Style, page.Script} {
@@ -67,7 +67,7 @@ func TestPageIsWholeAndAlone(t *testing.T) {
 			pagetest.Alone(t, content, func(link string) bool {
 				return link == "campaign.json" || link == "results.ndjson" ||
 					strings.HasPrefix(link, "./runs/") && strings.HasSuffix(link, "/report.html") ||
-					name == "hostile" && strings.HasPrefix(link, "./") // a file that is not there, at worst
+					name == "hostile" && strings.HasPrefix(link, "./") // at worst a link to a missing local file
 			})
 			const limit = 3 << 20
 			if len(content) > limit {

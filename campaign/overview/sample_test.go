@@ -12,8 +12,8 @@ import (
 
 const second = 1_000_000_000
 
-// sample is a campaign in which everything is there to be told: two findings,
-// doubts, failures of the harness, what was reached and what was not.
+// sample returns a campaign that fills every section of the page: two findings,
+// inconclusive runs, harness errors and coverage.
 func sample() result.Campaign {
 	command := func(scenario string, seed uint64) string {
 		return fmt.Sprintf("pestle run scenarios/%s.yaml --seed %d", scenario, seed)
@@ -87,7 +87,7 @@ func clean() result.Campaign {
 	return c
 }
 
-// unseen is one of the process world, where nobody sees points or events.
+// unseen returns a campaign of real processes, which has no point coverage or event counts.
 func unseen() result.Campaign {
 	c := clean()
 	c.Cover, c.Determinism, c.Throughput.Events = result.Cover{}, result.Determinism{}, 0
@@ -97,7 +97,7 @@ func unseen() result.Campaign {
 
 const hostileText = `producer-1-1</script></title></style><script>alert(1)</script><img src="http://evil.example/x" onerror='a()'>" onload="b() ` + "`${c}` {{.Run}} \x00\x1b[2J\u202e\xff"
 
-// hostile is a campaign in which every text is an attack on the page.
+// hostile returns a campaign in which every string attempts HTML injection.
 func hostile() result.Campaign {
 	c, bad := sample(), hostileText
 	c.Status, c.Reason, c.Command, c.Started, c.Ended, c.Settings = reports.Outcome(bad), bad, bad, bad, result.Ended(bad), []string{bad}
@@ -128,7 +128,7 @@ func hostile() result.Campaign {
 	return c
 }
 
-// huge is one with more of everything than a person reads.
+// huge returns a campaign that exceeds the page's size limits.
 func huge() result.Campaign {
 	c := sample()
 	long := strings.Repeat("é<", 50_000)
