@@ -1,20 +1,20 @@
-// Package site shows a folder's campaigns, runs, findings and trends in a browser,
-// live while a campaign runs.
+// Package site serves a web page with a folder's campaigns, runs, findings and trends. The
+// page updates while a campaign runs.
 //
-// It owns one page, and who may see it. What it tells is what lies in the folder:
-// results.ndjson of the campaigns, verdict.json of the runs, and history.db of package
-// archive. The reports of both are served as they are. It changes nothing but
-// history.db, which takes in what is new.
+// The data comes from the folder: each campaign's results.ndjson, each run's verdict.json,
+// and the history.db of package archive. Existing reports are served unchanged. The only
+// file written is history.db, into which new results are imported.
 //
 //	s, err := site.Open("runs", "")
 //	if err != nil { … }
 //	defer s.Close()
 //	err = http.ListenAndServe("127.0.0.1:8080", s)
 //
-// # Who may see it
+// # Access control
 //
-// Without a token only requests that name this machine's loopback are answered, so
-// that no page from elsewhere can read the folder through a browser. With one, the
-// browser asks for it as a password, whatever the name. Files that are no reports
-// are sent as plain text: logs hold what the system under test has printed.
+// Without a token, only requests whose Host header is a loopback name or address are
+// served, so that other websites cannot read the folder through a browser. With a token,
+// any host is accepted and the token is the HTTP basic authentication password. Files other
+// than reports are sent as plain text, because logs contain output of the system under
+// test.
 package site

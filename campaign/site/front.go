@@ -20,15 +20,16 @@ import (
 	"pestle/reports/page"
 )
 
-// Bounds of the page; the folder and pestle history have everything.
+// Limits on the lists in the page. The folder and "pestle history" have the full data.
 const (
 	maxRuns      = 50
 	maxCampaigns = 50
-	maxFindings  = 20 // of each campaign, and of each line
-	maxParts     = 30 // of a trend, the newest ones
+	maxFindings  = 20 // findings shown per campaign and per trend
+	maxParts     = 30 // most recent campaigns shown in a trend chart
 )
 
-// idle is how long nothing was written to a campaign that counts as interrupted.
+// idle is how long an unfinished campaign may go without a new record before it is shown as
+// interrupted.
 const idle = 5 * time.Minute
 
 //go:embed front.html.tmpl
@@ -36,19 +37,19 @@ var frontText string
 
 var frontPage = page.Parse("front", frontText)
 
-// front is what the page shows.
+// front is the data for the front page template.
 type front struct {
 	page.Look
 	Folder    string
-	Renew     int // seconds until the page is loaded again
+	Renew     int // page refresh interval, in seconds
 	Running   []*campaign
 	Campaigns []*campaign
 	Runs      []run
 	Lines     []line
-	Wrong     []string // what could not be read
+	Wrong     []string // errors from reading the folder
 }
 
-// campaign is one directory with results.ndjson.
+// campaign is the page's entry for one campaign directory.
 type campaign struct {
 	Dir                             string
 	State                           string // running, interrupted or done
@@ -56,20 +57,20 @@ type campaign struct {
 	Scenarios                       string
 	Runs, Passed, Failed, Undecided int64
 	When                            string
-	Findings                        []found
+	Findings                        []campaignFinding
 
 	at time.Time
 }
 
-// found is a finding of one campaign.
-type found struct {
+// campaignFinding is the page's entry for one finding of a campaign.
+type campaignFinding struct {
 	Property, Cause string
 	Runs            int64
 	Detail          string
-	Command         string // repeats the first run that shows it
+	Command         string // command that reproduces the first run with this finding
 }
 
-// run is one directory with verdict.json.
+// run is the page's entry for one standalone run directory.
 type run struct {
 	Dir, Outcome, Word, Scenario, World, Reason, When string
 	Seed                                              uint64
@@ -77,24 +78,24 @@ type run struct {
 	at time.Time
 }
 
-// line is all runs of a scenario, over time.
+// line is the page's entry for a scenario's trend across campaigns.
 type line struct {
 	archive.Line
 	Size     string
-	Bars     []bar // none of a single campaign
-	Findings []overTime
+	Bars     []bar // trend chart; empty if there is only one campaign
+	Findings []trendFinding
 }
 
-// overTime is a finding of a line; Page is the report of the campaign that met it
-// last, "" where that is gone or not written yet.
-type overTime struct {
+// trendFinding is a finding in a scenario's trend. Page links to the report of the latest
+// campaign with the finding, or is "" if that report does not exist.
+type trendFinding struct {
 	archive.Finding
 	Page string
 }
 
-// bar is a campaign in a trend: how many of its runs failed.
+// bar is one campaign's bar in a trend chart. Its height is the share of failed runs.
 type bar struct {
-	X, W, Y, H string // in percent; the failed part
+	X, W, Y, H string // position and size, in percent of the chart
 	Title      string
 }
 
@@ -127,7 +128,7 @@ func (s *Site) front(w http.ResponseWriter) {
 	for _, l := range lines {
 		told := line{Line: l, Bars: bars(l.Parts), Size: page.Counted(l.Runs, "run") + " in " + page.Counted(int64(l.Campaigns), "campaign")}
 		for _, f := range l.Findings[:min(len(l.Findings), maxFindings)] {
-			one := overTime{Finding: f}
+			one := trendFinding{Finding: f}
 			if _, err := os.Stat(filepath.Join(s.folder, f.Last, reports.ReportName)); err == nil {
 				one.Page = f.Last + "/" + reports.ReportName
 			}
@@ -141,7 +142,7 @@ func (s *Site) front(w http.ResponseWriter) {
 		return
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	_, _ = w.Write(content) // who has gone away misses nothing
+	_, _ = w.Write(content) // a write error only means that the client disconnected
 }
 
 func (v *front) wrong(err error) {
@@ -150,7 +151,8 @@ func (v *front) wrong(err error) {
 	}
 }
 
-// campaign reads a campaign as far as it is: its report is written when it ends.
+// campaign adds the campaign in dir to the page. A campaign counts as unfinished until its
+// report is at least as new as its records.
 func (v *front) campaign(dir string, changed, now time.Time) {
 	id, records, err := fleet.Records(dir)
 	if err != nil {
@@ -189,7 +191,7 @@ func (v *front) campaign(dir string, changed, now time.Time) {
 	c.Outcome, c.Word = string(worst), page.StatusWord(string(worst))
 	for _, f := range result.File(records) {
 		first := slices.MinFunc(f.Runs, func(a, b *result.Record) int { return cmp.Compare(a.Seed, b.Seed) })
-		one := found{Property: f.Property, Cause: f.Cause, Runs: int64(len(f.Runs)), Command: runCommand(id, first)}
+		one := campaignFinding{Property: f.Property, Cause: f.Cause, Runs: int64(len(f.Runs)), Command: runCommand(id, first)}
 		for _, violation := range first.Violations {
 			if violation.Property == f.Property && violation.Cause == f.Cause {
 				one.Detail = violation.Detail
@@ -224,13 +226,13 @@ func runCommand(id *fleet.Identity, r *result.Record) string {
 func (v *front) run(dir string) {
 	verdict, err := reports.ReadVerdict(dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return // no run's directory, or its run has not ended
+		return // not a run directory, or the run has not finished
 	}
 	if err != nil {
 		v.wrong(err)
 		return
 	}
-	at, _ := time.Parse(time.RFC3339, verdict.Started) // without one it is the oldest
+	at, _ := time.Parse(time.RFC3339, verdict.Started) // a run without a start time sorts as the oldest
 	v.Runs = append(v.Runs, run{
 		Dir: filepath.Base(dir), Outcome: string(verdict.Status), Word: page.StatusWord(string(verdict.Status)),
 		Scenario: verdict.Scenario, World: verdict.World, Seed: verdict.Seed, Reason: verdict.Reason, When: when(at), at: at,
@@ -239,8 +241,8 @@ func (v *front) run(dir string) {
 
 func when(t time.Time) string { return t.UTC().Format("2006-01-02 15:04") }
 
-// bars draws a trend: each campaign as wide as the others, and failures as high as
-// their share.
+// bars lays out a trend chart: one bar of equal width per campaign, with a height
+// proportional to its failure rate.
 func bars(parts []archive.Part) (list []bar) {
 	if len(parts) < 2 {
 		return nil

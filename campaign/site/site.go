@@ -14,19 +14,20 @@ import (
 	"pestle/campaign/archive"
 )
 
-// Site answers the requests of browsers.
+// Site is the HTTP handler that serves a folder of campaigns and runs.
 type Site struct {
 	folder string
 	token  string
 	root   *os.Root
 	files  http.Handler
 
-	mu      sync.Mutex // of the archive: it takes in and tells in one go
+	mu      sync.Mutex // guards archive, so that an import and its query are atomic
 	archive *archive.Archive
 }
 
-// Open opens a folder that campaigns and runs lie in. token is what visitors have to
-// know; "": they have to come from this machine.
+// Open returns a Site for a folder of campaigns and runs. token is the password that
+// visitors must supply. If it is empty, only requests addressed to a loopback host are
+// served.
 func Open(folder, token string) (*Site, error) {
 	a, err := archive.Open(folder)
 	if err != nil {
@@ -42,7 +43,7 @@ func Open(folder, token string) (*Site, error) {
 // Close closes the folder.
 func (s *Site) Close() error { return errors.Join(s.archive.Close(), s.root.Close()) }
 
-// ServeHTTP answers a request.
+// ServeHTTP serves the front page or a file from the folder, after checking access.
 func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !s.admits(r) {
 		if s.token == "" {
@@ -65,7 +66,7 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.files.ServeHTTP(w, r)
 }
 
-// admits reports whether who asks may see the folder.
+// admits reports whether the request is authorized to see the folder.
 func (s *Site) admits(r *http.Request) bool {
 	if s.token != "" {
 		_, password, _ := r.BasicAuth()

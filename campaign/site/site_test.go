@@ -21,7 +21,7 @@ import (
 
 const identity = `{"schema":1,"pestle":"0.1.0","binary":"00","settings":[],"scenarios":[{"name":"orders","world":"sim","text":"00"}]}` + "\n"
 
-// write puts a file into the folder.
+// write creates a file and its parent directories.
 func write(t *testing.T, path, text string) {
 	t.Helper()
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -32,7 +32,7 @@ func write(t *testing.T, path, text string) {
 	}
 }
 
-// ran is the record of a run.
+// ran returns the results.ndjson line for one run.
 func ran(t *testing.T, seed uint64, fails bool) string {
 	t.Helper()
 	r := result.Record{Scenario: "orders", Seed: seed, Outcome: reports.Passed, Judged: true, At: 1_780_000_000 + int64(seed), PlanHash: fmt.Sprint(seed)}
@@ -64,8 +64,8 @@ func open(t *testing.T, folder, token string) *httptest.Server {
 	return server
 }
 
-// A campaign is seen while it runs, and grows; once its report is there it is one of
-// those that are done, and its finding belongs to the history.
+// The page shows a running campaign as it grows. Once its report exists, the campaign is
+// listed as finished and its finding appears in the history.
 func TestACampaignInABrowser(t *testing.T) {
 	folder := t.TempDir()
 	records := filepath.Join(folder, "tonight", fleet.ResultsName)
@@ -92,8 +92,8 @@ func TestACampaignInABrowser(t *testing.T) {
 	has("no campaign is running", "fail tonight orders in sim: 1 of 2 runs failed")
 }
 
-// The page shows what a target has said, and files hold it as it was: neither may act
-// in the browser, or lead out of the folder.
+// Output of the system under test must not execute in the browser, and no path may escape
+// the folder.
 func TestOnlyReportsArePages(t *testing.T) {
 	folder := t.TempDir()
 	write(t, filepath.Join(folder, "run", "logs", "broker-1.log"), "<html><script>alert(1)</script>")
@@ -123,7 +123,8 @@ func TestOnlyReportsArePages(t *testing.T) {
 	}
 }
 
-// Another site's page could have its own name lead to 127.0.0.1.
+// The Host header is checked to prevent DNS rebinding: another site's name could resolve to
+// 127.0.0.1.
 func TestWhoMaySeeIt(t *testing.T) {
 	for _, row := range []struct {
 		name, token, host, password string
