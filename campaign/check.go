@@ -20,27 +20,28 @@ import (
 	"pestle/scenarios"
 )
 
-// Check judges a saved run again and writes nothing. path is a run directory,
-// or one NDJSON file with a history in merged order, which is judged by what
-// every target promises that keeps publish order.
+// Check runs the checker on a saved run and writes nothing. path is a run directory, or one
+// NDJSON file with a merged history. A single file is checked against the guarantees common
+// to all targets that preserve publish order.
 //
-// What only the live run could know (that a process died, that it was
-// interrupted) is taken from the directory's verdict.json, where there is one.
+// Facts known only to the live run, such as a process crash or an interrupt, are read from
+// the directory's verdict.json, if it exists.
 //
-// Inspect also returns what was wrong with the files.
+// Inspect also returns the problems found in the input files.
 func Check(path string) (Result, error) {
 	found, err := Inspect(path)
 	return found.Result, err
 }
 
-// Inspection is the result of Check together with what was wrong with the files.
+// Inspection is the result of Check together with the problems found in the input files.
 type Inspection struct {
 	Result
 
-	// Warnings describe lines that were not judged. Each starts with the file and line.
+	// Warnings describe input lines that were not checked. Each starts with the file and
+	// line.
 	Warnings []string
-	// Invalid names the file and line of an event that cannot be true, such as the ack
-	// of a message that was never sent. The outcome is then reports.HarnessError.
+	// Invalid names the file and line of an impossible event, such as the ack of a message
+	// that was never sent. The outcome is then reports.HarnessError.
 	Invalid error
 }
 
@@ -67,13 +68,13 @@ func IsRunDir(path string) bool {
 	})
 }
 
-// checkRun judges a run directory.
+// checkRun checks the history in a run directory.
 func checkRun(path string) (Inspection, error) {
 	plan, err := scenarios.ReadPlan(filepath.Join(path, driver.PlanName))
 	if err != nil {
 		return Inspection{}, fmt.Errorf("check %s: %w", path, err)
 	}
-	run, untested, err := remembered(path, plan)
+	run, untested, err := loadRun(path, plan)
 	if err != nil {
 		return Inspection{}, err
 	}
@@ -83,20 +84,19 @@ func checkRun(path string) (Inspection, error) {
 		run.Faults = reports.NewFaultSummary(plan.Faults, nil, nil)
 		return Inspection{Result: newResult(path, run, verdict, reports.NewTally(plan))}, nil
 	}
-	if err := complete(path, plan, run); err != nil {
+	if err := requireAllStreams(path, plan, run); err != nil {
 		return Inspection{}, err
 	}
 	saved, err := stream.OpenRun(path)
 	if err != nil {
 		return Inspection{}, err
 	}
-	return judge(path, run, plan, Config(plan, run.World), saved)
+	return checkHistory(path, run, plan, Config(plan, run.World), saved)
 }
 
-// complete tells what a run directory lacks of its history. A run that reached its
-// end has a stream of every process; without it, what the others did would be held
-// against the target.
-func complete(dir string, plan scenarios.Plan, run reports.Run) error {
+// requireAllStreams returns an error if a finished run lacks the history file of any
+// process. Checking an incomplete history would blame the target for the missing events.
+func requireAllStreams(dir string, plan scenarios.Plan, run reports.Run) error {
 	if !run.Partial && run.HarnessError == "" {
 		for _, name := range scenarios.Streams(plan) {
 			path := filepath.Join(dir, "history", name+".ndjson")
@@ -108,9 +108,9 @@ func complete(dir string, plan scenarios.Plan, run reports.Run) error {
 	return nil
 }
 
-// remembered is what verdict.json says of the run. When the run never began,
-// for want of the system under test, untested says so: it has no history.
-func remembered(dir string, plan scenarios.Plan) (run reports.Run, untested string, err error) {
+// loadRun reads a run's metadata from verdict.json. If the run never started because the
+// system under test was missing, it has no history and untested holds the reason.
+func loadRun(dir string, plan scenarios.Plan) (run reports.Run, untested string, err error) {
 	run = reports.Run{
 		ID: filepath.Base(dir), Scenario: plan.Scenario, Seed: plan.Seed, PlanHash: plan.Hash(),
 		Command: page.ReplayCommand(dir),
@@ -118,8 +118,8 @@ func remembered(dir string, plan scenarios.Plan) (run reports.Run, untested stri
 	old, err := reports.ReadVerdict(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		// The harness was killed: the run did not reach its end. A simulated one
-		// would have no history yet.
+		// The harness was killed before the run finished. The run was not simulated,
+		// because a simulation writes its history only at the end.
 		run.World, run.Partial = WorldProcess, true
 		return run, "", nil
 	case err != nil:
@@ -133,34 +133,35 @@ func remembered(dir string, plan scenarios.Plan) (run reports.Run, untested stri
 	run.World, run.Noise, run.TraceHash = old.World, old.Noise, old.TraceHash
 	run.Environment, run.Partial, run.HarnessError = old.Environment, old.Partial, old.HarnessError
 	run.LeftOut, run.Timeline = old.LeftOut, old.Timeline
-	// The clock of a simulated run begins at 0, and such a run always begins.
+	// Origin 0 means that the run never started, except in simulation, where the clock
+	// starts at 0 and runs always start.
 	if old.Status == reports.Inconclusive && old.Origin == 0 && old.World != WorldSim {
 		untested = old.Reason
 	}
 	return run, untested, nil
 }
 
-// checkFile judges a bare history.
+// checkFile checks a single history file that has no run directory.
 func checkFile(path string) (Inspection, error) {
 	saved, err := stream.OpenFile(path)
 	if err != nil {
 		return Inspection{}, err
 	}
-	config, err := inferred(saved.Walk)
+	config, err := inferConfig(saved.Walk)
 	if err != nil {
 		return Inspection{}, err
 	}
 	run := reports.Run{ID: filepath.Base(path), World: "history", Command: "pestle check " + page.QuotedPath(path)}
-	return judge("", run, scenarios.Plan{}, config, saved)
+	return checkHistory("", run, scenarios.Plan{}, config, saved)
 }
 
-// inferred is the configuration that a history alone suggests: the streams,
-// consumers and producers it mentions, publish order per partition, at least
-// once.
-func inferred(walk func(func(*history.Event) error) error) (checker.Config, error) {
-	g := guess{born: map[string]int64{}, away: map[string]int64{}, config: checker.Config{
+// inferConfig derives a checker configuration from a history alone. It uses the streams,
+// consumers and producers in the history, and assumes at-least-once delivery and publish
+// order per partition.
+func inferConfig(walk func(func(*history.Event) error) error) (checker.Config, error) {
+	g := configInference{firstStart: map[string]int64{}, away: map[string]int64{}, config: checker.Config{
 		AtomicBatches: true, BatchesByTime: true, UniquePositions: true,
-		Order: checker.OrderPartition, Recovery: 5_000_000_000, Memory: moreMemory(scenarios.Plan{}), Storage: moreStorage(scenarios.Plan{}), // the plan would say it
+		Order: checker.OrderPartition, Recovery: 5_000_000_000, Memory: moreMemory(scenarios.Plan{}), Storage: moreStorage(scenarios.Plan{}), // defaults, since there is no plan
 	}}
 	err := walk(func(e *history.Event) error {
 		g.observe(e)
@@ -173,7 +174,7 @@ func inferred(walk func(func(*history.Event) error) error) (checker.Config, erro
 				topic = m.Topic
 			}
 		}
-		g.stream(topic, channel, name, g.born[name])
+		g.stream(topic, channel, name, g.firstStart[name])
 	}
 	for _, m := range g.mentioned {
 		g.stream(m.Topic, m.Channel, "", m.Since)
@@ -186,18 +187,18 @@ func inferred(walk func(func(*history.Event) error) error) (checker.Config, erro
 	return g.config, err
 }
 
-// guess is what was read of a history so far.
-type guess struct {
-	config checker.Config
-	topic  string           // the first that something was sent to
-	born   map[string]int64 // when a consumer was first started
-	silent []string         // consumers
-	away   map[string]int64 // for how long a consumer took nothing, by its own will
+// configInference accumulates a checker configuration from the events of a history.
+type configInference struct {
+	config     checker.Config
+	topic      string           // first topic that a message was sent to
+	firstStart map[string]int64 // time of each consumer's first start
+	silent     []string         // started consumers not yet associated with a stream
+	away       map[string]int64 // longest deliberate pause of each consumer, in ns
 
-	mentioned []checker.Stream // in notes
+	mentioned []checker.Stream // streams that are named in note events
 }
 
-func (g *guess) observe(e *history.Event) {
+func (g *configInference) observe(e *history.Event) {
 	c := &g.config
 	role, _ := faults.RoleOf(e.Src)
 	switch {
@@ -211,53 +212,53 @@ func (g *guess) observe(e *history.Event) {
 	case e.Ev == history.Fault && e.Edge == history.EdgeEffective:
 		c.FaultKinds = with(c.FaultKinds, e.What)
 	case e.What == history.NoteStarted && role == faults.Consumer:
-		if _, known := g.born[e.Src]; !known {
-			g.born[e.Src] = g.early(e.T)
+		if _, known := g.firstStart[e.Src]; !known {
+			g.firstStart[e.Src] = g.creationTime(e.T)
 			g.silent = append(g.silent, e.Src)
 		}
 	case e.What == history.NoteCreated && e.Channel != "":
-		g.stream(e.Topic, e.Channel, e.Consumer, g.early(e.T))
+		g.stream(e.Topic, e.Channel, e.Consumer, g.creationTime(e.T))
 	case e.Ev == history.Consume:
-		g.stream(e.Topic, e.Channel, cmp.Or(e.Consumer, e.Src), g.early(e.T))
+		g.stream(e.Topic, e.Channel, cmp.Or(e.Consumer, e.Src), g.creationTime(e.T))
 		if strings.Contains(e.Pos, "/") {
-			c.Unpromised, c.AtomicBatches = notOfLogs, false // a batch may span partitions
+			c.Unpromised, c.AtomicBatches = unpromisedByLogs, false // a batch may span partitions
 		}
 	case e.What == history.NoteAssigned:
-		g.stream(e.Topic, e.Channel, e.Src, g.early(e.T))
+		g.stream(e.Topic, e.Channel, e.Src, g.creationTime(e.T))
 	case e.What == history.NoteDeaf, e.What == history.NoteCredit && e.Size == 0:
 		g.away[e.Src] = max(g.away[e.Src], e.Defer)
 	case e.Ev == history.Note && e.Topic != "" && e.Channel != "":
 		if !slices.ContainsFunc(g.mentioned, func(s checker.Stream) bool { return s.Topic == e.Topic && s.Channel == e.Channel }) {
-			g.mentioned = append(g.mentioned, checker.Stream{Topic: e.Topic, Channel: e.Channel, Since: g.early(e.T)})
+			g.mentioned = append(g.mentioned, checker.Stream{Topic: e.Topic, Channel: e.Channel, Since: g.creationTime(e.T)})
 		}
 	}
 }
 
-// notOfLogs is what a log does not promise, whichever it is.
-var notOfLogs = map[string]string{
+// unpromisedByLogs maps the properties that no log-based broker guarantees to the reason.
+var unpromisedByLogs = map[string]string{
 	checker.AckFinality:      "what was finished and not committed comes again",
 	checker.AttemptsTruthful: "a log does not count deliveries",
 }
 
-// early is when something was made that is first heard of at t: before the
-// first message, it may have been there for ever.
-func (g *guess) early(t int64) int64 {
+// creationTime returns the assumed creation time of a channel or consumer first seen at t.
+// It returns 0 (always existed) if no message has been sent yet.
+func (g *configInference) creationTime(t int64) int64 {
 	if g.topic == "" {
 		return 0
 	}
 	return t
 }
 
-// stream notes a channel and one of its consumers, which is first heard of at t.
-// A channel is made for a consumer that begins to read it.
-func (g *guess) stream(topic, channel, consumer string, t int64) {
+// stream records a channel and one of its consumers, first seen at time t. A channel is
+// created when a consumer starts reading it.
+func (g *configInference) stream(topic, channel, consumer string, t int64) {
 	c := &g.config
 	i := slices.IndexFunc(c.Streams, func(s checker.Stream) bool { return s.Topic == topic && s.Channel == channel })
 	if i < 0 {
 		i = len(c.Streams)
 		first := !slices.ContainsFunc(c.Streams, func(s checker.Stream) bool { return s.Topic == topic })
-		if born, known := g.born[consumer]; first || known && born == 0 {
-			t = 0 // the first channel of a topic gets what is stored there
+		if born, known := g.firstStart[consumer]; first || known && born == 0 {
+			t = 0 // a topic's first channel receives the messages already stored in the topic
 		}
 		c.Streams = append(c.Streams, checker.Stream{Topic: topic, Channel: channel, Since: t, Ephemeral: strings.HasSuffix(channel, scenarios.Ephemeral)})
 	}
@@ -267,8 +268,7 @@ func (g *guess) stream(topic, channel, consumer string, t int64) {
 	}
 }
 
-// channelOf is the channel that a consumer is named after:
-// consumer-<channel>-<n>.
+// channelOf extracts the channel from a consumer name of the form consumer-<channel>-<n>.
 func channelOf(consumer string) string {
 	name := strings.TrimPrefix(consumer, string(faults.Consumer)+"-")
 	if dash := strings.LastIndexByte(name, '-'); dash > 0 {
@@ -284,9 +284,10 @@ func with(list []string, name string) []string {
 	return append(list, name)
 }
 
-// judge runs the checker over a saved history. dir is empty for a history without its
-// run. The error is one of reading; an event that cannot be true is part of the result.
-func judge(dir string, run reports.Run, plan scenarios.Plan, config checker.Config, saved *stream.Saved) (Inspection, error) {
+// checkHistory runs the checker over a saved history. dir is empty for a standalone history
+// file. Only read failures are returned as errors; an impossible event is reported in the
+// Inspection.
+func checkHistory(dir string, run reports.Run, plan scenarios.Plan, config checker.Config, saved *stream.Saved) (Inspection, error) {
 	check, tally := checker.New(config), reports.NewTally(plan)
 	var found Inspection
 	var invalid error
@@ -310,8 +311,8 @@ func judge(dir string, run reports.Run, plan scenarios.Plan, config checker.Conf
 	for _, place := range saved.Torn() {
 		warning := fmt.Sprintf("%s: the last line is cut off and was not judged", place)
 		found.Warnings = append(found.Warnings, warning)
-		// A process of a run records an event before it acts on it, so a torn line hides
-		// nothing. No such thing is known about a file from elsewhere.
+		// Pestle's processes record an event before acting on it, so a torn line in a run
+		// directory hides nothing. A standalone file has no such guarantee.
 		if dir == "" && verdict.Status != checker.Fail {
 			verdict.Status, verdict.Reason = checker.Inconclusive, warning+"; complete or delete it"
 		}
@@ -320,7 +321,7 @@ func judge(dir string, run reports.Run, plan scenarios.Plan, config checker.Conf
 	case empty && dir == "" && len(found.Warnings) == 0:
 		verdict.Reason = "the file is empty: it has no events"
 	case invalid == nil:
-	case run.HarnessError != "": // the live run reported it
+	case run.HarnessError != "": // the live run already reported a harness error
 	case verdict.Status == checker.Fail:
 		found.Warnings = append(found.Warnings, invalid.Error()+"; only the lines before it were judged")
 	default:
@@ -338,8 +339,8 @@ func newResult(dir string, run reports.Run, verdict checker.Verdict, tally *repo
 	}
 }
 
-// Worse returns the outcome that counts over several runs: a violation over a
-// failure of the harness over an inconclusive run over a pass.
+// Worse returns the more severe of two outcomes. From most to least severe, they are:
+// failed, harness error, inconclusive, passed.
 func Worse(a, b reports.Outcome) reports.Outcome {
 	for _, o := range []reports.Outcome{reports.Failed, reports.HarnessError, reports.Inconclusive} {
 		if a == o || b == o {

@@ -47,7 +47,7 @@ func measure(b *testing.B, do func(dir string, plan scenarios.Plan) (Result, err
 	b.ReportMetric(float64(after.Maxrss)/1e3, "MB")
 }
 
-// used is what this process has taken so far.
+// used returns this process's resource usage so far.
 func used(tb testing.TB) (u syscall.Rusage) {
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
 		tb.Fatal(err)
@@ -55,7 +55,7 @@ func used(tb testing.TB) (u syscall.Rusage) {
 	return u
 }
 
-// recorder writes the history of a run as its processes do, a file for each.
+// recorder writes a run's history as real processes do, with one file per process.
 type recorder struct {
 	testing.TB
 	files map[string]*bufio.Writer
@@ -72,8 +72,8 @@ func (r *recorder) add(src string, t int64, e history.Event) {
 	}
 }
 
-// longRun saves a run of first-light that kills its broker once, before all but the
-// first messages, and has quiet windows from then on. Every message takes six events.
+// longRun saves a synthetic first-light run with the given number of events. The broker is
+// killed once, near the start, and quiet windows follow. Each message produces six events.
 func longRun(tb testing.TB, dir string, events int) scenarios.Plan {
 	const ms = int64(1e6)
 	scenario, err := scenarios.Load("first-light", nil)

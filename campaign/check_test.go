@@ -14,8 +14,8 @@ import (
 	"pestle/scenarios"
 )
 
-// A history file is judged without a plan: each of the checker's saved
-// histories breaks the property it is named after, and no other.
+// A history file can be checked without a plan. Each of the checker's test histories
+// violates only the property it is named after.
 func TestCheckJudgesABareHistory(t *testing.T) {
 	clean, err := Check("../checker/testdata/clean.ndjson")
 	if err != nil {
@@ -25,7 +25,7 @@ func TestCheckJudgesABareHistory(t *testing.T) {
 		if p.Slug == checker.PositionConsistency {
 			return true // its history is histories/two-messages-at-one-position.ndjson
 		}
-		return p.Status == checker.NotApplicable && p.Slug != checker.Administration // nobody paused anything in the clean one
+		return p.Status == checker.NotApplicable && p.Slug != checker.Administration // the clean history has no pause operations
 	})
 	saved, err := filepath.Glob("../checker/testdata/*.ndjson")
 	if err != nil || len(saved) != 1+len(judged) {
@@ -41,7 +41,7 @@ func TestCheckJudgesABareHistory(t *testing.T) {
 		for _, p := range result.Verdict.Properties {
 			want := checker.Pass
 			switch p.Slug {
-			case checker.AckFinality: // its first proof rests on the RDY of consumers, which only a plan tells
+			case checker.AckFinality: // needs the consumers' RDY counts, which only a plan provides
 				continue
 			case name:
 				want = checker.Fail
@@ -60,9 +60,9 @@ func TestCheckJudgesABareHistory(t *testing.T) {
 	}
 }
 
-// TestHandMadeHistories judges what is easily judged wrongly: NAME.ndjson is the
-// history, NAME.want what is right (a property and its status, or the status of
-// the run) and NAME.why the reason.
+// TestHandMadeHistories checks tricky histories. NAME.ndjson is the history, NAME.want the
+// expected result (a property and its status, or the status of the run), and NAME.why the
+// explanation.
 func TestHandMadeHistories(t *testing.T) {
 	paths, err := filepath.Glob("../checker/testdata/histories/*.ndjson")
 	if err != nil || len(paths) < 30 {
@@ -95,7 +95,7 @@ func TestHandMadeHistories(t *testing.T) {
 	}
 }
 
-// Nothing seen proves nothing.
+// An empty history provides no evidence, so it must not pass.
 func TestCheckOfAnEmptyHistoryIsInconclusive(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "empty.ndjson")
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
@@ -115,8 +115,7 @@ func TestCheckOfAnEmptyHistoryIsInconclusive(t *testing.T) {
 	}
 }
 
-// Over several runs a violation counts most, then a broken harness, then a
-// run that proved nothing.
+// Outcomes rank from most to least severe: failed, harness error, inconclusive, passed.
 func TestWorse(t *testing.T) {
 	order := []reports.Outcome{reports.Passed, reports.Inconclusive, reports.HarnessError, reports.Failed}
 	for i, a := range order {
@@ -128,8 +127,8 @@ func TestWorse(t *testing.T) {
 	}
 }
 
-// savedRun makes the directory of a run of a scenario with a history of every
-// process, and returns its plan.
+// savedRun creates a run directory for a scenario, with a history file for every process,
+// and returns its plan.
 func savedRun(t *testing.T, dir, name string) scenarios.Plan {
 	t.Helper()
 	scenario, err := scenarios.Load("../scenarios/"+name+".yaml", nil)
@@ -164,7 +163,7 @@ func saveStream(t *testing.T, dir string, events ...history.Event) {
 	}
 }
 
-// What a failover cost is found in the history again.
+// Check recomputes failover times from the saved history.
 func TestCheckMeasuresFailovers(t *testing.T) {
 	const ms = 1_000_000
 	dir := t.TempDir()
@@ -190,15 +189,15 @@ func TestCheckMeasuresFailovers(t *testing.T) {
 	}
 }
 
-// A run directory that lacks something must not be judged by the rest: the
-// consumes of a producer whose history is gone would all be phantoms.
+// A run directory with missing files must not be checked: without a producer's history, all
+// its consumed messages would look like phantoms.
 func TestCheckOfAnIncompleteRun(t *testing.T) {
 	const gone = "history/producer-1.ndjson"
 	for _, c := range []struct {
 		name    string
-		verdict reports.VerdictFile // what the run left; without a schema: nothing, it was killed
+		verdict reports.VerdictFile // content of verdict.json; the zero value means none, as after a kill
 		remove  string
-		want    string // of the error or the reason
+		want    string // expected text in the error or the reason
 		fails   bool
 	}{
 		{"of a finished run a process's history is gone", reports.VerdictFile{Schema: 1, World: "process", Status: reports.Passed, Origin: 1}, gone, "the history of one of its processes is gone", true},
@@ -238,7 +237,8 @@ func TestCheckOfAnIncompleteRun(t *testing.T) {
 	}
 }
 
-// The clock of a simulated run begins at 0: its history counts all the same.
+// A simulated run's clock starts at 0, which must not be mistaken for a run that never
+// started.
 func TestCheckReadsAnInconclusiveSimulatedRun(t *testing.T) {
 	dir := t.TempDir()
 	plan := savedRun(t, dir, "first-light")
@@ -257,7 +257,8 @@ func TestCheckReadsAnInconclusiveSimulatedRun(t *testing.T) {
 	}
 }
 
-// What a run left out is remembered: judged again, it passes no more than before.
+// Rechecking a run preserves its list of skipped faults, so the run cannot turn into a
+// pass.
 func TestCheckRemembersWhatWasLeftOut(t *testing.T) {
 	dir := t.TempDir()
 	plan := savedRun(t, dir, "first-light")

@@ -14,10 +14,10 @@ import (
 	"pestle/systems/target"
 )
 
-// moreMemory is by how many bytes a broker may hold more at a quiet point than at
-// its first one: what it keeps of its log, and its cache, fill up once, and each
-// connection takes a little. Where nothing waits for the disk, what is not written yet
-// may fill a file, and more until there is another one.
+// moreMemory returns the allowed growth, in bytes, of a broker's memory between its first
+// quiet point and a later one. The in-memory log and the cache fill up once, and each
+// connection adds a little. With durability "memory", unwritten data may fill one journal
+// file and keep growing until the next file exists.
 func moreMemory(plan scenarios.Plan) int64 {
 	const usual, connections, perTenant = 64 << 20, 96 << 10, 32 << 10
 	if plan.Target.Knobs == nil || plan.Target.Knobs.Log == 0 {
@@ -31,20 +31,20 @@ func moreMemory(plan scenarios.Plan) int64 {
 	return more
 }
 
-// moreResident is what a real process may hold beyond that: input that is not whole, and as
-// much garbage as it holds in all.
+// moreResident is the extra memory allowance of a real process, in bytes. It covers partly
+// received input and garbage as large as the live heap.
 const moreResident = 320 << 20
 
-// mostEntries is how many topics, channels, clients and other brokers a broker may
-// remember when nothing waits, in all that it looks them up by.
+// mostEntries returns the maximum number of entries (topics, channels, clients and peers)
+// that an idle broker may hold in all its lookup tables.
 func mostEntries(plan scenarios.Plan) int {
 	load := plan.Workload
 	return 32 + 4*(plan.Target.Size()+len(load.Producers)+len(load.Consumers)) + load.Tenants*tenant.MostMessages
 }
 
-// moreStorage is by how many bytes the files of a broker may be larger than what is
-// needed of them explains: some are begun, being written to or made ahead, and one
-// that begins with a large message has room for it twice more.
+// moreStorage returns how many bytes of disk a broker may use beyond its live data. Some
+// files are partly used or preallocated, and a file that starts with a large message has
+// room for two more of that size.
 func moreStorage(plan scenarios.Plan) int64 {
 	const files, usual = 8, 16 << 20
 	if plan.Target.Knobs == nil || plan.Target.Knobs.FileSize == 0 {
@@ -60,8 +60,8 @@ func moreStorage(plan scenarios.Plan) int64 {
 	return files * (plan.Target.Knobs.Widest().FileSize + 2*largest + int64(plan.Workload.Tenants)*tenant.MostMessages*tenant.LargestBody)
 }
 
-// Config is what the checker has to know of a plan: what the target promises,
-// what the workload does, and what the world gives no evidence for.
+// Config returns the checker configuration for a plan: the target's guarantees, the
+// workload's behaviour, and the properties that the world cannot provide evidence for.
 func Config(plan scenarios.Plan, world string) checker.Config {
 	load := plan.Workload
 	c := checker.Config{
@@ -80,10 +80,10 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		Ready:       map[string]int{},
 		Unpromised:  map[string]string{},
 	}
-	if system, err := catalog.Open(plan.Target); err == nil { // a plan that was read names one
+	if system, err := catalog.Open(plan.Target); err == nil { // always succeeds for a parsed plan
 		promises := system.Promises()
 		c.Order = promises.Order
-		c.Available = promises.Available && load.Client == "" // other clients wait long for a broker that hangs
+		c.Available = promises.Available && load.Client == "" // third-party clients have long timeouts for a hung broker
 		c.AtomicBatches, c.UniquePositions = promises.AtomicBatches, promises.UniquePositions
 		maps.Copy(c.Unpromised, promises.Not)
 	}
@@ -91,7 +91,8 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		c.Memory += moreResident
 	}
 	if world == WorldDocker && load.Neighbours == (target.Neighbours{}) {
-		// Nobody looks into the brokers, but what they show by themselves counts.
+		// Brokers in containers are not inspected, so invariants are not required.
+		// Violations that the brokers report themselves still count.
 		c.Required = slices.DeleteFunc(slices.Clone(c.Required), func(slug string) bool { return slug == checker.Invariants })
 	}
 	if load.Client != "" {
@@ -119,7 +120,7 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		c.Streams[i].Consumers = append(c.Streams[i].Consumers, consumer.Name)
 		c.Streams[i].Late = consumer.Late > 0
 		away := consumer.Reconnect + consumer.BreakFor
-		if consumer.LatePermille > 0 { // it may keep the only message that it takes at a time
+		if consumer.LatePermille > 0 { // the consumer may hold its only in-flight message that long
 			away += consumer.ReadyEvery
 		}
 		c.Streams[i].Away = max(c.Streams[i].Away, away)
@@ -128,9 +129,8 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 	return c
 }
 
-// faultKinds lists the kinds of fault that the run has to meet, each once, in
-// order of their first appearance: those of the plan, but for faults that only
-// may happen.
+// faultKinds returns the distinct fault kinds that must take effect in the run, in order of
+// first appearance. Optional faults (Maybe) are skipped.
 func faultKinds(list []faults.Fault) []string {
 	var kinds []string
 	had := map[faults.Kind]bool{}

@@ -8,8 +8,8 @@ import (
 	"pestle/scenarios"
 )
 
-// What the clients or the brokers of a world do not tell is not required there,
-// also when the plan asks for it; everything else is.
+// Properties that a world's clients or brokers cannot provide evidence for are not
+// required, even if the plan lists them. All other properties stay required.
 func TestConfigOfAWorld(t *testing.T) {
 	plan := scenarios.Plan{
 		Target:     scenarios.Target{Kind: "pestle"},
@@ -27,7 +27,7 @@ func TestConfigOfAWorld(t *testing.T) {
 	}
 }
 
-// A breach that brokers in containers show by themselves counts all the same.
+// An invariant violation that a containerized broker reports itself still fails the run.
 func TestABreachCountsInEveryWorld(t *testing.T) {
 	check := checker.New(Config(scenarios.Plan{Target: scenarios.Target{Kind: "pestle"}, Properties: []string{checker.NoDataLoss}}, WorldDocker))
 	if err := check.Observe(&history.Event{

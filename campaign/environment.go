@@ -2,5 +2,6 @@ package campaign
 
 import "pestle/reports"
 
-// Environment is where this build runs, without a version of any target.
+// Environment describes this build and the machine it runs on. The target version is left
+// empty.
 func Environment() reports.Environment { return environment("") }

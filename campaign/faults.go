@@ -15,10 +15,10 @@ import (
 	"pestle/scenarios"
 )
 
-// savedFaultSummary says what became of the planned faults of a saved run. It is nil for
-// a bare history, which has no directory and no plan. If the harness was killed before
-// it wrote the fault journal, the history still shows which faults took effect. The same
-// holds if the journal is damaged, which the warnings then say.
+// savedFaultSummary summarizes which planned faults of a saved run took effect. It returns
+// nil for a standalone history, which has no plan. If the fault journal is missing (the
+// harness was killed) or damaged, the counts come from the history; damage also produces a
+// warning.
 func savedFaultSummary(dir string, plan scenarios.Plan, tally *reports.Tally, check *checker.Checker) (summary *reports.FaultSummary, warnings []string) {
 	if dir == "" {
 		return nil, nil

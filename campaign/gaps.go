@@ -7,14 +7,15 @@ import (
 	"pestle/scenarios"
 )
 
-// Gap is evidence that a plan will hardly bring: without it a property cannot pass.
+// Gap describes evidence that a property needs in order to pass, and that a plan is
+// unlikely to produce.
 type Gap struct {
 	Property string
-	Why      string // as a clause
-	Add      string // what brings it, as a line of the scenario
+	Why      string // why the evidence will be missing, as a clause
+	Add      string // scenario line that would provide the evidence
 }
 
-// Gaps foresees which required properties of a plan are likely to be inconclusive.
+// Gaps predicts which required properties of a plan are likely to be inconclusive.
 func Gaps(plan scenarios.Plan, world string) (gaps []Gap) {
 	c := Config(plan, world)
 	needs := func(add, why string, slugs ...string) {
@@ -36,13 +37,13 @@ func Gaps(plan scenarios.Plan, world string) (gaps []Gap) {
 	return gaps
 }
 
-// someFaults returns a line with faults that the target can be given.
+// someFaults returns a suggested scenario line with faults that the target supports.
 func someFaults(t scenarios.Target) string {
 	const byProxy = "faults: [{kind: silence, target: broker, times: 3, for: 1500ms}]"
 	switch {
 	case t.Address != "":
 		return byProxy + ", and list the broker under target.running instead of target.address"
-	case len(t.Running) > 0: // it may have no commands
+	case len(t.Running) > 0: // an existing cluster may have no kill commands
 		return byProxy
 	}
 	return "faults: [{kind: kill, target: broker, times: 3, for: 500ms}]"

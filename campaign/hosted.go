@@ -10,18 +10,18 @@ import (
 	"pestle/scenarios"
 )
 
-// runHosted carries the plan out with real processes.
-func runHosted(ctx context.Context, plan scenarios.Plan, o Options, check *checker.Checker) (carried, error) {
+// runHosted runs the plan with real processes or containers.
+func runHosted(ctx context.Context, plan scenarios.Plan, o Options, check *checker.Checker) (worldResult, error) {
 	outcome, err := driver.Run(ctx, driver.Options{
 		Plan: plan, Dir: o.Dir, Host: hostOf(o), Progress: o.Progress, Sink: check.Observe,
 	})
-	return carried{
+	return worldResult{
 		target: outcome.TargetVersion, faults: outcome.Faults,
 		leftOut: outcome.LeftOut, interrupted: outcome.Interrupted,
 	}, err
 }
 
-// hostOf returns where the processes of a run live.
+// hostOf returns the host that runs the processes: Docker or the local machine.
 func hostOf(o Options) driver.Host {
 	if o.World == WorldDocker {
 		return compose.New(compose.Options{Progress: o.Line})

@@ -9,13 +9,14 @@ import (
 	"pestle/reports"
 )
 
-// Lineage says what a run has in common with its scenario. A replay and a shrunk
-// run inherit it from the run that they were made from.
+// Lineage records how a run's plan was derived from its scenario. A replay or a shrunk run
+// inherits it from the original run.
 type Lineage struct {
 	// Settings are the --set arguments with which the scenario was loaded, as
 	// path=value. They are empty if there were none, and nil if they are not known.
 	Settings []string
-	// Shrunk says that shrinking changed the plan: no seed of the scenario expands to it.
+	// Shrunk is true if shrinking changed the plan, so that no seed of the scenario
+	// produces it.
 	Shrunk bool
 }
 
@@ -52,8 +53,8 @@ func LineageOf(dir string, v reports.VerdictFile) Lineage {
 	return l
 }
 
-// shrunkFrom returns the run directory that the run in dir was shrunk from, if any.
-// The other failures that shrinking met are two levels below its report.
+// shrunkFrom returns the run directory that the run in dir was shrunk from, if any. Other
+// failures found during shrinking are stored in others/, two levels below shrink.json.
 func shrunkFrom(dir string) (source string, shrunk bool) {
 	if parent := filepath.Dir(filepath.Clean(dir)); filepath.Base(parent) == "others" {
 		dir = filepath.Dir(parent)
@@ -68,9 +69,9 @@ func shrunkFrom(dir string) (source string, shrunk bool) {
 	return report.Run, true
 }
 
-// findSource finds the run that the one in dir was made from. Its path was relative
-// to a working directory that was not recorded, and the runs may have been moved
-// together, so each ending of the path is tried below each parent of dir.
+// findSource locates the original of the replayed or shrunk run in dir. The recorded path
+// is relative to an unknown working directory, and the runs may have been moved together,
+// so each suffix of the path is tried under each parent of dir.
 func findSource(dir string, v reports.VerdictFile, path string, shrunk bool) (string, reports.VerdictFile, bool) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	"pestle/reports/page"
 )
 
-// The runs are as a release without recorded settings left them, in a folder that
-// was called runs at the time.
+// The test runs mimic an older release that did not record settings. Their commands refer
+// to a folder named "runs" that has since been renamed.
 func TestLineageOfRunsThatDidNotRecordIt(t *testing.T) {
 	folder := t.TempDir()
 	settings := []string{"target.durability=memory", "about=it's red"}
@@ -65,7 +65,7 @@ func FuzzShellWords(f *testing.F) {
 	f.Add("a=b", `it's \ "so"`)
 	f.Add("", "' --set ")
 	f.Fuzz(func(t *testing.T, a, b string) {
-		shellWords(a) // any text is read without a panic
+		shellWords(a) // must not panic on any input
 		if !utf8.ValidString(a) || !utf8.ValidString(b) || strings.ContainsFunc(a+b, func(r rune) bool { return !unicode.IsPrint(r) }) {
 			return
 		}

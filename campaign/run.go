@@ -25,7 +25,8 @@ import (
 	"pestle/systems"
 )
 
-// FaultsName is the actuation journal's file in a run directory.
+// FaultsName is the name of the file in a run directory that records the outcome of each
+// planned fault.
 const FaultsName = "faults.ndjson"
 
 // The worlds a plan can run in.
@@ -38,44 +39,43 @@ const (
 // Options say where and how to run a plan.
 type Options struct {
 	World    string  // WorldSim, WorldProcess or WorldDocker
-	Noise    uint64  // sim: seed of what the plan leaves open
+	Noise    uint64  // scheduler seed; simulation only
 	Dir      string  // run directory; must not exist, or be empty
-	Command  string  // the line that reproduces the run, for the reports
+	Command  string  // command that reproduces the run, shown in the reports
 	Lineage  Lineage // recorded in the verdict; a replay or a shrunk run passes that of its original
-	Program  string  // process, docker: Pestle's own binary
+	Program  string  // path of the pestle binary; process and Docker worlds only
 	Progress func(driver.Progress)
-	Line     func(string) // docker: gets a line for people when something takes long; nil: nobody wants them
+	Line     func(string) // receives progress messages during slow Docker steps; may be nil
 
-	Until sim.Limit    // sim: where to stop; zero: at the end
-	Log   func(string) // sim: gets every event and effect in words; nil: nobody wants them
+	Until sim.Limit    // where to stop the simulation; zero runs it to the end
+	Log   func(string) // receives each simulated event and effect as text; may be nil
 
-	Observe func(sim.Moment) // sim: gets the same as Log, as typed moments; may be nil
+	Observe func(sim.Moment) // receives each simulated event and effect as a typed value; may be nil
 }
 
-// Result is what a run amounts to.
+// Result holds the verdict and metadata of one run.
 type Result struct {
-	Dir     string // run directory; empty when a bare history was judged
+	Dir     string // run directory; empty when a standalone history file was checked
 	Run     reports.Run
 	Verdict checker.Verdict
 	Outcome reports.Outcome
 	File    reports.VerdictFile
 }
 
-// carried is what a world has to say of a run beyond its history.
-type carried struct {
+// worldResult holds the facts that a world reports about a run, apart from the history.
+type worldResult struct {
 	target      string // version of the system under test
 	faults      []faults.Entry
-	leftOut     []string // why faults of the plan were not carried out, as clauses
+	leftOut     []string // one clause per reason why planned faults were not injected
 	interrupted bool
-	traceHash   string // sim
+	traceHash   string // hash of the trace; simulation only
 }
 
-// Run carries out one plan, judges it while it runs and writes the reports.
-// The error is nil unless not even a verdict could be written: a failing
-// harness is part of the result. It is ErrWorld when the plan is for another
-// world, ErrProgram when it is for another build, and ErrInUse when the
-// directory holds something. It is scenarios.ErrUnsupported when the system under
-// test cannot carry the plan out.
+// Run executes one plan, checks it while it runs, and writes the reports. A harness failure
+// is part of the result; an error is returned only if no verdict could be written. The
+// error is ErrWorld if the plan needs another world, ErrProgram if it needs another build,
+// ErrInUse if the directory is not empty, and scenarios.ErrUnsupported if the system under
+// test does not support the plan.
 func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	if err := plan.RunsIn(o.World); errors.Is(err, scenarios.ErrUnsupported) {
 		return Result{}, err
@@ -104,7 +104,7 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 		World: o.World, Noise: o.Noise, Command: o.Command, Settings: o.Lineage.Settings, Shrunk: o.Lineage.Shrunk,
 		Started: began.UTC().Format(time.RFC3339),
 	}
-	var how carried
+	var how worldResult
 	var err error
 	switch o.World {
 	case WorldProcess, WorldDocker:
@@ -121,27 +121,27 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	return conclude(o, run, plan, check.Verdict(), err)
 }
 
-// conclude writes the reports of a run that ended, with err if the harness
-// failed.
+// conclude writes the verdict and reports of a finished run. err is the harness failure, if
+// any.
 func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.Verdict, err error) (Result, error) {
 	dir := o.Dir
 	missing := errors.Is(err, systems.ErrMissing)
 	if missing {
 		verdict.Status, verdict.Reason = checker.Inconclusive, err.Error()
 	} else if err != nil {
-		run.HarnessError = sentence(err)
+		run.HarnessError = oneLine(err)
 	}
 	extract := reports.NewExtract(plan, verdict)
 	if !missing {
-		// A run that failed before its first line has no history.
-		early := run.Partial // it was given up, maybe before it began
-		if extract, err = extracted(dir, plan, verdict); err != nil && run.HarnessError == "" && !(early && errors.Is(err, stream.ErrNone)) {
+		// A run that stopped before its first event has no history.
+		early := run.Partial // interrupted, possibly before the first event
+		if extract, err = extractHistory(dir, plan, verdict); err != nil && run.HarnessError == "" && !(early && errors.Is(err, stream.ErrNone)) {
 			run.HarnessError = err.Error()
 		}
 	}
 	if o.World == WorldSim && run.HarnessError == "" && !run.Partial {
 		if run.Moments, err = moments(plan, o, verdict, extract.Lines, run.TraceHash); err != nil {
-			run.HarnessError = sentence(err)
+			run.HarnessError = oneLine(err)
 		}
 	}
 	run.Failovers = failovers(run.World, extract.Tally)
@@ -149,14 +149,14 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 		run.Timeline = story.Timeline()
 	}
 	if err := writeFaults(dir, run.FaultLog); err != nil {
-		return Result{}, first(run, err)
+		return Result{}, withHarnessError(run, err)
 	}
 	result := newResult(dir, run, verdict, extract.Tally)
 	if err := reports.WriteVerdict(dir, result.File); err != nil {
-		return Result{}, first(run, err)
+		return Result{}, withHarnessError(run, err)
 	}
 	if err := sdk.Write(dir, plan, result.File, extract.Lines); err != nil {
-		return Result{}, first(run, err)
+		return Result{}, withHarnessError(run, err)
 	}
 	if result.Outcome == reports.Passed {
 		if err := os.RemoveAll(filepath.Join(dir, "data")); err != nil {
@@ -164,13 +164,14 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 		}
 	}
 	if err := reports.WriteHTML(dir, run, plan, verdict, extract); err != nil {
-		return Result{}, first(run, err)
+		return Result{}, withHarnessError(run, err)
 	}
 	return result, nil
 }
 
-// extracted takes from the history of a run what its reports need: nothing when it is damaged.
-func extracted(dir string, plan scenarios.Plan, verdict checker.Verdict) (*reports.Extract, error) {
+// extractHistory reads the parts of a run's history that the reports need. If the history
+// is damaged, it returns an empty extract and the error.
+func extractHistory(dir string, plan scenarios.Plan, verdict checker.Verdict) (*reports.Extract, error) {
 	extract := reports.NewExtract(plan, verdict)
 	err := stream.Walk(dir, func(e *history.Event) error {
 		extract.Observe(e)
@@ -182,12 +183,12 @@ func extracted(dir string, plan scenarios.Plan, verdict checker.Verdict) (*repor
 	return extract, nil
 }
 
-// sentence puts an error on one line: several that are joined are a line each.
-func sentence(err error) string { return strings.ReplaceAll(err.Error(), "\n", "; ") }
+// oneLine formats an error on one line, separating joined errors with semicolons.
+func oneLine(err error) string { return strings.ReplaceAll(err.Error(), "\n", "; ") }
 
-// failovers measures what the kills of leaders cost. An engine of containers
-// takes a tenth of a second or more to carry a kill out, and the history has the
-// moment before: a figure of that would flatter the target.
+// failovers returns the failover times after leader kills. It returns nil for Docker, where
+// a kill takes effect 100 ms or more after the time in the history, which would bias the
+// measurement in the target's favour.
 func failovers(world string, tally *reports.Tally) []reports.Failover {
 	if world == WorldDocker {
 		return nil
@@ -195,9 +196,9 @@ func failovers(world string, tally *reports.Tally) []reports.Failover {
 	return tally.Failovers()
 }
 
-// first puts what broke the run before what the reports failed of: on a full
-// disk the one is the other's cause.
-func first(run reports.Run, err error) error {
+// withHarnessError prefixes a report-writing error with the run's harness error, if any.
+// The two often share a cause, such as a full disk.
+func withHarnessError(run reports.Run, err error) error {
 	if run.HarnessError == "" {
 		return err
 	}
@@ -211,16 +212,16 @@ func environment(target string) reports.Environment {
 	}
 }
 
-// ErrWorld means that the world cannot carry the plan out.
+// ErrWorld means that the selected world cannot run the plan.
 var ErrWorld = errors.New("this plan is not for that world")
 
-// ErrProgram means that this program lacks what the plan names.
+// ErrProgram means that the plan needs a planted bug that this binary lacks.
 var ErrProgram = errors.New("this plan is not for this program")
 
 // ErrInUse means that a run directory holds another run.
 var ErrInUse = errors.New("the directory is not empty")
 
-// makeDir makes the run directory, or takes an empty one.
+// makeDir creates the run directory. An existing directory must be empty.
 func makeDir(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("make the run directory: %w", err)

@@ -5,10 +5,11 @@ import (
 	"testing"
 )
 
-// What fails together is told together, in one line: reports have one for it.
+// Joined errors are formatted on one line, because reports show a harness error on one
+// line.
 func TestAHarnessErrorIsOneLine(t *testing.T) {
 	err := errors.Join(errors.New("start broker-1: no such image"), errors.New("remove the network: it is in use"))
-	if got, want := sentence(err), "start broker-1: no such image; remove the network: it is in use"; got != want {
+	if got, want := oneLine(err), "start broker-1: no such image; remove the network: it is in use"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }

@@ -13,9 +13,9 @@ import (
 	"pestle/sim"
 )
 
-// runSim carries the plan out in simulation and writes down what the process
-// world's processes write themselves.
-func runSim(ctx context.Context, plan scenarios.Plan, o Options, check *checker.Checker) (carried, error) {
+// runSim runs the plan in simulation and writes the same history, state and log files that
+// real processes would.
+func runSim(ctx context.Context, plan scenarios.Plan, o Options, check *checker.Checker) (worldResult, error) {
 	var interrupted error
 	events := 0
 	result, err := sim.Run(sim.Options{
@@ -31,10 +31,10 @@ func runSim(ctx context.Context, plan scenarios.Plan, o Options, check *checker.
 	if interrupted != nil && errors.Is(err, interrupted) {
 		err = nil
 	}
-	how := carried{
+	how := worldResult{
 		target: "simulated, this build", faults: result.Faults,
 		interrupted: result.Partial || interrupted != nil,
-		traceHash:   hashWords(result.TraceHash),
+		traceHash:   formatTraceHash(result.TraceHash),
 	}
 	return how, errors.Join(err, writeStreams(o.Dir, result))
 }

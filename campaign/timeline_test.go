@@ -13,8 +13,8 @@ import (
 	"pestle/sim"
 )
 
-// Two halves of a wrong order share the turns of the processes, and a batch may
-// hold both: it is told once, with where it came from.
+// The timelines of two reordered messages share process events and may share a batch.
+// Merging keeps each shared event once, with its origin.
 func TestMerged(t *testing.T) {
 	turn := sim.Moment{Event: 1, Who: "broker-1", What: "start 1"}
 	batch := sim.Moment{Event: 7, Who: "broker-1", What: "network connection 5 brings producer-1-1 producer-1-2"}
@@ -23,12 +23,13 @@ func TestMerged(t *testing.T) {
 	one := sim.Story{Moments: []sim.Moment{turn, {Event: 3, What: "producer-1-1"}, batch}}
 	two := sim.Story{Moments: []sim.Moment{turn, {Event: 4, What: "producer-1-2"}, from}}
 	want := []sim.Moment{turn, {Event: 3, What: "producer-1-1"}, {Event: 4, What: "producer-1-2"}, from}
-	if diff := cmp.Diff(want, merged([]*sim.Story{&one, &two})); diff != "" {
+	if diff := cmp.Diff(want, mergeStories([]*sim.Story{&one, &two})); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 
-// A run that loses messages draws the story of one; a run that passes has none.
+// The report of a run that loses messages shows the timeline of one lost message. A passing
+// run has no timeline.
 func TestReportDrawsTheStory(t *testing.T) {
 	for _, row := range []struct {
 		durability string

@@ -14,9 +14,9 @@ import (
 	"pestle/sim"
 )
 
-// moments carries a failed run out once more to see what happened to the messages
-// that its report tells of; nil when there is none. The log that it takes would make
-// every run many times slower.
+// moments reruns a failed simulation to trace the messages named in its report. It returns
+// nil if the run did not fail. Tracing needs a second run because it would make every run
+// many times slower.
 func moments(plan scenarios.Plan, o Options, verdict checker.Verdict, events []history.Event, trace string) ([]sim.Moment, error) {
 	if _, _, failed := reports.Subject(verdict); !failed {
 		return nil, nil
@@ -36,35 +36,34 @@ func moments(plan scenarios.Plan, o Options, verdict checker.Verdict, events []h
 	if err != nil {
 		return nil, fmt.Errorf("run the failing plan again for its story: %w", err)
 	}
-	if now := hashWords(again.TraceHash); now != trace {
+	if now := formatTraceHash(again.TraceHash); now != trace {
 		return nil, fmt.Errorf("run the failing plan again for its story: its trace is %s, it was %s: the simulation is not deterministic", now, trace)
 	}
-	return merged(stories), nil
+	return mergeStories(stories), nil
 }
 
-// hashWords writes a trace's hash as verdict.json has it.
-func hashWords(trace uint64) string { return fmt.Sprintf("%016x", trace) }
+// formatTraceHash formats a trace hash as in verdict.json.
+func formatTraceHash(trace uint64) string { return fmt.Sprintf("%016x", trace) }
 
-// merged is what several stories tell together, in order.
-func merged(stories []*sim.Story) []sim.Moment {
+// mergeStories merges the moments of several timelines in event order, without duplicates.
+func mergeStories(stories []*sim.Story) []sim.Moment {
 	var list []sim.Moment
 	for _, s := range stories {
 		list = append(list, s.Moments...)
 	}
 	slices.SortStableFunc(list, func(a, b sim.Moment) int {
-		return cmp.Or(cmp.Compare(a.Event, b.Event), cmp.Compare(b.From, a.From)) // the one that knows more comes first
+		return cmp.Or(cmp.Compare(a.Event, b.Event), cmp.Compare(b.From, a.From)) // among duplicates, keep the more detailed moment
 	})
 	return slices.CompactFunc(list, func(a, b sim.Moment) bool { return a.Event == b.Event })
 }
 
-// Retell writes the report of a run directory anew, with the smallest run that fails
-// for the same reason.
+// Retell rewrites a run's HTML report to include its minimal reproduction.
 func Retell(dir string, smallest reports.Smallest) error {
 	plan, err := scenarios.ReadPlan(filepath.Join(dir, driver.PlanName))
 	if err != nil {
 		return err
 	}
-	run, _, err := remembered(dir, plan)
+	run, _, err := loadRun(dir, plan)
 	if err != nil {
 		return err
 	}
@@ -75,7 +74,7 @@ func Retell(dir string, smallest reports.Smallest) error {
 	if run.FaultLog, err = readFaults(dir); err != nil {
 		return err
 	}
-	extract, err := extracted(dir, plan, saved.Verdict())
+	extract, err := extractHistory(dir, plan, saved.Verdict())
 	if err != nil {
 		return err
 	}
