@@ -2,104 +2,107 @@ package checker
 
 import "pestle/history"
 
-// ledgerBound is how long a target may take to begin to write a finish down,
-// in nanoseconds of its own clock.
+// ledgerBound is the longest time that a target may wait before it starts to persist a
+// finish, in nanoseconds of its own clock.
 const ledgerBound = 20_000_000
 
-// ackFinality: a finish that had to be durable is final on its channel, whoever
-// ends or takes over.
+// ackFinality checks that a message is not redelivered on a channel once its finish must be
+// durable, even after a crash or a failover.
 //
-// A finish line says only that the client was about to send FIN. That FIN was
-// not lost on its way, and that the target has written it down, is proven by
-// what came later over the same connection: sent, that is, by one broker in one
-// tenure.
+// A finish event only shows that the client was about to send FIN. Later deliveries on the
+// same connection, which all come from one broker in one leadership period, prove in two
+// steps that the FIN arrived and was persisted:
 //
-//  1. It was served. The finishing consumer has consumed, over the connection,
-//     one message more after it than its RDY allows. Had FIN not been served
-//     when the last of them was sent, the finished one and all of them would
-//     have been in flight at once; and no lease that would have made room can
-//     have run out, since the message timeout has not passed since the finished
-//     message was first attempted. As many as RDY allows would do, but a target
-//     that overruns it by one shall not be accused of this.
-//  2. It is in the ledger. A message that was first sent the ledger bound later
-//     came over the connection, and then one that was sent after that. A
-//     channel has one ledger entry on its way at most. When the first of the
-//     two messages was proposed, the finish was proposed before it, or waited
-//     for the entry before it; when it was delivered, all before it in the log
-//     was committed and applied, so that the finish was proposed by then; and
-//     so the second one, which was proposed later, is behind it in the log, was
-//     delivered, and hence both are committed.
+//  1. The FIN was processed. After the finish, the consumer received RDY+1 more
+//     messages on the connection. Had the FIN still been pending when the last
+//     was sent, all of them and the finished message would have been in flight
+//     at once. No expired lease can have made room, because the message timeout
+//     has not passed since the finished message was first attempted. RDY messages
+//     would suffice, but a target that exceeds RDY by one must not fail here.
+//  2. The finish is committed. The connection delivered a message first sent
+//     ledgerBound later, and then a second message sent after that delivery. A
+//     channel has at most one ledger entry in flight. When the first message was
+//     proposed, the finish was either proposed or waiting for the previous entry.
+//     When the first message was delivered, all earlier entries were applied, so
+//     the finish had been proposed. The second message therefore follows the
+//     finish in the log, and its delivery shows that both are committed.
 //
-// A leader that is cut off takes finishes and delivers what it has for an election
-// timeout, while another one acks. But the messages of the second step were sent
-// after the finish was served, and only the broker of that tenure can have put
-// them where it delivers them from: one that lost its leadership closes its
-// connections.
+// A partitioned leader still accepts finishes and delivers its backlog for an election
+// timeout while a new leader acks publishes. That does not affect step 2: its messages were
+// sent after the FIN was processed, so only the same leader can have appended them, and a
+// broker that loses leadership closes its connections.
 //
-// A committed entry is in the log of every later leader, and applied before it
-// delivers anything. So a delivery breaks the promise if its sender's tenure was
-// that of the finish and it was sent after the proof, or if that tenure came later.
-// This is shown by one of these:
+// Every later leader has a committed entry and applies it before delivering. A redelivery
+// is therefore a violation if the same leader sent it after the proof, or if a later leader
+// sent it. Any of the following shows that:
 //
-//   - a message attempted after the proof came over the connection before: a
-//     tenure before that of the finish has no such message;
-//   - the connection is one to the broker of the finish that was made after the
-//     proof, for a broker's tenures follow one another;
-//   - a message attempted after the proof comes over the connection later, and
-//     the broker is another one: then its tenure is another one too, and
-//     whenever it sent the delivery, it had the finish.
+//   - The connection has already delivered a message attempted after the proof. An earlier
+//     leader has no such message.
+//   - The connection goes to the broker that took the finish and was opened after the
+//     proof. A broker's leadership periods do not overlap.
+//   - The connection goes to another broker and later delivers a message attempted after
+//     the proof. That broker is a later leader and had the finish whenever it sent the
+//     redelivery.
 //
-// A fault of the broker's clock stretches the ledger bound: counting begins anew
-// at its end.
+// A clock fault on the broker stretches ledgerBound, so counting restarts when the fault
+// ends.
 //
-// Time proves it as well. When nothing was wrong anywhere for settleTime, the
-// finish is durable and no copy is on its way: whoever delivers the message again
-// breaks the promise.
+// Elapsed time is also a proof. After settleTime without any disruption, the finish is
+// durable and no copy is in transit, so any redelivery is a violation.
 type ackFinality struct {
 	*run
 	findings
-	delivers []bool // by broker
+	// Whether each broker has delivered a message, by broker number.
+	delivers []bool
 
 	proven int64
-	before int64 // that were, when a broker that delivers last ended, or another one did
-	downs  int64 // of brokers that had delivered
+	// Finishes that were proven durable before the latest failover or exit of a delivering
+	// broker.
+	before int64
+	// Number of exits of brokers that had delivered messages.
+	downs int64
 }
 
-// answering is one connection's side.
+// answering tracks the finishes on one connection until they are proven durable.
 type answering struct {
-	consumes int64    // so far
-	handed   finish   // what came last; without a stream: nothing that counts
-	id, pos  string   // of handed
-	sent     []finish // and not known to be served, in order
-	served   []finish // and not known to be in the ledger, in order
+	consumes int64    // Number of deliveries so far.
+	handed   finish   // Latest delivery. It is ignored if its stream is nil.
+	id, pos  string   // Message ID and position of the latest delivery.
+	sent     []finish // Finishes sent but not yet known to be processed, in order.
+	served   []finish // Finishes processed but not yet known to be committed, in order.
 
-	latest  int64 // latest first attempt of what came
-	round   int64 // finishes served the ledger bound before it are proven by a message …
-	roundAt int64 // … that was attempted after this
+	// Latest first-attempt time of any delivered message.
+	latest int64
+	// The current proof round covers the finishes processed at least ledgerBound before
+	// this time.
+	round int64
+	// The round completes when a message attempted at or after this time is delivered.
+	roundAt int64
 
 	doubtful []doubtful
 }
 
-// finish is one message on its way to being final on a stream.
+// finish is the FIN of one message on one stream, not yet proven durable.
 type finish struct {
 	id        messageID
 	stream    *stream
-	attempted int64 // first attempt of the message
-	proof     int64 // number of the consume that proves it served
-	servedAt  int64 // when that came
+	attempted int64 // Time of the message's first attempt.
+	proof     int64 // Number of the delivery that proves the FIN was processed.
+	servedAt  int64 // Time of that delivery.
 }
 
-// doubtful is a delivery that is a breach if a message comes that was attempted
-// since the proof.
+// doubtful is a suspect redelivery. It becomes a violation if its connection delivers a
+// message attempted after the finish was proven durable.
 type doubtful struct {
 	since  int64
 	breach Violation
 }
 
-// consumed notes a delivery over conn, and judges it by what d was before.
+// consumed checks and records a delivery on conn. d must still describe the previous
+// delivery.
 func (p *ackFinality) consumed(m *message, d *delivery, s *stream, conn *connection, e *history.Event) {
 	if !conn.leads && p.delivered(func(i int) bool { return !concerns(i, conn.broker) }) {
-		p.before = p.proven // another one takes over
+		p.before = p.proven // Another broker has taken over.
 	}
 	p.delivers = grown(p.delivers, conn.broker)
 	p.delivers[conn.broker] = true
@@ -126,7 +129,7 @@ func (p *ackFinality) consumed(m *message, d *delivery, s *stream, conn *connect
 	}
 }
 
-// again judges a delivery of a message whose finish may be final.
+// again checks whether a delivery repeats a message whose finish is proven durable.
 func (p *ackFinality) again(m *message, d *delivery, s *stream, conn *connection, e *history.Event) {
 	a := &m.arrivals[s.slot]
 	if d.rest != forGood && a.final == 0 {
@@ -143,16 +146,17 @@ func (p *ackFinality) again(m *message, d *delivery, s *stream, conn *connection
 	}
 }
 
-// prove notes that the finish of m on s is durable, by what broker delivered.
+// prove records that the broker's deliveries prove the finish of m on s durable.
 func (p *ackFinality) prove(m *message, s *stream, broker int) {
 	if m == nil || m.arrivals[s.slot].final > 0 {
-		return // it is known, or has been for long
+		return // The finish is already proven, or the message is folded.
 	}
 	m.arrivals[s.slot].final, m.arrivals[s.slot].finalBy = p.now, broker
 	p.proven++
 }
 
-// settleDoubts takes a message that was attempted at sent and came over conn.
+// settleDoubts reports the suspect redeliveries on conn that are confirmed by the delivery
+// of a message first attempted at time sent.
 func (p *ackFinality) settleDoubts(conn *connection, sent int64) {
 	kept := conn.doubtful[:0]
 	for _, d := range conn.doubtful {
@@ -165,7 +169,8 @@ func (p *ackFinality) settleDoubts(conn *connection, sent int64) {
 	conn.doubtful = kept
 }
 
-// finished notes that by confirms what came last over conn.
+// finished records that the consumer sent FIN. Only a FIN for the latest delivery on conn
+// is tracked.
 func (p *ackFinality) finished(s *stream, by *consumer, conn *connection, e *history.Event) {
 	a := &conn.answering
 	if by.ready > 0 && a.handed.stream == s && a.id == e.ID && a.pos == e.Pos {
@@ -175,8 +180,8 @@ func (p *ackFinality) finished(s *stream, by *consumer, conn *connection, e *his
 	a.handed = finish{}
 }
 
-// behind takes a message that was attempted at sent and came over conn: what
-// it is behind in the log is committed.
+// behind handles the delivery on conn of a message first attempted at time sent. The
+// finishes that precede the message in the log are thereby proven committed.
 func (p *ackFinality) behind(conn *connection, sent int64) {
 	a := &conn.answering
 	if p.troubles.since(conn.broker, sent-ledgerBound, badClock) {
@@ -198,7 +203,7 @@ func (p *ackFinality) behind(conn *connection, sent int64) {
 	a.round, a.roundAt = a.latest, p.now
 }
 
-// wentDown notes that a broker ended, whether it was made to or not.
+// wentDown records that a broker exited, because of a fault or on its own.
 func (p *ackFinality) wentDown(broker int) {
 	if p.delivered(func(i int) bool { return concerns(i, broker) }) {
 		p.downs++
@@ -206,7 +211,7 @@ func (p *ackFinality) wentDown(broker int) {
 	}
 }
 
-// delivered reports that one of those brokers has delivered something.
+// delivered reports whether any broker selected by which has delivered a message.
 func (p *ackFinality) delivered(which func(broker int) bool) bool {
 	for i, delivers := range p.delivers {
 		if delivers && which(i) {

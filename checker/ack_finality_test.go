@@ -7,8 +7,8 @@ import "testing"
 // sent at 250 came at 252, and then one that was sent at 256. The broker is
 // killed at 300, and the consumers are connected again at 602.
 
-// TestWhatProvesAFinish takes links of that proof away. Then a delivery after
-// the crash is no breach.
+// TestWhatProvesAFinish removes single steps from the proof that a finish is durable. A
+// redelivery after the crash is then not a violation.
 func TestWhatProvesAFinish(t *testing.T) {
 	const again = "+ 604 o1 consume p1-1 @1 attempts=2"
 	for _, test := range []struct {
@@ -58,8 +58,8 @@ func TestWhatProvesAFinish(t *testing.T) {
 	}
 }
 
-// TestWhatBreaksFinality: with the whole proof, only a delivery that was sent
-// after it is a breach.
+// Even when a finish is proven durable, only a redelivery sent after the proof is a
+// violation.
 func TestWhatBreaksFinality(t *testing.T) {
 	for _, test := range []struct {
 		name  string
@@ -86,8 +86,8 @@ func TestWhatBreaksFinality(t *testing.T) {
 	}
 }
 
-// TestFinalityWithoutLeases: where leases never expire, no time limits the
-// proof; where they do, the message timeout does.
+// The proof that a finish is durable must complete within the message timeout, unless
+// leases never expire.
 func TestFinalityWithoutLeases(t *testing.T) {
 	for timeout, total := range map[int64]int64{0: 1, 53e6: 0, 54e6: 1} {
 		cfg := testConfig()

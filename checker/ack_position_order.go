@@ -6,28 +6,29 @@ import (
 	"pestle/history"
 )
 
-// ackPositionOrder: what one producer sends after an ack comes behind it in the
-// same partition of a log.
+// ackPositionOrder checks that a message which a producer sends after receiving an ack gets
+// a higher offset than the acked message, within one partition.
 //
-// So the position of an ack is behind that of every other ack which the producer
-// had when it began the send. Only the last rememberedAcks of them are known: a
-// send that is older than these is not judged.
+// Each ack is compared with all acks that the producer had received when the send started.
+// Only the last rememberedAcks are sure to be kept, and a send older than the kept acks is
+// not checked.
 type ackPositionOrder struct {
 	*run
 	findings
-	producers []map[int][]ackedPlace // by producer, log
+	producers []map[int][]ackedPlace // Recent acks, by producer index and log index.
 	judged    int64
 }
 
-// ackedPlace is how far the acks of one producer in one partition reached.
+// ackedPlace is the highest offset acked to one producer in one partition, as of some time.
 type ackedPlace struct {
-	at      int64  // when this was so
-	highest uint64 // offset
+	at      int64  // Time of the ack.
+	highest uint64 // Highest offset acked up to that time.
 }
 
 const rememberedAcks = 1024
 
-// acked judges the ack of a message whose copy can be there since sent.
+// acked checks the offset in an ack. sent is the earliest time at which the message can
+// have been stored.
 func (p *ackPositionOrder) acked(by *producer, place place, sent int64, e *history.Event) {
 	for len(p.producers) <= by.index {
 		p.producers = append(p.producers, map[int][]ackedPlace{})

@@ -6,39 +6,39 @@ import (
 	"pestle/history"
 )
 
-// administration: the target does what operators ask for, and goes on doing it.
+// administration checks that admin operations take effect and survive broker restarts.
 //
-// A paused channel delivers nothing, and a paused topic nothing that was sent
-// since. What a channel held when it was emptied, or deleted, does not come to it
-// again. An ephemeral channel goes with its last consumer: what is sent before the next one
-// comes is for nobody. That has to outlast every end of a broker. Only a network, or somebody who
-// did nothing for a while, can have had a delivery on its way for long.
+// A paused channel delivers nothing, and a paused topic delivers no message sent after the
+// pause. Messages discarded by emptying or deleting a channel are not delivered on it
+// again. An ephemeral channel is deleted with its last consumer, so it does not get
+// messages sent before the next consumer connects. A late delivery is excused only by a
+// network fault or a stalled process.
 //
-// The notes are written when the target has confirmed it, and so the end of a pause
-// is known a little late.
+// An operation is recorded after the target confirms it, so the checker learns of a resume
+// slightly late.
 type administration struct {
 	*run
 	findings
 	pending []disobedience
-	paused  int64 // pauses
-	emptied int64 // channels emptied or deleted
+	paused  int64 // Number of pauses.
+	emptied int64 // Number of channels emptied or deleted.
 }
 
-// disobedience is a delivery by a channel that was paused, unless it turns out that
-// the pause was over.
+// disobedience is a delivery on a paused channel or topic. It is a violation unless a
+// resume is recorded shortly afterwards.
 type disobedience struct {
 	until  int64
-	pause  *int64 // when it began, plus 1
-	began  int64  // likewise
+	pause  *int64 // Points to the pausedAt field of the channel or topic.
+	began  int64  // Value of *pause at the time of the delivery.
 	breach Violation
 }
 
-// operated notes a pause of a topic or channel, or its end.
+// operated updates pausedAt when a topic or channel is paused, resumed or deleted.
 func (p *administration) operated(pausedAt *int64, e *history.Event) {
 	switch e.What {
 	case history.NotePaused:
 		p.paused++
-		*pausedAt = cmp.Or(*pausedAt, e.T+1) // a second pause changes nothing
+		*pausedAt = cmp.Or(*pausedAt, e.T+1) // A second pause keeps the time of the first.
 	case history.NoteResumed, history.NoteDeleted:
 		*pausedAt = 0
 	}
@@ -66,14 +66,16 @@ func (p *administration) consumed(m *message, s *stream, by *consumer, conn *con
 	}
 }
 
-// fresh reports that what was delivered cannot have been on its way since a time.
+// fresh reports whether the delivery must have been sent after time since, that is, no
+// fault can have delayed it that long.
 func (p *administration) fresh(since int64, by *consumer, conn *connection, e *history.Event) bool {
 	before := since - failoverLag
 	return e.T > since+noticeLag && !by.since(before, severed|stalled) && !by.links.since(conn.broker, before, severed) &&
 		!p.troubles.since(conn.broker, before, severed|stalled) && !p.troubles.since(anyBroker, p.origin, harmed)
 }
 
-// passed judges the deliveries whose pause cannot turn out to have been over.
+// passed checks the pending deliveries whose grace period for a late resume event has
+// expired.
 func (p *administration) passed() {
 	n := 0
 	for ; n < len(p.pending) && p.now > p.pending[n].until; n++ {

@@ -2,18 +2,19 @@ package checker
 
 import "pestle/history"
 
-// attemptsTruthful: the attempts number counts deliveries, from 1.
+// attemptsTruthful checks that a message's attempts field counts its deliveries, starting
+// at 1.
 //
-// Where nothing was wrong with the consumer, the broker or the link, it is 1 at
-// first and grows each time that a position comes again. Otherwise a delivery may
-// not have reached its handler, and a broker that ended, or lost its leadership,
-// may have forgotten the last count: the number may then begin higher, repeat or
-// fall, but it needs a cause of its own each time. A broker that cannot read its
-// disk has not delivered, and does not count that. It may grow by more than one for
-// clients that do not count what they hold: they may drop what they cannot use.
+// Without a disruption of the consumer, the broker or their link, the field is 1 on the
+// first delivery of a position and grows with each redelivery. After a disruption, a
+// delivery may have missed its handler, or a broker that exited or lost leadership may have
+// forgotten the count. The field may then start higher, repeat or fall, but each anomaly
+// needs its own cause. A disk fault is no such cause: a broker that cannot read a message
+// has not delivered it. The field may grow by more than one for clients that do not count
+// their in-flight messages, because they may drop deliveries.
 //
-// A first delivery that is not the first can overtake one of a broker that has just
-// handed its lead over, whose connection is read to its end later.
+// A delivery with attempts above 1 can overtake the first delivery from a broker that has
+// just transferred leadership, if the client reads the old connection later.
 type attemptsTruthful struct {
 	*run
 	findings
@@ -21,11 +22,12 @@ type attemptsTruthful struct {
 	first, again, exempt int64
 }
 
-// consumed judges a delivery of a position, by what d was before.
+// consumed checks the attempts field of a delivery. d must still describe the previous
+// delivery.
 func (p *attemptsTruthful) consumed(m *message, d *delivery, s *stream, conn *connection, e *history.Event) {
 	least, since := int(d.attempts)+1, d.came
 	if d.consumes == 0 {
-		since = max(m.firstAttempt(), s.firstReader-1) // nobody can have had it before
+		since = max(m.firstAttempt(), s.firstReader-1) // No consumer can have received the message earlier.
 	}
 	switch {
 	case p.disturbed(s, conn, since-noticeLag, anything&^badDisk&^resting),
@@ -55,7 +57,8 @@ func (p *attemptsTruthful) consumed(m *message, d *delivery, s *stream, conn *co
 	p.pending.add(e.T+noticeLag, ways, lost, breach)
 }
 
-// passed judges the deliveries that no end of a connection can explain any more.
+// passed checks the pending deliveries whose grace period for a late disconnect event has
+// expired.
 func (p *attemptsTruthful) passed() { p.exempt += p.pending.settle(p.run, &p.findings) }
 
 func (p *attemptsTruthful) judge() judgement {

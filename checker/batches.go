@@ -19,13 +19,13 @@ import (
 
 // request is a send of one or more messages by one producer.
 type request struct {
-	number int // history.Event.Batch
+	number int // Batch number, from history.Event.Batch.
 	at     int64
 	topic  *topic
-	first  uint64 // counters of its first and last message so far
+	first  uint64 // Counter of the request's first message; last is that of its latest.
 	last   uint64
 
-	ackedAt int64 // when a message of this producer was last acked
+	ackedAt int64 // Time of this producer's latest ack.
 }
 
 // joinBatch records in which batch a try of m is sent. A message that is retried
@@ -44,7 +44,7 @@ func (r *run) joinBatch(m *message, e *history.Event) {
 	}
 	q.last = m.counter
 	place := uint32(m.counter-q.first) + 1
-	// A line that was rebuilt from a state file has no checksum, and not its own time.
+	// An event rebuilt from a state file has neither a checksum nor its original time.
 	byTime := r.cfg.BatchesByTime && len(m.tries) == 0 && e.Sum != "" && e.Defer == 0
 	if e.Batch == 0 && !byTime || len(m.tries) > 0 && m.inBatch != place {
 		place = 0
@@ -71,17 +71,17 @@ func (r *run) answerBatch(m *message, how outcome, e *history.Event) {
 // member is a message of a batch, open or folded.
 type member struct {
 	messageID
-	first uint64 // counter of the first message of its batch
+	first uint64 // Counter of the first message of the batch.
 	topic *topic
 	sent  int64
 	tries int
 	acked bool
 
-	open   *message // nil: it is folded
-	missed uint16   // of a folded one, see foldedFacts
+	open   *message // The full message, or nil if it is folded.
+	missed uint16   // For a folded message, a copy of foldedFacts.missed.
 }
 
-// reached reports that the channel consumed the message or still stores it.
+// reached reports whether the channel consumed the message or still stores it.
 func (m member) reached(s *stream) bool {
 	if m.open == nil {
 		return m.missed>>s.slot&1 == 0
@@ -142,7 +142,7 @@ func (p *noDataLoss) tornBatches(found *findings) {
 
 func (p *noDataLoss) checkBatch(batch []member, endedAt []int64, found *findings) {
 	if len(batch) < 2 || slices.ContainsFunc(batch, func(m member) bool { return m.tries != batch[0].tries }) {
-		return // a retry of some messages may have delivered those alone
+		return // A partial retry may have delivered only the retried messages.
 	}
 	first := batch[0]
 	for _, s := range first.topic.streams {

@@ -34,7 +34,7 @@ func TestAChannelGetsAllOfABatchOrNone(t *testing.T) {
 		name    string
 		edits   []string
 		config  func(*Config)
-		missing string // the message that is reported; empty: none
+		missing string // ID of the message reported missing; empty if none
 	}{
 		{"all", nil, nil, ""},
 		{"none", []string{noFirst, noSecond}, nil, ""},

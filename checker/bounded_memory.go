@@ -2,26 +2,29 @@ package checker
 
 import "pestle/history"
 
-// boundedMemory: what a broker holds does not grow with what has been finished.
+// boundedMemory checks that a broker's memory does not grow with the number of finished
+// messages.
 //
-// Evidence is what it holds at quiet points, when nothing waits and nothing is
-// in flight: there is nothing then that it would have to remember. It does not hold
-// more than at its first one by more than the plan's bound, which leaves room for
-// what fills up once, nor more entries than there are topics, channels, clients and
-// brokers to look up: not at the last one of the run, nor at two in a row. At a single
-// one a slow disk may still have to take what is held.
+// Memory is sampled at quiet points, when no message is queued or in flight. A sample may
+// exceed the broker's first sample by at most the plan's bound, which allows for buffers
+// that fill once. The broker's tables may have no more entries than there are topics,
+// channels, clients and brokers. Exceeding a limit is a violation at the last quiet point
+// or at two consecutive ones. A single excess is tolerated, because data may still be
+// waiting for a slow disk.
 type boundedMemory struct {
 	*run
 	findings
-	first   []int        // by broker, plus 1; 0: not known
-	above   []*Violation // by broker: it held too much at its last quiet point; nil: it did not
-	latest  int64        // quiet point of any
+	first   []int        // Each broker's first sample in bytes, plus 1; 0 if there is none.
+	above   []*Violation // Each broker's excess at its latest sample; nil if within the limits.
+	latest  int64        // Time of the latest sample of any broker.
 	points  int64
 	most    int64
 	entries int64
 }
 
-const samePoint = 1e9 // ns: what brokers hold at one quiet point is told within less
+// samePoint is the maximum time between two brokers' samples of the same quiet point, in
+// ns.
+const samePoint = 1e9
 
 func (p *boundedMemory) holds(broker int, e *history.Event) {
 	p.first, p.above, p.latest = grown(p.first, broker), grown(p.above, broker), e.T
@@ -39,7 +42,7 @@ func (p *boundedMemory) holds(broker int, e *history.Event) {
 	}
 }
 
-// tooMuch returns what is wrong with what a broker holds, nil if nothing is.
+// tooMuch returns a violation if a memory sample exceeds a limit, and nil otherwise.
 func (p *boundedMemory) tooMuch(broker int, e *history.Event) *Violation {
 	first := p.first[broker] - 1
 	switch {

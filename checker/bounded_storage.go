@@ -7,36 +7,37 @@ import (
 )
 
 const (
-	// storedShare is how many bytes of a broker's files there may be for each byte
-	// that is still needed: what is needed and what is not lie in the same files.
+	// storedShare is the number of bytes on disk allowed per byte of unfinished messages.
+	// Finished and unfinished messages share files.
 	storedShare = 16
 
-	// goingShare is the same for what was finished less than settleTime ago: it goes
-	// file by file.
+	// goingShare is the number of bytes on disk allowed per byte of messages finished less
+	// than settleTime ago. Space is reclaimed one file at a time.
 	goingShare = 2
 
-	// storedBeside is what is stored beside a payload, in bytes.
+	// storedBeside is the storage overhead allowed per message, in bytes.
 	storedBeside = 256
 )
 
-// boundedStorage: the files of a broker do not grow with what has been finished.
+// boundedStorage checks that a broker's disk usage does not grow with the number of
+// finished messages.
 //
-// Evidence is what they take up at the end of a quiet window, when there was time
-// to tidy up, also what somebody has thrown away. Needed is what some channel has still
-// to get or to finish, as far as the clients know. The plan's bound leaves room for files
-// that are begun, and for one that is made ahead.
+// Usage is sampled at the end of a quiet window, when the broker has had time to reclaim
+// finished and discarded messages. A message counts as needed while, as far as the clients
+// know, some channel has not finished it. The plan's bound allows for partly filled files
+// and one preallocated file.
 type boundedStorage struct {
 	*run
 	findings
 	looked int64
-	most   int64 // beyond what is needed
+	most   int64 // Peak disk usage beyond the allowance for needed messages, in bytes.
 }
 
 func (p *boundedStorage) holds(e *history.Event) {
 	needed, going := p.needed()
 	beyond := int64(e.Size) - storedShare*needed - goingShare*going
 	p.looked++
-	if p.threw > e.T-2*settleTime { // files go one by one
+	if p.threw > e.T-2*settleTime { // Files of a recently discarded channel may still be being deleted.
 		return
 	}
 	p.most = max(p.most, beyond)
@@ -46,8 +47,8 @@ func (p *boundedStorage) holds(e *history.Event) {
 	}
 }
 
-// needed is how many bytes of messages some channel still has to finish, and how many
-// the last one has finished less than settleTime ago.
+// needed returns the bytes of messages that some channel has yet to finish, and the bytes
+// of messages whose last finish was less than settleTime ago.
 func (r *run) needed() (needed, going int64) {
 	for _, p := range r.producers {
 		//det:orderfree they are added up

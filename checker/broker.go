@@ -6,15 +6,14 @@ import (
 	"pestle/faults"
 )
 
-// anyBroker is the number of a broker whose name is not known: it may be any of
-// them. So is what concerns them all.
+// anyBroker is the broker number that matches every broker. It stands for an unidentified
+// broker or for all brokers.
 const anyBroker = 0
 
-// brokerNumbers numbers the brokers of a run from 1, as the history names them.
+// brokerNumbers maps broker names to numbers, assigned from 1 in order of appearance.
 type brokerNumbers map[string]int
 
-// of returns the number of a process or address; anyBroker when it is not the
-// name of a broker.
+// of returns the number of the named broker, or anyBroker if name is not a broker's name.
 func (b brokerNumbers) of(name string) int {
 	if n, known := b[name]; known {
 		return n
@@ -27,11 +26,11 @@ func (b brokerNumbers) of(name string) int {
 	return n
 }
 
-// concerns reports that what is known of one broker may be about another: it is
-// the same, or one of the two is not named.
+// concerns reports whether a and b may be the same broker: they are equal, or one is
+// anyBroker.
 func concerns(a, b int) bool { return a == b || a == anyBroker || b == anyBroker }
 
-// grown returns the list with a place for the broker.
+// grown returns list, extended with zero values so that broker is a valid index.
 func grown[T any](list []T, broker int) []T {
 	for len(list) <= broker {
 		var none T

@@ -1,7 +1,7 @@
 package checker
 
-// Slugs of the properties, in catalog order: the core seven, and others. A
-// property is judged in the file of its name.
+// Slugs of the properties in catalog order, starting with the seven core properties. Each
+// property is checked in the file named after it.
 const (
 	NoDataCorruption  = "no-data-corruption"
 	NoPhantomMessages = "no-phantom-messages"
@@ -33,8 +33,8 @@ const (
 	Invariants       = "invariants"
 )
 
-// Core returns the slugs of the core seven: what any message queue can be held
-// to and every run gives evidence for.
+// Core returns the slugs of the seven core properties, which apply to any message queue and
+// can be checked in every run.
 func Core() []string {
 	return []string{
 		NoDataCorruption, NoPhantomMessages, MessageOrdering, NoDataLoss,
@@ -46,11 +46,11 @@ func Core() []string {
 type Entry struct {
 	Slug      string
 	Class     Class
-	Statement string // what is promised
-	Needs     string // the exposure without which it is inconclusive
+	Statement string // The guarantee, in one sentence.
+	Needs     string // Coverage that a run needs; without it the result is inconclusive.
 }
 
-// Catalog returns the properties that New judges, in catalog order.
+// Catalog returns the properties that a Checker checks, in catalog order.
 func Catalog() []Entry {
 	return []Entry{
 		{NoDataCorruption, Safety,

@@ -67,11 +67,11 @@ const CauseBatchTorn = "batch-torn"
 // Cause is one way in which a property can be violated. Only Text may change
 // from one release to the next.
 type Cause struct {
-	Property    string   // slug
+	Property    string   // Slug of the violated property.
 	Code        string   // stable name of the cause
-	Fingerprint string   // 8 hex digits, by which policies and the history name a finding
+	Fingerprint string   // Eight hex digits that identify the finding in policies and trend reports.
 	Aliases     []string // fingerprints that earlier releases gave to the same cause
-	Text        string   // a few words for people, without ids or numbers
+	Text        string   // Short human-readable description, without IDs or numbers.
 }
 
 // Causes returns every cause that the checker and the simulator report, in the

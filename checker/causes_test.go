@@ -29,8 +29,8 @@ func releasedRows(t *testing.T, name string, fields int) [][]string {
 	return rows
 }
 
-// Each released cause keeps its code and fingerprint, with the sentences of
-// today and after all of them are reworded.
+// Each released cause keeps its code and fingerprint, both with the current descriptions
+// and after all of them are reworded.
 func TestReleasedCausesKeepTheirCodesAndFingerprints(t *testing.T) {
 	reworded := Causes()
 	for i := range reworded {
@@ -40,7 +40,7 @@ func TestReleasedCausesKeepTheirCodesAndFingerprints(t *testing.T) {
 		property, code, fingerprint, released, sentence := row[0], row[1], row[2], row[3], row[4]
 		for _, causes := range [][]Cause{Causes(), reworded} {
 			byCode := identifyIn(causes, property, code, "any sentence")
-			bySentence := byCode // a cause that is newer than the codes was never stored without one
+			bySentence := byCode // A cause added after codes were introduced was always stored with its code.
 			if sentence == code || released != HashCause(property, code) {
 				bySentence = identifyIn(causes, property, "", sentence)
 			}

@@ -1,12 +1,11 @@
-// Package checker judges a run: it reads what clients and faults did, event by
-// event, and says for each property of the catalog pass, fail or inconclusive,
-// with the exposure that backs it.
+// Package checker checks the history of a run. It reads client and fault events in order
+// and reports pass, fail or inconclusive for each property in the catalog, together with
+// the exposure (coverage counters) behind the result.
 //
-// It owns the property catalog, the reachability claims and the algebra of
-// verdicts. It never reads a file, a clock or a system under test: the history
-// is its only evidence, so that the same code judges a live run and a saved
-// one, and the same history always gives the same verdict. A property
-// no-data-loss is judged in no_data_loss.go.
+// The package defines the property catalog, the reachability claims and the rules that
+// combine results into a verdict. It never reads a file, a clock or the system under test.
+// The history is its only input, so live and saved runs use the same code, and equal
+// histories give equal verdicts. Each property has its own file, such as no_data_loss.go.
 //
 //	c := checker.New(cfg)
 //	for e := range events { // in the order of history.Event.Before
@@ -18,14 +17,14 @@
 //		fmt.Println(p.Slug, p.Status, p.Exposure)
 //	}
 //
-// Each event costs O(1) amortised. Memory is bounded by the open messages, those
-// that a later event may still be judged by: a message is closed when every
-// channel has finished it and nothing was wrong for a while. 24 bytes are left of
-// each.
+// Each event costs amortised O(1) time. Memory is dominated by open messages, whose full
+// state may be needed to check later events. Once every channel has finished a message and
+// no disruption has occurred for a while, the message is folded: compacted to 24 bytes.
 //
-// Words: a try is one send of an id; it ends acked, failed (refused for sure)
-// or unknown, or never, when its producer was killed. A copy is one position
-// that holds the id. A stream is one channel of one topic.
+// Terms: a try is one send of a message ID. Its outcome is acked, failed (definitely
+// refused) or unknown, and it has none if the producer was killed. A copy is one position
+// that holds the ID. A stream is one channel of one topic. A disruption is a fault or an
+// incident, such as a lost connection, that can excuse an anomaly.
 package checker
 
 import (
@@ -35,18 +34,18 @@ import (
 	"pestle/history"
 )
 
-// Checker judges one history. Make one with New.
+// Checker checks one history. Create it with New.
 type Checker struct {
 	cfg Config
 	*run
-	last  history.Event      // the one before, for the order of events
-	any   bool               // there was one
-	lines map[string]*uint64 // last line number by source
-	lost  []string           // stretches of missing lines, for people
+	last  history.Event      // Previous event, kept to verify the order of events.
+	any   bool               // Whether any event has been observed.
+	lines map[string]*uint64 // Last line number of each source.
+	lost  []string           // Descriptions of the gaps in the line numbers.
 	early earlyConsumes
 
 	acksBeforeChaos int64
-	chaos           bool // the phase has begun
+	chaos           bool // Whether the chaos phase has started.
 
 	corruption noDataCorruption
 	phantoms   noPhantomMessages
@@ -109,15 +108,16 @@ func New(cfg Config) *Checker {
 	return c
 }
 
-// maxLost is how many stretches of missing lines a verdict names.
+// maxLost is the maximum number of gaps in the history that a verdict lists.
 const maxLost = 5
 
-// Observe takes the next event, in the order of history.Event.Before over all
-// sources. An error says that the history cannot be true (time or a line
-// number going back, an ack of what was never sent, names the plan does not
-// know), which is the harness's fault and never the target's; no verdict
-// should be drawn from the run. Missing lines are no error, for what is there
-// can still be judged: but the run cannot pass any more.
+// Observe processes the next event. Events of all sources must arrive in the order of
+// history.Event.Before.
+//
+// An error means that the history is impossible: a time or line number decreases, an unsent
+// message is acked, or a name is not in the plan. That is a defect of the harness, never of
+// the target, and the run has no valid verdict. Missing lines are not an error: the
+// remaining events are still checked, but the run cannot pass.
 func (c *Checker) Observe(e *history.Event) error {
 	err := c.inOrder(e)
 	if err == nil {
@@ -196,8 +196,8 @@ func (c *Checker) judgeEvent(e *history.Event) error {
 	return fmt.Errorf("there is no such event")
 }
 
-// Verdict judges what was observed so far. It changes nothing: more events may
-// follow. Equal histories give equal verdicts.
+// Verdict returns the verdict on the events observed so far. It does not modify the
+// checker, so more events may follow. Equal histories give equal verdicts.
 func (c *Checker) Verdict() Verdict {
 	loss := c.loss.judge()
 	judgements := []judgement{ // in catalog order
@@ -235,7 +235,7 @@ func (c *Checker) Verdict() Verdict {
 	return v
 }
 
-// weaknesses says what makes the run as a whole too weak for a pass.
+// weaknesses returns the reasons, independent of any property, why the run cannot pass.
 func (c *Checker) weaknesses() []string {
 	var list []string
 	if c.lostAll > 0 {

@@ -5,6 +5,7 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"testing"
 
@@ -32,8 +33,8 @@ func TestCleanRunPasses(t *testing.T) {
 	}
 }
 
-// violations are edits of the clean run that break one promise each. The first
-// of each property is also saved in testdata.
+// violations are edits of the clean run that each violate one property. The first case of
+// each property is also saved in testdata.
 var violations = []struct {
 	name  string
 	slug  string // the property that fails; no other does
@@ -195,8 +196,8 @@ func TestOneViolationFailsItsPropertyAlone(t *testing.T) {
 	}
 }
 
-// wanted is how a property is judged in a run against a queue where slug alone
-// fails.
+// wanted returns the expected status of p in a run against a queue in which only the
+// property slug fails.
 func wanted(p Property, slug string) Status {
 	switch {
 	case p.Slug == slug:
@@ -221,9 +222,9 @@ func wantOnly(t *testing.T, v Verdict, slug string) {
 	}
 }
 
-// TestSavedHistories judges the files in testdata, named after the property
-// that fails; clean.ndjson passes. They run ten times slower than the scripts,
-// so that they also fail by the generous bounds of who has no plan to go by.
+// TestSavedHistories checks the histories in testdata. Each is named after the property
+// that fails, and clean.ndjson passes. They run ten times slower than the scripts, so that
+// they also fail under the generous bounds used without a plan.
 func TestSavedHistories(t *testing.T) {
 	slow := func(s script) []history.Event {
 		events := s.events(t)
@@ -257,7 +258,7 @@ func TestSavedHistories(t *testing.T) {
 	}
 }
 
-// asSaved returns the history in testdata that has to be the scripted one.
+// asSaved returns the named history from testdata, which must equal the scripted one.
 func asSaved(t *testing.T, name string, scripted []history.Event) []history.Event {
 	t.Helper()
 	path := filepath.Join("testdata", name+".ndjson")
@@ -311,8 +312,8 @@ func TestEmptyHistoryProvesNothing(t *testing.T) {
 	}
 }
 
-// TestVerdictChangesNothing: a verdict may be asked for after any event, twice
-// gives it twice, and the last one is not altered by those before.
+// Verdict can be called after any event. Repeated calls return the same result and do not
+// affect the final verdict.
 func TestVerdictChangesNothing(t *testing.T) {
 	for _, test := range violations {
 		events := clean.edit(t, test.edits...).events(t)

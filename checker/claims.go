@@ -7,15 +7,15 @@ import (
 	"pestle/history"
 )
 
-// Names of the reachability claims: situations a run must have met for its
-// pass to mean anything.
+// Names of the reachability claims. A claim is a "sometimes" assertion: a situation that
+// must occur at least once for a pass to be meaningful.
 const (
 	ClaimRetriedFailedSend     = "retried-failed-send"                     // a producer sent an id again after a failed or unknown try
-	ClaimGaveUp                = "gave-up-after-last-retry"                // a producer gave an id up after the last try the plan allows
-	ClaimDuplicateConsumed     = "duplicate-consumed"                      // a channel consumed one id again
-	ClaimUnknownLaterSeen      = "unknown-later-seen"                      // a send that was unknown did arrive: its ack came late, or a copy was consumed that only it can have left
+	ClaimGaveUp                = "gave-up-after-last-retry"                // a producer abandoned a message after the last try that the plan allows
+	ClaimDuplicateConsumed     = "duplicate-consumed"                      // a channel consumed the same message ID twice
+	ClaimUnknownLaterSeen      = "unknown-later-seen"                      // a send with an unknown outcome succeeded, as shown by a late ack or an extra copy
 	ClaimConsumerResumed       = "consumer-resumed-after-kill"             // a killed consumer process consumed again
-	ClaimProducerKilledBetween = "producer-killed-between-attempt-and-ack" // a producer was killed while a try of its own was open
+	ClaimProducerKilledBetween = "producer-killed-between-attempt-and-ack" // a producer was killed while waiting for the response to a send
 )
 
 // ClaimNames returns every claim, in the order of a verdict.
@@ -26,7 +26,7 @@ func ClaimNames() []string {
 	}
 }
 
-// claims counts how often each situation was met.
+// claims counts how often the situation of each reachability claim occurred.
 type claims struct {
 	retried, gaveUp, duplicates, unknownSeen, resumed, killedBetween int64
 }
@@ -37,8 +37,8 @@ func (c *claims) gaveUpAfter(tries, allowed int) {
 	}
 }
 
-// newPosition counts a copy that no acked and no open try can have left, while
-// a try is known to have ended unknown.
+// newPosition counts a new copy of m if only a try with an unknown outcome can have stored
+// it.
 func (c *claims) newPosition(m *message) {
 	open := len(m.tries) - m.acked - m.failed - m.unknown
 	if m.unknown > 0 && len(m.positions) > m.acked+open {
@@ -47,15 +47,15 @@ func (c *claims) newPosition(m *message) {
 }
 
 func (c *claims) consumed(by *consumer, e *history.Event) {
-	live := e.Attempts > 0 // a line rebuilt from a state file is no new delivery
+	live := e.Attempts > 0 // An event rebuilt from a state file is not a new delivery.
 	if by.killed && live {
 		by.killed = false
 		c.resumed++
 	}
 }
 
-// faulted notes a fault that took effect on a workload process. Whether a
-// signal or the kernel killed it is the same to the process.
+// faulted records that a fault took effect on a client process. A kill by a signal and an
+// out-of-memory kill count alike.
 func (c *claims) faulted(kind string, p *producer, by *consumer) {
 	if kind != string(faults.Kill) && kind != string(faults.OutOfMemory) {
 		return
@@ -64,7 +64,7 @@ func (c *claims) faulted(kind string, p *producer, by *consumer) {
 		if p.openTries > 0 {
 			c.killedBetween++
 		}
-		p.openTries = 0 // they stay without an outcome, but not in the next incarnation
+		p.openTries = 0 // The open tries never get an outcome, and the next incarnation does not inherit them.
 	}
 	if by != nil {
 		by.killed = true

@@ -1,8 +1,7 @@
 package checker
 
-// clean is a whole run in little: everything that a pass needs happens in it
-// once, and nothing is wrong. Each violation and each oddity of the tests is
-// one edit away from it.
+// clean is a minimal passing run: it has all the required coverage and no violation. The
+// tests derive their violations and legal anomalies from it by small edits.
 const clean script = `
 0    h  phase boot
 1    h  watched

@@ -27,9 +27,9 @@ var clustered = clean + script(`
 1202 o1 connected target=broker-3
 `)
 
-// inCluster returns the history of an edited run of the cluster. Lines about
-// deliveries that do not say which broker they came from are the leader's;
-// connections that do not are to broker-1, which comes back at 600.
+// inCluster returns the history of the cluster run with edits applied. Delivery events
+// without a broker default to the current leader. Connection events default to broker-1,
+// which restarts at 600 ms.
 func inCluster(t *testing.T, edits ...string) []history.Event {
 	t.Helper()
 	const failover = (1000 + 300) * 1e6
@@ -67,7 +67,8 @@ var isolated = []string{
 	"+ 7200 h fault kill broker-3 effective 9", "+ 7300 h fault kill broker-3 ended 9", "+ 7301 h ready broker-3",
 }
 
-// forgotten is a delivery of what broker-1 had proven final, by broker-2.
+// forgotten is an edit in which broker-2 redelivers a message whose finish was proven
+// durable on broker-1.
 const forgotten = "+ 604 o1 consume p1-1 @1 attempts=2"
 
 // clusterRuns are saved in testdata/cluster.
@@ -102,8 +103,8 @@ func TestClusterRuns(t *testing.T) {
 	}
 }
 
-// TestAMinorityStopsNobody: nothing is acked from 6300 on, and the recovery bound is
-// over at 7300.
+// A fault on a minority of the brokers must not stop acks. Here acks stop at 6300 ms, and
+// the recovery bound ends at 7300 ms.
 func TestAMinorityStopsNobody(t *testing.T) {
 	for _, test := range []struct {
 		name  string
@@ -128,7 +129,8 @@ func TestAMinorityStopsNobody(t *testing.T) {
 	}
 }
 
-// TestFinalityInACluster: p1-1 was proven final by broker-1 at 258.
+// TestFinalityInACluster checks redeliveries of p1-1, whose finish was proven durable on
+// broker-1 at 258 ms.
 func TestFinalityInACluster(t *testing.T) {
 	for _, test := range []struct {
 		name  string
@@ -166,13 +168,13 @@ func TestFinalityInACluster(t *testing.T) {
 	}
 }
 
-// TestFinalityNeedsAnEndOrATakeover of the broker that delivers: what befalls
-// the others is no exposure, nor does it ask for some.
+// Only the exit or replacement of the delivering broker counts as failover coverage for
+// ack-finality. Faults on other brokers neither provide nor require that coverage.
 func TestFinalityNeedsAnEndOrATakeover(t *testing.T) {
 	noKill := []string{"- 300 h fault kill broker-1 effective 1", "- 600 h fault kill broker-1 ended 1"}
 	for name, test := range map[string]struct {
 		edits  []string
-		leader string // in the place of broker-2
+		leader string // broker that leads instead of broker-2
 		before int64
 		status Status
 	}{
@@ -195,8 +197,8 @@ func TestFinalityNeedsAnEndOrATakeover(t *testing.T) {
 	}
 }
 
-// TestWhatExplainsADuplicateInACluster: p1-70, which broker-2 delivered, comes
-// again, from the same broker or from another.
+// TestWhatExplainsADuplicateInACluster checks which faults excuse a redelivery of p1-70, by
+// broker-2 (which delivered it first) or by another broker.
 func TestWhatExplainsADuplicateInACluster(t *testing.T) {
 	const (
 		same  = "+ 6120 s2 consume p1-70 @50 attempts=2"
@@ -243,8 +245,8 @@ func TestWhatExplainsADuplicateInACluster(t *testing.T) {
 	}
 }
 
-// TestDueTimesInACluster: p1-70 is sent at 6100 to be held back until 6200, and
-// comes at 6150 from broker-2, which has led all the time, or from broker-3.
+// Message p1-70 is sent at 6100 ms and deferred until 6200 ms. It arrives early, at 6150
+// ms, either from the steady leader broker-2 or from the new leader broker-3.
 func TestDueTimesInACluster(t *testing.T) {
 	const steady, takeover = "broker-2", "broker-3"
 	jump := func(broker, from, to string) []string {
@@ -280,8 +282,8 @@ func TestDueTimesInACluster(t *testing.T) {
 	}
 }
 
-// TestDelayOfARequeueInACluster: p1-70, sent at 6100, is given back to broker-2
-// at 6104 for half a second, and comes at 6300.
+// Message p1-70 is requeued to broker-2 at 6104 ms with a 500 ms delay, and is redelivered
+// early, at 6300 ms.
 func TestDelayOfARequeueInACluster(t *testing.T) {
 	const again = "+ 6300 s1 consume p1-70 @50 attempts=2"
 	for _, test := range []struct {

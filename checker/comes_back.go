@@ -7,37 +7,37 @@ import (
 	"pestle/history"
 )
 
-// comesBack: a broker works until it is made to end, and again once it is
-// started.
+// comesBack checks that a broker runs until a fault stops it, and recovers when it is
+// restarted.
 //
-// A crash is never excused. An orderly end, and a broker that does not get
-// ready or join, is excused only by a disk that failed it or may have lost what
-// it stored. One that was started again after a fault is ready within the
-// recovery bound, unless something else is wrong with it meanwhile.
+// A crash is never excused. A graceful exit, or a failure to become ready or to join, is
+// excused only by a disk fault or possible loss of stored data. A broker restarted after a
+// fault must be ready within the recovery bound, unless another disruption affects it
+// meanwhile.
 type comesBack struct {
 	*run
 	findings
-	brokers []awaited // by number
-	tells   bool      // the harness notes when a broker is ready
-	ready   int64     // brokers that were, after a fault had ended them
+	brokers []awaited // Recovery state, by broker number.
+	tells   bool      // Whether the harness records when brokers become ready.
+	ready   int64     // Number of times a broker became ready after going down.
 }
 
-// awaited is a broker that was started and is not known to be ready.
+// awaited is the state of a broker that went down and is not yet known to be ready.
 type awaited struct {
 	name  string
-	left  bool  // a fault ended it
-	since int64 // when it was started again; 0: it was not
-	stood int64 // standstill before that
+	left  bool  // Whether the broker went down.
+	since int64 // Time of the restart; 0 if not restarted yet.
+	stood int64 // Total machine stall time before the restart.
 }
 
-// left notes that a broker ended.
+// left records that a broker went down.
 func (p *comesBack) left(broker int, name string) {
 	p.brokers = grown(p.brokers, broker)
 	p.brokers[broker] = awaited{name: strings.Clone(name), left: true}
 }
 
-// started notes that a broker was started again, or that the fault is over which had
-// ended it, a moment later; void says that it had never ended.
+// started records that a broker was restarted or, slightly later, that the fault which
+// stopped it has ended. void means that the broker never went down.
 func (p *comesBack) started(broker int, void bool) {
 	p.brokers = grown(p.brokers, broker)
 	if b := &p.brokers[broker]; void {
@@ -47,7 +47,7 @@ func (p *comesBack) started(broker int, void bool) {
 	}
 }
 
-// answers notes that a broker is ready.
+// answers records that a broker is ready.
 func (p *comesBack) answers(broker int) {
 	p.tells = true
 	p.brokers = grown(p.brokers, broker)
@@ -60,12 +60,12 @@ func (p *comesBack) answers(broker int) {
 	p.brokers[broker] = awaited{}
 }
 
-// misses reports that a broker has ended and is not ready again.
+// misses reports whether a broker went down and is not ready again.
 func (p *comesBack) misses(broker int) bool {
 	return broker < len(p.brokers) && p.brokers[broker].left
 }
 
-// away reports that half of the brokers or more have ended and are not ready again.
+// away reports whether at least half of the brokers went down and are not ready again.
 func (p *comesBack) away() bool {
 	away := 0
 	for _, b := range p.brokers {
@@ -76,8 +76,9 @@ func (p *comesBack) away() bool {
 	return away > 0 && 2*away >= len(p.run.brokers)
 }
 
-// due is when a broker has to be ready. One of a target that is not available without it
-// may wait for the others, too: its bound begins when nothing is wrong with any.
+// due returns the deadline for a broker to be ready, and whether a disruption excuses
+// missing it. Without Config.Available a broker may wait for its peers, so the bound starts
+// when the last disruption of any broker ends.
 func (p *comesBack) due(broker int) (at int64, excused bool) {
 	b := p.brokers[broker]
 	from, of := b.since, broker
@@ -87,7 +88,7 @@ func (p *comesBack) due(broker int) (at int64, excused bool) {
 	return from + p.recovery() + p.still.total - b.stood, p.troubles.since(of, from+1, anything) || p.troubles.since(broker, p.origin, harmed)
 }
 
-// overdue reports that a broker had to be ready before now, and was not.
+// overdue reports whether a restarted broker has missed its deadline to be ready.
 func (p *comesBack) overdue(broker int) bool {
 	due, excused := p.due(broker)
 	return p.tells && p.cfg.Recovery > 0 && p.brokers[broker].since > 0 && p.now > due && !excused
@@ -103,8 +104,7 @@ func (p *comesBack) late(broker int, what string) Violation {
 	}
 }
 
-// failed judges a note that a broker ended or stayed away without having been
-// asked to.
+// failed checks an event that reports an unexpected exit, crash or absence of a broker.
 func (p *comesBack) failed(broker int, e *history.Event) {
 	code, excuse, since := causeBrokerExited, badDisk, e.T-failoverLag
 	switch {

@@ -2,31 +2,30 @@ package checker
 
 import "pestle/history"
 
-// commitMonotonic: what a channel has finished in a partition of a log stays
-// finished, and is never more than it has consumed.
+// commitMonotonic checks that a channel's committed offset in a partition never decreases
+// and never passes an unconsumed message.
 //
-// The target confirms that a position was written down (committed), and says where
-// a consumer has to go on (assigned). So a position never falls below one that was
-// confirmed before, and none lies beyond the last message consumed with a message
-// in between: that one would be passed over. At most once, a message is finished
-// before it is handed over: the last one may never be.
+// The target confirms each commit (a committed note) and gives a consumer its starting
+// offset (an assigned note). Neither offset may be below an earlier commit, or so far past
+// the last consumed message that it skips a known message. In at-most-once mode a message
+// is committed before it is handled, so the last message may be skipped.
 type commitMonotonic struct {
 	*run
 	findings
 	groups    map[groupLog]*groupProgress
 	committed int64
-	resumed   int64 // assignments after a commit
+	resumed   int64 // Number of assignments that start at an offset above 0.
 }
 
-// groupLog is a channel and a partition that it reads, by their indexes.
+// groupLog identifies a channel and a partition that it reads, by their indexes.
 type groupLog struct {
 	stream int32
 	log    int
 }
 
 type groupProgress struct {
-	committed uint64 // all before it is finished, as was last confirmed
-	consumed  uint64 // the offset after the last one consumed
+	committed uint64 // Latest committed offset; all earlier messages are finished.
+	consumed  uint64 // Offset after the last consumed message.
 }
 
 func (p *commitMonotonic) of(s *stream, l *log) *groupProgress {
@@ -46,19 +45,19 @@ func (p *commitMonotonic) consumed(s *stream, place place) {
 	g.consumed = max(g.consumed, place.offset+1)
 }
 
-// commits takes a position that was confirmed.
+// commits checks an offset whose commit the target confirmed.
 func (p *commitMonotonic) commits(s *stream, place place, e *history.Event) {
 	p.committed++
 	p.judgePosition(s, place, e, "was confirmed as finished")
 }
 
-// begins takes the position where a consumer of the channel has to go on.
+// begins checks the offset at which a consumer is assigned to start reading.
 func (p *commitMonotonic) begins(s *stream, place place, e *history.Event) {
 	if place.offset > 0 {
 		p.resumed++
 	}
 	if g := p.of(s, place.log); s.since > 0 && *g == (groupProgress{}) {
-		g.committed = place.offset // made later, it may begin at the end
+		g.committed = place.offset // A channel created during the run may start at the end of the log.
 	}
 	p.judgePosition(s, place, e, "was where "+e.Src+" had to go on")
 }

@@ -7,7 +7,8 @@ import (
 	"pestle/history"
 )
 
-// phase notes where the run is. Its windows decide about liveness.
+// phase handles the start of a phase. It opens and closes the quiet windows in which
+// liveness is checked.
 func (c *Checker) phase(e *history.Event) error {
 	switch e.What {
 	case history.PhaseQuiet:
@@ -35,8 +36,8 @@ func (c *Checker) phase(e *history.Event) error {
 		c.drain.end(e.T)
 		c.refusing.stopping = true
 	case history.PhaseEnd:
-		// An interrupted run ends wherever it is. Its window was cut short and is
-		// not judged.
+		// An interrupted run can end in any phase. A quiet window that was cut short is not
+		// checked.
 		c.quiet = quietWindow{}
 		return nil
 	case history.PhaseWarmUp:
@@ -53,8 +54,8 @@ func (c *Checker) phase(e *history.Event) error {
 	return nil
 }
 
-// calmed notes that other faults are active than before: maybe none, or none that
-// keeps the target from working.
+// calmed handles a change in the set of active faults. It starts the liveness checks if no
+// remaining fault can justify an outage.
 func (c *Checker) calmed() {
 	if c.faults.active == 0 || c.mostWork() {
 		c.producing.calmed()
@@ -62,7 +63,7 @@ func (c *Checker) calmed() {
 	c.openWindow()
 }
 
-// left notes that a process ended, or began anew.
+// left records that a process exited or restarted.
 func (c *Checker) left(process string) {
 	switch by := c.consumerByName[process]; {
 	case by != nil:
@@ -73,7 +74,8 @@ func (c *Checker) left(process string) {
 	}
 }
 
-// note takes the notes that a judgement needs; others are for people.
+// note dispatches a note event to the properties that use it. Purely informational notes
+// are ignored.
 func (c *Checker) note(e *history.Event) error {
 	p, by := c.producerByName[e.Src], c.consumerByName[e.Src]
 	switch e.What {
@@ -153,7 +155,7 @@ func (c *Checker) note(e *history.Event) error {
 		if by != nil {
 			by.credit = credit{known: true, count: int64(e.Size), since: e.T}
 			for _, s := range by.streams {
-				s.answered = e.T // it may have had no room before
+				s.answered = e.T // The consumer may have had no capacity until now.
 			}
 			if e.Size == 0 {
 				by.lasts(resting, e.T+e.Defer)
@@ -205,7 +207,7 @@ func (c *Checker) note(e *history.Event) error {
 	return nil
 }
 
-// progress takes where a consumer begins to read a log, or what of it is finished.
+// progress handles a note with a consumer's assigned or committed offset in a log.
 func (c *Checker) progress(e *history.Event) error {
 	s, by, err := c.reader(e)
 	if err != nil {
@@ -241,8 +243,8 @@ func (c *Checker) noteGaveUp(e *history.Event) error {
 	return nil
 }
 
-// noteSentinel remembers a producer's last message. It withdraws every proof
-// of a drain, which that message was not part of.
+// noteSentinel records a producer's last message. It invalidates all earlier proofs of a
+// drain, because they did not cover this message.
 func (c *Checker) noteSentinel(e *history.Event) error {
 	p, counter, err := c.ownID(e)
 	if err != nil {
@@ -259,8 +261,8 @@ func (c *Checker) noteSentinel(e *history.Event) error {
 	return nil
 }
 
-// survey takes what the harness saw of a channel: that it is empty, what is left
-// there, or one message that is.
+// survey handles the result of a status poll of a channel: the channel is empty, has a
+// backlog, or still stores a given message.
 func (c *Checker) survey(e *history.Event) error {
 	s := c.streamNamed(e.Topic, e.Channel)
 	switch {
@@ -277,7 +279,7 @@ func (c *Checker) survey(e *history.Event) error {
 	}
 	p, counter := c.sender(e.ID)
 	if p == nil {
-		return nil // nothing that was sent, and nobody has consumed it
+		return nil // The ID was never sent, but it is no phantom until it is consumed.
 	}
 	if m := p.open[counter]; m != nil && m.topic == s.topic {
 		if m.arrivals[s.slot].stored == 0 {
@@ -290,8 +292,8 @@ func (c *Checker) survey(e *history.Event) error {
 	return nil
 }
 
-// kept takes one message of a topic that was read back. What nobody has attempted
-// is a matter of those who consume it.
+// kept records a message found when reading a topic back. An ID that was never attempted is
+// reported only if a consumer receives it.
 func (c *Checker) kept(e *history.Event) {
 	if place, isLog := c.placeOf(c.topicNamed(e.Topic), e.Pos); isLog {
 		c.places.holds(place, e)
@@ -311,14 +313,14 @@ func (c *Checker) kept(e *history.Event) {
 	}
 }
 
-// administer notes what was done to a topic, or to one of its channels.
+// administer records an admin operation on a topic or channel.
 func (c *Checker) administer(e *history.Event) {
 	t := c.topicNamed(e.Topic)
 	c.refusing.administered = e.T + 1
 	if e.Channel == "" {
 		c.obeying.operated(&t.pausedAt, e)
 		if e.What == history.NoteDeleted {
-			t.logs = nil // its positions begin anew
+			t.logs = nil // A recreated topic restarts its positions.
 			c.places.deleted(t)
 		}
 	}
@@ -327,20 +329,20 @@ func (c *Checker) administer(e *history.Event) {
 		if e.Channel != "" && s.channel != e.Channel {
 			continue
 		}
-		if e.Channel != "" || e.What == history.NoteDeleted { // a topic's channels go with it
+		if e.Channel != "" || e.What == history.NoteDeleted { // Deleting a topic deletes its channels.
 			c.obeying.operated(&s.pausedAt, e)
 		}
 		switch e.What {
 		case history.NoteCreated:
 			if e.Channel != "" {
-				if !first && (!s.there || s.gone) { // else it is there, and nothing changes
+				if !first && (!s.there || s.gone) { // Creating a channel that already exists changes nothing.
 					c.exempt(s, t.pausedAt)
 				}
 				s.there, s.gone = true, false
 			}
 		case history.NoteDeleted:
 			s.there, s.gone = false, true
-			c.pause(s, s.topic.pausedAt > 0) // what is made again delivers
+			c.pause(s, s.topic.pausedAt > 0) // A recreated channel is paused only if its topic is.
 			c.threwAway(s, e)
 		case history.NoteEmptied:
 			c.threwAway(s, e)
@@ -350,8 +352,8 @@ func (c *Checker) administer(e *history.Event) {
 	}
 }
 
-// threwAway notes that a channel holds nothing any more. Its consumers may still work
-// on what it had sent them, which the target does not count any more.
+// threwAway records that a channel's messages were discarded. Its consumers may still be
+// processing deliveries that the target has stopped counting as in flight.
 func (c *Checker) threwAway(s *stream, e *history.Event) {
 	held := s.topic.pausedAt
 	if e.Channel == "" {
@@ -360,7 +362,7 @@ func (c *Checker) threwAway(s *stream, e *history.Event) {
 	c.exempt(s, held)
 	c.threw, s.discardedAt = e.T+1, e.T+1
 	if s.emptiedAt = 0; e.Channel == "" || held > 0 {
-		return // what the topic keeps to itself is another matter
+		return // The topic may still hold messages that the channel will get.
 	}
 	s.emptiedAt = e.T + 1
 	c.obeying.emptied++
@@ -369,9 +371,10 @@ func (c *Checker) threwAway(s *stream, e *history.Event) {
 	}
 }
 
-// exempt takes the messages attempted so far off what a channel has to get. Those that
-// its topic holds back since a time stay: whatever becomes of the channel meanwhile, it
-// gets them. It looks at each open one, which such a rare deed may cost.
+// exempt releases a channel from delivering the messages attempted so far. If held is not
+// 0, it is the time when the topic was paused; later messages are still in the topic and
+// must be delivered. The scan of all open messages is acceptable because admin operations
+// are rare.
 func (c *Checker) exempt(s *stream, held int64) {
 	s.since = c.now
 	for _, p := range c.producers {
@@ -389,12 +392,12 @@ func (c *Checker) exempt(s *stream, held int64) {
 	}
 }
 
-// leavesWithin is how long it takes at most, where nothing is wrong, until a target knows
-// that a consumer has left, or has come.
+// leavesWithin is the longest time, in ns, that a healthy target needs to notice that a
+// consumer has connected or disconnected.
 const leavesWithin = 300_000_000
 
-// forsake notes that a consumer may have left its channels. An ephemeral one goes with
-// the last, unless another one is connected and nothing was wrong with it.
+// forsake records that a consumer may have left its channels. An ephemeral channel may then
+// have been deleted, unless another healthy consumer is connected.
 func (c *Checker) forsake(by *consumer) {
 	for _, s := range by.streams {
 		s.forsaken = s.forsaken || s.ephemeral && !slices.ContainsFunc(s.consumers, func(other *consumer) bool {
@@ -407,9 +410,9 @@ func (c *Checker) forsake(by *consumer) {
 	}
 }
 
-// made notes that an ephemeral channel may have been made anew.
+// made records that an ephemeral channel may have been recreated.
 func (c *Checker) made(s *stream) {
-	if s.unheard = [2]int64{}; s.left > 0 && c.refusing.administered == 0 { // nobody else made it
+	if s.unheard = [2]int64{}; s.left > 0 && c.refusing.administered == 0 { // No admin operation can have created the channel.
 		s.unheard = [2]int64{s.left + leavesWithin, c.now - leavesWithin}
 	}
 	s.left = 0
@@ -417,8 +420,8 @@ func (c *Checker) made(s *stream) {
 	c.exempt(s, s.topic.pausedAt)
 }
 
-// pause notes that a channel delivers nothing for a while: it is as if its
-// consumers had no connection.
+// pause records that a channel was paused or resumed. A paused channel is treated as if the
+// links to its consumers were stalled.
 func (c *Checker) pause(s *stream, paused bool) {
 	if s.paused == paused {
 		return

@@ -11,10 +11,10 @@ import (
 	"pestle/history"
 )
 
-// TestMissingExposureIsInconclusive takes from the clean run what one property
-// or the run needs, and nothing else.
+// TestMissingExposureIsInconclusive removes from the clean run exactly the coverage that
+// one property, or the run as a whole, needs.
 func TestMissingExposureIsInconclusive(t *testing.T) {
-	const run = "" // the run as a whole is too weak, but every property passes
+	const run = "" // In place of a slug: every property passes, but the run is inconclusive.
 	for _, test := range []struct {
 		name   string
 		slug   string
@@ -95,8 +95,8 @@ func TestMissingExposureIsInconclusive(t *testing.T) {
 	}
 }
 
-// A broker that was asked to stop may work on until it has gone: that is no sign that
-// nobody asked.
+// A broker may keep working during a graceful stop. That does not mean that the stop fault
+// had no effect.
 func TestAStopTakesItsTime(t *testing.T) {
 	cfg := testConfig()
 	cfg.FaultKinds = []string{"stop"}
@@ -108,8 +108,8 @@ func TestAStopTakesItsTime(t *testing.T) {
 	}
 }
 
-// The clock of a simulation begins at 0: what was never wrong was not wrong before that
-// either.
+// A simulated clock starts at 0. Looking back before that time must not find a disruption
+// that never happened.
 func TestNothingWasWrongBeforeTheClockBegan(t *testing.T) {
 	const late script = `
 		0    h  phase boot
@@ -122,7 +122,7 @@ func TestNothingWasWrongBeforeTheClockBegan(t *testing.T) {
 	}
 }
 
-// TestExposureOfCleanRun spells out what was tested, in words.
+// TestExposureOfCleanRun pins the coverage counters of the clean run.
 func TestExposureOfCleanRun(t *testing.T) {
 	v := judge(t, testConfig(), clean.events(t))
 	want := map[string]Exposure{
@@ -187,7 +187,7 @@ func TestExposureOfOneMessage(t *testing.T) {
 		edits []string
 		slug  string
 		entry string
-		more  int64 // than in the clean run
+		more  int64 // expected increase of the counter over the clean run
 	}{
 		{"over before the fault", append(message("7100", "7110", "7120", "7199"), pause...), NoDataLoss, during, 0},
 		{"sent before and consumed during the fault", append(message("7100", "7110", "7120", "7201"), pause...), NoDataLoss, during, 1},
@@ -212,13 +212,13 @@ func TestExposureOfOneMessage(t *testing.T) {
 	}
 }
 
-// TestWindows is about when liveness is judged at all.
+// TestWindows checks which quiet windows count for the liveness properties.
 func TestWindows(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		edits  []string
 		config func(*Config)
-		status Status // of both liveness properties
+		status Status // expected status of both liveness properties
 	}{
 		{"no window", []string{"- 2000 h phase quiet", "- 6000 h phase quiet-end"}, nil, Inconclusive},
 		{"window not over", []string{"- 6000 h phase quiet-end", "- 7000 h phase heal", "- 8000 h phase drain",
@@ -260,8 +260,7 @@ func TestWindowBeforeAnyFaultProvesNothing(t *testing.T) {
 	}
 }
 
-// A target that stalls although nothing ever happened to it is no better than one that does
-// so after a fault.
+// A stall violates liveness even if no fault was ever injected.
 func TestProgressNeedsNoFault(t *testing.T) {
 	const calm script = `
 		100  h  phase chaos
@@ -280,8 +279,8 @@ func TestProgressNeedsNoFault(t *testing.T) {
 	}
 }
 
-// TestBacklogMustMoveInEachQuarter: the window is 2 s to 6 s and the recovery
-// bound 1 s, so that the first quarter counts too.
+// A backlog must make progress in every quarter of a quiet window. The window runs from 2 s
+// to 6 s and the recovery bound is 1 s, so the first quarter is checked too.
 func TestBacklogMustMoveInEachQuarter(t *testing.T) {
 	backlog := []string{
 		"- 104 s1 consume p1-1 @1", "+ 3100 s1 consume p1-1 @1 attempts=2",
@@ -292,7 +291,7 @@ func TestBacklogMustMoveInEachQuarter(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		edits  []string
-		detail string // of the violation; empty: none
+		detail string // expected detail of the violation; empty if none
 	}{
 		{"it moves in each", nil, ""},
 		{"nothing in the first", []string{"- 2612 s2 consume p2-6 @11", "+ 3050 s2 consume p2-6 @11"}, "consumed nothing between +2.000000s and +3.000000s"},
@@ -316,8 +315,8 @@ func TestBacklogMustMoveInEachQuarter(t *testing.T) {
 	}
 }
 
-// TestAtMostOnce: producers that never retry need neither a retry nor a
-// duplicate, and an id may hold one position.
+// In at-most-once mode, a run passes without a retry or a duplicate, and each message ID
+// may have only one position.
 func TestAtMostOnce(t *testing.T) {
 	cfg := testConfig()
 	cfg.AtMostOnce, cfg.MaxTries = true, 1
@@ -340,9 +339,9 @@ func TestLossInOneChannelOutranksAnUnprovenDrainOfAnother(t *testing.T) {
 	}
 }
 
-// What is due long after the run is not lost, also where the target cannot say that it has
-// it. And it hides nothing: of a far message that was tried twice there may be one copy, and
-// what else is left had to come.
+// A message due long after the run is not lost, even if the target cannot list it. Nor may
+// it mask a loss: a message tried twice may have only one copy, so the rest of the backlog
+// had to be delivered.
 func TestWhatIsLeftMayOnlyWaitForItsTime(t *testing.T) {
 	far := []string{"+ 6300 p1 attempt 70 defer=1200000", "+ 6301 p1 unknown 70", "+ 6302 p1 attempt 70 defer=1200000", "+ 6303 p1 ack 70"}
 	for name, test := range map[string]struct {
@@ -360,7 +359,8 @@ func TestWhatIsLeftMayOnlyWaitForItsTime(t *testing.T) {
 	}
 }
 
-// TestClaims: each edit takes one situation away, and only its claim with it.
+// Each edit removes the situation behind one reachability claim, and only that claim
+// becomes unreached.
 func TestClaims(t *testing.T) {
 	for claim, edits := range map[string][]string{
 		ClaimRetriedFailedSend: {"- 450 p2 attempt 3", "- 451 p2 fail 3", "- 500 p2 attempt 3", "- 501 p2 fail 3", "- 502 p2 gave-up 3",
@@ -372,8 +372,8 @@ func TestClaims(t *testing.T) {
 		ClaimConsumerResumed: {"- 1100 h fault kill consumer-ordered-1 effective 4", "- 1200 h fault kill consumer-ordered-1 ended 4",
 			"+ 1100 h fault stop consumer-ordered-1 effective 4", "+ 1200 h fault stop consumer-ordered-1 ended 4"},
 		ClaimProducerKilledBetween: {"- 800 h fault kill producer-1 effective 3", "- 900 h fault kill producer-1 ended 3",
-			"+ 800 h fault stop producer-1 effective 3", "+ 900 h fault stop producer-1 ended 3", // leaves a try open, and
-			"+ 7200 h fault kill producer-1 effective 9", "+ 7300 h fault kill producer-1 ended 9"}, // the next one none
+			"+ 800 h fault stop producer-1 effective 3", "+ 900 h fault stop producer-1 ended 3", // The stop leaves a try open.
+			"+ 7200 h fault kill producer-1 effective 9", "+ 7300 h fault kill producer-1 ended 9"}, // The killed incarnation has no open try.
 	} {
 		v := judge(t, testConfig(), clean.edit(t, edits...).events(t))
 		for _, c := range v.Claims {
@@ -388,8 +388,7 @@ func TestClaims(t *testing.T) {
 	}
 }
 
-// TestClaimsAreNotMetByLess: what looks like one of the situations and is not
-// adds nothing to the count of the clean run.
+// Situations that only resemble a reachability claim do not increase its count.
 func TestClaimsAreNotMetByLess(t *testing.T) {
 	for _, test := range []struct {
 		name  string
@@ -417,9 +416,9 @@ func TestClaimsAreNotMetByLess(t *testing.T) {
 	}
 }
 
-// TestBacklogIsJudgedAsLongAsItLasts: with a recovery bound of more than a
-// quarter, a backlog can outlast the window by its bound although its last
-// message comes in the middle. A silent third quarter is no stall then.
+// A backlog is checked only until its last message. With a recovery bound longer than a
+// quarter of the window, a backlog that ends mid-window still counts as outlasting it, but
+// an idle third quarter is not a stall.
 func TestBacklogIsJudgedAsLongAsItLasts(t *testing.T) {
 	cfg := testConfig()
 	cfg.Recovery = 2.1e9
@@ -430,8 +429,8 @@ func TestBacklogIsJudgedAsLongAsItLasts(t *testing.T) {
 	}
 }
 
-// TestBacklogMayWaitForTheRecoveryBound: quarters that end before it are not
-// judged.
+// Quarters of a quiet window that end within the recovery bound are not checked for
+// progress.
 func TestBacklogMayWaitForTheRecoveryBound(t *testing.T) {
 	cfg := testConfig()
 	cfg.Recovery = 1.2e9
@@ -443,9 +442,9 @@ func TestBacklogMayWaitForTheRecoveryBound(t *testing.T) {
 	}
 }
 
-// A consumer that is at work all the time gets its messages as late as it has room for them.
+// Late deliveries are not a violation if the consumer was busy the whole time.
 func TestWindowThatTheConsumersHeldUp(t *testing.T) {
-	for work, slow := range map[int]bool{995: false, 5: true} { // ms that it takes for a message; one comes each second
+	for work, slow := range map[int]bool{995: false, 5: true} { // work is the processing time per message in ms; one message arrives per second.
 		window := []string{"+ 100 h fault reset broker-1 effective 1", "+ 100 h fault reset broker-1 ended 1", "+ 1000 h phase quiet", "+ 9000 h phase quiet-end"}
 		for n := 1; n <= 5; n++ {
 			window = append(window, fmt.Sprintf("+ %d p1 attempt %d", 1000+n, n), fmt.Sprintf("+ %d p1 ack %d", 1000+n, n), fmt.Sprintf("+ 1010 s1 consume p1-%d @%d", n, n),
@@ -458,8 +457,8 @@ func TestWindowThatTheConsumersHeldUp(t *testing.T) {
 	}
 }
 
-// A leader whose disk hangs goes on leading: the others acknowledge, and nobody delivers.
-// Our first broker did so, and passed.
+// A leader with a hung disk may keep leading, so that publishes are acked but no message is
+// delivered. That must be a violation.
 func TestNothingComesWhileAMinorityHangs(t *testing.T) {
 	for name, row := range map[string]struct {
 		edits       []string
@@ -486,8 +485,8 @@ func TestNothingComesWhileAMinorityHangs(t *testing.T) {
 	}
 }
 
-// With real processes the end of a kill is noted a moment behind the restart. That was taken
-// for a fault since, and a server of NATS that needed a minute passed.
+// With real processes, the end of a kill is recorded just after the restart. It must not
+// count as a new fault that excuses a slow recovery.
 func TestARestartIsJudgedFromTheEndOfItsFault(t *testing.T) {
 	for name, row := range map[string]struct {
 		edits     []string
@@ -511,10 +510,10 @@ func TestARestartIsJudgedFromTheEndOfItsFault(t *testing.T) {
 	}
 }
 
-// A consumer that takes breaks cannot do more than work in the time between them (seed
+// A consumer's deliberate breaks count as busy time and excuse late deliveries (seed
 // 29001295 of swarm).
 func TestWindowThatBreaksHeldUp(t *testing.T) {
-	for rest, slow := range map[int]bool{600: false, 10: true} { // ms of each second; it works for 200
+	for rest, slow := range map[int]bool{600: false, 10: true} { // rest is the break in ms per second; the consumer works for 200 ms.
 		window := []string{"+ 100 h fault reset broker-1 effective 1", "+ 100 h fault reset broker-1 ended 1", "+ 1000 h phase quiet", "+ 9000 h phase quiet-end"}
 		for n := 1; n <= 5; n++ {
 			window = append(window, fmt.Sprintf("+ %d p1 attempt %d", 1000+n, n), fmt.Sprintf("+ %d p1 ack %d", 1000+n, n), fmt.Sprintf("+ 1010 s1 consume p1-%d @%d", n, n),
@@ -530,13 +529,13 @@ func TestWindowThatBreaksHeldUp(t *testing.T) {
 	}
 }
 
-// Consumers that were at work for the whole drain are what it waited for, not the target.
+// An unfinished drain is not the target's fault if the consumers were busy throughout.
 func TestDrainThatTheConsumersHeldUp(t *testing.T) {
 	p := drain{run: newRun(&Config{Streams: []Stream{{Topic: "t", Channel: "c", Consumers: []string{"slow"}}}, Ready: map[string]int{"slow": 2}})}
 	p.emptied, p.left, p.work = make([]bool, 1), make([]string, 1), make([]int64, 1)
 	for _, row := range []struct {
-		held int64 // by two that are worked on, of 900 each
-		want int   // violations
+		held int64 // processing time of each of two messages, in a drain of length 900
+		want int   // expected number of violations
 	}{{200, 1}, {350, 0}} {
 		p.began, p.ended, p.findings = 0, 0, findings{}
 		p.begin(100)
@@ -550,7 +549,8 @@ func TestDrainThatTheConsumersHeldUp(t *testing.T) {
 	}
 }
 
-// Neighbours that were asked and had no complaint are exposure; nobody has looked inside for that.
+// Successful checks by neighbour clients count as coverage, but not as internal inspection
+// of the cluster.
 func TestNeighboursAreExposure(t *testing.T) {
 	p := invariants{run: &run{}}
 	p.watch(&history.Event{Text: history.InvariantNeighbours})
@@ -559,7 +559,8 @@ func TestNeighboursAreExposure(t *testing.T) {
 	}
 }
 
-// A slow start lengthens the recovery bound, and the time that neighbours take to settle does not.
+// A slow startup extends the recovery bound, but the setup time of neighbour clients does
+// not.
 func TestSettlingIsNoPartOfTheStart(t *testing.T) {
 	cfg := testConfig()
 	cfg.Exact = false

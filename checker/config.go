@@ -8,8 +8,9 @@ const (
 	OrderNone      Order = "none"
 	OrderPartition Order = "partition"
 
-	// OrderUndisturbed is OrderPartition but for what may have been on its way to a consumer
-	// that went: it comes back behind others, and the target does not say that it had sent it.
+	// OrderUndisturbed is like OrderPartition, except for messages that may have been in
+	// transit to a consumer that disconnected. The target may deliver those out of order
+	// without marking them as redeliveries.
 	OrderUndisturbed Order = "undisturbed"
 )
 
@@ -18,37 +19,37 @@ const (
 type Stream struct {
 	Topic     string
 	Channel   string
-	Consumers []string // names of the processes that share it; with more than one no order is promised
-	Away      int64    // for how long the slowest of them may take nothing, by its own will
-	Late      bool     // they start when the topic has messages already: until then nothing has to be delivered
-	Ephemeral bool     // it goes with all that it holds when no consumer is connected to it
-	Since     int64    // when it was made, for all that is known: what was attempted before is not for it; 0: before everything
+	Consumers []string // Names of the consumer processes. Order is checked only if there is exactly one.
+	Away      int64    // Longest time, in ns, that a consumer may deliberately accept no messages.
+	Late      bool     // The consumers start after the topic has messages; no delivery is expected until then.
+	Ephemeral bool     // The channel and its messages are deleted when its last consumer disconnects.
+	Since     int64    // Creation time of the channel, which need not get earlier messages; 0 if it existed from the start.
 }
 
-// Config is what the checker has to know of the plan. Times are nanoseconds.
+// Config holds the parts of the plan that the checker needs. Times are in nanoseconds.
 type Config struct {
 	Streams   []Stream
 	Producers []string // names of the producer processes
 
-	Order       Order          // the target's promise for one partition read by one consumer
-	AtMostOnce  bool           // producers never retry: one position per id at most
-	MaxTries    int            // sends of one id at most, ≥ 1
-	MinSize     int            // smallest payload the plan asks for, in bytes
-	MaxSize     int            // largest payload; 0: the plan has no size menu and none needs to be met
-	MsgTimeout  int64          // lease of a delivery: after it a second delivery is explained; 0: not known
-	Recovery    int64          // bound for whatever has to happen while nothing is wrong, and for how long the target may take after a fault; 0: not known, liveness is not judged
-	Exact       bool           // time is simulated: nothing is late since the machine was busy
-	Available   bool           // the target promises to serve its clients while a minority of its brokers does nothing
-	Memory      int64          // bytes by which a broker may hold more at a quiet point than at its first one; 0: not known, memory is not judged
-	Entries     int            // things that a broker may look up at a quiet point: topics, channels, clients, other brokers; 0: not known, they are not judged
-	Storage     int64          // bytes by which the files of a broker may be larger than what is needed of them explains; 0: not known, they are not judged
-	FaultKinds  []string       // kinds of fault in the plan, each once
-	Ready       map[string]int // RDY of each consumer process, by its name; 0: not known
-	Required    []string       // slugs that count; empty: the core seven as far as they apply; a violation always counts
-	Claims      []string       // reachability claims that must be reached; names of claims.go
+	Order       Order          // Ordering that the target guarantees for a partition with one consumer.
+	AtMostOnce  bool           // Producers never retry, so each message ID has at most one position.
+	MaxTries    int            // Maximum number of sends per message ID; at least 1.
+	MinSize     int            // Smallest payload in the plan, in bytes.
+	MaxSize     int            // Largest payload in the plan, in bytes; 0 if no range of sizes must be covered.
+	MsgTimeout  int64          // Time after which an unanswered delivery may be repeated; 0 if unknown.
+	Recovery    int64          // Time allowed for recovery after a fault, and for progress without faults; 0 disables liveness checks.
+	Exact       bool           // Time is simulated, so a busy machine cannot cause delays.
+	Available   bool           // The target promises to serve clients while a minority of its brokers is down.
+	Memory      int64          // Allowed growth of a broker's memory since its first quiet point, in bytes; 0 disables the check.
+	Entries     int            // Allowed table entries (topics, channels, clients, peers) per broker at a quiet point; 0 disables the check.
+	Storage     int64          // Allowed disk usage per broker beyond what unfinished messages explain, in bytes; 0 disables the check.
+	FaultKinds  []string       // Kinds of fault in the plan, without duplicates.
+	Ready       map[string]int // RDY count of each consumer process, by name; 0 if unknown.
+	Required    []string       // Slugs of the properties that must pass; empty means the applicable core ones. Any violation fails the run.
+	Claims      []string       // Reachability claims that must be reached; see ClaimNames.
 	WarmUpFloor int64          // acks needed before the chaos phase
-	// Unpromised names properties the target does not promise, with the reason
-	// shown to people; they are judged not-applicable.
+	// Unpromised maps each property that the target does not promise to a human-readable
+	// reason. These properties are reported as not applicable.
 	Unpromised map[string]string
 
 	// AtomicBatches says that a channel receives all messages of one request or none.

@@ -1,29 +1,28 @@
 package checker
 
-// connection is the newest connection of a consumer to one broker. A broker of
-// a cluster delivers only what it leads, and one that loses its leadership
-// closes the connections of those it delivered to. So whatever comes over one
-// connection was sent in one tenure.
+// connection is a consumer's newest connection to one broker. Only a leader delivers, and
+// it closes its consumers' connections when it loses leadership. All deliveries on one
+// connection therefore come from one leadership period.
 type connection struct {
-	broker int   // its number
-	made   int64 // when it was noted as working; 0: not known
+	broker int   // Number of the broker.
+	made   int64 // Time when the connection was established; 0 if unknown.
 
-	// newest is the latest first attempt of a message that came over it: what
-	// comes next was sent after that, for a connection keeps its order.
+	// newest is the latest first-attempt time of any message delivered on the connection.
+	// Connections preserve order, so the next delivery was sent after this time.
 	newest int64
 
-	leads bool  // something came over it
-	led   int64 // when the first did: from then on its broker led, until it sent the last
+	leads bool  // Whether the connection has delivered a message.
+	led   int64 // Time of the first delivery. The broker was leader from then until the last.
 
 	answering
 }
 
-// steadySince reports that whatever comes over the connection was sent by a
-// broker that has led without a break since before t.
+// steadySince reports whether the connection's broker is known to have been leader
+// continuously since t.
 func (c *connection) steadySince(t int64) bool { return c.leads && c.led <= t }
 
-// delivered notes that m came over the connection. Call it when that was
-// judged.
+// delivered records that m arrived on the connection. Call it after the delivery has been
+// checked.
 func (c *connection) delivered(m *message, now int64) {
 	c.newest = max(c.newest, m.firstAttempt())
 	if !c.leads {
@@ -40,7 +39,7 @@ func (by *consumer) over(broker int) *connection {
 	return by.connections[broker]
 }
 
-// connects notes that the consumer has another connection to the broker.
+// connects records that the consumer opened a new connection to the broker.
 func (by *consumer) connects(broker int, now int64) {
 	by.connections = grown(by.connections, broker)
 	by.connections[broker] = &connection{broker: broker, made: now}

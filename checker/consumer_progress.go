@@ -7,64 +7,61 @@ import (
 	"pestle/history"
 )
 
-// consumerProgress: waiting messages are delivered.
+// consumerProgress checks that queued messages are delivered.
 //
-// Judged for each quiet window and each stream, over the messages that were
-// first attempted and acked inside the window. Each must be consumed within
-// the recovery bound after its ack or, if older messages were still being
-// consumed then, after the last of those: an honest backlog goes first. A
-// message whose bound ends after the window is not judged, nor is a deferred
-// one, which is not waiting.
+// For each quiet window and stream, it checks the messages first attempted and acked inside
+// the window. Each must be consumed within the recovery bound. The bound starts at the ack
+// or, if older messages were still being consumed, after the last of those. Deferred
+// messages and messages whose deadline is after the window are not checked.
 //
-// Where that backlog outlasts the window, so that no bound ends in it, the
-// count of consumed messages must instead rise in each quarter of the window,
-// by partition. Left out are quarters that end before the recovery bound after
-// the window's start, for the stream may still be recovering, and those after
-// the last older message, for there may be nothing left to consume.
+// If the backlog outlasts the window, each partition must instead deliver a message in
+// every quarter of the window. Quarters that end within the recovery bound of the window's
+// start are skipped, because the stream may still be recovering. So are quarters after the
+// last older message, because the partition may be empty.
 //
-// A message that was delivered before the window and comes again in it is
-// backlog once; one that comes over and over holds nobody up. A second in which
-// the machine stood still is a second more for everything. A channel that was
-// paused in the window, or whose consumers had not started before it, is not judged, nor
-// is a message until which the consumers were at work all the time.
+// A message delivered before the window and again inside it counts as backlog only once.
+// Machine stalls extend all deadlines by their length. A channel is not checked if it was
+// paused during the window or its consumers had not started. A message is not checked if
+// the consumers were busy the whole time until it arrived.
 //
-// A target that promises to be available is held to more, whatever the harness announces:
-// while all that is wrong is that a minority of the brokers does nothing, and messages are
-// acked, a channel whose consumers are well gets something within the bound, or when their
-// leases have run out.
+// With Config.Available there is also a check outside quiet windows. While only a minority
+// of the brokers is down and messages are being acked, a channel with healthy consumers
+// must get a delivery within the bound, or once their leases have expired.
 type consumerProgress struct {
 	*run
 	findings
 	windows int64
-	each    []windowStream // by stream
+	each    []windowStream // State of each stream, by stream index.
 }
 
-// windowStream is one stream in the open window, and its windows so far.
+// windowStream holds one stream's state in the open quiet window and its totals over all
+// windows.
 type windowStream struct {
 	partitions []windowPartition
-	late       []lateArrival // judged when it is known how long the backlog lasted
-	inTime     int64         // messages of this window
-	messages   int64         // messages of all windows that were consumed in time
-	judged     int64         // windows that gave exposure
-	backlogs   int64         // those of them that a backlog outlasted
-	paused     bool          // in the open window
-	work       int64         // in it, for how long the consumers held what they have finished, in all
-	there      bool          // it existed in some window
+	late       []lateArrival // Late deliveries, checked once the end of the backlog is known.
+	inTime     int64         // Messages consumed in time in the open window.
+	messages   int64         // Messages consumed in time in all windows.
+	judged     int64         // Number of windows that count as coverage.
+	backlogs   int64         // Number of those windows whose backlog outlasted them.
+	paused     bool          // The channel was paused or had no consumer during the open window.
+	work       int64         // Total processing time of the messages finished in the open window.
+	there      bool          // The channel existed during at least one window.
 
-	owed  int64 // when the first message was acked since the last one came, in a window or not; 0: none was
-	stood int64 // standstill before that
+	owed  int64 // Time of the first ack since the latest delivery, in or outside a window; 0 if none.
+	stood int64 // Total machine stall time before that ack.
 }
 
-// windowPartition is what one partition of a stream did in the open window.
+// windowPartition tracks the deliveries of one partition of a stream in the open quiet
+// window.
 type windowPartition struct {
-	lastOld    int64 // last consume of a message that had waited since before the window; 0: none
-	lastWaited int64 // last first consume of such a message: until then there was a backlog
-	last       int64 // last consume that got on; the window's start before the first
+	lastOld    int64 // Time of the latest delivery of a message sent before the window; 0 if none.
+	lastWaited int64 // Like lastOld, but for first deliveries only. The backlog lasted until then.
+	last       int64 // Time of the latest delivery that made progress; initially the window's start.
 	gaps       [4]gap
 }
 
-// gap is a stretch between two consumes. Only the four longest of a window can
-// span a quarter of it, so that no more need to be kept.
+// gap is the interval between two deliveries. At most four gaps can each span a quarter of
+// a window, so only the four longest are kept.
 type gap struct{ from, to int64 }
 
 type lateArrival struct {
@@ -73,11 +70,11 @@ type lateArrival struct {
 	partition int
 	ackedAt   int64
 	consumed  int64
-	work      int64 // of the stream's consumers in the window until then
+	work      int64 // The consumers' total processing time in the window before this delivery.
 }
 
-// consumed notes a consume: old says that it had waited since before the window,
-// first that the stream never had it.
+// consumed records a delivery. old means that the message was sent before the window, and
+// first that this is its first delivery on the stream.
 func (w *windowPartition) consumed(now int64, old, first bool) {
 	if old {
 		w.lastOld = now
@@ -94,13 +91,13 @@ func (w *windowPartition) consumed(now int64, old, first bool) {
 	w.last = now
 }
 
-// due is when a message acked at ackedAt must be consumed at the latest.
+// due returns the delivery deadline of a message acked at ackedAt.
 func (w *windowPartition) due(ackedAt, recovery int64) int64 {
 	return max(w.lastOld, ackedAt) + recovery
 }
 
-// within is the recovery bound of a stream whose consumers may take nothing for a
-// while, which is not the target's doing.
+// within returns the recovery bound for s, extended by the time that its consumers may
+// deliberately accept no messages.
 func (p *consumerProgress) within(s *stream) int64 { return p.bound() + s.away }
 
 func (p *consumerProgress) opened() {
@@ -112,14 +109,15 @@ func (p *consumerProgress) opened() {
 	}
 }
 
-// worked takes a message that a consumer has finished.
+// worked adds the processing time of a finished message to the open window's total.
 func (p *consumerProgress) worked(s *stream, came, finished int64) {
 	if p.quiet.open {
 		p.each[s.index].work += finished - max(came, p.quiet.start)
 	}
 }
 
-// rests takes a break of a consumer. It counts as just so much work as keeps it busy.
+// rests records a consumer's deliberate break. It adds just enough processing time for the
+// consumer to count as busy during the break.
 func (p *consumerProgress) rests(by *consumer, length int64) {
 	if p.quiet.open {
 		for _, s := range by.streams {
@@ -136,8 +134,8 @@ func (p *consumerProgress) window(s *stream, index int) *windowPartition {
 	return &w.partitions[index]
 }
 
-// consumed notes any consume of m; first says that it is the first on s. What
-// came last in the window, and comes again, gets nobody on.
+// consumed records a delivery of m; first means that it is the first on s. Repeating a
+// delivery from the same window does not count as progress.
 func (p *consumerProgress) consumed(m *message, s *stream, e *history.Event, first bool) {
 	p.each[s.index].owed = 0
 	if !p.quiet.open {
@@ -161,8 +159,9 @@ func (p *consumerProgress) consumed(m *message, s *stream, e *history.Event, fir
 	})
 }
 
-// acked judges, at m's first ack, the streams that get nothing. The target has had to
-// work since calm; 0: it has not to.
+// acked runs at the first ack of m and reports streams that have received no deliveries for
+// too long. calm is the time since which the target must be available, or 0 if it need not
+// be.
 func (p *consumerProgress) acked(m *message, calm int64) {
 	if !p.cfg.Available || calm == 0 || p.faults.active == 0 || m.deferral > 0 {
 		return
@@ -186,7 +185,8 @@ func (p *consumerProgress) acked(m *message, calm int64) {
 	}
 }
 
-// waitedSince reports that a channel was there and open since t, and its consumers well.
+// waitedSince reports whether the channel has existed, unpaused and with healthy consumers,
+// since t.
 func (s *stream) waitedSince(t int64) bool {
 	return !s.ephemeral && !s.gone && s.since < t && s.firstReader > 0 && s.firstReader <= t &&
 		!slices.ContainsFunc(s.consumers, func(by *consumer) bool {
@@ -194,7 +194,8 @@ func (s *stream) waitedSince(t int64) bool {
 		})
 }
 
-// ackedLate counts, at m's first ack, the streams that were quicker than it.
+// ackedLate runs at the first ack of m and counts m as in time on the streams that consumed
+// it before the ack.
 func (p *consumerProgress) ackedLate(m *message) {
 	if !p.quiet.holds(m.firstAttempt()) || m.deferral > 0 {
 		return
@@ -235,8 +236,8 @@ func (p *consumerProgress) closed() {
 	}
 }
 
-// closeLate judges the messages that were consumed after their bound, as it
-// looked then.
+// closeLate rechecks the deliveries that seemed late on arrival, now that the end of the
+// backlog is known.
 func (p *consumerProgress) closeLate(s *stream) {
 	w := &p.each[s.index]
 	for _, l := range w.late {
@@ -247,8 +248,8 @@ func (p *consumerProgress) closeLate(s *stream) {
 	}
 }
 
-// closeWaiting judges the acked messages of the window that s never consumed.
-// Their partition is not known, so that the longest backlog excuses them.
+// closeWaiting checks the messages acked in the window that s never consumed. Their
+// partition is unknown, so the deadline follows from the longest backlog.
 func (p *consumerProgress) closeWaiting(s *stream) {
 	var backlog windowPartition
 	for i := range p.each[s.index].partitions {
@@ -278,8 +279,8 @@ func (p *consumerProgress) overdue(id messageID, s *stream, pos string, ackedAt,
 	}
 }
 
-// closeBacklog judges the partitions whose backlog outlasted the window, and
-// reports whether there was one.
+// closeBacklog checks the partitions whose backlog outlasted the window, and reports
+// whether there were any.
 func (p *consumerProgress) closeBacklog(s *stream) bool {
 	outlasted := false
 	w := &p.each[s.index]
@@ -295,7 +296,7 @@ func (p *consumerProgress) closeBacklog(s *stream) bool {
 			judged := quarter.to >= p.quiet.start+p.within(s) && quarter.to <= part.lastWaited
 			if judged && part.silentFor(quarter) {
 				p.tooLate(&p.findings, p.stalled(s, i, quarter))
-				break // the window's other quarters tell the same story
+				break // One violation per partition and window is enough.
 			}
 		}
 	}

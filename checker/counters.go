@@ -16,10 +16,10 @@ type counts map[string]int64
 // A Code that ends with a hyphen stands for one counter per fault kind. The name
 // of the kind completes its Code, LegacyKey and Label.
 type Counter struct {
-	Property  string // slug
+	Property  string // Slug of the property that the counter belongs to.
 	Code      string // key in Property.Counters; unique within the property
 	LegacyKey string // key in Property.Exposure; empty for a counter that is newer than the codes
-	Label     string // for people; it follows the number
+	Label     string // Human-readable text, printed after the number.
 }
 
 // Counters returns every exposure counter, in the order of the catalog.

@@ -7,8 +7,8 @@ import (
 	"pestle/history"
 )
 
-// consume judges one message handed to a consumer; malformed says that its
-// body was damaged.
+// consume checks the delivery of one message to a consumer. malformed means that the body
+// was damaged.
 func (c *Checker) consume(e *history.Event, malformed bool) error {
 	s, by, err := c.reader(e)
 	switch {
@@ -47,7 +47,7 @@ func (c *Checker) consume(e *history.Event, malformed bool) error {
 	return nil
 }
 
-// judgeConsume judges the consume of a message that was attempted.
+// judgeConsume checks the delivery of a message that a producer has attempted to send.
 func (c *Checker) judgeConsume(m *message, s *stream, by *consumer, e *history.Event, malformed bool) {
 	if m.topic != s.topic {
 		c.phantoms.found(causeNeverSentToTopic, e)
@@ -62,18 +62,17 @@ func (c *Checker) judgeConsume(m *message, s *stream, by *consumer, e *history.E
 	c.arrive(m, s, by, e)
 }
 
-// named reports that a producer of the plan may yet attempt the id.
+// named reports whether id belongs to a producer in the plan, which may still attempt it.
 func (c *Checker) named(id string) bool {
 	p, _ := c.sender(id)
 	return p != nil
 }
 
-// arrive has a delivery of m on s judged by what was known before, and notes
-// it.
+// arrive runs the property checks on a delivery of m on s and then records the delivery.
 func (c *Checker) arrive(m *message, s *stream, by *consumer, e *history.Event) {
 	position := fingerprint(e.Pos)
 	conn := by.over(c.brokers.of(e.Target))
-	live := e.Attempts > 0 // else it is rebuilt: over what it came, and when, is lost
+	live := e.Attempts > 0 // An event rebuilt from a state file has lost its connection and time.
 	a := &m.arrivals[s.slot]
 	first, done := !a.consumed, false
 	if live {
@@ -114,7 +113,7 @@ func (c *Checker) arrive(m *message, s *stream, by *consumer, e *history.Event) 
 	}
 }
 
-// confirmed notes that nobody has to get m any more where a is.
+// confirmed marks m as finished on the stream whose arrival record is a.
 func (c *Checker) confirmed(m *message, a *arrival) {
 	if a.finished {
 		return
@@ -126,16 +125,15 @@ func (c *Checker) confirmed(m *message, a *arrival) {
 	c.complete(m)
 }
 
-// handed notes that the position came once more. One that was rebuilt from a
-// state file came at some time since m was sent, and only counts if nobody is
-// known to have had it since.
+// handed updates d with a new delivery. A delivery rebuilt from a state file happened at an
+// unknown time after m was sent, so it sets the holder only if no other delivery is known.
 func (c *Checker) handed(m *message, d *delivery, by *consumer, broker int, e *history.Event) {
 	d.consumes++
 	if by.index < maxConsumers {
 		d.seenBy |= 1 << by.index
 	}
 	if e.Attempts > 0 && int32(e.Attempts) < d.attempts && broker == d.broker && !c.anywhere.since(d.came-noticeLag, anything) {
-		return // it was sent before the last one, and read behind it
+		return // This delivery was sent before the previous one but read after it.
 	}
 	came, sent := e.T, max(m.firstAttempt(), d.came)
 	if e.Attempts == 0 {
@@ -143,22 +141,21 @@ func (c *Checker) handed(m *message, d *delivery, by *consumer, broker int, e *h
 			return
 		}
 	}
-	// A lease that ended before the position was given back had it sent again. What
-	// was given back then is that delivery, and it comes once more. So does one that was
-	// given back before an earlier one was read, or before it was read itself.
+	// One more redelivery is legitimate if the previous requeue may have applied to this
+	// delivery. That happens when the lease expired before the requeue, or when the requeue
+	// was sent before the client read this or an earlier delivery.
 	d.over = d.again == by || d.returned > 0 && (c.leaseOver(d.leased, d.returned) || int32(e.Attempts) < d.attempts)
 	d.late = broker != d.broker || int32(e.Attempts) < d.attempts
 	d.leased = came
-	if c.troubled([]way{{by, broker, came - noticeLag}}, returning) { // it may have been on its way for long
+	if c.troubled([]way{{by, broker, came - noticeLag}}, returning) { // A disruption may have delayed the delivery, so the lease may have started earlier.
 		d.leased = sent
 	}
 	d.by, d.broker, d.came, d.attempts = by, broker, came, int32(e.Attempts)
 	d.finished, d.returned, d.due, d.again, d.done, d.rest = 0, 0, 0, nil, nil, restless
 }
 
-// answer notes what a consumer is about to tell the target of a position: that
-// it is done with it, gives it back, or needs more time. The target may never
-// hear of it.
+// answer records that a consumer is about to finish, requeue or touch a message. The
+// command may never reach the target.
 func (c *Checker) answer(e *history.Event) error {
 	s, by, err := c.reader(e)
 	if err != nil {
@@ -166,7 +163,7 @@ func (c *Checker) answer(e *history.Event) error {
 	}
 	p, counter := c.sender(e.ID)
 	if p == nil {
-		return nil // its consume was a phantom
+		return nil // The delivery was already counted as a phantom.
 	}
 	m, position := p.open[counter], fingerprint(e.Pos)
 	if m == nil {
@@ -189,20 +186,20 @@ func (c *Checker) answer(e *history.Event) error {
 		s.answered = e.T
 	}
 	switch {
-	case e.Ev == history.Requeue && (d.by != by || d.returned > 0): // it is late
+	case e.Ev == history.Requeue && (d.by != by || d.returned > 0): // The requeue is for an earlier delivery.
 		d.again = by
-	case d.by == by && d.returned > 0: // likewise, for a delivery before the one that was given back
+	case d.by == by && d.returned > 0: // The response is for a delivery before the requeued one.
 		if e.Ev == history.Finish && c.brokers.of(e.Target) != d.broker {
-			c.confirmed(m, &m.arrivals[s.slot]) // that may be the later leader's, and was only read first
+			c.confirmed(m, &m.arrivals[s.slot]) // The finish may be for a newer leader's delivery that was read first.
 		} else if e.Ev == history.Finish {
 			d.done = by
 		}
 	case e.Ev == history.Finish:
 		c.finish(m, d, s, by, e)
-	case d.by != by: // somebody else has it now
+	case d.by != by: // Another consumer holds the message now.
 	case e.Ev == history.Touch:
 		s.worksUntil = e.T + c.lease()
-		if e.T < d.leased+c.lease()*9/10 { // else it may be too late
+		if e.T < d.leased+c.lease()*9/10 { // A later touch may arrive after the lease has expired.
 			d.leased = e.T
 		}
 	case e.Ev == history.Requeue:
@@ -213,7 +210,7 @@ func (c *Checker) answer(e *history.Event) error {
 
 func (c *Checker) finish(m *message, d *delivery, s *stream, by *consumer, e *history.Event) {
 	c.finality.finished(s, by, by.over(c.brokers.of(e.Target)), e)
-	// A finish that goes to another broker is for a delivery of that one.
+	// A finish sent to another broker applies to that broker's delivery.
 	if d.by == by && d.finished == 0 && concerns(c.brokers.of(e.Target), d.broker) {
 		d.finished = e.T
 		c.drain.worked(s, d.came, e.T)
@@ -221,15 +218,15 @@ func (c *Checker) finish(m *message, d *delivery, s *stream, by *consumer, e *hi
 		c.settling = append(c.settling, settling{m.messageID, d.position, s, e.T})
 	}
 	if c.cfg.Exact && d.by != by && d.attempts > 0 && !d.late {
-		// Who simulates knows that a finish only counts from whom the message was given to
-		// last. That may be who has not read it yet.
+		// In simulation, a finish counts only if it comes from the latest recipient. That
+		// may still be this consumer, if it has not read its newest delivery yet.
 		d.done = by
 		return
 	}
 	c.confirmed(m, &m.arrivals[s.slot])
 }
 
-// settling is a finish that is about to come to rest.
+// settling is a finish that is waiting for settleTime to pass.
 type settling struct {
 	messageID
 	position uint64
@@ -237,17 +234,17 @@ type settling struct {
 	finished int64
 }
 
-// rest is how sure it is that a finished position does not come again.
+// rest is the degree of certainty that a finished position will not be redelivered.
 type rest uint8
 
 const (
-	restless rest = iota // it may be on its way, or the finish may be lost
-	unsure               // likewise, but that was long ago
-	forGood              // the finish has been durable for long, and no copy is on its way
+	restless rest = iota // A copy may be in transit, or the finish may have been lost.
+	unsure               // The finish may have been lost, but settleTime has passed.
+	forGood              // The finish is durable and no copy is in transit.
 )
 
-// settle takes the finishes that came long enough ago. While anything is wrong
-// all of them wait.
+// settle processes the finishes older than settleTime. It waits until there has been no
+// disruption for settleTime.
 func (c *Checker) settle() {
 	for len(c.settling) > 0 && c.now >= c.settling[0].finished+settleTime && !c.anywhere.since(c.now-settleTime, anything) {
 		f := c.settling[0]
@@ -257,11 +254,11 @@ func (c *Checker) settle() {
 			continue
 		}
 		d := m.delivery(f.position, f.stream.index)
-		if d.finished != f.finished { // it came again
+		if d.finished != f.finished { // The message was redelivered after this finish.
 			continue
 		}
 		original := m.positions[0] == f.position
-		proven := original && m.arrivals[f.stream.slot].final > 0 // whatever became of its connection
+		proven := original && m.arrivals[f.stream.slot].final > 0 // A proven finish stays durable even if its connection was lost.
 		if d.rest = forGood; !proven && c.troubled([]way{{d.by, d.broker, d.came}}, gone|lost) {
 			d.rest = unsure
 		} else if original {
@@ -271,7 +268,7 @@ func (c *Checker) settle() {
 	}
 }
 
-// reader returns the stream and the consumer of a consumer's line.
+// reader returns the stream and the consumer that a consumer's event refers to.
 func (c *Checker) reader(e *history.Event) (*stream, *consumer, error) {
 	s := c.streamNamed(e.Topic, e.Channel)
 	if s == nil {
@@ -286,8 +283,8 @@ func (c *Checker) reader(e *history.Event) (*stream, *consumer, error) {
 	return nil, nil, fmt.Errorf("the plan has no consumer %s on %s", e.Src, s)
 }
 
-// reach returns the message of an id, which it opens again when it was folded,
-// or nil when the id was never attempted.
+// reach returns the message with the given ID, reopening it if it was folded. It returns
+// nil if the ID was never attempted.
 func (c *Checker) reach(id string) *message {
 	p, counter := c.sender(id)
 	if p == nil {
@@ -303,16 +300,16 @@ func (c *Checker) reach(id string) *message {
 	return c.reopen(p, counter, c.topics[topic], facts)
 }
 
-// reopen makes a message of the facts that were left of it.
+// reopen rebuilds a message from its folded (compacted) form.
 func (c *Checker) reopen(p *producer, counter uint64, t *topic, facts foldedFacts) *message {
 	p.unfold(counter)
 	sent := c.origin + int64(facts.sent)*sentUnit
 	m := &message{
 		messageID: messageID{producer: p, counter: counter}, topic: t,
 		reopened: true, covered: true, kept: facts.kept, sumPrint: facts.sum, inBatch: facts.inBatch,
-		acked: 1, ackedLast: sent + noticeLag, tries: []try{{at: sent, outcome: acked}}, // hardly later
+		acked: 1, ackedLast: sent + noticeLag, tries: []try{{at: sent, outcome: acked}}, // The ack time is lost; assume it soon followed the send.
 	}
-	if facts.position == 0 { // no channel had to get it
+	if facts.position == 0 { // No channel had to receive the message.
 		m.arrivals = append(m.arrivals, make([]arrival, len(t.streams))...)
 		for i := range m.arrivals {
 			m.arrivals[i].unowed = true

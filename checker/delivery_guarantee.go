@@ -2,49 +2,48 @@ package checker
 
 import "pestle/history"
 
-// maxPositions is how many positions of one id are told apart. A target that
-// makes more copies has long failed.
+// maxPositions is the number of distinct positions tracked per message ID. A target that
+// stores more copies has already failed the check.
 const maxPositions = 64
 
-// deliveryGuarantee: no more deliveries than the two sides account for.
+// deliveryGuarantee checks that every duplicate has a cause on the publishing or the
+// consuming side.
 //
-// Publishing: the distinct positions seen holding one id are at most the tries
-// that the target did not refuse for sure, and one at most once. An id whose
-// every try failed for sure never appears.
+// Publishing: a message ID occupies at most as many positions as it had tries that were not
+// definitely refused, and only one in at-most-once mode. An ID whose tries all failed never
+// appears.
 //
-// Consuming: a position comes again on a stream only for a cause, which a
-// delivery before has not used up:
+// Consuming: each redelivery of a position on a stream needs one of these causes, not
+// already used by an earlier redelivery:
 //
-//   - its consumer gave it back;
-//   - its lease ran out before it was confirmed; it begins anew with each touch;
-//   - since it was delivered something was wrong with its consumer, with the
-//     broker it came from or with the link between them, and its finish may have
-//     been lost, or not have been durable yet;
-//   - its partition of a log was given out anew: whether that may begin so far back is a
-//     matter of commit-monotonic;
-//   - another broker or another connection delivers what it had sent before, and
-//     something was wrong on one of the two ways.
+//   - The consumer requeued the message.
+//   - The lease expired before the finish. Each touch renews the lease.
+//   - The consumer, the delivering broker or their link was disrupted after the delivery,
+//     so the finish may have been lost or not yet durable.
+//   - The partition was reassigned. commit-monotonic checks the new starting offset.
+//   - Another broker or connection delivers a copy that it had sent earlier, and one of the
+//     two paths was disrupted.
 //
-// What befalls a broker that only follows explains nothing. A finish that was
-// durable for long is final, see ackFinality, where the target promises that. A
-// cause is accepted until noticeLag after the consume or, when another broker
-// delivered the position before, until failoverLag after it.
+// A fault on a follower explains nothing. If the target promises ackFinality, no cause
+// excuses a redelivery after a settled finish. A cause may be recorded up to noticeLag
+// after the redelivery, or up to failoverLag if the previous delivery came from another
+// broker.
 type deliveryGuarantee struct {
 	*run
 	findings
 	pending  doubts
-	failover doubts // those that another broker delivered before
+	failover doubts // Pending redeliveries whose previous delivery came from another broker.
 
 	consumed   int64
 	retries    int64
-	copies     int64 // positions beyond the first of an id
-	duplicates int64 // second and later consumes of one id on one stream
-	explained  int64 // those of them that are accounted for
-	atRisk     int64 // consumes of a message that a fault or a resend could have duplicated
+	copies     int64 // Number of extra copies, that is, positions after an ID's first.
+	duplicates int64 // Number of repeated deliveries of an ID on one stream.
+	explained  int64 // Number of duplicates that have a known cause.
+	atRisk     int64 // Number of deliveries that a fault or a retry could have duplicated.
 }
 
-// appeared judges the position of a consumed message on the publishing side.
-// It reports whether the position was new, and whether it was allowed.
+// appeared checks that the tries of m can account for a copy at position. It reports
+// whether the position is new and whether it is allowed.
 func (p *deliveryGuarantee) appeared(m *message, position uint64, e *history.Event) (isNew, allowed bool) {
 	if m.everyTryFailed() {
 		p.refusedSeen(m, e)
@@ -76,7 +75,7 @@ func (p *deliveryGuarantee) tooMany(m *message, e *history.Event) {
 		e.ID, count(len(m.positions), "position", "positions"), p.at(e.T), count(len(m.tries), "try", "tries"), m.failed))
 }
 
-// failedTry judges a send that was refused after its message had appeared.
+// failedTry rechecks the number of copies of m after one of its tries was refused.
 func (p *deliveryGuarantee) failedTry(m *message, e *history.Event) {
 	switch {
 	case len(m.positions) == 0:
@@ -97,8 +96,8 @@ func (p *deliveryGuarantee) refusedSeen(m *message, e *history.Event) {
 		e.ID, count(len(m.tries), "try", "tries"), p.at(m.firstAttempt()), p.at(e.T)))
 }
 
-// delivered judges the consume of a position on the consuming side. again says
-// that the stream consumed the id before.
+// delivered checks that a redelivery has a cause. again means that the stream has consumed
+// the message ID before.
 func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *consumer, conn *connection, e *history.Event, again bool) {
 	p.consumed++
 	if len(m.tries)-m.failed > 1 || p.faults.touched(m.firstAttempt()) {
@@ -108,7 +107,7 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 		return
 	}
 	p.duplicates++
-	if d.consumes == 0 || e.Attempts == 0 { // another copy, or nobody knows when it came
+	if d.consumes == 0 || e.Attempts == 0 { // This is another copy, or the time of the delivery is unknown.
 		p.explained++
 		return
 	}
@@ -120,7 +119,7 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 		held = d.finished
 	}
 	ways := []way{{d.by, d.broker, d.came}}
-	if (d.by != by || d.broker != conn.broker) && conn.made <= d.came { // it may have been on its way then
+	if (d.by != by || d.broker != conn.broker) && conn.made <= d.came { // This copy may already have been in transit at the previous delivery.
 		since := max(m.firstAttempt(), d.came-noticeLag)
 		ways = []way{{d.by, d.broker, since}, {by, conn.broker, since}}
 	}
@@ -128,11 +127,11 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 	switch {
 	case d.rest == forGood && !forgets:
 		p.add(breach)
-	case d.by == &p.nobody && p.anywhere.since(d.came, anything): // it was settled, and who had it is forgotten
+	case d.by == &p.nobody && p.anywhere.since(d.came, anything): // The message was folded, so its previous consumer is unknown.
 		p.explained++
 	case s.given > d.came, d.returned > 0, d.over, p.leaseOver(d.leased, held), p.troubled(ways, returning):
 		p.explained++
-	case !p.cfg.Exact && p.troubles.since(d.broker, max(m.firstAttempt(), d.came-noticeLag), badClock): // its lease began before it came
+	case !p.cfg.Exact && p.troubles.since(d.broker, max(m.firstAttempt(), d.came-noticeLag), badClock): // The lease started before the delivery arrived, so an earlier clock fault counts.
 		p.explained++
 	case d.broker == conn.broker:
 		p.pending.add(e.T+noticeLag, ways, lost, breach)
@@ -141,7 +140,7 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 	}
 }
 
-// passed judges the consumes that no later cause can explain any more.
+// passed checks the pending redeliveries whose grace period has expired.
 func (p *deliveryGuarantee) passed() {
 	p.explained += p.pending.settle(p.run, &p.findings) + p.failover.settle(p.run, &p.findings)
 }
@@ -167,7 +166,7 @@ func (p *deliveryGuarantee) judge() judgement {
 	return j
 }
 
-// touched reports that a fault of the plan was in effect at some time from since to now.
+// touched reports whether any fault of the plan was active between since and now.
 func (l *faultLog) touched(since int64) bool {
 	for i := range l.kinds {
 		if k := &l.kinds[i]; k.effective > 0 && k.touched(since) {

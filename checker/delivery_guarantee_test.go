@@ -2,7 +2,7 @@ package checker
 
 import "testing"
 
-// A run needs an occasion for a duplicate, not a duplicate.
+// To pass, a run needs an opportunity for a duplicate, but no actual duplicate.
 func TestDeliveryGuaranteePassesWithoutADuplicate(t *testing.T) {
 	const once script = `
 		0   h  phase boot

@@ -2,28 +2,26 @@ package checker
 
 import "fmt"
 
-// drain: with the producers stopped, the backlog reaches zero within the
-// plan's bound.
+// drain checks that the backlog reaches zero within the plan's bound after the producers
+// stop.
 //
-// Evidence is the harness's: in the drain phase, which lasts as long as the
-// plan allows, it notes each channel that the target's statistics show empty
-// after every producer's last message was consumed there. A channel without
-// that note when the verify phase begins still has a backlog, or could not be
-// asked: the target has missed the bound either way, with no fault left. Where
-// the machine stood still for half of it, or the consumers were at work for most of
-// the time, nobody is accused.
+// During the drain phase, the harness records each channel that the target's statistics
+// show as empty after it consumed every producer's last message. A channel without that
+// record when the verify phase starts still has a backlog or could not be queried. No fault
+// is active, so either case is a violation. The result is inconclusive instead if the
+// machine was stalled for half of the drain or the consumers were busy for most of it.
 type drain struct {
 	*run
 	findings
-	began   int64 // 0: it has not
+	began   int64 // Start time of the drain; 0 if it has not started.
 	ended   int64
-	emptied []bool   // by stream
-	left    []string // by stream: what a note says of its backlog
-	work    []int64  // by stream: for how long its consumers held what they have finished in it, in all
-	slow    *stream  // its consumers were at work all the time; nil: none's
+	emptied []bool   // Whether each stream was seen empty.
+	left    []string // Latest description of each stream's backlog.
+	work    []int64  // Total processing time of the messages that each stream finished in the drain.
+	slow    *stream  // A stream that did not drain because its consumers were busy; nil if none.
 	drained int64
 	excused int64
-	stood   int64 // for how long the machine stood still in it; before its end: until it began
+	stood   int64 // Machine stall time during the drain. Until the drain ends, the stall time before it.
 }
 
 func (p *drain) begin(now int64) {
@@ -32,23 +30,25 @@ func (p *drain) begin(now int64) {
 	clear(p.work)
 }
 
-// worked takes a message that a consumer has finished.
+// worked adds the processing time of a finished message to the stream's total for the
+// drain.
 func (p *drain) worked(s *stream, came, finished int64) {
 	if p.began > 0 && p.ended == 0 {
 		p.work[s.index] += finished - max(came, p.began)
 	}
 }
 
-// busy tells whether the consumers of a stream could not have done much more in the drain.
+// busy reports whether the consumers of s worked near capacity during the drain.
 func (p *drain) busy(s *stream) bool { return s.busy(p.work[s.index], p.ended-p.began) }
 
-// busyShare: consumers are busy while they work on one in so many of the messages that they may hold.
+// busyShare sets the threshold for busy consumers: on average they process at least
+// 1/busyShare of the messages that their RDY allows.
 const busyShare = 3
 
-// busy tells whether the consumers could not have done much more in so much time than to
-// hold what they have finished for so long, in all: a third of what they may hold at once
-// was being worked on, the rest may have taken longer than its lease. Where nobody knows how
-// many that are, one was worked on nearly all the time.
+// busy reports whether the consumers worked near capacity, given their total processing
+// time (work) in an interval of the given length. A third of their total RDY is enough,
+// because the other messages may have outlasted their leases. If RDY is unknown, work must
+// be at least 90% of the interval.
 func (s *stream) busy(work, length int64) bool {
 	held := int64(0)
 	for _, by := range s.consumers {
@@ -60,13 +60,13 @@ func (s *stream) busy(work, length int64) bool {
 	return busyShare*work >= held*length
 }
 
-// owedNothing reports that a channel is gone, or was made anew in the drain: it may have
-// missed the last messages.
+// owedNothing reports whether a channel was deleted, or was recreated during the drain, and
+// so may have missed the last messages.
 func (p *drain) owedNothing(s *stream) bool { return s.gone || s.ephemeral && s.since > p.began }
 
 func (p *drain) empty(s *stream) { p.emptied[s.index] = true }
 
-// end judges at the beginning of the verify phase.
+// end checks every stream when the verify phase starts.
 func (p *drain) end(now int64) {
 	if p.began == 0 || p.ended > 0 {
 		return

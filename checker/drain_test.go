@@ -10,7 +10,7 @@ func TestDrain(t *testing.T) {
 		name   string
 		edits  []string
 		status Status
-		detail string // of a violation, or the reason
+		detail string // expected detail of the violation, or reason for the status
 	}{
 		{"every channel is seen empty", nil, Pass, ""},
 		{"one is not", []string{"- 8501 h drained shared"}, Fail, "what is left there is not known"},
@@ -33,7 +33,8 @@ func TestDrain(t *testing.T) {
 	}
 }
 
-// TestNothingIsLostOfABrokerThatIsAway: what nobody can deliver may still be there.
+// Undelivered messages are not reported lost while their broker is down, because it may
+// still store them.
 func TestNothingIsLostOfABrokerThatIsAway(t *testing.T) {
 	silent := []string{"- 8501 h drained shared", "+ 7600 p1 attempt 70", "+ 7601 p1 ack 70", "+ 7602 o1 consume p1-70 @50", "+ 7603 o1 finish p1-70 @50"}
 	for _, test := range []struct {
@@ -50,8 +51,8 @@ func TestNothingIsLostOfABrokerThatIsAway(t *testing.T) {
 	}
 }
 
-// TestWhatMayBeOnItsWayIsNotLost: a log's counter says that nothing is left, but the last
-// message has not come. Only the log itself tells whether it is gone.
+// The statistics of a log show no backlog, but the last message has not arrived. Only
+// reading the log back can prove that it is lost.
 func TestWhatMayBeOnItsWayIsNotLost(t *testing.T) {
 	counted := []string{"- 8501 h drained shared", "+ 8900 h backlog shared text=0",
 		"+ 7600 p1 attempt 70", "+ 7601 p1 ack 70", "+ 7602 o1 consume p1-70 @50", "+ 7603 o1 finish p1-70 @50"}
@@ -71,8 +72,8 @@ func TestWhatMayBeOnItsWayIsNotLost(t *testing.T) {
 	}
 }
 
-// TestWhatIsNotInTheLogIsLost: whatever became of the drain. NATS 2.10.22 forgets a stream,
-// and no consumer stays connected to wait for it.
+// An acked message missing from the read-back is lost, whatever the result of the drain.
+// For example, NATS 2.10.22 can lose a stream, and then no consumer stays connected.
 func TestWhatIsNotInTheLogIsLost(t *testing.T) {
 	const sent = `
 10  p1 started 1
@@ -92,8 +93,8 @@ func TestWhatIsNotInTheLogIsLost(t *testing.T) {
 	}
 }
 
-// TestForgottenMessagesComeAgain: what its consumer never answered is not
-// done, whatever the statistics say.
+// A message that its consumer never answered must be redelivered, even if the statistics
+// show no backlog.
 func TestForgottenMessagesComeAgain(t *testing.T) {
 	forgot := []string{"- 612 s1 finish p1-2 @3", "+ 612 s1 forgot p1-2 @3"}
 	wantOnly(t, judge(t, testConfig(), clean.edit(t, forgot...).events(t)), NoDataLoss)
@@ -103,8 +104,8 @@ func TestForgottenMessagesComeAgain(t *testing.T) {
 	}
 }
 
-// TestAnEphemeralChannelGoesWithItsConsumers: what was sent until one is back is not for
-// it, unless another one was there all the time.
+// An ephemeral channel need not get messages sent before its consumer reconnects, unless
+// another consumer stayed connected.
 func TestAnEphemeralChannelGoesWithItsConsumers(t *testing.T) {
 	cfg := testConfig()
 	cfg.Streams[1].Ephemeral = true
@@ -117,8 +118,7 @@ func TestAnEphemeralChannelGoesWithItsConsumers(t *testing.T) {
 	}
 }
 
-// TestNobodyGetsWhatWasSentToNobody: an ephemeral channel is gone once its last consumer
-// has left.
+// An ephemeral channel must not deliver messages sent while it had no consumer.
 func TestNobodyGetsWhatWasSentToNobody(t *testing.T) {
 	cfg := testConfig()
 	cfg.Streams[1].Ephemeral = true

@@ -2,14 +2,13 @@ package checker
 
 import "pestle/history"
 
-// earlyConsumes holds the consumes of ids that nobody has attempted yet. If no
-// attempt ever comes, they are phantoms. If one does, they are deliveries like
-// any other: but then the history's times contradict each other, and the run
-// cannot pass.
+// earlyConsumes buffers deliveries of message IDs that have not been attempted yet. If no
+// attempt follows, they are phantoms. Otherwise they are checked as normal deliveries, but
+// the history's timestamps are inconsistent and the run cannot pass.
 type earlyConsumes struct {
 	held []heldConsume
 	byID map[string][]int // indices into held
-	met  int64            // those whose attempt came later
+	met  int64            // Number of buffered deliveries whose attempt arrived later.
 }
 
 type heldConsume struct {
@@ -17,11 +16,11 @@ type heldConsume struct {
 	attempted bool
 }
 
-// maxHeld is how many are held. A target that makes up more messages has long
-// failed; the rest are phantoms at once.
+// maxHeld is the maximum number of buffered early deliveries. Any further ones are reported
+// as phantoms immediately.
 const maxHeld = 1000
 
-// hold keeps e until its id is attempted. It reports false when it is full.
+// hold buffers e until its ID is attempted. It returns false if the buffer is full.
 func (c *earlyConsumes) hold(e *history.Event) bool {
 	if len(c.held) == maxHeld {
 		return false
@@ -31,7 +30,7 @@ func (c *earlyConsumes) hold(e *history.Event) bool {
 	return true
 }
 
-// take returns the consumes of an id that is now attempted.
+// take returns the buffered deliveries of an ID that has just been attempted.
 func (c *earlyConsumes) take(id string) []history.Event {
 	if len(c.byID) == 0 {
 		return nil
@@ -46,5 +45,6 @@ func (c *earlyConsumes) take(id string) []history.Event {
 	return events
 }
 
-// holds reports that a consume of the id may be held.
+// holds reports whether a delivery of id is buffered, or may have been dropped because the
+// buffer is full.
 func (c *earlyConsumes) holds(id string) bool { return len(c.held) == maxHeld || c.byID[id] != nil }

@@ -8,7 +8,7 @@ import (
 	"pestle/history"
 )
 
-// The checker finds a message that was delivered although nobody sent it.
+// The checker detects a message that was delivered but never sent.
 func ExampleChecker() {
 	c := checker.New(checker.Config{
 		Producers: []string{"producer-1"},

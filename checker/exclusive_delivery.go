@@ -2,17 +2,18 @@ package checker
 
 import "pestle/history"
 
-// exclusiveDelivery: a partition of a log has one reader a channel at a time.
+// exclusiveDelivery checks that a partition is assigned to only one consumer of a channel
+// at a time.
 //
-// Partitions are given out in rounds, which the target numbers. That two consumers
-// were given one partition in the same round is a violation, unless something had
-// befallen the first since: a target that has forgotten a channel counts anew.
+// The target numbers its assignment rounds. Assigning a partition to two consumers in the
+// same round is a violation, unless the first consumer was disrupted in between: a target
+// that has forgotten a channel restarts its round numbers.
 type exclusiveDelivery struct {
 	*run
 	findings
 	owners map[groupLog]owner
 	given  int64
-	moved  int64 // to another consumer
+	moved  int64 // Number of partitions reassigned to another consumer.
 }
 
 type owner struct {

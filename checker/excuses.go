@@ -8,54 +8,53 @@ import (
 	"pestle/history"
 )
 
-// What excuses a target stands here and in fault_log.go. An excuse is evidence: it
-// holds for the process or the link that was touched, and for no longer than
-// it can have had an effect. A redelivery needs one that is younger than the
-// delivery before it, so that no cause explains two.
+// This file and fault_log.go track the disruptions that can excuse an anomaly. A disruption
+// applies only to the affected process or link, and only for as long as it can have an
+// effect. A redelivery needs a disruption after the previous delivery, so that one cause
+// cannot explain two.
 
-// noticeLag is how long after it had its consequence a cause may be recorded,
-// in nanoseconds. A broker returns a dead consumer's messages at once, and
-// another consumer may have them before the harness has seen the process
-// gone, or the first has read that its connection is lost.
+// noticeLag is the longest time, in nanoseconds, by which a cause may be recorded after its
+// effect. For example, a broker may redeliver a dead consumer's messages before the harness
+// records the exit or the client notices the lost connection.
 const noticeLag = 1_000_000_000
 
-// failoverLag is the same after a failover: the new leader delivers before the
-// old one, which hears of nothing, has missed its majority and closed its
-// connections, or the client has given up on it.
+// failoverLag replaces noticeLag after a failover. The new leader can deliver before the
+// isolated old leader steps down and closes its connections, or before the client times
+// out.
 const failoverLag = 5_000_000_000
 
-// settleTime is how long after a finish it is durable, if nothing is noted to be
-// wrong, in nanoseconds. The client may have sent it over a connection that the
-// broker knows to be dead, and hear nothing for 2.5 seconds until it knows, too.
+// settleTime is the time after which a finish counts as durable if no disruption is
+// recorded, in nanoseconds. It exceeds the 2.5 seconds that a client may need to notice
+// that it sent the finish on a dead connection.
 const settleTime = 3_000_000_000
 
-// trouble is a set of things that can be wrong with a process, or with the
-// link between a client and a broker.
+// trouble is a bit set of the kinds of disruption that can affect a process or a link
+// between a client and a broker.
 type trouble uint8
 
 const (
-	gone    trouble = 1 << iota // a fault ended the process
-	lost                        // the process ended, or the connection was lost, as was noticed maybe later
-	stalled                     // the process lives and does little or nothing
-	severed                     // what it sends or should get is lost, late or torn
-	badDisk                     // operations on its disk fail or take long
-	harmed                      // what it had stored may be wrong or lost
+	gone    trouble = 1 << iota // A fault terminated the process.
+	lost                        // The process exited or the connection closed; this may be noticed late.
+	stalled                     // The process is alive but makes little or no progress.
+	severed                     // Network traffic is dropped, delayed or truncated.
+	badDisk                     // Disk operations fail or are slow.
+	harmed                      // Stored data may be corrupt or lost.
 	badClock
-	resting // a consumer takes nothing, by its own will
+	resting // A consumer deliberately accepts no messages.
 
 	kindsOfTrouble = iota
 	anything       = 1<<kindsOfTrouble - 1
 
-	// returning is the trouble that brings back what was delivered.
+	// returning is the set of disruptions that can cause a redelivery.
 	returning = gone | lost | stalled | severed | badClock
 )
 
-// troubleOf is what a fault of the kind is for what it touches.
+// troubleOf returns the disruption that a fault of the given kind causes.
 func troubleOf(kind string) trouble {
 	switch {
 	case ends(kind):
 		return gone
-	case faults.Kind(kind) == faults.Reset: // both ends are told
+	case faults.Kind(kind) == faults.Reset: // Both ends of the connection see a reset.
 		return lost
 	}
 	spec, _ := faults.Find(faults.Kind(kind))
@@ -72,7 +71,7 @@ func troubleOf(kind string) trouble {
 	return stalled
 }
 
-// ends reports that a fault of the kind is the end of its process.
+// ends reports whether a fault of the given kind terminates its process.
 func ends(kind string) bool {
 	switch faults.Kind(kind) {
 	case faults.Kill, faults.OutOfMemory, faults.Stop, faults.PowerLoss, faults.Wipe, faults.Replace:
@@ -81,16 +80,16 @@ func ends(kind string) bool {
 	return false
 }
 
-// record is what was wrong with one thing, and when.
+// record tracks the current and past disruptions of one process or link.
 type record struct {
 	active [kindsOfTrouble]int
-	over   [kindsOfTrouble]int64 // when the last one was over, plus 1; 0: there was none
-	silent *fault                // an active one under which it can do nothing
+	over   [kindsOfTrouble]int64 // End time of the latest disruption of each kind, plus 1; 0 if none.
+	silent *fault                // Active fault that should stop all activity; nil if none.
 }
 
 func (r *record) begin(t trouble) { r.active[bits.TrailingZeros8(uint8(t))]++ }
 
-// end notes that one is over; void says that there was none.
+// end records the end of a disruption. void means that it never took effect.
 func (r *record) end(t trouble, now int64, void bool) {
 	r.active[bits.TrailingZeros8(uint8(t))]--
 	if !void {
@@ -98,24 +97,24 @@ func (r *record) end(t trouble, now int64, void bool) {
 	}
 }
 
-// met notes something that took no time.
+// met records an instantaneous disruption.
 func (r *record) met(t trouble, now int64) { r.lasts(t, now) }
 
-// lasts notes one that will be over then, if none is over later.
+// lasts records that a disruption lasts at least until the given time.
 func (r *record) lasts(t trouble, until int64) {
 	over := &r.over[bits.TrailingZeros8(uint8(t))]
 	*over = max(*over, until+1)
 }
 
-// met notes something that took no time.
+// met records an instantaneous disruption in the given record and in the run-wide record.
 func (r *run) met(on *record, t trouble) {
 	on.met(t, r.now)
 	r.anywhere.met(t, r.now)
 }
 
-// since reports that one of the troubles lasted at t, or came later.
+// since reports whether any of the given disruptions was active at or after time t.
 func (r *record) since(t int64, of trouble) bool {
-	t = max(t, 0) // a simulated clock begins there
+	t = max(t, 0) // A simulated clock starts at 0.
 	for i := range r.active {
 		if of>>i&1 == 1 && (r.active[i] > 0 || r.over[i] > t) {
 			return true
@@ -124,7 +123,8 @@ func (r *record) since(t int64, of trouble) bool {
 	return false
 }
 
-// records are by broker. Those of anyBroker concern each of them.
+// records holds one disruption record per broker number. The record at anyBroker applies to
+// every broker.
 type records []*record
 
 func (l *records) of(broker int) *record {
@@ -144,7 +144,7 @@ func (l records) since(broker int, t int64, of trouble) bool {
 	return false
 }
 
-// over is when the last trouble of any broker was over that is not active.
+// over returns the latest end time of any broker's disruption, ignoring those still active.
 func (l records) over() (t int64) {
 	for _, r := range l {
 		if r != nil {
@@ -154,14 +154,15 @@ func (l records) over() (t int64) {
 	return t
 }
 
-// way is that of a delivery, since some time: from a broker to a consumer.
+// way is the delivery path from a broker to a consumer, considered from time since onwards.
 type way struct {
 	by     *consumer
 	broker int
 	since  int64
 }
 
-// troubled reports that something was wrong on one of the ways.
+// troubled reports whether any of the given disruptions affected the broker, link or
+// consumer of any of the paths.
 func (r *run) troubled(ways []way, of trouble) bool {
 	for _, w := range ways {
 		if w.by.since(w.since, of) || w.by.links.since(w.broker, w.since, of) || r.troubles.since(w.broker, w.since, of) {
@@ -171,14 +172,14 @@ func (r *run) troubled(ways []way, of trouble) bool {
 	return false
 }
 
-// doubts are breaches, by time, unless it is noticed later that something was
-// wrong on the way.
+// doubts is a time-ordered queue of suspected violations. Each is dropped if a disruption
+// of its delivery path is recorded before its deadline.
 type doubts []doubt
 
 type doubt struct {
-	until  int64 // nothing that is noticed then excuses it any more
+	until  int64 // Deadline for recording a disruption that excuses the violation.
 	ways   []way
-	of     trouble // that excuses it
+	of     trouble // Kinds of disruption that excuse the violation.
 	breach Violation
 }
 
@@ -186,8 +187,8 @@ func (d *doubts) add(until int64, ways []way, of trouble, breach Violation) {
 	*d = append(*d, doubt{until, ways, of, breach})
 }
 
-// settle takes out those that are past their time, adds the breaches to found
-// and returns how many were excused.
+// settle removes the suspected violations whose deadline has passed, adds the unexcused
+// ones to found, and returns the number excused.
 func (d *doubts) settle(r *run, found *findings) (excused int64) {
 	n := 0
 	for n < len(*d) && r.now > (*d)[n].until {
@@ -209,9 +210,8 @@ func (d doubts) judge(r *run, found *findings) (excused int64) {
 	return excused
 }
 
-// disturbed reports that something was wrong on the way of what comes to the
-// stream over conn now, or of an earlier delivery of it to any of the stream's
-// consumers, at t or later. Brokers that surely have not led since do not matter.
+// disturbed reports whether any consumer of s, its link or a broker was disrupted at or
+// after time t. If conn's broker has been leader since t, other brokers are ignored.
 func (r *run) disturbed(s *stream, conn *connection, t int64, of trouble) bool {
 	leader := anyBroker
 	if conn.steadySince(t) {
@@ -225,10 +225,9 @@ func (r *run) disturbed(s *stream, conn *connection, t int64, of trouble) bool {
 	return r.troubles.since(leader, t, of)
 }
 
-// leaseOver reports that the lease of a delivery that came at t can have run
-// out at end. The broker counts from when it sent it, by its own clock: where
-// time is real, a busy disk or processor may have held it up on its way, but not for
-// most of the lease.
+// leaseOver reports whether the lease of a delivery received at t may have expired by end.
+// The broker starts the lease when it sends, by its own clock. In real time a busy disk or
+// CPU can delay the delivery, so up to a quarter of the lease is allowed for that.
 func (r *run) leaseOver(t, end int64) bool {
 	if !r.cfg.Exact {
 		t -= min(noticeLag, r.lease()/4)
@@ -236,8 +235,8 @@ func (r *run) leaseOver(t, end int64) bool {
 	return end >= t+r.lease()*9/10
 }
 
-// lease is how long a delivery is leased; where the plan does not say it, a
-// second is the least that a system knows.
+// lease returns the message timeout. If the plan has none, it returns one second, the
+// shortest timeout that systems support.
 func (r *run) lease() int64 {
 	if r.cfg.MsgTimeout > 0 {
 		return r.cfg.MsgTimeout
@@ -245,23 +244,22 @@ func (r *run) lease() int64 {
 	return 1_000_000_000
 }
 
-// standstill notices when the machine of a run stood still: overloaded, or
-// suspended. The harness, which nothing is done to, writes a line at least every
-// 200 ms, so a gap of a second in its lines is one in which nobody can be
-// expected to have done anything: a second without excuses a second. A history
-// whose harness writes no ticks tells nothing of it.
+// standstill detects machine stalls caused by overload or suspension. The harness is never
+// a fault target and writes an event at least every 200 ms, so a gap of a second or more
+// means that no process could be expected to run. Deadlines are extended by the length of
+// such gaps. Detection is off if the harness writes no tick events.
 type standstill struct {
-	harness string // who announces the phases
-	ticks   bool   // it has written one
-	last    int64  // time of its last line
-	total   int64  // for how long the machine stood still so far
+	harness string // Name of the source that writes the phase events.
+	ticks   bool   // Whether the harness has written a tick event.
+	last    int64  // Time of the harness's latest event.
+	total   int64  // Total machine stall time so far, in ns.
 }
 
-// longestGap is how far apart two lines of the harness are at the most, in
-// nanoseconds, on a machine that keeps up.
+// longestGap is the gap between two harness events, in nanoseconds, at which the machine
+// counts as stalled.
 const longestGap = int64(1e9)
 
-// observe reports that the machine stood still until e.
+// observe reports whether e ends a machine stall.
 func (s *standstill) observe(e *history.Event) bool {
 	if e.Ev == history.Phase {
 		s.harness = e.Src

@@ -7,23 +7,23 @@ import (
 	"pestle/history"
 )
 
-// fault is one that changed something, and has not ended.
+// fault is an active fault that has taken effect.
 type fault struct {
 	kind, target, peer string
 	trouble            trouble
 	on                 []*record
 	began              int64
-	served             int64 // when its target first did what it cannot have done; 0: never
+	served             int64 // Time when the target first did work that the fault should prevent; 0 if never.
 }
 
-// faultLog knows the faults that had an effect.
+// faultLog tracks the faults that took effect.
 type faultLog struct {
-	byRef  map[int][]*fault // by number in the plan; an empty list has ended
+	byRef  map[int][]*fault // Active faults by number in the plan. An empty list means the fault has ended.
 	active int
 
-	contradicted []int // numbers of the faults that have ended and were contradicted
+	contradicted []int // Numbers of the ended faults whose targets kept working.
 
-	kinds         []faultKind // those of the plan, in its order
+	kinds         []faultKind // Statistics for each fault kind, in plan order.
 	effective     int64       // faults that took effect
 	lastEffective int64
 }
@@ -32,8 +32,8 @@ type faultKind struct {
 	name      string
 	effective int64
 	active    int
-	lastEnded int64 // plus 1; 0: none has
-	acked     int64 // messages, before the last one began
+	lastEnded int64 // End time of the latest fault of this kind, plus 1; 0 if none.
+	acked     int64 // Number of messages acked before the latest fault of this kind started.
 }
 
 func newFaultLog(kinds []string) faultLog {
@@ -44,8 +44,8 @@ func newFaultLog(kinds []string) faultLog {
 	return l
 }
 
-// kind returns what is known of a kind; of one that is not in the plan nothing is
-// kept.
+// kind returns the statistics of a fault kind. For a kind that is not in the plan, it
+// returns a throwaway value.
 func (l *faultLog) kind(name string) *faultKind {
 	for i := range l.kinds {
 		if l.kinds[i].name == name {
@@ -55,11 +55,10 @@ func (l *faultLog) kind(name string) *faultKind {
 	return &faultKind{}
 }
 
-// touched reports that a fault of the kind was active at some time from since
-// to now.
+// touched reports whether a fault of this kind was active between since and now.
 func (k *faultKind) touched(since int64) bool { return k.active > 0 || k.lastEnded > since }
 
-// fault notes that a fault changed something, or that it ended.
+// fault records that a fault took effect or ended.
 func (c *Checker) fault(e *history.Event) error {
 	list, had := c.faults.byRef[e.Ref]
 	switch {
@@ -94,9 +93,9 @@ func (c *Checker) fault(e *history.Event) error {
 	return nil
 }
 
-// touchedBy returns the records of what a fault is on: a link between a client
-// and a broker, or a process with all its links. A link between brokers is a
-// matter of both. What befalls a producer concerns nobody else.
+// touchedBy returns the disruption records that f affects: a client-broker link, or a
+// process with all its links. A fault between two brokers affects both. A fault on a
+// producer affects only that producer.
 func (c *Checker) touchedBy(f *fault) []*record {
 	target, peer := f.target, f.peer
 	if c.isClient(peer) {
@@ -104,7 +103,7 @@ func (c *Checker) touchedBy(f *fault) []*record {
 	}
 	p, by := c.producerByName[target], c.consumerByName[target]
 	switch {
-	case c.isClient(target) && c.isClient(peer): // clients tell each other nothing
+	case c.isClient(target) && c.isClient(peer): // Clients do not communicate with each other.
 		return nil
 	case by != nil && peer != "":
 		return []*record{&c.anywhere, by.links.of(c.brokers.of(peer))}
@@ -145,7 +144,7 @@ func (c *Checker) beginFault(f *fault) {
 	c.producing.calm = 0
 	c.calmed()
 	if by := c.consumerByName[f.target]; by != nil && faults.Kind(f.kind) == faults.PowerLoss {
-		c.met(&by.record, severed) // nobody is told of it
+		c.met(&by.record, severed) // After a power loss, the broker sees no connection close.
 	}
 	if c.isClient(f.target) || f.trouble != gone {
 		return
@@ -154,7 +153,7 @@ func (c *Checker) beginFault(f *fault) {
 	c.finality.wentDown(broker)
 	c.back.left(broker, f.target)
 	if spec, _ := faults.Find(faults.Kind(f.kind)); spec.Class == faults.OfMedia {
-		c.met(c.troubles.of(broker), harmed) // a wiped one, too
+		c.met(c.troubles.of(broker), harmed) // A wipe also destroys stored data.
 	}
 }
 
@@ -163,7 +162,7 @@ func (c *Checker) endFault(f *fault) {
 	l.active--
 	for _, r := range f.on {
 		r.end(f.trouble, c.now, void)
-		if f.trouble == severed && !void { // TCP pauses for about as long as it has tried in vain
+		if f.trouble == severed && !void { // TCP backoff can prolong the outage by about its own length.
 			r.lasts(severed, c.now+c.now-f.began)
 		}
 		if r.silent == f {
@@ -181,8 +180,8 @@ func (c *Checker) endFault(f *fault) {
 	}
 }
 
-// mostWork reports that all that is wrong is that a minority of the brokers does
-// nothing.
+// mostWork reports whether the target must be available: it promises availability, and the
+// only active faults stop a minority of the brokers.
 func (c *Checker) mostWork() bool {
 	//det:orderfree any that is more is enough
 	for _, list := range c.faults.byRef {
@@ -201,7 +200,7 @@ func (c *Checker) mostWork() bool {
 	return c.cfg.Available && 2*idle < len(c.brokers)
 }
 
-// silences reports that nothing comes from where the fault is.
+// silences reports whether the fault should stop all traffic from its process or link.
 func (f *fault) silences() bool {
 	switch faults.Kind(f.kind) {
 	case faults.Pause, faults.Cut, faults.Silence:
@@ -210,16 +209,17 @@ func (f *fault) silences() bool {
 	return f.trouble == gone
 }
 
-// ended notes that a process is started again: it was gone. One that was told to
-// stop may have finished what it did, and handed over what it led, until then.
+// ended records that a process was restarted, which proves that it had exited. Work done
+// during a graceful stop, such as finishing requests or transferring leadership, then does
+// not contradict the fault.
 func (r *record) ended() {
 	if f := r.silent; f != nil && faults.Kind(f.kind) == faults.Stop {
 		f.served, r.silent = 0, nil
 	}
 }
 
-// worked notes that something was done, or passed, with what was sent at t. What
-// was silent since long before that was not.
+// worked records that the given processes and links handled a message sent at t. This
+// contradicts any fault that should have silenced them at least noticeLag before t.
 func (r *run) worked(t int64, on ...*record) {
 	for _, x := range on {
 		if f := x.silent; f != nil && f.served == 0 && t >= f.began+noticeLag {
@@ -228,11 +228,11 @@ func (r *run) worked(t int64, on ...*record) {
 	}
 }
 
-// contradicted reports that its target went on working all the same. What that
-// did just before the end may have come when it was already over.
+// contradicted reports whether the fault's target kept working despite the fault. Work in
+// the last noticeLag is ignored, because the fault may already have ended.
 func (f *fault) contradicted(now int64) bool { return f.served > 0 && f.served+noticeLag <= now }
 
-// changedNothing names the kinds of the plan of which no fault had an effect.
+// changedNothing returns a message for each fault kind in the plan that never took effect.
 func (l *faultLog) changedNothing(now int64) []string {
 	void := make(map[string]int64)
 	//det:orderfree they are counted

@@ -6,28 +6,27 @@ import (
 	"pestle/history"
 )
 
-// flowControl: no more is in flight to a consumer than its RDY allows.
+// flowControl checks that a consumer never has more messages in flight than its RDY allows.
 //
-// Only the client sees what is in flight to it, so the evidence is its own: it
-// counts, at every delivery, those of the same connection that it has not
-// answered and whose lease cannot have run out. The server, which learns of an answer later than it is
-// given, can only count more. Each connection has the whole RDY: of a cluster
-// only the broker that leads the partition delivers. A count above the RDY in force is an overrun
-// note. Clients that do not count give no exposure.
+// At each delivery the client counts the unanswered messages on that connection whose
+// leases cannot have expired. The server learns of responses later, so its count can only
+// be higher. Each connection has the full RDY, because only the partition's leader
+// delivers. The client records an overrun note when the count exceeds RDY. Clients that do
+// not count provide no coverage.
 //
-// A client cannot know when a lower RDY has arrived. While nothing is wrong it is
-// in force a second later.
+// A client cannot know when a lowered RDY reaches the server. Without a disruption, the new
+// value is assumed to apply after one second.
 type flowControl struct {
 	*run
 	findings
 	pending  doubts
 	overruns []overrun
-	lowered  int64 // deliveries judged by an RDY that had changed
+	lowered  int64 // Number of deliveries checked against a changed RDY.
 	counted  int64
-	full     int64 // deliveries that filled the window
+	full     int64 // Number of deliveries that reached the RDY limit.
 }
 
-// credit is what a consumer takes at a time since it last changed its mind.
+// credit is a consumer's latest RDY count and the time when it was set.
 type credit struct {
 	known        bool
 	count, since int64
@@ -54,8 +53,8 @@ func (p *flowControl) consumed(by *consumer, e *history.Event) {
 	}
 }
 
-// overrun is a delivery too many, unless the channel was emptied: then the server counts
-// nothing of what its clients still work on.
+// overrun is a delivery in excess of RDY. It is excused if the channel was just emptied,
+// because the server then stops counting the messages that clients still hold.
 type overrun struct {
 	at     int64
 	stream *stream
@@ -78,7 +77,7 @@ func (p *flowControl) judgeOverrun(x overrun, found *findings) {
 	}
 }
 
-// passed judges the deliveries that no later cause can explain any more.
+// passed checks the pending deliveries whose grace period has expired.
 func (p *flowControl) passed() {
 	p.pending.settle(p.run, &p.findings)
 	for len(p.overruns) > 0 && p.now > p.overruns[0].at+noticeLag {
@@ -101,7 +100,7 @@ func (p *flowControl) judge() judgement {
 	switch {
 	case p.counted == 0:
 		j.missing = append(j.missing, "no client counted what was in flight to it")
-	case p.full == 0 && len(p.cfg.Ready) > 0: // without a plan nobody knows how wide a window is
+	case p.full == 0 && len(p.cfg.Ready) > 0: // Without a plan, the RDY limits are unknown.
 		j.missing = append(j.missing, "no consumer ever held as many deliveries as its RDY allows")
 	}
 	return j

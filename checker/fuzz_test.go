@@ -8,10 +8,9 @@ import (
 	"pestle/history"
 )
 
-// FuzzObserve damages the clean history and feeds it whole, refused lines
-// included: the checker must not panic, and the same lines must give the same
-// verdict. Three bytes are one piece of damage: what, to which event, from or
-// by which other.
+// FuzzObserve mutates the clean history and feeds all of it to the checker, continuing
+// after errors. The checker must not panic, and equal input must give equal verdicts. Each
+// three input bytes choose a mutation, the event to mutate, and a second event.
 func FuzzObserve(f *testing.F) {
 	undamaged := clean.events(f)
 	f.Add([]byte{})
@@ -42,14 +41,14 @@ func FuzzObserve(f *testing.F) {
 	})
 }
 
-// damages is how many kinds of damage there are.
+// damages is the number of kinds of mutation.
 const damages = 12
 
-// damaged returns e with one thing of other's in it. Times and line numbers
-// stay, so that most lines are judged and not only counted out.
+// damaged returns e with fields copied from other, as selected by what. Time and line
+// number are kept, so that most events pass the order check and reach the properties.
 func damaged(e, other history.Event, what byte) history.Event {
 	switch what % damages {
-	case 0: // all of it
+	case 0: // Copy all other fields.
 		other.T, other.Seq, other.Src = e.T, e.Seq, e.Src
 		return other
 	case 1:
@@ -78,8 +77,8 @@ func damaged(e, other history.Event, what byte) history.Event {
 	return e
 }
 
-// FuzzParseID: an id that is read is written back the same, so that no two
-// ids are one message.
+// FuzzParseID checks that a parsed ID formats back to the same string, so that two IDs
+// never name one message.
 func FuzzParseID(f *testing.F) {
 	for _, id := range []string{"producer-1-42", "producer-1-0", "producer-1-007", "-1", "x-", "x-18446744073709551616", "a-b-18446744073709551615", ""} {
 		f.Add(id)

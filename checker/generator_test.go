@@ -10,11 +10,11 @@ import (
 	"pestle/history"
 )
 
-// randomHistory draws a possible history of a target that promises nothing.
+// randomHistory generates a well-formed history of a target that may violate any property.
 func randomHistory(t *rapid.T) []history.Event {
 	g := &generator{T: t, now: 1e9, tries: map[string][]string{}, active: map[int]history.Event{}, defers: map[string]int64{}}
-	// Something is always wrong with the disks, which brings nothing back: so
-	// nothing comes to rest, and the naive model need not know what that is.
+	// Keep a slow-disk fault active throughout. It causes no redeliveries but stops
+	// finishes from settling, so the reference model need not implement settling.
 	for _, broker := range []string{"broker-1", "broker-2"} {
 		g.add(history.Event{Ev: history.Fault, What: "disk-slow", Ref: 1000, Edge: history.EdgeEffective, Target: broker})
 	}
@@ -43,8 +43,8 @@ func (g *generator) pick(name string, of []string) string {
 	return rapid.SampledFrom(of).Draw(g.T, name)
 }
 
-// add appends e. The order of generation stays the merged order: where equal
-// times would turn two sources round, time moves on.
+// add appends e. It advances the time where a tie would make the merged order differ from
+// the order of generation.
 func (g *generator) add(e history.Event) {
 	if e.Src == "" {
 		e.Src = "harness"
@@ -98,8 +98,8 @@ func (g *generator) step() {
 	}
 }
 
-// broker draws where a delivery comes from, or a connection leads: mostly to
-// the same one; empty: it is not said.
+// broker picks the broker of a delivery or connection: usually broker-1, sometimes broker-2
+// or "" (unknown).
 func (g *generator) broker() string {
 	return g.pick("broker", []string{"broker-1", "broker-1", "broker-1", "broker-1", "broker-2", ""})
 }
@@ -165,7 +165,8 @@ func (g *generator) consumer() {
 	g.add(answer)
 }
 
-// drain ends the history with each producer's sentinel, now and then without.
+// drain ends the history with each producer's last message (sentinel), occasionally
+// omitting it.
 func (g *generator) drain() {
 	var sentinels []string
 	for _, producer := range []string{"producer-1", "producer-2"} {

@@ -7,8 +7,7 @@ import (
 	"pestle/history"
 )
 
-// TestImpossibleHistoriesAreRefused: what cannot be true is the harness's
-// fault, and is said so at the first line that shows it.
+// An impossible history is a harness error, reported at the first line that reveals it.
 func TestImpossibleHistoriesAreRefused(t *testing.T) {
 	for _, test := range []struct {
 		name  string
@@ -80,7 +79,8 @@ func TestImpossibleHistoriesAreRefused(t *testing.T) {
 	}
 }
 
-// TestEventsMustBeInOrder is about time and line numbers, whatever the events.
+// TestEventsMustBeInOrder checks the ordering rules for times and line numbers, which apply
+// to all kinds of event.
 func TestEventsMustBeInOrder(t *testing.T) {
 	tick := func(src string, seq uint64, t int64) history.Event {
 		return history.Event{Seq: seq, T: t, Src: src, Ev: history.Note, What: history.NoteTick}
@@ -88,7 +88,7 @@ func TestEventsMustBeInOrder(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		events []history.Event
-		want   string // empty: allowed
+		want   string // expected error; empty if the order is valid
 	}{
 		{"one after another", []history.Event{tick("a", 1, 5), tick("b", 1, 5), tick("b", 2, 5), tick("a", 2, 6)}, ""},
 		{"time goes back", []history.Event{tick("a", 1, 5), tick("b", 1, 4)}, "do not come after line 1 of a at 5"},
@@ -115,8 +115,8 @@ func TestEventsMustBeInOrder(t *testing.T) {
 	}
 }
 
-// TestErrorsSayWhereAndWhat pins the form: line, source, event, reason, and
-// whose fault it is.
+// TestErrorsSayWhereAndWhat pins the error format: line, source, event, reason and the
+// component at fault.
 func TestErrorsSayWhereAndWhat(t *testing.T) {
 	err := New(testConfig()).Observe(&history.Event{Seq: 1, T: 1, Src: "producer-1", Ev: history.Ack, ID: "producer-1-7"})
 	const want = "judge line 1 of producer-1 (ack producer-1-7): producer-1-7 was never attempted; the recorder or the file of producer-1 is at fault, not the target"

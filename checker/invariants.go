@@ -6,18 +6,18 @@ import (
 	"pestle/history"
 )
 
-// invariants: nothing is seen inside the target that its design rules out.
+// invariants reports violations of the target's internal invariants.
 //
-// Clients see a broken log late or never: it takes a second failure until what
-// one broker alone holds is lost. A world that looks into the brokers while
-// they run sees it at once, ends the run there and notes what it saw; this
-// property only passes that on, and likewise what the neighbours of real brokers
-// complain of. A breach counts whether the scenario asks for the property or not.
+// Clients notice a broken log late or never, because data held by only one broker is lost
+// only after a second failure. A world that inspects running brokers detects the violation
+// at once, records it and ends the run. This property reports those records, as well as
+// failed checks by the neighbour clients of real brokers. A violation counts even if the
+// scenario does not require the property.
 type invariants struct {
 	*run
 	findings
 	watched int64
-	asked   int64 // neighbours
+	asked   int64 // Number of checks by neighbour clients.
 }
 
 func (p *invariants) watch(e *history.Event) {

@@ -5,14 +5,13 @@ import (
 	"strings"
 )
 
-// log is one partition of a topic whose positions say that it is a log:
-// "<partition>/<offset>". Others have none, and what is judged of logs is not
-// judged there.
+// log is one partition of a topic whose positions have the form "<partition>/<offset>".
+// Other topics have no logs, and the log properties do not apply to them.
 type log struct {
 	topic *topic
 	name  string
-	index int                           // of all logs
-	holds map[uint64]*[blockSize]uint32 // by offset / blockSize: which message is there; 0: not known
+	index int                           // Index among the logs of all topics.
+	holds map[uint64]*[blockSize]uint32 // Hash of the message ID at each offset, in blocks of blockSize; 0 if unknown.
 }
 
 // place is one position in a log.
@@ -25,7 +24,7 @@ func (p place) String() string {
 	return p.topic.name + " " + p.name + "/" + strconv.FormatUint(p.offset, 10)
 }
 
-// placeOf reads a position in a topic, or reports that it is none in a log.
+// placeOf parses a position in topic t and reports whether it is a log position.
 func (r *run) placeOf(t *topic, pos string) (place, bool) {
 	name, digits, isLog := strings.Cut(pos, "/")
 	if !isLog {
@@ -46,11 +45,12 @@ func (r *run) placeOf(t *topic, pos string) (place, bool) {
 	return place{l, offset}, true
 }
 
-// contested is what a place holds where two messages were: it is told once.
+// contested marks a position that has held two messages, so that the conflict is reported
+// only once.
 const contested = 1
 
-// seen notes which message is at a place. It reports whether one was known to be
-// there, and whether it is another.
+// seen records that message id is at this position. It reports whether the position already
+// had a message, and whether that was a different one.
 func (p place) seen(id string) (known, other bool) {
 	b := p.holds[p.offset/blockSize]
 	if b == nil {
@@ -75,13 +75,12 @@ func occupy(here *uint32, id string) (known, other bool) {
 	return true, true
 }
 
-// firstIn returns the first offset from one on, and before another, at which a
-// message is known to be.
+// firstIn returns the first offset in [from, to) that is known to hold a message.
 func (l *log) firstIn(from, to uint64) (offset uint64, found bool) {
 	for offset = from; offset < to; offset++ {
 		b := l.holds[offset/blockSize]
 		if b == nil {
-			offset |= blockSize - 1 // the rest of the block
+			offset |= blockSize - 1 // Skip the rest of the block.
 		} else if b[offset%blockSize] != 0 {
 			return offset, true
 		}
@@ -89,14 +88,14 @@ func (l *log) firstIn(from, to uint64) (offset uint64, found bool) {
 	return 0, false
 }
 
-// Why nothing can be said of a log.
+// Reasons why the log properties cannot be checked.
 const (
 	noLog       = "the target does not give positions in a log"
 	noPositions = "no ack said where its message is"
 )
 
-// unseen notes that the run shows nothing that a property is about: where it is no
-// log, none of it applies.
+// unseen records in j why the run has no evidence for a log property. An empty history
+// counts as missing coverage instead.
 func (r *run) unseen(j *judgement, why string) {
 	if r.now == 0 {
 		j.missing = append(j.missing, "nothing was seen at all")

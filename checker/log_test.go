@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// ofLogs are the properties that need a log's positions.
+// ofLogs lists the properties that need log positions (partition and offset).
 var ofLogs = []string{PositionConsistency, AckPositionOrder, PollMonotonic, CommitMonotonic, ExclusiveDelivery, WrongDestination}
 
 // cleanLog is a run against a log with two partitions, in which the consumers of a
@@ -56,15 +56,15 @@ const cleanLog script = `
 406 h  read-back
 `
 
-// logConfig is the plan that it belongs to.
+// logConfig returns the checker configuration for the cleanLog script.
 func logConfig() Config {
 	cfg := testConfig()
 	cfg.Streams = cfg.Streams[1:]
 	return cfg
 }
 
-// A log that is read back has stored all that was acked before a fault, although the
-// consumers were done with it (seed 1 of targets/kafka-alone).
+// If a log is read back, every message acked before a fault counts as stored during that
+// fault, even if it was already consumed (seed 1 of targets/kafka-alone).
 func TestALogStoresWhatWasConsumed(t *testing.T) {
 	for edit, want := range map[string]int64{"+ 406 h tick": 6, "- 406 h read-back": 0} {
 		cfg := logConfig()
@@ -75,7 +75,8 @@ func TestALogStoresWhatWasConsumed(t *testing.T) {
 	}
 }
 
-// Position 4 of partition 0 holds nothing that anybody was told of.
+// The clean log passes. Offset 4 of partition 0 holds no known message, so skipping it is
+// allowed.
 func TestCleanLog(t *testing.T) {
 	cfg := logConfig()
 	cfg.Required = ofLogs
@@ -87,7 +88,7 @@ func TestCleanLog(t *testing.T) {
 	}
 }
 
-// A queue has no such positions, and nothing is asked of it.
+// The log properties do not apply to a queue, which has no offsets.
 func TestAQueueIsNoLog(t *testing.T) {
 	v := judge(t, testConfig(), clean.events(t))
 	for _, slug := range ofLogs {
@@ -97,8 +98,8 @@ func TestAQueueIsNoLog(t *testing.T) {
 	}
 }
 
-// A log of transactions has a hole behind each of them: however many there are, a message
-// that is passed over is seen.
+// A transactional log has an empty offset after each transaction. A skipped message is
+// detected however many such gaps precede it.
 func TestPassedOverBehindManyHoles(t *testing.T) {
 	var s strings.Builder
 	s.WriteString("1 s1 assigned @0/0 try=1\n")
@@ -113,8 +114,8 @@ func TestPassedOverBehindManyHoles(t *testing.T) {
 	}
 }
 
-// logViolations are edits of the clean log that break one promise each. The first of
-// each property is also saved in testdata/histories.
+// logViolations are edits of the clean log that each violate one property. The first case
+// of each property is also saved in testdata/histories.
 var logViolations = []struct {
 	name, slug, cause string
 	edits             []string
@@ -179,8 +180,7 @@ func TestOneViolationOfALog(t *testing.T) {
 	}
 }
 
-// At most once the last message may have been finished and never handed over; but
-// not two.
+// In at-most-once mode, a commit may skip one unconsumed message, but not two.
 func TestFinishedBeforeItIsHandedOver(t *testing.T) {
 	cfg := logConfig()
 	cfg.AtMostOnce = true
@@ -196,7 +196,7 @@ func TestFinishedBeforeItIsHandedOver(t *testing.T) {
 	}
 }
 
-// A channel that is made later may begin at the end of a log.
+// A channel created during the run may start reading at the end of the log.
 func TestALateChannelOfALog(t *testing.T) {
 	for since, want := range map[int64]int64{0: 1, 1.4e9: 0} {
 		cfg := logConfig()
@@ -208,7 +208,7 @@ func TestALateChannelOfALog(t *testing.T) {
 	}
 }
 
-// Another reader joins, and goes on where the last commit was.
+// A newly assigned consumer resumes at the last committed offset.
 func TestAPartitionIsGivenToAnotherReader(t *testing.T) {
 	for given, want := range map[string]int64{"+ 502 s1 assigned @0/6 try=3": 0, "+ 502 s1 tick": 1} {
 		v := judge(t, logConfig(), cleanLog.edit(t, "+ 500 p1 attempt 6", "+ 500 p1 ack 6 pos=0/6", "+ 501 s2 consume p1-6 @0/6", given, "+ 503 s1 consume p1-6 @0/6").events(t))
@@ -218,7 +218,7 @@ func TestAPartitionIsGivenToAnotherReader(t *testing.T) {
 	}
 }
 
-// What explains itself accuses nobody.
+// Anomalies in a log that have a legitimate cause are not violations.
 func TestOdditiesOfALog(t *testing.T) {
 	for name, edits := range map[string][]string{
 		"a commit that was not confirmed": {"- 304 s2 committed @0/6"},

@@ -7,13 +7,13 @@ import (
 	"pestle/history"
 )
 
-// load is a healthy run without end, drawn out of nothing: each message is
-// sent, acked, consumed and finished on both channels, a few in flight at once.
+// load generates an endless healthy run. Each message is sent, acked, consumed and finished
+// on both channels.
 type load struct {
 	seqs    map[string]uint64
 	t       int64
 	counter int
-	events  []history.Event // of the message before the last, to overlap them
+	events  []history.Event // reused buffer for the events that next returns
 }
 
 func newLoad() *load { return &load{seqs: map[string]uint64{}, t: 1e9} }
@@ -49,8 +49,8 @@ func (l *load) next() []history.Event {
 	return l.events
 }
 
-// TestSettledMessagesAreFolded: a long healthy run leaves nothing open but what
-// has not been finished for long enough.
+// After a long healthy run, only recently finished messages remain open; all others are
+// folded (compacted).
 func TestSettledMessagesAreFolded(t *testing.T) {
 	c, l := New(testConfig()), newLoad()
 	const (
@@ -72,9 +72,8 @@ func TestSettledMessagesAreFolded(t *testing.T) {
 	}
 }
 
-// BenchmarkObserve reports the cost of one event of a healthy run; B/op grows
-// with what is kept of a folded message, 24 bytes for six events, and with the
-// history's own strings.
+// BenchmarkObserve measures the cost per event of a healthy run. B/op includes 24 bytes per
+// folded message (six events) and the history's own strings.
 func BenchmarkObserve(b *testing.B) {
 	c, l := New(testConfig()), newLoad()
 	var events []history.Event

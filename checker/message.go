@@ -6,8 +6,7 @@ import (
 	"strings"
 )
 
-// messageID is a message's name taken apart: producer-1-42 is counter 42 of
-// producer-1.
+// messageID is a parsed message ID. For example, producer-1-42 is counter 42 of producer-1.
 type messageID struct {
 	producer *producer
 	counter  uint64
@@ -17,8 +16,8 @@ func (id messageID) String() string {
 	return id.producer.name + "-" + strconv.FormatUint(id.counter, 10)
 }
 
-// parseID splits an id into producer name and counter, or reports that it is
-// none. A counter has no leading zero, so that each message has one id.
+// parseID splits a message ID into producer name and counter, and reports whether it is
+// valid. Leading zeros are rejected, so that each message has exactly one ID.
 func parseID(id string) (name string, counter uint64, ok bool) {
 	dash := strings.LastIndexByte(id, '-')
 	if dash <= 0 || dash == len(id)-1 || id[dash+1] < '1' || id[dash+1] > '9' {
@@ -28,15 +27,15 @@ func parseID(id string) (name string, counter uint64, ok bool) {
 	return id[:dash], counter, err == nil
 }
 
-// sent is an id with what it says.
+// sent caches the result of parsing a message ID.
 type sent struct {
 	id      string
-	by      *producer // nil: it is none of ours
+	by      *producer // The ID's producer; nil if it is not in the plan.
 	counter uint64
 }
 
-// sender returns the producer and the counter of an id. It is often asked for the same
-// one again: a finish has that of its consume.
+// sender returns the producer and counter of a message ID. It caches the last result,
+// because a finish usually follows the consume of the same ID.
 func (r *run) sender(id string) (*producer, uint64) {
 	if id != r.sent.id {
 		r.sent = sent{id: id}
@@ -51,7 +50,7 @@ func (r *run) sender(id string) (*producer, uint64) {
 type outcome uint8
 
 const (
-	open outcome = iota // no answer yet, or never: the producer was killed
+	open outcome = iota // No response yet, or none ever because the producer was killed.
 	acked
 	failed
 	unknown
@@ -59,96 +58,96 @@ const (
 
 // try is one send of a message.
 type try struct {
-	at      int64 // when it was started
+	at      int64 // Start time of the send.
 	outcome outcome
 }
 
-// arrival is what one stream saw of a message.
+// arrival is the state of one message on one stream.
 type arrival struct {
 	consumed bool
-	finished bool  // confirmed at least once; until then the target has to deliver it
-	unowed   bool  // it was not meant for the channel, or was thrown away
-	stored   int64 // when it was last seen, one by one, still stored; 0: never
+	finished bool  // A consumer finished the message at least once.
+	unowed   bool  // The channel need not deliver the message: it did not exist, or discarded the message.
+	stored   int64 // Time when the message was last listed as still stored; 0 if never.
 
-	final   int64 // since when its finish is proven durable; 0: it is not
-	finalBy int   // broker by whose deliveries that was proven
+	final   int64 // Time when the finish was proven durable; 0 if it is not proven.
+	finalBy int   // Broker whose deliveries proved the finish durable.
 }
 
-// owed reports that the target still has to deliver it.
+// owed reports whether the target still has to deliver the message on this stream.
 func (a *arrival) owed() bool { return !a.finished && !a.unowed }
 
-// delivery is what happened to one position of a message on one stream.
+// delivery is the delivery state of one copy of a message on one stream.
 type delivery struct {
-	position uint64 // fingerprint
+	position uint64 // Hash of the copy's position.
 	stream   int32
 	consumes int32
-	attempts int32  // as the target counted the last one
-	seenBy   uint64 // consumers that had it, by index
+	attempts int32  // Attempts field of the latest delivery.
+	seenBy   uint64 // Bit set of the consumers that received the copy, by index.
 
-	// The last time that it came:
+	// The remaining fields describe the latest delivery.
 	by       *consumer
 	broker   int
 	came     int64
-	leased   int64     // since when its lease counts
-	finished int64     // when it was confirmed; 0: it was not
-	returned int64     // when it was given back; 0: it was not
-	due      int64     // not before then; 0: at once
-	again    *consumer // who gave it back when it was theirs no more: that can be their next delivery, which was on its way
-	done     *consumer // who finished it then, likewise
+	leased   int64     // Start time of the lease.
+	finished int64     // Time of the finish; 0 if not finished.
+	returned int64     // Time of the requeue; 0 if not requeued.
+	due      int64     // Earliest time for a redelivery after the requeue; 0 if there is no limit.
+	again    *consumer // Consumer that sent a stale requeue, which may apply to its next delivery.
+	done     *consumer // Consumer that sent a stale finish, which may apply to its next delivery.
 	rest     rest
-	late     bool // it may have been given before the time before, and read after it
-	over     bool // the delivery before was given back when its lease was over: a delivery more may come of that
+	late     bool // The delivery may have been sent before the previous one but read after it.
+	over     bool // The previous delivery was requeued late, which may cause one more redelivery.
 }
 
-// maxConsumers is how many consumers are told apart by delivery.seenBy.
+// maxConsumers is the number of consumers that delivery.seenBy can track.
 const maxConsumers = 64
 
 func (d *delivery) seen(by *consumer) bool {
 	return by.index >= maxConsumers || d.seenBy>>by.index&1 == 1
 }
 
-// message is everything known of a message that later events may still be
-// judged by: an open one. Others are folded, see producer.
+// message is the full state of an open message, one that may be needed to check later
+// events. Settled messages are folded into foldedFacts.
 type message struct {
 	messageID
 	topic *topic
 	size  int
-	sum   string // empty: not known
+	sum   string // Checksum of the payload; empty if unknown.
 
-	deferral int64  // how long the target was asked to hold it back, ns
-	sumPrint uint32 // of a message that was folded, instead of size and sum
-	inBatch  uint32 // its counter minus that of the first message of its batch, plus 1; 0: it is not checked as part of one
+	deferral int64  // Requested delivery delay, in ns.
+	sumPrint uint32 // Hash of the checksum. It replaces size and sum after folding.
+	inBatch  uint32 // 1-based index in the batch, by counter; 0 if not checked as part of a batch.
 
 	tries                  []try
-	acked, failed, unknown int   // tries by outcome
-	ackedAt, ackedLast     int64 // first and last ack; meaningful when acked > 0
+	acked, failed, unknown int   // Number of tries with each outcome.
+	ackedAt, ackedLast     int64 // Times of the first and last ack; valid if acked > 0.
 	gaveUp                 bool
 
-	sentTo, seenIn *log // partitions that an ack named, and where it was consumed; nil: not known
-	scattered      bool // its acks name several
+	sentTo, seenIn *log // Partition named in the ack, and partition consumed from; nil if unknown.
+	scattered      bool // The acks name several partitions, or a mismatch was already reported.
 
-	positions  []uint64   // fingerprints of the distinct positions it was seen at
-	deliveries []delivery //
+	positions  []uint64   // Hashes of the distinct positions at which the message was seen.
+	deliveries []delivery // One entry per copy and stream.
 	arrivals   []arrival  // one for each stream of the topic
-	missing    int        // streams of the topic that have to get it, and have not confirmed it
+	missing    int        // Number of streams that still have to finish the message.
 
-	owedSince  int64 // from when on the quiet window owes it an ack; 0: it does not
-	owesAnswer bool  // or any answer, to a try from before
+	owedSince  int64 // Start of the wait for an ack in the quiet window; 0 if no ack is due.
+	owesAnswer bool  // The try predates the window, so any response suffices.
 
-	kept      bool // it was read back from the topic after the drain
-	covered   bool // counted as exposure of no-data-loss
-	refused   bool // reported as appearing although every try failed
-	reopened  bool // was folded: size, sum and ackedAt are not known any more
-	isWaiting bool // in the list of acked messages that a stream misses
+	kept      bool // The message was found when reading the topic back after the drain.
+	covered   bool // The message was counted as coverage for no-data-loss.
+	refused   bool // The message was already reported for appearing although every try failed.
+	reopened  bool // The message was rebuilt after folding, so size, sum and ackedAt are unknown.
+	isWaiting bool // The message is in run.waiting.
 	prev      *message
 	next      *message
 }
 
-// firstAttempt is when its first try was started.
+// firstAttempt returns the start time of the message's first try.
 func (m *message) firstAttempt() int64 { return m.tries[0].at }
 
-// begun is when the first try was started that may have left a copy: none does that was
-// refused for sure.
+// begun returns the start time of the first try that was not definitely refused, and so may
+// have stored a copy.
 func (m *message) begun() int64 {
 	for i := range m.tries {
 		if m.tries[i].outcome != failed {
@@ -158,17 +157,15 @@ func (m *message) begun() int64 {
 	return m.firstAttempt()
 }
 
-// ackedWhole reports that the target confirmed every try that can have left a
-// copy, the last of them before t.
+// ackedWhole reports whether every try that may have stored a copy was acked before t.
 func (m *message) ackedWhole(t int64) bool {
 	return m.acked > 0 && m.acked+m.failed == len(m.tries) && m.ackedLast < t
 }
 
-// everyTryFailed reports that, so far, the target refused each try for sure.
+// everyTryFailed reports whether the target has definitely refused every try so far.
 func (m *message) everyTryFailed() bool { return m.failed == len(m.tries) }
 
-// delivery returns what happened to a position on a stream, which it creates on
-// first use.
+// delivery returns the delivery state of a position on a stream, creating it on first use.
 func (m *message) delivery(position uint64, stream int32) *delivery {
 	for i := range m.deliveries {
 		if d := &m.deliveries[i]; d.position == position && d.stream == stream {
@@ -179,7 +176,7 @@ func (m *message) delivery(position uint64, stream int32) *delivery {
 	return &m.deliveries[len(m.deliveries)-1]
 }
 
-// lastCame is when any copy last came to a stream.
+// lastCame returns the time of the latest delivery of any copy of m on a stream.
 func (m *message) lastCame(stream int32) (t int64) {
 	for i := range m.deliveries {
 		if d := &m.deliveries[i]; d.stream == stream {
@@ -189,8 +186,9 @@ func (m *message) lastCame(stream int32) (t int64) {
 	return t
 }
 
-// rest returns how sure it is that nothing of it comes again: acked at its only
-// try, seen at one position, and finished by every stream.
+// rest returns how certain it is that m will not be redelivered. Any certainty requires
+// that m had a single, acked try, has at most one position, and was finished on every
+// stream.
 func (m *message) rest() rest {
 	if m.acked != 1 || len(m.tries) != 1 || m.missing > 0 || len(m.positions) > 1 {
 		return restless
@@ -202,8 +200,8 @@ func (m *message) rest() rest {
 	return least
 }
 
-// waitingList holds the acked messages that some stream has not confirmed, in
-// the order of their acks.
+// waitingList is a linked list of the acked messages that some stream has not finished, in
+// ack order.
 type waitingList struct{ first, last *message }
 
 func (l *waitingList) push(m *message) {
@@ -234,9 +232,9 @@ func (l *waitingList) remove(m *message) {
 	m.isWaiting, m.prev, m.next = false, nil, nil
 }
 
-// fingerprint is a 64-bit hash of s, made of eight bytes at a time. Two positions or
-// checksums with one fingerprint can hide a violation, with odds of 2^-32 for a folded
-// sum; they can never make one up.
+// fingerprint returns a 64-bit hash of s, computed eight bytes at a time. A collision can
+// hide a violation, with probability 2^-32 for a folded checksum, but cannot cause a false
+// positive.
 func fingerprint(s string) uint64 {
 	const odd = 0x9e3779b97f4a7c15
 	h, last := uint64(len(s)+1)*odd, uint64(0)

@@ -2,59 +2,56 @@ package checker
 
 import "pestle/history"
 
-// messageOrdering: if A was acked before B was attempted, A is first delivered
-// before B, on every stream that one consumer reads, within one partition.
+// messageOrdering checks that if A was acked before B was attempted, A is first delivered
+// before B. It applies within one partition of a stream that has a single consumer.
 //
-// It is judged when A comes: the latest attempt among the messages that were
-// first delivered before it is enough to know, so one number per partition
-// decides. Only the first consume of an id on the stream counts. What is never
-// held against a target:
+// The check runs when A arrives and needs one number per partition: the latest attempt time
+// among the messages delivered so far. Only the first delivery of a message ID on the
+// stream counts. These cases are exempt:
 //
-//   - a message first consumed with attempts > 1, if something was wrong since it
-//     was sent, or shortly before: an earlier delivery went to a handler that
-//     never ran, and the order of that is not known (with OrderUndisturbed, whatever
-//     attempts says);
-//   - a line rebuilt from a state file: attempts is not known;
-//   - a message that was requeued: it was consumed before;
-//   - one of which nobody had to get any more, and of which only a little is known;
-//   - a deferred message, and one that passed a deferred message: the target
-//     was asked for it.
+//   - A message that first arrives with attempts > 1, if there was a disruption since
+//     shortly before it was sent. An earlier delivery never reached a handler, so its order
+//     is unknown. With OrderUndisturbed this holds for any value of attempts.
+//   - An event rebuilt from a state file, which lacks the attempts field.
+//   - A requeued message, because it was consumed before.
+//   - A message that was reopened after folding, because too little is known about it.
+//   - A deferred message, and any message that overtakes one.
 //
-// What a consumer held when its connection ended keeps its place, too: over the
-// next connection to the same broker it comes before all that was sent after its
-// ack. That is judged if both ends were told of the end and have had the time to hear
-// of it, nobody else had it since and its lease was not over.
+// Messages in flight when a connection closes also keep their order. On the next connection
+// to the same broker, each must arrive before all messages sent after its ack. This is
+// checked only if both ends had time to notice the close, no other consumer received the
+// message since, and its lease had not expired.
 //
-// Where more than one try of A may have left a copy, the one that comes late may
-// be another than the acked one. But then that must come too: if the stream has
-// reached its end and there was only one copy, it was in the wrong place.
+// If several tries of A may have stored a copy, the late copy may not be the acked one. The
+// acked copy must then arrive too, so the violation is reported only if the stream drains
+// with a single copy seen.
 type messageOrdering struct {
 	*run
 	findings
-	streams   [][]partitionOrder // by stream, partition
+	streams   [][]partitionOrder // Ordering state, by stream index and partition index.
 	suspects  []suspect
 	returned  doubts
 	judged    int64
-	kept      int64 // messages that a lost connection had returned
+	kept      int64 // Number of redeliveries after a disconnect that were checked.
 	separated int64
 }
 
-// suspect is a breach unless a second copy of its message comes.
+// suspect is an out-of-order delivery. It is a violation unless a second copy of the
+// message arrives.
 type suspect struct {
-	m      *message // it stays open: it had several tries
+	m      *message // The message, which is never folded because it had several tries.
 	stream *stream
 	breach Violation
 }
 
-// partitionOrder is what the first deliveries of one partition of one stream
-// were so far.
+// partitionOrder summarizes the first deliveries so far in one partition of one stream.
 type partitionOrder struct {
-	latest    messageID // first delivered, attempted last
-	attempted int64     // when latest was attempted
-	delivered int64     // when latest was first delivered
+	latest    messageID // The delivered message with the latest attempt time.
+	attempted int64     // Attempt time of that message.
+	delivered int64     // Time of that message's first delivery.
 
-	firstAcked int64 // earliest ack among them; 0: there was none
-	separated  int64 // time of the last fault that is counted in separated
+	firstAcked int64 // Earliest ack time of any delivered message; 0 if none.
+	separated  int64 // Time of the last fault counted in messageOrdering.separated.
 }
 
 func (p *messageOrdering) firstConsume(m *message, s *stream, conn *connection, e *history.Event) {
@@ -86,17 +83,18 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, conn *connection, 
 	}
 }
 
-// slowPacket is how long the end of a connection may be on its way without a fault, in
-// nanoseconds.
+// slowPacket is the longest time that a connection close takes to reach the peer without a
+// fault, in nanoseconds.
 const slowPacket = 150_000_000
 
-// again judges a delivery of what its consumer had before, by what d was then.
+// again checks the order of a redelivery to a consumer that has reconnected. d must still
+// describe the previous delivery.
 func (p *messageOrdering) again(m *message, d *delivery, s *stream, by *consumer, conn *connection, e *history.Event) {
 	if p.cfg.Order == OrderNone || m.deferral > 0 || d.consumes != 1 || d.attempts != 1 || d.returned > 0 ||
 		d.by != by || d.broker != conn.broker || conn.made <= d.came || p.leaseOver(d.leased, e.T) ||
-		len(s.partitions) > 1 || // each has an order of its own, and a connection that of all
+		len(s.partitions) > 1 || // Order holds per partition, but conn.newest covers all partitions.
 		p.troubles.since(conn.broker, d.came-noticeLag, anything) ||
-		e.T < conn.made+slowPacket { // the broker may have read the new connection first
+		e.T < conn.made+slowPacket { // The broker may have seen the new connection before the old one closed.
 		return
 	}
 	for _, other := range s.consumers {
@@ -113,11 +111,11 @@ func (p *messageOrdering) again(m *message, d *delivery, s *stream, by *consumer
 	}
 }
 
-// passed judges the deliveries that no later cause can explain any more.
+// passed checks the pending redeliveries whose grace period has expired.
 func (p *messageOrdering) passed() { p.returned.settle(p.run, &p.findings) }
 
-// separate counts the last fault if it came between the ack of a message that
-// was delivered earlier and the delivery of m, and the two are ordered.
+// separate counts the latest fault as coverage if it fell between an ordered pair: after
+// the ack of an earlier message and before the delivery of m.
 func (p *messageOrdering) separate(o *partitionOrder, m *message) {
 	fault := p.faults.lastEffective
 	if p.faults.effective > 0 && fault > o.separated && o.firstAcked > 0 &&
@@ -127,8 +125,8 @@ func (p *messageOrdering) separate(o *partitionOrder, m *message) {
 	}
 }
 
-// passedOver reports whether s has received a message that was sent after m was
-// acked. It is asked about messages that s has not received.
+// passedOver reports whether s has received a message that was sent after m was acked. Call
+// it only for messages that s has not received.
 func (p *messageOrdering) passedOver(m *message, s *stream) bool {
 	if int(s.index) >= len(p.streams) || m.deferral > 0 {
 		return false

@@ -6,21 +6,19 @@ import (
 	"pestle/history"
 )
 
-// noDataCorruption: a message is delivered exactly as it was published.
+// noDataCorruption checks that a message is delivered exactly as it was published.
 //
-// The attempt line carries size and checksum of what was sent; the consume
-// line those computed again from what arrived. A consumed body that is no
-// envelope, or does not match its own checksum, is a malformed note: it breaks
-// this property when its id was attempted, and no-phantom-messages otherwise,
-// for then nothing ties it to a message.
+// The attempt event has the size and checksum of the sent payload, and the consume event
+// has those of the received payload. A body that is not a valid envelope, or fails its own
+// checksum, is recorded as a malformed note. It violates this property if its ID was
+// attempted, and no-phantom-messages otherwise.
 //
-// A line that was rebuilt from a state file has no checksum; it is counted as
-// not checkable.
+// An event rebuilt from a state file has no checksum and is counted as uncheckable.
 type noDataCorruption struct {
 	*run
 	findings
 	checked, uncheckable int64
-	small, large         int64 // checked near the ends of the size menu
+	small, large         int64 // Number of checked messages near the minimum and maximum payload size.
 }
 
 // sameContent reports whether an event has the checksum and size that m was sent with.
@@ -30,7 +28,7 @@ func (m *message) sameContent(e *history.Event) bool {
 	return sameSum && (m.size == e.Size || m.size == 0 || e.Size == 0)
 }
 
-// sumPrint is what a folded message keeps of its checksum.
+// sumPrint returns the 32-bit hash of a checksum that a folded message keeps.
 func sumPrint(sum string) uint32 { return uint32(fingerprint(strings.ToLower(sum))) }
 
 func (p *noDataCorruption) consumed(m *message, e *history.Event) {
@@ -44,8 +42,8 @@ func (p *noDataCorruption) consumed(m *message, e *history.Event) {
 		return
 	}
 	p.checked++
-	// An eighth of the menu at each end: wide enough to be hit by chance, and
-	// where truncation and off-by-one live.
+	// Count the lowest and highest eighth of the size range. Random sizes hit these bands
+	// often enough, and truncation and off-by-one bugs show up there.
 	band := (p.cfg.MaxSize - p.cfg.MinSize) / 8
 	if e.Size <= p.cfg.MinSize+band {
 		p.small++

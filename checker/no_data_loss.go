@@ -12,36 +12,33 @@ import (
 	"pestle/history"
 )
 
-// noDataLoss: an acked message is never lost.
+// noDataLoss checks that an acked message is never lost.
 //
-// Every stream of an acked message's topic must consume and confirm it, or the
-// message must be seen one by one as still stored for it. What was handed to a
-// consumer that gave it back, or never answered, is not done: it must come
-// again. "Lost" is said only where nothing more can be expected, which one of
-// these shows:
+// Every stream of the topic must consume and finish the message, or the message must be
+// listed as still stored for that stream. A delivery that was requeued or never answered
+// must be repeated. A message is reported lost only when no more deliveries can be
+// expected, as shown by one of these:
 //
-//   - every producer's last message was consumed on the stream, and after that
-//     the target's own statistics showed it empty: two read paths;
-//   - the topic was read back to its end;
-//   - the statistics say what is left there, and nothing came since: then no
-//     more messages than that can be missing. A target that says that it is empty
-//     and owes an acked message has lost it;
-//   - there are no statistics, the drain's time is over, and its second half
-//     brought nothing, although a consumer was there and most brokers were: what
-//     lost everything is not judged more mildly than what lost one message.
+//   - The stream consumed every producer's last message, and the target's statistics then
+//     showed it empty. These are two independent read paths.
+//   - The topic was read back to its end.
+//   - The statistics report a backlog, and nothing was delivered since. At most that many
+//     messages may be missing.
+//   - There are no statistics, and nothing arrived in the second half of the drain,
+//     although a consumer and most brokers were up. This catches a target that lost all its
+//     data.
 //
-// What is not due by then may be left in any case, and nothing else when the target counts
-// as empty.
+// Messages that are not yet due may always remain. No others may remain on a channel that
+// counts as empty.
 //
-// A target that keeps what was finished is read back to its end, after the drain.
-// What was acked and is not there is lost for whoever reads it next, although every
-// channel may have had it. Where that reading fails, the statistics alone prove no
-// loss, and the consumers alone do not prove that there is none.
+// A target that retains finished messages is read back after the drain. An acked message
+// missing there is lost to future readers, even if every channel consumed it. If the
+// read-back fails, the statistics alone cannot prove a loss, and the consumers alone cannot
+// rule one out.
 //
-// Without that an unseen message is no loss yet. A corrupted delivery is a
-// delivery: it breaks no-data-corruption, not this.
+// A corrupted delivery still counts as a delivery: it violates no-data-corruption instead.
 //
-// A channel also gets all of an atomic batch or none of it; see batches.go.
+// A channel must also get all of an atomic batch or none of it; see batches.go.
 type noDataLoss struct {
 	*run
 	findings
@@ -50,22 +47,21 @@ type noDataLoss struct {
 	ordering *messageOrdering
 	acked    int64
 	stored   int64
-	kept     int64   // messages that were read back
-	during   []int64 // acked messages in flight or stored during each fault kind
+	kept     int64   // Number of messages read back after the drain.
+	during   []int64 // Number of acked messages in flight or stored during each fault kind.
 
 	vanishings vanishings
 }
 
-// ending is what is known of the end of a stream.
+// ending is the evidence that a stream has drained.
 type ending struct {
-	proven bool  // every producer's last message was consumed, and then it was seen empty
-	told   int64 // when the statistics last told what is left; 0: never
-	left   int   // messages
+	proven bool  // The stream consumed every producer's last message and was then seen empty.
+	told   int64 // Time when the statistics last reported the backlog; 0 if never.
+	left   int   // Number of messages in that backlog.
 }
 
-// cover counts, once, the fault kinds that m went through between its first
-// attempt and now. Call it when m is acked and confirmed by every stream; until
-// then it is in flight or stored.
+// cover counts m, once, as coverage for each fault kind that was active since its first
+// attempt. Call it when m is acked and every stream has finished it.
 func (p *noDataLoss) cover(m *message) {
 	if m.covered {
 		return
@@ -82,9 +78,9 @@ func (p *noDataLoss) through(m *message, during []int64) {
 	}
 }
 
-// told takes a note of what the statistics show of s. Its text begins with the
-// number of messages left. A channel counts as drained with some that are due long
-// after the run.
+// told records the backlog of s from a statistics note, whose text starts with the number
+// of remaining messages. A drained channel may still hold messages that are due long after
+// the run.
 func (p *noDataLoss) told(s *stream, e *history.Event) {
 	number, _, _ := strings.Cut(e.Text, " ")
 	left, err := strconv.Atoi(number)
@@ -96,7 +92,7 @@ func (p *noDataLoss) told(s *stream, e *history.Event) {
 	}
 }
 
-// proven reports that s has reached its end, and nothing was sent since.
+// proven reports whether s is proven drained and no producer has sent since.
 func (p *noDataLoss) proven(s *stream) bool {
 	for _, producer := range p.producers {
 		if producer.sentinel == 0 {
@@ -106,8 +102,8 @@ func (p *noDataLoss) proven(s *stream) bool {
 	return s.ending.proven
 }
 
-// over says why nothing more can be expected of s, since when, and how many
-// messages may be left there; empty: there may be more to come.
+// over returns why no more deliveries are expected on s, since when, and how many messages
+// may remain there. why is empty if more may still arrive.
 func (p *noDataLoss) over(s *stream) (why string, since int64, left int) {
 	half := p.drain.began + (p.drain.ended-p.drain.began)/2
 	end := s.ending
@@ -115,7 +111,7 @@ func (p *noDataLoss) over(s *stream) (why string, since int64, left int) {
 	switch {
 	case p.proven(s):
 		return "the drain of " + s.String() + " reached its end", end.told, end.left
-	case s.topic.read && (!counted || end.left > 0): // what was acked in the drain may be newer than the reading
+	case s.topic.read && (!counted || end.left > 0): // Messages acked during the drain may be newer than the read-back.
 		return s.topic.name + " was read to its end after the drain that began", p.drain.began, 0
 	case counted:
 		return "the target's statistics said that " + count(end.left, "message is", "messages are") + " left on " + s.String(), end.told, end.left
@@ -125,7 +121,7 @@ func (p *noDataLoss) over(s *stream) (why string, since int64, left int) {
 	return "", 0, 0
 }
 
-// attended reports that a consumer of the stream is there and well.
+// attended reports whether the stream has a consumer without an active disruption.
 func (s *stream) attended() bool {
 	for _, by := range s.consumers {
 		if by.active == (record{}).active {
@@ -135,7 +131,7 @@ func (s *stream) attended() bool {
 	return false
 }
 
-// unseenSentinels names the producers whose last message s has not consumed.
+// unseenSentinels returns the names of the producers whose last message s has not consumed.
 func (p *noDataLoss) unseenSentinels(s *stream) []string {
 	var names []string
 	for _, producer := range p.producers {
@@ -146,15 +142,16 @@ func (p *noDataLoss) unseenSentinels(s *stream) []string {
 	return names
 }
 
-// sentinelSeen reports that s consumed the sentinel, or never will because it
-// went to another topic.
+// sentinelSeen reports whether s consumed the producer's last message, or need not because
+// it went to another topic.
 func (p *producer) sentinelSeen(s *stream) bool {
 	m := p.open[p.sentinel]
 	return m == nil || m.topic != s.topic || m.arrivals[s.slot].consumed
 }
 
-// readBack judges what every channel has had, now that all is known which the topic
-// holds. What a channel misses is judged by lost.
+// readBack runs once topic t has been read to its end. It reports messages that every
+// channel finished but that the topic does not hold. Unfinished messages are checked
+// separately, per stream.
 func (p *noDataLoss) readBack(t *topic, now int64) {
 	t.read = true
 	gone := func(id messageID) {
@@ -210,7 +207,7 @@ func (p *noDataLoss) judge() judgement {
 			missing = append(missing, p.unproven(s))
 		}
 	}
-	if found.total == 0 { // a loss that is reported already may have torn a batch too
+	if found.total == 0 { // Skip batches if a loss was found, since the loss may explain a torn batch.
 		p.tornBatches(&found)
 	}
 	exposure["channels-proven-drained"] = drained
@@ -220,7 +217,7 @@ func (p *noDataLoss) judge() judgement {
 	for i := range p.faults.kinds {
 		kind := &p.faults.kinds[i]
 		if !slices.ContainsFunc(p.topics, func(t *topic) bool { return !t.read }) {
-			during[i] = max(during[i], kind.acked) // a log stores what was consumed, too
+			during[i] = max(during[i], kind.acked) // A log also retains consumed messages.
 		}
 		exposure["acked-during-"+kind.name] = during[i]
 		if kind.effective > 0 && during[i] == 0 {
@@ -231,7 +228,7 @@ func (p *noDataLoss) judge() judgement {
 	return judgement{findings: found, exposure: exposure, missing: missing}
 }
 
-// lost adds the messages that s has lost for sure.
+// lost adds a violation to found for each message that s has definitely lost.
 func (p *noDataLoss) lost(s *stream, found *findings) {
 	why, since, left := p.over(s)
 	if why == "" {
@@ -246,11 +243,11 @@ func (p *noDataLoss) lost(s *stream, found *findings) {
 			}
 		}
 	}
-	slices.SortStableFunc(absent, func(a, b *message) int { return cmp.Compare(p.due(a, s), p.due(b, s)) }) // what is left may wait for its time
+	slices.SortStableFunc(absent, func(a, b *message) int { return cmp.Compare(p.due(a, s), p.due(b, s)) }) // Sort by due time: the remaining backlog is assumed to be the messages due last.
 	if left == math.MaxInt {
 		left = p.waits(absent, s, since)
 	} else if p.proven(s) {
-		left = min(left, p.waits(absent, s, since-p.recovery())) // some may just have come when it was asked
+		left = min(left, p.waits(absent, s, since-p.recovery())) // Messages may have become due just before the poll.
 	}
 	for _, m := range absent[:max(0, len(absent)-left)] {
 		code, what := causeAckedMessageLost, "was never consumed on "+s.String()
@@ -263,7 +260,7 @@ func (p *noDataLoss) lost(s *stream, found *findings) {
 	}
 }
 
-// due is when s had to get m, or to get it again, at the latest, if nobody was slow.
+// due returns the latest time at which m becomes ready for delivery or redelivery on s.
 func (p *noDataLoss) due(m *message, s *stream) int64 {
 	due := m.ackedLast + m.deferral
 	for i := range m.deliveries {
@@ -274,7 +271,7 @@ func (p *noDataLoss) due(m *message, s *stream) int64 {
 	return due
 }
 
-// waits returns how many of the messages s had not to get by t.
+// waits returns how many of the messages were not yet due on s at time t.
 func (p *noDataLoss) waits(list []*message, s *stream, t int64) (n int) {
 	for _, m := range list {
 		if p.due(m, s) > t {

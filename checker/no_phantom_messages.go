@@ -6,12 +6,12 @@ import (
 	"pestle/history"
 )
 
-// noPhantomMessages: nothing is consumed that was never attempted.
+// noPhantomMessages checks that every consumed message was sent by a producer.
 //
-// Evidence is an attempt of the id on the topic it was consumed from; acks do
-// not matter. A record without such an attempt is judged by no other safety
-// property, for there is nothing to compare it with. A damaged body without an
-// id, or with one that nobody attempted so far, is a phantom too.
+// The message ID must have been attempted on the topic that it was consumed from; an ack is
+// not required. Other safety properties skip a phantom, because they have no original to
+// compare it with. A damaged body is also a phantom if its ID is missing or has not been
+// attempted.
 type noPhantomMessages struct {
 	*run
 	findings

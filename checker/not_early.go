@@ -2,40 +2,37 @@ package checker
 
 import "pestle/history"
 
-// dueGrain is what a due time may be rounded by: NSQ counts in milliseconds.
+// dueGrain is the rounding allowed in a due time, in ns. NSQ counts delays in milliseconds.
 const dueGrain = 1_000_000
 
-// notEarly: what the target was asked to hold back is not delivered before it
-// is due.
+// notEarly checks that a delayed message is not delivered before it is due.
 //
-// A deferred message is due its deferral after it was first attempted, which
-// is before the target can have had it. Due times live on the leader's clock,
-// so nothing is held against it while that was set wrong at any time since. A
-// leader takes over where its own wall clock is: unless one broker has surely
-// led all the time, a wrong clock on any broker excuses it, even before, for
-// clocks that ran apart stay apart.
+// A deferred message is due no earlier than its first attempt plus its delay. Due times use
+// the leader's clock, so any clock fault on the leader since the attempt excuses an early
+// delivery. A new leader uses its own wall clock, and skewed clocks stay skewed. Unless one
+// broker is known to have led throughout, a clock fault on any broker at any time is
+// therefore an excuse.
 //
-// A message given back is due its delay after the requeue line. But that line
-// says only that the client was about to send REQ, and other things bring a
-// message back at once. So an early delivery is a breach only if it comes from
-// the broker it was given back to, its lease had not run out by then, and
-// since it had come nothing was wrong with that broker, the holder, or the link
-// between them; what was may be noted until noticeLag after the delivery.
+// A requeued message is due at the requeue event plus its delay. That event only shows that
+// the client was about to send REQ, and other causes redeliver a message at once. An early
+// redelivery is therefore a violation only if it comes from the broker that got the REQ,
+// the lease had not expired, and the broker, consumer and link were undisrupted since the
+// previous delivery. A disruption may be recorded up to noticeLag after the redelivery.
 type notEarly struct {
 	*run
 	findings
 	pending doubts
 
-	deferred int64 // deliveries judged
+	deferred int64 // Number of deferred deliveries checked.
 	returned int64
 	exempt   int64
 }
 
-// consumed judges a delivery of m at a position, by what d was before; first
-// says that it is the first on s.
+// consumed checks that a delivery of m is not early. d must still describe the previous
+// delivery; first means that this is the first delivery on s.
 func (p *notEarly) consumed(m *message, d *delivery, s *stream, conn *connection, e *history.Event, first bool) {
 	switch {
-	case e.T < m.firstAttempt(): // contradicting times
+	case e.T < m.firstAttempt(): // The history's timestamps are inconsistent.
 	case d.due > d.returned:
 		p.afterRequeue(d, s, conn, e)
 	case m.deferral > 0 && first:
@@ -57,8 +54,8 @@ func (p *notEarly) afterDeferral(m *message, s *stream, conn *connection, e *his
 	}
 }
 
-// clocksKept reports that due times set since sent were kept by right clocks
-// until what comes over conn was delivered.
+// clocksKept reports whether no clock fault can have affected the due time of a message
+// that was sent at time sent and delivered on conn.
 func (p *notEarly) clocksKept(conn *connection, sent int64) bool {
 	switch {
 	case conn.steadySince(sent):
@@ -74,9 +71,9 @@ func (p *notEarly) afterRequeue(d *delivery, s *stream, conn *connection, e *his
 	switch {
 	case e.T+dueGrain >= d.due:
 		p.returned++
-	case e.Attempts < int(d.attempts): // it was on its way before
+	case e.Attempts < int(d.attempts): // This delivery was already in transit before the requeue.
 		p.exempt++
-	case d.over: // the late answer to the delivery before may have been taken for this one
+	case d.over: // A late requeue of an earlier delivery may have applied to the previous one.
 		p.exempt++
 	case !concerns(d.broker, conn.broker), p.leaseOver(d.leased, d.returned), p.troubled(ways, returning):
 		p.exempt++
@@ -88,7 +85,7 @@ func (p *notEarly) afterRequeue(d *delivery, s *stream, conn *connection, e *his
 	}
 }
 
-// passed settles the deliveries of which no more can be noted.
+// passed checks the pending deliveries whose grace period has expired.
 func (p *notEarly) passed() {
 	excused := p.pending.settle(p.run, &p.findings)
 	p.exempt, p.returned = p.exempt+excused, p.returned-excused

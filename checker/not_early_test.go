@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestDueTimes: the deferral of p2-51, sent at 160, is over at 260.
+// TestDueTimes checks deliveries of p2-51, which is sent at 160 ms and deferred until 260
+// ms.
 func TestDueTimes(t *testing.T) {
 	for _, test := range []struct {
 		name  string
@@ -31,8 +32,8 @@ func TestDueTimes(t *testing.T) {
 	}
 }
 
-// TestDelayOfARequeue: p1-70 is sent at 6100, given back at 6104 for half a
-// second, and comes at 6300.
+// Message p1-70 is requeued at 6104 ms with a 500 ms delay, and is redelivered early, at
+// 6300 ms.
 func TestDelayOfARequeue(t *testing.T) {
 	for _, test := range []struct {
 		name  string
@@ -76,8 +77,7 @@ func TestDelayOfARequeue(t *testing.T) {
 	}
 }
 
-// TestRequeueAfterTheLease: once its lease may have run out that, and not the
-// requeue, may have brought the message back.
+// An early redelivery is not a violation if the lease may have expired before the requeue.
 func TestRequeueAfterTheLease(t *testing.T) {
 	for returned, total := range map[int]int64{10601: 1, 10603: 0} {
 		v := judge(t, testConfig(), clean.edit(t, "+ 6100 p1 attempt 70", "+ 6101 p1 ack 70", "+ 6102 o1 consume p1-70 @50",
@@ -89,8 +89,8 @@ func TestRequeueAfterTheLease(t *testing.T) {
 	}
 }
 
-// TestDeferredMessagesWait: what is held back is neither out of order nor a
-// backlog, and no message that it is due in time.
+// A deferred message does not count as out of order or as backlog, and has no delivery
+// deadline in a quiet window.
 func TestDeferredMessagesWait(t *testing.T) {
 	for name, edits := range map[string][]string{
 		"it is passed by messages sent after its ack": nil,
@@ -109,8 +109,8 @@ func TestDeferredMessagesWait(t *testing.T) {
 	}
 }
 
-// TestComingAgainIsNoBacklog: a message that was forgotten before a quiet
-// window comes back late in it; nothing waited for its turn meanwhile.
+// A message left unanswered before a quiet window and redelivered late in it does not count
+// as a backlog.
 func TestComingAgainIsNoBacklog(t *testing.T) {
 	v := judge(t, testConfig(), clean.edit(t, "- 612 s1 finish p1-2 @3", "+ 612 s1 forgot p1-2 @3",
 		"+ 5950 s2 consume p1-2 @3 attempts=2").events(t))

@@ -7,15 +7,15 @@ import (
 	"testing"
 )
 
-// again is a message after the quiet window whose second consume on shared
-// must be explained; the oddities add the cause.
+// again adds a message after the quiet window that is delivered twice on channel "shared".
+// Test cases add the cause of the redelivery.
 var again = []string{
 	"+ 6100 p1 attempt 70", "+ 6101 p1 ack 70",
 	"+ 6102 o1 consume p1-70 @50", "+ 6103 s1 consume p1-70 @50",
 	"+ 6120 s2 consume p1-70 @50 attempts=2",
 }
 
-// oddities are histories that look wrong and are not.
+// oddities are histories that look like violations but are legal.
 var oddities = []struct {
 	name  string
 	edits []string
@@ -25,12 +25,12 @@ var oddities = []struct {
 		"+ 6104 s1 forgot p1-70 @50", "- 6120 s2 consume p1-70 @50 attempts=2", "+ 11100 s2 consume p1-70 @50 attempts=2"}, again...)},
 	{"a consumer that did not read gives back what has timed out already", append([]string{
 		"+ 6099 s1 deaf defer=5900", "- 6103 s1 consume p1-70 @50", "- 6120 s2 consume p1-70 @50 attempts=2",
-		"+ 12000 s1 consume p1-70 @50", "+ 12001 s1 requeue p1-70 @50 defer=700", // in flight again since its lease ended
+		"+ 12000 s1 consume p1-70 @50", "+ 12001 s1 requeue p1-70 @50 defer=700", // The lease expired, so the message is already in flight again.
 		"+ 12002 s1 consume p1-70 @50 attempts=2", "+ 12003 s1 finish p1-70 @50", "+ 12703 s1 consume p1-70 @50 attempts=3"}, again...)},
-	{"a consumer reads late what another one has got since, and that one finishes it", []string{ // seed 7200069 of everything
+	{"a consumer reads late what another one has got since, and that one finishes it", []string{ // found by seed 7200069 of scenario "everything"
 		"+ 6099 s2 deaf defer=5900", "+ 6100 p1 attempt 70", "+ 6101 p1 ack 70", "+ 6102 o1 consume p1-70 @50", "+ 11110 s1 consume p1-70 @50 attempts=2",
 		"+ 12000 s2 consume p1-70 @50", "+ 12001 s1 finish p1-70 @50", "+ 12002 s2 forgot p1-70 @50"}},
-	{"a message is due while its consumer works on another one for long", []string{ // seed 3000306 of everything
+	{"a message is due while its consumer works on another one for long", []string{ // found by seed 3000306 of scenario "everything"
 		"+ 6300 p1 attempt 70 defer=100", "+ 6301 p1 ack 70", "+ 6410 o1 consume p1-70 @50",
 		"+ 6302 p1 attempt 71", "+ 6303 p1 ack 71", "+ 6304 o1 consume p1-71 @51", "+ 6304 s1 consume p1-71 @51",
 		"+ 6800 s1 touch p1-71 @51", "+ 7595 s1 finish p1-71 @51", "+ 7600 s1 consume p1-70 @50"}},
@@ -38,34 +38,34 @@ var oddities = []struct {
 		"+ 6300 p1 attempt 70 defer=100", "+ 6301 p1 ack 70", "+ 6410 s1 consume p1-70 @50",
 		"+ 6302 p1 attempt 71", "+ 6303 p1 ack 71", "+ 6304 s1 consume p1-71 @51", "+ 6304 o1 consume p1-71 @51",
 		"+ 7595 o1 finish p1-71 @51", "+ 7600 o1 consume p1-70 @50"}},
-	{"a message is due while nobody has room, until a consumer takes more at once", []string{ // seed 11000063 of everything
+	{"a message is due while nobody has room, until a consumer takes more at once", []string{ // found by seed 11000063 of scenario "everything"
 		"+ 6300 p1 attempt 70 defer=100", "+ 6301 p1 ack 70", "+ 6410 s1 consume p1-70 @50",
 		"+ 6302 p1 attempt 71", "+ 6303 p1 ack 71", "+ 6304 s1 consume p1-71 @51", "+ 6304 o1 consume p1-71 @51",
 		"+ 7195 o1 credit size=2", "+ 7200 o1 consume p1-70 @50"}},
-	{"a publish is refused while something is done to its topic", []string{ // seed 3000325 of everything
+	{"a publish is refused while something is done to its topic", []string{ // found by seed 3000325 of scenario "everything"
 		"+ 5400 p1 attempt 70", "+ 5401 p1 fail 70 text=E_PUB_FAILED", "+ 5402 h emptied shared", "+ 5450 p1 attempt 70", "+ 5451 p1 ack 70",
 		"+ 5452 o1 consume p1-70 @50", "+ 5452 s1 consume p1-70 @50"}},
-	{"a message is sent while what is there is thrown away", []string{ // seed 3000558 of swarm
+	{"a message is sent while what is there is thrown away", []string{ // found by seed 3000558 of scenario "swarm"
 		"+ 6516 p1 attempt 70", "+ 6517 p1 ack 70", "+ 6520 h emptied ordered", "+ 6520 h emptied shared", "+ 7530 o1 consume p1-70 @50", "+ 7530 s1 consume p1-70 @50"}},
-	{"a producer ends before its history has its last send, and the next incarnation adds it", []string{ // seed 9100423 of everything
+	{"a producer ends before its history has its last send, and the next incarnation adds it", []string{ // found by seed 9100423 of scenario "everything"
 		"+ 1500 p2 attempt 70", "+ 1500 p2 replayed", "+ 1500 p2 started 2"}},
 	{"a message is due long after the run", []string{"+ 6300 p1 attempt 70 defer=1200000", "+ 6301 p1 ack 70",
 		"- 8500 h drained ordered", "+ 8500 h drained ordered text=1", "- 8501 h drained shared", "+ 8501 h drained shared text=1"}},
 	{"what was finished a moment ago is still in the files", []string{"- 6501 h storage broker-1 size=3000", "+ 6501 h storage broker-1 size=10500"}},
 	{"what was thrown away a moment ago is still in the files", []string{"+ 6400 h emptied shared", "- 6501 h storage broker-1 size=3000", "+ 6501 h storage broker-1 size=30500"}},
 	{"an answer is late, and the message was given back before", []string{
-		"+ 6100 p1 attempt 70", "+ 6101 p1 ack 70", "+ 6102 o1 consume p1-70 @50", "+ 6103 s1 consume p1-70 @50", "+ 6104 s1 touch p1-70 @50", // which is no answer
+		"+ 6100 p1 attempt 70", "+ 6101 p1 ack 70", "+ 6102 o1 consume p1-70 @50", "+ 6103 s1 consume p1-70 @50", "+ 6104 s1 touch p1-70 @50", // The touch stops the script from adding an automatic finish.
 		"+ 11110 s1 consume p1-70 @50 attempts=2", "+ 11111 s1 requeue p1-70 @50 defer=900", "+ 11600 s1 requeue p1-70 @50 defer=900",
 		"+ 12012 s1 consume p1-70 @50 attempts=3"}},
-	{"a message is given back twice, the second time when it was on its way again", []string{ // seed 8100535 of everything
+	{"a message is given back twice, the second time when it was on its way again", []string{ // found by seed 8100535 of scenario "everything"
 		"+ 6100 p1 attempt 70", "+ 6101 p1 ack 70", "+ 6102 o1 consume p1-70 @50", "+ 6103 s1 consume p1-70 @50",
 		"+ 6110 s1 requeue p1-70 @50", "+ 6120 s1 requeue p1-70 @50 defer=1900", "+ 6121 s1 consume p1-70 @50 attempts=2", "+ 6122 s1 finish p1-70 @50",
 		"+ 8021 s1 consume p1-70 @50 attempts=3"}},
-	{"a consumer gives back what another one has had since, when it is on its way to it again", []string{ // seed 70 of everything, with finishes gathered longer
+	{"a consumer gives back what another one has had since, when it is on its way to it again", []string{ // found by seed 70 of scenario "everything", with longer batching of finishes
 		"+ 6100 p1 attempt 70", "+ 6101 p1 ack 70", "+ 6102 o1 consume p1-70 @50", "+ 6103 s2 consume p1-70 @50", "+ 6104 s2 requeue p1-70 @50",
 		"+ 6105 s1 consume p1-70 @50 attempts=2", "+ 6106 s1 requeue p1-70 @50", "+ 6107 s2 requeue p1-70 @50 defer=1900",
 		"+ 6108 s2 consume p1-70 @50 attempts=3", "+ 6109 s2 finish p1-70 @50", "+ 8007 s2 consume p1-70 @50 attempts=4"}},
-	{"a leader hands over, and the first delivery of the next one is read before its own", []string{ // seed 8100583 of everything
+	{"a leader hands over, and the first delivery of the next one is read before its own", []string{ // found by seed 8100583 of scenario "everything"
 		"+ 6000 o1 connected broker-2", "+ 6100 p1 attempt 70", "+ 6101 p1 ack 70", "+ 6102 s1 consume p1-70 @50",
 		"+ 6110 o1 consume p1-70 @50 attempts=2 target=broker-2", "+ 6130 o1 consume p1-70 @50", "+ 6131 o1 disconnected"}},
 	{"a touch comes too late", append([]string{
@@ -82,7 +82,7 @@ var oddities = []struct {
 	{"a consumer ends its connection itself", []string{
 		"+ 7500 p1 attempt 70", "+ 7501 p1 ack 70", "+ 7502 o1 consume p1-70 @50", "+ 7502 s1 consume p1-70 @50", "+ 7503 s1 hung-up p1-70 @50",
 		"+ 7503 s1 disconnected", "+ 7520 s2 consume p1-70 @50 attempts=2"}},
-	{"a broker hears late that a connection has ended", []string{ // seed 500470 of everything
+	{"a broker hears late that a connection has ended", []string{ // found by seed 500470 of scenario "everything"
 		"+ 6300 p1 attempt 70", "+ 6301 p1 ack 70", "+ 6302 s1 consume p1-70 @50", "+ 6302 o1 consume p1-70 @50", "+ 6303 o1 hung-up p1-70 @50",
 		"+ 6304 p1 attempt 71", "+ 6305 p1 ack 71", "+ 6306 s1 consume p1-71 @51", "+ 6310 o1 disconnected", "+ 6360 o1 connected",
 		"+ 6362 o1 consume p1-71 @51", "+ 6400 o1 consume p1-70 @50 attempts=2"}},
@@ -200,7 +200,8 @@ var oddities = []struct {
 		"- 2512 s1 consume p1-6 @10", "+ 6300 s1 consume p1-6 @10"}},
 }
 
-// additionsFirst orders edits so that one may take out what another adds.
+// additionsFirst sorts additions before removals, so that one edit can remove a line that
+// another adds.
 func additionsFirst(edits []string) []string {
 	return slices.SortedStableFunc(slices.Values(edits), func(a, b string) int { return cmp.Compare(a[0], b[0]) }) // '+' is less than '-'
 }
@@ -221,9 +222,8 @@ func TestLegalOdditiesRaiseNothing(t *testing.T) {
 	}
 }
 
-// TestOdditiesNeedTheirCause: without its cause each explained duplicate is a
-// violation, and a cause that is over before the send, too late, or of another
-// channel explains nothing.
+// A duplicate without a cause is a violation. A cause does not count if it ended before the
+// send, came too late, or affected another channel.
 func TestOdditiesNeedTheirCause(t *testing.T) {
 	for name, edits := range map[string][]string{
 		"no cause":                          nil,
@@ -243,12 +243,12 @@ func TestOdditiesNeedTheirCause(t *testing.T) {
 	}
 }
 
-// TestADeliveryIsHeldUp: on a real machine a broker may have counted a lease for a
-// while when its delivery comes. In simulation nothing is late without a cause.
+// In real time, part of a lease may have elapsed before the delivery arrives. In
+// simulation, a delivery is not delayed without a cause.
 func TestADeliveryIsHeldUp(t *testing.T) {
 	for _, c := range []struct {
 		exact bool
-		again int // ms; the delivery before came at 6103, for 5 s
+		again int // time of the redelivery in ms; the 5 s lease started at 6103
 		want  int64
 	}{{true, 10_500, 1}, {false, 10_500, 0}, {false, 9_500, 1}} {
 		cfg := testConfig()
@@ -261,8 +261,8 @@ func TestADeliveryIsHeldUp(t *testing.T) {
 	}
 }
 
-// Nothing says which of two connections a broker reads first: who connects again at once may
-// get what is new before the end of the old connection is noticed.
+// A consumer that reconnects immediately may get new messages first, because the broker may
+// see the new connection before it notices that the old one closed.
 func TestAConsumerConnectsAgainAtOnce(t *testing.T) {
 	for again, want := range map[int]int64{6306: 0, 6520: 1} {
 		cfg := testConfig()
@@ -277,8 +277,8 @@ func TestAConsumerConnectsAgainAtOnce(t *testing.T) {
 	}
 }
 
-// A delivery that is read behind the next one changes nothing for that: its lease runs on
-// (seed 70 of swarm, with timers in another order).
+// Reading an older delivery after a newer one does not affect the newer one's lease (seed
+// 70 of swarm, with timers in another order).
 func TestADeliveryIsReadBehindTheNext(t *testing.T) {
 	cfg := testConfig()
 	cfg.Exact = true
@@ -290,8 +290,8 @@ func TestADeliveryIsReadBehindTheNext(t *testing.T) {
 	}
 }
 
-// The reset of a connection is noted in the same instant as its end, and behind it (seed
-// 29001646 of swarm). Another end is no such cause.
+// A reset fault explains a disconnect even if it is recorded just after it (seed 29001646
+// of swarm). A second disconnect does not.
 func TestAResetIsNotedBehindItsEnd(t *testing.T) {
 	for want, next := range [][]string{
 		{"+ 9000 h fault reset consumer-shared-1 effective 9 peer=broker-1", "+ 9000 h fault reset consumer-shared-1 ended 9"},
@@ -307,8 +307,8 @@ func TestAResetIsNotedBehindItsEnd(t *testing.T) {
 	}
 }
 
-// A consumer finishes what the old leader gave it, and forgets the same from the new one (seed
-// 29000049 of everything).
+// A consumer finishes the old leader's delivery and leaves the new leader's delivery of the
+// same message unanswered (seed 29000049 of scenario "everything").
 func TestAFinishAtTheOldLeader(t *testing.T) {
 	for at, want := range map[string]int64{"broker-1": 0, "broker-2": 1} {
 		v := judge(t, testConfig(), script("0 h phase boot").edit(t, "+ 10 s1 connected target=broker-1", "+ 10 s1 connected target=broker-2",
@@ -321,8 +321,8 @@ func TestAFinishAtTheOldLeader(t *testing.T) {
 	}
 }
 
-// A finish that comes late may be for the next delivery, which its consumer has and has not
-// read yet (seed 70 of everything, with an entry for each publish).
+// A late finish may apply to a redelivery that the same consumer has not read yet (seed 70
+// of scenario "everything", with one log entry per publish).
 func TestAFinishOfWhatIsNotReadYet(t *testing.T) {
 	for reader, want := range map[string]int64{"s2": 0, "s1": 1} {
 		cfg := testConfig()
@@ -336,8 +336,8 @@ func TestAFinishOfWhatIsNotReadYet(t *testing.T) {
 	}
 }
 
-// A consumer reads the new leader's delivery before the old one's, gives the old one back and
-// finishes the new one (seed 26100387 of everything).
+// A consumer reads the new leader's delivery before the old leader's, requeues the old one
+// and finishes the new one (seed 26100387 of scenario "everything").
 func TestAFinishAtAnotherBrokerThanTheRequeue(t *testing.T) {
 	for at, want := range map[string]int64{"broker-2": 0, "broker-1": 1} {
 		cfg := testConfig()
@@ -351,8 +351,8 @@ func TestAFinishAtAnotherBrokerThanTheRequeue(t *testing.T) {
 	}
 }
 
-// A consumer gives the second delivery back, and finishes the first one late, while the third
-// is on its way to it: the finish counts for that (seed 27100097 of everything).
+// A consumer requeues the second delivery and then finishes the first while a third is in
+// transit to it. The finish applies to the third (seed 27100097 of scenario "everything").
 func TestALateFinishCrossesWhatWasGivenBack(t *testing.T) {
 	for next, want := range map[string]int64{"s1": 0, "s2": 1} {
 		cfg := testConfig()
@@ -366,8 +366,8 @@ func TestALateFinishCrossesWhatWasGivenBack(t *testing.T) {
 	}
 }
 
-// A lease that began by a wrong clock ends early, although the clock was right again when the
-// delivery was read (seed 110 of targets/redis).
+// A lease that started during a clock fault may expire early, even if the fault ended
+// before the delivery was read (seed 110 of targets/redis).
 func TestALeaseFromTheLastMomentOfAWrongClock(t *testing.T) {
 	for ended, want := range map[string]int64{"7002": 0, "6999": 1} {
 		cfg := testConfig()
@@ -381,8 +381,8 @@ func TestALeaseFromTheLastMomentOfAWrongClock(t *testing.T) {
 	}
 }
 
-// An id of Redis is as long as one of Pestle when it is the eleventh of its millisecond (seed
-// 103 of targets/redis).
+// A Redis ID can be 16 characters long, like a Pestle position, but must not be parsed as
+// one (seed 103 of targets/redis).
 func TestWhichPositionsNameAPartition(t *testing.T) {
 	for pos, want := range map[string]string{"000a100000000010": "000a1", "3/17": "3", "1798257026540-9": "", "1798257026540-10": ""} {
 		if got := partitionOf(pos); got != want {
@@ -391,8 +391,8 @@ func TestWhichPositionsNameAPartition(t *testing.T) {
 	}
 }
 
-// What a broker had sent to a consumer that went may come late, and some brokers do not say
-// that they had (seed 2 of targets/activemq).
+// A message in transit to a killed consumer may be redelivered out of order, and some
+// brokers do not mark it as a redelivery (seed 2 of targets/activemq).
 func TestADeliveryThatNobodyCounted(t *testing.T) {
 	gone := []string{"+ 7850 h fault kill consumer-ordered-1 effective 9", "+ 7905 h fault kill consumer-ordered-1 ended 9", "+ 7910 o1 started 2"}
 	for _, c := range []struct {
@@ -411,8 +411,8 @@ func TestADeliveryThatNobodyCounted(t *testing.T) {
 	}
 }
 
-// What was given back comes again, also when a delivery that was sent before is read in
-// between (seed 3000040 of swarm).
+// A requeue still explains a redelivery if the consumer reads an older delivery in between
+// (seed 3000040 of swarm).
 func TestAnEarlierDeliveryIsReadLate(t *testing.T) {
 	for attempts, want := range map[int]int64{1: 0, 2: 1} {
 		v := judge(t, testConfig(), clean.edit(t, "+ 6100 p1 attempt 70", "+ 6101 p1 ack 70", "+ 6102 o1 consume p1-70 @50",
@@ -425,8 +425,7 @@ func TestAnEarlierDeliveryIsReadLate(t *testing.T) {
 	}
 }
 
-// A channel that was paused delivers again when it is made anew, and the next quiet
-// window judges it.
+// Deleting and recreating a paused channel unpauses it, so the next quiet window checks it.
 func TestAPausedChannelIsMadeAnew(t *testing.T) {
 	v := judge(t, testConfig(), clean.edit(t, "+ 1500 h paused shared", "+ 1990 h deleted shared", "+ 1991 h created shared").events(t))
 	if p := v.property(t, ConsumerProgress); p.Status != Pass {
@@ -434,7 +433,7 @@ func TestAPausedChannelIsMadeAnew(t *testing.T) {
 	}
 }
 
-// The last of many channels gets late what the others have finished long ago.
+// With 17 channels, the last may receive a message long after the others have finished it.
 func TestManyChannels(t *testing.T) {
 	cfg, s := Config{Producers: []string{"producer-1"}}, "100 p1 attempt 1\n101 p1 ack 1"
 	for n := range 17 {
@@ -447,8 +446,8 @@ func TestManyChannels(t *testing.T) {
 	}
 }
 
-// A broker that is replaced when it has just caught up has no later quiet point (seed 10100269
-// of everything).
+// A broker replaced just after catching up has no later memory sample, so its single high
+// sample is not a violation (seed 10100269 of scenario "everything").
 func TestABrokerThatIsGoneHoldsNothing(t *testing.T) {
 	for later, want := range map[string]int64{"+ 7900 h memory broker-2 size=1900": 1, "+ 9100 h memory broker-2 size=1900": 0} {
 		v := judge(t, testConfig(), clean.edit(t, "- 7900 h memory broker-1 size=1900", "+ 7900 h memory broker-1 size=100000000", later).events(t))
@@ -458,8 +457,8 @@ func TestABrokerThatIsGoneHoldsNothing(t *testing.T) {
 	}
 }
 
-// A leader that could not reach a majority for a while counts deliveries anew: what was given
-// back before is not on its way (seed 10100431 of everything).
+// A leader that temporarily lost its majority restarts its attempts count. The lower count
+// must not be mistaken for an older delivery (seed 10100431 of scenario "everything").
 func TestAttemptsAreCountedAnew(t *testing.T) {
 	cfg := testConfig()
 	cfg.Exact = true
@@ -472,8 +471,8 @@ func TestAttemptsAreCountedAnew(t *testing.T) {
 	}
 }
 
-// A consumer reads two deliveries of a message at once. Its answer to the first, which has no
-// delay, counts for the second (seed 30000804 of everything).
+// A consumer reads two deliveries of a message at once. Its undelayed requeue of the first
+// applies to the second (seed 30000804 of scenario "everything").
 func TestALateRequeueCountsForTheNextDelivery(t *testing.T) {
 	cfg := testConfig()
 	cfg.Exact = true

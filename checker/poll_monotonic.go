@@ -2,34 +2,35 @@ package checker
 
 import "pestle/history"
 
-// pollMonotonic: who was given a partition of a log reads on from there: never
-// back, and past no message.
+// pollMonotonic checks that a consumer reads a partition forward from its assigned offset
+// and skips no message.
 //
-// It is judged from the note of an assignment to the next one, or to the end of
-// the process. A gap is a violation once some message is known to be in it: a log
-// may have positions without any, and messages that nobody was told of.
+// The check covers each assignment until the next one or until the process exits. A gap is
+// a violation only once it is known to contain a message, because a log may have empty
+// offsets and messages that were never acked.
 type pollMonotonic struct {
 	*run
 	findings
-	readers map[reading]*uint64 // the offset that comes next
+	readers map[reading]*uint64 // Next expected offset of each consumer in each partition.
 	gaps    []gapInLog
 	read    int64
 }
 
-// reading is a consumer and the partition that it reads, by their indexes.
+// reading identifies a consumer and a partition that it reads, by their indexes.
 type reading struct{ consumer, log int }
 
-// keptGaps is how many gaps are looked at again: a log of transactions has one for each.
+// keptGaps is the maximum number of gaps kept for a later recheck. A transactional log has
+// one gap per transaction.
 const keptGaps = 1000
 
-// gapInLog is what a consumer went past.
+// gapInLog is a range of offsets that a consumer skipped.
 type gapInLog struct {
 	log      *log
-	from, to uint64 // to is not in it
+	from, to uint64 // The skipped offsets are [from, to).
 	breach   Violation
 }
 
-// begins notes that a consumer was given a partition from a place on.
+// begins records that a consumer was assigned a partition, starting at the given position.
 func (p *pollMonotonic) begins(by *consumer, place place) {
 	if p.readers == nil {
 		p.readers = map[reading]*uint64{}
@@ -38,7 +39,7 @@ func (p *pollMonotonic) begins(by *consumer, place place) {
 	p.readers[reading{by.index, place.index}] = &next
 }
 
-// ends notes that the consumer's process is another one.
+// ends drops the assignments of a consumer that has restarted.
 func (p *pollMonotonic) ends(by *consumer) {
 	//det:orderfree each is judged alone
 	for r := range p.readers {
@@ -64,8 +65,8 @@ func (p *pollMonotonic) consumed(by *consumer, place place, e *history.Event) {
 	*next = place.offset + 1
 }
 
-// skipped judges a gap. Of those in which no message is known the last ones are kept: an
-// ack may tell of one later.
+// skipped reports a gap that is known to contain a message. Otherwise it keeps the gap for
+// a recheck, because a later ack may reveal a message in it.
 func (p *pollMonotonic) skipped(g gapInLog) {
 	if _, found := g.log.firstIn(g.from, g.to); found {
 		p.add(g.breach)

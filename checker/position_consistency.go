@@ -7,23 +7,24 @@ import (
 	"pestle/history"
 )
 
-// positionConsistency: a position holds one message, for every reader and for ever.
+// positionConsistency checks that a position always holds the same message for every
+// reader.
 //
-// An ack may say where its message is, and each consume does. Whoever comes second
-// is judged by who was there first. Which message that was is known by four bytes:
-// two of the same print can hide a violation, and never make one up.
+// Every delivery, and some acks, name a position. Each is compared with the first message
+// seen there, which is kept as a 4-byte hash. A collision can hide a violation but cannot
+// cause a false positive.
 //
-// Positions that are not in a log are checked only with Config.UniquePositions. A
-// target may reuse those after their topic was deleted or after a fault destroyed
-// stored data. If an acked message was lost, the loss is reported instead.
+// Positions that are not in a log are checked only with Config.UniquePositions. A target
+// may reuse those after their topic was deleted or after a fault destroyed stored data. If
+// an acked message was lost, the loss is reported instead.
 type positionConsistency struct {
 	*run
 	findings
 	known, compared int64
 
-	recent recentPositions // those that are not in a log
-	reused []reuse         // the first conflicts among them
-	reuses int64           // all of those conflicts
+	recent recentPositions // Recent positions that are not in a log.
+	reused []reuse         // The first MaxViolations conflicts at positions outside a log.
+	reuses int64           // Total number of conflicts at positions outside a log.
 }
 
 // reuse is a position outside a log that held a second message.
@@ -32,7 +33,8 @@ type reuse struct {
 	violation Violation
 }
 
-// holds notes that the event's message is at a place.
+// holds records the event's message at a log position and reports a conflict if another
+// message was there.
 func (p *positionConsistency) holds(place place, e *history.Event) {
 	known, other := place.seen(e.ID)
 	if other {
@@ -66,7 +68,7 @@ func (p *positionConsistency) deleted(t *topic) {
 	before := len(p.reused)
 	p.reused = slices.DeleteFunc(p.reused, func(r reuse) bool { return r.topic == t && r.violation.T >= p.now-failoverLag })
 	if len(p.reused) < before {
-		p.reuses = int64(len(p.reused)) // those that were only counted are later still
+		p.reuses = int64(len(p.reused)) // The conflicts that were counted but not kept are even newer, so drop them too.
 	}
 }
 

@@ -5,32 +5,32 @@ import (
 	"slices"
 )
 
-// producer is one producer process and all its messages.
+// producer holds the state of one producer process and all its messages.
 //
-// An open message is a struct of some 500 bytes. One at rest is folded to
-// the 24 bytes that a late duplicate is judged by: its topic, its position, its
-// checksum, when it was sent and how sure it is that it is done. So memory is
-// bounded by the open messages, plus 24 bytes for each message ever sent.
+// An open message takes about 500 bytes. A settled message is folded into the 24 bytes
+// needed to check a late duplicate: topic, position, checksum, send time and how certain
+// its finish is. Memory use is therefore the open messages plus 24 bytes per message ever
+// sent.
 type producer struct {
-	record // what befell it and its connections
+	record // Disruptions of the producer and its connections.
 	name   string
 	index  int
-	open   map[uint64]*message // by counter
-	folded map[uint64]*block   // by counter / blockSize
-	spare  []*message          // folded ones, whose memory the next ones take
+	open   map[uint64]*message // Open messages, by counter.
+	folded map[uint64]*block   // Folded messages, by counter / blockSize.
+	spare  []*message          // Free list of message structs for reuse.
 
-	brokers   []bool  // by number: it has a connection to them
-	newest    int     // broker to which it was connected last
-	heard     int64   // when a connection was made, or a send acknowledged, last
-	aside     []int64 // by broker: since when the connection may have lain unused beside another one; 0: it has not
-	mistaken  bool    // it has published what had to be refused
-	openTries int     // tries of this incarnation without an outcome
-	before    uint64  // counter of the last message that the incarnations before have sent; 0: none
-	sentinel  uint64  // counter of its last message of the run; 0: not known
-	request   request // the last one that it began
+	brokers   []bool  // Whether the producer is connected to each broker, by broker number.
+	newest    int     // Broker of the most recent connection.
+	heard     int64   // Time of the latest connect or ack.
+	aside     []int64 // By broker, the time since which the connection may be idle because another is open; 0 if not.
+	mistaken  bool    // The producer deliberately sent an invalid publish.
+	openTries int     // Number of this incarnation's tries that have no outcome yet.
+	before    uint64  // Highest counter of an open message from earlier incarnations; 0 if none.
+	sentinel  uint64  // Counter of the producer's last message of the run; 0 if unknown.
+	request   request // The most recently started request.
 }
 
-// connected notes that it has a connection to the broker, or has none any more.
+// connected records whether the producer is connected to the broker.
 func (p *producer) connected(broker int, does bool) {
 	p.brokers = grown(p.brokers, broker)
 	p.aside = grown(p.aside, broker)
@@ -39,20 +39,21 @@ func (p *producer) connected(broker int, does bool) {
 	}
 	p.newest = broker
 	for other, open := range p.brokers {
-		if open && other != broker { // an ack does not say over which of them it came
+		if open && other != broker { // An ack does not show which connection carried it.
 			p.aside[other], p.aside[broker] = cmp.Or(p.aside[other], p.heard), p.heard
 		}
 	}
 }
 
-// heardOver is when the connection to a broker is known to have worked last.
+// heardOver returns the last time at which the connection to a broker is known to have
+// worked.
 func (p *producer) heardOver(broker int) int64 {
 	p.aside = grown(p.aside, broker)
 	return cmp.Or(p.aside[broker], p.heard)
 }
 
-// underWay returns the counters of the messages that this incarnation is sending,
-// in order.
+// underWay returns the sorted counters of this incarnation's messages that await a
+// response.
 func (p *producer) underWay() (list []uint64) {
 	//det:orderfree they are sorted
 	for counter, m := range p.open {
@@ -64,40 +65,42 @@ func (p *producer) underWay() (list []uint64) {
 	return list
 }
 
-// started begins another incarnation, which sends nothing of what the ones before have sent.
+// started records a new incarnation of the producer, which does not resend the messages of
+// earlier ones.
 func (p *producer) started() {
 	p.openTries, p.brokers = 0, nil
-	p.request = request{} // it may number its batches from the start again
+	p.request = request{} // Batch numbers may restart.
 	//det:orderfree the largest is the same in any order
 	for counter := range p.open {
 		p.before = max(p.before, counter)
 	}
 }
 
-// blockSize is how many neighbouring counters share one block: few enough not
-// to waste memory on a hole, enough to make the map small.
+// blockSize is the number of consecutive counters per block. It balances the memory wasted
+// on gaps against the size of the map.
 const blockSize = 256
 
-// block holds what is left of the messages of blockSize neighbouring counters.
+// block holds the folded messages of blockSize consecutive counters.
 type block [blockSize]foldedFacts
 
-// foldedFacts is what is left of a message at rest.
+// foldedFacts is the compact, 24-byte form of a settled message.
 type foldedFacts struct {
-	position uint64 // fingerprint; 0: no channel had to get it
-	sum      uint32 // low half of the fingerprint of its checksum
-	sent     uint32 // when, since the first event, in sentUnit, rounded down
-	inBatch  uint32 // as in message
-	topic    uint8  // index of the topic + 1; 0: it is not folded
+	position uint64 // Hash of the position; 0 if no channel had to receive the message.
+	sum      uint32 // Low 32 bits of the hash of the checksum.
+	sent     uint32 // Send time since the first event, in sentUnit, rounded down.
+	inBatch  uint32 // Copy of message.inBatch.
+	topic    uint8  // Topic index plus 1; 0 if the entry is unused.
 	rest     rest
-	kept     bool   // it was read back from the topic after the drain
-	missed   uint16 // channels, by slot, that never had it and need not: they are new, or it was thrown away
+	kept     bool   // The message was found when reading the topic back after the drain.
+	missed   uint16 // Bit set, by slot, of the channels that did not get the message and need not.
 }
 
-// sentUnit is the grain of foldedFacts.sent in nanoseconds: 65.5 µs, so that
-// 32 bits reach 78 hours.
+// sentUnit is the resolution of foldedFacts.sent in nanoseconds. At 65.5 µs, 32 bits cover
+// 78 hours.
 const sentUnit = 1 << 16
 
-// fold forgets m but for its facts. When they do not fit it stays open.
+// fold compacts m into foldedFacts and recycles its struct. A message that does not fit
+// that form stays open.
 func (p *producer) fold(m *message, origin int64) {
 	sent := (m.firstAttempt() - origin) / sentUnit
 	if sent > 1<<32-1 || m.topic.index >= 255 || len(m.arrivals) > 16 || m.sum == "" && !m.reopened {
@@ -125,7 +128,7 @@ func (p *producer) fold(m *message, origin int64) {
 	p.spare = append(p.spare, m)
 }
 
-// blank returns a message of which nothing is known yet.
+// blank returns an empty message with the given counter, reusing a free struct if possible.
 func (p *producer) blank(counter uint64) *message {
 	m := &message{}
 	if last := len(p.spare) - 1; last >= 0 {
@@ -136,8 +139,8 @@ func (p *producer) blank(counter uint64) *message {
 	return m
 }
 
-// facts returns what is left of a folded message; topic is negative when the
-// message is not folded.
+// facts returns the compact form of a folded message and its topic index. The index is
+// negative if the message is not folded.
 func (p *producer) facts(counter uint64) (facts foldedFacts, topic int) {
 	if b := p.folded[counter/blockSize]; b != nil {
 		facts = b[counter%blockSize]
@@ -145,5 +148,5 @@ func (p *producer) facts(counter uint64) (facts foldedFacts, topic int) {
 	return facts, int(facts.topic) - 1
 }
 
-// unfold forgets that the message was folded.
+// unfold clears the folded entry of the message with the given counter.
 func (p *producer) unfold(counter uint64) { p.folded[counter/blockSize][counter%blockSize].topic = 0 }

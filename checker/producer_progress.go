@@ -2,38 +2,39 @@ package checker
 
 import "fmt"
 
-// producerProgress: with faults stopped, every producer gets acks.
+// producerProgress checks that every producer gets acks once faults have stopped.
 //
-// Judged for each quiet window and each producer: every message that it sends
-// in the window is acked within the recovery bound after its first try there,
-// and a send that was under way when the window began is answered within it. A
-// message whose bound ends after the window is not judged, nor is one that the
-// producer gave up while the target was still allowed to recover. A producer
-// without a judged message gives no exposure for that window.
+// In each quiet window, every message must be acked within the recovery bound after its
+// first try in the window. A send pending at the window's start must get a response within
+// the bound. A message is not checked if its deadline is after the window, or if the
+// producer gave up while the target was still allowed to recover. A window counts as
+// coverage only for producers with a checked message.
 //
-// The bound also holds whatever the harness announces: while no fault is active, or all
-// that is wrong is that a minority of the brokers does nothing, producers that keep
-// trying for so long, after the first one has failed, have an ack.
+// The bound also applies outside quiet windows, while no fault is active or only a minority
+// of the brokers is down. Producers that keep trying must then get an ack within the bound
+// after the first failed send.
 type producerProgress struct {
 	*run
 	findings
 	windows int64
-	each    []windowSends // by producer
+	each    []windowSends // State of each producer, by producer index.
 
-	calm  int64 // since when the target has to work; 0: it has not to
-	tried int64 // sends that ended without an ack since then, and since the last one
-	first int64 // when the first of them did: who waits for a broker that hangs is patient
-	stood int64 // standstill before that
+	calm  int64 // Time since which the target must be available; 0 if it need not be.
+	tried int64 // Number of consecutive unacked sends since that time.
+	first int64 // Time when the first of those sends ended. Waiting on a hung broker before that does not count.
+	stood int64 // Total machine stall time before that send ended.
 }
 
-// fewSends is how many sends without an ack say that the target does not work.
+// fewSends is the number of consecutive unacked sends tolerated before the target can count
+// as unavailable.
 const fewSends = 3
 
-// windowSends is one producer in the open window, and its windows so far.
+// windowSends holds one producer's state in the open quiet window and its total over all
+// windows.
 type windowSends struct {
-	owed   []uint64 // counters of messages, by time
-	judged int64    // messages of the window that were judged
-	counts int64    // windows that gave exposure
+	owed   []uint64 // Counters of the messages that await an ack, in send order.
+	judged int64    // Number of messages checked in the open window.
+	counts int64    // Number of windows that count as coverage.
 }
 
 func (p *producerProgress) opened() {
@@ -48,7 +49,7 @@ func (p *producerProgress) opened() {
 	}
 }
 
-// attempted notes that a try of m was started.
+// attempted records that a try of m started.
 func (p *producerProgress) attempted(m *message) {
 	if !p.quiet.open || p.quiet.holds(m.owedSince) && !m.owesAnswer {
 		return
@@ -66,10 +67,11 @@ func (p *producerProgress) owes(producer *producer, counter uint64) bool {
 	return m != nil && p.quiet.holds(m.owedSince)
 }
 
-// failed notes that a try of m has ended without an ack.
+// failed records that a try of m ended without an ack, and reports a violation if the
+// outage has lasted too long.
 func (p *producerProgress) failed(m *message) {
 	if p.troubles.since(m.producer.newest, m.tries[len(m.tries)-1].at, anything) {
-		return // it waited for a broker that does nothing: others may work
+		return // The send went to a disrupted broker; other brokers may be working.
 	}
 	if p.tried++; p.tried == 1 {
 		p.first, p.stood = p.now, p.still.total
@@ -85,11 +87,11 @@ func (p *producerProgress) failed(m *message) {
 	}
 }
 
-// answered judges the outcome of a try of m.
+// answered checks that a try of m got its outcome in time.
 func (p *producerProgress) answered(m *message, how outcome) {
 	if how == acked {
 		if p.tried = 0; p.calm == 0 && p.faults.active == 0 {
-			p.calmed() // it works, and nothing is wrong
+			p.calmed() // The target acks and no fault is active.
 		}
 	} else {
 		p.failed(m)
@@ -104,7 +106,7 @@ func (p *producerProgress) answered(m *message, how outcome) {
 	m.owedSince = 0
 }
 
-// gaveUp notes that m is not tried again.
+// gaveUp records that the producer will not retry m.
 func (p *producerProgress) gaveUp(m *message) {
 	if p.quiet.holds(m.owedSince) && p.now < p.quiet.start+p.bound() {
 		m.owedSince = 0
@@ -144,7 +146,7 @@ func (p *producerProgress) overdue(m *message, due int64) {
 	})
 }
 
-// calmed notes that no fault is active any more that the target may stop for.
+// calmed records that the last fault that can justify an outage has ended.
 func (p *producerProgress) calmed() {
 	if p.cfg.Recovery > 0 {
 		p.calm, p.tried = p.now, 0

@@ -2,19 +2,18 @@ package checker
 
 import "pestle/history"
 
-// punctualWithin is how late a healthy target may be: it has a timer to keep, and
-// somebody to wake. A target that only notices at the next heartbeat is later.
+// punctualWithin is how long after its due time a healthy target may deliver a message, in
+// ns. It allows for a timer and a wake-up, but not for waiting until the next heartbeat.
 const punctualWithin = 500_000_000
 
-// punctual: a message that was held back is delivered soon after it is due.
+// punctual checks that a delayed message is delivered soon after it is due.
 //
-// Judged when it comes: one that was deferred, one that was given back with a
-// delay, and one whose consumer never answered and whose lease ran out. It is
-// late when half a second has passed since it was due, or the recovery bound if
-// that is less: nothing has to be recovered from. That is held against
-// the target if nothing was wrong since the message was sent, or came last, and
-// if its turn had come: for half of the bound nothing else came, and nobody worked on a
-// message, or what came was sent after it was due. One that never comes is a matter of
+// It covers deferred messages, messages requeued with a delay, and messages whose lease
+// expired. A delivery is late if it arrives more than half a second after its due time, or
+// more than the recovery bound if that is shorter. A late delivery is a violation if there
+// was no disruption since the send or the previous delivery, and the message was not
+// waiting behind a backlog. That is the case if the channel was idle for half of the bound,
+// or delivered a message sent after the due time. Messages that never arrive are left to
 // no-data-loss.
 type punctual struct {
 	*run
@@ -22,12 +21,14 @@ type punctual struct {
 	inTime, exempt int64
 }
 
-// consumed judges a delivery of m at a position, by what d and s were before.
+// consumed checks that a delivery of m is not late. d and s must not yet include this
+// delivery.
 func (p *punctual) consumed(m *message, d *delivery, s *stream, conn *connection, e *history.Event, first bool) {
 	held, due := d.came, d.due
 	switch {
 	case first && m.deferral > 0:
-		// The target had it when it acknowledged it, and may have had it no earlier.
+		// The target may have received the message as late as the ack, so the delay counts
+		// from then.
 		held, due = m.firstAttempt(), m.ackedAt+m.deferral
 		if m.acked == 0 {
 			due = e.T
@@ -37,7 +38,7 @@ func (p *punctual) consumed(m *message, d *delivery, s *stream, conn *connection
 	case d.returned == 0:
 		due = d.leased + p.lease()
 	}
-	due = max(due, conn.made) // there was nobody to get it before
+	due = max(due, conn.made) // The message could not be delivered before the consumer connected.
 	bound := min(p.cfg.Recovery, punctualWithin)
 	turn := s.newest > due || e.T-max(s.came, s.answered, s.worksUntil) > bound/2
 	switch {

@@ -1,19 +1,19 @@
 package checker
 
-// quietWindow is the stretch in which the liveness properties are judged: from
-// PhaseQuiet, or from the end of the last fault if that comes later, to
-// PhaseQuietEnd. A fault that takes effect inside spoils the window. One with no
-// effective fault before it is no exposure, but what goes wrong in it is a violation.
+// quietWindow is a fault-free interval in which the liveness properties are checked. It
+// runs from PhaseQuiet, or from the end of the last fault if that is later, to
+// PhaseQuietEnd. A fault that takes effect inside cancels the window. A window before the
+// first effective fault does not count as coverage, but its violations do count.
 type quietWindow struct {
-	announced bool  // between PhaseQuiet and PhaseQuietEnd
-	spoiled   bool  // by a fault since PhaseQuiet
-	open      bool  // judged right now
-	start     int64 // of the judged part
-	stood     int64 // standstill before it
+	announced bool  // The run is between PhaseQuiet and PhaseQuietEnd.
+	spoiled   bool  // A fault took effect after PhaseQuiet.
+	open      bool  // Liveness is being checked now.
+	start     int64 // Time when checking started.
+	stood     int64 // Total machine stall time before start.
 }
 
-// noWindow is what the liveness properties miss in a run in which no window
-// was judged.
+// noWindow returns the reason why the liveness properties are inconclusive when no quiet
+// window was checked.
 func (r *run) noWindow() string {
 	if r.cfg.Recovery <= 0 {
 		return "no recovery bound is known to judge by"
@@ -32,16 +32,17 @@ func (c *Checker) openWindow() {
 	c.consuming.opened()
 }
 
-// spoil gives the window up, if there is one.
+// spoil cancels the current quiet window, if any.
 func (q *quietWindow) spoil() { q.spoiled, q.open = true, false }
 
-// holds reports that t lies in the open window.
+// holds reports whether the window is open and contains time t.
 func (q *quietWindow) holds(t int64) bool { return q.open && t >= q.start }
 
-// recovery is how long the target may take after a fault. What its first start took tells
-// how busy the machine is. It may need twice that: it has more to read, and clients to turn away.
+// recovery returns the time that the target may take to recover from a fault. It adds twice
+// the target's first startup time to the configured bound: that time reflects the machine's
+// load, and a restart has more data to read and clients to reject.
 func (r *run) recovery() int64 { return r.cfg.Recovery + 2*r.boot }
 
-// bound is how long the target may take for what was due in the open window: a
-// second of standstill is a second more.
+// bound returns the recovery bound for the open window, extended by the machine stall time
+// since the window started.
 func (r *run) bound() int64 { return r.recovery() + r.still.total - r.quiet.stood }

@@ -17,8 +17,8 @@ const recentGroups = 1 << 16
 
 type positionGroup struct {
 	topic     int
-	deletedAt int64  // a topic that was deleted begins anew
-	stem      uint64 // fingerprint of the position without that digit
+	deletedAt int64  // Time of the topic's last deletion, since a recreated topic may reuse positions.
+	stem      uint64 // Hash of the position without its last hexadecimal digit.
 }
 
 // slot returns where the message at a position of a topic is recorded.

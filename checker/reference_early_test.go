@@ -2,7 +2,7 @@ package checker
 
 import "pestle/history"
 
-// early lists "<id> <breach>" for each message that came before it was due.
+// early returns "<id> <violation>" for each message delivered before it was due.
 func (n *naive) early() []string {
 	var list []string
 	for i, e := range n.events {
@@ -30,7 +30,7 @@ func (n *naive) early() []string {
 	return list
 }
 
-// seen reports that the channel had the message before index i.
+// seen reports whether the channel had already received the message of event i.
 func (n *naive) seen(i int) bool {
 	e := n.events[i]
 	for j, o := range n.events[:i] {
@@ -41,8 +41,8 @@ func (n *naive) seen(i int) bool {
 	return false
 }
 
-// steady reports that the broker of the consume at index i delivered something
-// over the same connection before sent, and so has led since then.
+// steady reports whether the connection of the delivery at index i also delivered before
+// time sent, which shows that its broker has led since then.
 func (n *naive) steady(i int, sent int64) bool {
 	e := n.events[i]
 	for j := i - 1; j >= 0; j-- {
@@ -58,9 +58,8 @@ func (n *naive) steady(i int, sent int64) bool {
 	return false
 }
 
-// clocksKept reports that no clock was wrong that may have to do with the
-// delivery at index i. Where a broker has not surely led since then, every
-// clock matters, for ever.
+// clocksKept reports whether no clock fault can have affected the delivery at index i.
+// Unless its broker has led since time sent, any clock fault on any broker counts.
 func (n *naive) clocksKept(i int, sent int64) bool {
 	leader, since := n.events[i].Target, sent
 	if !n.steady(i, sent) {

@@ -11,25 +11,25 @@ import (
 	"pestle/history"
 )
 
-// naive judges ordering, loss and delivery over a whole history, straight from
-// the words of the catalog: every event may look at every other one. What the
-// checker says online must be the same.
+// naive is a brute-force reference model for the ordering, loss and delivery properties. It
+// follows the catalog's definitions and may compare every event with every other. The
+// incremental checker must agree with it.
 type naive struct {
 	cfg    Config
 	events []history.Event
 }
 
-// facts of an id at some place of the history.
+// naiveMessage is the state of one message ID at some point in the history.
 type naiveMessage struct {
-	tries     []string // outcomes; "" while open
-	begins    []int64  // when each was started
+	tries     []string // outcome of each try; "" while pending
+	begins    []int64  // start time of each try
 	acks      []int64
-	first     int64 // first attempt
+	first     int64 // time of the first attempt
 	deferral  int64
 	positions []string
 }
 
-// upTo gathers an id's facts from the events before index.
+// upTo returns the state of a message ID from the events before index.
 func (n *naive) upTo(index int, id string) naiveMessage {
 	var m naiveMessage
 	for _, e := range n.events[:index] {
@@ -66,12 +66,13 @@ func (m naiveMessage) failed() int {
 	return failed
 }
 
-// begun is when the first try was started that was not refused.
+// begun returns the start time of the first try that was not refused.
 func (m naiveMessage) begun() int64 {
 	return m.begins[max(0, slices.IndexFunc(m.tries, func(outcome string) bool { return outcome != "fail" }))]
 }
 
-// ordering lists the ids that came after one that was sent after their ack.
+// ordering returns the IDs of messages that were overtaken by a message sent after their
+// ack.
 func (n *naive) ordering() []string {
 	var ids []string
 	for i, e := range n.events {
@@ -94,15 +95,15 @@ func (n *naive) ordering() []string {
 	return ids
 }
 
-// firstDelivery reports that the event at index i is the first consume of a
-// message on the ordered channel, and that its place there tells something.
+// firstDelivery reports whether event i is the first delivery of a message on the ordered
+// channel and is subject to the order check.
 func (n *naive) firstDelivery(i int) bool {
 	e := n.events[i]
 	m := n.upTo(i, e.ID)
 	if e.Ev != history.Consume || e.Channel != "ordered" || len(m.tries) == 0 || m.deferral > 0 {
 		return false
 	}
-	if e.Attempts > 1 { // in these histories something is always wrong
+	if e.Attempts > 1 { // These histories always have an active fault, which exempts redeliveries.
 		return false
 	}
 	return !slices.ContainsFunc(n.events[:i], func(o history.Event) bool {
@@ -110,7 +111,7 @@ func (n *naive) firstDelivery(i int) bool {
 	})
 }
 
-// loss lists "<id> <channel>" for each lost message, by ack.
+// loss returns "<id> <channel>" for each lost message, in ack order.
 func (n *naive) loss() []string {
 	var lost []string
 	for i, ack := range n.events {
@@ -133,8 +134,8 @@ func (n *naive) loss() []string {
 	return lost
 }
 
-// end is the index of the last note that a channel is empty, if nothing was sent
-// and nothing came since, or the drain is proven; -1: there is none.
+// end returns the index of the last note that the channel is empty, provided that the drain
+// is proven or no send or delivery followed. Otherwise it returns -1.
 func (n *naive) end(channel string) int {
 	for i := len(n.events) - 1; i >= 0; i-- {
 		switch e := n.events[i]; {
@@ -147,9 +148,10 @@ func (n *naive) end(channel string) int {
 	return -1
 }
 
-// drained looks for a drained note after the consume of each last sentinel.
+// drained reports whether the channel was seen empty after it consumed every producer's
+// last message.
 func (n *naive) drained(channel string) bool {
-	after := 0 // index behind everything the note must follow
+	after := 0 // The drained note must be at or after this index.
 	for _, p := range n.cfg.Producers {
 		sentinel := -1
 		for i, e := range n.events {
@@ -176,7 +178,7 @@ func (n *naive) drained(channel string) bool {
 	})
 }
 
-// delivery lists "<id> <breach>" for each breach of the delivery guarantee.
+// delivery returns "<id> <violation>" for each violation of the delivery guarantee.
 func (n *naive) delivery() []string {
 	var list []string
 	refused := map[string]bool{}
@@ -211,8 +213,8 @@ func (n *naive) delivery() []string {
 	return list
 }
 
-// before returns the index of the last time that the position consumed at index i
-// came to its channel, and what its consumer then said of it; -1: it did not.
+// before returns the index of the previous delivery of event i's position on its channel,
+// or -1, and the consumer's response to that delivery.
 func (n *naive) before(i int) (came int, answer *history.Event) {
 	came = -1
 	e := n.events[i]
@@ -230,8 +232,8 @@ func (n *naive) before(i int) (came int, answer *history.Event) {
 	return came, answer
 }
 
-// leased is since when the delivery at index i may have been leased: it may have
-// been on its way for long if something was wrong there in the last second.
+// leased returns the earliest start of the lease of the delivery at index i. A disruption
+// in the preceding second may have delayed the delivery.
 func (n *naive) leased(i int) int64 {
 	e := n.events[i]
 	sent := n.upTo(i, e.ID).first
@@ -248,7 +250,7 @@ func (n *naive) leaseOver(came int, end int64) bool {
 	return end-n.leased(came) >= n.cfg.MsgTimeout*9/10
 }
 
-// explained looks for what brought the position consumed at index i back.
+// explained reports whether the redelivery at index i has a valid cause.
 func (n *naive) explained(i int) bool {
 	came, answer := n.before(i)
 	if came < 0 {
@@ -262,7 +264,7 @@ func (n *naive) explained(i int) bool {
 	if last.Target != e.Target {
 		lag = failoverLag
 	}
-	later := i // index behind what was noticed in time
+	later := i // End of the events recorded within the grace period.
 	for later < len(n.events) && n.events[later].T <= e.T+lag {
 		later++
 	}
@@ -274,15 +276,15 @@ func (n *naive) explained(i int) bool {
 		otherWay = false
 	}
 	if first, back := n.before(came); back != nil && back.Ev == history.Requeue && (n.leaseOver(first, back.T) || last.Attempts > 0 && last.Attempts < n.events[first].Attempts) {
-		return true // what was given back was the delivery at index came, or one sent after it
+		return true // The requeue applied to the delivery at index came or to a later one.
 	}
 	return answer != nil && answer.Ev == history.Requeue || n.leaseOver(came, end) ||
 		n.wrong(i, since, last, "any") || n.wrong(later, since, last, "lost") ||
 		otherWay && (n.wrong(i, since, e, "any") || n.wrong(later, since, e, "lost"))
 }
 
-// connected is when the connection that the event at index i came over was
-// noted; 0: it was not.
+// connected returns the time when the connection of event i was opened, or 0 if that was
+// not recorded.
 func (n *naive) connected(i int) int64 {
 	e := n.events[i]
 	for j := i - 1; j >= 0; j-- {
@@ -293,9 +295,8 @@ func (n *naive) connected(i int) int64 {
 	return 0
 }
 
-// wrong reports that, as far as the events before index i tell, something was
-// wrong since then on the way of the delivery d: any fault on it that can bring
-// messages back, or a lost connection.
+// wrong reports whether the events before index i show a disruption on the path of delivery
+// d since the given time: a fault that can cause redeliveries, or a lost connection.
 func (n *naive) wrong(i int, since int64, d history.Event, what string) bool {
 	same := func(a, b string) bool { return a == b || a == "" || b == "" }
 	for j, o := range n.events[:i] {
@@ -309,7 +310,7 @@ func (n *naive) wrong(i int, since int64, d history.Event, what string) bool {
 			if same(o.Target, d.Target) || isBroker(o.Peer) && same(o.Peer, d.Target) {
 				return true
 			}
-		case isClient(o.Target) && isClient(o.Peer): // they tell each other nothing
+		case isClient(o.Target) && isClient(o.Peer): // Clients do not communicate with each other.
 		case o.Target == d.Src && same(o.Peer, d.Target), o.Peer == d.Src && same(o.Target, d.Target):
 			return true
 		}
@@ -320,8 +321,8 @@ func (n *naive) wrong(i int, since int64, d history.Event, what string) bool {
 func isBroker(name string) bool { return strings.HasPrefix(name, "broker-") }
 func isClient(name string) bool { return name != "" && !isBroker(name) }
 
-// endOf is when the fault that began at index j had ended before index i. What a link
-// has lost is sent again after a pause, which grows with the time that it was bad.
+// endOf returns the end time of the fault that started at index j, as known before index i.
+// A network fault is extended by TCP's backoff, which grows with the fault's length.
 func (n *naive) endOf(j, i int) int64 {
 	began := n.events[j]
 	for _, o := range n.events[j:i] {
@@ -357,8 +358,8 @@ func TestOnlineEqualsNaive(t *testing.T) {
 	})
 }
 
-// TestRandomHistoriesBreakEachProperty guards the comparison against a
-// generator that has nothing to compare.
+// TestRandomHistoriesBreakEachProperty checks that the generator produces violations of
+// each property, so that the comparison with the reference model is not vacuous.
 func TestRandomHistoriesBreakEachProperty(t *testing.T) {
 	breaches := map[string]int{}
 	for seed := range 1000 {
@@ -388,7 +389,7 @@ func referenceConfig() Config {
 	return cfg
 }
 
-// naiveJudgement lists the breaches by property, sorted.
+// naiveJudgement returns the reference model's sorted violations, by property.
 func naiveJudgement(events []history.Event) map[string][]string {
 	n := &naive{cfg: referenceConfig(), events: events}
 	all := map[string][]string{MessageOrdering: n.ordering(), NoDataLoss: n.loss(), DeliveryGuarantee: n.delivery(), NotEarly: n.early()}

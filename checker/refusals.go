@@ -7,32 +7,32 @@ import (
 	"pestle/history"
 )
 
-// refusals: the target refuses nothing without a cause.
+// refusals checks that the target does not refuse a send or close a connection without a
+// cause.
 //
-// A refusal is an answer with an error code, whether it says that the message is
-// not stored or leaves that open. Its cause is something that was wrong with a
-// broker, or done to the topic, and was over for no longer than the recovery bound
-// when the send was started. What befell another client explains nothing. A broker
-// whose disk may have lost something can take part in nothing for ever after.
+// A refusal is any response with an error code, whether or not it rules out that the
+// message was stored. Valid causes are a broker disruption or an admin operation that ended
+// at most the recovery bound before the send started. A disruption of another client is not
+// a cause. A broker that may have lost stored data may refuse for the rest of the run.
 //
-// Nor does it end a client's connection without a cause, which may be noted until
-// noticeLag after the end. A producer that has made a mistake is told so. One that a
-// broker of a cluster has delivered over may go with its leadership, which moves by
-// itself, too. That, and a send without an answer, is judged where time is exact: on a
-// busy machine heartbeats are late.
+// The cause of a closed connection may be recorded up to noticeLag after the close. The
+// target may disconnect a producer that sent an invalid publish. A broker in a cluster may
+// disconnect a consumer that it has delivered to, because leadership can move without a
+// fault. Closed connections and unanswered sends are checked only in simulated time,
+// because heartbeats are late on a busy machine.
 type refusals struct {
 	*run
 	findings
 	refused      int64
-	ended        int64 // connections
+	ended        int64 // Number of consumer connections that closed.
 	ends         []connectionEnd
 	unanswered   int64
-	silent       []silence // and connections of producers that ended
-	stopping     bool      // clients are asked to end
-	administered int64     // when something was last done to a topic, plus 1
+	silent       []silence // Pending refusals, unanswered sends and producer disconnects.
+	stopping     bool      // The run is shutting its clients down.
+	administered int64     // Time of the latest admin operation, plus 1.
 }
 
-// answered judges a send that was started at sent and not acked.
+// answered checks a send that started at time sent and ended without an ack.
 func (p *refusals) answered(by *producer, sent int64, e *history.Event) {
 	code, _, _ := strings.Cut(e.Text, " ")
 	if len(code) < 3 || code == "EOF" || strings.Trim(code, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") != "" {
@@ -57,8 +57,8 @@ func (p *refusals) answered(by *producer, sent int64, e *history.Event) {
 		"%s was refused at %s (%.200s), and nothing was wrong with any broker since %s", e.ID, p.at(e.T), e.Text, p.at(since))})
 }
 
-// cut takes the end of a producer's connection to a broker. Who sends nothing over it and
-// has no heartbeats may notice it long after its cause.
+// cut handles the close of a producer's connection to a broker. An idle producer without
+// heartbeats may notice the close long after its cause.
 func (p *refusals) cut(by *producer, broker int, e *history.Event) {
 	if p.cfg.Exact && !p.stopping && !(by.mistaken && strings.HasPrefix(e.Text, "E_")) {
 		p.silent = append(p.silent, silence{by.heardOver(broker), e.T, by, false, breach(e, causeConnectionClosed,
@@ -66,11 +66,11 @@ func (p *refusals) cut(by *producer, broker int, e *history.Event) {
 	}
 }
 
-// silenceAfter is how long a target may take for an answer, in nanoseconds.
+// silenceAfter is how long a target may take to respond to a send, in nanoseconds.
 const silenceAfter = 900_000_000
 
-// silence is a send that had no answer, or was refused, and nothing has explained it
-// yet: what is done to a topic is noted when it is done.
+// silence is an unexplained refusal, unanswered send or producer disconnect. It stays
+// pending because its cause, such as an admin operation, may be recorded later.
 type silence struct {
 	sent, at int64
 	by       *producer
@@ -78,7 +78,7 @@ type silence struct {
 	breach   Violation
 }
 
-// unexplained judges the silences of which no more can be noted.
+// unexplained checks the pending producer errors whose grace period has expired.
 func (p *refusals) unexplained() {
 	n := 0
 	for ; n < len(p.silent) && p.now > p.silent[n].at+noticeLag; n++ {
@@ -92,7 +92,7 @@ func (p *refusals) unexplained() {
 	p.silent = p.silent[n:]
 }
 
-// connectionEnd is the end of a consumer's connection that nothing has explained.
+// connectionEnd is a consumer disconnect that has no known cause yet.
 type connectionEnd struct {
 	at     int64
 	by     *consumer
@@ -100,25 +100,26 @@ type connectionEnd struct {
 	breach Violation
 }
 
-// lost takes the end of a consumer's connection to a broker.
+// lost handles the close of a consumer's connection to a broker.
 func (p *refusals) lost(by *consumer, broker int, e *history.Event) {
 	p.ended++
 	conn := by.over(broker)
 	if !p.cfg.Exact || p.cfg.Recovery <= 0 || p.stopping || conn.made == 0 || conn.leads && len(p.brokers) > 1 ||
-		by.links.since(broker, e.T-p.cfg.Recovery, lost) { // it was reset, or the one before was lost
+		by.links.since(broker, e.T-p.cfg.Recovery, lost) { // The link was reset, or the previous connection was lost recently.
 		return
 	}
 	p.ends = append(p.ends, connectionEnd{e.T, by, broker, breach(e, causeConnectionClosed,
 		"%s lost its connection to %s at %s (%.200s), and nothing was wrong with either for long", e.Src, e.Target, p.at(e.T), e.Text)})
 }
 
-// reset takes a fault that ends connections: it may be noted behind their ends.
+// reset drops the pending disconnects that a connection-reset fault explains. The fault may
+// be recorded after the disconnects.
 func (p *refusals) reset(f *fault) {
 	p.ends = slices.DeleteFunc(p.ends, func(x connectionEnd) bool { return slices.Contains(f.on, x.by.links.of(x.broker)) })
 }
 
-// passed judges the ends of connections of which no more can be noted. An end is no
-// excuse for itself.
+// passed checks the pending producer errors and consumer disconnects whose grace period has
+// expired. A disconnect does not excuse itself.
 func (p *refusals) passed() {
 	p.unexplained()
 	n := 0

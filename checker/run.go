@@ -6,41 +6,41 @@ import (
 	"strings"
 )
 
-// run is what every property may look at: the plan, the clock and what is
-// known of producers, streams, messages and faults. checker.go keeps it; a
-// property only reads it.
+// run is the state shared by all properties: the plan, the current time, and the known
+// producers, streams, messages and faults. The Checker updates it and the properties read
+// it.
 type run struct {
 	cfg    *Config
 	origin int64 // time of the first event
 	now    int64 // time of the last event
-	boot   int64 // how long the target took to start first, where time is real
-	moveIn int64 // how long neighbours took before the warm-up: no part of that
+	boot   int64 // Duration of the target's first startup; 0 in simulated time.
+	moveIn int64 // Setup time of the neighbour clients before the warm-up, excluded from boot.
 
-	lostAll uint64 // lines that the history lacks
+	lostAll uint64 // Number of lines missing from the history.
 
 	producers      []*producer
 	producerByName map[string]*producer
 	topics         []*topic
 	topicByName    map[string]*topic
-	logs           int       // that are known, of all topics
+	logs           int       // Number of known logs over all topics.
 	streams        []*stream // in the order of Config.Streams
 	consumers      []*consumer
 	consumerByName map[string]*consumer
 
 	brokers  brokerNumbers
-	troubles records // of the brokers
-	anywhere record  // of everything but the producers
+	troubles records // Disruptions of each broker.
+	anywhere record  // Disruptions of all brokers, consumers and their links.
 	faults   faultLog
 	still    standstill
 	starved  starvation
-	nobody   consumer // who had what is not known any more
-	sent     sent     // what was asked for last
-	batched  bool     // a request had several messages
+	nobody   consumer // Placeholder for the unknown consumer of a folded message.
+	sent     sent     // Cache of the last parsed message ID.
+	batched  bool     // At least one request had several messages.
 
-	threw int64 // when somebody emptied or deleted a channel last, plus 1; 0: never
+	threw int64 // Time when a channel was last emptied or deleted, plus 1; 0 if never.
 
 	waiting  waitingList
-	settling []settling // by time
+	settling []settling // Finishes waiting for settleTime, oldest first.
 	quiet    quietWindow
 }
 
@@ -49,67 +49,67 @@ type topic struct {
 	name      string
 	index     int
 	streams   []*stream
-	sent      int64 // when the last attempt was started
+	sent      int64 // Start time of the latest send to the topic.
 	logs      []*log
-	deletedAt int64 // when it was last deleted, plus 1; 0: never
+	deletedAt int64 // Time of the latest deletion, plus 1; 0 if never deleted.
 
-	pausedAt int64  // since when it is paused, plus 1; 0: it is not
-	read     bool   // it was read back to its end
-	unread   string // that it could not be read back, and why; empty: it was, or keeps nothing
+	pausedAt int64  // Start time of the current pause, plus 1; 0 if not paused.
+	read     bool   // The topic was read back to its end.
+	unread   string // Why the read-back failed; empty if it succeeded or was not attempted.
 }
 
 // stream is one channel of one topic.
 type stream struct {
 	topic      *topic
 	channel    string
-	index      int32 // in run.streams
-	slot       int   // in topic.streams, and so in message.arrivals
+	index      int32 // Index in run.streams.
+	slot       int   // Index in topic.streams and message.arrivals.
 	consumers  []*consumer
-	away       int64 // for how long the slowest of them may take nothing, by its own will
+	away       int64 // Longest time that a consumer may deliberately accept no messages.
 	partitions []string
 
-	since  int64 // what was attempted before is not for it
-	there  bool  // it is known to exist
-	gone   bool  // it was deleted
+	since  int64 // The channel need not get messages attempted before this time.
+	there  bool  // The channel is known to exist.
+	gone   bool  // The channel was deleted.
 	paused bool
-	absent bool // none of its consumers has started
+	absent bool // None of the channel's consumers has started yet.
 
 	ephemeral bool
-	forsaken  bool     // it is ephemeral, and may have been without a consumer since
-	left      int64    // when the last consumer of an ephemeral one left, plus 1; 0: it may have some
-	unheard   [2]int64 // between these times it was not there
+	forsaken  bool     // The channel is ephemeral and may have lost its last consumer.
+	left      int64    // Time when an ephemeral channel's last consumer left, plus 1; 0 if it may have one.
+	unheard   [2]int64 // Interval in which the ephemeral channel did not exist.
 
-	given int64 // when a partition of a log was last given to a reader
+	given int64 // Time of the latest partition assignment.
 
-	firstReader int64 // when a consumer was first connected, plus 1; 0: it is not known
-	pausedAt    int64 // since when the channel itself is paused, plus 1; 0: it is not
-	emptiedAt   int64 // when all that it held was thrown away last, plus 1; 0: never
+	firstReader int64 // Time when the first consumer connected, plus 1; 0 if unknown.
+	pausedAt    int64 // Start time of the channel's own pause, plus 1; 0 if not paused.
+	emptiedAt   int64 // Time when all the channel's messages were last discarded, plus 1; 0 if never.
 
-	discardedAt int64 // when it or its topic was last emptied or deleted, plus 1; 0: never
+	discardedAt int64 // Time when the channel or its topic was last emptied or deleted, plus 1; 0 if never.
 
-	came   int64 // when something last came
-	newest int64 // latest first attempt of what came
+	came   int64 // Time of the latest delivery.
+	newest int64 // Latest first-attempt time of any delivered message.
 	ending ending
 
-	answered   int64 // when something was last finished or given back: there is room again
-	worksUntil int64 // somebody has asked for more time for a message, and may have room for no other one
+	answered   int64 // Time when a consumer last gained capacity, for example by a finish or requeue.
+	worksUntil int64 // End of the lease renewed by a touch; the consumer may be at capacity until then.
 }
 
 func (s *stream) String() string { return s.topic.name + "/" + s.channel }
 
 // consumer is one consumer process.
 type consumer struct {
-	record            // what befell it
-	links   records   // and its connections, by broker
-	index   int       // in run.consumers
-	streams []*stream // usually one
-	killed  bool      // and has not consumed since
-	hungUp  int64     // when it last ended a connection by itself
-	ready   int64     // its RDY, or the highest of them; 0: not known
-	credit  credit    // its RDY since it last changed
+	record            // Disruptions of the process.
+	links   records   // Disruptions of the consumer's link to each broker.
+	index   int       // Index in run.consumers.
+	streams []*stream // Streams that the consumer reads; usually one.
+	killed  bool      // The process was killed and has not consumed since.
+	hungUp  int64     // Time when the consumer last closed a connection deliberately.
+	ready   int64     // Highest RDY count that the consumer uses; 0 if unknown.
+	credit  credit    // Latest change of the RDY count.
 
-	connections []*connection // by broker
-	connected   int           // how many there are
+	connections []*connection // Newest connection to each broker, by broker number.
+	connected   int           // Number of open connections.
 }
 
 func newRun(cfg *Config) *run {
@@ -145,8 +145,8 @@ func newRun(cfg *Config) *run {
 	return r
 }
 
-// topicNamed returns the topic, which it creates on first use: a producer may
-// send to one that no stream reads.
+// topicNamed returns the named topic, creating it on first use, because a producer may send
+// to a topic that no stream reads.
 func (r *run) topicNamed(name string) *topic {
 	t := r.topicByName[name]
 	if t == nil {
@@ -167,9 +167,8 @@ func (r *run) streamNamed(topic, channel string) *stream {
 	return nil
 }
 
-// partition returns the index of the position's partition in s.partitions. A
-// target that promises no order has none that its positions could tell: its
-// topics are one.
+// partition returns the index in s.partitions of the position's partition. If the target
+// promises no order, the whole topic counts as one partition.
 func (r *run) partition(s *stream, pos string) int {
 	name := ""
 	if r.cfg.Order != OrderNone {
@@ -182,10 +181,9 @@ func (r *run) partition(s *stream, pos string) int {
 	return len(s.partitions) - 1
 }
 
-// partitionOf returns the partition part of a position: what stands before
-// the slash of a log's <partition>/<offset>, or the first 20 of the 64 bits
-// that Pestle writes as 16 hex digits. A position of another form has no
-// partition to tell: its topic is one.
+// partitionOf returns the partition part of a position: the text before the slash in
+// <partition>/<offset>, or the first 5 of the 16 hex digits of a Pestle position. For any
+// other form it returns "", so the topic counts as one partition.
 func partitionOf(pos string) string {
 	if partition, _, isLog := strings.Cut(pos, "/"); isLog {
 		return partition
@@ -196,7 +194,7 @@ func partitionOf(pos string) string {
 	return ""
 }
 
-// at says when t was, for people: seconds since the first event.
+// at formats t as seconds since the first event.
 func (r *run) at(t int64) string {
 	if t < r.origin {
 		return "before the first event"
@@ -204,12 +202,12 @@ func (r *run) at(t int64) string {
 	return "+" + seconds(t-r.origin)
 }
 
-// seconds writes a duration ≥ 0 with microseconds.
+// seconds formats a non-negative duration as seconds with microsecond precision.
 func seconds(d int64) string {
 	return fmt.Sprintf("%d.%06ds", d/1e9, d%1e9/1e3)
 }
 
-// count says how many of a thing there are.
+// count formats n followed by the singular or plural noun.
 func count[N int | int64 | uint64](n N, one, many string) string {
 	if n == 1 {
 		return "1 " + one

@@ -12,15 +12,16 @@ import (
 	"pestle/history"
 )
 
-// A script is a history for people to read, one event a line:
+// A script is a human-readable history with one event per line:
 //
 //	<ms> <source> <event> <words…> [key=value…]
 //
-// Sources: p1 p2 producers, o1 the consumer of channel ordered, s1 s2 those of
-// channel shared, h the harness. Line numbers are counted, sizes and checksums
-// follow from the id; key=value sets a field after that. A consumer finishes at
-// once what it consumes, unless the next that it says of it is something else,
-// such as requeue, forgot or lost: it was killed before it could.
+// The sources are the producers p1 and p2, the consumer o1 of channel "ordered", the
+// consumers s1 and s2 of channel "shared", and the harness h. Line numbers are assigned
+// automatically, and sizes and checksums derive from the ID; key=value overrides a field.
+// Each consume is followed by an automatic finish, unless the consumer's next line about
+// the message is another response, such as requeue, forgot or lost (killed before it could
+// respond).
 //
 //	100 p1 attempt 1               120 o1 consume p1-1 @1
 //	105 p1 ack 1                   121 o1 requeue p1-1 @1
@@ -59,8 +60,8 @@ func (s script) events(t testing.TB) []history.Event {
 	return number(list)
 }
 
-// answered reports that the next thing a consumer says of a position, while it
-// has it, is an answer.
+// answered reports whether the script has an explicit response to this consume, so that no
+// automatic finish is needed.
 func answered(consume []string, lines []string) bool {
 	for _, line := range lines {
 		words := strings.Fields(line)
@@ -72,7 +73,7 @@ func answered(consume []string, lines []string) bool {
 	return false
 }
 
-// lines returns the script's lines by time.
+// lines returns the script's lines sorted by time.
 func (s script) lines(t testing.TB) []string {
 	t.Helper()
 	var lines []string
@@ -92,8 +93,8 @@ func (s script) lines(t testing.TB) []string {
 	return lines
 }
 
-// number puts events of one time into the merged order and counts each
-// source's lines.
+// number sorts simultaneous events into merged order and assigns each source's line
+// numbers.
 func number(list []history.Event) []history.Event {
 	seqs := map[string]uint64{}
 	for i := range list {
@@ -234,8 +235,8 @@ func longID(short string) string {
 	return short
 }
 
-// position turns @7 into Pestle's position 7 of partition 1, and @2:7 into 7
-// of partition 2. @2/7 is that of a log.
+// position expands a script position: @7 is Pestle's position 7 in partition 1, @2:7 is
+// position 7 in partition 2, and @2/7 is the log position 2/7.
 func position(short string) string {
 	if strings.Contains(short, "/") {
 		return short[1:]
@@ -249,7 +250,7 @@ func position(short string) string {
 	return fmt.Sprintf("%05x%011x", p, o)
 }
 
-// content is the size and checksum of the message with the id.
+// content returns the size and checksum of the message with the given ID.
 func content(id string) (size int, sum string) {
 	hash := fnv.New64a()
 	hash.Write([]byte(id))
@@ -277,7 +278,7 @@ func (s script) edit(t testing.TB, edits ...string) script {
 	return script(strings.Join(lines, "\n"))
 }
 
-// testConfig is the plan that the scripts belong to.
+// testConfig returns the checker configuration for the test scripts.
 func testConfig() Config {
 	return Config{
 		Streams: []Stream{
@@ -302,13 +303,14 @@ func testConfig() Config {
 	}
 }
 
-// failer is a test: of package testing or of rapid.
+// failer is the subset of methods shared by testing.T and rapid.T.
 type failer interface {
 	Helper()
 	Fatalf(format string, args ...any)
 }
 
-// judge runs a whole history, which must be possible.
+// judge checks a whole history and returns its verdict. It fails the test if the history is
+// malformed.
 func judge(t failer, cfg Config, events []history.Event) Verdict {
 	t.Helper()
 	c := New(cfg)
@@ -331,7 +333,7 @@ func (v Verdict) property(t failer, slug string) Property {
 	return Property{}
 }
 
-// explain prints a verdict for a failing test.
+// explain formats a verdict for a test failure message.
 func explain(v Verdict) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s\n", v.Status, v.Reason)

@@ -6,7 +6,7 @@ import (
 	"pestle/history"
 )
 
-// attempt opens a message or adds a try to it.
+// attempt handles the start of a send: it creates the message or adds a retry to it.
 func (c *Checker) attempt(e *history.Event) error {
 	p, counter, err := c.ownID(e)
 	if err != nil {
@@ -42,19 +42,19 @@ func (c *Checker) attempt(e *history.Event) error {
 	m.tries = append(m.tries, try{at: e.T})
 	m.topic.sent = e.T
 	p.openTries++
-	p.sentinel = 0 // a producer that sends has not sent its last
+	p.sentinel = 0 // Any earlier sentinel was not the producer's last message after all.
 	c.producing.attempted(m)
 	for _, consumed := range c.early.take(e.ID) {
 		s, by := c.streamNamed(consumed.Topic, consumed.Channel), c.consumerByName[consumed.Src]
 		c.judgeConsume(m, s, by, &consumed, false)
-		if m.topic == s.topic { // what was answered since is not known any more
+		if m.topic == s.topic { // The responses to the buffered delivery were not kept, so assume a finish.
 			c.finish(m, m.delivery(fingerprint(consumed.Pos), s.index), s, by, &consumed)
 		}
 	}
 	return nil
 }
 
-// newMessage opens the message of an id that was never attempted before.
+// newMessage creates the state for a message ID on its first attempt.
 func (c *Checker) newMessage(p *producer, counter uint64, e *history.Event) *message {
 	m := p.blank(counter)
 	m.topic, m.size, m.sum, m.deferral = c.topicNamed(e.Topic), e.Size, e.Sum, e.Defer
@@ -69,7 +69,7 @@ func (c *Checker) newMessage(p *producer, counter uint64, e *history.Event) *mes
 	return m
 }
 
-// retryable checks that another try of m can have been started.
+// retryable returns an error unless e is a valid retry of m.
 func retryable(m *message, e *history.Event) error {
 	switch {
 	case m.acked > 0:
@@ -88,7 +88,7 @@ func retryable(m *message, e *history.Event) error {
 	return nil
 }
 
-// ended notes how a try ended. An unknown try may still turn out acked or
+// ended records the outcome of a try. An unknown outcome may later change to acked or
 // failed.
 func (c *Checker) ended(e *history.Event, how outcome) error {
 	p, counter, err := c.ownID(e)
@@ -103,7 +103,7 @@ func (c *Checker) ended(e *history.Event, how outcome) error {
 		return fmt.Errorf("%s was never attempted", e.ID)
 	}
 	number := e.Try
-	if number == 0 { // a line rebuilt from a state file
+	if number == 0 { // An event rebuilt from a state file has no try number.
 		number = len(m.tries)
 	}
 	if number < 0 || number > len(m.tries) {
@@ -135,7 +135,7 @@ func (c *Checker) ended(e *history.Event, how outcome) error {
 		c.acked(m, t)
 		if place, isLog := c.placeOf(m.topic, e.Pos); isLog {
 			c.places.holds(place, e)
-			c.storing.acked(p, place, m.begun(), e) // a log that knows the id names the copy of an earlier try
+			c.storing.acked(p, place, m.begun(), e) // A deduplicating log may ack the copy of an earlier try.
 			c.placing.acked(m, place, e)
 		} else if e.Pos != "" {
 			c.places.outsideLog(m, e)
@@ -171,7 +171,8 @@ func (c *Checker) acked(m *message, t *try) {
 	c.complete(m)
 }
 
-// complete folds m once nothing but another delivery of it can be judged.
+// complete removes m from the waiting list once it is acked and finished on every stream,
+// and folds it once those finishes have settled.
 func (c *Checker) complete(m *message) {
 	if m.acked == 0 || m.missing > 0 {
 		return
@@ -183,7 +184,8 @@ func (c *Checker) complete(m *message) {
 	}
 }
 
-// ownID takes the id of a producer's line apart.
+// ownID parses the message ID of a producer's event and verifies that it belongs to that
+// producer.
 func (c *Checker) ownID(e *history.Event) (*producer, uint64, error) {
 	if p, counter := c.sender(e.ID); p != nil && p.name == e.Src {
 		return p, counter, nil

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// ticks are the harness's watermarks of the clean script, every 200 ms, but for
-// those between from and to.
+// ticks returns edits that add a harness tick every 200 ms, except between from and to,
+// which simulates a machine stall.
 func ticks(from, to int) (edits []string) {
 	for ms := 250; ms < 9000; ms += 200 {
 		if ms <= from || ms >= to {
@@ -17,8 +17,8 @@ func ticks(from, to int) (edits []string) {
 	return edits
 }
 
-// What did not happen while the machine stood still accuses nobody: it proves
-// nothing either.
+// A deadline missed during a machine stall is not a violation, and does not count as
+// coverage either.
 func TestAMachineThatStandsStillAccusesNobody(t *testing.T) {
 	undrained := []string{"- 8501 h drained shared", "- 8500 h drained ordered"}
 	unacked := []string{"- 2610 p2 ack 6"}
@@ -37,7 +37,7 @@ func TestAMachineThatStandsStillAccusesNobody(t *testing.T) {
 		{"no ack, it stood still", unacked, 2500, 5900, ProducerProgress, Inconclusive},
 		{"no ack, it stood still before", unacked, 600, 1990, ProducerProgress, Fail},
 		{"too late", late, 0, 0, ConsumerProgress, Fail},
-		{"too late, it stood still", late, 2500, 5900, ConsumerProgress, Pass}, // others were in time
+		{"too late, it stood still", late, 2500, 5900, ConsumerProgress, Pass}, // Other messages arrived in time and provide the coverage.
 	} {
 		p := judge(t, testConfig(), clean.edit(t, append(ticks(c.from, c.to), c.edits...)...).events(t)).property(t, c.property)
 		if p.Status != c.want {
@@ -52,13 +52,12 @@ func TestAMachineThatStandsStillAccusesNobody(t *testing.T) {
 	}
 }
 
-// A broker may need for its second start twice what it needed for the first, where time
-// is real.
+// In real time, the recovery bound is extended by twice the duration of the first startup.
 func TestAMachineThatIsBusy(t *testing.T) {
 	slow := []string{"- 10 h phase warm-up", "+ 95 h phase warm-up", "+ 6400 h fault kill broker-1 effective 9", "+ 6450 h fault kill broker-1 ended 9"}
 	for _, c := range []struct {
 		exact bool
-		ready int // ms; a second is the recovery bound
+		ready int // time when the broker is ready, in ms; the recovery bound is 1 s
 		want  Status
 	}{{true, 7500, Fail}, {false, 7600, Pass}, {false, 7700, Fail}} {
 		cfg := testConfig()

@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// starvation is when some broker waited for a processor rather than ran. What is late
-// then tells of the machine, not of the target; but neither is it known to be in time.
-type starvation []stretch // in order, apart from each other
+// starvation lists the intervals in which a broker was waiting for CPU. A deadline missed
+// then is the machine's fault, so it is neither a violation nor a pass.
+type starvation []stretch // Sorted and non-overlapping.
 
 type stretch struct{ from, to int64 }
 
-// add notes a stretch that ends no earlier than all before it.
+// add records an interval, merging overlaps. It must not end before any earlier interval.
 func (s *starvation) add(from, to int64) {
 	for n := len(*s); n > 0 && (*s)[n-1].to >= from; n-- {
 		from, *s = min(from, (*s)[n-1].from), (*s)[:n-1]
@@ -19,7 +19,7 @@ func (s *starvation) add(from, to int64) {
 	*s = append(*s, stretch{from, to})
 }
 
-// within returns how much of a stretch it took.
+// within returns the total starvation time between from and to.
 func (s starvation) within(from, to int64) (total int64) {
 	for _, each := range slices.Backward(s) {
 		if each.to <= from {
@@ -30,8 +30,8 @@ func (s starvation) within(from, to int64) (total int64) {
 	return total
 }
 
-// tooLate adds a violation that is nothing but a missed bound. If brokers were starved for
-// half of the recovery bound before it, it is a doubt instead, and the run cannot pass.
+// tooLate adds a violation for a missed deadline. If brokers were starved of CPU for at
+// least half of the preceding recovery bound, it makes the result inconclusive instead.
 func (r *run) tooLate(f *findings, v Violation) {
 	starved := r.starved.within(v.T-r.recovery(), v.T)
 	if starved == 0 || 2*starved < r.recovery() {

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// starvedFor returns the edits by which a broker is starved for so many ms of each 100.
+// starvedFor returns edits that starve a broker of CPU for the given ms out of every 100
+// ms.
 func starvedFor(ms int) (edits []string) {
 	for at := 99; at < 20_000; at += 100 {
 		edits = append(edits, fmt.Sprintf("+ %d h starved broker-1 defer=%d", at, ms))
@@ -15,8 +16,8 @@ func starvedFor(ms int) (edits []string) {
 	return edits
 }
 
-// What is only late while brokers are starved is neither red nor green. All else stays
-// red, and so does what is late while they are mostly served.
+// A deadline missed during CPU starvation is inconclusive. Other violations still fail, and
+// so do missed deadlines under mild starvation.
 func TestStarvationExcusesLatenessAlone(t *testing.T) {
 	doubted := map[string]bool{}
 	for _, row := range violations {
@@ -46,7 +47,7 @@ func TestWhatIsInTimeThoughStarvedPasses(t *testing.T) {
 	}
 }
 
-// Brokers that are starved at the same time count once.
+// Overlapping intervals of CPU starvation are counted once.
 func TestStarvationOverlaps(t *testing.T) {
 	var s starvation
 	for _, each := range []stretch{{0, 10}, {20, 30}, {35, 40}, {25, 45}, {25, 45}} {

@@ -9,33 +9,32 @@ import (
 	"pestle/history"
 )
 
-// vanishings are the topics and channels that the brokers no longer had after the drain. The
-// harness writes such a note only if every broker agrees. Each is a violation of no-data-loss,
-// with two exceptions:
+// vanishings are the topics and channels that were missing after the drain. The harness
+// records one only if every broker agrees. Each violates no-data-loss, with two exceptions:
 //
-//   - It was meant to go: an operator of the plan deleted it, or it is an ephemeral channel.
-//   - A fault destroyed a broker's data, and no message was lost, because the clients created
-//     the topic or channel again.
+//   - The plan deleted it, or it is an ephemeral channel.
+//   - A fault destroyed a broker's data, but no message was lost, because the clients
+//     recreated the topic or channel.
 //
 // As for any other loss, settings that keep nothing on disk are no excuse.
 type vanishings struct {
 	list   []vanishing
-	quoted string // the first log line that may explain them
+	quoted string // First broker log line that may explain the disappearance.
 }
 
 type vanishing struct {
 	Violation
-	streams []*stream // that it affects
+	streams []*stream // Streams of the missing topic or channel.
 }
 
-// logged takes a line of a broker's log.
+// logged keeps the first broker log line, to quote it in violations.
 func (v *vanishings) logged(e *history.Event) {
 	if v.quoted == "" {
 		v.quoted = "; " + e.Target + " logged: " + e.Text
 	}
 }
 
-// vanished takes the note that a topic or a channel no longer exists.
+// vanished handles a note that a topic or channel is missing after the drain.
 func (c *Checker) vanished(e *history.Event) error {
 	code, name := causeTopicVanished, "topic "+e.Topic
 	if e.Channel != "" {
@@ -62,8 +61,8 @@ func (c *Checker) vanished(e *history.Event) error {
 	return nil
 }
 
-// addVanished adds the vanished topics and channels to the lost messages. They come first,
-// because they explain those, and a verdict keeps only the first violations.
+// addVanished adds the violations for missing topics and channels. They go before the lost
+// messages, which they explain, because a verdict keeps only the first violations.
 func (p *noDataLoss) addVanished(found *findings) {
 	harmless := found.total == 0 && p.dataDestroyed()
 	var list []Violation
@@ -77,7 +76,7 @@ func (p *noDataLoss) addVanished(found *findings) {
 	found.list = list[:min(len(list), MaxViolations)]
 }
 
-// dataDestroyed reports whether a fault has removed or damaged what a broker had stored.
+// dataDestroyed reports whether a fault has removed or damaged a broker's stored data.
 func (p *noDataLoss) dataDestroyed() bool {
 	return p.faults.kind(string(faults.Wipe)).effective > 0 || p.faults.kind(string(faults.Replace)).effective > 0 ||
 		p.troubles.since(anyBroker, p.origin, harmed)

@@ -9,8 +9,9 @@ import (
 	"pestle/history"
 )
 
-// withVanished returns the history of a script, with notes in its verify phase that broker-2 has
-// logged a line and that the topic ("") or a channel is gone.
+// withVanished returns the history of a script with two notes added to its verify phase: a
+// log line of broker-2, and the disappearance of the channel (or of the topic if channel is
+// "").
 func withVanished(t *testing.T, s script, channel string) []history.Event {
 	events := s.edit(t, "+ 9001 h tick", "+ 9002 h tick").events(t)
 	quote, note := &events[len(events)-3], &events[len(events)-2]
@@ -62,7 +63,8 @@ func TestVanished(t *testing.T) {
 	}
 }
 
-// The messages that went with a topic do not push its own violation out of the verdict.
+// The verdict keeps the violation for a vanished topic even if its lost messages exceed
+// MaxViolations.
 func TestVanishedTopicAmongManyLostMessages(t *testing.T) {
 	var edits []string
 	for i := range 2 * MaxViolations {

@@ -8,7 +8,7 @@ import (
 	"pestle/history"
 )
 
-// Status is the value of a verdict or of one property.
+// Status is the result of a whole run or of one property.
 type Status string
 
 // Values of a Status. NotApplicable is for properties only: the target does
@@ -20,8 +20,8 @@ const (
 	NotApplicable Status = "not-applicable"
 )
 
-// Class tells safety (nothing bad happens) from liveness (something good
-// happens in bounded time).
+// Class distinguishes safety properties (nothing bad happens) from liveness properties
+// (something good happens in bounded time).
 type Class string
 
 // Values of a Class.
@@ -30,21 +30,20 @@ const (
 	Liveness Class = "liveness"
 )
 
-// MaxViolations is how many violations of one property a verdict keeps; more
-// are only counted. A broken target breaks one promise thousands of times, and
-// nobody reads past the first few.
+// MaxViolations is the number of violations that a verdict keeps per property. Further ones
+// are only counted, because a broken target can produce thousands.
 const MaxViolations = 50
 
-// Violation is one proven breach of a property. Violations beyond
-// MaxViolations per property are counted, not kept.
+// Violation is one proven failure of a property. Violations beyond MaxViolations per
+// property are counted, not kept.
 type Violation struct {
-	ID      string `json:"id,omitempty"`      // the message, where there is one
+	ID      string `json:"id,omitempty"`      // ID of the affected message, if any
 	Channel string `json:"channel,omitempty"` //
 	Pos     string `json:"pos,omitempty"`     //
-	T       int64  `json:"t"`                 // when it was proven, CLOCK_MONOTONIC ns
-	Cause   string `json:"cause"`             // the cause in a few words for people, without ids or numbers; it may be reworded
+	T       int64  `json:"t"`                 // time when the violation was proven, in CLOCK_MONOTONIC ns
+	Cause   string `json:"cause"`             // short description without IDs or numbers; the wording may change between releases
 	Code    string `json:"code,omitempty"`    // the cause's stable code; older files lack it, see IdentifyCause
-	Detail  string `json:"detail"`            // one sentence for people, with ids and times since the first event
+	Detail  string `json:"detail"`            // human-readable sentence with IDs and times since the first event
 }
 
 // breach returns a violation that the event e proves. The code names its cause,
@@ -53,37 +52,37 @@ func breach(e *history.Event, code, text string, args ...any) Violation {
 	return Violation{ID: e.ID, Channel: e.Channel, Pos: e.Pos, T: e.T, Code: code, Detail: fmt.Sprintf(text, args...)}
 }
 
-// Exposure is how much was really tested, by the legacy keys of the counters,
-// such as "messages consumed". The keys are frozen; new code reads
-// Property.Counts. Counters that are zero are listed too.
+// Exposure holds a property's coverage counters under their legacy keys, such as "messages
+// consumed". It includes counters that are zero. The keys are frozen; new code should use
+// Property.Counts.
 type Exposure map[string]int64
 
-// Property is the judgement of one property.
+// Property is the result of checking one property.
 type Property struct {
 	Slug       string           `json:"slug"`
 	Class      Class            `json:"class"`
-	Required   bool             `json:"required"` // counts for the run's status
+	Required   bool             `json:"required"` // whether the property affects the run's status
 	Status     Status           `json:"status"`
-	Reason     string           `json:"reason,omitempty"` // why inconclusive or not applicable
+	Reason     string           `json:"reason,omitempty"` // why the status is inconclusive or not applicable
 	Exposure   Exposure         `json:"exposure"`
-	Counters   map[string]int64 `json:"counters,omitempty"` // the exposure by code; older files lack it, see Counts
+	Counters   map[string]int64 `json:"counters,omitempty"` // coverage counters by code; older files lack them, see Counts
 	Total      int64            `json:"violations_total"`
 	Violations []Violation      `json:"violations"`
 }
 
-// Claim is a reachability claim: something the run must have met at least
-// once for its pass to mean anything.
+// Claim is the result of a reachability claim: a situation that must occur at least once
+// for a pass to be meaningful.
 type Claim struct {
 	Name     string `json:"name"`
-	Required bool   `json:"required"` // counts for the run's status
+	Required bool   `json:"required"` // whether the claim affects the run's status
 	Count    int64  `json:"count"`
 	Reached  bool   `json:"reached"`
 }
 
-// Verdict is the judgement of one history.
+// Verdict is the result of checking one history.
 type Verdict struct {
-	Status     Status     `json:"status"`           // fail over inconclusive over pass, over the required properties and claims
-	Reason     string     `json:"reason,omitempty"` // what is missing: all of it for an inconclusive verdict; beside a fail only lost history lines
+	Status     Status     `json:"status"`           // worst status of the required properties and claims: fail, then inconclusive, then pass
+	Reason     string     `json:"reason,omitempty"` // why the run is inconclusive; for a failed run, only run-wide problems such as lost lines
 	Properties []Property `json:"properties"`       // in catalog order
 	Claims     []Claim    `json:"claims"`
 }
@@ -92,7 +91,7 @@ type Verdict struct {
 type findings struct {
 	list  []Violation
 	total int64
-	doubt string // the first that may be the machine's fault, as a clause
+	doubt string // First missed deadline that CPU starvation may explain, as text.
 }
 
 func (f *findings) add(v Violation) {
@@ -102,22 +101,22 @@ func (f *findings) add(v Violation) {
 	}
 }
 
-// clone returns a copy to which a verdict may add.
+// clone returns a copy that a verdict can extend without changing f.
 func (f *findings) clone() findings {
 	return findings{list: slices.Clone(f.list), total: f.total, doubt: f.doubt}
 }
 
-// judgement is what one property concludes, before it is known whether it
-// counts.
+// judgement is the raw result of one property, before the configuration decides whether it
+// is required.
 type judgement struct {
 	findings findings
 	exposure counts
-	missing  []string // each a clause: what was not seen; empty: the exposure is met
-	blind    string   // why this run could not see it at all; empty: it could
+	missing  []string // Descriptions of the missing coverage; empty if coverage is sufficient.
+	blind    string   // Why this run cannot check the property at all; empty if it can.
 }
 
-// settle turns a judgement into a Property: a property that is not promised
-// is not applicable, a violation fails, missing exposure is inconclusive.
+// settle converts a raw result into a Property. An unpromised property is not applicable, a
+// violation means fail, and missing coverage means inconclusive.
 func settle(entry Entry, cfg *Config, j judgement) Property {
 	p := Property{
 		Slug:       entry.Slug,
@@ -132,7 +131,7 @@ func settle(entry Entry, cfg *Config, j judgement) Property {
 	if len(cfg.Required) == 0 {
 		p.Required = slices.Contains(Core(), entry.Slug)
 	}
-	p.Required = p.Required || p.Total > 0 // a violation counts, whoever asked for the property
+	p.Required = p.Required || p.Total > 0 // A violation counts even if the property was not required.
 	if j.findings.doubt != "" {
 		p.Required, j.missing = true, append([]string{j.findings.doubt}, j.missing...)
 	}
@@ -159,13 +158,13 @@ func settle(entry Entry, cfg *Config, j judgement) Property {
 		p.Violations[i].Cause = IdentifyCause(p.Slug, p.Violations[i].Code, "").Text
 	}
 	if p.Violations == nil {
-		p.Violations = []Violation{} // verdict.json has a list either way
+		p.Violations = []Violation{} // verdict.json must contain an empty list, not null.
 	}
 	return p
 }
 
-// overall combines a run's judgements. broken says what makes the history
-// itself too weak for a pass.
+// overall combines the results of properties and claims into the run's status and reason.
+// broken lists the run-wide problems that rule out a pass.
 func overall(cfg *Config, properties []Property, claims []Claim, broken []string) (Status, string) {
 	missing := slices.Clone(broken)
 	for _, slug := range cfg.Required {
@@ -196,10 +195,9 @@ func (p Property) missingClause() string { return p.Slug + ": " + p.Reason }
 
 func unreachedClause(claim string) string { return "claim " + claim + " was not reached" }
 
-// Missing splits the reason of an inconclusive verdict into clauses: first what
-// concerns the run as a whole, then one for each required property that is
-// inconclusive, beginning with its slug and a colon, and one for each required claim
-// that was not reached.
+// Missing splits the reason of an inconclusive verdict into clauses. Run-wide problems come
+// first, then one "slug: reason" clause per required inconclusive property, then one clause
+// per required claim that was not reached.
 func (v Verdict) Missing() []string {
 	var list []string
 	for _, p := range v.Properties {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestRunStatus: over required properties, fail outranks inconclusive outranks
-// pass; what is not required or not applicable does not count.
+// The run's status is the worst status of the required properties: fail, then inconclusive,
+// then pass. Optional and inapplicable properties do not count.
 func TestRunStatus(t *testing.T) {
 	const (
 		lossy  = "- 1005 o1 consume p1-4 @6" // no-data-loss fails
@@ -54,8 +54,8 @@ func TestUnpromisedIsNotApplicable(t *testing.T) {
 	}
 }
 
-// TestLostLinesForbidAPass: a gap in a source's count can hide anything, but
-// what is there is still judged.
+// Missing lines could hide a violation, so the run cannot pass. The remaining lines are
+// still checked.
 func TestLostLinesForbidAPass(t *testing.T) {
 	drop := func(s script, at int64) Verdict {
 		var kept = s.events(t)
@@ -67,11 +67,11 @@ func TestLostLinesForbidAPass(t *testing.T) {
 		}
 		return judge(t, testConfig(), kept)
 	}
-	v := drop(clean, 115) // a finish: whoever consumed the message may have confirmed it
+	v := drop(clean, 115) // Drop a finish event; the message must not count as lost.
 	if want := "the history lost 1 line: consumer-shared-2 lacks 1 line before line 4"; v.Status != Inconclusive || v.Reason != want {
 		t.Errorf("without a finish: %s (%s), want inconclusive (%s)", v.Status, v.Reason, want)
 	}
-	v = drop(clean.edit(t, "- 1006 s1 consume p1-4 @6"), 1008) // a consume
+	v = drop(clean.edit(t, "- 1006 s1 consume p1-4 @6"), 1008) // Drop a consume event.
 	if p := v.property(t, NoDataLoss); v.Status != Fail || p.Total != 1 || v.Reason == "" {
 		t.Errorf("without a consume: want fail of no-data-loss and the lost line named, got %s", explain(v))
 	}
@@ -96,8 +96,7 @@ func TestOnlyTheFirstViolationsAreKept(t *testing.T) {
 	}
 }
 
-// TestManyCopiesStayCheap: a target that copies one message without end costs
-// no more than the violations.
+// The checker's cost stays bounded when a target duplicates one message endlessly.
 func TestManyCopiesStayCheap(t *testing.T) {
 	s := clean
 	for i := range 3 * maxPositions {

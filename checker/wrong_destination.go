@@ -2,19 +2,19 @@ package checker
 
 import "pestle/history"
 
-// wrongDestination: a message is only seen in the partition that it was sent to.
+// wrongDestination checks that a message is consumed only from the partition named in its
+// ack.
 //
-// That is the one which the acks of its tries name. A message of several tries may
-// have copies in several partitions, if its client chose another one: it is judged
-// only when all its tries were answered, and named one partition. Messages that
-// turn up in another topic are phantoms there.
+// A client may choose another partition for a retry, so a message is checked only if all
+// its tries got a definite response and all acks name one partition. A message that appears
+// in another topic is reported as a phantom instead.
 type wrongDestination struct {
 	*run
 	findings
 	judged int64
 }
 
-// acked notes where an ack says that m is.
+// acked records the partition named in an ack of m.
 func (p *wrongDestination) acked(m *message, place place, e *history.Event) {
 	if m.sentTo != nil && m.sentTo != place.log {
 		m.scattered = true
@@ -23,7 +23,7 @@ func (p *wrongDestination) acked(m *message, place place, e *history.Event) {
 	p.judgeMessage(m, e)
 }
 
-// consumed notes where m was consumed.
+// consumed records the partition from which m was consumed.
 func (p *wrongDestination) consumed(m *message, place place, e *history.Event) {
 	if m.seenIn == nil || m.seenIn == m.sentTo {
 		m.seenIn = place.log
@@ -37,7 +37,7 @@ func (p *wrongDestination) judgeMessage(m *message, e *history.Event) {
 	}
 	p.judged++
 	if m.seenIn != m.sentTo {
-		m.scattered = true // once is enough
+		m.scattered = true // Report each message only once.
 		p.add(breach(e, causeWrongPartition,
 			"%s was consumed from partition %s of %s, but was acked in partition %s, as was known at %s", e.ID, m.seenIn.name, m.topic.name, m.sentTo.name, p.at(e.T)))
 	}
