@@ -9,18 +9,17 @@ import (
 	"unicode/utf8"
 )
 
-// MaxLine is the longest line in bytes, its newline included. Readers refuse a
-// longer one before they hold it in memory.
+// MaxLine is the maximum length of a line in bytes, including its newline. Readers reject a
+// longer line without buffering all of it.
 const MaxLine = 16 << 10
 
-// maxText is how much of Event.Text a line keeps: it is for people, and the
-// only field whose length other programs decide.
+// maxText is the maximum number of bytes of Event.Text that a line keeps. Text is only
+// informational, and it is the only field whose length other programs control.
 const maxText = 1 << 10
 
-// AppendLine appends e's line, with its newline, to dst. The keys stand in the
-// order of Event's fields and those with a zero value are left out, except
-// seq, t, src and ev, which are always there. Bytes that are not UTF-8 become
-// U+FFFD, and Text is cut after 1 KiB.
+// AppendLine appends the JSON line for e, including its newline, to dst. Keys follow the
+// order of Event's fields. Zero values are omitted, except for seq, t, src and ev. Invalid
+// UTF-8 becomes U+FFFD, and Text is truncated to 1 KiB.
 func AppendLine(dst []byte, e Event) []byte {
 	dst = strconv.AppendUint(append(dst, `{"seq":`...), e.Seq, 10)
 	dst = strconv.AppendInt(append(dst, `,"t":`...), e.T, 10)
@@ -98,20 +97,21 @@ func ParseLine(line []byte) (Event, error) {
 	return o.event, err
 }
 
-// object is a line of any shape: a flat object of strings and integers. encoding/json
-// would take keys in any case and twice, and costs more than the judgement itself.
+// object is the general parser for one line: a flat JSON object of strings and integers.
+// encoding/json is not used because it accepts duplicate keys, ignores their case, and
+// takes more time than the checker itself.
 type object struct {
 	line   []byte
-	rest   []byte // what of it was not read yet
+	rest   []byte // Unread remainder of the line.
 	event  Event
-	seen   uint32 // bits of the keys that had a value
-	null   uint32 // bits of the keys that were null
-	values []span // those that differ from line to line, in order
+	seen   uint32 // Bit set of the keys that had a value.
+	null   uint32 // Bit set of the keys that were null.
+	values []span // Locations of the values that vary between lines, in order.
 }
 
-// span is where a value stands in the line, without quotes.
+// span is the byte range of a value in the line, excluding quotes.
 type span struct {
-	key      uint32 // its bit
+	key      uint32 // Bit of the value's key.
 	from, to int
 }
 
@@ -132,7 +132,8 @@ const keys = "seq t src ev id try topic channel consumer pos attempts size sum d
 // kinds lists the values of "ev" for error messages.
 const kinds = "attempt, ack, fail, unknown, consume, finish, requeue, touch, phase, fault, note"
 
-// Bits of the keys: numbers and then texts that differ from line to line, and the others.
+// One bit per key. The order matters: first the numbers that vary between lines, then the
+// strings that vary, then all other keys.
 const (
 	bitSeq = 1 << iota
 	bitT
@@ -248,8 +249,8 @@ func (o *object) value(key []byte) (err error) {
 	return err
 }
 
-// field returns the key's bit and where its value goes, if that is a string
-// or a count. Bit 0 means that there is no such key.
+// field returns the key's bit and, for a string or int field, a pointer to that field of
+// the event. The bit is 0 for an unknown key.
 func (o *object) field(key []byte) (bit uint32, text *string, count *int) {
 	e := &o.event
 	switch string(key) {
@@ -301,7 +302,7 @@ func (o *object) field(key []byte) (bit uint32, text *string, count *int) {
 	return 0, nil, nil
 }
 
-// token reads a string. It is valid until the line is overwritten.
+// token reads a JSON string. The result may alias the line's memory.
 func (o *object) token() ([]byte, error) {
 	o.space()
 	if len(o.rest) == 0 || o.rest[0] != '"' {
@@ -329,7 +330,7 @@ func (o *object) token() ([]byte, error) {
 			return []byte(s), nil
 		case c == '\\':
 			plain = false
-			i++ // the escaped character is no end of the string
+			i++ // Skip the escaped character, which may be a quote.
 		case c < 0x20 || c >= utf8.RuneSelf:
 			plain = false
 		}
@@ -352,7 +353,7 @@ func (o *object) space() {
 	}
 }
 
-// excerpt shows where a line went wrong without repeating all of it.
+// excerpt quotes the first 24 bytes of b for an error message.
 func excerpt(b []byte) string {
 	if len(b) == 0 {
 		return "the end of the line"

@@ -141,8 +141,8 @@ func TestLineRoundTrip(t *testing.T) {
 	})
 }
 
-// TestParserReadsWhatParseLineReads: whatever lines it has seen, and wherever the next
-// one is damaged.
+// Parser gives the same result as ParseLine, whichever lines it has cached and wherever the
+// next line is damaged.
 func TestParserReadsWhatParseLineReads(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var p Parser
@@ -168,8 +168,8 @@ func TestParserReadsWhatParseLineReads(t *testing.T) {
 	})
 }
 
-// FuzzParseLine: no input makes the parser panic, and what it accepts it
-// writes and reads back unchanged.
+// FuzzParseLine checks that the parser never panics and that accepted events survive a
+// write and read unchanged.
 func FuzzParseLine(f *testing.F) {
 	f.Add([]byte(`{"seq":7,"t":123456789,"src":"producer-1","ev":"attempt","id":"producer-1-42","try":1,"topic":"orders","size":512,"sum":"9f86"}`))
 	f.Add([]byte(`{"seq":1,"t":0,"src":"a\u00e9\ud83d\ude00","ev":"note","text":"\"\\\n"}`))

@@ -6,24 +6,24 @@ import (
 	"strings"
 )
 
-// Sequence checks that the lines of one stream come in order: time never goes
-// back and each source counts upwards. A gap in a count is allowed, so that a
-// history with lines taken out can still be judged. The zero value expects a
-// first line.
+// Sequence checks that the events of one stream are in order: time never decreases and each
+// source's line numbers increase. Gaps are allowed, so that a history with missing lines
+// can still be checked. The zero value is ready to use.
 type Sequence struct {
-	last Event // its T, Src and Seq
+	last Event // Previous event; only T, Src and Seq are set.
 	any  bool
 	seqs map[string]uint64 // last Seq of the other sources
 }
 
-// Check accepts e as the next line of the stream, or says why it cannot be.
+// Check accepts e as the next event of the stream, or returns an error if it is out of
+// order.
 func (s *Sequence) Check(e *Event) error {
 	if s.any && !s.last.Before(e) {
 		return fmt.Errorf("seq %d of %.80q (t %d) does not come after seq %d of %.80q (t %d): sort the lines by t, then src, then seq, and remove repeated lines",
 			e.Seq, e.Src, e.T, s.last.Seq, s.last.Src, s.last.T)
 	}
 	had := s.last.Seq
-	if e.Src != s.last.Src { // in a file of one process that is only the first
+	if e.Src != s.last.Src { // In a single process's file, this happens only on the first line.
 		if s.seqs == nil {
 			s.seqs = make(map[string]uint64)
 		}
@@ -37,12 +37,12 @@ func (s *Sequence) Check(e *Event) error {
 	return nil
 }
 
-// Merger brings several streams into the one order of Event.Before while they
-// are still growing. It holds an event back until no open stream can bring an
-// earlier one, so the order never depends on how fast each stream was read. A
-// process that is idle writes NoteTick lines to keep the others moving.
+// Merger merges several growing streams into the order of Event.Before. It buffers an event
+// until no open stream can produce an earlier one, so the order does not depend on how fast
+// each stream is read. An idle process writes NoteTick events so that it does not block the
+// others.
 type Merger struct {
-	streams  []*mergeStream // by name
+	streams  []*mergeStream // Sorted by name.
 	released Event
 	any      bool
 }
@@ -51,7 +51,7 @@ type mergeStream struct {
 	name  string
 	open  bool
 	order Sequence
-	queue []Event // from head on
+	queue []Event // Buffered events; those before head were already returned.
 	head  int
 }
 
@@ -78,10 +78,9 @@ func NewMerger(names ...string) *Merger {
 	return m
 }
 
-// Push adds the next event of a stream. It is an error when the stream is
-// unknown or closed, when the event is out of its order, and when a later
-// event was already released, which a stream that was reopened too late can
-// cause.
+// Push adds the next event of a stream. It returns an error if the stream is unknown or
+// closed, if the event is out of order, or if Pop has already returned a later event. The
+// last case can occur when a stream is reopened too late.
 func (m *Merger) Push(name string, e Event) error {
 	s := m.stream(name)
 	switch {
@@ -103,13 +102,12 @@ func (m *Merger) Push(name string, e Event) error {
 	return nil
 }
 
-// Close says that nothing more comes from the stream for now: it holds no
-// other stream's events back any longer. Call it when the process is gone and
-// its last line was pushed.
+// Close marks a stream as inactive, so that Pop does not wait for it. Call it after the
+// process has exited and its last event was pushed.
 func (m *Merger) Close(name string) { m.setOpen(name, false) }
 
-// Reopen says that the stream will go on; call it before its process is
-// started again. From here on it holds back events later than its last one.
+// Reopen marks a closed stream as active again, so that Pop waits for it. Call it before
+// restarting the stream's process.
 func (m *Merger) Reopen(name string) { m.setOpen(name, true) }
 
 func (m *Merger) setOpen(name string, open bool) {
@@ -128,8 +126,8 @@ func (m *Merger) stream(name string) *mergeStream {
 	return m.streams[i]
 }
 
-// Pop returns the next event of the merged order, or false while an open
-// stream could still bring an earlier one or nothing is left.
+// Pop returns the next event in merged order. It returns false if no event is buffered or
+// an open stream could still produce an earlier one.
 func (m *Merger) Pop() (Event, bool) {
 	var first *mergeStream
 	for _, s := range m.streams {

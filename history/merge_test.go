@@ -115,8 +115,8 @@ func TestMergerRefuses(t *testing.T) {
 	}
 }
 
-// However the streams' reading is interleaved, the merged order is that of
-// Event.Before over everything.
+// The merged order follows Event.Before regardless of how reads from the streams are
+// interleaved.
 func TestMergerOrderIsIndependentOfReading(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		names := []string{"a", "b", "c"}

@@ -3,7 +3,8 @@ package history
 // MomentCode is the stable code of a kind of event in a simulated run (sim.Moment).
 type MomentCode string
 
-// The kinds of moments. Where a field of sim.Moment is named, that kind sets it.
+// The kinds of moments. A trailing comment lists the fields of sim.Moment that the kind
+// sets.
 const (
 	MomentProcessStarted  MomentCode = "process-started"
 	MomentProcessEnded    MomentCode = "process-ended"
@@ -13,22 +14,22 @@ const (
 	MomentPhase           MomentCode = "phase"
 	MomentInvariantBroken MomentCode = "invariant-broken"
 	MomentLogLine         MomentCode = "log-line"
-	MomentLeaderElected   MomentCode = "leader-elected" // Group
+	MomentLeaderElected   MomentCode = "leader-elected" // sets Moment.Group
 
 	MomentPublishSent  MomentCode = "publish-sent"
-	MomentDataSent     MomentCode = "data-sent"     // Conn
-	MomentDataReceived MomentCode = "data-received" // Conn
-	MomentPeerSent     MomentCode = "peer-sent"     // Peer, Size
-	MomentPeerReceived MomentCode = "peer-received" // Size
-	MomentDelivered    MomentCode = "delivered"     // Position
-	MomentHistoryLine  MomentCode = "history-line"  // Position, if the line has one
+	MomentDataSent     MomentCode = "data-sent"     // sets Moment.Conn
+	MomentDataReceived MomentCode = "data-received" // sets Moment.Conn
+	MomentPeerSent     MomentCode = "peer-sent"     // sets Moment.Peer and Moment.Size
+	MomentPeerReceived MomentCode = "peer-received" // sets Moment.Size
+	MomentDelivered    MomentCode = "delivered"     // sets Moment.Position
+	MomentHistoryLine  MomentCode = "history-line"  // sets Moment.Position if the line has one
 
-	MomentWriteRequested MomentCode = "write-requested" // File, Offset
-	MomentSyncRequested  MomentCode = "sync-requested"  // Token
+	MomentWriteRequested MomentCode = "write-requested" // sets Moment.File and Moment.Offset
+	MomentSyncRequested  MomentCode = "sync-requested"  // sets Moment.Token
 	MomentDiskSynced     MomentCode = "disk-synced"
-	MomentSyncFinished   MomentCode = "sync-finished" // Token, Failed
+	MomentSyncFinished   MomentCode = "sync-finished" // sets Moment.Token and Moment.Failed
 
-	// Everything that has no more specific code.
+	// Fallback codes for moments that have no more specific code.
 	MomentBrokerEvent  MomentCode = "broker-event"
 	MomentBrokerEffect MomentCode = "broker-effect"
 	MomentClientEvent  MomentCode = "client-event"

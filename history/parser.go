@@ -8,42 +8,45 @@ import (
 	"unicode/utf8"
 )
 
-// Parser reads the lines of one stream. Nearly all have the shape of one before, and
-// differ from it in a few values: it reads only those. The zero value is ready.
+// Parser is a fast parser for the lines of one stream. Most lines differ from an earlier
+// line in only a few values, so it caches line templates (shapes) and parses only those
+// values. The zero value is ready to use.
 type Parser struct {
-	shapes []shape // the newest
-	known  int     // how many there were
-	fitted int     // place of that of the line before
+	shapes []shape // Ring buffer of the most recent templates.
+	known  int     // Number of templates ever added.
+	fitted int     // Index of the template that matched last.
 
-	id, pos string          // of the line before: a finish has those of its consume
-	block   strings.Builder // the memory of the last texts
+	id, pos string          // Last parsed ID and position, reused because a finish repeats those of its consume.
+	block   strings.Builder // Shared backing memory of recently parsed strings.
 }
 
 const (
 	maxShapes = 32
-	// blockSize is how many bytes of texts are allocated at once. Who keeps one of them
-	// keeps all.
+	// blockSize is the number of bytes allocated at once for parsed strings. Retaining one
+	// string keeps its whole block alive.
 	blockSize = 1 << 10
 )
 
-// shape is what lines have in common, behind the seq and t that they begin with.
+// shape is a line template: the fixed text and the variable values that follow the leading
+// seq and t.
 type shape struct {
-	start  string // until the first value that differs
+	start  string // Fixed text before the first variable value.
 	values []value
-	event  Event // with the other values
-	next   int   // place of the shape that came after it last
+	event  Event // Event with the fixed fields filled in.
+	next   int   // Index of the template that last followed this one; it is tried first.
 }
 
-// value is one that differs from line to line.
+// value is a variable value in a line template.
 type value struct {
-	key   uint32 // its bit
-	after string // what stands between it and the next one, or the end
+	key   uint32 // Bit of the value's key.
+	after string // Fixed text up to the next variable value or the end of the line.
 }
 
-// What stands before seq and t.
+// The fixed text before the values of seq and t.
 const startSeq, startT = `{"seq":`, `,"t":`
 
-// Parse is ParseLine. What it leaves in e beside an error means nothing.
+// Parse is like ParseLine but stores the event in e. After an error, the contents of e are
+// unspecified.
 func (p *Parser) Parse(line []byte, e *Event) error {
 	if p.known > 0 && len(line) <= MaxLine && p.parse(line, e) {
 		return nil
@@ -64,7 +67,8 @@ func (p *Parser) Parse(line []byte, e *Event) error {
 	return nil
 }
 
-// shape returns that of a line that was read, if it begins as others do.
+// shape returns the template of a parsed line. ok is false unless the line starts with seq
+// and t in the standard form.
 func (o *object) shape() (s shape, ok bool) {
 	if v := o.values; v[0].key != bitSeq || v[0].from != len(startSeq) || v[1].key != bitT || v[1].from-v[0].to != len(startT) {
 		return shape{}, false
@@ -81,8 +85,8 @@ func (o *object) shape() (s shape, ok bool) {
 	return s, true
 }
 
-// parse reads a line of a known shape. It reports false for any other, and for one that
-// needs a closer look.
+// parse is the fast path for a line that matches a cached template. It returns false if the
+// line needs the general parser.
 func (p *Parser) parse(line []byte, e *Event) bool {
 	line, begins := pass(line, startSeq)
 	seq, n := digits(line)
@@ -152,7 +156,7 @@ func (p *Parser) fits(s *shape, line []byte, e *Event) bool {
 	return len(line) == 0
 }
 
-// pass takes a text off the beginning of b.
+// pass returns b without the prefix text, and reports whether b had that prefix.
 func pass(b []byte, text string) (rest []byte, ok bool) {
 	if len(b) < len(text) || string(b[:len(text)]) != text {
 		return b, false
@@ -160,8 +164,9 @@ func pass(b []byte, text string) (rest []byte, ok bool) {
 	return b[len(text):], true
 }
 
-// digits reads a number, and how many digits it has: none when it is 0 or long, which
-// needs a closer look.
+// digits parses the leading decimal number of b and returns it with its digit count. The
+// count is 0 if the number starts with 0 or has over 18 digits; those need the general
+// parser.
 func digits(b []byte) (number uint64, count int) {
 	for count < len(b) && b[count]-'0' <= 9 {
 		number = 10*number + uint64(b[count]-'0')
@@ -173,7 +178,8 @@ func digits(b []byte) (number uint64, count int) {
 	return number, count
 }
 
-// again is keep for a text that may be the last one.
+// again returns text as a string, reusing *last if it is equal and updating *last
+// otherwise.
 func (p *Parser) again(text []byte, last *string) string {
 	if string(text) != *last {
 		*last = p.keep(text)
@@ -181,7 +187,7 @@ func (p *Parser) again(text []byte, last *string) string {
 	return *last
 }
 
-// keep makes a string of a text.
+// keep copies text into the shared block and returns it as a string.
 func (p *Parser) keep(text []byte) string {
 	if p.block.Cap()-p.block.Len() < len(text) {
 		p.block.Reset()
@@ -192,9 +198,9 @@ func (p *Parser) keep(text []byte) string {
 	return p.block.String()[from:]
 }
 
-// plain counts the bytes before the first one that ends a string, or does not stand for
-// itself in it: a quote, a backslash, a control character, or none of ASCII. It looks at
-// eight at a time, of which the highest bits tell.
+// plain returns the number of bytes in b before the first quote, backslash, control
+// character or non-ASCII byte. It tests eight bytes at a time, using the high bit of each
+// byte as the match flag.
 func plain(b []byte) int {
 	const ones, highest = 0x0101010101010101, 0x8080808080808080
 	n := 0

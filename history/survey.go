@@ -1,10 +1,11 @@
 package history
 
-// Survey is what the target says of itself, as far as those know who answered.
+// Survey is the result of a status poll of the target, combined from the brokers that
+// responded.
 type Survey struct {
-	Leader   string            // broker that leads the partition of the workload's topic; "": nobody is known to
-	Metadata string            // broker that leads the metadata; likewise
-	Left     map[string]int64  // by channel or consumer group: messages that are not finished; nil: nobody who knows has answered
-	Apart    map[string]string // brokers that answer and take part in nothing, with the reason
-	Behind   []string          // brokers that lack something that another one has applied, or do not answer; of a system that tells it
+	Leader   string            // leader of the workload topic's partition; empty if unknown
+	Metadata string            // leader of the cluster metadata; empty if unknown
+	Left     map[string]int64  // unfinished messages by channel or consumer group; nil if no broker reported them
+	Apart    map[string]string // brokers that respond but do not participate in the cluster, each with the reason
+	Behind   []string          // brokers that lag in replication or do not respond, if the target reports lag
 }

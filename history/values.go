@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// number reads a whole number from 0 to most.
+// number reads an integer in the range [0, most].
 func (o *object) number(most uint64) (uint64, error) {
 	start := o.rest
 	token := o.numberToken()

@@ -1,6 +1,6 @@
-// Package random is the one source of chance in Pestle's pure code: streams of
-// 64-bit numbers, keyed by a seed and what they are for. Equal keys give equal
-// streams on every machine and Go version; it uses integers only.
+// Package random is the only source of randomness in Pestle's deterministic code. It
+// provides streams of 64-bit numbers, keyed by a seed and a purpose. It uses only integer
+// arithmetic, so equal keys give equal streams on every machine and Go version.
 //
 //	s := random.New(seed, "payload", "producer-1", "42")
 //	size := 100 + s.Below(1000)
@@ -11,8 +11,8 @@ import "math/bits"
 // Stream is a splitmix64 generator. The zero value is a valid stream.
 type Stream struct{ state uint64 }
 
-// New returns the stream of seed for the purpose that the words name. The
-// same words in another order, or split otherwise, are another purpose.
+// New returns the stream keyed by seed and the purpose strings. Reordering the strings or
+// splitting them differently gives a different stream.
 func New(seed uint64, purpose ...string) *Stream {
 	h := seed
 	for _, word := range purpose {
@@ -39,8 +39,8 @@ func (s *Stream) Uint64() uint64 {
 	return out
 }
 
-// Below returns a number in [0, n), without bias to speak of (less than n in
-// 2^64). It panics for n ≤ 0.
+// Below returns a number in [0, n), with a negligible bias of less than n in 2^64. It
+// panics if n ≤ 0.
 func (s *Stream) Below(n int64) int64 {
 	if n <= 0 {
 		panic("random: Below needs n > 0")
@@ -52,5 +52,5 @@ func (s *Stream) Below(n int64) int64 {
 // Between returns a number in [lo, hi], both included. It panics for hi < lo.
 func (s *Stream) Between(lo, hi int64) int64 { return lo + s.Below(hi-lo+1) }
 
-// Permille is true in n of 1000 draws on average.
+// Permille returns true with probability n/1000.
 func (s *Stream) Permille(n int64) bool { return s.Below(1000) < n }

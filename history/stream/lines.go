@@ -13,10 +13,10 @@ import (
 	"pestle/internal/textfile"
 )
 
-// batchSize is how many events are handed from one goroutine to the other at once.
+// batchSize is the number of events that the parsing goroutine sends at once.
 const batchSize = 256
 
-// batch is a stretch of a saved file.
+// batch holds consecutive events parsed from a saved file.
 type batch struct {
 	events []history.Event
 	lines  []int // the line number of each event
@@ -24,9 +24,9 @@ type batch struct {
 	err    error
 }
 
-// readAhead parses a file one batch ahead of the receiver, because parsing is half of
-// the work of judging. A batch is valid until the next one is received. The channel is
-// closed at the end of the file.
+// readAhead parses a file in a goroutine, one batch ahead of the receiver, because parsing
+// is half the cost of checking a history. A batch is valid until the next one is received.
+// The channel is closed at the end of the file.
 func readAhead(path string, ofRun bool, stop <-chan struct{}) <-chan batch {
 	batches := make(chan batch)
 	go func() {
@@ -58,7 +58,7 @@ func readAhead(path string, ofRun bool, stop <-chan struct{}) <-chan batch {
 // lineReader parses the lines of a saved file.
 type lineReader struct {
 	path   string
-	ofRun  bool // a process that may have been killed wrote the file
+	ofRun  bool // The file belongs to a run, so its writer may have been killed mid-line.
 	in     *bufio.Reader
 	line   int
 	ended  bool
@@ -66,7 +66,7 @@ type lineReader struct {
 	parser history.Parser
 }
 
-// read returns the next batch, in the memory of an old one.
+// read returns the next batch, reusing the memory of old.
 func (r *lineReader) read(old batch) batch {
 	b := batch{events: old.events[:0], lines: old.lines[:0]}
 	for !r.ended && len(b.events) < batchSize {
@@ -82,7 +82,7 @@ func (r *lineReader) readLine(b *batch) error {
 	line, err := r.in.ReadSlice('\n')
 	r.line++
 	r.ended = errors.Is(err, io.EOF)
-	line = bytes.TrimPrefix(line, []byte(textfile.BOM)) // concatenated files have several
+	line = bytes.TrimPrefix(line, []byte(textfile.BOM)) // Concatenated files can have a byte order mark on any line.
 	if errors.Is(err, bufio.ErrBufferFull) || len(bytes.TrimSuffix(line, []byte("\n"))) >= history.MaxLine {
 		return fmt.Errorf("the line is longer than %d bytes; write one JSON object per line", history.MaxLine)
 	}
@@ -109,7 +109,7 @@ func (r *lineReader) readLine(b *batch) error {
 	}
 }
 
-// cutOff reports whether line is the beginning of a JSON object.
+// cutOff reports whether line is a truncated JSON object.
 func cutOff(line []byte) bool {
 	line = bytes.TrimSpace(line)
 	err := json.NewDecoder(bytes.NewReader(line)).Decode(new(json.RawMessage))

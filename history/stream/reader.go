@@ -11,31 +11,31 @@ import (
 	"pestle/history"
 )
 
-// chunk is how much of a file is read at once. It holds many whole lines.
+// chunk is the number of bytes read from a file at once. It is large enough for several
+// maximum-length lines.
 const chunk = 4 * history.MaxLine
 
-// Tail reads a file that is still being written, whole line by whole line. It
-// remembers where the last whole line ended and reads again from there, so a
-// torn line that its writer later cuts off leaves no trace.
+// Tail reads complete lines from a file that is still being written. Each read starts after
+// the last complete line, so a torn line that the writer later truncates has no effect.
 type Tail struct {
 	path   string
 	file   *os.File // nil until the file exists
 	offset int64    // end of the last whole line
-	line   int      // its number
+	line   int      // Number of the last complete line.
 	order  history.Sequence
 	parser history.Parser
 	buf    []byte
-	events []history.Event // of the last Read
-	spare  []history.Event // of the one before
+	events []history.Event // Events returned by the latest Read.
+	spare  []history.Event // Events returned by the Read before that; the next Read reuses their memory.
 }
 
 // NewTail returns a Tail of the file at path, which need not exist yet.
 func NewTail(path string) *Tail { return &Tail{path: path} }
 
-// Read returns the events of whole lines that were added since the last Read:
-// none when there are none, and not all when there are many, so call it until
-// it returns none. They are valid until the Read after the next one. A line that is damaged or out of order is an error that
-// names file and line, and so is every Read after it.
+// Read returns the events of complete lines added since the last call. It may return only
+// some of them, so call it until it returns none. The events stay valid until the second
+// following call. A damaged or out-of-order line causes an error with the file and line
+// number, in this and every later call.
 func (t *Tail) Read() ([]history.Event, error) {
 	if t.file == nil {
 		file, err := os.Open(t.path)
@@ -93,7 +93,7 @@ func ReadFile(path string) (events []history.Event, err error) {
 		return nil, fmt.Errorf("read history: %w", err)
 	}
 	t := NewTail(path)
-	defer func() { _ = t.Close() }() // only read: nothing can be lost
+	defer func() { _ = t.Close() }() // The file was only read, so a close error loses no data.
 	for {
 		more, err := t.Read()
 		if err != nil {

@@ -12,7 +12,7 @@ import (
 	"pestle/history"
 )
 
-// Place is a line of a file, counted from 1.
+// Place identifies a line in a file. Lines are numbered from 1.
 type Place struct {
 	Path string
 	Line int
@@ -88,10 +88,11 @@ func Walk(run string, do func(*history.Event) error) error {
 	return s.Walk(do)
 }
 
-// Place returns where the event stands that Walk passed to its function last.
+// Place returns the file and line of the event that Walk most recently passed to its
+// callback.
 func (s *Saved) Place() Place { return s.at }
 
-// Torn returns the last lines that the latest Walk left out because they were cut off.
+// Torn returns the locations of the truncated final lines that the latest Walk skipped.
 func (s *Saved) Torn() []Place { return s.torn }
 
 // Walk passes every event to do, in the order of history.Event.Before, and holds only
@@ -102,7 +103,7 @@ func (s *Saved) Walk(do func(*history.Event) error) error {
 	s.torn = nil
 	stop := make(chan struct{})
 	defer close(stop)
-	var sources []*source // those with events left
+	var sources []*source // Files that still have events.
 	for _, path := range s.paths {
 		from := &source{path: path, batches: readAhead(path, s.ofRun, stop)}
 		if err := s.refill(from); err != nil {
@@ -140,7 +141,7 @@ type source struct {
 	path    string
 	batches <-chan batch
 	batch
-	t int64 // of the first event; a copy, because the events are in another CPU's cache
+	t int64 // Time of the first event, copied because the events are in another CPU's cache.
 }
 
 // refill takes the next batch of a source whose events are used up. The source stays

@@ -86,7 +86,7 @@ func TestSavedNamesTheDamage(t *testing.T) {
 	}
 }
 
-// No line that holds anything is dropped silently.
+// FuzzSaved checks that no non-blank line is dropped silently.
 func FuzzSaved(f *testing.F) {
 	for _, form := range texttest.Forms(line1 + "\n" + line2 + line3[:30]) {
 		f.Add(form)

@@ -1,9 +1,9 @@
-// Package stream keeps histories in files: one NDJSON file per process, which
-// that process alone appends to and anyone may read at the same time.
+// Package stream stores histories in files. Each process appends to its own NDJSON file,
+// which other processes may read concurrently.
 //
-// It owns the writing of lines so that a SIGKILL at any instant loses at most
-// a torn last line, the repair of such a line, and the reading of live and of
-// saved files. It never judges what the lines say: that is the checker's.
+// A SIGKILL at any instant loses at most a torn last line, which is removed when the writer
+// reopens the file. The package reads both live and saved files. It does not interpret
+// events; package checker does.
 //
 //	w, err := stream.OpenWriter("run/history/producer-1.ndjson", "producer-1")
 //	if err != nil {
@@ -14,14 +14,14 @@
 //
 //	events, err := stream.ReadDir("run") // every history/*.ndjson, in one order
 //
-// While a file is being written, a line counts once its newline is there. In a saved
-// history, a complete last line counts without one, and a torn line is reported.
+// While a file is being written, a line counts only once its newline is written. In a saved
+// history, a complete last line counts without a newline, and a torn line is reported.
 package stream
 
 import "golang.org/x/sys/unix"
 
-// Now returns CLOCK_MONOTONIC in nanoseconds: the one clock of all processes
-// of a run, which never goes back while the machine is up.
+// Now returns CLOCK_MONOTONIC in nanoseconds. All processes of a run share this clock,
+// which never decreases while the machine is up.
 func Now() int64 {
 	var ts unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &ts); err != nil {

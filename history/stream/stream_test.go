@@ -50,7 +50,7 @@ func TestReadFile(t *testing.T) {
 	for name, c := range map[string]struct {
 		content string
 		want    []uint64
-		err     string // after the path
+		err     string // expected error text after the file path
 	}{
 		"whole":                    {line1 + line2, []uint64{1, 2}, ""},
 		"empty":                    {"", nil, ""},
@@ -97,8 +97,8 @@ func count(n int) []uint64 {
 	return want
 }
 
-// Killed after any byte, a writer's file can be read, and its successor goes
-// on as if the torn line had never been begun.
+// If a writer is killed after any byte, its file stays readable and the next writer
+// continues as if the torn line had never been written.
 func TestWriterResumesAfterAnyByte(t *testing.T) {
 	whole := line1 + line2
 	for cut := range len(whole) + 1 {
@@ -135,7 +135,7 @@ func TestWriterTime(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = w.Close() })
 	for _, c := range []struct{ given, want int64 }{
-		{given: 9, want: 10}, // never before the line that stands there
+		{given: 9, want: 10}, // Time is raised to that of the file's last line.
 		{given: 50, want: 50},
 		{given: 49, want: 50},
 	} {
@@ -167,8 +167,7 @@ func TestOpenWriterRefuses(t *testing.T) {
 	}
 }
 
-// After a write that failed nothing more is written: the file must not go on
-// behind a gap.
+// After a failed write, the writer writes no more lines, so that the file has no gap.
 func TestWriterStopsAtTheFirstFailure(t *testing.T) {
 	w, err := stream.OpenWriter("/dev/full", "p")
 	if err != nil {
@@ -182,8 +181,8 @@ func TestWriterStopsAtTheFirstFailure(t *testing.T) {
 	}
 }
 
-// A tail follows a file from before it exists, over a torn line that is cut
-// off and written anew.
+// A Tail can start before its file exists, and handles a torn line that is truncated and
+// rewritten.
 func TestTail(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "p.ndjson")
 	tail := stream.NewTail(path)
@@ -197,7 +196,7 @@ func TestTail(t *testing.T) {
 		{line1, nil},
 		{line1 + line2[:30], nil},
 		{line1 + line2 + line3[:10], []uint64{2}},
-		{line1 + line2, nil}, // its writer was killed and has come back
+		{line1 + line2, nil}, // The restarted writer has truncated the torn line.
 		{line1 + line2 + strings.ReplaceAll(line3, "stopped", "started"), []uint64{3}},
 	} {
 		if step.content != "" {
@@ -217,7 +216,7 @@ func TestTail(t *testing.T) {
 }
 
 func TestReadDir(t *testing.T) {
-	run := filepath.Join(t.TempDir(), "run [1]*") // the name is no pattern
+	run := filepath.Join(t.TempDir(), "run [1]*") // The name must not be treated as a glob pattern.
 	line := func(src string, seq uint64, at int64) string {
 		return string(history.AppendLine(nil, history.Event{Seq: seq, T: at, Src: src, Ev: history.Note}))
 	}
@@ -245,7 +244,7 @@ func TestReadDir(t *testing.T) {
 	}
 }
 
-// Who has seen enough gets no further line, and its error.
+// Walk stops at the callback's first error and returns it.
 func TestWalkEndsWithTheFirstError(t *testing.T) {
 	run := t.TempDir()
 	if err := os.MkdirAll(filepath.Join(run, "history"), 0o755); err != nil {

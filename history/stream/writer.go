@@ -23,9 +23,9 @@ type Writer struct {
 	err  error // the first failed write; nothing is written after it
 }
 
-// OpenWriter opens or creates the file at path for the lines of src. A torn
-// last line is cut off, and counting continues after the last whole one. It
-// is an error when the last whole line is damaged or of another source.
+// OpenWriter opens or creates the history file of src at path. It truncates a torn last
+// line and continues numbering after the last complete line. It returns an error if that
+// line is damaged or belongs to another source.
 func OpenWriter(path, src string) (*Writer, error) {
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {
@@ -38,13 +38,13 @@ func OpenWriter(path, src string) (*Writer, error) {
 	return w, nil
 }
 
-// resume cuts a torn last line off and takes seq and t from the one before.
+// resume truncates a torn last line and restores seq and t from the last complete line.
 func (w *Writer) resume() error {
 	info, err := w.file.Stat()
 	if err != nil {
 		return err
 	}
-	// Two lines fit: the torn one and the last whole one.
+	// Read enough for two lines: the torn one and the last complete one.
 	from := max(0, info.Size()-2*history.MaxLine)
 	tail := make([]byte, info.Size()-from)
 	if _, err := w.file.ReadAt(tail, from); err != nil && !errors.Is(err, io.EOF) {
@@ -74,10 +74,10 @@ func (w *Writer) resume() error {
 	return nil
 }
 
-// Append writes e as the next line, in one write(2), and returns it as
-// written: with Seq and Src filled in, T set to Now() when it was 0, and T
-// raised to the previous line's when it was earlier, because time never goes
-// back in a stream. After a failed write every further Append fails alike.
+// Append writes e as the next line with a single write(2) and returns the event as written.
+// It fills in Seq and Src, sets a zero T to Now(), and raises T to the previous line's time
+// if necessary, so that time never decreases. After a failed write, every later call
+// returns the same error.
 func (w *Writer) Append(e history.Event) (history.Event, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
