@@ -216,7 +216,7 @@ func (o *object) value(key []byte) (err error) {
 	case (o.seen|o.null)&bit != 0:
 		return fmt.Errorf("given twice")
 	}
-	if o.word("null") {
+	if o.takeLiteral("null") {
 		o.null |= bit
 		return nil
 	}

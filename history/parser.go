@@ -12,9 +12,9 @@ import (
 // line in only a few values, so it caches line templates (shapes) and parses only those
 // values. The zero value is ready to use.
 type Parser struct {
-	shapes []shape // Ring buffer of the most recent templates.
-	known  int     // Number of templates ever added.
-	fitted int     // Index of the template that matched last.
+	shapes    []shape // Ring buffer of the most recent templates.
+	known     int     // Number of templates ever added.
+	lastMatch int     // Index of the template that matched last.
 
 	id, pos string          // Last parsed ID and position, reused because a finish repeats those of its consume.
 	block   strings.Builder // Shared backing memory of recently parsed strings.
@@ -88,21 +88,21 @@ func (o *object) shape() (s shape, ok bool) {
 // parse is the fast path for a line that matches a cached template. It returns false if the
 // line needs the general parser.
 func (p *Parser) parse(line []byte, e *Event) bool {
-	line, begins := pass(line, startSeq)
+	line, begins := cutPrefix(line, startSeq)
 	seq, n := digits(line)
-	line, goesOn := pass(line[n:], startT)
+	line, goesOn := cutPrefix(line[n:], startT)
 	t, m := digits(line)
 	if !begins || !goesOn || seq == 0 || m == 0 {
 		return false
 	}
-	last := &p.shapes[p.fitted]
+	last := &p.shapes[p.lastMatch]
 	for i := range p.shapes {
 		if i += last.next; i >= len(p.shapes) {
 			i -= len(p.shapes)
 		}
 		if p.fits(&p.shapes[i], line[m:], e) {
 			e.Seq, e.T = seq, int64(t)
-			last.next, p.fitted = i, i
+			last.next, p.lastMatch = i, i
 			return true
 		}
 	}
@@ -110,7 +110,7 @@ func (p *Parser) parse(line []byte, e *Event) bool {
 }
 
 func (p *Parser) fits(s *shape, line []byte, e *Event) bool {
-	line, ok := pass(line, s.start)
+	line, ok := cutPrefix(line, s.start)
 	if !ok {
 		return false
 	}
@@ -124,10 +124,10 @@ func (p *Parser) fits(s *shape, line []byte, e *Event) bool {
 				return false
 			}
 		} else {
-			end = plain(line)
+			end = plainPrefixLen(line)
 		}
 		text := line[:end]
-		if line, ok = pass(line[end:], v.after); !ok {
+		if line, ok = cutPrefix(line[end:], v.after); !ok {
 			return false
 		}
 		switch v.key {
@@ -144,20 +144,20 @@ func (p *Parser) fits(s *shape, line []byte, e *Event) bool {
 		case bitHeld:
 			e.Held = int(n)
 		case bitID:
-			e.ID = p.again(text, &p.id)
+			e.ID = p.reuseString(text, &p.id)
 		case bitPos:
-			e.Pos = p.again(text, &p.pos)
+			e.Pos = p.reuseString(text, &p.pos)
 		case bitSum:
-			e.Sum = p.keep(text)
+			e.Sum = p.copyString(text)
 		case bitText:
-			e.Text = p.keep(text)
+			e.Text = p.copyString(text)
 		}
 	}
 	return len(line) == 0
 }
 
-// pass returns b without the prefix text, and reports whether b had that prefix.
-func pass(b []byte, text string) (rest []byte, ok bool) {
+// cutPrefix returns b without the prefix text, and reports whether b had that prefix.
+func cutPrefix(b []byte, text string) (rest []byte, ok bool) {
 	if len(b) < len(text) || string(b[:len(text)]) != text {
 		return b, false
 	}
@@ -178,17 +178,17 @@ func digits(b []byte) (number uint64, count int) {
 	return number, count
 }
 
-// again returns text as a string, reusing *last if it is equal and updating *last
+// reuseString returns text as a string, reusing *last if it is equal and updating *last
 // otherwise.
-func (p *Parser) again(text []byte, last *string) string {
+func (p *Parser) reuseString(text []byte, last *string) string {
 	if string(text) != *last {
-		*last = p.keep(text)
+		*last = p.copyString(text)
 	}
 	return *last
 }
 
-// keep copies text into the shared block and returns it as a string.
-func (p *Parser) keep(text []byte) string {
+// copyString copies text into the shared block and returns it as a string.
+func (p *Parser) copyString(text []byte) string {
 	if p.block.Cap()-p.block.Len() < len(text) {
 		p.block.Reset()
 		p.block.Grow(max(blockSize, len(text)))
@@ -198,10 +198,10 @@ func (p *Parser) keep(text []byte) string {
 	return p.block.String()[from:]
 }
 
-// plain returns the number of bytes in b before the first quote, backslash, control
+// plainPrefixLen returns the number of bytes in b before the first quote, backslash, control
 // character or non-ASCII byte. It tests eight bytes at a time, using the high bit of each
 // byte as the match flag.
-func plain(b []byte) int {
+func plainPrefixLen(b []byte) int {
 	const ones, highest = 0x0101010101010101, 0x8080808080808080
 	n := 0
 	for ; n+8 <= len(b); n += 8 {

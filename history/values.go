@@ -55,17 +55,17 @@ func wholeDigits(token []byte) (string, bool) {
 	return "0" + all[:point], strings.Trim(all[point:], "0") == ""
 }
 
-// word consumes white space, and then a JSON literal such as null if it comes next.
-func (o *object) word(literal string) (found bool) {
+// takeLiteral consumes white space, and then a JSON literal such as null if it comes next.
+func (o *object) takeLiteral(literal string) (found bool) {
 	o.space()
-	o.rest, found = pass(o.rest, literal)
+	o.rest, found = cutPrefix(o.rest, literal)
 	return found
 }
 
 // skip consumes the value of a key that is ignored. Lines are flat, so that no input
 // can make the parser recurse.
 func (o *object) skip() error {
-	if o.word("null") || o.word("true") || o.word("false") {
+	if o.takeLiteral("null") || o.takeLiteral("true") || o.takeLiteral("false") {
 		return nil
 	}
 	start := o.rest
