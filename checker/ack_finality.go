@@ -58,18 +58,18 @@ type ackFinality struct {
 	proven int64
 	// Finishes that were proven durable before the latest failover or exit of a delivering
 	// broker.
-	before int64
+	beforeFailover int64
 	// Number of exits of brokers that had delivered messages.
 	downs int64
 }
 
-// answering tracks the finishes on one connection until they are proven durable.
-type answering struct {
-	consumes int64    // Number of deliveries so far.
-	handed   finish   // Latest delivery. It is ignored if its stream is nil.
-	id, pos  string   // Message ID and position of the latest delivery.
-	sent     []finish // Finishes sent but not yet known to be processed, in order.
-	served   []finish // Finishes processed but not yet known to be committed, in order.
+// finishTracker tracks the finishes on one connection until they are proven durable.
+type finishTracker struct {
+	consumes     int64    // Number of deliveries so far.
+	lastDelivery finish   // Latest delivery. It is ignored if its stream is nil.
+	id, pos      string   // Message ID and position of the latest delivery.
+	sent         []finish // Finishes sent but not yet known to be processed, in order.
+	served       []finish // Finishes processed but not yet known to be committed, in order.
 
 	// Latest first-attempt time of any delivered message.
 	latest int64
@@ -79,7 +79,7 @@ type answering struct {
 	// The round completes when a message attempted at or after this time is delivered.
 	roundAt int64
 
-	doubtful []doubtful
+	doubtful []suspectRedelivery
 }
 
 // finish is the FIN of one message on one stream, not yet proven durable.
@@ -91,58 +91,58 @@ type finish struct {
 	servedAt  int64 // Time of that delivery.
 }
 
-// doubtful is a suspect redelivery. It becomes a violation if its connection delivers a
+// suspectRedelivery is a suspect redelivery. It becomes a violation if its connection delivers a
 // message attempted after the finish was proven durable.
-type doubtful struct {
-	since  int64
-	breach Violation
+type suspectRedelivery struct {
+	since     int64
+	violation Violation
 }
 
 // consumed checks and records a delivery on conn. d must still describe the previous
 // delivery.
 func (p *ackFinality) consumed(m *message, d *delivery, s *stream, conn *connection, e *history.Event) {
-	if !conn.leads && p.delivered(func(i int) bool { return !concerns(i, conn.broker) }) {
-		p.before = p.proven // Another broker has taken over.
+	if !conn.hasDelivered && p.anyDelivered(func(i int) bool { return !maybeSameBroker(i, conn.broker) }) {
+		p.beforeFailover = p.proven // Another broker has taken over.
 	}
 	p.delivers = grown(p.delivers, conn.broker)
 	p.delivers[conn.broker] = true
 	original := m.positions[0] == d.position
 	if original {
-		p.again(m, d, s, conn, e)
+		p.checkRedelivery(m, d, s, conn, e)
 	}
-	p.settleDoubts(conn, m.firstAttempt())
-	a := &conn.answering
+	p.confirmSuspects(conn, m.firstAttempt())
+	a := &conn.finishTracker
 	a.consumes++
 	for len(a.sent) > 0 && a.sent[0].proof <= a.consumes {
 		f := a.sent[0]
 		a.sent = a.sent[1:]
-		if p.now < f.attempted+p.lease() && !p.troubles.since(conn.broker, f.attempted, badClock) {
+		if p.now < f.attempted+p.lease() && !p.disruptions.since(conn.broker, f.attempted, badClock) {
 			f.servedAt = p.now
 			a.served = append(a.served, f)
 		}
 	}
-	p.behind(conn, m.firstAttempt())
-	a.handed = finish{}
+	p.proveEarlierFinishes(conn, m.firstAttempt())
+	a.lastDelivery = finish{}
 	if original {
-		a.handed = finish{id: m.messageID, stream: s, attempted: m.firstAttempt()}
+		a.lastDelivery = finish{id: m.messageID, stream: s, attempted: m.firstAttempt()}
 		a.id, a.pos = e.ID, e.Pos
 	}
 }
 
-// again checks whether a delivery repeats a message whose finish is proven durable.
-func (p *ackFinality) again(m *message, d *delivery, s *stream, conn *connection, e *history.Event) {
+// checkRedelivery checks whether a delivery repeats a message whose finish is proven durable.
+func (p *ackFinality) checkRedelivery(m *message, d *delivery, s *stream, conn *connection, e *history.Event) {
 	a := &m.arrivals[s.slot]
-	if d.rest != forGood && a.final == 0 {
+	if d.rest != durable && a.final == 0 {
 		return
 	}
-	breach := breach(e, causeRedeliveredAfterFinish,
+	violation := newViolation(e, causeRedeliveredAfterFinish,
 		"%s was delivered to %s on %s at %s from position %.80q (attempts %d), although its finish there was proven durable by %s and this delivery was sent later, or by a later leader",
 		e.ID, e.Src, s, p.at(e.T), e.Pos, e.Attempts, p.at(max(a.final, d.finished)))
 	switch {
-	case d.rest == forGood, conn.newest >= a.final, conn.broker == a.finalBy && conn.made >= a.final:
-		p.add(breach)
-	case !concerns(conn.broker, a.finalBy) && len(conn.doubtful) < MaxViolations:
-		conn.doubtful = append(conn.doubtful, doubtful{since: a.final, breach: breach})
+	case d.rest == durable, conn.newest >= a.final, conn.broker == a.finalBy && conn.openedAt >= a.final:
+		p.add(violation)
+	case !maybeSameBroker(conn.broker, a.finalBy) && len(conn.doubtful) < MaxViolations:
+		conn.doubtful = append(conn.doubtful, suspectRedelivery{since: a.final, violation: violation})
 	}
 }
 
@@ -155,13 +155,13 @@ func (p *ackFinality) prove(m *message, s *stream, broker int) {
 	p.proven++
 }
 
-// settleDoubts reports the suspect redeliveries on conn that are confirmed by the delivery
+// confirmSuspects reports the suspect redeliveries on conn that are confirmed by the delivery
 // of a message first attempted at time sent.
-func (p *ackFinality) settleDoubts(conn *connection, sent int64) {
+func (p *ackFinality) confirmSuspects(conn *connection, sent int64) {
 	kept := conn.doubtful[:0]
 	for _, d := range conn.doubtful {
 		if sent >= d.since {
-			p.add(d.breach)
+			p.add(d.violation)
 		} else {
 			kept = append(kept, d)
 		}
@@ -172,19 +172,19 @@ func (p *ackFinality) settleDoubts(conn *connection, sent int64) {
 // finished records that the consumer sent FIN. Only a FIN for the latest delivery on conn
 // is tracked.
 func (p *ackFinality) finished(s *stream, by *consumer, conn *connection, e *history.Event) {
-	a := &conn.answering
-	if by.ready > 0 && a.handed.stream == s && a.id == e.ID && a.pos == e.Pos {
-		a.handed.proof = a.consumes + by.ready + 1
-		a.sent = append(a.sent, a.handed)
+	a := &conn.finishTracker
+	if by.ready > 0 && a.lastDelivery.stream == s && a.id == e.ID && a.pos == e.Pos {
+		a.lastDelivery.proof = a.consumes + by.ready + 1
+		a.sent = append(a.sent, a.lastDelivery)
 	}
-	a.handed = finish{}
+	a.lastDelivery = finish{}
 }
 
-// behind handles the delivery on conn of a message first attempted at time sent. The
+// proveEarlierFinishes handles the delivery on conn of a message first attempted at time sent. The
 // finishes that precede the message in the log are thereby proven committed.
-func (p *ackFinality) behind(conn *connection, sent int64) {
-	a := &conn.answering
-	if p.troubles.since(conn.broker, sent-ledgerBound, badClock) {
+func (p *ackFinality) proveEarlierFinishes(conn *connection, sent int64) {
+	a := &conn.finishTracker
+	if p.disruptions.since(conn.broker, sent-ledgerBound, badClock) {
 		return
 	}
 	a.latest = max(a.latest, sent)
@@ -205,14 +205,14 @@ func (p *ackFinality) behind(conn *connection, sent int64) {
 
 // wentDown records that a broker exited, because of a fault or on its own.
 func (p *ackFinality) wentDown(broker int) {
-	if p.delivered(func(i int) bool { return concerns(i, broker) }) {
+	if p.anyDelivered(func(i int) bool { return maybeSameBroker(i, broker) }) {
 		p.downs++
-		p.before = p.proven
+		p.beforeFailover = p.proven
 	}
 }
 
-// delivered reports whether any broker selected by which has delivered a message.
-func (p *ackFinality) delivered(which func(broker int) bool) bool {
+// anyDelivered reports whether any broker selected by which has delivered a message.
+func (p *ackFinality) anyDelivered(which func(broker int) bool) bool {
 	for i, delivers := range p.delivers {
 		if delivers && which(i) {
 			return true
@@ -224,12 +224,12 @@ func (p *ackFinality) delivered(which func(broker int) bool) bool {
 func (p *ackFinality) judge() judgement {
 	j := judgement{findings: p.clone(), exposure: counts{
 		"durable-finishes":                 p.proven,
-		"durable-finishes-before-failover": p.before,
+		"durable-finishes-before-failover": p.beforeFailover,
 	}}
 	switch {
 	case p.proven == 0:
 		j.missing = append(j.missing, "no finish was proven to be durable")
-	case p.downs > 0 && p.before == 0:
+	case p.downs > 0 && p.beforeFailover == 0:
 		j.missing = append(j.missing, "no finish was proven to be durable before its broker ended or another took over")
 	}
 	return j

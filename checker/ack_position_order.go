@@ -44,7 +44,7 @@ func (p *ackPositionOrder) acked(by *producer, place place, sent int64, e *histo
 	if before > 0 {
 		p.judged++
 		if last := acks[before-1]; last.highest >= place.offset {
-			p.add(breach(e, causeStoredOutOfOrder,
+			p.add(newViolation(e, causeStoredOutOfOrder,
 				"%s, sent at %s, was acked at %s, although %s/%d was acked by %s, before it was sent",
 				e.ID, p.at(sent), place, place.name, last.highest, p.at(last.at)))
 		}

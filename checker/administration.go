@@ -19,22 +19,22 @@ import (
 type administration struct {
 	*run
 	findings
-	pending []disobedience
+	pending []pausedDelivery
 	paused  int64 // Number of pauses.
 	emptied int64 // Number of channels emptied or deleted.
 }
 
-// disobedience is a delivery on a paused channel or topic. It is a violation unless a
+// pausedDelivery is a delivery on a paused channel or topic. It is a violation unless a
 // resume is recorded shortly afterwards.
-type disobedience struct {
-	until  int64
-	pause  *int64 // Points to the pausedAt field of the channel or topic.
-	began  int64  // Value of *pause at the time of the delivery.
-	breach Violation
+type pausedDelivery struct {
+	until     int64
+	pause     *int64 // Points to the pausedAt field of the channel or topic.
+	began     int64  // Value of *pause at the time of the delivery.
+	violation Violation
 }
 
-// operated updates pausedAt when a topic or channel is paused, resumed or deleted.
-func (p *administration) operated(pausedAt *int64, e *history.Event) {
+// recordPause updates pausedAt when a topic or channel is paused, resumed or deleted.
+func (p *administration) recordPause(pausedAt *int64, e *history.Event) {
 	switch e.What {
 	case history.NotePaused:
 		p.paused++
@@ -46,37 +46,37 @@ func (p *administration) operated(pausedAt *int64, e *history.Event) {
 
 func (p *administration) consumed(m *message, s *stream, by *consumer, conn *connection, e *history.Event) {
 	suspect := func(pause *int64, what string) {
-		p.pending = append(p.pending, disobedience{e.T + noticeLag, pause, *pause, breach(e, causeDeliveredWhilePaused,
+		p.pending = append(p.pending, pausedDelivery{e.T + noticeLag, pause, *pause, newViolation(e, causeDeliveredWhilePaused,
 			"%s was delivered to %s on %s at %s, and %s since %s", e.ID, e.Src, s, p.at(e.T), what, p.at(*pause-1))})
 	}
 	switch {
-	case s.pausedAt > 0 && p.fresh(s.pausedAt, by, conn, e):
+	case s.pausedAt > 0 && p.sentAfter(s.pausedAt, by, conn, e):
 		suspect(&s.pausedAt, "the channel had been paused")
-	case s.topic.pausedAt > 0 && m.firstAttempt() >= s.topic.pausedAt && p.fresh(s.topic.pausedAt, by, conn, e):
+	case s.topic.pausedAt > 0 && m.firstAttempt() >= s.topic.pausedAt && p.sentAfter(s.topic.pausedAt, by, conn, e):
 		suspect(&s.topic.pausedAt, "the topic had been paused, before it was sent,")
-	case m.firstAttempt() > s.unheard[0] && m.ackedWhole(s.unheard[1]) &&
-		!p.disturbed(s, conn, s.unheard[0]-failoverLag, anything&^(lost|resting)):
-		p.add(breach(e, causeDeliveredWithoutChannel,
+	case m.firstAttempt() > s.absentDuring[0] && m.ackedWhole(s.absentDuring[1]) &&
+		!p.streamDisrupted(s, conn, s.absentDuring[0]-failoverLag, anyDisruption&^(lost|resting)):
+		p.add(newViolation(e, causeDeliveredWithoutChannel,
 			"%s, sent at %s, was delivered on %s at %s, which is ephemeral and had no consumer from %s to %s",
-			e.ID, p.at(m.firstAttempt()), s, p.at(e.T), p.at(s.unheard[0]), p.at(s.unheard[1])))
-	case s.emptiedAt > 0 && m.ackedWhole(s.emptiedAt-noticeLag) && p.fresh(s.emptiedAt, by, conn, e):
-		p.add(breach(e, causeDiscardedMessageDelivered,
+			e.ID, p.at(m.firstAttempt()), s, p.at(e.T), p.at(s.absentDuring[0]), p.at(s.absentDuring[1])))
+	case s.emptiedAt > 0 && m.ackedWhole(s.emptiedAt-noticeLag) && p.sentAfter(s.emptiedAt, by, conn, e):
+		p.add(newViolation(e, causeDiscardedMessageDelivered,
 			"%s, which was acked before, was delivered to %s on %s at %s, although all that it held was thrown away at %s",
 			e.ID, e.Src, s, p.at(e.T), p.at(s.emptiedAt-1)))
 	}
 }
 
-// fresh reports whether the delivery must have been sent after time since, that is, no
+// sentAfter reports whether the delivery must have been sent after time since, that is, no
 // fault can have delayed it that long.
-func (p *administration) fresh(since int64, by *consumer, conn *connection, e *history.Event) bool {
+func (p *administration) sentAfter(since int64, by *consumer, conn *connection, e *history.Event) bool {
 	before := since - failoverLag
 	return e.T > since+noticeLag && !by.since(before, severed|stalled) && !by.links.since(conn.broker, before, severed) &&
-		!p.troubles.since(conn.broker, before, severed|stalled) && !p.troubles.since(anyBroker, p.origin, harmed)
+		!p.disruptions.since(conn.broker, before, severed|stalled) && !p.disruptions.since(anyBroker, p.origin, dataDamaged)
 }
 
-// passed checks the pending deliveries whose grace period for a late resume event has
+// checkExpired checks the pending deliveries whose grace period for a late resume event has
 // expired.
-func (p *administration) passed() {
+func (p *administration) checkExpired() {
 	n := 0
 	for ; n < len(p.pending) && p.now > p.pending[n].until; n++ {
 		p.pending[n].judge(&p.findings)
@@ -84,9 +84,9 @@ func (p *administration) passed() {
 	p.pending = p.pending[n:]
 }
 
-func (d disobedience) judge(found *findings) {
+func (d pausedDelivery) judge(found *findings) {
 	if *d.pause == d.began {
-		found.add(d.breach)
+		found.add(d.violation)
 	}
 }
 

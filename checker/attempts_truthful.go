@@ -18,19 +18,19 @@ import "pestle/history"
 type attemptsTruthful struct {
 	*run
 	findings
-	pending              doubts
+	pending              pendingViolations
 	first, again, exempt int64
 }
 
 // consumed checks the attempts field of a delivery. d must still describe the previous
 // delivery.
 func (p *attemptsTruthful) consumed(m *message, d *delivery, s *stream, conn *connection, e *history.Event) {
-	least, since := int(d.attempts)+1, d.came
+	least, since := int(d.attempts)+1, d.deliveredAt
 	if d.consumes == 0 {
 		since = max(m.firstAttempt(), s.firstReader-1) // No consumer can have received the message earlier.
 	}
 	switch {
-	case p.disturbed(s, conn, since-noticeLag, anything&^badDisk&^resting),
+	case p.streamDisrupted(s, conn, since-noticeLag, anyDisruption&^badDisk&^resting),
 		d.consumes == 0 && p.leaseOver(since, e.T),
 		d.consumes > 0 && (d.attempts == 0 || d.broker != conn.broker):
 		p.exempt++
@@ -43,23 +43,23 @@ func (p *attemptsTruthful) consumed(m *message, d *delivery, s *stream, conn *co
 	if e.Attempts == least || e.Attempts > least && d.consumes > 0 && (e.Held == 0 || p.leaseOver(since, e.T)) {
 		return
 	}
-	breach := breach(e, causeAttemptsMiscounted,
+	violation := newViolation(e, causeAttemptsMiscounted,
 		"%s was delivered on %s at %s with attempts %d, and nothing was wrong since %s: counted right, it is %d",
 		e.ID, s, p.at(e.T), e.Attempts, p.at(since), least)
 	if d.consumes > 0 {
-		p.add(breach)
+		p.add(violation)
 		return
 	}
-	var ways []way
+	var ways []deliveryPath
 	for _, by := range s.consumers {
-		ways = append(ways, way{by, anyBroker, since})
+		ways = append(ways, deliveryPath{by, anyBroker, since})
 	}
-	p.pending.add(e.T+noticeLag, ways, lost, breach)
+	p.pending.add(e.T+noticeLag, ways, lost, violation)
 }
 
-// passed checks the pending deliveries whose grace period for a late disconnect event has
+// checkExpired checks the pending deliveries whose grace period for a late disconnect event has
 // expired.
-func (p *attemptsTruthful) passed() { p.exempt += p.pending.settle(p.run, &p.findings) }
+func (p *attemptsTruthful) checkExpired() { p.exempt += p.pending.settle(p.run, &p.findings) }
 
 func (p *attemptsTruthful) judge() judgement {
 	j := judgement{findings: p.clone()}

@@ -116,14 +116,14 @@ func (r *run) eachMember(p *producer, do func(member)) {
 
 // tornBatches adds a violation for each batch of which a channel got only a part.
 func (p *noDataLoss) tornBatches(found *findings) {
-	if !p.batched || p.lostAll > 0 {
+	if !p.batched || p.lostLines > 0 {
 		return
 	}
 	// A channel is checked once nothing more can arrive on it. An ephemeral one may
 	// have been dropped in the middle of a batch.
 	endedAt := make([]int64, len(p.streams))
 	for _, s := range p.streams {
-		if why, since, left := p.over(s); why != "" && (left == 0 || p.proven(s)) && !s.ephemeral {
+		if why, since, left := p.streamEnd(s); why != "" && (left == 0 || p.proven(s)) && !s.ephemeral {
 			endedAt[s.index] = since
 		}
 	}
@@ -149,7 +149,7 @@ func (p *noDataLoss) checkBatch(batch []member, endedAt []int64, found *findings
 		ended := endedAt[s.index]
 		// An unacked batch may still be arriving, and a fault that destroys stored
 		// data may take a part of any batch.
-		unsure := !first.acked && s.came > ended || p.troubles.since(anyBroker, first.sent, harmed)
+		unsure := !first.acked && s.lastDeliveredAt > ended || p.disruptions.since(anyBroker, first.sent, dataDamaged)
 		if ended <= first.sent || s.discardedAt > first.sent || unsure {
 			continue
 		}

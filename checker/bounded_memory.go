@@ -26,7 +26,7 @@ type boundedMemory struct {
 // ns.
 const samePoint = 1e9
 
-func (p *boundedMemory) holds(broker int, e *history.Event) {
+func (p *boundedMemory) checkSample(broker int, e *history.Event) {
 	p.first, p.above, p.latest = grown(p.first, broker), grown(p.above, broker), e.T
 	p.entries = max(p.entries, int64(e.Held))
 	if p.first[broker] == 0 {
@@ -36,23 +36,23 @@ func (p *boundedMemory) holds(broker int, e *history.Event) {
 		p.most = max(p.most, int64(e.Size+1-p.first[broker]))
 	}
 	before := p.above[broker]
-	p.above[broker] = p.tooMuch(broker, e)
+	p.above[broker] = p.checkLimits(broker, e)
 	if before != nil && p.above[broker] != nil {
 		p.add(*before)
 	}
 }
 
-// tooMuch returns a violation if a memory sample exceeds a limit, and nil otherwise.
-func (p *boundedMemory) tooMuch(broker int, e *history.Event) *Violation {
+// checkLimits returns a violation if a memory sample exceeds a limit, and nil otherwise.
+func (p *boundedMemory) checkLimits(broker int, e *history.Event) *Violation {
 	first := p.first[broker] - 1
 	switch {
 	case p.cfg.Memory > 0 && int64(e.Size-first) > p.cfg.Memory:
-		v := breach(e, causeMemoryGrows,
+		v := newViolation(e, causeMemoryGrows,
 			"%s held %d bytes at its first quiet point and %d at %s; the plan allows %d more",
 			e.Target, first, e.Size, p.at(e.T), p.cfg.Memory)
 		return &v
 	case p.cfg.Entries > 0 && e.Held > p.cfg.Entries:
-		v := breach(e, causeTablesGrow,
+		v := newViolation(e, causeTablesGrow,
 			"%s had %d entries in its tables at %s, when nothing waited and nothing was in flight; its topics, channels, clients and other brokers explain %d",
 			e.Target, e.Held, p.at(e.T), p.cfg.Entries)
 		return &v

@@ -7,16 +7,16 @@ import (
 )
 
 const (
-	// storedShare is the number of bytes on disk allowed per byte of unfinished messages.
+	// liveAmplification is the number of bytes on disk allowed per byte of unfinished messages.
 	// Finished and unfinished messages share files.
-	storedShare = 16
+	liveAmplification = 16
 
-	// goingShare is the number of bytes on disk allowed per byte of messages finished less
+	// finishedAmplification is the number of bytes on disk allowed per byte of messages finished less
 	// than settleTime ago. Space is reclaimed one file at a time.
-	goingShare = 2
+	finishedAmplification = 2
 
-	// storedBeside is the storage overhead allowed per message, in bytes.
-	storedBeside = 256
+	// messageOverhead is the storage overhead allowed per message, in bytes.
+	messageOverhead = 256
 )
 
 // boundedStorage checks that a broker's disk usage does not grow with the number of
@@ -29,20 +29,20 @@ const (
 type boundedStorage struct {
 	*run
 	findings
-	looked int64
-	most   int64 // Peak disk usage beyond the allowance for needed messages, in bytes.
+	samples    int64
+	peakExcess int64 // Peak disk usage beyond the allowance for needed messages, in bytes.
 }
 
-func (p *boundedStorage) holds(e *history.Event) {
+func (p *boundedStorage) checkSample(e *history.Event) {
 	needed, going := p.needed()
-	beyond := int64(e.Size) - storedShare*needed - goingShare*going
-	p.looked++
-	if p.threw > e.T-2*settleTime { // Files of a recently discarded channel may still be being deleted.
+	beyond := int64(e.Size) - liveAmplification*needed - finishedAmplification*going
+	p.samples++
+	if p.discardedAt > e.T-2*settleTime { // Files of a recently discarded channel may still be being deleted.
 		return
 	}
-	p.most = max(p.most, beyond)
+	p.peakExcess = max(p.peakExcess, beyond)
 	if p.cfg.Storage > 0 && beyond > p.cfg.Storage {
-		p.add(breach(e, causeFilesGrow,
+		p.add(newViolation(e, causeFilesGrow,
 			"%s had files of %d bytes at %s, and %d bytes were still needed, and %d a moment before", e.Target, e.Size, p.at(e.T), needed, going))
 	}
 }
@@ -51,9 +51,9 @@ func (p *boundedStorage) holds(e *history.Event) {
 // of messages whose last finish was less than settleTime ago.
 func (r *run) needed() (needed, going int64) {
 	for _, p := range r.producers {
-		//det:orderfree they are added up
+		//det:orderfree the sizes are summed
 		for _, m := range p.open {
-			bytes := int64(m.size+storedBeside) * int64(max(1, len(m.positions), len(m.tries)-m.failed))
+			bytes := int64(m.size+messageOverhead) * int64(max(1, len(m.positions), len(m.tries)-m.failed))
 			switch {
 			case m.everyTryFailed():
 			case m.missing > 0:
@@ -68,10 +68,10 @@ func (r *run) needed() (needed, going int64) {
 
 func (p *boundedStorage) judge() judgement {
 	j := judgement{findings: p.clone(), exposure: counts{
-		"storage-samples": p.looked, "max-excess-bytes": p.most,
+		"storage-samples": p.samples, "max-excess-bytes": p.peakExcess,
 	}}
 	switch {
-	case p.looked == 0:
+	case p.samples == 0:
 		j.missing = append(j.missing, "no broker told how large its files are")
 	case p.cfg.Storage <= 0:
 		j.missing = append(j.missing, "no bound is known to judge by")

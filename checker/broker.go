@@ -26,9 +26,9 @@ func (b brokerNumbers) of(name string) int {
 	return n
 }
 
-// concerns reports whether a and b may be the same broker: they are equal, or one is
+// maybeSameBroker reports whether a and b may be the same broker: they are equal, or one is
 // anyBroker.
-func concerns(a, b int) bool { return a == b || a == anyBroker || b == anyBroker }
+func maybeSameBroker(a, b int) bool { return a == b || a == anyBroker || b == anyBroker }
 
 // grown returns list, extended with zero values so that broker is a valid index.
 func grown[T any](list []T, broker int) []T {

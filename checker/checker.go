@@ -121,7 +121,7 @@ const maxLost = 5
 func (c *Checker) Observe(e *history.Event) error {
 	err := c.inOrder(e)
 	if err == nil {
-		err = c.judgeEvent(e)
+		err = c.checkEvent(e)
 	}
 	if err != nil {
 		what := strings.Join(strings.Fields(string(e.Ev)+" "+e.What+" "+e.ID), " ")
@@ -147,7 +147,7 @@ func (c *Checker) inOrder(e *history.Event) error {
 	case e.Seq <= had:
 		return fmt.Errorf("line %d of this source came before", had)
 	case e.Seq > had+1:
-		c.lostAll += e.Seq - had - 1
+		c.lostLines += e.Seq - had - 1
 		if len(c.lost) < maxLost {
 			c.lost = append(c.lost, fmt.Sprintf("%s lacks %s before line %d", e.Src, count(e.Seq-had-1, "line", "lines"), e.Seq))
 		}
@@ -161,31 +161,31 @@ func (c *Checker) inOrder(e *history.Event) error {
 	return nil
 }
 
-func (c *Checker) judgeEvent(e *history.Event) error {
-	if c.still.observe(e) {
-		c.met(c.troubles.of(anyBroker), stalled)
+func (c *Checker) checkEvent(e *history.Event) error {
+	if c.stalls.observe(e) {
+		c.recordInstant(c.disruptions.of(anyBroker), stalled)
 	}
-	c.guarantee.passed()
-	c.holding.passed()
-	c.flow.passed()
-	c.ordering.passed()
-	c.counting.passed()
-	c.obeying.passed()
-	c.refusing.passed()
+	c.guarantee.checkExpired()
+	c.holding.checkExpired()
+	c.flow.checkExpired()
+	c.ordering.checkExpired()
+	c.counting.checkExpired()
+	c.obeying.checkExpired()
+	c.refusing.checkExpired()
 	c.settle()
 	switch e.Ev {
 	case history.Attempt:
 		return c.attempt(e)
 	case history.Ack:
-		return c.ended(e, acked)
+		return c.recordOutcome(e, acked)
 	case history.Fail:
-		return c.ended(e, failed)
+		return c.recordOutcome(e, failed)
 	case history.Unknown:
-		return c.ended(e, unknown)
+		return c.recordOutcome(e, unknown)
 	case history.Consume:
 		return c.consume(e, false)
 	case history.Finish, history.Requeue, history.Touch:
-		return c.answer(e)
+		return c.recordResponse(e)
 	case history.Phase:
 		return c.phase(e)
 	case history.Fault:
@@ -238,8 +238,8 @@ func (c *Checker) Verdict() Verdict {
 // weaknesses returns the reasons, independent of any property, why the run cannot pass.
 func (c *Checker) weaknesses() []string {
 	var list []string
-	if c.lostAll > 0 {
-		text := fmt.Sprintf("the history lost %s: %s", count(c.lostAll, "line", "lines"), strings.Join(c.lost, ", "))
+	if c.lostLines > 0 {
+		text := fmt.Sprintf("the history lost %s: %s", count(c.lostLines, "line", "lines"), strings.Join(c.lost, ", "))
 		if len(c.lost) == maxLost {
 			text += ", …"
 		}

@@ -17,23 +17,23 @@ import (
 type comesBack struct {
 	*run
 	findings
-	brokers []awaited // Recovery state, by broker number.
-	tells   bool      // Whether the harness records when brokers become ready.
-	ready   int64     // Number of times a broker became ready after going down.
+	brokers      []brokerRecovery // Recovery state, by broker number.
+	recordsReady bool             // Whether the harness records when brokers become ready.
+	ready        int64            // Number of times a broker became ready after going down.
 }
 
-// awaited is the state of a broker that went down and is not yet known to be ready.
-type awaited struct {
-	name  string
-	left  bool  // Whether the broker went down.
-	since int64 // Time of the restart; 0 if not restarted yet.
-	stood int64 // Total machine stall time before the restart.
+// brokerRecovery is the state of a broker that went down and is not yet known to be ready.
+type brokerRecovery struct {
+	name        string
+	down        bool  // Whether the broker went down.
+	since       int64 // Time of the restart; 0 if not restarted yet.
+	stallBefore int64 // Total machine stall time before the restart.
 }
 
-// left records that a broker went down.
-func (p *comesBack) left(broker int, name string) {
+// recordDown records that a broker went down.
+func (p *comesBack) recordDown(broker int, name string) {
 	p.brokers = grown(p.brokers, broker)
-	p.brokers[broker] = awaited{name: strings.Clone(name), left: true}
+	p.brokers[broker] = brokerRecovery{name: strings.Clone(name), down: true}
 }
 
 // started records that a broker was restarted or, slightly later, that the fault which
@@ -41,35 +41,35 @@ func (p *comesBack) left(broker int, name string) {
 func (p *comesBack) started(broker int, void bool) {
 	p.brokers = grown(p.brokers, broker)
 	if b := &p.brokers[broker]; void {
-		*b = awaited{}
-	} else if b.left {
-		b.since, b.stood = p.now, p.still.total
+		*b = brokerRecovery{}
+	} else if b.down {
+		b.since, b.stallBefore = p.now, p.stalls.total
 	}
 }
 
-// answers records that a broker is ready.
-func (p *comesBack) answers(broker int) {
-	p.tells = true
+// recordReady records that a broker is ready.
+func (p *comesBack) recordReady(broker int) {
+	p.recordsReady = true
 	p.brokers = grown(p.brokers, broker)
-	if p.brokers[broker].left {
+	if p.brokers[broker].down {
 		p.ready++
 	}
 	if p.overdue(broker) {
 		p.tooLate(&p.findings, p.late(broker, "was ready only at "+p.at(p.now)))
 	}
-	p.brokers[broker] = awaited{}
+	p.brokers[broker] = brokerRecovery{}
 }
 
-// misses reports whether a broker went down and is not ready again.
-func (p *comesBack) misses(broker int) bool {
-	return broker < len(p.brokers) && p.brokers[broker].left
+// isDown reports whether a broker went down and is not ready again.
+func (p *comesBack) isDown(broker int) bool {
+	return broker < len(p.brokers) && p.brokers[broker].down
 }
 
-// away reports whether at least half of the brokers went down and are not ready again.
-func (p *comesBack) away() bool {
+// halfDown reports whether at least half of the brokers went down and are not ready again.
+func (p *comesBack) halfDown() bool {
 	away := 0
 	for _, b := range p.brokers {
-		if b.left {
+		if b.down {
 			away++
 		}
 	}
@@ -83,15 +83,15 @@ func (p *comesBack) due(broker int) (at int64, excused bool) {
 	b := p.brokers[broker]
 	from, of := b.since, broker
 	if !p.cfg.Available {
-		from, of = max(from, p.troubles.over()), anyBroker
+		from, of = max(from, p.disruptions.over()), anyBroker
 	}
-	return from + p.recovery() + p.still.total - b.stood, p.troubles.since(of, from+1, anything) || p.troubles.since(broker, p.origin, harmed)
+	return from + p.recovery() + p.stalls.total - b.stallBefore, p.disruptions.since(of, from+1, anyDisruption) || p.disruptions.since(broker, p.origin, dataDamaged)
 }
 
 // overdue reports whether a restarted broker has missed its deadline to be ready.
 func (p *comesBack) overdue(broker int) bool {
 	due, excused := p.due(broker)
-	return p.tells && p.cfg.Recovery > 0 && p.brokers[broker].since > 0 && p.now > due && !excused
+	return p.recordsReady && p.cfg.Recovery > 0 && p.brokers[broker].since > 0 && p.now > due && !excused
 }
 
 func (p *comesBack) late(broker int, what string) Violation {
@@ -110,12 +110,12 @@ func (p *comesBack) failed(broker int, e *history.Event) {
 	switch {
 	case e.What == history.NoteCrashed:
 		code, excuse = causeBrokerCrashed, 0
-	case p.troubles.since(broker, p.origin, harmed):
+	case p.disruptions.since(broker, p.origin, dataDamaged):
 		return
 	case e.What == history.NoteAbsent:
-		code, excuse = causeBrokerAbsent, anything&^(gone|lost)
+		code, excuse = causeBrokerAbsent, anyDisruption&^(gone|lost)
 	}
-	if p.troubles.since(broker, since, excuse) {
+	if p.disruptions.since(broker, since, excuse) {
 		return
 	}
 	v := Violation{

@@ -65,7 +65,7 @@ func (p *commitMonotonic) begins(s *stream, place place, e *history.Event) {
 func (p *commitMonotonic) judgePosition(s *stream, place place, e *history.Event, what string) {
 	g := p.of(s, place.log)
 	if place.offset < g.committed {
-		p.add(breach(e, causeCommitWentBack,
+		p.add(newViolation(e, causeCommitWentBack,
 			"%s %s at %s on %s, although all before %s/%d was finished", place, what, p.at(e.T), s, place.name, g.committed))
 		g.committed = place.offset
 		return
@@ -77,7 +77,7 @@ func (p *commitMonotonic) judgePosition(s *stream, place place, e *history.Event
 	missed, found := place.firstIn(max(g.consumed, g.committed), end)
 	g.committed = place.offset
 	if found {
-		p.add(breach(e, causeCommitAhead,
+		p.add(newViolation(e, causeCommitAhead,
 			"%s %s at %s on %s, which never consumed %s/%d", place, what, p.at(e.T), s, place.name, missed))
 	}
 }

@@ -47,8 +47,8 @@ type windowStream struct {
 	work       int64         // Total processing time of the messages finished in the open window.
 	there      bool          // The channel existed during at least one window.
 
-	owed  int64 // Time of the first ack since the latest delivery, in or outside a window; 0 if none.
-	stood int64 // Total machine stall time before that ack.
+	owed        int64 // Time of the first ack since the latest delivery, in or outside a window; 0 if none.
+	stallBefore int64 // Total machine stall time before that ack.
 }
 
 // windowPartition tracks the deliveries of one partition of a stream in the open quiet
@@ -116,9 +116,9 @@ func (p *consumerProgress) worked(s *stream, came, finished int64) {
 	}
 }
 
-// rests records a consumer's deliberate break. It adds just enough processing time for the
+// recordBreak records a consumer's deliberate break. It adds just enough processing time for the
 // consumer to count as busy during the break.
-func (p *consumerProgress) rests(by *consumer, length int64) {
+func (p *consumerProgress) recordBreak(by *consumer, length int64) {
 	if p.quiet.open {
 		for _, s := range by.streams {
 			p.each[s.index].work += by.ready * length / busyShare
@@ -143,8 +143,8 @@ func (p *consumerProgress) consumed(m *message, s *stream, e *history.Event, fir
 	}
 	index := p.partition(s, e.Pos)
 	part := p.window(s, index)
-	fresh := p.quiet.holds(m.firstAttempt())
-	if again := !first && p.quiet.holds(m.lastCame(s.index)); !again {
+	fresh := p.quiet.contains(m.firstAttempt())
+	if again := !first && p.quiet.contains(m.lastDeliveredAt(s.index)); !again {
 		part.consumed(p.now, !fresh && m.deferral == 0, first)
 	}
 	if !fresh || !first || m.acked == 0 || m.deferral > 0 {
@@ -168,11 +168,11 @@ func (p *consumerProgress) acked(m *message, calm int64) {
 	}
 	for _, s := range m.topic.streams {
 		w := &p.each[s.index]
-		due := max(w.owed, s.answered, s.worksUntil) + max(p.recovery(), p.lease()+punctualWithin) + s.away + p.still.total - w.stood
+		due := max(w.owed, s.answered, s.worksUntil) + max(p.recovery(), p.lease()+punctualWithin) + s.away + p.stalls.total - w.stallBefore
 		switch {
 		case m.arrivals[s.slot].consumed, m.arrivals[s.slot].unowed:
 		case w.owed < calm || !s.waitedSince(w.owed):
-			w.owed, w.stood = p.now, p.still.total
+			w.owed, w.stallBefore = p.now, p.stalls.total
 		case p.now > due:
 			p.tooLate(&p.findings, Violation{
 				Channel: s.channel, T: due,
@@ -190,14 +190,14 @@ func (p *consumerProgress) acked(m *message, calm int64) {
 func (s *stream) waitedSince(t int64) bool {
 	return !s.ephemeral && !s.gone && s.since < t && s.firstReader > 0 && s.firstReader <= t &&
 		!slices.ContainsFunc(s.consumers, func(by *consumer) bool {
-			return by.since(t, anything) || by.links.since(anyBroker, t, anything&^lost)
+			return by.since(t, anyDisruption) || by.links.since(anyBroker, t, anyDisruption&^lost)
 		})
 }
 
 // ackedLate runs at the first ack of m and counts m as in time on the streams that consumed
 // it before the ack.
 func (p *consumerProgress) ackedLate(m *message) {
-	if !p.quiet.holds(m.firstAttempt()) || m.deferral > 0 {
+	if !p.quiet.contains(m.firstAttempt()) || m.deferral > 0 {
 		return
 	}
 	for _, s := range m.topic.streams {
@@ -258,7 +258,7 @@ func (p *consumerProgress) closeWaiting(s *stream) {
 		}
 	}
 	for m := p.waiting.last; m != nil && m.ackedAt >= p.quiet.start; m = m.prev {
-		if m.topic != s.topic || m.deferral > 0 || !p.quiet.holds(m.firstAttempt()) {
+		if m.topic != s.topic || m.deferral > 0 || !p.quiet.contains(m.firstAttempt()) {
 			continue
 		}
 		if a := &m.arrivals[s.slot]; a.consumed || a.unowed {

@@ -29,11 +29,11 @@ func (c *Checker) consume(e *history.Event, malformed bool) error {
 	if isLog && e.ID != "" && !malformed {
 		c.places.holds(place, e)
 	}
-	m := c.reach(e.ID)
+	m := c.lookUpMessage(e.ID)
 	switch {
 	case m == nil && malformed:
 		c.phantoms.found(causeUnknownDamagedBody, e)
-	case m == nil && c.named(e.ID) && c.early.hold(e):
+	case m == nil && c.hasKnownProducer(e.ID) && c.early.hold(e):
 	case m == nil:
 		c.phantoms.found(causeNeverSent, e)
 	default:
@@ -42,13 +42,13 @@ func (c *Checker) consume(e *history.Event, malformed bool) error {
 		} else if !malformed && m.topic == s.topic {
 			c.places.outsideLog(m, e)
 		}
-		c.judgeConsume(m, s, by, e, malformed)
+		c.checkConsume(m, s, by, e, malformed)
 	}
 	return nil
 }
 
-// judgeConsume checks the delivery of a message that a producer has attempted to send.
-func (c *Checker) judgeConsume(m *message, s *stream, by *consumer, e *history.Event, malformed bool) {
+// checkConsume checks the delivery of a message that a producer has attempted to send.
+func (c *Checker) checkConsume(m *message, s *stream, by *consumer, e *history.Event, malformed bool) {
 	if m.topic != s.topic {
 		c.phantoms.found(causeNeverSentToTopic, e)
 		return
@@ -62,8 +62,8 @@ func (c *Checker) judgeConsume(m *message, s *stream, by *consumer, e *history.E
 	c.arrive(m, s, by, e)
 }
 
-// named reports whether id belongs to a producer in the plan, which may still attempt it.
-func (c *Checker) named(id string) bool {
+// hasKnownProducer reports whether id belongs to a producer in the plan, which may still attempt it.
+func (c *Checker) hasKnownProducer(id string) bool {
 	p, _ := c.sender(id)
 	return p != nil
 }
@@ -71,12 +71,12 @@ func (c *Checker) named(id string) bool {
 // arrive runs the property checks on a delivery of m on s and then records the delivery.
 func (c *Checker) arrive(m *message, s *stream, by *consumer, e *history.Event) {
 	position := fingerprint(e.Pos)
-	conn := by.over(c.brokers.of(e.Target))
+	conn := by.connectionTo(c.brokers.of(e.Target))
 	live := e.Attempts > 0 // An event rebuilt from a state file has lost its connection and time.
 	a := &m.arrivals[s.slot]
 	first, done := !a.consumed, false
 	if live {
-		c.worked(m.firstAttempt(), &by.record, by.links.of(conn.broker), c.troubles.of(conn.broker))
+		c.recordActivity(m.firstAttempt(), &by.record, by.links.of(conn.broker), c.disruptions.of(conn.broker))
 	}
 	isNew, allowed := c.guarantee.appeared(m, position, e)
 	if isNew {
@@ -93,28 +93,28 @@ func (c *Checker) arrive(m *message, s *stream, by *consumer, e *history.Event) 
 		d := m.delivery(position, s.index)
 		c.guarantee.delivered(m, d, s, by, conn, e, !first)
 		if live {
-			c.ordering.again(m, d, s, by, conn, e)
+			c.ordering.checkRedelivery(m, d, s, by, conn, e)
 			c.counting.consumed(m, d, s, conn, e)
 			c.holding.consumed(m, d, s, conn, e, first)
 			c.late.consumed(m, d, s, conn, e, first)
 			c.finality.consumed(m, d, s, conn, e)
 		}
-		done = live && d.done == by
-		c.handed(m, d, by, conn.broker, e)
+		done = live && d.staleFinishBy == by
+		c.recordDelivery(m, d, by, conn.broker, e)
 	}
 	if live {
 		c.obeying.consumed(m, s, by, conn, e)
 		conn.delivered(m, e.T)
-		s.came, s.newest = e.T, max(s.newest, m.firstAttempt())
+		s.lastDeliveredAt, s.newest = e.T, max(s.newest, m.firstAttempt())
 	}
-	a.consumed, s.there = true, true
+	a.consumed, s.exists = true, true
 	if done {
-		c.confirmed(m, a)
+		c.markFinished(m, a)
 	}
 }
 
-// confirmed marks m as finished on the stream whose arrival record is a.
-func (c *Checker) confirmed(m *message, a *arrival) {
+// markFinished marks m as finished on the stream whose arrival record is a.
+func (c *Checker) markFinished(m *message, a *arrival) {
 	if a.finished {
 		return
 	}
@@ -125,17 +125,17 @@ func (c *Checker) confirmed(m *message, a *arrival) {
 	c.complete(m)
 }
 
-// handed updates d with a new delivery. A delivery rebuilt from a state file happened at an
+// recordDelivery updates d with a new delivery. A delivery rebuilt from a state file happened at an
 // unknown time after m was sent, so it sets the holder only if no other delivery is known.
-func (c *Checker) handed(m *message, d *delivery, by *consumer, broker int, e *history.Event) {
+func (c *Checker) recordDelivery(m *message, d *delivery, by *consumer, broker int, e *history.Event) {
 	d.consumes++
 	if by.index < maxConsumers {
 		d.seenBy |= 1 << by.index
 	}
-	if e.Attempts > 0 && int32(e.Attempts) < d.attempts && broker == d.broker && !c.anywhere.since(d.came-noticeLag, anything) {
+	if e.Attempts > 0 && int32(e.Attempts) < d.attempts && broker == d.broker && !c.anywhere.since(d.deliveredAt-noticeLag, anyDisruption) {
 		return // This delivery was sent before the previous one but read after it.
 	}
-	came, sent := e.T, max(m.firstAttempt(), d.came)
+	came, sent := e.T, max(m.firstAttempt(), d.deliveredAt)
 	if e.Attempts == 0 {
 		if came = sent; d.consumes > 1 {
 			return
@@ -144,19 +144,19 @@ func (c *Checker) handed(m *message, d *delivery, by *consumer, broker int, e *h
 	// One more redelivery is legitimate if the previous requeue may have applied to this
 	// delivery. That happens when the lease expired before the requeue, or when the requeue
 	// was sent before the client read this or an earlier delivery.
-	d.over = d.again == by || d.returned > 0 && (c.leaseOver(d.leased, d.returned) || int32(e.Attempts) < d.attempts)
+	d.requeuedLate = d.staleRequeueBy == by || d.requeuedAt > 0 && (c.leaseOver(d.leased, d.requeuedAt) || int32(e.Attempts) < d.attempts)
 	d.late = broker != d.broker || int32(e.Attempts) < d.attempts
 	d.leased = came
-	if c.troubled([]way{{by, broker, came - noticeLag}}, returning) { // A disruption may have delayed the delivery, so the lease may have started earlier.
+	if c.pathDisrupted([]deliveryPath{{by, broker, came - noticeLag}}, causesRedelivery) { // A disruption may have delayed the delivery, so the lease may have started earlier.
 		d.leased = sent
 	}
-	d.by, d.broker, d.came, d.attempts = by, broker, came, int32(e.Attempts)
-	d.finished, d.returned, d.due, d.again, d.done, d.rest = 0, 0, 0, nil, nil, restless
+	d.by, d.broker, d.deliveredAt, d.attempts = by, broker, came, int32(e.Attempts)
+	d.finished, d.requeuedAt, d.due, d.staleRequeueBy, d.staleFinishBy, d.rest = 0, 0, 0, nil, nil, unsettled
 }
 
-// answer records that a consumer is about to finish, requeue or touch a message. The
+// recordResponse records that a consumer is about to finish, requeue or touch a message. The
 // command may never reach the target.
-func (c *Checker) answer(e *history.Event) error {
+func (c *Checker) recordResponse(e *history.Event) error {
 	s, by, err := c.reader(e)
 	if err != nil {
 		return err
@@ -167,7 +167,7 @@ func (c *Checker) answer(e *history.Event) error {
 	}
 	m, position := p.open[counter], fingerprint(e.Pos)
 	if m == nil {
-		if _, topic := p.facts(counter); topic < 0 && !c.early.holds(e.ID) && c.lostAll == 0 {
+		if _, topic := p.facts(counter); topic < 0 && !c.early.holds(e.ID) && c.lostLines == 0 {
 			return fmt.Errorf("%s has not consumed it", e.Src)
 		}
 		return nil
@@ -176,7 +176,7 @@ func (c *Checker) answer(e *history.Event) error {
 		return nil
 	}
 	d := m.delivery(position, s.index)
-	if !d.seen(by) && !m.reopened && c.lostAll == 0 {
+	if !d.seen(by) && !m.reopened && c.lostLines == 0 {
 		return fmt.Errorf("%s has not consumed it from position %.80q", e.Src, e.Pos)
 	}
 	if e.Ev != history.Touch {
@@ -186,13 +186,13 @@ func (c *Checker) answer(e *history.Event) error {
 		s.answered = e.T
 	}
 	switch {
-	case e.Ev == history.Requeue && (d.by != by || d.returned > 0): // The requeue is for an earlier delivery.
-		d.again = by
-	case d.by == by && d.returned > 0: // The response is for a delivery before the requeued one.
+	case e.Ev == history.Requeue && (d.by != by || d.requeuedAt > 0): // The requeue is for an earlier delivery.
+		d.staleRequeueBy = by
+	case d.by == by && d.requeuedAt > 0: // The response is for a delivery before the requeued one.
 		if e.Ev == history.Finish && c.brokers.of(e.Target) != d.broker {
-			c.confirmed(m, &m.arrivals[s.slot]) // The finish may be for a newer leader's delivery that was read first.
+			c.markFinished(m, &m.arrivals[s.slot]) // The finish may be for a newer leader's delivery that was read first.
 		} else if e.Ev == history.Finish {
-			d.done = by
+			d.staleFinishBy = by
 		}
 	case e.Ev == history.Finish:
 		c.finish(m, d, s, by, e)
@@ -203,27 +203,27 @@ func (c *Checker) answer(e *history.Event) error {
 			d.leased = e.T
 		}
 	case e.Ev == history.Requeue:
-		d.returned, d.due = e.T, e.T+e.Defer
+		d.requeuedAt, d.due = e.T, e.T+e.Defer
 	}
 	return nil
 }
 
 func (c *Checker) finish(m *message, d *delivery, s *stream, by *consumer, e *history.Event) {
-	c.finality.finished(s, by, by.over(c.brokers.of(e.Target)), e)
+	c.finality.finished(s, by, by.connectionTo(c.brokers.of(e.Target)), e)
 	// A finish sent to another broker applies to that broker's delivery.
-	if d.by == by && d.finished == 0 && concerns(c.brokers.of(e.Target), d.broker) {
+	if d.by == by && d.finished == 0 && maybeSameBroker(c.brokers.of(e.Target), d.broker) {
 		d.finished = e.T
-		c.drain.worked(s, d.came, e.T)
-		c.consuming.worked(s, d.came, e.T)
+		c.drain.worked(s, d.deliveredAt, e.T)
+		c.consuming.worked(s, d.deliveredAt, e.T)
 		c.settling = append(c.settling, settling{m.messageID, d.position, s, e.T})
 	}
 	if c.cfg.Exact && d.by != by && d.attempts > 0 && !d.late {
 		// In simulation, a finish counts only if it comes from the latest recipient. That
 		// may still be this consumer, if it has not read its newest delivery yet.
-		d.done = by
+		d.staleFinishBy = by
 		return
 	}
-	c.confirmed(m, &m.arrivals[s.slot])
+	c.markFinished(m, &m.arrivals[s.slot])
 }
 
 // settling is a finish that is waiting for settleTime to pass.
@@ -234,19 +234,19 @@ type settling struct {
 	finished int64
 }
 
-// rest is the degree of certainty that a finished position will not be redelivered.
-type rest uint8
+// certainty is the degree of certainty that a finished position will not be redelivered.
+type certainty uint8
 
 const (
-	restless rest = iota // A copy may be in transit, or the finish may have been lost.
-	unsure               // The finish may have been lost, but settleTime has passed.
-	forGood              // The finish is durable and no copy is in transit.
+	unsettled certainty = iota // A copy may be in transit, or the finish may have been lost.
+	unsure                     // The finish may have been lost, but settleTime has passed.
+	durable                    // The finish is durable and no copy is in transit.
 )
 
 // settle processes the finishes older than settleTime. It waits until there has been no
 // disruption for settleTime.
 func (c *Checker) settle() {
-	for len(c.settling) > 0 && c.now >= c.settling[0].finished+settleTime && !c.anywhere.since(c.now-settleTime, anything) {
+	for len(c.settling) > 0 && c.now >= c.settling[0].finished+settleTime && !c.anywhere.since(c.now-settleTime, anyDisruption) {
 		f := c.settling[0]
 		c.settling = c.settling[1:]
 		m := f.producer.open[f.counter]
@@ -259,7 +259,7 @@ func (c *Checker) settle() {
 		}
 		original := m.positions[0] == f.position
 		proven := original && m.arrivals[f.stream.slot].final > 0 // A proven finish stays durable even if its connection was lost.
-		if d.rest = forGood; !proven && c.troubled([]way{{d.by, d.broker, d.came}}, gone|lost) {
+		if d.rest = durable; !proven && c.pathDisrupted([]deliveryPath{{d.by, d.broker, d.deliveredAt}}, gone|lost) {
 			d.rest = unsure
 		} else if original {
 			c.finality.prove(m, f.stream, d.broker)
@@ -283,9 +283,9 @@ func (c *Checker) reader(e *history.Event) (*stream, *consumer, error) {
 	return nil, nil, fmt.Errorf("the plan has no consumer %s on %s", e.Src, s)
 }
 
-// reach returns the message with the given ID, reopening it if it was folded. It returns
+// lookUpMessage returns the message with the given ID, reopening it if it was folded. It returns
 // nil if the ID was never attempted.
-func (c *Checker) reach(id string) *message {
+func (c *Checker) lookUpMessage(id string) *message {
 	p, counter := c.sender(id)
 	if p == nil {
 		return nil
@@ -325,7 +325,7 @@ func (c *Checker) reopen(p *producer, counter uint64, t *topic, facts foldedFact
 		}
 		m.arrivals = append(m.arrivals, arrival{consumed: true, finished: true})
 		*m.delivery(facts.position, s.index) = delivery{position: facts.position, stream: s.index,
-			consumes: 1, by: &c.nobody, came: sent, leased: sent, finished: sent, rest: facts.rest}
+			consumes: 1, by: &c.unknownConsumer, deliveredAt: sent, leased: sent, finished: sent, rest: facts.rest}
 	}
 	p.open[counter] = m
 	return m

@@ -31,8 +31,8 @@ const maxPositions = 64
 type deliveryGuarantee struct {
 	*run
 	findings
-	pending  doubts
-	failover doubts // Pending redeliveries whose previous delivery came from another broker.
+	pending  pendingViolations
+	failover pendingViolations // Pending redeliveries whose previous delivery came from another broker.
 
 	consumed   int64
 	retries    int64
@@ -70,7 +70,7 @@ func (p *deliveryGuarantee) appeared(m *message, position uint64, e *history.Eve
 }
 
 func (p *deliveryGuarantee) tooMany(m *message, e *history.Event) {
-	p.add(breach(e, causeMoreCopiesThanTries,
+	p.add(newViolation(e, causeMoreCopiesThanTries,
 		"%s holds more than %s, as was proven at %s: it had %s, of which the target refused %d",
 		e.ID, count(len(m.positions), "position", "positions"), p.at(e.T), count(len(m.tries), "try", "tries"), m.failed))
 }
@@ -91,7 +91,7 @@ func (p *deliveryGuarantee) refusedSeen(m *message, e *history.Event) {
 		return
 	}
 	m.refused = true
-	p.add(breach(e, causeRefusedMessageAppeared,
+	p.add(newViolation(e, causeRefusedMessageAppeared,
 		"%s was consumed although the target had refused every try of it, %s since %s; proven at %s",
 		e.ID, count(len(m.tries), "try", "tries"), p.at(m.firstAttempt()), p.at(e.T)))
 }
@@ -100,7 +100,7 @@ func (p *deliveryGuarantee) refusedSeen(m *message, e *history.Event) {
 // the message ID before.
 func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *consumer, conn *connection, e *history.Event, again bool) {
 	p.consumed++
-	if len(m.tries)-m.failed > 1 || p.faults.touched(m.firstAttempt()) {
+	if len(m.tries)-m.failed > 1 || p.faults.activeSince(m.firstAttempt()) {
 		p.atRisk++
 	}
 	if !again {
@@ -111,37 +111,37 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 		p.explained++
 		return
 	}
-	breach := breach(e, causeUnexplainedRedelivery,
+	violation := newViolation(e, causeUnexplainedRedelivery,
 		"%s, sent at %s, was consumed on %s at %s from position %.80q (attempts %d), although it had come at %s and nothing recorded since (requeue, lease, consumer, link or broker) can have brought it back",
-		e.ID, p.at(m.firstAttempt()), s, p.at(e.T), e.Pos, e.Attempts, p.at(d.came))
+		e.ID, p.at(m.firstAttempt()), s, p.at(e.T), e.Pos, e.Attempts, p.at(d.deliveredAt))
 	held := e.T
 	if d.finished > 0 {
 		held = d.finished
 	}
-	ways := []way{{d.by, d.broker, d.came}}
-	if (d.by != by || d.broker != conn.broker) && conn.made <= d.came { // This copy may already have been in transit at the previous delivery.
-		since := max(m.firstAttempt(), d.came-noticeLag)
-		ways = []way{{d.by, d.broker, since}, {by, conn.broker, since}}
+	ways := []deliveryPath{{d.by, d.broker, d.deliveredAt}}
+	if (d.by != by || d.broker != conn.broker) && conn.openedAt <= d.deliveredAt { // This copy may already have been in transit at the previous delivery.
+		since := max(m.firstAttempt(), d.deliveredAt-noticeLag)
+		ways = []deliveryPath{{d.by, d.broker, since}, {by, conn.broker, since}}
 	}
 	_, forgets := p.cfg.Unpromised[AckFinality]
 	switch {
-	case d.rest == forGood && !forgets:
-		p.add(breach)
-	case d.by == &p.nobody && p.anywhere.since(d.came, anything): // The message was folded, so its previous consumer is unknown.
+	case d.rest == durable && !forgets:
+		p.add(violation)
+	case d.by == &p.unknownConsumer && p.anywhere.since(d.deliveredAt, anyDisruption): // The message was folded, so its previous consumer is unknown.
 		p.explained++
-	case s.given > d.came, d.returned > 0, d.over, p.leaseOver(d.leased, held), p.troubled(ways, returning):
+	case s.assignedAt > d.deliveredAt, d.requeuedAt > 0, d.requeuedLate, p.leaseOver(d.leased, held), p.pathDisrupted(ways, causesRedelivery):
 		p.explained++
-	case !p.cfg.Exact && p.troubles.since(d.broker, max(m.firstAttempt(), d.came-noticeLag), badClock): // The lease started before the delivery arrived, so an earlier clock fault counts.
+	case !p.cfg.Exact && p.disruptions.since(d.broker, max(m.firstAttempt(), d.deliveredAt-noticeLag), badClock): // The lease started before the delivery arrived, so an earlier clock fault counts.
 		p.explained++
 	case d.broker == conn.broker:
-		p.pending.add(e.T+noticeLag, ways, lost, breach)
+		p.pending.add(e.T+noticeLag, ways, lost, violation)
 	default:
-		p.failover.add(e.T+failoverLag, ways, lost, breach)
+		p.failover.add(e.T+failoverLag, ways, lost, violation)
 	}
 }
 
-// passed checks the pending redeliveries whose grace period has expired.
-func (p *deliveryGuarantee) passed() {
+// checkExpired checks the pending redeliveries whose grace period has expired.
+func (p *deliveryGuarantee) checkExpired() {
 	p.explained += p.pending.settle(p.run, &p.findings) + p.failover.settle(p.run, &p.findings)
 }
 
@@ -166,10 +166,10 @@ func (p *deliveryGuarantee) judge() judgement {
 	return j
 }
 
-// touched reports whether any fault of the plan was active between since and now.
-func (l *faultLog) touched(since int64) bool {
+// activeSince reports whether any fault of the plan was active between since and now.
+func (l *faultLog) activeSince(since int64) bool {
 	for i := range l.kinds {
-		if k := &l.kinds[i]; k.effective > 0 && k.touched(since) {
+		if k := &l.kinds[i]; k.effective > 0 && k.activeSince(since) {
 			return true
 		}
 	}

@@ -13,19 +13,19 @@ import "fmt"
 type drain struct {
 	*run
 	findings
-	began   int64 // Start time of the drain; 0 if it has not started.
-	ended   int64
-	emptied []bool   // Whether each stream was seen empty.
-	left    []string // Latest description of each stream's backlog.
-	work    []int64  // Total processing time of the messages that each stream finished in the drain.
-	slow    *stream  // A stream that did not drain because its consumers were busy; nil if none.
-	drained int64
-	excused int64
-	stood   int64 // Machine stall time during the drain. Until the drain ends, the stall time before it.
+	began     int64 // Start time of the drain; 0 if it has not started.
+	ended     int64
+	emptied   []bool   // Whether each stream was seen empty.
+	left      []string // Latest description of each stream's backlog.
+	work      []int64  // Total processing time of the messages that each stream finished in the drain.
+	slow      *stream  // A stream that did not drain because its consumers were busy; nil if none.
+	drained   int64
+	excused   int64
+	stallTime int64 // Machine stall time during the drain. Until the drain ends, the stall time before it.
 }
 
 func (p *drain) begin(now int64) {
-	p.began, p.ended, p.stood = now, 0, p.still.total
+	p.began, p.ended, p.stallTime = now, 0, p.stalls.total
 	clear(p.emptied)
 	clear(p.work)
 }
@@ -71,8 +71,8 @@ func (p *drain) end(now int64) {
 	if p.began == 0 || p.ended > 0 {
 		return
 	}
-	p.ended, p.stood = now, p.still.total-p.stood
-	still := 2*p.stood >= now-p.began && p.stood > 0
+	p.ended, p.stallTime = now, p.stalls.total-p.stallTime
+	still := 2*p.stallTime >= now-p.began && p.stallTime > 0
 	for _, s := range p.streams {
 		if p.emptied[s.index] || p.owedNothing(s) {
 			p.drained++
@@ -111,7 +111,7 @@ func (p *drain) judge() judgement {
 	case p.slow != nil:
 		j.missing = append(j.missing, fmt.Sprintf("the consumers of %s were at work until its end, and messages are left", p.slow))
 	case p.excused > 0:
-		j.missing = append(j.missing, fmt.Sprintf("the machine stood still for %s of the drain", seconds(p.stood)))
+		j.missing = append(j.missing, fmt.Sprintf("the machine stood still for %s of the drain", seconds(p.stallTime)))
 	}
 	return j
 }

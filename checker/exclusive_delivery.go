@@ -33,8 +33,8 @@ func (p *exclusiveDelivery) begins(s *stream, by *consumer, place place, e *hist
 		return
 	}
 	p.moved++
-	if had.round == e.Try && !had.by.since(had.since, anything) && !had.by.links.since(anyBroker, had.since, anything) {
-		p.add(breach(e, causePartitionShared,
+	if had.round == e.Try && !had.by.since(had.since, anyDisruption) && !had.by.links.since(anyBroker, had.since, anyDisruption) {
+		p.add(newViolation(e, causePartitionShared,
 			"%s was given %s of %s at %s in round %d, in which another consumer had been given it at %s", e.Src, place.name, s, p.at(e.T), e.Try, p.at(had.since)))
 	}
 }

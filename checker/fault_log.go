@@ -10,7 +10,7 @@ import (
 // fault is an active fault that has taken effect.
 type fault struct {
 	kind, target, peer string
-	trouble            trouble
+	trouble            disruption
 	on                 []*record
 	began              int64
 	served             int64 // Time when the target first did work that the fault should prevent; 0 if never.
@@ -55,8 +55,8 @@ func (l *faultLog) kind(name string) *faultKind {
 	return &faultKind{}
 }
 
-// touched reports whether a fault of this kind was active between since and now.
-func (k *faultKind) touched(since int64) bool { return k.active > 0 || k.lastEnded > since }
+// activeSince reports whether a fault of this kind was active between since and now.
+func (k *faultKind) activeSince(since int64) bool { return k.active > 0 || k.lastEnded > since }
 
 // fault records that a fault took effect or ended.
 func (c *Checker) fault(e *history.Event) error {
@@ -73,7 +73,7 @@ func (c *Checker) fault(e *history.Event) error {
 			c.endFault(f)
 		}
 		if len(list) > 0 {
-			c.calmed()
+			c.faultsChanged()
 		}
 		return nil
 	case e.Edge != history.EdgeEffective:
@@ -86,17 +86,17 @@ func (c *Checker) fault(e *history.Event) error {
 			return fmt.Errorf("fault %d on %s took effect before and has not ended", e.Ref, e.Target)
 		}
 	}
-	f := &fault{kind: e.What, target: e.Target, peer: e.Peer, trouble: troubleOf(e.What), began: e.T}
-	f.on = c.touchedBy(f)
+	f := &fault{kind: e.What, target: e.Target, peer: e.Peer, trouble: disruptionOf(e.What), began: e.T}
+	f.on = c.affectedRecords(f)
 	c.faults.byRef[e.Ref] = append(list, f)
 	c.beginFault(f)
 	return nil
 }
 
-// touchedBy returns the disruption records that f affects: a client-broker link, or a
+// affectedRecords returns the disruption records that f affects: a client-broker link, or a
 // process with all its links. A fault between two brokers affects both. A fault on a
 // producer affects only that producer.
-func (c *Checker) touchedBy(f *fault) []*record {
+func (c *Checker) affectedRecords(f *fault) []*record {
 	target, peer := f.target, f.peer
 	if c.isClient(peer) {
 		target, peer = peer, target
@@ -112,9 +112,9 @@ func (c *Checker) touchedBy(f *fault) []*record {
 	case p != nil:
 		return []*record{&p.record}
 	case peer != "":
-		return []*record{&c.anywhere, c.troubles.of(c.brokers.of(target)), c.troubles.of(c.brokers.of(peer))}
+		return []*record{&c.anywhere, c.disruptions.of(c.brokers.of(target)), c.disruptions.of(c.brokers.of(peer))}
 	}
-	return []*record{&c.anywhere, c.troubles.of(c.brokers.of(target))}
+	return []*record{&c.anywhere, c.disruptions.of(c.brokers.of(target))}
 }
 
 func (r *run) isClient(name string) bool {
@@ -140,20 +140,20 @@ func (c *Checker) beginFault(f *fault) {
 	if f.trouble == lost {
 		c.refusing.reset(f)
 	}
-	c.quiet.spoil()
-	c.producing.calm = 0
-	c.calmed()
+	c.quiet.cancel()
+	c.producing.availableSince = 0
+	c.faultsChanged()
 	if by := c.consumerByName[f.target]; by != nil && faults.Kind(f.kind) == faults.PowerLoss {
-		c.met(&by.record, severed) // After a power loss, the broker sees no connection close.
+		c.recordInstant(&by.record, severed) // After a power loss, the broker sees no connection close.
 	}
 	if c.isClient(f.target) || f.trouble != gone {
 		return
 	}
 	broker := c.brokers.of(f.target)
 	c.finality.wentDown(broker)
-	c.back.left(broker, f.target)
+	c.back.recordDown(broker, f.target)
 	if spec, _ := faults.Find(faults.Kind(f.kind)); spec.Class == faults.OfMedia {
-		c.met(c.troubles.of(broker), harmed) // A wipe also destroys stored data.
+		c.recordInstant(c.disruptions.of(broker), dataDamaged) // A wipe also destroys stored data.
 	}
 }
 
@@ -163,7 +163,7 @@ func (c *Checker) endFault(f *fault) {
 	for _, r := range f.on {
 		r.end(f.trouble, c.now, void)
 		if f.trouble == severed && !void { // TCP backoff can prolong the outage by about its own length.
-			r.lasts(severed, c.now+c.now-f.began)
+			r.extendUntil(severed, c.now+c.now-f.began)
 		}
 		if r.silent == f {
 			r.silent = nil
@@ -180,10 +180,10 @@ func (c *Checker) endFault(f *fault) {
 	}
 }
 
-// mostWork reports whether the target must be available: it promises availability, and the
+// mustBeAvailable reports whether the target must be available: it promises availability, and the
 // only active faults stop a minority of the brokers.
-func (c *Checker) mostWork() bool {
-	//det:orderfree any that is more is enough
+func (c *Checker) mustBeAvailable() bool {
+	//det:orderfree any other kind of fault gives the same result
 	for _, list := range c.faults.byRef {
 		for _, f := range list {
 			if f.peer != "" || c.isClient(f.target) || !f.silences() && faults.Kind(f.kind) != faults.DiskStuck {
@@ -193,7 +193,7 @@ func (c *Checker) mostWork() bool {
 	}
 	idle := 0
 	for broker := 1; broker <= len(c.brokers); broker++ {
-		if r := c.troubles.of(broker); r.active != (record{}).active || r.since(c.origin, harmed) || c.back.misses(broker) {
+		if r := c.disruptions.of(broker); r.active != (record{}).active || r.since(c.origin, dataDamaged) || c.back.isDown(broker) {
 			idle++
 		}
 	}
@@ -209,18 +209,18 @@ func (f *fault) silences() bool {
 	return f.trouble == gone
 }
 
-// ended records that a process was restarted, which proves that it had exited. Work done
+// recordRestart records that a process was restarted, which proves that it had exited. Work done
 // during a graceful stop, such as finishing requests or transferring leadership, then does
 // not contradict the fault.
-func (r *record) ended() {
+func (r *record) recordRestart() {
 	if f := r.silent; f != nil && faults.Kind(f.kind) == faults.Stop {
 		f.served, r.silent = 0, nil
 	}
 }
 
-// worked records that the given processes and links handled a message sent at t. This
+// recordActivity records that the given processes and links handled a message sent at t. This
 // contradicts any fault that should have silenced them at least noticeLag before t.
-func (r *run) worked(t int64, on ...*record) {
+func (r *run) recordActivity(t int64, on ...*record) {
 	for _, x := range on {
 		if f := x.silent; f != nil && f.served == 0 && t >= f.began+noticeLag {
 			f.served = r.now
@@ -235,7 +235,7 @@ func (f *fault) contradicted(now int64) bool { return f.served > 0 && f.served+n
 // changedNothing returns a message for each fault kind in the plan that never took effect.
 func (l *faultLog) changedNothing(now int64) []string {
 	void := make(map[string]int64)
-	//det:orderfree they are counted
+	//det:orderfree the faults are only counted
 	for _, list := range l.byRef {
 		for _, f := range list {
 			if f.contradicted(now) {

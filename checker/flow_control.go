@@ -19,7 +19,7 @@ import (
 type flowControl struct {
 	*run
 	findings
-	pending  doubts
+	pending  pendingViolations
 	overruns []overrun
 	lowered  int64 // Number of deliveries checked against a changed RDY.
 	counted  int64
@@ -47,7 +47,7 @@ func (p *flowControl) consumed(by *consumer, e *history.Event) {
 	broker := p.brokers.of(e.Target)
 	p.lowered++
 	if int64(e.Held) > c.count {
-		p.pending.add(e.T+noticeLag, []way{{by, broker, c.since}}, anything&^resting, breach(e, causeRDYExceeded,
+		p.pending.add(e.T+noticeLag, []deliveryPath{{by, broker, c.since}}, anyDisruption&^resting, newViolation(e, causeRDYExceeded,
 			"%s was sent to %s on %s/%s, received at %s as one of %d without an answer, although its RDY had been %d since %s",
 			e.ID, e.Src, e.Topic, e.Channel, p.at(e.T), e.Held, c.count, p.at(c.since)))
 	}
@@ -56,9 +56,9 @@ func (p *flowControl) consumed(by *consumer, e *history.Event) {
 // overrun is a delivery in excess of RDY. It is excused if the channel was just emptied,
 // because the server then stops counting the messages that clients still hold.
 type overrun struct {
-	at     int64
-	stream *stream
-	breach Violation
+	at        int64
+	stream    *stream
+	violation Violation
 }
 
 func (p *flowControl) overrun(s *stream, by *consumer, e *history.Event) {
@@ -66,19 +66,19 @@ func (p *flowControl) overrun(s *stream, by *consumer, e *history.Event) {
 	if by.ready > 0 {
 		allowed = fmt.Sprint(by.ready)
 	}
-	p.overruns = append(p.overruns, overrun{e.T, s, breach(e, causeRDYExceeded,
+	p.overruns = append(p.overruns, overrun{e.T, s, newViolation(e, causeRDYExceeded,
 		"%s was sent to %s on %s/%s, received at %s, although its RDY, %s, allowed no more: %s",
 		e.ID, e.Src, e.Topic, e.Channel, p.at(e.T), allowed, e.Text)})
 }
 
 func (p *flowControl) judgeOverrun(x overrun, found *findings) {
 	if x.stream.emptiedAt == 0 || x.stream.emptiedAt+p.lease() < x.at {
-		found.add(x.breach)
+		found.add(x.violation)
 	}
 }
 
-// passed checks the pending deliveries whose grace period has expired.
-func (p *flowControl) passed() {
+// checkExpired checks the pending deliveries whose grace period has expired.
+func (p *flowControl) checkExpired() {
 	p.pending.settle(p.run, &p.findings)
 	for len(p.overruns) > 0 && p.now > p.overruns[0].at+noticeLag {
 		p.judgeOverrun(p.overruns[0], &p.findings)

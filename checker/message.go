@@ -85,18 +85,18 @@ type delivery struct {
 	seenBy   uint64 // Bit set of the consumers that received the copy, by index.
 
 	// The remaining fields describe the latest delivery.
-	by       *consumer
-	broker   int
-	came     int64
-	leased   int64     // Start time of the lease.
-	finished int64     // Time of the finish; 0 if not finished.
-	returned int64     // Time of the requeue; 0 if not requeued.
-	due      int64     // Earliest time for a redelivery after the requeue; 0 if there is no limit.
-	again    *consumer // Consumer that sent a stale requeue, which may apply to its next delivery.
-	done     *consumer // Consumer that sent a stale finish, which may apply to its next delivery.
-	rest     rest
-	late     bool // The delivery may have been sent before the previous one but read after it.
-	over     bool // The previous delivery was requeued late, which may cause one more redelivery.
+	by             *consumer
+	broker         int
+	deliveredAt    int64
+	leased         int64     // Start time of the lease.
+	finished       int64     // Time of the finish; 0 if not finished.
+	requeuedAt     int64     // Time of the requeue; 0 if not requeued.
+	due            int64     // Earliest time for a redelivery after the requeue; 0 if there is no limit.
+	staleRequeueBy *consumer // Consumer that sent a stale requeue, which may apply to its next delivery.
+	staleFinishBy  *consumer // Consumer that sent a stale finish, which may apply to its next delivery.
+	rest           certainty
+	late           bool // The delivery may have been sent before the previous one but read after it.
+	requeuedLate   bool // The previous delivery was requeued late, which may cause one more redelivery.
 }
 
 // maxConsumers is the number of consumers that delivery.seenBy can track.
@@ -146,9 +146,9 @@ type message struct {
 // firstAttempt returns the start time of the message's first try.
 func (m *message) firstAttempt() int64 { return m.tries[0].at }
 
-// begun returns the start time of the first try that was not definitely refused, and so may
+// firstUnrefusedTry returns the start time of the first try that was not definitely refused, and so may
 // have stored a copy.
-func (m *message) begun() int64 {
+func (m *message) firstUnrefusedTry() int64 {
 	for i := range m.tries {
 		if m.tries[i].outcome != failed {
 			return m.tries[i].at
@@ -176,11 +176,11 @@ func (m *message) delivery(position uint64, stream int32) *delivery {
 	return &m.deliveries[len(m.deliveries)-1]
 }
 
-// lastCame returns the time of the latest delivery of any copy of m on a stream.
-func (m *message) lastCame(stream int32) (t int64) {
+// lastDeliveredAt returns the time of the latest delivery of any copy of m on a stream.
+func (m *message) lastDeliveredAt(stream int32) (t int64) {
 	for i := range m.deliveries {
 		if d := &m.deliveries[i]; d.stream == stream {
-			t = max(t, d.came)
+			t = max(t, d.deliveredAt)
 		}
 	}
 	return t
@@ -189,11 +189,11 @@ func (m *message) lastCame(stream int32) (t int64) {
 // rest returns how certain it is that m will not be redelivered. Any certainty requires
 // that m had a single, acked try, has at most one position, and was finished on every
 // stream.
-func (m *message) rest() rest {
+func (m *message) rest() certainty {
 	if m.acked != 1 || len(m.tries) != 1 || m.missing > 0 || len(m.positions) > 1 {
-		return restless
+		return unsettled
 	}
-	least := forGood
+	least := durable
 	for i := range m.deliveries {
 		least = min(least, m.deliveries[i].rest)
 	}

@@ -30,7 +30,7 @@ type messageOrdering struct {
 	findings
 	streams   [][]partitionOrder // Ordering state, by stream index and partition index.
 	suspects  []suspect
-	returned  doubts
+	returned  pendingViolations
 	judged    int64
 	kept      int64 // Number of redeliveries after a disconnect that were checked.
 	separated int64
@@ -39,9 +39,9 @@ type messageOrdering struct {
 // suspect is an out-of-order delivery. It is a violation unless a second copy of the
 // message arrives.
 type suspect struct {
-	m      *message // The message, which is never folded because it had several tries.
-	stream *stream
-	breach Violation
+	m         *message // The message, which is never folded because it had several tries.
+	stream    *stream
+	violation Violation
 }
 
 // partitionOrder summarizes the first deliveries so far in one partition of one stream.
@@ -59,23 +59,23 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, conn *connection, 
 		return
 	}
 	sent := m.firstAttempt()
-	if (e.Attempts > 1 || p.cfg.Order == OrderUndisturbed) && (p.leaseOver(sent, e.T) || p.disturbed(s, conn, sent-failoverLag, anything)) {
+	if (e.Attempts > 1 || p.cfg.Order == OrderUndisturbed) && (p.leaseOver(sent, e.T) || p.streamDisrupted(s, conn, sent-failoverLag, anyDisruption)) {
 		return
 	}
 	o := p.orderOf(s, p.partition(s, e.Pos))
 	p.judged++
 	p.separate(o, m)
 	if m.acked > 0 && m.ackedAt < o.attempted {
-		breach := breach(e, causeDeliveredOutOfOrder,
+		violation := newViolation(e, causeDeliveredOutOfOrder,
 			"%s, acked at %s, was first delivered on %s at %s; %s, sent only at %s, had been first delivered at %s",
 			e.ID, p.at(m.ackedAt), s, p.at(e.T), o.latest, p.at(o.attempted), p.at(o.delivered))
 		if m.ackedWhole(o.attempted) {
-			p.add(breach)
+			p.add(violation)
 		} else {
-			p.suspects = append(p.suspects, suspect{m, s, breach})
+			p.suspects = append(p.suspects, suspect{m, s, violation})
 		}
 	}
-	if begun := m.begun(); begun > o.attempted {
+	if begun := m.firstUnrefusedTry(); begun > o.attempted {
 		o.latest, o.attempted, o.delivered = m.messageID, begun, e.T
 	}
 	if m.ackedWhole(e.T) && (o.firstAcked == 0 || m.ackedAt < o.firstAcked) {
@@ -87,32 +87,32 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, conn *connection, 
 // fault, in nanoseconds.
 const slowPacket = 150_000_000
 
-// again checks the order of a redelivery to a consumer that has reconnected. d must still
+// checkRedelivery checks the order of a redelivery to a consumer that has reconnected. d must still
 // describe the previous delivery.
-func (p *messageOrdering) again(m *message, d *delivery, s *stream, by *consumer, conn *connection, e *history.Event) {
-	if p.cfg.Order == OrderNone || m.deferral > 0 || d.consumes != 1 || d.attempts != 1 || d.returned > 0 ||
-		d.by != by || d.broker != conn.broker || conn.made <= d.came || p.leaseOver(d.leased, e.T) ||
+func (p *messageOrdering) checkRedelivery(m *message, d *delivery, s *stream, by *consumer, conn *connection, e *history.Event) {
+	if p.cfg.Order == OrderNone || m.deferral > 0 || d.consumes != 1 || d.attempts != 1 || d.requeuedAt > 0 ||
+		d.by != by || d.broker != conn.broker || conn.openedAt <= d.deliveredAt || p.leaseOver(d.leased, e.T) ||
 		len(s.partitions) > 1 || // Order holds per partition, but conn.newest covers all partitions.
-		p.troubles.since(conn.broker, d.came-noticeLag, anything) ||
-		e.T < conn.made+slowPacket { // The broker may have seen the new connection before the old one closed.
+		p.disruptions.since(conn.broker, d.deliveredAt-noticeLag, anyDisruption) ||
+		e.T < conn.openedAt+slowPacket { // The broker may have seen the new connection before the old one closed.
 		return
 	}
 	for _, other := range s.consumers {
-		if other != by && (other.since(d.came-noticeLag, anything) || other.links.since(anyBroker, d.came-noticeLag, anything)) {
+		if other != by && (other.since(d.deliveredAt-noticeLag, anyDisruption) || other.links.since(anyBroker, d.deliveredAt-noticeLag, anyDisruption)) {
 			return
 		}
 	}
 	p.kept++
 	if m.ackedWhole(e.T) && conn.newest > m.ackedLast {
-		p.returned.add(e.T+noticeLag, []way{{by, conn.broker, d.came - noticeLag}}, anything&^gone&^lost&^resting, breach(e,
+		p.returned.add(e.T+noticeLag, []deliveryPath{{by, conn.broker, d.deliveredAt - noticeLag}}, anyDisruption&^gone&^lost&^resting, newViolation(e,
 			causeRedeliveredOutOfOrder,
 			"%s, acked at %s, was held by %s when its connection to %s ended, and came again on %s at %s, behind one over the same connection that was sent only at %s",
 			e.ID, p.at(m.ackedLast), e.Src, e.Target, s, p.at(e.T), p.at(conn.newest)))
 	}
 }
 
-// passed checks the pending redeliveries whose grace period has expired.
-func (p *messageOrdering) passed() { p.returned.settle(p.run, &p.findings) }
+// checkExpired checks the pending redeliveries whose grace period has expired.
+func (p *messageOrdering) checkExpired() { p.returned.settle(p.run, &p.findings) }
 
 // separate counts the latest fault as coverage if it fell between an ordered pair: after
 // the ack of an earlier message and before the delivery of m.
@@ -158,7 +158,7 @@ func (p *messageOrdering) judge() judgement {
 	p.returned.judge(p.run, &j.findings)
 	for _, x := range p.suspects {
 		if len(x.m.positions) == 1 && x.stream.ending.proven {
-			j.findings.add(x.breach)
+			j.findings.add(x.violation)
 		}
 	}
 	switch {

@@ -54,14 +54,14 @@ func (p *noDataCorruption) consumed(m *message, e *history.Event) {
 	if same {
 		return
 	}
-	p.add(breach(e, causeChecksumMismatch,
+	p.add(newViolation(e, causeChecksumMismatch,
 		"%s was consumed from %s/%s at %s with %d bytes and checksum %.16q, but sent at %s with %d bytes and checksum %.16q",
 		e.ID, e.Topic, e.Channel, p.at(e.T), e.Size, e.Sum, p.at(m.firstAttempt()), m.size, sent))
 }
 
 func (p *noDataCorruption) malformed(m *message, e *history.Event) {
 	p.checked++
-	p.add(breach(e, causeBodyDamaged,
+	p.add(newViolation(e, causeBodyDamaged,
 		"%s was consumed from %s/%s at %s with a damaged body (%s); it was sent at %s",
 		e.ID, e.Topic, e.Channel, p.at(e.T), e.Text, p.at(m.firstAttempt())))
 }

@@ -53,11 +53,11 @@ type noDataLoss struct {
 	vanishings vanishings
 }
 
-// ending is the evidence that a stream has drained.
-type ending struct {
-	proven bool  // The stream consumed every producer's last message and was then seen empty.
-	told   int64 // Time when the statistics last reported the backlog; 0 if never.
-	left   int   // Number of messages in that backlog.
+// drainEvidence is the evidence that a stream has drained.
+type drainEvidence struct {
+	proven     bool  // The stream consumed every producer's last message and was then seen empty.
+	reportedAt int64 // Time when the statistics last reported the backlog; 0 if never.
+	left       int   // Number of messages in that backlog.
 }
 
 // cover counts m, once, as coverage for each fault kind that was active since its first
@@ -72,23 +72,23 @@ func (p *noDataLoss) cover(m *message) {
 
 func (p *noDataLoss) through(m *message, during []int64) {
 	for i := range p.faults.kinds {
-		if p.faults.kinds[i].touched(m.firstAttempt()) {
+		if p.faults.kinds[i].activeSince(m.firstAttempt()) {
 			during[i]++
 		}
 	}
 }
 
-// told records the backlog of s from a statistics note, whose text starts with the number
+// recordBacklog records the backlog of s from a statistics note, whose text starts with the number
 // of remaining messages. A drained channel may still hold messages that are due long after
 // the run.
-func (p *noDataLoss) told(s *stream, e *history.Event) {
+func (p *noDataLoss) recordBacklog(s *stream, e *history.Event) {
 	number, _, _ := strings.Cut(e.Text, " ")
 	left, err := strconv.Atoi(number)
 	switch {
 	case e.What == history.NoteDrained:
-		s.ending = ending{proven: len(p.unseenSentinels(s)) == 0, told: e.T, left: left}
+		s.ending = drainEvidence{proven: len(p.unseenSentinels(s)) == 0, reportedAt: e.T, left: left}
 	case err == nil:
-		s.ending = ending{told: e.T, left: left}
+		s.ending = drainEvidence{reportedAt: e.T, left: left}
 	}
 }
 
@@ -102,20 +102,20 @@ func (p *noDataLoss) proven(s *stream) bool {
 	return s.ending.proven
 }
 
-// over returns why no more deliveries are expected on s, since when, and how many messages
+// streamEnd returns why no more deliveries are expected on s, since when, and how many messages
 // may remain there. why is empty if more may still arrive.
-func (p *noDataLoss) over(s *stream) (why string, since int64, left int) {
+func (p *noDataLoss) streamEnd(s *stream) (why string, since int64, left int) {
 	half := p.drain.began + (p.drain.ended-p.drain.began)/2
 	end := s.ending
-	counted := end.told > s.topic.sent && end.told >= s.came && s.topic.unread == ""
+	counted := end.reportedAt > s.topic.sent && end.reportedAt >= s.lastDeliveredAt && s.topic.unread == ""
 	switch {
 	case p.proven(s):
-		return "the drain of " + s.String() + " reached its end", end.told, end.left
+		return "the drain of " + s.String() + " reached its end", end.reportedAt, end.left
 	case s.topic.read && (!counted || end.left > 0): // Messages acked during the drain may be newer than the read-back.
 		return s.topic.name + " was read to its end after the drain that began", p.drain.began, 0
 	case counted:
-		return "the target's statistics said that " + count(end.left, "message is", "messages are") + " left on " + s.String(), end.told, end.left
-	case end.told == 0 && p.drain.ended > 0 && s.came < half && p.drain.stood == 0 && s.attended() && !p.back.away():
+		return "the target's statistics said that " + count(end.left, "message is", "messages are") + " left on " + s.String(), end.reportedAt, end.left
+	case end.reportedAt == 0 && p.drain.ended > 0 && s.lastDeliveredAt < half && p.drain.stallTime == 0 && s.attended() && !p.back.halfDown():
 		return "nothing came on " + s.String() + " in the second half of the drain, which ended", p.drain.ended, math.MaxInt
 	}
 	return "", 0, 0
@@ -230,7 +230,7 @@ func (p *noDataLoss) judge() judgement {
 
 // lost adds a violation to found for each message that s has definitely lost.
 func (p *noDataLoss) lost(s *stream, found *findings) {
-	why, since, left := p.over(s)
+	why, since, left := p.streamEnd(s)
 	if why == "" {
 		return
 	}
@@ -238,16 +238,16 @@ func (p *noDataLoss) lost(s *stream, found *findings) {
 	for m := p.waiting.first; m != nil; m = m.next {
 		if m.topic == s.topic && m.ackedAt < since {
 			a := &m.arrivals[s.slot]
-			if unsure := a.consumed && p.lostAll > 0; a.owed() && a.stored <= since && !unsure {
+			if unsure := a.consumed && p.lostLines > 0; a.owed() && a.stored <= since && !unsure {
 				absent = append(absent, m)
 			}
 		}
 	}
 	slices.SortStableFunc(absent, func(a, b *message) int { return cmp.Compare(p.due(a, s), p.due(b, s)) }) // Sort by due time: the remaining backlog is assumed to be the messages due last.
 	if left == math.MaxInt {
-		left = p.waits(absent, s, since)
+		left = p.countNotDue(absent, s, since)
 	} else if p.proven(s) {
-		left = min(left, p.waits(absent, s, since-p.recovery())) // Messages may have become due just before the poll.
+		left = min(left, p.countNotDue(absent, s, since-p.recovery())) // Messages may have become due just before the poll.
 	}
 	for _, m := range absent[:max(0, len(absent)-left)] {
 		code, what := causeAckedMessageLost, "was never consumed on "+s.String()
@@ -265,14 +265,14 @@ func (p *noDataLoss) due(m *message, s *stream) int64 {
 	due := m.ackedLast + m.deferral
 	for i := range m.deliveries {
 		if d := &m.deliveries[i]; d.stream == s.index {
-			due = max(due, d.due, max(d.came, d.leased)+p.lease())
+			due = max(due, d.due, max(d.deliveredAt, d.leased)+p.lease())
 		}
 	}
 	return due
 }
 
-// waits returns how many of the messages were not yet due on s at time t.
-func (p *noDataLoss) waits(list []*message, s *stream, t int64) (n int) {
+// countNotDue returns how many of the messages were not yet due on s at time t.
+func (p *noDataLoss) countNotDue(list []*message, s *stream, t int64) (n int) {
 	for _, m := range list {
 		if p.due(m, s) > t {
 			n++

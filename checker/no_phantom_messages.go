@@ -26,7 +26,7 @@ func (p *noPhantomMessages) phantom(code string, e *history.Event) Violation {
 	if e.ID == "" {
 		name = "a message without an id"
 	}
-	return breach(e, code, "%s was consumed from %s/%s at %s, position %.80q: %s",
+	return newViolation(e, code, "%s was consumed from %s/%s at %s, position %.80q: %s",
 		name, e.Topic, e.Channel, p.at(e.T), e.Pos, describe(code))
 }
 

@@ -21,7 +21,7 @@ const dueGrain = 1_000_000
 type notEarly struct {
 	*run
 	findings
-	pending doubts
+	pending pendingViolations
 
 	deferred int64 // Number of deferred deliveries checked.
 	returned int64
@@ -33,7 +33,7 @@ type notEarly struct {
 func (p *notEarly) consumed(m *message, d *delivery, s *stream, conn *connection, e *history.Event, first bool) {
 	switch {
 	case e.T < m.firstAttempt(): // The history's timestamps are inconsistent.
-	case d.due > d.returned:
+	case d.due > d.requeuedAt:
 		p.afterRequeue(d, s, conn, e)
 	case m.deferral > 0 && first:
 		p.afterDeferral(m, s, conn, e)
@@ -48,7 +48,7 @@ func (p *notEarly) afterDeferral(m *message, s *stream, conn *connection, e *his
 	}
 	p.deferred++
 	if due := sent + m.deferral; e.T+dueGrain < due {
-		p.add(breach(e, causeDeferredEarly,
+		p.add(newViolation(e, causeDeferredEarly,
 			"%s, first sent at %s with a deferral of %s, was delivered on %s at %s, before it can have been due at %s",
 			e.ID, p.at(sent), seconds(m.deferral), s, p.at(e.T), p.at(due)))
 	}
@@ -59,34 +59,34 @@ func (p *notEarly) afterDeferral(m *message, s *stream, conn *connection, e *his
 func (p *notEarly) clocksKept(conn *connection, sent int64) bool {
 	switch {
 	case conn.steadySince(sent):
-		return !p.troubles.since(conn.broker, sent, badClock)
+		return !p.disruptions.since(conn.broker, sent, badClock)
 	case len(p.run.brokers) > 1:
-		return !p.troubles.since(anyBroker, p.origin, badClock)
+		return !p.disruptions.since(anyBroker, p.origin, badClock)
 	}
-	return !p.troubles.since(anyBroker, sent, badClock)
+	return !p.disruptions.since(anyBroker, sent, badClock)
 }
 
 func (p *notEarly) afterRequeue(d *delivery, s *stream, conn *connection, e *history.Event) {
-	ways := []way{{d.by, d.broker, d.came}}
+	ways := []deliveryPath{{d.by, d.broker, d.deliveredAt}}
 	switch {
 	case e.T+dueGrain >= d.due:
 		p.returned++
 	case e.Attempts < int(d.attempts): // This delivery was already in transit before the requeue.
 		p.exempt++
-	case d.over: // A late requeue of an earlier delivery may have applied to the previous one.
+	case d.requeuedLate: // A late requeue of an earlier delivery may have applied to the previous one.
 		p.exempt++
-	case !concerns(d.broker, conn.broker), p.leaseOver(d.leased, d.returned), p.troubled(ways, returning):
+	case !maybeSameBroker(d.broker, conn.broker), p.leaseOver(d.leased, d.requeuedAt), p.pathDisrupted(ways, causesRedelivery):
 		p.exempt++
 	default:
 		p.returned++
-		p.pending.add(e.T+noticeLag, ways, lost, breach(e, causeRequeuedEarly,
+		p.pending.add(e.T+noticeLag, ways, lost, newViolation(e, causeRequeuedEarly,
 			"%s, given back at %s for %s, was delivered again on %s at %s, before it was due at %s",
-			e.ID, p.at(d.returned), seconds(d.due-d.returned), s, p.at(e.T), p.at(d.due)))
+			e.ID, p.at(d.requeuedAt), seconds(d.due-d.requeuedAt), s, p.at(e.T), p.at(d.due)))
 	}
 }
 
-// passed checks the pending deliveries whose grace period has expired.
-func (p *notEarly) passed() {
+// checkExpired checks the pending deliveries whose grace period has expired.
+func (p *notEarly) checkExpired() {
 	excused := p.pending.settle(p.run, &p.findings)
 	p.exempt, p.returned = p.exempt+excused, p.returned-excused
 }

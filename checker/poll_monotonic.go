@@ -25,9 +25,9 @@ const keptGaps = 1000
 
 // gapInLog is a range of offsets that a consumer skipped.
 type gapInLog struct {
-	log      *log
-	from, to uint64 // The skipped offsets are [from, to).
-	breach   Violation
+	log       *log
+	from, to  uint64 // The skipped offsets are [from, to).
+	violation Violation
 }
 
 // begins records that a consumer was assigned a partition, starting at the given position.
@@ -41,7 +41,7 @@ func (p *pollMonotonic) begins(by *consumer, place place) {
 
 // ends drops the assignments of a consumer that has restarted.
 func (p *pollMonotonic) ends(by *consumer) {
-	//det:orderfree each is judged alone
+	//det:orderfree each entry is deleted independently
 	for r := range p.readers {
 		if r.consumer == by.index {
 			delete(p.readers, r)
@@ -57,9 +57,9 @@ func (p *pollMonotonic) consumed(by *consumer, place place, e *history.Event) {
 	p.read++
 	switch {
 	case place.offset < *next:
-		p.add(breach(e, causeReadBackwards, "%s read %s at %s, after it had come to %s/%d", e.Src, place, p.at(e.T), place.name, *next))
+		p.add(newViolation(e, causeReadBackwards, "%s read %s at %s, after it had come to %s/%d", e.Src, place, p.at(e.T), place.name, *next))
 	case place.offset > *next:
-		p.skipped(gapInLog{place.log, *next, place.offset, breach(e, causeReadSkipped,
+		p.skipped(gapInLog{place.log, *next, place.offset, newViolation(e, causeReadSkipped,
 			"%s went from %s/%d to %s at %s, past a message", e.Src, place.name, *next, place, p.at(e.T))})
 	}
 	*next = place.offset + 1
@@ -69,7 +69,7 @@ func (p *pollMonotonic) consumed(by *consumer, place place, e *history.Event) {
 // a recheck, because a later ack may reveal a message in it.
 func (p *pollMonotonic) skipped(g gapInLog) {
 	if _, found := g.log.firstIn(g.from, g.to); found {
-		p.add(g.breach)
+		p.add(g.violation)
 		return
 	}
 	if len(p.gaps) == keptGaps {
@@ -82,7 +82,7 @@ func (p *pollMonotonic) judge() judgement {
 	j := judgement{findings: p.clone(), exposure: counts{"messages-read": p.read}}
 	for _, g := range p.gaps {
 		if _, found := g.log.firstIn(g.from, g.to); found {
-			j.findings.add(g.breach)
+			j.findings.add(g.violation)
 		}
 	}
 	switch {

@@ -38,7 +38,7 @@ type reuse struct {
 func (p *positionConsistency) holds(place place, e *history.Event) {
 	known, other := place.seen(e.ID)
 	if other {
-		p.add(breach(e, causePositionConflict,
+		p.add(newViolation(e, causePositionConflict,
 			"%s was at %s at %s, where another message had been before", e.ID, place, p.run.at(e.T)))
 	}
 	p.count(known)
@@ -52,11 +52,11 @@ func (p *positionConsistency) outsideLog(m *message, e *history.Event) {
 	}
 	known, other := occupy(p.recent.slot(t, e.Pos), e.ID)
 	p.count(known)
-	if !other || p.troubles.since(anyBroker, p.origin, harmed) {
+	if !other || p.disruptions.since(anyBroker, p.origin, dataDamaged) {
 		return
 	}
 	if p.reuses++; len(p.reused) < MaxViolations {
-		p.reused = append(p.reused, reuse{t, breach(e, causePositionConflict,
+		p.reused = append(p.reused, reuse{t, newViolation(e, causePositionConflict,
 			"%s was at position %.80q of %s at %s, where another message had been before", e.ID, e.Pos, t.name, p.run.at(e.T))})
 	}
 }

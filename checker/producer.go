@@ -19,43 +19,43 @@ type producer struct {
 	folded map[uint64]*block   // Folded messages, by counter / blockSize.
 	spare  []*message          // Free list of message structs for reuse.
 
-	brokers   []bool  // Whether the producer is connected to each broker, by broker number.
-	newest    int     // Broker of the most recent connection.
-	heard     int64   // Time of the latest connect or ack.
-	aside     []int64 // By broker, the time since which the connection may be idle because another is open; 0 if not.
-	mistaken  bool    // The producer deliberately sent an invalid publish.
-	openTries int     // Number of this incarnation's tries that have no outcome yet.
-	before    uint64  // Highest counter of an open message from earlier incarnations; 0 if none.
-	sentinel  uint64  // Counter of the producer's last message of the run; 0 if unknown.
-	request   request // The most recently started request.
+	brokers     []bool  // Whether the producer is connected to each broker, by broker number.
+	newest      int     // Broker of the most recent connection.
+	lastContact int64   // Time of the latest connect or ack.
+	idleSince   []int64 // By broker, the time since which the connection may be idle because another is open; 0 if not.
+	mistaken    bool    // The producer deliberately sent an invalid publish.
+	openTries   int     // Number of this incarnation's tries that have no outcome yet.
+	before      uint64  // Highest counter of an open message from earlier incarnations; 0 if none.
+	sentinel    uint64  // Counter of the producer's last message of the run; 0 if unknown.
+	request     request // The most recently started request.
 }
 
 // connected records whether the producer is connected to the broker.
 func (p *producer) connected(broker int, does bool) {
 	p.brokers = grown(p.brokers, broker)
-	p.aside = grown(p.aside, broker)
-	if p.brokers[broker], p.aside[broker] = does, 0; !does {
+	p.idleSince = grown(p.idleSince, broker)
+	if p.brokers[broker], p.idleSince[broker] = does, 0; !does {
 		return
 	}
 	p.newest = broker
 	for other, open := range p.brokers {
 		if open && other != broker { // An ack does not show which connection carried it.
-			p.aside[other], p.aside[broker] = cmp.Or(p.aside[other], p.heard), p.heard
+			p.idleSince[other], p.idleSince[broker] = cmp.Or(p.idleSince[other], p.lastContact), p.lastContact
 		}
 	}
 }
 
-// heardOver returns the last time at which the connection to a broker is known to have
+// lastContactWith returns the last time at which the connection to a broker is known to have
 // worked.
-func (p *producer) heardOver(broker int) int64 {
-	p.aside = grown(p.aside, broker)
-	return cmp.Or(p.aside[broker], p.heard)
+func (p *producer) lastContactWith(broker int) int64 {
+	p.idleSince = grown(p.idleSince, broker)
+	return cmp.Or(p.idleSince[broker], p.lastContact)
 }
 
 // underWay returns the sorted counters of this incarnation's messages that await a
 // response.
 func (p *producer) underWay() (list []uint64) {
-	//det:orderfree they are sorted
+	//det:orderfree the result is sorted
 	for counter, m := range p.open {
 		if counter > p.before && m.tries[len(m.tries)-1].outcome == open {
 			list = append(list, counter)
@@ -90,7 +90,7 @@ type foldedFacts struct {
 	sent     uint32 // Send time since the first event, in sentUnit, rounded down.
 	inBatch  uint32 // Copy of message.inBatch.
 	topic    uint8  // Topic index plus 1; 0 if the entry is unused.
-	rest     rest
+	rest     certainty
 	kept     bool   // The message was found when reading the topic back after the drain.
 	missed   uint16 // Bit set, by slot, of the channels that did not get the message and need not.
 }

@@ -19,10 +19,10 @@ type producerProgress struct {
 	windows int64
 	each    []windowSends // State of each producer, by producer index.
 
-	calm  int64 // Time since which the target must be available; 0 if it need not be.
-	tried int64 // Number of consecutive unacked sends since that time.
-	first int64 // Time when the first of those sends ended. Waiting on a hung broker before that does not count.
-	stood int64 // Total machine stall time before that send ended.
+	availableSince int64 // Time since which the target must be available; 0 if it need not be.
+	tried          int64 // Number of consecutive unacked sends since that time.
+	first          int64 // Time when the first of those sends ended. Waiting on a hung broker before that does not count.
+	stallBefore    int64 // Total machine stall time before that send ended.
 }
 
 // fewSends is the number of consecutive unacked sends tolerated before the target can count
@@ -51,7 +51,7 @@ func (p *producerProgress) opened() {
 
 // attempted records that a try of m started.
 func (p *producerProgress) attempted(m *message) {
-	if !p.quiet.open || p.quiet.holds(m.owedSince) && !m.owesAnswer {
+	if !p.quiet.open || p.quiet.contains(m.owedSince) && !m.owesAnswer {
 		return
 	}
 	w := &p.each[m.producer.index]
@@ -64,39 +64,39 @@ func (p *producerProgress) attempted(m *message) {
 
 func (p *producerProgress) owes(producer *producer, counter uint64) bool {
 	m := producer.open[counter]
-	return m != nil && p.quiet.holds(m.owedSince)
+	return m != nil && p.quiet.contains(m.owedSince)
 }
 
 // failed records that a try of m ended without an ack, and reports a violation if the
 // outage has lasted too long.
 func (p *producerProgress) failed(m *message) {
-	if p.troubles.since(m.producer.newest, m.tries[len(m.tries)-1].at, anything) {
+	if p.disruptions.since(m.producer.newest, m.tries[len(m.tries)-1].at, anyDisruption) {
 		return // The send went to a disrupted broker; other brokers may be working.
 	}
 	if p.tried++; p.tried == 1 {
-		p.first, p.stood = p.now, p.still.total
+		p.first, p.stallBefore = p.now, p.stalls.total
 	}
-	if p.calm > 0 && p.tried > fewSends && p.now > p.first+p.recovery()+p.still.total-p.stood {
+	if p.availableSince > 0 && p.tried > fewSends && p.now > p.first+p.recovery()+p.stalls.total-p.stallBefore {
 		p.tooLate(&p.findings, Violation{
 			ID: m.String(), T: p.now,
 			Code: causeNoAckWhileAvailable,
 			Detail: fmt.Sprintf("no fault, or only one of a minority, was active since %s, and %d sends ended from %s until %s, none of them with an ack",
-				p.at(p.calm), p.tried, p.at(p.first), p.at(p.now)),
+				p.at(p.availableSince), p.tried, p.at(p.first), p.at(p.now)),
 		})
-		p.calm = 0
+		p.availableSince = 0
 	}
 }
 
 // answered checks that a try of m got its outcome in time.
 func (p *producerProgress) answered(m *message, how outcome) {
 	if how == acked {
-		if p.tried = 0; p.calm == 0 && p.faults.active == 0 {
-			p.calmed() // The target acks and no fault is active.
+		if p.tried = 0; p.availableSince == 0 && p.faults.active == 0 {
+			p.faultsCleared() // The target acks and no fault is active.
 		}
 	} else {
 		p.failed(m)
 	}
-	if !p.quiet.holds(m.owedSince) || how != acked && !m.owesAnswer {
+	if !p.quiet.contains(m.owedSince) || how != acked && !m.owesAnswer {
 		return
 	}
 	if due := m.owedSince + p.bound(); p.now > due {
@@ -108,7 +108,7 @@ func (p *producerProgress) answered(m *message, how outcome) {
 
 // gaveUp records that the producer will not retry m.
 func (p *producerProgress) gaveUp(m *message) {
-	if p.quiet.holds(m.owedSince) && p.now < p.quiet.start+p.bound() {
+	if p.quiet.contains(m.owedSince) && p.now < p.quiet.start+p.bound() {
 		m.owedSince = 0
 	}
 }
@@ -146,10 +146,10 @@ func (p *producerProgress) overdue(m *message, due int64) {
 	})
 }
 
-// calmed records that the last fault that can justify an outage has ended.
-func (p *producerProgress) calmed() {
+// faultsCleared records that the last fault that can justify an outage has ended.
+func (p *producerProgress) faultsCleared() {
 	if p.cfg.Recovery > 0 {
-		p.calm, p.tried = p.now, 0
+		p.availableSince, p.tried = p.now, 0
 	}
 }
 

@@ -24,7 +24,7 @@ type punctual struct {
 // consumed checks that a delivery of m is not late. d and s must not yet include this
 // delivery.
 func (p *punctual) consumed(m *message, d *delivery, s *stream, conn *connection, e *history.Event, first bool) {
-	held, due := d.came, d.due
+	held, due := d.deliveredAt, d.due
 	switch {
 	case first && m.deferral > 0:
 		// The target may have received the message as late as the ack, so the delay counts
@@ -33,22 +33,22 @@ func (p *punctual) consumed(m *message, d *delivery, s *stream, conn *connection
 		if m.acked == 0 {
 			due = e.T
 		}
-	case d.consumes == 0 || d.finished > 0 || d.returned > 0 && d.due == d.returned:
+	case d.consumes == 0 || d.finished > 0 || d.requeuedAt > 0 && d.due == d.requeuedAt:
 		return
-	case d.returned == 0:
+	case d.requeuedAt == 0:
 		due = d.leased + p.lease()
 	}
-	due = max(due, conn.made) // The message could not be delivered before the consumer connected.
+	due = max(due, conn.openedAt) // The message could not be delivered before the consumer connected.
 	bound := min(p.cfg.Recovery, punctualWithin)
-	turn := s.newest > due || e.T-max(s.came, s.answered, s.worksUntil) > bound/2
+	turn := s.newest > due || e.T-max(s.lastDeliveredAt, s.answered, s.worksUntil) > bound/2
 	switch {
-	case bound <= 0 || p.cfg.MsgTimeout == 0 && d.returned == 0 && !first:
+	case bound <= 0 || p.cfg.MsgTimeout == 0 && d.requeuedAt == 0 && !first:
 	case e.T <= due+bound:
 		p.inTime++
-	case !turn || p.disturbed(s, conn, held-failoverLag, anything):
+	case !turn || p.streamDisrupted(s, conn, held-failoverLag, anyDisruption):
 		p.exempt++
 	default:
-		p.tooLate(&p.findings, breach(e, causeDelayedMessageLate,
+		p.tooLate(&p.findings, newViolation(e, causeDelayedMessageLate,
 			"%s, due at %s, was delivered on %s only at %s, although nothing was wrong since %s and nothing was before it",
 			e.ID, p.at(due), s, p.at(e.T), p.at(held)))
 	}

@@ -5,11 +5,11 @@ package checker
 // PhaseQuietEnd. A fault that takes effect inside cancels the window. A window before the
 // first effective fault does not count as coverage, but its violations do count.
 type quietWindow struct {
-	announced bool  // The run is between PhaseQuiet and PhaseQuietEnd.
-	spoiled   bool  // A fault took effect after PhaseQuiet.
-	open      bool  // Liveness is being checked now.
-	start     int64 // Time when checking started.
-	stood     int64 // Total machine stall time before start.
+	announced   bool  // The run is between PhaseQuiet and PhaseQuietEnd.
+	canceled    bool  // A fault took effect after PhaseQuiet.
+	open        bool  // Liveness is being checked now.
+	start       int64 // Time when checking started.
+	stallBefore int64 // Total machine stall time before start.
 }
 
 // noWindow returns the reason why the liveness properties are inconclusive when no quiet
@@ -24,19 +24,19 @@ func (r *run) noWindow() string {
 // openWindow opens an announced window once no fault is active.
 func (c *Checker) openWindow() {
 	q := &c.quiet
-	if c.cfg.Recovery <= 0 || !q.announced || q.spoiled || q.open || c.faults.active > 0 {
+	if c.cfg.Recovery <= 0 || !q.announced || q.canceled || q.open || c.faults.active > 0 {
 		return
 	}
-	q.open, q.start, q.stood = true, c.now, c.still.total
+	q.open, q.start, q.stallBefore = true, c.now, c.stalls.total
 	c.producing.opened()
 	c.consuming.opened()
 }
 
-// spoil cancels the current quiet window, if any.
-func (q *quietWindow) spoil() { q.spoiled, q.open = true, false }
+// cancel cancels the current quiet window, if any.
+func (q *quietWindow) cancel() { q.canceled, q.open = true, false }
 
-// holds reports whether the window is open and contains time t.
-func (q *quietWindow) holds(t int64) bool { return q.open && t >= q.start }
+// contains reports whether the window is open and contains time t.
+func (q *quietWindow) contains(t int64) bool { return q.open && t >= q.start }
 
 // recovery returns the time that the target may take to recover from a fault. It adds twice
 // the target's first startup time to the configured bound: that time reflects the machine's
@@ -45,4 +45,4 @@ func (r *run) recovery() int64 { return r.cfg.Recovery + 2*r.boot }
 
 // bound returns the recovery bound for the open window, extended by the machine stall time
 // since the window started.
-func (r *run) bound() int64 { return r.recovery() + r.still.total - r.quiet.stood }
+func (r *run) bound() int64 { return r.recovery() + r.stalls.total - r.quiet.stallBefore }

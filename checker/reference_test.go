@@ -327,7 +327,7 @@ func (n *naive) endOf(j, i int) int64 {
 	began := n.events[j]
 	for _, o := range n.events[j:i] {
 		if o.Ev == history.Fault && o.Edge == history.EdgeEnded && o.Ref == began.Ref {
-			if troubleOf(began.What) == severed {
+			if disruptionOf(began.What) == severed {
 				return o.T + o.T - began.T
 			}
 			return o.T

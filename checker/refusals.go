@@ -27,66 +27,66 @@ type refusals struct {
 	ended        int64 // Number of consumer connections that closed.
 	ends         []connectionEnd
 	unanswered   int64
-	silent       []silence // Pending refusals, unanswered sends and producer disconnects.
-	stopping     bool      // The run is shutting its clients down.
-	administered int64     // Time of the latest admin operation, plus 1.
+	silent       []producerError // Pending refusals, unanswered sends and producer disconnects.
+	stopping     bool            // The run is shutting its clients down.
+	administered int64           // Time of the latest admin operation, plus 1.
 }
 
 // answered checks a send that started at time sent and ended without an ack.
 func (p *refusals) answered(by *producer, sent int64, e *history.Event) {
 	code, _, _ := strings.Cut(e.Text, " ")
 	if len(code) < 3 || code == "EOF" || strings.Trim(code, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") != "" {
-		if p.cfg.Exact && e.Ev == history.Unknown && e.T-sent >= silenceAfter {
+		if p.cfg.Exact && e.Ev == history.Unknown && e.T-sent >= responseTimeout {
 			p.unanswered++
-			p.silent = append(p.silent, silence{sent, e.T, by, false, breach(e, causeSendUnanswered,
+			p.silent = append(p.silent, producerError{sent, e.T, by, false, newViolation(e, causeSendUnanswered,
 				"%s, sent at %s, had no answer at %s (%.200s), and nothing was wrong for long", e.ID, p.at(sent), p.at(e.T), e.Text)})
 		}
 		return
 	}
 	p.refused++
 	since := sent - p.cfg.Recovery
-	if p.cfg.Recovery <= 0 || p.administered > since || p.troubles.since(anyBroker, since, anything) || by.since(since, anything) {
+	if p.cfg.Recovery <= 0 || p.administered > since || p.disruptions.since(anyBroker, since, anyDisruption) || by.since(since, anyDisruption) {
 		return
 	}
 	for broker, connected := range by.brokers {
-		if connected && p.troubles.since(broker, p.origin, harmed) {
+		if connected && p.disruptions.since(broker, p.origin, dataDamaged) {
 			return
 		}
 	}
-	p.silent = append(p.silent, silence{sent, e.T, by, true, breach(e, causeSendRefused,
+	p.silent = append(p.silent, producerError{sent, e.T, by, true, newViolation(e, causeSendRefused,
 		"%s was refused at %s (%.200s), and nothing was wrong with any broker since %s", e.ID, p.at(e.T), e.Text, p.at(since))})
 }
 
-// cut handles the close of a producer's connection to a broker. An idle producer without
+// producerDisconnected handles the close of a producer's connection to a broker. An idle producer without
 // heartbeats may notice the close long after its cause.
-func (p *refusals) cut(by *producer, broker int, e *history.Event) {
+func (p *refusals) producerDisconnected(by *producer, broker int, e *history.Event) {
 	if p.cfg.Exact && !p.stopping && !(by.mistaken && strings.HasPrefix(e.Text, "E_")) {
-		p.silent = append(p.silent, silence{by.heardOver(broker), e.T, by, false, breach(e, causeConnectionClosed,
+		p.silent = append(p.silent, producerError{by.lastContactWith(broker), e.T, by, false, newViolation(e, causeConnectionClosed,
 			"%s lost its connection to %s at %s (%.200s), and nothing was wrong with either for long", e.Src, e.Target, p.at(e.T), e.Text)})
 	}
 }
 
-// silenceAfter is how long a target may take to respond to a send, in nanoseconds.
-const silenceAfter = 900_000_000
+// responseTimeout is how long a target may take to respond to a send, in nanoseconds.
+const responseTimeout = 900_000_000
 
-// silence is an unexplained refusal, unanswered send or producer disconnect. It stays
+// producerError is an unexplained refusal, unanswered send or producer disconnect. It stays
 // pending because its cause, such as an admin operation, may be recorded later.
-type silence struct {
-	sent, at int64
-	by       *producer
-	refused  bool
-	breach   Violation
+type producerError struct {
+	sent, at  int64
+	by        *producer
+	refused   bool
+	violation Violation
 }
 
-// unexplained checks the pending producer errors whose grace period has expired.
-func (p *refusals) unexplained() {
+// checkProducerErrors checks the pending producer errors whose grace period has expired.
+func (p *refusals) checkProducerErrors() {
 	n := 0
 	for ; n < len(p.silent) && p.now > p.silent[n].at+noticeLag; n++ {
 		x := &p.silent[n]
 		since := x.sent - p.cfg.Recovery
-		if p.cfg.Recovery > 0 && p.administered <= since && !x.by.since(since, anything) &&
-			!p.troubles.since(anyBroker, since, anything) && (x.refused || !p.troubles.since(anyBroker, p.origin, harmed)) {
-			p.add(x.breach)
+		if p.cfg.Recovery > 0 && p.administered <= since && !x.by.since(since, anyDisruption) &&
+			!p.disruptions.since(anyBroker, since, anyDisruption) && (x.refused || !p.disruptions.since(anyBroker, p.origin, dataDamaged)) {
+			p.add(x.violation)
 		}
 	}
 	p.silent = p.silent[n:]
@@ -94,21 +94,21 @@ func (p *refusals) unexplained() {
 
 // connectionEnd is a consumer disconnect that has no known cause yet.
 type connectionEnd struct {
-	at     int64
-	by     *consumer
-	broker int
-	breach Violation
+	at        int64
+	by        *consumer
+	broker    int
+	violation Violation
 }
 
-// lost handles the close of a consumer's connection to a broker.
-func (p *refusals) lost(by *consumer, broker int, e *history.Event) {
+// consumerDisconnected handles the close of a consumer's connection to a broker.
+func (p *refusals) consumerDisconnected(by *consumer, broker int, e *history.Event) {
 	p.ended++
-	conn := by.over(broker)
-	if !p.cfg.Exact || p.cfg.Recovery <= 0 || p.stopping || conn.made == 0 || conn.leads && len(p.brokers) > 1 ||
+	conn := by.connectionTo(broker)
+	if !p.cfg.Exact || p.cfg.Recovery <= 0 || p.stopping || conn.openedAt == 0 || conn.hasDelivered && len(p.brokers) > 1 ||
 		by.links.since(broker, e.T-p.cfg.Recovery, lost) { // The link was reset, or the previous connection was lost recently.
 		return
 	}
-	p.ends = append(p.ends, connectionEnd{e.T, by, broker, breach(e, causeConnectionClosed,
+	p.ends = append(p.ends, connectionEnd{e.T, by, broker, newViolation(e, causeConnectionClosed,
 		"%s lost its connection to %s at %s (%.200s), and nothing was wrong with either for long", e.Src, e.Target, p.at(e.T), e.Text)})
 }
 
@@ -118,16 +118,16 @@ func (p *refusals) reset(f *fault) {
 	p.ends = slices.DeleteFunc(p.ends, func(x connectionEnd) bool { return slices.Contains(f.on, x.by.links.of(x.broker)) })
 }
 
-// passed checks the pending producer errors and consumer disconnects whose grace period has
+// checkExpired checks the pending producer errors and consumer disconnects whose grace period has
 // expired. A disconnect does not excuse itself.
-func (p *refusals) passed() {
-	p.unexplained()
+func (p *refusals) checkExpired() {
+	p.checkProducerErrors()
 	n := 0
 	for ; n < len(p.ends) && p.now > p.ends[n].at+noticeLag; n++ {
 		x := &p.ends[n]
 		since := x.at - p.cfg.Recovery - failoverLag
-		if p.administered <= since && !x.by.since(since, anything) && !x.by.links.since(x.broker, since, anything&^lost) && !p.troubles.since(anyBroker, since, anything) {
-			p.add(x.breach)
+		if p.administered <= since && !x.by.since(since, anyDisruption) && !x.by.links.since(x.broker, since, anyDisruption&^lost) && !p.disruptions.since(anyBroker, since, anyDisruption) {
+			p.add(x.violation)
 		}
 	}
 	p.ends = p.ends[n:]

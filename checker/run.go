@@ -10,13 +10,13 @@ import (
 // producers, streams, messages and faults. The Checker updates it and the properties read
 // it.
 type run struct {
-	cfg    *Config
-	origin int64 // time of the first event
-	now    int64 // time of the last event
-	boot   int64 // Duration of the target's first startup; 0 in simulated time.
-	moveIn int64 // Setup time of the neighbour clients before the warm-up, excluded from boot.
+	cfg            *Config
+	origin         int64 // time of the first event
+	now            int64 // time of the last event
+	boot           int64 // Duration of the target's first startup; 0 in simulated time.
+	neighbourSetup int64 // Setup time of the neighbour clients before the warm-up, excluded from boot.
 
-	lostAll uint64 // Number of lines missing from the history.
+	lostLines uint64 // Number of lines missing from the history.
 
 	producers      []*producer
 	producerByName map[string]*producer
@@ -27,17 +27,17 @@ type run struct {
 	consumers      []*consumer
 	consumerByName map[string]*consumer
 
-	brokers  brokerNumbers
-	troubles records // Disruptions of each broker.
-	anywhere record  // Disruptions of all brokers, consumers and their links.
-	faults   faultLog
-	still    standstill
-	starved  starvation
-	nobody   consumer // Placeholder for the unknown consumer of a folded message.
-	sent     sent     // Cache of the last parsed message ID.
-	batched  bool     // At least one request had several messages.
+	brokers         brokerNumbers
+	disruptions     records // Disruptions of each broker.
+	anywhere        record  // Disruptions of all brokers, consumers and their links.
+	faults          faultLog
+	stalls          stallDetector
+	starved         starvation
+	unknownConsumer consumer // Placeholder for the unknown consumer of a folded message.
+	sent            sent     // Cache of the last parsed message ID.
+	batched         bool     // At least one request had several messages.
 
-	threw int64 // Time when a channel was last emptied or deleted, plus 1; 0 if never.
+	discardedAt int64 // Time when a channel was last emptied or deleted, plus 1; 0 if never.
 
 	waiting  waitingList
 	settling []settling // Finishes waiting for settleTime, oldest first.
@@ -69,17 +69,17 @@ type stream struct {
 	partitions []string
 
 	since  int64 // The channel need not get messages attempted before this time.
-	there  bool  // The channel is known to exist.
+	exists bool  // The channel is known to exist.
 	gone   bool  // The channel was deleted.
 	paused bool
 	absent bool // None of the channel's consumers has started yet.
 
-	ephemeral bool
-	forsaken  bool     // The channel is ephemeral and may have lost its last consumer.
-	left      int64    // Time when an ephemeral channel's last consumer left, plus 1; 0 if it may have one.
-	unheard   [2]int64 // Interval in which the ephemeral channel did not exist.
+	ephemeral      bool
+	maybeAbandoned bool     // The channel is ephemeral and may have lost its last consumer.
+	left           int64    // Time when an ephemeral channel's last consumer left, plus 1; 0 if it may have one.
+	absentDuring   [2]int64 // Interval in which the ephemeral channel did not exist.
 
-	given int64 // Time of the latest partition assignment.
+	assignedAt int64 // Time of the latest partition assignment.
 
 	firstReader int64 // Time when the first consumer connected, plus 1; 0 if unknown.
 	pausedAt    int64 // Start time of the channel's own pause, plus 1; 0 if not paused.
@@ -87,9 +87,9 @@ type stream struct {
 
 	discardedAt int64 // Time when the channel or its topic was last emptied or deleted, plus 1; 0 if never.
 
-	came   int64 // Time of the latest delivery.
-	newest int64 // Latest first-attempt time of any delivered message.
-	ending ending
+	lastDeliveredAt int64 // Time of the latest delivery.
+	newest          int64 // Latest first-attempt time of any delivered message.
+	ending          drainEvidence
 
 	answered   int64 // Time when a consumer last gained capacity, for example by a finish or requeue.
 	worksUntil int64 // End of the lease renewed by a touch; the consumer may be at capacity until then.

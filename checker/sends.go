@@ -46,7 +46,7 @@ func (c *Checker) attempt(e *history.Event) error {
 	c.producing.attempted(m)
 	for _, consumed := range c.early.take(e.ID) {
 		s, by := c.streamNamed(consumed.Topic, consumed.Channel), c.consumerByName[consumed.Src]
-		c.judgeConsume(m, s, by, &consumed, false)
+		c.checkConsume(m, s, by, &consumed, false)
 		if m.topic == s.topic { // The responses to the buffered delivery were not kept, so assume a finish.
 			c.finish(m, m.delivery(fingerprint(consumed.Pos), s.index), s, by, &consumed)
 		}
@@ -88,9 +88,9 @@ func retryable(m *message, e *history.Event) error {
 	return nil
 }
 
-// ended records the outcome of a try. An unknown outcome may later change to acked or
+// recordOutcome records the outcome of a try. An unknown outcome may later change to acked or
 // failed.
-func (c *Checker) ended(e *history.Event, how outcome) error {
+func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 	p, counter, err := c.ownID(e)
 	if err != nil {
 		return err
@@ -114,7 +114,7 @@ func (c *Checker) ended(e *history.Event, how outcome) error {
 	}
 	c.answerBatch(m, how, e)
 	if how == acked {
-		p.heard = e.T
+		p.lastContact = e.T
 	}
 	t := &m.tries[number-1]
 	switch {
@@ -135,7 +135,7 @@ func (c *Checker) ended(e *history.Event, how outcome) error {
 		c.acked(m, t)
 		if place, isLog := c.placeOf(m.topic, e.Pos); isLog {
 			c.places.holds(place, e)
-			c.storing.acked(p, place, m.begun(), e) // A deduplicating log may ack the copy of an earlier try.
+			c.storing.acked(p, place, m.firstUnrefusedTry(), e) // A deduplicating log may ack the copy of an earlier try.
 			c.placing.acked(m, place, e)
 		} else if e.Pos != "" {
 			c.places.outsideLog(m, e)
@@ -157,15 +157,15 @@ func (c *Checker) acked(m *message, t *try) {
 	if !c.chaos {
 		c.acksBeforeChaos++
 	}
-	if c.worked(t.at, &m.producer.record); len(c.brokers) == 1 {
-		c.worked(t.at, c.troubles.of(1))
+	if c.recordActivity(t.at, &m.producer.record); len(c.brokers) == 1 {
+		c.recordActivity(t.at, c.disruptions.of(1))
 	}
 	if m.acked > 1 {
 		return
 	}
 	m.ackedAt = c.now
 	c.loss.acked++
-	c.consuming.acked(m, c.producing.calm)
+	c.consuming.acked(m, c.producing.availableSince)
 	c.consuming.ackedLate(m)
 	c.waiting.push(m)
 	c.complete(m)
@@ -179,7 +179,7 @@ func (c *Checker) complete(m *message) {
 	}
 	c.waiting.remove(m)
 	c.loss.cover(m)
-	if m.rest() != restless {
+	if m.rest() != unsettled {
 		m.producer.fold(m, c.origin)
 	}
 }

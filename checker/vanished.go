@@ -79,7 +79,7 @@ func (p *noDataLoss) addVanished(found *findings) {
 // dataDestroyed reports whether a fault has removed or damaged a broker's stored data.
 func (p *noDataLoss) dataDestroyed() bool {
 	return p.faults.kind(string(faults.Wipe)).effective > 0 || p.faults.kind(string(faults.Replace)).effective > 0 ||
-		p.troubles.since(anyBroker, p.origin, harmed)
+		p.disruptions.since(anyBroker, p.origin, dataDamaged)
 }
 
 // Vanished reports whether the violation is a topic or channel that no longer exists.

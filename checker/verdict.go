@@ -46,9 +46,9 @@ type Violation struct {
 	Detail  string `json:"detail"`            // human-readable sentence with IDs and times since the first event
 }
 
-// breach returns a violation that the event e proves. The code names its cause,
+// newViolation returns a violation that the event e proves. The code names its cause,
 // and the text is the format of its detail.
-func breach(e *history.Event, code, text string, args ...any) Violation {
+func newViolation(e *history.Event, code, text string, args ...any) Violation {
 	return Violation{ID: e.ID, Channel: e.Channel, Pos: e.Pos, T: e.T, Code: code, Detail: fmt.Sprintf(text, args...)}
 }
 

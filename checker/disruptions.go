@@ -28,29 +28,29 @@ const failoverLag = 5_000_000_000
 // that it sent the finish on a dead connection.
 const settleTime = 3_000_000_000
 
-// trouble is a bit set of the kinds of disruption that can affect a process or a link
+// disruption is a bit set of the kinds of disruption that can affect a process or a link
 // between a client and a broker.
-type trouble uint8
+type disruption uint8
 
 const (
-	gone    trouble = 1 << iota // A fault terminated the process.
-	lost                        // The process exited or the connection closed; this may be noticed late.
-	stalled                     // The process is alive but makes little or no progress.
-	severed                     // Network traffic is dropped, delayed or truncated.
-	badDisk                     // Disk operations fail or are slow.
-	harmed                      // Stored data may be corrupt or lost.
+	gone        disruption = 1 << iota // A fault terminated the process.
+	lost                               // The process exited or the connection closed; this may be noticed late.
+	stalled                            // The process is alive but makes little or no progress.
+	severed                            // Network traffic is dropped, delayed or truncated.
+	badDisk                            // Disk operations fail or are slow.
+	dataDamaged                        // Stored data may be corrupt or lost.
 	badClock
 	resting // A consumer deliberately accepts no messages.
 
-	kindsOfTrouble = iota
-	anything       = 1<<kindsOfTrouble - 1
+	disruptionKinds = iota
+	anyDisruption   = 1<<disruptionKinds - 1
 
-	// returning is the set of disruptions that can cause a redelivery.
-	returning = gone | lost | stalled | severed | badClock
+	// causesRedelivery is the set of disruptions that can cause a redelivery.
+	causesRedelivery = gone | lost | stalled | severed | badClock
 )
 
-// troubleOf returns the disruption that a fault of the given kind causes.
-func troubleOf(kind string) trouble {
+// disruptionOf returns the disruption that a fault of the given kind causes.
+func disruptionOf(kind string) disruption {
 	switch {
 	case ends(kind):
 		return gone
@@ -64,7 +64,7 @@ func troubleOf(kind string) trouble {
 	case faults.OfDisk:
 		return badDisk
 	case faults.OfMedia:
-		return harmed
+		return dataDamaged
 	case faults.OfClock:
 		return badClock
 	}
@@ -82,38 +82,38 @@ func ends(kind string) bool {
 
 // record tracks the current and past disruptions of one process or link.
 type record struct {
-	active [kindsOfTrouble]int
-	over   [kindsOfTrouble]int64 // End time of the latest disruption of each kind, plus 1; 0 if none.
-	silent *fault                // Active fault that should stop all activity; nil if none.
+	active [disruptionKinds]int
+	over   [disruptionKinds]int64 // End time of the latest disruption of each kind, plus 1; 0 if none.
+	silent *fault                 // Active fault that should stop all activity; nil if none.
 }
 
-func (r *record) begin(t trouble) { r.active[bits.TrailingZeros8(uint8(t))]++ }
+func (r *record) begin(t disruption) { r.active[bits.TrailingZeros8(uint8(t))]++ }
 
 // end records the end of a disruption. void means that it never took effect.
-func (r *record) end(t trouble, now int64, void bool) {
+func (r *record) end(t disruption, now int64, void bool) {
 	r.active[bits.TrailingZeros8(uint8(t))]--
 	if !void {
-		r.met(t, now)
+		r.recordInstant(t, now)
 	}
 }
 
-// met records an instantaneous disruption.
-func (r *record) met(t trouble, now int64) { r.lasts(t, now) }
+// recordInstant records an instantaneous disruption.
+func (r *record) recordInstant(t disruption, now int64) { r.extendUntil(t, now) }
 
-// lasts records that a disruption lasts at least until the given time.
-func (r *record) lasts(t trouble, until int64) {
+// extendUntil records that a disruption lasts at least until the given time.
+func (r *record) extendUntil(t disruption, until int64) {
 	over := &r.over[bits.TrailingZeros8(uint8(t))]
 	*over = max(*over, until+1)
 }
 
-// met records an instantaneous disruption in the given record and in the run-wide record.
-func (r *run) met(on *record, t trouble) {
-	on.met(t, r.now)
-	r.anywhere.met(t, r.now)
+// recordInstant records an instantaneous disruption in the given record and in the run-wide record.
+func (r *run) recordInstant(on *record, t disruption) {
+	on.recordInstant(t, r.now)
+	r.anywhere.recordInstant(t, r.now)
 }
 
 // since reports whether any of the given disruptions was active at or after time t.
-func (r *record) since(t int64, of trouble) bool {
+func (r *record) since(t int64, of disruption) bool {
 	t = max(t, 0) // A simulated clock starts at 0.
 	for i := range r.active {
 		if of>>i&1 == 1 && (r.active[i] > 0 || r.over[i] > t) {
@@ -135,9 +135,9 @@ func (l *records) of(broker int) *record {
 	return (*l)[broker]
 }
 
-func (l records) since(broker int, t int64, of trouble) bool {
+func (l records) since(broker int, t int64, of disruption) bool {
 	for i, r := range l {
-		if r != nil && concerns(i, broker) && r.since(t, of) {
+		if r != nil && maybeSameBroker(i, broker) && r.since(t, of) {
 			return true
 		}
 	}
@@ -154,42 +154,42 @@ func (l records) over() (t int64) {
 	return t
 }
 
-// way is the delivery path from a broker to a consumer, considered from time since onwards.
-type way struct {
+// deliveryPath is the delivery path from a broker to a consumer, considered from time since onwards.
+type deliveryPath struct {
 	by     *consumer
 	broker int
 	since  int64
 }
 
-// troubled reports whether any of the given disruptions affected the broker, link or
+// pathDisrupted reports whether any of the given disruptions affected the broker, link or
 // consumer of any of the paths.
-func (r *run) troubled(ways []way, of trouble) bool {
+func (r *run) pathDisrupted(ways []deliveryPath, of disruption) bool {
 	for _, w := range ways {
-		if w.by.since(w.since, of) || w.by.links.since(w.broker, w.since, of) || r.troubles.since(w.broker, w.since, of) {
+		if w.by.since(w.since, of) || w.by.links.since(w.broker, w.since, of) || r.disruptions.since(w.broker, w.since, of) {
 			return true
 		}
 	}
 	return false
 }
 
-// doubts is a time-ordered queue of suspected violations. Each is dropped if a disruption
+// pendingViolations is a time-ordered queue of suspected violations. Each is dropped if a disruption
 // of its delivery path is recorded before its deadline.
-type doubts []doubt
+type pendingViolations []pendingViolation
 
-type doubt struct {
-	until  int64 // Deadline for recording a disruption that excuses the violation.
-	ways   []way
-	of     trouble // Kinds of disruption that excuse the violation.
-	breach Violation
+type pendingViolation struct {
+	until     int64 // Deadline for recording a disruption that excuses the violation.
+	ways      []deliveryPath
+	of        disruption // Kinds of disruption that excuse the violation.
+	violation Violation
 }
 
-func (d *doubts) add(until int64, ways []way, of trouble, breach Violation) {
-	*d = append(*d, doubt{until, ways, of, breach})
+func (d *pendingViolations) add(until int64, ways []deliveryPath, of disruption, violation Violation) {
+	*d = append(*d, pendingViolation{until, ways, of, violation})
 }
 
 // settle removes the suspected violations whose deadline has passed, adds the unexcused
 // ones to found, and returns the number excused.
-func (d *doubts) settle(r *run, found *findings) (excused int64) {
+func (d *pendingViolations) settle(r *run, found *findings) (excused int64) {
 	n := 0
 	for n < len(*d) && r.now > (*d)[n].until {
 		n++
@@ -199,20 +199,20 @@ func (d *doubts) settle(r *run, found *findings) (excused int64) {
 	return past.judge(r, found)
 }
 
-func (d doubts) judge(r *run, found *findings) (excused int64) {
+func (d pendingViolations) judge(r *run, found *findings) (excused int64) {
 	for _, x := range d {
-		if r.troubled(x.ways, x.of) {
+		if r.pathDisrupted(x.ways, x.of) {
 			excused++
 		} else {
-			found.add(x.breach)
+			found.add(x.violation)
 		}
 	}
 	return excused
 }
 
-// disturbed reports whether any consumer of s, its link or a broker was disrupted at or
+// streamDisrupted reports whether any consumer of s, its link or a broker was disrupted at or
 // after time t. If conn's broker has been leader since t, other brokers are ignored.
-func (r *run) disturbed(s *stream, conn *connection, t int64, of trouble) bool {
+func (r *run) streamDisrupted(s *stream, conn *connection, t int64, of disruption) bool {
 	leader := anyBroker
 	if conn.steadySince(t) {
 		leader = conn.broker
@@ -222,7 +222,7 @@ func (r *run) disturbed(s *stream, conn *connection, t int64, of trouble) bool {
 			return true
 		}
 	}
-	return r.troubles.since(leader, t, of)
+	return r.disruptions.since(leader, t, of)
 }
 
 // leaseOver reports whether the lease of a delivery received at t may have expired by end.
@@ -244,11 +244,11 @@ func (r *run) lease() int64 {
 	return 1_000_000_000
 }
 
-// standstill detects machine stalls caused by overload or suspension. The harness is never
+// stallDetector detects machine stalls caused by overload or suspension. The harness is never
 // a fault target and writes an event at least every 200 ms, so a gap of a second or more
 // means that no process could be expected to run. Deadlines are extended by the length of
 // such gaps. Detection is off if the harness writes no tick events.
-type standstill struct {
+type stallDetector struct {
 	harness string // Name of the source that writes the phase events.
 	ticks   bool   // Whether the harness has written a tick event.
 	last    int64  // Time of the harness's latest event.
@@ -260,7 +260,7 @@ type standstill struct {
 const longestGap = int64(1e9)
 
 // observe reports whether e ends a machine stall.
-func (s *standstill) observe(e *history.Event) bool {
+func (s *stallDetector) observe(e *history.Event) bool {
 	if e.Ev == history.Phase {
 		s.harness = e.Src
 	}

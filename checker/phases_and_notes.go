@@ -42,7 +42,7 @@ func (c *Checker) phase(e *history.Event) error {
 		return nil
 	case history.PhaseWarmUp:
 		if !c.cfg.Exact {
-			c.boot = e.T - c.origin - c.moveIn
+			c.boot = e.T - c.origin - c.neighbourSetup
 		}
 	case history.PhaseBoot, history.PhaseHeal:
 	default:
@@ -54,23 +54,23 @@ func (c *Checker) phase(e *history.Event) error {
 	return nil
 }
 
-// calmed handles a change in the set of active faults. It starts the liveness checks if no
+// faultsChanged handles a change in the set of active faults. It starts the liveness checks if no
 // remaining fault can justify an outage.
-func (c *Checker) calmed() {
-	if c.faults.active == 0 || c.mostWork() {
-		c.producing.calmed()
+func (c *Checker) faultsChanged() {
+	if c.faults.active == 0 || c.mustBeAvailable() {
+		c.producing.faultsCleared()
 	}
 	c.openWindow()
 }
 
-// left records that a process exited or restarted.
-func (c *Checker) left(process string) {
+// recordExit records that a process exited or restarted.
+func (c *Checker) recordExit(process string) {
 	switch by := c.consumerByName[process]; {
 	case by != nil:
-		c.met(&by.record, lost)
-		c.forsake(by)
+		c.recordInstant(&by.record, lost)
+		c.recordConsumerLeft(by)
 	case c.producerByName[process] == nil:
-		c.met(c.troubles.of(c.brokers.of(process)), lost)
+		c.recordInstant(c.disruptions.of(c.brokers.of(process)), lost)
 	}
 }
 
@@ -90,15 +90,15 @@ func (c *Checker) note(e *history.Event) error {
 			}
 			c.polling.ends(by)
 			if e.Try > 1 {
-				c.left(e.Src)
+				c.recordExit(e.Src)
 			}
 		}
 	case history.NoteConnected:
 		if by != nil {
 			by.connects(c.brokers.of(e.Target), e.T)
 			for _, s := range by.streams {
-				if s.forsaken {
-					c.made(s)
+				if s.maybeAbandoned {
+					c.recordRecreated(s)
 				}
 				if s.firstReader == 0 {
 					s.firstReader = e.T + 1
@@ -107,50 +107,50 @@ func (c *Checker) note(e *history.Event) error {
 		}
 		if p != nil {
 			p.connected(c.brokers.of(e.Target), true)
-			p.heard = e.T
+			p.lastContact = e.T
 		}
 	case history.NoteStopped:
-		c.left(e.Src)
+		c.recordExit(e.Src)
 	case history.NoteDisconnected:
 		if by != nil {
-			c.refusing.lost(by, c.brokers.of(e.Target), e)
-			c.met(by.links.of(c.brokers.of(e.Target)), lost)
+			c.refusing.consumerDisconnected(by, c.brokers.of(e.Target), e)
+			c.recordInstant(by.links.of(c.brokers.of(e.Target)), lost)
 			by.connected--
-			c.forsake(by)
+			c.recordConsumerLeft(by)
 		}
 		if p != nil {
-			c.refusing.cut(p, c.brokers.of(e.Target), e)
+			c.refusing.producerDisconnected(p, c.brokers.of(e.Target), e)
 			p.connected(c.brokers.of(e.Target), false)
 		}
 	case history.NoteReady:
-		c.back.answers(c.brokers.of(e.Target))
+		c.back.recordReady(c.brokers.of(e.Target))
 	case history.NoteRestarted:
 		broker := c.brokers.of(e.Target)
 		c.back.started(broker, false)
-		c.troubles.of(broker).ended()
+		c.disruptions.of(broker).recordRestart()
 	case history.NoteExited, history.NoteCrashed, history.NoteAbsent:
-		c.left(e.Target)
+		c.recordExit(e.Target)
 		if !c.isClient(e.Target) {
 			broker := c.brokers.of(e.Target)
 			c.back.failed(broker, e)
-			c.back.left(broker, e.Target)
+			c.back.recordDown(broker, e.Target)
 			c.finality.wentDown(broker)
-			c.calmed()
+			c.faultsChanged()
 		}
 	case history.NoteStarved:
 		c.starved.add(e.T-e.Defer, e.T)
 	case history.NoteSettled:
-		c.moveIn = e.Defer
+		c.neighbourSetup = e.Defer
 	case history.NoteMemory:
-		c.memory.holds(c.brokers.of(e.Target), e)
+		c.memory.checkSample(c.brokers.of(e.Target), e)
 	case history.NoteStorage:
-		c.storage.holds(e)
+		c.storage.checkSample(e)
 	case history.NoteMistake:
 		if p != nil {
 			p.mistaken = true
 		}
 	case history.NoteForgot:
-		return c.answer(e)
+		return c.recordResponse(e)
 	case history.NoteCredit:
 		if by != nil {
 			by.credit = credit{known: true, count: int64(e.Size), since: e.T}
@@ -158,18 +158,18 @@ func (c *Checker) note(e *history.Event) error {
 				s.answered = e.T // The consumer may have had no capacity until now.
 			}
 			if e.Size == 0 {
-				by.lasts(resting, e.T+e.Defer)
-				c.consuming.rests(by, e.Defer)
+				by.extendUntil(resting, e.T+e.Defer)
+				c.consuming.recordBreak(by, e.Defer)
 			}
 		}
 	case history.NoteHungUp:
 		if by != nil {
-			by.met(resting, e.T)
+			by.recordInstant(resting, e.T)
 			by.hungUp = e.T
 		}
 	case history.NoteDeaf:
 		if by != nil {
-			by.lasts(stalled, e.T+e.Defer)
+			by.extendUntil(stalled, e.T+e.Defer)
 		}
 	case history.NoteAssigned, history.NoteCommitted:
 		return c.progress(e)
@@ -186,9 +186,9 @@ func (c *Checker) note(e *history.Event) error {
 	case history.NoteSentinel:
 		return c.noteSentinel(e)
 	case history.NoteDrained, history.NoteBacklog, history.NoteStored:
-		return c.survey(e)
+		return c.recordStatusPoll(e)
 	case history.NoteKept:
-		c.kept(e)
+		c.recordReadBack(e)
 	case history.NoteReadBack:
 		c.loss.readBack(c.topicNamed(e.Topic), e.T)
 	case history.NoteLogged:
@@ -220,7 +220,7 @@ func (c *Checker) progress(e *history.Event) error {
 	case e.What == history.NoteCommitted:
 		c.committing.commits(s, place, e)
 	default:
-		s.given = e.T
+		s.assignedAt = e.T
 		c.owning.begins(s, by, place, e)
 		c.polling.begins(by, place)
 		c.committing.begins(s, place, e)
@@ -261,19 +261,19 @@ func (c *Checker) noteSentinel(e *history.Event) error {
 	return nil
 }
 
-// survey handles the result of a status poll of a channel: the channel is empty, has a
+// recordStatusPoll handles the result of a status poll of a channel: the channel is empty, has a
 // backlog, or still stores a given message.
-func (c *Checker) survey(e *history.Event) error {
+func (c *Checker) recordStatusPoll(e *history.Event) error {
 	s := c.streamNamed(e.Topic, e.Channel)
 	switch {
 	case s == nil:
 		return fmt.Errorf("the plan has no channel %s/%s", e.Topic, e.Channel)
 	case e.What == history.NoteDrained:
-		c.loss.told(s, e)
+		c.loss.recordBacklog(s, e)
 		c.drain.empty(s)
 		return nil
 	case e.What == history.NoteBacklog:
-		c.loss.told(s, e)
+		c.loss.recordBacklog(s, e)
 		c.drain.left[s.index] = e.Text
 		return nil
 	}
@@ -292,9 +292,9 @@ func (c *Checker) survey(e *history.Event) error {
 	return nil
 }
 
-// kept records a message found when reading a topic back. An ID that was never attempted is
+// recordReadBack records a message found when reading a topic back. An ID that was never attempted is
 // reported only if a consumer receives it.
-func (c *Checker) kept(e *history.Event) {
+func (c *Checker) recordReadBack(e *history.Event) {
 	if place, isLog := c.placeOf(c.topicNamed(e.Topic), e.Pos); isLog {
 		c.places.holds(place, e)
 	}
@@ -318,56 +318,56 @@ func (c *Checker) administer(e *history.Event) {
 	t := c.topicNamed(e.Topic)
 	c.refusing.administered = e.T + 1
 	if e.Channel == "" {
-		c.obeying.operated(&t.pausedAt, e)
+		c.obeying.recordPause(&t.pausedAt, e)
 		if e.What == history.NoteDeleted {
 			t.logs = nil // A recreated topic restarts its positions.
 			c.places.deleted(t)
 		}
 	}
-	first := !slices.ContainsFunc(t.streams, func(s *stream) bool { return s.there })
+	first := !slices.ContainsFunc(t.streams, func(s *stream) bool { return s.exists })
 	for _, s := range t.streams {
 		if e.Channel != "" && s.channel != e.Channel {
 			continue
 		}
 		if e.Channel != "" || e.What == history.NoteDeleted { // Deleting a topic deletes its channels.
-			c.obeying.operated(&s.pausedAt, e)
+			c.obeying.recordPause(&s.pausedAt, e)
 		}
 		switch e.What {
 		case history.NoteCreated:
 			if e.Channel != "" {
-				if !first && (!s.there || s.gone) { // Creating a channel that already exists changes nothing.
+				if !first && (!s.exists || s.gone) { // Creating a channel that already exists changes nothing.
 					c.exempt(s, t.pausedAt)
 				}
-				s.there, s.gone = true, false
+				s.exists, s.gone = true, false
 			}
 		case history.NoteDeleted:
-			s.there, s.gone = false, true
+			s.exists, s.gone = false, true
 			c.pause(s, s.topic.pausedAt > 0) // A recreated channel is paused only if its topic is.
-			c.threwAway(s, e)
+			c.recordDiscard(s, e)
 		case history.NoteEmptied:
-			c.threwAway(s, e)
+			c.recordDiscard(s, e)
 		default:
 			c.pause(s, e.What == history.NotePaused)
 		}
 	}
 }
 
-// threwAway records that a channel's messages were discarded. Its consumers may still be
+// recordDiscard records that a channel's messages were discarded. Its consumers may still be
 // processing deliveries that the target has stopped counting as in flight.
-func (c *Checker) threwAway(s *stream, e *history.Event) {
+func (c *Checker) recordDiscard(s *stream, e *history.Event) {
 	held := s.topic.pausedAt
 	if e.Channel == "" {
 		held = 0
 	}
 	c.exempt(s, held)
-	c.threw, s.discardedAt = e.T+1, e.T+1
+	c.discardedAt, s.discardedAt = e.T+1, e.T+1
 	if s.emptiedAt = 0; e.Channel == "" || held > 0 {
 		return // The topic may still hold messages that the channel will get.
 	}
 	s.emptiedAt = e.T + 1
 	c.obeying.emptied++
 	for _, by := range s.consumers {
-		by.links.of(anyBroker).lasts(stalled, e.T+c.lease())
+		by.links.of(anyBroker).extendUntil(stalled, e.T+c.lease())
 	}
 }
 
@@ -396,13 +396,13 @@ func (c *Checker) exempt(s *stream, held int64) {
 // consumer has connected or disconnected.
 const leavesWithin = 300_000_000
 
-// forsake records that a consumer may have left its channels. An ephemeral channel may then
+// recordConsumerLeft records that a consumer may have left its channels. An ephemeral channel may then
 // have been deleted, unless another healthy consumer is connected.
-func (c *Checker) forsake(by *consumer) {
+func (c *Checker) recordConsumerLeft(by *consumer) {
 	for _, s := range by.streams {
-		s.forsaken = s.forsaken || s.ephemeral && !slices.ContainsFunc(s.consumers, func(other *consumer) bool {
+		s.maybeAbandoned = s.maybeAbandoned || s.ephemeral && !slices.ContainsFunc(s.consumers, func(other *consumer) bool {
 			since := c.now - failoverLag
-			return other != by && other.connected > 0 && !other.since(since, anything) && !other.links.since(anyBroker, since, anything)
+			return other != by && other.connected > 0 && !other.since(since, anyDisruption) && !other.links.since(anyBroker, since, anyDisruption)
 		})
 		if s.ephemeral && len(c.brokers) == 1 && c.now <= by.hungUp+leavesWithin && !slices.ContainsFunc(s.consumers, func(other *consumer) bool { return other.connected > 0 }) {
 			s.left = c.now + 1
@@ -410,13 +410,13 @@ func (c *Checker) forsake(by *consumer) {
 	}
 }
 
-// made records that an ephemeral channel may have been recreated.
-func (c *Checker) made(s *stream) {
-	if s.unheard = [2]int64{}; s.left > 0 && c.refusing.administered == 0 { // No admin operation can have created the channel.
-		s.unheard = [2]int64{s.left + leavesWithin, c.now - leavesWithin}
+// recordRecreated records that an ephemeral channel may have been recreated.
+func (c *Checker) recordRecreated(s *stream) {
+	if s.absentDuring = [2]int64{}; s.left > 0 && c.refusing.administered == 0 { // No admin operation can have created the channel.
+		s.absentDuring = [2]int64{s.left + leavesWithin, c.now - leavesWithin}
 	}
 	s.left = 0
-	s.forsaken, s.pausedAt, s.emptiedAt = false, 0, 0
+	s.maybeAbandoned, s.pausedAt, s.emptiedAt = false, 0, 0
 	c.exempt(s, s.topic.pausedAt)
 }
 
