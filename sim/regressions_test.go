@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"pestle/campaign/shrink"
+	"pestle/internal/testsize"
 )
 
 // Every saved failure (pestle shrink RUN --save NAME) still fails in the same way, unless
 // its file marks it as fixed. Then it must not fail.
 func TestRegressions(t *testing.T) {
+	testsize.Slow(t)
 	paths, err := filepath.Glob("testdata/regressions/*.json")
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("no regressions, error %v", err)

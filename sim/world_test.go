@@ -9,6 +9,7 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/testsize"
 	"pestle/scenarios"
 	"pestle/sim"
 	"pestle/systems/target"
@@ -130,6 +131,7 @@ func matches(pattern, text string) bool {
 // history event comes before the send. Occasionally a kill falls between the state line and
 // the history event, and the next incarnation then writes the missing event.
 func TestKillSeparatesSteps(t *testing.T) {
+	testsize.Slow(t)
 	unsent, replayed, kills := 0, 0, 0
 	for seed := uint64(1); seed <= 60; seed++ {
 		p := faultFreePlan(t)
@@ -226,6 +228,7 @@ func TestSupervisor(t *testing.T) {
 // A broker that acknowledges without writing to disk loses unconsumed messages, and the
 // checker detects it.
 func TestMemoryIsCaught(t *testing.T) {
+	testsize.Slow(t)
 	for seed := uint64(1); seed <= 5; seed++ {
 		_, verdict, err := runAndCheck(plan(t, firstLight, seed, "target.durability=memory"), sim.Options{})
 		if err != nil || !loses(verdict) {
@@ -237,6 +240,7 @@ func TestMemoryIsCaught(t *testing.T) {
 // A disk that lies about syncs loses messages if a power loss leaves a journal that looks
 // intact. Otherwise the broker refuses to start, which is not a harness error.
 func TestLyingDiskIsCaught(t *testing.T) {
+	testsize.Slow(t)
 	caught, refused := 0, 0
 	for seed := uint64(1); seed <= 20; seed++ {
 		p := withFaults(t, seed, func(i int) faults.Fault {

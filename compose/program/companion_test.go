@@ -7,9 +7,12 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"pestle/internal/testsize"
 )
 
 func TestCompanionOfARelease(t *testing.T) {
+	testsize.Slow(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("the companion is a Linux program")
 	}

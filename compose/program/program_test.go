@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"pestle/internal/testsize"
 )
 
 // write makes a source tree of a small program that bears Pestle's module path.
@@ -41,6 +43,7 @@ func compile(t *testing.T, source string, env []string, args ...string) string {
 }
 
 func TestUnfitSaysWhatIsWrong(t *testing.T) {
+	testsize.Slow(t)
 	source := write(t)
 	static := []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=amd64"}
 	for _, c := range []struct {
@@ -62,6 +65,7 @@ func TestUnfitSaysWhatIsWrong(t *testing.T) {
 }
 
 func TestFindBuildsFromTheSourceTreeThatOneStandsIn(t *testing.T) {
+	testsize.Slow(t)
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	t.Chdir(filepath.Join(write(t), "cmd"))
 	var lines []string
