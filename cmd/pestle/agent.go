@@ -30,7 +30,7 @@ Linux, root, CAP_NET_ADMIN and CAP_NET_RAW.`,
 	flags.TextVar(&options.Gateway, "gateway", options.Gateway, "where the harness comes from; it is never touched")
 	for _, name := range []string{"subnet", "gateway"} {
 		if err := cmd.MarkFlagRequired(name); err != nil {
-			panic(err) // a name of this list is no flag
+			panic(err) // fails only if the flag is not defined
 		}
 	}
 	return cmd

@@ -35,17 +35,18 @@ happen · 2 the workload itself failed · 64 wrong usage.`,
 	}
 	setup := &cobra.Command{
 		Use: "setup", Short: "Wait for the brokers, say that the test may begin, and stay", Args: cobra.NoArgs,
-		RunE: inComposer(antithesis.Setup),
+		RunE: withAntithesisSettings(antithesis.Setup),
 	}
 	cmd.AddCommand(setup)
 	for _, c := range antithesis.Commands() {
-		cmd.AddCommand(&cobra.Command{Use: c.Name, Short: c.Short, Args: cobra.NoArgs, RunE: inComposer(c.Run)})
+		cmd.AddCommand(&cobra.Command{Use: c.Name, Short: c.Short, Args: cobra.NoArgs, RunE: withAntithesisSettings(c.Run)})
 	}
 	return cmd
 }
 
-// inComposer runs a command with the settings of the environment.
-func inComposer(run func(context.Context, antithesis.Settings) error) func(*cobra.Command, []string) error {
+// withAntithesisSettings adapts run to a cobra command: it reads the settings from
+// environment variables and maps run's error to an exit code.
+func withAntithesisSettings(run func(context.Context, antithesis.Settings) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, _ []string) error {
 		settings, err := antithesis.FromEnvironment(os.Getenv)
 		if err != nil {

@@ -16,8 +16,8 @@ import (
 	"pestle/reports"
 )
 
-// timeline is one run of the test template, as the composer makes them: a broker
-// of its own, commands by their names, kills in between.
+// timeline imitates one run of the Antithesis test template: it starts a broker, runs the
+// template's commands by name, and kills processes in between.
 type timeline struct {
 	*testing.T
 	dir, durability, tcp, http string
@@ -35,7 +35,7 @@ func newTimeline(t *testing.T, durability string) *timeline {
 	return l
 }
 
-// freeAddress is one that nobody listens on at the moment.
+// freeAddress returns a loopback address that is currently unused.
 func freeAddress(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -65,8 +65,8 @@ func (l *timeline) startBroker() {
 
 // end kills a process and waits for it.
 func (l *timeline) end(c *exec.Cmd) {
-	_ = c.Process.Kill() // it may have ended
-	_ = c.Wait()         // by a signal
+	_ = c.Process.Kill() // the process may have exited already
+	_ = c.Wait()         // the error only reports the kill signal
 }
 
 func (l *timeline) start(name string) *exec.Cmd {
@@ -83,10 +83,10 @@ func (l *timeline) start(name string) *exec.Cmd {
 
 func (l *timeline) state() string { return filepath.Join(l.dir, "workload") }
 
-// finish waits for a command that has to end with code.
+// finish waits for a command and fails the test unless it exits with code.
 func (l *timeline) finish(c *exec.Cmd, code int) string {
 	l.Helper()
-	_ = c.Wait() // the code says it
+	_ = c.Wait() // the exit code is checked below
 	said := fmt.Sprint(c.Stderr)
 	if got := c.ProcessState.ExitCode(); got != code {
 		l.Fatalf("%s ended with %d, want %d: %s", c.Args[0], got, code, said)
@@ -96,11 +96,11 @@ func (l *timeline) finish(c *exec.Cmd, code int) string {
 
 func (l *timeline) run(name string) { l.Helper(); l.finish(l.start(name), exitPass) }
 
-// until waits for a text in some history.
+// until waits until text appears in any history file.
 func (l *timeline) until(what, text string) {
 	l.Helper()
 	until(l.T, what, func() bool {
-		files, _ := filepath.Glob(filepath.Join(l.state(), "history", "*.ndjson")) // the pattern is good
+		files, _ := filepath.Glob(filepath.Join(l.state(), "history", "*.ndjson")) // the pattern is valid, so Glob cannot fail
 		for _, path := range files {
 			if content, err := os.ReadFile(path); err == nil && strings.Contains(string(content), text) {
 				return true
@@ -110,8 +110,8 @@ func (l *timeline) until(what, text string) {
 	})
 }
 
-// The broker keeps its promises while it and the drivers are killed: every
-// command ends with 0, and the verdict is a pass.
+// The broker keeps its guarantees while it and the driver commands are killed: every
+// command that is not killed exits with 0, and the verdict is a pass.
 func TestTheTestTemplate(t *testing.T) {
 	testsize.Slow(t)
 	l := newTimeline(t, "fsync")
@@ -123,7 +123,7 @@ func TestTheTestTemplate(t *testing.T) {
 	killed := []*exec.Cmd{l.start("parallel_driver_produce"), l.start("parallel_driver_consume")}
 	l.until("a message is consumed", `"ev":"consume"`)
 	l.end(l.broker)
-	drivers = append(drivers, l.start("parallel_driver_produce")) // what is retried is judged, too
+	drivers = append(drivers, l.start("parallel_driver_produce")) // retried publishes are checked too
 	l.until("a send is tried again", `"try":2,"topic"`)
 	l.startBroker()
 	for _, c := range killed {
@@ -147,7 +147,8 @@ func TestTheTestTemplate(t *testing.T) {
 	}
 }
 
-// A broker that acknowledges before the disk is found out by the last command.
+// The final command detects the data loss of a broker that acknowledges messages before
+// they are on disk.
 func TestTheTestTemplateFindsALoss(t *testing.T) {
 	testsize.Slow(t)
 	l := newTimeline(t, "memory")
@@ -157,7 +158,7 @@ func TestTheTestTemplateFindsALoss(t *testing.T) {
 	l.finish(producing, exitPass)
 	l.end(l.broker)
 	l.startBroker()
-	l.run("first_topic") // the topic may be gone with its messages: nothing could be drained
+	l.run("first_topic") // recreate the topic: if the crash lost it, there would be nothing to drain
 	said := l.finish(l.start("finally_verdict"), exitViolation)
 	if !strings.Contains(said, "violation of "+checker.NoDataLoss) {
 		t.Errorf("it says %q, want a violation of %s", said, checker.NoDataLoss)
@@ -168,8 +169,8 @@ func TestTheTestTemplateFindsALoss(t *testing.T) {
 	}
 }
 
-// With no broker there, drivers have nothing to say: only the end of the test
-// wants one.
+// Without a reachable broker the driver commands report no failure. Only the end of the
+// test requires a broker.
 func TestTheTestTemplateWithoutABroker(t *testing.T) {
 	testsize.Slow(t)
 	l := newTimeline(t, "fsync")
@@ -182,7 +183,8 @@ func TestTheTestTemplateWithoutABroker(t *testing.T) {
 	l.run("eventually_drained")
 }
 
-// The stop-faults command is what its link is called, and says what is wrong.
+// The stop-faults command can be invoked through its link, and reports each error in one
+// line.
 func TestStopFaultsByItsName(t *testing.T) {
 	for _, c := range []struct {
 		args []string
@@ -198,14 +200,14 @@ func TestStopFaultsByItsName(t *testing.T) {
 	} {
 		cmd := exec.Command("stop-faults", c.args...)
 		cmd.Env = append(os.Environ(), "PESTLE_QUIET_DIR="+c.dir)
-		out, _ := cmd.CombinedOutput() // the code says it
+		out, _ := cmd.CombinedOutput() // the exit code is checked below
 		if code := cmd.ProcessState.ExitCode(); code != c.code || !strings.Contains(string(out), c.want) || strings.Count(string(out), "\n") != 1 {
 			t.Errorf("%q: code %d and %q; want %d and one line with %q", c.args, code, out, c.code, c.want)
 		}
 	}
 }
 
-// someKills is a short run with faults all over it.
+// someKills is a short scenario that kills processes throughout the run.
 const someKills = `
 name: some-kills
 about: Kills for some seconds.
@@ -233,8 +235,8 @@ faults:
 properties: [no-data-corruption, no-phantom-messages, no-data-loss]
 `
 
-// A real run keeps quiet when one of its processes asks: no fault of the plan
-// begins, and it passes all the same.
+// When a process of a real run calls stop-faults, no planned fault starts, and the run
+// still passes.
 func TestStopFaultsInARun(t *testing.T) {
 	testsize.Slow(t)
 	dir, scenario := filepath.Join(t.TempDir(), "run"), filepath.Join(t.TempDir(), "kills.yaml")

@@ -74,7 +74,7 @@ each processor. None may fail.`,
 	flags.DurationVar(&each, "each", 5*time.Second, "length of a round")
 	flags.BoolVar(&worker, "worker", false, "be one worker of a round")
 	if err := flags.MarkHidden("worker"); err != nil {
-		panic(err) // the flag was defined one line above
+		panic(err) // fails only if the flag is not defined
 	}
 	return cmd
 }

@@ -14,7 +14,7 @@ import (
 	"pestle/internal/platform"
 )
 
-// publishFlags are those of `pestle bench publish`.
+// publishFlags holds the flags of `pestle bench publish`.
 type publishFlags struct {
 	config    bench.PublishConfig
 	tcp, http []string
@@ -60,7 +60,7 @@ func (f *publishFlags) run(cmd *cobra.Command) error {
 		return err
 	}
 	if len(f.config.Brokers) == 0 {
-		remove, err := f.own()
+		remove, err := f.prepareLocalBrokers()
 		if err != nil {
 			return harness(err)
 		}
@@ -96,7 +96,9 @@ func (f *publishFlags) check() error {
 	case c.For < time.Second/time.Duration(c.Rate) || c.WarmUp < 0:
 		return fmt.Errorf("--for has to be long enough for one message, and --warm-up not negative")
 	}
-	if len(f.tcp) == 0 { // its own brokers listen on loopback addresses that only Linux has
+	// Brokers that the benchmark starts itself listen on loopback addresses that only Linux
+	// has.
+	if len(f.tcp) == 0 {
 		return platform.RequireLinux("bench publish with its own brokers", "start brokers yourself and name them with --tcp and --http")
 	}
 	for i := range f.tcp {
@@ -105,9 +107,9 @@ func (f *publishFlags) check() error {
 	return nil
 }
 
-// own prepares brokers of our own: their program, and a directory that is
-// removed in the end.
-func (f *publishFlags) own() (remove func(), err error) {
+// prepareLocalBrokers sets the binary and creates the data directory for brokers that the
+// benchmark starts itself. The returned function removes the directory.
+func (f *publishFlags) prepareLocalBrokers() (remove func(), err error) {
 	c := &f.config
 	if c.Program, err = os.Executable(); err != nil {
 		return nil, fmt.Errorf("find Pestle's own binary: %w", err)
@@ -116,7 +118,7 @@ func (f *publishFlags) own() (remove func(), err error) {
 		return nil, fmt.Errorf("a directory for the data: %w", err)
 	}
 	dir := c.Dir
-	return func() { _ = os.RemoveAll(dir) }, nil // what is left behind shows where it is
+	return func() { _ = os.RemoveAll(dir) }, nil // best-effort cleanup of the temporary directory
 }
 
 func placeName(at bench.Place) string {

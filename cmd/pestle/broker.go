@@ -18,8 +18,8 @@ import (
 	"pestle/campaign/selftest/bugs"
 )
 
-// brokerFlags are nsqd's flags, as far as they mean something here, and a few
-// of our own.
+// brokerFlags holds the flags of `pestle broker`: the nsqd flags that apply to this broker,
+// and a few Pestle-specific ones.
 type brokerFlags struct {
 	tcp, http, broadcast, data string
 	durability, logLevel       string
@@ -38,7 +38,7 @@ type brokerFlags struct {
 // test suites work, and have no effect.
 var ignoredBrokerFlags = []struct {
 	name, kind string
-	silent     bool // nsqd ignores it too
+	silent     bool // no warning is logged, because nsqd ignores this flag too
 }{
 	{name: "mem-queue-size", kind: "count"},
 	{name: "sync-every", kind: "count"},
@@ -46,9 +46,9 @@ var ignoredBrokerFlags = []struct {
 	{name: "verbose", silent: true},
 }
 
-// protectiveFlags are nsqd's flags that protect a broker. This one cannot, and a
-// start that left them out of force would look safe.
-var protectiveFlags = []string{
+// securityFlags are nsqd's TLS and authentication flags. This broker supports neither, so
+// it rejects them: ignoring them would make an unprotected broker look safe.
+var securityFlags = []string{
 	"tls-cert", "tls-key", "tls-root-ca-file", "tls-required", "tls-client-auth-policy", "tls-min-version",
 	"https-address", "auth-http-address", "auth-http-request-method",
 }
@@ -91,12 +91,12 @@ for example; 2 could not start; 64 wrong usage.`,
   pestle broker --node-id 4 --join --cluster 1=127.0.0.1:4160,2=127.0.0.1:4260 --peer-address 127.0.0.1:4460 \
     --data-path /tmp/n4 --tcp-address :4450 --http-address :4451 &
   pestle cluster replace 3 --new 4 --address 127.0.0.1:4460 --http 127.0.0.1:4151`,
-		DisableFlagParsing: true, // flags with one dash are not pflag's: runBroker parses
+		DisableFlagParsing: true, // pflag cannot parse nsqd's single-dash flags, so RunE parses them
 	}
 	f.define(cmd.Flags())
 	cmd.AddCommand(salvageCommand())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := cmd.Flags().Parse(twoDashes(cmd.Flags(), args)); err != nil {
+		if err := cmd.Flags().Parse(normalizeDashes(cmd.Flags(), args)); err != nil {
 			if errors.Is(err, pflag.ErrHelp) {
 				return cmd.Help()
 			}
@@ -141,26 +141,27 @@ func (f *brokerFlags) define(flags *pflag.FlagSet) {
 			flags.String(ignored.name, "", "accepted as nsqd's flag; the `"+ignored.kind+"` has no effect")
 		}
 	}
-	for _, name := range protectiveFlags {
-		flags.Var(notInForce{}, name, "nsqd's flag; refused, since it would not be in force")
-		flags.Lookup(name).NoOptDefVal = "true" // nsqd has some without a value
+	for _, name := range securityFlags {
+		flags.Var(unsupportedFlag{}, name, "nsqd's flag; refused, since it would not be in force")
+		flags.Lookup(name).NoOptDefVal = "true" // accept the flag without a value, as nsqd does for some
 		flags.Lookup(name).Hidden = true
 	}
 	flags.BoolP("help", "h", false, "help for broker")
 }
 
-// notInForce refuses whatever it is set to.
-type notInForce struct{}
+// unsupportedFlag is a pflag.Value that rejects every value.
+type unsupportedFlag struct{}
 
-func (notInForce) String() string { return "" }
-func (notInForce) Type() string   { return "value" }
-func (notInForce) Set(string) error {
+func (unsupportedFlag) String() string { return "" }
+func (unsupportedFlag) Type() string   { return "value" }
+func (unsupportedFlag) Set(string) error {
 	return errors.New("this broker has neither TLS nor authentication: leave the flag out, and let only those reach the ports who may")
 }
 
-// twoDashes writes nsqd's -name and -name=value as pflag wants them. Only
-// names of flags are touched: a value may begin with a dash.
-func twoDashes(flags *pflag.FlagSet, args []string) []string {
+// normalizeDashes rewrites nsqd-style -name and -name=value arguments to the two-dash form
+// that pflag expects. It changes only known flag names, because a value may also start with
+// a dash.
+func normalizeDashes(flags *pflag.FlagSet, args []string) []string {
 	out := make([]string, 0, len(args))
 	for i, arg := range args {
 		if arg == "--" {
@@ -175,7 +176,7 @@ func twoDashes(flags *pflag.FlagSet, args []string) []string {
 	return out
 }
 
-// config checks the flags.
+// config validates the flags and returns the broker configuration and the log level.
 func (f *brokerFlags) config() (step.Config, slog.Level, error) {
 	cfg := step.Config{Limits: nsq.DefaultLimits()}
 	l := &cfg.Limits
@@ -239,8 +240,8 @@ const (
 	// nsqdVersion is the release of nsqd whose behaviour clients may expect.
 	nsqdVersion = "1.3.0"
 
-	// maxBrokerBody is the longest body that leaves room for its headers in a
-	// journal file.
+	// maxBrokerBody is the largest body size, in bytes, that still fits into a journal file
+	// together with its headers.
 	maxBrokerBody = 8 << 20
 )
 
@@ -259,7 +260,7 @@ func (f *brokerFlags) run(cmd *cobra.Command) error {
 		log.Warn("a cluster of an even number of nodes survives no more failures than one with a node less; 1, 3 or 5 are recommended", "nodes", n)
 	}
 	if f.dieWithStdin {
-		dieWith(os.Stdin, log)
+		exitOnPipeClose(os.Stdin, log)
 	}
 	dir, clock, err := f.chaos.machine(f.data, log)
 	if err != nil {
@@ -274,9 +275,9 @@ func (f *brokerFlags) run(cmd *cobra.Command) error {
 	}
 	go func() {
 		<-s.Ready()
-		fmt.Fprintln(cmd.OutOrStdout(), listening(s))
+		fmt.Fprintln(cmd.OutOrStdout(), listeningLine(s))
 	}()
-	go boundGarbage(cmd.Context())
+	go tuneBrokerGC(cmd.Context())
 	err = s.Run(cmd.Context())
 	var stopped *server.ExitError
 	switch {
@@ -289,8 +290,8 @@ func (f *brokerFlags) run(cmd *cobra.Command) error {
 	return nil
 }
 
-// listening is the line that tells where a server can be reached.
-func listening(s *server.Server) string {
+// listeningLine returns the startup line that lists the server's listen addresses.
+func listeningLine(s *server.Server) string {
 	line := fmt.Sprintf("listening tcp=%s http=%s", s.TCPAddr(), s.HTTPAddr())
 	if peer := s.PeerAddr(); peer != nil {
 		line += fmt.Sprintf(" peer=%s", peer)
@@ -298,16 +299,16 @@ func listening(s *server.Server) string {
 	return line
 }
 
-// dieWith ends the process when the pipe in ends: its parent is gone. Like a
-// kill, it loses nothing that was acknowledged.
-func dieWith(in *os.File, log *slog.Logger) {
+// exitOnPipeClose makes the process exit when the pipe in is closed, which means that the
+// parent process is gone. Like a kill, this loses no acknowledged message.
+func exitOnPipeClose(in *os.File, log *slog.Logger) {
 	info, err := in.Stat()
 	if err != nil || info.Mode()&os.ModeNamedPipe == 0 {
 		log.Warn("--die-with-stdin has no effect: standard input is not a pipe")
 		return
 	}
 	go func() {
-		_, _ = io.Copy(io.Discard, in) // an error ends it just as well
+		_, _ = io.Copy(io.Discard, in) // a read error is treated like EOF
 		log.Error("standard input ended, and the broker with it")
 		os.Exit(exitHarness)
 	}()

@@ -21,7 +21,7 @@ import (
 	"pestle/faults/disk"
 )
 
-// chaosFlags are the flags of a build with the tag chaos.
+// chaosFlags holds the broker flags that exist only in builds with the chaos tag.
 type chaosFlags struct{ address, disk string }
 
 func (f *chaosFlags) define(flags *pflag.FlagSet) {
@@ -29,8 +29,8 @@ func (f *chaosFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.disk, "chaos-disk", "honest", "`how` the disk answers a sync: honest, slow (after 20 ms), or lying (it says done, and a loss of power shows that it was not); needs --chaos-address")
 }
 
-// machine returns the disk and the clock that the broker works with, and
-// serves the control port for them.
+// machine returns the broker's file system and clock. With --chaos-address both support
+// fault injection, and machine starts the control port that accepts fault requests.
 func (f *chaosFlags) machine(path string, log *slog.Logger) (datadir.FS, server.Clock, error) {
 	if f.disk != "honest" && f.disk != "slow" && f.disk != "lying" {
 		return nil, nil, fmt.Errorf("--chaos-disk is %q; it must be honest, slow or lying", f.disk)
@@ -46,26 +46,27 @@ func (f *chaosFlags) machine(path string, log *slog.Logger) (datadir.FS, server.
 	if err != nil {
 		return nil, nil, err
 	}
-	// Nobody else may use the directory when it is opened.
+	// Lock the data directory first: no other process may use it while disk.Open runs.
 	lock, err := dir.Lock()
 	if err != nil {
 		return nil, nil, errors.Join(fmt.Errorf("data directory: %w", err), l.Close())
 	}
-	d, err := disk.Open(path, disk.Options{Slow: f.disk == "slow", Lying: f.disk == "lying", Felt: felt})
+	d, err := disk.Open(path, disk.Options{Slow: f.disk == "slow", Lying: f.disk == "lying", Felt: logFaultEffect})
 	if err != nil {
 		return nil, nil, errors.Join(err, lock.Close(), l.Close())
 	}
-	c := clock.New(felt)
+	c := clock.New(logFaultEffect)
 	go func() { log.Error("the chaos port is no longer served", "error", http.Serve(l, port.New(d, c))) }()
 	log.Warn("this broker takes orders to fail", "chaos", l.Addr().String(), "disk", f.disk)
 	return chaosDir{d, lock}, chaosClock{c}, nil
 }
 
-// felt writes down that a fault changes something for the first time. What the
-// process counts dies with it, and this is there first.
-func felt(ref int) { fmt.Fprintf(os.Stderr, control.Felt, ref) }
+// logFaultEffect logs to standard error that fault ref took effect for the first time.
+// In-memory hit counts are lost if the process dies, but this line is already written by
+// then.
+func logFaultEffect(ref int) { fmt.Fprintf(os.Stderr, control.Felt, ref) }
 
-// chaosDir is a failing disk as the broker wants it.
+// chaosDir adapts a fault-injecting disk to the broker's datadir.FS interface.
 type chaosDir struct {
 	*disk.Dir
 	lock io.Closer
@@ -84,7 +85,7 @@ func asFile(f *disk.File, err error) (datadir.File, error) {
 	return f, nil
 }
 
-// chaosClock is a clock that can be set wrong as the broker wants it.
+// chaosClock adapts a fault-injecting clock to the broker's server.Clock interface.
 type chaosClock struct{ *clock.Clock }
 
 func (c chaosClock) Now() step.Time {

@@ -11,12 +11,13 @@ import (
 	"pestle/broker/server/datadir"
 )
 
-// chaosFlags are the flags of a build with the tag chaos: this one has none.
+// chaosFlags is empty in release builds. Only builds with the chaos tag have
+// fault-injection flags.
 type chaosFlags struct{}
 
 func (chaosFlags) define(*pflag.FlagSet) {}
 
-// machine returns the disk and the clock that the broker works with.
+// machine returns the real data directory and the system clock for the broker.
 func (chaosFlags) machine(path string, _ *slog.Logger) (datadir.FS, server.Clock, error) {
 	dir, err := datadir.OpenDir(path)
 	return dir, server.SystemClock(), err

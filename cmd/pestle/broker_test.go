@@ -10,12 +10,12 @@ import (
 	"pestle/broker/step"
 )
 
-// parseBroker parses flags as the command does.
+// parseBroker parses args in the same way as `pestle broker`.
 func parseBroker(args ...string) (*brokerFlags, *pflag.FlagSet, error) {
 	f := &brokerFlags{}
 	flags := pflag.NewFlagSet("broker", pflag.ContinueOnError)
 	f.define(flags)
-	return f, flags, flags.Parse(twoDashes(flags, args))
+	return f, flags, flags.Parse(normalizeDashes(flags, args))
 }
 
 func TestBrokerFlagsHaveNSQsForms(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"pestle/broker/step"
 )
 
-// clusterFlags make a broker one node of several.
+// clusterFlags holds the flags that make a broker a node of a cluster.
 type clusterFlags struct {
 	node    uint64
 	peer    string
@@ -21,7 +21,8 @@ type clusterFlags struct {
 	groups  uint32
 }
 
-// maxDataGroups is more than any machine has use for.
+// maxDataGroups is the upper limit of --data-groups. No machine benefits from more Raft
+// groups.
 const maxDataGroups = 64
 
 func (f *clusterFlags) define(flags *pflag.FlagSet) {
@@ -32,7 +33,7 @@ func (f *clusterFlags) define(flags *pflag.FlagSet) {
 	flags.Uint32Var(&f.groups, "data-groups", 4, "`number` of groups, each with a leader of its own, that topics are spread over, 1 to 64; the same on every node")
 }
 
-// set checks the flags and puts them into cfg.
+// set validates the cluster flags and copies them into cfg.
 func (f *clusterFlags) set(cfg *step.Config) error {
 	if f.node == 0 {
 		return fmt.Errorf("--node-id is 0; it must be at least 1")
@@ -54,13 +55,13 @@ func (f *clusterFlags) set(cfg *step.Config) error {
 	if err != nil {
 		return fmt.Errorf("--cluster %q: %w", f.cluster, err)
 	}
-	cfg.Cluster, err = f.locate(members)
+	cfg.Cluster, err = f.resolveSelf(members)
 	return err
 }
 
-// locate finds where the other nodes reach this one, and returns the members
-// with this node among them.
-func (f *clusterFlags) locate(members []step.Member) ([]step.Member, error) {
+// resolveSelf determines this node's peer address, from --peer-address or --cluster, and
+// returns the member list including this node.
+func (f *clusterFlags) resolveSelf(members []step.Member) ([]step.Member, error) {
 	at := slices.IndexFunc(members, func(m step.Member) bool { return m.ID == f.node })
 	switch {
 	case at >= 0 && f.peer == "":
@@ -76,7 +77,7 @@ func (f *clusterFlags) locate(members []step.Member) ([]step.Member, error) {
 	return members, nil
 }
 
-// parseMembers reads id=host:port,id=host:port.
+// parseMembers parses a member list of the form id=host:port,id=host:port.
 func parseMembers(text string) ([]step.Member, error) {
 	var members []step.Member
 	for entry := range strings.SplitSeq(text, ",") {
@@ -104,7 +105,7 @@ func parseMembers(text string) ([]step.Member, error) {
 	return members, nil
 }
 
-// parseNode reads a node's id.
+// parseNode parses a node ID, which must be at least 1.
 func parseNode(text string) (uint64, error) {
 	node, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || node == 0 {
@@ -113,7 +114,7 @@ func parseNode(text string) (uint64, error) {
 	return node, nil
 }
 
-// checkAddress refuses an address that nobody could dial.
+// checkAddress returns an error unless address is a host:port that can be dialed.
 func checkAddress(address string) error {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {

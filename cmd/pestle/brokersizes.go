@@ -8,11 +8,11 @@ import (
 	"pestle/broker/step"
 )
 
-// sizeFlags are the knobs of a scenario: sizes in bytes that change when things
-// happen and never what the broker promises. 0 is the broker's own.
+// sizeFlags holds the sizes, in bytes, that a scenario can tune. They affect the broker's
+// timing but never its guarantees. 0 selects the broker's default.
 type sizeFlags struct{ file, cache, log int64 }
 
-// maxBrokerSize is the largest that a scenario may ask for.
+// maxBrokerSize is the largest value, in bytes, that a size flag accepts.
 const maxBrokerSize = 1 << 30
 
 func (f *sizeFlags) define(flags *pflag.FlagSet) {
@@ -21,12 +21,12 @@ func (f *sizeFlags) define(flags *pflag.FlagSet) {
 	flags.Int64Var(&f.log, "log-bytes", 0, "`bytes` of entries kept for brokers that lag, per group (default the broker's own)")
 	for _, name := range []string{"journal-file-size", "cache-bytes", "log-bytes"} {
 		if err := flags.MarkHidden(name); err != nil {
-			panic(err) // a name of this list is no flag
+			panic(err) // fails only if the flag is not defined
 		}
 	}
 }
 
-// set checks the flags and puts them into cfg.
+// set validates the size flags and copies them into cfg.
 func (f *sizeFlags) set(cfg *step.Config) error {
 	for _, n := range []struct {
 		flag string
@@ -46,5 +46,5 @@ func (f *sizeFlags) set(cfg *step.Config) error {
 	return nil
 }
 
-// minJournalFile is the smallest size that a scenario may ask for.
+// minJournalFile is the smallest value, in bytes, that --journal-file-size accepts.
 const minJournalFile = 16 << 10

@@ -6,13 +6,13 @@ import (
 	"pestle/broker/step"
 )
 
-// The knobs of a scenario reach the broker; 0 leaves it its own, and what no
-// scenario may ask for is refused.
+// The size flags are copied into the broker's configuration. 0 keeps the default, and
+// out-of-range values are rejected.
 func TestSizesOfABroker(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		flags sizeFlags
-		want  string // of the error; "" for none
+		want  string // expected text in the error; "" if no error is expected
 	}{
 		{"the broker's own", sizeFlags{}, ""},
 		{"the least", sizeFlags{file: minJournalFile, cache: 1, log: 1}, ""},

@@ -22,7 +22,7 @@ import (
 	"pestle/scenarios"
 )
 
-// campaignFlags are what `campaign` takes.
+// campaignFlags holds the flags of `pestle campaign`.
 type campaignFlags struct {
 	seeds        uint64
 	from         uint64
@@ -38,9 +38,14 @@ type campaignFlags struct {
 	interruptedCode int
 	kubernetes      kubernetesFlags
 
-	part    *result.Shard // --shard, parsed; from and seeds are then those of the shard
-	parts   *fleet.Parts  // set by merge: their runs are in out, and no seed is run
-	control bool          // the findings are expected, and are not shrunk
+	// part is the parsed --shard flag. When it is set, from and seeds cover only that
+	// shard.
+	part *result.Shard
+	// parts holds the campaigns that `pestle merge` combines. When it is set, their results
+	// are already in the out directory and no seed is run.
+	parts *fleet.Parts
+	// control marks a campaign that is expected to fail. Its findings are not shrunk.
+	control bool
 }
 
 func campaignCommand() *cobra.Command {
@@ -84,12 +89,13 @@ usage.`,
 	flags.StringVar(&f.out, "out", "", "the campaign's directory (default runs/campaign-<scenario>-<time>)")
 	flags.BoolVar(&f.json, "json", false, "print campaign.json as the last line on standard output")
 	if err := cmd.MarkFlagRequired("seeds"); err != nil {
-		panic(err) // there is the flag, a few lines above
+		panic(err) // fails only if the flag is not defined
 	}
 	return cmd
 }
 
-// defineRuns defines the flags that say which runs make up the campaign.
+// defineRuns defines the flags that select the campaign's runs: seeds, world and scenario
+// overrides.
 func (f *campaignFlags) defineRuns(flags *pflag.FlagSet) {
 	flags.Uint64Var(&f.seeds, "seeds", 0, "how many seeds of each scenario, at most "+page.Number(fleet.MaxSeeds))
 	flags.Uint64Var(&f.from, "from", 1, "the first seed")
@@ -104,7 +110,7 @@ func runCampaign(cmd *cobra.Command, args []string, f campaignFlags) error {
 	if err := f.kubernetes.check(cmd.Flags(), f.seeds); err != nil {
 		return err
 	}
-	if err := f.cut(); err != nil {
+	if err := f.applyShard(); err != nil {
 		return err
 	}
 	sources, err := f.sources(cmd.ErrOrStderr(), args)
@@ -117,9 +123,9 @@ func runCampaign(cmd *cobra.Command, args []string, f campaignFlags) error {
 	if f.out == "" {
 		f.out = filepath.Join("runs", fmt.Sprintf("campaign-%s-%s", sources[0].Name, time.Now().UTC().Format("20060102-150405.000")))
 	}
-	c, err := f.carryOut(cmd, args, sources)
+	c, err := f.execute(cmd, args, sources)
 	if err == nil {
-		err = tellCampaign(cmd, f, c)
+		err = printCampaign(cmd, f, c)
 	}
 	if f.interruptedCode != 0 && cmd.Context().Err() != nil {
 		return &exitError{Code: f.interruptedCode, Err: errInterrupted}
@@ -138,8 +144,8 @@ func workerCommand() ([]string, error) {
 	return []string{binary, workerName}, nil
 }
 
-// carryOut runs the campaign, or judges the runs that merge has copied.
-func (f campaignFlags) carryOut(cmd *cobra.Command, args []string, sources []fleet.Source) (result.Campaign, error) {
+// execute runs the campaign or, for a merge, evaluates the results copied from the parts.
+func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []fleet.Source) (result.Campaign, error) {
 	worker, err := workerCommand()
 	if err != nil {
 		return result.Campaign{}, err
@@ -153,7 +159,7 @@ func (f campaignFlags) carryOut(cmd *cobra.Command, args []string, sources []fle
 	c, err := fleet.Run(cmd.Context(), fleet.Options{
 		Scenarios: sources, Settings: f.set, From: f.from, Seeds: f.seeds,
 		Parallel: f.workers(sources), Budget: f.budget, UntilFinding: f.untilFinding, Shard: f.part, Merged: f.parts != nil, Parts: f.parts,
-		Shrink: shrinkFor, Dir: f.out, Worker: worker, Command: f.again(args),
+		Shrink: shrinkFor, Dir: f.out, Worker: worker, Command: f.resumeCommand(args),
 		Reproduce: func(s fleet.Source, seed uint64) string {
 			return reproduce(s.File, seed, runFlags{world: s.World, set: f.set})
 		},
@@ -169,14 +175,15 @@ func (f campaignFlags) carryOut(cmd *cobra.Command, args []string, sources []fle
 	if err != nil {
 		return c, harness(err)
 	}
-	if err := remember(f.out); err != nil {
+	if err := addToHistory(f.out); err != nil {
 		show.line("this campaign is not in the history yet, pestle history takes it in: %v", err)
 	}
 	return c, nil
 }
 
-// remember takes a campaign into the history beside it.
-func remember(dir string) error {
+// addToHistory imports the campaign in dir into the history database in dir's parent
+// directory.
+func addToHistory(dir string) error {
 	a, err := archive.Open(filepath.Dir(filepath.Clean(dir)))
 	if err != nil {
 		return err
@@ -202,8 +209,8 @@ func (f campaignFlags) check() error {
 	return nil
 }
 
-// cut reduces the seeds to those of the shard: the i-th of n parts of equal size.
-func (f *campaignFlags) cut() error {
+// applyShard parses --shard i/n and narrows the seed range to the i-th of n equal parts.
+func (f *campaignFlags) applyShard() error {
 	if f.shard == "" {
 		return nil
 	}
@@ -220,8 +227,8 @@ func (f *campaignFlags) cut() error {
 	return nil
 }
 
-// shardNumber counts shards from 1. Index 0 stands for the last shard, because some
-// schedulers count from 0 and others from 1.
+// shardNumber converts a scheduler's index to a 1-based shard number. Index 0 maps to the
+// last shard, so schedulers may count from either 0 or 1.
 func shardNumber(index, count uint64) uint64 {
 	if index == 0 {
 		return count
@@ -241,7 +248,7 @@ func (f campaignFlags) sources(notes io.Writer, args []string) ([]fleet.Source, 
 		if err != nil {
 			return nil, err
 		}
-		world, err := announce(notes, f.world, s)
+		world, err := selectWorldAndPrintNotes(notes, f.world, s)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
@@ -250,21 +257,21 @@ func (f campaignFlags) sources(notes io.Writer, args []string) ([]fleet.Source, 
 	return list, nil
 }
 
-// workers is how many runs are carried out at the same time.
+// workers returns the number of runs to execute in parallel.
 func (f campaignFlags) workers(sources []fleet.Source) int {
 	if f.parallel > 0 {
 		return f.parallel
 	}
 	for _, s := range sources {
 		if s.World != campaign.WorldSim {
-			return 1 // real processes share the machine's time: other runs beside would move it
+			return 1 // parallel runs of real processes would disturb each other's timing
 		}
 	}
 	return runtime.GOMAXPROCS(0) // unlike NumCPU, it respects a container's CPU limit
 }
 
-// again returns the command that resumes the campaign.
-func (f campaignFlags) again(args []string) string {
+// resumeCommand returns the command line that resumes the campaign.
+func (f campaignFlags) resumeCommand(args []string) string {
 	line := "pestle campaign"
 	for _, arg := range args {
 		line += " " + page.QuotedPath(arg)
@@ -287,8 +294,9 @@ func (f campaignFlags) again(args []string) string {
 	return line + " --out " + page.Quoted(f.out)
 }
 
-// tellCampaign prints the summary, and campaign.json when wanted.
-func tellCampaign(cmd *cobra.Command, f campaignFlags, c result.Campaign) error {
+// printCampaign prints the campaign's summary and, with --json, campaign.json. It returns
+// the error that carries the campaign's exit code.
+func printCampaign(cmd *cobra.Command, f campaignFlags, c result.Campaign) error {
 	people := cmd.OutOrStdout()
 	if f.json {
 		people = cmd.ErrOrStderr()
@@ -308,13 +316,13 @@ func tellCampaign(cmd *cobra.Command, f campaignFlags, c result.Campaign) error 
 			return harness(err)
 		}
 	}
-	return ended(c.Status)
+	return outcomeError(c.Status)
 }
 
-// shrinkCPU is what each finding may cost to be made small.
+// shrinkCPU is the CPU time budget for shrinking each finding.
 const shrinkCPU = time.Minute
 
-// workerName is the command of a campaign's worker processes.
+// workerName is the hidden subcommand that a campaign's worker processes run.
 const workerName = "campaign-worker"
 
 func campaignWorkerCommand() *cobra.Command {
@@ -324,7 +332,7 @@ func campaignWorkerCommand() *cobra.Command {
 		Hidden: true,
 		Args:   cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			keepGarbage()
+			tuneSimulationGC()
 			binary, err := os.Executable()
 			if err == nil {
 				err = fleet.Work(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout(), binary)

@@ -12,8 +12,8 @@ import (
 	"pestle/reports"
 )
 
-// A campaign of real processes that is interrupted has ended them when it is
-// gone, and says how to go on.
+// An interrupted campaign of real processes stops all its children before it exits, and
+// prints how to resume.
 func TestInterruptedCampaignLeavesNoProcess(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "campaign")
 	var told strings.Builder
@@ -43,13 +43,13 @@ func TestInterruptedCampaignLeavesNoProcess(t *testing.T) {
 	}
 }
 
-// The parts have every seed once, whether they are counted from 1 or from 0.
+// The shards together cover every seed exactly once, whether shard indexes start at 0 or 1.
 func TestShardsCoverAllSeeds(t *testing.T) {
 	for _, c := range []struct{ seeds, parts, first uint64 }{{40, 3, 1}, {4, 4, 1}, {1000, 7, 0}} {
 		times := map[uint64]int{}
 		for i := range c.parts {
 			f := campaignFlags{from: 5, seeds: c.seeds, shard: fmt.Sprintf("%d/%d", i+c.first, c.parts)}
-			if err := f.cut(); err != nil {
+			if err := f.applyShard(); err != nil {
 				t.Fatal(err)
 			}
 			for n := range f.seeds {
@@ -64,7 +64,7 @@ func TestShardsCoverAllSeeds(t *testing.T) {
 	}
 	for _, wrong := range []string{"1", "5/4", "a/4", "1/0", "1/41", "-1/4", "1/4/4"} {
 		f := campaignFlags{from: 1, seeds: 40, shard: wrong}
-		if f.cut() == nil {
+		if f.applyShard() == nil {
 			t.Errorf("--shard %s is taken", wrong)
 		}
 	}

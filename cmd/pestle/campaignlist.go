@@ -11,18 +11,18 @@ import (
 	"pestle/campaign/result"
 )
 
-// isHistoryFile reports whether a path is the history database, which every campaign
-// writes next to its directory, or one of SQLite's files beside it. Those come and
-// go, so the path need not exist any more.
+// isHistoryFile reports whether path is the history database, which every campaign writes
+// next to its directory, or one of SQLite's auxiliary files. The auxiliary files are
+// temporary, so path need not exist.
 func isHistoryFile(path string) bool {
 	names := []string{archive.Name, archive.Name + "-journal", archive.Name + "-wal", archive.Name + "-shm"}
 	info, err := os.Stat(path)
 	return slices.Contains(names, filepath.Base(path)) && (err != nil || !info.IsDir())
 }
 
-// campaignDirs removes the history's files from a list of campaigns, so that a
-// pattern such as campaigns/* works. Everything else stays: it may be a broken
-// campaign, which must be reported.
+// campaignDirs removes the history database files from a list of campaign directories, so
+// that a glob such as campaigns/* works. It keeps every other path, because a broken
+// campaign must be reported.
 func campaignDirs(args []string) ([]string, error) {
 	dirs := slices.DeleteFunc(slices.Clone(args), isHistoryFile)
 	if len(dirs) == 0 {
@@ -31,9 +31,9 @@ func campaignDirs(args []string) ([]string, error) {
 	return dirs, nil
 }
 
-// isDecisionDir reports whether dir holds nothing of a campaign, and is where the gate
-// writes its decision (out) or wrote an earlier one. A pattern matches it when the gate
-// runs a second time.
+// isDecisionDir reports whether dir is a gate output directory and not a campaign: it is
+// out or holds an earlier gate.json, and it has no campaign files. A glob can match such a
+// directory when the gate runs a second time.
 func isDecisionDir(dir, out string) bool {
 	return (isSameFile(dir, out) || hasFile(dir, decisionName)) && !hasFile(dir, result.Name) && !hasFile(dir, fleet.ResultsName)
 }
@@ -48,8 +48,9 @@ func isSameFile(a, b string) bool {
 	return err == nil && os.SameFile(first, second)
 }
 
-// historyArgs makes a pattern such as campaigns/* work for history and serve: it stands for the
-// campaigns with --compare, and for their folder otherwise.
+// historyArgs lets `pestle history` and `pestle serve` accept a glob such as campaigns/*.
+// If args include the history database, it returns their common parent directory or, with
+// --compare or differing parents, args without the database files.
 func historyArgs(args []string, compare bool) []string {
 	if !slices.ContainsFunc(args, isHistoryFile) {
 		return args

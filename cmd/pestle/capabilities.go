@@ -12,20 +12,20 @@ import (
 	"pestle/systems/target"
 )
 
-// declaration is what a system can and cannot do, as --json prints it.
+// declaration is the JSON form of a system's supported and unsupported capabilities.
 type declaration struct {
 	Name         string               `json:"name"`
-	Clients      []string             `json:"clients"` // beside Pestle's own
+	Clients      []string             `json:"clients"` // client libraries available in addition to Pestle's own
 	Capabilities []declaredCapability `json:"capabilities"`
 }
 
 type declaredCapability struct {
 	Name      target.Capability `json:"name"`
 	About     string            `json:"about"`
-	Keys      []string          `json:"keys,omitempty"` // scenario keys that need it
+	Keys      []string          `json:"keys,omitempty"` // scenario keys that require this capability
 	Supported bool              `json:"supported"`
-	Reason    string            `json:"reason,omitempty"`   // why it is not supported
-	NotWith   []capabilityLimit `json:"not_with,omitempty"` // what takes a supported one away
+	Reason    string            `json:"reason,omitempty"`   // why the capability is not supported
+	NotWith   []capabilityLimit `json:"not_with,omitempty"` // settings that disable a supported capability
 }
 
 type capabilityLimit struct {
@@ -63,7 +63,8 @@ before it runs. Without a name all systems are shown.`,
 	return cmd
 }
 
-// declarations returns those of the named systems, or of all.
+// declarations returns the capability declarations of the named systems, or of all systems
+// if names is empty.
 func declarations(names []string) (list []declaration, err error) {
 	if len(names) == 0 {
 		for _, k := range target.Kinds() {

@@ -25,13 +25,13 @@ import (
 	"pestle/faults/control"
 )
 
-// failing is a broker process that takes orders to fail.
+// failing is a broker process that accepts fault-injection requests.
 type failing struct {
 	t         *testing.T
 	cmd       *exec.Cmd
 	tcp, http string
 	control   *control.Client
-	said      bytes.Buffer // on standard error; read it after the end
+	said      bytes.Buffer // standard error; read it only after the process has exited
 	heard     sync.WaitGroup
 }
 
@@ -79,13 +79,13 @@ func (b *failing) kill() {
 	_ = b.cmd.Wait()
 }
 
-// exit waits for the end of the process.
+// exit waits for the process to exit and returns its exit code.
 func (b *failing) exit() int {
 	b.t.Helper()
 	timer := time.AfterFunc(patience, func() { _ = b.cmd.Process.Signal(syscall.SIGABRT) })
 	defer timer.Stop()
 	b.heard.Wait()
-	_ = b.cmd.Wait() // the code tells
+	_ = b.cmd.Wait() // the exit code is returned instead
 	return b.cmd.ProcessState.ExitCode()
 }
 
@@ -129,8 +129,8 @@ func (b *failing) publish(ctx context.Context, query, body string) error {
 	return err
 }
 
-// publishing publishes without end on a few connections until ctx is done, and
-// then returns what was acknowledged. enough is closed after so many.
+// publishing publishes continuously on several connections until ctx is done. acked then
+// returns the acknowledged messages. enough is closed after 300 acknowledgements.
 func (b *failing) publishing(ctx context.Context, round int) (acked func() []string, enough <-chan struct{}) {
 	const want, lanes = 300, 8
 	reached := make(chan struct{})
@@ -156,7 +156,8 @@ func (b *failing) publishing(ctx context.Context, round int) (acked func() []str
 	return func() []string { all.Wait(); return bodies }, reached
 }
 
-// wait waits until enough is acknowledged.
+// wait blocks until the channel enough is closed, which signals that enough messages were
+// acknowledged.
 func wait(ctx context.Context, t *testing.T, enough <-chan struct{}) {
 	t.Helper()
 	select {
@@ -166,8 +167,8 @@ func wait(ctx context.Context, t *testing.T, enough <-chan struct{}) {
 	}
 }
 
-// loseAmidPublishing publishes, takes the power away and kills the process. It
-// returns what was acknowledged.
+// loseAmidPublishing injects a power loss while messages are being published, and then
+// kills the broker. It returns the acknowledged messages.
 func (b *failing) loseAmidPublishing(round int) []string {
 	b.t.Helper()
 	ctx, stop := context.WithCancel(within(b.t))
@@ -177,12 +178,13 @@ func (b *failing) loseAmidPublishing(round int) []string {
 	if _, err := b.control.PowerLoss(ctx, uint64(round)); err != nil {
 		b.t.Fatal(err)
 	}
-	stop() // nothing is answered any more
+	stop() // the broker does not respond after the power loss
 	b.kill()
 	return acked()
 }
 
-// consume returns what a consumer of the topic is sent, and finishes.
+// consume starts a consumer that finishes each message of the topic and sends its body on
+// the returned channel.
 func (b *failing) consume() <-chan string {
 	b.t.Helper()
 	cfg := nsq.NewConfig()
@@ -197,7 +199,7 @@ func (b *failing) consume() <-chan string {
 		select {
 		case bodies <- string(m.Body):
 			return nil
-		case <-over.Done(): // the test does not listen any more
+		case <-over.Done(): // the test has stopped receiving
 			return over.Err()
 		}
 	}))
@@ -208,7 +210,7 @@ func (b *failing) consume() <-chan string {
 	return bodies
 }
 
-// next is the next message of a consumer.
+// next returns the next message body that the consumer receives.
 func (b *failing) next(bodies <-chan string) string {
 	b.t.Helper()
 	select {
@@ -220,8 +222,8 @@ func (b *failing) next(bodies <-chan string) string {
 	}
 }
 
-// lost consumes everything there is, up to a message that is sent now, and
-// returns which messages are not there.
+// lost publishes an end marker, consumes the topic up to that marker, and returns the
+// messages in want that were not delivered.
 func (b *failing) lost(want []string) (missing map[string]bool) {
 	b.t.Helper()
 	if err := b.publish(within(b.t), "", "end"); err != nil {
@@ -234,15 +236,15 @@ func (b *failing) lost(want []string) (missing map[string]bool) {
 	bodies := b.consume()
 	for {
 		body := b.next(bodies)
-		if body == "end" { // in order: nothing comes behind it
+		if body == "end" { // delivery is ordered, so no message follows the marker
 			return missing
 		}
 		delete(missing, body)
 	}
 }
 
-// TestChaosPowerLoss: what was acknowledged survives, unless the broker or its
-// disk lies about it: then the loss must show.
+// TestChaosPowerLoss checks that acknowledged messages survive a power loss. If the broker
+// or its disk acknowledges before the data is durable, messages must be lost.
 func TestChaosPowerLoss(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -276,7 +278,7 @@ func TestChaosPowerLoss(t *testing.T) {
 	}
 }
 
-// TestChaosPowerLossAgain: one after another in the same directory.
+// TestChaosPowerLossAgain checks repeated power losses on the same data directory.
 func TestChaosPowerLossAgain(t *testing.T) {
 	dir := t.TempDir()
 	var acked []string
@@ -288,8 +290,8 @@ func TestChaosPowerLossAgain(t *testing.T) {
 	}
 }
 
-// TestChaosPowerLossAfterKill: what a killed process had made durable and what
-// it had not is known to the next one.
+// TestChaosPowerLossAfterKill checks that a restarted broker process knows which writes its
+// killed predecessor had synced and which it had not.
 func TestChaosPowerLossAfterKill(t *testing.T) {
 	dir := t.TempDir()
 	var acked []string
@@ -312,8 +314,8 @@ func TestChaosPowerLossAfterKill(t *testing.T) {
 	}
 }
 
-// TestChaosFsyncError: the broker ends itself, and what it acknowledged before
-// survives even the power.
+// TestChaosFsyncError checks that the broker exits after a failed fsync, and that messages
+// acknowledged earlier survive even a power loss.
 func TestChaosFsyncError(t *testing.T) {
 	dir := t.TempDir()
 	b := startFailing(t, dir)
@@ -336,7 +338,8 @@ func TestChaosFsyncError(t *testing.T) {
 	}
 }
 
-// TestChaosDiskFull: publishes are refused, and taken when there is room again.
+// TestChaosDiskFull checks that publishes are rejected while the disk is full and accepted
+// once it has space again.
 func TestChaosDiskFull(t *testing.T) {
 	b := startFailing(t, t.TempDir())
 	b.impose(faults.Fault{Ref: 1, Kind: faults.DiskFull})
@@ -361,7 +364,8 @@ func TestChaosDiskFull(t *testing.T) {
 	}
 }
 
-// TestChaosClock: with its clocks frozen a deferred message is never due.
+// TestChaosClock checks that a deferred message is not delivered while the broker's clocks
+// are frozen.
 func TestChaosClock(t *testing.T) {
 	b := startFailing(t, t.TempDir())
 	b.impose(faults.Fault{Ref: 1, Kind: faults.ClockJump, Offset: int64(time.Hour)})
@@ -388,7 +392,8 @@ func TestChaosClock(t *testing.T) {
 	}
 }
 
-// TestChaosRefusals: what would be dangerous, or without effect, is refused.
+// TestChaosRefusals checks that the broker rejects chaos flags that would be dangerous or
+// have no effect.
 func TestChaosRefusals(t *testing.T) {
 	for _, c := range []struct {
 		args []string

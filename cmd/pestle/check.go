@@ -15,7 +15,8 @@ import (
 	"pestle/scenarios"
 )
 
-// unreadableInput is the status in check's JSON line when nothing could be judged.
+// unreadableInput is the status that `pestle check --json` prints when the input cannot be
+// read.
 const unreadableInput reports.Outcome = "invalid-input"
 
 func checkCommand() *cobra.Command {
@@ -42,8 +43,8 @@ the run had a harness error, 64 the history file is missing or malformed.`,
 	return cmd
 }
 
-// checkLine is what check prints with --json: the verdict, and what was wrong with the
-// files.
+// checkLine is the output of `pestle check --json`: the verdict and any problems with the
+// input files.
 type checkLine struct {
 	reports.VerdictFile
 	InvalidInput bool     `json:"invalid_input,omitempty"`
@@ -59,7 +60,7 @@ func checkPath(cmd *cobra.Command, path string, asJSON bool) error {
 		line.VerdictFile = reports.NewVerdictFile(reports.Run{}, checker.Verdict{}, reports.NewTally(scenarios.Plan{}))
 		line.Status = unreadableInput
 	}
-	end := ended(found.Outcome)
+	end := outcomeError(found.Outcome)
 	summary := summaryOut(cmd, asJSON)
 	if problem != nil {
 		failure := badInput(path, problem)
@@ -82,8 +83,9 @@ func checkPath(cmd *cobra.Command, path string, asJSON bool) error {
 	return end
 }
 
-// badInput is the error for files that cannot be judged. A history file is the user's
-// input, like a scenario. The files of a run directory were written by Pestle.
+// badInput returns the error for input that cannot be checked. A bad history file is a
+// usage error, because the user supplied it. A damaged run directory is a harness error,
+// because Pestle wrote it.
 func badInput(path string, problem error) *exitError {
 	text := page.Printable(problem.Error())
 	if campaign.IsRunDir(path) {

@@ -16,8 +16,8 @@ import (
 	"pestle/reports/page"
 )
 
-// clusterWithin is how long a node may take to answer.
-const clusterWithin = 10 * time.Second
+// clusterTimeout is the timeout of an HTTP request to a node.
+const clusterTimeout = 10 * time.Second
 
 func clusterCommand() *cobra.Command {
 	var node clusterNode
@@ -137,14 +137,16 @@ was started with --join.`,
 	return cmd
 }
 
-// replacement is what comes in the place of a node.
+// replacement describes the new node that `pestle cluster replace` adds in place of the old
+// one.
 type replacement struct {
 	node    uint64
 	address string
-	remove  bool // nothing does
+	remove  bool // remove the old node without adding a new one
 }
 
-// values are the parameters of the call.
+// values validates r and returns the query parameters of the request that replaces node
+// old.
 func (r replacement) values(old uint64) (url.Values, error) {
 	values := url.Values{"node": {strconv.FormatUint(old, 10)}}
 	if r.remove {
@@ -161,10 +163,11 @@ func (r replacement) values(old uint64) (url.Values, error) {
 	return values, nil
 }
 
-// clusterNode is the node that is asked.
+// clusterNode is an HTTP client for the node that the cluster commands talk to.
 type clusterNode struct{ http string }
 
-// status is the command that shows whether a change is done.
+// status returns the `pestle cluster status` command line with which the user can check
+// whether a change has completed.
 func (n *clusterNode) status() string { return "pestle cluster status --http " + page.Quoted(n.http) }
 
 func (n *clusterNode) post(ctx context.Context, change string, values url.Values) error {
@@ -172,12 +175,13 @@ func (n *clusterNode) post(ctx context.Context, change string, values url.Values
 	return err
 }
 
-// call returns the body of an answer. Its errors have exit codes.
+// call sends an HTTP request to the node and returns the response body. A failed or
+// rejected request returns an error with an exit code.
 func (n *clusterNode) call(ctx context.Context, method, path string) ([]byte, error) {
 	if err := checkAddress(n.http); err != nil {
 		return nil, fmt.Errorf("--http: %w", err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, clusterWithin)
+	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, method, "http://"+n.http+path, http.NoBody)
 	if err != nil {
@@ -193,13 +197,13 @@ func (n *clusterNode) call(ctx context.Context, method, path string) ([]byte, er
 		return nil, harness(fmt.Errorf("read the answer of %s: %w", n.http, err))
 	}
 	if resp.StatusCode != http.StatusOK {
-		return nil, &exitError{exitViolation, fmt.Errorf("%s refused: %s", n.http, refusalIn(body))}
+		return nil, &exitError{exitViolation, fmt.Errorf("%s refused: %s", n.http, rejectionMessage(body))}
 	}
 	return body, nil
 }
 
-// refusalIn is the sentence in the answer of a node that refused.
-func refusalIn(body []byte) string {
+// rejectionMessage extracts the error message from the body of a node's error response.
+func rejectionMessage(body []byte) string {
 	var refused struct{ Message, Detail string }
 	if json.Unmarshal(body, &refused) != nil {
 		return string(body)

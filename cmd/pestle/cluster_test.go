@@ -13,11 +13,11 @@ import (
 	"pestle/broker/server"
 )
 
-// fakeNode answers every call alike and keeps the last one.
+// fakeNode is an HTTP handler that returns a fixed response and records the last request.
 type fakeNode struct {
 	status int
 	answer string
-	asked  string // method and path with its parameters
+	asked  string // method, path and query of the last request
 }
 
 func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -26,8 +26,8 @@ func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprint(w, n.answer)
 }
 
-// runCluster runs pestle cluster against a node and returns its exit code and
-// what it printed on both streams; HTTP in the text stands for the address.
+// runCluster runs `pestle cluster` against node and returns the exit code, standard output
+// and standard error. The node's address is replaced by "HTTP" in the output.
 func runCluster(t *testing.T, node http.Handler, args ...string) (code int, out, errors string) {
 	t.Helper()
 	s := httptest.NewServer(node)

@@ -50,18 +50,18 @@ quarantine; 2 the node cannot be reached; 64 wrong usage.`,
 	return cmd
 }
 
-// printStatus writes tables for people, and a line for each trouble.
+// printStatus prints the node and group tables, followed by one line per cluster problem.
 func printStatus(out io.Writer, st *server.ClusterStatus) {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "NODE\tADDRESS\tLEADS\tNOTES")
 	for _, m := range st.Members {
 		fmt.Fprintf(table, "%d\t%s\t%s\t%s\n", m.ID, m.Address, leads(st, m.ID), notes(st, m))
 	}
-	_ = table.Flush() // to a terminal: nobody is left to tell
+	_ = table.Flush() // there is nowhere to report a failed write to the terminal
 	fmt.Fprintln(out)
 	fmt.Fprintln(table, "GROUP\tSTATE\tLEADER\tTERM\tCOMMIT\tAPPLIED\tBEHIND")
 	for _, g := range st.Groups {
-		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%d\t%s\n", g.Name(), g.State, leader(g), g.Term, g.Commit, g.Applied, behind(g))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%d\t%s\n", g.Name(), g.State, leader(g), g.Term, g.Commit, g.Applied, formatLag(g))
 	}
 	_ = table.Flush()
 	fmt.Fprintln(out)
@@ -81,7 +81,7 @@ func leads(st *server.ClusterStatus, node uint64) string {
 			groups = append(groups, g.Name())
 		}
 	}
-	return listed(groups)
+	return joinOrDash(groups)
 }
 
 func notes(st *server.ClusterStatus, m server.MemberStatus) string {
@@ -105,8 +105,9 @@ func leader(g server.GroupStatus) string {
 	return fmt.Sprint(g.Lead)
 }
 
-// behind tells who is, as far as the node knows.
-func behind(g server.GroupStatus) string {
+// formatLag lists the followers that are lagging or silent. It returns "?" if the queried
+// node is not the group's leader, since only the leader knows.
+func formatLag(g server.GroupStatus) string {
 	if g.Role != "leader" {
 		return "?"
 	}
@@ -114,7 +115,7 @@ func behind(g server.GroupStatus) string {
 	for _, p := range g.Peers {
 		by := g.Last - min(p.Match, g.Last)
 		switch {
-		case !p.Active && p.Match == 0: // not heard of since this leader leads
+		case !p.Active && p.Match == 0: // the peer has not responded to the current leader
 			late = append(late, fmt.Sprintf("node %d (silent)", p.Node))
 		case !p.Active:
 			late = append(late, fmt.Sprintf("node %d (silent) by %d", p.Node, by))
@@ -122,11 +123,11 @@ func behind(g server.GroupStatus) string {
 			late = append(late, fmt.Sprintf("node %d by %d", p.Node, by))
 		}
 	}
-	return listed(late)
+	return joinOrDash(late)
 }
 
-// listed joins what there is.
-func listed(items []string) string {
+// joinOrDash joins items with commas, or returns "-" if there are none.
+func joinOrDash(items []string) string {
 	if len(items) == 0 {
 		return "-"
 	}

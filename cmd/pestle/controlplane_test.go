@@ -23,8 +23,8 @@ import (
 	"time"
 )
 
-// kubernetesVariable names the folder with etcd, kube-apiserver, kube-controller-manager
-// and kubectl.
+// kubernetesVariable is the environment variable that names the directory with etcd,
+// kube-apiserver, kube-controller-manager and kubectl.
 const kubernetesVariable = "PESTLE_TEST_KUBERNETES"
 
 // controlPlane is a real API server and Job controller on the loopback address.
@@ -200,8 +200,8 @@ type podSpec struct {
 	}
 }
 
-// command returns the local process that stands for a pod's container. Local folders
-// stand for its mounts, and volume is that of the claim.
+// command returns a local process that emulates the pod's container. Local directories
+// replace its mounts; volume is the directory for the persistent volume claim.
 func (p podSpec) command(t *testing.T, index, volume string, configMap func(name string) kubeObject) *exec.Cmd {
 	container, folders := p.Containers[0], map[string]string{}
 	for _, v := range p.Volumes {
@@ -247,7 +247,7 @@ type podExit struct {
 	output string
 }
 
-// sync starts the pods that are new, and reports those that have ended.
+// sync starts new pods and reports exited pods to the API server.
 func (n *kubelet) sync() {
 	var pods struct{ Items []kubeObject }
 	n.call(http.MethodGet, "/api/v1"+testNamespace+"/pods", "", &pods)
@@ -288,13 +288,14 @@ func (n *kubelet) run(pod kubeObject) {
 		n.t.Fatal(err)
 	}
 	go func() {
-		_ = cmd.Wait() // the exit code says it all
+		_ = cmd.Wait() // the exit code is reported below
 		n.exits <- podExit{pod, cmd.ProcessState.ExitCode(), output.String()}
 	}()
 	n.started(pod, cmd.Process)
 }
 
-// await plays the node until a Job has ended, and returns it with "Complete" or "Failed".
+// await acts as the kubelet until the named Job has finished, and returns the Job and its
+// final condition, "Complete" or "Failed".
 func (n *kubelet) await(name string) (job kubeObject, end string) {
 	eventually(n.t, "the Job "+name+" has ended", func() bool {
 		n.sync()

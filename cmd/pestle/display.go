@@ -11,38 +11,38 @@ import (
 	"pestle/run/driver"
 )
 
-// display shows how far a run is: one line that renews itself on a terminal,
-// a plain line now and then elsewhere.
+// display shows progress. On a terminal it redraws a single line in place; on other outputs
+// it prints a new line periodically.
 type display struct {
 	out      io.Writer
 	terminal bool
 	shown    time.Time
 	phase    string
-	acks     int64 // at shown
-	dirty    bool  // a renewing line is on the screen
+	acks     int64 // ack count at the last update, used to compute the rate
+	dirty    bool  // the terminal shows a progress line with no newline yet
 }
 
-// How often the line renews itself, on a terminal and elsewhere.
+// Intervals between progress updates, on a terminal and on other outputs.
 const (
-	renewEvery = 250 * time.Millisecond
-	plainEvery = 5 * time.Second
+	terminalInterval = 250 * time.Millisecond
+	plainInterval    = 5 * time.Second
 )
 
 func newDisplay(out io.Writer) *display {
 	return &display{out: out, terminal: isTerminal(out)}
 }
 
-// line prints one line of its own.
+// line prints a permanent line below the current progress line.
 func (d *display) line(format string, args ...any) {
 	d.done()
 	fmt.Fprintf(d.out, format+"\n", args...)
 }
 
-// progress shows p, unless it was shown just now.
+// progress shows a run's progress. Updates within one phase are rate-limited.
 func (d *display) progress(p driver.Progress) {
 	now := time.Now()
 	since := now.Sub(d.shown)
-	if since < d.every() && p.Phase == d.phase {
+	if since < d.interval() && p.Phase == d.phase {
 		return
 	}
 	rate := int64(0)
@@ -51,14 +51,14 @@ func (d *display) progress(p driver.Progress) {
 	}
 	text := fmt.Sprintf("%-8s %3.0f/%.0f s  %d acks (%d/s), %d deliveries, faults %d/%d",
 		p.Phase, p.Elapsed.Seconds(), p.Total.Seconds(), p.Acks, rate, p.Consumes, p.Faults, p.Planned)
-	d.renew(text)
+	d.redraw(text)
 	d.shown, d.phase, d.acks = now, p.Phase, p.Acks
 }
 
-// campaign shows how far a campaign is, unless it was shown just now.
+// campaign shows a campaign's progress. Updates are rate-limited.
 func (d *display) campaign(p fleet.Progress) {
 	now := time.Now()
-	if now.Sub(d.shown) < d.every() && p.Doing == d.phase {
+	if now.Sub(d.shown) < d.interval() && p.Doing == d.phase {
 		return
 	}
 	d.shown, d.phase = now, p.Doing
@@ -67,7 +67,7 @@ func (d *display) campaign(p fleet.Progress) {
 		if p.Detail != "" {
 			text += ": " + p.Detail
 		}
-		d.renew(text)
+		d.redraw(text)
 		return
 	}
 	text := fmt.Sprintf("%d/%d runs", p.Done, p.Total)
@@ -76,29 +76,30 @@ func (d *display) campaign(p fleet.Progress) {
 		left := perRun * time.Duration(p.Total-p.Done)
 		text += fmt.Sprintf("  %.1f/s, %v left", 1/perRun.Seconds(), left.Round(time.Second))
 	}
-	d.renew(fmt.Sprintf("%s  %d failed, with %s", text, p.Failed, page.Counted(int64(p.Fingerprints), "fingerprint")))
+	d.redraw(fmt.Sprintf("%s  %d failed, with %s", text, p.Failed, page.Counted(int64(p.Fingerprints), "fingerprint")))
 }
 
-// search shows how far the search for a smaller run is, unless it was shown just now.
+// search shows the progress of shrinking a failing run. Updates are rate-limited.
 func (d *display) search(p shrink.Progress) {
 	now := time.Now()
-	if now.Sub(d.shown) < d.every() && (d.terminal || p.Step == d.phase) {
+	if now.Sub(d.shown) < d.interval() && (d.terminal || p.Step == d.phase) {
 		return
 	}
 	d.shown, d.phase = now, p.Step
-	d.renew(fmt.Sprintf("%3d faults %5d messages  %5d runs %5.1f s of CPU  %s", p.Best.Faults, p.Best.Messages, p.Runs, p.CPU.Seconds(), p.Step))
+	d.redraw(fmt.Sprintf("%3d faults %5d messages  %5d runs %5.1f s of CPU  %s", p.Best.Faults, p.Best.Messages, p.Runs, p.CPU.Seconds(), p.Step))
 }
 
-// every is how often the line renews itself.
-func (d *display) every() time.Duration {
+// interval returns the minimum time between two progress updates.
+func (d *display) interval() time.Duration {
 	if d.terminal {
-		return renewEvery
+		return terminalInterval
 	}
-	return plainEvery
+	return plainInterval
 }
 
-// renew shows a text in place of the line before, or on a line of its own.
-func (d *display) renew(text string) {
+// redraw replaces the progress line with text on a terminal, and prints text as a new line
+// otherwise.
+func (d *display) redraw(text string) {
 	if !d.terminal {
 		fmt.Fprintln(d.out, text)
 		return
@@ -107,7 +108,8 @@ func (d *display) renew(text string) {
 	d.dirty = true
 }
 
-// done leaves the renewing line as it stands.
+// done ends the current progress line with a newline, so that later output does not
+// overwrite it.
 func (d *display) done() {
 	if d.dirty {
 		fmt.Fprintln(d.out)

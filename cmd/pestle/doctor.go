@@ -54,7 +54,7 @@ faults are left out; 3 they cannot; 64 wrong usage.`,
 
 func printDiagnosisJSON(out io.Writer, d compose.Diagnosis, failed error) error {
 	said := struct {
-		Runs bool   `json:"runs"` // the Docker world, here
+		Runs bool   `json:"runs"` // whether the Docker world can run on this machine
 		Why  string `json:"why,omitempty"`
 		compose.Diagnosis
 	}{Runs: failed == nil, Diagnosis: d}
@@ -66,7 +66,8 @@ func printDiagnosisJSON(out io.Writer, d compose.Diagnosis, failed error) error 
 	return lines.Encode(said)
 }
 
-// printDiagnosis writes tables for people, and the verdict last.
+// printDiagnosis prints the diagnosis as human-readable tables, followed by whether the
+// Docker world can run.
 func printDiagnosis(out io.Writer, d compose.Diagnosis, failed error) {
 	if e := d.Engine; e.Version != "" {
 		fmt.Fprintf(out, "engine   Docker %s, API %s, on %s\n", e.Version, e.API, e.System)
@@ -83,7 +84,7 @@ func printDiagnosis(out io.Writer, d compose.Diagnosis, failed error) {
 		for _, a := range d.Abilities {
 			fmt.Fprintf(table, "%s\t%s\t%s\n", a.Name, yesNo(a.OK), a.Why)
 		}
-		_ = table.Flush() // to a terminal: nobody is left to tell
+		_ = table.Flush() // there is nowhere to report a failed write to the terminal
 	}
 	missing := 0
 	if len(d.Kinds) > 0 {

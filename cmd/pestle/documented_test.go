@@ -16,8 +16,9 @@ import (
 // commandLine matches a call of pestle up to the end of its arguments.
 var commandLine = regexp.MustCompile("(?:^|[ `(]|\\./)pestle ([a-z][^`|#;&)]*)")
 
-// Some documented commands are too slow to execute or need another machine, and those in
-// running text and in --help are incomplete. Their subcommands and flags must still exist.
+// Every subcommand and flag that the documentation mentions must exist. This also covers
+// commands that cannot be executed in a test: slow ones, ones that need another machine,
+// and fragments in prose or --help.
 func TestDocumentedCommandsAndFlagsExist(t *testing.T) {
 	root := rootCommand()
 	root.InitDefaultHelpCmd()

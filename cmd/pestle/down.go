@@ -46,7 +46,8 @@ Exit codes: 0 done, 2 something could not be removed or no engine answers,
 	return cmd
 }
 
-// takeDown removes the dead runs, or those that are named, or all.
+// takeDown removes the Docker objects of the named runs. Without names it removes runs
+// whose harness has died and, if all is set, active runs too.
 func takeDown(cmd *cobra.Command, engine *compose.Engine, names []string, all bool) error {
 	runs, err := engine.Runs(cmd.Context())
 	if err != nil {
@@ -61,7 +62,7 @@ func takeDown(cmd *cobra.Command, engine *compose.Engine, names []string, all bo
 	wanted := func(r compose.Run) bool {
 		return slices.Contains(names, r.ID) || len(names) == 0 && (r.State == compose.Dead || all && r.State != compose.Unsigned)
 	}
-	// What an interrupt leaves half-way is of no use to anybody.
+	// Ignore Ctrl-C here, so that no run is left half removed.
 	removed, err := engine.Clear(context.WithoutCancel(cmd.Context()), wanted)
 	for _, r := range removed {
 		fmt.Fprintf(cmd.OutOrStdout(), "removed %s\n", r.Words())

@@ -53,7 +53,7 @@ func TestAPassSaysThatMostFaultsWereMissed(t *testing.T) {
 		t.Errorf("fault_summary is %+v", s)
 	}
 
-	// Without the fault journal, the history still has the count.
+	// If faults.ndjson is missing, the fault count still comes from the run's history.
 	if err := os.Remove("run/faults.ndjson"); err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestAFailureOfAnotherSystemIsNotSearchedInSimulation(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out strings.Builder
-	explain(t.Context(), newDisplay(&out), plan, &campaign.Result{Dir: t.TempDir()}, time.Second)
+	shrinkFailure(t.Context(), newDisplay(&out), plan, &campaign.Result{Dir: t.TempDir()}, time.Second)
 	if out.Len() > 0 {
 		t.Errorf("it prints:\n%s", &out)
 	}

@@ -8,8 +8,9 @@ import (
 	"pestle/scenarios"
 )
 
-// foresee tells which evidence a plan will hardly bring, and the line that would.
-func foresee(out io.Writer, plan scenarios.Plan, world string) error {
+// printCoverageGaps warns about each property that the plan will probably leave
+// inconclusive, and suggests a line to add to the scenario.
+func printCoverageGaps(out io.Writer, plan scenarios.Plan, world string) error {
 	for _, g := range campaign.Gaps(plan, world) {
 		if _, err := fmt.Fprintf(out, "note: %s is likely to be inconclusive: %s.\n      Add %s\n", g.Property, g.Why, g.Add); err != nil {
 			return harness(err)

@@ -62,7 +62,7 @@ evidence, 64 wrong usage.`,
 	flags.StringVar(&out, "out", "", "`directory` to write the decision into, for machines and pull requests")
 	flags.BoolVar(&asJSON, "json", false, "print the decision as the last line on standard output, as one JSON object")
 	if err := cmd.MarkFlagRequired("policy"); err != nil {
-		panic(err) // there is the flag, a few lines above
+		panic(err) // fails only if the flag is not defined
 	}
 	return cmd
 }
@@ -94,19 +94,19 @@ func decide(cmd *cobra.Command, p gate.Policy, dirs []string, out string, asJSON
 			return harness(err)
 		}
 	}
-	return ended(d.Status)
+	return outcomeError(d.Status)
 }
 
-// decisionName is the file in --out that has the whole decision.
+// decisionName is the file in the --out directory that holds the gate's full decision.
 const decisionName = "gate.json"
 
-// decisionFiles are the files in --out, and what writes each.
+// decisionFiles maps each file in the --out directory to the function that writes it.
 var decisionFiles = map[string]func(io.Writer, gate.Decision) error{
 	decisionName: gate.JSON, "junit.xml": gate.JUnit, "gate.sarif": gate.SARIF, "summary.md": gate.Markdown,
 }
 
-// removeDecision removes an earlier decision. If this gate ends without one, a
-// pipeline would otherwise publish the old, perhaps green, reports.
+// removeDecision deletes the reports of an earlier gate run from dir. Otherwise, if this
+// run fails before deciding, a pipeline would publish the stale and possibly green reports.
 func removeDecision(dir string) error {
 	if dir == "" || !hasFile(dir, decisionName) {
 		return nil
@@ -119,7 +119,7 @@ func removeDecision(dir string) error {
 	return nil
 }
 
-// writeDecision writes the forms that machines read.
+// writeDecision writes the gate's decision into dir in every format of decisionFiles.
 func writeDecision(dir string, d gate.Decision) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("write the decision: %w", err)

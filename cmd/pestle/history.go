@@ -56,7 +56,7 @@ single runs that lie elsewhere come in with --import.`,
 			defer func() { err = errors.Join(err, a.Close()) }()
 			take = append(take, folder)
 			if compare {
-				take = append(take, args...) // the second may lie elsewhere
+				take = append(take, args...) // the second campaign may be in another directory
 			}
 			for _, dir := range take {
 				if err := a.Take(dir); err != nil {
@@ -64,7 +64,7 @@ single runs that lie elsewhere come in with --import.`,
 				}
 			}
 			if compare {
-				return tellChanges(cmd, a, args[0], args[1], asJSON)
+				return printChanges(cmd, a, args[0], args[1], asJSON)
 			}
 			lines, err := a.Lines()
 			if err != nil {
@@ -83,7 +83,7 @@ single runs that lie elsewhere come in with --import.`,
 	return cmd
 }
 
-func tellChanges(cmd *cobra.Command, a *archive.Archive, first, second string, asJSON bool) error {
+func printChanges(cmd *cobra.Command, a *archive.Archive, first, second string, asJSON bool) error {
 	changes, err := a.Compare(first, second)
 	if err != nil {
 		return err

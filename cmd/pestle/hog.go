@@ -6,9 +6,9 @@ import (
 	"pestle/compose/hog"
 )
 
-// hogTakes bounds what a hog takes in bytes: nobody is to be hurt where it is
-// started without a limit by mistake.
-const hogTakes = 1 << 30
+// hogMaxBytes caps the memory that `pestle hog` allocates, so that it does no harm if it is
+// started by mistake without a memory limit.
+const hogMaxBytes = 1 << 30
 
 func hogCommand() *cobra.Command {
 	return &cobra.Command{
@@ -17,7 +17,7 @@ func hogCommand() *cobra.Command {
 		Hidden: true,
 		Args:   cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			if err := hog.Starve(1, hogTakes); err != nil {
+			if err := hog.Starve(1, hogMaxBytes); err != nil {
 				return harness(err)
 			}
 			return nil

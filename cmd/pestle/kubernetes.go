@@ -21,18 +21,19 @@ import (
 	"pestle/scenarios/form"
 )
 
-// kubernetesFlags are the flags of `campaign` that print a Kubernetes manifest.
+// kubernetesFlags holds the `pestle campaign` flags that configure the Kubernetes manifest.
 type kubernetesFlags struct {
 	shards                     int
 	image, claim, name, policy string
 	wait                       time.Duration
 }
 
-// exitInterrupted is the exit code of an interrupted pod: that of a process ended by
-// SIGTERM. It differs from every verdict, so Kubernetes starts the pod again.
+// exitInterrupted is the exit code of an interrupted pod, the same as for a process killed
+// by SIGTERM. It differs from every verdict's code, so Kubernetes restarts the pod.
 const exitInterrupted = 143
 
-// defaultWait leaves a busy cluster time to schedule the shards.
+// defaultWait is the default of --wait. It gives a busy cluster time to schedule the
+// shards.
 const defaultWait = time.Hour
 
 func (k *kubernetesFlags) define(flags *pflag.FlagSet) {
@@ -44,7 +45,8 @@ func (k *kubernetesFlags) define(flags *pflag.FlagSet) {
 	flags.DurationVar(&k.wait, "wait", defaultWait, "with --kubernetes: give up when no shard has made progress for this long")
 }
 
-// check refuses flags that have no meaning with, or without, --kubernetes.
+// check rejects flags that require --kubernetes when it is absent, and flags that conflict
+// with it when it is set.
 func (k kubernetesFlags) check(flags *pflag.FlagSet, seeds uint64) error {
 	given := func(names ...string) string {
 		if i := slices.IndexFunc(names, flags.Changed); i >= 0 {
@@ -107,15 +109,17 @@ func (f campaignFlags) printManifest(cmd *cobra.Command, sources []fleet.Source)
 	return m.WriteYAML(cmd.OutOrStdout())
 }
 
-// defaultJobName is new for every manifest, because a Job cannot be changed or run again.
+// defaultJobName returns a Job name with a timestamp. Each manifest needs a new name,
+// because a Job cannot be changed or run again.
 func defaultJobName(scenario string, now time.Time) string {
 	const prefix = "pestle-"
 	suffix := now.UTC().Format("-20060102-150405")
 	return prefix + scenario[:min(len(scenario), kubernetes.MaxName-len(prefix)-len(suffix))] + suffix
 }
 
-// ship checks that pods can run the scenarios, and returns their names in the pods.
-// Files go into the ConfigMap; built-in scenarios are in the image.
+// ship checks that pods can run the scenarios and returns the name by which a pod finds
+// each one. It adds scenario files to the ConfigMap; built-in scenarios are already in the
+// image.
 func (f campaignFlags) ship(m *kubernetes.Campaign, sources []fleet.Source) ([]string, error) {
 	var names []string
 	for _, s := range sources {
@@ -131,8 +135,8 @@ func (f campaignFlags) ship(m *kubernetes.Campaign, sources []fleet.Source) ([]s
 	return names, fleet.Check(fleet.Options{Scenarios: sources, Settings: f.set, From: f.from})
 }
 
-// shipPolicy puts the policy and the scenarios of its controls into the manifest, and
-// returns the arguments that name them.
+// shipPolicy adds the gate policy and the scenarios of its controls (runs that must fail)
+// to the manifest, and returns the command-line arguments that refer to them.
 func (f campaignFlags) shipPolicy(m *kubernetes.Campaign, sources []fleet.Source) ([]string, error) {
 	text, err := form.ReadBounded(f.kubernetes.policy, kubernetes.MaxFiles)
 	if err != nil {
@@ -153,8 +157,9 @@ func (f campaignFlags) shipPolicy(m *kubernetes.Campaign, sources []fleet.Source
 	return args, nil
 }
 
-// shipControl finds a control's scenario among those of the campaign, in the folder
-// scenarios or in the binary, and returns its name in the pods.
+// shipControl adds the scenario of a control (a run that must fail) to the manifest and
+// returns its name in the pods. It looks in the campaign's scenarios, the scenarios
+// directory and the built-in scenarios.
 func (f campaignFlags) shipControl(m *kubernetes.Campaign, k gate.Control, sources []fleet.Source) (string, error) {
 	file := k.Scenario
 	if i := slices.IndexFunc(sources, func(s fleet.Source) bool { return s.Name == k.Scenario }); i >= 0 {

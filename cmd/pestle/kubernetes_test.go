@@ -62,7 +62,7 @@ func TestKubernetesCluster(t *testing.T) {
 	dir := userFolder(t)
 	node := &kubelet{controlPlane: startControlPlane(t), volume: t.TempDir(), seen: map[string]bool{}, exits: make(chan podExit, 100)}
 	shardDir := func(index string) string { return filepath.Join(node.volume, "red", "shards", index) }
-	pods := map[string]int{} // of the failing campaign, by index
+	pods := map[string]int{} // number of pods started for the failing campaign, by shard index
 	node.started = func(pod kubeObject, process *os.Process) {
 		index := completionIndex(pod)
 		if pod.Metadata.Labels["job-name"] != "red-shards" {
@@ -80,7 +80,7 @@ func TestKubernetesCluster(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		signal(syscall.SIGSTOP) // so that it cannot finish while the API server answers
+		signal(syscall.SIGSTOP) // keep the pod from finishing during the API call
 		if index == "1" {
 			node.call(http.MethodPost, podPath(pod)+"/eviction", fmt.Sprintf(`{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": %q}}`, pod.Metadata.Name), nil)
 		} else {
@@ -105,7 +105,8 @@ func TestKubernetesCluster(t *testing.T) {
 	if err := waiting.Wait(); err != nil {
 		t.Errorf("the documented kubectl wait: %v", err)
 	}
-	// Every shard has the finding. The deleted pod counts as a failure too, and the evicted one does not.
+	// Every shard fails because of the finding. The deleted pod counts as a fourth failure;
+	// the evicted pod does not count.
 	if job, _ := node.await("red-shards"); job.Status.FailedIndexes != "0-2" || job.Status.Failed != 4 {
 		t.Errorf("%d failed pods and the failed indexes %q, want 4 and 0-2", job.Status.Failed, job.Status.FailedIndexes)
 	}
@@ -160,7 +161,8 @@ func TestKubernetesPods(t *testing.T) {
 	if output, _ := expectExit(t, container(gateJob, ""), exitPass); !bytes.Contains(output, []byte("\nGREEN ")) {
 		t.Errorf("the gate did not run:\n%s", output)
 	}
-	// The same name with other settings must not pass on the earlier results.
+	// A campaign with the same name but different settings must not reuse the earlier
+	// results.
 	if _, said := expectExit(t, container(gateJob, "", "--set=target.nodes=3"), exitUsage); !strings.Contains(said, "holds another campaign") {
 		t.Errorf("it does not refuse the earlier results:\n%s", said)
 	}

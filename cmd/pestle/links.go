@@ -7,9 +7,9 @@ import (
 	"pestle/run/quiet"
 )
 
-// arguments returns the arguments of a command line. The program has other names,
-// as links, where something else than a person calls it; each stands for a
-// command.
+// arguments returns the arguments for the root command. If the binary was invoked through a
+// link named after the stop-faults command or an Antithesis command, it prepends the
+// matching subcommand.
 func arguments(line []string) []string {
 	name := filepath.Base(line[0])
 	if name == quiet.LinkName {

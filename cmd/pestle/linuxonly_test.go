@@ -20,7 +20,7 @@ func executeInProcess(t *testing.T, args ...string) (code int, output string) {
 	return code, out.String()
 }
 
-// On macOS, whatever needs Linux says so and writes nothing.
+// On macOS, commands that require Linux report this and write no files.
 func TestLinuxOnlyFeaturesAreRefused(t *testing.T) {
 	defer func(was string) { platform.OS = was }(platform.OS)
 	platform.OS = "darwin"

@@ -1,5 +1,6 @@
-// Command pestle grinds message queues until they crack, and is a broker built
-// to survive the grinding. One file per command; none holds logic of its own.
+// Command pestle is a chaos-testing harness for message queues, and a durable broker built
+// to pass those tests. Each subcommand has its own file and delegates its work to other
+// packages.
 //
 //	pestle run scenarios/first-light.yaml
 //	pestle broker --data-path /var/lib/pestle
@@ -16,7 +17,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// Exit codes every command keeps to.
+// Exit codes shared by all commands.
 const (
 	exitPass         = 0
 	exitViolation    = 1
@@ -25,7 +26,8 @@ const (
 	exitUsage        = 64
 )
 
-// exitError ends the process with Code; a nil Err was already told.
+// exitError makes the process exit with Code. Err is nil if the problem has already been
+// printed.
 type exitError struct {
 	Code int
 	Err  error
@@ -41,14 +43,14 @@ func (e *exitError) Error() string {
 func (e *exitError) Unwrap() error { return e.Err }
 
 func main() {
-	// The first Ctrl-C asks for an orderly end, the second one ends at once.
+	// The first Ctrl-C starts a graceful shutdown; the second exits immediately.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop)
 	os.Exit(execute(ctx, rootCommand(), arguments(os.Args)))
 }
 
-// execute runs the command and returns its exit code. Errors that name no
-// code of their own are wrong usage.
+// execute runs the command and returns its exit code. Any error other than an exitError
+// counts as a usage error.
 func execute(ctx context.Context, root *cobra.Command, args []string) int {
 	root.SetArgs(args)
 	err := root.ExecuteContext(ctx)
@@ -94,7 +96,8 @@ that speaks NSQ's protocol.`,
 	return root
 }
 
-// explainArguments has wrong arguments answered with the right ones.
+// explainArguments adds the usage line to the argument errors of cmd and all its
+// subcommands.
 func explainArguments(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		explainArguments(sub)

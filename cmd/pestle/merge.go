@@ -43,20 +43,21 @@ Exit codes are those of campaign.`,
 			if err != nil {
 				return err
 			}
-			return tellCampaign(cmd, f, c)
+			return printCampaign(cmd, f, c)
 		},
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.out, "out", "", "`directory` for the merged campaign: new, empty, or an earlier merge of these parts")
 	flags.BoolVar(&f.json, "json", false, "print campaign.json as the last line on standard output")
 	if err := cmd.MarkFlagRequired("out"); err != nil {
-		panic(err) // the flag is defined a few lines above
+		panic(err) // fails only if the flag is not defined
 	}
 	return cmd
 }
 
-// readParts reads the campaigns to merge into out. When a merge is run again, its
-// pattern may match out too, which is ignored if the others are a complete set of shards.
+// readParts reads the campaigns to merge into out. When a merge is repeated, the user's
+// glob may also match out; out is then skipped if the other directories form a complete set
+// of shards.
 func readParts(dirs []string, out string) (*fleet.Parts, error) {
 	others := slices.DeleteFunc(slices.Clone(dirs), func(dir string) bool { return isSameFile(dir, out) })
 	if len(others) < len(dirs) {
@@ -67,31 +68,31 @@ func readParts(dirs []string, out string) (*fleet.Parts, error) {
 	return fleet.ReadParts(dirs)
 }
 
-// merge writes the campaign that the parts amount to into f.out.
+// merge combines the parts into one campaign and writes it to f.out.
 func (f campaignFlags) merge(cmd *cobra.Command, parts *fleet.Parts) (result.Campaign, error) {
 	if err := parts.CopyTo(f.out); err != nil {
 		return result.Campaign{}, err
 	}
-	warnAbout(newDisplay(cmd.ErrOrStderr()), parts)
+	warnIncomplete(newDisplay(cmd.ErrOrStderr()), parts)
 	first := parts.List[0]
 	f.parts, f.from, f.seeds, f.set = parts, parts.Range.From, parts.Range.Seeds, first.Settings
 	var sources []fleet.Source
 	var files []string
 	for _, s := range first.Scenarios {
-		// The text is only needed to repeat a finding's run that no part has kept. The
-		// merge does without it if the file is gone or has changed.
+		// The scenario text is needed only to rerun a finding whose run no part has kept.
+		// The merge still works if the file is missing or has changed.
 		_, text, _ := scenarios.Read(s.File)
 		sources, files = append(sources, fleet.Source{Name: s.Name, File: s.File, Text: string(text), World: s.World}), append(files, s.File)
 		if strings.Contains(first.Command, " --world "+s.World) {
 			f.world = s.World
 		}
 	}
-	return f.carryOut(cmd, files, sources)
+	return f.execute(cmd, files, sources)
 }
 
-// warnAbout names the parts that are incomplete, and says when it is not known which
-// seeds belong to the whole.
-func warnAbout(show *display, parts *fleet.Parts) {
+// warnIncomplete warns about each incomplete part. It also warns if the parts do not record
+// the full seed range, since a missing part could then go unnoticed.
+func warnIncomplete(show *display, parts *fleet.Parts) {
 	for _, p := range parts.List {
 		if p.Runs.Done < p.Planned() {
 			show.line("%s is incomplete, with %d of %s; resume it with: %s", page.Printable(p.Dir), p.Runs.Done, page.Counted(p.Planned(), "run"), page.Printable(p.Command))

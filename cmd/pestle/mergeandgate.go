@@ -18,14 +18,17 @@ import (
 	"pestle/reports/page"
 )
 
-// mergeAndGateName is the command of the second Job that campaign --kubernetes prints.
+// mergeAndGateName is the hidden subcommand run by the second Job in the manifest of
+// `pestle campaign --kubernetes`.
 const mergeAndGateName = "merge-and-gate"
 
-// controlSeeds is how many seeds a control gets to show its violation.
+// controlSeeds is the maximum number of seeds that a control (a scenario that must fail)
+// runs to produce its violation.
 const controlSeeds = 50
 
-// mergeAndGateCommand does in one process what a pipeline does in a script: the image
-// has no shell, and a merge that finds something must not keep the gate from running.
+// mergeAndGateCommand returns the command that merges the shards and then runs the gate.
+// Both steps share one process because the image has no shell, and the gate must run even
+// if the merge reports findings.
 func mergeAndGateCommand() *cobra.Command {
 	var (
 		f        campaignFlags
@@ -84,7 +87,7 @@ func (f campaignFlags) mergeAndGate(cmd *cobra.Command, args, controls []string)
 	if err != nil {
 		return err
 	}
-	verdict := tellCampaign(cmd, merged, c)
+	verdict := printCampaign(cmd, merged, c)
 	if f.kubernetes.policy == "" || cmd.Context().Err() != nil {
 		return verdict
 	}
@@ -92,13 +95,14 @@ func (f campaignFlags) mergeAndGate(cmd *cobra.Command, args, controls []string)
 	return decide(cmd, policy, append(dirs, merged.out), filepath.Join(f.out, "gate"), false)
 }
 
-// controlFlags returns the flags of the campaign that runs a control.
+// controlFlags returns the campaign flags for running a control, a scenario that the gate
+// policy requires to fail.
 func controlFlags(k gate.Control) campaignFlags {
 	return campaignFlags{from: 1, seeds: controlSeeds, untilFinding: true, parallel: 1, world: campaign.WorldSim, set: k.Settings(), control: true}
 }
 
-// runControls runs the controls that the campaign itself does not cover, and returns
-// their directories.
+// runControls runs the policy's controls (scenarios that must fail) and returns their
+// result directories. It skips controls that the campaign itself already runs.
 func (f campaignFlags) runControls(cmd *cobra.Command, controls []gate.Control, files []string, sources []fleet.Source) ([]string, error) {
 	if len(files) != len(controls) {
 		return nil, fmt.Errorf("the policy has %d controls, and --control names %d scenarios", len(controls), len(files))
@@ -115,7 +119,7 @@ func (f campaignFlags) runControls(cmd *cobra.Command, controls []gate.Control, 
 			return nil, err
 		}
 		newDisplay(cmd.ErrOrStderr()).line("running a control, which must violate %s", k.Property)
-		if _, err := control.carryOut(cmd, files[i:i+1], found); err != nil {
+		if _, err := control.execute(cmd, files[i:i+1], found); err != nil {
 			return nil, err
 		}
 		dirs = append(dirs, control.out)
@@ -123,7 +127,7 @@ func (f campaignFlags) runControls(cmd *cobra.Command, controls []gate.Control, 
 	return dirs, nil
 }
 
-// awaitShards waits until every shard has ended, and refuses results that an earlier
+// awaitShards waits until every shard has finished. It rejects results that a different
 // campaign left in the same directory.
 func (f campaignFlags) awaitShards(cmd *cobra.Command, sources []fleet.Source) (*fleet.Parts, error) {
 	count := uint64(f.kubernetes.shards)

@@ -8,8 +8,8 @@ import (
 	"pestle/scenarios"
 )
 
-// writeNotes prints what a user should know of a scenario before it runs, such as that it
-// uses the default faults.
+// writeNotes prints the scenario's notes for the user, for example that it uses the default
+// faults.
 func writeNotes(out io.Writer, s scenarios.Scenario) error {
 	for _, note := range s.Notes() {
 		if _, err := fmt.Fprintf(out, "note: %s\n", strings.ReplaceAll(note, "\n", "\n      ")); err != nil {
@@ -19,9 +19,10 @@ func writeNotes(out io.Writer, s scenarios.Scenario) error {
 	return nil
 }
 
-// announce chooses the world in which a scenario is about to run, and prints the scenario's
-// notes. If the world cannot carry the scenario out, the error names the line and the reason.
-func announce(out io.Writer, asked string, s scenarios.Scenario) (world string, err error) {
+// selectWorldAndPrintNotes returns the world (sim, process or docker) in which the scenario
+// will run, and prints the scenario's notes. If the requested world cannot run the
+// scenario, the error gives the scenario line and the reason.
+func selectWorldAndPrintNotes(out io.Writer, asked string, s scenarios.Scenario) (world string, err error) {
 	if world, err = chooseWorld(asked, s.Worlds); err == nil {
 		return world, writeNotes(out, s)
 	}

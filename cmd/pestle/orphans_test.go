@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// A harness that is killed takes its children with it: brokers, producers and
+// Killing the harness also terminates its child processes: brokers, producers and
 // consumers.
 func TestKilledHarnessLeavesNoProcess(t *testing.T) {
 	for _, c := range []struct {
@@ -40,7 +40,8 @@ func TestKilledHarnessLeavesNoProcess(t *testing.T) {
 	}
 }
 
-// Its network goes with it as well, and the agents that own it.
+// Killing the harness also removes its virtual network and the agent processes that manage
+// it.
 func TestKilledHarnessLeavesNoNetwork(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("network namespaces take root")
@@ -50,10 +51,10 @@ func TestKilledHarnessLeavesNoNetwork(t *testing.T) {
 	if err := harness.Start(); err != nil {
 		t.Fatal(err)
 	}
-	var third string // number of its subnet
+	var third string // third octet of the run's subnet
 	until(t, "a broker runs", func() bool {
 		for _, pid := range mentioning(t, dir) {
-			line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid)) // it may have ended
+			line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid)) // the process may have exited
 			if found := regexp.MustCompile(`=10\.213\.(\d+)\.`).FindSubmatch(line); found != nil {
 				third = string(found[1])
 			}
@@ -70,17 +71,17 @@ func TestKilledHarnessLeavesNoNetwork(t *testing.T) {
 	if err := harness.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	_ = harness.Wait() // it was killed
+	_ = harness.Wait() // the error only reports the kill signal
 	until(t, "nothing is left", func() bool {
 		device, agents := there()
 		return !device && !agents
 	})
 }
 
-// patience bounds a wait for something that must happen.
+// patience is the timeout for events that a test expects to happen.
 const patience = 2 * time.Minute
 
-// until polls for something that other processes do.
+// until polls done until it returns true, and fails the test on timeout.
 func until(t *testing.T, what string, done func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(patience)
@@ -103,7 +104,7 @@ func mentioning(t *testing.T, text string) []int {
 	for _, e := range entries {
 		line, err := os.ReadFile(filepath.Join("/proc", e.Name(), "cmdline"))
 		if err != nil || !bytes.Contains(line, []byte(text)) {
-			continue // not a process, or gone meanwhile
+			continue // not a process directory, or the process has exited
 		}
 		pid := 0
 		for _, digit := range e.Name() {

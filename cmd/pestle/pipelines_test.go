@@ -26,7 +26,7 @@ func TestDocumentedPipelines(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs some twenty campaigns")
 	}
-	workspace := filepath.Join(t.TempDir(), "workspace") // the same for all jobs, so that Go's build cache serves
+	workspace := filepath.Join(t.TempDir(), "workspace") // shared by all jobs, so that Go's build cache is reused
 	for _, page := range []string{"ci", "scaling"} {
 		text := string(mustRead(t, filepath.Join("..", "..", "docs", page+".md")))
 		for service, execute := range map[string]func(*ciRunner, string) bool{"GitHub Actions": (*ciRunner).gitHub, "GitLab": (*ciRunner).gitLab} {
@@ -35,13 +35,15 @@ func TestDocumentedPipelines(t *testing.T) {
 				t.Run(page+"/"+service+"/"+want, func(t *testing.T) {
 					r := newCIRunner(t, workspace, os.Getenv(installVariable) == "1")
 					mustWrite(t, filepath.Join(r.repository, "gate.yaml"), yamlAfter(t, text, "<!-- file: gate.yaml -->\n"))
-					// With this chance only the last seed, and so only one shard, can lose messages.
+					// With a 55% fault probability, only the last seed, and so only one
+					// shard, can lose messages.
 					scenario := strings.Replace(tinyScenario, "target: broker,", "target: broker, chance: 55%,", 1)
 					mustWrite(t, filepath.Join(r.repository, "scenarios", "tiny.yaml"), scenario+"target: {durability: "+durability+"}\n")
 					if green := execute(r, pipeline); green != (want == "green") {
 						t.Fatalf("the pipeline is not %s:\n%s", want, &r.log)
 					}
-					// The decision comes from the gate, and is kept whichever it is.
+					// The gate's summary is kept as an artifact whether the decision is
+					// green or red.
 					summary := string(mustRead(t, filepath.Join(r.artifacts, "results", "gate", "summary.md")))
 					if !strings.Contains(summary, "Pestle: "+want) || !strings.Contains(summary, "4 runs") || want == "red" && !strings.Contains(summary, "no-data-loss") {
 						t.Errorf("want a %s decision over 4 runs, got:\n%s", want, summary)
@@ -233,7 +235,7 @@ func (r *ciRunner) gitHubSteps(job gitHubJob, env map[string]string, matrix *str
 		case "":
 			ok = r.shell(matrix.Replace(step.Run), env) && ok
 		case "actions/checkout":
-			r.startJob() // it empties the workspace
+			r.startJob() // this empties the workspace
 			r.copy(r.repository, r.workspace, 0o777)
 		case "actions/setup-go", "github/codeql-action/upload-sarif":
 			mustRead(r.t, filepath.Join(r.workspace, with("go-version-file")+with("sarif_file")))

@@ -49,7 +49,7 @@ plan.json, and the timetable to standard error.`,
 			if err := writeNotes(people, scenario); err != nil {
 				return err
 			}
-			return foresee(people, plan, scenario.Worlds[0])
+			return printCoverageGaps(people, plan, scenario.Worlds[0])
 		},
 	}
 	flags := cmd.Flags()

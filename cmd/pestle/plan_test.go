@@ -63,8 +63,8 @@ func TestPlanPrintsTheTimetable(t *testing.T) {
 	}
 }
 
-// TestPlanAsJSON: standard output is the plan file and nothing else, and the
-// hash told beside it is its SHA-256.
+// TestPlanAsJSON checks that standard output contains only the plan file, and that the hash
+// printed on standard error is its SHA-256.
 func TestPlanAsJSON(t *testing.T) {
 	out, errs, code := plan(t, planFile(t), "--seed", "1", "--json", "--set", "workload.topic=bills")
 	if code != exitPass {

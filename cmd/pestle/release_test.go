@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// A release cannot be told to fail: what a build with the tag chaos can do to
-// its data is not in it.
+// A release binary must not contain the broker's fault-injection code, which only builds
+// with the chaos tag include.
 func TestReleaseHasNoChaos(t *testing.T) {
 	for tags, has := range map[string]bool{"": false, "chaos": true} {
 		list, err := exec.Command("go", "list", "-tags="+tags, "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`, ".").Output()
@@ -23,8 +23,8 @@ func TestReleaseHasNoChaos(t *testing.T) {
 			}
 		}
 		for _, p := range []string{"pestle/faults/disk", "pestle/faults/clock", "pestle/faults/control/port"} {
-			// What the port itself needs comes with it. The disks of other processes are
-			// the harness's.
+			// Ignore two kinds of importer: the control port, which is itself chaos-only,
+			// and the harness packages that inject disk faults into other processes.
 			by := slices.DeleteFunc(importers[p], func(p string) bool {
 				return slices.Contains([]string{"pestle/faults/control/port", "pestle/faults/disk/mount", "pestle/run/process"}, p)
 			})

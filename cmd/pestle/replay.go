@@ -21,7 +21,7 @@ import (
 	"pestle/sim"
 )
 
-// replayFlags are what `replay` takes.
+// replayFlags holds the flags of `pestle replay`.
 type replayFlags struct {
 	times   int
 	until   string
@@ -64,7 +64,7 @@ the runs it failed, and between which rates the true one lies (95 %).`,
 }
 
 func replay(cmd *cobra.Command, run string, f replayFlags) error {
-	until, err := limit(f.until)
+	until, err := parseUntil(f.until)
 	switch {
 	case err != nil:
 		return err
@@ -86,8 +86,8 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	}
 	recorded, err := reports.ReadVerdict(run)
 	if errors.Is(err, fs.ErrNotExist) {
-		// The harness was killed; a simulated run is written down only once it
-		// has its verdict.
+		// There is no verdict, so the harness was killed. The run cannot be a simulated
+		// one: those are saved only once they have a verdict.
 		recorded, err = reports.VerdictFile{World: campaign.WorldProcess}, nil
 	}
 	if err != nil {
@@ -102,7 +102,7 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	if recorded.Command != "" { // without a verdict the settings are not known
 		o.Lineage = campaign.LineageOf(run, recorded)
 	}
-	o.Observe = lookInside(cmd.OutOrStdout(), f)
+	o.Observe = eventPrinter(cmd.OutOrStdout(), f)
 	worst, n := reports.Passed, 0
 	var failed, judged int64
 	for n < f.times && cmd.Context().Err() == nil {
@@ -111,7 +111,7 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 			return err
 		}
 		n++
-		if result.Outcome != reports.HarnessError { // which proves nothing about the target
+		if result.Outcome != reports.HarnessError { // a harness error says nothing about the target
 			judged++
 		}
 		if result.Outcome == reports.Failed {
@@ -122,18 +122,18 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 		}
 		worst = campaign.Worse(worst, result.Outcome)
 	}
-	if n < f.times { // what nobody ran has not passed
+	if n < f.times { // replays skipped by an interrupt must not count as a pass
 		worst = campaign.Worse(worst, reports.Inconclusive)
 	}
 	if f.times > 1 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "failed: %s\n", rate.Of(failed, judged))
 	}
-	return ended(worst)
+	return outcomeError(worst)
 }
 
-// lookInside prints the moments that --log or --message ask for. It is nil if neither
-// is given.
-func lookInside(out io.Writer, f replayFlags) func(sim.Moment) {
+// eventPrinter returns a callback that prints the simulation events selected by --log or
+// --message, or nil if neither flag is set.
+func eventPrinter(out io.Writer, f replayFlags) func(sim.Moment) {
 	switch {
 	case f.message != "":
 		story := sim.NewStory(f.message)
@@ -148,8 +148,9 @@ func lookInside(out io.Writer, f replayFlags) func(sim.Moment) {
 	return nil
 }
 
-// compareTraces compares the replay of a simulated run with the recorded run. The same
-// build must give the same trace. Another build need not, and out says so.
+// compareTraces compares the trace hash of a replay with that of the recorded simulated
+// run. A mismatch is an error if the same build recorded the run. For a different build it
+// only prints a note to out.
 func compareTraces(out io.Writer, recorded reports.VerdictFile, replayed reports.Run) error {
 	if recorded.TraceHash == "" {
 		return nil
@@ -188,8 +189,8 @@ func buildName(e reports.Environment) string {
 	return fmt.Sprintf("%s, build %.12s", e.Pestle, e.Build)
 }
 
-// limit reads --until: a virtual time, or a number of events.
-func limit(text string) (sim.Limit, error) {
+// parseUntil parses the --until flag: a virtual time or a number of events.
+func parseUntil(text string) (sim.Limit, error) {
 	if text == "" {
 		return sim.Limit{}, nil
 	}

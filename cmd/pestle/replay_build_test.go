@@ -9,7 +9,7 @@ import (
 	"pestle/reports"
 )
 
-// shortScenario is a simulated run of a few milliseconds.
+// shortScenario is a scenario whose simulation takes a few milliseconds.
 const shortScenario = `name: short
 about: Two of its seven faults take effect.
 worlds: [sim]

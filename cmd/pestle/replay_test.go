@@ -8,7 +8,7 @@ import (
 	"pestle/scenarios"
 )
 
-// Runs that an interrupt kept from being made have not passed.
+// Replays that an interrupt skipped must not count as a pass.
 func TestRunsThatWereNotMadeDoNotPass(t *testing.T) {
 	scenario, err := scenarios.Load("../../scenarios/first-light.yaml", nil)
 	if err != nil {
@@ -18,7 +18,7 @@ func TestRunsThatWereNotMadeDoNotPass(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	run := t.TempDir() // of a run that was killed: it has a plan and no verdict
+	run := t.TempDir() // imitates a killed run: it has a plan but no verdict
 	if err := scenarios.WritePlan(filepath.Join(run, "plan.json"), plan); err != nil {
 		t.Fatal(err)
 	}

@@ -21,7 +21,7 @@ import (
 	"pestle/scenarios"
 )
 
-// runFlags are what `run` takes; `replay` and `check` share some.
+// runFlags holds the flags of `pestle run`.
 type runFlags struct {
 	world string
 	seed  string
@@ -73,7 +73,7 @@ failed, 3 inconclusive, 64 wrong usage. Over several seeds the worst counts:
 			if err != nil {
 				return err
 			}
-			world, err := announce(cmd.ErrOrStderr(), f.world, scenario)
+			world, err := selectWorldAndPrintNotes(cmd.ErrOrStderr(), f.world, scenario)
 			if err != nil {
 				return err
 			}
@@ -86,7 +86,7 @@ failed, 3 inconclusive, 64 wrong usage. Over several seeds the worst counts:
 					return err
 				}
 				if seed == first {
-					if err := foresee(cmd.ErrOrStderr(), plan, world); err != nil {
+					if err := printCoverageGaps(cmd.ErrOrStderr(), plan, world); err != nil {
 						return err
 					}
 				}
@@ -110,12 +110,12 @@ failed, 3 inconclusive, 64 wrong usage. Over several seeds the worst counts:
 					if words := reports.FailoverWords(failovers); words != "" && first != last {
 						fmt.Fprintf(summaryOut(cmd, f.json), "seeds %d to %d: first ack after %s\n", first, last, words)
 					}
-					return ended(worst)
+					return outcomeError(worst)
 				}
 				if cmd.Context().Err() != nil {
-					// Seeds that nobody ran have not passed.
+					// Seeds skipped by the interrupt must not count as a pass.
 					fmt.Fprintf(cmd.ErrOrStderr(), "interrupted: seeds %d to %d were not run\n", seed+1, last)
-					return ended(campaign.Worse(worst, reports.Inconclusive))
+					return outcomeError(campaign.Worse(worst, reports.Inconclusive))
 				}
 			}
 		},
@@ -132,7 +132,7 @@ failed, 3 inconclusive, 64 wrong usage. Over several seeds the worst counts:
 	return cmd
 }
 
-// seedRange reads "7" or "1..20".
+// seedRange parses a single seed ("7") or an inclusive range ("1..20").
 func seedRange(text string) (first, last uint64, err error) {
 	from, to, isRange := strings.Cut(text, "..")
 	if !isRange {
@@ -148,7 +148,8 @@ func seedRange(text string) (first, last uint64, err error) {
 	return first, last, nil
 }
 
-// chooseWorld is the world asked for, if the scenario runs there, or its first.
+// chooseWorld returns the requested world, or the scenario's first world if none was
+// requested. It fails if the scenario does not support the requested world.
 func chooseWorld(asked string, offered []string) (string, error) {
 	if asked == "" {
 		return offered[0], nil
@@ -161,7 +162,7 @@ func chooseWorld(asked string, offered []string) (string, error) {
 	return "", fmt.Errorf("--world %s: the scenario runs in %s", asked, strings.Join(offered, ", "))
 }
 
-// reproduce is the command that makes the same run again.
+// reproduce returns the command line that repeats a run.
 func reproduce(scenario string, seed uint64, f runFlags) string {
 	line := "pestle run " + page.QuotedPath(scenario)
 	if f.world != "" {
@@ -177,9 +178,8 @@ func reproduce(scenario string, seed uint64, f runFlags) string {
 	return line
 }
 
-// runPlan runs one plan and tells the people and the machines about it, with the
-// smallest run that fails like it if that takes no longer than search. The run
-// directory is made up where o names none.
+// runPlan runs one plan and prints the result. If the run fails, it spends up to search of
+// CPU time on shrinking it. If o.Dir is empty, it generates a name for the run directory.
 func runPlan(cmd *cobra.Command, plan scenarios.Plan, o campaign.Options, asJSON bool, search time.Duration) (campaign.Result, error) {
 	dir := o.Dir
 	if dir == "" {
@@ -197,7 +197,7 @@ func runPlan(cmd *cobra.Command, plan scenarios.Plan, o campaign.Options, asJSON
 	o.Progress = show.progress
 	o.Line = func(text string) { show.line("%s", text) }
 	if o.World == campaign.WorldSim {
-		keepGarbage()
+		tuneSimulationGC()
 	}
 	result, err := campaign.Run(cmd.Context(), plan, o)
 	show.done()
@@ -207,20 +207,20 @@ func runPlan(cmd *cobra.Command, plan scenarios.Plan, o campaign.Options, asJSON
 	if err != nil {
 		return result, harness(err)
 	}
-	result.Dir = dir // as the user named it
+	result.Dir = dir // print the path as the user gave it, not the absolute path
 	if result.Outcome == reports.Failed && search > 0 && cmd.Context().Err() == nil {
-		explain(cmd.Context(), show, plan, &result, search)
+		shrinkFailure(cmd.Context(), show, plan, &result, search)
 	}
-	return result, tell(cmd, result, asJSON)
+	return result, printResult(cmd, result, asJSON)
 }
 
-// smallestName is the directory of the smallest run in that of the run that failed.
+// smallestName is the subdirectory of a failed run that holds the shrunk run.
 const smallestName = "smallest"
 
-// explain searches in simulation for the smallest run that fails like the result. It does
-// nothing if the simulator cannot run the plan, as with any system but Pestle's broker.
-// The outcome stays the same whether or not it finds one.
-func explain(ctx context.Context, show *display, plan scenarios.Plan, result *campaign.Result, cpu time.Duration) {
+// shrinkFailure searches in simulation for the smallest run that fails for the same reason
+// as result. It does nothing if the simulator cannot run the plan, which is the case for
+// every system except Pestle's broker. It never changes the run's outcome.
+func shrinkFailure(ctx context.Context, show *display, plan scenarios.Plan, result *campaign.Result, cpu time.Duration) {
 	if plan.RunsIn(campaign.WorldSim) != nil {
 		return
 	}
@@ -245,8 +245,8 @@ func explain(ctx context.Context, show *display, plan scenarios.Plan, result *ca
 	}
 }
 
-// tell prints the summary, and the verdict line when wanted.
-func tell(cmd *cobra.Command, result campaign.Result, asJSON bool) error {
+// printResult prints the run's summary and, if asJSON is set, the verdict as one JSON line.
+func printResult(cmd *cobra.Command, result campaign.Result, asJSON bool) error {
 	out, summary := cmd.OutOrStdout(), summaryOut(cmd, asJSON)
 	if err := reports.Summary(summary, result.Dir, result.Run, result.Verdict, isTerminal(summary)); err != nil {
 		return harness(err)
@@ -262,7 +262,8 @@ func tell(cmd *cobra.Command, result campaign.Result, asJSON bool) error {
 	return err
 }
 
-// summaryOut is where people read: not where a machine reads the verdict line.
+// summaryOut returns the writer for human-readable output: standard error if standard
+// output is reserved for JSON, and standard output otherwise.
 func summaryOut(cmd *cobra.Command, asJSON bool) io.Writer {
 	if asJSON {
 		return cmd.ErrOrStderr()
@@ -270,11 +271,12 @@ func summaryOut(cmd *cobra.Command, asJSON bool) io.Writer {
 	return cmd.OutOrStdout()
 }
 
-// harness marks an error as a failure of the harness, not of the usage.
+// harness wraps err so that the process exits with the code for a harness failure instead
+// of a usage error.
 func harness(err error) error { return &exitError{Code: exitHarness, Err: err} }
 
-// ended turns an outcome into the command's error.
-func ended(o reports.Outcome) error {
+// outcomeError returns an error that carries the outcome's exit code, or nil for a pass.
+func outcomeError(o reports.Outcome) error {
 	if code := o.ExitCode(); code != exitPass {
 		return &exitError{Code: code}
 	}

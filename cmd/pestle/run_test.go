@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// The line that reproduces a run is what its user typed, so that a shell takes
-// it apart into the same words.
+// The command line that reproduces a run is quoted so that a shell splits it into the
+// arguments that the user typed.
 func TestReproduceNamesTheSameRun(t *testing.T) {
 	for _, c := range []struct {
 		scenario, world string

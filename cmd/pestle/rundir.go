@@ -9,7 +9,8 @@ import (
 	"pestle/run/driver"
 )
 
-// checkRunDir explains why a path that exists is not a run's directory.
+// checkRunDir returns a helpful error if path is a file or a campaign directory instead of
+// a run directory.
 func checkRunDir(path string) error {
 	info, err := os.Stat(path)
 	switch {

@@ -14,8 +14,8 @@ import (
 	"pestle/systems/target"
 )
 
-// Somebody's own server of NATS is killed, paused and cut off by a run, keeps what it has
-// acknowledged, and goes on afterwards.
+// A run kills, pauses and partitions a NATS server that was started outside Pestle. The
+// server must keep every acknowledged message and still be running afterwards.
 func TestRunOnRunningServer(t *testing.T) {
 	testsize.Integration(t)
 	program, err := systems.Program(target.Target{Kind: "nats"}, "nats-server")

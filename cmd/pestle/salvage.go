@@ -17,7 +17,8 @@ import (
 	"pestle/internal/direct"
 )
 
-// salvageBatch is how many bytes of messages, about, are published at once.
+// salvageBatch is the approximate size, in bytes, of each batch of salvaged messages that
+// is published.
 const salvageBatch = 256 << 10
 
 func salvageCommand() *cobra.Command {
@@ -69,7 +70,8 @@ Exit codes: 0 all that is left was read, and published with --to; 2 it was not;
 	return cmd
 }
 
-// salvageTopic counts what is left of a topic, and publishes it.
+// salvageTopic prints how many of a topic's messages are still readable. If the address to
+// is set, it also publishes them to that broker.
 func salvageTopic(s *datadir.Salvage, t core.SalvagedTopic, to string, out io.Writer) error {
 	query := url.Values{"topic": {t.Name}}
 	if to != "" {
@@ -130,7 +132,7 @@ func salvagePost(to, path string, query url.Values, body []byte) error {
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		answer, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<10)) // what there is of it says enough
+		answer, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<10)) // a partial body is enough for the error message
 		return fmt.Errorf("POST %s: %s: %s", path, resp.Status, answer)
 	}
 	return nil

@@ -17,7 +17,7 @@ import (
 	"pestle/broker/step"
 )
 
-// serveIn runs a broker on a directory; stop ends it in order.
+// serveIn runs a broker on the data directory path. stop shuts it down gracefully.
 func serveIn(t *testing.T, path string) (address string, stop func(), err error) {
 	dir, err := datadir.OpenDir(path)
 	if err != nil {
@@ -59,7 +59,8 @@ func run(t *testing.T, args ...string) string {
 	return out.String()
 }
 
-// A refused start names the command that brings back all but what is damaged.
+// A broker that refuses to start on a damaged journal suggests `pestle broker salvage`,
+// which recovers every undamaged message.
 func TestSalvageBringsBackWhatIsLeft(t *testing.T) {
 	old, fresh := t.TempDir(), t.TempDir()
 	to, stop, err := serveIn(t, old)

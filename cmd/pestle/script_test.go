@@ -13,8 +13,8 @@ import (
 	"pestle/run/quiet"
 )
 
-// TestMain makes this test binary the `pestle` of the scripts, by all its names;
-// being a copy named so, it also serves as the broker and the workload of their
+// TestMain installs this test binary as `pestle` and under each of its link names for the
+// test scripts. The same copy also runs as the broker and the workload of the scripts'
 // runs.
 func TestMain(m *testing.M) {
 	names := map[string]func(){"pestle": main, quiet.LinkName: main}
@@ -24,8 +24,8 @@ func TestMain(m *testing.M) {
 	testscript.Main(m, names)
 }
 
-// TestScripts runs testdata/script/*.txtar: what a stranger types, and what he
-// gets to see.
+// TestScripts runs testdata/script/*.txtar, which check the commands that a new user types
+// and the output they see.
 func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script", RequireExplicitExec: true,

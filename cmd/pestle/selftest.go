@@ -19,7 +19,7 @@ import (
 	"pestle/reports/page"
 )
 
-// selftestFlags are what `selftest` takes.
+// selftestFlags holds the flags of `pestle selftest`.
 type selftestFlags struct {
 	only      []string
 	scenarios []string
@@ -108,7 +108,7 @@ func runSelftest(cmd *cobra.Command, f selftestFlags) error {
 	}
 	if f.record {
 		e := campaign.Environment()
-		kept.Date, kept.Command = time.Now().UTC().Format(time.DateOnly), f.again()
+		kept.Date, kept.Command = time.Now().UTC().Format(time.DateOnly), f.repeatCommand()
 		kept.Machine = fmt.Sprintf("%d CPUs, %s/%s, %s", e.CPUs, e.OS, e.Arch, e.Go)
 		if err := kept.Keep(source, results); err != nil {
 			return harness(err)
@@ -130,7 +130,8 @@ func runSelftest(cmd *cobra.Command, f selftestFlags) error {
 	return nil
 }
 
-// ablate looks for the sample of bugs with each part of the harness left out.
+// ablate runs the ablation study: it searches for the sample of planted bugs repeatedly,
+// each time with one part of the harness disabled.
 func ablate(cmd *cobra.Command, o selftest.Options) ([]selftest.Ablation, error) {
 	list, err := selftest.Ablations(o.Source)
 	if err != nil {
@@ -151,7 +152,7 @@ func ablate(cmd *cobra.Command, o selftest.Options) ([]selftest.Ablation, error)
 	return list, err
 }
 
-// bugs are those that are looked for.
+// bugs returns the planted bugs that --only or --quick select, or all of them by default.
 func (f selftestFlags) bugs() (list []bugs.Bug, err error) {
 	if f.quick && len(f.only) > 0 {
 		return nil, errors.New("--quick has its own bugs: leave --only out")
@@ -175,8 +176,8 @@ func (f selftestFlags) bugs() (list []bugs.Bug, err error) {
 	return list, err
 }
 
-// again is the command that measures the same.
-func (f selftestFlags) again() string {
+// repeatCommand returns the command line that repeats this measurement.
+func (f selftestFlags) repeatCommand() string {
 	return "pestle selftest --cpu " + f.cpu.String() + " --scenarios " + page.Quoted(strings.Join(f.scenarios, ","))
 }
 

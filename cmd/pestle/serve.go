@@ -14,8 +14,8 @@ import (
 	"pestle/campaign/site"
 )
 
-// tokenVariable holds what visitors have to know: a flag would show it to everybody
-// on the machine.
+// tokenVariable names the environment variable that holds the web UI's access token. A flag
+// would expose the token to every user of the machine.
 const tokenVariable = "PESTLE_TOKEN"
 
 func serveCommand() *cobra.Command {
@@ -45,7 +45,7 @@ proxy speak TLS where others can listen.`,
 			if err != nil {
 				return fmt.Errorf("--listen %s: %w", listen, err)
 			}
-			defer listener.Close() // the server closes it, too
+			defer listener.Close() // for early returns; the server also closes the listener
 			if !listener.Addr().(*net.TCPAddr).IP.IsLoopback() && token == "" {
 				return fmt.Errorf("--listen %s: others could see it: set %s to what they have to know", listen, tokenVariable)
 			}
@@ -56,7 +56,7 @@ proxy speak TLS where others can listen.`,
 			defer func() { err = errors.Join(err, s.Close()) }()
 			fmt.Fprintf(cmd.ErrOrStderr(), "%s is at http://%s; Ctrl-C ends it\n", folder, listener.Addr())
 			server := &http.Server{Handler: s, ReadHeaderTimeout: 10 * time.Second}
-			defer context.AfterFunc(cmd.Context(), func() { _ = server.Close() })() // nothing is lost with a page half sent
+			defer context.AfterFunc(cmd.Context(), func() { _ = server.Close() })() // cutting off a response loses no data
 			if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 				return harness(err)
 			}

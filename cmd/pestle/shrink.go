@@ -13,7 +13,7 @@ import (
 	"pestle/campaign/shrink"
 )
 
-// shrinkFlags are what `shrink` takes.
+// shrinkFlags holds the flags of `pestle shrink`.
 type shrinkFlags struct {
 	cpu    time.Duration
 	out    string
@@ -70,7 +70,7 @@ func shrinkRun(cmd *cobra.Command, run string, f shrinkFlags) error {
 		return err
 	}
 	if f.out == "" {
-		whole, err := filepath.Abs(run) // "." has a name, too
+		whole, err := filepath.Abs(run) // so that "." yields the directory's real name
 		if err != nil {
 			return harness(fmt.Errorf("resolve %s: %w", run, err))
 		}
@@ -101,11 +101,12 @@ func shrinkRun(cmd *cobra.Command, run string, f shrinkFlags) error {
 		}
 		fmt.Fprintf(cmd.ErrOrStderr(), "kept as %s\n", path)
 	}
-	return tellShrunk(cmd, f.out, small, f.json)
+	return printShrunk(cmd, f.out, small, f.json)
 }
 
-// tellShrunk prints what was found.
-func tellShrunk(cmd *cobra.Command, dir string, small shrink.Shrunk, asJSON bool) error {
+// printShrunk prints the result of shrinking and, if asJSON is set, the report as one JSON
+// line.
+func printShrunk(cmd *cobra.Command, dir string, small shrink.Shrunk, asJSON bool) error {
 	people := cmd.OutOrStdout()
 	if asJSON {
 		people = cmd.ErrOrStderr()

@@ -33,7 +33,7 @@ func systemsListCommand() *cobra.Command {
 			table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 			fmt.Fprintln(table, "NAME\tHERE\tABOUT")
 			for _, k := range target.Kinds() {
-				here, err := presence(k)
+				here, err := installStatus(k)
 				if err != nil {
 					return harness(err)
 				}
@@ -44,8 +44,9 @@ func systemsListCommand() *cobra.Command {
 	}
 }
 
-// presence says which releases of a system are here.
-func presence(k target.Kind) (string, error) {
+// installStatus returns the installed versions of a system or, if it has no versioned
+// install, "yes" or "no" for whether it can run here.
+func installStatus(k target.Kind) (string, error) {
 	if versions := systems.Versions(k.Name); len(versions) > 0 {
 		return strings.Join(versions, ", "), nil
 	}
@@ -90,9 +91,9 @@ Exit codes: 0 done, 2 it could not be fetched, 64 wrong usage.`,
 				if err != nil {
 					return err
 				}
-				kind, _ := target.Find(name) // it was opened
+				kind, _ := target.Find(name) // cannot fail: catalog.Open accepted the name
 				installer, ok := system.(systems.Installer)
-				if !ok || !kind.Versions { // Pestle's own broker has what NSQ has
+				if !ok || !kind.Versions { // Pestle's broker shares NSQ's methods but has no releases to install
 					return fmt.Errorf("%s is not to be installed: it comes with pestle, or is looked for on PATH", name)
 				}
 				dir, err := systems.Install(cmd.Context(), name, installer, version, cmd.ErrOrStderr())

@@ -16,10 +16,10 @@ import (
 	"pestle/scenarios"
 )
 
-// knownBugs is the folder of the scenarios that show one each.
+// knownBugs is the directory of the scenarios that each reproduce one known bug.
 const knownBugs = "known-bugs/"
 
-// The table stands between these two lines of its file.
+// The markers that enclose the results table in the Markdown file, and the table's header.
 const (
 	tableBegins = "<!-- known-bugs: begin -->\n"
 	tableEnds   = "<!-- known-bugs: end -->\n"
@@ -62,7 +62,7 @@ The default file is in Pestle's source tree. Elsewhere, name one with --file.`,
 				return err
 			}
 			for _, name := range names {
-				row, err := showBug(cmd, name, first, last)
+				row, err := reproduceBug(cmd, name, first, last)
 				if err != nil {
 					return err
 				}
@@ -78,8 +78,9 @@ The default file is in Pestle's source tree. Elsewhere, name one with --file.`,
 	return cmd
 }
 
-// checkBugs checks, before any run, that the bugs exist and that their releases are installed.
-// A missing release would be recorded as a bug that never showed.
+// checkBugs verifies, before any run starts, that the named bugs exist and that the
+// releases they need are installed. Otherwise a missing release would be recorded as a bug
+// that did not reproduce.
 func checkBugs(names []string) error {
 	var missing []error
 	for _, name := range names {
@@ -103,9 +104,9 @@ func checkBugs(names []string) error {
 	return nil
 }
 
-// showBug runs a scenario as it is and with what mends it, and what is to find the bug
-// unaided, and returns its line of the table.
-func showBug(cmd *cobra.Command, name string, first, last uint64) (string, error) {
+// reproduceBug runs a known bug's scenario with and without the setting that fixes the bug,
+// then tries to find the bug with a general scenario. It returns the bug's table row.
+func reproduceBug(cmd *cobra.Command, name string, first, last uint64) (string, error) {
 	bug, err := scenarios.Load(knownBugs+name, nil)
 	if err != nil {
 		return "", err
@@ -128,7 +129,7 @@ func showBug(cmd *cobra.Command, name string, first, last uint64) (string, error
 		return fmt.Sprintf("%d of %d", times, last-first+1), nil
 	}
 	shown, err := count(nil, func(r campaign.Result) bool {
-		return slices.Contains(having(r, checker.Fail), property)
+		return slices.Contains(propertiesWithStatus(r, checker.Fail), property)
 	})
 	if err != nil {
 		return "", err
@@ -146,9 +147,10 @@ func showBug(cmd *cobra.Command, name string, first, last uint64) (string, error
 		shown, bug.Control, passed, unaided), nil
 }
 
-// findUnaided tells with which seed the general scenario of a bug first fails, and how. With
-// the bug mended that seed must not fail, and one of the violated properties must pass: else
-// it may have found another bug.
+// findUnaided runs a general scenario, one not written for the bug, and returns a table
+// cell with the first seed that finds the bug and the violated properties. A seed counts
+// only if, with the bug fixed, it does not fail and one of those properties passes;
+// otherwise it may have found a different bug.
 func findUnaided(cmd *cobra.Command, bug scenarios.Scenario, first, last uint64) (string, error) {
 	if bug.General == "" {
 		return "", nil
@@ -158,14 +160,14 @@ func findUnaided(cmd *cobra.Command, bug scenarios.Scenario, first, last uint64)
 		if err != nil {
 			return "", err
 		}
-		violated := having(result, checker.Fail)
+		violated := propertiesWithStatus(result, checker.Fail)
 		if len(violated) == 0 {
 			continue
 		}
 		if _, result, err = runSeed(cmd, bug.General, append(settingsOf(bug.Target), bug.Control), seed); err != nil {
 			return "", err
 		}
-		held := having(result, checker.Pass)
+		held := propertiesWithStatus(result, checker.Pass)
 		if result.Outcome != reports.Failed && slices.ContainsFunc(violated, func(slug string) bool { return slices.Contains(held, slug) }) {
 			return fmt.Sprintf("by `%s`, seed %d: `%s`", bug.General, seed, strings.Join(violated, "`, `")), nil
 		}
@@ -173,8 +175,9 @@ func findUnaided(cmd *cobra.Command, bug scenarios.Scenario, first, last uint64)
 	return fmt.Sprintf("not by `%s`", bug.General), nil
 }
 
-// having lists the properties of a run that have a status.
-func having(r campaign.Result, status checker.Status) (slugs []string) {
+// propertiesWithStatus returns the slugs of the run's properties that have the given
+// status.
+func propertiesWithStatus(r campaign.Result, status checker.Status) (slugs []string) {
 	for _, p := range r.File.Properties {
 		if p.Status == status {
 			slugs = append(slugs, p.Slug)
@@ -183,8 +186,9 @@ func having(r campaign.Result, status checker.Status) (slugs []string) {
 	return slugs
 }
 
-// settingsOf returns what gives another scenario the release and the settings of a
-// target. It keeps its flags where the target has none: they may be what makes it safe.
+// settingsOf returns the --set overrides that give another scenario the version, flags and
+// settings of target t. If t has no flags, the other scenario keeps its own, because its
+// safety may depend on them.
 func settingsOf(t scenarios.Target) (set []string) {
 	if len(t.Flags) > 0 {
 		set = append(set, "target.flags=["+strings.Join(t.Flags, ",")+"]")
@@ -198,8 +202,9 @@ func settingsOf(t scenarios.Target) (set []string) {
 	return set
 }
 
-// runSeed runs a seed, and again when a busy machine did not let chaos begin: that
-// tells nothing of the target.
+// runSeed runs one seed, with up to three attempts. It retries if the run never finished
+// its warm-up, as happens on a busy machine, because such a run says nothing about the
+// target.
 func runSeed(cmd *cobra.Command, scenario string, set []string, seed uint64) (plan scenarios.Plan, result campaign.Result, err error) {
 	s, err := scenarios.Load(scenario, set)
 	if err != nil {
@@ -222,8 +227,8 @@ func runSeed(cmd *cobra.Command, scenario string, set []string, seed uint64) (pl
 	return plan, result, err
 }
 
-// prepareTable checks, before any run, that the results can be written to a file. It creates
-// a missing file if the user has named it.
+// prepareTable checks, before any run starts, that file is writable and contains the table
+// markers. It creates a missing file only if the user named it with --file.
 func prepareTable(file string, named bool) error {
 	f, err := os.OpenFile(file, os.O_WRONLY, 0)
 	switch {

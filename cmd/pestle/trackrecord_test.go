@@ -9,7 +9,7 @@ import (
 	"pestle/scenarios"
 )
 
-// The line of a bug takes the place of its old one; the rest of the file stays.
+// Writing a bug's table row replaces its old row and leaves the rest of the file unchanged.
 func TestTrackRecordKeepsTheOtherLines(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "record.md")
 	if err := os.WriteFile(file, []byte("before\n"+tableBegins+tableEnds+"after\n"), 0o644); err != nil {
@@ -26,8 +26,9 @@ func TestTrackRecordKeepsTheOtherLines(t *testing.T) {
 	}
 }
 
-// Without its flag the broker of targets/kafka-alone does not sync, and any release loses
-// messages with its power: that is not the bug.
+// The general scenario must keep its own flags. Without them the broker of
+// targets/kafka-alone does not sync, so every release would lose messages in a power loss,
+// regardless of the bug.
 func TestAGeneralScenarioKeepsItsFlags(t *testing.T) {
 	bug, err := scenarios.Load(knownBugs+"kafka-17754", nil)
 	if err != nil {

@@ -55,7 +55,7 @@ func clientCommand(use, short string) *cobra.Command {
 	cmd.MarkFlagsMutuallyExclusive("address", "nsqd-tcp-address")
 	for _, name := range []string{"plan", "name", "dir"} {
 		if err := cmd.MarkFlagRequired(name); err != nil {
-			panic(err) // a name of this list is no flag
+			panic(err) // fails only if the flag is not defined
 		}
 	}
 	return cmd
