@@ -53,6 +53,20 @@ step_purity() {
 	go vet -vettool="$tmp/detlint" ./...
 }
 
+step compat 'commands, files, JSON fields, fingerprints and Go APIs of the earlier releases still work'
+step_compat() {
+	need_go
+	go test -count 1 -timeout 15m ./internal/compat -compat
+}
+
+step docs 'the shell commands of the README and the guides run as pasted'
+step_docs() {
+	need_root
+	need_go
+	need_programs ip:iproute2 curl:curl jq:jq git:git
+	go test -tags docs -count 1 -parallel 4 -run TestPages ./internal/doctest
+}
+
 step darwin 'every package and test compiles for macOS and passes go vet'
 step_darwin() {
 	need_go
@@ -81,20 +95,6 @@ step_race() {
 	# Package sim runs in one goroutine, and the race detector makes it ten times slower,
 	# so only the tests that compare trace hashes run here.
 	go test -race -run '^TestHash(es|AfterOtherRuns)$' ./sim
-}
-
-step compat 'commands, files, JSON fields, fingerprints and Go APIs of the earlier releases still work'
-step_compat() {
-	need_go
-	go test -count 1 -timeout 15m ./internal/compat -compat
-}
-
-step docs 'the shell commands of the README and the guides run as pasted'
-step_docs() {
-	need_root
-	need_go
-	need_programs ip:iproute2 curl:curl jq:jq git:git
-	go test -tags docs -count 1 -parallel 4 -run TestPages ./internal/doctest
 }
 
 step kubernetes 'a sharded campaign survives an eviction on a real Job controller'

@@ -125,7 +125,7 @@ type Event struct {
 	Delay    int64  `json:"delay,omitempty"`    // delay between the trigger and the fault, in ns
 }
 
-// AnyProcess, as Event.Process, counts the passes of all brokers together.
+// AnyProcess is the value of Event.Process that counts the passes of all brokers together.
 const AnyProcess = "any"
 
 // Window is a time interval, in ns since the start of the chaos phase. No fault is active

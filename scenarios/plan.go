@@ -90,7 +90,7 @@ type Deed struct {
 	Then *Deed `json:"then,omitempty"`
 }
 
-// EveryChannel, as a Deed's Channel, means all channels of the topic. They are deleted one
+// EveryChannel is the Deed.Channel that means all channels of the topic. They are deleted one
 // by one and then recreated.
 const EveryChannel = "*"
 
