@@ -1,0 +1,66 @@
+package doctest
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	link = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	// sourcePath matches a file of the source tree that is named in a code span.
+	sourcePath   = regexp.MustCompile("`((?:antithesis|broker|campaign|checker|cmd|compose|docs|faults|history|internal|reports|run|scenarios|sim|systems|workload)/[a-z0-9_/.-]+\\.(?:go|md|yaml))`")
+	heading      = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	notInAnchors = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
+)
+
+// anchors returns the fragments that GitHub generates for the headings of a page.
+func anchors(text string) []string {
+	var list []string
+	for _, m := range heading.FindAllStringSubmatch(text, -1) {
+		list = append(list, strings.ReplaceAll(notInAnchors.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-"))
+	}
+	return list
+}
+
+func TestLinksAndFileReferencesResolve(t *testing.T) {
+	const root = "../.."
+	pages, err := Pages(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	read := func(path string) string {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	for _, page := range pages {
+		path := filepath.Join(root, page.Path)
+		text := read(path)
+		for _, m := range link.FindAllStringSubmatch(text, -1) {
+			if strings.Contains(m[1], "://") {
+				continue
+			}
+			target := path
+			file, fragment, _ := strings.Cut(m[1], "#")
+			if file != "" {
+				target = filepath.Join(filepath.Dir(path), file)
+			}
+			if _, err := os.Stat(target); err != nil {
+				t.Errorf("%s links to %s, which does not exist", page.Path, m[1])
+			} else if fragment != "" && !slices.Contains(anchors(read(target)), fragment) {
+				t.Errorf("%s links to %s, but that page has no such heading", page.Path, m[1])
+			}
+		}
+		for _, m := range sourcePath.FindAllStringSubmatch(text, -1) {
+			if _, err := os.Stat(filepath.Join(root, m[1])); err != nil {
+				t.Errorf("%s names the file %s, which does not exist", page.Path, m[1])
+			}
+		}
+	}
+}
