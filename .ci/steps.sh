@@ -85,16 +85,16 @@ step_test() {
 	go test ./...
 }
 
-step race 'the tests of ring 0 under the race detector'
+step race 'tests of ring 0 under the race detector'
 step_race() {
 	local packages
 	need_detlint
 	need_programs gcc:build-essential # the race detector links with it
-	mapfile -t packages < <("$tmp/detlint" packages | grep -v '^pestle/sim$')
+	# These packages are left out: they start no goroutine, which the purity step enforces,
+	# and their tests take minutes under the race detector.
+	mapfile -t packages < <("$tmp/detlint" packages | grep -vxE 'pestle/(broker/core|checker|scenarios|sim|sim/disk)')
 	go test -race -short "${packages[@]}"
-	# Package sim runs in one goroutine, and the race detector makes it ten times slower,
-	# so only the tests that compare trace hashes run here.
-	go test -race -run '^TestHash(es|AfterOtherRuns)$' ./sim
+	go test -race -run '^TestHashes$' ./sim
 }
 
 step kubernetes 'a sharded campaign survives an eviction on a real Job controller'
