@@ -3,7 +3,7 @@
 #   target              contents
 #   prebuilt            the broker and every other command, from a program that you built
 #   source              the same, compiled in a container (the default)
-#   prebuilt-workload   adds the Antithesis test template; see docs/antithesis.md
+#   prebuilt-workload   adds the Antithesis test template; see docs/guides/antithesis.md
 #   source-workload
 #
 # With Go on this machine (this needs no registry):

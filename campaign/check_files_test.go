@@ -30,10 +30,10 @@ func writeText(t *testing.T, path, text string) {
 	}
 }
 
-// documentedHistory returns the example in docs/file-formats.md.
+// documentedHistory returns the example in docs/reference/file-formats.md.
 func documentedHistory(t *testing.T) string {
 	t.Helper()
-	_, rest, _ := strings.Cut(readText(t, "../docs/file-formats.md"), "```json\n")
+	_, rest, _ := strings.Cut(readText(t, "../docs/reference/file-formats.md"), "```json\n")
 	example, _, ok := strings.Cut(rest, "```")
 	if !ok {
 		t.Fatal("the page has no example history")

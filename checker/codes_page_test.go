@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestCodesPage checks the tables of docs/codes.md; -update writes them.
+// TestCodesPage checks the tables of docs/reference/codes.md; -update writes them.
 func TestCodesPage(t *testing.T) {
-	const path, marker = "../docs/codes.md", "<!-- Generated from here on: go test ./checker -run TestCodesPage -update -->\n"
+	const path, marker = "../docs/reference/codes.md", "<!-- Generated from here on: go test ./checker -run TestCodesPage -update -->\n"
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

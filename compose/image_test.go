@@ -111,7 +111,7 @@ func TestTemplateIsOnlyInWorkloadImages(t *testing.T) {
 // In the documented compose file, only the workload's image has the template.
 func TestDocumentedAntithesisImages(t *testing.T) {
 	stages, _ := dockerfileStages(t)
-	guide := readRepositoryFile(t, "docs/antithesis.md")
+	guide := readRepositoryFile(t, "docs/guides/antithesis.md")
 	stageOf := map[string]string{}
 	for _, build := range regexp.MustCompile(`docker build --target (\S+) -t (\S+)`).FindAllStringSubmatch(guide, -1) {
 		stageOf[build[2]] = build[1]

@@ -6,7 +6,7 @@
 // history/stream for files.
 //
 // A history line is one JSON object; fields that do not apply are absent. The format is
-// specified in docs/file-formats.md.
+// specified in docs/reference/file-formats.md.
 //
 //	{"seq":7,"t":123456789,"src":"producer-1","ev":"attempt","id":"producer-1-42","try":1,"topic":"orders","size":512,"sum":"9f86…"}
 //	{"seq":8,"t":123999999,"src":"producer-1","ev":"ack","id":"producer-1-42","try":1,"topic":"orders"}

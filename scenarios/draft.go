@@ -19,7 +19,7 @@ func draft(k target.Kind, name, source string) string {
 	fmt.Fprintf(&b, "# A first scenario for %s: change it, and run it again.\n#\n", k.About)
 	fmt.Fprintf(&b, "#   pestle plan %s.yaml --seed 1       what a seed makes of it, without a run\n", name)
 	fmt.Fprintf(&b, "#   pestle run %s.yaml --seed 1..5     five seeds, one after the other\n#\n", name)
-	b.WriteString("# A range (2..4) is drawn for each seed. docs/writing-a-scenario.md has every key.\n")
+	b.WriteString("# A range (2..4) is drawn for each seed. docs/guides/scenarios.md has every key.\n")
 	table, before := keys(), ""
 	for _, line := range strings.Split(strings.TrimSuffix(source, "\n"), "\n") {
 		word, _, isKey := strings.Cut(line, ":")

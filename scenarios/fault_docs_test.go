@@ -15,7 +15,7 @@ func kindTable() []byte {
 	var b bytes.Buffer
 	b.WriteString("\n| kind | what happens | beside `for` |\n|---|---|---|\n")
 	for _, k := range faults.Kinds() {
-		fmt.Fprintf(&b, "| [`%s`](faults.md#%s) | %s | %s |\n", k.Kind, k.Kind, k.Does, paramNames(k))
+		fmt.Fprintf(&b, "| [`%s`](../reference/faults.md#%s) | %s | %s |\n", k.Kind, k.Kind, k.Does, paramNames(k))
 	}
 	b.WriteByte('\n')
 	return b.Bytes()

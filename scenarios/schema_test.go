@@ -17,7 +17,7 @@ import (
 //	go test ./scenarios -run Documented -update
 var update = flag.Bool("update", false, "rewrite schema.json and the key tables of the handbook")
 
-const handbook = "../docs/writing-a-scenario.md"
+const handbook = "../docs/guides/scenarios.md"
 
 // TestDocumentedInSchema checks that schema.json has the same keys, choices and value
 // syntax as the loader.
@@ -25,7 +25,7 @@ func TestDocumentedInSchema(t *testing.T) {
 	formtest.Same(t, *update, "schema.json", func([]byte) []byte { return schema(t) })
 }
 
-// TestDocumentedInHandbook checks that the tables in writing-a-scenario.md match the key
+// TestDocumentedInHandbook checks that the tables in docs/guides/scenarios.md match the key
 // table and the fault catalog.
 func TestDocumentedInHandbook(t *testing.T) {
 	formtest.Same(t, *update, handbook, func(old []byte) []byte {
@@ -35,7 +35,7 @@ func TestDocumentedInHandbook(t *testing.T) {
 
 // TestDocumentedInFaults checks that the fault documentation matches the fault catalog.
 func TestDocumentedInFaults(t *testing.T) {
-	formtest.Same(t, *update, "../docs/faults.md", func(old []byte) []byte {
+	formtest.Same(t, *update, "../docs/reference/faults.md", func(old []byte) []byte {
 		old = formtest.Fill(t, old, "kinds", kindSections())
 		old = formtest.Fill(t, old, "shapes", shapeTable())
 		return formtest.Fill(t, old, "points", pointTable())
@@ -261,7 +261,7 @@ func TestKeyTable(t *testing.T) {
 	}
 }
 
-// TestHandbookExamples checks that the examples in writing-a-scenario.md work.
+// TestHandbookExamples checks that the examples in docs/guides/scenarios.md work.
 func TestHandbookExamples(t *testing.T) {
 	text, err := os.ReadFile(handbook)
 	if err != nil {

@@ -1,5 +1,5 @@
 // Package bench measures the performance of Pestle's simulator and broker, for
-// docs/performance.md and for users who want to size a machine. The results depend on the
+// docs/results/performance.md and for users who want to size a machine. The results depend on the
 // machine and its current load, so compare them only within one run.
 package bench
 

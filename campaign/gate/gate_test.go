@@ -317,12 +317,12 @@ func TestSameAgain(t *testing.T) {
 	}
 }
 
-// update regenerates the tables in docs/ci.md.
-var update = flag.Bool("update", false, "rewrite the tables of docs/ci.md")
+// update regenerates the tables in docs/guides/ci.md.
+var update = flag.Bool("update", false, "rewrite the tables of docs/guides/ci.md")
 
-// docs/ci.md lists the current policy keys and rules.
+// docs/guides/ci.md lists the current policy keys and rules.
 func TestDocumented(t *testing.T) {
-	formtest.Same(t, *update, "../../docs/ci.md", func(old []byte) []byte {
+	formtest.Same(t, *update, "../../docs/guides/ci.md", func(old []byte) []byte {
 		var rules bytes.Buffer
 		rules.WriteString("\n| rule | |\n|---|---|\n")
 		for _, r := range Rules() {
@@ -339,7 +339,7 @@ func TestDocumented(t *testing.T) {
 	})
 }
 
-// TestPipelines checks the examples in docs/ci.md and docs/scaling.md against the
+// TestPipelines checks the examples in docs/guides/ci.md and docs/guides/sharding.md against the
 // schemas of GitHub and GitLab. TestDocumentedPipelines in cmd/pestle executes them.
 func TestPipelines(t *testing.T) {
 	gitHub := []string{"check-jsonschema", "--builtin-schema", "vendor.github-workflows"}
@@ -350,15 +350,15 @@ func TestPipelines(t *testing.T) {
 	}{
 		{"ci", "GitHub Actions", gitHub},
 		{"ci", "GitLab", gitLab},
-		{"scaling", "GitHub Actions", gitHub},
-		{"scaling", "GitLab", gitLab},
+		{"sharding", "GitHub Actions", gitHub},
+		{"sharding", "GitLab", gitLab},
 	} {
 		t.Run(c.page+"/"+c.part, func(t *testing.T) {
 			program, err := exec.LookPath(c.command[0])
 			if err != nil {
 				t.Skipf("there is no %s here; pip install %[1]s brings it", c.command[0])
 			}
-			text, err := os.ReadFile("../../docs/" + c.page + ".md")
+			text, err := os.ReadFile("../../docs/guides/" + c.page + ".md")
 			if err != nil {
 				t.Fatal(err)
 			}

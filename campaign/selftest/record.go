@@ -26,7 +26,7 @@ type Record struct {
 // Paths, in the source tree, of the record and of the page generated from it.
 const (
 	recordFile = "campaign/selftest/record.json"
-	pageFile   = "docs/detection.md"
+	pageFile   = "docs/results/detection.md"
 )
 
 // ReadRecord reads the record in the source tree. It returns a zero Record if the file does
@@ -39,7 +39,7 @@ func ReadRecord(source string) (r Record, err error) {
 	return r, err
 }
 
-// Keep merges results into the record, saves it and regenerates docs/detection.md. Results
+// Keep merges results into the record, saves it and regenerates docs/results/detection.md. Results
 // for other bugs are preserved.
 func (r Record) Keep(source string, results []Result) error {
 	list, err := bugs.All()
@@ -81,7 +81,7 @@ func (t tally) row(name string) string {
 	return fmt.Sprintf("| %s | %d | %d | %d | %s |\n", name, t.all, t.found, t.all-t.found, tests)
 }
 
-// page returns the content of docs/detection.md.
+// page returns the content of docs/results/detection.md.
 func (r Record) page(list []bugs.Bug) string {
 	var found, missed, quiet, unmeasured strings.Builder
 	var classes []string

@@ -17,7 +17,7 @@ func antithesisCommand() *cobra.Command {
 		Short: "Be a command of an Antithesis test template (its composer starts these)",
 		Long: `The commands of the test template in /opt/antithesis/test/v1/pestle of Pestle's
 workload image, where links of the same names run them, and setup, the entry
-point of the workload's container. docs/antithesis.md explains how to use them
+point of the workload's container. docs/guides/antithesis.md explains how to use them
 with and without the platform.
 
 Environment, with its defaults:

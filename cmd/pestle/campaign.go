@@ -66,7 +66,7 @@ at a time unless --parallel asks for more.
 
 With --shard 2/4 it runs the second quarter of the seeds, and pestle merge combines
 the four shards. With --kubernetes N it runs nothing, and prints a manifest: one Job
-that runs N shards, and one that merges them and runs the gate. See docs/scaling.md.
+that runs N shards, and one that merges them and runs the gate. See docs/guides/sharding.md.
 
 Exit codes: 1 some run failed, else 2 the harness failed in some run, else 3
 some run was inconclusive or the campaign was interrupted, else 0; 64 wrong

@@ -26,7 +26,7 @@ func checkCommand() *cobra.Command {
 		Short: "Judge a saved run again, or a history file",
 		Long: `Check reads plan.json and history/*.ndjson of a run directory and judges them as
 the live run did. It also judges a single history file, which any program can
-write: see docs/file-formats.md. It writes nothing.
+write: see docs/reference/file-formats.md. It writes nothing.
 
 A last line that is cut off is reported with a warning. A run directory can still
 pass with one; a history file cannot.
@@ -92,7 +92,7 @@ func badInput(path string, problem error) *exitError {
 		return &exitError{Code: exitHarness, Err: errors.New("the run directory has a damaged or missing file: " + text)}
 	}
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
-		text += " (the history format is described in docs/file-formats.md)"
+		text += " (the history format is described in docs/reference/file-formats.md)"
 	}
 	return &exitError{Code: exitUsage, Err: errors.New(text)}
 }

@@ -34,7 +34,7 @@ The smallest policy:
     - {kind: pestle, seeds: 100, properties: [no-data-loss]}
 
 With --out it also writes gate.json, junit.xml, gate.sarif and summary.md (for a
-pull request) into a directory. docs/ci.md has every key of the policy, and
+pull request) into a directory. docs/guides/ci.md has every key of the policy, and
 pipelines for GitHub Actions and GitLab.
 
 Exit codes: 0 green, 1 red, 2 the harness failed in some run, 3 not enough

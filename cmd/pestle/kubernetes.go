@@ -64,7 +64,7 @@ func (k kubernetesFlags) check(flags *pflag.FlagSet, seeds uint64) error {
 	case name != "":
 		return fmt.Errorf("--%s does not work with --kubernetes: each pod runs all seeds of its own shard", name)
 	case k.image == "" || k.claim == "":
-		return errors.New("--kubernetes needs --image (Pestle's container image) and --claim (a ReadWriteMany volume claim); see docs/scaling.md")
+		return errors.New("--kubernetes needs --image (Pestle's container image) and --claim (a ReadWriteMany volume claim); see docs/guides/sharding.md")
 	case k.wait <= 0:
 		return fmt.Errorf("--wait %v: want a time such as 30m", k.wait)
 	}

@@ -27,8 +27,8 @@ func TestDocumentedPipelines(t *testing.T) {
 		t.Skip("runs some twenty campaigns")
 	}
 	workspace := filepath.Join(t.TempDir(), "workspace") // shared by all jobs, so that Go's build cache is reused
-	for _, page := range []string{"ci", "scaling"} {
-		text := string(mustRead(t, filepath.Join("..", "..", "docs", page+".md")))
+	for _, page := range []string{"ci", "sharding"} {
+		text := string(mustRead(t, filepath.Join("..", "..", "docs", "guides", page+".md")))
 		for service, execute := range map[string]func(*ciRunner, string) bool{"GitHub Actions": (*ciRunner).gitHub, "GitLab": (*ciRunner).gitLab} {
 			pipeline := regexp.MustCompile(`--seeds \d+`).ReplaceAllString(yamlAfter(t, text, "### "+service+"\n"), "--seeds 4")
 			for durability, want := range map[string]string{"fsync": "green", "memory": "red"} {

@@ -44,11 +44,11 @@ up. It needs Pestle's source tree and the Go tool.
 
 The same command with the same --out goes on where it stopped.
 
-Exit codes: 0 as good as what docs/detection.md tells, 1 a bug is not found any
+Exit codes: 0 as good as what docs/results/detection.md tells, 1 a bug is not found any
 more, or a harmless change raises an alarm, 2 something broke, 64 wrong usage.`,
 		Example: `  pestle selftest --quick
   pestle selftest --only ack-before-fsync,lease-forgotten --cpu 2m
-  pestle selftest --out runs/selftest --unit-tests --record   # hours; writes docs/detection.md`,
+  pestle selftest --out runs/selftest --unit-tests --record   # hours; writes docs/results/detection.md`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runSelftest(cmd, f) },
 	}
@@ -58,7 +58,7 @@ more, or a harmless change raises an alarm, 2 something broke, 64 wrong usage.`,
 	flags.BoolVar(&f.quick, "quick", false, "look for a few bugs only, where they were found before")
 	flags.BoolVar(&f.ablate, "ablate", false, "look for the same few with parts of the harness left out, too")
 	flags.BoolVar(&f.unitTests, "unit-tests", false, "run the broker's own tests with each bug, too: half a minute each")
-	flags.BoolVar(&f.record, "record", false, "keep the results in the source tree, and write docs/detection.md")
+	flags.BoolVar(&f.record, "record", false, "keep the results in the source tree, and write docs/results/detection.md")
 	flags.BoolVar(&f.json, "json", false, "print the results as the last line on standard output")
 	flags.DurationVar(&f.cpu, "cpu", 10*time.Minute, "processor time for each bug")
 	flags.IntVar(&f.parallel, "parallel", runtime.GOMAXPROCS(0), "runs at the same time")
@@ -187,7 +187,7 @@ func selftestBuildCommand() *cobra.Command {
 		Use:   "build BUG",
 		Short: "Build a program that has a bug in its broker",
 		Long: `Build makes a program like this one, with one bug in its broker. It runs in every
-world. docs/detection.md tells of each bug.`,
+world. docs/results/detection.md tells of each bug.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			bug, err := bugs.Find(args[0])

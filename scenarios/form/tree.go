@@ -18,7 +18,7 @@ const (
 	MaxWord = 4096 // a program or one argument of it
 )
 
-// Limits of one YAML document. docs/file-formats.md lists them.
+// Limits of one YAML document. docs/reference/file-formats.md lists them.
 const (
 	maxDepth       = 16      // nested lists and mappings; more than any key needs
 	maxValues      = 100_000 // keys, values and items, after aliases are expanded
