@@ -305,7 +305,7 @@ func (b *broker) executeEffects(now int64) {
 			b.checkClients(now, e.Reply.Stats)
 			b.replied(now, e.Request, e.Reply)
 		case step.FxLog:
-			b.note(now, e.Text)
+			b.note(now, e.Line())
 		case step.FxExit:
 			b.exit(now, e.Text)
 			return

@@ -112,7 +112,7 @@ func describeCoreEffect(e *step.Effect) string {
 	case step.FxReply:
 		return fmt.Sprintf("reply to request %d %s", e.Request, e.Reply.Code)
 	}
-	return strings.TrimSpace(word + " " + e.Text)
+	return strings.TrimSpace(word + " " + e.Line())
 }
 
 func describeNotice(n *network.Notice) string {

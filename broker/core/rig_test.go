@@ -203,7 +203,7 @@ func (r *rig) collect() {
 		case step.FxReply:
 			r.replies[e.Request] = e.Reply
 		case step.FxLog:
-			r.logs = append(r.logs, e.Text)
+			r.logs = append(r.logs, e.Line())
 		case step.FxExit:
 			r.exited = e.Text
 		case step.FxStopped:
@@ -215,7 +215,7 @@ func (r *rig) collect() {
 // addToTrace mixes an effect into the trace hash.
 func (r *rig) addToTrace(e step.Effect) {
 	h := fnv.New64a()
-	fmt.Fprintf(h, "%d %d %d %d %d %d %d %d %q %x", r.trace, e.Kind, e.Conn, e.Token, e.File, e.Offset, e.N, e.Level, e.Text, e.Data)
+	fmt.Fprintf(h, "%d %d %d %d %d %d %d %d %q %x", r.trace, e.Kind, e.Conn, e.Token, e.File, e.Offset, e.N, e.Level, e.Line(), e.Data)
 	r.trace = h.Sum64()
 	r.effects++
 }

@@ -311,7 +311,7 @@ func (l *loop) applyEffects(now step.Time) (done bool, err error) {
 		case step.FxReply:
 			l.reply(e.Request, *e.Reply)
 		case step.FxLog:
-			l.writeLog(e.Level, e.Text)
+			l.writeLog(e.Level, e.Text, e.Attrs...)
 		case step.FxExit:
 			return false, &ExitError{Reason: e.Text}
 		case step.FxStopped:
@@ -376,14 +376,18 @@ func (l *loop) noteReady() {
 	}
 }
 
-func (l *loop) writeLog(level step.Level, text string) {
+func (l *loop) writeLog(level step.Level, text string, attrs ...step.Attr) {
+	args := make([]any, len(attrs))
+	for i, a := range attrs {
+		args[i] = slog.Any(a.Key, a.Value)
+	}
 	switch level {
 	case step.Warn:
-		l.log.Warn(text)
+		l.log.Warn(text, args...)
 	case step.Error:
-		l.log.Error(text)
+		l.log.Error(text, args...)
 	default:
-		l.log.Info(text)
+		l.log.Info(text, args...)
 	}
 }
 

@@ -117,10 +117,10 @@ func TestNothingIsDoneAfterFxExit(t *testing.T) {
 func TestLogLinesHaveTheirLevel(t *testing.T) {
 	var b bytes.Buffer
 	l := &loop{log: slog.New(slog.NewTextHandler(&b, nil))}
-	l.writeLog(step.Info, "one")
+	l.writeLog(step.Info, "one", step.Int("group", 3), step.String("state", "read only"))
 	l.writeLog(step.Warn, "two")
 	l.writeLog(step.Error, "three")
-	for _, want := range []string{"level=INFO msg=one", "level=WARN msg=two", "level=ERROR msg=three"} {
+	for _, want := range []string{`level=INFO msg=one group=3 state="read only"`, "level=WARN msg=two", "level=ERROR msg=three"} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("log lacks %q:\n%s", want, b.String())
 		}

@@ -80,7 +80,7 @@ const (
 	// FxTell sends Data to the peer Node at address Text. The driver may drop the frame,
 	// and must drop it rather than block for long. Data is valid until Effects.Reset.
 	FxTell
-	FxLog     // Log the line Text at severity Level.
+	FxLog     // Log the message Text with Attrs at severity Level.
 	FxExit    // Exit now with a non-zero status, without further writes or acknowledgements. Text is the reason.
 	FxStopped // The graceful stop is complete.
 )
@@ -108,6 +108,7 @@ type Effect struct {
 	Level   Level
 	Leads   uint32 // For an FxLog that announces leadership, the data group that this node now leads; otherwise 0.
 	Text    string
+	Attrs   []Attr
 	Request RequestID
 	Reply   *Reply
 	Node    uint64

@@ -201,12 +201,7 @@ func (p Point) String() string {
 // Point records that the step passed p.
 func (fx *Effects) Point(p Point) { fx.Points = append(fx.Points, p) }
 
-// LogLead logs that this node now leads a group.
-func (fx *Effects) LogLead(group uint32, term uint64) {
-	fx.Add(Effect{Kind: FxLog, Level: Info, Leads: group, Text: fmt.Sprintf("group %d: this node leads it in term %d", group, term)})
-}
-
-// Log adds a line to the operator's log.
+// Log adds a formatted line to the operator's log. Use Info, Warn or Error instead.
 func (fx *Effects) Log(level Level, format string, args ...any) {
 	fx.Add(Effect{Kind: FxLog, Level: level, Text: fmt.Sprintf(format, args...)})
 }
