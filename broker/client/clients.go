@@ -42,7 +42,7 @@ func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, peers *c
 // Stop fails the operations that are waiting for a topic or channel. It is called when the
 // node starts to shut down, after which new operations fail too.
 func (c *Clients) Stop(fx *step.Effects) {
-	fx.Log(step.Info, "stopping: publishes are refused, %d connections will be closed", len(c.Conns))
+	fx.Info("stopping: refusing publishes and closing connections", step.Int("connections", len(c.Conns)))
 	for _, name := range slices.Sorted(maps.Keys(c.Works)) {
 		for _, op := range c.takeWaiting(name) {
 			c.fail(op, StopText, fx)

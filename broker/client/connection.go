@@ -93,7 +93,7 @@ func (c *Clients) serve(now step.Time, cn *Conn, fx *step.Effects) {
 		c.command(now, cn, command, fx)
 	}
 	if !cn.dead && cn.session.Full() {
-		fx.Log(step.Warn, "connection %d (%s) is closed: it sends on and on while its SUB waits or answers are not read", cn.id, cn.remote)
+		cn.logClosing("the client keeps sending while its SUB is pending or its responses are unread", fx)
 		c.hangUp(cn, fx)
 	}
 }
@@ -133,10 +133,10 @@ func (cn *Conn) notInFlight(code nsq.Code, verb string, id nsq.MessageID) {
 	cn.session.Fail(0, code, verb+" "+id.String()+" failed ID not in flight")
 }
 
-// Takes reports whether the connection can accept another message, given that owed bytes
-// are already queued for it.
-func (cn *Conn) Takes(owed int64) bool {
-	return !cn.dead && cn.session.State() == nsq.StateSubscribed && !cn.session.Done() && owed+cn.Unsent < outputWindow
+// Takes reports whether the connection can accept another message, given the number of
+// bytes that are already queued for it.
+func (cn *Conn) Takes(queued int64) bool {
+	return !cn.dead && cn.session.State() == nsq.StateSubscribed && !cn.session.Done() && queued+cn.Unsent < outputWindow
 }
 
 // Message adds a message to the connection's output.
@@ -150,6 +150,11 @@ func (cn *Conn) Timeout() int64 { return cn.session.Identity().MsgTimeoutMS * st
 
 // HangUp closes the connection from the broker's side.
 func (cn *Conn) HangUp(fx *step.Effects) { cn.core.hangUp(cn, fx) }
+
+// logClosing logs why the broker is about to close the connection.
+func (cn *Conn) logClosing(reason string, fx *step.Effects) {
+	fx.Warn("closing a client connection", step.Int("conn", cn.id), step.String("remote", cn.remote), step.String("reason", reason))
+}
 
 // touch marks a connection so that the next FlushAll sends its output.
 func (c *Clients) touch(cn *Conn) {
@@ -221,7 +226,7 @@ func (c *Clients) Sent(now step.Time, ev step.Event) {
 	}
 	cn.Unsent -= int64(ev.N)
 	if cn.Unsent < 0 {
-		panic("client: the network took more than it was given")
+		panic("client: the driver reported more bytes sent than were queued")
 	}
 	cn.progress = now.Mono
 	c.delivery.Wake(cn.Channel)
@@ -270,11 +275,11 @@ func (cn *Conn) Expire(now step.Time, fx *step.Effects) {
 	beats := cn.session.Identity().HeartbeatMS > 0
 	switch {
 	case beats && now.Mono >= cn.heard+2*every:
-		fx.Log(step.Warn, "connection %d (%s) is closed: no command for two heartbeat intervals", cn.id, cn.remote)
+		cn.logClosing("no command for two heartbeat intervals", fx)
 		c.hangUp(cn, fx)
 		return
 	case cn.Unsent > 0 && now.Mono >= cn.progress+every:
-		fx.Log(step.Warn, "connection %d (%s) is closed: it took no output for a heartbeat interval", cn.id, cn.remote)
+		cn.logClosing("the client read no output for a heartbeat interval", fx)
 		c.hangUp(cn, fx)
 		return
 	case now.Mono >= cn.beat:

@@ -249,7 +249,7 @@ func (c *Clients) advance(now step.Time, op *operation, fx *step.Effects) (over 
 	}
 	ch := c.delivery.Channels[info.ID]
 	if ch.Leaving != 0 && ch.Leaving == info.JoinOf(c.Config.Node).Number {
-		return false // wait for the pending leave, and then rejoin or recreate the channel
+		return false // wait until this node has left the ephemeral channel, and then rejoin or recreate it
 	}
 	if op.kind == opSubscribe {
 		c.attach(op, ch)

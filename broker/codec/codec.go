@@ -21,7 +21,7 @@ import (
 // maxWord is the maximum length of a topic or channel name in an entry, in bytes.
 const maxWord = 64
 
-var errShort = errors.New("it ends too early")
+var errShort = errors.New("unexpected end of data")
 
 // Decoder reads fields from In, the remaining input. After the first error, every read
 // returns a zero value and Err keeps that error.
@@ -41,7 +41,7 @@ func (d *Decoder) Fail(err error) {
 // End returns the first decoding error. Unread input also counts as an error.
 func (d *Decoder) End() error {
 	if d.Err == nil && len(d.In) > 0 {
-		d.Fail(fmt.Errorf("%d bytes follow its end", len(d.In)))
+		d.Fail(fmt.Errorf("unexpected data after the last field (length %d)", len(d.In)))
 	}
 	return d.Err
 }
@@ -72,7 +72,7 @@ func (d *Decoder) Uint() uint64 {
 func (d *Decoder) Int() int64 {
 	x := d.Uint()
 	if x > math.MaxInt64 {
-		d.Fail(fmt.Errorf("a number is %d, which is more than %d", x, int64(math.MaxInt64)))
+		d.Fail(fmt.Errorf("number %d exceeds the maximum of %d", x, int64(math.MaxInt64)))
 		return 0
 	}
 	return int64(x)
@@ -82,7 +82,7 @@ func (d *Decoder) Int() int64 {
 func (d *Decoder) Uint32() uint32 {
 	x := d.Uint()
 	if x > math.MaxUint32 {
-		d.Fail(fmt.Errorf("a number is %d, which is more than %d", x, uint32(math.MaxUint32)))
+		d.Fail(fmt.Errorf("number %d exceeds the maximum of %d", x, uint32(math.MaxUint32)))
 		return 0
 	}
 	return uint32(x)
@@ -131,7 +131,7 @@ func (d *Decoder) Word() string { return d.Text(maxWord) }
 func (d *Decoder) Text(most int) string {
 	b := d.Bytes()
 	if len(b) > most {
-		d.Fail(fmt.Errorf("a name has %d bytes, which is more than %d", len(b), most))
+		d.Fail(fmt.Errorf("string of %d bytes exceeds the maximum of %d", len(b), most))
 		return ""
 	}
 	return string(b)
@@ -154,7 +154,7 @@ func AppendUint(dst []byte, x uint64) []byte { return binary.AppendUvarint(dst, 
 // AppendInt appends x as a uvarint. It panics if x is negative.
 func AppendInt(dst []byte, x int64) []byte {
 	if x < 0 {
-		panic(fmt.Sprintf("codec: an entry cannot hold the negative number %d", x))
+		panic(fmt.Sprintf("codec: cannot encode the negative number %d", x))
 	}
 	return binary.AppendUvarint(dst, uint64(x))
 }

@@ -404,7 +404,7 @@ func TestStuckClient(t *testing.T) {
 		t.Errorf("the other client got %d, want what the stuck one does not hold, %d", n, 100-held)
 	}
 	r.pass(31 * second)
-	if !stuck.gone || !r.logged("took no output") {
+	if !stuck.gone || !r.logged("read no output") {
 		t.Errorf("the stuck client is not closed: %q", r.logs)
 	}
 	if n := len(other.deliveries()); int64(n) != held {
@@ -434,7 +434,7 @@ func TestClientThatReadsNothing(t *testing.T) {
 		p.Publish("t", make([]byte, 1<<20))
 	}
 	r.settle()
-	if !p.gone || !r.logged("it sends on and on") {
+	if !p.gone || !r.logged("the client keeps sending") {
 		t.Errorf("it is not closed: %q", r.logs)
 	}
 }

@@ -432,7 +432,7 @@ func TestDamagedBodyIsNotDelivered(t *testing.T) {
 	}
 	c := r.consumer("t", "ch", 10)
 	wantBodies(t, finishAll(c), "a", "c")
-	if !r.logged("message 0000100000000001 is damaged at offset") {
+	if !r.logged("will not be delivered message_id=0000100000000001") {
 		t.Errorf("logs: %q", r.logs)
 	}
 	r.pass(100 * second)
@@ -464,7 +464,7 @@ func TestFailedReadIsTriedAgain(t *testing.T) {
 	c.want()
 	r.pass(readRetry)
 	c.want("a/1", "b/1", "c/1")
-	if !r.logged("input/output error; trying again in 1 s") {
+	if !r.logged("retrying in one second") || !r.logged("input/output error") {
 		t.Errorf("logs: %q", r.logs)
 	}
 }

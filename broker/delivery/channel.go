@@ -24,7 +24,7 @@ type Channel struct {
 	// fields below are meaningless; consumers is always valid.
 	leads     bool
 	cursor    uint64           // every message below this offset was delivered before, is in a heap, or is finished
-	recovered uint64           // watermark when this node became leader; eligible messages below it were already delivered
+	recovered uint64           // highest delivered offset plus 1 when this node became leader; eligible messages below it were already delivered
 	Items     map[uint64]*item // messages that are in flight or in the ready heap, by offset
 	ready     step.Heap[*item] // messages that can be delivered now, outside of log order
 	deferred  deferredHeap     // messages that are not due yet; each becomes an item when it is due
@@ -33,12 +33,12 @@ type Channel struct {
 	retry     step.Deadline    // set after a failed read; delivery is suspended until it fires
 	locating  bool             // delivery is suspended while the next message's index page is read
 	inFlight  int64
-	done      int64 // number of finished messages, including those not yet in a ledger entry
+	done      int64 // number of finished messages, including those whose finish is not replicated yet
 
 	consumers []*Consumer
 	turn      int // index of the next consumer in round-robin order
 	awake     bool
-	Leaving   uint32        // number of the ephemeral channel's join that this node has proposed to end, or 0
+	Leaving   uint32        // number of the state.Join that this node has proposed to remove from an ephemeral channel, or 0
 	empty     step.Deadline // fires to check whether an ephemeral channel still has clients on this node
 
 	pending ledgerPending
@@ -183,7 +183,7 @@ type parkTimer struct{ c *Delivery }
 func (t parkTimer) Expire(now step.Time, _ *step.Effects) { t.c.parkSome(now) }
 
 // deliveredBefore returns how many times a message was delivered before this node became
-// the leader, according to the ledger.
+// the leader, according to the replicated state.
 func (ch *Channel) deliveredBefore(offset uint64) uint16 {
 	if n, ok := ch.State.Attempts[offset]; ok {
 		return n
@@ -464,7 +464,7 @@ func (ch *Channel) Stats() step.ChannelStats {
 	}
 	s.Depth = all - done - s.InFlight - s.Deferred
 	if s.Depth < 0 {
-		panic("delivery: a channel has more in flight, deferred and finished than it got")
+		panic("delivery: a channel has more in-flight, deferred and finished messages than it received")
 	}
 	for _, cn := range ch.consumers {
 		s.Clients = append(s.Clients, cn.Client.Stats())

@@ -14,7 +14,7 @@ type Consumer struct {
 	first    *item   // head of the list of in-flight messages, in delivery order
 	last     *item   // tail of the list of in-flight messages
 	outbox   []*item // in-flight messages not yet passed to the client, because the first one's body is being read
-	owed     int64   // total size of the messages in outbox, in bytes
+	queued   int64   // total size of the messages in outbox, in bytes
 	Framed   int64   // bytes passed to the Client that it has not flushed to the network yet
 
 	Delivered int64
@@ -24,9 +24,9 @@ type Consumer struct {
 
 // Client is the connection of a consumer.
 type Client interface {
-	// Takes reports whether the connection can accept another message, given that owed
-	// bytes are already queued for it.
-	Takes(owed int64) bool
+	// Takes reports whether the connection can accept another message, given the number of
+	// bytes that are already queued for it.
+	Takes(queued int64) bool
 	// Message sends a message to the client.
 	Message(log int64, attempts uint16, id nsq.MessageID, body []byte)
 	// Timeout returns the time that the client has to finish a message, in ns.
@@ -39,7 +39,7 @@ type Client interface {
 
 // hasCredit reports whether the consumer can accept another message.
 func (cn *Consumer) hasCredit() bool {
-	return cn.InFlight < cn.Ready && cn.Client.Takes(cn.owed+cn.Framed)
+	return cn.InFlight < cn.Ready && cn.Client.Takes(cn.queued+cn.Framed)
 }
 
 // hold appends an item to the consumer's list of in-flight messages.

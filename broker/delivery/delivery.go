@@ -98,13 +98,13 @@ func (c *Delivery) Idle() string {
 			for _, shared := range p.Channels {
 				ch := c.Channels[shared.ID]
 				if ch.leads && !shared.Paused && ch.isParked() && (ch.overdue(c.clock(ch).At(c.Now)) || !ch.isHeldUp() && slices.ContainsFunc(ch.consumers, (*Consumer).hasCredit) && ch.hasDeliverable()) {
-					return "a message for " + p.Topic + "/" + shared.Name + " that is due, or that a consumer is ready for"
+					return "a message of " + p.Topic + "/" + shared.Name + " that is overdue or could be delivered to a ready consumer"
 				}
 				if ch.locating && !c.writer.Reading() {
-					return "a page of " + p.Topic + "/" + shared.Name + " to wait for that nobody reads"
+					return "a wait for an index page of " + p.Topic + "/" + shared.Name + " that is not being read"
 				}
 				if l := &ch.pending; ch.leads && l.changes > 0 && l.proposed == 0 && !l.timer.IsSet() {
-					return "deliveries or finishes of " + p.Topic + "/" + shared.Name + " to write down"
+					return "deliveries or finishes of " + p.Topic + "/" + shared.Name + " that are not scheduled for replication"
 				}
 			}
 		}

@@ -49,7 +49,7 @@ type item struct {
 	holder     *Consumer // consumer that has the message in flight, or had it when the lease expired
 	next, prev *item     // links in the holder's list of in-flight messages
 	framed     bool      // the message was passed to the holder's session
-	owed       int64     // bytes that the message adds to the holder's owed while it is in the outbox
+	queued     int64     // bytes that the message adds to Consumer.queued while it is in the outbox
 	reading    uint64
 	from       journal.Position // journal position of the outstanding read of the body
 	failed     uint16           // number of consecutive failed reads of the body
@@ -67,7 +67,7 @@ func (it *item) Place() *int { return &it.index }
 func (it *item) message() index.Message {
 	m, stored := it.ch.part.Messages.At(it.offset)
 	if !stored {
-		panic(fmt.Sprintf("delivery: message %d of partition %d is forgotten and channel %q has not finished it", it.offset, it.ch.part.ID, it.ch.State.Name))
+		panic(fmt.Sprintf("delivery: message %d of partition %d was discarded before channel %q finished it", it.offset, it.ch.part.ID, it.ch.State.Name))
 	}
 	if m.Unread == nil {
 		it.where, it.logTime, it.size, it.sum = m.Where, m.LogTime, m.Size, m.Sum
@@ -92,8 +92,8 @@ func (c *Delivery) deliver(now step.Time, it *item, cn *Consumer, fx *step.Effec
 	}
 	cn.hold(it)
 	cn.outbox = append(cn.outbox, it)
-	it.owed = int64(m.Size) + int64(nsq.MessageFrame)
-	cn.owed += it.owed
+	it.queued = int64(m.Size) + int64(nsq.MessageFrame)
+	cn.queued += it.queued
 	c.noteDelivery(now, it, m.Due)
 	it.body = m.Body
 	if it.body == nil {
@@ -125,8 +125,8 @@ func (c *Delivery) flushOutbox(now step.Time, cn *Consumer, fx *step.Effects) {
 			fx.Point(step.PointRedelivery)
 		}
 		cn.Client.Message(it.logTime, it.Attempts, it.id(), it.body)
-		cn.owed -= it.owed
-		cn.Framed += it.owed
+		cn.queued -= it.queued
+		cn.Framed += it.queued
 		cn.Delivered++
 		it.framed, it.body, it.started = true, nil, now.Mono
 		c.Deadlines.After(&it.lease, now, cn.Client.Timeout(), it)
@@ -160,16 +160,16 @@ func (c *Delivery) BodyRead(now step.Time, ev step.Event, fx *step.Effects) {
 		c.readBody(it, fx) // the message was moved during the read, and its old file may have been recycled
 	case (ev.Failed || !m.Matches(ev.Data)) && c.consensus.StartRepair(it.ch.group, it.ch.part.ID, m, it.failed >= readTries, fx):
 		it.failed = min(it.failed+1, readTries)
-		fx.Log(step.Error, "message %s cannot be read at offset %d of journal file %d (%d bytes): it is fetched from another node", it.id(), m.Where.Offset, m.Where.File, m.Size)
+		fx.Error("cannot read a message from the journal; fetching it from another node", it.logAttrs(m)...)
 		c.TakeBackUnsent(cn, 0)
 		c.Deadlines.Set(&it.ch.retry, now.Mono+readRetry, retryTimer{c, it.ch})
 	case ev.Failed && it.failed < readTries:
 		it.failed++
-		fx.Log(step.Error, "read %d bytes at offset %d of journal file %d, message %s: %s; trying again in %d s", m.Size, m.Where.Offset, m.Where.File, it.id(), ev.Text, readRetry/(1000*step.Millisecond))
+		fx.Error("cannot read a message from the journal; retrying in one second", it.logAttrs(m, step.String("error", ev.Text))...)
 		c.TakeBackUnsent(cn, 0)
 		c.Deadlines.Set(&it.ch.retry, now.Mono+readRetry, retryTimer{c, it.ch})
 	case ev.Failed || !m.Matches(ev.Data):
-		fx.Log(step.Error, "message %s is damaged at offset %d of journal file %d (%d bytes) and is not delivered; it stays counted: restore the data directory from a copy, or finish without it", it.id(), m.Where.Offset, m.Where.File, m.Size)
+		fx.Error("a message is damaged in the journal and will not be delivered", it.logAttrs(m, step.Advice("it still counts toward the channel's depth; restore the data directory from a backup, or continue without the message"))...)
 		m.Corrupt = true
 		c.writer.Replace(&it.ch.part.Messages, m)
 		c.undeliver(it)
@@ -180,6 +180,14 @@ func (c *Delivery) BodyRead(now step.Time, ev step.Event, fx *step.Effects) {
 	}
 	c.flushOutbox(now, cn, fx)
 	c.Wake(it.ch)
+}
+
+// logAttrs returns log attributes that identify the item's message m and locate it in the
+// journal, followed by more.
+func (it *item) logAttrs(m index.Message, more ...step.Attr) []step.Attr {
+	return append([]step.Attr{
+		step.String("message_id", it.id().String()), step.Int("file", m.Where.File), step.Int("offset", m.Where.Offset), step.Int("bytes", m.Size),
+	}, more...)
 }
 
 // retryTimer fires when a channel should retry a failed read.
@@ -204,7 +212,7 @@ func (c *Delivery) endFlight(it *item) {
 func (c *Delivery) undeliver(it *item) {
 	cn := it.holder
 	if it.framed {
-		panic("delivery: a delivery on its way cannot be taken back")
+		panic("delivery: cannot cancel a delivery that was already passed to the client")
 	}
 	if it.reading != 0 {
 		delete(c.reads, it.reading)
@@ -217,7 +225,7 @@ func (c *Delivery) undeliver(it *item) {
 			break
 		}
 	}
-	cn.owed -= it.owed
+	cn.queued -= it.queued
 	c.endFlight(it)
 	it.holder = nil
 	if it.Attempts < state.MaxAttempts {

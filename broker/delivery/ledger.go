@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	ledgerDelay      = 20 * step.Millisecond // delay from the first pending change until a ledger entry is proposed
-	ledgerMaxChanges = 32                    // number of pending changes that triggers a ledger entry without the delay
+	ledgerDelay      = 20 * step.Millisecond // delay from a channel's first unreplicated delivery, finish or requeue until it is proposed
+	ledgerMaxChanges = 32                    // number of unreplicated changes that are proposed without waiting for ledgerDelay
 
 	// fullDiskDelay applies while the journal is full. It is the minimum delay before a
 	// change is proposed, and the interval between checks of worthJournalSpace.
 	fullDiskDelay = 1000 * step.Millisecond
 )
 
-// ledgerPending collects a channel's deliveries, finishes and requeues since its last
-// ledger entry was proposed.
+// ledgerPending collects the deliveries, finishes and requeues of a channel that have not
+// been proposed yet. They are replicated together in one state.Ledger entry.
 type ledgerPending struct {
 	changes int
 	since   int64 // monotonic time of the first pending change
@@ -40,8 +40,8 @@ func newLedgerPending(watermark uint64) ledgerPending {
 	return ledgerPending{watermark: watermark, attempts: map[uint64]uint16{}, due: map[uint64]int64{}}
 }
 
-// noteAttempts records a message's delivery count if it is 2 or more. The watermark already
-// implies the first delivery.
+// noteAttempts records a message's delivery count if it is 2 or more. A count of 1 needs no
+// record, because every offset below the channel's watermark counts as delivered once.
 func (l *ledgerPending) noteAttempts(it *item) {
 	if it.Attempts < 2 {
 		delete(l.attempts, it.offset)
@@ -128,11 +128,11 @@ func (c *Delivery) proposeLedger(now step.Time, ch *Channel) {
 	}).Ticket
 }
 
-// worthJournalSpace reports whether a ledger entry would finish enough messages to justify
-// its space in the journal. That is always so unless the journal is full. A full journal
-// has room for few entries, and its oldest file is freed only when all messages in it are
-// finished. Without this check, a slow consumer would use up the room first, and no file
-// could ever be freed.
+// worthJournalSpace reports whether the channel's pending finishes justify the journal
+// space that their entry would take. That is always so unless the journal is full. A full
+// journal has room for few entries, and its oldest file is freed only when all messages in
+// it are finished. Without this check, a slow consumer would use up the room first, and no
+// file could ever be freed.
 func (c *Delivery) worthJournalSpace(now step.Time, ch *Channel) bool {
 	if c.Stopping != step.Serving || c.consensus.Admits(ch.group, 0, false) != storage.Full {
 		return true

@@ -23,7 +23,7 @@ func (c *Delivery) Miscounted() string {
 func (ch *Channel) miscounted() string {
 	inFlight := int64(0)
 	for _, cn := range ch.consumers {
-		held, owed := int64(0), int64(0)
+		held, queued := int64(0), int64(0)
 		for it := cn.first; it != nil; it = it.next {
 			held++
 			if it.holder != cn || it.state != itemInFlight || ch.Items[it.offset] != it {
@@ -31,15 +31,15 @@ func (ch *Channel) miscounted() string {
 			}
 		}
 		for _, it := range cn.outbox {
-			owed += it.owed
+			queued += it.queued
 		}
-		if held != cn.InFlight || owed != cn.owed {
-			return fmt.Sprintf("a client has %d messages in flight, and %d bytes that wait for it; counted are %d and %d", held, owed, cn.InFlight, cn.owed)
+		if held != cn.InFlight || queued != cn.queued {
+			return fmt.Sprintf("a client has %d messages in flight and %d bytes queued, but its counters say %d and %d", held, queued, cn.InFlight, cn.queued)
 		}
 		inFlight += held
 	}
 	if inFlight != ch.inFlight {
-		return fmt.Sprintf("%d messages are in flight; counted are %d", inFlight, ch.inFlight)
+		return fmt.Sprintf("%d messages are in flight, but the counter says %d", inFlight, ch.inFlight)
 	}
 	// Every unfinished message must be in exactly one place: in Items, in the deferred
 	// heap, or in the log ahead of the cursor. A corrupt message is in none of them.
@@ -54,7 +54,7 @@ func (ch *Channel) miscounted() string {
 		}
 	}
 	if left := int64(ch.part.End()-ch.State.Start) - ch.done; places != left {
-		return fmt.Sprintf("%d messages wait, are deferred or in flight; %d are not finished", places, left)
+		return fmt.Sprintf("%d messages are waiting, deferred or in flight, but the counters say that %d are unfinished", places, left)
 	}
 	return ""
 }

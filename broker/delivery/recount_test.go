@@ -13,10 +13,10 @@ func TestMiscounted(t *testing.T) {
 	for want, change := range map[string]func(*Channel, *Consumer){
 		"":                                    func(*Channel, *Consumer) {},
 		"1 messages are in flight":            func(ch *Channel, _ *Consumer) { ch.inFlight = 2 },
-		"counted are 1 and 9":                 func(_ *Channel, cn *Consumer) { cn.owed = 9 },
-		"counted are 0 and 0":                 func(_ *Channel, cn *Consumer) { cn.InFlight = 0 },
+		"counters say 1 and 9":                func(_ *Channel, cn *Consumer) { cn.queued = 9 },
+		"counters say 0 and 0":                func(_ *Channel, cn *Consumer) { cn.InFlight = 0 },
 		"in flight to a client that does not": func(ch *Channel, _ *Consumer) { delete(ch.Items, 0) },
-		"3 messages wait":                     func(ch *Channel, _ *Consumer) { ch.done = 1 },
+		"3 messages are waiting":              func(ch *Channel, _ *Consumer) { ch.done = 1 },
 	} {
 		part := &state.Partition{Next: 3}
 		for o := range part.Next {

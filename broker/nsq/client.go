@@ -269,7 +269,7 @@ func cutFrame(in []byte) (t FrameType, data []byte, n int, reason string) {
 // read converts a frame to a notice. For a heartbeat it returns the zero Notice.
 func (c *Client) read(t FrameType, data []byte) Notice {
 	if c.ended {
-		return c.markBroken("a frame came after a fatal error")
+		return c.markBroken("received a frame after a fatal error")
 	}
 	switch t {
 	case FrameResponse:
@@ -289,39 +289,39 @@ func (c *Client) readResponse(body string) Notice {
 		return Notice{}
 	}
 	if len(c.pending) == 0 {
-		return c.markBroken(fmt.Sprintf("response %.64q answers no command", body))
+		return c.markBroken(fmt.Sprintf("received response %.64q while no command was pending", body))
 	}
-	owed := c.pending[0]
+	expected := c.pending[0]
 	c.pending = c.pending[1:]
-	if owed.kind == NoticeIdentified {
+	if expected.kind == NoticeIdentified {
 		return c.readNegotiated(body)
 	}
 	want := OK
-	if owed.kind == NoticeCloseWait {
+	if expected.kind == NoticeCloseWait {
 		want = CloseWait
 	}
 	if body != want {
-		return c.markBroken(fmt.Sprintf("response %.64q came where %s is due", body, want))
+		return c.markBroken(fmt.Sprintf("received response %.64q instead of %s", body, want))
 	}
-	switch owed.kind {
+	switch expected.kind {
 	case NoticeSubscribed:
 		c.ready = true
 	case NoticeCloseWait:
 		c.closed = true
 	}
-	return Notice{Kind: owed.kind, Ticket: owed.ticket}
+	return Notice{Kind: expected.kind, Ticket: expected.ticket}
 }
 
 func (c *Client) readNegotiated(body string) Notice {
 	notice := Notice{Kind: NoticeIdentified}
 	if err := json.Unmarshal([]byte(body), &notice.Negotiated); err != nil {
-		return c.markBroken(fmt.Sprintf("response %.64q to IDENTIFY is not the JSON expected: %s", body, explain(err)))
+		return c.markBroken(fmt.Sprintf("response %.64q to IDENTIFY is not the expected JSON: %s", body, explain(err)))
 	}
 	if notice.Negotiated.MaxReady <= 0 {
-		return c.markBroken(fmt.Sprintf("the answer to IDENTIFY allows a RDY count of %d", notice.Negotiated.MaxReady))
+		return c.markBroken(fmt.Sprintf("the IDENTIFY response has an invalid maximum RDY count of %d", notice.Negotiated.MaxReady))
 	}
 	if n := notice.Negotiated; n.TLS || n.Deflate || n.Snappy {
-		return c.markBroken("the answer to IDENTIFY turns on TLS or compression, which were not asked for")
+		return c.markBroken("the IDENTIFY response enables TLS or compression, which the client did not request")
 	}
 	return notice
 }
@@ -342,10 +342,10 @@ func (c *Client) readError(body string) Notice {
 
 func (c *Client) readMessage(data []byte) Notice {
 	if !c.ready {
-		return c.markBroken("a message came before a subscription")
+		return c.markBroken("received a message before subscribing")
 	}
 	if len(data) <= messageHeader {
-		return c.markBroken(fmt.Sprintf("message of %d bytes has no body behind its header of %d", len(data), messageHeader))
+		return c.markBroken(fmt.Sprintf("message of %d bytes has no body after its %d-byte header", len(data), messageHeader))
 	}
 	notice := Notice{
 		Kind:      NoticeDelivered,

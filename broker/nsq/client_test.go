@@ -92,13 +92,13 @@ func TestClientReads(t *testing.T) {
 		{"a code alone", failure("E_BAD_PROTOCOL"), []string{"refused 1: E_BAD_PROTOCOL: "}},
 		{"a failed FIN answers no publish", failure("E_FIN_FAILED no") + response(OK), []string{"failed: E_FIN_FAILED: no", "published 1"}},
 		{"whatever follows a fatal error", failure("E_INVALID x") + response(OK) + response(OK),
-			[]string{"refused 1: E_INVALID: x", "broken: a frame came after a fatal error"}},
-		{"another answer than OK", response("SURE"), []string{`broken: response "SURE" came where OK is due`}},
+			[]string{"refused 1: E_INVALID: x", "broken: received a frame after a fatal error"}},
+		{"another answer than OK", response("SURE"), []string{`broken: received response "SURE" instead of OK`}},
 		{"an answer too many", response(OK) + response(OK) + response(OK) + response(OK),
-			[]string{"published 1", "published 2", "published 3", `broken: response "OK" answers no command`}},
+			[]string{"published 1", "published 2", "published 3", `broken: received response "OK" while no command was pending`}},
 		{"a refusal of no command", response(OK) + response(OK) + response(OK) + failure("E_INVALID bad RDY"),
 			[]string{"published 1", "published 2", "published 3", "refused 0: E_INVALID: bad RDY"}},
-		{"a message before SUB", message("a"), []string{"broken: a message came before a subscription"}},
+		{"a message before SUB", message("a"), []string{"broken: received a message before subscribing"}},
 		{"a frame of no size", size(3) + "abc", []string{"broken: frame size 3 is not in 4..5308416"}},
 		{"a frame of negative size", size(-1), []string{"broken: frame size -1 is not in 4..5308416"}},
 		{"a frame too large, before it comes", size(5308417), []string{"broken: frame size 5308417 is not in 4..5308416"}},
@@ -130,9 +130,9 @@ func TestConsumingClientReads(t *testing.T) {
 		{"messages", response(OK) + message("a") + message("b") + response(CloseWait) + failure("E_TOUCH_FAILED no"),
 			[]string{"subscribed", "delivered 0000100000000007 at 7, attempt 1: a", "delivered 0000100000000007 at 7, attempt 1: b", "close wait", "failed: E_TOUCH_FAILED: no"}},
 		{"a refused SUB", failure("E_BAD_TOPIC no"), []string{"refused 0: E_BAD_TOPIC: no"}},
-		{"CLS answered with OK", response(OK) + response(OK), []string{"subscribed", `broken: response "OK" came where CLOSE_WAIT is due`}},
-		{"an empty message", response(OK) + message(""), []string{"subscribed", "broken: message of 26 bytes has no body behind its header of 26"}},
-		{"a message cut short", response(OK) + string(AppendFrame(nil, FrameMessage, []byte("x"))), []string{"subscribed", "broken: message of 1 bytes has no body behind its header of 26"}},
+		{"CLS answered with OK", response(OK) + response(OK), []string{"subscribed", `broken: received response "OK" instead of CLOSE_WAIT`}},
+		{"an empty message", response(OK) + message(""), []string{"subscribed", "broken: message of 26 bytes has no body after its 26-byte header"}},
+		{"a message cut short", response(OK) + string(AppendFrame(nil, FrameMessage, []byte("x"))), []string{"subscribed", "broken: message of 1 bytes has no body after its 26-byte header"}},
 		{"a message without attempts", response(OK) + string(AppendMessage(nil, 7, 0, ID(7), []byte("a"))),
 			[]string{"subscribed", `broken: message "0000000000000007" has 0 attempts; the first delivery is 1`}},
 	} {
@@ -151,12 +151,12 @@ func TestConsumingClientReads(t *testing.T) {
 func TestClientReadsTheAnswerToIdentify(t *testing.T) {
 	for _, row := range []struct{ body, want string }{
 		{negotiated, `identified by "v", RDY up to 2500`},
-		{OK, `broken: response "OK" to IDENTIFY is not the JSON expected: invalid character 'O' looking for beginning of value`},
-		{`{"max_rdy_count":"many"}`, `broken: response "{\"max_rdy_count\":\"many\"}" to IDENTIFY is not the JSON expected: max_rdy_count cannot be string`},
-		{`null`, "broken: the answer to IDENTIFY allows a RDY count of 0"},
-		{`{"max_rdy_count":1,"tls_v1":true}`, "broken: the answer to IDENTIFY turns on TLS or compression, which were not asked for"},
-		{`{"max_rdy_count":1,"snappy":true}`, "broken: the answer to IDENTIFY turns on TLS or compression, which were not asked for"},
-		{`{"max_rdy_count":1,"deflate":true}`, "broken: the answer to IDENTIFY turns on TLS or compression, which were not asked for"},
+		{OK, `broken: response "OK" to IDENTIFY is not the expected JSON: invalid character 'O' looking for beginning of value`},
+		{`{"max_rdy_count":"many"}`, `broken: response "{\"max_rdy_count\":\"many\"}" to IDENTIFY is not the expected JSON: max_rdy_count cannot be string`},
+		{`null`, "broken: the IDENTIFY response has an invalid maximum RDY count of 0"},
+		{`{"max_rdy_count":1,"tls_v1":true}`, "broken: the IDENTIFY response enables TLS or compression, which the client did not request"},
+		{`{"max_rdy_count":1,"snappy":true}`, "broken: the IDENTIFY response enables TLS or compression, which the client did not request"},
+		{`{"max_rdy_count":1,"deflate":true}`, "broken: the IDENTIFY response enables TLS or compression, which the client did not request"},
 	} {
 		got := strings.Join(notices(NewClient(ClientConfig{}), []byte(response(row.body))), "\n")
 		if got != row.want {
@@ -263,7 +263,7 @@ func TestDeliveredBodiesOutliveTheInput(t *testing.T) {
 	}
 }
 
-func TestABrokenClientHoldsNothing(t *testing.T) {
+func TestBrokenClientBuffersNothing(t *testing.T) {
 	c := NewClient(ClientConfig{})
 	c.Feed([]byte(size(-1) + "more"))
 	if n, ok := c.Next(); !ok || n.Kind != NoticeBroken {

@@ -168,7 +168,7 @@ func (id *Identity) response(limits Limits) string {
 		OutputBufferTimeout: id.OutputBufferTimeoutMS,
 	})
 	if err != nil {
-		panic(fmt.Sprintf("nsq: encode the answer to IDENTIFY: %v", err)) // cannot happen: the struct holds only numbers, strings and bools
+		panic(fmt.Sprintf("nsq: encode the IDENTIFY response: %v", err)) // cannot happen: the struct holds only numbers, strings and bools
 	}
 	return string(out)
 }

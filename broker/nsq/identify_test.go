@@ -77,7 +77,7 @@ func TestIdentify(t *testing.T) {
 	}
 }
 
-func TestIdentifyInItsPlace(t *testing.T) {
+func TestIdentifyInEachState(t *testing.T) {
 	anna := "IDENTIFY\n" + sized(`{"client_id":"anna","hostname":"h1"}`)
 	annaSaid := []string{`identify anna h1 "" heartbeat 30000 timeout 60000 buffer 16384/250`, "> OK"}
 	for _, row := range []struct {

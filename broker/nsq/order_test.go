@@ -49,12 +49,12 @@ func TestResponsesLeaveInCommandOrder(t *testing.T) {
 	s.Reply(c[1].Slot, "two")
 	wantOut(t, s)
 	if s.Pending() != 3 {
-		t.Errorf("%d responses owed, want 3", s.Pending())
+		t.Errorf("%d responses pending, want 3", s.Pending())
 	}
 	s.Reply(c[0].Slot, "one")
 	wantOut(t, s, "> one", "> two", "> three")
 	if s.Pending() != 0 {
-		t.Errorf("%d responses owed, want none", s.Pending())
+		t.Errorf("%d responses pending, want none", s.Pending())
 	}
 }
 
@@ -84,7 +84,7 @@ func TestMessagesAndHeartbeatsWaitForNoResponse(t *testing.T) {
 		"! E_FIN_FAILED FIN "+id+" failed ID not in flight", "> OK")
 }
 
-func TestNothingIsParsedBehindASubUntilItIsAnswered(t *testing.T) {
+func TestParsingPausesUntilSubIsAnswered(t *testing.T) {
 	s, c := opened(t, sub+"RDY 5\n")
 	if len(c) != 1 || c[0].Kind != CmdSub || s.State() != StateInit {
 		t.Fatalf("state %d, commands %v; want the SUB alone", s.State(), c)
@@ -115,7 +115,7 @@ func TestNoMessageOvertakesTheOKOfItsSub(t *testing.T) {
 	wantOut(t, s, "> OK", "> OK", "* 0000000000000007 at 1, attempt 1: a", "* 0000000000000008 at 2, attempt 1: b")
 }
 
-func TestASubBehindAFatalErrorIsDroppedWithItsMessages(t *testing.T) {
+func TestSubAfterFatalErrorIsDroppedWithItsMessages(t *testing.T) {
 	s, c := opened(t, pubs(1)+sub)
 	s.Subscribed(c[1].Slot)
 	s.Message(1, 1, ID(7), []byte("a"))
@@ -133,7 +133,7 @@ func TestARefusedSubEndsTheConnection(t *testing.T) {
 	}
 }
 
-func TestWhatIsOwedBehindAFatalErrorIsDropped(t *testing.T) {
+func TestResponsesAfterFatalErrorAreDropped(t *testing.T) {
 	s, c := opened(t, pubs(4)+"PUB incomplete")
 	s.Reply(c[3].Slot, "four")
 	s.Fail(c[1].Slot, CodePubFailed, "disk full")
@@ -147,7 +147,7 @@ func TestWhatIsOwedBehindAFatalErrorIsDropped(t *testing.T) {
 	s.Reply(c[0].Slot, OK)
 	wantOut(t, s, "> OK", "! E_PUB_FAILED disk full")
 	if !s.Done() || s.Pending() != 0 {
-		t.Errorf("done %v, %d owed; want an end and nothing owed", s.Done(), s.Pending())
+		t.Errorf("done %v, %d pending; want an end and nothing pending", s.Done(), s.Pending())
 	}
 	s.Reply(c[2].Slot, OK) // replying after a fatal error is harmless
 	s.Message(1, 1, ID(1), []byte("m"))
@@ -156,7 +156,7 @@ func TestWhatIsOwedBehindAFatalErrorIsDropped(t *testing.T) {
 	wantOut(t, s)
 }
 
-func TestSendingWhatIsNotDuePanics(t *testing.T) {
+func TestUnexpectedResponsePanics(t *testing.T) {
 	s, c := opened(t, pubs(2))
 	wantPanic(t, "slot of no command", func() { s.Reply(c[1].Slot+1, OK) })
 	wantPanic(t, "slot 0", func() { s.Reply(0, OK) })
@@ -172,7 +172,7 @@ func TestSendingWhatIsNotDuePanics(t *testing.T) {
 
 // The error for an incomplete command is sent after earlier responses, so that the client
 // does not attribute it to an earlier command.
-func TestInputIsRefusedInItsPlace(t *testing.T) {
+func TestRefusalKeepsResponseOrder(t *testing.T) {
 	s, c := opened(t, pubs(1)+"PUB t\n"+size(8)+"1234")
 	s.Refuse("too slow")
 	s.Feed([]byte("5678NOP\n"))

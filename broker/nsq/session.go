@@ -46,10 +46,10 @@ type Session struct {
 
 	announced int // declared size of the incomplete command in the inbox; 0 if unknown
 
-	owed  []answer // responses not yet sent, by slot
-	first Slot     // slot of owed[0]
-	ended bool     // the connection's final frame has been added to out
-	out   []byte
+	responses []answer // responses not yet sent, by slot
+	first     Slot     // slot of responses[0]
+	ended     bool     // the connection's final frame has been added to out
+	out       []byte
 }
 
 // answer is a pending response in a session's queue.
@@ -116,7 +116,7 @@ func (s *Session) Next() (Command, bool) {
 
 // Blocked reports whether parsing is paused until a SUB is answered.
 func (s *Session) Blocked() bool {
-	return s.sub != 0 && !s.owed[s.sub-s.first].given
+	return s.sub != 0 && !s.responses[s.sub-s.first].given
 }
 
 // readMagic consumes and checks the protocol magic. It returns false if more bytes are
@@ -155,8 +155,8 @@ func (s *Session) apply(c *Command) {
 
 // reserveSlot adds a pending response to the queue and returns its slot.
 func (s *Session) reserveSlot() Slot {
-	s.owed = append(s.owed, answer{})
-	return s.first + Slot(len(s.owed)) - 1
+	s.responses = append(s.responses, answer{})
+	return s.first + Slot(len(s.responses)) - 1
 }
 
 // Refuse rejects the incomplete command with a fatal E_INVALID error, which is sent after
@@ -192,7 +192,7 @@ func (s *Session) Reply(slot Slot, body string) {
 // resumes.
 func (s *Session) Subscribed(slot Slot) {
 	if slot != s.sub {
-		panic(fmt.Sprintf("nsq: slot %d is not the SUB that waits, which is %d", slot, s.sub))
+		panic(fmt.Sprintf("nsq: slot %d is not the slot of the pending SUB (%d)", slot, s.sub))
 	}
 	s.state = StateSubscribed
 	s.Reply(slot, OK)
@@ -225,18 +225,18 @@ func (s *Session) setResponse(slot Slot, a answer) {
 	if s.ended {
 		return
 	}
-	if slot < s.first || slot-s.first >= Slot(len(s.owed)) || s.owed[slot-s.first].given {
-		panic(fmt.Sprintf("nsq: slot %d is owed no response", slot))
+	if slot < s.first || slot-s.first >= Slot(len(s.responses)) || s.responses[slot-s.first].given {
+		panic(fmt.Sprintf("nsq: slot %d is not waiting for a response", slot))
 	}
 	a.given = true
-	s.owed[slot-s.first] = a
-	for len(s.owed) > 0 && s.owed[0].given {
-		next := s.owed[0]
+	s.responses[slot-s.first] = a
+	for len(s.responses) > 0 && s.responses[0].given {
+		next := s.responses[0]
 		if s.first == s.sub {
 			s.sub = 0
 		}
-		s.owed[0] = answer{} // let the frame be garbage collected
-		s.owed = s.owed[1:]
+		s.responses[0] = answer{} // let the frame be garbage collected
+		s.responses = s.responses[1:]
 		s.first++
 		s.send(next)
 	}
@@ -250,7 +250,7 @@ func (s *Session) send(a answer) {
 	s.out = append(s.out, a.frame...)
 	if a.last {
 		s.ended = true
-		s.owed = nil
+		s.responses = nil
 	}
 }
 
@@ -265,7 +265,7 @@ func (s *Session) Message(timestamp int64, attempts uint16, id MessageID, body [
 	}
 	out := &s.out
 	if s.sub != 0 {
-		out = &s.owed[s.sub-s.first].frame
+		out = &s.responses[s.sub-s.first].frame
 	}
 	*out = AppendMessage(*out, timestamp, attempts, id, body)
 }
@@ -287,7 +287,7 @@ func (s *Session) TakeOutput() []byte {
 
 // Pending returns the number of unsent responses, including those that are ready but wait
 // for an earlier one.
-func (s *Session) Pending() int { return len(s.owed) }
+func (s *Session) Pending() int { return len(s.responses) }
 
 // Done reports whether a fatal error and all earlier responses are in the output. The
 // caller should then send TakeOutput and close the connection.

@@ -127,7 +127,7 @@ func TestSessionTranscripts(t *testing.T) {
 
 // The caller reports errors through Fail. Fatal codes close the connection; failures of
 // FIN, REQ and TOUCH do not.
-func TestSessionFailuresOfTheCaller(t *testing.T) {
+func TestSessionFail(t *testing.T) {
 	const because = " because the test says so"
 	for _, row := range []struct {
 		in   string

@@ -205,7 +205,7 @@ func (w *wire) check(t *rapid.T, all bool) {
 		}
 	}
 	if all && (w.nops != w.heartbeats || w.session.Pending() != 0 || w.session.Buffered() != 0 || w.session.Done()) {
-		t.Fatalf("%d NOPs to %d heartbeats, %d answers owed, %d bytes held, done %v",
+		t.Fatalf("%d NOPs to %d heartbeats, %d answers pending, %d bytes held, done %v",
 			w.nops, w.heartbeats, w.session.Pending(), w.session.Buffered(), w.session.Done())
 	}
 }

@@ -37,9 +37,9 @@ func (p *Probe) Synced(now step.Time, upTo uint64, fx *step.Effects) {
 	}
 }
 
-// Answered tells the probe about a Raft message from a follower, and measures the first
-// acknowledgement of the entry. The took argument is the time that the follower spent on
-// the append, in ns.
+// Answered passes the probe a Raft message from a follower. If it is the first
+// acknowledgement of the measured entry, the probe records the follower and network
+// latencies. The took argument is the time that the follower spent on the append, in ns.
 func (p *Probe) Answered(now step.Time, m *pb.Message, took int64, fx *step.Effects) {
 	if p.index == 0 || p.acked != 0 || m.GetType() != pb.MsgAppResp || m.GetReject() || m.GetIndex() < p.index {
 		return

@@ -91,8 +91,8 @@ type List struct {
 	Known   uint64      // The leader has responded to all forwarded proposals up to this sequence number.
 	Sent    int         // Ticks since unacknowledged proposals were last resent.
 
-	Gathering map[uint32]*Proposal // By partition, the unsubmitted publish proposal that further publishes can join.
-	Usual     int                  // Payload size of the last closed publish proposal, used to preallocate the next.
+	Gathering map[uint32]*Proposal // By partition, the unsubmitted proposal into which further publishes are batched.
+	Usual     int                  // Payload size of the last complete publish proposal, used to preallocate the next.
 }
 
 // find returns the index in All of the proposal with the given ticket, or false if there is
@@ -111,7 +111,7 @@ func (o *List) Remove(ticket uint64) *Proposal {
 	p := o.All[i]
 	o.Close(p)
 	if i == 0 {
-		o.All[0], o.All = nil, o.All[1:] // The common case.
+		o.All[0], o.All = nil, o.All[1:] // Fast path: proposals are usually applied in order.
 	} else {
 		o.All = slices.Delete(o.All, i, i+1)
 	}
@@ -121,7 +121,7 @@ func (o *List) Remove(ticket uint64) *Proposal {
 	return p
 }
 
-// Close prevents further publishes from joining p.
+// Close stops further publishes from being batched into p.
 func (o *List) Close(p *Proposal) {
 	if o.Gathering[p.Partition] == p {
 		o.Usual = len(p.Payload)

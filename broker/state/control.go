@@ -55,7 +55,7 @@ func DecodeControl(in []byte) (Control, error) {
 	d := NewDecoder(in)
 	e := Control{Verb: d.Byte(), Partition: d.Uint32(), Channel: d.Uint32()}
 	if d.Err == nil && (e.Verb < ControlDrop || e.Verb > ControlResume || e.Verb == ControlDrop && e.Channel != 0) {
-		d.Fail(fmt.Errorf("it does %d to channel %d, which cannot be", e.Verb, e.Channel))
+		d.Fail(fmt.Errorf("invalid control operation %d on channel %d", e.Verb, e.Channel))
 	}
 	return e, d.End()
 }
@@ -76,8 +76,8 @@ func (m *Metadata) remove(e Deletion) string {
 	return t.Name
 }
 
-// End returns the offset below which messages are visible to channels. A paused topic
-// withholds the messages that were published after the pause.
+// End returns the offset below which messages are visible to channels. Messages published
+// to a paused topic stay invisible until the topic is resumed.
 func (p *Partition) End() uint64 {
 	if p.Paused {
 		return p.pausedAt

@@ -12,8 +12,9 @@
 //	m, stored := done.Partition.Messages.At(done.From)
 //
 // A partition is one log of messages, with an index that locates each body in the journal.
-// A channel is a cursor over that log plus the set of finished offsets. A message is
-// discarded once no channel needs it.
+// A channel is a cursor over that log plus the set of finished (acknowledged) offsets. A
+// message is discarded once no channel needs it. Times are in "log time": each group's
+// replicated clock, which never goes backwards.
 //
 // Checkpoint encodes a whole state except for its messages. LoadGroup and LoadMetadata
 // decode it.

@@ -65,7 +65,7 @@ func decodeMembersChange(in []byte) (MembersChange, error) {
 	d := NewDecoder(in)
 	e := MembersChange{Verb: d.Byte(), Node: d.Uint(), NewNode: d.Uint(), Address: d.Text(MaxAddress)}
 	if d.Err == nil && (e.Verb < MemberReplace || e.Verb > MemberServe || e.Node == 0) {
-		d.Fail(fmt.Errorf("it does %d to node %d, which there is not", e.Verb, e.Node))
+		d.Fail(fmt.Errorf("invalid membership operation %d on node %d", e.Verb, e.Node))
 	}
 	return e, d.End()
 }
@@ -91,9 +91,9 @@ func decodeChannelCreate(in []byte) (ChannelCreate, error) {
 	return e, d.End()
 }
 
-// ChannelLeave is the entry that ends a node's join of an ephemeral channel. The channel is
-// deleted if no other node has joined it. The entry has no effect if the join does not
-// exist.
+// ChannelLeave is the entry that records that a node no longer has clients on an ephemeral
+// channel. The channel is deleted if no other node has any. The entry has no effect if no
+// Join has the given number.
 type ChannelLeave struct {
 	Topic         string
 	Channel, Join uint32
@@ -224,13 +224,13 @@ func DecodePublish(in []byte) (publish, error) {
 	d := NewDecoder(in)
 	e := publish{LogTime: int64(d.Fixed64()), Partition: d.Uint32(), delay: d.Int()}
 	if d.Err == nil && (e.LogTime < 0 || e.LogTime+e.delay < e.LogTime) {
-		d.Fail(fmt.Errorf("its log time is %d and its delay %d", e.LogTime, e.delay))
+		d.Fail(fmt.Errorf("timestamp %d with delay %d is out of range", e.LogTime, e.delay))
 	}
 	for e.entry, e.first = in, len(in)-len(d.In); len(d.In) > 0; e.count++ {
 		e.next(d)
 	}
 	if d.Err == nil && e.count == 0 {
-		d.Fail(fmt.Errorf("it has no messages"))
+		d.Fail(fmt.Errorf("the entry has no messages"))
 	}
 	return e, d.End()
 }
@@ -310,7 +310,7 @@ func decodeSpans(d *codec.Decoder) []Span {
 		lo := from + gap
 		hi := lo + length
 		if d.Err == nil && (lo < from || hi <= lo || i > 0 && gap == 0 || hi > MaxOffset) {
-			d.Fail(fmt.Errorf("its spans of offsets are out of order or range"))
+			d.Fail(fmt.Errorf("offset ranges are out of order or too large"))
 		}
 		spans = append(spans, Span{lo, hi})
 		from = hi
@@ -323,7 +323,7 @@ func decodeSpans(d *codec.Decoder) []Span {
 func decodeOffset(d *codec.Decoder, from uint64) uint64 {
 	o := from + d.Uint()
 	if d.Err == nil && (o < from || o >= MaxOffset) {
-		d.Fail(fmt.Errorf("its offsets are out of order or range"))
+		d.Fail(fmt.Errorf("offsets are out of order or too large"))
 	}
 	return o
 }
@@ -345,7 +345,7 @@ func decodeAttempts(d *codec.Decoder) []Attempts {
 	for range n {
 		o, count := decodeOffset(d, from), d.Uint()
 		if d.Err == nil && (count < 2 || count > MaxAttempts) {
-			d.Fail(fmt.Errorf("a number of attempts is %d, which is not in 2..%d", count, MaxAttempts))
+			d.Fail(fmt.Errorf("attempt count %d must be between 2 and %d", count, MaxAttempts))
 		}
 		list = append(list, Attempts{o, uint16(count)})
 		from = o + 1
@@ -383,8 +383,8 @@ const (
 	RecordSnapshot   = 34 // a group's whole state, received from another node; replaces the local state
 	RecordMessages   = 35 // messages fetched from another node or moved by compaction; see AppendCopies
 	RecordIdentity   = 36 // this node's identity and the peers that it has met
-	RecordListing    = 37 // directory of the messages in the previous journal file; see package storage
-	RecordPages      = 38 // index pages with the exact positions of the listed messages; see package index
+	RecordListing    = 37 // index of the messages in the previous journal file; see package storage
+	RecordPages      = 38 // pages with the exact file positions of the messages in a RecordListing; see package index
 )
 
 // Stamp writes into a publish entry the log time at which the leader accepted it. Other
@@ -466,7 +466,7 @@ const Version = 3
 func NewDecoder(in []byte) *codec.Decoder {
 	d := &codec.Decoder{In: in}
 	if v := d.Byte(); d.Err == nil && v != Version {
-		d.Fail(fmt.Errorf("its version is %d and this program reads %d", v, Version))
+		d.Fail(fmt.Errorf("format version %d is not supported; this release reads version %d", v, Version))
 	}
 	return d
 }

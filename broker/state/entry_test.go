@@ -14,7 +14,7 @@ import (
 )
 
 // The encoding of entries must not change, because newer binaries read existing journals.
-func TestBytesOfEntries(t *testing.T) {
+func TestEntryEncoding(t *testing.T) {
 	for _, test := range []struct {
 		name  string
 		entry interface{ Encode() []byte }
@@ -43,7 +43,7 @@ func TestBytesOfEntries(t *testing.T) {
 	}
 }
 
-func TestEntriesThatAreNoEntries(t *testing.T) {
+func TestMalformedEntriesAreRejected(t *testing.T) {
 	ledgerOf := func(rest ...byte) []byte { return append([]byte{Version, 7, 2, 9, 99}, rest...) }
 	for _, test := range []struct {
 		name string
@@ -51,22 +51,22 @@ func TestEntriesThatAreNoEntries(t *testing.T) {
 		in   []byte
 		want string
 	}{
-		{"nothing", KindPublish, nil, "it ends too early"},
-		{"a newer version", KindPublish, []byte{Version + 1}, "its version is 4 and this program reads 3"},
-		{"bytes left over", KindPartitionOpen, []byte{Version, 7, 1, 't', 0}, "1 bytes follow its end"},
-		{"a name too long", KindPartitionOpen, append([]byte{Version, 7, 65}, make([]byte, 65)...), "a name has 65 bytes"},
-		{"a name cut short", KindPartitionOpen, []byte{Version, 7, 9, 't'}, "it ends too early"},
-		{"no messages", KindPublish, []byte{Version, 0, 0, 0, 0, 0, 0, 0, 0, 7, 0}, "it has no messages"},
-		{"a body longer than the entry", KindPublish, []byte{Version, 0, 0, 0, 0, 0, 0, 0, 0, 7, 0, 9, 0, 0, 0, 0, 'x'}, "it ends too early"},
-		{"an endless number", KindPublish, append([]byte{Version}, bytes.Repeat([]byte{0xff}, 11)...), "it ends too early"},
-		{"an empty span", KindLedger, ledgerOf(1, 3, 0, 0, 0), "its spans of offsets are out of order or range"},
-		{"spans that touch", KindLedger, ledgerOf(2, 3, 1, 0, 1, 0, 0), "its spans of offsets are out of order or range"},
-		{"attempts of 1", KindLedger, ledgerOf(0, 1, 3, 1, 0), "a number of attempts is 1"},
-		{"a log time before the epoch", KindPublish, []byte{Version, 0, 0, 0, 0, 0, 0, 0, 0x80, 7, 0, 0, 0, 0, 0, 0}, "its log time is"},
+		{"nothing", KindPublish, nil, "unexpected end of data"},
+		{"a newer version", KindPublish, []byte{Version + 1}, "format version 4 is not supported"},
+		{"bytes left over", KindPartitionOpen, []byte{Version, 7, 1, 't', 0}, "unexpected data after the last field (length 1)"},
+		{"a name too long", KindPartitionOpen, append([]byte{Version, 7, 65}, make([]byte, 65)...), "string of 65 bytes"},
+		{"a name cut short", KindPartitionOpen, []byte{Version, 7, 9, 't'}, "unexpected end of data"},
+		{"no messages", KindPublish, []byte{Version, 0, 0, 0, 0, 0, 0, 0, 0, 7, 0}, "the entry has no messages"},
+		{"a body longer than the entry", KindPublish, []byte{Version, 0, 0, 0, 0, 0, 0, 0, 0, 7, 0, 9, 0, 0, 0, 0, 'x'}, "unexpected end of data"},
+		{"an endless number", KindPublish, append([]byte{Version}, bytes.Repeat([]byte{0xff}, 11)...), "unexpected end of data"},
+		{"an empty span", KindLedger, ledgerOf(1, 3, 0, 0, 0), "offset ranges are out of order"},
+		{"spans that touch", KindLedger, ledgerOf(2, 3, 1, 0, 1, 0, 0), "offset ranges are out of order"},
+		{"attempts of 1", KindLedger, ledgerOf(0, 1, 3, 1, 0), "attempt count 1 must be"},
+		{"a log time before the epoch", KindPublish, []byte{Version, 0, 0, 0, 0, 0, 0, 0, 0x80, 7, 0, 0, 0, 0, 0, 0}, "with delay 0 is out of range"},
 		{"no data groups", KindTopicCreate, []byte{Version, 1, 't'}, "there are no data groups"},
-		{"a control of no verb", KindControl, []byte{Version, 9, 1, 0}, "which cannot be"},
-		{"a channel that is dropped like a partition", KindControl, []byte{Version, ControlDrop, 1, 2}, "which cannot be"},
-		{"members of no verb", KindMembers, []byte{Version, 9, 1, 0, 0}, "which there is not"},
+		{"a control of no verb", KindControl, []byte{Version, 9, 1, 0}, "invalid control operation"},
+		{"a channel that is dropped like a partition", KindControl, []byte{Version, ControlDrop, 1, 2}, "invalid control operation"},
+		{"members of no verb", KindMembers, []byte{Version, 9, 1, 0, 0}, "invalid membership operation"},
 	} {
 		_, err := (&Group{}).Apply(test.kind, test.in, journal.Position{})
 		if test.kind == KindTopicCreate || test.kind == KindMembers {
@@ -79,7 +79,7 @@ func TestEntriesThatAreNoEntries(t *testing.T) {
 }
 
 // Applying an entry that is inconsistent with the state returns an error.
-func TestEntriesThatCannotBeTrue(t *testing.T) {
+func TestInconsistentEntries(t *testing.T) {
 	g := &Group{Keep: Nowhere{}}
 	apply := func(kind uint8, e interface{ Encode() []byte }) error {
 		_, err := g.Apply(kind, e.Encode(), journal.Position{File: 1})
@@ -125,7 +125,7 @@ func TestEntriesThatCannotBeTrue(t *testing.T) {
 }
 
 // Entries that may be proposed again after a crash are idempotent.
-func TestMakingTwice(t *testing.T) {
+func TestRepeatedEntriesHaveNoEffect(t *testing.T) {
 	m := NewMetadata()
 	m.Groups = 1
 	g := &Group{Keep: Nowhere{}}
@@ -218,7 +218,7 @@ func FuzzEntries(f *testing.F) {
 		_ = reloads(in)
 		if m, err := LoadMetadata(in); err == nil {
 			if again, err := LoadMetadata(m.Checkpoint()); err != nil || !bytes.Equal(again.Checkpoint(), m.Checkpoint()) {
-				t.Errorf("metadata %x do not come back: %v", in, err)
+				t.Errorf("metadata %x does not survive a round trip: %v", in, err)
 			}
 		}
 	})

@@ -14,7 +14,7 @@ type Metadata struct {
 	Groups     uint32 // number of data groups in the cluster, or 0 if this node does not know it yet
 	Members    []member
 	Partitions uint32 // number of partition IDs allocated so far; IDs start at 1
-	channels   uint32 // last value of the counter, starting at 1, that channel IDs and join numbers share
+	channels   uint32 // last ID allocated to a channel or a Join; the two share one counter, which starts at 1
 	Topics     []*Topic
 	ByName     map[string]*Topic
 }
@@ -132,8 +132,9 @@ func (m *Metadata) Dropped(p *Partition) bool {
 	return p.ID <= m.Partitions && (t == nil || t.Partition != p.ID)
 }
 
-// Closed reports whether the channel with the given ID has been deleted from t. As in
-// Dropped, an ID that is not allocated yet does not count as deleted.
+// Closed reports whether the channel with the given ID has been deleted from t. An ID that
+// this node has not seen allocated yet does not count as deleted, because its metadata may
+// be stale.
 func (m *Metadata) Closed(t *Topic, id uint32) bool { return id <= m.channels && !t.Has(id) }
 
 // Apply applies one entry and returns the name of the affected topic.
@@ -177,7 +178,7 @@ func (m *Metadata) Apply(kind uint8, payload []byte) (string, error) {
 		}
 		return m.remove(e), nil
 	}
-	return "", fmt.Errorf("entry of kind %d is not one of the metadata group", kind)
+	return "", fmt.Errorf("entry of kind %d does not belong in the metadata group", kind)
 }
 
 func (m *Metadata) createTopic(e TopicCreate) {
@@ -259,7 +260,7 @@ func LoadMetadata(in []byte) (*Metadata, error) {
 	d := NewDecoder(in)
 	m.Partitions, m.channels = d.Uint32(), d.Uint32()
 	if m.Groups = d.Uint32(); m.Groups > MaxGroups {
-		d.Fail(fmt.Errorf("it has %d data groups, which is more than %d", m.Groups, MaxGroups))
+		d.Fail(fmt.Errorf("%d data groups exceed the maximum of %d", m.Groups, MaxGroups))
 	}
 	for range d.Count(3) {
 		x := member{ID: d.Uint(), Address: d.Text(MaxAddress)}

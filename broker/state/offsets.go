@@ -68,9 +68,9 @@ func (s *Offsets) Add(x Span) {
 		panic("state: a span is empty or already in the set")
 	}
 	b, i := s.find(x.Lo)
-	var before, behind *Span
+	var before, after *Span
 	if b < len(s.blocks) {
-		behind = &s.blocks[b][i]
+		after = &s.blocks[b][i]
 	}
 	if i > 0 {
 		before = &s.blocks[b][i-1]
@@ -78,17 +78,17 @@ func (s *Offsets) Add(x Span) {
 		before = &s.blocks[b-1][len(s.blocks[b-1])-1]
 	}
 	joinsBefore := before != nil && before.Hi == x.Lo
-	joinsBehind := behind != nil && behind.Lo == x.Hi
+	joinsAfter := after != nil && after.Lo == x.Hi
 	switch {
-	case joinsBefore && joinsBehind:
-		before.Hi = behind.Hi
+	case joinsBefore && joinsAfter:
+		before.Hi = after.Hi
 		if s.blocks[b] = slices.Delete(s.blocks[b], i, i+1); len(s.blocks[b]) == 0 {
 			s.blocks = slices.Delete(s.blocks, b, b+1)
 		}
 	case joinsBefore:
 		before.Hi = x.Hi
-	case joinsBehind:
-		behind.Lo = x.Lo
+	case joinsAfter:
+		after.Lo = x.Lo
 	default:
 		s.insert(b, i, x)
 	}

@@ -27,7 +27,8 @@ type Keeper interface {
 	Forget(l *index.Index, lo, hi uint64)
 }
 
-// Nowhere is a Keeper that holds no resources for messages.
+// Nowhere is a Keeper that only updates the index. It is for code that has no journal files
+// or cache to manage.
 type Nowhere struct{}
 
 // Keep does nothing.
@@ -51,8 +52,8 @@ type Partition struct {
 	Next     uint64 // offset of the next message
 	Bytes    int64  // total size of all bodies ever stored
 	KeepFrom uint64 // while there is no channel, messages from this offset on are kept for the first channel
-	Paused   bool   // new messages are withheld from the channels
-	pausedAt uint64 // while Paused, the offset of the first withheld message
+	Paused   bool   // new messages are not passed to the channels
+	pausedAt uint64 // while Paused, the offset of the first message published after the pause
 	Channels []*Channel
 	Messages index.Index
 }
@@ -162,7 +163,7 @@ func (g *Group) Apply(kind uint8, payload []byte, where journal.Position) (Appli
 		}
 		return g.control(e), nil
 	}
-	return Applied{}, fmt.Errorf("entry of kind %d is not one of a data group", kind)
+	return Applied{}, fmt.Errorf("entry of kind %d does not belong in a data group", kind)
 }
 
 func (g *Group) openPartition(e PartitionOpen) *Partition {
@@ -208,7 +209,7 @@ func (g *Group) closeChannel(e ChannelClose) Applied {
 		}
 		p.Channels = append(p.Channels[:i], p.Channels[i+1:]...)
 		if len(p.Channels) == 0 {
-			p.KeepFrom = p.End() // a paused topic keeps its withheld messages for the next channel
+			p.KeepFrom = p.End() // messages published during a pause are kept for the next channel
 		}
 		g.release(p, ch.Floor(), p.Next)
 		break
@@ -316,7 +317,8 @@ func (g *Group) publish(e publish, where journal.Position) (Applied, error) {
 	return Applied{Partition: p, From: from}, nil
 }
 
-// applyLedger applies a Ledger entry.
+// applyLedger updates a channel with the deliveries, finishes and requeues that the entry
+// records.
 func (g *Group) applyLedger(e Ledger) (Applied, error) {
 	g.LogTime = max(g.LogTime, e.AsOf)
 	p := g.Partition(e.Partition)
@@ -352,7 +354,7 @@ func (g *Group) applyLedger(e Ledger) (Applied, error) {
 // is the partition's next offset.
 func (ch *Channel) check(e Ledger, next uint64) error {
 	if e.Watermark < ch.Watermark || e.Watermark > next || e.AsOf < ch.AsOf {
-		return fmt.Errorf("watermark %d of log time %d follows %d of %d, where %d messages are stored", e.Watermark, e.AsOf, ch.Watermark, ch.AsOf, next)
+		return fmt.Errorf("watermark %d at time %d is inconsistent with the previous watermark %d at time %d and the next offset %d", e.Watermark, e.AsOf, ch.Watermark, ch.AsOf, next)
 	}
 	for _, s := range e.Finished {
 		if s.Lo < ch.Start || s.Hi > next || ch.Finished.overlaps(s) {
@@ -361,12 +363,12 @@ func (ch *Channel) check(e Ledger, next uint64) error {
 	}
 	for _, x := range e.Attempts {
 		if x.Offset >= next || !ch.Unfinished(x.Offset) {
-			return fmt.Errorf("offset %d has attempts and is not waiting", x.Offset)
+			return fmt.Errorf("offset %d has an attempt count but is finished or does not exist", x.Offset)
 		}
 	}
 	for _, x := range e.Due {
 		if x.Offset >= next || !ch.Unfinished(x.Offset) {
-			return fmt.Errorf("offset %d has a due time and is not waiting", x.Offset)
+			return fmt.Errorf("offset %d has a due time but is finished or does not exist", x.Offset)
 		}
 	}
 	return nil
@@ -416,7 +418,7 @@ func LoadGroup(in []byte, keep Keeper) (*Group, error) {
 	for range d.Count(8) {
 		p := &Partition{ID: d.Uint32(), Topic: d.Word(), Next: d.Uint(), Bytes: d.Int(), KeepFrom: d.Uint(), Paused: d.Uint() != 0, pausedAt: d.Uint()}
 		if last := len(g.Partitions); last > 0 && g.Partitions[last-1].ID >= p.ID {
-			d.Fail(fmt.Errorf("its partitions are out of order"))
+			d.Fail(fmt.Errorf("partitions are out of order"))
 		}
 		for range d.Count(9) {
 			p.Channels = append(p.Channels, decodeChannel(d))
