@@ -206,7 +206,7 @@ func TestCorruptAndDuplicateFrames(t *testing.T) {
 	testsize.Slow(t)
 	for kind, noticed := range map[faults.Kind]func(lines []string) bool{
 		faults.Corrupt: func(lines []string) bool {
-			return slices.ContainsFunc(lines, func(l string) bool { return strings.HasSuffix(l, "its checksum is wrong") })
+			return slices.ContainsFunc(lines, func(l string) bool { return strings.Contains(l, "frame checksum mismatch") })
 		},
 		faults.Duplicate: func(lines []string) bool {
 			told, came := 0, 0

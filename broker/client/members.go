@@ -34,7 +34,7 @@ func (c *Clients) clusterRequest(now step.Time, r *step.Request, fx *step.Effect
 	case step.ReqReplace:
 		c.changeMembers(now, r, state.MembersChange{Verb: state.MemberReplace, Node: r.Node, NewNode: r.NewNode, Address: r.Address}, fx)
 	default:
-		panic(fmt.Sprintf("client: there is no request of kind %d", r.Kind))
+		panic(fmt.Sprintf("client: unknown request kind %d", r.Kind))
 	}
 }
 
@@ -53,18 +53,18 @@ func (c *Clients) checkChange(e state.MembersChange) (code, text string) {
 	old := c.Meta.Member(e.Node)
 	switch {
 	case old == nil:
-		return "UNKNOWN_NODE", fmt.Sprintf("node %d is not in the cluster; its nodes are %v", e.Node, c.memberIDs())
+		return "UNKNOWN_NODE", fmt.Sprintf("node %d is not a member of the cluster; the known node IDs are %v", e.Node, c.memberIDs())
 	case e.Verb != state.MemberReplace:
 		return "", ""
 	case e.NewNode != 0 && e.Address == "" || len(e.Address) > state.MaxAddress:
-		return "INVALID_ADDRESS", fmt.Sprintf("node %d needs an address of 1 to %d bytes at which the others reach it", e.NewNode, state.MaxAddress)
+		return "INVALID_ADDRESS", fmt.Sprintf("the peer address of node %d must be 1 to %d bytes long", e.NewNode, state.MaxAddress)
 	}
 	other := c.Meta.Member(e.NewNode)
 	if old.Retired && other == nil {
-		return "NODE_GONE", fmt.Sprintf("node %d was replaced or removed before", e.Node)
+		return "NODE_GONE", fmt.Sprintf("node %d has already been replaced or removed", e.Node)
 	}
 	if other != nil && !(old.Retired && !other.Retired && other.Address == e.Address) {
-		return "NODE_ID_USED", fmt.Sprintf("node %d is or was in the cluster: an id is used once, take one that none of %v is", e.NewNode, c.memberIDs())
+		return "NODE_ID_USED", fmt.Sprintf("node ID %d is already taken, and IDs are never reused; choose one that is not in %v", e.NewNode, c.memberIDs())
 	}
 	return "", ""
 }
@@ -93,10 +93,10 @@ func (c *Clients) transfer(r *step.Request, fx *step.Effects) {
 	m := c.Meta.Member(r.Node)
 	switch {
 	case m == nil || m.Retired:
-		fx.Reply(r.ID, "UNKNOWN_NODE", fmt.Sprintf("node %d is not in the cluster; its nodes are %v", r.Node, c.memberIDs()))
+		fx.Reply(r.ID, "UNKNOWN_NODE", fmt.Sprintf("node %d is not a member of the cluster; the known node IDs are %v", r.Node, c.memberIDs()))
 		return
 	case r.Group != step.AllGroups && r.Group >= uint32(len(c.consensus.Replicas)):
-		fx.Reply(r.ID, "UNKNOWN_GROUP", fmt.Sprintf("there is no group %d; the last one is %d", r.Group, len(c.consensus.Replicas)-1))
+		fx.Reply(r.ID, "UNKNOWN_GROUP", fmt.Sprintf("group %d does not exist; the highest group is %d", r.Group, len(c.consensus.Replicas)-1))
 		return
 	}
 	for _, s := range c.consensus.Replicas {
@@ -108,7 +108,7 @@ func (c *Clients) transfer(r *step.Request, fx *step.Effects) {
 		case s.Lead != 0:
 			c.peers.Send(s.Lead, cluster.Transfer, codec.AppendUint(codec.AppendUint(nil, uint64(s.ID)), r.Node))
 		case r.Group != step.AllGroups:
-			fx.Reply(r.ID, "NO_LEADER", fmt.Sprintf("group %d has no leader that could hand over", s.ID))
+			fx.Reply(r.ID, "NO_LEADER", fmt.Sprintf("group %d has no leader, so its leadership cannot be transferred", s.ID))
 			return
 		}
 	}

@@ -184,18 +184,18 @@ func (f Frame) Append(data []byte) []byte {
 // DecodeFrame decodes a frame that Frame.Append encoded.
 func DecodeFrame(in []byte) (Frame, error) {
 	if len(in) < 2+4 || in[0] != frameMagic || in[1] != frameVersion {
-		return Frame{}, fmt.Errorf("it does not begin like one of version %d", frameVersion)
+		return Frame{}, fmt.Errorf("not a version %d frame", frameVersion)
 	}
 	body, sum := in[:len(in)-4], binary.LittleEndian.Uint32(in[len(in)-4:])
 	if sum != crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli)) {
-		return Frame{}, fmt.Errorf("its checksum is wrong")
+		return Frame{}, fmt.Errorf("frame checksum mismatch")
 	}
 	d := codec.Decoder{In: body[2:]}
 	f := Frame{Cluster: d.Fixed64(), From: d.Uint(), Instance: d.Fixed64(), To: d.Uint(), Known: d.Fixed64(), Address: d.Text(state.MaxAddress)}
 	flags := d.Uint()
 	f.Begun, f.Full, f.Short, f.Items = flags&1 != 0, flags&2 != 0, flags&4 != 0, d.In
 	if d.Err == nil && (f.From == 0 || f.Instance == 0) {
-		d.Fail(fmt.Errorf("its sender has no number"))
+		d.Fail(fmt.Errorf("the frame has no sender ID or instance number"))
 	}
 	return f, d.Err
 }

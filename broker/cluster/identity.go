@@ -76,7 +76,7 @@ func DecodeIdentity(in []byte) (Identity, error) {
 		id.Known[node] = Acquaintance{instance: d.Fixed64()}
 	}
 	if d.Err == nil && id.Instance == 0 {
-		d.Fail(fmt.Errorf("it has no instance number"))
+		d.Fail(fmt.Errorf("the identity record has no instance number"))
 	}
 	id.Quarantine = string(d.In)
 	return id, d.Err
@@ -164,7 +164,7 @@ func (p *Peers) Birth(fx *step.Effects) bool {
 	}
 	p.bootstrapBatch, p.Identity.Born = 0, true
 	fx.Point(step.PointNodeBorn)
-	fx.Log(step.Info, "node %d takes part in the cluster now", p.Config.Node)
+	fx.Info("node bootstrapped", step.Int("node", p.Config.Node))
 	return true
 }
 

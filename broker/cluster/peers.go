@@ -65,17 +65,18 @@ func (p *Peers) Others(voters []uint64, without map[uint64]bool) (n int) {
 func (p *Peers) Receive(data []byte, fx *step.Effects) (from uint64, items []byte) {
 	f, err := DecodeFrame(data)
 	if err != nil {
-		fx.Log(step.Warn, "something arrived as if from another node and is dropped: %v", err)
+		fx.Warn("dropped a malformed peer frame", step.Err(err))
 		return 0, nil
 	}
 	if f.To != p.Config.Node || f.From == p.Config.Node {
-		fx.Log(step.Warn, "node %d sends to node %d, which this one is not, at this one's address; look at the addresses of the cluster", f.From, f.To)
+		fx.Warn("dropped a frame addressed to another node", step.Int("peer", f.From), step.Int("to", f.To), step.Advice("check the addresses in --cluster"))
 		return 0, nil
 	}
 	if !p.isFromCluster(f) {
 		if p.stranger != f.From {
 			p.stranger = f.From
-			fx.Log(step.Warn, "node %d at %s is not in this cluster, and what it sends is dropped; if it is to be, add it with pestle cluster replace", f.From, f.Address)
+			fx.Warn("ignoring a node that is not a member of this cluster", step.Int("peer", f.From), step.String("address", f.Address),
+				step.Advice("to make it a member, run pestle cluster replace"))
 		}
 		return 0, nil
 	}
@@ -133,5 +134,5 @@ func (p *Peers) StayInQuarantine(fx *step.Effects) bool {
 
 func (p *Peers) logQuarantine(fx *step.Effects) {
 	fx.Point(step.PointQuarantined)
-	fx.Log(step.Error, "quarantine: %s", p.Quarantine)
+	fx.Error("node is quarantined", step.String("reason", p.Quarantine))
 }

@@ -189,7 +189,7 @@ func (c *Consensus) receiveState(from uint64, group uint32, d *codec.Decoder, fx
 	if a.complete() {
 		if err := a.parseState(group); err != nil {
 			a.index, a.size, a.State = 0, 0, nil
-			return fmt.Errorf("the state of group %d: %w", group, err)
+			return fmt.Errorf("decode the snapshot of group %d: %w", group, err)
 		}
 	}
 	c.fetchNext(s)
@@ -233,7 +233,7 @@ func (c *Consensus) receiveMessages(group uint32, d *codec.Decoder, fx *step.Eff
 	a := s.Incoming
 	for _, x := range list {
 		if x.Offset < from || x.Offset >= upTo || !x.Matches(x.Content) && (a == nil || !a.lossy()) {
-			return fmt.Errorf("message %d of partition %d is not what was asked for", x.Offset, partition)
+			return fmt.Errorf("message %d of partition %d was not requested or fails its checksum", x.Offset, partition)
 		}
 	}
 	if a == nil {

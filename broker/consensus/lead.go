@@ -13,7 +13,7 @@ import (
 const (
 	firstTicks  = 4   // Ticks between attempts to become a new group's first leader.
 	memberTicks = 20  // Ticks between membership checks.
-	settleTicks = 120 // Ticks for which the preferred leader must keep up before it gets the leadership.
+	settleTicks = 120 // Ticks for which a group's preferred leader (see preferred) must keep up before leadership returns to it.
 	// maxPromotionLag is the number of entries that a node may lack and still be promoted
 	// to voter or leader. A learner must also have at least one entry, which proves that it
 	// receives messages.
@@ -38,7 +38,7 @@ func (c *Consensus) updateLeader(now step.Time, s *Replica, fx *step.Effects) {
 	if s.Leads && (!st.Leader || open != s.Serving) {
 		s.Leads, s.probe, s.repairs = false, proposal.Probe{}, nil
 		fx.Point(step.PointLeadLost)
-		fx.Log(step.Info, "group %d: this node leads it no longer", s.ID)
+		fx.Info("lost leadership", step.Int("group", s.ID))
 		c.above.Lost(s, fx)
 	}
 	if st.Lead != s.Lead && st.Lead != 0 {
@@ -177,7 +177,7 @@ func (c *Consensus) handOver(s *Replica, peers []replica.Peer, fx *step.Effects)
 	if leaving {
 		if to := c.successor(s, peers); to != 0 && !s.Group.Status().Moving {
 			if hangs := c.Hangs(); hangs > 0 {
-				fx.Log(step.Warn, "group %d: the disk has not answered for %d ms: node %d is to lead", s.ID, hangs/step.Millisecond, to)
+				fx.Warn("disk is unresponsive; transferring leadership", step.Int("group", s.ID), step.Int("waited_ms", hangs/step.Millisecond), step.Int("peer", to))
 			}
 			fx.Point(step.PointLeadMoved)
 			s.Group.Transfer(to)

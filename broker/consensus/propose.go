@@ -215,7 +215,7 @@ func (c *Consensus) handleForward(now step.Time, f forward, fx *step.Effects) {
 		return // The sender will learn of the new leader and resubmit.
 	}
 	if c.submit(s, false, fx); s.Proposed.Handed < len(s.Proposed.All) {
-		return // This node's own proposals are waiting, and nothing may overtake a ledger entry among them.
+		return // This node's own proposals go first: they may include delivery progress, which must stay in order.
 	}
 	t := s.Streams[from]
 	if t == nil {
@@ -236,7 +236,7 @@ func (c *Consensus) handleForward(now step.Time, f forward, fx *step.Effects) {
 		c.sendTaken(s, from, seq, why)
 	}
 	if err := state.CheckEntry(p.Group, p.Kind, p.Payload, c.Config.Limits.MaxDeferMS*step.Millisecond); err != nil {
-		fx.Log(step.Warn, "node %d proposes an entry that is refused: %v", from.node, err)
+		fx.Warn("rejected an invalid forwarded proposal", step.Int("peer", from.node), step.Err(err))
 		refuse("the node that leads refuses it: " + err.Error())
 		return
 	}

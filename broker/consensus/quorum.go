@@ -42,7 +42,7 @@ func (c *Consensus) updateQuorum(_ step.Time, s *Replica, fx *step.Effects) {
 	case step.Healthy:
 		fx.Point(step.PointHealthyAgain)
 	}
-	fx.Log(level, "group %d: %s, was %s", s.ID, s.Quorum.State, before)
+	fx.LogAt(level, "group state changed", step.Int("group", s.ID), step.String("state", s.Quorum.State.String()), step.String("previous", before.String()))
 }
 
 func (c *Consensus) quorumSigns(s *Replica) []quorum.Sign {

@@ -38,7 +38,7 @@ func (c *Consensus) Receive(now step.Time, data []byte, fx *step.Effects) {
 			err = c.receiveItem(now, from, kind, body, fx)
 		}
 		if err != nil {
-			fx.Log(step.Warn, "node %d sends an item of kind %d that is dropped: %v", from, kind, err)
+			fx.Warn("dropped an invalid item from a peer", step.Int("peer", from), step.Int("kind", kind), step.Err(err))
 			return
 		}
 	}
@@ -108,7 +108,7 @@ func (c *Consensus) receiveItem(now step.Time, from uint64, kind byte, body []by
 			s.Group.Transfer(to)
 		}
 	default:
-		return fmt.Errorf("there is no such kind")
+		return fmt.Errorf("unknown item kind")
 	}
 	return d.Err
 }
@@ -155,7 +155,7 @@ func (c *Consensus) receiveRaft(from uint64, group uint32, ns int64, body []byte
 		return err
 	}
 	if m.GetFrom() != from || m.GetTo() != c.Config.Node {
-		return fmt.Errorf("a message from node %d to %d comes from node %d", m.GetFrom(), m.GetTo(), from)
+		return fmt.Errorf("a Raft message from node %d to node %d arrived in a frame from node %d", m.GetFrom(), m.GetTo(), from)
 	}
 	if group >= uint32(len(c.Replicas)) && group > c.Meta.Groups && c.Meta.Groups != 0 {
 		return fmt.Errorf("there is no group %d", group)

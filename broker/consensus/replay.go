@@ -30,7 +30,7 @@ func (c *Consensus) Replay(file uint64, record journal.Record, first bool) error
 		return c.replaySnapshot(s, record)
 	}
 	if record.Index <= s.Applied {
-		return fmt.Errorf("entry %d of group %d comes after it was committed", record.Index, record.Group)
+		return fmt.Errorf("entry %d of group %d would overwrite a committed entry", record.Index, record.Group)
 	}
 	return s.Log.Put(replica.FromRecord(record), journal.Position{File: file, Offset: record.At})
 }
@@ -39,7 +39,7 @@ func (c *Consensus) Replay(file uint64, record journal.Record, first bool) error
 // committed.
 func (c *Consensus) ApplyUpTo(s *Replica, index uint64) error {
 	if index > s.Log.Last() {
-		return fmt.Errorf("entry %d of group %d is committed and the last one here is %d", index, s.ID, s.Log.Last())
+		return fmt.Errorf("entry %d of group %d is marked as committed, but the log ends at entry %d", index, s.ID, s.Log.Last())
 	}
 	for s.Applied < index {
 		e, err := s.Log.Entry(s.Applied + 1)
@@ -82,7 +82,7 @@ func (c *Consensus) replayCheckpoint(s *Replica, record journal.Record, first bo
 		return err
 	}
 	if s.Applied != record.Index || s.Chain != st.chain {
-		return fmt.Errorf("the checkpoint of group %d after entry %d is not what the records before it say, which go to %d", record.Group, record.Index, s.Applied)
+		return fmt.Errorf("the checkpoint of group %d at entry %d does not match the preceding records, which end at entry %d", record.Group, record.Index, s.Applied)
 	}
 	return nil
 }
@@ -91,7 +91,7 @@ func (c *Consensus) replayCheckpoint(s *Replica, record journal.Record, first bo
 func (c *Consensus) replaySnapshot(s *Replica, record journal.Record) error {
 	st, err := DecodeGroupState(record.Payload)
 	if err == nil && record.Index < s.Applied {
-		err = fmt.Errorf("the snapshot of group %d goes up to entry %d, and %d are applied", s.ID, record.Index, s.Applied)
+		err = fmt.Errorf("the snapshot of group %d ends at entry %d, but entry %d is already applied", s.ID, record.Index, s.Applied)
 	}
 	if err != nil {
 		return err

@@ -26,7 +26,7 @@ type Replica struct {
 	Applied     uint64 // Index of the last applied entry.
 	appliedTerm uint64 // Term of the last applied entry.
 	Chain       uint64 // Running hash of all applied entries. It is equal on nodes that applied the same entries.
-	whole       uint64 // See groupState.whole.
+	whole       uint64 // Index up to which entries must be applied before no message is missing; see groupState.whole.
 
 	Lead uint64 // ID of the leader; 0 if none is known.
 	// Serving is the leader's term once the first entry of that term is applied here, and 0
@@ -192,7 +192,7 @@ func (c *Consensus) applyEntry(now step.Time, s *Replica, raw *pb.Entry, fx *ste
 	case replica.KindEmpty:
 	case replica.KindConf:
 		fx.Point(step.PointMembersChanged)
-		fx.Log(step.Info, "group %d: its members are %v now, and it teaches %v", s.ID, s.Log.Conf.Voters, s.Log.Conf.Learners)
+		fx.Info("membership changed", step.Int("group", s.ID), step.IDs("voters", s.Log.Conf.Voters), step.IDs("learners", s.Log.Conf.Learners))
 		c.writer.PutUrgent(c.hardRecord(s, s.Log.Hard, s.Applied)) // Without this record, a restart would restore the old membership.
 	default:
 		if err := c.apply(now, s, &o); err != nil {
@@ -391,7 +391,8 @@ func (c *Consensus) Write(now step.Time, fx *step.Effects) (released bool) {
 }
 
 // PlaceHead writes the records with which a journal file starts: the node's identity, the
-// listing of messages, and each group's checkpoint, hard state and unapplied entries.
+// directory of the previous file's messages, and each group's checkpoint, hard state and
+// unapplied entries.
 func (c *Consensus) PlaceHead() {
 	w := c.writer
 	w.PutHead(c.peers.Identity.Record())
@@ -465,7 +466,7 @@ func (c *Consensus) Unfinished() (n int) {
 func (c *Consensus) cannotApply(o Outcome, err error, fx *step.Effects) {
 	why := fmt.Sprintf("entry %d of group %d is committed and cannot be applied: %v", o.index, o.Group, err)
 	if !c.peers.Exist() {
-		c.Exit(fx, why+"; this program cannot have written it: keep the data directory and report it")
+		c.Exit(fx, why+"; this is a bug or data corruption: keep the data directory and report it")
 		return
 	}
 	c.EnterQuarantine(why, fx)

@@ -99,7 +99,8 @@ func (c *Consensus) receiveAskState(from uint64, group uint32, d *codec.Decoder,
 	complete := have == uint64(len(u.State))
 	if u.index == 0 || u.index != index || have > uint64(len(u.State)) || complete && u.index < base {
 		if complete && u.index == index && index != 0 {
-			fx.Log(step.Info, "group %d: node %d catches up and needs what was written since entry %d once more: it is more than %d MiB", s.ID, from, index, (c.Config.LogBytes+catchUpBytes)>>20)
+			fx.Info("log outgrew its limit while a follower caught up; sending a newer snapshot",
+				step.Int("group", s.ID), step.Int("peer", from), step.Int("index", index), step.Int("limit_bytes", c.Config.LogBytes+catchUpBytes))
 		}
 		u.index, u.term, u.groupState, have = s.Applied, s.appliedTerm, c.stateOf(s), 0
 	}
@@ -177,7 +178,7 @@ func (c *Consensus) installSnapshot(s *Replica, snap *pb.Snapshot, fx *step.Effe
 	a := s.Incoming
 	s.Incoming = nil
 	if err := c.load(s, a.groupState); err != nil {
-		panic(fmt.Sprintf("consensus: a snapshot of group %d that was written down cannot be read: %v", s.ID, err))
+		panic(fmt.Sprintf("consensus: cannot decode the stored snapshot of group %d: %v", s.ID, err))
 	}
 	for _, id := range slices.Sorted(maps.Keys(a.Fetched)) {
 		c.writer.TakeOver(c.Group(s.ID).Partition(id), &a.Fetched[id].Log)
@@ -186,7 +187,7 @@ func (c *Consensus) installSnapshot(s *Replica, snap *pb.Snapshot, fx *step.Effe
 	s.Applied, s.appliedTerm = snap.GetMetadata().GetIndex(), snap.GetMetadata().GetTerm()
 	s.Group.Installed(snap)
 	fx.Point(step.PointSnapshotInstalled)
-	fx.Log(step.Info, "group %d: goes on behind entry %d, from a snapshot of node %d", s.ID, s.Applied, a.needed.GetFrom())
+	fx.Info("installed snapshot", step.Int("group", s.ID), step.Int("index", s.Applied), step.Int("peer", a.needed.GetFrom()))
 	if s.ID == 0 {
 		c.SetTick(c.Now)
 	} else {

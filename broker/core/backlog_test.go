@@ -221,8 +221,8 @@ func TestTinyMessagesLeaveMemoryToo(t *testing.T) {
 	r.restart()
 }
 
-// An oversized journal file holds no more messages than the listing in the next file can
-// describe. (Found by seed 29002718 of the everything scenario.)
+// Each journal file starts with a list of the messages in the previous file. An oversized
+// file must not hold more messages than that list has room for.
 func TestTheListingOfAFullFileFits(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 256 << 10, CacheBytes: 1})
 	r.cfg.FileSize = 16 << 10
@@ -245,7 +245,7 @@ func TestCopiesOfAPageShareNoBlockOfTheDisk(t *testing.T) {
 
 // A message is fetched for a snapshot that is then abandoned, and arrives through the log
 // one file later. Recovery must use the later position, because the earlier copy is in no
-// listing.
+// file's message list.
 func TestAPublishCountsBeforeAnEarlierCopy(t *testing.T) {
 	r := newRig(t, paged())
 	r.dial().publish("t", "first")

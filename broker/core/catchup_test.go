@@ -124,7 +124,7 @@ func TestCatchesUpWithALeaderThatGoesOn(t *testing.T) {
 			if got := r.points[step.PointSnapshotInstalled]; got != 1 {
 				t.Errorf("%d snapshots were installed", got)
 			}
-			if again := l.nodes[l.lead].logged("once more"); again != beyond {
+			if again := l.nodes[l.lead].logged("sending a newer snapshot"); again != beyond {
 				t.Errorf("the leader says that the node needs a newer state: %t", again)
 			}
 			l.carry = nil

@@ -25,7 +25,7 @@ func TestClockIsNotBehindTheLog(t *testing.T) {
 	c.cut = func(from, to uint64) bool { return from == old }
 	last := c.nodes[old].core.View(1).Last
 	cl.Finish(cl.deliveries()[0].ID)
-	c.pass(ledgerDelay)                  // The ledger entry reaches no follower.
+	c.pass(ledgerDelay)                  // The entry with the channel's progress reaches no follower.
 	c.cut = func(from, to uint64) bool { // The next leader's first entry is lost too.
 		return from == old || from == x && c.nodes[x].core.consensus.Replicas[1].Group.Status().Leader
 	}

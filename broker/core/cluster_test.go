@@ -437,12 +437,12 @@ func TestAnotherNodesJournal(t *testing.T) {
 	r := c.nodes[2]
 	c.kill(2)
 	r.cfg.Node = 1
-	if err := r.tryStart(); err == nil || !strings.Contains(err.Error(), "is that of node 2, and this is to be node 1; give it its own data directory") {
+	if err := r.tryStart(); err == nil || !strings.Contains(err.Error(), "belongs to node 2, but --node-id is 1; give it its own data directory") {
 		t.Errorf("node 1 on node 2's journal: %v", err)
 	}
 	r.cfg.Node = 2
 	r.disk[1].cached[100] ^= 1
-	if err := r.tryStart(); err == nil || !strings.Contains(err.Error(), "restore no copy, start a new node") {
+	if err := r.tryStart(); err == nil || !strings.Contains(err.Error(), "do not restore it from a copy: start a new node") {
 		t.Errorf("node 2 on a rotten journal: %v", err)
 	}
 }

@@ -131,7 +131,7 @@ func TestDiskFull(t *testing.T) {
 	if n := len(finishAll(c)); n != acked {
 		t.Errorf("%d delivered, %d acknowledged", n, acked)
 	}
-	r.pass(2000 * step.Millisecond) // The ledger entry still fits.
+	r.pass(2000 * step.Millisecond) // The entry with the channel's progress still fits.
 	if s := r.stats("t", "ch"); s.FinishedBelow != int64(acked) {
 		t.Errorf("finished below %d, want %d", s.FinishedBelow, acked)
 	}
@@ -147,11 +147,11 @@ func TestDiskFull(t *testing.T) {
 		t.Errorf("logs: %q", r.logs)
 	}
 	r.restart()
-	r.consumer("t", "ch", 10).want("again/1") // The earlier delivery was not in the ledger yet.
+	r.consumer("t", "ch", 10).want("again/1") // The earlier delivery had not been recorded in the log yet.
 }
 
 // A consumer that finishes only one message at a time can still free a full disk. Its
-// ledger entries must not use up the remaining space before the oldest file can be removed.
+// progress entries must not use up the remaining space before the oldest file can be removed.
 func TestSlowConsumerFreesAFullDisk(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 32 << 10})
 	c, p := r.consumer("t", "ch", 0), r.dial()
@@ -169,7 +169,7 @@ func TestSlowConsumerFreesAFullDisk(t *testing.T) {
 	r.dial().publish("t", "again")
 }
 
-// Once disk space is available again, the next ledger entry records the messages that were
+// Once disk space is available again, the next progress entry records the messages that were
 // finished while the disk was full. A consumer that sees new messages relies on this.
 func TestFinishesOfAFullDiskAreWrittenWithTheNext(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 8 << 10})
@@ -396,8 +396,8 @@ func TestMemoryIsGivenBack(t *testing.T) {
 	}
 }
 
-// A full file ends with a mark that protects its last records, just as each earlier batch
-// is protected by the next batch.
+// A full file ends with an empty batch. It proves that the last records were synced, so
+// that damage to them is reported as corruption and not taken for a torn write.
 func TestFullFileEndsWithAMark(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	for range 50 {
@@ -580,7 +580,7 @@ func TestRotIsARefusalToStart(t *testing.T) {
 	c := r.consumer("t", "ch", 1)
 	r.dial().publish("t", "a", "b")
 	finishAll(c)
-	r.pass(second) // The mark that an idle node writes protects the last batch.
+	r.pass(second) // An idle node writes an empty batch, which proves that the last real batch was complete.
 	r.kill()
 	w := r.core.writer
 	end := w.At
@@ -602,7 +602,7 @@ func TestRotIsARefusalToStart(t *testing.T) {
 }
 
 // Corruption of the last message is also detected after a much later power loss, because
-// the mark that protects the message is durable by then.
+// the empty batch that proves the message was synced is durable by then.
 func TestRotIsARefusalToStartAfterALossOfPower(t *testing.T) {
 	r := newRig(t, step.Config{})
 	r.consumer("t", "ch", 0).hangUp()
@@ -624,7 +624,7 @@ func TestOldestFilesMissing(t *testing.T) {
 	r.consumer("t", "ch", 0)
 	r.kill()
 	delete(r.disk, 1)
-	if err := r.tryStart(); err == nil || !strings.Contains(err.Error(), "the oldest ones are missing") {
+	if err := r.tryStart(); err == nil || !strings.Contains(err.Error(), "the oldest files are missing") {
 		t.Errorf("got %v", err)
 	}
 }

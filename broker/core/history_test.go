@@ -54,13 +54,13 @@ type view struct {
 // seen is the delivery history of one message on one channel.
 type seen struct {
 	attempts uint16
-	recorded uint16 // Attempt count known to be in the ledger.
+	recorded uint16 // Attempt count known to be recorded in the Raft log.
 	crashes  int    // Number of crashes before the last delivery.
 	since    int64  // Monotonic time of the last delivery.
 	finished bool
 	finishAt int         // Number of crashes before the FIN.
 	by       *connection // Consumer that sent the last FIN. A rejected late FIN from another consumer does not undo it.
-	final    bool        // The FIN is in the ledger.
+	final    bool        // The FIN is recorded in the Raft log.
 	notUntil int64
 	requeued int // Number of crashes before the REQ.
 }
@@ -479,7 +479,7 @@ func (s *nodeModel) drain() {
 
 func play(t testing.TB, cfg step.Config, actions []action) (uint64, int) {
 	s := newNodeModel(t, cfg)
-	s.unlisted = cfg.FileSize < 8<<10 // In a smaller file, the listing can take half of the space and is then omitted.
+	s.unlisted = cfg.FileSize < 8<<10 // In a smaller file, the list of the previous file's messages can take half of the space and is then omitted.
 	for _, a := range actions {
 		s.act(a)
 	}
@@ -493,7 +493,7 @@ func play(t testing.TB, cfg step.Config, actions []action) (uint64, int) {
 //     never delivered;
 //   - on a channel with one consumer, first deliveries are in order;
 //   - RDY is never exceeded, and no message is delivered early;
-//   - a message whose FIN is in the ledger is never delivered again;
+//   - a message whose FIN is recorded in the Raft log is never delivered again;
 //   - the same events produce byte-identical effects.
 func TestRandomActionsOnOneNode(t *testing.T) {
 	testsize.Slow(t)

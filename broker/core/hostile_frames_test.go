@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/broker/codec"
+	"pestle/broker/cluster"
 	"pestle/broker/step"
 	"pestle/history/random"
 	"pestle/internal/testsize"
@@ -24,13 +24,11 @@ type capturedFrame struct {
 
 func captureFrame(e step.Effect) capturedFrame {
 	frame := bytes.Clone(e.Data[:len(e.Data)-4])
-	d := codec.Decoder{In: frame[2:]}
-	d.Uint()
-	d.Fixed64()
-	d.Uint()
-	d.Fixed64()
-	d.Bytes()
-	return capturedFrame{e.Node, frame, len(frame) - len(d.In)}
+	f, err := cluster.DecodeFrame(e.Data)
+	if err != nil {
+		panic(err)
+	}
+	return capturedFrame{e.Node, frame, len(frame) - len(f.Items)}
 }
 
 // runAllItemKinds runs a cluster through a script that uses every kind of frame item:

@@ -135,7 +135,7 @@ func TestEmptyUnderDelivery(t *testing.T) {
 	r.hung = true
 	r.request(step.Request{Kind: step.ReqEmpty, Topic: "t", Channel: "ch"})
 	cl.Finish(held[0].ID)
-	r.pass(100 * step.Millisecond) // The ledger entry for the message is ordered after the emptying.
+	r.pass(100 * step.Millisecond) // The entry that records the message's delivery is ordered after the emptying.
 	r.hung = false
 	r.settle()
 	if reply := r.replies[r.lastReq]; reply == nil || reply.Code != "" {

@@ -90,8 +90,8 @@ func TestNodeKnowsThatItIsReplaced(t *testing.T) {
 	c.publish(4, "OK", "b")
 }
 
-// A replaced node records its quarantine durably even if it was paused long enough that an
-// idle mark is due in the same step.
+// A replaced node records its quarantine durably even if it was paused long enough that the
+// empty batch that an idle journal writes is due in the same step.
 func TestNodeThatStoodStillKnowsThatItIsReplaced(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")

@@ -35,7 +35,7 @@ type Recovery struct {
 	reader journal.Reader
 	tail   journal.Tail
 	failed error
-	found  map[storage.Key]*index.Index // Messages found in listings or copies, rather than in their publish entry.
+	found  map[storage.Key]*index.Index // Messages located through a file's message list or a later copy, rather than through their publish entry.
 
 	files    int    // Number of files read in full.
 	before   File   // Last file that was not read in full; zero if there is none.
@@ -84,7 +84,7 @@ func validateConfig(cfg step.Config) error {
 	seen := map[uint64]bool{}
 	for _, m := range cfg.Cluster {
 		if m.ID == 0 || seen[m.ID] || len(m.Address) > state.MaxAddress {
-			return fmt.Errorf("node %d of Config.Cluster is there twice, or has no id from 1, or an address longer than %d bytes", m.ID, state.MaxAddress)
+			return fmt.Errorf("invalid node %d in Config.Cluster: IDs must be unique and at least 1, and addresses at most %d bytes long", m.ID, state.MaxAddress)
 		}
 		seen[m.ID] = true
 	}
@@ -204,10 +204,10 @@ func (r *Recovery) passOver(f File) {
 // the previous file.
 func (r *Recovery) keepListing(file uint64, head journal.Batch) error {
 	if b := r.before; file != b.Number+1 || head.Durable.File != b.Number || head.Durable.Offset > b.Size {
-		return fmt.Errorf("journal file %d does not go on where file %d ends, which has %d bytes", file, b.Number, b.Size)
+		return fmt.Errorf("journal file %d does not continue from the end of file %d, which has %d bytes", file, b.Number, b.Size)
 	}
 	if len(head.Records) < 2 || head.Records[1].Kind != state.RecordListing {
-		return fmt.Errorf("journal file %d does not say which messages are in file %d", file, r.before.Number)
+		return fmt.Errorf("journal file %d lacks the list of the messages in file %d", file, r.before.Number)
 	}
 	return r.c.writer.ReadListing(file, head.Records[1], func(key storage.Key, l *index.Index) {
 		found := r.foundOf(key)
@@ -221,7 +221,7 @@ func (r *Recovery) checkListed() error {
 	for i, g := range r.c.Groups {
 		for _, p := range g.Partitions {
 			if n := p.Lacks(); n != 0 && r.c.consensus.Replica(uint32(i+1)).IsWhole() {
-				return fmt.Errorf("the lists of messages in journal files lack %d of topic %q", n, p.Topic)
+				return fmt.Errorf("the message lists in the journal files lack %d of the messages of topic %q", n, p.Topic)
 			}
 		}
 	}
@@ -268,7 +268,7 @@ func (r *Recovery) advise(err error) error {
 	case r.foreign:
 		return fmt.Errorf("%w; give it its own data directory", err)
 	case len(r.c.Config.Cluster) > 1:
-		return fmt.Errorf("%w. This is a node of a cluster: restore no copy, start a new node under a new id with --join and run pestle cluster replace %d --new ID --address HOST:PORT", err, r.c.Config.Node)
+		return fmt.Errorf("%w. This node belongs to a cluster, so do not restore it from a copy: start a new node with a new ID and --join, and run pestle cluster replace %d --new ID --address HOST:PORT", err, r.c.Config.Node)
 	}
 	return err
 }
@@ -293,7 +293,7 @@ func (r *Recovery) replay(file uint64, size int64, batches []journal.Batch) erro
 				return fmt.Errorf("journal file %d: %w", file, err)
 			}
 			if err != nil {
-				return fmt.Errorf("journal file %d, record at offset %d: %w; this program cannot have written it: keep the data directory and report it", file, record.At, err)
+				return fmt.Errorf("journal file %d, record at offset %d: %w; this is a bug or data corruption: keep the data directory and report it", file, record.At, err)
 			}
 		}
 	}
@@ -318,7 +318,7 @@ func (r *Recovery) replayRecord(file uint64, stamp int64, record journal.Record,
 	case state.RecordIdentity:
 		if c.peers.Identity, err = cluster.DecodeIdentity(record.Payload); err == nil && c.peers.Identity.Node != c.Config.Node {
 			r.foreign = true
-			err = fmt.Errorf("the journal is that of node %d, and this is to be node %d", c.peers.Identity.Node, c.Config.Node)
+			err = fmt.Errorf("the journal belongs to node %d, but --node-id is %d", c.peers.Identity.Node, c.Config.Node)
 		}
 		return err
 	case state.RecordMessages:
@@ -332,7 +332,7 @@ func (r *Recovery) replayRecord(file uint64, stamp int64, record journal.Record,
 func (r *Recovery) recordCopies(group uint32, payload []byte, at journal.Position) error {
 	partition, list, err := state.DecodeCopies(payload, at, nil)
 	if err == nil && group == 0 {
-		err = fmt.Errorf("a message is of the metadata")
+		err = fmt.Errorf("the metadata group cannot hold messages")
 	}
 	if err != nil {
 		return err
@@ -359,8 +359,8 @@ func (r *Recovery) findMessages() {
 		group, partition := key.Split()
 		if p, found := c.Group(group).Partition(partition), r.found[key]; p != nil {
 			p.Messages.Each(func(m index.Message) {
-				// Ignore an older copy. A copy from an abandoned snapshot is in no listing,
-				// so a later recovery would miss it.
+				// Ignore an older copy. A copy from an abandoned snapshot is in no file's
+				// message list, so a later recovery would miss it.
 				if x, there := found.At(m.Offset); there && x.Where.Before(m.Where) {
 					found.Forget(m.Offset, m.Offset+1, nil, nil)
 				}
@@ -381,10 +381,10 @@ func (r *Recovery) Finish(now step.Time, fx *step.Effects) (*Core, error) {
 	c := r.c
 	c.Now, c.startWall = now, now.Wall
 	if r.unlisted != "" {
-		fx.Log(step.Warn, "the whole journal was read, which takes longer: %s", r.unlisted)
+		fx.Warn("fast recovery failed, so the whole journal was read", step.String("reason", r.unlisted))
 	}
 	if r.ignoredDamage != "" {
-		fx.Log(step.Warn, "the journal is damaged where nothing is needed any more, and the node starts without that; look at the disk: %s", r.ignoredDamage)
+		fx.Warn("skipped damaged journal files that hold no live messages", step.String("error", r.ignoredDamage), step.Advice("check the disk"))
 	}
 	c.writer.Resume(now, r.tail, fx)
 	if r.files == 0 {
@@ -410,7 +410,8 @@ func (c *Core) startServing(now step.Time, fx *step.Effects) {
 	c.Recovered = true
 	c.consensus.Start(now, fx)
 	c.writer.CreateAhead(fx)
-	fx.Log(step.Info, "recovered: %d topics, %d channels, %d messages, %d journal files", len(c.Meta.Topics), len(c.delivery.Channels), messages, len(c.writer.Files))
+	fx.Info("recovered", step.Int("topics", len(c.Meta.Topics)), step.Int("channels", len(c.delivery.Channels)),
+		step.Int("messages", messages), step.Int("journal_files", len(c.writer.Files)))
 	c.clients.Start(now, fx)
 }
 
@@ -430,7 +431,7 @@ func (c *Core) checkWhole() error {
 				}
 			}
 			if need < first {
-				return fmt.Errorf("messages %d to %d of topic %q are needed and are in none of the journal files: the oldest ones are missing; restore the data directory from a copy", need, first-1, p.Topic)
+				return fmt.Errorf("unfinished messages %d to %d of topic %q are in no journal file: the oldest files are missing; restore the data directory from a copy", need, first-1, p.Topic)
 			}
 		}
 	}

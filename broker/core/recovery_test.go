@@ -41,8 +41,8 @@ func TestCrashWhileEmptyFilesAreRemoved(t *testing.T) {
 	r.dial().publish("t", "goes on")
 }
 
-// When the journal is idle, a mark is written to protect the last batch. This also works if
-// the batch fills its file or made the file grow.
+// An idle journal appends an empty batch, which proves that the last real batch was synced.
+// This also works if that batch fills its file or made the file grow.
 func TestLastBatchIsProtectedAtTheEndOfAFile(t *testing.T) {
 	for name, size := range map[string]func(r *rig) int{
 		"the file is full": func(r *rig) int {
@@ -75,7 +75,7 @@ func TestLastBatchIsProtectedAtTheEndOfAFile(t *testing.T) {
 }
 
 // Disks usually corrupt a whole sector rather than a bit. Damage to the last batch is
-// detected even if the mark after it is in the same sector.
+// detected even if the empty batch after it is in the same sector.
 func TestLastBatchIsProtectedWhenItsMarkIsDamagedWithIt(t *testing.T) {
 	for _, sector := range []int64{512, 4096} {
 		r := newRig(t, step.Config{})
@@ -123,7 +123,7 @@ func TestDamageWhereNothingIsNeededStopsNobody(t *testing.T) {
 		r.settle()
 		r.dial().publish("t", "goes on")
 		wantBodies(t, finishAll(r.consumer("t", "ch", 1)), "goes on")
-		if !r.logged("damaged where nothing is needed") {
+		if !r.logged("skipped damaged journal files") {
 			t.Errorf("nobody is told: %q", r.logs)
 		}
 	}
@@ -233,7 +233,7 @@ func TestGracefulStopOnAFullDisk(t *testing.T) {
 		r.talk()
 		r.step(step.Event{Kind: step.EvStop})
 		r.pass(10 * second)
-		if !r.stopped || !r.logged("are not written") {
+		if !r.stopped || !r.logged("stopping with uncommitted entries") {
 			t.Fatalf("stopped: %v, logs: %q", r.stopped, r.logs)
 		}
 		r.noRoom = false
@@ -242,8 +242,8 @@ func TestGracefulStopOnAFullDisk(t *testing.T) {
 	}
 }
 
-// Messages whose listing would be as large as the messages themselves are not listed.
-// Otherwise each file would be larger than the one before.
+// A file normally starts with a list of the previous file's messages. The list is omitted if
+// it would be as large as the messages, or each file would be larger than the one before.
 func TestFilesOfTinyMessagesDoNotGrow(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 16 << 10})
 	r.unlisted = true
@@ -305,7 +305,7 @@ func TestDamagedLists(t *testing.T) {
 	}
 }
 
-// Recovery detects a listing that lacks a message in the middle, and then reads every file.
+// Recovery detects a gap in a file's list of messages, and then reads every file in full.
 func TestListThatLacksAMessage(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	r.consumer("t", "ch", 0)

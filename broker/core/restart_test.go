@@ -11,7 +11,7 @@ import (
 	"pestle/broker/step"
 )
 
-// ledgerIsDurable lets enough time pass for the ledger to be written.
+// ledgerIsDurable lets enough time pass for the channels' delivery progress to be written.
 func ledgerIsDurable(r *rig) { r.pass(ledgerDelay) }
 
 func TestRestart(t *testing.T) {
@@ -221,7 +221,7 @@ func TestRewritesWhatMayNotBeDurable(t *testing.T) {
 	}
 }
 
-// A FIN that arrives while a ledger entry is pending is recorded in the next ledger entry,
+// A FIN that arrives while a channel's progress entry is pending is recorded in the next one,
 // even if the node is otherwise idle.
 func TestLedgerGoesOnAfterItsCommit(t *testing.T) {
 	r := newRig(t, step.Config{})
@@ -229,7 +229,7 @@ func TestLedgerGoesOnAfterItsCommit(t *testing.T) {
 	r.dial().publish("t", "a")
 	id := c.deliveries()[0].ID
 	r.elapse(ledgerDelay)
-	r.step(step.Event{Kind: step.EvTimer}) // This proposes the ledger entry for the delivery.
+	r.step(step.Event{Kind: step.EvTimer}) // This proposes the entry that records the delivery.
 	c.Finish(id)
 	r.talk()
 	r.elapse(ledgerDelay)

@@ -22,14 +22,14 @@ func (c *Core) health() string {
 	}
 	for _, s := range c.consensus.Replicas {
 		if s.Quorum.State == step.ReadOnly {
-			return fmt.Sprintf("group %d is %s: publishes to it are refused, what is committed can be read", s.ID, s.Quorum.State)
+			return fmt.Sprintf("group %d is %s: publishes to it are refused, but committed messages can be read", s.ID, s.Quorum.State)
 		}
 	}
 	if hangs := c.consensus.Hangs(); hangs > 0 {
-		return fmt.Sprintf("the disk has not answered for %d ms: publishes wait for it", hangs/step.Millisecond)
+		return fmt.Sprintf("the disk has been unresponsive for %d ms; publishes are waiting for it", hangs/step.Millisecond)
 	}
 	if c.writer.Why != "" {
-		return "publishes are refused when the current journal file is full, because the next one cannot be made: " + c.writer.Why
+		return "publishes will be refused once the current journal file is full, because the next file cannot be created: " + c.writer.Why
 	}
 	return "OK"
 }

@@ -64,7 +64,7 @@ func (c *Core) handle(now step.Time, ev step.Event, fx *step.Effects) {
 	case step.EvStop:
 		c.stop(now, fx)
 	default:
-		panic(fmt.Sprintf("core: there is no event of kind %d", ev.Kind))
+		panic(fmt.Sprintf("core: unknown event kind %d", ev.Kind))
 	}
 }
 
@@ -140,13 +140,13 @@ func (t stopTimer) Expire(_ step.Time, fx *step.Effects) {
 	c := t.c
 	c.stopTimedOut = true
 	if n := c.consensus.Unfinished(); n > 0 {
-		fx.Log(step.Warn, "stopping: %d entries are not written or not committed: what consumers finished last may be delivered again", n)
+		fx.Warn("stopping with uncommitted entries; recently finished messages may be redelivered", step.Int("entries", n))
 	}
 }
 
 // advanceStop moves a graceful stop to its next phase when possible. The stop first waits
-// for all proposals, including ledger entries, then syncs a final mark to the journal, and
-// then closes the connections.
+// for all proposals, including the channels' delivery progress, then syncs a last journal
+// batch that records the clean shutdown, and then closes the connections.
 func (c *Core) advanceStop(now step.Time, fx *step.Effects) {
 	if !c.Recovered || c.writer.Syncing() {
 		return

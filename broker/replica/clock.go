@@ -44,8 +44,8 @@ func (k *Clock) Follow(now step.Time, log int64, term uint64) {
 }
 
 // Lead starts the clock for this node's leadership in a term. The clock starts no earlier
-// than stamp, the last applied timestamp, because no node can apply a ledger entry that is
-// older than the previous one.
+// than stamp, the last applied timestamp, because the timestamps of a channel's progress
+// entries (state.Ledger) must not decrease.
 func (k *Clock) Lead(now step.Time, stamp int64, term uint64) {
 	k.Hear(now, max(k.At(now), k.savedOffset+now.Mono, stamp))
 	k.Keep(term)

@@ -50,12 +50,12 @@ func decodeHeader(data []byte) (kind uint8, o Origin, size int, err error) {
 	kind, rest := data[0], data[1:]
 	node, n := binary.Uvarint(rest)
 	if n <= 0 || len(rest) < n+8 {
-		return 0, Origin{}, 0, fmt.Errorf("the header of an entry of kind %d ends too early", kind)
+		return 0, Origin{}, 0, fmt.Errorf("truncated header in an entry of kind %d", kind)
 	}
 	life := binary.LittleEndian.Uint64(rest[n:])
 	ticket, t := binary.Uvarint(rest[n+8:])
 	if t <= 0 {
-		return 0, Origin{}, 0, fmt.Errorf("the header of an entry of kind %d ends too early", kind)
+		return 0, Origin{}, 0, fmt.Errorf("truncated header in an entry of kind %d", kind)
 	}
 	return kind, Origin{Node: node, Life: life, Ticket: ticket}, 1 + n + 8 + t, nil
 }

@@ -234,7 +234,7 @@ func (g *Group) ApplyConf(e Entry) error {
 	}
 	g.guard(func() {
 		if got := ConfOf(g.node.ApplyConfChange(change)); !got.equal(g.cfg.Log.Conf) {
-			panic(violation(fmt.Sprintf("the members are %+v for raft and %+v in the journal", got, g.cfg.Log.Conf)))
+			panic(violation(fmt.Sprintf("Raft has the membership %+v, but the journal has %+v", got, g.cfg.Log.Conf)))
 		}
 	})
 	return nil

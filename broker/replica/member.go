@@ -52,17 +52,17 @@ const maxConf = 1 << 10
 func decodeConf(data []byte) (*pb.ConfChangeV2, error) {
 	change := &pb.ConfChangeV2{}
 	if len(data) > maxConf {
-		return nil, fmt.Errorf("a change of the members has %d bytes, which is more than %d", len(data), maxConf)
+		return nil, fmt.Errorf("membership change of %d bytes exceeds the limit of %d", len(data), maxConf)
 	}
 	if err := proto.Unmarshal(data, change); err != nil {
-		return nil, fmt.Errorf("a change of the members cannot be read: %w", err)
+		return nil, fmt.Errorf("decode membership change: %w", err)
 	}
 	if len(change.GetChanges()) > 1 {
-		return nil, fmt.Errorf("a change of the members has %d parts, and each is to have one", len(change.GetChanges()))
+		return nil, fmt.Errorf("membership change affects %d nodes; it must affect only one", len(change.GetChanges()))
 	}
 	for _, one := range change.GetChanges() {
 		if one.GetType() < pb.ConfChangeAddNode || one.GetType() > pb.ConfChangeAddLearnerNode || one.GetNodeId() == 0 {
-			return nil, fmt.Errorf("a change of the members does %d to node %d, which there is not", one.GetType(), one.GetNodeId())
+			return nil, fmt.Errorf("membership change has an invalid type (%d) or node ID (%d)", one.GetType(), one.GetNodeId())
 		}
 	}
 	return change, nil

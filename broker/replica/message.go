@@ -86,7 +86,7 @@ func DecodeMessage(in []byte) (*pb.Message, error) {
 	d := decoder{codec.Decoder{In: in}}
 	kind, flags := pb.MessageType(d.Byte()), d.Byte()
 	if d.Err == nil && !fromPeer(kind) {
-		return nil, fmt.Errorf("a message of type %d is not one for another node", kind)
+		return nil, fmt.Errorf("unexpected Raft message type %d from a peer", kind)
 	}
 	m := &pb.Message{
 		Type: kind.Enum(), From: new(d.Uint()), To: new(d.Uint()), Term: new(d.Uint()), LogTerm: new(d.Uint()),
@@ -106,9 +106,9 @@ func DecodeMessage(in []byte) (*pb.Message, error) {
 	case d.Err != nil:
 		return nil, d.Err
 	case len(d.In) > 0:
-		return nil, fmt.Errorf("%d bytes follow its end", len(d.In))
+		return nil, fmt.Errorf("%d trailing bytes after the Raft message", len(d.In))
 	case flags&^(flagReject|flagSnapshot) != 0 || (kind == pb.MsgSnap) != (m.Snapshot != nil):
-		return nil, fmt.Errorf("its flags are %#x, which do not fit type %d", flags, kind)
+		return nil, fmt.Errorf("invalid flags %#x for Raft message type %d", flags, kind)
 	}
 	return m, nil
 }
@@ -130,7 +130,7 @@ func (d *decoder) entry() *pb.Entry {
 	e := &pb.Entry{Term: new(d.Uint()), Index: new(d.Uint())}
 	kind := pb.EntryType(d.Byte())
 	if d.Err == nil && kind != pb.EntryNormal && kind != pb.EntryConfChangeV2 {
-		d.Fail(fmt.Errorf("an entry has type %d, which there is not", kind))
+		d.Fail(fmt.Errorf("unknown Raft entry type %d", kind))
 	}
 	// Copy the data: the log keeps entries for a long time, and they must not keep the
 	// whole frame alive.

@@ -20,7 +20,7 @@ func (h *Heap[T]) Top() T { return h.list[0] }
 // Push adds x, which must not be in any heap.
 func (h *Heap[T]) Push(x T) {
 	if *x.Place() != 0 {
-		panic("step: an element is pushed on a heap twice")
+		panic("step: element is already in a heap")
 	}
 	h.list = append(h.list, x)
 	*x.Place() = len(h.list)

@@ -21,8 +21,8 @@ type Phase uint8
 // The phases of a graceful stop, in order.
 const (
 	Serving  Phase = iota
-	Draining       // Publishes and deliveries have stopped; ledger entries and proposals are still being committed.
-	Closing        // The journal's final mark is being synced.
+	Draining       // Publishes and deliveries have stopped; delivery progress and pending proposals are still being committed.
+	Closing        // The journal's last batch, which records the clean shutdown, is being synced.
 	Stopped
 )
 

@@ -195,7 +195,7 @@ func (p Point) String() string {
 	case PointRemovalAsked: // A leader proposes to remove a replaced node.
 		return "removal-asked"
 	}
-	panic("step: there is no such point")
+	panic("step: unknown point")
 }
 
 // Point records that the step passed p.

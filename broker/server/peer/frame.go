@@ -53,16 +53,16 @@ func hasValidSum(b []byte) bool {
 func readHello(r io.Reader) (hello, error) {
 	var b [helloSize]byte
 	if n, err := io.ReadFull(r, b[:]); err != nil {
-		return hello{}, fmt.Errorf("%d of %d bytes of an opening arrived: %w", n, helloSize, err)
+		return hello{}, fmt.Errorf("incomplete handshake (%d of %d bytes): %w", n, helloSize, err)
 	}
 	if string(b[:len(magic)]) != magic {
-		return hello{}, fmt.Errorf("it begins with %q: not a node of a cluster", b[:len(magic)+1])
+		return hello{}, fmt.Errorf("the connection starts with %q, so the client is not a Pestle node", b[:len(magic)+1])
 	}
 	if v := b[len(magic)]; v != version {
-		return hello{}, fmt.Errorf("it speaks version %d between nodes, this one version %d: run the same program on all of them", v, version)
+		return hello{}, fmt.Errorf("the peer uses transport version %d, but this node uses version %d: run the same release on all nodes", v, version)
 	}
 	if !hasValidSum(b[:]) {
-		return hello{}, errors.New("its opening came damaged")
+		return hello{}, errors.New("handshake checksum mismatch")
 	}
 	ids := b[len(magic)+1:]
 	return hello{from: binary.BigEndian.Uint64(ids), to: binary.BigEndian.Uint64(ids[8:])}, nil
@@ -84,11 +84,11 @@ func readFrame(r io.Reader, limit int) ([]byte, error) {
 	if !hasValidSum(header[:]) {
 		// Trusting a corrupt length could block the reader forever and lose the frame
 		// boundaries.
-		return nil, errors.New("the length of a frame came damaged")
+		return nil, errors.New("frame length checksum mismatch")
 	}
 	size := binary.BigEndian.Uint32(header[:])
 	if int64(size) > int64(limit) {
-		return nil, fmt.Errorf("a frame of %d bytes is announced, and none may have more than %d", size, limit)
+		return nil, fmt.Errorf("frame of %d bytes exceeds the limit of %d", size, limit)
 	}
 	frame, err := readExactly(r, int(size))
 	if errors.Is(err, io.EOF) {

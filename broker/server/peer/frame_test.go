@@ -13,7 +13,7 @@ import (
 func TestTooLongAFrameIsRefusedByItsLength(t *testing.T) {
 	header := appendSum(binary.BigEndian.AppendUint32(nil, 101), 0)
 	_, err := readFrame(bytes.NewReader(header), 100)
-	if err == nil || !strings.Contains(err.Error(), "a frame of 101 bytes is announced, and none may have more than 100") {
+	if err == nil || !strings.Contains(err.Error(), "frame of 101 bytes exceeds the limit of 100") {
 		t.Errorf("got %v, want a refusal", err)
 	}
 }
@@ -78,7 +78,7 @@ func TestDamagedLengthsAndOpenings(t *testing.T) {
 	for bit := range 8 * headerSize {
 		b := bytes.Clone(frame)
 		b[bit/8] ^= 1 << (bit % 8)
-		if got, err := readFrame(bytes.NewReader(b), MaxFrame); err == nil || !strings.Contains(err.Error(), "the length of a frame came damaged") {
+		if got, err := readFrame(bytes.NewReader(b), MaxFrame); err == nil || !strings.Contains(err.Error(), "frame length checksum mismatch") {
 			t.Errorf("bit %d of a length: %q, %v", bit, got, err)
 		}
 	}

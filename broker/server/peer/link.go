@@ -117,7 +117,7 @@ func (l *link) run() {
 			return
 		}
 		if !warned { // log once per outage, not once per attempt
-			l.log.Warn("no connection to peer; frames for it are dropped until there is one", "error", err)
+			l.log.Warn("peer is unreachable; dropping its frames until it reconnects", "error", err)
 			warned = true
 		}
 		l.suspend()
@@ -156,10 +156,10 @@ func (l *link) handshake(sock net.Conn) error {
 	}
 	var answer [1]byte
 	if _, err := io.ReadFull(sock, answer[:]); err != nil {
-		return fmt.Errorf("it did not welcome this node, its log may say why: %w", err)
+		return fmt.Errorf("the peer rejected the handshake (see its log for the reason): %w", err)
 	}
 	if answer[0] != welcome {
-		return fmt.Errorf("it answered %d to the opening, not %d: not a node of a cluster", answer[0], welcome)
+		return fmt.Errorf("handshake response is %d instead of %d: this is not a Pestle peer address", answer[0], welcome)
 	}
 	return sock.SetDeadline(time.Time{})
 }
@@ -187,7 +187,7 @@ func (l *link) sendFrames(sock net.Conn) error {
 		select {
 		case <-l.wake:
 		case <-gone:
-			return errors.New("it closed the connection")
+			return errors.New("the peer closed the connection")
 		case <-l.ctx.Done():
 			closing = true
 		}

@@ -18,12 +18,12 @@ func TestAPeerThatRestartsIsReachedAgain(t *testing.T) {
 	if s := a.stats(2); s.Connects != 2 {
 		t.Errorf("%d connections, want 2", s.Connects)
 	}
-	for _, want := range []string{"no connection to peer", "connected to peer"} {
+	for _, want := range []string{"peer is unreachable", "connected to peer"} {
 		if !strings.Contains(a.log.String(), want) {
 			t.Errorf("the log lacks %q:\n%s", want, a.log)
 		}
 	}
-	if n := strings.Count(a.log.String(), "no connection to peer"); n != 1 {
+	if n := strings.Count(a.log.String(), "peer is unreachable"); n != 1 {
 		t.Errorf("one outage was told %d times:\n%s", n, a.log)
 	}
 }
@@ -101,7 +101,7 @@ func TestListenerWithoutWelcomeIsNotAPeer(t *testing.T) {
 	if s := a.stats(2); s.Connects != 0 || s.SentFrames != 0 {
 		t.Errorf("%+v, want no connection", s)
 	}
-	if n := strings.Count(a.log.String(), "not a node of a cluster"); n != 1 {
+	if n := strings.Count(a.log.String(), "not a Pestle peer address"); n != 1 {
 		t.Errorf("one trouble was told %d times:\n%s", n, a.log)
 	}
 }

@@ -48,7 +48,7 @@ func (t *Transport) accept() {
 			return
 		}
 		if err != nil {
-			t.cfg.Log.Error("accept a connection of a peer", "error", err)
+			t.cfg.Log.Error("cannot accept a peer connection", "error", err)
 			select {
 			case <-time.After(acceptPause):
 				continue
@@ -68,7 +68,7 @@ func (t *Transport) receive(sock net.Conn) {
 	from, err := t.readHandshake(sock)
 	if err != nil {
 		if t.ctx.Err() == nil {
-			log.Warn("a connection to the peer address was refused", "reason", err)
+			log.Warn("rejected a connection to the peer address", "reason", err)
 		}
 		return
 	}
@@ -92,7 +92,7 @@ func (t *Transport) readHandshake(sock net.Conn) (from uint64, err error) {
 		return 0, err
 	}
 	if h.to != t.cfg.Node {
-		return 0, fmt.Errorf("node %d looks for node %d here, and this is node %d: compare the addresses of the nodes", h.from, h.to, t.cfg.Node)
+		return 0, fmt.Errorf("node %d expected node %d at this address, but this is node %d: check the addresses in --cluster", h.from, h.to, t.cfg.Node)
 	}
 	return h.from, nil
 }

@@ -58,9 +58,9 @@ func TestANewConnectionTakesTheOldOnesPlace(t *testing.T) {
 
 func TestStrangersAreRefusedAndNamed(t *testing.T) {
 	for _, test := range []struct{ name, opening, want string }{
-		{"HTTP", "GET / HTTP/1.1\r\nHost: example\r\n\r\n", `it begins with \"GET / HT\": not a node of a cluster`},
-		{"another version", magic + "\x02" + strings.Repeat("\x00", 20), "it speaks version 2 between nodes, this one version 1"},
-		{"another node's address", string(hello{from: 1, to: 3}.bytes()), "node 1 looks for node 3 here, and this is node 2"},
+		{"HTTP", "GET / HTTP/1.1\r\nHost: example\r\n\r\n", `the connection starts with \"GET / HT\", so the client is not a Pestle node`},
+		{"another version", magic + "\x02" + strings.Repeat("\x00", 20), "the peer uses transport version 2, but this node uses version 1"},
+		{"another node's address", string(hello{from: 1, to: 3}.bytes()), "node 1 expected node 3 at this address, but this is node 2"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			b := start(t, 2, "", nil)
