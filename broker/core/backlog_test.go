@@ -118,7 +118,7 @@ func TestADamagedPageHasASecondCopy(t *testing.T) {
 	flip(r, pageOf(r, 200), 0)
 	r.restart()
 	wantBodies(t, drained(r.consumer("t", "ch", 7)), want...)
-	if !r.logged("its second copy is taken") {
+	if !r.logged("using its second copy") {
 		t.Errorf("nobody is told: %q", r.logs)
 	}
 }

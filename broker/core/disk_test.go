@@ -331,7 +331,7 @@ func TestDiskFullRefusesWhatWaits(t *testing.T) {
 func TestFirstFileCannotBeMade(t *testing.T) {
 	r := &rig{t: t, noRoom: true, clients: map[step.ConnID]*connection{}, disk: map[uint64]*diskFile{}, replies: map[step.RequestID]*step.Reply{}}
 	r.start()
-	if !strings.Contains(r.exited, "the first journal file cannot be made: no space left on device") {
+	if !strings.Contains(r.exited, "cannot create the first journal file: no space left on device") {
 		t.Errorf("exit %q", r.exited)
 	}
 }

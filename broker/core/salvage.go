@@ -61,7 +61,7 @@ func (s *Salvage) Feed(file uint64, salts []uint64, data []byte) {
 	for _, run := range journal.Salvage(file, salts, data) {
 		const first = journal.FileHeaderSize + journal.BatchHeaderSize + journal.RecordHeaderSize
 		if len(run) == 0 {
-			s.damages = append(s.damages, fmt.Sprintf("journal file %d is damaged where it ends", file))
+			s.damages = append(s.damages, fmt.Sprintf("journal file %d is damaged at its end", file))
 		} else if run[0].At != first {
 			s.damages = append(s.damages, fmt.Sprintf("journal file %d is damaged before offset %d", file, run[0].At-journal.RecordHeaderSize))
 		}

@@ -43,7 +43,7 @@ type chunk struct {
 	used   uint64             // bitmap of the slots that hold a message
 	kept   uint8              // number of cached bodies
 	defers bool               // the chunk may have messages that were published with a delay
-	listed bool               // some slots may also be stored in a page, so Shed can drop them
+	listed bool               // some slots may also be stored in an on-disk page, so Index.Shed can free them
 }
 
 func (c *chunk) has(offset uint64) bool { return c.used>>(offset%chunkSize)&1 != 0 }

@@ -169,7 +169,7 @@ func ReadDirectory(in []byte, at [2]journal.Position, pages uint64, do func(key 
 		for range d.Count(8) {
 			lo, count, mean, size, sum := d.Uint(), d.Uint(), d.Uint32(), d.Uint(), d.Fixed32()
 			if lo < end || lo >= End-maxSegment || count == 0 || count > maxSegment || size > pages {
-				return fmt.Errorf("the segment of %d messages from %d on cannot be", count, lo)
+				return fmt.Errorf("invalid index segment of %d messages at offset %d", count, lo)
 			}
 			end, pages = lo+count, pages-size
 			p := &Page{Size: int64(size), sum: sum, mean: mean, base: lo - lo%chunkSize}
@@ -181,7 +181,7 @@ func ReadDirectory(in []byte, at [2]journal.Position, pages uint64, do func(key 
 			number, packed := d.Uint(), d.Bytes()
 			c, ok := readChunk(packed, at[0].File-1)
 			if !ok || number < end || number >= End/chunkSize {
-				return fmt.Errorf("the slots from message %d on cannot be read", number*chunkSize)
+				return fmt.Errorf("invalid index entries for the messages from offset %d", number*chunkSize)
 			}
 			c.base, end = number*chunkSize, number+1
 			l.chunks = append(l.chunks, c)

@@ -28,11 +28,11 @@ const blockSegments = 256 // maximum number of segments in a block
 // search locates the first segment that ends after offset, and returns its block and its
 // index in that block. If there is no such segment, b is the number of blocks.
 func (ss segments) search(offset uint64) (b, i int) {
-	behind := func(b int) bool { return ss[b][len(ss[b])-1].hi > offset }
-	if n := len(ss); n == 0 || !behind(n-1) {
+	endsAfter := func(b int) bool { return ss[b][len(ss[b])-1].hi > offset }
+	if n := len(ss); n == 0 || !endsAfter(n-1) {
 		return n, 0 // fast path: most lookups are for recent messages, which are in no segment
 	}
-	b = sort.Search(len(ss), behind)
+	b = sort.Search(len(ss), endsAfter)
 	return b, sort.Search(len(ss[b]), func(i int) bool { return ss[b][i].hi > offset })
 }
 

@@ -95,7 +95,7 @@ const (
 	FileHeaderSize   = 40
 	BatchHeaderSize  = 48
 	RecordHeaderSize = 32
-	MarkSize         = BatchHeaderSize // a mark is a batch without records
+	MarkSize         = BatchHeaderSize // a mark is a batch without records; see the package comment
 
 	align   = 8
 	sector  = 4 << 10 // largest unit in which a disk corrupts data, in bytes

@@ -161,7 +161,7 @@ func TestTornAtEveryByte(t *testing.T) {
 // The idle mark is not synced, so a crash can lose the mark and keep the batch after it. If
 // the first batch written after recovery is exactly as long as the mark, the stale batch
 // must not become part of the journal.
-func TestBatchBehindALostMark(t *testing.T) {
+func TestBatchAfterALostMark(t *testing.T) {
 	w := newFile(1, Position{})
 	w.batch(true, "one")
 	w.batch(false)
@@ -190,7 +190,7 @@ func TestRecycledFileReadsAsEmpty(t *testing.T) {
 	if tail, err := r.Finish(); err != nil || tail.End != one.end() || len(tail.Empty) != 1 || tail.Spare != 0 {
 		t.Fatalf("the journal ends %+v, %v", tail, err)
 	}
-	if _, err := new(Reader).Feed(1, recycledContent()); err == nil || !strings.Contains(err.Error(), "journal file 1 says that it is file 7") {
+	if _, err := new(Reader).Feed(1, recycledContent()); err == nil || !strings.Contains(err.Error(), "journal file 1 has the header of file 7") {
 		t.Errorf("without a new beginning: %v", err)
 	}
 }
@@ -243,7 +243,7 @@ func equal(got []Batch, want []string) bool {
 
 // Corruption of any durable byte must be detected and not mistaken for a torn write,
 // whether it is followed by records, a mark or the next file.
-func TestRotAtEveryByte(t *testing.T) {
+func TestCorruptionAtEveryByte(t *testing.T) {
 	one := newFile(1, Position{})
 	one.batch(true, "one")
 	one.batch(true, "two", "three")
@@ -285,7 +285,7 @@ func TestRotAtEveryByte(t *testing.T) {
 	}
 }
 
-func TestZeroedBatchIsRot(t *testing.T) {
+func TestZeroedBatchIsCorruption(t *testing.T) {
 	w := newFile(1, Position{})
 	w.batch(true, "one")
 	w.batch(true, "two")
@@ -294,7 +294,7 @@ func TestZeroedBatchIsRot(t *testing.T) {
 	clear(data[w.ends[1]:w.ends[2]])
 	var r Reader
 	_, err := r.Feed(1, data)
-	if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("journal file 1 is damaged at offset %d: what stood there was durable up to file 1 offset %d", w.ends[1], w.ends[2])) {
+	if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("journal file 1 is damaged at offset %d: the data there is unreadable, but the journal was synced up to file 1 offset %d", w.ends[1], w.ends[2])) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -326,13 +326,13 @@ func TestJournalsThatMustNotStart(t *testing.T) {
 		want  string
 	}{
 		"a file is missing":              {[]uint64{1, 3}, [][]byte{one.file(), three.file()}, "journal file 2 is missing between 1 and 3"},
-		"a file has another's name":      {[]uint64{1, 2}, [][]byte{one.file(), one.file()}, "journal file 2 says that it is file 1"},
-		"a file is of a newer program":   {[]uint64{1}, [][]byte{newer}, "journal file 1 has format version 9 and this program reads version 2"},
-		"a file was wiped in the middle": {[]uint64{1, 2, 3}, [][]byte{one.file(), make([]byte, fileSize), three.file()}, "journal file 3 does not go on where file 1 ends"},
-		"the end of a file is cut":       {[]uint64{1, 2}, [][]byte{one.file()[:one.ends[1]], two.file()}, "journal file 2 does not go on where file 1 ends, at offset 128"},
-		"a file goes on too early":       {[]uint64{1, 2}, [][]byte{one.file(), short.file()}, "journal file 2 does not go on where file 1 ends"},
-		"a file's header is rotten":      {[]uint64{1, 2}, [][]byte{one.file(), headless}, "journal file 2 is damaged at offset 0: its header was durable"},
-		"the oldest file is empty":       {[]uint64{4}, [][]byte{make([]byte, fileSize)}, "journal file 4 is the oldest and empty"},
+		"a file has another's name":      {[]uint64{1, 2}, [][]byte{one.file(), one.file()}, "journal file 2 has the header of file 1"},
+		"a file is of a newer release":   {[]uint64{1}, [][]byte{newer}, "journal file 1 has format version 9, but this binary reads version 2"},
+		"a file was wiped in the middle": {[]uint64{1, 2, 3}, [][]byte{one.file(), make([]byte, fileSize), three.file()}, "journal file 3 does not continue from the end of file 1"},
+		"the end of a file is cut":       {[]uint64{1, 2}, [][]byte{one.file()[:one.ends[1]], two.file()}, "journal file 2 does not continue from the end of file 1 (offset 128)"},
+		"a file continues too early":       {[]uint64{1, 2}, [][]byte{one.file(), short.file()}, "journal file 2 does not continue from the end of file 1"},
+		"a file's header is damaged":      {[]uint64{1, 2}, [][]byte{one.file(), headless}, "journal file 2 is damaged at offset 0: the file has data but no valid header"},
+		"the oldest file is empty":       {[]uint64{4}, [][]byte{make([]byte, fileSize)}, "the journal files before file 4 are missing"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var r Reader

@@ -12,7 +12,7 @@ type Reader struct {
 	salt        uint64 // salt of file filled
 	spare       int64  // size of the file after filled if it has only a header, otherwise 0
 	data        []byte // contents of file filled
-	claim       Position
+	synced      Position
 	log, wall   int64
 }
 
@@ -60,8 +60,8 @@ func (r *Reader) Feed(seq uint64, data []byte) ([]Batch, error) {
 		r.first = seq
 	}
 	r.last = seq
-	r.claim = later(r.claim, c.claim)
-	if err := r.checkClaim(seq, c.end); err != nil {
+	r.synced = later(r.synced, c.synced)
+	if err := r.checkSynced(seq, c.end); err != nil {
 		return nil, err
 	}
 	if len(c.batches) == 0 {
@@ -73,7 +73,7 @@ func (r *Reader) Feed(seq uint64, data []byte) ([]Batch, error) {
 	if seq > r.first {
 		want := Position{r.filled, r.end}
 		if r.filled != seq-1 || c.batches[0].Durable != want {
-			return nil, fmt.Errorf("journal file %d does not go on where file %d ends, at offset %d; %s", seq, r.filled, r.end, remedy)
+			return nil, fmt.Errorf("journal file %d does not continue from the end of file %d (offset %d); %s", seq, r.filled, r.end, remedy)
 		}
 	}
 	r.filled, r.end, r.torn, r.salt, r.data, r.spare = seq, c.end, c.torn, c.salt, data, 0
@@ -83,18 +83,18 @@ func (r *Reader) Feed(seq uint64, data []byte) ([]Batch, error) {
 }
 
 // remedy is the advice at the end of errors about a damaged journal.
-const remedy = "nothing was changed: restore the data directory from a copy, or move it away, start empty and bring back what is left of it with pestle broker salvage"
+const remedy = "nothing was changed: restore the data directory from a backup, or move it aside, start with an empty directory and recover the intact messages with pestle broker salvage"
 
-// checkClaim returns an error if data that a batch header declares durable is missing. It
+// checkSynced returns an error if data that a batch header declares durable is missing. It
 // checks file seq, whose valid batches end at offset end, or the previous file.
-func (r *Reader) checkClaim(seq uint64, end int64) error {
+func (r *Reader) checkSynced(seq uint64, end int64) error {
 	at := Position{seq, end}
-	if r.filled != 0 && r.claim.File == r.filled {
+	if r.filled != 0 && r.synced.File == r.filled {
 		at = Position{r.filled, r.end}
 	}
-	if at.Before(r.claim) && r.claim.File <= seq {
-		return fmt.Errorf("journal file %d is damaged at offset %d: what stood there was durable up to file %d offset %d; %s",
-			at.File, at.Offset, r.claim.File, r.claim.Offset, remedy)
+	if at.Before(r.synced) && r.synced.File <= seq {
+		return fmt.Errorf("journal file %d is damaged at offset %d: the data there is unreadable, but the journal was synced up to file %d offset %d; %s",
+			at.File, at.Offset, r.synced.File, r.synced.Offset, remedy)
 	}
 	return nil
 }
@@ -102,8 +102,8 @@ func (r *Reader) checkClaim(seq uint64, end int64) error {
 // Finish returns the journal's Tail after all files have been fed. It returns an error if
 // files are missing.
 func (r *Reader) Finish() (Tail, error) {
-	if r.last < r.claim.File {
-		return Tail{}, fmt.Errorf("journal files after %d are missing: file %d was durable up to offset %d; %s", r.last, r.claim.File, r.claim.Offset, remedy)
+	if r.last < r.synced.File {
+		return Tail{}, fmt.Errorf("the journal files after file %d are missing: the journal was synced up to file %d offset %d; %s", r.last, r.synced.File, r.synced.Offset, remedy)
 	}
 	var t Tail
 	empty := r.filled + 1
@@ -114,7 +114,7 @@ func (r *Reader) Finish() (Tail, error) {
 		t.Empty = append(t.Empty, seq)
 	}
 	if r.filled == 0 && r.first > 1 {
-		return Tail{}, fmt.Errorf("journal file %d is the oldest and empty: those before it are missing; %s", r.first, remedy)
+		return Tail{}, fmt.Errorf("the journal files before file %d are missing, and that file is empty; %s", r.first, remedy)
 	}
 	if r.filled == 0 {
 		return t, nil
@@ -124,8 +124,8 @@ func (r *Reader) Finish() (Tail, error) {
 	t.LogTime, t.WallTime = r.log, r.wall
 	t.Torn = r.torn - r.end
 	t.RewriteAt = Position{File: r.filled}
-	if r.claim.File == r.filled {
-		t.RewriteAt = r.claim
+	if r.synced.File == r.filled {
+		t.RewriteAt = r.synced
 	}
 	if t.RewriteAt.Before(t.End) {
 		t.Rewrite = r.data[t.RewriteAt.Offset:r.end]

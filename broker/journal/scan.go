@@ -15,18 +15,18 @@ type content struct {
 	end     int64    // offset at which the valid batches end, or 0 if there is no file header
 	used    bool     // nonzero bytes follow the file header, possibly stale data in a recycled file
 	torn    int64    // end of the last batch with a valid header, even past end; equals end if none follows
-	claim   Position // highest durable position in any valid batch header, including those past end
+	synced  Position // highest durable position in any valid batch header, including those past end
 }
 
 // scan parses journal file seq. It returns an error if the file header is damaged, or is
 // for another file or format version. The records refer to data.
 func scan(seq uint64, data []byte) (content, error) {
 	var c content
-	behind := data[min(FileHeaderSize, len(data)):]
-	c.used = bytes.Count(behind, []byte{0}) < len(behind)
+	body := data[min(FileHeaderSize, len(data)):]
+	c.used = bytes.Count(body, []byte{0}) < len(body)
 	salt, valid, err := readFileHeader(seq, data)
 	if !valid && err == nil && c.used {
-		err = fmt.Errorf("journal file %d is damaged at offset 0: its header was durable before what stands behind it was written, and cannot be read; %s", seq, remedy)
+		err = fmt.Errorf("journal file %d is damaged at offset 0: the file has data but no valid header; %s", seq, remedy)
 	}
 	if !valid || err != nil {
 		return c, err
@@ -39,7 +39,7 @@ func scan(seq uint64, data []byte) (content, error) {
 		}
 		c.batches = append(c.batches, b)
 		c.end += n
-		c.claim = later(c.claim, b.Durable)
+		c.synced = later(c.synced, b.Durable)
 	}
 	c.torn = c.end
 	// Search past the unreadable batch for valid headers, which may prove that it was
@@ -55,7 +55,7 @@ func scan(seq uint64, data []byte) (content, error) {
 			at += align
 			continue
 		}
-		c.claim = later(c.claim, h.durable)
+		c.synced = later(c.synced, h.durable)
 		if h.isWitness() {
 			at += BatchHeaderSize
 			continue
@@ -83,10 +83,10 @@ func readFileHeader(seq uint64, data []byte) (salt uint64, ok bool, err error) {
 		return 0, false, nil
 	}
 	if v := binary.LittleEndian.Uint32(data[8:]); v != version {
-		return 0, false, fmt.Errorf("journal file %d has format version %d and this program reads version %d; use the program that wrote it", seq, v, version)
+		return 0, false, fmt.Errorf("journal file %d has format version %d, but this binary reads version %d; use the release of Pestle that wrote it", seq, v, version)
 	}
 	if is := binary.LittleEndian.Uint64(data[16:]); is != seq {
-		return 0, false, fmt.Errorf("journal file %d says that it is file %d; give it its own name back, or restore the data directory from a copy", seq, is)
+		return 0, false, fmt.Errorf("journal file %d has the header of file %d; restore the file's original name, or restore the data directory from a backup", seq, is)
 	}
 	return binary.LittleEndian.Uint64(data[24:]), true, nil
 }

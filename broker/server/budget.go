@@ -49,7 +49,7 @@ type budget struct {
 type share struct {
 	budget *budget
 	drop   func() // aborts the input; called at most once, and never after end
-	counts bool   // the input exceeded smallInput at the last reserve; reader goroutine only
+	counts bool   // the input was larger than smallInput at the last call of reserve; used only by the reader goroutine
 
 	bytes    int64 // bytes counted against the budget
 	received int64 // bytes received since the last dropSlow
@@ -67,8 +67,8 @@ func newBudget(limit int64) *budget {
 func (b *budget) share(drop func()) *share { return &share{budget: b, drop: drop} }
 
 // reserve is called before each read, and blocks until the budget has room for the input.
-// Held is the number of bytes received so far, and announced is the input's declared size,
-// or 0 if unknown.
+// The argument held is the number of bytes received so far, and announced is the input's
+// declared size, or 0 if unknown.
 func (s *share) reserve(held, announced int64) {
 	counted := s.counts
 	if s.counts = held > smallInput; !s.counts && !counted {

@@ -16,7 +16,7 @@ import (
 )
 
 // Clients that declare a body and never send it do not block other publishers.
-func TestIdleUploadsStopNobody(t *testing.T) {
+func TestIdleUploadsDoNotBlockPublishers(t *testing.T) {
 	b := startIn(t, t.TempDir())
 	var socks []net.Conn
 	for range 40 {

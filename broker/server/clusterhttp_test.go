@@ -183,7 +183,7 @@ func TestTheLogIsRead(t *testing.T) {
 	}
 }
 
-func TestHealthzTellsWhatIsNotServed(t *testing.T) {
+func TestHealthzReportsUnavailableGroups(t *testing.T) {
 	group := func(id uint32, state step.QuorumState, lead uint64) step.GroupStats {
 		return step.GroupStats{Group: id, State: state, Lead: lead}
 	}
@@ -246,7 +246,7 @@ func TestClusterStatsFollowNSQFields(t *testing.T) {
 	}
 }
 
-func TestMetricsAreWhatTheCoreSays(t *testing.T) {
+func TestMetricsMatchCoreStatistics(t *testing.T) {
 	f := withFakeCore(t, step.Reply{Stats: clusterStats()})
 	f.peers.Tell(4, "127.0.0.1:1", make([]byte, 100<<20)) // exceeds the frame size limit, so it is dropped
 	code, body := f.call("GET", "/metrics")

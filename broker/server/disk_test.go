@@ -99,7 +99,7 @@ func TestCreatedFilesAreWholeOrAbsent(t *testing.T) {
 
 // Whichever step of recycling fails, the file has its old name and old header, its new name
 // and new header, or a temporary name that recovery ignores.
-func TestAFileIsUsedAgain(t *testing.T) {
+func TestRecycledFileSurvivesAFailureAtAnyStep(t *testing.T) {
 	const size = 100
 	dir := t.TempDir()
 	faults := &faultFS{FS: openDir(t, dir)}
@@ -280,7 +280,7 @@ func TestFilesOfTheLargestSizeAreOpenedAgain(t *testing.T) {
 
 // Zero-filling a new file makes small syncs cheaper. After large syncs, the file is only
 // preallocated, to avoid writing every byte twice.
-func TestFilesOfAStreamAreOnlyReserved(t *testing.T) {
+func TestFilesArePreallocatedAfterLargeSyncs(t *testing.T) {
 	const size = 1 << 20
 	for name, c := range map[string]struct {
 		batch   int // bytes per sync before the file is created

@@ -129,7 +129,7 @@ func respond(w http.ResponseWriter, data any, err error) {
 	default:
 		kind = "application/json; charset=utf-8"
 		if body, err = json.Marshal(data); err != nil {
-			panic("server: encode an answer: " + err.Error()) // cannot happen: responses hold only numbers, strings and bools
+			panic("server: encode an HTTP response: " + err.Error()) // cannot happen: responses hold only numbers, strings and bools
 		}
 	}
 	w.Header().Set("Content-Type", kind)

@@ -88,7 +88,7 @@ type loop struct {
 	fx      step.Effects
 	conns   map[step.ConnID]*conn
 	toFlush []*conn // connections that have output from this batch
-	eager   bool    // the core got an EvSent for an inline write; step it again without waiting
+	eager   bool    // the loop wrote to a socket itself, so the core must run again without waiting
 	replies map[step.RequestID]chan<- step.Reply
 
 	stopping bool // EvStop was received; new connections are closed
@@ -322,7 +322,7 @@ func (l *loop) applyEffects(now step.Time) (done bool, err error) {
 	clear(l.fx.List)                    // let the message bodies be garbage collected
 	l.fx.Reset()
 	idle := l.mail.Empty()
-	l.flush(now, idle) // clients first: peers are not waiting to hear about commits
+	l.flush(now, idle) // write to clients first, because they are waiting for responses
 	l.peers.Flush(idle)
 	clear(l.toFlush)
 	l.toFlush = l.toFlush[:0]

@@ -134,7 +134,7 @@ func (s *Server) splitBinary(body []byte) ([][]byte, error) {
 	return bodies, nil
 }
 
-var errShort = errors.New("ends inside a number")
+var errShort = errors.New("the input ends in the middle of a number")
 
 func takeInt32(b []byte) (int32, []byte, error) {
 	if len(b) < 4 {

@@ -28,7 +28,7 @@ var segmentBuckets = []float64{
 func newSegmentTimes() *segmentTimes {
 	vec := prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Name: "pestle_publish_segment_seconds", Buckets: segmentBuckets,
-		Help: "Time of a part of a publish's way: decode and reply at any node, append, network, follower and commit at the leader, of one publish at a time in each group.",
+		Help: "Latency of each stage of a publish. Every node measures decode and reply. The leader measures append, network, follower and commit, sampling one publish at a time in each group.",
 	}, []string{"segment"})
 	t := &segmentTimes{vec: vec, decode: vec.WithLabelValues("decode"), reply: vec.WithLabelValues("reply")}
 	for s := range step.SegmentCount {

@@ -42,7 +42,7 @@ func observed(t *testing.T, o prometheus.Observer) (count uint64, sum time.Durat
 	return m.GetHistogram().GetSampleCount(), time.Duration(m.GetHistogram().GetSampleSum() * float64(time.Second))
 }
 
-func TestWhatTheCoreMeasuredGoesToItsSegment(t *testing.T) {
+func TestCoreLatenciesGoToTheirHistograms(t *testing.T) {
 	l := &loop{mail: queue.New[message](), peers: newPeers(t, 1), core: newCore(t), ready: make(chan struct{}), segments: newSegmentTimes()}
 	l.fx.Spans = []step.Span{{Segment: step.SegmentNetwork, NS: 2e9}, {Segment: step.SegmentNetwork, NS: 1e9}}
 	for range 2 { // the second call must not record the spans again

@@ -118,7 +118,7 @@ func (s *Server) closeListeners() (failed error) {
 
 func listen(flag, address string) (net.Listener, error) {
 	if _, _, err := net.SplitHostPort(address); err != nil {
-		return nil, fmt.Errorf("%s %q: %w; give host:port", flag, address, err)
+		return nil, fmt.Errorf("%s %q: %w; it must be host:port", flag, address, err)
 	}
 	l, err := net.Listen("tcp", address)
 	if err != nil {
@@ -225,7 +225,7 @@ func (s *Server) deliverFrame(f *peer.Frame) {
 
 func (s *Server) serveHTTP() {
 	if err := s.http.Serve(s.web); !errors.Is(err, http.ErrServerClosed) {
-		s.cfg.Log.Error("HTTP is no longer served", "error", err)
+		s.cfg.Log.Error("the HTTP server stopped", "error", err)
 	}
 }
 
@@ -243,7 +243,7 @@ func (s *Server) accept(ctx context.Context) {
 			return
 		}
 		if err != nil {
-			s.cfg.Log.Error("accept a connection", "error", err)
+			s.cfg.Log.Error("cannot accept a client connection", "error", err)
 			select {
 			case <-time.After(acceptPause):
 			case <-ctx.Done():
@@ -272,7 +272,7 @@ func (s *Server) stop(over <-chan error) error {
 	case err := <-over:
 		return err
 	case <-limit.C:
-		return &ExitError{Reason: fmt.Sprintf("graceful stop not complete after %v: the disk does not answer", stopTimeout)}
+		return &ExitError{Reason: fmt.Sprintf("the graceful stop did not complete within %v because the disk is not responding", stopTimeout)}
 	}
 }
 

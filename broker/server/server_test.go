@@ -186,7 +186,7 @@ func TestDeferredMessageIsHeldUntilItIsDue(t *testing.T) {
 	}
 }
 
-func TestSilentClientIsAskedThenDropped(t *testing.T) {
+func TestSilentClientGetsHeartbeatsThenIsDropped(t *testing.T) {
 	b, pass := startWithManualClock(t)
 	sock := dialRaw(t, b.TCPAddr())
 	body := `{"heartbeat_interval":1000}`
@@ -226,7 +226,7 @@ func readFrame(t *testing.T, r io.Reader) (nsq.FrameType, []byte) {
 	return nsq.FrameType(binary.BigEndian.Uint32(head[4:])), data
 }
 
-func TestFatalErrorIsReadBeforeTheEnd(t *testing.T) {
+func TestFatalErrorFrameArrivesBeforeClose(t *testing.T) {
 	// Closing a socket with unread input resets the connection, and the client would see
 	// the reset instead of the error frame.
 	b := startIn(t, t.TempDir())
@@ -269,7 +269,7 @@ func TestGracefulStopKeepsEverything(t *testing.T) {
 	}
 }
 
-func TestOneBrokerADirectory(t *testing.T) {
+func TestDataDirectoryIsLocked(t *testing.T) {
 	dir := t.TempDir()
 	b := startIn(t, dir)
 	_, err := Open(testConfig(openDir(t, dir)))

@@ -138,7 +138,7 @@ func TestEveryNodeServesEveryClient(t *testing.T) {
 
 // After the leader is killed, the remaining nodes have every acknowledged message and keep
 // serving.
-func TestAcknowledgedMessagesSurviveTheLeadersEnd(t *testing.T) {
+func TestAcknowledgedMessagesSurviveALeaderKill(t *testing.T) {
 	nodes := spawnThree(t)
 	var acked []string
 	publish := func(n *child, body string) bool {

@@ -67,9 +67,12 @@ func (w *Writer) LoadPage(p *index.Page, fx *step.Effects, then func(fx *step.Ef
 		}
 		w.read(p.At[1], p.Size, fx, func(ev step.Event, fx *step.Effects) {
 			if loads(ev) {
-				fx.Log(step.Warn, "the index cannot be read at offset %d of journal file %d (%d bytes), and its second copy is taken: look at the disk", p.At[0].Offset, p.At[0].File, p.Size)
+				fx.Warn("an index page is unreadable; using its second copy",
+					step.Int("file", p.At[0].File), step.Int("offset", p.At[0].Offset), step.Int("bytes", p.Size), step.Advice("check the disk"))
 			} else if p.At[0].File > w.Files[0].Seq { // otherwise the page's file was retired, and the page is not needed
-				fx.Log(step.Error, "neither copy of the index can be read at offsets %d and %d of journal file %d: its messages wait, and keep all files from theirs on; if this goes on, replace this node of a cluster, or stop a broker alone and run pestle broker salvage", p.At[0].Offset, p.At[1].Offset, p.At[0].File)
+				fx.Error("both copies of an index page are unreadable; its messages are not delivered, and their journal file and all later ones are kept",
+					step.Int("file", p.At[0].File), step.Int("offset", p.At[0].Offset), step.Int("second_offset", p.At[1].Offset),
+					step.Advice("if this persists, replace the node, or stop a standalone broker and run pestle broker salvage"))
 			}
 			then(fx)
 		})

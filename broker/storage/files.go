@@ -65,12 +65,12 @@ func (w *Writer) recycle(fx *step.Effects) {
 // Created handles the completion of an FxCreate or FxRecycle.
 func (w *Writer) Created(now step.Time, ev step.Event, fx *step.Effects) {
 	if ev.Token != w.creating {
-		panic(fmt.Sprintf("storage: a file is created that was not asked for: token %d, not %d", ev.Token, w.creating))
+		panic(fmt.Sprintf("storage: unexpected completion of a file creation: got token %d, want %d", ev.Token, w.creating))
 	}
 	w.creating, w.blockedSince = 0, 0
 	if len(w.Files) == 0 {
 		if ev.Failed {
-			w.Exit(fx, "the first journal file cannot be made: "+ev.Text)
+			w.Exit(fx, "cannot create the first journal file: "+ev.Text)
 			return
 		}
 		w.enter(w.pendingFile, fx)
@@ -79,14 +79,14 @@ func (w *Writer) Created(now step.Time, ev step.Event, fx *step.Effects) {
 	}
 	if ev.Failed {
 		if w.Why == "" {
-			fx.Log(step.Error, "no room for the next journal file; publishes are refused when the current one is full, until it can be made: %s", ev.Text)
+			fx.Error("cannot create the next journal file; publishes will be refused once the current file is full", step.String("error", ev.Text))
 		}
 		w.Why = ev.Text
 		w.Deadlines.Set(&w.retry, now.Mono+createRetry, createTimer{w})
 		return
 	}
 	if w.Why != "" {
-		fx.Log(step.Info, "the next journal file was made: publishes are accepted again")
+		fx.Info("created the next journal file; publishes are accepted again")
 	}
 	w.Why = ""
 	w.next, w.pendingFile = w.pendingFile, nil

@@ -34,9 +34,10 @@ func KeyOf(group, partition uint32) Key { return Key(group)<<32 | Key(partition)
 // Split is the inverse of KeyOf.
 func (k Key) Split() (group, partition uint32) { return uint32(k >> 32), uint32(k) }
 
-// PutListing adds the listing of the previous file to the start of the current file. If two
-// indexes have a message at the same offset, the later one wins. Earlier listings are
-// durable by now, so the index slots that they cover are dropped from memory.
+// PutListing writes the index of the previous file's messages (its listing) at the start of
+// the current file. If two indexes have a message at the same offset, the later one wins.
+// Earlier listings are durable by now, so the in-memory index entries that they cover are
+// dropped.
 func (w *Writer) PutListing(indexes iter.Seq2[Key, *index.Index]) {
 	var x index.Listing
 	for key, l := range indexes {
@@ -66,7 +67,7 @@ func (w *Writer) ReadListing(file uint64, r journal.Record, do func(Key, *index.
 	d := state.NewDecoder(r.Payload)
 	groups := d.Uint()
 	if groups > state.MaxGroups {
-		return fmt.Errorf("it is about %d data groups, which is more than %d", groups, state.MaxGroups)
+		return fmt.Errorf("the message index has %d data groups, but the limit is %d", groups, state.MaxGroups)
 	}
 	for i := range groups {
 		w.Stamps[i+1] = d.Int()
@@ -79,7 +80,7 @@ func (w *Writer) ReadListing(file uint64, r journal.Record, do func(Key, *index.
 	second := journal.Position{File: file, Offset: first.Offset + journal.RecordSize(int(pages))}
 	err := index.ReadDirectory(d.In, [2]journal.Position{first, second}, uint64(pages), func(key uint64, l *index.Index) {
 		if group, _ := Key(key).Split(); group == 0 || uint64(group) > groups {
-			d.Fail(fmt.Errorf("there is no data group %d", group))
+			d.Fail(fmt.Errorf("the message index refers to unknown data group %d", group))
 			return
 		}
 		do(Key(key), l)

@@ -60,11 +60,11 @@ func (w *Writer) Pin(m index.Message) { w.Use(m.Where.File, 1, int64(m.Size)) }
 func (w *Writer) Use(file uint64, messages, bytes int64) {
 	i := file - w.Files[0].Seq
 	if i >= uint64(len(w.Files)) {
-		panic(fmt.Sprintf("storage: a message is in journal file %d, which is gone", file))
+		panic(fmt.Sprintf("storage: a message refers to journal file %d, which was removed", file))
 	}
 	f := w.Files[i]
 	if f.Live += messages; f.Live < 0 {
-		panic(fmt.Sprintf("storage: journal file %d holds %d messages", f.Seq, f.Live))
+		panic(fmt.Sprintf("storage: journal file %d has a negative message count, %d", f.Seq, f.Live))
 	}
 	f.noted = false
 	w.Needed += bytes + messages*indexCost
@@ -76,7 +76,7 @@ func (w *Writer) Use(file uint64, messages, bytes int64) {
 // none.
 func (w *Writer) Miscounted(indexes iter.Seq2[Key, *index.Index]) string {
 	if w.compaction.reads > len(w.reads) {
-		return fmt.Sprintf("the reads for messages that move: it waits for %d, and has asked for %d", w.compaction.reads, len(w.reads))
+		return fmt.Sprintf("compaction waits for %d reads, but only %d are outstanding", w.compaction.reads, len(w.reads))
 	}
 	in := map[uint64]int64{}
 	for _, l := range indexes {
@@ -87,7 +87,7 @@ func (w *Writer) Miscounted(indexes iter.Seq2[Key, *index.Index]) string {
 	}
 	for _, f := range w.Files {
 		if f.Live != in[f.Seq] {
-			return fmt.Sprintf("journal file %d: it is kept for %d messages, and has %d", f.Seq, f.Live, in[f.Seq])
+			return fmt.Sprintf("journal file %d: its live message count is %d, but the indexes have %d", f.Seq, f.Live, in[f.Seq])
 		}
 	}
 	return ""

@@ -14,7 +14,7 @@ import (
 func (w *Writer) Found(file uint64, size int64, batches []journal.Batch) error {
 	if len(w.Files) == 0 {
 		if records := batches[0].Records; len(records) == 0 || records[0].Kind != state.RecordIdentity {
-			return fmt.Errorf("journal file %d does not begin with what a node knows: keep the data directory and report it", file)
+			return fmt.Errorf("journal file %d does not start with the node's identity record: keep the data directory and report this as a bug", file)
 		}
 	}
 	w.Files = append(w.Files, &File{Seq: file, Size: size})
@@ -27,7 +27,7 @@ func (w *Writer) Found(file uint64, size int64, batches []journal.Batch) error {
 }
 
 // PassOver registers an existing journal file that recovery does not read in full, because
-// listings in later files describe its contents.
+// the next file starts with an index (a listing) of its messages.
 func (w *Writer) PassOver(file uint64, size int64) {
 	w.Files = append(w.Files, &File{Seq: file, Size: size})
 }
@@ -56,7 +56,8 @@ func (w *Writer) Resume(now step.Time, tail journal.Tail, fx *step.Effects) {
 	w.At, w.durable, w.Current().salt = tail.End.Offset, tail.RewriteAt, tail.Salt
 	if tail.Torn > 0 {
 		fx.Point(step.PointRecoveryTornTail)
-		fx.Log(step.Warn, "journal file %d: %d bytes of an unfinished write behind offset %d are cut off; nothing in them was acknowledged", tail.End.File, tail.Torn, tail.End.Offset)
+		fx.Warn("discarded an unfinished write at the end of the journal; it was never acknowledged",
+			step.Int("file", tail.End.File), step.Int("offset", tail.End.Offset), step.Int("bytes", tail.Torn))
 	}
 	if len(tail.Rewrite) > 0 {
 		fx.Point(step.PointRecoveryRewrite)

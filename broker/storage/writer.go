@@ -16,7 +16,7 @@ const (
 	memoryGather = 1 << 20                 // bytes buffered before a write with Memory durability
 	maxReserve   = 256 << 10               // most bytes reserved for ledger entries when no next file can be created
 	reserveShare = 8                       // the reserve is also at most 1/reserveShare of a file
-	smallEntry   = 192                     // size in bytes of a typical ledger entry, including its batch header and a mark
+	smallEntry   = 192                     // size in bytes of a typical ledger (delivery progress) entry, with its batch header and a mark
 	logBacklog   = 16                      // natural logarithm of a backlog of 9 million messages; see ReserveParts
 	sealSize     = 2 * journal.MarkSize    // bytes reserved at the end of a file for an idle mark and the final mark
 )
@@ -27,8 +27,8 @@ type File struct {
 	salt  uint64 // random value included in the file's checksums; see package journal
 	Size  int64  // allocated size in bytes; writing past it grows the file
 	Live  int64  // number of stored messages whose body is in this file
-	noted bool   // the groups' commit indexes were written after Live last dropped to 0
-	freed uint64 // batch that must be durable before the file is retired; valid if noted
+	noted bool   // the groups' commit indexes were written to the journal after Live last dropped to 0
+	freed uint64 // batch that must be durable before the file is retired; valid only if noted is true
 }
 
 // Writer appends batches to the journal and manages its files. It creates the next file in
@@ -67,7 +67,7 @@ type Writer struct {
 	syncUpTo     journal.Position
 	syncBatch    uint64 // number of the last batch that the outstanding sync covers
 	marked       bool   // the last batch written is a mark, a batch without records
-	sealing      bool   // the current file's final batch has been written
+	sealing      bool   // the current file is full and its final batch has been written
 	idle         step.Deadline
 	gathered     step.Deadline // fires when publishes should stop waiting for the sync; see Gathers
 
@@ -218,11 +218,12 @@ func (w *Writer) write(now step.Time, fx *step.Effects) {
 // sync in progress, no later event would trigger the write.
 func (w *Writer) Writable() bool { return len(w.open) > 0 && w.syncing == 0 && !w.Memory() }
 
-// mark writes a batch without records, followed by a witness if the file has room. Package
-// journal describes marks and witnesses.
+// mark writes a batch without records, which declares the preceding data durable. If the
+// file has room, it repeats that declaration in the next sector (a witness; see package
+// journal).
 func (w *Writer) mark(now step.Time, fx *step.Effects) {
 	if len(w.open) > 0 {
-		panic("storage: a mark would overtake records")
+		panic("storage: cannot write an empty batch while records are pending")
 	}
 	w.write(now, fx)
 	f := w.Current()
@@ -281,10 +282,10 @@ func (gatherTimer) Expire(step.Time, *step.Effects) {}
 // Synced handles the completion of a sync. If the sync failed, the node exits.
 func (w *Writer) Synced(now step.Time, ev step.Event, fx *step.Effects) {
 	if ev.Token != w.syncing {
-		panic(fmt.Sprintf("storage: sync %d ends and %d is outstanding", ev.Token, w.syncing))
+		panic(fmt.Sprintf("storage: sync %d completed, but sync %d is outstanding", ev.Token, w.syncing))
 	}
 	if ev.Failed {
-		w.Exit(fx, "a sync of the journal failed, so nothing more can be promised; what was acknowledged is safe, look at the disk and start again: "+ev.Text)
+		w.Exit(fx, "a sync of the journal failed, so further writes may not be durable; acknowledged messages are safe: check the disk and restart the broker: "+ev.Text)
 		return
 	}
 	fx.Point(step.PointJournalSync)

@@ -58,24 +58,25 @@ func brokerCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "broker",
 		Short: "Run a durable message broker that speaks NSQ's protocol",
-		Long: `Run a broker for NSQ clients. A message is acknowledged once it is on disk, and
-what was acknowledged survives a crash.
+		Long: `Run a broker for NSQ clients. A message is acknowledged only after it is synced
+to disk, so acknowledged messages survive a crash.
 
-Flags have nsqd's names and forms: one dash or two, the value after = or as the
-next argument. Once it serves clients the broker prints one line:
+Flags have the same names and syntax as in nsqd: one or two dashes, and the value
+after = or as the next argument. When the broker is ready, it prints:
   listening tcp=127.0.0.1:4150 http=127.0.0.1:4151
 
-With --cluster the broker is one of several nodes, and a message is acknowledged
-once it is on the disks of a majority of them; three survive the loss of one,
-five of two. Clients may publish to any node; consumers connect to all of them.
-The nodes talk to each other at their peer addresses, where nobody else should
-be able to connect, and the line above ends with peer=127.0.0.1:4160.
-pestle cluster --help tells how to watch and change a running cluster.
+With --cluster, the broker is one node of a cluster, and a message is
+acknowledged once a majority of the nodes have it on disk. A cluster of three
+tolerates the loss of one node, and a cluster of five the loss of two. Producers
+can publish to any node; consumers should connect to all nodes. The nodes
+communicate through their peer addresses, which must not be reachable from
+untrusted networks. See pestle cluster --help to inspect or change a cluster.
 
-SIGTERM or Ctrl-C stops it in order, a second one at once.
+SIGTERM or Ctrl-C stops the broker gracefully. A second signal stops it
+immediately.
 
-Exit codes: 0 stopped in order; 1 stopped to protect the data, a failed sync
-for example; 2 could not start; 64 wrong usage.`,
+Exit codes: 0 stopped gracefully; 1 stopped to protect the data, for example
+after a failed sync; 2 could not start; 64 usage error.`,
 		Example: `  pestle broker --data-path /var/lib/pestle
   pestle broker -data-path=/tmp/data -tcp-address 127.0.0.1:0 -http-address 127.0.0.1:0
   pestle broker --data-path /tmp/data --durability memory   # loses acknowledged messages in a crash
@@ -87,7 +88,7 @@ for example; 2 could not start; 64 wrong usage.`,
   pestle broker --node-id 2 --cluster $nodes --data-path /tmp/n2 --tcp-address :4250 --http-address :4251 &
   pestle broker --node-id 3 --cluster $nodes --data-path /tmp/n3 --tcp-address :4350 --http-address :4351 &
 
-  # node 3 is lost: node 4, under an id that was never used, takes its place
+  # replace the lost node 3 with a new node, whose ID must never have been used
   pestle broker --node-id 4 --join --cluster 1=127.0.0.1:4160,2=127.0.0.1:4260 --peer-address 127.0.0.1:4460 \
     --data-path /tmp/n4 --tcp-address :4450 --http-address :4451 &
   pestle cluster replace 3 --new 4 --address 127.0.0.1:4460 --http 127.0.0.1:4151`,
@@ -116,33 +117,35 @@ for example; 2 could not start; 64 wrong usage.`,
 func (f *brokerFlags) define(flags *pflag.FlagSet) {
 	d := nsq.DefaultLimits()
 	ms := func(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
-	flags.StringVar(&f.tcp, "tcp-address", "0.0.0.0:4150", "`host:port` for NSQ clients; port 0 takes a free one")
-	flags.StringVar(&f.http, "http-address", "0.0.0.0:4151", "`host:port` for HTTP; port 0 takes a free one")
-	flags.StringVar(&f.broadcast, "broadcast-address", "", "`name` of this machine for clients (default its host name)")
-	flags.StringVar(&f.data, "data-path", ".", "`directory` of the journal; must exist")
-	flags.StringVar(&f.durability, "durability", "fsync", "`when` a message is acknowledged: fsync (it is on disk) or memory (at once: a crash loses it)")
-	flags.DurationVar(&f.msgTimeout, "msg-timeout", ms(d.MsgTimeoutMS), "time a consumer has for a message unless it asks for another")
-	flags.DurationVar(&f.maxMsgTimeout, "max-msg-timeout", ms(d.MaxMsgTimeoutMS), "longest time a consumer may ask for or stretch a delivery to")
-	flags.DurationVar(&f.maxReqTimeout, "max-req-timeout", ms(d.MaxRequeueMS), "longest requeue delay and longest deferral")
-	flags.DurationVar(&f.maxHeartbeat, "max-heartbeat-interval", ms(d.MaxHeartbeatMS), "longest heartbeat interval a client may ask for")
-	flags.Int64Var(&f.maxMsgSize, "max-msg-size", d.MaxMessageSize, "longest message in bytes")
-	flags.Int64Var(&f.maxBodySize, "max-body-size", d.MaxBodySize, "longest command body in bytes")
-	flags.Int64Var(&f.maxReady, "max-rdy-count", d.MaxReady, "highest RDY of a consumer")
-	flags.StringVar(&f.logLevel, "log-level", "info", "debug, info, warn, error or fatal")
-	flags.StringVar(&f.plant, "plant", "", "`name` of the bug that this program was built with; any other is refused")
+	flags.StringVar(&f.tcp, "tcp-address", "0.0.0.0:4150", "`host:port` to listen on for NSQ clients; port 0 picks a free port")
+	flags.StringVar(&f.http, "http-address", "0.0.0.0:4151", "`host:port` to listen on for HTTP; port 0 picks a free port")
+	flags.StringVar(&f.broadcast, "broadcast-address", "", "host `name` that is advertised to clients (default: this machine's host name)")
+	flags.StringVar(&f.data, "data-path", ".", "existing `directory` in which the broker stores its data")
+	flags.StringVar(&f.durability, "durability", "fsync", "acknowledgement `mode`: fsync (after the message is on disk) or memory (immediately; a crash can lose messages)")
+	flags.DurationVar(&f.msgTimeout, "msg-timeout", ms(d.MsgTimeoutMS), "default time that a consumer has to finish a message before it is redelivered")
+	flags.DurationVar(&f.maxMsgTimeout, "max-msg-timeout", ms(d.MaxMsgTimeoutMS), "maximum message timeout that a consumer can request or reach with TOUCH")
+	flags.DurationVar(&f.maxReqTimeout, "max-req-timeout", ms(d.MaxRequeueMS), "maximum delay of a requeue or a deferred publish")
+	flags.DurationVar(&f.maxHeartbeat, "max-heartbeat-interval", ms(d.MaxHeartbeatMS), "maximum heartbeat interval that a client can request")
+	flags.Int64Var(&f.maxMsgSize, "max-msg-size", d.MaxMessageSize, "maximum size of a message in bytes")
+	flags.Int64Var(&f.maxBodySize, "max-body-size", d.MaxBodySize, "maximum size of a command body in bytes")
+	flags.Int64Var(&f.maxReady, "max-rdy-count", d.MaxReady, "maximum RDY count of a consumer")
+	flags.StringVar(&f.logLevel, "log-level", "info", "minimum `level` to log: debug, info, warn, error or fatal")
+	flags.StringVar(&f.plant, "plant", "", "`name` of the planted bug that this binary must have been built with")
 	f.clusterFlags.define(flags)
 	f.chaos.define(flags)
 	f.sizeFlags.define(flags)
-	flags.BoolVar(&f.dieWithStdin, "die-with-stdin", false, "end at once when standard input, a pipe, ends")
+	flags.BoolVar(&f.dieWithStdin, "die-with-stdin", false, "exit immediately when the pipe on standard input is closed")
+	flags.Lookup("plant").Hidden = true
+	flags.Lookup("die-with-stdin").Hidden = true
 	for _, ignored := range ignoredBrokerFlags {
 		if ignored.kind == "" {
-			flags.Bool(ignored.name, false, "accepted as nsqd's flag; has no effect")
+			flags.Bool(ignored.name, false, "ignored; accepted for compatibility with nsqd")
 		} else {
-			flags.String(ignored.name, "", "accepted as nsqd's flag; the `"+ignored.kind+"` has no effect")
+			flags.String(ignored.name, "", "the `"+ignored.kind+"` is ignored; accepted for compatibility with nsqd")
 		}
 	}
 	for _, name := range securityFlags {
-		flags.Var(unsupportedFlag{}, name, "nsqd's flag; refused, since it would not be in force")
+		flags.Var(unsupportedFlag{}, name, "nsqd security flag; rejected because this broker does not support it")
 		flags.Lookup(name).NoOptDefVal = "true" // accept the flag without a value, as nsqd does for some
 		flags.Lookup(name).Hidden = true
 	}
@@ -155,7 +158,7 @@ type unsupportedFlag struct{}
 func (unsupportedFlag) String() string { return "" }
 func (unsupportedFlag) Type() string   { return "value" }
 func (unsupportedFlag) Set(string) error {
-	return errors.New("this broker has neither TLS nor authentication: leave the flag out, and let only those reach the ports who may")
+	return errors.New("this broker does not support TLS or authentication: remove the flag and restrict network access to the broker's ports")
 }
 
 // normalizeDashes rewrites nsqd-style -name and -name=value arguments to the two-dash form
@@ -257,7 +260,7 @@ func (f *brokerFlags) run(cmd *cobra.Command) error {
 		}
 	}
 	if n := len(cfg.Cluster); n%2 == 0 && n > 0 && !cfg.Join {
-		log.Warn("a cluster of an even number of nodes survives no more failures than one with a node less; 1, 3 or 5 are recommended", "nodes", n)
+		log.Warn("a cluster with an even number of nodes tolerates no more failures than one with one node fewer; use 1, 3 or 5 nodes", "nodes", n)
 	}
 	if f.dieWithStdin {
 		exitOnPipeClose(os.Stdin, log)
@@ -282,7 +285,7 @@ func (f *brokerFlags) run(cmd *cobra.Command) error {
 	var stopped *server.ExitError
 	switch {
 	case errors.As(err, &stopped):
-		log.Error("the broker must end", "reason", stopped.Reason)
+		log.Error("exiting after a fatal error", "reason", stopped.Reason)
 		return &exitError{Code: exitViolation}
 	case err != nil:
 		return &exitError{exitHarness, err}
@@ -309,7 +312,7 @@ func exitOnPipeClose(in *os.File, log *slog.Logger) {
 	}
 	go func() {
 		_, _ = io.Copy(io.Discard, in) // a read error is treated like EOF
-		log.Error("standard input ended, and the broker with it")
+		log.Error("exiting because standard input was closed")
 		os.Exit(exitHarness)
 	}()
 }

@@ -25,8 +25,8 @@ import (
 type chaosFlags struct{ address, disk string }
 
 func (f *chaosFlags) define(flags *pflag.FlagSet) {
-	flags.StringVar(&f.address, "chaos-address", "", "loopback `host:port` where faults of disk and clock, and the loss of power, are asked for; without it there are none")
-	flags.StringVar(&f.disk, "chaos-disk", "honest", "`how` the disk answers a sync: honest, slow (after 20 ms), or lying (it says done, and a loss of power shows that it was not); needs --chaos-address")
+	flags.StringVar(&f.address, "chaos-address", "", "loopback `host:port` of the control port that injects disk, clock and power-loss faults (default: no fault injection)")
+	flags.StringVar(&f.disk, "chaos-disk", "honest", "sync `mode` of the disk: honest, slow (takes 20 ms) or lying (reports success without making data durable); requires --chaos-address")
 }
 
 // machine returns the broker's file system and clock. With --chaos-address both support
@@ -38,7 +38,7 @@ func (f *chaosFlags) machine(path string, log *slog.Logger) (datadir.FS, server.
 	dir, err := datadir.OpenDir(path)
 	if err != nil || f.address == "" {
 		if err == nil && f.disk != "honest" {
-			err = fmt.Errorf("--chaos-disk %s needs --chaos-address: only there its power can be lost", f.disk)
+			err = fmt.Errorf("--chaos-disk %s requires --chaos-address, through which a power loss is injected", f.disk)
 		}
 		return dir, server.SystemClock(), err
 	}
@@ -56,8 +56,8 @@ func (f *chaosFlags) machine(path string, log *slog.Logger) (datadir.FS, server.
 		return nil, nil, errors.Join(err, lock.Close(), l.Close())
 	}
 	c := clock.New(logFaultEffect)
-	go func() { log.Error("the chaos port is no longer served", "error", http.Serve(l, port.New(d, c))) }()
-	log.Warn("this broker takes orders to fail", "chaos", l.Addr().String(), "disk", f.disk)
+	go func() { log.Error("the fault injection port stopped", "error", http.Serve(l, port.New(d, c))) }()
+	log.Warn("fault injection is enabled", "chaos", l.Addr().String(), "disk", f.disk)
 	return chaosDir{d, lock}, chaosClock{c}, nil
 }
 

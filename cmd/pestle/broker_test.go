@@ -69,9 +69,9 @@ func TestBrokerRefusesWrongValues(t *testing.T) {
 		{"--max-rdy-count=-1", "--max-rdy-count is -1; it must be 0 to 1048576"},
 		{"-msg-timeout=soon", "soon"},
 		{"--nonsense", "nonsense"},
-		{"-tls-required", "this broker has neither TLS nor authentication"},
-		{"--tls-cert=server.pem", "this broker has neither TLS nor authentication"},
-		{"--auth-http-address=auth:80", "this broker has neither TLS nor authentication"},
+		{"-tls-required", "this broker does not support TLS or authentication"},
+		{"--tls-cert=server.pem", "this broker does not support TLS or authentication"},
+		{"--auth-http-address=auth:80", "this broker does not support TLS or authentication"},
 		{"--plant=none-such", `--plant: there is no bug "none-such" to be built in; there are ack-before-fsync, `},
 		{"--plant=lease-forgotten", "--plant: the bug lease-forgotten is not in this program: build one that has it with `pestle selftest build lease-forgotten -o "},
 	} {

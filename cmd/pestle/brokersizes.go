@@ -16,9 +16,9 @@ type sizeFlags struct{ file, cache, log int64 }
 const maxBrokerSize = 1 << 30
 
 func (f *sizeFlags) define(flags *pflag.FlagSet) {
-	flags.Int64Var(&f.file, "journal-file-size", 0, "size of a journal file in `bytes` (default the broker's own)")
-	flags.Int64Var(&f.cache, "cache-bytes", 0, "`bytes` of bodies kept in memory (default the broker's own)")
-	flags.Int64Var(&f.log, "log-bytes", 0, "`bytes` of entries kept for brokers that lag, per group (default the broker's own)")
+	flags.Int64Var(&f.file, "journal-file-size", 0, "size of a journal file in `bytes` (0 selects the default)")
+	flags.Int64Var(&f.cache, "cache-bytes", 0, "`bytes` of message bodies to cache in memory (0 selects the default)")
+	flags.Int64Var(&f.log, "log-bytes", 0, "`bytes` of log entries that each group keeps for lagging followers (0 selects the default)")
 	for _, name := range []string{"journal-file-size", "cache-bytes", "log-bytes"} {
 		if err := flags.MarkHidden(name); err != nil {
 			panic(err) // fails only if the flag is not defined
@@ -39,7 +39,7 @@ func (f *sizeFlags) set(cfg *step.Config) error {
 		{"log-bytes", f.log, 1, &cfg.LogBytes},
 	} {
 		if n.from != 0 && (n.from < n.min || n.from > maxBrokerSize) {
-			return fmt.Errorf("--%s is %d; it must be %d to %d, or 0 for the broker's own", n.flag, n.from, n.min, maxBrokerSize)
+			return fmt.Errorf("--%s is %d; it must be %d to %d, or 0 for the default", n.flag, n.from, n.min, maxBrokerSize)
 		}
 		*n.to = n.from
 	}

@@ -14,12 +14,12 @@ func TestSizesOfABroker(t *testing.T) {
 		flags sizeFlags
 		want  string // expected text in the error; "" if no error is expected
 	}{
-		{"the broker's own", sizeFlags{}, ""},
+		{"the defaults", sizeFlags{}, ""},
 		{"the least", sizeFlags{file: minJournalFile, cache: 1, log: 1}, ""},
 		{"the most", sizeFlags{file: 1 << 30, cache: 1 << 30, log: 1 << 30}, ""},
-		{"a file too small", sizeFlags{file: minJournalFile - 1}, "--journal-file-size is 16383; it must be 16384 to 1073741824, or 0 for the broker's own"},
-		{"a negative cache", sizeFlags{cache: -1}, "--cache-bytes is -1; it must be 1 to 1073741824, or 0 for the broker's own"},
-		{"a log too large", sizeFlags{log: 1<<30 + 1}, "--log-bytes is 1073741825; it must be 1 to 1073741824, or 0 for the broker's own"},
+		{"a file too small", sizeFlags{file: minJournalFile - 1}, "--journal-file-size is 16383; it must be 16384 to 1073741824, or 0 for the default"},
+		{"a negative cache", sizeFlags{cache: -1}, "--cache-bytes is -1; it must be 1 to 1073741824, or 0 for the default"},
+		{"a log too large", sizeFlags{log: 1<<30 + 1}, "--log-bytes is 1073741825; it must be 1 to 1073741824, or 0 for the default"},
 	} {
 		var cfg step.Config
 		err := c.flags.set(&cfg)

@@ -25,18 +25,18 @@ func salvageCommand() *cobra.Command {
 	var to string
 	cmd := &cobra.Command{
 		Use:   "salvage DIRECTORY",
-		Short: "Bring back what can be read of a damaged data directory",
-		Long: `Salvage reads the journal of a broker that refuses to start, and tells which
-messages are left that some channel has not finished. With --to it publishes them
-to a running broker, where it first makes the channels. Nothing is changed in the
-directory.
+		Short: "Recover the intact messages from a damaged data directory",
+		Long: `Read the journal of a broker that refuses to start, and report the intact messages
+that at least one channel has not finished. With --to, create the topics and
+channels on a running broker and publish those messages to it. The journal is
+not modified.
 
-A damage costs the messages that it hits. Some that stand in the same file may
-come again though they were finished. A node of a cluster is replaced instead:
-the others have everything.
+Messages in the damaged parts of the journal are lost. Finished messages in a
+damaged file may be published again. For a node of a cluster, replace the node
+instead: the other nodes have all the data.
 
-Exit codes: 0 all that is left was read, and published with --to; 2 it was not;
-64 wrong usage.`,
+Exit codes: 0 the intact messages were read (and published, with --to); 2 reading
+or publishing failed; 64 usage error.`,
 		Example: `  pestle broker salvage /var/lib/pestle
   mv /var/lib/pestle /var/lib/pestle.damaged && mkdir /var/lib/pestle
   pestle broker --data-path /var/lib/pestle &
@@ -66,7 +66,7 @@ Exit codes: 0 all that is left was read, and published with --to; 2 it was not;
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&to, "to", "", "`host:port` of the HTTP address of a broker that gets the messages")
+	cmd.Flags().StringVar(&to, "to", "", "HTTP address (`host:port`) of the broker to publish the messages to")
 	return cmd
 }
 

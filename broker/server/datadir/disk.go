@@ -261,7 +261,7 @@ func (d *Disk) Write(n uint64, at int64, data []byte) error {
 	defer Took(d.Times.Write, time.Now())
 	d.written.Add(int64(len(data)))
 	if _, err := f.WriteAt(data, at); err != nil {
-		return fmt.Errorf("write %d bytes at %d of journal file %s: %w", len(data), at, FileName(n), err)
+		return fmt.Errorf("write %d bytes at offset %d of journal file %s: %w", len(data), at, FileName(n), err)
 	}
 	return nil
 }
@@ -338,7 +338,7 @@ func (d *Disk) ReadAt(n uint64, at, size int64) ([]byte, error) {
 	}
 	data := d.readBuffer(size)
 	if _, err := f.ReadAt(data, at); err != nil && size > 0 {
-		return nil, fmt.Errorf("read %d bytes at %d of journal file %s: %w", size, at, FileName(n), err)
+		return nil, fmt.Errorf("read %d bytes at offset %d of journal file %s: %w", size, at, FileName(n), err)
 	}
 	return data, nil
 }
@@ -388,10 +388,10 @@ func (d *Disk) Open(n uint64) (size int64, err error) {
 	}
 	d.setFile(n, f)
 	if size, err = f.Size(); err != nil {
-		return 0, fmt.Errorf("size of journal file %s: %w", FileName(n), err)
+		return 0, fmt.Errorf("get the size of journal file %s: %w", FileName(n), err)
 	}
 	if size > maxFile {
-		return 0, fmt.Errorf("journal file %s is %d bytes long, and none is written longer than %d; move it away if it is not this broker's", FileName(n), size, maxFile)
+		return 0, fmt.Errorf("journal file %s has %d bytes, but the broker never writes more than %d; move the file away if it does not belong to this broker", FileName(n), size, maxFile)
 	}
 	return size, nil
 }
@@ -408,8 +408,8 @@ func newDiskTimes() Times {
 		return prometheus.NewHistogram(prometheus.HistogramOpts{Name: name, Help: help, Buckets: diskBuckets})
 	}
 	return Times{
-		Write: histogram("pestle_journal_write_seconds", "Time the operating system took for one write of the journal."),
-		Sync:  histogram("pestle_journal_sync_seconds", "Time the disk took to make the journal's writes durable."),
+		Write: histogram("pestle_journal_write_seconds", "Latency of one write to the journal."),
+		Sync:  histogram("pestle_journal_sync_seconds", "Latency of one sync of the journal."),
 	}
 }
 

@@ -60,10 +60,10 @@ const lockName = "pestle.lock"
 func OpenDir(path string) (FS, error) {
 	info, err := os.Stat(path)
 	if err != nil {
-		return nil, fmt.Errorf("data directory: %w; create it or name another one", err)
+		return nil, fmt.Errorf("data directory: %w; create it or choose another directory", err)
 	}
 	if !info.IsDir() {
-		return nil, fmt.Errorf("data directory %s: is not a directory; name another one", path)
+		return nil, fmt.Errorf("data directory %s is not a directory; choose another path", path)
 	}
 	return osDir(path), nil
 }

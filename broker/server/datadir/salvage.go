@@ -74,7 +74,7 @@ func (s *Salvage) content(n uint64) []byte {
 	f := s.disk.file(n)
 	size, err := f.Size()
 	if err != nil || size > maxFile {
-		s.Damages = append(s.Damages, fmt.Sprintf("journal file %s has %d bytes and is left out: %v", FileName(n), size, err))
+		s.Damages = append(s.Damages, fmt.Sprintf("skipped journal file %s (%d bytes): %v", FileName(n), size, err))
 		return nil
 	}
 	data := make([]byte, size)
