@@ -86,7 +86,7 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 			c.clients.DropStray(o.Group, p)
 			c.clients.WorkOn(now, p.Topic, fx)
 		}
-	case state.KindChannelClose:
+	case state.KindChannelClose, state.KindMigrated:
 		c.clients.Ended(fx)
 		if p != nil {
 			c.delivery.DropChannels(p, fx)

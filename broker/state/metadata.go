@@ -177,6 +177,9 @@ func (m *Metadata) Apply(kind uint8, payload []byte) (string, error) {
 			return "", fmt.Errorf("delete entry: %w", err)
 		}
 		return m.remove(e), nil
+	case KindMigrated:
+		m.channels++
+		return "", nil
 	}
 	return "", fmt.Errorf("entry of kind %d does not belong in the metadata group", kind)
 }

@@ -144,6 +144,8 @@ func (g *Group) Apply(kind uint8, payload []byte, where journal.Position) (Appli
 			return Applied{}, fmt.Errorf("channel-close entry: %w", err)
 		}
 		return g.closeChannel(e), nil
+	case KindMigrated:
+		return g.applyMigrated(payload)
 	case KindPublish:
 		e, err := DecodePublish(payload)
 		if err != nil {
