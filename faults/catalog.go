@@ -101,7 +101,7 @@ func Find(k Kind) (Spec, bool) {
 // check returns an error if f is not a valid fault of this kind.
 func (s Spec) check(f Fault) error {
 	if f.For < s.MinFor || f.For > s.MaxFor {
-		return fmt.Errorf("for is %d ns; a %s takes %d..%d ns", f.For, s.Kind, s.MinFor, s.MaxFor)
+		return fmt.Errorf("for is %d ns; a %s fault allows %d..%d ns", f.For, s.Kind, s.MinFor, s.MaxFor)
 	}
 	if err := s.checkParams(f); err != nil {
 		return err
@@ -109,11 +109,11 @@ func (s Spec) check(f Fault) error {
 	role, ok := TargetRole(f.Target)
 	switch {
 	case !ok:
-		return fmt.Errorf("target %q is no process; processes are named broker-<n>, producer-<n>, consumer-<channel>-<n>", f.Target)
+		return fmt.Errorf("target %q is not a process name such as broker-<n>, producer-<n> or consumer-<channel>-<n>", f.Target)
 	case !slices.Contains(s.Roles, role):
 		return fmt.Errorf("a %s does not apply to a %s", s.Kind, role)
 	case f.Away < 0 || f.Away > 0 && !(s.TakesAway && role == Broker):
-		return fmt.Errorf("away is %d; it is a number of brokers, for faults that take one away", f.Away)
+		return fmt.Errorf("away is %d; it must be a number of brokers, and applies only to faults that take a broker down", f.Away)
 	}
 	return nil
 }

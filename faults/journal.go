@@ -61,7 +61,7 @@ func shorten(s string, n int) string {
 // is wrong; the caller adds file and line number.
 func ParseEntry(line []byte) (Entry, error) {
 	if len(line) > MaxEntry {
-		return Entry{}, fmt.Errorf("journal line of %d bytes; the longest is %d", len(line), MaxEntry)
+		return Entry{}, fmt.Errorf("journal line has %d bytes; at most %d are allowed", len(line), MaxEntry)
 	}
 	e := Entry{Asked: Never, Effective: Never, Ended: Never}
 	d := json.NewDecoder(bytes.NewReader(line))

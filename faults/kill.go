@@ -8,10 +8,10 @@ func kill() Spec {
 	return Spec{
 		Kind:     Kill,
 		Class:    OfProcess,
-		Does:     "SIGKILL; the process is started again",
-		Imitates: "a crash, the kernel killing for memory, kill -9",
-		Survives: "everything acknowledged; what was sent and not yet answered is unknown",
-		ForIs:    "from the end of the process to its restart",
+		Does:     "the process is killed with SIGKILL and restarted",
+		Imitates: "a crash, the kernel's OOM killer or kill -9",
+		Survives: "no acknowledged message is lost; unanswered sends have an unknown outcome",
+		ForIs:    "the time between the process's exit and its restart",
 		MinFor:   0,
 		MaxFor:   10 * minute,
 		Worlds:   everyWorld(),
@@ -20,7 +20,7 @@ func kill() Spec {
 		Ends:      true,
 		TakesAway: true,
 		Params: []Param{
-			{Name: "count", Is: "so many of the starts after it are cut short by SIGKILL", Max: 20, Optional: true},
+			{Name: "count", Is: "the number of following restarts that are interrupted by another SIGKILL", Max: 20, Optional: true},
 		},
 	}
 }

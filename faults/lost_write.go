@@ -6,14 +6,14 @@ func lostWrite() Spec {
 	return Spec{
 		Kind:     LostWrite,
 		Class:    OfMedia,
-		Does:     "writes that are reported as done do not land; reads find the old bytes",
+		Does:     "some writes report success but never reach the disk, so reads return the old data",
 		Imitates: "firmware that drops a write",
-		Survives: "no corrupted message is delivered: the broker refuses what it finds damaged",
-		ForIs:    "its length",
+		Survives: "no corrupted message is delivered, because the broker rejects damaged data",
+		ForIs:    "the duration of the fault",
 		MinFor:   millisecond,
 		MaxFor:   10 * minute,
 		Params: []Param{
-			{Name: "rate", Unit: InPermille, Is: "writes that do not land", Min: 1, Max: 1000},
+			{Name: "rate", Unit: InPermille, Is: "the share of writes that are lost", Min: 1, Max: 1000},
 		},
 		Worlds: everyWorld(),
 		Roles:  brokersOnly(),

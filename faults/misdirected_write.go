@@ -6,14 +6,14 @@ func misdirectedWrite() Spec {
 	return Spec{
 		Kind:     MisdirectedWrite,
 		Class:    OfMedia,
-		Does:     "writes that are reported as done land at another place of the file",
+		Does:     "some writes report success but go to the wrong offset in the file",
 		Imitates: "firmware that mixes up addresses",
-		Survives: "no corrupted message is delivered: the broker refuses what it finds damaged",
-		ForIs:    "its length",
+		Survives: "no corrupted message is delivered, because the broker rejects damaged data",
+		ForIs:    "the duration of the fault",
 		MinFor:   millisecond,
 		MaxFor:   10 * minute,
 		Params: []Param{
-			{Name: "rate", Unit: InPermille, Is: "writes that land elsewhere", Min: 1, Max: 1000},
+			{Name: "rate", Unit: InPermille, Is: "the share of writes that go to the wrong offset", Min: 1, Max: 1000},
 		},
 		Worlds: everyWorld(),
 		Roles:  brokersOnly(),

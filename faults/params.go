@@ -78,10 +78,10 @@ func (s Spec) checkParams(f Fault) error {
 		v := f.Value(name)
 		switch {
 		case !takes && v != 0:
-			return fmt.Errorf("%s is %d; a %s takes none", name, v, s.Kind)
+			return fmt.Errorf("%s is %d, but a %s fault does not have this parameter", name, v, s.Kind)
 		case !takes, p.Optional && v == 0:
 		case v < p.Min || v > p.Max:
-			return fmt.Errorf("%s is %d; a %s takes %d..%d", name, v, s.Kind, p.Min, p.Max)
+			return fmt.Errorf("%s is %d; a %s fault allows %d..%d", name, v, s.Kind, p.Min, p.Max)
 		}
 	}
 	if err := s.checkPeer(f); err != nil {
@@ -95,13 +95,13 @@ func (s Spec) checkPeer(f Fault) error {
 	role, isProcess := TargetRole(f.Peer)
 	switch {
 	case !takes && f.Peer != "":
-		return fmt.Errorf("peer is %q; a %s takes none", f.Peer, s.Kind)
+		return fmt.Errorf("peer is %q, but a %s fault has no peer", f.Peer, s.Kind)
 	case !takes, f.Peer == "" && p.Optional:
 		return nil
 	case !isProcess || !Apart(f.Peer, f.Target):
-		return fmt.Errorf("peer %q is no other process", f.Peer)
+		return fmt.Errorf("peer %q must name a process other than the target", f.Peer)
 	case s.Among != "" && role != s.Among:
-		return fmt.Errorf("peer is %q; a %s is among %ss only", f.Peer, s.Kind, s.Among)
+		return fmt.Errorf("peer is %q, but a %s fault applies only between %ss", f.Peer, s.Kind, s.Among)
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func (s Spec) checkPeer(f Fault) error {
 func (s Spec) checkShape(f Fault) error {
 	if s.Kind != Partition {
 		if f.Shape != "" || len(f.Side) > 0 || f.Among != "" {
-			return fmt.Errorf("shape, side and among are for a %s", Partition)
+			return fmt.Errorf("shape, side and among apply only to a %s fault", Partition)
 		}
 		return nil
 	}
@@ -118,28 +118,28 @@ func (s Spec) checkShape(f Fault) error {
 		return fmt.Errorf("unknown shape %q", f.Shape)
 	}
 	if role, _ := TargetRole(f.Target); f.Among != "" && (f.Among != Broker || role != Broker) || form.Brokers && f.Among != Broker {
-		return fmt.Errorf("among is %q; shape %s of %s splits brokers, or every process", f.Among, f.Shape, f.Target)
+		return fmt.Errorf("among is %q, which is not valid for the shape %s with the target %s; a partition splits either the brokers or all processes", f.Among, f.Shape, f.Target)
 	}
 	for i, name := range f.Side {
 		role, ok := TargetRole(name)
 		switch {
 		case !ok || slices.Contains(f.Side[:i], name):
-			return fmt.Errorf("side: %q is no process or stands there twice", name)
+			return fmt.Errorf("side: %q is not a process name or is listed twice", name)
 		case f.Among != "" && role != f.Among:
-			return fmt.Errorf("side: %s takes no part in a partition among brokers", name)
+			return fmt.Errorf("side: %s is not a broker, but the partition splits only brokers", name)
 		}
 	}
 	switch contains := slices.Contains(f.Side, f.Target); {
 	case form.SideIs == "" && len(f.Side) > 0:
-		return fmt.Errorf("side: shape %s takes none", f.Shape)
+		return fmt.Errorf("side: the shape %s has no side", f.Shape)
 	case form.SideIs != "" && len(f.Side) == 0:
 		return fmt.Errorf("side: shape %s needs %s", f.Shape, form.SideIs)
 	case f.Shape == Bridge && contains:
-		return fmt.Errorf("side: %s is the bridge and stands on no side", f.Target)
+		return fmt.Errorf("side: %s is the bridge and must not be on either side", f.Target)
 	case f.Shape.splits() && !contains:
 		return fmt.Errorf("side: %s, the target, is missing", f.Target)
 	case f.Shape == Ring && f.Side[0] != f.Target:
-		return fmt.Errorf("side: the ring has to begin with %s, the target", f.Target)
+		return fmt.Errorf("side: the ring must begin with %s, the target", f.Target)
 	}
 	return nil
 }

@@ -9,16 +9,16 @@ func partition() Spec {
 	return Spec{
 		Kind:     Partition,
 		Class:    OfNetwork,
-		Does:     "the processes are split as the shape says; nothing passes between those that are apart, and nobody is told",
-		Imitates: "a switch, a cable or a route that fails",
-		Survives: "sends time out and are unknown; whoever still reaches the broker goes on; afterwards all go on",
-		ForIs:    "from the split to its healing",
+		Does:     "the network is split as shape describes, and traffic between separated processes is silently dropped",
+		Imitates: "a failed switch, cable or route",
+		Survives: "sends time out with an unknown outcome, clients that still reach a broker continue, and all resume after the fault",
+		ForIs:    "the time until the partition is healed",
 		MinFor:   millisecond,
 		MaxFor:   10 * minute,
 		Params: []Param{
-			{Name: "shape", Unit: NoNumber, Is: "who is apart from whom"},
-			{Name: "side", Unit: NoNumber, Is: "drawn: processes on one side, or around the ring", Optional: true},
-			{Name: "among", Unit: NoNumber, Is: "who takes part: of a cluster, where the target is a broker, the brokers only", Optional: true},
+			{Name: "shape", Unit: NoNumber, Is: "the way in which the processes are split"},
+			{Name: "side", Unit: NoNumber, Is: "the processes on one side, or their order in the ring, drawn at random", Optional: true},
+			{Name: "among", Unit: NoNumber, Is: "the role of the processes that are split: only brokers, if the target is a broker of a cluster", Optional: true},
 		},
 		Worlds: everyWorld(),
 		Roles:  everyRole(),
@@ -57,13 +57,13 @@ type Form struct {
 // Shapes returns the descriptions of all partition shapes.
 func Shapes() []Form {
 	return []Form{
-		{Shape: Halves, Does: "two halves cannot reach each other", SideIs: "the half with the target"},
-		{Shape: Isolate, Does: "nobody reaches the target, and it reaches nobody"},
-		{Shape: Ring, Does: "all stand in a circle and each reaches its two neighbours only", SideIs: "all around the circle, the target first"},
-		{Shape: Bridge, Does: "two halves cannot reach each other, but the target reaches both", SideIs: "one half"},
-		{Shape: OneWay, Does: "what the target sends arrives nowhere; what others send to it arrives"},
-		{Shape: Majority, Does: "a bare majority of the brokers, the target among them, and the others cannot reach each other", SideIs: "the majority", Brokers: true},
-		{Shape: Minority, Does: "the largest minority of the brokers, the target among them, and the others cannot reach each other", SideIs: "the minority", Brokers: true},
+		{Shape: Halves, Does: "The processes form two halves that cannot reach each other.", SideIs: "the half that contains the target"},
+		{Shape: Isolate, Does: "The target is cut off from all other processes."},
+		{Shape: Ring, Does: "The processes form a ring, and each reaches only its two neighbours.", SideIs: "all processes in ring order, beginning with the target"},
+		{Shape: Bridge, Does: "Two halves cannot reach each other, but the target reaches both.", SideIs: "one half"},
+		{Shape: OneWay, Does: "Traffic from the target is dropped, but traffic to it arrives."},
+		{Shape: Majority, Does: "The smallest majority of the brokers, including the target, is separated from the other brokers.", SideIs: "the majority", Brokers: true},
+		{Shape: Minority, Does: "The largest minority of the brokers, including the target, is separated from the other brokers.", SideIs: "the minority", Brokers: true},
 	}
 }
 

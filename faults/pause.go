@@ -8,10 +8,10 @@ func pause() Spec {
 	return Spec{
 		Kind:     Pause,
 		Class:    OfProcess,
-		Does:     "SIGSTOP, then SIGCONT",
-		Imitates: "a long garbage collection, a starved or suspended machine",
-		Survives: "everything acknowledged; leases that ran out meanwhile are delivered again",
-		ForIs:    "from the freeze to the thaw",
+		Does:     "the process is suspended with SIGSTOP and resumed with SIGCONT",
+		Imitates: "a long garbage collection pause, or a starved or suspended machine",
+		Survives: "no acknowledged message is lost; messages whose lease expired are redelivered",
+		ForIs:    "the time until the process is resumed",
 		// A shorter pause is indistinguishable from a busy machine.
 		MinFor: 10 * millisecond,
 		MaxFor: 10 * minute,

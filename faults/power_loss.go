@@ -7,10 +7,10 @@ func powerLoss() Spec {
 	return Spec{
 		Kind:     PowerLoss,
 		Class:    OfProcess,
-		Does:     "the machine loses its power: unsynced bytes may be gone or torn, peers are told nothing; the broker is started again",
-		Imitates: "a power cut, a kernel panic, a hypervisor that dies",
-		Survives: "everything acknowledged",
-		ForIs:    "from the loss to the restart",
+		Does:     "the machine loses power, so unsynced data may be lost or torn and peers are not notified; the broker is then restarted",
+		Imitates: "a power cut, a kernel panic or a hypervisor crash",
+		Survives: "no acknowledged message is lost",
+		ForIs:    "the time between the power loss and the restart",
 		MinFor:   0,
 		MaxFor:   10 * minute,
 		Worlds:   everyWorld(),
@@ -19,7 +19,7 @@ func powerLoss() Spec {
 		Ends:      true,
 		TakesAway: true,
 		Params: []Param{
-			{Name: "count", Is: "so many of the starts after it are cut short by SIGKILL", Max: 20, Optional: true},
+			{Name: "count", Is: "the number of following restarts that are interrupted by SIGKILL", Max: 20, Optional: true},
 		},
 	}
 }

@@ -289,7 +289,7 @@ func (s *Scheduler) Missed(ref int, now int64, reason Reason) {
 func (s *Scheduler) underway(ref int, now int64) *item {
 	s.tick(now)
 	if ref < 1 || ref > len(s.items) || s.items[ref-1].state != underway {
-		panic(fmt.Sprintf("faults: report about fault %d, which is not underway", ref))
+		panic(fmt.Sprintf("faults: report about fault %d, which is not in progress", ref))
 	}
 	return &s.items[ref-1]
 }

@@ -11,18 +11,18 @@ const MaxFaults = 1000
 // between the windows; scenario expansion ensures that.
 func Validate(faults []Fault, quiet []Window, chaos int64) error {
 	if len(faults) > MaxFaults {
-		return fmt.Errorf("%d faults; a plan holds %d at most", len(faults), MaxFaults)
+		return fmt.Errorf("there are %d faults; a plan can have at most %d", len(faults), MaxFaults)
 	}
 	end := int64(0)
 	for i, w := range quiet {
 		if w.From < end || w.To <= w.From || w.To > chaos {
-			return fmt.Errorf("quiet window %d (%d..%d ns) is not after the one before it and inside the chaos of %d ns", i+1, w.From, w.To, chaos)
+			return fmt.Errorf("quiet window %d (%d..%d ns) must come after the previous window and within the chaos phase of %d ns", i+1, w.From, w.To, chaos)
 		}
 		end = w.To
 	}
 	for i, f := range faults {
 		if f.Ref != i+1 {
-			return fmt.Errorf("fault %d has ref %d; refs count from 1 in order", i+1, f.Ref)
+			return fmt.Errorf("fault %d has ref %d; refs must count up from 1", i+1, f.Ref)
 		}
 		spec, ok := Find(f.Kind)
 		if !ok {
@@ -41,7 +41,7 @@ func Validate(faults []Fault, quiet []Window, chaos int64) error {
 func (a Anchor) check(ref int, faults []Fault, chaos int64) error {
 	if a.After == nil {
 		if a.At < 0 || a.At >= chaos {
-			return fmt.Errorf("at is %d ns, outside the chaos of %d ns", a.At, chaos)
+			return fmt.Errorf("at is %d ns, outside the chaos phase of %d ns", a.At, chaos)
 		}
 		return nil
 	}
@@ -57,21 +57,21 @@ func (a Anchor) check(ref int, faults []Fault, chaos int64) error {
 	case set != 1 || e.Acks < 0 || e.Attempts < 0:
 		return fmt.Errorf("after needs exactly one of acks, attempts, fault and point, greater than 0")
 	case e.Point == "" && (e.Count != 0 || e.Process != ""):
-		return fmt.Errorf("after.count and after.process are for a point")
+		return fmt.Errorf("after.count and after.process apply only to after.point")
 	case e.Point != "" && !isPoint:
-		return fmt.Errorf("after.point is %q, which the broker does not have", e.Point)
+		return fmt.Errorf("after.point is %q, which is not a known point", e.Point)
 	case e.Point != "" && e.Count < 1:
-		return fmt.Errorf("after.count is %d; it counts from 1", e.Count)
+		return fmt.Errorf("after.count is %d; it must be at least 1", e.Count)
 	case e.Delay < 0 || e.Delay > chaos:
-		return fmt.Errorf("after.delay is %d ns, outside the chaos of %d ns", e.Delay, chaos)
+		return fmt.Errorf("after.delay is %d ns, outside the chaos phase of %d ns", e.Delay, chaos)
 	case a.At != 0:
 		return fmt.Errorf("both at and after are set")
 	case e.Point != "" && e.Process != AnyProcess && roleOf(e.Process) != Broker:
-		return fmt.Errorf("after.process is %q; points are passed by brokers", e.Process)
+		return fmt.Errorf("after.process is %q; it must be a broker", e.Process)
 	case e.Fault == 0:
 		return nil
 	case e.Fault < 1 || e.Fault > len(faults) || e.Fault == ref:
-		return fmt.Errorf("after.fault %d is no other fault of the plan", e.Fault)
+		return fmt.Errorf("after.fault %d must refer to another fault of the plan", e.Fault)
 	}
 	if on := faults[e.Fault-1].Anchor.After; on != nil && on.Fault != 0 {
 		return fmt.Errorf("after.fault %d waits for a fault itself; chains are not allowed", e.Fault)

@@ -64,12 +64,12 @@ func TestStoryOfACluster(t *testing.T) {
 It takes a partition between broker-2 and broker-1, broker-3, 14.0 ms before the acknowledgement arrived, and a wipe of broker-2, 6.0 ms after the acknowledgement.
 
   0.001000 s  broker-2 leads group 1 from now on
-  0.030000 s  partition between broker-2 and broker-1, broker-3: the processes are split as the shape says; nothing passes between those that are apart, and nobody is told
+  0.030000 s  partition between broker-2 and broker-1, broker-3: the network is split as shape describes, and traffic between separated processes is silently dropped
   0.040000 s  producer-1 sends the message
   0.041000 s  broker-2 passes it on to broker-1, where it does not arrive
   0.043000 s  broker-2 has the message on its disk
   0.044000 s  producer-1 has the acknowledgement of the message from broker-2
-  0.050000 s  wipe of broker-2: the broker is killed and its data directory emptied; it is started again under its old id
+  0.050000 s  wipe of broker-2: the broker is killed, its data directory is emptied, and it is restarted with its old id
   0.055000 s  broker-1 leads group 1 from now on
   0.060000 s  the partition between broker-2 and broker-1, broker-3 is over
   0.070000 s  the wipe of broker-2 is over

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# What waits for a consumer that is away fills many journal files, and its index leaves
-# memory. Brokers have to find it again: to deliver it, after a restart, and for a broker
-# that was away or is new.
+# While a consumer is down, its backlog fills many journal files and the index is
+# evicted from memory. Brokers must read the index back to deliver the backlog, to
+# recover after a restart, and to copy it to a lagging or new broker.
 name: backlog
-about: A backlog whose index is on disk is delivered, copied and recovered while brokers and their disks fail.
+about: A backlog whose index is on disk must be delivered, copied and recovered while brokers and their disks fail.
 worlds: [sim]
 target:
   kind: pestle
@@ -37,7 +37,7 @@ faults:
   - {kind: disk-read-error, target: leader, for: 200ms..2s, rate: 20%..100%, chance: 50%, after: {point: page-read, count: 1..10, process: any}}
   - {kind: power-loss, target: broker, for: 50ms..300ms, chance: 30%, after: {point: file-rotated, count: 3..12, delay: 0ms..5ms}}
   - {kind: replace, target: broker, for: 50ms..500ms, chance: 40%, after: {acks: 200..400}}
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

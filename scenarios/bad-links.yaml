@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# Frames between brokers come late, twice, or with a bit turned that no checksum
-# of the network shows. Tries to have a frame taken for another, taken twice, or
-# believed though it was corrupted.
+# Frames between brokers arrive late, twice, or with a flipped bit that the
+# network's checksums miss. Looks for a broker that confuses two frames, applies a
+# frame twice, or accepts a corrupted frame.
 name: bad-links
-about: Frames between brokers are corrupted, doubled and overtaken.
+about: Frames between brokers are corrupted, duplicated and reordered.
 worlds: [sim, process, docker]
 target: {kind: pestle, nodes: 3}
 
@@ -30,7 +30,7 @@ faults:
   - {kind: duplicate, target: broker, for: 1s..3s, rate: 10%..100%}
   - {kind: reorder, target: leader, for: 1s..3s, rate: 10%..50%, delay: 5ms..300ms}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# A consumer is away, and what waits for it is on the disk of the leader, where bits
-# turn. When it is back the leader has to see what is damaged, and to deliver that from
-# another copy.
+# While a consumer is down, bits flip in its backlog on the leader's disk. When the
+# consumer returns, the leader must detect the damaged messages and deliver them
+# from another broker's copy.
 name: bit-rot-leader
-about: Bits turn on the disk of a leader that holds a backlog. It must get what is damaged from another broker.
+about: Bits flip on the disk of a leader that holds a backlog. It must fetch the damaged messages from another broker.
 worlds: [sim]
 target:
   kind: pestle
@@ -30,7 +30,7 @@ phases:
 faults:
   - {name: absence, kind: kill, target: consumer-ordered, for: 3s..4s}
   - {kind: bit-rot, target: leader, for: 5s..7s, count: 100..500, after: {fault: absence, delay: 1s..2s}}
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

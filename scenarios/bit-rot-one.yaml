@@ -1,9 +1,10 @@
 # yaml-language-server: $schema=schema.json
-# Stored bits turn on one broker, which is then killed and has to recover from
-# what is left. It must deliver nothing that is damaged, stop counting as a copy,
-# and say so; the others have it all, and their leader dies too.
+# Bits flip on the disk of one broker, which is then killed and must recover from
+# the damaged files. It must deliver no damaged message, stop counting as a replica,
+# and report that. The other brokers have all the data, and their leader is killed
+# too.
 name: bit-rot-one
-about: Bits turn on the disk of one broker, which is killed and meets them when it starts again.
+about: Bits flip on the disk of one broker, which is killed and finds the damage when it restarts.
 worlds: [sim, docker]
 target:
   kind: pestle
@@ -32,7 +33,7 @@ faults:
   - {kind: kill, target: broker, for: 100ms..400ms, after: {fault: rot, delay: 100ms..1s}}
   - {kind: kill, target: leader, times: 2, for: 200ms..500ms}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=schema.json
-# Two halves see each other only through one broker. Tries to elect leaders for
-# ever, each unseen by some, and to have the bridge acknowledge to both halves.
+# Two halves of the cluster are connected only through one broker. Looks for endless
+# elections, and for a bridging broker that acknowledges entries from both halves.
 name: bridge
-about: Two halves of the brokers reach each other through one of them only.
+about: Two halves of the cluster can reach each other only through one broker.
 worlds: [sim, process, docker]
 target: {kind: pestle, nodes: [3, 5]}
 
@@ -27,7 +27,7 @@ faults:
   - {kind: partition, target: follower, shape: bridge, times: 2, for: 1s..2s}
   - {kind: partition, target: leader, shape: bridge, times: 2, for: 1s..2s}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

@@ -67,7 +67,7 @@ func (p Plan) ShortHash() string { return p.Hash()[:16] }
 // not name the file; the caller adds it.
 func ParsePlan(data []byte) (Plan, error) {
 	if len(data) > MaxPlan {
-		return Plan{}, fmt.Errorf("plan of %d bytes; the largest is %d", len(data), MaxPlan)
+		return Plan{}, fmt.Errorf("the plan has %d bytes; at most %d are allowed", len(data), MaxPlan)
 	}
 	var version struct {
 		Schema int `json:"schema"`
@@ -76,7 +76,7 @@ func ParsePlan(data []byte) (Plan, error) {
 		return Plan{}, fmt.Errorf("plan: %w", err)
 	}
 	if version.Schema != PlanSchema {
-		return Plan{}, fmt.Errorf("plan has schema %d, this program reads schema %d: make the plan again with pestle plan", version.Schema, PlanSchema)
+		return Plan{}, fmt.Errorf("the plan has schema version %d, but this binary reads version %d; create the plan again with pestle plan", version.Schema, PlanSchema)
 	}
 	var p Plan
 	d := json.NewDecoder(bytes.NewReader(data))

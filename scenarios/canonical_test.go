@@ -84,36 +84,36 @@ func TestWrongPlans(t *testing.T) {
 	for _, c := range []struct{ name, old, new, want string }{
 		{"not JSON", good, "plan", "plan: invalid character 'p' looking for beginning of value"},
 		{"cut off", good, good[:100], "plan: unexpected end of JSON input"},
-		{"other schema", `"schema":1`, `"schema":2`, "plan has schema 2, this program reads schema 1: make the plan again with pestle plan"},
-		{"no schema", `"schema":1,`, ``, "plan has schema 0, this program reads schema 1: make the plan again with pestle plan"},
+		{"other schema", `"schema":1`, `"schema":2`, "the plan has schema version 2, but this binary reads version 1; create the plan again with pestle plan"},
+		{"no schema", `"schema":1,`, ``, "the plan has schema version 0, but this binary reads version 1; create the plan again with pestle plan"},
 		{"unknown key", `"seed":1,`, `"seed":1,"sed":2,`, `plan: json: unknown field "sed"`},
 		{"fraction", `"chaos":40000000000`, `"chaos":40.5`, "plan: json: cannot unmarshal number 40.5 into Go struct field Phases.phases.chaos of type int64"},
 		{"two plans", "\n", "\n{}", "plan: invalid character '{' after top-level value"},
 
-		{"name", `"scenario":"first-light"`, `"scenario":"../x"`, `plan: scenario "../x" is no name of 1..64 of a-z, 0-9 and -`},
+		{"name", `"scenario":"first-light"`, `"scenario":"../x"`, `plan: scenario name "../x" must be 1 to 64 characters from a-z, 0-9 and -`},
 		{"target", `"kind":"pestle"`, `"kind":"pigeon"`, `plan: target: kind is wrong: there is no system "pigeon"; pestle systems list names them`},
 		{"durability", `"durability":"fsync"`, `"durability":"hope"`, `plan: target: durability is "hope"; for pestle it can be fsync, memory`},
-		{"flags", `"kind":"pestle"`, `"flags":["x"],"kind":"pestle"`, `plan: target: flag "x" does not start with - or has more than 256 bytes`},
-		{"topic", `"topic":"orders"`, `"topic":""`, `plan: workload: topic "" is no NSQ name`},
-		{"tries", `"tries":4`, `"tries":0`, "plan: workload: tries is 0, allowed is 1..100"},
-		{"at most once", `"at_most_once":false`, `"at_most_once":true`, "plan: workload: tries is 4; at most once means 1"},
-		{"lease", `"msg_timeout":5000000000`, `"msg_timeout":5`, "plan: workload: msg_timeout is 5, allowed is 1000000000..900000000000"},
+		{"flags", `"kind":"pestle"`, `"flags":["x"],"kind":"pestle"`, `plan: target: flag "x" must start with - and have at most 256 bytes`},
+		{"topic", `"topic":"orders"`, `"topic":""`, `plan: workload: topic "" is not a valid NSQ name`},
+		{"tries", `"tries":4`, `"tries":0`, "plan: workload: tries is 0; it must be in 1..100"},
+		{"at most once", `"at_most_once":false`, `"at_most_once":true`, "plan: workload: tries is 4; it must be 1 with at-most-once delivery"},
+		{"lease", `"msg_timeout":5000000000`, `"msg_timeout":5`, "plan: workload: msg_timeout is 5; it must be in 1000000000..900000000000"},
 		{"producer", `"name":"producer-2"`, `"name":"producer-1"`, `plan: workload: producer 2: name is "producer-1", not producer-2`},
-		{"sizes", `"min_size":100`, `"min_size":1100`, "plan: workload: producer 1: max_size is 1099, allowed is 1100..900000"},
-		{"interval", `"interval":12500000`, `"interval":0`, "plan: workload: producer 1: interval is 0, allowed is 100000..1000000000"},
-		{"consumer", `"name":"consumer-shared-2"`, `"name":"consumer-shared-1"`, "plan: workload: consumer 3: a second consumer-shared-1"},
+		{"sizes", `"min_size":100`, `"min_size":1100`, "plan: workload: producer 1: max_size is 1099; it must be in 1100..900000"},
+		{"interval", `"interval":12500000`, `"interval":0`, "plan: workload: producer 1: interval is 0; it must be in 100000..1000000000"},
+		{"consumer", `"name":"consumer-shared-2"`, `"name":"consumer-shared-1"`, "plan: workload: consumer 3: duplicate name consumer-shared-1"},
 		{"consumer of another channel", `"name":"consumer-shared-2"`, `"name":"consumer-other-2"`, `plan: workload: consumer 3: name "consumer-other-2" is not consumer-<channel>-<n> of channel "shared"`},
-		{"channels after chaos", `"consume_after_chaos":false`, `"consume_after_chaos":true`, "plan: workload: consumer 2: a second channel, shared; with consume_after_chaos there can be one"},
-		{"ready count", `"in_flight":10`, `"in_flight":0`, "plan: workload: consumer 2: in_flight is 0, allowed is 1..2500"},
-		{"warm-up", `"warm_up_acks":200`, `"warm_up_acks":-1`, "plan: phases: warm_up_acks is -1, allowed is 0..1000000"},
-		{"drain", `"tries":4`, `"tries":100`, "plan: phases: drain_within is 15000000000, shorter than the tries of one message may take"},
-		{"quiet window", `{"from":30000000000`, `{"from":10000000000`, "plan: quiet window 2 (10000000000..35000000000 ns) is not after the one before it and inside the chaos of 40000000000 ns"},
-		{"fault ref", `"ref":2,`, `"ref":3,`, "plan: fault 2 has ref 3; refs count from 1 in order"},
+		{"channels after chaos", `"consume_after_chaos":false`, `"consume_after_chaos":true`, "plan: workload: consumer 2: shared is a second channel, but consume_after_chaos allows only one"},
+		{"ready count", `"in_flight":10`, `"in_flight":0`, "plan: workload: consumer 2: in_flight is 0; it must be in 1..2500"},
+		{"warm-up", `"warm_up_acks":200`, `"warm_up_acks":-1`, "plan: phases: warm_up_acks is -1; it must be in 0..1000000"},
+		{"drain", `"tries":4`, `"tries":100`, "plan: phases: drain_within is 15000000000 ns, which is shorter than the retries of one message may take"},
+		{"quiet window", `{"from":30000000000`, `{"from":10000000000`, "plan: quiet window 2 (10000000000..35000000000 ns) must come after the previous window and within the chaos phase of 40000000000 ns"},
+		{"fault ref", `"ref":2,`, `"ref":3,`, "plan: fault 2 has ref 3; refs must count up from 1"},
 		{"fault kind", `"kind":"stop"`, `"kind":"burn"`, `plan: fault 4: unknown kind "burn"`},
 		{"fault target", `"target":"producer-1"`, `"target":"producer-9"`, "plan: fault 6: no process is named \"producer-9\"; there are broker-1, producer-1, producer-2, producer-3, consumer-ordered-1, consumer-shared-1, consumer-shared-2"},
 		{"property", `"no-data-loss"`, `"no-data-lost"`, `plan: properties: unknown name "no-data-lost"; did you mean "no-data-loss"?`},
-		{"claim", `"unknown-later-seen"`, `"duplicate-consumed"`, `plan: claims: duplicate-consumed stands there twice`},
-		{"running target", `"durability":"fsync","kind":"pestle"`, `"kind":"nsq","running":[{"address":"a:1","http":"a:2"}]`, "plan: fault 2: a kill, which takes target.running.0.kill and target.running.0.start: a program with its arguments"},
+		{"claim", `"unknown-later-seen"`, `"duplicate-consumed"`, `plan: claims: duplicate-consumed is listed twice`},
+		{"running target", `"durability":"fsync","kind":"pestle"`, `"kind":"nsq","running":[{"address":"a:1","http":"a:2"}]`, "plan: fault 2: a kill, which requires target.running.0.kill and target.running.0.start (a command as a list of program and arguments)"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if !strings.Contains(good, c.old) {
@@ -152,28 +152,28 @@ func TestWrongPlansOfSim(t *testing.T) {
 		t.Fatalf("read back:\n%s", diff)
 	}
 	for _, c := range []struct{ name, old, new, want string }{
-		{"share deferred", `"defer_permille":55`, `"defer_permille":1001`, "plan: workload: producer 1: defer_permille is 1001, allowed is 0..1000"},
-		{"shortest deferral", `"defer_min":200000000`, `"defer_min":-1000000`, "plan: workload: producer 1: defer_min is -1000000, allowed is 1000000..600000000000"},
-		{"longest deferral", `"defer_max":3000000000`, `"defer_max":100000000`, "plan: workload: producer 1: defer_max is 100000000, allowed is 200000000..600000000000"},
+		{"share deferred", `"defer_permille":55`, `"defer_permille":1001`, "plan: workload: producer 1: defer_permille is 1001; it must be in 0..1000"},
+		{"shortest deferral", `"defer_min":200000000`, `"defer_min":-1000000`, "plan: workload: producer 1: defer_min is -1000000; it must be in 1000000..600000000000"},
+		{"longest deferral", `"defer_max":3000000000`, `"defer_max":100000000`, "plan: workload: producer 1: defer_max is 100000000; it must be in 200000000..600000000000"},
 		{"deferral of half a millisecond", `"defer_min":200000000`, `"defer_min":1500000`, "plan: workload: producer 1: defer_min is 1500000 ns, not a whole number of milliseconds"},
-		{"share forgotten", `"forget_permille":15`, `"forget_permille":501`, "plan: workload: consumer 2: forget_permille is 501, allowed is 0..500"},
-		{"drain shorter than a deferral", `"defer_max":3000000000`, `"defer_max":12000000000`, "plan: phases: drain_within is 15000000000, shorter than the 15950000000 that a message may need to be sent, held back and given back"},
-		{"latency", `"latency":1`, `"latency":1000000001`, "plan: network: latency is 1000000001, allowed is 0..1000000000"},
-		{"asymmetry", `"asymmetry":3`, `"asymmetry":1001`, "plan: network: asymmetry is 1001, allowed is 0..1000"},
+		{"share forgotten", `"forget_permille":15`, `"forget_permille":501`, "plan: workload: consumer 2: forget_permille is 501; it must be in 0..500"},
+		{"drain shorter than a deferral", `"defer_max":3000000000`, `"defer_max":12000000000`, "plan: phases: drain_within is 15000000000 ns, but a message may need 15950000000 ns to be sent, deferred and requeued"},
+		{"latency", `"latency":1`, `"latency":1000000001`, "plan: network: latency is 1000000001; it must be in 0..1000000000"},
+		{"asymmetry", `"asymmetry":3`, `"asymmetry":1001`, "plan: network: asymmetry is 1001; it must be in 0..1000"},
 		{"disk", `"disk":"lying"`, `"disk":"honest"`, `plan: target: disk is "honest"; it can be slow or lying`},
-		{"plant", `"plant":"lease-forgotten"`, `"plant":"-x"`, `plan: target: plant "-x" is no id of 1..64 of a-z, 0-9 and -`},
-		{"file size", `"file_size":1048576`, `"file_size":1`, "plan: target: knobs: file_size is 1, allowed is 16384..1073741824"},
-		{"cache", `"cache":65536`, `"cache":0`, "plan: target: knobs: cache is 0, allowed is 1..1073741824"},
+		{"plant", `"plant":"lease-forgotten"`, `"plant":"-x"`, `plan: target: plant "-x" must be 1 to 64 characters from a-z, 0-9 and -`},
+		{"file size", `"file_size":1048576`, `"file_size":1`, "plan: target: knobs: file_size is 1; it must be in 16384..1073741824"},
+		{"cache", `"cache":65536`, `"cache":0`, "plan: target: knobs: cache is 0; it must be in 1..1073741824"},
 		{"knobs of nsqd", `"durability":"fsync","kind":"pestle"`, `"kind":"nsq"`, "plan: target: disk is for Pestle's own broker"},
-		{"only, falling", `"only":[[3,3],[5,9]]`, `"only":[[5,9],[3,3]]`, "plan: workload: producer 1: only: range 2 (3..3) is not ascending, behind a gap after the one before it, and within 1..4294967296"},
-		{"only, one range in two", `"only":[[3,3],[5,9]]`, `"only":[[3,3],[4,9]]`, "plan: workload: producer 1: only: range 2 (4..9) is not ascending, behind a gap after the one before it, and within 1..4294967296"},
-		{"only, from 0", `"only":[[3,3],[5,9]]`, `"only":[[0,3],[5,9]]`, "plan: workload: producer 1: only: range 1 (0..3) is not ascending, behind a gap after the one before it, and within 1..4294967296"},
-		{"only, empty range", `"only":[[3,3],[5,9]]`, `"only":[[3,2],[5,9]]`, "plan: workload: producer 1: only: range 1 (3..2) is not ascending, behind a gap after the one before it, and within 1..4294967296"},
+		{"only, falling", `"only":[[3,3],[5,9]]`, `"only":[[5,9],[3,3]]`, "plan: workload: producer 1: only: range 2 (3..3) must be ascending, start after a gap from the previous range, and be within 1..4294967296"},
+		{"only, one range in two", `"only":[[3,3],[5,9]]`, `"only":[[3,3],[4,9]]`, "plan: workload: producer 1: only: range 2 (4..9) must be ascending, start after a gap from the previous range, and be within 1..4294967296"},
+		{"only, from 0", `"only":[[3,3],[5,9]]`, `"only":[[0,3],[5,9]]`, "plan: workload: producer 1: only: range 1 (0..3) must be ascending, start after a gap from the previous range, and be within 1..4294967296"},
+		{"only, empty range", `"only":[[3,3],[5,9]]`, `"only":[[3,2],[5,9]]`, "plan: workload: producer 1: only: range 1 (3..2) must be ascending, start after a gap from the previous range, and be within 1..4294967296"},
 		{"peer", `"peer":"consumer-ordered-1"`, `"peer":"consumer-x-1"`, `plan: fault 1: no process is named "consumer-x-1"; there are broker-1, producer-1, producer-2, consumer-ordered-1, consumer-shared-1, consumer-shared-2`},
-		{"ring", `"side":["broker-1","producer-1",`, `"side":["broker-1",`, "plan: fault 2: side: 5 processes in the ring; there have to be 6"},
+		{"ring", `"side":["broker-1","producer-1",`, `"side":["broker-1",`, "plan: fault 2: side has 5 processes, but the ring must have 6"},
 		{"process", `"process":"broker-1"`, `"process":"broker-2"`, `plan: fault 3: no process is named "broker-2"; there are broker-1, producer-1, producer-2, consumer-ordered-1, consumer-shared-1, consumer-shared-2`},
-		{"medium", `"kind":"kill"`, `"kind":"lost-write","rate":5`, "plan: fault 3: for is 0 ns; a lost-write takes 1000000..600000000000 ns"},
-		{"medium of one copy", `"for":0,"kind":"kill"`, `"for":1000000,"kind":"lost-write","rate":5`, "plan: faults: 1 broker holds 1 copy of a message: what the medium loses is lost, and that is no fault of the broker; only no-data-corruption can be required"},
+		{"medium", `"kind":"kill"`, `"kind":"lost-write","rate":5`, "plan: fault 3: for is 0 ns; a lost-write fault allows 1000000..600000000000 ns"},
+		{"medium of one copy", `"for":0,"kind":"kill"`, `"for":1000000,"kind":"lost-write","rate":5`, "plan: faults: a single broker has the only copy of each message, so it cannot recover data that its disk loses; only no-data-corruption can be required"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if !strings.Contains(good, c.old) {
@@ -200,14 +200,14 @@ func TestRunsIn(t *testing.T) {
 		{"first-light", light, WorldSim, ""},
 		{"first-light", light, WorldProcess, ""},
 		{"swarm", swarm, WorldSim, ""},
-		{"a slow processor", only(light, faults.CPUSlow), WorldProcess, "fault 1 of the plan: the world process cannot carry out a cpu-slow"},
+		{"a slow processor", only(light, faults.CPUSlow), WorldProcess, "fault 1 of the plan: the process world cannot inject a cpu-slow fault"},
 		{"lost packets", only(light, faults.Loss), WorldProcess, ""},
 		{"… before a cluster that runs", change(only(light, faults.Loss), func(p *Plan) { p.Target.Running = []target.Node{{}} }), WorldProcess,
-			"fault 1 of the plan: the proxy before the brokers of target.running sees no packets, and cannot carry out a loss"},
+			"fault 1 of the plan: the proxy for target.running works on connections, not packets, so it cannot inject a loss fault"},
 		{"swarm", swarm, WorldDocker, ""},
-		{"network", change(swarm, func(p *Plan) { p.Faults = nil }), WorldProcess, "target of the plan: the world process takes the network as it is"},
+		{"network", change(swarm, func(p *Plan) { p.Faults = nil }), WorldProcess, "target of the plan: the process world cannot change the baseline behaviour of the network"},
 		{"knobs", change(light, func(p *Plan) { p.Target.Knobs = &Knobs{FileSize: 1 << 20, Cache: 1 << 20} }), WorldProcess, ""},
-		{"another world", light, "moon", "fault 1 of the plan: the world moon cannot carry out a " + string(light.Faults[0].Kind)},
+		{"another world", light, "moon", "fault 1 of the plan: the moon world cannot inject a " + string(light.Faults[0].Kind) + " fault"},
 		{"another world without faults", change(light, func(p *Plan) { p.Faults = nil }), "moon", `target of the plan: there is no world "moon"`},
 	} {
 		t.Run(c.name+" in "+c.world, func(t *testing.T) {
@@ -230,7 +230,7 @@ func TestReadPlanNamesTheFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = ReadPlan(path)
-	expectError(t, err, path+": plan has schema 7, this program reads schema 1: make the plan again with pestle plan")
+	expectError(t, err, path+": the plan has schema version 7, but this binary reads version 1; create the plan again with pestle plan")
 }
 
 func FuzzParsePlan(f *testing.F) {
@@ -263,11 +263,11 @@ func TestTimetable(t *testing.T) {
 	want := `nsq-safe, seed 3, plan ` + p.ShortHash() + `
 
 target    nsq --mem-queue-size=0 --sync-every=1
-          producer-1: 30 messages per second to orders, 100..1099 bytes, 8 open at most
-          producer-2: 30 messages per second to orders, 100..1099 bytes, 8 open at most
-          producer-3: 30 messages per second to orders, 100..1099 bytes, 8 open at most
-          consumer-shared-1: 10 in flight, gives 5% back for 50ms, starts with the drain
-          consumer-shared-2: 10 in flight, gives 5% back for 50ms, starts with the drain
+          producer-1: 30 messages per second to orders, 100..1099 bytes, at most 8 pending
+          producer-2: 30 messages per second to orders, 100..1099 bytes, at most 8 pending
+          producer-3: 30 messages per second to orders, 100..1099 bytes, at most 8 pending
+          consumer-shared-1: 10 in flight, requeues 5% with a delay of 50ms, starts in the drain phase
+          consumer-shared-2: 10 in flight, requeues 5% with a delay of 50ms, starts in the drain phase
 phases    warm-up 100 acks within 10s, chaos 30s, drain within 1m
 
         at  ref  kind   target                      for
@@ -308,14 +308,14 @@ func TestTimetableOfSim(t *testing.T) {
 	p.Workload.Producers[1].Only = [][2]uint64{}
 	p.Workload.Producers[0].DeferPermille = 0
 	p.Workload.Producers[1].DeferPermille, p.Workload.Producers[1].DeferMin, p.Workload.Producers[1].DeferMax = 55, 200*millisecond, 3*second
-	for i, want := range []string{"; only 1, 3..4, 6, 8, 10, 12, 14, 16, and 2 ranges more\n", ", 5.5% deferred by 200ms..3s; only the last one\n"} {
+	for i, want := range []string{"; only 1, 3..4, 6, 8, 10, 12, 14, 16, and 2 more\n", ", 5.5% deferred by 200ms..3s; only the final message\n"} {
 		_, line, _ := strings.Cut(p.Timetable(), p.Workload.Producers[i].Name+": ")
-		if !strings.HasSuffix(line[:strings.IndexByte(line, '\n')+1], "open at most"+want) {
+		if !strings.HasSuffix(line[:strings.IndexByte(line, '\n')+1], " pending"+want) {
 			t.Errorf("producer %d: %s, want %s", i+1, line, want)
 		}
 	}
 	p.Workload.Consumers[1].ForgetPermille = 15
-	if want := ", forgets 1.5%\n"; !strings.Contains(p.Timetable(), want) {
+	if want := ", ignores 1.5%\n"; !strings.Contains(p.Timetable(), want) {
 		t.Errorf("no consumer's line ends with %q:\n%s", want, p.Timetable())
 	}
 	_, got, _ := strings.Cut(p.Timetable(), "\n\n")
@@ -323,8 +323,8 @@ func TestTimetableOfSim(t *testing.T) {
 	_, table, _ := strings.Cut(p.Timetable(), "drain within 15s\n\n")
 	table, _, _ = strings.Cut(table, "   22.000s")
 	got += table
-	want := `target    pestle fsync, lying disk, plant lease-forgotten, journal files of 65536 bytes, cache of 1000 bytes
-network   1500us, and 20us more on average; 5.5% of the links slower by up to 3ms
+	want := `target    pestle fsync, lying disk, planted bug lease-forgotten, journal files of 65536 bytes, cache of 1000 bytes
+network   latency 1500us plus 20us on average; 5.5% of the links are slower by up to 3ms
         at  ref  kind              target                      for
     0.010s    1  disk-write-short  broker-1                      1s  count 2
     0.020s    2  latency           broker-1                      1s  delay 5ms, jitter 300us

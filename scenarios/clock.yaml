@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# Wall clocks jump and every clock drifts, on the leader and on others. Elections
-# must not depend on the wall clock, nor leases and deferrals on whose clock it
-# is.
+# Wall clocks jump and all clocks drift, on the leader and on the followers.
+# Elections must not depend on the wall clock, and leases and deferrals must not
+# depend on which broker's clock is used.
 name: clock
-about: Clocks of brokers jump, drift and stand still.
+about: The brokers' clocks jump, drift and freeze.
 worlds: [sim, process, docker]
 target: {kind: pestle, nodes: 3}
 

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# The links of the leader are nearly closed: heartbeats come late behind entries,
-# and what was queued arrives after an election. Tries old messages of an old
-# term, and queues without bound.
+# The leader's links have very little bandwidth, so heartbeats queue behind log
+# entries and arrive after an election. Looks for mishandled messages from an old
+# term, and for queues that grow without limit.
 name: clog
-about: The links of the leader carry a few kilobytes per second.
+about: The leader's links are limited to a few kilobytes per second.
 worlds: [sim, process, docker]
 target: {kind: pestle, nodes: [3, 5]}
 
@@ -28,7 +28,7 @@ faults:
   - {kind: clog, target: leader, times: 2, for: 1s..2500ms, bytes_per_second: 2KiB..32KiB, delay: 0ms..100ms}
   - {kind: clog, target: leader, peer: follower, times: 2, for: 1s..2500ms, bytes_per_second: 1KiB..16KiB}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

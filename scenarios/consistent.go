@@ -33,7 +33,7 @@ func (s Scenario) hasKey(path string) bool {
 
 func (s Scenario) checkTarget() error {
 	if s.hasKey("target.address") && s.hasKey("target.running") {
-		return s.contradiction("target.address", "cannot be with target.running; list every broker there")
+		return s.contradiction("target.address", "cannot be used with target.running; list every broker there")
 	}
 	for _, t := range s.variants() {
 		if s.hasKey("target.knobs") {
@@ -44,7 +44,7 @@ func (s Scenario) checkTarget() error {
 		}
 	}
 	if s.Target.Address != "" && len(s.faults) > 0 {
-		return s.contradiction("faults", "cannot be with target.address, whose broker gets no faults; to inject some, list the broker under target.running instead")
+		return s.contradiction("faults", "cannot be used with target.address, whose broker gets no faults; to inject faults, list the broker under target.running instead")
 	}
 	return s.workloadSupported()
 }
@@ -66,29 +66,29 @@ func (s Scenario) checkWorkload() error {
 	for i := range s.file.Count("workload.channels") {
 		path := "workload.channels." + strconv.Itoa(i) + ".name"
 		if slices.Contains(names, s.file.Text(path)) {
-			return s.contradiction(path, "is %s like that of an earlier channel", s.file.Text(path))
+			return s.contradiction(path, "is %s, which is the name of an earlier channel", s.file.Text(path))
 		}
 		names = append(names, s.file.Text(path))
 	}
 	if w.ConsumeAfterChaos && len(names) > 1 {
-		return s.contradiction("workload.channels", "are %d, but with workload.consume: after-chaos there can be one: the first channel that is made gets the topic's backlog, the next one nothing", len(names))
+		return s.contradiction("workload.channels", "has %d channels, but workload.consume: after-chaos allows only one, because only the first channel that is created gets the topic's backlog", len(names))
 	}
 	if w.AtMostOnce && w.Tries != 1 {
 		return s.contradiction("workload.send.tries", "is %d, but at-most-once never sends a message twice; leave it out", w.Tries)
 	}
 	p, rate := s.phases, s.file.Span("workload.producers.rate")
 	if can := s.acksWithin(p.WarmUpWithin, rate.Lo); p.WarmUpAcks > can {
-		return s.contradiction("phases.warm_up.acks", "is %d, but %d producers at %d/s send only %d messages in %s", p.WarmUpAcks, len(w.Producers), rate.Lo, can, form.FormatDuration(p.WarmUpWithin))
+		return s.contradiction("phases.warm_up.acks", "is %d, but the producers (%d at %d/s) send only %d messages in %s", p.WarmUpAcks, len(w.Producers), rate.Lo, can, form.FormatDuration(p.WarmUpWithin))
 	}
 	need := maxSendTime(w.Tries, w.Timeout, w.Backoff)
 	if p.DrainWithin < need {
-		return s.contradiction("phases.drain", "is %s, but a producer may need %s to resolve its open sends (tries, timeout and backoff of workload.send)", form.FormatDuration(p.DrainWithin), form.FormatDuration(need))
+		return s.contradiction("phases.drain", "is %s, but a producer may need %s to complete its pending sends (see tries, timeout and backoff in workload.send)", form.FormatDuration(p.DrainWithin), form.FormatDuration(need))
 	}
 	if need += w.maxMessageDelay(); p.DrainWithin < need {
-		return s.contradiction("phases.drain", "is %s, but the last messages may need %s: to be sent, and then to wait until their deferral, requeue_delay or, when forgotten, msg_timeout is over", form.FormatDuration(p.DrainWithin), form.FormatDuration(need))
+		return s.contradiction("phases.drain", "is %s, but the last messages may need %s to be sent and to wait for their deferral, requeue_delay or msg_timeout; make it longer", form.FormatDuration(p.DrainWithin), form.FormatDuration(need))
 	}
 	if w.Client != "" && w.Client != target.OverHTTP && slices.ContainsFunc(features(), func(f feature) bool { return !s.switchedOff("features." + f.name) }) {
-		return s.contradiction("features", "cannot be with workload.client: %s, which does what it always does", w.Client)
+		return s.contradiction("features", "cannot be used with workload.client: %s, whose behaviour Pestle cannot change", w.Client)
 	}
 	return firstError(s.checkMessageDelays(), s.consumersKeepUp())
 }
@@ -121,13 +121,13 @@ func (s Scenario) consumersKeepUp() error {
 // publishes, and deliveries that consumers never answer.
 func (s Scenario) checkMessageDelays() error {
 	if by := s.file.Span("workload.defer.by"); by.Lo%millisecond != 0 || by.Hi%millisecond != 0 {
-		return s.contradiction("workload.defer.by", "is not in whole milliseconds, which is what NSQ counts in")
+		return s.contradiction("workload.defer.by", "must be in whole milliseconds, which is the unit that NSQ uses")
 	}
 	for i := range s.file.Count("workload.channels") {
 		at := "workload.channels." + strconv.Itoa(i)
 		forget := s.file.Span(at + ".forget").Hi
 		if forget > 0 && s.file.Span(at+".in_flight").Hi == 1 {
-			return s.contradiction(at+".forget", "is up to %s, but with in_flight: 1 a forgotten message would hold up all others; allow 2", form.FormatPercent(forget))
+			return s.contradiction(at+".forget", "is up to %s, but with in_flight: 1 a forgotten message would block all others; set in_flight to 2 or more", form.FormatPercent(forget))
 		}
 	}
 	return nil
@@ -181,7 +181,7 @@ func (s Scenario) checkPhases() error {
 		return s.contradiction("phases.quiet.for", "is %s, but a window begins every %s; make it shorter%s", form.FormatDuration(length), form.FormatDuration(every), s.defaultAdvice("phases.quiet.every", ", or set a longer phases.quiet.every, which has its default"))
 	}
 	if recovery := s.phases.Recovery; recovery >= length && len(s.phases.Quiet) > 0 {
-		return s.contradiction("phases.recovery", "is %s, but a quiet window lasts only %s: nothing could be judged in it%s", form.FormatDuration(recovery), form.FormatDuration(length),
+		return s.contradiction("phases.recovery", "is %s, but a quiet window lasts only %s, so progress could not be checked in it%s", form.FormatDuration(recovery), form.FormatDuration(length),
 			s.defaultAdvice("phases.quiet.for", "; that is the default, so set a longer phases.quiet.for, and a phases.quiet.every above it"))
 	}
 	return nil
@@ -191,7 +191,7 @@ func (s Scenario) checkPhases() error {
 // check or satisfy.
 func (s Scenario) checkRequirements() error {
 	if slices.Contains(s.properties, checker.NotEarly) && !s.delaysMessages() {
-		return s.contradiction("properties", "contain not-early, but nothing is held back: %s", s.delayAdvice())
+		return s.contradiction("properties", "contain not-early, but no message is delayed: %s", s.delayAdvice())
 	}
 	progress := slices.Contains(s.properties, checker.ProducerProgress) || slices.Contains(s.properties, checker.ConsumerProgress)
 	if progress && len(s.phases.Quiet) == 0 {
@@ -200,7 +200,7 @@ func (s Scenario) checkRequirements() error {
 		if s.phases.Chaos <= 2*length { // phases.quiet.every must be longer than a window
 			shorten += " and phases.quiet.for"
 		}
-		return s.contradiction("phases.chaos", "is %s and ends before the first quiet window (%s to %s), where the progress properties are judged; make it longer, make %s shorter or leave those properties out",
+		return s.contradiction("phases.chaos", "is %s and ends before the first quiet window (%s to %s), where the progress properties are checked; make it longer, make %s shorter or leave those properties out",
 			form.FormatDuration(s.phases.Chaos), form.FormatDuration(every), form.FormatDuration(every+length), shorten)
 	}
 	if defersAll(s.file) && slices.Contains(s.properties, checker.ConsumerProgress) {

@@ -21,7 +21,7 @@ func (s Scenario) checkDataLoss(f faultLine, spec faults.Spec) error {
 	if lost <= faults.Expendable(brokers) {
 		return nil
 	}
-	return s.contradiction(f.path+".kind", "is %s, and %s: require properties: [%s], which a clean refusal meets, or leave the line out", f.kind, tooManyLost(lost, brokers), checker.NoDataCorruption)
+	return s.contradiction(f.path+".kind", "is %s, and %s; set properties: [%s], which a broker meets by refusing damaged data, or remove the line", f.kind, tooManyLost(lost, brokers), checker.NoDataCorruption)
 }
 
 // onlyCorruption reports whether no-data-corruption is the only required property.
@@ -31,9 +31,9 @@ func onlyCorruption(properties []string) bool {
 
 func tooManyLost(lost, brokers int) string {
 	if brokers == 1 {
-		return "1 broker holds 1 copy of a message: what the medium loses is lost, and that is no fault of the broker"
+		return "a single broker has the only copy of each message, so it cannot recover data that its disk loses"
 	}
-	return fmt.Sprintf("%d of %d brokers may lose what they held: more than %d, and what a majority loses is lost", lost, brokers, faults.Expendable(brokers))
+	return fmt.Sprintf("%d of %d brokers may lose their data, but the cluster can survive that on at most %d", lost, brokers, faults.Expendable(brokers))
 }
 
 // maxBrokersLosingData returns how many brokers can lose their data in one run. It counts

@@ -1,13 +1,14 @@
 # yaml-language-server: $schema=schema.json
-# The leader's disk is full: it has to refuse, or let another lead, and must not
-# acknowledge or lose anything on the way; with room again all goes on.
+# When the leader's disk is full, it must refuse publishes or hand over leadership,
+# without a false acknowledgement or a lost message. Publishing must resume when
+# there is space again.
 name: disk-full-leader
-about: The disk of the leader is full for a while.
+about: The leader's disk is full for a while.
 worlds: [sim, docker]
 target:
   kind: pestle
   nodes: 3
-  # Small enough that new files are needed while there is no room for them.
+  # Files are small, so that new ones are needed while the disk is full.
   knobs: {file_size: 32KiB..48KiB, cache: 1..64KiB}
 
 workload:
@@ -15,7 +16,7 @@ workload:
   producers: {count: 2, rate: 20/s, pending: 8}
   payload: 100..1099
   send: {timeout: 1s, tries: 5, backoff: 100ms}
-  # These keep old files from being used again, which would take no room.
+  # Deferred messages keep old files from being reused, which would need no space.
   defer: {share: 50%, by: 10s..15s}
   channels:
     - {name: ordered, consumers: 1, in_flight: 1}
@@ -30,12 +31,13 @@ phases:
   drain: 30s
 
 faults:
-  # A broker makes the next file as soon as it begins with one.
+  # A broker creates the next journal file as soon as it starts using the current
+  # one.
   - {kind: disk-full, target: leader, times: 2, for: 1500ms..2s, after: {point: file-rotated, count: 1..3}}
   - {kind: disk-full, target: leader, for: 1s..2s}
   - {kind: disk-write-short, target: leader, times: 2, for: 1500ms..2s, count: 1}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

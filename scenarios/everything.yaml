@@ -1,7 +1,8 @@
 # yaml-language-server: $schema=schema.json
-# The swarm of all: every fault that a cluster must survive, a different mix for
-# each seed, on three brokers or five. Tries to lose, repeat or reorder what no
-# single fault can: a leader that dies while a link is cut and a disk is slow.
+# A swarm test of a cluster of three or five brokers: each seed draws its own mix
+# from all the faults that a cluster must survive. Looks for lost, duplicated or
+# reordered messages that need several faults at once, such as a leader that is
+# killed while a link is cut and a disk is slow.
 name: everything
 about: Every fault that a cluster must survive; each seed has its own mix.
 worlds: [sim, docker]
@@ -9,8 +10,8 @@ target:
   kind: pestle
   nodes: [3, 5]
   durability: fsync
-  # Small enough that files rotate, bodies are read back, and brokers that were
-  # away are sent snapshots.
+  # Sizes are small, so that files rotate, message bodies are read back from disk,
+  # and lagging brokers need snapshots.
   knobs: {file_size: 16KiB..256KiB, cache: 1..64KiB, log: 4KiB..256KiB}
 
 network: {latency: 0ms..2ms, spread: 100us..2ms, asymmetry: 0%..25%, slower_by: 0ms..4ms}
@@ -34,9 +35,9 @@ phases:
   recovery: 4s
   drain: 25s
 
-# A few of them in each seed, and a few of the faults below: more at once would
-# hide each other's traces. --set few.features=100 --set few.faults=200 keeps
-# everything on.
+# Each seed gets only a few features and a few of the faults below, because too many
+# at once hide each other's effects. To remove these limits, use --set
+# few.features=100 --set few.faults=200.
 features:
   batches: 20%
   edges: 15%
@@ -72,11 +73,11 @@ features:
 few: {features: 1..4, faults: 2..12}
 
 faults:
-  # In every seed, so that there is something to retry and to recover from.
+  # Every seed has these faults, so that it has retries and a recovery.
   - {name: cut-off, kind: silence, target: producer, for: 2600ms..3200ms}
   - {kind: power-loss, target: leader, times: 2, for: 100ms..600ms}
 
-  # Processes and machines.
+  # Process and machine faults.
   - {kind: kill, target: leader, times: 1..2, for: 50ms..600ms, chance: 50%}
   - {kind: kill, target: metadata-leader, for: 50ms..600ms, chance: 20%}
   - {kind: kill, target: broker, times: 1..2, for: 50ms..2s, chance: 40%, after: {acks: 1..200}}
@@ -93,14 +94,14 @@ faults:
   - {kind: cpu-slow, target: leader, for: 300ms..2s, factor: 2..50, chance: 22%, after: {acks: 1..200}}
   - {kind: cpu-slow, target: broker, for: 300ms..2s, factor: 2..100, chance: 22%, after: {acks: 1..200}}
 
-  # Many at once.
+  # Faults on several brokers at once.
   - {kind: kill, target: majority, for: 500ms..3s, chance: 15%}
   - {kind: power-loss, target: majority, for: 100ms..1s, chance: 15%, after: {point: ack, count: 1..200, process: any, delay: 0ms..2ms}}
   - {kind: power-loss, target: brokers, for: 50ms..1s, chance: 15%}
   - {name: all-at-a-write, kind: power-loss, target: brokers, for: 50ms..1s, chance: 15%, after: {point: journal-write, count: 1..500, process: any}}
   - {kind: pause, target: brokers, for: 100ms..1s, chance: 10%}
 
-  # Where the code is narrow.
+  # Faults during short critical sections of the broker's code.
   - {kind: power-loss, target: broker, for: 50ms..300ms, chance: 25%, after: {point: journal-write, count: 1..150}}
   - {kind: power-loss, target: broker, for: 50ms..300ms, chance: 25%, after: {point: journal-sync, count: 1..150}}
   - {kind: power-loss, target: broker, for: 50ms..300ms, chance: 15%, after: {point: ack, count: 1..80, delay: 0ms..5ms}}
@@ -117,7 +118,7 @@ faults:
   - {kind: kill, target: leader, for: 50ms..300ms, chance: 10%, after: {point: lease-expired}}
   - {kind: reset, target: consumer, chance: 15%, after: {point: delivery, count: 1..150}}
 
-  # Where brokers agree, or find that they do not.
+  # Faults during elections and replication.
   - {kind: power-loss, target: broker, for: 50ms..300ms, chance: 30%, after: {point: vote-granted, count: 1..6}}
   - {kind: power-loss, target: broker, for: 50ms..300ms, chance: 15%, after: {point: vote-asked, count: 1..3}}
   - {kind: power-loss, target: broker, for: 50ms..300ms, chance: 20%, after: {point: append-received, count: 1..200}}
@@ -133,20 +134,20 @@ faults:
   - {kind: power-loss, target: broker, for: 50ms..300ms, chance: 10%, after: {point: bodies-fetched, count: 1..20}}
   - {kind: power-loss, target: broker, for: 50ms..300ms, chance: 10%, after: {point: members-changed}}
 
-  # Where nobody has thought of.
+  # Faults at randomly chosen points of the broker's code.
   - {name: dark-anywhere, kind: power-loss, target: broker, times: 3, for: 50ms..300ms, chance: 50%, after: {point: any, count: 1..3}}
   - {name: paused-anywhere, kind: pause, target: broker, times: 2, for: 600ms..1500ms, chance: 50%, after: {point: any, count: 1..3}}
   - {name: stopped-anywhere, kind: stop, target: broker, times: 3, for: 50ms..300ms, chance: 30%, after: {point: any, count: 1..3, process: any}}
   - {name: alone-anywhere, kind: partition, target: broker, shape: isolate, times: 2, for: 300ms..1500ms, chance: 50%, after: {point: any, count: 1..3, process: any}}
   - {name: lossy-anywhere, kind: loss, target: leader, times: 2, for: 500ms..1500ms, rate: 20%..50%, chance: 50%, after: {point: any, count: 1..3, process: any}}
 
-  # Longer than everybody's patience: a broker lets its clients wait for 5 s, and after
-  # the recovery bound of 4 s a majority has to work without the others.
+  # Faults that outlast every timeout. A broker keeps a client waiting for at most 5
+  # s, and a majority must work on its own within the recovery bound of 4 s.
   - {name: long-down, kind: kill, target: majority, for: 5s..8s, chance: 8%, when: last}
   - {name: long-stuck, kind: disk-stuck, target: leader, for: 6s..8s, chance: 8%, when: last}
   - {name: long-pause, kind: pause, target: leader, for: 6s..8s, chance: 4%, when: last}
 
-  # Disks.
+  # Disk faults.
   - {kind: disk-full, target: leader, for: 500ms..3s, chance: 30%}
   - {name: long-full, kind: disk-full, target: leader, for: 3s..6s, chance: 25%}
   - {kind: disk-full, target: broker, for: 200ms..2s, chance: 30%, after: {acks: 1..200}}
@@ -160,8 +161,9 @@ faults:
   - {kind: fsync-error, target: leader, for: 100ms..1s, count: 1..2, chance: 35%}
   - {kind: fsync-error, target: broker, for: 100ms..1s, count: 1..2, chance: 35%, after: {acks: 1..200}}
 
-  # What a minority may lose. They hit the same one or two brokers. Some go on, and
-  # may lead: what is damaged then is read back.
+  # Faults that destroy data, which only a minority may suffer, so they all hit the
+  # same one or two brokers. A damaged broker may keep running and become leader,
+  # and then reads the damaged data.
   - {name: rot, kind: bit-rot, target: broker, for: 500ms..3s, count: 1..30, chance: 15%}
   - {kind: kill, target: broker, for: 50ms..300ms, after: {fault: rot, delay: 10ms..400ms}}
   - {name: rot-that-stays, kind: bit-rot, target: broker, for: 5s..9s, count: 200..1000, chance: 25%, after: {acks: 1..200}}
@@ -171,16 +173,16 @@ faults:
   - {kind: replace, target: broker, for: 50ms..500ms, chance: 30%, after: {acks: 50..250}}
   - {name: slow-to-learn, kind: clog, target: leader, for: 1s..3s, bytes_per_second: 2KiB..32KiB, delay: 0ms..20ms, chance: 40%, after: {point: learner-asked, process: any, delay: 0ms..200ms}}
 
-  # Clocks.
+  # Clock faults.
   - {kind: clock-jump, target: leader, for: 100ms..2s, offset: -10m..10m, chance: 15%, after: {acks: 1..200}}
   - {kind: clock-jump, target: broker, for: 100ms..2s, offset: -10m..10m, chance: 20%, after: {acks: 1..200}}
   - {name: reboot, kind: power-loss, target: broker, for: 100ms..1s, chance: 25%}
-  - {name: reset-clock, kind: clock-jump, target: broker, for: 1s..4s, offset: -10m..10m, after: {fault: reboot, delay: 1ms..100ms}} # it comes back with another time
+  - {name: reset-clock, kind: clock-jump, target: broker, for: 1s..4s, offset: -10m..10m, after: {fault: reboot, delay: 1ms..100ms}} # the broker restarts with a wrong clock
   - {kind: clock-drift, target: leader, for: 500ms..4s, drift: -50000ppm..50000ppm, chance: 35%, after: {acks: 1..200}}
   - {kind: clock-drift, target: broker, for: 500ms..4s, drift: -50000ppm..50000ppm, chance: 35%, after: {acks: 1..200}}
   - {kind: clock-freeze, target: broker, for: 50ms..1500ms, chance: 30%, after: {acks: 1..200}}
 
-  # The network between brokers; the clients reach every side.
+  # Network faults between brokers. Clients still reach every broker.
   - {kind: partition, target: leader, shape: minority, for: 300ms..3s, chance: 25%}
   - {kind: partition, target: leader, shape: majority, for: 300ms..2s, chance: 15%, after: {acks: 1..200}}
   - {kind: partition, target: leader, shape: isolate, for: 300ms..2s, chance: 15%, after: {acks: 1..200}}
@@ -206,7 +208,7 @@ faults:
   - {kind: silence, target: leader, for: 300ms..2s, chance: 15%, after: {acks: 1..200}}
   - {kind: silence, target: broker, for: 100ms..2s, chance: 15%, after: {acks: 1..200}}
 
-  # The network between clients and brokers, and the clients' processes.
+  # Network faults between clients and brokers, and faults of the client processes.
   - {kind: partition, target: producer, shape: halves, for: 100ms..800ms, chance: 15%}
   - {kind: partition, target: consumer, shape: ring, for: 100ms..800ms, chance: 15%}
   - {kind: cut, target: producer, peer: leader, for: 100ms..800ms, chance: 15%}

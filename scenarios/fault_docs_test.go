@@ -13,9 +13,9 @@ import (
 // kindTable renders the fault catalog as a Markdown table, one row per kind.
 func kindTable() []byte {
 	var b bytes.Buffer
-	b.WriteString("\n| kind | what happens | beside `for` |\n|---|---|---|\n")
+	b.WriteString("\n| kind | what happens | parameters other than `for` |\n|---|---|---|\n")
 	for _, k := range faults.Kinds() {
-		fmt.Fprintf(&b, "| [`%s`](../reference/faults.md#%s) | %s | %s |\n", k.Kind, k.Kind, k.Does, paramNames(k))
+		fmt.Fprintf(&b, "| [`%s`](../reference/faults.md#%s) | %s | %s |\n", k.Kind, k.Kind, sentence(k.Does)+".", paramNames(k))
 	}
 	b.WriteByte('\n')
 	return b.Bytes()
@@ -40,16 +40,16 @@ func kindSections() []byte {
 	var b bytes.Buffer
 	for _, k := range faults.Kinds() {
 		fmt.Fprintf(&b, "\n### `%s`\n\n%s.\n\n", k.Kind, sentence(k.Does))
-		fmt.Fprintf(&b, "- **Imitates** %s.\n- **Must hold all the same:** %s.\n", k.Imitates, k.Survives)
+		fmt.Fprintf(&b, "- **Imitates:** %s.\n- **Expected behaviour:** %s.\n", k.Imitates, k.Survives)
 		switch {
 		case k.Cluster && !k.Loses():
-			b.WriteString("- **Atlas:** for clusters; it stays among the brokers.\n")
+			b.WriteString("- **Fault model:** only for clusters, and affects only traffic between brokers.\n")
 		case k.Cluster:
-			b.WriteString("- **Atlas:** for clusters; over a run it may hit a minority of the brokers.\n")
+			b.WriteString("- **Fault model:** only for clusters. Over a whole run, it may hit only a minority of the brokers.\n")
 		case k.Loses():
-			b.WriteString("- **Atlas:** one copy of a message cannot survive it: with one broker only `no-data-corruption` can be required; of a cluster it may hit a minority over a run.\n")
+			b.WriteString("- **Fault model:** it can destroy a broker's copy of a message. With one broker, only `no-data-corruption` can be required. In a cluster, it may hit only a minority of the brokers over a whole run.\n")
 		case k.TakesAway:
-			b.WriteString("- **Atlas:** of a cluster it takes a broker away: a minority at a time.\n")
+			b.WriteString("- **Fault model:** it takes a broker down, so in a cluster it may hit only a minority of the brokers at a time.\n")
 		}
 		fmt.Fprintf(&b, "- **Worlds:** %s. **Targets:** %s.\n", strings.Join(k.Worlds, ", "), roleList(k.Roles))
 		b.WriteString("\n| parameter | value | meaning |\n|---|---|---|\n")
@@ -83,7 +83,7 @@ func paramValue(p faults.Param) string {
 	var value string
 	switch {
 	case noKey(p):
-		return "not a key; the plan shows it"
+		return "only in plans, not a scenario key"
 	case p.Name == "shape":
 		value = "see the [shapes](#shapes-of-a-partition)"
 	case p.Name == "peer":
@@ -92,7 +92,7 @@ func paramValue(p faults.Param) string {
 		value = formtest.Briefly(form.Key{Shape: shapeOf(p), Lo: p.Min, Hi: p.Max})
 	}
 	if p.Optional {
-		value += "; may be left out"
+		value += "; optional"
 	}
 	return value
 }

@@ -31,7 +31,7 @@ func (s Scenario) checkFaultLines() error {
 		total += each * f.times.Hi
 	}
 	if total > faults.MaxFaults {
-		return s.contradiction("faults", "happen up to %d times together; a plan holds %d", total, faults.MaxFaults)
+		return s.contradiction("faults", "produce up to %d faults in total; a plan can have at most %d", total, faults.MaxFaults)
 	}
 	for i, f := range s.faults {
 		if err := s.checkFaultLine(i, f); err != nil {
@@ -59,7 +59,7 @@ func (s Scenario) checkFaultLine(i int, f faultLine) error {
 	if f.name != "" {
 		for _, o := range s.faults[:i] {
 			if o.name == f.name {
-				return s.contradiction(f.path+".name", "is %s like that of %s", f.name, o.path)
+				return s.contradiction(f.path+".name", "is %s, which is already the name of %s", f.name, o.path)
 			}
 		}
 	}
@@ -74,13 +74,13 @@ func (s Scenario) checkDuration(f faultLine, spec faults.Spec) error {
 	given := s.hasKey(path)
 	switch {
 	case spec.MaxFor == 0 && given:
-		return s.contradiction(path, "is not for a %s: it is over at once", f.kind)
+		return s.contradiction(path, "does not apply to a %s fault, which has no duration", f.kind)
 	case spec.MaxFor == 0:
 		return nil
 	case !given:
-		return s.contradiction(path, "is missing: %s; allowed for a %s: %s", spec.ForIs, f.kind, forBounds(spec))
+		return s.contradiction(path, "is missing; it is %s; allowed for a %s fault: %s", spec.ForIs, f.kind, forBounds(spec))
 	case f.length.Lo < spec.MinFor || f.length.Hi > spec.MaxFor:
-		return s.contradiction(path, "is %s; allowed for a %s: %s", form.FormatSpan(f.length, form.FormatDuration), f.kind, forBounds(spec))
+		return s.contradiction(path, "is %s; allowed for a %s fault: %s", form.FormatSpan(f.length, form.FormatDuration), f.kind, forBounds(spec))
 	}
 	return nil
 }
@@ -102,11 +102,11 @@ func (s Scenario) checkParameters(f faultLine, spec faults.Spec) error {
 		path := f.path + "." + name
 		switch {
 		case has && !takes:
-			return s.contradiction(path, "is not for a %s", f.kind)
+			return s.contradiction(path, "does not apply to a %s fault", f.kind)
 		case takes && !has && !p.Optional:
-			return s.contradiction(path, "is missing: %s; allowed for a %s: %s", p.Is, f.kind, paramBounds(p))
+			return s.contradiction(path, "is missing; it is %s; allowed for a %s fault: %s", p.Is, f.kind, paramBounds(p))
 		case has && (got.Lo < p.Min || got.Hi > p.Max):
-			return s.contradiction(path, "is %s; allowed for a %s: %s", form.FormatSpan(got, shapeOf(p).Format()), f.kind, paramBounds(p))
+			return s.contradiction(path, "is %s; allowed for a %s fault: %s", form.FormatSpan(got, shapeOf(p).Format()), f.kind, paramBounds(p))
 		}
 	}
 	for _, word := range []struct{ name, value string }{{"shape", f.shape}, {"peer", f.peer}} {
@@ -114,9 +114,9 @@ func (s Scenario) checkParameters(f faultLine, spec faults.Spec) error {
 		path := f.path + "." + word.name
 		switch {
 		case word.value != "" && !takes:
-			return s.contradiction(path, "is not for a %s", f.kind)
+			return s.contradiction(path, "does not apply to a %s fault", f.kind)
 		case word.value == "" && takes && !p.Optional:
-			return s.contradiction(path, "is missing in a %s: %s", f.kind, p.Is)
+			return s.contradiction(path, "is required for a %s fault; it is %s", f.kind, p.Is)
 		}
 	}
 	return nil
@@ -136,13 +136,13 @@ func (s Scenario) checkTrigger(f faultLine) error {
 		}
 	}
 	if f.last {
-		return s.contradiction(f.path+".when", "is last, but the line waits for something else")
+		return s.contradiction(f.path+".when", "is last, but the line also has a trigger; remove either when or after")
 	}
 	if set != 1 {
 		return s.contradiction(at, "has %d of acks, attempts, fault and point; write exactly one", set)
 	}
 	if s.hasKey(at+".count") && a.point == "" {
-		return s.contradiction(at+".count", "is for point; acks and attempts are numbers themselves")
+		return s.contradiction(at+".count", "applies only to after.point; write the number as the value of acks or attempts")
 	}
 	if err := s.checkTriggerProcess(at+".process", a); err != nil {
 		return err
@@ -152,11 +152,11 @@ func (s Scenario) checkTrigger(f faultLine) error {
 	}
 	can := s.acksWithin(s.phases.Chaos, s.file.Span("workload.producers.rate").Hi)
 	if a.acks.Hi > can {
-		return s.contradiction(at+".acks", "is up to %d, but chaos of %s sees %d acks at most", a.acks.Hi, form.FormatDuration(s.phases.Chaos), can)
+		return s.contradiction(at+".acks", "is up to %d, but a chaos phase of %s has at most %d acks", a.acks.Hi, form.FormatDuration(s.phases.Chaos), can)
 	}
 	// Each message may be attempted up to Tries times.
 	if can *= int64(s.most.Tries); a.attempts.Hi > can {
-		return s.contradiction(at+".attempts", "is up to %d, but chaos of %s sees %d attempts at most", a.attempts.Hi, form.FormatDuration(s.phases.Chaos), can)
+		return s.contradiction(at+".attempts", "is up to %d, but a chaos phase of %s has at most %d attempts", a.attempts.Hi, form.FormatDuration(s.phases.Chaos), can)
 	}
 	return nil
 }
@@ -174,11 +174,11 @@ func (s Scenario) checkCause(f faultLine) error {
 		}
 		switch {
 		case cause.path == f.path:
-			return s.contradiction(at, "is the line itself")
+			return s.contradiction(at, "names its own line; name another one")
 		case cause.after != nil && cause.after.fault != "":
-			return s.contradiction(at, "is %s, which waits for %s; let this line wait for that one too, with a longer delay", cause.name, cause.after.fault)
+			return s.contradiction(at, "is %s, which itself waits for %s; triggers cannot be chained, so make this line wait for the same fault with a longer delay", cause.name, cause.after.fault)
 		case f.times.Hi > cause.times.Lo:
-			return s.contradiction(f.path+".times", "is up to %d, but %s happens only %d times for sure", f.times.Hi, cause.name, cause.times.Lo)
+			return s.contradiction(f.path+".times", "is up to %d, but the line %s, which triggers it, may have times as low as %d", f.times.Hi, cause.name, cause.times.Lo)
 		}
 		return s.checkOverlap(f, cause)
 	}
@@ -203,15 +203,15 @@ func (s Scenario) checkOverlap(f, cause faultLine) error {
 			others = without(s.candidates(f.target), brokersOf(s.Target)...)
 		}
 		if len(others) == 0 {
-			return s.contradiction(f.path+".target", "is %s, but %s holds that process for up to %s; %s", f.target, cause.name, form.FormatDuration(cause.length.Hi+faults.Settle), s.heldAdvice(f, cause))
+			return s.contradiction(f.path+".target", "is %s, but the fault %s occupies that process for up to %s; %s", f.target, cause.name, form.FormatDuration(cause.length.Hi+faults.Settle), s.heldAdvice(f, cause))
 		}
 	}
 	if n := s.Target.Size(); s.tooManyAway(f, cause) {
 		if several(f.target) {
-			return s.contradiction(f.path+".after.fault", "is %s, which keeps a broker away for up to %s, and a fault on several brokers cannot begin during that time; %s, or remove after.fault so that the two come at different times",
+			return s.contradiction(f.path+".after.fault", "is %s, which keeps a broker down for up to %s, and a fault on several brokers cannot begin during that time; %s, or remove after.fault so that the two come at different times",
 				cause.name, form.FormatDuration(cause.length.Hi+faults.Settle), waitAdvice(cause))
 		}
-		return s.contradiction(f.path+".after.fault", "is %s, which takes a broker of %d away as this line does, and so many are not away at once; %s, or say target: %s in one line that replaces both", cause.name, n, waitAdvice(cause), mostBrokers)
+		return s.contradiction(f.path+".after.fault", "is %s, which like this line takes down one of the %d brokers, and only a minority may be down at once; %s, or replace both lines with one that has target: %s", cause.name, n, waitAdvice(cause), mostBrokers)
 	}
 	return nil
 }
@@ -232,7 +232,7 @@ func (s Scenario) heldAdvice(f, cause faultLine) string {
 	case !allHeld && s.tooManyAway(f, cause): // another broker would be refused as well
 		return waitAdvice(cause)
 	}
-	return "name another, or " + waitAdvice(cause)
+	return "choose another target, or " + waitAdvice(cause)
 }
 
 // waitAdvice returns advice on how a line can wait until its trigger, cause, has ended.
@@ -258,7 +258,7 @@ func (s Scenario) checkTriggerProcess(path string, a *afterLine) error {
 	switch {
 	case a.process == "":
 	case a.point == "":
-		return s.contradiction(path, "is for point")
+		return s.contradiction(path, "applies only to after.point")
 	case !slices.Contains(words, a.process):
 		return s.contradiction(path, "is %q%s allowed: %s", a.process, form.OrSemicolon(form.DidYouMean(a.process, words)), strings.Join(words, ", "))
 	}

@@ -34,17 +34,17 @@ func (f feature) key() []string { return []string{"feature", f.stream} }
 // feature that only some systems support is also listed in target.Capabilities.
 func features() []feature {
 	return []feature{
-		{name: "batches", stream: "batches", about: "2 to 100 messages are published at once (MPUB)", apply: eachProducer(func(r *random.Stream, p *Producer) {
+		{name: "batches", stream: "batches", about: "Producers publish batches of 2 to 100 messages (MPUB).", apply: eachProducer(func(r *random.Stream, p *Producer) {
 			p.BatchPermille, p.BatchMax = r.Between(300, 800), r.Between(2, 100)
 		})},
-		{name: "edges", stream: "edges", about: "now and then a payload is empty, has one byte, or makes the largest message that the target takes", apply: eachProducer(func(r *random.Stream, p *Producer) {
+		{name: "edges", stream: "edges", about: "Some payloads are empty, have one byte, or have the maximum size that the target accepts.", apply: eachProducer(func(r *random.Stream, p *Producer) {
 			p.EdgePermille = r.Between(2, 20)
 		})},
-		{name: "mistakes", stream: "mistakes", about: "now and then a producer publishes what has to be refused, behind messages that wait for their answer", apply: eachProducer(func(r *random.Stream, p *Producer) {
+		{name: "mistakes", stream: "mistakes", about: "Producers occasionally send an invalid publish, which must be refused, while earlier messages are waiting for a response.", apply: eachProducer(func(r *random.Stream, p *Producer) {
 			p.Pending = max(p.Pending, int(r.Between(4, 16)))
 			p.MistakePermille = r.Between(10, 60)
 		})},
-		{name: "near-limits", stream: "near-limits", about: "the target takes small messages and batches only; clients send some that are just as large as it takes, and ask for as many at once as they may", apply: func(r *random.Stream, p *Plan) {
+		{name: "near-limits", stream: "near-limits", about: "The target has low limits on message and batch sizes. Clients send some messages exactly at the limit, and request the maximum number of messages in flight.", apply: func(r *random.Stream, p *Plan) {
 			if !Own(p.Target) {
 				return
 			}
@@ -55,52 +55,52 @@ func features() []feature {
 				x.BatchPermille, x.BatchMax = r.Between(200, 800), r.Between(2, 10)
 			})(r, p)
 		}},
-		{name: noHeartbeats, stream: "no-heartbeats", about: "producers have turned heartbeats off, and fall silent as with silence", apply: func(r *random.Stream, p *Plan) {
+		{name: noHeartbeats, stream: "no-heartbeats", about: "Producers disable heartbeats, and go idle as with the silence feature.", apply: func(r *random.Stream, p *Plan) {
 			silence(r, p)
 			eachProducer(func(_ *random.Stream, x *Producer) { x.Mute = true })(r, p)
 		}},
-		{name: "other-topics", stream: "other-topics", about: "producers publish to other topics, too, which nobody reads", apply: eachProducer(func(r *random.Stream, x *Producer) {
+		{name: "other-topics", stream: "other-topics", about: "Producers also publish to other topics, which have no consumers.", apply: eachProducer(func(r *random.Stream, x *Producer) {
 			x.AsidePermille = r.Between(10, 100)
 		})},
-		{name: "tenants", stream: "tenants", about: "topics are spread over 1 to 4 groups; in simulation other users make, use, pause, empty and delete topics of their own, in the midst of faults and when a broker passes a rare point of its code", apply: func(r *random.Stream, p *Plan) {
+		{name: "tenants", stream: "tenants", about: "Topics are spread over 1 to 4 Raft groups. In simulation, other users create, use, pause, empty and delete their own topics, during faults and when a broker passes a rare point in its code.", apply: func(r *random.Stream, p *Plan) {
 			if Own(p.Target) {
 				p.Workload.Tenants, knobs(p).Groups = int(r.Between(1, maxTenants)), r.Between(1, maxGroups)
 			}
 		}},
-		{name: neighbours, stream: "neighbours", about: "not in sim: at each broker another user keeps a message in an ephemeral channel, and one defers messages by hours, also by more than the broker allows", apply: func(_ *random.Stream, p *Plan) {
+		{name: neighbours, stream: "neighbours", about: "On each broker, one other user keeps a message in an ephemeral channel, and another defers messages by hours, including by more than the broker allows. Not in the sim world.", apply: func(_ *random.Stream, p *Plan) {
 			p.Workload.Neighbours.Regular = true
 		}},
-		{name: stalledUploads, stream: "stalled-uploads", about: "not in sim: 100 to 200 connections send the largest batch but for its last byte, again and again", apply: func(r *random.Stream, p *Plan) {
+		{name: stalledUploads, stream: "stalled-uploads", about: "Between 100 and 200 connections repeatedly send a batch of the maximum size without its last byte. Not in the sim world.", apply: func(r *random.Stream, p *Plan) {
 			p.Workload.Neighbours.Stalled = r.Between(maxStalled/2, maxStalled)
 		}},
-		{name: unreadBacklog, stream: "unread-backlog", about: "not in sim: before the run another topic gets a thousand to 6 million messages that nobody reads, and has to keep them", apply: func(r *random.Stream, p *Plan) {
+		{name: unreadBacklog, stream: "unread-backlog", about: "Before the run, another topic receives between a thousand and 6 million messages, which are never read and must be kept. Not in the sim world.", apply: func(r *random.Stream, p *Plan) {
 			p.Workload.Neighbours.Backlog = maxBacklog >> (2 * r.Below(7))
 		}},
-		{name: "large-messages", stream: "large-messages", about: "many messages are so large that a few fill a journal file, or all that may be on its way to a client", apply: eachProducer(func(r *random.Stream, p *Producer) {
+		{name: "large-messages", stream: "large-messages", about: "Many messages are so large that a few of them fill a journal file or a client's output buffer.", apply: eachProducer(func(r *random.Stream, p *Producer) {
 			p.MaxSize = int(r.Between(8, 24) << 10)
 		})},
-		{name: "stragglers", stream: "stragglers", about: "a few messages wait for long in small journal files, while most are done with at once", apply: func(r *random.Stream, p *Plan) {
+		{name: "stragglers", stream: "stragglers", about: "Journal files are small, and a few messages stay in them for a long time while most are finished immediately.", apply: func(r *random.Stream, p *Plan) {
 			smallFiles(r, p)
 			eachProducer(func(r *random.Stream, p *Producer) {
 				p.DeferPermille = r.Between(5, 40)
 				p.DeferMin, p.DeferMax = r.Between(4000, 8000)*millisecond, r.Between(10_000, 20_000)*millisecond
 			})(r, p)
 		}},
-		{name: "long-deferrals", stream: "long-deferrals", about: "deferrals outlast restarts, and many end at the same moment", apply: func(r *random.Stream, p *Plan) {
+		{name: "long-deferrals", stream: "long-deferrals", about: "Messages are deferred long enough to span restarts, and many become due at the same moment.", apply: func(r *random.Stream, p *Plan) {
 			together := r.Between(0, 3) * second
 			eachProducer(func(r *random.Stream, p *Producer) {
 				p.DeferPermille = r.Between(50, 400)
 				p.DeferMin, p.DeferMax, p.DeferTogether = r.Between(500, 3000)*millisecond, r.Between(3000, 8000)*millisecond, together
 			})(r, p)
 		}},
-		{name: "far-deferrals", stream: "far-deferrals", about: "a few messages are deferred for 20 minutes to an hour, which no run waits for", apply: eachProducer(func(r *random.Stream, p *Producer) {
+		{name: "far-deferrals", stream: "far-deferrals", about: "A few messages are deferred for 20 to 60 minutes. The run does not wait for them.", apply: eachProducer(func(r *random.Stream, p *Producer) {
 			p.FarPermille = r.Between(5, 40)
 		})},
-		{name: "silence", stream: "silence", about: "in quiet windows producers fall silent for longer than the recovery bound, send one message, and fall silent again; after the drain nothing happens for a while", apply: silence},
-		{name: patience, stream: "patience", about: "clients wait for an answer longer than the target itself does", apply: func(r *random.Stream, p *Plan) {
+		{name: "silence", stream: "silence", about: "In quiet windows, producers go idle for longer than phases.recovery, send one message, and go idle again. The run also stays idle for a while after the drain.", apply: silence},
+		{name: patience, stream: "patience", about: "Clients wait longer for a response than the target's own internal timeout.", apply: func(r *random.Stream, p *Plan) {
 			p.Workload.Timeout, p.Workload.Tries = r.Between(5500, 8000)*millisecond, min(p.Workload.Tries, 2)
 		}},
-		{name: "work", stream: "work", about: "consumers take their time, and confirm in another order", apply: func(r *random.Stream, p *Plan) {
+		{name: "work", stream: "work", about: "Consumers take time to process messages, and finish them out of order.", apply: func(r *random.Stream, p *Plan) {
 			for i := range p.Workload.Consumers {
 				if c := &p.Workload.Consumers[i]; c.InFlight > 1 {
 					c.WorkPermille, c.WorkMax = r.Between(50, 200), r.Between(10, 300)*millisecond
@@ -109,48 +109,48 @@ func features() []feature {
 				}
 			}
 		}},
-		{name: "touches", stream: "touches", needsInFlight: true, about: "consumers work for longer than their lease, which is short, and extend it (TOUCH)", apply: shortLeases(func(r *random.Stream, c *Consumer) {
+		{name: "touches", stream: "touches", needsInFlight: true, about: "Leases are short. Consumers work for longer than the lease and extend it (TOUCH).", apply: shortLeases(func(r *random.Stream, c *Consumer) {
 			c.TouchPermille = r.Between(50, 1000)
 		})},
-		{name: "late-answers", stream: "late-answers", needsInFlight: true, about: "consumers answer some deliveries only when their lease, which is short, is about to end, or has, and take nothing else now and then (RDY 0)", apply: shortLeases(func(r *random.Stream, c *Consumer) {
+		{name: "late-answers", stream: "late-answers", needsInFlight: true, about: "Leases are short. Consumers respond to some deliveries just before or after the lease expires, and occasionally stop accepting messages (RDY 0).", apply: shortLeases(func(r *random.Stream, c *Consumer) {
 			c.LatePermille, c.Again = r.Between(50, 500), int(r.Between(1, 4))
 			c.ReadyEvery = r.Between(200, 2000) * millisecond
 		})},
-		{name: "again", stream: "again", needsInFlight: true, about: "messages that come again are given back or forgotten again", apply: eachConsumer(func(r *random.Stream, c *Consumer) {
+		{name: "again", stream: "again", needsInFlight: true, about: "Consumers also requeue or ignore messages that were redelivered.", apply: eachConsumer(func(r *random.Stream, c *Consumer) {
 			c.Again = int(r.Between(2, 5))
 			c.RequeuePermille, c.ForgetPermille = r.Between(100, maxRequeuePermille), r.Between(5, 50)
 		})},
-		{name: "credit", stream: "credit", needsInFlight: true, about: "consumers change how many messages they take at once, down to none (RDY)", apply: eachConsumer(func(r *random.Stream, c *Consumer) {
+		{name: "credit", stream: "credit", needsInFlight: true, about: "Consumers keep changing their limit of messages in flight (RDY), sometimes to zero.", apply: eachConsumer(func(r *random.Stream, c *Consumer) {
 			c.ReadyEvery = r.Between(20, 1000) * millisecond
 		})},
-		{name: "breaks", stream: "breaks", about: "consumers take nothing for a while: they say so (RDY 0), or end their subscription (CLS) and listen on", apply: func(r *random.Stream, p *Plan) {
+		{name: "breaks", stream: "breaks", about: "Consumers stop accepting messages for a while, either with RDY 0 or by closing their subscription (CLS) and keeping the connection open.", apply: func(r *random.Stream, p *Plan) {
 			for i := range p.Workload.Consumers {
 				c := &p.Workload.Consumers[i]
 				c.BreakEvery, c.BreakFor = r.Between(2000, 6000)*millisecond, r.Between(1500, 2000)*millisecond
 			}
 		}},
-		{name: "hang-ups", stream: "hang-ups", about: "now and then a consumer ends its connection instead of answering a message, and makes another", apply: func(r *random.Stream, p *Plan) {
+		{name: "hang-ups", stream: "hang-ups", about: "Consumers occasionally disconnect instead of responding to a message, and then reconnect.", apply: func(r *random.Stream, p *Plan) {
 			for i := range p.Workload.Consumers {
 				c := &p.Workload.Consumers[i]
 				c.HangUpPermille = r.Between(10, 100) / int64(min(c.InFlight, 10))
 			}
 		}},
-		{name: "slow-readers", stream: "slow-readers", needsInFlight: true, about: "consumers take many messages at once and do not read them for a while", apply: eachConsumer(func(r *random.Stream, c *Consumer) {
+		{name: "slow-readers", stream: "slow-readers", needsInFlight: true, about: "Consumers request many messages at once, and stop reading from their connection for a while.", apply: eachConsumer(func(r *random.Stream, c *Consumer) {
 			c.InFlight = int(r.Between(50, 1000))
 			c.DeafEvery, c.DeafFor = r.Between(4000, 9000)*millisecond, r.Between(100, 1500)*millisecond
 		})},
-		{name: "absent-consumers", stream: "absent-consumers", about: "a channel waits for its consumers while its topic gets messages", apply: func(r *random.Stream, p *Plan) {
+		{name: "absent-consumers", stream: "absent-consumers", about: "The consumers of a channel start late, while messages are already being published.", apply: func(r *random.Stream, p *Plan) {
 			lateConsumers(r, p, 500, 6000)
 		}},
-		{name: "backlog", stream: "backlog", about: "a channel waits for its consumers so long that what it is owed fills many small journal files", apply: func(r *random.Stream, p *Plan) {
+		{name: "backlog", stream: "backlog", about: "The consumers of a channel start so late that its backlog fills many small journal files.", apply: func(r *random.Stream, p *Plan) {
 			smallFiles(r, p)
 			lateConsumers(r, p, 6000, 10_000)
 		}},
-		{name: "late-channels", stream: "late-channels", about: "channels are made when their topic has messages already", apply: func(r *random.Stream, p *Plan) {
+		{name: "late-channels", stream: "late-channels", about: "Channels are created after their topic already has messages.", apply: func(r *random.Stream, p *Plan) {
 			p.Workload.LateChannels = true
 			lateConsumers(r, p, 500, 6000)
 		}},
-		{name: operators, stream: "operators", about: "at the start of chaos, and after each quiet window, somebody empties a channel or the topic, or deletes it and makes it again, also when much waits there; later he may pause it until the next window, or to the end of chaos, and do some of that, or pause it once more, before it goes on", apply: func(r *random.Stream, p *Plan) {
+		{name: operators, stream: "operators", about: "At the start of the chaos phase and after each quiet window, an operator empties, or deletes and recreates, a channel or the topic, even if it has a backlog. After the first time, the operator may instead pause it until the next quiet window or the end of the chaos phase, and empty, recreate or pause it again while it is paused.", apply: func(r *random.Stream, p *Plan) {
 			if p.Workload.ConsumeAfterChaos {
 				return // no channel exists during chaos
 			}
@@ -170,7 +170,7 @@ func features() []feature {
 				p.Workload.Deeds = append(p.Workload.Deeds, d)
 			}
 		}},
-		{name: maintenance, stream: "maintenance", about: "an operator keeps a broker of a cluster from leading until the next quiet window, as before a restart, and then another one", apply: func(r *random.Stream, p *Plan) {
+		{name: maintenance, stream: "maintenance", about: "An operator moves all leadership away from one broker until the next quiet window, as before a restart, and then does the same with another broker. Only for clusters.", apply: func(r *random.Stream, p *Plan) {
 			if !clustered(p.Target) || !Own(p.Target) {
 				return
 			}
@@ -178,7 +178,7 @@ func features() []feature {
 				p.Workload.Deeds = append(p.Workload.Deeds, Deed{Do: Drain, Channel: pick(r, brokersOf(p.Target))})
 			}
 		}},
-		{name: "ephemeral", stream: "ephemeral", needsInFlight: true, about: "a channel that several consumers share, or one that has only one of them, lasts only as long as it has some (NSQ's #ephemeral); they leave now and then", apply: func(r *random.Stream, p *Plan) {
+		{name: "ephemeral", stream: "ephemeral", needsInFlight: true, about: "One channel, with one or several consumers, is deleted when its last consumer leaves (#ephemeral in NSQ). Its consumers disconnect occasionally.", apply: func(r *random.Stream, p *Plan) {
 			list := p.Workload.Consumers
 			last := len(list) - 1
 			if i := slices.IndexFunc(list, func(c Consumer) bool { return c.InFlight > 1 }); i < 0 || !Own(p.Target) {
@@ -194,18 +194,18 @@ func features() []feature {
 				}
 			})(r, p)
 		}},
-		{name: "small-files", stream: "small-files", about: "journal files hold a few messages, and little stays in memory", apply: smallFiles},
-		{name: "uneven-nodes", stream: "uneven-nodes", about: "brokers have other sizes of files and memory than each other and, in simulation, than before each restart; real ones allow other deferrals, too", apply: func(_ *random.Stream, p *Plan) {
+		{name: "small-files", stream: "small-files", about: "Journal files hold only a few messages, and the in-memory caches are small.", apply: smallFiles},
+		{name: "uneven-nodes", stream: "uneven-nodes", about: "Each broker has different file and cache sizes. In simulation the sizes also change at each restart, and real brokers also have different limits on deferrals.", apply: func(_ *random.Stream, p *Plan) {
 			if Own(p.Target) {
 				knobs(p).Uneven = true
 			}
 		}},
-		{name: slowDisks, stream: "slow-disks", about: "the disks of the brokers take 20 ms and more for each sync, as those that turn: something is always on its way", apply: func(_ *random.Stream, p *Plan) {
+		{name: slowDisks, stream: "slow-disks", about: "Each sync takes 20 ms or more, as on a spinning disk, so a write is almost always in progress.", apply: func(_ *random.Stream, p *Plan) {
 			if Own(p.Target) && p.Target.Disk == "" {
 				p.Target.Disk = target.DiskSlow
 			}
 		}},
-		{name: "slow-reconnects", stream: "slow-reconnects", needsInFlight: true, about: "clients that lost a connection take their time to come back", apply: eachConsumer(func(r *random.Stream, c *Consumer) {
+		{name: "slow-reconnects", stream: "slow-reconnects", needsInFlight: true, about: "Consumers wait for a while before they reconnect.", apply: eachConsumer(func(r *random.Stream, c *Consumer) {
 			c.Reconnect = r.Between(200, 1500) * millisecond
 		})},
 	}

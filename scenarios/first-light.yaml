@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=schema.json
 name: first-light
-about: One broker under load, killed again and again, its clients too.
+about: One broker under load is killed repeatedly, and so are its clients.
 worlds: [sim, process, docker]
 target: {kind: pestle, durability: fsync}
 
@@ -23,18 +23,18 @@ phases:
   drain: 15s
 
 faults:
-  # The broker dies under load, and once for so long that producers give up.
+  # Kill the broker under load, once for so long that producers give up.
   - {kind: kill, target: broker, times: 3..4, for: 200ms..600ms}
   - {name: outage, kind: kill, target: broker, for: 2s..3s}
   - {kind: stop, target: broker, for: 100ms..300ms}
 
-  # A frozen broker answers nobody: sends become unknown, and a producer killed
-  # then dies between attempt and ack.
+  # A paused broker does not respond, so sends have an unknown outcome. A producer
+  # that is killed meanwhile dies between a send and its acknowledgement.
   - {name: freeze, kind: pause, target: broker, times: 2, for: 600ms..900ms}
   - {kind: kill, target: producer, times: 2, for: 100ms..500ms, after: {fault: freeze, delay: 50ms..200ms}}
 
-  # While its consumer is away the ordered channel fills up: the broker dies
-  # with acked messages that nobody has seen.
+  # While its consumer is down, the ordered channel builds a backlog. The broker is
+  # then killed with acknowledged messages that were never delivered.
   - {name: absence, kind: kill, target: consumer-ordered, times: 2, for: 500ms..700ms}
   - {kind: kill, target: broker, times: 2, for: 200ms..400ms, after: {fault: absence, delay: 200ms..400ms}}
 

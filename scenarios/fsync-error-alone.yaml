@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# One broker whose disk fails syncs now and then, and which loses its power at
-# other times. What a sync that failed should have made durable is not, and no later
-# sync makes it so: tries to find an acknowledgement that was given all the same.
+# One broker suffers failed syncs and, at other times, power losses. The data of a
+# failed sync never becomes durable, even after a later sync succeeds. Looks for a
+# message that is acknowledged although its sync failed.
 name: fsync-error-alone
-about: One broker whose syncs fail, and which loses its power in between.
+about: One broker suffers failed syncs, with power losses in between.
 worlds: [sim, docker]
 target: {kind: pestle, disk: slow}
 
@@ -12,7 +12,8 @@ workload:
   producers: {count: 3, rate: 40/s, pending: 8}
   payload: 100..1099
   send: {timeout: 1s, tries: 5, backoff: 100ms}
-  # What was consumed before the power went is not lost: half of the messages wait.
+  # A message that was already consumed cannot be lost, so defer half of the
+  # messages.
   defer: {share: 50%, by: 300ms..2s}
   channels:
     - {name: ordered, consumers: 1, in_flight: 1}
@@ -30,7 +31,7 @@ faults:
   - {kind: fsync-error, target: broker, times: 5, for: 200ms..300ms, count: 2}
   - {kind: power-loss, target: broker, times: 5, for: 50ms..300ms}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# A sync fails and what it should have made durable is not. The broker must end
-# itself, acknowledging and voting nothing more, and recover from what is durable.
-# Tries to count an entry, a vote or a term that only memory had.
+# A sync fails, and its data never becomes durable. The broker must exit without
+# acknowledging or voting again, and recover from its durable data. Looks for an
+# entry, vote or term that is relied on although it was only in memory.
 name: fsync-error
-about: Syncs fail on the leader and on a follower; the broker ends itself and comes back.
+about: Syncs fail on the leader and on a follower. The broker exits and is restarted.
 worlds: [sim, docker]
 target: {kind: pestle, nodes: 3}
 
@@ -28,7 +28,7 @@ faults:
   - {kind: fsync-error, target: leader, times: 2, for: 300ms..1s, count: 1}
   - {kind: fsync-error, target: follower, times: 2, for: 300ms..1s, count: 1..2}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

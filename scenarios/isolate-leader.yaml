@@ -1,9 +1,8 @@
 # yaml-language-server: $schema=schema.json
-# The leader is cut off: from the other brokers only, or from everybody. Tries to
-# have two leaders serve at once, and to make the old one keep entries that its
-# successor never had.
+# Looks for two leaders that serve at the same time, and for an old leader that
+# keeps entries which its successor never had.
 name: isolate-leader
-about: The leader is cut off from the brokers, or from everybody.
+about: The leader is cut off from the other brokers, or from all processes.
 worlds: [sim, process, docker]
 target: {kind: pestle, nodes: [3, 5]}
 
@@ -28,7 +27,7 @@ faults:
   - {kind: partition, target: leader, shape: isolate, times: 2, for: 900ms..2s}
   - {kind: silence, target: leader, times: 2, for: 900ms..2s}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

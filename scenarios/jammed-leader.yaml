@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# What the leader sends and is sent is held back and arrives seconds later, all at
-# once. Tries to have entries, votes and acknowledgements of a term that is over
-# taken for news, and a publish that was given up stored a second time.
+# Traffic to and from the leader is held back and arrives seconds later in one
+# burst. Looks for stale entries, votes and acknowledgements that are accepted as
+# current, and for a timed-out publish that is stored twice.
 name: jammed-leader
-about: Traffic of the leader is held and comes in bursts.
+about: The leader's traffic is held back and delivered in bursts.
 worlds: [sim, process, docker]
 target: {kind: pestle, nodes: 3}
 
@@ -29,7 +29,7 @@ faults:
   - {kind: jam, target: leader, peer: follower, for: 800ms..2s}
   - {kind: jam, target: consumer, peer: leader, for: 500ms..2s}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

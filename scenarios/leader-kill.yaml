@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# The leader dies, again and again. Tries to lose what it had acknowledged and
-# only a majority has, to repeat what it had not, and to leave the group without
-# a successor for long.
+# The leader is killed repeatedly. Looks for the loss of acknowledged messages that
+# only a majority has, for duplicates of unacknowledged ones, and for long periods
+# without a leader.
 name: leader-kill
-about: The leader of the topic is killed twelve times; another one has to go on.
+about: The topic's leader is killed twelve times, and another broker must take over.
 worlds: [sim, process, docker]
 target: {kind: pestle, nodes: 3}
 
@@ -27,7 +27,7 @@ phases:
 faults:
   - {kind: kill, target: leader, times: 12, for: 300ms..800ms}
 
-  # Everything stands still once: sends time out and are retried in every seed.
+  # Pause all brokers once, so that sends time out and every seed has retries.
   - {kind: pause, target: brokers, for: 1100ms..1400ms}
 
 properties:

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# The leader stands still for longer than an election takes and wakes up in a term
-# that is over, with requests half done. Tries to have it acknowledge, deliver or
-# answer as leader before it hears of its successor.
+# The leader is paused for longer than an election takes, and resumes in an old term
+# with unfinished requests. Looks for acknowledgements, deliveries or responses that
+# it sends as leader before it learns of its successor.
 name: leader-pause
-about: The leader is frozen past the election timeout.
+about: The leader is paused for longer than the election timeout.
 worlds: [sim, process, docker]
 target: {kind: pestle, nodes: 3}
 

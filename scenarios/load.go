@@ -103,11 +103,11 @@ func unknownScenarioError(scenario string) error {
 		// The user probably means the built-in scenario with the same base name, and gave a
 		// wrong or missing directory.
 		if filepath.Base(name) == bare {
-			near = "; the one in the binary is named " + name
+			near = "; the built-in scenario is named " + name
 		}
 	}
 	if near == "" {
-		near = "; in the binary are " + strings.Join(names, ", ")
+		near = "; the built-in scenarios are " + strings.Join(names, ", ")
 	}
 	return fmt.Errorf("read scenario %s: no such file%s", scenario, near)
 }
@@ -122,7 +122,7 @@ func Names() []string {
 		return err
 	})
 	if err != nil {
-		panic(fmt.Sprintf("scenarios: list those in the binary: %v", err)) // an embedded file system cannot fail
+		panic(fmt.Sprintf("scenarios: list the built-in scenarios: %v", err)) // an embedded file system cannot fail
 	}
 	return names
 }

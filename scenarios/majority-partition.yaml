@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# The leader keeps a majority and loses the others, which the clients still reach.
-# Tries to have the brokers without a majority acknowledge, or disturb the term of
-# the others when they come back.
+# The leader keeps a majority, and clients still reach the brokers in the minority.
+# Looks for acknowledgements from the minority, and for needless elections when it
+# rejoins.
 name: majority-partition
-about: The brokers are split, the leader in the majority.
+about: The brokers are partitioned, with the leader in the majority.
 worlds: [sim, process, docker]
 target: {kind: pestle, nodes: [3, 5]}
 
@@ -28,7 +28,7 @@ faults:
   - {kind: partition, target: leader, shape: majority, times: 3, for: 500ms..2s}
   - {kind: partition, target: metadata-leader, shape: majority, for: 500ms..2s}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=schema.json
-# The leader is in the minority and the clients still reach it. Tries to have it
-# acknowledge what no majority has, go on leading beside its successor, or deliver
-# as leader what the other side has finished. Once it lasts longer than the broker
-# lets its clients wait: their publishes are unknown.
+# The leader is in the minority, and clients still reach it. Looks for a leader that
+# acknowledges without a majority, keeps leading after its successor is elected, or
+# delivers messages that the other side has finished. One partition outlasts the
+# broker's request timeout, so some publishes have an unknown outcome.
 name: minority-partition
-about: The brokers are split, the leader in the minority, and clients on both sides.
+about: The brokers are partitioned, with the leader in the minority and clients on both sides.
 worlds: [sim, process, docker]
 target: {kind: pestle, nodes: [3, 5]}
 
@@ -30,7 +30,7 @@ faults:
   - {kind: partition, target: leader, shape: minority, for: 5500ms..6500ms}
   - {kind: partition, target: metadata-leader, shape: minority, for: 1s..2s}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

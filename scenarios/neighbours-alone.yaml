@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=schema.json
-# The same as neighbours, for one broker.
+# The single-broker version of the neighbours scenario.
 name: neighbours-alone
-about: One broker that has other users, too; each seed has its own mix of them and of faults.
+about: One broker is shared with other users. Each seed has its own mix of users and faults.
 worlds: [process, docker]
 target:
   kind: pestle
@@ -36,7 +36,7 @@ features:
   backlog: 20%
 
 faults:
-  # In every seed, so that there is something to retry and to recover from.
+  # Every seed has these faults, so that it has retries and a recovery.
   - {kind: pause, target: broker, for: 1100ms..1400ms}
   - {kind: kill, target: broker, times: 1..2, for: 100ms..600ms}
 

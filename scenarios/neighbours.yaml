@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=schema.json
-# What a simulation cannot afford: real brokers that the workload shares with others, who
-# leave millions of messages behind, or hundreds of uploads unfinished.
+# Load that is too large to simulate: the workload shares real brokers with other
+# users, who leave millions of messages unread or hundreds of uploads unfinished.
 name: neighbours
-about: A cluster that has other users, too; each seed has its own mix of them and of faults.
+about: A cluster is shared with other users. Each seed has its own mix of users and faults.
 worlds: [process, docker]
 target:
   kind: pestle
@@ -39,14 +39,14 @@ features:
   backlog: 20%
 
 faults:
-  # In every seed, so that there is something to retry and to recover from.
+  # Every seed has these faults, so that it has retries and a recovery.
   - {kind: pause, target: brokers, for: 1100ms..1400ms}
   - {kind: kill, target: leader, for: 100ms..600ms}
 
   - {kind: kill, target: metadata-leader, for: 100ms..600ms, chance: 25%}
   - {kind: stop, target: broker, for: 100ms..500ms, chance: 25%}
   - {name: long-away, kind: kill, target: follower, for: 3s..6s, chance: 30%}
-  - {kind: replace, target: broker, for: 100ms..500ms, chance: 50%, when: last} # it takes as long as the backlog does
+  - {kind: replace, target: broker, for: 100ms..500ms, chance: 50%, when: last} # lasts until the backlog is copied
   - {kind: kill, target: consumer, for: 50ms..500ms, chance: 25%}
 
 properties:

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# A broker is lost for good and a new one takes its place under load. Tries to
-# have the new one count before it has caught up, the old id come back, and the
-# leader die on the way.
+# A broker is lost permanently, and a new one replaces it under load. Looks for a
+# new broker that counts towards a quorum before it has caught up, for the return of
+# the old id, and for problems when the leader is killed meanwhile.
 name: node-replaced
-about: One broker is replaced by a new one while publishing goes on; later the leader dies.
+about: One broker is replaced while publishing continues, and later the leader is killed.
 worlds: [sim, process, docker]
 target: {kind: pestle, nodes: 3}
 
@@ -28,7 +28,7 @@ faults:
   - {kind: replace, target: broker, for: 300ms..1s, after: {acks: 20..80}}
   - {kind: kill, target: leader, times: 2, for: 100ms..300ms, after: {acks: 150..300}}
 
-  # Everything stands still once: sends time out and are retried in every seed.
+  # Pause all brokers once, so that sends time out and every seed has retries.
   - {kind: pause, target: brokers, for: 1100ms..1400ms}
 
 properties:

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# A broker loses its data directory and comes back under its old id. What it voted
-# for and acknowledged is forgotten: it must not vote or count again. Tries to
-# elect, with its help, a leader that lacks acknowledged entries.
+# A broker loses its data directory and restarts with its old id. It has forgotten
+# its votes and acknowledgements, so it must not vote or count towards a quorum.
+# Looks for a leader that is elected with its vote and lacks acknowledged entries.
 name: node-wiped
-about: One broker is wiped and comes back under its old id; later the leader dies.
+about: One broker is wiped and restarts with its old id, and later the leader is killed.
 worlds: [sim, process, docker]
 target: {kind: pestle, nodes: 3}
 
@@ -28,7 +28,7 @@ faults:
   - {kind: wipe, target: broker, for: 200ms..800ms, after: {acks: 20..80}}
   - {kind: kill, target: leader, times: 2, for: 100ms..300ms, after: {acks: 120..260}}
 
-  # Everything stands still once: sends time out and are retried in every seed.
+  # Pause all brokers once, so that sends time out and every seed has retries.
   - {kind: pause, target: brokers, for: 1100ms..1400ms}
 
 properties:

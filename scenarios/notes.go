@@ -38,7 +38,7 @@ func (s Scenario) defaultFaultsNote() []string {
 		if !s.possible(f) {
 			continue
 		}
-		line := fmt.Sprintf("  %s a %s, up to %d times", f.kind, f.target, f.times.Hi)
+		line := fmt.Sprintf("  %s a %s, up to %s", f.kind, f.target, counted(f.times.Hi, "time"))
 		if f.length.Hi > 0 {
 			line += ", for " + form.FormatSpan(f.length, form.FormatDuration)
 		}
@@ -65,16 +65,16 @@ func (s Scenario) lineNotes(f faultLine) (notes []string) {
 		return nil
 	}
 	if why := s.withNodes(s.nodes[0]).externalLineRefusal(f); why != "" {
-		note("", "is left out of every plan: it is a %s, %s", f.kind, why)
+		note("", "is left out of every plan: it is a %s fault, %s", f.kind, why)
 		return notes
 	}
 	for _, need := range f.needs(s.Target) {
 		if r, refused := s.refuses(need.capability); refused {
-			note("."+need.key, "is %s, so the line takes no effect in runs with %s: %s", need.value, r.With, r.Why)
+			note("."+need.key, "is %s, so the line has no effect in runs with %s: %s", need.value, r.With, r.Why)
 		}
 	}
 	if f.after != nil && f.after.point != "" && !Own(s.Target) {
-		note(".after.point", "is a place in the code of Pestle's own broker; with %s the %s comes at a drawn time instead", s.Target.Kind, faults.Kind(f.kind))
+		note(".after.point", "is a place in the code of Pestle's own broker; with %s the %s fault starts at a random time instead", s.Target.Kind, faults.Kind(f.kind))
 	}
 	return notes
 }

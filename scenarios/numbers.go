@@ -82,7 +82,7 @@ func inBounds(t form.Table, part string, x any) error {
 			}
 			n, err := number.Int64()
 			if err != nil || n < lo || n > hi {
-				return fmt.Errorf("%s is %s, allowed is %d..%d", name, number, lo, hi)
+				return fmt.Errorf("%s is %s; it must be in %d..%d", name, number, lo, hi)
 			}
 			lo = n // the end of a range must not be below its start
 		}

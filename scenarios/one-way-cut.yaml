@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# Links fail one way only. A leader that hears nobody's answer, or whose messages
-# nobody gets, has to find out by itself; a follower that hears nothing must not
-# depose one leader after the other.
+# Links fail in one direction only. A leader whose messages or responses are lost
+# must notice that by itself. A follower that receives nothing must not keep forcing
+# elections.
 name: one-way-cut
-about: What one broker sends arrives nowhere, while it hears the others.
+about: One broker's outgoing traffic is dropped, while it still receives from the others.
 worlds: [sim, process, docker]
 target: {kind: pestle, nodes: [3, 5]}
 
@@ -29,7 +29,7 @@ faults:
   - {kind: partition, target: follower, shape: one-way, for: 800ms..2s}
   - {kind: partition, target: metadata-leader, shape: one-way, for: 500ms..1s}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

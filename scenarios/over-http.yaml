@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=schema.json
-# What scripts and services without a library do: messages come one by one, deferred or
-# in batches, over HTTP.
+# Producers publish over HTTP, as scripts and services without a client library do.
+# They send single messages, deferred messages and batches.
 name: over-http
-about: One broker is killed now and then, and producers publish over HTTP.
+about: One broker is killed repeatedly while producers publish over HTTP.
 worlds: [process, docker]
 target: {kind: pestle, durability: fsync}
 

@@ -84,10 +84,10 @@ func (s Scenario) tooShortError(o *occurrence) error {
 	// gap, and the last one if a window is omitted, can be longer than the others.
 	every := s.file.Number("phases.quiet.every")
 	if need := totalLength(o.holds()); need > every && len(s.phases.Quiet) > 0 {
-		return s.contradiction("phases.quiet.every", "is %s, but %s needs %s outside the quiet windows with its %s to settle; make phases.quiet.every and phases.chaos longer, shorten the fault, or give its line when: last",
+		return s.contradiction("phases.quiet.every", "is %s, but %s needs %s between quiet windows, including %s of settling time; make phases.quiet.every and phases.chaos longer, shorten the fault, or give its line when: last",
 			form.FormatDuration(every), s.describe(o), form.FormatDuration(need), form.FormatDuration(faults.Settle))
 	}
-	return s.contradiction("phases.chaos", "of %s is too short: %s needs %s with its %s to settle and finds no place outside the quiet windows; make chaos longer, or ask for fewer or shorter faults",
+	return s.contradiction("phases.chaos", "of %s is too short: %s needs %s, including %s of settling time, and does not fit between the quiet windows; make phases.chaos longer, or use fewer or shorter faults",
 		form.FormatDuration(s.phases.Chaos), s.describe(o), form.FormatDuration(totalLength(o.holds())), form.FormatDuration(faults.Settle))
 }
 

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# Every broker loses its power at once. What a majority had synced is all there is:
-# tries to find an acknowledgement that was given before. Each comes back in its
-# own time, the first one perhaps without what the last one has.
+# All brokers lose power at once, so only synced data survives. Looks for a message
+# that was acknowledged before a majority had synced it. The brokers restart at
+# different times, and the first may lack entries that the last one has.
 name: power-loss-all
-about: All brokers lose their power at once, and come back one by one.
+about: All brokers lose power at once, and restart one by one.
 worlds: [sim, docker]
 target:
   kind: pestle
@@ -28,14 +28,14 @@ phases:
   drain: 20s
 
 faults:
-  # A consumer that stands still leaves acked messages on the brokers' disks and
-  # nowhere else: with none there, a broker that had synced nothing would lose nothing.
+  # Pause a consumer so that acknowledged messages exist only on the brokers' disks.
+  # Without a backlog, even a broker that never syncs would lose nothing.
   - {name: behind, kind: pause, target: consumer-ordered, times: 2, for: 3s..4s}
   - {kind: power-loss, target: brokers, times: 2, for: 100ms..1s, after: {fault: behind, delay: 500ms..1s}}
   - {kind: power-loss, target: brokers, for: 100ms..1s, after: {point: ack, count: 1..150, process: any, delay: 0ms..2ms}}
   - {kind: power-loss, target: majority, for: 100ms..1s, after: {point: journal-write, count: 1..300, process: any}}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

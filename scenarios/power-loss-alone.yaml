@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# One broker on a disk that turns, which loses its power again and again under a
-# steady stream. A sync takes long here, so that there is always something that is
-# not synced: tries to find an acknowledgement that did not wait for it.
+# One broker on a slow disk loses power repeatedly under steady load. Syncs are
+# slow, so there is always unsynced data. Looks for an acknowledgement that did not
+# wait for its sync.
 name: power-loss-alone
-about: One broker on a slow disk loses its power again and again.
+about: One broker on a slow disk loses power repeatedly.
 worlds: [sim, docker]
 target: {kind: pestle, disk: slow}
 
@@ -12,7 +12,8 @@ workload:
   producers: {count: 3, rate: 40/s, pending: 8}
   payload: 100..1099
   send: {timeout: 1s, tries: 5, backoff: 100ms}
-  # What was consumed before the power went is not lost: half of the messages wait.
+  # A message that was already consumed cannot be lost, so defer half of the
+  # messages.
   defer: {share: 50%, by: 300ms..2s}
   channels:
     - {name: ordered, consumers: 1, in_flight: 1}
@@ -29,7 +30,7 @@ phases:
 faults:
   - {kind: power-loss, target: broker, times: 8, for: 50ms..300ms}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

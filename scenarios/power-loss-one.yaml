@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# One broker loses its power and with it what it had not synced, where the code is
-# narrow: between a write and its sync, right after a vote. Tries to make it forget
-# what it told the others.
+# One broker loses power, and its unsynced data, at critical moments such as between
+# a write and its sync or right after a vote. Looks for a broker that forgets what
+# it promised the others.
 name: power-loss-one
-about: One broker at a time loses its power.
+about: One broker at a time loses power.
 worlds: [sim, docker]
 target:
   kind: pestle
@@ -35,7 +35,7 @@ faults:
   - {kind: power-loss, target: broker, for: 100ms..500ms, after: {point: vote-granted, count: 1..3}}
   - {kind: power-loss, target: broker, for: 100ms..500ms, after: {point: append-received, count: 1..150}}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# Every connection of the leader is torn, and whoever comes again is refused at
-# once. Tries to have clients and brokers give up for good, or spin, where they
-# are answered with a no instead of with nothing.
+# The leader's connections are reset, and new ones are refused immediately. Looks
+# for clients and brokers that give up permanently, or retry in a busy loop, when a
+# connection is refused instead of timing out.
 name: refusing-leader
-about: The leader is behind a firewall that rejects.
+about: A firewall rejects all connections to the leader.
 worlds: [sim, process, docker]
 target: {kind: pestle, nodes: 3}
 
@@ -29,7 +29,7 @@ faults:
   - {kind: refuse, target: leader, peer: producer, for: 500ms..2s}
   - {kind: refuse, target: follower, for: 700ms..2s}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# Each broker reaches its two neighbours only: five overlapping majorities and no
-# broker that sees them all. Tries to elect leaders for ever, or to commit by two
-# majorities that disagree.
+# Each broker reaches only its two neighbours, so there are five overlapping
+# majorities and no broker sees all the others. Looks for endless elections, and for
+# conflicting commits by two majorities.
 name: ring
-about: Five brokers stand in a circle and reach their neighbours only.
+about: Five brokers form a ring in which each reaches only its neighbours.
 worlds: [sim, process, docker]
 target: {kind: pestle, nodes: 5}
 
@@ -28,7 +28,7 @@ faults:
   - {kind: partition, target: leader, shape: ring, times: 2, for: 1s..2s}
   - {kind: partition, target: follower, shape: ring, times: 2, for: 1s..2s}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

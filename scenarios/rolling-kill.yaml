@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=schema.json
-# One broker after the other dies, as in a deployment gone wrong, and once more in
-# order. Tries to take the last broker that has an entry before the next one has
-# it.
+# The brokers are killed one after the other, as in a failed deployment, and then
+# stopped gracefully one after the other. Looks for an entry that is lost because
+# its last holder goes down before the next broker has it.
 name: rolling-kill
 about: Each broker is killed in turn, then each is stopped in turn.
 worlds: [sim, process, docker]
@@ -32,7 +32,7 @@ faults:
   - {kind: stop, target: broker-2, for: 100ms..300ms, after: {acks: 200..220}}
   - {kind: stop, target: broker-3, for: 100ms..300ms, after: {acks: 240..260}}
 
-  # Everything stands still once: sends time out and are retried in every seed.
+  # Pause all brokers once, so that sends time out and every seed has retries.
   - {kind: pause, target: brokers, for: 1100ms..1400ms}
 
 properties:

@@ -54,11 +54,11 @@ func externalRefusal(t Target, f faults.Fault) string {
 	spec, _ := faults.Find(f.Kind)
 	switch {
 	case form.Brokers, role == faults.Broker && peer == faults.Broker:
-		return "which is between the brokers; those of target.running reach one another without Pestle"
+		return "which affects traffic between brokers, and with target.running that traffic does not pass through Pestle's proxy"
 	case role != faults.Broker || spec.ByProxy():
 		return ""
 	case commandsFor(f.Kind) == nil || f.Count > 0:
-		return "which Pestle cannot do to the brokers of target.running"
+		return "which Pestle cannot inject into the brokers of target.running"
 	}
 	var missing []string
 	for broker := range t.Running {
@@ -69,7 +69,7 @@ func externalRefusal(t Target, f faults.Fault) string {
 	if len(missing) == 0 {
 		return ""
 	}
-	return "which takes " + strings.Join(missing, " and ") + ": a program with its arguments"
+	return "which requires " + strings.Join(missing, " and ") + " (a command as a list of program and arguments)"
 }
 
 // checkExternal rejects a fault line that an external cluster cannot support. An optional

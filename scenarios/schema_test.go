@@ -15,7 +15,7 @@ import (
 // update regenerates schema.json and the documentation from the key table:
 //
 //	go test ./scenarios -run Documented -update
-var update = flag.Bool("update", false, "rewrite schema.json and the key tables of the handbook")
+var update = flag.Bool("update", false, "rewrite schema.json and the generated tables in docs/")
 
 const handbook = "../docs/guides/scenarios.md"
 
@@ -25,11 +25,19 @@ func TestDocumentedInSchema(t *testing.T) {
 	formtest.Same(t, *update, "schema.json", func([]byte) []byte { return schema(t) })
 }
 
-// TestDocumentedInHandbook checks that the tables in docs/guides/scenarios.md match the key
-// table and the fault catalog.
+// TestDocumentedInKeyReference checks that docs/reference/scenario-keys.md matches the key
+// table.
+func TestDocumentedInKeyReference(t *testing.T) {
+	formtest.Same(t, *update, "../docs/reference/scenario-keys.md", func(old []byte) []byte {
+		return formtest.Fill(t, old, "keys", bytes.ReplaceAll(formtest.Tables(keys()), []byte("\n### "), []byte("\n## ")))
+	})
+}
+
+// TestDocumentedInHandbook checks that the table of fault kinds in docs/guides/scenarios.md
+// matches the fault catalog.
 func TestDocumentedInHandbook(t *testing.T) {
 	formtest.Same(t, *update, handbook, func(old []byte) []byte {
-		return formtest.Fill(t, formtest.Fill(t, old, "keys", formtest.Tables(keys())), "kinds", kindTable())
+		return formtest.Fill(t, old, "kinds", kindTable())
 	})
 }
 
@@ -89,7 +97,7 @@ func schema(t *testing.T) []byte {
 	top := object{
 		{"$schema", "https://json-schema.org/draft/2020-12/schema"},
 		{"title", "Pestle scenario"},
-		{"description", "Bounds of durations, rates and percentages stand in the descriptions; pestle plan checks them all."},
+		{"description", "The limits of durations, rates and percentages are given in the descriptions. pestle plan checks all of them."},
 	}
 	compact, err := json.Marshal(append(top, mappingSchema("")...))
 	if err != nil {
@@ -116,7 +124,7 @@ func mappingSchema(pattern string) object {
 	}
 	out := object{{"type", "object"}, {"additionalProperties", false}}
 	if pattern == "" {
-		out = append(out, field{"patternProperties", object{{"^x-", object{{"description", "ignored; a place to define anchors"}}}}})
+		out = append(out, field{"patternProperties", object{{"^x-", object{{"description", "Keys that start with x- are ignored. Use them to define YAML anchors."}}}}})
 	}
 	if required != nil {
 		out = append(out, field{"required", required})
@@ -127,10 +135,10 @@ func mappingSchema(pattern string) object {
 func limits(k form.Key) string {
 	var out string
 	if b := k.Bounds(); b != "" {
-		out += "; " + b
+		out += " Allowed: " + b + "."
 	}
 	if k.Default != "" {
-		out += "; default " + k.Default
+		out += " Default: " + k.Default + "."
 	}
 	return out
 }
@@ -237,17 +245,20 @@ func TestKeyTable(t *testing.T) {
 	seen := map[string]bool{}
 	for _, k := range keys() {
 		if seen[k.Path] {
-			t.Errorf("%s stands in the table twice", k.Path)
+			t.Errorf("%s is in the table twice", k.Path)
 		}
 		seen[k.Path] = true
 		if i := strings.LastIndexByte(k.Path, '.'); i > 0 {
 			above := strings.TrimSuffix(k.Path[:i], "[]")
 			if !seen[above] {
-				t.Errorf("%s stands before %s", k.Path, above)
+				t.Errorf("%s is listed before its parent %s", k.Path, above)
 			}
 		}
 		if k.About == "" || k.Wanted() == "" {
-			t.Errorf("%s has no words", k.Path)
+			t.Errorf("%s has no description", k.Path)
+		}
+		if !strings.HasSuffix(k.About, ".") || k.About != sentence(k.About) {
+			t.Errorf("the description of %s is not a sentence: %q", k.Path, k.About)
 		}
 		if k.Required && k.Default != "" {
 			t.Errorf("%s is required and has a default", k.Path)

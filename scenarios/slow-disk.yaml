@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# One disk is slow or hangs while the others are quick. Tries to acknowledge by
-# the leader's word before a majority has synced, and to hold everything up for
-# one follower's disk.
+# One broker's disk is slow or hangs while the others are fast. Looks for
+# acknowledgements before a majority has synced, and for a cluster that stalls
+# because of one follower's disk.
 name: slow-disk
-about: The disk of one broker takes many times as long, or hangs.
+about: One broker's disk is very slow or hangs.
 worlds: [sim, docker]
 target: {kind: pestle, nodes: 3}
 
@@ -30,7 +30,7 @@ faults:
   - {kind: disk-stuck, target: follower, for: 500ms..1500ms}
   - {kind: disk-stuck, target: leader, for: 500ms..1500ms}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

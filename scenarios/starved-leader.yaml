@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# The leader gets a small share of a processor, or no memory. Tries to have one
-# that is too slow to lead keep its followers waiting, and to lose what a process
-# held that the kernel killed.
+# The leader gets only a fraction of a CPU, or runs out of memory. Looks for a slow
+# leader that keeps its followers waiting, and for data that is lost when the kernel
+# kills the process.
 name: starved-leader
-about: The leader is short of processor or memory.
+about: The leader is short of CPU time or memory.
 worlds: [sim, docker]
 target: {kind: pestle, nodes: 3}
 
@@ -29,7 +29,7 @@ faults:
   - {kind: cpu-slow, target: follower, for: 1s..3s, factor: 50..100}
   - {kind: out-of-memory, target: leader, for: 200ms..1s}
 
-  # A producer that is cut off has its sends time out: some are retried in every seed.
+  # Cutting off a producer makes its sends time out, so every seed has retries.
   - {kind: silence, target: producer, for: 1200ms..1500ms}
 
 properties:

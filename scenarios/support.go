@@ -21,7 +21,7 @@ import (
 
 // ErrUnsupported means that a plan asks for something that its system, its client or its
 // running cluster cannot carry out.
-var ErrUnsupported = errors.New("the system under test cannot carry out this plan")
+var ErrUnsupported = errors.New("the system under test does not support this plan")
 
 // variants returns the target once for each cluster size and each choice of a setting.
 // Settings limit a target independently, so not every combination is needed.
@@ -62,11 +62,11 @@ func (s Scenario) workloadSupported() error {
 			continue
 		}
 		if r, refused := s.refuses(needs...); refused {
-			return s.contradiction(path, "cannot be with %s: %s%s", r.With, r.Why, switchOff(path))
+			return s.contradiction(path, "cannot be used with %s: %s%s", r.With, r.Why, switchOff(path))
 		}
 	}
 	if path := "features." + maintenance; !s.switchedOff(path) && !slices.ContainsFunc(s.variants(), clustered) {
-		return s.contradiction(path, "needs other brokers to take the lead, but the target has one: %s", s.moreBrokers())
+		return s.contradiction(path, "needs other brokers to take over leadership, but the target has only one broker: %s", s.moreBrokers())
 	}
 	return nil
 }
@@ -77,7 +77,7 @@ func clientRefusal(t Target, client string) string {
 	if err != nil || client == "" || slices.Contains(kind.Clients, client) {
 		return ""
 	}
-	return "which does not speak to " + kind.Name
+	return "which does not support " + kind.Name
 }
 
 // switchedOff reports whether a key has a value that disables it, such as 0%.
@@ -106,7 +106,7 @@ func (s Scenario) moreBrokers() string {
 	kind, _ := target.Find(s.Target.Kind) // the key table has no other kinds
 	switch {
 	case slices.Max(kind.Nodes) == 1:
-		return kind.Name + " cannot have more"
+		return kind.Name + " supports only one broker"
 	case len(s.Target.Running) > 0:
 		return "list the others under target.running"
 	}
@@ -178,7 +178,7 @@ func (s Scenario) lineSupported(f faultLine) error {
 	}
 	for _, need := range f.needs(s.Target) {
 		if r, refused := s.refuses(need.capability); refused && !s.tolerates(f, need, r) {
-			return s.contradiction(f.path+"."+need.key, "is %s, which cannot be with %s: %s", need.value, r.With, r.Why)
+			return s.contradiction(f.path+"."+need.key, "is %s, which cannot be used with %s: %s", need.value, r.With, r.Why)
 		}
 	}
 	return nil
@@ -217,7 +217,7 @@ func (p Plan) unsupported() string {
 	}
 	for _, need := range p.workloadNeeds() {
 		if r, refused := t.Refuses(client, need.capability); refused {
-			return fmt.Sprintf("%s cannot be with %s: %s", need.field, r.With, r.Why)
+			return fmt.Sprintf("%s cannot be used with %s: %s", need.field, r.With, r.Why)
 		}
 	}
 	for _, f := range p.Faults {
@@ -227,7 +227,7 @@ func (p Plan) unsupported() string {
 		for _, need := range faultNeeds(t, f) {
 			// A refusal caused by a setting is accepted; see Scenario.tolerates.
 			if r, refused := t.Refuses(client, need.capability); refused && !bySetting(r) {
-				return fmt.Sprintf("the %s %s of fault %d cannot be with %s: %s", need.key, need.value, f.Ref, r.With, r.Why)
+				return fmt.Sprintf("the %s %s of fault %d cannot be used with %s: %s", need.key, need.value, f.Ref, r.With, r.Why)
 			}
 		}
 	}

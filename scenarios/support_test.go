@@ -37,34 +37,34 @@ const (
 func TestRefusals(t *testing.T) {
 	for _, c := range []struct{ name, lines, setting, want string }{
 		{"a feature", "target: {kind: kafka}\nfeatures: {hang-ups: 30%}", "",
-			"s.yaml:3:22: features.hang-ups cannot be with kafka: Pestle's client for this system cannot close a connection instead of answering a delivery; remove it, or use --set features.hang-ups=0%"},
-		{"a feature by --set", "target: {kind: nats}", "features.tenants=1%", "--set features.tenants=1%: features.tenants cannot be with nats"},
-		{"a system by --set", "features: {again: 1%}", "target.kind=redis", "s.yaml:2:19: features.again cannot be with redis"},
+			"s.yaml:3:22: features.hang-ups cannot be used with kafka: Pestle's client for this system cannot close a connection instead of answering a delivery; remove it, or use --set features.hang-ups=0%"},
+		{"a feature by --set", "target: {kind: nats}", "features.tenants=1%", "--set features.tenants=1%: features.tenants cannot be used with nats"},
+		{"a system by --set", "features: {again: 1%}", "target.kind=redis", "s.yaml:2:19: features.again cannot be used with redis"},
 		{"a drawn setting", "target: {kind: nats, settings: {retention: [limits, interest]}}\nfeatures: {late-channels: 1%}", "",
-			"s.yaml:3:27: features.late-channels cannot be with target.settings.retention interest"},
-		{"a client", "workload: {client: http}\nfeatures: {no-heartbeats: 1%}", "", "s.yaml:3:27: features.no-heartbeats cannot be with workload.client http"},
-		{"a client of another system", "target: {kind: redis}\nworkload: {client: http}", "", "s.yaml:3:20: workload.client is http, which does not speak to redis"},
-		{"maintenance without a cluster", "features: {maintenance: 1%}", "", "s.yaml:2:25: features.maintenance needs other brokers to take the lead, but the target has one: set target.nodes"},
-		{"sizes of a running broker", runningPestle + "features: {small-files: 1%}", "", "s.yaml:3:25: features.small-files cannot be with target.running"},
+			"s.yaml:3:27: features.late-channels cannot be used with target.settings.retention interest"},
+		{"a client", "workload: {client: http}\nfeatures: {no-heartbeats: 1%}", "", "s.yaml:3:27: features.no-heartbeats cannot be used with workload.client http"},
+		{"a client of another system", "target: {kind: redis}\nworkload: {client: http}", "", "s.yaml:3:20: workload.client is http, which does not support redis"},
+		{"maintenance without a cluster", "features: {maintenance: 1%}", "", "s.yaml:2:25: features.maintenance needs other brokers to take over leadership, but the target has only one broker: set target.nodes"},
+		{"sizes of a running broker", runningPestle + "features: {small-files: 1%}", "", "s.yaml:3:25: features.small-files cannot be used with target.running"},
 		{"a fault in a mix", "target: {kind: nats, nodes: 3}\nfew: {faults: 0..1}\nfaults: [{kind: replace, target: broker, for: 1s, chance: 1%}]", "",
-			"s.yaml:4:17: faults.0.kind is replace, which cannot be with nats: Pestle does not replace servers of NATS"},
-		{"a selector", "target: {kind: nsq, nodes: 3}\nfaults: [{kind: kill, target: followers, for: 1s}]", "", "s.yaml:3:31: faults.0.target is followers, which cannot be with nsq"},
-		{"a link between brokers", "target: {kind: nsq, nodes: 3}\nfaults: [{kind: cut, target: broker-1, peer: broker-2, for: 1s}]", "", "s.yaml:3:46: faults.0.peer is broker-2, which cannot be with nsq"},
+			"s.yaml:4:17: faults.0.kind is replace, which cannot be used with nats: Pestle does not replace servers of NATS"},
+		{"a selector", "target: {kind: nsq, nodes: 3}\nfaults: [{kind: kill, target: followers, for: 1s}]", "", "s.yaml:3:31: faults.0.target is followers, which cannot be used with nsq"},
+		{"a link between brokers", "target: {kind: nsq, nodes: 3}\nfaults: [{kind: cut, target: broker-1, peer: broker-2, for: 1s}]", "", "s.yaml:3:46: faults.0.peer is broker-2, which cannot be used with nsq"},
 		{"a selector and a setting", "target: {kind: kafka, nodes: 3, settings: {controller: apart}}\n" + killMetadata, "",
-			"s.yaml:3:31: faults.0.target is metadata-leader, which cannot be with target.settings.controller apart"},
+			"s.yaml:3:31: faults.0.target is metadata-leader, which cannot be used with target.settings.controller apart"},
 		{"a chance on a running cluster", runningRedis + "faults: [{kind: disk-full, target: broker, for: 1s, chance: 1%}]", "",
-			"s.yaml:3:17: faults.0.kind is disk-full, which Pestle cannot do to the brokers of target.running"},
-		{"no world for a running cluster", runningRedis + "faults: [{kind: loss, target: producer, for: 1s, rate: 5%}]", "", "faults.0 cannot be: the proxy"},
+			"s.yaml:3:17: faults.0.kind is disk-full, which Pestle cannot inject into the brokers of target.running"},
+		{"no world for a running cluster", runningRedis + "faults: [{kind: loss, target: producer, for: 1s, rate: 5%}]", "", "faults.0 is not supported: the proxy"},
 		{"a foreign disk in containers", "target: {kind: redis}\nworlds: [docker]\nfaults: [{kind: power-loss, target: broker, for: 1s}]", "",
-			"faults.0 cannot be: the world docker injects a power-loss only into Pestle's own broker, not into redis; the world process can"},
+			"faults.0 is not supported: the docker world injects a power-loss fault only into Pestle's own broker, not into redis; use the process world"},
 		{"no world for two faults", "target: {kind: redis}\nfaults: [{kind: power-loss, target: broker, for: 1s}, {kind: out-of-memory, target: broker, for: 1s}]", "", "no other world can run the scenario"},
 
 		{"address without http", "target: {kind: nsq, address: \"a:1\"}", "", "s.yaml:2:30: target.address needs target.http beside it"},
 		{"http without address", "target: {kind: nsq, http: \"a:1\"}", "", "s.yaml:2:27: target.http needs target.address beside it"},
 		{"address of another kind", oneNSQD, "target.kind=redis", "target.address is for kind nsq; list the running brokers of redis under target.running"},
 		{"address and flags", oneNSQD, "target.flags=[-x]", "target.flags is for brokers that Pestle starts; those of target.address run already"},
-		{"address and running", oneNSQD, `target.running=[{address: "a:1", http: "a:2"}]`, "target.address cannot be with target.running"},
-		{"address and faults", oneNSQD + "faults: [{kind: kill, target: producer, for: 1s}]", "", "s.yaml:3:9: faults cannot be with target.address"},
+		{"address and running", oneNSQD, `target.running=[{address: "a:1", http: "a:2"}]`, "target.address cannot be used with target.running"},
+		{"address and faults", oneNSQD + "faults: [{kind: kill, target: producer, for: 1s}]", "", "s.yaml:3:9: faults cannot be used with target.address"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if _, err := parseLines(c.lines, strings.FieldsFunc(c.setting, func(r rune) bool { return r == '\n' })...); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -108,9 +108,9 @@ func TestBacklogOnARunningBroker(t *testing.T) {
 func TestUnsupportedPlanIsReadButNotRun(t *testing.T) {
 	good := expand(t, mustParse(t, "target: {kind: nats, nodes: 3}\nfaults: [{kind: kill, target: broker-1, for: 1s}]"), 1)
 	for want, change := range map[string]func(*Plan){
-		"the kind replace of fault 1 cannot be with nats":            func(p *Plan) { p.Faults[0].Kind = faults.Replace },
-		"hang_up_permille of consumer-ordered-1 cannot be with nats": func(p *Plan) { p.Workload.Consumers[0].HangUpPermille = 10 },
-		"the client is go-nsq, which does not speak to nats":         func(p *Plan) { p.Workload.Client = "go-nsq" },
+		"the kind replace of fault 1 cannot be used with nats":       func(p *Plan) { p.Faults[0].Kind = faults.Replace },
+		"hang_up_permille of consumer-ordered-1 cannot be used with nats": func(p *Plan) { p.Workload.Consumers[0].HangUpPermille = 10 },
+		"the client is go-nsq, which does not support nats":          func(p *Plan) { p.Workload.Client = "go-nsq" },
 	} {
 		p, _ := ParsePlan(good.Canonical())
 		change(&p)
@@ -162,7 +162,7 @@ func TestAdviceCanBeFollowed(t *testing.T) {
 			"wait longer with after.delay", "name another", []string{"faults.1.after.delay=2s"}},
 		{"another broker is one too many", first + "  - {kind: kill, target: broker-1, for: 1s, after: {fault: first}}", "wait longer with after.delay", "name another", []string{"faults.1.after.delay=23s"}},
 		{"a required peer", "target: {nodes: 3}\nfaults: [{kind: cut, target: leader, peer: brokers, for: 1s}]", "such as producer", "leave it out", []string{"faults.0.peer=producer"}},
-		{"a system without a cluster", "target: {kind: beanstalkd}\nfaults: [{kind: kill, target: brokers, for: 1s}]", "beanstalkd cannot have more", "target.nodes", []string{"faults.0.target=broker"}},
+		{"a system without a cluster", "target: {kind: beanstalkd}\nfaults: [{kind: kill, target: brokers, for: 1s}]", "beanstalkd supports only one broker", "target.nodes", []string{"faults.0.target=broker"}},
 		{"one running broker", runningRedis + "faults: [{kind: silence, target: leader, for: 1s}]", "list the others under target.running", "target.nodes",
 			[]string{`target.running=[{address: "a:1"}, {address: "b:1"}]`}},
 		{"more nodes would not help", "target: {kind: nats}\nfaults: [{kind: replace, target: broker, for: 1s}]", "does not replace", "target.nodes", []string{"faults=[]"}},
@@ -192,9 +192,9 @@ func TestErrorsAboutDefaults(t *testing.T) {
 	for _, c := range []struct{ lines, setting, begins, ends string }{
 		{"workload: {producers: {count: 8, rate: 5000/s, pending: 100}}", "about=x", "s.yaml:2:12: workload.channels.1.work is 100ms",
 			"(this value is a default, because the scenario has no workload.channels; add that key, or use --set workload.channels.1.work=VALUE)"},
-		{"about: x", "workload.consume=after-chaos", "s.yaml:1:1: workload.channels are 2",
+		{"about: x", "workload.consume=after-chaos", "s.yaml:1:1: workload.channels has 2 channels",
 			"(this value is a default, because the scenario has no workload.channels; add that key, or use --set workload.channels=VALUE)"},
-		{"about: x", "faults.0.kind=reset", "s.yaml:1:1: faults.0.for is not for a reset",
+		{"about: x", "faults.0.kind=reset", "s.yaml:1:1: faults.0.for does not apply to a reset fault",
 			"(this value is a default, because the scenario has no faults; add that key, or use --set faults.0.for=VALUE)"},
 		{"phases: {quiet: {every: 10s}}", "about=x", "s.yaml:2:18: phases.quiet.for is 12s",
 			"(this value is a default; set it in the scenario, or use --set phases.quiet.for=VALUE)"},
@@ -221,10 +221,10 @@ To run without faults, write "faults: []" in the scenario or use --set 'faults=[
 		{"no faults", "faults: []", "about=x", ""},
 		{"no faults by --set", "about: x", "faults=[]", ""},
 		{"an address", oneNSQD, "about=x", ""},
-		{"a missing command", runningRedis + "faults: [{kind: kill, target: broker, for: 1s, chance: 50%}]", "about=x", "faults.0 is left out of every plan: it is a kill, which takes target.running.0.kill"},
-		{"a drawn setting", kafka, "about=x", "s.yaml:3:31: faults.0.target is metadata-leader, so the line takes no effect in runs with target.settings.controller apart"},
-		{"a pinned setting", kafka, "target.settings.controller=apart", "takes no effect"},
-		{"a point of another broker", "target: {kind: nsq}\nfaults: [{kind: kill, target: broker, for: 1s, after: {point: ack}}]", "about=x", "with nsq the kill comes at a drawn time instead"},
+		{"a missing command", runningRedis + "faults: [{kind: kill, target: broker, for: 1s, chance: 50%}]", "about=x", "faults.0 is left out of every plan: it is a kill fault, which requires target.running.0.kill"},
+		{"a drawn setting", kafka, "about=x", "s.yaml:3:31: faults.0.target is metadata-leader, so the line has no effect in runs with target.settings.controller apart"},
+		{"a pinned setting", kafka, "target.settings.controller=apart", "has no effect"},
+		{"a point of another broker", "target: {kind: nsq}\nfaults: [{kind: kill, target: broker, for: 1s, after: {point: ack}}]", "about=x", "with nsq the kill fault starts at a random time instead"},
 		{"a feature without consumers for it", "faults: []\nworkload: {channels: [{name: a}]}", "features.again=5%", "features.again has no effect"},
 	} {
 		if got := strings.Join(mustParse(t, c.lines, c.setting).Notes(), "\n"); !strings.Contains(got, c.want) || c.want == "" && got != "" {

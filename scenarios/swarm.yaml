@@ -5,7 +5,8 @@ worlds: [sim, docker]
 target:
   kind: pestle
   durability: fsync
-  # Small enough that files rotate, are removed, and bodies are read back.
+  # Sizes are small, so that files rotate and are removed, and message bodies are
+  # read back from disk.
   knobs: {file_size: 64KiB..256KiB, cache: 1..16KiB, log: 4KiB..32KiB}
 
 # Round trips are short enough for a consumer with one message in flight to
@@ -31,9 +32,9 @@ phases:
   recovery: 2s
   drain: 15s
 
-# A few of them in each seed, and a few of the faults below: more at once would
-# hide each other's traces. --set few.features=100 --set few.faults=200 keeps
-# everything on.
+# Each seed gets only a few features and a few of the faults below, because too many
+# at once hide each other's effects. To remove these limits, use --set
+# few.features=100 --set few.faults=200.
 features:
   batches: 20%
   edges: 15%
@@ -67,10 +68,10 @@ features:
 few: {features: 1..4, faults: 2..10}
 
 faults:
-  # In every seed, so that there is something to retry and to recover from.
+  # Every seed has these faults, so that it has retries and a recovery.
   - {kind: power-loss, target: broker, times: 2, for: 300ms..600ms}
 
-  # The broker's process and machine.
+  # Faults of the broker's process and machine.
   - {kind: kill, target: broker, times: 1..2, for: 50ms..500ms, chance: 50%}
   - {name: cut-short, kind: kill, target: broker, for: 5ms..200ms, count: 3..6, chance: 25%}
   - {name: dark-again, kind: power-loss, target: broker, for: 5ms..200ms, count: 3..6, chance: 25%, after: {acks: 1..200}}
@@ -80,7 +81,7 @@ faults:
   - {kind: out-of-memory, target: broker, for: 50ms..300ms, chance: 8%, after: {acks: 1..200}}
   - {kind: cpu-slow, target: broker, for: 200ms..2s, factor: 2..50, chance: 8%, after: {acks: 1..200}}
 
-  # The same where the code is narrow.
+  # Crashes during short critical sections of the broker's code.
   - {kind: power-loss, target: broker, for: 50ms..300ms, chance: 30%, after: {point: journal-write, count: 1..150}}
   - {kind: power-loss, target: broker, for: 50ms..300ms, chance: 30%, after: {point: journal-sync, count: 1..150}}
   - {kind: power-loss, target: broker, for: 50ms..300ms, chance: 20%, after: {point: ack, count: 1..150, delay: 0ms..5ms}}
@@ -96,24 +97,24 @@ faults:
   - {kind: kill, target: broker, for: 50ms..300ms, chance: 20%, after: {point: lease-expired}}
   - {kind: reset, target: consumer, chance: 20%, after: {point: delivery, count: 1..150}}
 
-  # Its disk.
+  # Disk faults.
   - {kind: disk-full, target: broker, for: 200ms..2s, chance: 25%}
   - {name: long-full, kind: disk-full, target: broker, for: 3s..5s, chance: 20%}
-  - {name: full-for-long, kind: disk-full, target: broker, for: 10s..15s, chance: 10%, when: last} # until all queues have run empty
+  - {name: full-for-long, kind: disk-full, target: broker, for: 10s..15s, chance: 10%, when: last} # long enough for all queues to empty
   - {kind: disk-slow, target: broker, for: 200ms..2s, factor: 2..50, chance: 30%}
   - {kind: disk-stuck, target: broker, for: 50ms..800ms, chance: 30%}
   - {kind: disk-read-error, target: broker, for: 200ms..2s, rate: 1%..100%, chance: 25%}
   - {kind: disk-write-short, target: broker, for: 100ms..1s, count: 1..2, chance: 25%}
   - {kind: fsync-error, target: broker, for: 100ms..1s, count: 1..2, chance: 30%}
 
-  # Its clocks.
+  # Clock faults.
   - {kind: clock-jump, target: broker, for: 100ms..2s, offset: -10m..10m, chance: 25%}
   - {name: reboot, kind: power-loss, target: broker, for: 601ms..900ms, chance: 25%}
-  - {name: reset-clock, kind: clock-jump, target: broker, for: 500ms..2s, offset: -10m..10m, after: {fault: reboot, delay: 1ms..50ms}} # it comes back with another time
+  - {name: reset-clock, kind: clock-jump, target: broker, for: 500ms..2s, offset: -10m..10m, after: {fault: reboot, delay: 1ms..50ms}} # the broker restarts with a wrong clock
   - {kind: clock-drift, target: broker, for: 500ms..4s, drift: -50000ppm..50000ppm, chance: 25%}
   - {kind: clock-freeze, target: broker, for: 50ms..1s, chance: 25%}
 
-  # The network. Faults whose target is a client run beside those of the broker.
+  # Network faults. Those that target a client can overlap with the broker's faults.
   - {kind: partition, target: producer, shape: halves, for: 100ms..800ms, chance: 20%}
   - {kind: partition, target: consumer, shape: isolate, for: 100ms..800ms, chance: 20%}
   - {kind: partition, target: broker, shape: ring, for: 100ms..800ms, chance: 15%}
@@ -137,7 +138,7 @@ faults:
   - {kind: silence, target: producer, for: 100ms..1s, chance: 20%}
   - {kind: silence, target: consumer, for: 100ms..1s, chance: 20%}
 
-  # The clients' processes.
+  # Faults of the client processes.
   - {kind: kill, target: producer, times: 1..2, for: 50ms..500ms, chance: 40%}
   - {kind: kill, target: consumer, times: 1..2, for: 50ms..500ms, chance: 40%}
   - {kind: stop, target: consumer, for: 50ms..500ms, chance: 20%}

@@ -158,18 +158,18 @@ func (s Scenario) targetWords() []string {
 func (s Scenario) checkFaultTargets(f faultLine, spec faults.Spec) error {
 	path := f.path + ".target"
 	if spec.Cluster && !clustered(s.Target) {
-		return s.contradiction(f.path+".kind", "is %s, which needs other brokers beside the target: %s", f.kind, s.moreBrokers())
+		return s.contradiction(f.path+".kind", "is %s, which needs a cluster of several brokers: %s", f.kind, s.moreBrokers())
 	}
 	if err := s.checkProcess(path, f.target); err != nil {
 		return err
 	}
 	for _, target := range s.candidates(f.target) {
 		if role, _ := faults.TargetRole(target); !slices.Contains(spec.Roles, role) {
-			return s.contradiction(path, "is %s, but a %s does not apply to a %s", f.target, f.kind, role)
+			return s.contradiction(path, "is %s, but a %s fault does not apply to a %s", f.target, f.kind, role)
 		}
 	}
 	if several(f.target) && (f.peer != "" || f.shape != "") {
-		return s.contradiction(path, "is %s; a fault between processes has one target", f.target)
+		return s.contradiction(path, "is %s, but this network fault must target a single process", f.target)
 	}
 	if f.peer == "" {
 		return nil
@@ -183,22 +183,22 @@ func (s Scenario) checkPeer(f faultLine, spec faults.Spec) error {
 		return err
 	}
 	if peer, _ := spec.Param("peer"); several(f.peer) && !peer.Optional {
-		return s.contradiction(path, "is %s, but a %s has one peer; name one, such as %s", f.peer, f.kind, s.onePeer(f))
+		return s.contradiction(path, "is %s, but a %s fault has a single peer; name one, such as %s", f.peer, f.kind, s.onePeer(f))
 	}
 	if several(f.peer) {
-		return s.contradiction(path, "is %s; leave it out for every other process", f.peer)
+		return s.contradiction(path, "is %s; to affect the links to all other processes, remove peer", f.peer)
 	}
 	for _, peer := range s.candidates(f.peer) {
 		if role, _ := faults.TargetRole(peer); spec.Among != "" && role != spec.Among {
-			return s.contradiction(path, "is %s, but a %s is among %ss only", f.peer, f.kind, spec.Among)
+			return s.contradiction(path, "is %s, but a %s fault applies only between %ss", f.peer, f.kind, spec.Among)
 		}
 	}
 	for _, target := range s.candidates(f.target) {
 		switch peers := without(s.candidates(f.peer), target); {
 		case len(peers) == 0:
-			return s.contradiction(path, "is %s, the target itself; name another", target)
+			return s.contradiction(path, "is %s, which is also the target; name another process", target)
 		case len(distinctPeers(peers, target)) == 0:
-			return s.contradiction(path, "is %s, and the target %s, which can be one broker; name two that are always apart, such as %s and %s", f.peer, f.target, faults.Leader, anyFollower)
+			return s.contradiction(path, "is %s and the target is %s, which could be the same broker; name two that always differ, such as %s and %s", f.peer, f.target, faults.Leader, anyFollower)
 		}
 	}
 	return nil
@@ -251,9 +251,9 @@ func (s Scenario) checkShape(f faultLine) error {
 		case form.Brokers && !clustered(s.Target):
 			return s.contradiction(path, "is %s, but the target has one broker: %s", f.shape, s.moreBrokers())
 		case form.Brokers && among == "":
-			return s.contradiction(path, "is %s, which is about brokers; the target is %s", f.shape, f.target)
+			return s.contradiction(path, "is %s, which applies only to brokers, but the target is %s", f.shape, f.target)
 		case form.Shape == faults.Ring && among != "" && s.Target.Size() < fewestInRing:
-			return s.contradiction(path, "is %s, but of %d brokers each is beside all others; it needs %d%s", f.shape, s.Target.Size(), fewestInRing, s.beyondKind(fewestInRing))
+			return s.contradiction(path, "is %s, but a ring of %d brokers cuts no link; it needs %d brokers%s", f.shape, s.Target.Size(), fewestInRing, s.beyondKind(fewestInRing))
 		}
 	}
 	return nil
@@ -266,7 +266,7 @@ const fewestInRing = 4
 // brokers, and "" otherwise.
 func (s Scenario) beyondKind(brokers int) string {
 	if kind, err := target.Find(s.Target.Kind); err == nil && slices.Max(kind.Nodes) < brokers {
-		return fmt.Sprintf(", and %s can have %d; use another shape", kind.Name, slices.Max(kind.Nodes))
+		return fmt.Sprintf(", and %s supports at most %d; use another shape", kind.Name, slices.Max(kind.Nodes))
 	}
 	return ""
 }

@@ -58,25 +58,25 @@ func (p Plan) writeParts(b *strings.Builder) {
 		what += ", " + t.Disk + " disk"
 	}
 	if t.Program != "" {
-		what += ", program " + t.Program
+		what += ", binary " + t.Program
 	}
 	if t.Plant != "" {
-		what += ", plant " + t.Plant
+		what += ", planted bug " + t.Plant
 	}
 	if k := t.Knobs; k != nil {
-		what += fmt.Sprintf(", journal files of %d bytes, cache of %d bytes", k.FileSize, k.Cache)
+		what += fmt.Sprintf(", journal files of %d bytes, cache of %s", k.FileSize, counted(k.Cache, "byte"))
 		if k.Log > 0 {
-			what += fmt.Sprintf(", %d bytes of entries for who lags", k.Log)
+			what += fmt.Sprintf(", in-memory log of %d bytes", k.Log)
 		}
 	}
 	fmt.Fprintf(b, "target    %s\n", what)
 	writeRunning(b, t)
 	if n := p.Network; n != nil {
-		fmt.Fprintf(b, "network   %s, and %s more on average; %s of the links slower by up to %s\n", form.FormatDuration(n.Latency), form.FormatDuration(n.Spread), form.FormatPercent(n.Asymmetry), form.FormatDuration(n.SlowerBy))
+		fmt.Fprintf(b, "network   latency %s plus %s on average; %s of the links are slower by up to %s\n", form.FormatDuration(n.Latency), form.FormatDuration(n.Spread), form.FormatPercent(n.Asymmetry), form.FormatDuration(n.SlowerBy))
 	}
 	w := p.Workload
 	for _, x := range w.Producers {
-		fmt.Fprintf(b, "          %s: %d messages per second to %s, %d..%d bytes, %d open at most", x.Name, (second+x.Interval/2)/x.Interval, w.Topic, x.MinSize, x.MaxSize, x.Pending)
+		fmt.Fprintf(b, "          %s: %s per second to %s, %d..%d bytes, at most %d pending", x.Name, counted((second+x.Interval/2)/x.Interval, "message"), w.Topic, x.MinSize, x.MaxSize, x.Pending)
 		if x.DeferPermille > 0 {
 			fmt.Fprintf(b, ", %s deferred by %s..%s", form.FormatPercent(x.DeferPermille), form.FormatDuration(x.DeferMin), form.FormatDuration(x.DeferMax))
 		}
@@ -88,13 +88,13 @@ func (p Plan) writeParts(b *strings.Builder) {
 	for _, x := range w.Consumers {
 		fmt.Fprintf(b, "          %s: %d in flight", x.Name, x.InFlight)
 		if x.RequeuePermille > 0 {
-			fmt.Fprintf(b, ", gives %s back for %s", form.FormatPercent(x.RequeuePermille), form.FormatDuration(x.RequeueDelay))
+			fmt.Fprintf(b, ", requeues %s with a delay of %s", form.FormatPercent(x.RequeuePermille), form.FormatDuration(x.RequeueDelay))
 		}
 		if x.ForgetPermille > 0 {
-			fmt.Fprintf(b, ", forgets %s", form.FormatPercent(x.ForgetPermille))
+			fmt.Fprintf(b, ", ignores %s", form.FormatPercent(x.ForgetPermille))
 		}
 		if w.ConsumeAfterChaos {
-			b.WriteString(", starts with the drain")
+			b.WriteString(", starts in the drain phase")
 		}
 		b.WriteByte('\n')
 	}
@@ -102,7 +102,7 @@ func (p Plan) writeParts(b *strings.Builder) {
 		fmt.Fprintf(b, "features  %s\n", strings.Join(p.Features, ", "))
 	}
 	if n := w.Neighbours; n.Backlog+n.Stalled > 0 {
-		fmt.Fprintf(b, "          neighbours leave %d messages unread, and %d uploads unfinished\n", n.Backlog, n.Stalled)
+		fmt.Fprintf(b, "          other users: %d unread messages, %d stalled uploads\n", n.Backlog, n.Stalled)
 	}
 	ph := p.Phases
 	fmt.Fprintf(b, "phases    warm-up %d acks within %s, chaos %s, drain within %s\n",
@@ -115,7 +115,7 @@ func formatRanges(only [][2]uint64) string {
 	var parts []string
 	for i, r := range only {
 		if i == shown {
-			parts = append(parts, fmt.Sprintf("and %d ranges more", len(only)-shown))
+			parts = append(parts, fmt.Sprintf("and %d more", len(only)-shown))
 			break
 		}
 		if r[0] == r[1] {
@@ -125,7 +125,7 @@ func formatRanges(only [][2]uint64) string {
 		parts = append(parts, fmt.Sprintf("%d..%d", r[0], r[1]))
 	}
 	if len(parts) == 0 {
-		return "the last one"
+		return "the final message"
 	}
 	return strings.Join(parts, ", ")
 }
@@ -183,11 +183,11 @@ func trigger(e *faults.Event) string {
 		if who == faults.AnyProcess {
 			who = "any broker"
 		}
-		what = fmt.Sprintf("%s passed %s %d times", who, e.Point, e.Count)
+		what = fmt.Sprintf("%s passed %s %s", who, e.Point, counted(e.Count, "time"))
 	case e.Acks > 0:
-		what = fmt.Sprintf("%d acks", e.Acks)
+		what = counted(e.Acks, "ack")
 	default:
-		what = fmt.Sprintf("%d attempts", e.Attempts)
+		what = counted(e.Attempts, "attempt")
 	}
 	if e.Delay > 0 {
 		return form.FormatDuration(e.Delay) + " after " + what
@@ -198,4 +198,12 @@ func trigger(e *faults.Event) string {
 // seconds formats ns as seconds with three decimals.
 func seconds(ns int64) string {
 	return fmt.Sprintf("%d.%03ds", ns/second, ns%second/millisecond)
+}
+
+// counted formats a number and a noun with a regular plural, as in "1 ack" or "2 acks".
+func counted(n int64, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
 }

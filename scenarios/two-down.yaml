@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=schema.json
-# A majority is away: the survivor must refuse to publish, as documented, and go on
-# by itself when the others are back. Tries to have it acknowledge alone.
+# While a majority is down, the remaining brokers must refuse publishes, and must
+# resume by themselves when the others return. Looks for an acknowledgement without
+# a majority.
 name: two-down
 about: Two brokers of three, or three of five, are down at once.
 worlds: [sim, docker]

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=schema.json
-# The least that a scenario can say. What it leaves out is usual: pestle plan usual
-# shows what that is.
+# The smallest possible scenario. Every key that it leaves out has its default,
+# which pestle plan usual shows.
 name: usual
-about: What a scenario has that says nothing else.
+about: The default workload, phases and faults.

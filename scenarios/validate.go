@@ -17,10 +17,10 @@ import (
 // contradicts another.
 func (p Plan) Validate() error {
 	if p.Schema != PlanSchema {
-		return fmt.Errorf("schema is %d, not %d", p.Schema, PlanSchema)
+		return fmt.Errorf("schema is %d; it must be %d", p.Schema, PlanSchema)
 	}
 	if !form.ValidSlug(p.Scenario) {
-		return fmt.Errorf("scenario %q is no name of 1..%d of a-z, 0-9 and -", p.Scenario, maxName)
+		return fmt.Errorf("scenario name %q must be 1 to %d characters from a-z, 0-9 and -", p.Scenario, maxName)
 	}
 	bounds := keys()
 	if err := validTarget(p.Target, bounds); err != nil {
@@ -34,10 +34,10 @@ func (p Plan) Validate() error {
 	}
 	need := maxSendTime(p.Workload.Tries, p.Workload.Timeout, p.Workload.Backoff)
 	if need > p.Phases.DrainWithin {
-		return fmt.Errorf("phases: drain_within is %d, shorter than the tries of one message may take", p.Phases.DrainWithin)
+		return fmt.Errorf("phases: drain_within is %d ns, which is shorter than the retries of one message may take", p.Phases.DrainWithin)
 	}
 	if need += p.Workload.maxMessageDelay(); need > p.Phases.DrainWithin {
-		return fmt.Errorf("phases: drain_within is %d, shorter than the %d that a message may need to be sent, held back and given back", p.Phases.DrainWithin, need)
+		return fmt.Errorf("phases: drain_within is %d ns, but a message may need %d ns to be sent, deferred and requeued", p.Phases.DrainWithin, need)
 	}
 	if err := faults.Validate(p.Faults, p.Phases.Quiet, p.Phases.Chaos); err != nil {
 		return err
@@ -86,11 +86,11 @@ func (p Plan) checkFault(f faults.Fault) error {
 	spec, _ := faults.Find(f.Kind)
 	switch {
 	case spec.Cluster && brokers == 1:
-		return fmt.Errorf("a %s is for a target with several brokers", f.Kind)
+		return fmt.Errorf("a %s fault needs a target with several brokers", f.Kind)
 	case f.Among != "" && brokers == 1:
-		return fmt.Errorf("among %ss, of which there is one", f.Among)
+		return fmt.Errorf("the fault applies between %ss, but there is only one", f.Among)
 	case f.Away > brokers:
-		return fmt.Errorf("away is %d; there are %d brokers", f.Away, brokers)
+		return fmt.Errorf("away is %d, but the number of brokers is %d", f.Away, brokers)
 	}
 	if why := externalRefusal(p.Target, f); why != "" {
 		return fmt.Errorf("a %s, %s", f.Kind, why)
@@ -113,7 +113,7 @@ func (p Plan) checkSide(f faults.Fault) error {
 		want = faults.Expendable(brokers)
 	}
 	if len(f.Side) != want {
-		return fmt.Errorf("side: %d processes in the %s; there have to be %d", len(f.Side), f.Shape, want)
+		return fmt.Errorf("side has %d processes, but the %s must have %d", len(f.Side), f.Shape, want)
 	}
 	return nil
 }
@@ -131,11 +131,11 @@ func validTarget(t Target, bounds form.Table) error {
 	}
 	for i, n := range t.Running {
 		if !form.ValidAddress(n.Address) || n.HTTP != "" && !form.ValidAddress(n.HTTP) {
-			return fmt.Errorf("running %d: address %q and http %q have to be host:port", i, n.Address, n.HTTP)
+			return fmt.Errorf("running %d: address %q and http %q must be host:port", i, n.Address, n.HTTP)
 		}
 	}
 	if t.Plant != "" && !form.ValidSlug(t.Plant) {
-		return fmt.Errorf("plant %q is no id of 1..%d of a-z, 0-9 and -", t.Plant, maxName)
+		return fmt.Errorf("plant %q must be 1 to %d characters from a-z, 0-9 and -", t.Plant, maxName)
 	}
 	if t.Knobs != nil {
 		if err := firstError(inBounds(bounds, "knobs", t.Knobs), inRange("groups", t.Knobs.Groups, 0, maxGroups)); err != nil {
@@ -143,11 +143,11 @@ func validTarget(t Target, bounds form.Table) error {
 		}
 	}
 	if len(t.Flags) > maxFlags {
-		return fmt.Errorf("%d flags; there may be %d", len(t.Flags), maxFlags)
+		return fmt.Errorf("there are %d flags; at most %d are allowed", len(t.Flags), maxFlags)
 	}
 	for _, f := range t.Flags {
 		if !form.ValidFlag(f) {
-			return fmt.Errorf("flag %q does not start with - or has more than %d bytes", f, maxFlag)
+			return fmt.Errorf("flag %q must start with - and have at most %d bytes", f, maxFlag)
 		}
 	}
 	return nil
@@ -155,10 +155,10 @@ func validTarget(t Target, bounds form.Table) error {
 
 func (w Workload) validate(bounds form.Table) error {
 	if !form.ValidTopic(w.Topic) {
-		return fmt.Errorf("topic %q is no NSQ name", w.Topic)
+		return fmt.Errorf("topic %q is not a valid NSQ name", w.Topic)
 	}
 	if w.AtMostOnce && w.Tries != 1 {
-		return fmt.Errorf("tries is %d; at most once means 1", w.Tries)
+		return fmt.Errorf("tries is %d; it must be 1 with at-most-once delivery", w.Tries)
 	}
 	err := firstError(
 		inBounds(bounds, "workload", w),
@@ -182,10 +182,10 @@ func (w Workload) validate(bounds form.Table) error {
 			return fmt.Errorf("consumer %d: %w", i+1, err)
 		}
 		if slices.Contains(names, c.Name) {
-			return fmt.Errorf("consumer %d: a second %s", i+1, c.Name)
+			return fmt.Errorf("consumer %d: duplicate name %s", i+1, c.Name)
 		}
 		if w.ConsumeAfterChaos && c.Channel != w.Consumers[0].Channel {
-			return fmt.Errorf("consumer %d: a second channel, %s; with consume_after_chaos there can be one", i+1, c.Channel)
+			return fmt.Errorf("consumer %d: %s is a second channel, but consume_after_chaos allows only one", i+1, c.Channel)
 		}
 		names = append(names, c.Name)
 	}
@@ -234,12 +234,12 @@ func validProducer(bounds form.Table, p Producer, n int) error {
 // overlapping nor adjacent.
 func validOnly(only [][2]uint64) error {
 	if len(only) > maxOnly {
-		return fmt.Errorf("only: %d ranges; there may be %d", len(only), maxOnly)
+		return fmt.Errorf("only has %d ranges; at most %d are allowed", len(only), maxOnly)
 	}
 	least := uint64(1)
 	for i, r := range only {
 		if r[0] < least || r[1] < r[0] || r[1] > maxCounter {
-			return fmt.Errorf("only: range %d (%d..%d) is not ascending, behind a gap after the one before it, and within 1..%d", i+1, r[0], r[1], uint64(maxCounter))
+			return fmt.Errorf("only: range %d (%d..%d) must be ascending, start after a gap from the previous range, and be within 1..%d", i+1, r[0], r[1], uint64(maxCounter))
 		}
 		least = r[1] + 2
 	}
@@ -258,7 +258,7 @@ func validConsumer(bounds form.Table, c Consumer) error {
 
 func inRange(name string, v, lo, hi int64) error {
 	if v < lo || v > hi {
-		return fmt.Errorf("%s is %d, allowed is %d..%d", name, v, lo, hi)
+		return fmt.Errorf("%s is %d; it must be in %d..%d", name, v, lo, hi)
 	}
 	return nil
 }
@@ -286,7 +286,7 @@ func knownOnce(list string, names, known []string) error {
 			return fmt.Errorf("%s: unknown name %q%s", list, n, form.DidYouMean(n, known))
 		}
 		if slices.Contains(names[:i], n) {
-			return fmt.Errorf("%s: %s stands there twice", list, n)
+			return fmt.Errorf("%s: %s is listed twice", list, n)
 		}
 	}
 	return nil

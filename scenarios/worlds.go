@@ -46,11 +46,11 @@ func (p Plan) RunsIn(world string) error {
 // scenario. It ignores the scenario's own list of worlds.
 func (s Scenario) RunsIn(world string) error {
 	if path, err := s.checkWorld(world); err != nil {
-		return s.contradiction(path, "cannot be: %v", err)
+		return s.contradiction(path, "is not supported: %v", err)
 	}
 	for _, f := range s.faults {
 		if err := storageFailsIn(world, s.Target, faults.Kind(f.kind)); err != nil && f.chance > 0 {
-			return s.contradiction(f.path, "cannot be: %v", err)
+			return s.contradiction(f.path, "is not supported: %v", err)
 		}
 	}
 	return nil
@@ -62,7 +62,7 @@ func (s Scenario) checkWorlds() error {
 	named := s.file.List("worlds", nil)
 	for _, world := range named {
 		if path, err := s.checkWorld(world); err != nil {
-			return s.contradiction(path, "cannot be with this list of worlds: %v", err)
+			return s.contradiction(path, "is not supported by this list of worlds: %v", err)
 		}
 	}
 	switch {
@@ -83,7 +83,7 @@ func (s Scenario) checkWorld(world string) (path string, err error) {
 		return path, err
 	}
 	if world == WorldProcess && s.file.Number("features."+slowDisks) > 0 {
-		return "features." + slowDisks, fmt.Errorf("the world process has the disk of the machine")
+		return "features." + slowDisks, fmt.Errorf("the process world uses this machine's disk and cannot make it slow")
 	}
 	for _, name := range []string{neighbours, stalledUploads, unreadBacklog} {
 		if err := neighboursRunIn(world, s.Target); err != nil && s.file.Number("features."+name) > 0 {
@@ -114,7 +114,7 @@ func (s Scenario) withWorlds() Scenario {
 
 func clientRunsIn(world, client string) error {
 	if world == WorldSim && client != "" {
-		return fmt.Errorf("the world sim has no real sockets, which %s needs", client)
+		return fmt.Errorf("the sim world has no real sockets, which %s needs", client)
 	}
 	return nil
 }
@@ -122,9 +122,9 @@ func clientRunsIn(world, client string) error {
 func neighboursRunIn(world string, t Target) error {
 	switch {
 	case world == WorldSim:
-		return fmt.Errorf("the world sim has no neighbours; its other users are features.tenants")
+		return fmt.Errorf("the sim world does not support neighbours; use features.tenants to simulate other users")
 	case !Own(t) || len(t.Running) > 0:
-		return fmt.Errorf("neighbours are for brokers of Pestle that the run starts")
+		return fmt.Errorf("neighbours require Pestle's own broker, started by the run")
 	}
 	return nil
 }
@@ -133,9 +133,9 @@ func faultRunsIn(world string, t Target, kind faults.Kind) error {
 	spec, _ := faults.Find(kind) // the kind was validated earlier
 	switch {
 	case !spec.In(world):
-		return fmt.Errorf("the world %s cannot carry out a %s", world, kind)
+		return fmt.Errorf("the %s world cannot inject a %s fault", world, kind)
 	case len(t.Running) > 0 && spec.Class == faults.OfNetwork && !spec.ByProxy():
-		return fmt.Errorf("the proxy before the brokers of target.running sees no packets, and cannot carry out a %s", kind)
+		return fmt.Errorf("the proxy for target.running works on connections, not packets, so it cannot inject a %s fault", kind)
 	}
 	return nil
 }
@@ -147,7 +147,7 @@ func storageFailsIn(world string, t Target, kind faults.Kind) error {
 	spec, _ := faults.Find(kind) // the kind was validated earlier
 	onDisk := kind == faults.PowerLoss || (spec.Class == faults.OfDisk || spec.Class == faults.OfMedia) && !faults.BySignal(kind)
 	if world == WorldDocker && onDisk && !Own(t) {
-		return fmt.Errorf("the world docker injects a %s only into Pestle's own broker, not into %s; the world process can", kind, t.Kind)
+		return fmt.Errorf("the docker world injects a %s fault only into Pestle's own broker, not into %s; use the process world", kind, t.Kind)
 	}
 	return nil
 }
@@ -166,19 +166,19 @@ func targetRunsIn(world string, t Target, network bool) (path string, err error)
 		return "worlds", fmt.Errorf("there is no world %q", world)
 	case world != WorldProcess && len(t.Running) > 0:
 		if t.Address != "" {
-			return "target.address", fmt.Errorf("the world %s has no way to a broker that runs already", world)
+			return "target.address", fmt.Errorf("the %s world cannot connect to an existing broker", world)
 		}
-		return "target.running", fmt.Errorf("the world %s has no way to brokers that run already", world)
+		return "target.running", fmt.Errorf("the %s world cannot connect to an existing cluster", world)
 	case world == WorldSim && !Own(t):
-		return "target.kind", fmt.Errorf("the world sim runs Pestle's own broker, not %s", t.Kind)
+		return "target.kind", fmt.Errorf("the sim world runs only Pestle's own broker, not %s", t.Kind)
 	case world == WorldSim && len(t.Flags) > 0:
-		return "target.flags", fmt.Errorf("the world sim starts no program that could take flags")
+		return "target.flags", fmt.Errorf("the sim world starts no broker process, so it cannot pass flags to one")
 	case world == WorldSim && t.Program != "":
-		return "target.program", fmt.Errorf("the world sim runs the broker of this program, not one of another")
+		return "target.program", fmt.Errorf("the sim world runs only the broker of this binary")
 	case world == WorldProcess && t.Disk != "":
-		return "target.disk", fmt.Errorf("the world process has the disk of the machine, not one that is %s", t.Disk)
+		return "target.disk", fmt.Errorf("the process world uses this machine's disk and cannot provide a %s disk", t.Disk)
 	case world == WorldProcess && network:
-		return "network", fmt.Errorf("the world process takes the network as it is")
+		return "network", fmt.Errorf("the process world cannot change the baseline behaviour of the network")
 	}
 	return "", nil
 }

@@ -273,7 +273,7 @@ func TestPolicyMistakes(t *testing.T) {
 		{"no target", "max_age_days: 1\n", `gate.yaml:1:1: key "targets" is missing in the policy; write a list of mappings`},
 		{"a property that there is not", strings.Replace(policy, "message-ordering", "message-order", 1), `gate.yaml:4:32: targets.0.properties: unknown "message-order"; did you mean "message-ordering"?`},
 		{"a target twice", policy + "  - {kind: pestle, properties: [drain]}\n", `gate.yaml:5:12: targets.1.kind is pestle like that at gate.yaml:2:5; write one`},
-		{"an exception without an end", strings.Replace(allowing("fixed", 1), "until: fixed", "", 1), `key "until" is missing in allowed.0; write a text`},
+		{"an exception without an end", strings.Replace(allowing("fixed", 1), "until: fixed", "", 1), `key "until" is missing in allowed.0; write a string`},
 		{"an end that is no day", allowing("31.1.2027", 1), `gate.yaml:10:12: allowed.0.until is "31.1.2027"; write a day such as 2027-01-31, or fixed`},
 		{"a finding by another name", strings.Replace(allowing("fixed", 1), result.Fingerprint(checker.NoDataLoss, lost), "no-loss", 1), `gate.yaml:6:14: allowed.0.finding is "no-loss"; write the 8 hex digits`},
 		{"a finding twice", allowing("fixed", 1) + strings.TrimPrefix(fmt.Sprintf(exception, result.Fingerprint(checker.NoDataLoss, lost), "fixed", 1), "allowed:\n"), `gate.yaml:12:14: allowed.1.finding is allowed in swarm already, at gate.yaml:6:5`},

@@ -54,7 +54,7 @@ func TestWrongRegressions(t *testing.T) {
 		{"schema", `{"schema":1`, `{"schema":2`, "regression: its schema is 2, this pestle reads 1"},
 		{"unknown key", `"fixed":false`, `"fixd":true`, `regression: json: unknown field "fixd"`},
 		{"no cause", `"cause":"acked but gone",`, ``, "regression: property and cause are missing"},
-		{"plan", `"tries":4`, `"tries":0`, "regression: plan: workload: tries is 0, allowed is 1..100"},
+		{"plan", `"tries":4`, `"tries":0`, "regression: plan: workload: tries is 0; it must be in 1..100"},
 		{"two values", "}\n", "}\n{}", "regression: line 2, column 1: invalid character '{' after top-level value"},
 	} {
 		if !strings.Contains(good, c.old) {

@@ -38,9 +38,9 @@ func systemsCapabilitiesCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "capabilities [NAME]…",
 		Short: "Show which faults, features and workload keys each system supports",
-		Long: `Capabilities prints what each system declares that it can do, and the reason for
-everything that it cannot. A scenario that needs a missing capability is refused
-before it runs. Without a name all systems are shown.`,
+		Long: `Capabilities lists what each system supports, and gives the reason for each
+capability that it lacks. A scenario that needs a missing capability is refused
+before it runs. Without a name, all systems are shown.`,
 		Example: `  pestle systems capabilities kafka
   pestle systems capabilities --json`,
 		RunE: func(cmd *cobra.Command, names []string) error {
@@ -59,7 +59,7 @@ before it runs. Without a name all systems are shown.`,
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print the declarations as one JSON object")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the capabilities as one JSON object")
 	return cmd
 }
 
@@ -103,7 +103,7 @@ func writeDeclarations(out io.Writer, list []declaration) error {
 			if !c.Supported {
 				row("no", c.Name, c.Reason)
 				if len(c.Keys) > 0 {
-					row("", "", "refuses "+strings.Join(c.Keys, ", "))
+					row("", "", "unsupported scenario keys: "+strings.Join(c.Keys, ", "))
 				}
 				continue
 			}

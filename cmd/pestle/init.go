@@ -15,13 +15,14 @@ import (
 func initCommand() *cobra.Command {
 	systems := ""
 	for _, k := range target.Kinds() {
-		systems += fmt.Sprintf("  %-10s %s\n", k.Name, k.About)
+		systems += fmt.Sprintf("  %-16s %s\n", k.Name, k.About)
 	}
 	return &cobra.Command{
 		Use:   "init SYSTEM",
-		Short: "Write a first scenario for a system, with comments",
-		Long: `Init writes SYSTEM.yaml into this folder: a scenario that the system has to pass,
-with comments that tell what can be changed. A file that is there stays.
+		Short: "Create a commented starter scenario for a system",
+		Long: `Init creates SYSTEM.yaml in the current directory. It is a scenario that the
+system should pass, with comments that explain what you can change. An existing
+file is never overwritten.
 
 Systems:
 ` + systems,
@@ -36,7 +37,7 @@ Systems:
 			name := args[0] + ".yaml"
 			file, err := os.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 			if errors.Is(err, fs.ErrExist) {
-				return fmt.Errorf("%s is there already: remove it, or go to another folder", name)
+				return fmt.Errorf("%s already exists; remove it, or run init in another directory", name)
 			}
 			if err != nil {
 				return harness(fmt.Errorf("write the scenario: %w", err))
@@ -45,7 +46,7 @@ Systems:
 			if err := errors.Join(err, file.Close()); err != nil {
 				return harness(fmt.Errorf("write the scenario: %w", err))
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "%s is written; next:\n  pestle run %s\n", name, name)
+			fmt.Fprintf(cmd.OutOrStdout(), "Created %s. To run it:\n  pestle run %s\n", name, name)
 			return nil
 		},
 	}

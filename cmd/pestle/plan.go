@@ -17,12 +17,12 @@ func planCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "plan SCENARIO --seed N",
 		Short: "Show what a scenario and a seed expand to, without running it",
-		Long: `Plan expands the scenario and the seed and prints the timetable: who takes
-part, which fault hits what and when, and the hash that names the plan. The
-same scenario and seed give the same plan everywhere.
+		Long: `Plan expands a scenario with a seed and prints a summary: the brokers and
+clients, the time and target of each fault, and the hash that identifies the
+plan. The same scenario and seed give the same plan on every machine.
 
-With --json the plan itself goes to standard output, as run writes it to
-plan.json, and the timetable to standard error.`,
+With --json, the full plan is written to standard output in the format of a
+run's plan.json, and the summary is written to standard error.`,
 		Example: `  pestle plan first-light --seed 1
   pestle plan scenarios/first-light.yaml --seed 1 --set phases.chaos=2m
   pestle plan first-light --seed 1 --json > plan.json`,
@@ -36,25 +36,25 @@ plan.json, and the timetable to standard error.`,
 			if err != nil {
 				return err
 			}
-			people := cmd.OutOrStdout()
+			summary := cmd.OutOrStdout()
 			if asJSON {
-				people = cmd.ErrOrStderr()
+				summary = cmd.ErrOrStderr()
 				if _, err := cmd.OutOrStdout().Write(plan.Canonical()); err != nil {
 					return harness(err)
 				}
 			}
-			if _, err := fmt.Fprint(people, plan.Timetable()); err != nil {
+			if _, err := fmt.Fprint(summary, plan.Timetable()); err != nil {
 				return harness(err)
 			}
-			if err := writeNotes(people, scenario); err != nil {
+			if err := writeNotes(summary, scenario); err != nil {
 				return err
 			}
-			return printCoverageGaps(people, plan, scenario.Worlds[0])
+			return printCoverageGaps(summary, plan, scenario.Worlds[0])
 		},
 	}
 	flags := cmd.Flags()
-	flags.Uint64Var(&seed, "seed", 1, "seed of the plan")
+	flags.Uint64Var(&seed, "seed", 1, "seed to expand the scenario with")
 	flags.StringArrayVar(&set, "set", nil, "override a key of the scenario, as path=value; may be repeated")
-	flags.BoolVar(&asJSON, "json", false, "print the plan itself on standard output")
+	flags.BoolVar(&asJSON, "json", false, "print the full plan as JSON on standard output")
 	return cmd
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // ErrGone is wrapped by the error of every call after the agent's stream has ended.
-var ErrGone = errors.New("the agent is gone")
+var ErrGone = errors.New("the connection to the network agent was lost")
 
 // RemoteError is an error that the agent returned in response to a request.
 type RemoteError struct {

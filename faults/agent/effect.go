@@ -64,11 +64,11 @@ func (h Hits) And(g Hits) Hits {
 
 // Words returns a human-readable summary of the counters.
 func (h Hits) Words() string {
-	words := fmt.Sprintf("%d packets met, %d bytes", h.Packets, h.Bytes)
+	words := fmt.Sprintf("%d packets affected, %d bytes", h.Packets, h.Bytes)
 	for _, n := range []struct {
 		name string
 		is   int64
-	}{{"lost", h.Lost}, {"doubled", h.Duplicated}, {"damaged", h.Corrupted}, {"reordered", h.Reordered}, {"lost for want of room", h.Overflowed}, {"connections torn", h.Torn}} {
+	}{{"lost", h.Lost}, {"doubled", h.Duplicated}, {"damaged", h.Corrupted}, {"reordered", h.Reordered}, {"dropped by a full queue", h.Overflowed}, {"connections reset", h.Torn}} {
 		if n.is > 0 {
 			words += fmt.Sprintf(", %d %s", n.is, n.name)
 		}

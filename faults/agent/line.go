@@ -38,7 +38,7 @@ func appendLine(message any) ([]byte, error) {
 		return nil, err
 	}
 	if len(line) >= MaxLine {
-		return nil, fmt.Errorf("a line of %d bytes is longer than %d", len(line), MaxLine)
+		return nil, fmt.Errorf("the line has %d bytes; at most %d are allowed", len(line), MaxLine)
 	}
 	return append(line, '\n'), nil
 }

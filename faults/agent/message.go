@@ -167,29 +167,29 @@ func (r Request) Validate() error {
 	switch r.Op {
 	case Block, Silence, Refuse, HalfOpen, Shape, Lift:
 		if r.Ref < 1 {
-			return fmt.Errorf("%s: ref %d: it must be the number of a fault, from 1", r.Op, r.Ref)
+			return fmt.Errorf("%s: ref is %d; it must be a fault number of at least 1", r.Op, r.Ref)
 		}
 	case Reset, Counters, Probe, Control:
 	default:
-		return fmt.Errorf("there is no operation %q", r.Op)
+		return fmt.Errorf("unknown operation %q", r.Op)
 	}
 	if len(r.Peers) > MaxPeers {
-		return fmt.Errorf("%s: %d peers are more than %d", r.Op, len(r.Peers), MaxPeers)
+		return fmt.Errorf("%s: there are %d peers; at most %d are allowed", r.Op, len(r.Peers), MaxPeers)
 	}
 	for _, p := range r.Peers {
 		if !p.Is4() {
-			return fmt.Errorf("%s: peer %s is no IPv4 address", r.Op, p)
+			return fmt.Errorf("%s: peer %s is not an IPv4 address", r.Op, p)
 		}
 	}
 	if r.Op == Shape {
 		if r.Shaping == nil {
-			return errors.New("shape: there is no shaping")
+			return errors.New("shape: the shaping field is missing")
 		}
 		return r.Shaping.validate()
 	}
 	if r.Op == Control {
 		if r.Relay == nil {
-			return errors.New("control: there is no relay")
+			return errors.New("control: the relay field is missing")
 		}
 		return r.Relay.validate()
 	}
@@ -202,7 +202,7 @@ func (s *Shaping) validate() error {
 		is   int
 	}{{"loss", s.Loss}, {"duplicate", s.Duplicate}, {"corrupt", s.Corrupt}, {"reorder", s.Reorder}} {
 		if rate.is < 0 || rate.is > 1000 {
-			return fmt.Errorf("shape: %s of %d permille is not from 0 to 1000", rate.name, rate.is)
+			return fmt.Errorf("shape: %s is %d permille; it must be between 0 and 1000", rate.name, rate.is)
 		}
 	}
 	for _, length := range []struct {
@@ -210,11 +210,11 @@ func (s *Shaping) validate() error {
 		is   time.Duration
 	}{{"delay", s.Delay}, {"jitter", s.Jitter}, {"reorder_by", s.ReorderBy}} {
 		if length.is < 0 || length.is > MaxDelay {
-			return fmt.Errorf("shape: %s of %s is not from 0 to %s", length.name, length.is, MaxDelay)
+			return fmt.Errorf("shape: %s is %s; it must be between 0 and %s", length.name, length.is, MaxDelay)
 		}
 	}
 	if s.BytesPerSecond < 0 {
-		return fmt.Errorf("shape: %d bytes per second", s.BytesPerSecond)
+		return fmt.Errorf("shape: %d bytes per second is not a valid bandwidth", s.BytesPerSecond)
 	}
 	return nil
 }
@@ -222,13 +222,13 @@ func (s *Shaping) validate() error {
 func (r *Relay) validate() error {
 	switch {
 	case r.Port == 0:
-		return errors.New("control: there is no port")
+		return errors.New("control: the port is missing")
 	case r.Method != http.MethodGet && r.Method != http.MethodPost && r.Method != http.MethodPut && r.Method != http.MethodDelete:
-		return fmt.Errorf("control: there is no method %q", r.Method)
+		return fmt.Errorf("control: unsupported method %q", r.Method)
 	case r.Path == "" || r.Path[0] != '/':
 		return fmt.Errorf("control: path %q does not begin with /", r.Path)
 	case len(r.Body) > MaxBody:
-		return fmt.Errorf("control: a body of %d bytes is longer than %d", len(r.Body), MaxBody)
+		return fmt.Errorf("control: the body has %d bytes; at most %d are allowed", len(r.Body), MaxBody)
 	}
 	return nil
 }

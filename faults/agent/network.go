@@ -39,7 +39,7 @@ func (n Network) Can(f faults.Fault) (why string) {
 			i := slices.IndexFunc(p.Abilities, func(a Ability) bool { return a.Name == need })
 			switch {
 			case i < 0:
-				return "the agent says nothing of " + need
+				return "the network agent did not report whether it supports " + need
 			case !p.Abilities[i].OK:
 				return fmt.Sprintf("the kernel has no %s for network namespaces: %s", need, p.Abilities[i].Why)
 			}
@@ -54,7 +54,7 @@ func (n Network) Can(f faults.Fault) (why string) {
 func (n Network) Impose(ctx context.Context, f faults.Fault, seed uint64) (Effect, error) {
 	orders := n.linkRequests(f, seed)
 	if len(orders) == 0 {
-		return Effect{}, errors.New("it is on no link of this run")
+		return Effect{}, errors.New("the fault affects no network link of this run")
 	}
 	answers, err := sendAll(ctx, orders)
 	if err != nil {
@@ -69,7 +69,7 @@ func (n Network) Impose(ctx context.Context, f faults.Fault, seed uint64) (Effec
 	}
 	e.Evidence = fmt.Sprintf("agents: %s on %d links", answers[0].Op, len(answers))
 	if torn > 0 {
-		e.Evidence += fmt.Sprintf(", %d connections torn", torn)
+		e.Evidence += fmt.Sprintf(", %d connections reset", torn)
 	}
 	return e, nil
 }

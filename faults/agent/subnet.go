@@ -48,7 +48,7 @@ func (s Subnet) Gateway() netip.Addr { return s.at(gateway) }
 // Pod returns the address of the n-th process of a run, from 0, or ErrTooMany.
 func (s Subnet) Pod(n int) (netip.Addr, error) {
 	if n < 0 || n > lastHost-firstHost {
-		return netip.Addr{}, fmt.Errorf("%w: it has room for %d", ErrTooMany, lastHost-firstHost+1)
+		return netip.Addr{}, fmt.Errorf("%w: the subnet has %d addresses", ErrTooMany, lastHost-firstHost+1)
 	}
 	return s.at(byte(firstHost + n)), nil
 }

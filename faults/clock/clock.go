@@ -97,18 +97,18 @@ func Does(k faults.Kind) bool {
 }
 
 // ErrUnderWay means that another fault of the same kind is active and must be healed first.
-var ErrUnderWay = errors.New("is of the same kind and under way")
+var ErrUnderWay = errors.New("is of the same kind and still active")
 
 // Impose injects f, whose kind must satisfy Does. Injecting the same fault again does
 // nothing. Impose returns ErrUnderWay if another fault of the same kind is active.
 func (c *Clock) Impose(f faults.Fault) error {
 	spec, known := faults.Find(f.Kind)
 	if !known || !Does(f.Kind) {
-		return fmt.Errorf("impose %q: it is no fault of a clock", f.Kind)
+		return fmt.Errorf("inject %q: not a clock fault", f.Kind)
 	}
 	for _, p := range spec.Params {
 		if v := f.Value(p.Name); v < p.Min || v > p.Max {
-			return fmt.Errorf("impose %s: %s is %d; it takes %d to %d", f.Kind, p.Name, v, p.Min, p.Max)
+			return fmt.Errorf("inject %s: %s is %d; it must be between %d and %d", f.Kind, p.Name, v, p.Min, p.Max)
 		}
 	}
 	c.mu.Lock()
@@ -117,7 +117,7 @@ func (c *Clock) Impose(f faults.Fault) error {
 		if now.Ref == f.Ref {
 			return nil
 		}
-		return fmt.Errorf("impose %s of fault %d: fault %d %w; lift it first", f.Kind, f.Ref, now.Ref, ErrUnderWay)
+		return fmt.Errorf("inject %s (fault %d): fault %d %w; heal it first", f.Kind, f.Ref, now.Ref, ErrUnderWay)
 	}
 	c.active[f.Kind] = f
 	right := *c.skewed

@@ -94,8 +94,8 @@ func TestRefusals(t *testing.T) {
 		fault faults.Fault
 		why   string
 	}{
-		{faults.Fault{Ref: 2, Kind: faults.DiskFull}, "no fault of a clock"},
-		{faults.Fault{Ref: 2, Kind: faults.ClockDrift, Drift: 200_000}, "drift is 200000; it takes -100000 to 100000"},
+		{faults.Fault{Ref: 2, Kind: faults.DiskFull}, "not a clock fault"},
+		{faults.Fault{Ref: 2, Kind: faults.ClockDrift, Drift: 200_000}, "drift is 200000; it must be between -100000 and 100000"},
 		{faults.Fault{Ref: 2, Kind: faults.ClockFreeze}, "fault 1 is of the same kind"},
 	} {
 		if err := c.Impose(test.fault); err == nil || !strings.Contains(err.Error(), test.why) {

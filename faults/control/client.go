@@ -73,7 +73,7 @@ func (c *Client) ask(ctx context.Context, method, path string, request, answer a
 		return fmt.Errorf("control port: %s %s: status %d: %s", method, path, status, refusal.Error)
 	}
 	if err := json.Unmarshal(data, answer); err != nil {
-		return fmt.Errorf("control port: %s %s: the answer is not understood: %w", method, path, err)
+		return fmt.Errorf("control port: %s %s: invalid response: %w", method, path, err)
 	}
 	return nil
 }
@@ -93,7 +93,7 @@ func overHTTP(address string) Caller {
 		}
 		resp, err := transport.Do(req)
 		if err != nil {
-			return 0, nil, fmt.Errorf("%w; the broker must be of a build with -tags chaos and run with --chaos-address", err)
+			return 0, nil, fmt.Errorf("%w; the broker must be built with -tags chaos and run with --chaos-address", err)
 		}
 		defer resp.Body.Close()
 		data, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))

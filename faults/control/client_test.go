@@ -58,7 +58,7 @@ func TestClientFails(t *testing.T) {
 	}{
 		{409, `{"error":"the power is lost"}`, nil, "POST /lift: status 409: the power is lost"},
 		{502, `<html>`, nil, "POST /lift: status 502: <html>"},
-		{200, `<html>`, nil, "not understood"},
+		{200, `<html>`, nil, "invalid response"},
 		{0, ``, errors.New("no route"), "POST /lift: no route"},
 	} {
 		c := NewClientOver(func(context.Context, string, string, []byte) (int, []byte, error) {

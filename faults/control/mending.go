@@ -26,11 +26,11 @@ const maxMending = 64 << 10
 func Mend(data string, ref int) error {
 	f, err := os.OpenFile(filepath.Join(data, Mending), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
-		return fmt.Errorf("note that fault %d is over: %w", ref, err)
+		return fmt.Errorf("record that fault %d is healed: %w", ref, err)
 	}
 	_, err = fmt.Fprintln(f, ref)
 	if err := errors.Join(err, f.Close()); err != nil {
-		return fmt.Errorf("note that fault %d is over: %w", ref, err)
+		return fmt.Errorf("record that fault %d is healed: %w", ref, err)
 	}
 	return nil
 }
@@ -42,14 +42,14 @@ func ToMend(data string) (refs []int, err error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read which faults are over: %w", err)
+		return nil, fmt.Errorf("read the list of healed faults: %w", err)
 	}
 	defer f.Close()
 	lines := bufio.NewScanner(io.LimitReader(f, maxMending))
 	for lines.Scan() {
 		ref, err := strconv.Atoi(strings.TrimSpace(lines.Text()))
 		if err != nil {
-			return nil, fmt.Errorf("%s: %q is no number of a fault; remove the line", f.Name(), lines.Text())
+			return nil, fmt.Errorf("%s: %q is not a fault number; remove the line", f.Name(), lines.Text())
 		}
 		refs = append(refs, ref)
 	}
@@ -59,7 +59,7 @@ func ToMend(data string) (refs []int, err error) {
 // Mended removes the Mending file after its faults have been healed.
 func Mended(data string) error {
 	if err := os.Remove(filepath.Join(data, Mending)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("remove the note of faults that are over: %w", err)
+		return fmt.Errorf("remove the list of healed faults: %w", err)
 	}
 	return nil
 }

@@ -148,7 +148,7 @@ func (d *Disk) corrupt(list []corruption) error {
 func (d *Disk) overwrite(file uint64, sector int64, p []byte) error {
 	f, err := os.OpenFile(d.store.link(file), os.O_RDWR, 0)
 	if err != nil {
-		return fmt.Errorf("damage or heal a file: %w", err)
+		return fmt.Errorf("corrupt or restore a file: %w", err)
 	}
 	size := d.m.Files[file].Size
 	_, err = f.WriteAt(p[:min(sectorSize, size-sector*sectorSize)], sector*sectorSize)
@@ -180,12 +180,12 @@ func (d *Disk) flipBits(fault *fault) error {
 		off := at.sector*sectorSize + fault.draw.Below(min(pageSize, node.Size-at.sector*sectorSize))
 		f, err := os.Open(d.store.link(at.file))
 		if err != nil {
-			return fmt.Errorf("rot: %w", err)
+			return fmt.Errorf("inject bit rot: %w", err)
 		}
 		clean, err := d.sector(f, off/sectorSize)
 		f.Close()
 		if err != nil {
-			return fmt.Errorf("rot: %w", err)
+			return fmt.Errorf("inject bit rot: %w", err)
 		}
 		holds := slices.Clone(clean)
 		holds[off%sectorSize] ^= 1 << fault.draw.Below(8)
@@ -209,7 +209,7 @@ func (d *Disk) durablePages() (pages []sectorRef, err error) {
 	for _, file := range d.m.survivors() {
 		content, err := os.ReadFile(d.store.link(file))
 		if err != nil {
-			return nil, fmt.Errorf("look for what is stored: %w", err)
+			return nil, fmt.Errorf("find stored data to corrupt: %w", err)
 		}
 		base := d.m.Files[file].Base
 		for first := int64(0); first*sectorSize < int64(len(content)); first += pageSize / sectorSize {

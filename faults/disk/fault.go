@@ -36,7 +36,7 @@ func Does(k faults.Kind) bool {
 }
 
 // ErrUnderWay means that another fault of the same kind is active and must be healed first.
-var ErrUnderWay = errors.New("is of the same kind and under way")
+var ErrUnderWay = errors.New("is of the same kind and still active")
 
 // Impose injects f, whose kind must satisfy Does. seed determines all of its random
 // choices. Injecting the same fault again does nothing, and existing damage with its Ref is
@@ -51,7 +51,7 @@ func (d *Disk) Impose(f faults.Fault, seed uint64) error {
 		if now.Ref == f.Ref {
 			return nil
 		}
-		return fmt.Errorf("impose %s of fault %d: fault %d %w; lift it first", f.Kind, f.Ref, now.Ref, ErrUnderWay)
+		return fmt.Errorf("inject %s (fault %d): fault %d %w; heal it first", f.Kind, f.Ref, now.Ref, ErrUnderWay)
 	}
 	state := &fault{Fault: f, left: f.Count, draw: random.New(seed, string(f.Kind))}
 	d.faults[f.Kind] = state
@@ -69,14 +69,14 @@ func (d *Disk) Impose(f faults.Fault, seed uint64) error {
 func check(f faults.Fault) error {
 	spec, known := faults.Find(f.Kind)
 	if !known || !Does(f.Kind) {
-		return fmt.Errorf("impose %q: it is no fault of a disk", f.Kind)
+		return fmt.Errorf("inject %q: not a disk fault", f.Kind)
 	}
 	if f.Ref < 1 {
-		return fmt.Errorf("impose %s: ref is %d; faults are numbered from 1", f.Kind, f.Ref)
+		return fmt.Errorf("inject %s: ref is %d; faults are numbered from 1", f.Kind, f.Ref)
 	}
 	for _, p := range spec.Params {
 		if v := f.Value(p.Name); v < p.Min || v > p.Max {
-			return fmt.Errorf("impose %s: %s is %d; it takes %d to %d", f.Kind, p.Name, v, p.Min, p.Max)
+			return fmt.Errorf("inject %s: %s is %d; it must be between %d and %d", f.Kind, p.Name, v, p.Min, p.Max)
 		}
 	}
 	return nil

@@ -308,7 +308,7 @@ func TestMendedWhileNobodyRuns(t *testing.T) {
 		t.Errorf("still to mend: %v, %v", refs, err)
 	}
 	must(t, os.WriteFile(filepath.Join(r.path, ".chaos", "mend"), []byte("1\nall\n"), 0o644))
-	if _, err := Open(r.path, Options{}); err == nil || !strings.Contains(err.Error(), `"all" is no number of a fault; remove the line`) {
+	if _, err := Open(r.path, Options{}); err == nil || !strings.Contains(err.Error(), `"all" is not a fault number; remove the line`) {
 		t.Errorf("a note that is none: %v", err)
 	}
 }
@@ -399,10 +399,10 @@ func TestInvalidFaults(t *testing.T) {
 		fault faults.Fault
 		why   string
 	}{
-		{faults.Fault{Ref: 1, Kind: "disk-warm"}, "no fault of a disk"},
-		{faults.Fault{Ref: 1, Kind: faults.Kill}, "no fault of a disk"},
+		{faults.Fault{Ref: 1, Kind: "disk-warm"}, "not a disk fault"},
+		{faults.Fault{Ref: 1, Kind: faults.Kill}, "not a disk fault"},
 		{faults.Fault{Ref: 0, Kind: faults.DiskFull}, "numbered from 1"},
-		{faults.Fault{Ref: 1, Kind: faults.DiskSlow, Factor: 1}, "factor is 1; it takes 2 to 10000"},
+		{faults.Fault{Ref: 1, Kind: faults.DiskSlow, Factor: 1}, "factor is 1; it must be between 2 and 10000"},
 		{faults.Fault{Ref: 1, Kind: faults.FsyncError}, "count is 0"},
 		{faults.Fault{Ref: 1, Kind: faults.BitRot, Count: 1 << 40}, "count is"},
 		{faults.Fault{Ref: 1, Kind: faults.LostWrite, Rate: 1001}, "rate is 1001"},

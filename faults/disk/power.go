@@ -53,7 +53,7 @@ func (d *Dir) rollBack() error {
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		if err := d.rollBackName(name); err != nil {
-			return fmt.Errorf("roll a name back after a power loss: %w", err)
+			return fmt.Errorf("roll a directory entry back after a power loss: %w", err)
 		}
 	}
 	before := slices.Collect(maps.Keys(d.m.Files))
@@ -61,7 +61,7 @@ func (d *Dir) rollBack() error {
 	for _, file := range before {
 		if d.m.Files[file] == nil {
 			if err := os.Remove(d.link(file)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return fmt.Errorf("let a lost file go: %w", err)
+				return fmt.Errorf("delete a file that was lost in a power loss: %w", err)
 			}
 		}
 	}

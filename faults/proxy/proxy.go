@@ -94,7 +94,7 @@ func (p *Proxy) Open(client, broker, listen, to string) error {
 func (p *Proxy) listen(l *link) error {
 	listener, err := net.Listen("tcp", l.listen)
 	if err != nil {
-		return fmt.Errorf("stand between %s and %s: %w", l.client, l.broker, err)
+		return fmt.Errorf("start the proxy between %s and %s: %w", l.client, l.broker, err)
 	}
 	l.listener = listener
 	p.open.Go(func() {

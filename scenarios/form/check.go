@@ -56,7 +56,7 @@ func (v Values) checkMapping(n *Node, path, pattern string) error {
 		}
 		for _, before := range n.keys[:i] {
 			if before.name == e.name {
-				return fmt.Errorf("%s: key %q stands twice in %s, first at %s", e.where, e.name, v.displayName(path), before.where)
+				return fmt.Errorf("%s: key %q appears twice in %s, first at %s", e.where, e.name, v.displayName(path), before.where)
 			}
 		}
 		switch {
@@ -163,7 +163,7 @@ func checkStrings(n *Node, path string, k Key) ([]string, error) {
 		case k.Shape == Choices && !slices.Contains(k.Choices, item.text):
 			return nil, fmt.Errorf("%s: %s: unknown %s%s allowed: %s", item.where, path, quote(item.text), OrSemicolon(DidYouMean(item.text, k.Choices)), strings.Join(k.Choices, ", "))
 		case k.Shape == Choices && slices.Contains(list, item.text):
-			return nil, fmt.Errorf("%s: %s: %q stands there twice", item.where, path, item.text)
+			return nil, fmt.Errorf("%s: %s: %q is listed twice", item.where, path, item.text)
 		case k.Shape == Flags && !ValidFlag(item.text), k.Shape == Command && !ValidWord(item.text):
 			return nil, wrongShapeError(item, path, k)
 		}
@@ -188,7 +188,7 @@ func checkOneOf(n *Node, path string, k Key) ([]int64, error) {
 		case item.kind != scalar || item.quoted || !ok || !slices.Contains(k.Set, number):
 			return nil, wrongShapeError(item, path, k)
 		case slices.Contains(set, number):
-			return nil, fmt.Errorf("%s: %s: %d stands there twice", item.where, path, number)
+			return nil, fmt.Errorf("%s: %s: %d is listed twice", item.where, path, number)
 		}
 		set = append(set, number)
 	}
@@ -206,7 +206,7 @@ func checkScalar(n *Node, path string, k Key) (value, error) {
 		// Quotes make a plain number a string, but they do not matter for a value such as
 		// 300ms.
 		if n.quoted && (k.Shape == Number) {
-			return value{}, fmt.Errorf("%s: %s is a text; write the number without quotes", n.where, path)
+			return value{}, fmt.Errorf("%s: %s is a string; write the number without quotes", n.where, path)
 		}
 		s, ok := parse(n.text)
 		if !ok {
@@ -221,7 +221,7 @@ func checkScalar(n *Node, path string, k Key) (value, error) {
 		return value{span: s}, nil
 	}
 	if n.number {
-		return value{}, fmt.Errorf("%s: %s is %.64s, which YAML takes for a number or truth value; write it in quotes", n.where, path, n.text)
+		return value{}, fmt.Errorf("%s: %s is %.64s, which YAML reads as a number or boolean; write it in quotes", n.where, path, n.text)
 	}
 	ok := true
 	switch k.Shape {

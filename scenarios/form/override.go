@@ -30,7 +30,7 @@ func Override(root *Node, path string, value *Node) error {
 		case sequence:
 			n, ok := ParseInt(word)
 			if !ok || n >= int64(len(at.items)) {
-				return fmt.Errorf("%s: %s is a list with %d items; %q is none of 0..%d", where, done, len(at.items), word, len(at.items)-1)
+				return fmt.Errorf("%s: %s is a list of length %d; the index %q must be in 0..%d", where, done, len(at.items), word, len(at.items)-1)
 			}
 			if last {
 				at.items[n] = value

@@ -143,11 +143,11 @@ func (k Key) Wanted() string {
 	case List:
 		return "a list of mappings"
 	case Text:
-		return "a text of at most " + FormatInt(k.Hi) + " bytes"
+		return "a string of at most " + FormatInt(k.Hi) + " bytes"
 	case Name:
 		return "1 to 64 letters, digits, '.', '_' and '-'"
 	case Slug:
-		return "1 to 64 of a-z, 0-9 and '-', beginning with a letter"
+		return "1 to 64 characters from a-z, 0-9 and '-', beginning with a letter"
 	case Choice:
 		return "one of " + strings.Join(k.Choices, ", ")
 	case OneOf:
@@ -183,7 +183,7 @@ func (k Key) Wanted() string {
 	case Millionths:
 		return "parts per million such as 200ppm or a range such as -200ppm..200ppm, " + k.Bounds()
 	}
-	panic("form: shape without words")
+	panic("form: shape has no description")
 }
 
 // JoinNumbers formats numbers as a comma-separated list.

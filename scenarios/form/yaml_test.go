@@ -117,7 +117,7 @@ func TestErrorsNameThePlaceAndTheCause(t *testing.T) {
 		head + "shared: {a: &a 1s}\n":                           `5:1: unknown key "shared" in the file; to define anchors under a key of your own, start its name with "x-"`,
 		head + "x-a: &a 2h\nlimits: {for: *a}\n":                "6:15: limits.for is 2h",
 		head + "x-a: &a {for: 2h}\nlimits: {<<: *a}\n":          "5:15: limits.for is 2h",
-		head + "x-a: &a {for: 1s, for: 2s}\nlimits: {<<: *a}\n": `5:19: key "for" stands twice`,
+		head + "x-a: &a {for: 1s, for: 2s}\nlimits: {<<: *a}\n": `5:19: key "for" appears twice`,
 	} {
 		for name, form := range texttest.Forms(source) {
 			if _, err := Read("f", []byte(form), testTable(), "file"); err == nil || !strings.HasPrefix(err.Error(), "f:"+want) {

@@ -1,8 +1,9 @@
 # yaml-language-server: $schema=../schema.json
-# A message of an aborted transaction that comes late opens another one, which nobody
-# ends: consumers get nothing behind it, or get it with the next one of its producer.
+# A delayed message of an aborted transaction opens a new transaction that is never
+# ended. Consumers then either receive no later messages, or receive the aborted
+# message with the producer's next transaction.
 name: kafka-14402
-about: Kafka takes in a message whose transaction was aborted before it came.
+about: Kafka accepts a message that arrives after its transaction was aborted.
 control: target.version=3.9.1
 general: targets/kafka-alone
 worlds: [process]
@@ -21,7 +22,8 @@ phases:
   recovery: 20s
   drain: 20s
 
-# What a consumer that died had not confirmed comes twice, and may.
+# Messages that a killed consumer had not committed are redelivered, which is
+# allowed.
 features: {work: 100%}
 faults:
   - {kind: kill, target: consumer, times: 3, for: 100ms..300ms}

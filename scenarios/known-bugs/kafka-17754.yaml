@@ -1,8 +1,9 @@
 # yaml-language-server: $schema=../schema.json
-# The request that aborts a transaction was sent twice, and its second copy comes when
-# the next one has begun: what that has written so far is aborted, the rest committed.
+# A request to abort a transaction is sent twice, and the second copy arrives after
+# the next transaction has begun. The first part of that transaction is aborted, and
+# the rest is committed.
 name: kafka-17754
-about: Kafka ends a transaction by a late request that was for the one before it.
+about: Kafka ends a transaction because of a delayed request that was meant for the previous one.
 control: target.version=4.4.0
 general: targets/kafka-alone
 worlds: [process]

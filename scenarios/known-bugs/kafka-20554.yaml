@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../schema.json
-# A leader that is asked to stop hands over what it leads, without what it acked last.
-# Nobody is told: the producers have their answers.
+# A leader that is stopped gracefully hands over its partitions without the messages
+# that it acknowledged last. The producers see no error.
 name: kafka-20554
-about: Kafka with acks=1 loses acknowledged messages whenever a leader is moved in good order.
+about: Kafka with acks=1 loses acknowledged messages when leadership is moved gracefully.
 control: target.settings.acks=all
 worlds: [process]
 target: {kind: kafka, nodes: 3, settings: {acks: leader}}

@@ -1,8 +1,9 @@
 # yaml-language-server: $schema=../schema.json
-# The controller has a process of its own, or nobody could be struck from the replicas in
-# sync while both others stand still. KIP-966 mends it, for clusters made by 4.1 and later.
+# The controller runs in its own process. Otherwise no broker could be removed from
+# the in-sync replicas while two of the three are paused. KIP-966 fixes the bug for
+# clusters created with Kafka 4.1 or later.
 name: kafka-966
-about: Kafka lets the last replica in sync lead without what it lost with its power, and the others cut their logs.
+about: Kafka elects the last in-sync replica although it lost data in a power loss, and the other replicas truncate their logs.
 control: target.version=4.4.0
 general: targets/kafka
 worlds: [process]

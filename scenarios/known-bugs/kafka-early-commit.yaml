@@ -1,8 +1,9 @@
 # yaml-language-server: $schema=../schema.json
-# So do Java's automatic commits and kafka-go's ReadMessage where messages are worked
-# on beside the loop that reads them. What is committed never comes again.
+# The Java client's auto-commit and kafka-go's ReadMessage behave like this when
+# messages are processed outside the loop that reads them. A committed message is
+# never redelivered.
 name: kafka-early-commit
-about: A consumer of Kafka commits messages that it has not worked on, and would lose them with its end.
+about: A Kafka consumer commits messages before processing them, and would lose them if it crashed.
 control: target.settings.positions=group
 worlds: [process]
 target: {kind: kafka, settings: {positions: early}}

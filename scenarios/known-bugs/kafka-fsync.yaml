@@ -1,7 +1,8 @@
 # yaml-language-server: $schema=../schema.json
-# Replicas do not help where all of them lose their power: one broker stands for them.
+# Replicas do not help if all of them lose power at once, so one broker is enough
+# here.
 name: kafka-fsync
-about: Kafka acknowledges before its log is on the disk, which it leaves to the kernel.
+about: Kafka acknowledges messages before they are on disk, and leaves flushing to the kernel.
 control: target.flags=[--override=log.flush.interval.messages=1]
 worlds: [process]
 target: {kind: kafka}

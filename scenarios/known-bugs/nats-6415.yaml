@@ -1,8 +1,9 @@
 # yaml-language-server: $schema=../schema.json
-# A leader notes the id of a message before the others have it. When it is deposed then,
-# the message is gone and the id is not: whoever sends it again is told that it is there.
+# A leader records a message's id for deduplication before the message is
+# replicated. If it then loses leadership, the message is gone but its id remains,
+# so a retry is acknowledged as a duplicate.
 name: nats-6415
-about: NATS acknowledges the second try of a message as a duplicate of the first, which was never stored.
+about: NATS acknowledges a retried message as a duplicate of the first attempt, which was never stored.
 control: target.version=2.11.4
 general: targets/nats
 worlds: [process]

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 name: nats-6888
-about: "NATS forgets a stream whose servers are killed together soon after it was made."
+about: NATS loses a stream if all its servers are killed soon after it was created.
 control: target.version=2.10.23
 general: targets/nats
 worlds: [process]

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 name: nats-7564
-about: "NATS acknowledges before it syncs, which it does every two minutes: all three copies go with the power."
+about: NATS acknowledges before it syncs, which it does every two minutes, so a power loss destroys all three copies.
 control: target.settings.sync_interval=always
 general: targets/nats
 worlds: [process]

@@ -1,11 +1,12 @@
 # yaml-language-server: $schema=../schema.json
-# A leader is cut off with entries that nobody else has, and all servers are killed just
-# after it is back. It then asks the new leader to catch it up, throws the answer away
-# ("Expected first catchup entry to be a snapshot and peerstate, will retry") and asks again,
-# for most of a minute. If it leads a consumer meanwhile, that delivers nothing. Found by
-# targets/nats, seed 12. About every second run shows it; see docs/track-record.md.
+# A leader is cut off with unreplicated entries, and all servers are killed just
+# after it rejoins. It then requests a catch-up from the new leader, discards the
+# response ("Expected first catchup entry to be a snapshot and peerstate, will
+# retry") and retries, for most of a minute. A consumer that it leads meanwhile
+# delivers nothing. Found by targets/nats with seed 12. About half of the runs
+# reproduce it; see docs/track-record.md.
 name: nats-stuck-catchup
-about: A server of NATS that had been cut off as leader does not catch up after a restart.
+about: A NATS server that was cut off while it was leader does not catch up after a restart.
 control: target.version=2.12.1
 worlds: [process]
 target: {kind: nats, version: 2.15.4, nodes: 3}

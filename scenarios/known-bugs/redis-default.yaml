@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 name: redis-default
-about: Redis as Debian installs it writes nothing down for minutes, and comes back empty from a kill.
+about: Redis with Debian's default configuration saves nothing for minutes, and restarts empty after a kill.
 control: target.settings.appendonly=yes
 general: targets/redis
 worlds: [process]

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 name: redis-everysec
-about: Redis with appendfsync everysec, which is its default, loses the last second before a loss of power.
+about: Redis with the default appendfsync everysec loses the last second of writes in a power loss.
 control: target.settings.appendfsync=always
 general: targets/redis
 worlds: [process]

@@ -1,8 +1,9 @@
 # yaml-language-server: $schema=../schema.json
-# A primary that stands still is replaced by a replica. When it goes on it takes itself
-# for the primary, and answers what waits for it; then it becomes a replica and forgets that.
+# A paused primary is replaced by a replica. When it resumes, it still acts as the
+# primary and acknowledges the waiting writes. It then becomes a replica and
+# discards them.
 name: redis-failover
-about: A primary of Redis acknowledges what no replica has, and a failover loses it.
+about: A Redis primary acknowledges writes that no replica has, and a failover loses them.
 control: target.settings.acks=all
 worlds: [process]
 target: {kind: redis, nodes: 3, settings: {acks: primary}}
@@ -16,9 +17,10 @@ workload:
     - {name: single, consumers: 1, in_flight: 50}
 
 phases:
-  # A sentinel asks a new replica after 10 seconds whose it is, and promotes none before.
+  # A sentinel needs 10 seconds to learn a new replica's primary, and promotes no
+  # replica before that.
   warm_up: {acks: 1800, within: 1m}
-  # It also takes 10 seconds to tell an old primary that it was replaced.
+  # A sentinel also needs 10 seconds to demote the old primary.
   chaos: 29s
   recovery: 10s
   drain: 2m

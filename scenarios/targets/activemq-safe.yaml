@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 name: activemq-safe
-about: ActiveMQ Artemis with messages that are to be kept.
+about: ActiveMQ Artemis with durable messages.
 worlds: [process, docker]
 target:
   kind: activemq
@@ -25,7 +25,8 @@ phases:
   drain: 2m
 
 faults:
-  # With its consumer away a channel has a backlog; then the broker ends.
+  # Kill a consumer so that its channel builds a backlog, and then take the broker
+  # down.
   - {name: absence, kind: kill, target: consumer-single, times: 2, for: 700ms..900ms}
   - {kind: kill, target: broker, times: 2, for: 200ms..400ms, after: {fault: absence, delay: 400ms..600ms}}
   - {kind: pause, target: broker, for: 2200ms..2500ms}

@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../schema.json
-# What a broker must survive that syncs durable messages before it answers. Nothing in it
-# is made for one bug.
+# The faults that a broker must survive if it syncs durable messages before it
+# acknowledges them. This is a general scenario, not written for a specific bug.
 name: activemq
-about: One broker of ActiveMQ Artemis under kills, stops, pauses, losses of power, wrong clocks, and a disk and a network that fail.
+about: One ActiveMQ Artemis broker under kills, stops, pauses, power losses, and clock, disk and network faults.
 worlds: [process]
 target: {kind: activemq}
 
@@ -28,7 +28,7 @@ features: {work: 50%}
 faults:
   - {kind: kill, target: broker, for: 100ms..2s}
   - {kind: power-loss, target: broker, times: 1..2, for: 100ms..2s}
-  # Consumers that keep up leave nothing to lose.
+  # Pause a consumer to build a backlog; otherwise there would be nothing to lose.
   - {name: behind, kind: pause, target: consumer-single, for: 5s, when: last}
   - {kind: power-loss, target: broker, for: 100ms..2s, after: {fault: behind, delay: 1s..2s}}
   - {kind: stop, target: broker, chance: 50%, for: 100ms..2s}

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 name: beanstalkd-safe
-about: beanstalkd that writes each job down, and syncs it, before it answers.
+about: beanstalkd with a binlog that is synced before each response.
 worlds: [process]
 target:
   kind: beanstalkd
@@ -9,7 +9,7 @@ target:
 workload:
   topic: orders
   delivery: at-least-once
-  # Each message takes four syncs, one after the other: a put and a delete in each tube.
+  # Each message needs four sequential syncs: a put and a delete in each tube.
   producers: {count: 2, rate: 3/s, pending: 4}
   payload: 100..1099
   send: {timeout: 1s, tries: 4, backoff: 50ms}
@@ -22,12 +22,14 @@ phases:
   warm_up: {acks: 20, within: 10s}
   chaos: 40s
   quiet: {every: 15s, for: 8s}
-  # What a kill finds on its way to a consumer comes again after its lease.
+  # A message that is in transit when its consumer is killed is redelivered only
+  # after its lease expires.
   recovery: 5s
   drain: 1m
 
 faults:
-  # With its consumer away a channel has a backlog; then the server ends, or its machine.
+  # Kill a consumer so that its channel builds a backlog, and then take the server
+  # down or cut its power.
   - {name: absence, kind: kill, target: consumer-single, times: 2, for: 1s..1200ms}
   - {kind: kill, target: broker, times: 2, for: 200ms..400ms, after: {fault: absence, delay: 700ms..900ms}}
   - {name: another, kind: stop, target: consumer-single, times: 2, for: 1s..1200ms}

@@ -1,9 +1,8 @@
 # yaml-language-server: $schema=../schema.json
-# What an installation sees: go-nsq waits a minute before it calls a broker
-# again that it was connected to, so whoever closes a connection silences its
-# consumers for as long.
+# Shows the behaviour that production users see. go-nsq waits a minute before it
+# reconnects to a broker, so a closed connection stops its consumer for that long.
 name: go-nsq
-about: Leaders die, and the clients are go-nsq with its default settings.
+about: Leaders are killed, and the clients use go-nsq with its default settings.
 worlds: [process, docker]
 target: {kind: pestle, nodes: 3}
 

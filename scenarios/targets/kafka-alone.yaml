@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../schema.json
-# Beside targets/kafka, whose messages are on other brokers too: one broker that syncs what
-# it writes, producers that send in transactions, and a network that is slow with some of
-# their requests. Nothing in it is made for one bug.
+# Unlike targets/kafka, this has one broker that syncs its writes. Producers use
+# transactions, and the network delays some of their requests. This is a general
+# scenario, not written for a specific bug.
 name: kafka-alone
-about: One broker of Kafka and its transactions under kills, stops, pauses, losses of power and a network that fails.
+about: One Kafka broker with transactions under kills, stops, pauses, power losses and network faults.
 worlds: [process]
 target:
   kind: kafka

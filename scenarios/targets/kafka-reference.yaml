@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../schema.json
-# The reference workload of the catalog of reliability properties: one producer that
-# never tries twice, one partition, one reader that goes on from its own state file,
-# and every five minutes a minute without faults.
+# The reference workload of the catalog of reliability properties: one producer
+# without retries, one partition, and one reader that resumes from its own state
+# file. Every five minutes there is a minute without faults.
 name: kafka-reference
-about: The catalog's reference workload on three brokers of Kafka, for twelve minutes.
+about: The reference workload on three Kafka brokers, for twelve minutes.
 worlds: [process, docker]
 target: {kind: kafka, nodes: 3, settings: {positions: reader}}
 

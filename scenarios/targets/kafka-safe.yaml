@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
-# Beside kafka-unsafe: the same load and faults, but for whom producers wait.
+# The same load and faults as kafka-unsafe, but with acks=all.
 name: kafka-safe
-about: Kafka's producers wait for all replicas in sync, and leaders are stopped and killed.
+about: Kafka's producers wait for all in-sync replicas, while leaders are stopped and killed.
 worlds: [process, docker]
 target: {kind: kafka, nodes: 3, settings: {acks: all}}
 
@@ -9,7 +9,7 @@ workload:
   topic: orders
   producers: {count: 4, rate: 100/s, pending: 16}
   payload: 100..1099
-  # A leader that dies is missed for three seconds.
+  # Kafka takes three seconds to detect a dead leader.
   send: {timeout: 2s, tries: 8, backoff: 100ms}
   channels:
     - {name: single, consumers: 1, in_flight: 50}
@@ -25,7 +25,7 @@ phases:
 faults:
   - {kind: stop, target: leader, times: 2, for: 100ms..1s}
   - {kind: kill, target: leader, for: 100ms..1s}
-  # Whoever comes back goes on from the position that its group has committed.
+  # A restarted consumer resumes from its group's committed offset.
   - {kind: kill, target: consumer, times: 2, for: 100ms..1s}
 
 properties:

@@ -1,8 +1,9 @@
 # yaml-language-server: $schema=../schema.json
-# Beside kafka-safe: the same load and faults, but for whom producers wait. A leader
-# that is asked to stop hands over what it leads, without what it acked last.
+# The same load and faults as kafka-safe, but with acks=1. A leader that is stopped
+# gracefully hands over its partitions without the messages that it acknowledged
+# last.
 name: kafka-unsafe
-about: Kafka's producers wait for the leader alone. It must lose acked messages.
+about: Kafka's producers wait only for the leader. It must lose acknowledged messages.
 worlds: [process, docker]
 target: {kind: kafka, nodes: 3, settings: {acks: leader}}
 
@@ -10,7 +11,7 @@ workload:
   topic: orders
   producers: {count: 4, rate: 100/s, pending: 16}
   payload: 100..1099
-  # A leader that dies is missed for three seconds.
+  # Kafka takes three seconds to detect a dead leader.
   send: {timeout: 2s, tries: 8, backoff: 100ms}
   channels:
     - {name: single, consumers: 1, in_flight: 50}
@@ -26,7 +27,7 @@ phases:
 faults:
   - {kind: stop, target: leader, times: 2, for: 100ms..1s}
   - {kind: kill, target: leader, for: 100ms..1s}
-  # Whoever comes back goes on from the position that its group has committed.
+  # A restarted consumer resumes from its group's committed offset.
   - {kind: kill, target: consumer, times: 2, for: 100ms..1s}
 
 properties:

@@ -1,8 +1,9 @@
 # yaml-language-server: $schema=../schema.json
-# What a cluster of three must survive as operators are told to run it: every
-# message on two brokers at least. Nothing in it is made for one bug.
+# The faults that three brokers must survive in the recommended configuration, with
+# every message on at least two of them. This is a general scenario, not written for
+# a specific bug.
 name: kafka
-about: Three brokers of Kafka under kills, stops, pauses, partitions, losses of power and slow disks.
+about: Three Kafka brokers under kills, stops, pauses, partitions, power losses and slow disks.
 worlds: [process]
 target: {kind: kafka, nodes: 3, settings: {partitions: 3, controller: [brokers, apart]}}
 
@@ -27,22 +28,22 @@ faults:
   - {kind: kill, target: metadata-leader, times: 1..2, for: 100ms..5s}
   - {kind: kill, target: broker, times: 1..2, for: 100ms..5s}
   - {kind: stop, target: broker, times: 1..2, for: 100ms..5s}
-  # A session lasts three seconds: some leaders are deposed while they stand still.
+  # The session timeout is three seconds, so some paused leaders are replaced.
   - {kind: pause, target: leader, times: 2, for: 1s..8s}
   - {kind: pause, target: follower, times: 1..2, for: 1s..8s}
-  # One at a time: the others have in memory what it had not written.
+  # One broker at a time, because the others keep its unsynced data only in memory.
   - {kind: power-loss, target: broker, times: 1..2, for: 100ms..2s}
-  # The last one in sync goes, and is back first.
+  # The last in-sync replica goes down, and is the first to return.
   - {name: alone, kind: pause, target: followers, for: 8s..14s}
   - {kind: power-loss, target: leader, for: 100ms..2s, after: {fault: alone, delay: 5s..7s}}
   - {kind: disk-slow, target: broker, chance: 50%, for: 1s..4s, factor: 2..10}
   - {kind: disk-stuck, target: broker, chance: 50%, for: 100ms..2s}
-  # Between the brokers; clients reach every side.
+  # Network faults between brokers. Clients still reach every broker.
   - {kind: partition, target: leader, shape: minority, for: 2s..10s}
   - {kind: partition, target: metadata-leader, shape: minority, chance: 40%, for: 2s..10s}
   - {kind: partition, target: follower, shape: bridge, chance: 40%, for: 2s..10s}
   - {kind: partition, target: leader, shape: one-way, chance: 40%, for: 2s..10s}
-  # Between everybody.
+  # Network faults between all processes.
   - {kind: silence, target: broker, chance: 40%, for: 2s..10s}
   - {kind: silence, target: consumer-shared, chance: 50%, for: 2s..10s}
   - {kind: loss, target: broker, chance: 40%, for: 1s..5s, rate: 5%..40%}

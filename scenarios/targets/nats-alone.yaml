@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../schema.json
-# Beside targets/nats, where the others make up for what one server loses: one that syncs what
-# it writes, and is back so soon that it can be ended again and again. Nothing in it is made
-# for one bug.
+# In targets/nats, replicas hide the data loss of a single server. This scenario has
+# one server that syncs its writes, and restarts fast enough to be killed many
+# times. It is a general scenario, not written for a specific bug.
 name: nats-alone
-about: One server of NATS, as a log or as a queue, under kills, stops, pauses, losses of power, wrong clocks, a slow disk and a network that fails.
+about: One NATS server, used as a log or as a queue, under kills, stops, pauses, power losses, a slow disk, and clock and network faults.
 worlds: [process]
 target: {kind: nats, settings: {retention: [limits, interest]}}
 
@@ -36,7 +36,7 @@ faults:
   - {kind: silence, target: broker, chance: 50%, for: 500ms..3s}
   - {kind: reset, target: broker, times: 1..2}
 
-  # All traffic ends, everything is consumed, and then the power fails.
+  # Stop all traffic, let the consumers catch up, and then cut the power.
   - {name: lull, kind: stop, target: producer-1, for: 4s..5s}
   - {kind: stop, target: producer-2, for: 4s..5s, after: {fault: lull}}
   - {kind: power-loss, target: broker, for: 100ms..500ms, after: {fault: lull, delay: 2s..3s}}

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 name: nats-safe
-about: three servers of NATS that sync what they write, with a copy of each message on every one.
+about: Three NATS servers that sync their writes, with a copy of each message on every server.
 worlds: [process, docker]
 target:
   kind: nats
@@ -12,7 +12,7 @@ workload:
   delivery: at-least-once
   producers: {count: 3, rate: 30/s, pending: 8}
   payload: 100..1099
-  # A server that dies does not tell those who wait for it.
+  # Clients that are waiting for a killed server get no error, only a timeout.
   send: {timeout: 2s, tries: 4, backoff: 50ms}
   channels:
     - {name: single, consumers: 1, in_flight: 10}
@@ -23,12 +23,13 @@ phases:
   warm_up: {acks: 100, within: 20s}
   chaos: 50s
   quiet: {every: 30s, for: 18s}
-  # Its servers wait 4 to 9 seconds before they elect another leader.
+  # NATS servers wait 4 to 9 seconds before they elect a new leader.
   recovery: 12s
   drain: 1m
 
 faults:
-  # With its consumer away a channel has a backlog; then the server that leads it ends.
+  # Kill a consumer so that its channel builds a backlog, and then take the leader
+  # down.
   - {name: absence, kind: kill, target: consumer-single, times: 3, for: 700ms..900ms}
   - {kind: kill, target: leader, times: 3, for: 200ms..400ms, after: {fault: absence, delay: 400ms..600ms}}
   - {kind: pause, target: broker, times: 3, for: 300ms..600ms}

@@ -1,18 +1,18 @@
 # yaml-language-server: $schema=../schema.json
-# What a cluster of three must survive whose servers sync what they write. Nothing in it
-# is made for one bug.
+# The faults that three servers must survive if they sync their writes. This is a
+# general scenario, not written for a specific bug.
 name: nats
-about: Three servers of NATS under kills, stops, pauses, partitions, losses of power and wrong clocks, one by one and all at once.
+about: Three NATS servers under kills, stops, pauses, partitions, power losses and clock faults, one at a time and all at once.
 worlds: [process]
 target: {kind: nats, nodes: 3, settings: {retention: [limits, interest]}}
 
 workload:
   topic: orders
-  # A server that was away syncs each message that it catches up with: on a busy machine some
-  # thirty a second. Under more load it never would.
+  # A server that is catching up syncs each message, which is about 30 per second on
+  # a busy machine. Under a higher load it would never catch up.
   producers: {count: 3, rate: 4/s..10/s, pending: 1..16}
   payload: 100..1099
-  # A server that dies does not tell those who wait for it.
+  # Clients that are waiting for a killed server get no error, only a timeout.
   send: {timeout: 2s, tries: 4, backoff: 50ms}
   channels:
     - {name: single, consumers: 1, in_flight: 3..20}
@@ -23,8 +23,8 @@ phases:
   warm_up: {acks: 50, within: 30s}
   chaos: 130s
   quiet: {every: 100s, for: 28s}
-  # Its servers wait 4 to 9 seconds before they elect another leader, and the kernel some more
-  # before it sends again what a partition has lost.
+  # NATS servers wait 4 to 9 seconds before they elect a new leader, and after a
+  # partition the kernel takes a few more seconds to retransmit.
   recovery: 20s
   drain: 1m
 
@@ -37,13 +37,14 @@ faults:
   - {kind: power-loss, target: broker, chance: 50%, for: 100ms..5s}
   - {kind: stop, target: broker, chance: 50%, times: 1..2, for: 100ms..2s}
   - {kind: pause, target: leader, chance: 50%, times: 1..2, for: 500ms..8s}
-  # A full disk is not among this: its server stores nothing any more until it is started again.
+  # There is no disk-full fault, because after one a NATS server stores nothing
+  # until it is restarted.
   - {kind: disk-slow, target: broker, chance: 25%, for: 1s..4s, factor: 2..10}
   - {kind: disk-stuck, target: broker, chance: 25%, for: 100ms..400ms}
   - {kind: clock-jump, target: broker, times: 1..2, for: 1s..6s, offset: -24h..24h}
   - {kind: clock-drift, target: broker, chance: 50%, for: 1s..6s, drift: -100000ppm..100000ppm}
 
-  # Between the servers; clients reach every side.
+  # Network faults between servers. Clients still reach every server.
   - {kind: partition, target: leader, shape: minority, for: 3s..12s}
   - {kind: partition, target: metadata-leader, shape: minority, chance: 30%, for: 3s..12s}
   - {kind: partition, target: follower, shape: bridge, chance: 30%, for: 3s..12s}
@@ -54,7 +55,7 @@ faults:
   - {kind: latency, target: leader, chance: 40%, for: 1s..5s, delay: 20ms..400ms, jitter: 0ms..200ms}
   - {kind: reset, target: broker, chance: 50%, times: 1..3}
 
-  # All traffic ends, everything is consumed, and then the power fails.
+  # Stop all traffic, let the consumers catch up, and then cut the power.
   - {name: lull, kind: stop, target: producer-1, for: 7s..8s}
   - {kind: stop, target: producer-2, for: 7s..8s, after: {fault: lull}}
   - {kind: stop, target: producer-3, for: 7s..8s, after: {fault: lull}}

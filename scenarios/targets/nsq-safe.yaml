@@ -1,17 +1,17 @@
 # yaml-language-server: $schema=../schema.json
 name: nsq-safe
-about: nsqd in the one way it can be killed without losing acked messages.
+about: nsqd in the only configuration in which a kill loses no acknowledged messages.
 worlds: [process, docker]
-# Everything goes to files, synced one by one.
+# Write every message to disk and sync it individually.
 target: {kind: nsq, flags: [--mem-queue-size=0, --sync-every=1]}
 
 workload:
   topic: orders
   delivery: at-least-once
-  # nsqd forgets messages that a kill meets in flight, or on their way from the
-  # topic's file to a channel's. So there is no consumer, and hence no channel,
-  # before the last fault is healed. The one channel that is made then gets
-  # the whole backlog of the topic; a second one would get none of it.
+  # A kill makes nsqd lose messages that are in flight, or are being moved from the
+  # topic's file to a channel's file. So no consumer or channel exists until the
+  # last fault is healed. The one channel that is then created gets the topic's
+  # whole backlog; a second channel would get none of it.
   consume: after-chaos
   producers: {count: 3, rate: 30/s, pending: 8}
   payload: 100..1099
@@ -32,7 +32,7 @@ faults:
   - {name: freeze, kind: pause, target: broker, times: 2, for: 1200ms..1500ms}
   - {kind: kill, target: producer, times: 2, for: 100ms..500ms, after: {fault: freeze, delay: 50ms..200ms}}
 
-# nsqd promises no order, and nothing is consumed in the quiet windows.
+# nsqd does not guarantee order, and nothing is consumed in the quiet windows.
 properties:
   - no-data-corruption
   - no-phantom-messages

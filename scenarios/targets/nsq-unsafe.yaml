@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 name: nsq-unsafe
-about: nsqd as it comes, with its queues in memory. It must lose acked messages.
+about: nsqd with its default settings, which keep queues in memory. It must lose acknowledged messages.
 worlds: [process, docker]
 target: {kind: nsq}
 
@@ -23,12 +23,13 @@ phases:
   drain: 30s
 
 faults:
-  # With its consumer away a channel fills up in memory; the kill empties it.
+  # Kill a consumer so that its channel builds a backlog in memory, which killing
+  # nsqd then destroys.
   - {name: absence, kind: kill, target: consumer-single, times: 3, for: 500ms..700ms}
   - {kind: kill, target: broker, times: 3, for: 200ms..400ms, after: {fault: absence, delay: 200ms..400ms}}
   - {kind: pause, target: broker, for: 300ms..600ms}
 
-# nsqd promises no order.
+# nsqd does not guarantee order.
 properties:
   - no-data-corruption
   - no-phantom-messages

@@ -1,8 +1,9 @@
 # yaml-language-server: $schema=../schema.json
-# What NSQ must survive as it comes and as its users run it. Nothing in it is made for one
-# bug. A kill is not among that: what is in memory goes with it (nsq-unsafe).
+# The faults that NSQ must survive with its default settings. There are no kills,
+# because a kill loses the messages in memory (see nsq-unsafe). This is a general
+# scenario, not written for a specific bug.
 name: nsq
-about: Three nsqd that are stopped in order and stand still, with nsqlookupd and default consumers of go-nsq.
+about: Three nsqd are stopped gracefully and paused, with nsqlookupd and go-nsq consumers with default settings.
 worlds: [process]
 target: {kind: nsq, nodes: 3, settings: {discovery: nsqlookupd}}
 
@@ -13,15 +14,15 @@ workload:
   payload: 100..1099
   send: {timeout: 1s, tries: 4, backoff: 50ms}
   channels:
-    # Nobody gives messages back: go-nsq takes nothing for a while after that.
+    # Consumers do not requeue, because go-nsq backs off after a requeue.
     - {name: shared, consumers: 3, in_flight: 3..30}
   msg_timeout: 5s
 
 phases:
   warm_up: {acks: 50, within: 15s}
   chaos: 170s
-  # A consumer asks nsqlookupd once a minute, and up to 18 seconds later, for brokers that
-  # have come back.
+  # A consumer polls nsqlookupd for restarted brokers once a minute, plus up to 18
+  # seconds of jitter.
   quiet: {every: 86s, for: 84s}
   recovery: 80s
   drain: 2m

@@ -1,7 +1,8 @@
 # yaml-language-server: $schema=../schema.json
-# Beside rabbitmq-stream-unsafe: three copies of each message, of which two confirm it.
+# Unlike rabbitmq-stream-unsafe, each message has three copies, and is confirmed
+# once two exist.
 name: rabbitmq-stream-safe
-about: A stream of RabbitMQ on three nodes, whose leaders are killed and stand still.
+about: A RabbitMQ stream on three nodes, whose leaders are killed and paused.
 worlds: [process]
 target: {kind: rabbitmq-stream, nodes: 3}
 
@@ -25,8 +26,8 @@ phases:
 faults:
   - {kind: kill, target: leader, for: 200ms..400ms}
   - {kind: pause, target: leader, for: 2200ms..2500ms}
-  # Whoever comes next goes on from the offset that the group has stored. Each member
-  # goes once, since only one of them reads, and for longer than a new leader takes.
+  # The next active consumer resumes from the group's stored offset. Only one member
+  # reads at a time, so each is killed once, for longer than an election takes.
   - {kind: kill, target: consumer-shared-1, for: 6s..8s}
   - {kind: kill, target: consumer-shared-2, for: 6s..8s}
   - {kind: kill, target: consumer-single, for: 100ms..1s}

@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../schema.json
-# Beside rabbitmq-stream-safe: one copy of each message, and a node that loses its power.
-# Streams never sync what they write, they count on their copies.
+# Unlike rabbitmq-stream-safe, each message has one copy, on a node that loses
+# power. Streams never sync their writes; they rely on replication.
 name: rabbitmq-stream-unsafe
-about: A stream of RabbitMQ with one copy, whose node loses its power. It must lose acked messages.
+about: A RabbitMQ stream with one copy, whose node loses power. It must lose acknowledged messages.
 worlds: [process]
 target: {kind: rabbitmq-stream}
 
@@ -24,7 +24,8 @@ phases:
   drain: 2m
 
 faults:
-  # Earlier, the node forgets that it has a stream, and what it loses cannot be seen.
+  # An earlier power loss would erase the whole stream, and the lost messages could
+  # not be identified.
   - {kind: power-loss, target: broker, times: 2, for: 200ms..400ms, after: {acks: 1500..4000}}
   - {kind: kill, target: consumer, times: 3, for: 100ms..1s}
   - {kind: kill, target: producer, times: 2, for: 100ms..500ms}

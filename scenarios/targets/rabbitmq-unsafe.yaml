@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 name: rabbitmq-unsafe
-about: RabbitMQ with messages that nobody asked it to keep. It must lose acked ones.
+about: RabbitMQ with transient messages. It must lose acknowledged messages.
 worlds: [process, docker]
 target:
   kind: rabbitmq
@@ -25,7 +25,8 @@ phases:
   drain: 2m
 
 faults:
-  # With its consumer away a channel has a backlog; then the node ends.
+  # Kill a consumer so that its channel builds a backlog, and then take the node
+  # down.
   - {name: absence, kind: kill, target: consumer-single, times: 2, for: 700ms..900ms}
   - {kind: kill, target: broker, times: 2, for: 200ms..400ms, after: {fault: absence, delay: 400ms..600ms}}
   - {kind: pause, target: broker, for: 2200ms..2500ms}

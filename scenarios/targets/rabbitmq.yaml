@@ -1,8 +1,9 @@
 # yaml-language-server: $schema=../schema.json
-# What a cluster of three must survive with quorum queues, which sync what they confirm.
-# Nothing in it is made for one bug.
+# The faults that three nodes must survive with quorum queues, which sync a message
+# before they confirm it. This is a general scenario, not written for a specific
+# bug.
 name: rabbitmq
-about: Three nodes of RabbitMQ under kills, stops, pauses, partitions, losses of power, slow disks and wrong clocks, one by one and all at once.
+about: Three RabbitMQ nodes under kills, stops, pauses, partitions, power losses, slow disks and clock faults, one at a time and all at once.
 worlds: [process]
 target: {kind: rabbitmq, nodes: 3}
 
@@ -26,8 +27,9 @@ phases:
 features: {work: 50%}
 
 faults:
-  # When all have ended none works for long, and other faults would hit nobody. Consumers
-  # that keep up would leave nothing to lose.
+  # These come last, because the cluster is down for a long time after all nodes
+  # fail, and other faults would have no effect. Pausing a consumer first builds a
+  # backlog that could be lost.
   - {name: behind, kind: pause, target: consumer-single, for: 5s, when: last}
   - {kind: power-loss, target: brokers, for: 100ms..2s, after: {fault: behind, delay: 1s..2s}}
   - {kind: kill, target: leader, for: 100ms..5s}
@@ -38,7 +40,7 @@ faults:
   - {kind: disk-stuck, target: broker, chance: 50%, for: 100ms..2s}
   - {kind: clock-jump, target: broker, chance: 50%, for: 1s..6s, offset: -24h..24h}
   - {kind: clock-drift, target: broker, chance: 50%, for: 1s..6s, drift: -100000ppm..100000ppm}
-  # Between the nodes; clients reach every side.
+  # Network faults between nodes. Clients still reach every node.
   - {kind: partition, target: leader, shape: minority, for: 5s..15s}
   - {kind: partition, target: follower, shape: bridge, chance: 40%, for: 5s..15s}
   - {kind: partition, target: leader, shape: one-way, chance: 40%, for: 5s..15s}

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 name: redis-unsafe
-about: Redis as Debian installs it, with its data in memory. It must lose acked messages.
+about: Redis with Debian's default configuration, which keeps data in memory. It must lose acknowledged messages.
 worlds: [process, docker]
 target:
   kind: redis
@@ -21,12 +21,14 @@ phases:
   warm_up: {acks: 100, within: 10s}
   chaos: 40s
   quiet: {every: 15s, for: 8s}
-  # What a kill finds on its way to a consumer comes again after its lease.
+  # A message that is in transit when its consumer is killed is redelivered only
+  # after its lease expires.
   recovery: 5s
   drain: 1m
 
 faults:
-  # With its consumer away a channel has a backlog; then the server ends.
+  # Kill a consumer so that its channel builds a backlog, and then take the server
+  # down.
   - {name: absence, kind: kill, target: consumer-single, times: 3, for: 500ms..700ms}
   - {kind: kill, target: broker, times: 3, for: 200ms..400ms, after: {fault: absence, delay: 200ms..400ms}}
   - {kind: pause, target: broker, for: 1100ms..1400ms}

@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../schema.json
-# What a server must survive that syncs what it writes before it answers. Nothing in it is
-# made for one bug.
+# The faults that a server must survive if it syncs its writes before it responds.
+# This is a general scenario, not written for a specific bug.
 name: redis
-about: One server of Redis under kills, stops, pauses, losses of power, wrong clocks, and a disk and a network that fail.
+about: One Redis server under kills, stops, pauses, power losses, and clock, disk and network faults.
 worlds: [process]
 target: {kind: redis}
 
@@ -30,12 +30,13 @@ faults:
   - {kind: kill, target: broker, times: 3..6, for: 100ms..1s}
   - {kind: stop, target: broker, chance: 50%, times: 1..2, for: 100ms..1s}
   - {kind: pause, target: broker, chance: 50%, times: 1..2, for: 500ms..4s}
-  # A server that cannot write ends itself. A failed sync is not among this: what it leaves
-  # out is gone with the power, and then the server cannot read its file any more.
+  # Redis exits when it cannot write. There is no fsync-error fault, because a power
+  # loss after a failed sync leaves a file that Redis cannot read.
   - {kind: disk-full, target: broker, chance: 50%, for: 100ms..2s}
   - {kind: disk-write-short, target: broker, chance: 50%, for: 2s, count: 1}
   - {kind: disk-stuck, target: broker, chance: 50%, for: 100ms..400ms}
-  # Leases go by the wall clock: one that begins while that is hours ahead lasts for hours.
+  # Jump only backwards. Leases use the wall clock, so one that begins while the
+  # clock is hours ahead would last for hours.
   - {kind: clock-jump, target: broker, times: 1..2, for: 1s..6s, offset: -24h..-1s}
   - {kind: clock-drift, target: broker, chance: 50%, for: 1s..6s, drift: -100000ppm..100000ppm}
   - {kind: silence, target: broker, chance: 50%, for: 500ms..3s}

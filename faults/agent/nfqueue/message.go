@@ -44,7 +44,7 @@ type Packet struct {
 	Payload []byte // the whole packet, starting with the IP header
 }
 
-var errTruncated = errors.New("nfqueue: a message of the kernel is cut short")
+var errTruncated = errors.New("nfqueue: truncated message from the kernel")
 
 // appendHeader starts a netlink message. Call finish to fill in its length.
 func appendHeader(b []byte, kind, flags, queue uint16) []byte {
@@ -149,7 +149,7 @@ func parsePacket(message []byte) (Packet, error) {
 		b = b[min(padded(length), len(b)):]
 	}
 	if !found {
-		return p, errors.New("nfqueue: a packet of the kernel has no id")
+		return p, errors.New("nfqueue: a packet from the kernel has no id")
 	}
 	return p, nil
 }

@@ -32,7 +32,7 @@ type Queue struct {
 func Open(number uint16) (*Queue, error) {
 	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_NETFILTER)
 	if err != nil {
-		return nil, fmt.Errorf("open a netlink socket of netfilter: %w", err)
+		return nil, fmt.Errorf("open a netfilter netlink socket: %w", err)
 	}
 	q := &Queue{fd: fd, number: number, in: make([]byte, maxMessage)}
 	if err := q.bind(); err != nil {
@@ -135,7 +135,7 @@ func (q *Queue) configure(kind uint16, value []byte) error {
 			continue
 		}
 		if err == nil && n == 0 {
-			err = errors.New("the kernel does not answer")
+			err = errors.New("the kernel did not respond")
 		}
 		if err != nil {
 			return err

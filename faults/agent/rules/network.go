@@ -17,9 +17,9 @@ type Network struct {
 func (n Network) Validate() error {
 	switch {
 	case !n.Subnet.IsValid() || !n.Subnet.Addr().Is4():
-		return fmt.Errorf("subnet %s is none of IPv4", n.Subnet)
+		return fmt.Errorf("subnet %s is not an IPv4 subnet", n.Subnet)
 	case !n.Gateway.Is4():
-		return fmt.Errorf("gateway %s is no IPv4 address", n.Gateway)
+		return fmt.Errorf("gateway %s is not an IPv4 address", n.Gateway)
 	case !n.Own.Is4() || !n.Subnet.Contains(n.Own):
 		return fmt.Errorf("the pod's address %s is not in %s", n.Own, n.Subnet)
 	}

@@ -38,7 +38,7 @@ func ProbeQueue() (Way, error) {
 	if target == nil {
 		return TargetQueue, nil
 	}
-	return NoQueue, fmt.Errorf("neither nft's queue (%w) nor the NFQUEUE target (%w)", native, target)
+	return NoQueue, fmt.Errorf("the kernel supports neither the nftables queue expression (%w) nor the NFQUEUE target (%w)", native, target)
 }
 
 // probe tests whether the kernel accepts rule. It adds the rule to an unhooked chain of a
@@ -57,7 +57,7 @@ func probe(rule ...expr.Any) error {
 	err = conn.Flush()
 	switch {
 	case errors.Is(err, unix.EPERM):
-		return fmt.Errorf("%w: no CAP_NET_ADMIN in this network namespace, or not root", err)
+		return fmt.Errorf("%w: this requires root, with CAP_NET_ADMIN in this network namespace", err)
 	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.EOPNOTSUPP), errors.Is(err, unix.EPROTONOSUPPORT):
 		return fmt.Errorf("%w: the kernel was built without it", err)
 	}

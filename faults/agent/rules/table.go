@@ -61,7 +61,7 @@ func Open(network Network, way Way) (*Table, error) {
 	t.in = t.chain("in", nftables.ChainHookInput)
 	t.out = t.chain("out", nftables.ChainHookOutput)
 	if err := conn.Flush(); err != nil {
-		return nil, fmt.Errorf("make nftables table %s: %w", tableName, err)
+		return nil, fmt.Errorf("create nftables table %s: %w", tableName, err)
 	}
 	return t, nil
 }
@@ -138,7 +138,7 @@ func (t *Table) addConnectionSet(p Part) (*nftables.Set, error) {
 		elements[i].Key = connectionKey(c)
 	}
 	if err := t.conn.AddSet(set, elements); err != nil {
-		return nil, fmt.Errorf("set of %d connections: %w", len(elements), err)
+		return nil, fmt.Errorf("create an nftables set of %d connections: %w", len(elements), err)
 	}
 	return set, nil
 }

@@ -56,7 +56,7 @@ func (s *server) probeQueue() agent.Ability {
 func probeRaw() error {
 	raw, err := openRaw()
 	if err != nil {
-		return fmt.Errorf("%w: it takes CAP_NET_RAW and CAP_NET_ADMIN", err)
+		return fmt.Errorf("%w: this requires CAP_NET_RAW and CAP_NET_ADMIN", err)
 	}
 	return unix.Close(raw)
 }
@@ -78,7 +78,7 @@ func probeDiscipline(build func(netlink.QdiscAttrs) netlink.Qdisc) error {
 	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.EOPNOTSUPP):
 		return fmt.Errorf("%w: the kernel was built without it, or its module is not loaded: modprobe sch_%s on the host", err, discipline.Type())
 	case errors.Is(err, unix.EEXIST):
-		return fmt.Errorf("%w: the loopback device has another discipline", err)
+		return fmt.Errorf("%w: the loopback device already has another queueing discipline", err)
 	}
 	return err
 }

@@ -42,7 +42,7 @@ func openPump(raw int) (*pump, error) {
 	}
 	bell, err := unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("make an eventfd: %w", err), queue.Close())
+		return nil, errors.Join(fmt.Errorf("create an eventfd: %w", err), queue.Close())
 	}
 	p := &pump{queue: queue, raw: raw, wakeFD: bell, shaper: shaper.New(), done: make(chan struct{})}
 	go p.run()
@@ -57,7 +57,7 @@ func openRaw() (int, error) {
 		return -1, fmt.Errorf("open a raw socket: %w", err)
 	}
 	if err := unix.SetsockoptInt(raw, unix.SOL_SOCKET, unix.SO_MARK, rules.Mark); err != nil {
-		return -1, errors.Join(fmt.Errorf("mark what a raw socket sends: %w", err), unix.Close(raw))
+		return -1, errors.Join(fmt.Errorf("set the firewall mark of the raw socket: %w", err), unix.Close(raw))
 	}
 	return raw, nil
 }

@@ -37,10 +37,10 @@ func relay(ctx context.Context, r agent.Relay) (*agent.Reply, error) {
 	defer response.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(response.Body, agent.MaxBody+1))
 	if err != nil {
-		return nil, fmt.Errorf("relay %s %s: read the answer: %w", r.Method, r.Path, err)
+		return nil, fmt.Errorf("relay %s %s: read the response: %w", r.Method, r.Path, err)
 	}
 	if len(body) > agent.MaxBody {
-		return nil, fmt.Errorf("relay %s %s: the answer is longer than %d bytes", r.Method, r.Path, agent.MaxBody)
+		return nil, fmt.Errorf("relay %s %s: the response is longer than %d bytes", r.Method, r.Path, agent.MaxBody)
 	}
 	return &agent.Reply{Status: response.StatusCode, Body: string(body)}, nil
 }

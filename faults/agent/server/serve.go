@@ -73,7 +73,7 @@ func scan(ctx context.Context, in io.Reader, lines chan<- []byte) error {
 		}
 	}
 	if err := scanner.Err(); err != nil {
-		return fmt.Errorf("read the harness's lines: %w", err)
+		return fmt.Errorf("read requests from the harness: %w", err)
 	}
 	return nil
 }
@@ -116,7 +116,7 @@ func (w *writer) write(a agent.Answer, failed error) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err := agent.WriteAnswer(w.out, a); err != nil {
-		return fmt.Errorf("answer the harness: %w", err)
+		return fmt.Errorf("write a response to the harness: %w", err)
 	}
 	return nil
 }

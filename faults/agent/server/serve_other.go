@@ -10,5 +10,5 @@ import (
 
 // Serve returns an error, because the agent runs only on Linux.
 func Serve(context.Context, io.Reader, io.Writer, Options) error {
-	return errors.New("an agent runs on Linux only: the harness starts it in a container")
+	return errors.New("the network agent runs only on Linux, where the harness starts it in a container")
 }

@@ -77,7 +77,7 @@ func (s *server) close() error {
 func (s *server) require(needs ...string) error {
 	for _, a := range s.abilities {
 		if slices.Contains(needs, a.Name) && !a.OK {
-			return fmt.Errorf("it needs %s, which is not there: %s", a.Name, a.Why)
+			return fmt.Errorf("the fault requires %s, which is not available: %s", a.Name, a.Why)
 		}
 	}
 	return nil
@@ -104,7 +104,7 @@ func (s *server) execute(r agent.Request, a *agent.Answer) (err error) {
 }
 
 // inject starts the fault r under r.Ref and returns the number of connections that it
-// reset.
+// reset. It replaces an active fault with the same Ref, which stays active on an error.
 func (s *server) inject(r agent.Request) (torn int, err error) {
 	part := rules.Part{Ref: r.Ref, Does: r.Op, Peers: r.Peers}
 	if r.Op == agent.HalfOpen {
@@ -113,10 +113,11 @@ func (s *server) inject(r agent.Request) (torn int, err error) {
 		}
 	}
 	before := s.parts
-	if s.pump != nil {
-		s.pump.heal(r.Ref)
-	}
-	if r.Op == agent.Shape {
+	// Shaping that is being replaced stays untouched until the new rules are in place, so
+	// that it keeps its held packets and counters if the replacement fails.
+	replacesShaping := slices.ContainsFunc(before, func(p rules.Part) bool { return p.Ref == r.Ref && p.Does == agent.Shape })
+	addsShaping := r.Op == agent.Shape && !replacesShaping
+	if addsShaping {
 		s.pump.inject(r.Ref, r.Peers, *r.Shaping) // configure the shaper before the rule sends packets to it
 	}
 	if err = s.set(append(s.without(r.Ref), part)); err == nil {
@@ -131,10 +132,16 @@ func (s *server) inject(r agent.Request) (torn int, err error) {
 		}
 	}
 	if err != nil {
-		if r.Op == agent.Shape {
+		if addsShaping {
 			s.pump.heal(r.Ref)
 		}
 		return 0, err
+	}
+	switch {
+	case replacesShaping && r.Op == agent.Shape:
+		s.pump.inject(r.Ref, r.Peers, *r.Shaping)
+	case replacesShaping:
+		s.pump.heal(r.Ref)
 	}
 	s.torn[r.Ref] = int64(torn)
 	return torn, nil
@@ -212,7 +219,7 @@ func (s *server) connections(peers []netip.Addr) ([]sockets.Connection, error) {
 // handlePumpFailure cleans up after the pump has exited unexpectedly. It removes all Shape
 // faults and marks NFQueue as unavailable.
 func (s *server) handlePumpFailure() error {
-	err := fmt.Errorf("the shaper's queue ended: %w", s.pump.err)
+	err := fmt.Errorf("the netfilter queue for traffic shaping failed: %w", s.pump.err)
 	s.pumpErr = errors.Join(err, s.pump.close())
 	s.pump = nil
 	parts := slices.DeleteFunc(slices.Clone(s.parts), func(p rules.Part) bool { return p.Does == agent.Shape })

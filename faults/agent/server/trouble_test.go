@@ -77,3 +77,41 @@ func TestShapedPacketsPassWithoutAnAgent(t *testing.T) {
 	}
 	must(s.table.Close())
 }
+
+// If replacing a traffic-shaping fault fails, the earlier fault must stay active and keep
+// its counters.
+func TestFailedReplacementKeepsShaping(t *testing.T) {
+	for _, replacement := range []agent.Request{
+		{Op: agent.Shape, Ref: 1, Shaping: &agent.Shaping{Duplicate: 1}},
+		{Op: agent.Refuse, Ref: 1},
+	} {
+		t.Run(string(replacement.Op), func(t *testing.T) {
+			w := &world{t: t, calls: make(chan func())}
+			w.link()
+			s, err := open(Options{Subnet: subnet, Gateway: gateway})
+			must(err)
+			defer func() { must(s.pump.close()) }()
+			_, err = s.inject(agent.Request{Op: agent.Shape, Ref: 1, Shaping: &agent.Shaping{Loss: 1000}})
+			must(err)
+			drops := func() bool {
+				s.pump.mu.Lock()
+				defer s.pump.mu.Unlock()
+				return s.pump.shaper.Pass(0, 1, peerA, 100, nil)[0].Drop
+			}
+			if !drops() {
+				t.Fatal("the first fault does not drop packets")
+			}
+
+			must(s.table.Close()) // without the table, every change of the rules fails
+			if _, err := s.inject(replacement); err == nil {
+				t.Fatal("the replacement succeeded")
+			}
+			if !drops() {
+				t.Error("the first fault no longer drops packets")
+			}
+			if hits := s.pump.hits(); len(hits) != 1 || hits[0].Lost != 2 {
+				t.Errorf("counters are %+v, want one fault that dropped 2 packets", hits)
+			}
+		})
+	}
+}

@@ -75,7 +75,7 @@ func Destroy(connections []Connection) (int, error) {
 			torn++
 		case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ESTALE): // the connection is already closed
 		default:
-			return torn, fmt.Errorf("end the connection of %s with %s: %w", c.Local, c.Peer, err)
+			return torn, fmt.Errorf("reset the connection between %s and %s: %w", c.Local, c.Peer, err)
 		}
 	}
 	return torn, nil
@@ -125,7 +125,7 @@ func Probe() error {
 	err = netlink.SocketDestroy(conn.LocalAddr(), conn.RemoteAddr())
 	switch {
 	case errors.Is(err, unix.EPERM):
-		return fmt.Errorf("%w: no CAP_NET_ADMIN in this network namespace", err)
+		return fmt.Errorf("%w: this requires CAP_NET_ADMIN in this network namespace", err)
 	case errors.Is(err, unix.EOPNOTSUPP):
 		return fmt.Errorf("%w: the kernel was built without INET_DIAG_DESTROY", err)
 	}

@@ -61,7 +61,7 @@ type process struct {
 func open(pid int) (*process, error) {
 	mem, err := os.OpenFile(fmt.Sprintf("/proc/%d/mem", pid), os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrPermission) {
-		return nil, errors.New("its memory cannot be written to by this user; be root, or set the sysctl kernel.yama.ptrace_scope to 1")
+		return nil, errors.New("this user cannot write to the process's memory; run as root, or set the sysctl kernel.yama.ptrace_scope to 1")
 	}
 	if err != nil {
 		return nil, err
@@ -88,28 +88,28 @@ func (p *process) load() error {
 		}
 		var end uint64
 		if _, err := fmt.Sscanf(line, "%x-%x", &p.start, &end); err != nil {
-			return fmt.Errorf("read %q of its memory map: %w", line, err)
+			return fmt.Errorf("parse line %q of the process's memory map: %w", line, err)
 		}
 		p.image = make([]byte, end-p.start)
 	}
 	if _, err := p.mem.ReadAt(p.image, int64(p.start)); err != nil {
-		return fmt.Errorf("read its vDSO: %w", err)
+		return fmt.Errorf("read the process's vDSO: %w", err)
 	}
 	file, err := elf.NewFile(bytes.NewReader(p.image))
 	if err != nil {
-		return fmt.Errorf("it has no vDSO: %w", err)
+		return fmt.Errorf("the process has no vDSO: %w", err)
 	}
 	symbols, err := file.DynamicSymbols()
 	if err != nil {
-		return fmt.Errorf("read the functions of its vDSO: %w", err)
+		return fmt.Errorf("read the symbols of the process's vDSO: %w", err)
 	}
 	if file.Machine != elf.EM_X86_64 {
-		return fmt.Errorf("it is a program for %v; only those for x86-64 can have a wrong clock", file.Machine)
+		return fmt.Errorf("the binary is built for %v, but clock faults require x86-64", file.Machine)
 	}
 	for i, name := range functions {
 		at := slices.IndexFunc(symbols, func(s elf.Symbol) bool { return s.Name == name && s.Size >= hookSize })
 		if at < 0 {
-			return fmt.Errorf("its vDSO has no %s", name)
+			return fmt.Errorf("the process's vDSO has no function %s", name)
 		}
 		p.at[i] = symbols[at].Value
 	}
@@ -117,7 +117,7 @@ func (p *process) load() error {
 	p.room = uint64(len(p.image)-blockSize-len(answer)) &^ 15
 	room := p.image[p.room:]
 	if !bytes.HasPrefix(room[blockSize:], answer) && len(bytes.Trim(room, "\x00")) > 0 {
-		return fmt.Errorf("the vDSO of this kernel has no %d bytes of room", len(room))
+		return fmt.Errorf("this kernel's vDSO does not have %d unused bytes for the clock patch", len(room))
 	}
 	_, err = binary.Decode(room, binary.LittleEndian, &p.block)
 	return err
@@ -178,7 +178,7 @@ func (p *process) change(r *processClock, do func()) (felt bool, err error) {
 func (p *process) write(at uint64, b []byte) error {
 	_, err := p.mem.WriteAt(b, int64(p.start+at))
 	if errors.Is(err, syscall.EIO) {
-		return errors.New("this kernel lets nobody change the code of a process; boot it with proc_mem.force_override=always")
+		return errors.New("this kernel does not allow changing the code of a process; boot it with proc_mem.force_override=always")
 	}
 	return err
 }
@@ -197,7 +197,7 @@ func (p *process) whileStopped(do func() error) (err error) {
 		stat := statOf(p.pid)
 		paused := len(stat) > 0 && stat[0] == "T"
 		if time.Since(began) > stopTimeout {
-			return fmt.Errorf("it goes on %v after SIGSTOP", stopTimeout)
+			return fmt.Errorf("the process is still running %v after SIGSTOP", stopTimeout)
 		}
 		if err := syscall.Kill(p.pid, syscall.SIGSTOP); err != nil {
 			return err

@@ -8,7 +8,7 @@ import "errors"
 type process struct{ pid int }
 
 func open(int) (*process, error) {
-	return nil, errors.New("only Linux on an x86-64 processor can do that")
+	return nil, errors.New("clock faults require Linux on x86-64")
 }
 
 func (*process) close() {}

@@ -120,7 +120,7 @@ func (c *Clocks) Impose(f faults.Fault, pid int) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.fault.Ref != 0 {
-		return fmt.Errorf("impose %s of fault %d: fault %d is under way; lift it first", f.Kind, f.Ref, c.fault.Ref)
+		return fmt.Errorf("inject %s (fault %d): fault %d is still active; heal it first", f.Kind, f.Ref, c.fault.Ref)
 	}
 	c.fault, c.felt = f, false
 	return each(pid, c.injectInto)
@@ -172,9 +172,9 @@ func (c *Clocks) Lift(ref, pid int) (felt bool, err error) {
 // altered time.
 func Evidence(felt bool) string {
 	if felt {
-		return "vDSO: a wrong time was read"
+		return "vDSO: the process read the skewed clock"
 	}
-	return "vDSO: nobody read a wrong time"
+	return "vDSO: the process did not read the skewed clock"
 }
 
 // injectInto applies the active fault to process p.
@@ -206,7 +206,7 @@ func each(pid int, do func(*process) error) (err error) {
 			e = with(pid, do)
 		}
 		if e != nil && !exited(pid) {
-			err = errors.Join(err, fmt.Errorf("change its clock: %w", e))
+			err = errors.Join(err, fmt.Errorf("change the process's clock: %w", e))
 		}
 	}
 	return err
@@ -245,7 +245,7 @@ func isGo(pid int) bool {
 // cached.
 var Can = sync.OnceValue(func() error {
 	if err := try(); err != nil {
-		return fmt.Errorf("a broker cannot have a wrong clock of its own here: %w", err)
+		return fmt.Errorf("cannot inject clock faults on this machine: %w", err)
 	}
 	return nil
 })

@@ -28,11 +28,11 @@ import (
 func Listen(address string) (net.Listener, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
-		return nil, fmt.Errorf("--chaos-address %q: %w; give host:port", address, err)
+		return nil, fmt.Errorf("--chaos-address %q: %w; use host:port", address, err)
 	}
 	ip := net.ParseIP(host)
 	if host != "localhost" && (ip == nil || !ip.IsLoopback()) {
-		return nil, fmt.Errorf("--chaos-address %q: %q is not loopback, and whoever reaches this port can destroy the data; use 127.0.0.1", address, host)
+		return nil, fmt.Errorf("--chaos-address %q: %q is not loopback, and anyone who can reach this port can destroy the data; use 127.0.0.1", address, host)
 	}
 	l, err := net.Listen("tcp", address)
 	if err != nil {
@@ -78,7 +78,7 @@ func (p *port) impose(w http.ResponseWriter, r *http.Request) {
 	case disk.Does(f.Kind):
 		err = p.disk.Impose(f, ask.Seed)
 	default:
-		refuse(w, http.StatusBadRequest, fmt.Errorf("impose %q: it is no fault of a disk or a clock", f.Kind))
+		refuse(w, http.StatusBadRequest, fmt.Errorf("inject %q: not a disk or clock fault", f.Kind))
 		return
 	}
 	if err != nil {
@@ -143,7 +143,7 @@ func (p *port) status(w http.ResponseWriter, _ *http.Request) {
 func (p *port) refuseIfPowerLost(w http.ResponseWriter) bool {
 	lost := p.disk.Lost()
 	if lost {
-		refuse(w, http.StatusConflict, errors.New("the power is lost; kill the process and start it again"))
+		refuse(w, http.StatusConflict, errors.New("a power loss was injected; kill the process and restart it"))
 	}
 	return lost
 }
@@ -156,13 +156,13 @@ func read(w http.ResponseWriter, r *http.Request, into any) bool {
 	err := d.Decode(into)
 	if err == nil {
 		if _, more := d.Token(); more == nil {
-			err = errors.New("something follows the request")
+			err = errors.New("unexpected data after the JSON value")
 		} else if !errors.Is(more, io.EOF) {
 			err = more
 		}
 	}
 	if err != nil {
-		refuse(w, http.StatusBadRequest, fmt.Errorf("the request is not understood: %w", err))
+		refuse(w, http.StatusBadRequest, fmt.Errorf("invalid request: %w", err))
 	}
 	return err == nil
 }

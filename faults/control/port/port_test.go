@@ -95,14 +95,14 @@ func TestRefusals(t *testing.T) {
 	}{
 		{"POST", "/impose", `{"fault":{"ref":1,"kind":"disk-slow","factor":3},"seed":1}`, 200, "{}"},
 		{"POST", "/impose", `{"fault":{"ref":1,"kind":"disk-slow","factor":3},"seed":1}`, 200, "{}"},
-		{"POST", "/impose", `{"fault":{"ref":2,"kind":"disk-slow","factor":3},"seed":1}`, 409, "lift it first"},
+		{"POST", "/impose", `{"fault":{"ref":2,"kind":"disk-slow","factor":3},"seed":1}`, 409, "heal it first"},
 		{"POST", "/impose", `{"fault":{"ref":2,"kind":"disk-stuck"},"sead":1}`, 400, "unknown field"},
-		{"POST", "/impose", `{"fault":{"ref":2,"kind":"partition"}}`, 400, "no fault of a disk or a clock"},
-		{"POST", "/impose", `{"fault":{"ref":2,"kind":"clock-drift","drift":1000000}}`, 400, "it takes -100000 to 100000"},
+		{"POST", "/impose", `{"fault":{"ref":2,"kind":"partition"}}`, 400, "not a disk or clock fault"},
+		{"POST", "/impose", `{"fault":{"ref":2,"kind":"clock-drift","drift":1000000}}`, 400, "it must be between -100000 and 100000"},
 		{"POST", "/impose", `{"fault":{"kind":"clock-freeze"}}`, 400, "numbered from 1"},
-		{"POST", "/lift", `{"ref":1} {"ref":2}`, 400, "something follows"},
+		{"POST", "/lift", `{"ref":1} {"ref":2}`, 400, "unexpected data after"},
 		{"POST", "/lift", `{"ref":"` + strings.Repeat("x", control.MaxRequest) + `"}`, 400, "too large"},
-		{"POST", "/power-loss", `{"seed":-1}`, 400, "not understood"},
+		{"POST", "/power-loss", `{"seed":-1}`, 400, "invalid request"},
 		{"GET", "/impose", ``, 405, ""},
 		{"GET", "/", ``, 404, ""},
 	} {
@@ -120,7 +120,7 @@ func TestRefusals(t *testing.T) {
 func TestListenOnLoopbackOnly(t *testing.T) {
 	for address, why := range map[string]string{
 		"127.0.0.1:0": "", "localhost:0": "", "[::1]:x": "--chaos-address",
-		":0": "not loopback", "0.0.0.0:0": "not loopback", "192.0.2.1:80": "not loopback", "example.org:80": "not loopback", "127.0.0.1": "give host:port",
+		":0": "not loopback", "0.0.0.0:0": "not loopback", "192.0.2.1:80": "not loopback", "example.org:80": "not loopback", "127.0.0.1": "use host:port",
 	} {
 		l, err := Listen(address)
 		if err == nil {

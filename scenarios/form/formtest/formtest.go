@@ -37,7 +37,7 @@ func Same(t *testing.T, update bool, path string, want func(old []byte) []byte) 
 		return
 	}
 	if !update {
-		t.Fatalf("%s does not say what the program says; run the test with -update", path)
+		t.Fatalf("%s is out of date; run the test with -update", path)
 	}
 	if err := os.WriteFile(path, now, 0o644); err != nil {
 		t.Fatal(err)
@@ -48,7 +48,7 @@ func Same(t *testing.T, update bool, path string, want func(old []byte) []byte) 
 // mapping.
 func Tables(table form.Table) []byte {
 	var b bytes.Buffer
-	b.WriteString("\n### At the top\n")
+	b.WriteString("\n### Top level\n")
 	writeKeys(&b, table, "")
 	for _, k := range table {
 		switch k.Shape {
@@ -89,7 +89,7 @@ func Briefly(k form.Key) string {
 	case form.Choice:
 		return "`" + strings.Join(k.Choices, "`, `") + "`"
 	case form.Drawn:
-		return "`" + strings.Join(k.Choices, "`, `") + "`, or list of them"
+		return "`" + strings.Join(k.Choices, "`, `") + "`, or a list of them"
 	case form.Choices:
 		return "list of `" + strings.Join(k.Choices, "`, `") + "`"
 	case form.Duration:
@@ -99,7 +99,7 @@ func Briefly(k form.Key) string {
 	case form.Number:
 		return "number, " + k.Bounds()
 	case form.OneOf:
-		return "`" + strings.ReplaceAll(form.JoinNumbers(k.Set), ", ", "`, `") + "`, or list of them"
+		return "`" + strings.ReplaceAll(form.JoinNumbers(k.Set), ", ", "`, `") + "`, or a list of them"
 	case form.Numbers:
 		return "number or range, " + k.Bounds()
 	case form.Sizes:
