@@ -37,7 +37,7 @@ func roleOf(process string) Role {
 // Class groups fault kinds by the component that they break.
 type Class string
 
-// The classes.
+// The classes of faults.
 const (
 	OfProcess Class = "process"
 	OfDisk    Class = "disk"  // disk failures that a single-disk machine must survive

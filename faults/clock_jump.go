@@ -1,7 +1,7 @@
 package faults
 
-// clockJump sets the broker's wall clock by Offset, and back after For. The
-// monotonic clock is not touched.
+// clockJump describes the fault that moves the broker's wall clock by Offset, and corrects
+// it after For. The monotonic clock is unaffected.
 func clockJump() Spec {
 	return Spec{
 		Kind:     ClockJump,

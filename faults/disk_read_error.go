@@ -1,7 +1,7 @@
 package faults
 
-// diskReadError fails reads with an I/O error; the same read may succeed the
-// next time.
+// diskReadError describes the fault that fails some reads with an I/O error. The same read
+// may succeed when it is retried.
 func diskReadError() Spec {
 	return Spec{
 		Kind:     DiskReadError,

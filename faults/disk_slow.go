@@ -1,6 +1,6 @@
 package faults
 
-// diskSlow makes every operation of the disk take Factor times as long.
+// diskSlow describes the fault that makes every disk operation take Factor times as long.
 func diskSlow() Spec {
 	return Spec{
 		Kind:     DiskSlow,

@@ -1,7 +1,7 @@
 package faults
 
-// duplicate makes some of the packets between the target and its peers arrive
-// twice, each way. A byte stream does not show it.
+// duplicate describes the fault that delivers some packets between the target and its peers
+// twice, in both directions. TCP hides this from the application.
 func duplicate() Spec {
 	return Spec{
 		Kind:     Duplicate,

@@ -12,7 +12,7 @@ func TestEveryKindHasItsFile(t *testing.T) {
 	seen := map[Kind]bool{}
 	for _, s := range Kinds() {
 		if seen[s.Kind] {
-			t.Errorf("%s stands in the table twice", s.Kind)
+			t.Errorf("%s is in the table twice", s.Kind)
 		}
 		seen[s.Kind] = true
 		if _, err := os.Stat(strings.ReplaceAll(string(s.Kind), "-", "_") + ".go"); err != nil {

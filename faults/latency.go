@@ -1,6 +1,7 @@
 package faults
 
-// latency delays every packet between the target and its peers, each way.
+// latency describes the fault that delays every packet between the target and its peers, in
+// both directions.
 func latency() Spec {
 	return Spec{
 		Kind:     Latency,

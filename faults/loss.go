@@ -1,7 +1,7 @@
 package faults
 
-// loss drops packets between the target and its peers, each way. A byte stream
-// shows it as the delay of a retransmission.
+// loss describes the fault that drops some packets between the target and its peers, in
+// both directions. Over TCP, the application sees the delay of a retransmission.
 func loss() Spec {
 	return Spec{
 		Kind:     Loss,

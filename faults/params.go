@@ -8,7 +8,7 @@ import (
 // Unit is the unit of a numeric fault parameter.
 type Unit string
 
-// The units.
+// The units of numeric fault parameters.
 const (
 	InNanoseconds Unit = "ns"
 	InPermille    Unit = "permille"

@@ -28,7 +28,7 @@ func partition() Spec {
 // Shape is the topology of a partition: which processes are cut off from which.
 type Shape string
 
-// The shapes.
+// The topologies of a network partition.
 const (
 	Halves  Shape = "halves"  // Side, which includes the target, is cut off from all other processes
 	Isolate Shape = "isolate" // the target is cut off from all other processes

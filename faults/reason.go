@@ -5,7 +5,8 @@ import "strings"
 // Reason is the stable code for why a planned fault did not take effect.
 type Reason string
 
-// The reasons. Programs read them from verdict.json, so a value never changes.
+// The reasons why a fault did not take effect. Programs read them from verdict.json, so a
+// value never changes.
 const (
 	ReasonTriggerNotReached Reason = "trigger-not-reached"
 	ReasonTooManyAway       Reason = "too-many-brokers-away"
@@ -21,7 +22,7 @@ const (
 	ReasonUnknown           Reason = "unknown"
 )
 
-// Sentence explains the reason to people. Its wording may change.
+// Sentence returns a human-readable explanation of the reason. Its wording may change.
 func (r Reason) Sentence() string {
 	switch r {
 	case ReasonTriggerNotReached:
@@ -58,7 +59,7 @@ func (e Entry) WhyMissed() Reason {
 	case e.Reason != "":
 		return e.Reason
 	}
-	// Journals of older releases have only a note. These are the texts they wrote.
+	// Older releases wrote no reason code to faults.ndjson, only one of these notes.
 	switch e.Note {
 	case "its trigger did not come":
 		return ReasonTriggerNotReached

@@ -12,9 +12,9 @@ import (
 // up and its clients reconnect.
 const Settle = second
 
-// Margin is the part of Settle that the Scheduler enforces at run time. A fault can
-// therefore start up to Settle - Margin late before it must be postponed until after a
-// quiet window.
+// Margin is the minimum gap after a fault that the Scheduler enforces at run time. Plans
+// leave the longer gap Settle, so a fault can start up to Settle - Margin late before it
+// must be postponed until after a quiet window.
 const Margin = 400 * millisecond
 
 // Clearance is the minimum time between the end of a quiet window and the start of a fault.
@@ -25,7 +25,8 @@ const Clearance = 20 * millisecond
 // Never is the timestamp of an event that did not happen.
 const Never = int64(-1)
 
-// Seek is the retry interval for a fault whose selector matches no available process.
+// Seek is the retry interval for a fault whose target, such as "leader", matches no
+// available process.
 const Seek = 20 * millisecond
 
 // Scheduler decides when each fault of a plan is due. The caller reports workload events
@@ -57,7 +58,7 @@ type item struct {
 	fault      Fault
 	state      state
 	takesAway  bool  // the fault makes a broker unavailable
-	due        int64 // when the fault is due; set once it is armed
+	due        int64 // when the fault is due; set once its trigger has fired
 	retryAt    int64 // when to retry resolving the fault's selector
 	unresolved bool  // the selector matched no process on the last try
 	passed     int64 // number of times the trigger's code point was passed
@@ -73,7 +74,7 @@ type state uint8
 const (
 	waiting  state = iota // the fault's trigger has not fired
 	armed                 // the fault's due time is known
-	underway              // the fault was returned by Due and occupies its target
+	underway              // the fault has started, and no other fault may hit its target
 	over                  // the fault has ended
 	dropped               // the fault was left out or no longer fits into the chaos phase
 )
@@ -156,8 +157,8 @@ func (s *Scheduler) Point(now int64, process, name string) (came bool) {
 	return came
 }
 
-// Seeks reports whether a fault on a selector could start now. If so, the caller must call
-// Lead before Due.
+// Seeks reports whether a fault that targets a role, such as "leader", could start now. If
+// so, the caller must supply the current leaders with Lead before it calls Due.
 func (s *Scheduler) Seeks(now int64) bool {
 	s.tick(now)
 	for i := range s.items {
@@ -259,8 +260,8 @@ func (s *Scheduler) Next() (deadline int64, ok bool) {
 	return deadline, ok
 }
 
-// Effective records that a fault took effect, and arms the faults that it triggers. It
-// panics if the fault is not underway.
+// Effective records that a fault took effect, and schedules the faults that it triggers. It
+// panics if the fault is not in progress.
 func (s *Scheduler) Effective(ref int, now int64) {
 	it := s.underway(ref, now)
 	it.effective = now

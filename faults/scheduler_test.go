@@ -291,7 +291,7 @@ func perform(s *Scheduler, planned []Fault, st step) string {
 	return ""
 }
 
-func TestEntriesTellWhatHappened(t *testing.T) {
+func TestEntriesRecordWhatHappened(t *testing.T) {
 	faults := []Fault{
 		at(1000, Kill, "broker-1", 200),
 		at(1100, Pause, "broker-1", 200),

@@ -23,7 +23,7 @@ func Follower(n int) string { return "follower-" + strconv.Itoa(n) }
 // MetadataFollower returns the selector for the n-th follower of the metadata group.
 func MetadataFollower(n int) string { return metadataPrefix + Follower(n) }
 
-// selector is a parsed selector such as "leader" or "metadata-follower-2".
+// selector is a parsed role-based fault target, such as "leader" or "metadata-follower-2".
 type selector struct {
 	metadata bool
 	follower int // which follower to select, starting at 1; 0 selects the leader

@@ -21,9 +21,9 @@ func TestSelectors(t *testing.T) {
 	}
 }
 
-// TestMeeting checks MayMeet and Apart. A selector may resolve to any broker over time, and
+// TestMayMeetAndApart checks MayMeet and Apart. A selector may resolve to any broker over time, and
 // two selectors are known to differ only if they refer to the same Raft group.
-func TestMeeting(t *testing.T) {
+func TestMayMeetAndApart(t *testing.T) {
 	for _, c := range []struct {
 		a, b            string
 		mayMeet, aparts bool

@@ -99,7 +99,8 @@ func defaultProperties(v form.Values) []string {
 // defersAll reports whether every message is deferred.
 func defersAll(v form.Values) bool { return v.Span("workload.defer.share").Lo == 1000 }
 
-// atLeast and atMost return choosers that pick the low and the high end of every range.
+// atLeast returns a function that picks the low end of every range. atMost does the same
+// for the high end.
 func atLeast(...string) chooser {
 	return func(form.Key) func(form.Span) int64 { return func(s form.Span) int64 { return s.Lo } }
 }

@@ -43,9 +43,9 @@ func TestCanonicalBytesAreWhatSha256sumSees(t *testing.T) {
 	}
 }
 
-// TestOrderAndSpaceDoNotName checks that reformatting a plan's JSON does not change its
+// TestHashIgnoresKeyOrderAndWhitespace checks that reformatting a plan's JSON does not change its
 // identity.
-func TestOrderAndSpaceDoNotName(t *testing.T) {
+func TestHashIgnoresKeyOrderAndWhitespace(t *testing.T) {
 	p := firstLight(t)
 	spaced := bytes.ReplaceAll(p.Canonical(), []byte(`,"`), []byte(",\n  \""))
 	moved := bytes.Replace(spaced, []byte(`"schema":1,`), nil, 1)
@@ -58,9 +58,9 @@ func TestOrderAndSpaceDoNotName(t *testing.T) {
 	}
 }
 
-// TestNothingIsEscapedThatNeedNotBe checks that the canonical encoding does not use HTML
+// TestCanonicalDoesNotEscapeHTML checks that the canonical encoding does not use HTML
 // escaping.
-func TestNothingIsEscapedThatNeedNotBe(t *testing.T) {
+func TestCanonicalDoesNotEscapeHTML(t *testing.T) {
 	p := firstLight(t)
 	p.Target.Flags = []string{"--a=<&>é\"\\"}
 	if got, want := string(p.Canonical()), `"flags":["--a=<&>é\"\\"]`; !strings.Contains(got, want) {

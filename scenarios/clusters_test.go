@@ -30,9 +30,9 @@ func parseCluster(t *testing.T, nodes string, lines ...string) Scenario {
 	return s
 }
 
-// TestOneNodeIsNoCluster checks that an explicit target.nodes=1 gives the same plans as the
+// TestOneNodeEqualsTheDefault checks that an explicit target.nodes=1 gives the same plans as the
 // default.
-func TestOneNodeIsNoCluster(t *testing.T) {
+func TestOneNodeEqualsTheDefault(t *testing.T) {
 	for seed := uint64(1); seed <= 20; seed++ {
 		with := expand(t, load(t, "swarm.yaml", "target.nodes=1"), seed)
 		if without := expand(t, load(t, "swarm.yaml"), seed); with.Hash() != without.Hash() {
@@ -58,9 +58,9 @@ func TestNodesOfAList(t *testing.T) {
 	}
 }
 
-// TestLogOfEntries checks that the size of the in-memory log is drawn from its range, and
+// TestInMemoryLogSize checks that the size of the in-memory log is drawn from its range, and
 // stays at the broker's default if the scenario omits it.
-func TestLogOfEntries(t *testing.T) {
+func TestInMemoryLogSize(t *testing.T) {
 	s := load(t, "swarm.yaml", "target.knobs.log=4KiB..8KiB", "few.features=0")
 	drawn := map[int64]bool{}
 	for seed := uint64(1); seed <= 50; seed++ {
@@ -124,8 +124,8 @@ func TestSelectorsStayInThePlan(t *testing.T) {
 }
 
 // TestSidesOfACluster checks that a partition that targets a broker splits only the
-// brokers, names them in the target's naming scheme, and has the sizes of its shape. Other
-// partitions split all processes.
+// brokers, into sides of the sizes that its shape requires. The sides are named like the
+// target: by broker name or by role. Other partitions split all processes.
 func TestSidesOfACluster(t *testing.T) {
 	for _, form := range faults.Shapes() {
 		for target, family := range map[string]string{"leader": "leader follower", "follower": "leader follower", "metadata-leader": "metadata-", "broker": "broker-", "broker-2": "broker-"} {
@@ -207,9 +207,9 @@ func TestSeveralAtOnce(t *testing.T) {
 	}
 }
 
-// TestAMinorityLosesWhatItHeld checks that all data-loss faults of a run hit the same
+// TestOnlyAMinorityLosesData checks that all data-loss faults of a run hit the same
 // minority of brokers, which includes the brokers that lines name.
-func TestAMinorityLosesWhatItHeld(t *testing.T) {
+func TestOnlyAMinorityLosesData(t *testing.T) {
 	for _, c := range []struct {
 		nodes string
 		lines []string
@@ -236,9 +236,9 @@ func TestAMinorityLosesWhatItHeld(t *testing.T) {
 	}
 }
 
-// TestRotIsMetByRecovery checks that a kill triggered by bit rot hits the same broker while
+// TestKillOverlapsTheBitRotThatTriggersIt checks that a kill triggered by bit rot hits the same broker while
 // its bits are still flipped.
-func TestRotIsMetByRecovery(t *testing.T) {
+func TestKillOverlapsTheBitRotThatTriggersIt(t *testing.T) {
 	s := parseCluster(t, "3", "name: rot, kind: bit-rot, target: broker, for: 2s..3s, count: 1", "kind: kill, target: broker, for: 100ms, after: {fault: rot, delay: 1s}")
 	for seed := uint64(1); seed <= 50; seed++ {
 		p := expand(t, s, seed)
@@ -248,9 +248,9 @@ func TestRotIsMetByRecovery(t *testing.T) {
 	}
 }
 
-// TestRotLeavesRoom checks that kills can be scheduled during bit rot on the same broker.
+// TestKillsCanOverlapBitRot checks that kills can be scheduled during bit rot on the same broker.
 // They would not all fit otherwise.
-func TestRotLeavesRoom(t *testing.T) {
+func TestKillsCanOverlapBitRot(t *testing.T) {
 	source := "worlds: [sim]\n" + smallest + "faults: [{kind: bit-rot, target: broker, for: 13s, count: 1}, {kind: kill, target: broker, times: 16, for: 100ms}]\nproperties: [no-data-corruption]\n"
 	s, err := Parse("s.yaml", []byte(source), nil)
 	if err != nil {
@@ -280,8 +280,8 @@ func TestTimetableOfACluster(t *testing.T) {
 }
 
 // TestEverythingCoversAllFaults checks that every fault kind and partition shape appears in
-// some plan of everything. Three brokers are too few for a ring, so the ring targets a
-// producer.
+// some plan of the scenario "everything". Three brokers are too few for a ring, so the ring
+// targets a producer.
 func TestEverythingCoversAllFaults(t *testing.T) {
 	s := load(t, "everything.yaml", "few={}")
 	if len(s.properties) != 12 || !slices.Contains(s.properties, "invariants") || len(s.claims) > 0 {

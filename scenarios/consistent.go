@@ -187,8 +187,8 @@ func (s Scenario) checkPhases() error {
 	return nil
 }
 
-// checkRequirements rejects required properties and claims that the scenario could never
-// check or satisfy.
+// checkRequirements rejects required properties that the scenario could never check, and
+// claims ("sometimes" assertions) that it could never satisfy.
 func (s Scenario) checkRequirements() error {
 	if slices.Contains(s.properties, checker.NotEarly) && !s.delaysMessages() {
 		return s.contradiction("properties", "contain not-early, but no message is delayed: %s", s.delayAdvice())

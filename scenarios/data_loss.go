@@ -37,8 +37,8 @@ func tooManyLost(lost, brokers int) string {
 }
 
 // maxBrokersLosingData returns how many brokers can lose their data in one run. It counts
-// each named broker, each occurrence of a line with a selector, and one drawn broker if no
-// line names a broker.
+// each named broker, each fault on a role such as leader, and one random broker if no fault
+// names a broker.
 func (s Scenario) maxBrokersLosingData() int {
 	named, selected, drawn := s.dataLossTargets()
 	n := len(named) + selected
@@ -66,7 +66,7 @@ func (s Scenario) dataLossTargets() (named []string, selected int, drawn bool) {
 				named = append(named, target)
 			}
 			if faults.IsSelector(target) {
-				break // count the line once: each occurrence hits only one of its selectors
+				break // count once: each fault of the line hits only one of its candidate targets
 			}
 		}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // A scenario needs only a name and a system.
-func TestUsual(t *testing.T) {
+func TestMinimalScenario(t *testing.T) {
 	for _, k := range target.Kinds() {
 		s, err := Parse("two.yaml", []byte("name: two\ntarget: {kind: "+k.Name+"}\n"), nil)
 		if err != nil {
@@ -35,7 +35,7 @@ func TestUsual(t *testing.T) {
 }
 
 // A scenario that lists no worlds can run in every world that supports it.
-func TestUsualWorlds(t *testing.T) {
+func TestDefaultWorlds(t *testing.T) {
 	const stuck = "faults: [{kind: disk-stuck, target: broker, for: 1s}]\n"
 	for lines, want := range map[string][]string{
 		"":                              {WorldProcess, WorldSim, WorldDocker},
@@ -51,7 +51,7 @@ func TestUsualWorlds(t *testing.T) {
 }
 
 // By default, a property that the workload cannot check is not required.
-func TestUsualProperties(t *testing.T) {
+func TestDefaultProperties(t *testing.T) {
 	for lines, want := range map[string]bool{
 		"": true,
 		"workload: {defer: {share: 99%, by: 1s}}\n":  true,
@@ -64,7 +64,7 @@ func TestUsualProperties(t *testing.T) {
 }
 
 // If consumers start after chaos, the default faults do not target them.
-func TestUsualAfterChaos(t *testing.T) {
+func TestDefaultFaultsWithConsumeAfterChaos(t *testing.T) {
 	s, err := Parse("s.yaml", []byte("name: s\nworkload: {consume: after-chaos}\n"), nil)
 	if err != nil || slices.Contains(s.properties, checker.ConsumerProgress) || len(s.faults) == 0 {
 		t.Errorf("%d lines of faults, %v; %v", len(s.faults), s.properties, err)

@@ -18,7 +18,7 @@
 //	err = scenarios.WritePlan("plan.json", plan)
 //
 // A scenario is YAML. The table in keys.go defines its keys; schema.json and the key tables
-// in docs/guides/scenarios.md are generated from it. A plan is JSON on one line:
+// in docs/reference/scenario-keys.md are generated from it. A plan is JSON on one line:
 //
 //	{"claims":[…],"faults":[…],"phases":{…},"properties":[…],"scenario":"…",
 //	 "schema":1,"seed":…,"target":{…},"workload":{…}}

@@ -12,7 +12,8 @@ import (
 	"pestle/scenarios/form"
 )
 
-// occurrence is one fault drawn from a fault line, while the plan is being built.
+// occurrence is one fault, drawn from an item of the scenario's faults list, while the plan
+// is being built.
 type occurrence struct {
 	line    int      // index in Scenario.faults
 	nth     int      // Index among the occurrences of the same line, from 0.
@@ -77,7 +78,7 @@ func (s Scenario) draw(seed uint64) []*occurrence {
 		for _, held := range o.cause.faults() {
 			switch {
 			case !faults.Together(held.Kind, o.fault.Kind):
-				if others := without(targets, held.Target); len(others) > 0 { // with no other target, validation ensures that the cause is over by then
+				if others := without(targets, held.Target); len(others) > 0 { // if no other target exists, validation ensures that the triggering fault has ended by then
 					targets = others
 				}
 			case slices.Contains(targets, held.Target):
@@ -93,10 +94,10 @@ func (s Scenario) draw(seed uint64) []*occurrence {
 	return all
 }
 
-// selectLines returns the indexes of the fault lines in this seed's plan: the unconditional
-// lines, the lines that pass their chance (limited by few.faults, unless they have when:
-// last), and the lines that those trigger. It skips lines that a running cluster cannot
-// support.
+// selectLines returns the indexes of the items of the faults list that this seed's plan
+// includes: the unconditional ones, those selected by their chance (limited by few.faults,
+// unless they have when: last), and those that they trigger. It skips faults that an
+// external cluster cannot support.
 func (s Scenario) selectLines(seed uint64) []int {
 	var sure, maybe, waiting []int
 	for i, line := range s.faults {
@@ -216,8 +217,8 @@ func (s Scenario) among(shape faults.Shape, target string) faults.Role {
 	return ""
 }
 
-// maxAway returns how many brokers may be unavailable during f, which hits together brokers
-// at once. It returns 0 unless f takes down a broker of a cluster.
+// maxAway returns how many brokers may be unavailable during f; together is the number of
+// brokers that f hits at once. It returns 0 unless f takes down a broker of a cluster.
 func (s Scenario) maxAway(f faults.Fault, together int) int {
 	spec, _ := faults.Find(f.Kind)
 	if role, _ := faults.TargetRole(f.Target); !clustered(s.Target) || !spec.TakesAway || role != faults.Broker {

@@ -10,8 +10,8 @@ import (
 	"pestle/faults"
 )
 
-// TestPlanOfEveryDraw pins the hash of a plan with the random choices that first-light does
-// not make; see TestPlanOfSeed1.
+// TestPlanOfEveryDraw pins the hash of a plan that uses the random choices which the
+// scenario "first-light" does not cover; see TestPlanOfSeed1.
 func TestPlanOfEveryDraw(t *testing.T) {
 	s, err := Parse("s.yaml", []byte(`name: every-draw
 worlds: [sim]
@@ -99,7 +99,7 @@ func TestChances(t *testing.T) {
 		lo, hi int
 	}{
 		{"kill broker-1", 350, 450},
-		{"pause producer-1", 160, 240}, // its own chance, and that of its cause
+		{"pause producer-1", 160, 240}, // requires both its own chance and that of the fault that triggers it
 		{"stop producer-1", 350, 450},
 		{"stop consumer-all-1", 0, 0},
 		{"kill consumer-all-1", 1000, 1000},
@@ -110,9 +110,9 @@ func TestChances(t *testing.T) {
 	}
 }
 
-// TestChanceGivesWay checks that, if not all faults fit, those with a chance below 100% are
+// TestOptionalFaultsAreDroppedFirst checks that, if not all faults fit, those with a chance below 100% are
 // dropped and the others are scheduled.
-func TestChanceGivesWay(t *testing.T) {
+func TestOptionalFaultsAreDroppedFirst(t *testing.T) {
 	s, err := Parse("s.yaml", []byte(smallest+`faults:
   - {name: long, kind: pause, target: broker, times: 4, for: 5s, chance: 99.9%}
   - {kind: kill, target: producer, times: 4, for: 1s, after: {fault: long}}
@@ -253,9 +253,9 @@ func TestSides(t *testing.T) {
 	}
 }
 
-// TestPointsAreOfTheBroker checks that a fault on a client is triggered by a code point of
+// TestBrokerPointsTriggerClientFaults checks that a fault on a client is triggered by a code point of
 // the broker.
-func TestPointsAreOfTheBroker(t *testing.T) {
+func TestBrokerPointsTriggerClientFaults(t *testing.T) {
 	s, err := Parse("s.yaml", []byte("worlds: [sim]\n"+smallest+`faults:
   - {kind: kill, target: consumer, for: 1s, after: {point: redelivery, count: 2..3, delay: 5ms}}
   - {kind: kill, target: broker, for: 1s, after: {point: ack}}

@@ -160,8 +160,8 @@ func rehearse(p Plan) []faults.Entry {
 	return sched.Entries()
 }
 
-// TestALineLeavesTheOthersAlone: adding a fault line on another target, before
-// or after, changes nothing about the faults that were there.
+// TestALineLeavesTheOthersAlone checks that adding a fault on another target, anywhere in
+// the list, does not change the existing faults.
 func TestALineLeavesTheOthersAlone(t *testing.T) {
 	source, err := os.ReadFile("first-light.yaml")
 	if err != nil {

@@ -42,8 +42,8 @@ func (s Scenario) checkFaultLines() error {
 }
 
 func (s Scenario) checkFaultLine(i int, f faultLine) error {
-	spec, _ := faults.Find(faults.Kind(f.kind)) // the key table has no other kinds
-	// Report first the errors that no change to the line's parameters could fix.
+	spec, _ := faults.Find(faults.Kind(f.kind)) // cannot fail: the kind was validated when the file was loaded
+	// First report the errors that no change to the fault's parameters could fix.
 	err := firstError(
 		s.checkExternal(f),
 		s.lineSupported(f),
@@ -222,8 +222,8 @@ func (s Scenario) tooManyAway(f, cause faultLine) bool {
 	return s.takesAway(f) && s.takesAway(cause) && faults.Expendable(s.Target.Size()) < 2 && cause.target != allFollowers
 }
 
-// heldAdvice returns advice on how f can avoid the process that its trigger, cause, still
-// occupies.
+// heldAdvice returns advice for the error that f targets a process which is still under the
+// fault that triggers f.
 func (s Scenario) heldAdvice(f, cause faultLine) string {
 	spec, _ := faults.Find(faults.Kind(f.kind))
 	switch allHeld := !clustered(s.Target) || several(cause.target); {
@@ -235,7 +235,8 @@ func (s Scenario) heldAdvice(f, cause faultLine) string {
 	return "choose another target, or " + waitAdvice(cause)
 }
 
-// waitAdvice returns advice on how a line can wait until its trigger, cause, has ended.
+// waitAdvice returns advice on how to delay a fault until cause, the fault that triggers
+// it, has ended.
 func waitAdvice(cause faultLine) string {
 	if cause.length.Hi+faults.Settle <= maxTimeout {
 		return "wait longer with after.delay"

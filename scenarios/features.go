@@ -17,8 +17,8 @@ import (
 type feature struct {
 	name string // Key under features in a scenario, and the name listed in a plan.
 
-	// stream keys the feature's random draws. It decides what existing seeds expand to, so
-	// it never changes, even if the name does.
+	// stream names the feature's PRNG stream. It decides what existing seeds expand to, so
+	// it never changes, even if the feature's name does.
 	stream string
 
 	needsInFlight bool // Whether the feature affects only consumers with more than one message in flight.
@@ -356,7 +356,7 @@ func (s Scenario) withFeatures(list []feature, seed uint64, p *Plan) {
 	slices.Sort(p.Features)
 	w := p.Workload
 	if k := p.Target.Knobs; k != nil {
-		if n := w.Neighbours.Backlog; n > 0 { // size the files so that the backlog fills a few dozen
+		if n := w.Neighbours.Backlog; n > 0 { // size the journal files so that the backlog fills a few dozen of them
 			k.FileSize, k.Log = max(k.FileSize, n), max(k.Log, backlogLog)
 		}
 		for i := range w.Producers {

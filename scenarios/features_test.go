@@ -38,8 +38,8 @@ func TestEachFeature(t *testing.T) {
 	}
 }
 
-// TestFew checks that no seed exceeds the limits under few, that every optional item
-// appears in some seed, and that unconditional lines appear in all.
+// TestFew checks that no seed exceeds few.features and few.faults, that every optional
+// feature and fault appears in some seed, and that unconditional faults appear in all.
 func TestFew(t *testing.T) {
 	s := load(t, "swarm.yaml", "few={features: 1..2, faults: 0..3}")
 	had, most := map[string]bool{}, 0
@@ -95,7 +95,7 @@ func TestLast(t *testing.T) {
 
 // Admin operations name only channels that exist, even after the ephemeral feature renames
 // one.
-func TestDeedsNameChannels(t *testing.T) {
+func TestAdminOperationsNameExistingChannels(t *testing.T) {
 	s := load(t, "everything.yaml", "features={operators: 100%, ephemeral: 100%}", "few={}")
 	for seed := uint64(1); seed <= 50; seed++ {
 		w := expand(t, s, seed).Workload
@@ -111,8 +111,8 @@ func TestDeedsNameChannels(t *testing.T) {
 }
 
 // A producer without heartbeats does not notice a dead broker, so it must not also get the
-// long timeout of patience, whichever feature is drawn first (seed 29000264 of everything).
-func TestMuteProducersAreNotPatient(t *testing.T) {
+// long send timeout of the feature "patience", whichever feature is drawn first.
+func TestNoHeartbeatsExcludesPatience(t *testing.T) {
 	s := load(t, "everything.yaml", "features={no-heartbeats: 100%, patience: 100%}", "few={features: 2}")
 	for seed := uint64(1); seed <= 10; seed++ {
 		if w := expand(t, s, seed).Workload; !w.Producers[0].Mute || w.Timeout != second {

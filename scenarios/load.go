@@ -20,11 +20,11 @@ import (
 // MaxScenario is the maximum size of a scenario file, in bytes.
 const MaxScenario = 1 << 20
 
-// inBinary holds the scenarios that come with Pestle, so that they are at hand
-// wherever the program is.
+// builtIn holds the built-in scenarios, which are embedded so that they work in any
+// directory.
 //
 //go:embed *.yaml known-bugs/*.yaml targets/*.yaml
-var inBinary embed.FS
+var builtIn embed.FS
 
 // The default channels and faults, as YAML fragments, for scenarios that omit them. Every
 // system supports them.
@@ -84,7 +84,7 @@ func Read(scenario string) (file string, source []byte, err error) {
 		}
 		return file, source, nil
 	}
-	if source, err := inBinary.ReadFile(scenario + ".yaml"); err == nil {
+	if source, err := builtIn.ReadFile(scenario + ".yaml"); err == nil {
 		return scenario, source, nil
 	}
 	if info, err := os.Stat(scenario); err == nil && info.IsDir() {
@@ -115,7 +115,7 @@ func unknownScenarioError(scenario string) error {
 // Names lists the built-in scenarios in alphabetical order.
 func Names() []string {
 	var names []string
-	err := fs.WalkDir(inBinary, ".", func(path string, entry fs.DirEntry, err error) error {
+	err := fs.WalkDir(builtIn, ".", func(path string, entry fs.DirEntry, err error) error {
 		if !entry.IsDir() {
 			names = append(names, strings.TrimSuffix(path, ".yaml"))
 		}
@@ -138,7 +138,7 @@ func Draft(system, name string) ([]byte, error) {
 	if kind.Own {
 		from = "first-light"
 	}
-	source, err := inBinary.ReadFile(from + ".yaml")
+	source, err := builtIn.ReadFile(from + ".yaml")
 	if err != nil {
 		return nil, fmt.Errorf("there is no scenario for %s yet: %w", system, err)
 	}

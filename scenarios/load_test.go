@@ -27,7 +27,7 @@ func with(n int, line string) string {
 func TestMistakesInAFile(t *testing.T) {
 	const top = "name, about, control, general, worlds, target, network, workload, phases, features, few, faults, properties, claims"
 	for _, c := range []struct{ name, source, want string }{
-		// Keys.
+		// Unknown, duplicate and missing keys.
 		{"key", smallest + "fault: []\n", `5:1: unknown key "fault" in the scenario; did you mean "faults"? allowed: ` + top},
 		{"key far from any", smallest + "zzzzzzzz: 1\n", `5:1: unknown key "zzzzzzzz" in the scenario; allowed: ` + top},
 		{"key further in", with(2, "workload:\n  send: {timout: 2s}"), `3:10: unknown key "timout" in workload.send; did you mean "timeout"? allowed: timeout, tries, backoff`},
@@ -38,7 +38,7 @@ func TestMistakesInAFile(t *testing.T) {
 		{"key without value", smallest + "about:\n", `5:1: key "about" has no value; write one, or leave the key out to get its default`},
 		{"key that is no word", smallest + "[a]: x\n", `5:1: a key must be a word, not a list or a mapping`},
 
-		// Types.
+		// Values of the wrong type.
 		{"list for a mapping", with(4, "phases: [40s]"), `4:9: phases is a list; write a mapping of keys`},
 		{"mapping for a list", smallest + "faults: {kind: kill}\n", `5:10: faults is a mapping; write a list of mappings`},
 		{"text in a list of mappings", smallest + "faults: [kill]\n", `5:10: faults.0 is "kill"; write a mapping of keys`},
@@ -49,7 +49,7 @@ func TestMistakesInAFile(t *testing.T) {
 		{"negative number", with(2, "workload:\n  producers: {count: -1}"), `3:22: workload.producers.count is "-1"; write a whole number, 1..64`},
 		{"text for a list", smallest + "worlds: process\n", `5:9: worlds is "process"; write a list of sim, process, docker`},
 
-		// Units.
+		// Missing and invalid units.
 		{"duration without unit", with(4, "phases: {chaos: 40}"), `4:17: phases.chaos is "40"; write a duration in us, ms, s, m or h such as 300ms, 1.5s or 1m30s, 1s..24h`},
 		{"duration with another unit", with(4, "phases: {chaos: 40sec}"), `4:17: phases.chaos is "40sec"; write a duration in us, ms, s, m or h such as 300ms, 1.5s or 1m30s, 1s..24h`},
 		{"range for a single duration", with(4, "phases: {chaos: 40s..50s}"), `4:17: phases.chaos is "40s..50s"; write a duration in us, ms, s, m or h such as 300ms, 1.5s or 1m30s, 1s..24h`},
@@ -63,7 +63,7 @@ func TestMistakesInAFile(t *testing.T) {
 		{"offset without unit", smallest + "faults:\n  - {kind: clock-jump, target: broker, for: 1s, offset: -2}\n", `6:57: faults.0.offset is "-2"; write a duration in us, ms, s, m or h such as 300ms or -1.5s, or a range such as -2s..2s, -24h..24h`},
 		{"range for a chance", smallest + "faults:\n  - {kind: kill, target: broker, for: 1s, chance: 10%..20%}\n", `6:51: faults.0.chance is "10%..20%"; write a percentage such as 1% or 0.5%, 0%..100%`},
 
-		// Ranges.
+		// Values that are out of range.
 		{"number too large", with(2, "workload:\n  producers: {count: 65}"), `3:22: workload.producers.count is 65; allowed: 1..64`},
 		{"duration too short", with(2, "workload:\n  msg_timeout: 999ms"), `3:16: workload.msg_timeout is 999ms; allowed: 1s..15m`},
 		{"duration too long to count", with(4, "phases: {chaos: 999999999999999h}"), `4:17: phases.chaos is "999999999999999h"; write a duration in us, ms, s, m or h such as 300ms, 1.5s or 1m30s, 1s..24h`},
@@ -72,7 +72,7 @@ func TestMistakesInAFile(t *testing.T) {
 		{"list too short", with(3, "  channels: []"), `3:13: workload.channels has 0 items; allowed: 1..16`},
 		{"empty choice", smallest + "properties: []\n", `5:13: properties has 0 items; allowed: 1..25`},
 
-		// Names.
+		// Invalid names and choices.
 		{"choice", smallest + "target: {kind: pestel}\n", `5:16: target.kind is "pestel"; did you mean "pestle"? allowed: ` + strings.Join(keyChoices("target.kind"), ", ")},
 		{"choice in a list", smallest + "claims: [unknown-later-sen]\n", `5:10: claims: unknown "unknown-later-sen"; did you mean "unknown-later-seen"? allowed: ` + strings.Join(keyChoices("claims"), ", ")},
 		{"choice twice", smallest + "worlds: [process, process]\n", `5:19: worlds: "process" is listed twice`},
@@ -83,7 +83,7 @@ func TestMistakesInAFile(t *testing.T) {
 		{"address", smallest + "target: {running: [{address: localhost}]}\n", `5:30: target.running.0.address is "localhost"; write host:port`},
 		{"command", smallest + "target: {running: [{address: \"a:1\", kill: docker kill a}]}\n", `5:43: target.running.0.kill is "docker kill a"; write a list with a program and its arguments such as [docker, kill, kafka-1]`},
 
-		// YAML.
+		// YAML syntax errors.
 		{"empty file", "", `1:1: the input is empty, or has only comments`},
 		{"comment only", "# nothing\n", `1:1: the input is empty, or has only comments`},
 		{"no mapping", "- a\n", `1:1: a scenario is a mapping of keys such as ` + strings.Join(keys().Children(""), ", ")},

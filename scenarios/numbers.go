@@ -41,12 +41,12 @@ func fill(v form.Values, part string, item int, x any, choose chooser) {
 		err = json.Unmarshal(data, x)
 	}
 	if err != nil {
-		panic(fmt.Sprintf("scenarios: numbers of %s: %v", part, err)) // the key table and the plan's types disagree
+		panic(fmt.Sprintf("scenarios: numbers of %s: %v", part, err)) // a bug: Key.To does not match the plan's fields
 	}
 }
 
-// inPart reports whether the key belongs to the named part of the plan. It returns the
-// key's field name, or both field names if the plan stores a range.
+// inPart reports whether the key fills a field in the named section of the plan, such as
+// producer. It returns the field's name, or both names if the plan stores a range.
 func inPart(k form.Key, part string) (name, last string, ok bool) {
 	of, name, _ := strings.Cut(k.To, ".")
 	name, last, _ = strings.Cut(name, "..")

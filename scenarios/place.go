@@ -11,7 +11,7 @@ import (
 )
 
 // placeTries is how many random start times are tried for a fault. The first half fall in
-// the fault's own share of the chaos phase, and the rest anywhere.
+// the slice of the chaos phase that is assigned to the fault, and the rest anywhere.
 const placeTries = 64
 
 // hold is an interval during which a process is under a fault or recovering from it. In the
@@ -203,8 +203,8 @@ func totalLength(holds []hold) int64 {
 	return longest
 }
 
-// drawStart draws a free start time for the fault, preferably in its own share of the chaos
-// phase. It reports false if it finds none.
+// drawStart draws a free start time for the fault, preferably in the slice of the chaos
+// phase that is assigned to it. It reports false if it finds none.
 func (o *occurrence) drawStart(seed uint64, open []faults.Window, taken []hold) (int64, bool) {
 	holds := o.holds()
 	length := totalLength(holds)
@@ -250,8 +250,8 @@ func nthStart(open []faults.Window, length, n int64) int64 {
 	panic("scenarios: start outside the open windows")
 }
 
-// isFree reports whether a fault with the given holds can start at time at without clashing
-// with a scheduled fault or taking down too many brokers.
+// isFree reports whether a fault that occupies the given intervals can start at time at
+// without conflicting with a scheduled fault or taking down too many brokers.
 func isFree(at int64, holds, taken []hold) bool {
 	for i, h := range holds {
 		h = h.shifted(at)

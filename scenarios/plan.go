@@ -103,7 +103,7 @@ func (d Deed) Undone() Deed {
 }
 
 // Gone returns the channels that d deletes, given the channels that are recreated
-// afterwards. "" stands for the topic.
+// afterwards. In the result, "" means the topic itself.
 func (d Deed) Gone(again []string) []string {
 	if d.Channel == EveryChannel {
 		return again

@@ -112,8 +112,9 @@ func brokenRules(s Scenario, p Plan) []string {
 	return wrong
 }
 
-// countLine counts the faults of the plan that match the line. A fault that matches both a
-// "point: any" line and a line for its own point counts for neither.
+// countLine counts the faults of the plan that the given item of the faults list could have
+// produced. A fault that matches both an item with "point: any" and one that names its
+// point is counted for neither.
 func countLine(s Scenario, p Plan, line faultLine) int {
 	n := 0
 	for _, f := range p.Faults {

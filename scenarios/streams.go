@@ -2,10 +2,11 @@
 
 package scenarios
 
-// streamOf returns the key of the random stream from which a scenario key's range is drawn.
+// streamOf returns the name of the PRNG stream from which a scenario key's range is drawn.
 //
-// Stream keys decide what a seed expands to, so they never change. They are listed apart
-// from the scenario keys, whose names are for people. The same holds for feature.stream.
+// Stream names decide what a seed expands to, so they never change. They are listed
+// separately so that renaming a scenario key does not change any plan. The same holds for
+// feature.stream.
 func streamOf(path string) string {
 	stream, ok := keyStreams[path]
 	if !ok {

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// A stream key decides what existing seeds expand to. These lists may grow, but no word in
-// them may change.
+// The names of the PRNG streams decide what existing seeds expand to. These lists may grow,
+// but no name in them may change.
 const (
 	pinnedFeatureStreams = `batches edges mistakes near-limits no-heartbeats other-topics tenants neighbours
 		stalled-uploads unread-backlog large-messages stragglers long-deferrals far-deferrals silence patience work

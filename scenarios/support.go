@@ -19,12 +19,13 @@ import (
 // does not depend on the seed and can name a line. A plan is checked by its contents, which
 // also covers plans that were stored or built by hand.
 
-// ErrUnsupported means that a plan asks for something that its system, its client or its
-// running cluster cannot carry out.
+// ErrUnsupported means that a plan needs something that its system, its client or its
+// external cluster does not support.
 var ErrUnsupported = errors.New("the system under test does not support this plan")
 
-// variants returns the target once for each cluster size and each choice of a setting.
-// Settings limit a target independently, so not every combination is needed.
+// variants returns one copy of the target for each cluster size and each value of a
+// setting. Each setting restricts capabilities independently, so not every combination is
+// needed.
 func (s Scenario) variants() (all []Target) {
 	for _, nodes := range s.nodes {
 		for nth := range s.choices() {
@@ -34,7 +35,7 @@ func (s Scenario) variants() (all []Target) {
 	return all
 }
 
-// refuses reports whether the target of some seed lacks one of the capabilities.
+// refuses reports whether any seed can draw a target that lacks one of the capabilities.
 func (s Scenario) refuses(needs ...target.Capability) (target.Refusal, bool) {
 	for _, t := range s.variants() {
 		if r, refused := t.Refuses(s.most.Client, needs...); refused {
@@ -50,8 +51,8 @@ func (s Scenario) supports(needs ...target.Capability) bool {
 	return !refused
 }
 
-// workloadSupported returns an error for the first client, workload key or feature that
-// the target cannot carry out.
+// workloadSupported returns an error for the first client, workload key or feature that the
+// target does not support.
 func (s Scenario) workloadSupported() error {
 	if why := clientRefusal(s.Target, s.most.Client); why != "" {
 		return s.contradiction("workload.client", "is %s, %s", s.most.Client, why)
@@ -103,7 +104,7 @@ func switchOff(path string) string {
 // moreBrokers returns advice on how to configure a cluster, or says that the system cannot
 // have one.
 func (s Scenario) moreBrokers() string {
-	kind, _ := target.Find(s.Target.Kind) // the key table has no other kinds
+	kind, _ := target.Find(s.Target.Kind) // cannot fail: the kind was validated when the file was loaded
 	switch {
 	case slices.Max(kind.Nodes) == 1:
 		return kind.Name + " supports only one broker"
@@ -113,14 +114,14 @@ func (s Scenario) moreBrokers() string {
 	return "set target.nodes"
 }
 
-// faultNeed is a capability that one key of a fault asks for.
+// faultNeed is a capability that the target must have because of one key of a fault.
 type faultNeed struct {
 	key, value string
 	capability target.Capability
 }
 
-// faultNeeds lists what a fault needs of the target. The worlds carry out all other faults
-// from the outside, in the same way for every system.
+// faultNeeds lists the capabilities that a fault requires of the target. Faults that need
+// none are injected from outside, in the same way for every system.
 func faultNeeds(t Target, f faults.Fault) (needs []faultNeed) {
 	switch f.Kind {
 	case faults.Wipe:
@@ -170,8 +171,8 @@ func (f faultLine) needs(t Target) []faultNeed {
 	return faultNeeds(t, faults.Fault{Kind: faults.Kind(f.kind), Target: f.target, Peer: f.peer, Shape: faults.Shape(f.shape)})
 }
 
-// lineSupported returns an error if the target cannot carry out a fault line, whatever
-// the line's chance above 0%.
+// lineSupported returns an error if the target does not support an item of the faults list
+// whose chance is above 0%.
 func (s Scenario) lineSupported(f faultLine) error {
 	if f.chance == 0 {
 		return nil
@@ -225,7 +226,8 @@ func (p Plan) unsupported() string {
 			return fmt.Sprintf("fault %d is a %s, %s", f.Ref, f.Kind, why)
 		}
 		for _, need := range faultNeeds(t, f) {
-			// A refusal caused by a setting is accepted; see Scenario.tolerates.
+			// A fault that is only made ineffective by a target setting is allowed; see
+			// Scenario.tolerates.
 			if r, refused := t.Refuses(client, need.capability); refused && !bySetting(r) {
 				return fmt.Sprintf("the %s %s of fault %d cannot be used with %s: %s", need.key, need.value, f.Ref, r.With, r.Why)
 			}
@@ -234,7 +236,7 @@ func (p Plan) unsupported() string {
 	return ""
 }
 
-// planNeed is a capability that a field of a plan asks for.
+// planNeed is a capability that the target must have because of a field of the plan.
 type planNeed struct {
 	field      string // Field name in plan.json.
 	capability target.Capability

@@ -32,8 +32,8 @@ const (
 	killMetadata  = "faults: [{kind: kill, target: metadata-leader, for: 1s}]"
 )
 
-// Package catalog pairs every system with every feature and fault kind. These are the
-// refusals that depend on more than the system.
+// TestRefusals covers the unsupported scenarios that depend on more than the kind of
+// system. Package catalog already tests every system with every feature and fault kind.
 func TestRefusals(t *testing.T) {
 	for _, c := range []struct{ name, lines, setting, want string }{
 		{"a feature", "target: {kind: kafka}\nfeatures: {hang-ups: 30%}", "",
@@ -104,13 +104,13 @@ func TestBacklogOnARunningBroker(t *testing.T) {
 	}
 }
 
-// A stored plan that its system cannot carry out can be read, but not run.
+// A stored plan that its system does not support can be read, but not run.
 func TestUnsupportedPlanIsReadButNotRun(t *testing.T) {
 	good := expand(t, mustParse(t, "target: {kind: nats, nodes: 3}\nfaults: [{kind: kill, target: broker-1, for: 1s}]"), 1)
 	for want, change := range map[string]func(*Plan){
-		"the kind replace of fault 1 cannot be used with nats":       func(p *Plan) { p.Faults[0].Kind = faults.Replace },
+		"the kind replace of fault 1 cannot be used with nats":            func(p *Plan) { p.Faults[0].Kind = faults.Replace },
 		"hang_up_permille of consumer-ordered-1 cannot be used with nats": func(p *Plan) { p.Workload.Consumers[0].HangUpPermille = 10 },
-		"the client is go-nsq, which does not support nats":          func(p *Plan) { p.Workload.Client = "go-nsq" },
+		"the client is go-nsq, which does not support nats":               func(p *Plan) { p.Workload.Client = "go-nsq" },
 	} {
 		p, _ := ParsePlan(good.Canonical())
 		change(&p)
@@ -124,7 +124,8 @@ func TestUnsupportedPlanIsReadButNotRun(t *testing.T) {
 	}
 }
 
-// A Go caller can change the target after the scenario was checked.
+// Expand must check capabilities again, because a Go caller can change the target after the
+// scenario was loaded.
 func TestExpandChecksThePlan(t *testing.T) {
 	s := mustParse(t, "features: {hang-ups: 100%}")
 	s.Target = Target{Kind: "redis"}.Complete()
@@ -233,8 +234,8 @@ To run without faults, write "faults: []" in the scenario or use --set 'faults=[
 	}
 }
 
-// target.address names an nsqd that runs already. It gets no faults, and its topic keeps
-// its name.
+// target.address names an nsqd that is already running. It gets no faults, and its topic
+// keeps its name.
 func TestAddress(t *testing.T) {
 	s := mustParse(t, oneNSQD)
 	p := expand(t, s, 1)

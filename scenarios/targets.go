@@ -243,7 +243,7 @@ func (s Scenario) checkShape(f faultLine) error {
 	if f.shape == "" {
 		return nil
 	}
-	form, _ := faults.FindShape(faults.Shape(f.shape)) // the key table has no other shapes
+	form, _ := faults.FindShape(faults.Shape(f.shape)) // cannot fail: the shape was validated when the file was loaded
 	path := f.path + ".shape"
 	for _, target := range s.candidates(f.target) {
 		among := s.among(form.Shape, target)
@@ -262,7 +262,7 @@ func (s Scenario) checkShape(f faultLine) error {
 // fewestInRing is the smallest ring in which some members are not neighbours.
 const fewestInRing = 4
 
-// beyondKind returns a clause for an error if the system does not support that many
+// beyondKind returns text to append to an error if the system does not support that many
 // brokers, and "" otherwise.
 func (s Scenario) beyondKind(brokers int) string {
 	if kind, err := target.Find(s.Target.Kind); err == nil && slices.Max(kind.Nodes) < brokers {

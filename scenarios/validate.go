@@ -230,8 +230,8 @@ func validProducer(bounds form.Table, p Producer, n int) error {
 	)
 }
 
-// validOnly checks that the counter ranges are canonical: ascending, and neither
-// overlapping nor adjacent.
+// validOnly checks that the ranges of message numbers in a producer's Only list are
+// ascending, and neither overlapping nor adjacent.
 func validOnly(only [][2]uint64) error {
 	if len(only) > maxOnly {
 		return fmt.Errorf("only has %d ranges; at most %d are allowed", len(only), maxOnly)

@@ -19,7 +19,7 @@ const (
 
 func worlds() []string { return []string{WorldSim, WorldProcess, WorldDocker} }
 
-// RunsIn returns an error if the world or the target cannot carry the plan out; see also
+// RunsIn returns an error if the world or the target does not support the plan; see also
 // Supported.
 func (p Plan) RunsIn(world string) error {
 	for _, f := range p.Faults {

@@ -23,8 +23,8 @@ func (e *RemoteError) Error() string { return fmt.Sprintf("agent: %s: %s", e.Op,
 // Client is the harness's connection to one agent. It is safe for concurrent use. It stops
 // when the caller closes the stream.
 type Client struct {
-	unasked func(Answer)
-	done    chan struct{} // closed when the stream ended
+	onUnsolicited func(Answer)
+	done          chan struct{} // closed when the stream ended
 
 	writing sync.Mutex // serializes writes to stream
 	stream  io.ReadWriter
@@ -40,11 +40,11 @@ type Client struct {
 }
 
 // NewClient returns a Client that reads stream until it ends. Unsolicited messages, except
-// the initial report, are passed to the callback unasked, which must not block. If unasked
+// the initial report, are passed to the callback onUnsolicited, which must not block. If onUnsolicited
 // is nil, they are discarded.
-func NewClient(stream io.ReadWriter, unasked func(Answer)) *Client {
+func NewClient(stream io.ReadWriter, onUnsolicited func(Answer)) *Client {
 	c := &Client{
-		unasked: unasked, stream: stream, waiting: make(map[uint64]chan Answer),
+		onUnsolicited: onUnsolicited, stream: stream, waiting: make(map[uint64]chan Answer),
 		done: make(chan struct{}), reported: make(chan struct{}),
 	}
 	go c.read()
@@ -152,7 +152,7 @@ func (c *Client) dispatch(a Answer) {
 		close(c.reported)
 	case answered != nil:
 		answered <- a
-	case a.ID == 0 && c.unasked != nil:
-		c.unasked(a)
+	case a.ID == 0 && c.onUnsolicited != nil:
+		c.onUnsolicited(a)
 	}
 }

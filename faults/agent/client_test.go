@@ -70,7 +70,7 @@ func TestCallsAreAnsweredInAnyOrder(t *testing.T) {
 	}
 }
 
-func TestReportComesFirstAndTroubleUnasked(t *testing.T) {
+func TestReportComesFirstAndFailuresAreUnsolicited(t *testing.T) {
 	unasked := make(chan Answer, 1)
 	client, agent := pair(t, func(a Answer) { unasked <- a })
 	agent.answer(Answer{Op: Report, Abilities: []Ability{{Name: NFT, OK: true}}})

@@ -68,7 +68,7 @@ func (h Hits) Words() string {
 	for _, n := range []struct {
 		name string
 		is   int64
-	}{{"lost", h.Lost}, {"doubled", h.Duplicated}, {"damaged", h.Corrupted}, {"reordered", h.Reordered}, {"dropped by a full queue", h.Overflowed}, {"connections reset", h.Torn}} {
+	}{{"lost", h.Lost}, {"duplicated", h.Duplicated}, {"corrupted", h.Corrupted}, {"reordered", h.Reordered}, {"dropped by a full queue", h.Overflowed}, {"connections reset", h.Torn}} {
 		if n.is > 0 {
 			words += fmt.Sprintf(", %d %s", n.is, n.name)
 		}

@@ -34,7 +34,7 @@ func script(orders []linkRequest) string {
 	return strings.Join(words, ", ")
 }
 
-func TestOrdersAreForTheFarEndOfEachLink(t *testing.T) {
+func TestRequestsGoToTheReceivingEndOfEachLink(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		fault faults.Fault

@@ -60,10 +60,10 @@ func TestFaults(t *testing.T) {
 		c.Lift(1)
 		mono, wall, least, most = between(c)
 		if mono < least || mono > most || wall < least || wall > most {
-			t.Errorf("%s lifted: the clocks ran %d and %d ns in %d to %d", test.fault.Kind, mono, wall, least, most)
+			t.Errorf("%s healed: the clocks ran %d and %d ns in %d to %d", test.fault.Kind, mono, wall, least, most)
 		}
 		if s := c.State(); s.Drift != 0 || s.Frozen || test.ahead != 0 && s.Offset != 0 || s.Offset*(test.rate-1_000_000) < 0 {
-			t.Errorf("%s lifted: %+v", test.fault.Kind, s)
+			t.Errorf("%s healed: %+v", test.fault.Kind, s)
 		}
 	}
 }
@@ -106,7 +106,7 @@ func TestRefusals(t *testing.T) {
 
 // A fault takes effect when it first changes a reading, not when it is injected. The
 // callback is called once.
-func TestAFaultIsFeltByWhoReads(t *testing.T) {
+func TestFaultTakesEffectOnFirstRead(t *testing.T) {
 	var felt []int
 	c := New(func(ref int) { felt = append(felt, ref) })
 	for ref, f := range []faults.Fault{{Kind: faults.ClockJump, Offset: -5}, {Kind: faults.ClockFreeze}, {Kind: faults.ClockDrift, Drift: 1000}} {
@@ -115,7 +115,7 @@ func TestAFaultIsFeltByWhoReads(t *testing.T) {
 			t.Fatal(err)
 		}
 		if len(felt) != ref || c.Bites(f.Ref) != 0 {
-			t.Errorf("%s is felt before anybody has read the clock: %v", f.Kind, felt)
+			t.Errorf("%s took effect before the clock was read: %v", f.Kind, felt)
 		}
 		for range 1_000_000 { // read until the fault changes a reading
 			if c.Read(); len(felt) > ref {

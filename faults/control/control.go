@@ -85,8 +85,8 @@ type Refusal struct {
 	Error string `json:"error"`
 }
 
-// Carries reports whether faults of kind k are injected with an Imposition request. Power
-// loss also uses the control port, but has its own request.
+// Carries reports whether faults of kind k are injected with POST /impose. Power loss also
+// uses the control port, but has its own request.
 func Carries(k faults.Kind) bool {
 	switch k {
 	case faults.DiskFull, faults.DiskSlow, faults.DiskStuck, faults.DiskReadError, faults.DiskWriteShort,

@@ -11,7 +11,8 @@ import (
 	"pestle/faults"
 )
 
-// corruption is the wrong content that a media fault puts into one sector.
+// corruption is the wrong content that bit rot, a lost write or a misdirected write puts
+// into one sector.
 type corruption struct {
 	sectorDamage        // identifies the sector; Clean is its correct content
 	holds        []byte // the corrupted content

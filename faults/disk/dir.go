@@ -16,7 +16,8 @@ import (
 	"pestle/faults/control"
 )
 
-// hiddenName is the subdirectory that holds the ledger and a hard link to every file.
+// hiddenName is the subdirectory that holds the log of unsynced changes and a hard link to
+// every file.
 const hiddenName = ".chaos"
 
 // Options configures a Dir when it is opened.
@@ -97,7 +98,8 @@ func (d *Dir) hidden(name string) string { return filepath.Join(d.path, hiddenNa
 // link returns the path of the file's hard link in the hidden directory.
 func (d *Dir) link(file uint64) string { return d.hidden(strconv.FormatUint(file, 10)) }
 
-// note appends r to the ledger and applies it to the medium.
+// note appends r to the log of unsynced changes and applies it to the in-memory model of
+// the disk.
 func (d *Dir) note(r record) error {
 	if err := d.ledger.append(&r); err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 type Disk struct {
 	options Options
 	store   store
-	unit    int64 // write granularity of the medium, in bytes: a sector or a kernel page
+	unit    int64 // write granularity of the disk, in bytes: a sector or a kernel page
 
 	mu      sync.Mutex
 	m       *medium
@@ -24,5 +24,5 @@ type Disk struct {
 // store locates the real files of a Disk and records changes to their durability state.
 type store interface {
 	link(file uint64) string // a path at which the real file can be opened
-	note(r record) error     // applies r to the medium
+	note(r record) error     // applies r to the model of what is durable
 }

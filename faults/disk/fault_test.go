@@ -68,7 +68,7 @@ func (r *rig) lift(bites int64) {
 	n, err := r.d.Lift(1)
 	must(r.t, err)
 	if n != bites {
-		r.t.Errorf("it bit %d times, not %d", n, bites)
+		r.t.Errorf("the fault took effect %d times, not %d", n, bites)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestDiskFull(t *testing.T) {
 }
 
 // With Options.Slow, a sync of a dirty file is slow but does make the data durable.
-func TestDiskThatTurns(t *testing.T) {
+func TestSlowSyncIsDurable(t *testing.T) {
 	r := newRig(t, Options{Slow: true})
 	r.write("x", 0)
 	began := time.Now()
@@ -273,7 +273,7 @@ func TestBitRot(t *testing.T) {
 	r := newRig(t, Options{})
 	r.impose(faults.Fault{Kind: faults.BitRot, Count: 5})
 	if n := r.differing(); n != 5 && n != 3 && n != 1 { // the same bit may be flipped twice
-		t.Fatalf("%d bits are turned, not 5", n)
+		t.Fatalf("%d bits are flipped, not 5", n)
 	}
 	_, err := r.d.PowerLoss(1)
 	must(t, err)
@@ -281,17 +281,17 @@ func TestBitRot(t *testing.T) {
 	before := r.differing()
 	r.impose(faults.Fault{Kind: faults.BitRot, Count: 5}) // injecting it again after a restart flips no more bits
 	if n := r.differing(); n != before {
-		t.Errorf("%d bits are turned after it is imposed again, not %d", n, before)
+		t.Errorf("%d bits are flipped after it is injected again, not %d", n, before)
 	}
 	r.lift(0)
 	if n := r.differing(); n != 0 {
-		t.Errorf("%d bits are turned after healing", n)
+		t.Errorf("%d bits are flipped after healing", n)
 	}
 }
 
-// TestMendedWhileNobodyRuns checks that Open repairs the damage of faults that ended while
+// TestOpenRepairsFaultsHealedWhileStopped checks that Open repairs the damage of faults that ended while
 // no process ran, and no other damage.
-func TestMendedWhileNobodyRuns(t *testing.T) {
+func TestOpenRepairsFaultsHealedWhileStopped(t *testing.T) {
 	r := newRig(t, Options{})
 	r.impose(faults.Fault{Kind: faults.BitRot, Count: 5})
 	must(t, control.Mend(r.path, 2))
@@ -302,10 +302,10 @@ func TestMendedWhileNobodyRuns(t *testing.T) {
 	must(t, control.Mend(r.path, 1))
 	r.d = open(t, r.path)
 	if n := r.differing(); n != 0 {
-		t.Errorf("%d bits are still turned", n)
+		t.Errorf("%d bits are still flipped", n)
 	}
 	if refs, err := control.ToMend(r.path); len(refs) > 0 || err != nil {
-		t.Errorf("still to mend: %v, %v", refs, err)
+		t.Errorf("still to heal: %v, %v", refs, err)
 	}
 	must(t, os.WriteFile(filepath.Join(r.path, ".chaos", "mend"), []byte("1\nall\n"), 0o644))
 	if _, err := Open(r.path, Options{}); err == nil || !strings.Contains(err.Error(), `"all" is not a fault number; remove the line`) {
@@ -417,7 +417,7 @@ func TestInvalidFaults(t *testing.T) {
 		t.Errorf("a second fault of a kind: %v", err)
 	}
 	if n, err := r.d.Lift(7); n != 0 || err != nil {
-		t.Errorf("lifting what is not there: %d, %v", n, err)
+		t.Errorf("healing an unknown fault: %d, %v", n, err)
 	}
 }
 
@@ -438,6 +438,6 @@ func TestDirectory(t *testing.T) {
 		t.Errorf("Size: %d, %v", size, err)
 	}
 	if _, err := r.f.ReadAt(make([]byte, 2), 65535); !errors.Is(err, io.EOF) {
-		t.Errorf("a read behind the end: %v", err)
+		t.Errorf("a read past the end: %v", err)
 	}
 }

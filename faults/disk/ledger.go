@@ -9,23 +9,24 @@ import (
 	"os"
 )
 
-// rewriteAfter is how many bytes the ledger may grow, beyond twice its initial snapshot,
+// rewriteAfter is how many bytes the log file may grow, beyond twice its initial snapshot,
 // before it is compacted.
 const rewriteAfter = 8 << 20
 
-// ledger is a log file that preserves the state of a medium when the process is killed. It
-// is never synced, because the page cache survives a kill.
+// ledger is a log file that records which data is unsynced or corrupted, so that this
+// survives a kill of the process. It is never synced, because the page cache survives a
+// kill.
 type ledger struct {
 	path      string
 	file      *os.File
 	buffer    bytes.Buffer
 	encoder   *gob.Encoder
 	size      int64 // current size of the file, in bytes
-	compactAt int64 // size in bytes above which the ledger is compacted
+	compactAt int64 // size in bytes above which the file is compacted
 }
 
-// readLedger replays the ledger at path and returns the resulting medium, and whether a
-// ledger existed. It ignores a final record that a kill truncated.
+// readLedger replays the log file at path. It returns the resulting model of the disk, and
+// whether the file existed. It ignores a final record that a kill truncated.
 func readLedger(path string) (*medium, bool, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -45,7 +46,7 @@ func readLedger(path string) (*medium, bool, error) {
 	}
 }
 
-// rewrite replaces the ledger with a single snapshot of m.
+// rewrite replaces the log file with a single snapshot of m.
 func (l *ledger) rewrite(m *medium) error {
 	f, err := os.Create(l.path + ".new")
 	if err != nil {

@@ -26,7 +26,7 @@ type Loose struct {
 	notifying map[uint64]bool // files for which a call of the OnSpoiled callback is pending
 }
 
-// held is an open real file. It stays open while it has a name or a user.
+// held is an open real file. It stays open until it is unlinked and no caller uses it.
 type held struct {
 	*os.File
 	users int
@@ -101,7 +101,7 @@ func (l *Loose) Close(f *File) {
 	l.sweep()
 }
 
-// sweep closes and forgets the files that have been unlinked and have no users.
+// sweep closes and forgets the files that have been unlinked and are no longer in use.
 func (l *Loose) sweep() {
 	for number, f := range l.files {
 		if f.users > 0 {

@@ -18,8 +18,8 @@ type Loss struct {
 }
 
 // lose applies the power-loss outcome l: it makes the surviving operations durable and
-// discards the rest. The caller must then roll the real files back to Base and Durable, and
-// call settle.
+// discards the rest. The caller must then roll the real files and their names back to the
+// durable state, and call settle.
 func (m *medium) lose(l lot.Lot) Loss {
 	var loss Loss
 	groups := m.groups()
@@ -73,7 +73,8 @@ func (m *medium) persistPart(l lot.Lot, i int) (kept int, garbage int64) {
 	return kept, garbage
 }
 
-// whole returns a full-size copy of a Base sector, which may be empty to mean zeros.
+// whole returns a full-size copy of a sector's durable content, in which an empty slice
+// means zeros.
 func whole(base []byte) []byte {
 	p := make([]byte, sectorSize)
 	copy(p, base)

@@ -20,7 +20,7 @@ const (
 
 // medium models the storage device: which data is durable and which is written but
 // unsynced. It does no I/O, so replaying the same records gives the same state. Its fields
-// are exported so that gob can encode them in the ledger.
+// are exported so that gob can save them to disk.
 type medium struct {
 	Seq     uint64 // sequence number of the last operation
 	LastID  uint64 // ID of the newest file; IDs are never reused
@@ -39,9 +39,9 @@ type inode struct {
 	Damage      map[int64]*damage // corrupted sectors, by sector number
 }
 
-// damage describes a sector of the real file that a media fault has corrupted. Base and the
-// pending operations hold uncorrupted data, so rolling the sector back after a power loss
-// removes the damage.
+// damage describes a sector of the real file that a fault has corrupted. The durable
+// content (inode.Base) and the pending operations hold uncorrupted data, so rolling the
+// sector back after a power loss removes the damage.
 type damage struct {
 	Clean []byte // the content to restore when the fault is healed
 	Ref   int
@@ -101,7 +101,7 @@ func (f *inode) initMaps() *inode {
 	return f
 }
 
-// record is one change to a medium. Exactly one of its fields is set.
+// record is one logged change to the model of the disk. Exactly one of its fields is set.
 type record struct {
 	Snapshot *medium
 	Adopt    *adopted
@@ -109,7 +109,7 @@ type record struct {
 	Write    *written
 	Truncate *cut
 	Synced   *synced
-	Entered  uint64 // a directory sync made the entries up to this sequence number durable
+	Entered  uint64 // a directory sync made the directory changes up to this sequence number durable
 	Hurt     *sectorDamage
 	Lost     *lot.Lot
 	Settled  bool // the real files have been rolled back after a power loss
@@ -153,7 +153,7 @@ type sectorDamage struct {
 	Ref    int
 }
 
-// apply updates the medium with the change in r.
+// apply updates the model with the change in r.
 func (m *medium) apply(r *record) {
 	switch {
 	case r.Snapshot != nil:
@@ -305,7 +305,7 @@ func (m *medium) persist(which func(*operation) bool) {
 		}
 		return true
 	})
-	for i := range m.Pending { // sectors with other pending writes keep their Base
+	for i := range m.Pending { // sectors with other pending writes still need their saved durable content
 		if o := &m.Pending[i]; touched[o.File] != nil {
 			o.sectors(func(s int64, _ []byte) { delete(touched[o.File], s) })
 		}
@@ -318,7 +318,7 @@ func (m *medium) persist(which func(*operation) bool) {
 	m.collect()
 }
 
-// collect forgets the files that have no name and that no power loss could bring back.
+// collect forgets the files that are unlinked and that no power loss could bring back.
 func (m *medium) collect() {
 	held := map[uint64]bool{}
 	for _, names := range []map[string]uint64{m.Names, m.Durable} {

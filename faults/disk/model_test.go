@@ -22,8 +22,8 @@ type modelFile struct {
 	sectors map[int]*parts[[]byte]
 }
 
-// parts is the history of one part of a disk: its durable state and the unsynced states
-// that followed.
+// parts is the history of one directory entry, file size or sector: its durable state and
+// the unsynced states that followed.
 type parts[T any] struct {
 	durable T
 	later   []state[T]
@@ -141,7 +141,8 @@ func (m *model) violation(left map[string][]byte, how lot.Policy) string {
 	return why + " (and more with other numbers of operations kept)"
 }
 
-// violationInRange is like violation, but allows each part any cutoff from first to last.
+// violationInRange is like violation, but lets each directory entry, file size and sector
+// independently keep any number of operations from first to last.
 func (m *model) violationInRange(left map[string][]byte, how lot.Policy, first, last int) string {
 	for name := range left {
 		if m.names[name] == nil {

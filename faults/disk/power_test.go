@@ -166,9 +166,9 @@ func TestPowerLoss(t *testing.T) {
 	})
 }
 
-// TestRenameIsWhole: after a power loss a renamed file is under its old name or
-// under its new one.
-func TestRenameIsWhole(t *testing.T) {
+// TestRenameIsAtomic checks that after a power loss a renamed file exists under either its
+// old name or its new one.
+func TestRenameIsAtomic(t *testing.T) {
 	seen := map[string]int{}
 	for seed := range uint64(64) {
 		path := t.TempDir()
@@ -260,8 +260,8 @@ func seedWith(first, pending int) uint64 {
 	}
 }
 
-// TestKillBeforeRecord checks that an operation whose ledger record was lost to a kill is
-// visible to the next process, but not durable.
+// TestKillBeforeRecord checks that if a process is killed between an operation and its log
+// record, the operation is visible to the next process, but not durable.
 func TestKillBeforeRecord(t *testing.T) {
 	for _, c := range []struct {
 		name          string
@@ -299,7 +299,7 @@ func TestKillBeforeRecord(t *testing.T) {
 	}
 }
 
-// createAside creates a file as Create does, but without the ledger record.
+// createAside creates a file as Create does, but without logging the change.
 func createAside(r *rig, name string) error {
 	file := r.d.m.LastID + 1
 	return errors.Join(os.WriteFile(r.d.link(file), nil, 0o644), r.d.place(file, name))
@@ -322,9 +322,9 @@ func described(t *testing.T, path string) string {
 	return strings.Join(words, " ")
 }
 
-// TestPowerLossIsFinishedByTheNext checks that the next process completes a rollback that a
+// TestNextOpenFinishesPowerLoss checks that the next process completes a rollback that a
 // kill interrupted.
-func TestPowerLossIsFinishedByTheNext(t *testing.T) {
+func TestNextOpenFinishesPowerLoss(t *testing.T) {
 	for seed := range uint64(32) {
 		one, two := t.TempDir(), t.TempDir()
 		for _, path := range []string{one, two} {
@@ -381,9 +381,9 @@ func TestPowerLossDrawsBySeed(t *testing.T) {
 	}
 }
 
-// TestNothingReturnsAfterPowerLoss checks that disk operations block forever after a power
+// TestOperationsBlockAfterPowerLoss checks that disk operations block forever after a power
 // loss.
-func TestNothingReturnsAfterPowerLoss(t *testing.T) {
+func TestOperationsBlockAfterPowerLoss(t *testing.T) {
 	d := open(t, t.TempDir())
 	f, err := d.Create("a")
 	must(t, err)

@@ -13,9 +13,9 @@ import (
 	"pestle/faults/control"
 )
 
-// reconcile updates the medium to match the real files. A kill between an operation and its
-// ledger record leaves unrecorded changes, which count as unsynced. before says whether a
-// ledger existed; if not, all files count as durable.
+// reconcile updates the model of the disk to match the real files. A kill between an
+// operation and its log record leaves unrecorded changes, which count as unsynced. before
+// says whether a log existed; if not, all files count as durable.
 func (d *Dir) reconcile(before bool) error {
 	if err := d.sweep(); err != nil {
 		return err
@@ -68,8 +68,8 @@ func (d *Dir) sweep() error {
 	return nil
 }
 
-// identify returns the ID of the real file called name, and records the name if the ledger
-// lacks it.
+// identify returns the ID of the real file called name, and records the name if it was not
+// logged yet.
 func (d *Dir) identify(name string, info fs.FileInfo, before bool) (uint64, error) {
 	if file, known := d.m.Names[name]; known && d.is(file, info) {
 		return file, nil

@@ -48,7 +48,7 @@ func TestATreeHasAllDescendants(t *testing.T) {
 
 // With four busy threads per CPU, the threads wait at least three times as long as they
 // run.
-func TestACrowdWaitsLongerThanItRuns(t *testing.T) {
+func TestOversubscribedThreadsWaitForCPU(t *testing.T) {
 	pid := tree(t, 4*runtime.NumCPU(), "while :; do :; done")
 	var m Meter
 	m.Read(pid)
@@ -64,7 +64,7 @@ func TestACrowdWaitsLongerThanItRuns(t *testing.T) {
 
 // A sleeping process must not appear starved of CPU, however long it waited for a CPU
 // earlier.
-func TestWhoSleepsDoesNotWait(t *testing.T) {
+func TestSleepingProcessDoesNotWaitForCPU(t *testing.T) {
 	pid := tree(t, 3, "sleep 600")
 	var m Meter
 	for range 10_000 { // until all of them are asleep

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	pieceSize = 16 << 10 // maximum bytes per read
+	chunkSize = 16 << 10 // maximum bytes per read
 
 	// window is the maximum number of chunks in flight in each direction of a connection.
 	// Beyond that, TCP backpressure slows the sender.
@@ -36,7 +36,7 @@ func (p *Proxy) accept(l *link, client *net.TCPConn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed {
-		_ = client.Close() // nobody needs it
+		_ = client.Close() // the connection is being discarded, so the error is irrelevant
 		return
 	}
 	l.conns[c] = true
@@ -104,7 +104,7 @@ func (p *Proxy) forward(c *conn, way int) {
 			case <-c.ctx.Done():
 				return
 			}
-			buffer := make([]byte, pieceSize)
+			buffer := make([]byte, chunkSize)
 			n, err := from.Read(buffer)
 			if n > 0 {
 				p.pass(c, way, n, func() { pieces <- buffer[:n] })

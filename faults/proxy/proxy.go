@@ -38,7 +38,7 @@ type Proxy struct {
 	shaper *shaper.Shaper
 	wake   *time.Timer
 	last   uint32           // ID of the last chunk passed to the shaper
-	held   map[uint32]piece // chunks that the shaper is holding, by ID
+	held   map[uint32]chunk // chunks that the shaper is holding, by ID
 	closed bool
 	open   sync.WaitGroup // counts the goroutines of connections and listeners
 }
@@ -49,7 +49,7 @@ type link struct {
 	listen, to     string
 	listener       net.Listener
 	conns          map[*conn]bool
-	torn           map[int]int64 // number of connections reset, by fault Ref
+	resets         map[int]int64 // number of connections reset, by fault Ref
 	ways           [2]netip.Addr // fake addresses that identify the two directions to the shaper
 }
 
@@ -63,15 +63,15 @@ func (l *link) ends(way int) (from, to string) {
 
 const toBroker, toClient = 0, 1
 
-// piece is a chunk of a stream that waits for the shaper's decision.
-type piece struct {
+// chunk is a piece of a stream that waits for the shaper's decision.
+type chunk struct {
 	conn    *conn
 	release func() // forwards the chunk; must not block
 }
 
 // New returns a proxy with no links. Add them with Open.
 func New() *Proxy {
-	p := &Proxy{shaper: shaper.New(), held: map[uint32]piece{}}
+	p := &Proxy{shaper: shaper.New(), held: map[uint32]chunk{}}
 	p.wake = time.AfterFunc(time.Hour, p.releaseDue)
 	return p
 }
@@ -81,7 +81,7 @@ func New() *Proxy {
 func (p *Proxy) Open(client, broker, listen, to string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	l := &link{client: client, broker: broker, listen: listen, to: to, conns: map[*conn]bool{}, torn: map[int]int64{}}
+	l := &link{client: client, broker: broker, listen: listen, to: to, conns: map[*conn]bool{}, resets: map[int]int64{}}
 	for way := range l.ways {
 		var name [4]byte
 		binary.BigEndian.PutUint32(name[:], uint32(2*len(p.links)+way))
@@ -126,7 +126,7 @@ func (p *Proxy) Impose(f faults.Fault, seed uint64) (torn int) {
 			if f.Kind == faults.Refuse {
 				l.listener.Close()
 			}
-			l.torn[f.Ref] = int64(len(l.conns))
+			l.resets[f.Ref] = int64(len(l.conns))
 			torn += len(l.conns)
 			for c := range l.conns {
 				c.reset()
@@ -169,20 +169,20 @@ func (p *Proxy) Met(f faults.Fault) (on [][2]string, all agent.Hits) {
 		}
 	}
 	for _, l := range p.links {
-		if n := l.torn[f.Ref]; n > 0 {
+		if n := l.resets[f.Ref]; n > 0 {
 			on, all = append(on, [2]string{l.client, l.broker}), all.And(agent.Hits{Torn: n})
 		}
 	}
 	return on, all
 }
 
-// pass submits a chunk to the shaper, and arranges for goOn to be called when the chunk is
+// pass submits a chunk to the shaper, and arranges for release to be called when the chunk is
 // released.
-func (p *Proxy) pass(c *conn, way, bytes int, goOn func()) {
+func (p *Proxy) pass(c *conn, way, bytes int, release func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.last++
-	p.held[p.last] = piece{c, goOn}
+	p.held[p.last] = chunk{c, release}
 	p.apply(p.shaper.Pass(stream.Now(), p.last, c.link.ways[way], bytes, nil))
 }
 

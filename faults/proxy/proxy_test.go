@@ -103,7 +103,7 @@ func (s site) met(f faults.Fault) {
 
 // Faults that hold a stream back lose no data, and take effect only once there is data to
 // hold.
-func TestHeld(t *testing.T) {
+func TestHeldTrafficIsNotLost(t *testing.T) {
 	for name, f := range map[string]faults.Fault{
 		"cut":     {Kind: faults.Cut, Target: "broker-1", Peer: "producer-1"},
 		"silence": {Kind: faults.Silence, Target: "broker-1"},
@@ -141,7 +141,7 @@ func TestHeld(t *testing.T) {
 
 // Reset and Refuse close the connections visibly to their ends, and report how many they
 // closed.
-func TestTorn(t *testing.T) {
+func TestConnectionsAreReset(t *testing.T) {
 	for _, kind := range []faults.Kind{faults.Reset, faults.Refuse} {
 		t.Run(string(kind), func(t *testing.T) {
 			s := begin(t)
@@ -150,11 +150,11 @@ func TestTorn(t *testing.T) {
 			c.expect("before")
 			f := faults.Fault{Ref: 1, Kind: kind, Target: "broker-1"}
 			if torn := s.Impose(f, 1); torn != 1 {
-				t.Errorf("%d connections were torn, want 1", torn)
+				t.Errorf("%d connections were reset, want 1", torn)
 			}
 			s.met(f)
 			if _, err := c.lines.ReadString('\n'); !errors.Is(err, syscall.ECONNRESET) {
-				t.Errorf("the client was told %v", err)
+				t.Errorf("the client got %v", err)
 			}
 			if kind == faults.Refuse {
 				if again, err := net.Dial("tcp", s.at); !errors.Is(err, syscall.ECONNREFUSED) {
@@ -189,7 +189,7 @@ func TestStream(t *testing.T) {
 }
 
 // A client's connection fails immediately if the broker is not listening.
-func TestNobodyThere(t *testing.T) {
+func TestDialFailsIfBrokerIsDown(t *testing.T) {
 	s := begin(t)
 	if err := s.Open("producer-2", "broker-1", "127.0.0.2:0", "127.0.0.1:1"); err != nil {
 		t.Fatal(err)
@@ -200,6 +200,6 @@ func TestNobodyThere(t *testing.T) {
 		_, err = io.ReadAll(conn)
 	}
 	if !errors.Is(err, syscall.ECONNRESET) {
-		t.Errorf("the client was told %v", err)
+		t.Errorf("the client got %v", err)
 	}
 }

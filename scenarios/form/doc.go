@@ -7,8 +7,8 @@
 // policies have another.
 //
 //	table := form.Table{
-//		{Path: "name", Shape: form.Slug, Required: true, About: "name of the policy"},
-//		{Path: "seeds", Shape: form.Number, Lo: 1, Hi: 1000, Default: "10", About: "at least"},
+//		{Path: "name", Shape: form.Slug, Required: true, About: "The name of the policy."},
+//		{Path: "seeds", Shape: form.Number, Lo: 1, Hi: 1000, Default: "10", About: "The minimum number of seeds."},
 //	}
 //	values, err := form.Read("gate.yaml", source, table, "policy")
 //	if err != nil {

@@ -103,7 +103,8 @@ func (e *expander) scalar(out *Node, n *yaml.Node) error {
 	case n.Tag == "!!str":
 		out.quoted = n.Style != 0
 	case n.Tag == "!!float":
-		// Without a dot it is more likely a fingerprint, such as 12e45678.
+		// A word without a dot, such as 12e45678, is more likely a hex fingerprint than a
+		// float.
 		out.number = strings.Contains(n.Value, ".")
 	default:
 		out.number = n.Tag == "!!int" || n.Tag == "!!bool"
@@ -169,7 +170,7 @@ func (e *expander) mapping(out *Node, n *yaml.Node, depth int) error {
 	}
 	own := len(out.keys)
 	err := out.merge(merged)
-	e.values += len(out.keys) - own // a chain of merges copies the same keys at every link
+	e.values += len(out.keys) - own // count the merged keys too, because a chain of merges copies them at every step
 	return err
 }
 

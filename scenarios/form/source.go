@@ -47,8 +47,9 @@ func (s *source) checkPunctuation() error {
 		if strings.HasPrefix(line, "%TAG") {
 			return s.errorAt(i+1, 1, "%%TAG directives are not supported; remove this line")
 		}
-		// A block of comments counts once. With a quote in it, a line that looks like a
-		// comment may be the end of a quoted text, and have more tokens after that.
+		// A block of comment lines counts as one token. A line with a quote is an
+		// exception: it may only look like a comment, and really end a quoted string and
+		// have more tokens after it.
 		switch text := strings.TrimLeft(line, " \t"); {
 		case text == "":
 		case text[0] != '#' || strings.ContainsAny(text, `"'`):
@@ -102,7 +103,8 @@ func (s *source) readable() string {
 		if rest := strings.TrimSpace(line); rest == "" || rest[0] == '#' && line[0] == '\t' {
 			line = rest
 		}
-		// The parser accepts only this version number. Nothing in these files depends on it.
+		// The parser accepts only the directive %YAML 1.1. The version makes no difference
+		// to these files.
 		if rest, ok := strings.CutPrefix(line, "%YAML 1.2"); ok {
 			line = "%YAML 1.1" + rest
 		}
@@ -138,8 +140,8 @@ func (s *source) unreadableIn(line, from int) error {
 	return nil
 }
 
-// unreadableFrom is the error for a scalar that starts at a position and contains a
-// placeholder.
+// unreadableFrom returns the error for a scalar, starting at the given position, that
+// contains an invalid or invisible character.
 func (s *source) unreadableFrom(line, column int) error {
 	for at, from := line, column; at <= len(s.lines); at, from = at+1, 1 {
 		if err := s.unreadableIn(at, from); err != nil {

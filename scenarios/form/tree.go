@@ -23,7 +23,7 @@ const (
 	maxDepth       = 16      // nested lists and mappings; more than any key needs
 	maxValues      = 100_000 // keys, values and items, after aliases are expanded
 	maxText        = 4 << 20 // bytes of keys and values, after aliases are expanded
-	maxPunctuation = 60_000  // see source.checkPunctuation
+	maxPunctuation = 60_000  // characters that can start a token, which bounds the parser's time and memory
 )
 
 // extensionPrefix starts the top-level keys that are ignored. They are a place to

@@ -259,7 +259,8 @@ func FuzzRead(f *testing.F) {
 			return fmt.Sprint(v.of, v.Where, err)
 		}
 		want := read(source)
-		// Skip what may start with the signature of an encoding or an archive.
+		// Skip input that may start with a byte order mark or the magic number of an
+		// archive.
 		if source != "" && source[0] >= ' ' && source[0] < 0x7f && source[0] != '(' && !strings.ContainsAny(source, "\r\x00\x03") {
 			if got := read("\ufeff" + strings.ReplaceAll(source, "\n", "\r\n")); got != want {
 				t.Errorf("%q:\nwith LF   %s\nwith CRLF %s", source, want, got)

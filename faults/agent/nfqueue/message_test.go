@@ -48,7 +48,7 @@ func TestErrorOfTheKernel(t *testing.T) {
 	}
 }
 
-func TestLengthsThatLie(t *testing.T) {
+func TestInvalidLengths(t *testing.T) {
 	whole := packetMessage(7, []byte("mortar"))
 	for cut := 1; cut < len(whole); cut++ {
 		if _, err := parseAll(whole[:cut]); err == nil {

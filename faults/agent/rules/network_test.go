@@ -7,7 +7,7 @@ import (
 
 // The effect of the rules on real packets is tested in package server.
 
-func TestWhoIsAPeer(t *testing.T) {
+func TestNetworkCoversPeers(t *testing.T) {
 	a := netip.MustParseAddr
 	n := Network{Subnet: netip.MustParsePrefix("10.9.0.0/24"), Gateway: a("10.9.0.1"), Own: a("10.9.0.11")}
 	for address, is := range map[string]bool{"10.9.0.12": true, "10.9.0.1": false, "10.9.0.11": false, "10.9.1.12": false, "127.0.0.1": false} {
@@ -21,7 +21,7 @@ func TestWhoIsAPeer(t *testing.T) {
 	}
 }
 
-func TestNetworksThatAreNone(t *testing.T) {
+func TestInvalidNetworks(t *testing.T) {
 	subnet, six := netip.MustParsePrefix("10.9.0.0/24"), netip.MustParseAddr("fd00::1")
 	gateway, own := netip.MustParseAddr("10.9.0.1"), netip.MustParseAddr("10.9.0.11")
 	if err := (Network{subnet, gateway, own}).Validate(); err != nil {

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 )
 
-// podAddress returns the pod's address in the subnet.
+// podAddress returns the address that this network namespace has in the subnet.
 func podAddress(subnet netip.Prefix) (netip.Addr, error) {
 	addresses, err := net.InterfaceAddrs()
 	if err != nil {

@@ -50,7 +50,7 @@ func TestBlockIsOneWayAndHoldsForLiveConnections(t *testing.T) {
 		t.Errorf("hits %+v", hits)
 	}
 	if err := arrives(ofA.local, patience); err != nil {
-		t.Errorf("after the lift, what was sent before: %v", err)
+		t.Errorf("after healing, what was sent before: %v", err)
 	}
 }
 
@@ -66,7 +66,7 @@ func TestBlocksOverlap(t *testing.T) {
 	w.call(agent.Request{Op: agent.Block, Ref: 2}) // no Peers means all peers
 	for name, c := range map[string]connection{"A": ofA, "B": ofB} {
 		if err := passes(c.peer, c.local, never); !timesOut(err) {
-			t.Errorf("both imposed, from %s: %v", name, err)
+			t.Errorf("both active, from %s: %v", name, err)
 		}
 	}
 	all := w.call(agent.Request{Op: agent.Counters}).Counters
@@ -75,21 +75,21 @@ func TestBlocksOverlap(t *testing.T) {
 	}
 	w.lift(2)
 	if err := passes(ofA.peer, ofA.local, never); !timesOut(err) {
-		t.Errorf("one lifted, from A: %v", err)
+		t.Errorf("one healed, from A: %v", err)
 	}
 	if err := arrives(ofB.local, patience); err != nil {
-		t.Errorf("one lifted, from B: %v", err)
+		t.Errorf("one healed, from B: %v", err)
 	}
 	w.call(agent.Request{Op: agent.Block, Ref: 1, Peers: []netip.Addr{peerB}}) // replaces the block of peer A
 	if err := arrives(ofA.local, patience); err != nil {
-		t.Errorf("the ref imposed anew on B, from A: %v", err)
+		t.Errorf("the ref injected again on B, from A: %v", err)
 	}
 	if err := passes(ofB.peer, ofB.local, never); !timesOut(err) {
-		t.Errorf("the ref imposed anew on B, from B: %v", err)
+		t.Errorf("the ref injected again on B, from B: %v", err)
 	}
 }
 
-func TestTheHarnessIsNoPeer(t *testing.T) {
+func TestHarnessTrafficIsNotAffected(t *testing.T) {
 	w := begin(t)
 	harness, own := w.connect(gateway), w.connect(peerA)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "ready") }))
@@ -124,7 +124,7 @@ func get(url string) (string, error) {
 	return string(body), err
 }
 
-func TestSilenceIsHeardByNobody(t *testing.T) {
+func TestSilenceDropsAllTraffic(t *testing.T) {
 	w := begin(t)
 	c := w.connect(peerA)
 	w.call(agent.Request{Op: agent.Silence, Ref: 1})
@@ -145,7 +145,7 @@ func TestRefuse(t *testing.T) {
 	live := w.connect(peerA)
 	a := w.call(agent.Request{Op: agent.Refuse, Ref: 1, Peers: []netip.Addr{peerA}})
 	if a.Torn != 1 {
-		t.Errorf("%d connections were torn", a.Torn)
+		t.Errorf("%d connections were reset", a.Torn)
 	}
 	if err := arrives(live.peer, patience); !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("the peer of a live connection: %v", err)
@@ -172,14 +172,14 @@ func TestRefuse(t *testing.T) {
 	}
 }
 
-func TestResetTellsBothEnds(t *testing.T) {
+func TestResetNotifiesBothEnds(t *testing.T) {
 	w := begin(t)
 	ofA, ofB := w.connect(peerA), w.connect(peerB)
 	listener := w.serve(peerA)
 	dialled, err := w.dial(pod, listener.Addr().String(), patience)
 	must(err)
 	if a := w.call(agent.Request{Op: agent.Reset, Peers: []netip.Addr{peerA}}); a.Torn != 2 {
-		t.Errorf("%d connections were torn", a.Torn)
+		t.Errorf("%d connections were reset", a.Torn)
 	}
 	for name, end := range map[string]struct {
 		conn net.Conn
@@ -198,7 +198,7 @@ func TestResetTellsBothEnds(t *testing.T) {
 }
 
 // A dual-stack listener, as servers use, yields IPv6 sockets. Reset must find those too.
-func TestResetOfASocketThatServesBoth(t *testing.T) {
+func TestResetFindsDualStackSockets(t *testing.T) {
 	w := begin(t)
 	l, err := net.Listen("tcp", ":0")
 	must(err)
@@ -209,19 +209,19 @@ func TestResetOfASocketThatServesBoth(t *testing.T) {
 	must(err)
 	defer conn.Close()
 	if a := w.call(agent.Request{Op: agent.Reset}); a.Torn != 1 {
-		t.Errorf("%d connections were torn", a.Torn)
+		t.Errorf("%d connections were reset", a.Torn)
 	}
 	if err := arrives(conn, patience); !errors.Is(err, syscall.ECONNABORTED) {
 		t.Errorf("the pod's end: %v", err)
 	}
 }
 
-func TestHalfOpenTellsThePodAlone(t *testing.T) {
+func TestHalfOpenResetsOnlyTheLocalEnd(t *testing.T) {
 	w := begin(t)
 	c := w.connect(peerA)
 	a := w.call(agent.Request{Op: agent.HalfOpen, Ref: 1})
 	if a.Torn != 1 {
-		t.Errorf("%d connections were torn", a.Torn)
+		t.Errorf("%d connections were reset", a.Torn)
 	}
 	if err := arrives(c.local, patience); !errors.Is(err, syscall.ECONNABORTED) {
 		t.Errorf("the pod: %v", err)
@@ -244,7 +244,7 @@ func TestHalfOpenTellsThePodAlone(t *testing.T) {
 	}
 }
 
-func TestNothingIsLeft(t *testing.T) {
+func TestHealingRemovesAllRules(t *testing.T) {
 	w := begin(t)
 	w.connect(peerA)
 	w.call(agent.Request{Op: agent.Block, Ref: 1})
@@ -272,7 +272,7 @@ func listTable(t *testing.T) string {
 	return string(out)
 }
 
-func TestTheTableIsMadeAnewAndGoesWithTheAgent(t *testing.T) {
+func TestTableIsRecreatedAndRemovedWithTheAgent(t *testing.T) {
 	w := &world{t: t, calls: make(chan func())}
 	w.link()
 	// An agent that was killed leaves its rules.
@@ -340,7 +340,7 @@ func TestControlReachesTheProcessOfThePod(t *testing.T) {
 	}
 }
 
-func TestWhatIsMissingIsRefusedWithItsReason(t *testing.T) {
+func TestMissingKernelFeatureIsReported(t *testing.T) {
 	s := &server{abilities: []agent.Ability{{Name: agent.NFT, OK: true}, {Name: agent.NFQueue, Why: "no queue in this kernel"}}}
 	err := s.execute(agent.Request{Op: agent.Shape, Ref: 1, Shaping: &agent.Shaping{}}, &agent.Answer{})
 	if err == nil || !strings.Contains(err.Error(), "no queue in this kernel") {

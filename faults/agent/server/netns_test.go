@@ -49,7 +49,7 @@ func TestMain(m *testing.M) {
 	var exit *exec.ExitError
 	switch {
 	case errors.Is(err, unix.EPERM):
-		fmt.Println("SKIPPED pestle/faults/agent/server: no test of the agent on real packets ran, because a network namespace takes root")
+		fmt.Println("SKIPPED pestle/faults/agent/server: no test of the agent on real packets ran, because a network namespace requires root")
 		os.Exit(0)
 	case errors.As(err, &exit):
 		os.Exit(exit.ExitCode())

@@ -14,7 +14,7 @@ import (
 	"pestle/faults/agent/sockets"
 )
 
-// probe tests which of the kernel features that the agent knows are available.
+// probe checks which of the kernel features that the agent uses are available.
 func (s *server) probe() []agent.Ability {
 	return []agent.Ability{
 		ability(agent.NFT, rules.ProbeTable()),
@@ -39,8 +39,8 @@ func ability(name string, err error) agent.Ability {
 	return agent.Ability{Name: name, OK: true}
 }
 
-// probeQueue reports the NFQueue ability. It requires a rule that can queue packets, and
-// that the queue was bound at startup.
+// probeQueue reports whether packets can be queued to user space. That requires firewall
+// support, and that the netfilter queue was bound at startup.
 func (s *server) probeQueue() agent.Ability {
 	way, err := rules.ProbeQueue()
 	if err == nil && s.pump == nil {

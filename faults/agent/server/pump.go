@@ -40,11 +40,11 @@ func openPump(raw int) (*pump, error) {
 	if err != nil {
 		return nil, err
 	}
-	bell, err := unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK)
+	wakeFD, err := unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("create an eventfd: %w", err), queue.Close())
 	}
-	p := &pump{queue: queue, raw: raw, wakeFD: bell, shaper: shaper.New(), done: make(chan struct{})}
+	p := &pump{queue: queue, raw: raw, wakeFD: wakeFD, shaper: shaper.New(), done: make(chan struct{})}
 	go p.run()
 	return p, nil
 }
@@ -152,8 +152,8 @@ func (p *pump) sleep() error {
 	if _, err := unix.Ppoll(ready, timeout, nil); err != nil && !errors.Is(err, unix.EINTR) {
 		return fmt.Errorf("wait for packets: %w", err)
 	}
-	var rung [8]byte
-	_, _ = unix.Read(p.wakeFD, rung[:]) // clear the eventfd; EAGAIN means that it was not signalled
+	var counter [8]byte
+	_, _ = unix.Read(p.wakeFD, counter[:]) // clear the eventfd; EAGAIN means that it was not signalled
 	return nil
 }
 

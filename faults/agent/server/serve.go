@@ -39,7 +39,7 @@ func (s *server) serve(ctx context.Context, in io.Reader, w *writer) error {
 	ended := make(chan error, 1)
 	go func() { ended <- scan(ctx, in, lines) }()
 	for {
-		var lost <-chan struct{} // nil, and so never ready, if there is no pump
+		var lost <-chan struct{} // stays nil, and so blocks forever, if the netfilter queue is unavailable
 		if s.pump != nil {
 			lost = s.pump.done
 		}

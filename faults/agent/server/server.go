@@ -24,8 +24,8 @@ type server struct {
 	pump      *pump        // nil if the netfilter queue is unavailable
 	pumpErr   error        // why pump is nil
 
-	parts []rules.Part  // active faults, sorted by Ref
-	torn  map[int]int64 // number of connections reset, by Ref
+	parts  []rules.Part  // active faults, sorted by Ref
+	resets map[int]int64 // number of connections reset, by Ref
 }
 
 // open returns a server with no active faults. Missing kernel features are recorded as
@@ -37,7 +37,7 @@ func open(options Options) (*server, error) {
 	}
 	s := &server{
 		network: rules.Network{Subnet: options.Subnet, Gateway: options.Gateway, Own: address},
-		torn:    make(map[int]int64),
+		resets:  make(map[int]int64),
 	}
 	if err := s.network.Validate(); err != nil {
 		return nil, err
@@ -143,7 +143,7 @@ func (s *server) inject(r agent.Request) (torn int, err error) {
 	case replacesShaping:
 		s.pump.heal(r.Ref)
 	}
-	s.torn[r.Ref] = int64(torn)
+	s.resets[r.Ref] = int64(torn)
 	return torn, nil
 }
 
@@ -158,7 +158,7 @@ func (s *server) heal(ref int) ([]agent.Hits, error) {
 	if err := s.set(s.without(ref)); err != nil {
 		return nil, err
 	}
-	delete(s.torn, ref)
+	delete(s.resets, ref)
 	return slices.DeleteFunc(all, func(h agent.Hits) bool { return h.Ref != ref }), nil
 }
 
@@ -197,7 +197,7 @@ func (s *server) counters() ([]agent.Hits, error) {
 		if j := slices.IndexFunc(ofShaper, func(h agent.Hits) bool { return h.Ref == p.Ref }); j >= 0 {
 			h = ofShaper[j]
 		}
-		h.Ref, h.Torn = p.Ref, s.torn[p.Ref]
+		h.Ref, h.Torn = p.Ref, s.resets[p.Ref]
 		all[i] = h
 	}
 	return all, nil

@@ -35,8 +35,8 @@ func roundTrip(local, peer *net.UDPConn) time.Duration {
 	return time.Duration(stream.Now() - began)
 }
 
-// takes checks that no round trip is faster than asked, and that at least one is only
-// slightly slower. Load on the machine can only make packets late.
+// takes checks that no round trip is faster than the expected delay, and that at least one
+// is only slightly slower. Load on the machine can only make packets late.
 func takes(t *testing.T, asked time.Duration, local, peer *net.UDPConn) {
 	t.Helper()
 	waitFor(t, fmt.Sprintf("a round trip takes %s, and less than a millisecond more", asked), func() bool {
@@ -114,7 +114,7 @@ func numbers(datagrams [][]byte) []uint32 {
 	return all
 }
 
-func TestLossIsAsAskedAndTheSameTwice(t *testing.T) {
+func TestLossRateIsAccurateAndRepeatable(t *testing.T) {
 	w := begin(t)
 	local, peer := w.datagrams(peerA)
 	const n = 2000
@@ -145,7 +145,7 @@ func TestDuplicatesArrive(t *testing.T) {
 	}
 }
 
-func TestReorderedPacketsArriveBehindOthers(t *testing.T) {
+func TestReorderedPacketsArriveLate(t *testing.T) {
 	w := begin(t)
 	local, peer := w.datagrams(peerA)
 	w.shape(1, agent.Shaping{Seed: 1, Reorder: 100, ReorderBy: 20 * time.Millisecond})
@@ -159,7 +159,7 @@ func TestReorderedPacketsArriveBehindOthers(t *testing.T) {
 		}
 	}
 	if hits.Packets != n || hits.Reordered < 70 || hits.Reordered > 130 || behind == 0 {
-		t.Errorf("%d of %d arrived behind a later one; the shaper counts %+v", behind, n, hits)
+		t.Errorf("%d of %d arrived after a later one; the shaper counts %+v", behind, n, hits)
 	}
 }
 
@@ -277,7 +277,7 @@ func TestJammedPacketsOutliveOtherFaults(t *testing.T) {
 	}
 }
 
-func TestShapingIsOfItsPeersAndAddsUp(t *testing.T) {
+func TestShapingIsPerPeerAndCumulative(t *testing.T) {
 	w := begin(t)
 	ofA, fromA := w.datagrams(peerA)
 	ofB, fromB := w.datagrams(peerB)

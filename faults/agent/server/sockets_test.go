@@ -12,7 +12,7 @@ import (
 
 // Destroying a connection that closed after it was listed must do nothing. In particular,
 // it must not destroy the listener on the same address and port.
-func TestAConnectionThatIsGone(t *testing.T) {
+func TestDestroyIgnoresClosedConnection(t *testing.T) {
 	up("lo")
 	listener, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
@@ -31,7 +31,7 @@ func TestAConnectionThatIsGone(t *testing.T) {
 		c.Close()
 	}
 	if torn, err := sockets.Destroy(list); torn != 0 || err != nil {
-		t.Errorf("%d are torn, %v; want none, and no error", torn, err)
+		t.Errorf("%d were reset, %v; want none, and no error", torn, err)
 	}
 	near, far = connect(t, listener)
 	near.Close()

@@ -16,7 +16,7 @@ import (
 )
 
 // When the packet queue fails, the agent must report it and not pretend to keep shaping.
-func TestTheEndOfTheQueueIsTold(t *testing.T) {
+func TestQueueFailureIsReported(t *testing.T) {
 	w := &world{t: t, calls: make(chan func())}
 	w.link()
 	s, err := open(Options{Subnet: subnet, Gateway: gateway})
@@ -51,7 +51,7 @@ func TestTheEndOfTheQueueIsTold(t *testing.T) {
 	}
 	fmt.Fprintln(toAgent, `{"id":2,"op":"counters"}`)
 	if a := next(); a.ID != 2 || a.Err != "" || len(a.Counters) != 0 {
-		t.Errorf("the lost shaping is imposed still: %+v", a)
+		t.Errorf("the failed shaping is still active: %+v", a)
 	}
 	c := w.connect(peerA)
 	if err := passes(c.peer, c.local, patience); err != nil {

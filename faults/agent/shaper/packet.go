@@ -88,7 +88,7 @@ func checksum(packet []byte, h header) uint16 {
 		sum = sum&0xffff + sum>>16
 	}
 	if h.protocol == protocolUDP && sum == 0xffff {
-		return 0xffff // in UDP a zero says that there is no checksum
+		return 0xffff // in UDP, zero means that there is no checksum
 	}
 	return ^uint16(sum)
 }

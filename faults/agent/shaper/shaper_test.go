@@ -112,7 +112,7 @@ func TestLossIsSeededAndAsOftenAsAsked(t *testing.T) {
 	}
 }
 
-func TestPeersAndPartsDoNotDisturbEachOther(t *testing.T) {
+func TestPeersAndFaultsAreIndependent(t *testing.T) {
 	ofA := func(more ...netip.Addr) (lost []int) {
 		s := New()
 		s.Impose(0, 1, nil, agent.Shaping{Seed: 1, Loss: 200})
@@ -153,7 +153,7 @@ func TestPeersLoseDifferentPackets(t *testing.T) {
 	}
 }
 
-func TestSameEverythingTwice(t *testing.T) {
+func TestSameInputGivesSameDecisions(t *testing.T) {
 	everything := agent.Shaping{
 		Seed: 3, Loss: 100, Duplicate: 100, Corrupt: 100, Reorder: 100, ReorderBy: 10 * time.Millisecond,
 		Delay: 5 * time.Millisecond, Jitter: 3 * time.Millisecond, BytesPerSecond: 100_000,
@@ -185,7 +185,7 @@ func TestDelayAndJitterKeepTheOrder(t *testing.T) {
 	}
 }
 
-func TestDelaysOfPartsAddUpAndTheNarrowestCounts(t *testing.T) {
+func TestDelaysAddUpAndLowestBandwidthApplies(t *testing.T) {
 	s := New()
 	size := int64(len(udp(peerA, []byte("mortar"))))
 	s.Impose(0, 1, nil, agent.Shaping{Delay: 20 * time.Millisecond, BytesPerSecond: 1 << 30})
@@ -198,7 +198,7 @@ func TestDelaysOfPartsAddUpAndTheNarrowestCounts(t *testing.T) {
 	}
 }
 
-func TestReorderedPacketsComeBehindOthers(t *testing.T) {
+func TestReorderedPacketsAreOvertaken(t *testing.T) {
 	s := New()
 	s.Impose(0, 1, nil, agent.Shaping{Seed: 1, Reorder: 100, ReorderBy: 10 * time.Millisecond})
 	decisions, _ := run(s, 1000, peerA)
@@ -210,7 +210,7 @@ func TestReorderedPacketsComeBehindOthers(t *testing.T) {
 	}
 	hits, _ := s.Lift(0, 1)
 	if hits.Reordered < 70 || hits.Reordered > 130 || behind < hits.Reordered/2 {
-		t.Errorf("%d of 1000 packets were to be late, about 100 should; %d came behind a later one", hits.Reordered, behind)
+		t.Errorf("%d of 1000 packets were to be late, about 100 should; %d came after a later one", hits.Reordered, behind)
 	}
 }
 
@@ -227,7 +227,7 @@ func TestDuplicatesAreTheSamePacket(t *testing.T) {
 	}
 }
 
-func TestCorruptTurnsOneBitOfThePayloadUnderAFittingChecksum(t *testing.T) {
+func TestCorruptFlipsOneBitAndFixesTheChecksum(t *testing.T) {
 	for name, build := range map[string]func(netip.Addr, []byte) []byte{"udp": udp, "tcp": tcp} {
 		for _, payload := range []string{"m", "mortar", "pestle."} {
 			packet := build(peerA, []byte(payload))
@@ -253,7 +253,7 @@ func TestCorruptTurnsOneBitOfThePayloadUnderAFittingChecksum(t *testing.T) {
 			sum := binary.BigEndian.Uint16(got[h.sum:])
 			binary.BigEndian.PutUint16(got[h.sum:], 0)
 			if want := checksum(got, h); turned != 1 || sum != want {
-				t.Errorf("%s %q: %d bits turned, checksum %04x, want 1 and %04x", name, payload, turned, sum, want)
+				t.Errorf("%s %q: %d bits flipped, checksum %04x, want 1 and %04x", name, payload, turned, sum, want)
 			}
 		}
 		s := New()
@@ -273,7 +273,7 @@ func TestChecksumOfAKnownPacket(t *testing.T) {
 	}
 }
 
-func TestJamHoldsAllAndLetsGoAtOnce(t *testing.T) {
+func TestJamHoldsPacketsAndReleasesThemAtOnce(t *testing.T) {
 	s := New()
 	s.Impose(0, 1, []netip.Addr{peerA}, agent.Shaping{Jam: true})
 	for i := range 50 {
@@ -299,7 +299,7 @@ func TestJamHoldsAllAndLetsGoAtOnce(t *testing.T) {
 	}
 }
 
-func TestLiftLeavesWhatOthersImposed(t *testing.T) {
+func TestHealingKeepsOtherFaults(t *testing.T) {
 	s := New()
 	s.Impose(0, 1, nil, agent.Shaping{Delay: time.Second})
 	s.Impose(0, 2, nil, agent.Shaping{Delay: 100 * time.Millisecond})
@@ -313,11 +313,11 @@ func TestLiftLeavesWhatOthersImposed(t *testing.T) {
 		t.Errorf("with nothing imposed any more %d packets go on, shaped %v", len(d), s.Shaped())
 	}
 	if _, ok := s.Lift(20*ms, 2); ok {
-		t.Error("what is lifted can be lifted again")
+		t.Error("a healed fault was healed again")
 	}
 }
 
-func TestClogIsPacedAndLiftedAtOnce(t *testing.T) {
+func TestClogIsPacedAndHealsAtOnce(t *testing.T) {
 	s := New()
 	packet := udp(peerA, make([]byte, 972)) // 1,000 bytes
 	s.Impose(0, 1, nil, agent.Shaping{BytesPerSecond: 10_000})

@@ -29,8 +29,8 @@ var functions = [...]string{"__vdso_clock_gettime", "__vdso_gettimeofday", "__vd
 // function.
 const hookSize = 10
 
-// block is the data stored directly before the copy of stub in the vDSO. stub reads its
-// fields at fixed offsets.
+// block is the data that is stored in the vDSO directly before the replacement clock
+// routine (stub), which reads its fields at fixed offsets.
 type block struct {
 	Was                 [len(functions)][16]byte // original first bytes of each hooked function
 	Exact, Mono, Wall   line
@@ -136,8 +136,9 @@ func (p *process) patched() bool { return bytes.HasPrefix(p.image[p.at[0]:], p.h
 // felt reports whether the process has read a time that the latest patch altered.
 func (p *process) felt() bool { return p.block.Felt != 0 }
 
-// change calls do, which modifies r, and then patches the process so that its clocks follow
-// r. It reports whether the process read a time that the previous patch altered.
+// change calls do to modify the clock model r, and then patches the process so that its
+// clocks follow r. It reports whether the process read a time that the previous patch
+// altered.
 func (p *process) change(r *processClock, do func()) (felt bool, err error) {
 	err = p.whileStopped(func() error {
 		if err := p.load(); err != nil {
@@ -232,8 +233,8 @@ func (p *process) waitStopped(until time.Time) bool {
 		time.Sleep(pollInterval)
 		threads, err = os.ReadDir(fmt.Sprintf("/proc/%d/task", p.pid))
 	}
-	// A thread in stub is safe up to the end of its system call, because it reads the block
-	// only afterwards.
+	// A thread inside the replacement routine is safe until its system call returns,
+	// because it reads the patched data only after that.
 	asked := p.room + uint64(blockSize+bytes.Index(stubCode(), []byte{0x0f, 0x05})+2)
 	for _, t := range threads {
 		at, runs := p.threadPC(t.Name())

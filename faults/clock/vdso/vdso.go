@@ -168,8 +168,8 @@ func (c *Clocks) Lift(ref, pid int) (felt bool, err error) {
 	return c.felt, err
 }
 
-// Evidence returns the journal note for a healed fault, given whether a process read an
-// altered time.
+// Evidence returns the note that faults.ndjson records for a healed clock fault, given
+// whether a process read an altered time.
 func Evidence(felt bool) string {
 	if felt {
 		return "vDSO: the process read the skewed clock"

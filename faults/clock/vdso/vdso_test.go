@@ -157,7 +157,7 @@ func (p clockChild) runs(t *testing.T, percent int64, both bool) {
 }
 
 // A fault does not count as having taken effect until a process reads an altered time.
-func TestNobodyReads(t *testing.T) {
+func TestFaultHasNoEffectWithoutARead(t *testing.T) {
 	p, c := start(t, programs["bash"]...), new(Clocks)
 	p.ask(t)
 	if err := c.Impose(faults.Fault{Ref: 1, Kind: faults.ClockJump, Offset: 1000}, p.pid); err != nil {
@@ -169,7 +169,7 @@ func TestNobodyReads(t *testing.T) {
 }
 
 // An active fault also applies to new child processes, and to a process after an exec.
-func TestWhatIsStartedLater(t *testing.T) {
+func TestFaultAppliesToNewProcesses(t *testing.T) {
 	loop := programs["bash"][2]
 	for how, script := range map[string]string{
 		"child": "read; echo 0 0; (" + loop + "); exit", // the final exit forces bash to fork the subshell
@@ -224,7 +224,7 @@ func TestRefusals(t *testing.T) {
 		t.Errorf("error %v, want one that names the fault under way", err)
 	}
 	if felt, err := c.Lift(2, 0); felt || err != nil {
-		t.Errorf("lifting what is not there: felt is %v, error %v", felt, err)
+		t.Errorf("healing an unknown fault: felt is %v, error %v", felt, err)
 	}
 }
 

@@ -20,7 +20,7 @@ import (
 	"pestle/history/random"
 )
 
-// Sizes in bytes; see Policy.
+// The units, in bytes, in which unsynced data survives or is lost in a power loss.
 const (
 	SectorSize = 512  // the unit that the medium writes atomically
 	PageSize   = 4096 // the unit that the kernel writes back
@@ -29,7 +29,7 @@ const (
 // Policy is a model of which unsynced data survives a power loss.
 type Policy uint8
 
-// The policies.
+// The models of a power loss, from the mildest to the harshest.
 const (
 	Prefix   Policy = iota // a prefix of the operations survives
 	Paged                  // each page independently keeps a prefix of its writes
@@ -72,8 +72,9 @@ func (l Lot) hash(part, owner, index uint64) uint64 {
 	return random.Mix(random.Mix(random.Mix(l.Key^part)^owner) ^ index)
 }
 
-// cut returns the cutoff for one part of the disk. Except under Prefix, a quarter of the
-// parts keep all operations and a quarter keep none, regardless of N.
+// cut returns how many of the pending operations survive in one part of the disk. Except
+// under Prefix, a quarter of the parts keep all operations and a quarter keep none,
+// regardless of N.
 func (l Lot) cut(part, owner, index uint64) int {
 	if l.Policy == Prefix {
 		return l.First

@@ -2,9 +2,9 @@ package lot
 
 import "testing"
 
-// TestCutsAreOftenWhole checks that even with many pending operations, a quarter of the
-// disk's parts keep all of them and a quarter keep none.
-func TestCutsAreOftenWhole(t *testing.T) {
+// TestAllOrNoOperationsOftenSurvive checks that even with many pending operations, a quarter of the
+// names, sizes and sectors keep all of their operations and a quarter keep none.
+func TestAllOrNoOperationsOftenSurvive(t *testing.T) {
 	all, none := 0, 0
 	for i := range uint64(4000) {
 		switch (Lot{Policy: Paged, Key: 1, N: 1000}).Sector(1, int64(i)*PageSize/SectorSize) {

@@ -36,7 +36,7 @@ func over(t *testing.T) (*Mount, *disk.Loose, string) {
 		m, err = Over(dir, d)
 	}
 	if errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.ENOENT) {
-		t.Skipf("a file system of one's own takes root and %s: %v", device, err)
+		t.Skipf("mounting a file system requires root and %s: %v", device, err)
 	}
 	must(t, err)
 	t.Cleanup(func() { must(t, m.Close()) })
@@ -57,7 +57,7 @@ func must(t *testing.T, err error) {
 }
 
 // Without faults, file operations work normally and reach the real files.
-func TestFilesAreFiles(t *testing.T) {
+func TestFileOperationsWorkWithoutFaults(t *testing.T) {
 	_, _, dir := over(t)
 	in := func(name string) string { return filepath.Join(dir, name) }
 	must(t, os.MkdirAll(in("x/y"), 0o755))
@@ -89,7 +89,7 @@ func TestFilesAreFiles(t *testing.T) {
 
 // The kernel does not release every handle of a killed process, so Close must. An open real
 // directory would prevent a simulated power loss of the underlying disk.
-func TestCloseLetsGoOfDirectories(t *testing.T) {
+func TestCloseReleasesDirectories(t *testing.T) {
 	var name string
 	fd := -1
 	t.Cleanup(func() { // runs after the mount's Close
@@ -152,7 +152,7 @@ func TestEachFault(t *testing.T) {
 		}, nil},
 		{faults.Fault{Kind: faults.BitRot, Count: 1}, func() error {
 			if bytes.Equal(anew(), before) {
-				t.Error("no bit has turned")
+				t.Error("no bit was flipped")
 			}
 			return nil
 		}, nil},
@@ -183,7 +183,7 @@ func TestEachFault(t *testing.T) {
 		bites, err := d.Lift(1)
 		must(t, err)
 		if hurts := c.fails != nil || c.fault.Kind != faults.DiskFull; hurts != (bites > 0) {
-			t.Errorf("%s: it bit %d times", c.fault.Kind, bites)
+			t.Errorf("%s: the fault took effect %d times", c.fault.Kind, bites)
 		}
 		d.Idle(false)
 		must(t, errors.Join(write(0), f.Sync(), read()))

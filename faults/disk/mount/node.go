@@ -36,8 +36,8 @@ func errno(err error) syscall.Errno {
 	return syscall.EIO
 }
 
-// change runs an operation on file names or sizes under the active faults. room says
-// whether it needs disk space.
+// change runs an operation on file names or sizes under the active faults. room is true if
+// the operation needs disk space.
 func (n *node) change(room bool, do func() syscall.Errno) syscall.Errno {
 	return errno(n.m.disk.Change(room, func() error {
 		if number := do(); number != 0 {
@@ -47,7 +47,7 @@ func (n *node) change(room bool, do func() syscall.Errno) syscall.Errno {
 	}))
 }
 
-// path returns the path of the real file behind n.
+// path returns the path of the real file that n represents.
 func (n *node) path() string { return filepath.Join(n.RootData.Path, n.Path(n.Root())) }
 
 func (n *node) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut) (child *fs.Inode, e syscall.Errno) {

@@ -79,7 +79,7 @@ func writeKeys(b *bytes.Buffer, table form.Table, pattern string) {
 	}
 }
 
-// Briefly is a shorter form of Key.Wanted, for readers who know the value syntax.
+// Briefly describes the values that k accepts in a few words, for a table in the docs.
 func Briefly(k form.Key) string {
 	switch k.Shape {
 	case form.Map:
