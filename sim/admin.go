@@ -73,7 +73,9 @@ func (w *world) pollTask(now int64, number uint64) {
 	e := &w.adminTasks[number]
 	if e.requestID >= 0 {
 		switch reply := w.requests[e.requestID].reply; {
-		case reply != nil && (reply.Code == "" || e.todo[0].Kind == step.ReqDelete && (reply.Code == "CHANNEL_NOT_FOUND" || reply.Code == "TOPIC_NOT_FOUND")): // not found: an earlier request deleted it, but the reply was lost
+		// A "not found" reply to a deletion means that an earlier attempt succeeded but its
+		// reply was lost.
+		case reply != nil && (reply.Code == "" || e.todo[0].Kind == step.ReqDelete && (reply.Code == "CHANNEL_NOT_FOUND" || reply.Code == "TOPIC_NOT_FOUND")):
 			if e.todo[0].Kind == step.ReqDelete {
 				e.turn-- // stay with this broker: others may not have seen the deletion and would skip the re-creation
 			}
@@ -90,7 +92,8 @@ func (w *world) pollTask(now int64, number uint64) {
 		for range w.brokers {
 			b := w.brokers[e.turn%len(w.brokers)]
 			e.turn++
-			if b.ready && b != e.exclude && b.core.TakesPart() { // else it knows of nothing
+			// A broker that has not joined the cluster yet cannot serve the request.
+			if b.ready && b != e.exclude && b.core.TakesPart() {
 				e.requestID, e.since = w.sendRequest(now, b.process, e.todo[0]), now
 				break
 			}

@@ -51,7 +51,7 @@ func bisect(a, b Options, source *raftRandom) (Divergence, error) {
 			return Divergence{Event: same + uint64(i) + 1, A: x.line, B: y.line}, nil
 		}
 	}
-	return Divergence{}, errors.New("bisect: the runs differ, and did not when they were repeated: each of them is not deterministic")
+	return Divergence{}, errors.New("bisect: the runs differed at first but not when repeated, so at least one of them is nondeterministic")
 }
 
 func checkpoints(o Options, source *raftRandom) (Result, error) {

@@ -41,8 +41,8 @@ type broker struct {
 	staleLeaderSince int64
 	// draining is true if the broker was asked to give up leadership.
 	draining bool
-	// unfitSince is when, by its own clock, the broker was first seen leading while isUnfit
-	// was true. It is 0 otherwise.
+	// unfitSince is when, by its own clock, the broker was first seen leading although it was
+	// draining or its disk was stuck. It is 0 otherwise.
 	unfitSince int64
 
 	core       *core.Core
@@ -279,7 +279,7 @@ func (b *broker) handle(now int64, in *input) {
 	case evRequest:
 		b.step(now, step.Event{Kind: step.EvRequest, Request: b.requests[in.event.A].asked})
 	case evAbort:
-		b.exit(now, "the orderly stop takes too long: the disk does not answer")
+		b.exit(now, "graceful shutdown timed out: the disk is not responding")
 	}
 }
 
@@ -332,7 +332,7 @@ func (b *broker) executeEffects(now int64) {
 
 // exit logs a fatal error and ends the broker process.
 func (b *broker) exit(now int64, why string) {
-	b.note(now, "ends: "+why)
+	b.note(now, "exiting: "+why)
 	b.finish(now, false, run.ByItself, why)
 }
 

@@ -57,7 +57,7 @@ type uplink struct {
 func (c *client) boot(now int64) {
 	m, lacking, err := c.config.Resume(c.state, c.record.streams[c.stream].events())
 	if err != nil {
-		c.fail(fmt.Errorf("files of %s: %w", c.name, err))
+		c.fail(fmt.Errorf("resume %s from its state file and history: %w", c.name, err))
 		return
 	}
 	for _, e := range lacking { // history events that a kill prevented from being written

@@ -28,7 +28,7 @@ func (b *broker) members() (list []step.Member) {
 func (b *broker) sendToPeer(now int64, e *step.Effect) {
 	to := b.process.world.process(e.Text)
 	if to == nil {
-		b.fail(fmt.Errorf("%s tells node %d something at %q, which is no process of this run", b.name, e.Node, e.Text))
+		b.fail(fmt.Errorf("%s sent a message to node %d at address %q, but this run has no such process", b.name, e.Node, e.Text))
 		return
 	}
 	b.datagrams.Send(now, network.Packet{From: b.host, To: to.host, Data: bytes.Clone(e.Data)})

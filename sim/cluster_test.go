@@ -211,10 +211,10 @@ func TestCorruptAndDuplicateFrames(t *testing.T) {
 		faults.Duplicate: func(lines []string) bool {
 			told, came := 0, 0
 			for _, l := range lines {
-				if strings.Contains(l, " effect tell ") {
+				if strings.Contains(l, " effect send to peer ") {
 					told++
 				}
-				if strings.Contains(l, " event told ") {
+				if strings.Contains(l, " event received from peer ") {
 					came++
 				}
 			}

@@ -25,7 +25,7 @@ func describeEvent(ev *step.Event) string {
 	case step.EvData:
 		return fmt.Sprintf("connection %d data %s", ev.Conn, describeData(ev.Data))
 	case step.EvSent:
-		return fmt.Sprintf("connection %d took %d bytes", ev.Conn, ev.N)
+		return fmt.Sprintf("connection %d sent %d bytes", ev.Conn, ev.N)
 	case step.EvRefused:
 		return fmt.Sprintf("connection %d refused: %s", ev.Conn, ev.Text)
 	case step.EvClosed:
@@ -41,7 +41,7 @@ func describeEvent(ev *step.Event) string {
 	case step.EvRequest:
 		return strings.TrimSpace(fmt.Sprintf("request %d %s %s %s", ev.Request.ID, requestName(ev.Request.Kind), ev.Request.Topic, ev.Request.Channel))
 	case step.EvTold:
-		return "told " + describeData(ev.Data)
+		return "received from peer " + describeData(ev.Data)
 	case step.EvStop:
 		return "stop"
 	}
@@ -77,7 +77,7 @@ func effectName(k step.EffectKind) string {
 	case step.FxReply:
 		return "reply"
 	case step.FxTell:
-		return "tell"
+		return "send to peer"
 	case step.FxLog:
 		return "log"
 	case step.FxExit:
@@ -100,15 +100,15 @@ func describeCoreEffect(e *step.Effect) string {
 	case step.FxRecycle:
 		return fmt.Sprintf("recycle file %d as %d, token %d", e.From, e.File, e.Token)
 	case step.FxWrite:
-		return fmt.Sprintf("write file %d at %d %s", e.File, e.Offset, describeData(e.Data))
+		return fmt.Sprintf("write file %d at offset %d, %s", e.File, e.Offset, describeData(e.Data))
 	case step.FxSync:
 		return fmt.Sprintf("sync file %d, token %d", e.File, e.Token)
 	case step.FxRemove:
 		return fmt.Sprintf("remove file %d", e.File)
 	case step.FxRead:
-		return fmt.Sprintf("read file %d at %d, %d bytes, token %d", e.File, e.Offset, e.N, e.Token)
+		return fmt.Sprintf("read file %d at offset %d, %d bytes, token %d", e.File, e.Offset, e.N, e.Token)
 	case step.FxTell:
-		return fmt.Sprintf("tell %s %s", e.Text, describeData(e.Data))
+		return fmt.Sprintf("send to peer %s %s", e.Text, describeData(e.Data))
 	case step.FxReply:
 		return fmt.Sprintf("reply to request %d %s", e.Request, e.Reply.Code)
 	}
@@ -118,17 +118,17 @@ func describeCoreEffect(e *step.Effect) string {
 func describeNotice(n *network.Notice) string {
 	switch n.Kind {
 	case network.Connected:
-		return fmt.Sprintf("connection %d works", n.Conn)
+		return fmt.Sprintf("connection %d established", n.Conn)
 	case network.Refused:
 		return fmt.Sprintf("connection %d refused", n.Conn)
 	case network.Opened:
-		return fmt.Sprintf("connection %d to be accepted", n.Conn)
+		return fmt.Sprintf("connection %d waiting to be accepted", n.Conn)
 	case network.Data:
-		return fmt.Sprintf("connection %d brings %s", n.Conn, describeData(n.Data))
+		return fmt.Sprintf("connection %d received %s", n.Conn, describeData(n.Data))
 	case network.Sent:
-		return fmt.Sprintf("connection %d takes %d bytes more", n.Conn, n.N)
+		return fmt.Sprintf("connection %d sent %d more bytes", n.Conn, n.N)
 	default:
-		return fmt.Sprintf("connection %d ends: %s", n.Conn, n.Text)
+		return fmt.Sprintf("connection %d closed: %s", n.Conn, n.Text)
 	}
 }
 
@@ -151,7 +151,7 @@ func describeClientEvent(e *workload.Event) string {
 	case workload.EvDisconnected:
 		return "disconnected from " + e.Target + ": " + e.Text
 	case workload.EvSilence:
-		return "silence"
+		return "pause publishing"
 	case workload.EvDrain:
 		return "drain"
 	}
@@ -175,21 +175,21 @@ func describeClientEffect(e *workload.Effect) string {
 	case workload.FxRequeue:
 		return fmt.Sprintf("requeue delivery %d after %d ms", e.Token, e.Delay/millisecond)
 	case workload.FxForget:
-		return fmt.Sprintf("forget delivery %d", e.Token)
+		return fmt.Sprintf("leave delivery %d unanswered", e.Token)
 	case workload.FxTouch:
 		return fmt.Sprintf("touch delivery %d", e.Token)
 	case workload.FxReady:
-		return fmt.Sprintf("take %d at a time", e.Count)
+		return fmt.Sprintf("set RDY to %d", e.Count)
 	case workload.FxHangUp:
-		return fmt.Sprintf("end the connection of delivery %d", e.Token)
+		return fmt.Sprintf("close the connection of delivery %d", e.Token)
 	case workload.FxLeave:
-		return fmt.Sprintf("end the subscription until %d", e.Deadline)
+		return fmt.Sprintf("unsubscribe until %d", e.Deadline)
 	case workload.FxAside:
 		return "publish to " + e.Topic
 	case workload.FxMistake:
-		return "publish what has to be refused"
+		return "send an invalid publish that the broker must reject"
 	case workload.FxPause:
-		return fmt.Sprintf("read nothing until %d", e.Deadline)
+		return fmt.Sprintf("stop reading until %d", e.Deadline)
 	}
 	return "done"
 }

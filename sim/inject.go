@@ -37,13 +37,13 @@ func injectionOf(k faults.Kind) (injection, bool) {
 func (w *world) checkFaults() error {
 	for _, f := range w.plan.Faults {
 		if _, ok := injectionOf(f.Kind); !ok {
-			return fmt.Errorf("fault %d is a %s, which the simulated world cannot carry out", f.Ref, f.Kind)
+			return fmt.Errorf("fault %d (%s) is not supported in simulation", f.Ref, f.Kind)
 		}
 		if w.process(f.Target) == nil && !faults.IsSelector(f.Target) {
-			return fmt.Errorf("fault %d is a %s of %s, which is no process of this run", f.Ref, f.Kind, f.Target)
+			return fmt.Errorf("fault %d (%s) targets %s, but this run has no such process", f.Ref, f.Kind, f.Target)
 		}
 		if spec, ok := faults.Find(f.Kind); ok && spec.Cluster && w.plan.Target.Nodes < 2 {
-			return fmt.Errorf("fault %d is a %s, and there is one broker: the target needs others beside it", f.Ref, f.Kind)
+			return fmt.Errorf("fault %d (%s) requires a cluster, but the target has only one broker; increase target.nodes", f.Ref, f.Kind)
 		}
 	}
 	return nil

@@ -5,8 +5,8 @@ import "pestle/faults"
 // processInjection returns the injection for a process or machine fault, or false if k is
 // not one.
 func processInjection(k faults.Kind) (injection, bool) {
-	// felt wraps an injection so that the process reports when the fault takes effect.
-	felt := func(do func(now int64, a action)) func(*world, int64, action) {
+	// reporting wraps an injection so that the process reports when the fault takes effect.
+	reporting := func(do func(now int64, a action)) func(*world, int64, action) {
 		return func(w *world, now int64, a action) {
 			a.process.onFaultEffect = w.effectCallback(a)
 			do(now, a)
@@ -14,26 +14,26 @@ func processInjection(k faults.Kind) (injection, bool) {
 	}
 	switch k {
 	case faults.Kill, faults.OutOfMemory, faults.Replace:
-		return injection{begin: felt(func(now int64, a action) { a.process.kill(now, false) })}, true
+		return injection{begin: reporting(func(now int64, a action) { a.process.kill(now, false) })}, true
 	case faults.Wipe:
-		return injection{begin: felt(func(now int64, a action) {
+		return injection{begin: reporting(func(now int64, a action) {
 			a.process.kill(now, false)
 			b := a.process.node.(*broker)
 			b.disk.Wipe()
 			b.wiped = true
 		})}, true
 	case faults.Stop:
-		return injection{begin: felt(func(now int64, a action) { a.process.post(now, evTerminate, 0) })}, true
+		return injection{begin: reporting(func(now int64, a action) { a.process.post(now, evTerminate, 0) })}, true
 	case faults.PowerLoss:
-		return injection{begin: felt(func(now int64, a action) { a.process.kill(now, true) })}, true
+		return injection{begin: reporting(func(now int64, a action) { a.process.kill(now, true) })}, true
 	case faults.Pause:
 		return injection{
-			begin: felt(func(_ int64, a action) { a.process.paused = true }),
+			begin: reporting(func(_ int64, a action) { a.process.paused = true }),
 			end:   func(_ *world, now int64, a action) { a.process.resume(now) },
 		}, true
 	case faults.CPUSlow:
 		return injection{
-			begin: felt(func(_ int64, a action) { a.process.slow = a.fault.Factor }),
+			begin: reporting(func(_ int64, a action) { a.process.slow = a.fault.Factor }),
 			end:   func(_ *world, now int64, a action) { a.process.restoreCPU(now) },
 		}, true
 	}

@@ -53,13 +53,13 @@ func networkMoment(n *network.Notice) Moment {
 }
 
 func diskMoment(e *step.Effect, out *disk.Outcome) Moment {
-	how := "is done"
+	how := "completed"
 	if out.Failed {
-		how = "fails: " + out.Text
+		how = "failed: " + out.Text
 	}
 	m := Moment{
 		Code: history.MomentDisk, File: e.File, Offset: e.Offset, Failed: out.Failed,
-		What: fmt.Sprintf("disk %s of file %d at %d %s", effectName(e.Kind), e.File, e.Offset, how),
+		What: fmt.Sprintf("disk %s of file %d at offset %d %s", effectName(e.Kind), e.File, e.Offset, how),
 	}
 	if e.Kind == step.FxSync {
 		m.Code = history.MomentDiskSynced

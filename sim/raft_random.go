@@ -10,7 +10,7 @@ type raftRandom struct{ stream *random.Stream }
 // being stepped, because such a draw would make the run nondeterministic.
 func (l *raftRandom) Read(p []byte) (int, error) {
 	if l.stream == nil {
-		panic("sim: chance is drawn outside of a broker's step")
+		panic("sim: crypto/rand was read outside a broker's step, which would make the run nondeterministic")
 	}
 	for i := range p {
 		p[i] = byte(l.stream.Uint64() >> 56)

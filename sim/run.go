@@ -10,8 +10,8 @@ import (
 	"pestle/sim/footprint"
 )
 
-// This file is ring 1 (not pure): it redirects crypto/rand for the deterministic code in
-// the rest of the package.
+// This file is exempt from the package's determinism lint: it redirects crypto/rand for the
+// deterministic code in the rest of the package.
 
 // Run executes a plan. An error means that the harness failed, never the system under test;
 // the result then covers the run up to the failure. Concurrent calls in one process run one

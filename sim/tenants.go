@@ -12,13 +12,14 @@ import (
 	"pestle/sim/tenant"
 )
 
-// firstCooldown is how long a tenant ignores a code point after first reacting to it, in
-// ns. The cooldown doubles each time, so tenants always react to rare points and only a few
-// times to frequent ones.
+// firstCooldown is how long a tenant ignores a named point in the broker's code
+// (step.Point) after first reacting to it, in ns. The cooldown doubles each time, so
+// tenants always react to rare points and only a few times to frequent ones.
 const firstCooldown = 50 * millisecond
 
-// tenants is the one process that runs all tenants (see package tenant). Faults never
-// target it and it has no history; the checker only sees the violations that it finds.
+// tenants is the one process that runs all tenants, the simulated users who share the
+// brokers with the workload (see package tenant). Faults never target it and it has no
+// history; the checker only sees the violations that it finds.
 type tenants struct {
 	*process
 	all       []*scheduledTenant

@@ -63,11 +63,11 @@ func (b *broker) checkInvariants(now int64) {
 		w.GetsOn(b.number)
 	}
 	if b.wiped && b.core.TakesPart() {
-		b.reportViolation(now, &invariant.Breach{Name: invariant.UsedOnce, Detail: b.name + " votes and acknowledges under the id that it had before its disk was emptied"})
+		b.reportViolation(now, &invariant.Breach{Name: invariant.UsedOnce, Detail: b.name + " rejoined the cluster under its old node ID after its disk was wiped"})
 		return
 	}
 	if work := b.core.Idle(); work != "" {
-		b.reportViolation(now, &invariant.Breach{Name: invariant.NoIdling, Detail: b.name + " has " + work + ", and does nothing"})
+		b.reportViolation(now, &invariant.Breach{Name: invariant.NoIdling, Detail: b.name + " is idle although it has " + work})
 		return
 	}
 	if slices.Contains(b.fx.Points, step.PointMembersChanged) {
@@ -119,7 +119,7 @@ func (w *world) reportViolation(now int64, target string, found *invariant.Breac
 		w.watch.violation = found
 	}
 	text := found.Name + ": " + found.Detail
-	w.traceMoment(now, target, Moment{Code: history.MomentInvariantBroken, What: "breaks the invariant " + text}, found.Name, 0)
+	w.traceMoment(now, target, Moment{Code: history.MomentInvariantBroken, What: "violates the invariant " + text}, found.Name, 0)
 	w.note(history.Event{Ev: history.Note, What: history.NoteInvariant, Target: target, Text: text})
 	return true
 }
@@ -150,7 +150,7 @@ func (w *world) checkDeletedTopics(now int64) {
 	for _, b := range w.brokers {
 		if !w.watch.over() && b.ready && b.core.TakesPart() {
 			if topic := b.core.Stray(); topic != "" && (!w.tenants.ownsTopic(topic) || w.tenants.settled(now)) {
-				b.reportViolation(now, &invariant.Breach{Name: invariant.LetGo, Detail: b.name + " still has what belongs to topic " + topic + ", which was deleted"})
+				b.reportViolation(now, &invariant.Breach{Name: invariant.LetGo, Detail: b.name + " still holds data of the deleted topic " + topic})
 			}
 		}
 	}
@@ -168,7 +168,7 @@ func (b *broker) checkLostMessages(now int64) {
 		for _, x := range b.core.Bodies(group, b.peek) {
 			if x.Lost && x.Where.File != 0 && whole >= 0 {
 				b.reportViolation(now, &invariant.Breach{Name: invariant.Repair, Detail: fmt.Sprintf(
-					"%s has given up a message of %d bytes that is damaged at offset %d of journal file %d, and %s has it", b.name, x.Size, x.Where.Offset, x.Where.File, b.brokers[whole].name)})
+					"%s marked a damaged message as lost (%d bytes at offset %d of journal file %d) although %s has an intact copy", b.name, x.Size, x.Where.Offset, x.Where.File, b.brokers[whole].name)})
 				return
 			}
 		}
@@ -181,13 +181,13 @@ func (b *broker) checkStatistics(now int64, s *step.Stats) {
 		return
 	}
 	if s.Quarantine != "" && b.diskReliable() {
-		b.reportViolation(now, &invariant.Breach{Name: invariant.Quarantine, Detail: b.name + " takes part in nothing although its disk has lost nothing: " + strings.TrimSpace(s.Quarantine)})
+		b.reportViolation(now, &invariant.Breach{Name: invariant.Quarantine, Detail: b.name + " quarantined itself although its disk has lost no data: " + strings.TrimSpace(s.Quarantine)})
 		return
 	}
 	for _, t := range s.Topics { // only the topics of the workload and the tenants have consumers
 		if t.Name != b.plan.Workload.Topic && !b.tenants.ownsTopic(t.Name) && t.Depth != t.MessageCount {
 			b.reportViolation(now, &invariant.Breach{Name: invariant.Statistics, Detail: fmt.Sprintf(
-				"%s shows that %d messages wait in topic %s, which has no channel and got %d", b.name, t.Depth, t.Name, t.MessageCount)})
+				"%s reports depth %d for topic %s, but the topic has no channel and its message count is %d", b.name, t.Depth, t.Name, t.MessageCount)})
 			return
 		}
 	}
@@ -213,7 +213,7 @@ func (b *broker) checkGracefulStop(now int64) {
 	for group := uint32(0); len(b.brokers) > 1 && group < groupsOf(b.core); group++ {
 		if b.core.View(group).Leads {
 			b.reportViolation(now, &invariant.Breach{Name: invariant.OrderlyStop, Detail: fmt.Sprintf(
-				"%s stops in order while it leads group %d, which has to wait for an election, though the others are well", b.name, group)})
+				"%s shut down gracefully without transferring leadership of group %d, although its peers are healthy", b.name, group)})
 			return
 		}
 	}
@@ -221,7 +221,7 @@ func (b *broker) checkGracefulStop(now int64) {
 	for _, channel := range slices.Sorted(maps.Keys(written)) {
 		if written[channel] < b.finished[channel] {
 			b.reportViolation(now, &invariant.Breach{Name: invariant.OrderlyStop, Detail: fmt.Sprintf(
-				"%s stops in order, and has written down of channel %d that %d messages are finished, but %d were when it was told to", b.name, channel, written[channel], b.finished[channel])})
+				"%s shut down gracefully without persisting all FINs of channel %d: %d are persisted, but %d were received before the shutdown", b.name, channel, written[channel], b.finished[channel])})
 			return
 		}
 	}
@@ -246,7 +246,7 @@ func (b *broker) checkClients(now int64, s *step.Stats) {
 	}
 	for _, c := range clients {
 		if !there[c.RemoteAddress] {
-			b.reportViolation(now, &invariant.Breach{Name: invariant.Statistics, Detail: b.name + " shows the client " + c.ClientID + " on a connection that is gone: " + c.RemoteAddress})
+			b.reportViolation(now, &invariant.Breach{Name: invariant.Statistics, Detail: b.name + " lists the client " + c.ClientID + " on a closed connection: " + c.RemoteAddress})
 			return
 		}
 	}
@@ -271,7 +271,7 @@ func (w *world) requestStatistics(now int64) {
 				b.checkUnneededMessages(now)
 			}
 			if wrong := b.core.Miscounted(); wrong != "" && !w.watch.over() {
-				b.reportViolation(now, &invariant.Breach{Name: invariant.Statistics, Detail: b.name + " has miscounted in " + wrong})
+				b.reportViolation(now, &invariant.Breach{Name: invariant.Statistics, Detail: b.name + " has a wrong counter in " + wrong})
 			}
 			if !w.watch.over() {
 				b.checkLostMessages(now)
@@ -362,10 +362,10 @@ func (b *broker) checkStepDown(now int64) {
 		outvoted = outvoted || b.watch.Outvoted(b.number, group)
 	}
 	if b.durationOf(now, outvoted, &b.staleLeaderSince) > maxStaleLeadership {
-		b.reportViolation(now, &invariant.Breach{Name: invariant.StepsDown, Detail: b.name + " goes on as leader long after another broker was elected"})
+		b.reportViolation(now, &invariant.Breach{Name: invariant.StepsDown, Detail: b.name + " still acts as leader long after another broker was elected"})
 	}
 	if b.durationOf(now, leads && b.isUnfit(), &b.unfitSince) > maxUnfitLeadership {
-		b.reportViolation(now, &invariant.Breach{Name: invariant.StepsDown, Detail: b.name + " goes on as leader, though it is not to lead, or its disk does not answer, and the others are well"})
+		b.reportViolation(now, &invariant.Breach{Name: invariant.StepsDown, Detail: b.name + " is draining or has a stuck disk, but did not hand leadership to a healthy peer"})
 	}
 }
 

@@ -65,7 +65,7 @@ func (b *broker) recoverFrom(files []disk.Kept) (image *core.Core, fx step.Effec
 	r := core.NewRecovery(b.config())
 	image, fx, found = b.recoverWith(files, r, r.Load)
 	if why := r.Unlisted(); found == nil && why != "" {
-		found = &invariant.Breach{Name: invariant.Restart, Detail: b.name + " reads its whole journal without need: " + why}
+		found = &invariant.Breach{Name: invariant.Restart, Detail: b.name + " read its whole journal at startup unnecessarily: " + why}
 	}
 	if found != nil || !r.Partly() {
 		return image, fx, found
@@ -91,7 +91,7 @@ func (b *broker) compareRecoveries(image, whole *core.Core, files []disk.Kept) *
 	}
 	for group := range groupsOf(whole) {
 		if group >= groupsOf(image) || image.View(group) != whole.View(group) || image.State(group, read) != whole.State(group, read) {
-			return &invariant.Breach{Name: invariant.Restart, Detail: fmt.Sprintf("%s, group %d: what a start makes of the journal is not what comes of all of it", b.name, group)}
+			return &invariant.Breach{Name: invariant.Restart, Detail: fmt.Sprintf("%s, group %d: normal recovery gives a different state than replaying the whole journal", b.name, group)}
 		}
 	}
 	return nil
@@ -115,7 +115,7 @@ func (b *broker) recoverWith(files []disk.Kept, r *core.Recovery, load func([]co
 		b.raftRand.stream = was
 	}
 	if err != nil {
-		found = &invariant.Breach{Name: invariant.Restart, Detail: b.name + " could not start with what is durable on its disk: " + err.Error()}
+		found = &invariant.Breach{Name: invariant.Restart, Detail: b.name + " could not restart from the durable data on its disk: " + err.Error()}
 	}
 	return image, fx, found
 }
@@ -147,12 +147,12 @@ func (b *broker) checkPowerLossOutcomes(now int64) {
 			}
 			changes := slices.DeleteFunc(fx.List, func(e step.Effect) bool { return !changesDisk(e.Kind) })
 			if slices.Contains(fx.Points, step.PointRecoveryTornTail) {
-				mended := d.Rehearse(chance) // nothing is pending, so this is an exact copy
+				repaired := d.Rehearse(chance) // nothing is pending, so this is an exact copy
 				for i := range changes {
-					startChange(mended, &changes[i])
-					mended.Complete()
+					startChange(repaired, &changes[i])
+					repaired.Complete()
 				}
-				if b.reportViolation(now, b.checkTailRepaired(mended)) {
+				if b.reportViolation(now, b.checkTailRepaired(repaired)) {
 					return
 				}
 			}
@@ -222,7 +222,7 @@ func (b *broker) checkBodies(now int64) {
 		for _, x := range b.core.Bodies(group, b.peek) {
 			if body, ok := b.disk.CleanBytes(x.Where.File, x.Where.Offset, x.Size); !ok || journal.Sum(body) != x.Sum {
 				b.reportViolation(now, &invariant.Breach{Name: invariant.Readable, Detail: fmt.Sprintf(
-					"%s looks for a message of %d bytes at offset %d of journal file %d, and it is not durable there", b.name, x.Size, x.Where.Offset, x.Where.File)})
+					"%s expects a message of %d bytes at offset %d of journal file %d, but the message is not durable there", b.name, x.Size, x.Where.Offset, x.Where.File)})
 				return
 			}
 		}
@@ -234,7 +234,7 @@ func (b *broker) checkBodies(now int64) {
 func (b *broker) checkTailRepaired(d *disk.Disk) *invariant.Breach {
 	_, fx, found := b.recoverFrom(d.Durable())
 	if found == nil && slices.Contains(fx.Points, step.PointRecoveryTornTail) {
-		return &invariant.Breach{Name: invariant.Restart, Detail: b.name + " has recovered, and the end of a write that it has cut off still stands in its journal: it can be taken for what follows the next ones"}
+		return &invariant.Breach{Name: invariant.Restart, Detail: b.name + " left part of a torn write in its journal after recovery; it could be mistaken for the continuation of later writes"}
 	}
 	return found
 }

@@ -55,8 +55,8 @@ func TestLifeOfAMessage(t *testing.T) {
 		"broker-1 event connection * data * " + id,
 		"broker-1 effect write file 1 at * " + id,
 		"broker-1 effect sync file 1*",
-		"broker-1 disk write of file 1 *is done",
-		"broker-1 disk sync of file 1 *is done",
+		"broker-1 disk write of file 1 *completed",
+		"broker-1 disk sync of file 1 *completed",
 		"broker-1 event synced*",
 		"broker-1 effect send on connection * " + id,
 		"producer-1 event ack " + id + " try 1",
@@ -299,12 +299,12 @@ func TestWhatCannotBeRun(t *testing.T) {
 		want   string
 	}{
 		"an unknown kind": {func(p *scenarios.Plan) { p.Faults = []faults.Fault{{Ref: 1, Kind: "burn", Target: "broker-1"}} },
-			"fault 1 is a burn, which the simulated world cannot carry out"},
+			"fault 1 (burn) is not supported in simulation"},
 		"an unknown process": {func(p *scenarios.Plan) { p.Faults = []faults.Fault{{Ref: 1, Kind: faults.Kill, Target: "broker-2"}} },
-			"fault 1 is a kill of broker-2, which is no process of this run"},
+			"fault 1 (kill) targets broker-2, but this run has no such process"},
 		"a replacement of the only broker": {func(p *scenarios.Plan) {
 			p.Faults = []faults.Fault{{Ref: 1, Kind: faults.Replace, Target: "broker-1"}}
-		}, "fault 1 is a replace, and there is one broker: the target needs others beside it"},
+		}, "fault 1 (replace) requires a cluster, but the target has only one broker; increase target.nodes"},
 	} {
 		p := faultFreePlan(t)
 		c.change(&p)

@@ -20,10 +20,10 @@ func checkLibrary() error {
 		rand.Reader = constantReader(drawn)
 		got, err := ticksToCampaign()
 		if err != nil {
-			return fmt.Errorf("look whether the consensus library draws as it did: %w", err)
+			return fmt.Errorf("check how the Raft library picks election timeouts: %w", err)
 		}
 		if want := electionTick + int(drawn); got != want {
-			return fmt.Errorf("the consensus library begins to campaign after %d ticks where its chance says %d: it draws otherwise than it did, and no run with it would be the same twice; look for its use of crypto/rand", got, want)
+			return fmt.Errorf("the Raft library started an election after %d ticks instead of %d, so simulated runs would not be reproducible; check whether it still reads its election timeouts from crypto/rand", got, want)
 		}
 	}
 	return nil
@@ -62,7 +62,7 @@ func ticksToCampaign() (int, error) {
 			return ticks, nil
 		}
 	}
-	return 0, errors.New("a node without a leader never campaigns")
+	return 0, errors.New("a node without a leader did not start an election")
 }
 
 // silent is a Raft logger that discards its output. The default logger prints lines with

@@ -230,5 +230,5 @@ func (m *image) nth(n int64) int64 {
 		}
 		n--
 	}
-	panic("disk: fewer pages are stored than were counted")
+	panic("disk: page index is beyond the allocated pages")
 }

@@ -154,7 +154,7 @@ type change struct {
 
 func (d *Disk) begin(kind changeKind, name uint64) {
 	if d.inProgress.kind != nothing {
-		panic(fmt.Sprintf("disk: a change of file %d is issued while one of file %d is under way: call Complete first", name, d.inProgress.name))
+		panic(fmt.Sprintf("disk: cannot change file %d while a change of file %d is in progress: call Complete first", name, d.inProgress.name))
 	}
 	d.inProgress = change{kind: kind, name: name, oldSectors: d.inProgress.oldSectors[:0]}
 }
@@ -164,7 +164,7 @@ func (d *Disk) Complete() {
 	c := &d.inProgress
 	switch c.kind {
 	case nothing:
-		panic("disk: Complete, and no change is under way")
+		panic("disk: Complete called with no change in progress")
 	case creating, removing:
 		if !c.notDurable {
 			d.syncDirectory()
@@ -217,7 +217,7 @@ func (d *Disk) Remove(name uint64) Outcome {
 	d.begin(removing, name)
 	took := d.draw(d.options.Remove)
 	if d.names.file(name) == nil {
-		return d.fail(took, "remove journal file %d: it does not exist", name)
+		return d.fail(took, "remove journal file %d: file does not exist", name)
 	}
 	d.setEntry(name, nil)
 	return Outcome{Latency: took}
@@ -234,7 +234,7 @@ func (d *Disk) Recycle(from, to uint64, head []byte) Outcome {
 	took := d.draw(d.options.Create)
 	f := d.names.file(from)
 	if f == nil || d.names.file(to) != nil || int64(len(head)) > f.size {
-		return d.fail(took, "recycle journal file %d as %d: it does not exist, is shorter than what it is to begin with, or there is one of that number", from, to)
+		return d.fail(took, "recycle journal file %d as %d: the source is missing or shorter than the new header, or the destination already exists", from, to)
 	}
 	c := &d.inProgress
 	c.file, c.to, c.head = f, to, head
@@ -282,15 +282,15 @@ func (d *Disk) Write(name uint64, off int64, p []byte) Outcome {
 	f, n := d.names.file(name), int64(len(p))
 	switch {
 	case f == nil:
-		return d.fail(took, "write %d bytes at %d of journal file %d: it does not exist", n, off, name)
+		return d.fail(took, "write %d bytes at offset %d of journal file %d: file does not exist", n, off, name)
 	case off < 0 || off > maxFile-n:
-		return d.fail(took, "write %d bytes at %d of journal file %d: it must stay within 0 to %d", n, off, name, maxFile)
+		return d.fail(took, "write %d bytes at offset %d of journal file %d: the range must be within 0 to %d", n, off, name, maxFile)
 	case off+n > f.size && d.faultHits(Full):
-		return d.fail(took, "write %d bytes at %d of journal file %d of %d bytes: no space left on device", n, off, name, f.size)
+		return d.fail(took, "write %d bytes at offset %d of journal file %d of %d bytes: no space left on device", n, off, name, f.size)
 	case n > 0 && d.faultHits(ShortWrite):
 		kept := d.faultRand.Below(n)
 		d.put(f, off, p[:kept])
-		return d.fail(took, "write %d bytes at %d of journal file %d: only %d were written: input/output error", n, off, name, kept)
+		return d.fail(took, "write %d bytes at offset %d of journal file %d: only %d were written: input/output error", n, off, name, kept)
 	}
 	d.put(f, off, p)
 	return Outcome{Latency: took}
@@ -307,7 +307,7 @@ func (d *Disk) Sync(name uint64) Outcome {
 	f := d.names.file(name)
 	took := d.draw(d.options.Sync)
 	if f == nil {
-		return d.fail(took, "sync journal file %d: it does not exist", name)
+		return d.fail(took, "sync journal file %d: file does not exist", name)
 	}
 	d.inProgress.file = f
 	dirty := d.dirty(f)
@@ -333,15 +333,15 @@ func (d *Disk) Read(name uint64, off, n int64) Outcome {
 	var why string
 	switch {
 	case f == nil:
-		why = "it does not exist"
+		why = "file does not exist"
 	case off < 0 || n < 0 || n > f.size-off:
-		why = fmt.Sprintf("it has %d bytes", f.size)
+		why = fmt.Sprintf("the file has only %d bytes", f.size)
 	case d.faultHits(ReadError):
 		why = "input/output error"
 	default:
 		return Outcome{Latency: took, Data: d.view(f, off, n)}
 	}
-	return Outcome{Latency: took, Failed: true, Text: fmt.Sprintf("read %d bytes at %d of journal file %d: %s", n, off, name, why)}
+	return Outcome{Latency: took, Failed: true, Text: fmt.Sprintf("read %d bytes at offset %d of journal file %d: %s", n, off, name, why)}
 }
 
 // Files returns the numbers of the existing files in ascending order.

@@ -40,19 +40,19 @@ func TestOperations(t *testing.T) {
 			create 1 3
 			read 1 0 3 => ...`},
 		{"mistakes are answers", `
-			write 1 0 x => write 1 bytes at 0 of journal file 1: it does not exist
-			sync 1 => sync journal file 1: it does not exist
-			remove 1 => remove journal file 1: it does not exist
-			read 1 0 1 => read 1 bytes at 0 of journal file 1: it does not exist
+			write 1 0 x => write 1 bytes at offset 0 of journal file 1: file does not exist
+			sync 1 => sync journal file 1: file does not exist
+			remove 1 => remove journal file 1: file does not exist
+			read 1 0 1 => read 1 bytes at offset 0 of journal file 1: file does not exist
 			create 1 -1 => create journal file 1 of -1 bytes: the size must be 0 to 1073741824
 			create 1 1073741825 => create journal file 1 of 1073741825 bytes: the size must be 0 to 1073741824
 			create 1 4
-			read 1 2 3 => read 3 bytes at 2 of journal file 1: it has 4 bytes
-			read 1 -1 3 => read 3 bytes at -1 of journal file 1: it has 4 bytes
-			read 1 0 -1 => read -1 bytes at 0 of journal file 1: it has 4 bytes
-			read 1 9223372036854775807 1 => read 1 bytes at 9223372036854775807 of journal file 1: it has 4 bytes
-			write 1 1073741823 xy => write 2 bytes at 1073741823 of journal file 1: it must stay within 0 to 1073741824
-			write 1 -1 xy => write 2 bytes at -1 of journal file 1: it must stay within 0 to 1073741824
+			read 1 2 3 => read 3 bytes at offset 2 of journal file 1: the file has only 4 bytes
+			read 1 -1 3 => read 3 bytes at offset -1 of journal file 1: the file has only 4 bytes
+			read 1 0 -1 => read -1 bytes at offset 0 of journal file 1: the file has only 4 bytes
+			read 1 9223372036854775807 1 => read 1 bytes at offset 9223372036854775807 of journal file 1: the file has only 4 bytes
+			write 1 1073741823 xy => write 2 bytes at offset 1073741823 of journal file 1: the range must be within 0 to 1073741824
+			write 1 -1 xy => write 2 bytes at offset -1 of journal file 1: the range must be within 0 to 1073741824
 			clean 1 2 3 => none
 			damaged 1 2 3 => false`},
 		{"a kill keeps what was written", `

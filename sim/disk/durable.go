@@ -22,7 +22,7 @@ func (d *Disk) Durable() []Kept {
 // stay active. Wipe panics if a change is in progress; call Crash first.
 func (d *Disk) Wipe() {
 	if d.inProgress.kind != nothing {
-		panic("disk: Wipe, and a change is under way: call Crash first")
+		panic("disk: Wipe called while a change is in progress: call Crash first")
 	}
 	d.names, d.durable = nil, nil
 	d.removePending(func(*operation) bool { return true })

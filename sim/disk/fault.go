@@ -72,10 +72,10 @@ type fault struct {
 // invalid; see the fields of Fault.
 func (d *Disk) Inject(f Fault) {
 	if f.Kind >= kinds || f.Permille < 0 || f.Permille > 1000 || f.Times < 0 {
-		panic(fmt.Sprintf("disk: inject %s with %d permille, %d times: there is no such fault", f.Kind, f.Permille, f.Times))
+		panic(fmt.Sprintf("disk: invalid fault %s (Permille %d, Times %d): the kind must be known, Permille 0 to 1000 and Times at least 0", f.Kind, f.Permille, f.Times))
 	}
 	if f.Kind == Stuck && (f.Permille%1000 != 0 || f.Times != 0) {
-		panic("disk: inject disk-stuck with a chance or a number of times: nobody would tell when it is over; heal it")
+		panic("disk: disk-stuck does not support Permille or Times, because the caller would not know when to retry; end it with Heal")
 	}
 	if slow := f.Kind == Slow; slow && (f.Factor < 2 || f.Factor > 10_000) || !slow && f.Factor != 0 {
 		panic(fmt.Sprintf("disk: inject %s with factor %d: it must be 2 to 10000 for %s and 0 for others", f.Kind, f.Factor, Slow))

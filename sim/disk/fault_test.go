@@ -8,7 +8,7 @@ func TestFaults(t *testing.T) {
 			create 1 8
 			inject disk-full
 			create 2 8 => create journal file 2 of 8 bytes: no space left on device
-			write 1 6 xyz => write 3 bytes at 6 of journal file 1 of 8 bytes: no space left on device
+			write 1 6 xyz => write 3 bytes at offset 6 of journal file 1 of 8 bytes: no space left on device
 			write 1 6 xy
 			sync 1
 			remove 1
@@ -21,13 +21,13 @@ func TestFaults(t *testing.T) {
 			create 1 8
 			write 1 0 x
 			inject disk-read-error times=2
-			read 1 0 1 => read 1 bytes at 0 of journal file 1: input/output error
-			read 1 0 9 => read 9 bytes at 0 of journal file 1: it has 8 bytes
-			read 1 0 1 => read 1 bytes at 0 of journal file 1: input/output error
+			read 1 0 1 => read 1 bytes at offset 0 of journal file 1: input/output error
+			read 1 0 9 => read 9 bytes at offset 0 of journal file 1: the file has only 8 bytes
+			read 1 0 1 => read 1 bytes at offset 0 of journal file 1: input/output error
 			read 1 0 1 => x
 			bites disk-read-error => 2
 			inject disk-read-error
-			read 1 0 1 => read 1 bytes at 0 of journal file 1: input/output error
+			read 1 0 1 => read 1 bytes at offset 0 of journal file 1: input/output error
 			heal disk-read-error
 			read 1 0 1 => x
 			damaged 1 0 8 => false`},
@@ -251,7 +251,7 @@ func TestFaults(t *testing.T) {
 			inject disk-read-error
 			heal disk-full
 			create 2 1
-			read 1 0 1 => read 1 bytes at 0 of journal file 1: input/output error
+			read 1 0 1 => read 1 bytes at offset 0 of journal file 1: input/output error
 			heal all
 			read 1 0 1 => .`},
 		{"healing one fault leaves the damage of another", `
@@ -282,7 +282,7 @@ func TestFaults(t *testing.T) {
 		{"a short write is not there at all after the power was lost", `
 			create 1 8
 			inject disk-write-short times=1
-			write 1 0 x => write 1 bytes at 0 of journal file 1: only 0 were written: input/output error
+			write 1 0 x => write 1 bytes at offset 0 of journal file 1: only 0 were written: input/output error
 			write 1 0 x
 			read 1 0 1 => x
 			bites disk-write-short => 1`},

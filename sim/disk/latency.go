@@ -49,7 +49,7 @@ func Turning() Options {
 func (o Options) check() {
 	for _, s := range []Span{o.Create, o.Write, o.Sync, o.Remove, o.Read} {
 		if min(s.Min, s.Mean) < 0 || max(s.Min, s.Mean) > maxSpan {
-			panic(fmt.Sprintf("disk: latency of %d ns and %d more on average: each must be 0 to %d", s.Min, s.Mean, int64(maxSpan)))
+			panic(fmt.Sprintf("disk: invalid latency (Min %d ns, Mean %d ns): each must be 0 to %d", s.Min, s.Mean, int64(maxSpan)))
 		}
 	}
 }

@@ -18,7 +18,7 @@ func (w *Watch) Stores(sum uint32) { w.bodies.stored[sum] = true }
 // broker has applied the message yet.
 func (w *Watch) Acked(id string) *Breach {
 	if sum, sent := w.bodies.sent[id]; sent && !w.bodies.stored[sum] {
-		return violation(Acknowledged, "%s is acknowledged, and no broker has applied it: if its leader fails now, it is lost", id)
+		return violation(Acknowledged, "%s was acknowledged before any broker applied it, so it would be lost if the leader failed now", id)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package invariant
 
-// clock tracks a broker's log time in one group.
+// clock tracks a broker's log time in one Raft group. Log time is the replicated clock that
+// schedules deferred messages; it follows the timestamps of the log entries.
 type clock struct {
 	startIndex     uint64 // last log index at startup; up to that index the broker keeps time by itself
 	followsEntries bool   // the broker is a follower past startIndex, so new entries set its log time
@@ -23,13 +24,13 @@ func (k *clock) update(alive bool, before, v View) {
 // applied entries. Call it after Show, for the same event.
 func (w *Watch) Time(node uint64, number uint32, clock, stamp int64) *Breach {
 	k, who := &w.group(number).broker(node).clock, place{node: node, group: number}
-	told := k.followsEntries && stamp > k.stamp
+	advanced := k.followsEntries && stamp > k.stamp
 	k.stamp = stamp
 	switch {
 	case clock < stamp-maxClockLag:
-		return violation(LogTime, "%s: its log time is %d ms behind that of an entry which it has applied: what is held back comes late", who, (stamp-clock)/1_000_000)
-	case told && clock > stamp:
-		return violation(LogTime, "%s: its log time is %d ms ahead of the entry that it has just applied: if it leads next, what is held back comes early", who, (clock-stamp)/1_000_000)
+		return violation(LogTime, "%s: log time is %d ms behind the timestamp of an applied entry, so deferred messages would be delivered late", who, (stamp-clock)/1_000_000)
+	case advanced && clock > stamp:
+		return violation(LogTime, "%s: log time is %d ms ahead of the last applied entry, so deferred messages would be delivered early if this broker became leader", who, (clock-stamp)/1_000_000)
 	}
 	return nil
 }

@@ -34,6 +34,8 @@
 //	log-time           a follower's log time matches its entries; a restart never sets it back
 //	vote-with-data     a broker that becomes a voter has most of the committed entries
 //	tenants            the tenants' expectations of their topics hold; see package tenant
+//	statistics         a broker's statistics are consistent with each other and with its state
+//	quarantine         a broker whose disk has lost nothing never quarantines itself
 //	vote-kept          a granted vote is durable, so no broker votes twice in a term
 //	restart            a restarted broker has all its durable entries, except those truncated by a later term;
 //	                   once it serves, its disk needs no further repair
@@ -204,7 +206,7 @@ func (w *Watch) Show(node uint64, number uint32, v View) *Breach {
 			return found
 		}
 	} else if v.Term < b.last.Term || v.Commit < b.last.Commit || v.Applied < b.last.Applied {
-		return violation(NoWayBack, "%s: term %d, commit %d, applied %d after term %d, commit %d, applied %d",
+		return violation(NoWayBack, "%s: Raft state went backwards to term %d, commit %d, applied %d from term %d, commit %d, applied %d",
 			who, v.Term, v.Commit, v.Applied, b.last.Term, b.last.Commit, b.last.Applied)
 	}
 	b.clock.update(b.alive, b.last, v)
@@ -212,10 +214,10 @@ func (w *Watch) Show(node uint64, number uint32, v View) *Breach {
 	b.alive, b.last = true, v
 	if v.Leads {
 		if other, led := g.leaders[v.Term]; led && other != node {
-			return violation(OneLeader, "%s: it leads term %d, which broker-%d led", who, v.Term, other)
+			return violation(OneLeader, "%s: became leader of term %d, in which broker-%d was already leader", who, v.Term, other)
 		}
 		if v.Term > g.newest && max(v.Last, v.Held) < g.commit {
-			return violation(CompleteLeader, "%s: it leads term %d with entries up to %d, and %d are committed", who, v.Term, max(v.Last, v.Held), g.commit)
+			return violation(CompleteLeader, "%s: became leader of term %d with a log that ends at index %d, but the commit index is %d", who, v.Term, max(v.Last, v.Held), g.commit)
 		}
 		g.leaders[v.Term], g.newest = node, max(g.newest, v.Term)
 	}
@@ -237,7 +239,7 @@ func (g *group) checkCommit(who place, v View) *Breach {
 	}
 	g.commit = v.Commit
 	if leader, led := g.leaders[v.Agreed]; led && leader != who.node { // the group's bootstrap entries have no leader
-		return violation(Agreement, "%s: it takes entry %d for committed before anybody else does; that is of term %d, which broker-%d led", who, v.Commit, v.Agreed, leader)
+		return violation(Agreement, "%s: was the first to commit entry %d, but that entry is from term %d, whose leader was broker-%d", who, v.Commit, v.Agreed, leader)
 	}
 	return nil
 }
@@ -247,9 +249,9 @@ func (g *group) checkCommit(who place, v View) *Breach {
 func (b *broker) checkRestart(who place, v View) *Breach {
 	// Entries may have been replaced by those of a later term: an unsynced truncation can
 	// also survive a power loss.
-	gaveWay := v.Term > b.durable.LastTerm
-	if v.Last < b.durable.Last && !gaveWay || v.Applied < b.durable.Applied {
-		return violation(Restart, "%s: it comes back with entries up to %d, applied up to %d; its disk held %d, applied %d, when it ended",
+	truncatable := v.Term > b.durable.LastTerm
+	if v.Last < b.durable.Last && !truncatable || v.Applied < b.durable.Applied {
+		return violation(Restart, "%s: restarted with last index %d and applied index %d, but last index %d and applied index %d were durable when it exited",
 			who, v.Last, v.Applied, b.durable.Last, b.durable.Applied)
 	}
 	return nil
@@ -257,7 +259,7 @@ func (b *broker) checkRestart(who place, v View) *Breach {
 
 func checkOrder(who place, v View) *Breach {
 	if v.Applied > v.Commit || v.Applied > v.Last || who.disk && v.Commit > v.Last {
-		return violation(Order, "%s: applied %d, commit %d, last %d", who, v.Applied, v.Commit, v.Last)
+		return violation(Order, "%s: log indexes are out of order: applied %d, commit %d, last %d", who, v.Applied, v.Commit, v.Last)
 	}
 	return nil
 }
@@ -269,7 +271,7 @@ func (g *group) checkApplied(who place, v View) *Breach {
 		g.chains = append(g.chains, 0)
 	}
 	if known := g.chains[v.Applied]; known != 0 && known != v.Chain {
-		return violation(SameEntries, "%s: what it applied up to %d has the hash %016x, elsewhere or before %016x", who, v.Applied, v.Chain, known)
+		return violation(SameEntries, "%s: the entries applied up to index %d have hash %016x, but another broker or an earlier incarnation had %016x", who, v.Applied, v.Chain, known)
 	}
 	g.chains[v.Applied] = v.Chain
 	g.applied = max(g.applied, v.Applied)
@@ -290,7 +292,7 @@ func (w *Watch) Holds(node uint64, number uint32, applied, sum uint64) *Breach {
 	g := w.group(number)
 	known, held := g.states[applied]
 	if held && known.sum != sum {
-		return violation(SameState, "%s: it holds something else than broker-%d did, which had applied the same %d entries",
+		return violation(SameState, "%s: state differs from that of broker-%d at the same applied index %d",
 			place{node: node, group: number}, known.node, applied)
 	}
 	g.states[applied] = state{node, sum}
@@ -303,7 +305,7 @@ func (w *Watch) Ended(node uint64, number uint32, durable View) *Breach {
 	b := w.group(number).broker(node)
 	b.durable = durable
 	if v := b.last; b.alive && v.GaveTerm > 0 && (durable.Term < v.GaveTerm || durable.Term == v.GaveTerm && durable.Vote != v.Gave) {
-		return violation(VoteKept, "%s: it gave broker-%d its vote in term %d, and its disk says term %d, vote %d",
+		return violation(VoteKept, "%s: voted for broker-%d in term %d, but its disk has term %d and vote %d",
 			place{node: node, group: number}, v.Gave, v.GaveTerm, durable.Term, durable.Vote)
 	}
 	return w.Durable(node, number, durable)
@@ -337,7 +339,7 @@ func (w *Watch) Majority(number uint32, durable []View, voters int) *Breach {
 		}
 	}
 	if have <= voters/2 {
-		return violation(DurableMajority, "group %d: entry %d is applied, and durable on %d of %d disks", number, g.applied, have, voters)
+		return violation(DurableMajority, "group %d: entry %d was applied but is durable on only %d of %d disks", number, g.applied, have, voters)
 	}
 	return nil
 }

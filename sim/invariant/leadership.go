@@ -46,7 +46,7 @@ func (w *Watch) Follows(node uint64, number uint32, applied, leader uint64) *Bre
 	if w.Now <= l.since+stuckAfter {
 		return nil
 	}
-	return violation(CatchesUp, "%s: it has applied %d entries, its leader had %d already %d ms ago, and nothing was wrong with either or between them",
+	return violation(CatchesUp, "%s: follower is stuck at applied index %d; its leader reached %d at least %d ms ago, and no fault affects either broker or their link",
 		place{node: node, group: number}, applied, l.wanted, (w.Now-l.since)/1_000_000)
 }
 
@@ -75,9 +75,9 @@ func (g *group) checkStableLeader(who place, now int64, b *broker, v View) *Brea
 	switch {
 	case !steady:
 	case v.Term > before:
-		return violation(SteadyLead, "%s: it begins term %d, and broker-%d has led for %d ms in touch with a majority", who, v.Term, r.node, (now-r.since)/1_000_000)
+		return violation(SteadyLead, "%s: started term %d although the leader, broker-%d, had been connected to a majority for %d ms", who, v.Term, r.node, (now-r.since)/1_000_000)
 	case r.node == who.node && b.alive && b.last.Leads && !v.Leads && v.Term == b.last.Term:
-		return violation(SteadyLead, "%s: it gives up the lead of term %d, after %d ms in touch with a majority", who, v.Term, (now-r.since)/1_000_000)
+		return violation(SteadyLead, "%s: stepped down in term %d although it had been connected to a majority for %d ms", who, v.Term, (now-r.since)/1_000_000)
 	}
 	return nil
 }
@@ -98,7 +98,7 @@ func (w *Watch) Votes(number uint32, applied uint64, voters []uint64) *Breach {
 	for _, node := range voters {
 		b := g.broker(node)
 		if !first && !slices.Contains(known, node) && b.alive && b.last.Last+maxVoterLag < applied {
-			return violation(VoteWithData, "%s: it gets a vote with entries up to %d, and %d are applied: until it has them, one failure more stops the group",
+			return violation(VoteWithData, "%s: became a voter with a log that ends at index %d while the group has applied %d; until it catches up, one more failure would stop the group",
 				place{node: node, group: number}, b.last.Last, applied)
 		}
 	}

@@ -65,8 +65,8 @@ func newLink(n *Network, from, to Host) *link {
 	return l
 }
 
-// markEffective records that one of the effects in by has changed a packet's fate. It
-// reports each matching fault the first time that this happens.
+// markEffective records that one of the effects in by (loss, delay and so on) has affected
+// a packet. It reports each matching fault the first time that this happens.
 func (l *link) markEffective(by effectSet) {
 	if l.pendingEffects&by == 0 {
 		return

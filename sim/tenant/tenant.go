@@ -135,7 +135,7 @@ func (t *Tenant) Act() {
 		t.subscribe(t.link(broker))
 	case n < 7 && len(t.links) > 0:
 		l := pick(t.draws, t.links)
-		if t.disconnect(l); n == 6 { // and comes back at once
+		if t.disconnect(l); n == 6 { // when n is 6, reconnect immediately
 			t.subscribe(t.dial(l.broker))
 		}
 	default:
@@ -282,14 +282,14 @@ func (t *Tenant) Received(c Conn, data []byte) (wrong string) {
 	for n, more := l.client.Next(); more; n, more = l.client.Next() {
 		switch n.Kind {
 		case nsq.NoticeBroken:
-			return "it does not keep to the protocol: " + n.Text
+			return "the broker violated the NSQ protocol: " + n.Text
 		case nsq.NoticeSubscribed:
 			l.subConfirmed = true
 		case nsq.NoticePublished:
 			t.ackedBodies = append(t.ackedBodies, l.published[n.Ticket-1]...)
 		case nsq.NoticeDelivered:
 			if !slices.Contains(t.sent, string(n.Body)) {
-				return fmt.Sprintf("it delivers what nobody has published to topic %s: %.40q", t.topic, n.Body)
+				return fmt.Sprintf("the broker delivered a message that was never published to topic %s: %.40q", t.topic, n.Body)
 			}
 			t.answer(l, n)
 		}
@@ -329,7 +329,7 @@ func (t *Tenant) Closed(c Conn) (wrong string) {
 	}
 	t.disconnect(l)
 	if l.uncaused && l.subConfirmed && len(l.published) == 0 && t.mode != unrestricted { // a rejected publish also closes the connection
-		return fmt.Sprintf("it ends a subscription to topic %s, of which nothing was deleted, and has no cause", t.topic)
+		return fmt.Sprintf("the broker closed a subscription to topic %s for no reason: neither the topic nor the channel was deleted", t.topic)
 	}
 	return ""
 }
@@ -355,7 +355,7 @@ func (t *Tenant) Outlived(channels []step.ChannelStats, gone func(broker string)
 	if t.mode != transient || len(channels) == 0 || slices.ContainsFunc(t.joined, func(j join) bool { return j.doubt && !gone(j.broker) }) {
 		return ""
 	}
-	return fmt.Sprintf("the ephemeral channel of topic %s is still there, though its clients have left, or their brokers were replaced", t.topic)
+	return fmt.Sprintf("the ephemeral channel of topic %s still exists although its clients have disconnected or their brokers were replaced", t.topic)
 }
 
 // Lacks checks that every acknowledged, unfinished message is stored. stored holds the
@@ -365,7 +365,7 @@ func (t *Tenant) Lacks(stored []uint32) (wrong string) {
 	for _, body := range t.ackedBodies {
 		if t.mode == retaining && !slices.Contains(t.done, body) && !slices.Contains(stored, journal.Sum([]byte(body))) {
 			id, _, _ := strings.Cut(body, " ")
-			return fmt.Sprintf("message %s is not stored, though it was acknowledged and nobody has finished it or thrown it away", id)
+			return fmt.Sprintf("message %s was acknowledged and never finished or discarded, but is no longer stored", id)
 		}
 	}
 	return ""

@@ -87,11 +87,11 @@ func TestWhatATenantKnows(t *testing.T) {
 		want  string // expected part of the violation text; empty if there is none
 	}{
 		{"a message before the answer to SUB", unrestricted, func(v visit) string { v.subscribe(v.link); return v.delivers("x") }, "protocol"},
-		{"a message of nobody", unrestricted, func(v visit) string { return v.acked().subscribed().delivers("x") }, "nobody has published"},
+		{"a message that was never published", unrestricted, func(v visit) string { return v.acked().subscribed().delivers("x") }, "never published"},
 		{"a message of its own", unrestricted, func(v visit) string { return v.acked().subscribed().delivers(v.sent[0]) }, ""},
 
 		{"all is stored", retaining, func(v visit) string { return v.acked().Lacks(v.sums()) }, ""},
-		{"one is not", retaining, func(v visit) string { return v.acked().Lacks(v.sums()[1:]) }, "tenant-1.1/0 is not stored"},
+		{"one is not", retaining, func(v visit) string { return v.acked().Lacks(v.sums()[1:]) }, "tenant-1.1/0 was acknowledged and never finished or discarded, but is no longer stored"},
 		{"… that had no answer", retaining, func(v visit) string { v.publish(v.link); return v.Lacks(nil) }, ""},
 		{"… that may have been thrown away", unrestricted, func(v visit) string { return v.acked().Lacks(nil) }, ""},
 		{"… that was finished", retaining, func(v visit) string {
@@ -101,19 +101,19 @@ func TestWhatATenantKnows(t *testing.T) {
 			return v.Lacks(v.sums()[1:])
 		}, ""},
 
-		{"a subscription ends", transient, func(v visit) string { return v.subscribed().sentAway(false) }, "has no cause"},
-		{"… with the lead", transient, func(v visit) string { return v.subscribed().sentAway(true) }, ""},
+		{"a subscription ends", transient, func(v visit) string { return v.subscribed().sentAway(false) }, "for no reason"},
+		{"… because leadership moved", transient, func(v visit) string { return v.subscribed().sentAway(true) }, ""},
 		{"… with its broker", transient, func(v visit) string { return v.subscribed().Closed(v.conn) }, ""},
 		{"… for a publish that may be refused", transient, func(v visit) string { return v.acked().subscribed().sentAway(false) }, ""},
 		{"… of what may be deleted", unrestricted, func(v visit) string { return v.subscribed().sentAway(false) }, ""},
 
-		{"an ephemeral channel stays", transient, func(v visit) string { return v.subscribed().outlived(false) }, "still there"},
-		{"… for who had no answer", transient, func(v visit) string { v.subscribe(v.link); return v.outlived(false) }, ""},
-		{"… for who was sent away", transient, func(v visit) string { v.subscribed().sentAway(true); return v.outlived(false) }, ""},
-		{"… by a broker that is replaced", transient, func(v visit) string { v.subscribed().sentAway(true); return v.outlived(true) }, "still there"},
+		{"an ephemeral channel stays", transient, func(v visit) string { return v.subscribed().outlived(false) }, "still exists"},
+		{"… for a client whose SUB had no response", transient, func(v visit) string { v.subscribe(v.link); return v.outlived(false) }, ""},
+		{"… for a client that the broker disconnected", transient, func(v visit) string { v.subscribed().sentAway(true); return v.outlived(false) }, ""},
+		{"… by a broker that is replaced", transient, func(v visit) string { v.subscribed().sentAway(true); return v.outlived(true) }, "still exists"},
 	} {
 		if got := c.story(newVisit(t, c.habit)); !strings.Contains(got, c.want) || c.want == "" && got != "" {
-			t.Errorf("%s: it says %q, want %q", c.name, got, c.want)
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}
 }

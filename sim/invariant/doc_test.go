@@ -1,0 +1,24 @@
+package invariant_test
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestPackageCommentListsEveryInvariant(t *testing.T) {
+	source, err := os.ReadFile("invariant.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	names := regexp.MustCompile(`(?m)^\t[A-Z]\w+ += "([a-z-]+)"$`).FindAllStringSubmatch(string(source), -1)
+	if len(names) == 0 {
+		t.Fatal("found no invariant names in invariant.go")
+	}
+	for _, name := range names {
+		if !strings.Contains(string(source), "\n//\t"+name[1]+" ") {
+			t.Errorf("the table in the package comment lacks the invariant %s", name[1])
+		}
+	}
+}
