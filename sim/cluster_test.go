@@ -135,7 +135,7 @@ func TestFaultOnTheLeader(t *testing.T) {
 
 // While a majority is down, publishes are rejected and no acknowledged message is lost.
 // Afterwards the cluster recovers by itself.
-func TestMajorityAway(t *testing.T) {
+func TestMajorityDown(t *testing.T) {
 	p := cluster(t, 1, 3, func(i int) faults.Fault {
 		f := on(fmt.Sprintf("broker-%d", i%2+1), faults.Kill)
 		f.For = 5 * second // longer than brokers wait for a majority

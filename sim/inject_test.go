@@ -50,7 +50,7 @@ func acksIn(w *world, span int64) int64 {
 
 // A process with a slowed CPU handles its inputs one at a time, in order, at a fraction of
 // its usual rate. When the fault heals, it clears its backlog at once.
-func TestSlowProcessor(t *testing.T) {
+func TestSlowCPU(t *testing.T) {
 	w := booted(t, small(t))
 	w.run(w.now()+second, func() bool { return w.record.acks >= 10 })
 	b := w.brokers[0]
@@ -75,7 +75,7 @@ func TestSlowProcessor(t *testing.T) {
 
 // Killing a slowed process discards its queued inputs, and its next incarnation is just as
 // slow.
-func TestSlowProcessorOfTheNext(t *testing.T) {
+func TestSlowCPUAffectsNextIncarnation(t *testing.T) {
 	w := booted(t, small(t))
 	b := w.brokers[0].process
 	heal := injectNow(w, faults.Fault{Kind: faults.CPUSlow, Target: "broker-1", Factor: 100})
@@ -97,7 +97,7 @@ func TestSlowProcessorOfTheNext(t *testing.T) {
 }
 
 // A second CPU slowdown starts afresh: completion times from the first one are discarded.
-func TestSlowProcessorAgain(t *testing.T) {
+func TestSecondCPUSlowdown(t *testing.T) {
 	w := booted(t, small(t))
 	b := w.brokers[0]
 	slow := faults.Fault{Kind: faults.CPUSlow, Target: "broker-1", Factor: 100}

@@ -261,7 +261,7 @@ func TestTrace(t *testing.T) {
 
 // When the harness reports that a channel was deleted and re-created, the channel exists
 // and receives every message published from then on.
-func TestAChannelMadeAgainIsThere(t *testing.T) {
+func TestRecreatedChannelReceivesMessages(t *testing.T) {
 	p := small(t)
 	p.Target.Nodes = 3
 	w := booted(t, p)

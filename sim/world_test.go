@@ -44,7 +44,7 @@ func faultFreePlan(t testing.TB) scenarios.Plan {
 
 // A message is recorded, sent, journalled, synced, acknowledged and delivered, in that
 // order.
-func TestLifeOfAMessage(t *testing.T) {
+func TestMessageLifecycle(t *testing.T) {
 	const id = "producer-1-2"
 	lines := logged(t, faultFreePlan(t))
 	at := 0
@@ -293,7 +293,7 @@ func TestUntil(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeRun(t *testing.T) {
+func TestUnsupportedPlansAreRejected(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*scenarios.Plan)
 		want   string

@@ -24,25 +24,25 @@ const schema = 1
 const tables = `
 CREATE TABLE campaign (
 	id       INTEGER PRIMARY KEY,
-	mark     TEXT NOT NULL UNIQUE, -- of its first lines: a directory can be used again
-	dir      TEXT NOT NULL,        -- name of its directory
-	stamp    TEXT NOT NULL,        -- of what was taken in last
-	pestle   TEXT NOT NULL,        -- version
-	build    TEXT NOT NULL,        -- SHA-256 of the program
-	settings TEXT NOT NULL         -- as on the command line: --set path=value …
+	mark     TEXT NOT NULL UNIQUE, -- hash of the campaign's identity and first run; directory names can be reused
+	dir      TEXT NOT NULL,        -- base name of the campaign's directory
+	stamp    TEXT NOT NULL,        -- size and modification time of the file at its last import
+	pestle   TEXT NOT NULL,        -- version of Pestle
+	build    TEXT NOT NULL,        -- SHA-256 of the pestle binary
+	settings TEXT NOT NULL         -- scenario overrides, as on the command line: --set path=value …
 );
 CREATE TABLE run (
 	campaign   INTEGER NOT NULL REFERENCES campaign,
 	scenario   TEXT NOT NULL,
-	seed       INTEGER NOT NULL,  -- its 64 bits
+	seed       INTEGER NOT NULL,  -- the unsigned 64-bit seed, stored as a signed integer
 	world      TEXT NOT NULL,
 	outcome    TEXT NOT NULL,
-	plan       TEXT NOT NULL,     -- hash; of a single run also its noise, and whether it was shrunk
-	at         INTEGER NOT NULL,  -- UTC seconds, 0 where nobody wrote it down
-	version    TEXT NOT NULL,     -- of the system under test
-	not_passed TEXT NOT NULL,     -- JSON: property → status
-	recovery   INTEGER NOT NULL,  -- ns, the slowest; 0: none
-	latency    INTEGER NOT NULL,  -- ns under faults; 0: none
+	plan       TEXT NOT NULL,     -- plan hash; a standalone run adds its scheduler seed and whether it was shrunk
+	at         INTEGER NOT NULL,  -- time of the run in Unix seconds; 0 if unknown
+	version    TEXT NOT NULL,     -- version of the system under test
+	not_passed TEXT NOT NULL,     -- JSON object with the status of each property that did not pass
+	recovery   INTEGER NOT NULL,  -- slowest recovery after a fault, in ns; 0 if not measured
+	latency    INTEGER NOT NULL,  -- p99 send latency during faults, in ns; 0 if not measured
 	PRIMARY KEY (campaign, scenario, seed)
 ) WITHOUT ROWID;
 CREATE TABLE finding (
@@ -50,7 +50,7 @@ CREATE TABLE finding (
 	property    TEXT NOT NULL,
 	cause       TEXT NOT NULL
 ) WITHOUT ROWID;
-CREATE TABLE met ( -- which run is filed under which finding
+CREATE TABLE met ( -- assigns each failed run to its finding
 	campaign    INTEGER NOT NULL,
 	scenario    TEXT NOT NULL,
 	seed        INTEGER NOT NULL,
@@ -68,7 +68,7 @@ type Archive struct {
 // Open opens the archive in a folder, creating it if needed.
 func Open(folder string) (*Archive, error) {
 	if info, err := os.Stat(folder); err != nil || !info.IsDir() {
-		return nil, fmt.Errorf("open the history: there is no folder %s; name the one that your campaigns are in", folder)
+		return nil, fmt.Errorf("open the history: there is no folder %s; pass the folder that contains your campaigns", folder)
 	}
 	path, err := filepath.Abs(filepath.Join(folder, Name))
 	if err != nil {
@@ -104,7 +104,7 @@ func (a *Archive) prepare() error {
 			_, err := tx.Exec(tables + fmt.Sprintf("PRAGMA user_version = %d", schema))
 			return err
 		}
-		return fmt.Errorf("its format is %d, this pestle reads %d: move it away, and it is made again from the campaigns", is, schema)
+		return fmt.Errorf("the file has format version %d, but this build reads version %d: move it away to rebuild it from the campaign directories", is, schema)
 	})
 }
 
@@ -129,7 +129,7 @@ func (a *Archive) Take(folder string) error {
 	}
 	entries, err := os.ReadDir(folder)
 	if err != nil {
-		return fmt.Errorf("look for campaigns: %w", err)
+		return fmt.Errorf("list campaigns: %w", err)
 	}
 	var wrong []error
 	for _, e := range entries {

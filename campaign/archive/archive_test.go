@@ -23,7 +23,7 @@ func history(picture string) []run {
 	for i, campaign := range strings.Fields(picture) {
 		for j, letter := range campaign {
 			r := run{
-				campaign: int64(i), part: Part{Dir: fmt.Sprint("night-", i+1), At: int64(i)}, same: fmt.Sprint(i, j), outcome: reports.Passed, simulated: true,
+				campaign: int64(i), part: Part{Dir: fmt.Sprint("night-", i+1), At: int64(i)}, inputs: fmt.Sprint(i, j), outcome: reports.Passed, simulated: true,
 			}
 			switch letter {
 			case '.':
@@ -72,7 +72,7 @@ func TestRepeatedRunsAreNotClean(t *testing.T) {
 	runs := history("x... .... ....")
 	for i := range runs {
 		if i >= 4 {
-			runs[i].same = fmt.Sprint(i % 4)
+			runs[i].inputs = fmt.Sprint(i % 4)
 		}
 	}
 	_, findings := trackFindings(runs, nil)
@@ -186,7 +186,7 @@ func TestTake(t *testing.T) {
 
 // Importing more runs regroups findings, since one finding may turn out to be a side effect
 // of another.
-func TestTakeFilesAgain(t *testing.T) {
+func TestImportRegroupsFindings(t *testing.T) {
 	folder := t.TempDir()
 	both := result.Record{Outcome: reports.Failed, Violations: []result.Violation{{Property: "no-data-corruption", Cause: "torn"}, {Property: "no-data-loss", Cause: "lost"}}}
 	loss := result.Record{Outcome: reports.Failed, Violations: both.Violations[1:]}
@@ -207,7 +207,7 @@ func TestTakeFilesAgain(t *testing.T) {
 }
 
 // Unreadable directories are reported, and all others are imported.
-func TestTakeTellsWhatIsBroken(t *testing.T) {
+func TestImportReportsUnreadableDirectories(t *testing.T) {
 	folder := t.TempDir()
 	writeCampaign(t, filepath.Join(folder, "b"), 10, result.Record{Outcome: reports.Passed})
 	if err := os.Mkdir(filepath.Join(folder, "a"), 0o755); err != nil {
@@ -226,9 +226,9 @@ func TestTakeTellsWhatIsBroken(t *testing.T) {
 }
 
 // Killing an import loses nothing, because the campaign is imported again.
-func TestTakeIsKilled(t *testing.T) {
+func TestKilledImportLosesNothing(t *testing.T) {
 	testsize.Slow(t)
-	if folder := os.Getenv(folderToTake); folder != "" {
+	if folder := os.Getenv(importFolderVar); folder != "" {
 		a, err := Open(folder)
 		if err == nil {
 			err = a.Take(folder)
@@ -241,8 +241,8 @@ func TestTakeIsKilled(t *testing.T) {
 		records[i] = result.Record{Outcome: reports.Passed}
 	}
 	writeCampaign(t, filepath.Join(folder, "night"), 10, records...)
-	victim := exec.Command(os.Args[0], "-test.run=^TestTakeIsKilled$")
-	victim.Env = append(os.Environ(), folderToTake+"="+folder)
+	victim := exec.Command(os.Args[0], "-test.run=^TestKilledImportLosesNothing$")
+	victim.Env = append(os.Environ(), importFolderVar+"="+folder)
 	if err := victim.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -270,9 +270,9 @@ func TestTakeIsKilled(t *testing.T) {
 	}
 }
 
-// folderToTake is the environment variable that makes the test binary import a folder, as
+// importFolderVar is the environment variable that makes the test binary import a folder, as
 // the subprocess to be killed.
-const folderToTake = "PESTLE_TEST_FOLDER"
+const importFolderVar = "PESTLE_TEST_FOLDER"
 
 // writing reports whether an import is in progress: the tables exist, and so does SQLite's
 // journal file.

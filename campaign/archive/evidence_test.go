@@ -53,9 +53,9 @@ func TestOnlyRunsInWhichThePropertyHeldResolveAFinding(t *testing.T) {
 
 func TestTheBoundOnTheFailureRateCountsDistinctPassedRuns(t *testing.T) {
 	for want, records := range map[string][]result.Record{
-		"no finding, but no run passed either":                                         {{Outcome: reports.Inconclusive}, {Outcome: reports.HarnessError}},
-		"no finding in 1 passed run: the failure rate is at most 95.0 % (95 % confid":  {{Outcome: reports.Passed}, {Outcome: reports.Inconclusive}},
-		"no finding in 100 passed runs: the failure rate is at most 2.95 % (95 % conf": slices.Repeat([]result.Record{{Outcome: reports.Passed}}, 100),
+		"no findings, but no run passed either":                                          {{Outcome: reports.Inconclusive}, {Outcome: reports.HarnessError}},
+		"no findings in 1 passing run: the failure rate is at most 95.0 % (95 % confid":  {{Outcome: reports.Passed}, {Outcome: reports.Inconclusive}},
+		"no findings in 100 passing runs: the failure rate is at most 2.95 % (95 % conf": slices.Repeat([]result.Record{{Outcome: reports.Passed}}, 100),
 	} {
 		folder := t.TempDir()
 		writeCampaign(t, filepath.Join(folder, "night"), 10, records...)
@@ -71,7 +71,7 @@ func TestCopiedAndShrunkRunsAreNotCounted(t *testing.T) {
 		runs[i].simulated = false
 	}
 	for i := 5; i < 7; i++ { // the third campaign is a merge of the second
-		runs[i].same, runs[i].part.At = runs[i-2].same, runs[i-2].part.At
+		runs[i].inputs, runs[i].part.At = runs[i-2].inputs, runs[i-2].part.At
 	}
 	runs[7].shrunk = true
 	if _, f := trackFindings(runs, nil); f[0].Met != 1 || f[0].Of != 5 {

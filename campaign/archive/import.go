@@ -19,7 +19,7 @@ import (
 )
 
 // errNotYet means that a campaign has no finished run yet.
-var errNotYet = errors.New("no run is done")
+var errNotYet = errors.New("no run has finished yet")
 
 // unknownSettings is the placeholder for the settings of a replay or shrunk run from an
 // older release, when the original run is gone.

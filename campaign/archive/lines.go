@@ -75,11 +75,11 @@ type Finding struct {
 // below which the finding counts as resolved.
 const goneBelow = 50_000
 
-// run is one archived run of a Line.
+// run is one run as stored in the database.
 type run struct {
 	campaign  int64
 	part      Part // metadata of the run's campaign; the totals are not set
-	same      string
+	inputs    string
 	outcome   reports.Outcome
 	recovery  int64
 	latency   int64
@@ -91,13 +91,13 @@ type run struct {
 }
 
 // markRepeats marks the runs that add no evidence to those before them: a simulated
-// run that repeats one of the same program and plan with the same result, and a copy
+// run that repeats one of the same binary and plan with the same result, and a copy
 // of a real run, such as a shard's run in a merged campaign.
 func markRepeats(runs []run) {
 	known := map[string]bool{}
 	for i := range runs {
 		r := &runs[i]
-		key := r.same + " " + string(r.outcome)
+		key := r.inputs + " " + string(r.outcome)
 		if !r.simulated {
 			key += fmt.Sprint(" ", r.part.At)
 		}
@@ -106,8 +106,8 @@ func markRepeats(runs []run) {
 	}
 }
 
-// isSample reports whether the run is a new, judged run of its scenario. A shrunk run
-// is not: it was chosen because it fails.
+// isSample reports whether the run is an independent sample: it has a verdict, is not a
+// repeat, and was not shrunk (a shrunk run is selected because it fails).
 func (r run) isSample() bool { return !r.repeat && !r.shrunk && r.outcome != reports.HarnessError }
 
 // clears reports whether the run is evidence that a violation of the property is gone.
@@ -189,7 +189,7 @@ func (p Part) add(r run) Part {
 	return p
 }
 
-// count adds a run to the line's totals.
+// count adds a run to the totals of l.
 func (l *Line) count(r run) {
 	l.Runs++
 	if r.repeat || r.shrunk {
@@ -203,7 +203,8 @@ func (l *Line) count(r run) {
 	}
 }
 
-// Lines returns all lines, the line with the newest run first.
+// Lines returns one Line for each combination of scenario, settings and world, starting
+// with the one that has the newest run.
 func (a *Archive) Lines() ([]Line, error) {
 	rows, err := a.db.Query(`SELECT DISTINCT scenario, settings, world FROM run JOIN campaign ON campaign.id = run.campaign`)
 	if err != nil {
@@ -241,7 +242,7 @@ func (a *Archive) Lines() ([]Line, error) {
 	return lines, nil
 }
 
-// runs reads a line's runs in chronological order. A non-zero campaign ID restricts the
+// runs reads the runs of l in chronological order. A non-zero campaign ID restricts the
 // result to that campaign.
 func (a *Archive) runs(l Line, campaign int64) ([]run, error) {
 	rows, err := a.db.Query(`SELECT campaign, dir, pestle, version, build || plan, outcome, at, recovery, latency, not_passed,
@@ -259,12 +260,12 @@ func (a *Archive) runs(l Line, campaign int64) ([]run, error) {
 		statuses, met string
 	}
 	list, err := scanAll(rows, func(r *row) []any {
-		return []any{&r.campaign, &r.part.Dir, &r.part.Pestle, &r.part.Version, &r.same, &r.outcome, &r.part.At, &r.recovery, &r.latency, &r.statuses, &r.met}
+		return []any{&r.campaign, &r.part.Dir, &r.part.Pestle, &r.part.Version, &r.inputs, &r.outcome, &r.part.At, &r.recovery, &r.latency, &r.statuses, &r.met}
 	})
 	var runs []run
 	for _, r := range list {
 		r.run.met = currentFingerprints(r.met)
-		r.simulated, r.shrunk = l.World == scenarios.WorldSim, strings.HasSuffix(r.same, shrunkSuffix)
+		r.simulated, r.shrunk = l.World == scenarios.WorldSim, strings.HasSuffix(r.inputs, shrunkSuffix)
 		if err := json.Unmarshal([]byte(r.statuses), &r.notPassed); err != nil {
 			return nil, fmt.Errorf("read the history: a run of %s: %w", r.part.Dir, err)
 		}

@@ -15,14 +15,14 @@ import (
 func Summary(w io.Writer, lines []Line) error {
 	var b strings.Builder
 	if len(lines) == 0 {
-		b.WriteString("no run yet: pestle campaign makes some\n")
+		b.WriteString("no runs yet; start some with pestle campaign\n")
 	}
 	for i, l := range lines {
 		if i > 0 {
 			b.WriteByte('\n')
 		}
 		fmt.Fprintf(&b, "%s in %s", page.Printable(strings.TrimSpace(l.Scenario+" "+l.Settings)), l.World)
-		fmt.Fprintf(&b, ": %s in %s, the newest %s%s\n", page.Counted(l.Runs, "run"), page.Counted(int64(l.Campaigns), "campaign"), page.Printable(l.Newest.Dir), on(l.Newest.At))
+		fmt.Fprintf(&b, ": %s in %s; the newest is %s%s\n", page.Counted(l.Runs, "run"), page.Counted(int64(l.Campaigns), "campaign"), page.Printable(l.Newest.Dir), on(l.Newest.At))
 		if l.Repeats > 0 {
 			fmt.Fprintf(&b, "  not counted below: %s (replayed, shrunk or copied)\n", page.Counted(l.Repeats, "run"))
 		}
@@ -40,25 +40,25 @@ func Summary(w io.Writer, lines []Line) error {
 // its failure rate.
 func (l Line) withoutFindings() string {
 	if l.Distinct == 0 {
-		return "no finding, but no run passed either, so this proves nothing"
+		return "no findings, but no run passed either, so there is no evidence"
 	}
 	// Find the failure rate at which all these runs would pass with 5 % probability.
 	bound := 1 - math.Pow(0.05, 1/float64(l.Distinct))
-	return fmt.Sprintf("no finding in %s: the failure rate is at most %s (95 %% confidence)",
-		page.Counted(l.Distinct, "passed run"), page.Share(int64(math.Ceil(bound*rate.Million))))
+	return fmt.Sprintf("no findings in %s: the failure rate is at most %s (95 %% confidence)",
+		page.Counted(l.Distinct, "passing run"), page.Share(int64(math.Ceil(bound*rate.Million))))
 }
 
 func on(at int64) string {
 	if at == 0 {
 		return ""
 	}
-	return " of " + time.Unix(at, 0).UTC().Format(time.DateOnly)
+	return " (" + time.Unix(at, 0).UTC().Format(time.DateOnly) + ")"
 }
 
 // describe returns how often the finding occurred and, if it is absent from the newest
 // campaign, the probability that it still exists.
 func (f Finding) describe() string {
-	text := fmt.Sprintf("met in %s of %s", page.Number(f.Met), page.Counted(f.Of, "run"))
+	text := fmt.Sprintf("seen in %s of %s", page.Number(f.Met), page.Counted(f.Of, "run"))
 	if f.First != f.Last {
 		text += fmt.Sprintf(", first in %s, last in %s", page.Printable(f.First), page.Printable(f.Last))
 	}
@@ -83,10 +83,10 @@ func Differences(w io.Writer, first, second string, changes []Change) error {
 		row("runs", page.Number(c.A.Runs), page.Number(c.B.Runs))
 		row("failed", page.Number(c.A.Failed), page.Number(c.B.Failed))
 		row("slowest recovery", span(c.A.Recovery), span(c.B.Recovery))
-		row("99 % under faults", span(c.A.Latency), span(c.B.Latency))
+		row("p99 during faults", span(c.A.Latency), span(c.B.Latency))
 		for _, f := range c.Findings {
 			row(f.Fingerprint, fmt.Sprintf("%d of %d", f.A.K, f.A.N), fmt.Sprintf("%d of %d, %s", f.B.K, f.B.N, map[string]string{
-				"more": "clearly more", "less": "clearly less", "same": "no clear difference",
+				"more": "significantly more", "less": "significantly fewer", "same": "no significant difference",
 			}[f.Word]))
 			fmt.Fprintf(&b, "    %s: %s\n", f.Property, page.Printable(f.Cause))
 		}

@@ -154,7 +154,7 @@ func (o Options) identity() (Identity, error) {
 	}
 	binary, err := os.ReadFile(o.Worker[0])
 	if err != nil {
-		return id, fmt.Errorf("read Pestle's own binary: %w", err)
+		return id, fmt.Errorf("read the pestle binary: %w", err)
 	}
 	id.Binary = hashOf(binary)
 	return id, nil
@@ -164,11 +164,19 @@ func (o Options) identity() (Identity, error) {
 // first seed of these options. It runs and writes nothing.
 func Check(o Options) error { return (&fleet{Options: o}).addScenarios() }
 
+// Describe validates the options like Check, and returns the target and the required
+// properties of each scenario.
+func Describe(o Options) ([]result.Asked, error) {
+	f := &fleet{Options: o}
+	err := f.addScenarios()
+	return f.asked, err
+}
+
 func (f *fleet) addScenarios() error {
 	names := map[string]bool{}
 	for _, s := range f.Scenarios {
 		if names[s.Name] {
-			return fmt.Errorf("%w: two are named %s, and their runs would be too: give one another name", ErrScenarios, s.Name)
+			return fmt.Errorf("%w: two scenarios are named %s; rename one of them", ErrScenarios, s.Name)
 		}
 		names[s.Name] = true
 		if err := f.addScenario(s); err != nil {
@@ -232,7 +240,7 @@ func (f *fleet) runSeeds(ctx context.Context) error {
 		}
 		return nil
 	}
-	if err := outdate(f.Dir); err != nil {
+	if err := removeSummary(f.Dir); err != nil {
 		return err
 	}
 	err := f.runJobs(limited, f.Parallel, f.jobs, func(_ job, r result.Record) (bool, error) {
@@ -259,9 +267,9 @@ func (f *fleet) runSeeds(ctx context.Context) error {
 	return nil
 }
 
-// outdate removes a campaign's earlier result before runs are added. Otherwise, if the
+// removeSummary removes a campaign's earlier result before runs are added. Otherwise, if the
 // campaign were killed, a gate would pass the old runs and never see the new ones.
-func outdate(dir string) error {
+func removeSummary(dir string) error {
 	if err := os.Remove(filepath.Join(dir, result.Name)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("remove the campaign's earlier result: %w", err)
 	}

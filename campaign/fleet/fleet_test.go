@@ -27,15 +27,15 @@ const (
 	roleWorker   = "worker"
 	roleCampaign = "campaign"
 
-	// troubleVar makes a worker misbehave when it receives the job for a seed. Its value is
+	// workerFailureVar makes a worker misbehave when it receives the job for a seed. Its value is
 	// <how>:<seed>.
-	troubleVar = "FLEET_TEST_TROUBLE"
+	workerFailureVar = "FLEET_TEST_TROUBLE"
 )
 
 func TestMain(m *testing.M) {
 	switch os.Getenv(roleVar) {
 	case roleWorker:
-		if err := Work(context.Background(), troubled(os.Stdin), os.Stdout, os.Args[0]); err != nil {
+		if err := Work(context.Background(), injectWorkerFailure(os.Stdin), os.Stdout, os.Args[0]); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(2)
 		}
@@ -53,10 +53,10 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// troubled forwards the worker's input, and injects the failure in troubleVar when the job
+// injectWorkerFailure forwards the worker's input, and injects the failure in workerFailureVar when the job
 // for its seed arrives.
-func troubled(in io.Reader) io.Reader {
-	how, seed, _ := strings.Cut(os.Getenv(troubleVar), ":")
+func injectWorkerFailure(in io.Reader) io.Reader {
+	how, seed, _ := strings.Cut(os.Getenv(workerFailureVar), ":")
 	if how == "" {
 		return in
 	}
@@ -108,7 +108,7 @@ faults:
 properties: [no-data-corruption, no-phantom-messages]
 `
 
-// losing is the tiny scenario with no-data-loss required, so that some seeds fail.
+// losing is a short scenario that requires no-data-loss, which some of its seeds violate.
 var losing = strings.Replace(tiny, "no-phantom-messages]", "no-phantom-messages, no-data-loss]", 1)
 
 // options returns the options for a campaign of one scenario in a new directory.
@@ -213,7 +213,7 @@ func TestOneWorkerAndThree(t *testing.T) {
 }
 
 // Resuming a campaign does not rerun finished seeds, even if more seeds are requested.
-func TestGoOn(t *testing.T) {
+func TestResume(t *testing.T) {
 	o := options(t, losing, 12)
 	carryOut(t, o)
 	began := lines(t, o)
@@ -257,9 +257,9 @@ func TestNoOldResult(t *testing.T) {
 // clear error.
 func TestNoWorker(t *testing.T) {
 	for _, c := range []struct{ command, want string }{
-		{"/bin/true", "start a campaign worker: the worker is lost: it ended with exit status 0; it wrote nothing"},
-		{"/bin/cat", "start a campaign worker: /bin/cat is none"},
-		{"/nowhere", "read Pestle's own binary: open /nowhere: no such file or directory"},
+		{"/bin/true", "start a campaign worker: the worker process failed: it exited (exit status 0); its log is empty"},
+		{"/bin/cat", "start a campaign worker: /bin/cat did not respond like a worker"},
+		{"/nowhere", "read the pestle binary: open /nowhere: no such file or directory"},
 	} {
 		o := options(t, tiny, 9)
 		o.Worker = []string{c.command}
@@ -324,7 +324,7 @@ func TestBudget(t *testing.T) {
 func TestTwoScenariosOfOneName(t *testing.T) {
 	o := options(t, tiny, 3)
 	o.Scenarios = append(o.Scenarios, o.Scenarios[0])
-	if _, err := Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "two are named tiny") {
+	if _, err := Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "two scenarios are named tiny") {
 		t.Error(err)
 	}
 }
@@ -379,7 +379,7 @@ func TestShrink(t *testing.T) {
 
 // A rerun that saves a run directory must reproduce the original trace; otherwise it is a
 // harness error.
-func TestKeepFindsDivergence(t *testing.T) {
+func TestSavingARunDetectsNondeterminism(t *testing.T) {
 	plan := planOf(t, losing, 1)
 	judged := simulate(plan)
 	for _, c := range []struct {

@@ -23,7 +23,7 @@ func TestKilledTwice(t *testing.T) {
 	o := options(t, losing, seeds)
 	for _, least := range []int{seeds / 5, seeds / 2} {
 		parent := exec.Command(os.Args[0], o.Dir, fmt.Sprint(seeds))
-		parent.Env = append(os.Environ(), roleVar+"="+roleCampaign, fmt.Sprintf("%s=hang:%d", troubleVar, seeds)) // hang on the last seed, so that the campaign cannot finish before the kill
+		parent.Env = append(os.Environ(), roleVar+"="+roleCampaign, fmt.Sprintf("%s=hang:%d", workerFailureVar, seeds)) // hang on the last seed, so that the campaign cannot finish before the kill
 		if err := parent.Start(); err != nil {
 			t.Fatal(err)
 		}
@@ -48,7 +48,7 @@ func TestKilledTwice(t *testing.T) {
 func TestKilledWithAHangingWorker(t *testing.T) {
 	o := options(t, tiny, 0)
 	parent := exec.Command(os.Args[0], o.Dir, "1000000")
-	parent.Env = append(os.Environ(), roleVar+"="+roleCampaign, troubleVar+"=hang:5")
+	parent.Env = append(os.Environ(), roleVar+"="+roleCampaign, workerFailureVar+"=hang:5")
 	if err := parent.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -71,12 +71,12 @@ func TestLostWorkers(t *testing.T) {
 		within  time.Duration
 		want    string
 	}{
-		{"panic:5", 0, "the worker is lost: it ended with exit status 2; panic: planted: the worker breaks down; the stack is in "},
-		{"exit:5", 0, "the worker is lost: it ended with exit status 7; its last words: planted: one line | and another"},
-		{"hang:5", 10 * time.Second, "the worker is lost: it gave no answer within 10s and was killed"}, // long enough for healthy seeds on a busy machine
+		{"panic:5", 0, "the worker process failed: it exited (exit status 2); panic: planted: the worker breaks down; the stack is in "},
+		{"exit:5", 0, "the worker process failed: it exited (exit status 7); the end of its log: planted: one line | and another"},
+		{"hang:5", 10 * time.Second, "the worker process failed: it did not respond within 10s and was killed"}, // long enough for healthy seeds on a busy machine
 	} {
 		o := options(t, tiny, 9)
-		o.Worker = append([]string{"/usr/bin/env", troubleVar + "=" + c.trouble}, o.Worker[1:]...)
+		o.Worker = append([]string{"/usr/bin/env", workerFailureVar + "=" + c.trouble}, o.Worker[1:]...)
 		o.within = c.within
 		got := carryOut(t, o)
 		if got.Runs != (result.Outcomes{Done: 9, Passed: 8, HarnessError: 1}) || got.ExitCode != 2 {
@@ -90,7 +90,7 @@ func TestLostWorkers(t *testing.T) {
 
 // A timed-out worker that runs real processes gets SIGTERM first, so that it can remove its
 // containers. Its late response is ignored.
-func TestLateWorkerTidiesUp(t *testing.T) {
+func TestTimedOutWorkerCanCleanUp(t *testing.T) {
 	const script = `trap 'echo tidy >&2; echo "{\"error\":\"interrupted\"}"' TERM
 		read setup; echo '{"ready":true}'; read job; while :; do sleep 0.05; done`
 	log := filepath.Join(t.TempDir(), "worker.log")
@@ -102,7 +102,7 @@ func TestLateWorkerTidiesUp(t *testing.T) {
 	if a, err := w.ask(t.Context(), job{}, 200*time.Millisecond); !errors.Is(err, errLost) {
 		t.Errorf("answer %+v, error %v; want it to be lost", a, err)
 	}
-	if words := w.logTail(); words != "its last words: tidy" {
+	if words := w.logTail(); words != "the end of its log: tidy" {
 		t.Errorf("it was killed at once; %s", words)
 	}
 }

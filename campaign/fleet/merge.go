@@ -28,7 +28,7 @@ func Merge(dirs []string, out string) error {
 func (p *Parts) CopyTo(out string) (err error) {
 	for _, part := range p.List {
 		if sameDir(part.Dir, out) {
-			return fmt.Errorf("%s is one of the campaigns to merge: name another directory with --out", out)
+			return fmt.Errorf("%s is one of the campaigns to merge: choose a different directory with --out", out)
 		}
 	}
 	l, had, err := openResults(out, p.id)
@@ -38,9 +38,9 @@ func (p *Parts) CopyTo(out string) (err error) {
 	defer func() { err = errors.Join(err, l.close()) }()
 	missing, ok := p.recordsBeyond(had)
 	if !ok {
-		return fmt.Errorf("%s has runs already: %w", out, ErrInUse)
+		return fmt.Errorf("%s already contains other runs: %w", out, ErrInUse)
 	}
-	if err := outdate(out); err != nil {
+	if err := removeSummary(out); err != nil {
 		return err
 	}
 	for _, part := range p.List {
@@ -65,8 +65,8 @@ func sameDir(a, b string) bool {
 	return err == nil && os.SameFile(first, second)
 }
 
-// recordsBeyond returns the parts' records that are not in had, by seed. It returns
-// false if had holds a record that is in no part.
+// recordsBeyond returns the records of the merged campaigns that are missing from had,
+// sorted by seed. It returns false if had contains a record that none of them has.
 func (p *Parts) recordsBeyond(had []result.Record) ([]result.Record, bool) {
 	type execution struct {
 		run
@@ -101,7 +101,7 @@ func Records(dir string) (*Identity, []result.Record, error) {
 	defer file.Close()
 	id, records, _, err := readResults(file)
 	if err == nil && id == nil {
-		err = errors.New("it is empty")
+		err = errors.New("the file is empty")
 	}
 	if err != nil {
 		return nil, nil, fmt.Errorf("read %s: %w", file.Name(), err)

@@ -38,7 +38,7 @@ func TestMergeShardsOfAnotherBuild(t *testing.T) {
 	if c.Status != reports.Failed || c.Runs.Failed != 2 || len(c.Findings) != 1 || c.Findings[0].Fingerprint != first.Findings[0].Fingerprint {
 		t.Fatalf("%s with %+v and the findings %+v; want the shards' finding in 2 runs", c.Status, c.Runs, c.Findings)
 	}
-	if story := c.Findings[0].Story; story == nil || !strings.Contains(story.Error, "was not kept") {
+	if story := c.Findings[0].Story; story == nil || !strings.Contains(story.Error, "was not saved") {
 		t.Errorf("the smallest run is %+v; testdata has no run to shrink, and the finding should say so", story)
 	}
 	if c.Environment != first.Environment {

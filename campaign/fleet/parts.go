@@ -46,7 +46,7 @@ func ReadParts(dirs []string) (*Parts, error) {
 		if i == 0 {
 			p.id, p.Range = *id, c.WholeRange()
 		} else if why := p.id.differs(*id); why != "" {
-			return nil, fmt.Errorf("%s is no part of the same campaign as %s: %s", dir, dirs[0], why)
+			return nil, fmt.Errorf("%s does not belong to the same campaign as %s: %s", dir, dirs[0], why)
 		}
 		if err := p.add(Part{Dir: dir, Campaign: c}); err != nil {
 			return nil, err
@@ -65,19 +65,20 @@ func ReadParts(dirs []string) (*Parts, error) {
 		return nil, err
 	}
 	if p.Range.Seeds > MaxSeeds {
-		return nil, fmt.Errorf("these campaigns have %d seeds together, and one campaign holds at most %d: give them to pestle gate without merging", p.Range.Seeds, MaxSeeds)
+		return nil, fmt.Errorf("these campaigns have %d seeds in total, but a campaign is limited to %d: pass them to pestle gate without merging", p.Range.Seeds, MaxSeeds)
 	}
 	return p, nil
 }
 
-// add appends a part, unless it repeats seeds of another. Only simulated campaigns
-// that are not shards may overlap in part: their runs of one seed are identical.
+// add appends a campaign to the merge, or returns an error if its seeds overlap those of
+// another. A partial overlap is allowed between simulated campaigns that are not shards,
+// because their runs of the same seed are identical.
 func (p *Parts) add(part Part) error {
 	simulated := !slices.ContainsFunc(part.Scenarios, func(s result.Scenario) bool { return s.World != campaign.WorldSim })
 	for _, other := range p.List {
 		both, overlap := other.Range().Overlap(part.Range())
 		if overlap && (!simulated || part.Shard != nil || other.Shard != nil || other.Range() == part.Range()) {
-			return fmt.Errorf("%s and %s both have %s: name each part once, and check that every machine had its own --shard", other.Dir, part.Dir, both)
+			return fmt.Errorf("%s and %s both contain %s: list each shard once, and check that each machine used a different --shard", other.Dir, part.Dir, both)
 		}
 	}
 	p.List, p.Range = append(p.List, part), p.Range.Span(part.WholeRange())
@@ -99,7 +100,7 @@ func (p *Parts) checkCovered() error {
 	for _, gap := range gaps {
 		list = append(list, gap.String()+p.shardsOf(gap))
 	}
-	return fmt.Errorf("a part is missing: none of these campaigns has %s; run what is missing and merge all parts", strings.Join(list, " or "))
+	return fmt.Errorf("a shard is missing: none of these campaigns has %s; run the missing seeds and merge again", strings.Join(list, " or "))
 }
 
 // shardsOf names the shards that would have run these seeds, or returns "".
@@ -142,8 +143,8 @@ func (p *Parts) describe(c *result.Campaign) {
 	for i := range c.Scenarios {
 		s, ran := &c.Scenarios[i], first.Scenarios[i]
 		s.Unrecorded = ran.Unrecorded
-		// A record lists the properties that did not pass, so a property that its
-		// build did not know would count as passed.
+		// Drop the properties that the original build did not check. A record lists only
+		// the properties that did not pass, so they would otherwise count as passed.
 		s.Properties = slices.DeleteFunc(s.Properties, func(now result.Property) bool {
 			return !slices.ContainsFunc(ran.Properties, func(then result.Property) bool { return then.Slug == now.Slug })
 		})

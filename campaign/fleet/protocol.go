@@ -63,7 +63,7 @@ func readLine(in *bufio.Reader, v any) error {
 		text = append(text, part...)
 		switch {
 		case len(text) > maxLine:
-			return fmt.Errorf("a line of more than %d bytes", maxLine)
+			return fmt.Errorf("line is longer than %d bytes", maxLine)
 		case errors.Is(err, bufio.ErrBufferFull):
 			continue
 		case errors.Is(err, io.EOF) && len(text) > 0:

@@ -32,7 +32,7 @@ func TestLine(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{`{"seed":7`, "unexpected EOF"},
 		{"{]\n", "invalid character"},
-		{strings.Repeat(" ", maxLine) + "{}\n", "a line of more than"},
+		{strings.Repeat(" ", maxLine) + "{}\n", "line is longer than"},
 	} {
 		if err := readLine(bufio.NewReader(strings.NewReader(c.text)), &j); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%.20q: error %v, want %s", c.text, err, c.want)
@@ -41,12 +41,12 @@ func TestLine(t *testing.T) {
 }
 
 // A worker reports malformed requests as errors and does not crash.
-func TestWorkRefuses(t *testing.T) {
+func TestWorkerRejectsMalformedRequests(t *testing.T) {
 	const none = `{"scenarios":[],"settings":null,"dir":"/"}`
 	for _, c := range []struct{ in, out, err string }{
 		{"", "", "read the scenarios: EOF; workers are started by pestle campaign"},
 		{`{"scenarios":[{"name":"a","file":"a.yaml","text":"name: [","world":"sim"}]}` + "\n", `{"error":"a.yaml:1:`, ""},
-		{none + "\n" + `{"scenario":3,"seed":1}` + "\n", `{"ready":true}` + "\n" + `{"error":"campaign worker: a job for scenario 3 of 0"}` + "\n", ""},
+		{none + "\n" + `{"scenario":3,"seed":1}` + "\n", `{"ready":true}` + "\n" + `{"error":"campaign worker: the job's scenario index 3 is out of range (length 0)"}` + "\n", ""},
 		{none + "\n" + `{"scenario":`, `{"ready":true}`, "read a job: unexpected EOF"},
 	} {
 		var out bytes.Buffer

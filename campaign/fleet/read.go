@@ -44,7 +44,8 @@ func Read(dir string) (result.Campaign, error) {
 			s.Recovery = &c.Recoveries[j] // the same recovery, but including its command
 		}
 	}
-	// The start time dates the newest run only if runs finished after the last start.
+	// Estimate the time of the newest run from the start time. That is valid only if some
+	// runs finished after the campaign was last started.
 	if started, err := time.Parse(time.RFC3339, c.Started); err == nil && c.Throughput.Runs > 0 {
 		c.Newest = started.Add(time.Duration(c.Throughput.Elapsed)).UTC().Format(time.RFC3339)
 	}
@@ -90,11 +91,11 @@ func checkEnded(dir string) error {
 	case err != nil || exists(filepath.Join(dir, result.Name)):
 		return nil
 	case !info.IsDir():
-		return fmt.Errorf("%s is a file, not a campaign: name the directories that pestle campaign --out wrote", dir)
+		return fmt.Errorf("%s is a file, not a campaign: pass the directories that pestle campaign --out wrote", dir)
 	case exists(filepath.Join(dir, ResultsName)):
-		return fmt.Errorf("the campaign in %s has not ended: it is still running or was killed; wait for it, or run its command again to resume it", dir)
+		return fmt.Errorf("the campaign in %s has not finished: it is still running or was killed; wait for it, or run its command again to resume it", dir)
 	case exists(filepath.Join(dir, "history.db")):
-		return fmt.Errorf("%s is a folder of campaigns, not a campaign: name the directories in it, as in %s", dir, filepath.Join(dir, "*"))
+		return fmt.Errorf("%s is a folder of campaigns, not a campaign: pass the directories in it, as in %s", dir, filepath.Join(dir, "*"))
 	}
 	return nil
 }
@@ -104,9 +105,9 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// targetOf finds the kind of system that a scenario of the first release ran
-// against, or returns "". That release simulated only Pestle's own broker, and kept
-// the plan of every other run.
+// targetOf returns the kind of system that a scenario tested, or "", for a campaign
+// written by Pestle's first release, which did not record it. That release simulated only
+// Pestle's own broker, and saved the plan of every run that was not simulated.
 func targetOf(dir string, s result.Scenario, records []result.Record) string {
 	if s.World == campaign.WorldSim {
 		return "pestle"

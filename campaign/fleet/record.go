@@ -61,12 +61,12 @@ func repeat(plan scenarios.Plan, first sim.Result, r *result.Record) {
 		return // deterministic, even if both runs returned an error
 	}
 	r.Outcome, r.Diverged = reports.HarnessError, true
-	r.Error = fmt.Sprintf("two runs of one plan have the traces %s after %d events and %s after %d",
+	r.Error = fmt.Sprintf("two runs of the same plan gave trace hash %s after %d events and %s after %d",
 		traceText(first.TraceHash), first.Events, traceText(again.TraceHash), again.Events)
 	if err != nil {
-		r.Error += fmt.Sprintf(" (it failed: %v)", err)
+		r.Error += fmt.Sprintf(" (the second run failed: %v)", err)
 	}
-	r.Error += ": it is not deterministic; " + firstDifference(plan)
+	r.Error += ": the simulation is not deterministic; " + firstDifference(plan)
 }
 
 // firstDifference describes the first event at which two runs of a plan diverge.
@@ -74,7 +74,7 @@ func firstDifference(plan scenarios.Plan) string {
 	// Search several times: nondeterministic runs may agree by chance, or diverge at a
 	// different event in each of the four runs of a search.
 	const searches = 5
-	words := "the difference did not come again"
+	words := "the difference could not be reproduced"
 	for range searches {
 		d, err := sim.Bisect(sim.Options{Plan: plan}, sim.Options{Plan: plan})
 		switch {
@@ -83,7 +83,7 @@ func firstDifference(plan scenarios.Plan) string {
 		case d.Event > 0 && d.A != d.B:
 			return fmt.Sprintf("the first difference is event %d: %q in one run, %q in the other", d.Event, d.A, d.B)
 		case d.Event > 0:
-			words = fmt.Sprintf("the first difference is event %d, in what its words do not tell: %q", d.Event, d.A)
+			words = fmt.Sprintf("the first difference is event %d, in data that its description does not show: %q", d.Event, d.A)
 		}
 	}
 	return words

@@ -55,14 +55,14 @@ func TestRepeatFindsDivergence(t *testing.T) {
 	}
 	first.TraceHash++ // simulate a nondeterministic first run
 	if repeat(plan, first, &r); !r.Diverged || r.Outcome != reports.HarnessError ||
-		!strings.Contains(r.Error, "two runs of one plan have the traces "+traceText(first.TraceHash)) ||
-		!strings.HasSuffix(r.Error, "it is not deterministic; the difference did not come again") {
+		!strings.Contains(r.Error, "two runs of the same plan gave trace hash "+traceText(first.TraceHash)) ||
+		!strings.HasSuffix(r.Error, "the simulation is not deterministic; the difference could not be reproduced") {
 		t.Errorf("two runs: %+v", r)
 	}
 }
 
 // A run's record contains the relevant parts of its verdict.
-func TestJudged(t *testing.T) {
+func TestRecordHoldsTheVerdict(t *testing.T) {
 	verdict := checker.Verdict{
 		Status: checker.Inconclusive,
 		Reason: "the warm-up never ended; no-data-loss: drain not proven; seen too little; claim gave-up was not reached",

@@ -33,10 +33,10 @@ func (f *fleet) reproduceFindings(ctx context.Context) error {
 			continue // shrinking real runs takes hours; leave that to pestle shrink
 		}
 		if finding.Shortest.Dir == "" {
-			f.smallest[finding.Fingerprint] = &result.Story{Error: "its run was not kept; repeat it with its command, which also shrinks it"}
+			f.smallest[finding.Fingerprint] = &result.Story{Error: "the run directory was not saved; run the command that reproduces it, which also shrinks it"}
 			continue
 		}
-		doing := fmt.Sprintf("shrink finding %d of %d, %s", i+1, len(findings), finding.Property)
+		doing := fmt.Sprintf("shrinking finding %d of %d (%s)", i+1, len(findings), finding.Property)
 		f.smallest[finding.Fingerprint] = f.shrinkOne(ctx, finding, doing)
 	}
 	return nil
@@ -64,7 +64,7 @@ func (f *fleet) saveExamples(ctx context.Context) error {
 	if len(wanted) == 0 {
 		return nil
 	}
-	f.show("keep the runs of the findings", "")
+	f.show("saving example runs of the findings", "")
 	return f.runJobs(ctx, 1, func(give func(job) bool) {
 		for _, j := range wanted {
 			if !give(j) {
@@ -76,7 +76,7 @@ func (f *fleet) saveExamples(ctx context.Context) error {
 		case again.Diverged:
 			*r = again
 		case again.Outcome == reports.HarnessError:
-			return false, fmt.Errorf("keep the run of %s, seed %d: %s", again.Scenario, again.Seed, again.Error)
+			return false, fmt.Errorf("save the run of %s, seed %d: %s", again.Scenario, again.Seed, again.Error)
 		default:
 			r.Dir = j.Keep
 		}
@@ -109,13 +109,14 @@ func (f *fleet) shrinkOne(ctx context.Context, finding result.Finding, doing str
 	report, done := readShrinkReport(out, want)
 	if !done {
 		if err := os.RemoveAll(out); err != nil {
-			return &result.Story{Error: fmt.Sprintf("remove what is left of an earlier try: %v", err)}
+			return &result.Story{Error: fmt.Sprintf("remove the files of an unfinished shrink: %v", err)}
 		}
 		f.show(doing, "")
 		small, err := shrink.Run(ctx, shrink.RunOptions{
 			Run: filepath.Join(f.Dir, from), Out: out, Want: want, CPU: f.Shrink,
 			Progress: func(p shrink.Progress) {
-				f.show(doing, fmt.Sprintf("%d faults and %d messages after %d runs", p.Best.Faults, p.Best.Messages, p.Runs))
+				f.show(doing, fmt.Sprintf("down to %s and %s after %s",
+					page.Counted(int64(p.Best.Faults), "fault"), page.Counted(int64(p.Best.Messages), "message"), page.Counted(int64(p.Runs), "run")))
 			},
 		})
 		if err != nil {

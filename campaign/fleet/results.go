@@ -23,7 +23,7 @@ import (
 const ResultsName = "results.ndjson"
 
 // ErrInUse means that the output directory holds another campaign or unrelated files.
-var ErrInUse = errors.New("name another directory with --out, or remove it")
+var ErrInUse = errors.New("choose a different directory with --out, or remove it")
 
 // Identity is the first line of results.ndjson. A campaign can be resumed or merged only
 // with an equal identity. Seeds are excluded, so that a campaign can be extended with more
@@ -58,20 +58,20 @@ func hashOf(data []byte) string {
 func (a Identity) differs(b Identity) string {
 	switch {
 	case a.Schema != b.Schema:
-		return fmt.Sprintf("its records have the format %d, this pestle writes %d", b.Schema, a.Schema)
+		return fmt.Sprintf("its records have format version %d, but this build writes version %d", b.Schema, a.Schema)
 	case a.Pestle != b.Pestle || a.Binary != b.Binary:
-		return fmt.Sprintf("it was run by another build of Pestle (%s, %.12s; this one is %s, %.12s)", b.Pestle, b.Binary, a.Pestle, a.Binary)
+		return fmt.Sprintf("it was run by a different build of Pestle (%s, %.12s; this one is %s, %.12s)", b.Pestle, b.Binary, a.Pestle, a.Binary)
 	case !slices.Equal(a.Settings, b.Settings):
 		return fmt.Sprintf("it had the settings %q, not %q", b.Settings, a.Settings)
 	case len(a.Scenarios) != len(b.Scenarios):
-		return fmt.Sprintf("it ran %d scenarios, not %d", len(b.Scenarios), len(a.Scenarios))
+		return fmt.Sprintf("its number of scenarios was %d, not %d", len(b.Scenarios), len(a.Scenarios))
 	}
 	for i, s := range a.Scenarios {
 		switch had := b.Scenarios[i]; {
 		case had.Name != s.Name || had.World != s.World:
-			return fmt.Sprintf("it ran %s in the world %s, not %s in %s", had.Name, had.World, s.Name, s.World)
+			return fmt.Sprintf("it ran %s in the %s world, not %s in the %s world", had.Name, had.World, s.Name, s.World)
 		case had.Text != s.Text:
-			return fmt.Sprintf("the file of scenario %s was another then", s.Name)
+			return fmt.Sprintf("it ran a different version of the scenario file of %s", s.Name)
 		}
 	}
 	return ""
@@ -90,7 +90,7 @@ func openResults(dir string, id Identity) (*resultsFile, []result.Record, error)
 		return nil, nil, fmt.Errorf("%s is a file: %w", dir, ErrInUse)
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, nil, fmt.Errorf("make the campaign's directory: %w", err)
+		return nil, nil, fmt.Errorf("create the campaign directory: %w", err)
 	}
 	path := filepath.Join(dir, ResultsName)
 	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
@@ -99,7 +99,7 @@ func openResults(dir string, id Identity) (*resultsFile, []result.Record, error)
 			return nil, nil, fmt.Errorf("read the campaign's directory: %w", err)
 		}
 		if len(held) > 0 {
-			return nil, nil, fmt.Errorf("%s is not empty, and no campaign's: %w", dir, ErrInUse)
+			return nil, nil, fmt.Errorf("%s is not empty and is not a campaign directory: %w", dir, ErrInUse)
 		}
 	}
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o644)
@@ -131,12 +131,12 @@ func (l *resultsFile) load(dir string, id Identity) ([]result.Record, error) {
 	}
 	if had == nil {
 		if err := send(l.file, id); err != nil {
-			return nil, fmt.Errorf("begin %s: %w", l.file.Name(), err)
+			return nil, fmt.Errorf("write the header of %s: %w", l.file.Name(), err)
 		}
 		return nil, nil
 	}
 	if why := id.differs(*had); why != "" {
-		return nil, fmt.Errorf("%s holds another campaign: %s; %w", dir, why, ErrInUse)
+		return nil, fmt.Errorf("%s contains a different campaign: %s; %w", dir, why, ErrInUse)
 	}
 	return records, nil
 }
@@ -188,12 +188,12 @@ func readResults(file io.Reader) (id *Identity, records []result.Record, whole i
 		}
 		if id == nil {
 			if id, err = parseIdentity(text); err != nil {
-				return nil, nil, 0, fmt.Errorf("line 1: the campaign's identity: %w; without it the campaign cannot go on: %w", err, ErrInUse)
+				return nil, nil, 0, fmt.Errorf("line 1: invalid campaign header: %w; the campaign cannot be resumed: %w", err, ErrInUse)
 			}
 		} else {
 			r, err := result.ParseRecord(text)
 			if err != nil {
-				return nil, nil, 0, fmt.Errorf("line %d: %w; without this line, the seed will be run again", number, err)
+				return nil, nil, 0, fmt.Errorf("line %d: %w; delete this line to run its seed again", number, err)
 			}
 			records = append(records, r)
 		}
@@ -209,7 +209,7 @@ func parseIdentity(text []byte) (*Identity, error) {
 		return nil, err
 	}
 	if _, err := d.Token(); err != io.EOF {
-		return nil, errors.New("more than one object")
+		return nil, errors.New("the line has more than one JSON object")
 	}
 	return &id, nil
 }
@@ -221,7 +221,7 @@ func (l *resultsFile) add(r result.Record) error {
 		return err
 	}
 	if _, err := l.file.Write(text); err != nil {
-		return fmt.Errorf("write down the result of %s, seed %d: %w", r.Scenario, r.Seed, err)
+		return fmt.Errorf("record the result of %s, seed %d: %w", r.Scenario, r.Seed, err)
 	}
 	return nil
 }

@@ -118,8 +118,8 @@ func TestDamagedLine(t *testing.T) {
 	}
 	for _, c := range []struct{ from, to, want string }{
 		{`"seed":2`, `"seed":x`, "line 3: record: invalid character 'x'"},
-		{`{"schema":1`, `{"scheme":1`, `line 1: the campaign's identity: json: unknown field "scheme"`},
-		{"\n", "", "line 1: the campaign's identity"},
+		{`{"schema":1`, `{"scheme":1`, `line 1: invalid campaign header: json: unknown field "scheme"`},
+		{"\n", "", "line 1: invalid campaign header"},
 	} {
 		if err := os.WriteFile(path, []byte(strings.Replace(string(whole), c.from, c.to, 1)), 0o600); err != nil {
 			t.Fatal(err)
@@ -137,14 +137,14 @@ func TestAnotherCampaign(t *testing.T) {
 		want   string
 		change func(*Identity)
 	}{
-		{"the format 1, this pestle writes 2", func(id *Identity) { id.Schema = 2 }},
-		{"another build of Pestle (pestle 1, aaaa; this one is pestle 2, aaaa)", func(id *Identity) { id.Pestle = "pestle 2" }},
-		{"another build of Pestle (pestle 1, aaaa; this one is pestle 1, bbbb)", func(id *Identity) { id.Binary = "bbbb" }},
+		{"format version 1, but this build writes version 2", func(id *Identity) { id.Schema = 2 }},
+		{"a different build of Pestle (pestle 1, aaaa; this one is pestle 2, aaaa)", func(id *Identity) { id.Pestle = "pestle 2" }},
+		{"a different build of Pestle (pestle 1, aaaa; this one is pestle 1, bbbb)", func(id *Identity) { id.Binary = "bbbb" }},
 		{`it had the settings ["a=b"], not []`, func(id *Identity) { id.Settings = nil }},
-		{"it ran 1 scenarios, not 2", func(id *Identity) { id.Scenarios = append(id.Scenarios, sameScenario{}) }},
-		{"it ran tiny in the world sim, not small in sim", func(id *Identity) { id.Scenarios[0].Name = "small" }},
-		{"it ran tiny in the world sim, not tiny in process", func(id *Identity) { id.Scenarios[0].World = "process" }},
-		{"the file of scenario tiny was another then", func(id *Identity) { id.Scenarios[0].Text = "2222" }},
+		{"its number of scenarios was 1, not 2", func(id *Identity) { id.Scenarios = append(id.Scenarios, sameScenario{}) }},
+		{"it ran tiny in the sim world, not small in the sim world", func(id *Identity) { id.Scenarios[0].Name = "small" }},
+		{"it ran tiny in the sim world, not tiny in the process world", func(id *Identity) { id.Scenarios[0].World = "process" }},
+		{"a different version of the scenario file of tiny", func(id *Identity) { id.Scenarios[0].Text = "2222" }},
 	} {
 		id := sampleIdentity()
 		c.change(&id)

@@ -82,7 +82,7 @@ func (b *jobRunner) prepare() error {
 // this run goes into the record.
 func (b *jobRunner) run(ctx context.Context, j job) (result.Record, error) {
 	if j.Scenario < 0 || j.Scenario >= len(b.parsed) {
-		return result.Record{}, fmt.Errorf("campaign worker: a job for scenario %d of %d", j.Scenario, len(b.parsed))
+		return result.Record{}, fmt.Errorf("campaign worker: the job's scenario index %d is out of range (length %d)", j.Scenario, len(b.parsed))
 	}
 	began := time.Now()
 	plan, err := scenarios.Expand(b.parsed[j.Scenario], j.Seed)
@@ -113,7 +113,7 @@ func (b *jobRunner) keep(ctx context.Context, plan scenarios.Plan, j job) (resul
 	if got := carried.Run.TraceHash; got != j.Trace {
 		return result.Record{
 			Outcome: reports.HarnessError, Diverged: true, Dir: j.Keep,
-			Error: fmt.Sprintf("the run has the trace %s, and had %s when it was judged: it is not deterministic", got, j.Trace),
+			Error: fmt.Sprintf("the saved run has trace hash %s, but the original run had %s: the simulation is not deterministic", got, j.Trace),
 		}, nil
 	}
 	return result.Record{Outcome: carried.Outcome, TraceHash: j.Trace, Dir: j.Keep}, nil
@@ -124,7 +124,7 @@ func (b *jobRunner) keep(ctx context.Context, plan scenarios.Plan, j job) (resul
 func (b *jobRunner) inDir(ctx context.Context, plan scenarios.Plan, j job, world string) (campaign.Result, error) {
 	dir := filepath.Join(b.Dir, j.Keep)
 	if err := os.RemoveAll(dir); err != nil {
-		return campaign.Result{}, fmt.Errorf("remove what is left of a run that did not end: %w", err)
+		return campaign.Result{}, fmt.Errorf("remove the files of an unfinished run: %w", err)
 	}
 	return campaign.Run(ctx, plan, campaign.Options{
 		World: world, Dir: dir, Command: j.Command, Program: b.program,

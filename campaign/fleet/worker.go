@@ -77,13 +77,13 @@ func start(ctx context.Context, command []string, logPath string, s setup) (*wor
 		return nil, errors.New(a.Error)
 	case !a.Ready:
 		w.stop()
-		return nil, fmt.Errorf("start a campaign worker: %s is none", command[0])
+		return nil, fmt.Errorf("start a campaign worker: %s did not respond like a worker", command[0])
 	}
 	return w, nil
 }
 
 // errLost means that a worker died or hung. The caller must then stop the worker.
-var errLost = errors.New("the worker is lost")
+var errLost = errors.New("the worker process failed")
 
 // ask sends a request to the worker and waits for the response. It returns errLost if the
 // worker dies or times out, and the context's error if ctx is done.
@@ -104,12 +104,12 @@ func (w *worker) ask(ctx context.Context, question any, within time.Duration) (r
 	case ctx.Err() != nil && err != nil:
 		return response{}, ctx.Err()
 	case late.Load(): // timed out; any response may be a result of the termination signal
-		return response{}, fmt.Errorf("%w: it gave no answer within %v and was killed", errLost, within)
+		return response{}, fmt.Errorf("%w: it did not respond within %v and was killed", errLost, within)
 	case err == nil:
 		return a, nil
 	}
 	w.stop()
-	return response{}, fmt.Errorf("%w: it ended with %v; %s", errLost, w.cmd.ProcessState, w.logTail())
+	return response{}, fmt.Errorf("%w: it exited (%v); %s", errLost, w.cmd.ProcessState, w.logTail())
 }
 
 // terminate sends SIGTERM to the worker and kills it after the grace period. A worker that
@@ -164,7 +164,7 @@ func (w *worker) logTail() string {
 		}
 	}
 	if words := strings.Join(all[max(0, len(all)-lines):], " | "); words != "" {
-		return "its last words: " + words
+		return "the end of its log: " + words
 	}
-	return "it wrote nothing"
+	return "its log is empty"
 }

@@ -18,7 +18,7 @@ func (g *evaluator) checkComplete() {
 		stopped := c.Ended == result.EndedInterrupted || c.Shard != nil && c.Runs.Done < c.Planned()
 		if stopped && !slices.ContainsFunc(g.counted[:i], func(o part) bool { return o.in == c }) {
 			g.note(ruleComplete, reports.Inconclusive, "", c.Dir, c.Command,
-				"it is incomplete, with %s of %s", page.Number(c.Runs.Done), page.Counted(c.Planned(), "run"))
+				"the campaign is incomplete: %s of %s finished", page.Number(c.Runs.Done), page.Counted(c.Planned(), "run"))
 		}
 		sameWhole := func(o part) bool {
 			return o.sameAs(s) && s.originDiffers(o) == "" && o.in.Shard != nil && o.in.WholeRange() == c.WholeRange()
@@ -29,8 +29,8 @@ func (g *evaluator) checkComplete() {
 	}
 }
 
-// allShards reports the seeds of a shard's whole range that no campaign has. As in
-// a merge, runs of another binary or another scenario file do not fill a gap.
+// allShards reports the seeds of a sharded campaign that none of the given shards ran. As in
+// a merge, runs with a different binary or scenario file do not count.
 func (g *evaluator) allShards(s part) {
 	var have []result.Range
 	unfit := ""
@@ -48,8 +48,8 @@ func (g *evaluator) allShards(s part) {
 		missing = append(missing, gap.String())
 	}
 	if len(missing) > 0 {
-		g.note(ruleComplete, reports.Inconclusive, "", s.Name+" in "+s.in.Dir, "run all shards, combine them with pestle merge, and give the gate the result",
-			"it is shard %s, and no campaign has %s%s", s.in.Shard, strings.Join(missing, " or "), unfit)
+		g.note(ruleComplete, reports.Inconclusive, "", s.Name+" in "+s.in.Dir, "run all shards, combine them with pestle merge, and run the gate on the result",
+			"this is shard %s, and no campaign has %s%s", s.in.Shard, strings.Join(missing, " or "), unfit)
 	}
 }
 
@@ -64,7 +64,7 @@ func (g *evaluator) unrecorded(rule, measure string, t Target, of []part) bool {
 	i := slices.IndexFunc(of, func(s part) bool { return slices.Contains(s.Unrecorded, measure) })
 	if i >= 0 {
 		g.note(rule, reports.Inconclusive, t.At, t.Kind+" "+measure, "run the campaign again in a new directory, or remove "+measure+" from the policy",
-			"%s was run by an older release, which did not record this", of[i].in.Dir)
+			"%s was run by an older release, which did not record this measurement", of[i].in.Dir)
 	}
 	return i >= 0
 }

@@ -70,7 +70,7 @@ func TestCampaignOfFirstRelease(t *testing.T) {
 	}{
 		{"faults: [{kind: kill, times: 4}], recovery: 1s", 0, 0, ""},
 		{"faults: [{kind: kill, times: 5}]", 0, 3, "took effect 4 times"},
-		{"recovery: 1ms", 0, 1, "the slowest took"},
+		{"recovery: 1ms", 0, 1, "the slowest recovery took"},
 		{"recovery: 1s", 3, 1, "3 days ago"},
 		{"acks: 1", 0, 3, "did not record"},
 		{"latency: 1s", 0, 3, "did not record"},
@@ -103,12 +103,12 @@ func TestReportsForServices(t *testing.T) {
 func TestSummaryCountsOnlyFailedChecksAsOmitted(t *testing.T) {
 	d := decided(t, policy+"    faults: [{kind: pause}, {kind: stop}, {kind: reset}, {kind: cut}, {kind: power-loss}]\n", today, swarm())
 	for report, want := range map[string]string{
-		"":               "  … and 1 more that did not pass; --out DIR writes all checks to files\n",
-		"gate/gate.json": "  … and 1 more that did not pass; all checks are in gate/gate.json\n",
+		"":               "\nShowing 4 of these 5 checks; --out DIR writes all checks to files\n",
+		"gate/gate.json": "\nShowing 4 of these 5 checks; all checks are in gate/gate.json\n",
 	} {
 		var text strings.Builder
-		if err := SummaryWithReport(&text, d, report); err != nil || !strings.HasSuffix(text.String(), want) {
-			t.Errorf("error %v, and the summary\n%sdoes not end with\n%s", err, &text, want)
+		if err := SummaryWithReport(&text, d, report); err != nil || !strings.Contains(text.String(), want) || !strings.HasSuffix(text.String(), "next: "+d.Results[listed-1].Next+"\n") {
+			t.Errorf("error %v, and the summary\n%sdoes not end with a next step, or lacks\n%s", err, &text, want)
 		}
 	}
 }

@@ -113,7 +113,7 @@ func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
 	decision.Results, decision.Status, decision.ExitCode = g.results, worst.Status, worst.Status.ExitCode()
 	decision.Reason = worst.Subject + ": " + worst.Text
 	if worst.Status == reports.Passed {
-		decision.Reason = fmt.Sprintf("all %d rules hold", len(g.results))
+		decision.Reason = fmt.Sprintf("all %d checks passed", len(g.results))
 	}
 	return decision
 }
@@ -143,8 +143,8 @@ type part struct {
 	*result.Scenario
 }
 
-// judged returns the number of the scenario's runs that have a verdict.
-func (p part) judged() int64 { return p.Runs.Done - p.Runs.HarnessError }
+// checked returns the number of the scenario's runs that have a verdict.
+func (p part) checked() int64 { return p.Runs.Done - p.Runs.HarnessError }
 
 func (g *evaluator) note(rule string, status reports.Outcome, at, subject, next, format string, args ...any) {
 	g.results = append(g.results, Result{Rule: rule, Status: status, Subject: subject, Text: fmt.Sprintf(format, args...), Next: next, At: at})
@@ -167,12 +167,12 @@ func (g *evaluator) checkFresh(c Campaign) {
 	age := int(g.day.Sub(newest.Truncate(24*time.Hour)).Hours() / 24)
 	switch {
 	case c.Runs.Done == 0:
-		g.note(ruleNewRun, reports.Failed, "", c.Dir, next, "no run was finished")
+		g.note(ruleNewRun, reports.Failed, "", c.Dir, next, "no run finished")
 	case err != nil:
-		g.note(ruleNewRun, reports.Failed, "", c.Dir, next, "it does not record when its runs were: run it again, in a new directory")
+		g.note(ruleNewRun, reports.Failed, "", c.Dir, next, "the campaign does not record when it ran: run it again in a new directory")
 	default:
-		g.check(age <= g.MaxAge, ruleNewRun, reports.Failed, "", c.Dir, "move the directory away, or the campaign only resumes; then run: "+next,
-			"its newest run is of %s, %s", newest.Format(time.DateOnly), ago(age))
+		g.check(age <= g.MaxAge, ruleNewRun, reports.Failed, "", c.Dir, "move the old directory away so that the campaign starts afresh, then run: "+next,
+			"the newest run is from %s (%s)", newest.Format(time.DateOnly), ago(age))
 	}
 }
 
@@ -220,7 +220,7 @@ func (g *evaluator) checkDuplicateSeeds(s part) {
 			(s.World == scenarios.WorldSim || o.in.Started == s.in.Started)
 		if same && o.in.From < s.in.From+s.in.Seeds && s.in.From < o.in.From+o.in.Seeds {
 			g.note(ruleSeeds, reports.Failed, "", s.Name, "leave one of the campaigns out, or run other seeds with --from",
-				"%s and %s have the same seeds: they would count twice", o.in.Dir, s.in.Dir)
+				"%s and %s ran the same seeds, which would be counted twice", o.in.Dir, s.in.Dir)
 		}
 	}
 }

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// A waiver and a campaign may each come from any release.
+// An exception matches its finding even if the policy and the campaign use fingerprints from
+// different releases of Pestle.
 func TestAWaiverMatchesTheFingerprintOfAnyRelease(t *testing.T) {
 	const former, current = "139fe18d", "2347772a"
 	for _, found := range []string{former, current} {

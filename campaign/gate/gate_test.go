@@ -35,7 +35,7 @@ const (
   - finding: "%s"
     scenario: swarm
     owner: jo
-    reason: the next release mends it
+    reason: the next release fixes it
     until: %s
     one_in: %d
 `
@@ -51,8 +51,8 @@ func allowing(until string, oneIn int) string {
 	return policy + fmt.Sprintf(exception, result.Fingerprint(checker.NoDataLoss, lost), until, oneIn)
 }
 
-// swarm returns a passing campaign of 100 seeds against Pestle's broker, with the changes
-// applied.
+// swarm returns a passing campaign of the scenario "swarm", with 100 seeds against Pestle's
+// broker, after applying the given changes.
 func swarm(change ...func(*Campaign)) Campaign {
 	c := Campaign{Dir: "night", Campaign: result.Campaign{
 		Command: "pestle campaign swarm --seeds 100 --out night", From: 1, Seeds: 100, Newest: "2026-12-17T03:00:00Z", Settings: []string{},
@@ -71,7 +71,7 @@ func swarm(change ...func(*Campaign)) Campaign {
 		s.Runs = result.Outcomes{Done: 100, Passed: 100}
 	}
 	if s.Properties == nil {
-		s.Properties = []result.Property{{Slug: checker.NoDataLoss, Passed: part{Scenario: s}.judged()}, {Slug: checker.MessageOrdering, Passed: part{Scenario: s}.judged()}}
+		s.Properties = []result.Property{{Slug: checker.NoDataLoss, Passed: part{Scenario: s}.checked()}, {Slug: checker.MessageOrdering, Passed: part{Scenario: s}.checked()}}
 	}
 	c.Runs = s.Runs
 	return c
@@ -129,58 +129,58 @@ func TestDecide(t *testing.T) {
 		{"a broken harness", policy, whole(broken), 2, "harness", "swarm: the harness failed in 1 of 101 runs: no disk"},
 		{"a broken harness and too few seeds", strings.Replace(policy, "100", "500", 1), whole(broken), 2, "harness", "no disk"},
 
-		{"too few seeds", strings.Replace(policy, "100", "101", 1), whole(), 3, "seeds", "pestle: 100 runs judged, at least 101 wanted"},
+		{"too few seeds", strings.Replace(policy, "100", "101", 1), whole(), 3, "seeds", "pestle: 100 runs reached a verdict (minimum 101)"},
 		{"a property that is mostly inconclusive", policy, whole(properties(result.Property{Slug: checker.NoDataLoss, Passed: 100}, result.Property{Slug: checker.MessageOrdering, Passed: 10, Inconclusive: 90})),
-			3, "property", "pestle message-ordering: judged in 10 runs, at least 100 wanted; inconclusive in 90"},
+			3, "property", "pestle message-ordering: checked in 10 runs (minimum 100); inconclusive in 90 runs"},
 		{"a property that is always inconclusive", policy, whole(properties(result.Property{Slug: checker.NoDataLoss, Passed: 100}, result.Property{Slug: checker.MessageOrdering, Inconclusive: 100})),
-			3, "property", "judged in 0 runs"},
+			3, "property", "checked in 0 runs"},
 		{"a property that is not promised", policy, whole(properties(result.Property{Slug: checker.NoDataLoss, Passed: 100}, result.Property{Slug: checker.MessageOrdering, NotApplicable: 100})),
-			1, "evaluated", "pestle message-ordering: no run could judge it"},
+			1, "evaluated", "pestle message-ordering: the property was not applicable in any run"},
 		{"a property that is missing", policy, whole(properties(result.Property{Slug: checker.NoDataLoss, Passed: 100})), 1, "evaluated", "message-ordering"},
 
-		{"no run", policy, []Campaign{{Dir: "night", Campaign: result.Campaign{Command: "pestle campaign swarm --seeds 100 --out night"}}}, 1, "new-run", "night: no run was finished"},
-		{"no run that was judged", policy, whole(func(c *Campaign) { c.Scenarios[0].Runs = result.Outcomes{Done: 1, HarnessError: 1} }), 1, "evaluated", "no run against it was judged"},
+		{"no run", policy, []Campaign{{Dir: "night", Campaign: result.Campaign{Command: "pestle campaign swarm --seeds 100 --out night"}}}, 1, "new-run", "night: no run finished"},
+		{"no run that was judged", policy, whole(func(c *Campaign) { c.Scenarios[0].Runs = result.Outcomes{Done: 1, HarnessError: 1} }), 1, "evaluated", "no run against this system reached a verdict"},
 		{"yesterday's runs", policy, whole(func(c *Campaign) { c.Newest = "2026-12-16T00:00:00Z" }), 0, "", ""},
-		{"runs of before", policy, whole(func(c *Campaign) { c.Newest = "2026-12-15T23:59:59Z" }), 1, "new-run", "its newest run is of 2026-12-15, 2 days ago"},
+		{"runs of before", policy, whole(func(c *Campaign) { c.Newest = "2026-12-15T23:59:59Z" }), 1, "new-run", "the newest run is from 2026-12-15 (2 days ago)"},
 		{"old runs that are new enough", "max_age_days: 30\n" + policy, whole(func(c *Campaign) { c.Newest = "2026-12-01T00:00:00Z" }), 0, "", ""},
-		{"runs without a date", policy, whole(func(c *Campaign) { c.Newest = "" }), 1, "new-run", "it does not record when"},
-		{"the same seeds twice", policy, []Campaign{swarm(), swarm(func(c *Campaign) { c.From = 100 })}, 1, "seeds", "they would count twice"},
-		{"a campaign of real processes that is named twice", policy, []Campaign{swarm(processes("1")), swarm(processes("1"))}, 1, "seeds", "they would count twice"},
+		{"runs without a date", policy, whole(func(c *Campaign) { c.Newest = "" }), 1, "new-run", "the campaign does not record when"},
+		{"the same seeds twice", policy, []Campaign{swarm(), swarm(func(c *Campaign) { c.From = 100 })}, 1, "seeds", "would be counted twice"},
+		{"a campaign of real processes that is named twice", policy, []Campaign{swarm(processes("1")), swarm(processes("1"))}, 1, "seeds", "would be counted twice"},
 		{"two campaigns of real processes", policy, []Campaign{swarm(processes("1")), swarm(processes("2"))}, 0, "", ""},
 		{"another build", policy, []Campaign{swarm(), swarm(func(c *Campaign) { c.From, c.Dir, c.Environment.Pestle = 101, "old", "0.9" })}, 1, "version", "old: it was run by 0.9, but night by"},
 		{"a control of another build", policy + control, []Campaign{swarm(), swarm(unsafe, loses(1), func(c *Campaign) { c.Environment.Pestle = "with a bug" })}, 0, "", ""},
 		{"two halves", strings.Replace(policy, "100", "200", 1), []Campaign{swarm(), swarm(func(c *Campaign) { c.From = 101 })}, 0, "", ""},
 
-		{"a target that was not run", policy + "  - {kind: nsq, properties: [no-data-loss]}\n", whole(), 1, "evaluated", "nsq: no run against it was judged"},
-		{"a run that no target is for", policy, whole(func(c *Campaign) { c.Scenarios = append(c.Scenarios, result.Scenario{Name: "other", Target: "nsq"}) }), 1, "evaluated", `other: it ran against "nsq"`},
+		{"a target that was not run", policy + "  - {kind: nsq, properties: [no-data-loss]}\n", whole(), 1, "evaluated", "nsq: no run against this system reached a verdict"},
+		{"a run that no target is for", policy, whole(func(c *Campaign) { c.Scenarios = append(c.Scenarios, result.Scenario{Name: "other", Target: "nsq"}) }), 1, "evaluated", `other: the scenario tests "nsq"`},
 
 		{"enough messages", with("acks: 5000"), whole(), 0, "", ""},
-		{"too few messages", with("acks: 5001"), whole(), 3, "exposure", "5,000 messages acknowledged, at least 5,001 wanted"},
+		{"too few messages", with("acks: 5001"), whole(), 3, "exposure", "5,000 messages acknowledged (minimum 5,001)"},
 		{"enough faults", with("faults: [{kind: kill, times: 50}]"), whole(), 0, "", ""},
-		{"faults that were planned and had no effect", with("faults: [{kind: kill, times: 51}]"), whole(), 3, "exposure", "pestle kill: took effect 50 times, at least 51 wanted"},
+		{"faults that were planned and had no effect", with("faults: [{kind: kill, times: 51}]"), whole(), 3, "exposure", "pestle kill: took effect 50 times (minimum 51)"},
 		{"a fault that never came", with("faults: [{kind: pause}]"), whole(), 3, "exposure", "pestle pause: took effect 0 times"},
 
 		{"back in time", with("recovery: 2s"), whole(), 0, "", ""},
-		{"back too late", with("recovery: 1999ms"), whole(), 1, "recovery", "the slowest took 2.00 s after a kill"},
-		{"a recovery that nobody measured", with("recovery: 2s"), whole(func(c *Campaign) { c.Scenarios[0].Recovery = nil }), 1, "evaluated", "pestle recovery: no run measured it"},
+		{"back too late", with("recovery: 1999ms"), whole(), 1, "recovery", "the slowest recovery took 2.00 s, after the fault kill"},
+		{"a recovery that nobody measured", with("recovery: 2s"), whole(func(c *Campaign) { c.Scenarios[0].Recovery = nil }), 1, "evaluated", "pestle recovery: not measured"},
 		{"fast enough under faults", with("latency: 300ms"), whole(), 0, "", ""},
-		{"too slow under faults", with("latency: 299ms"), whole(), 1, "latency", "took up to 300 ms"},
-		{"a latency that nobody measured", with("latency: 2s"), whole(func(c *Campaign) { c.Scenarios[0].Latency = nil }), 1, "evaluated", "pestle latency: no run measured it"},
+		{"too slow under faults", with("latency: 299ms"), whole(), 1, "latency", "was 300 ms (limit 299 ms)"},
+		{"a latency that nobody measured", with("latency: 2s"), whole(func(c *Campaign) { c.Scenarios[0].Latency = nil }), 1, "evaluated", "pestle latency: not measured"},
 
 		{"a control that is caught", policy + control, []Campaign{swarm(), swarm(unsafe, loses(1))}, 0, "", ""},
 		{"a control that comes first", policy + control, []Campaign{swarm(unsafe, loses(1)), swarm()}, 0, "", ""},
-		{"a control that is not caught", policy + control, []Campaign{swarm(), swarm(unsafe)}, 1, "control", "swarm with target.durability=memory: no-data-loss was found violated in 0 of 100 runs"},
-		{"a control that was not run", policy + control, whole(), 1, "evaluated", "control swarm with target.durability=memory: it was not run"},
+		{"a control that is not caught", policy + control, []Campaign{swarm(), swarm(unsafe)}, 1, "control", "swarm with target.durability=memory: no-data-loss was violated in 0 of 100 runs"},
+		{"a control that was not run", policy + control, whole(), 1, "evaluated", "control swarm with target.durability=memory: the control was not run"},
 		{"a control without its rule", policy, []Campaign{swarm(), swarm(unsafe, loses(1), func(c *Campaign) { c.From = 101 })}, 1, "finding", lost},
 
 		{"an allowed finding", allowing("2026-12-17", 1), whole(loses(3)), 0, "", ""},
-		{"an exception until it is mended", allowing("fixed", 1), whole(loses(3)), 0, "", ""},
-		{"an exception that has ended", allowing("2026-12-16", 1), whole(loses(3)), 1, "exception-expired", "met in 3 of 100 runs, and was allowed until 2026-12-16 (the next release mends it)"},
-		{"an exception that is not needed", allowing("fixed", 1), whole(), 1, "exception-unneeded", "not met in 100 runs"},
-		{"an ended exception that is not needed", allowing("2026-12-16", 1), whole(), 1, "exception-unneeded", "not met in 100 runs"},
+		{"an exception until it is fixed", allowing("fixed", 1), whole(loses(3)), 0, "", ""},
+		{"an exception that has ended", allowing("2026-12-16", 1), whole(loses(3)), 1, "exception-expired", "seen in 3 of 100 runs; the exception expired on 2026-12-16 (the next release fixes it)"},
+		{"an exception that is not needed", allowing("fixed", 1), whole(), 1, "exception-unneeded", "not seen in 100 runs"},
+		{"an ended exception that is not needed", allowing("2026-12-16", 1), whole(), 1, "exception-unneeded", "not seen in 100 runs"},
 		{"a rare finding that did not show", allowing("fixed", 1000), whole(), 0, "", ""},
-		{"a rare finding that is rare no more", allowing("fixed", 1000), whole(loses(3)), 1, "exception-outgrown", "met in 3 of 100 runs, and was allowed as one in 1,000"},
-		{"an exception for a scenario that was not run", strings.Replace(allowing("fixed", 1), "scenario: swarm", "scenario: ring", 1), whole(), 1, "evaluated", "its scenario was not run"},
+		{"a rare finding that is rare no more", allowing("fixed", 1000), whole(loses(3)), 1, "exception-outgrown", "seen in 3 of 100 runs, but the exception allows only one in 1,000"},
+		{"an exception for a scenario that was not run", strings.Replace(allowing("fixed", 1), "scenario: swarm", "scenario: ring", 1), whole(), 1, "evaluated", "the exception's scenario was not run"},
 		{"an exception for another scenario", strings.Replace(allowing("fixed", 1), "scenario: swarm", "scenario: ring", 1), whole(loses(3)), 1, "finding", lost},
 		{"another promise broken beside an allowed finding", allowing("fixed", 1), whole(known), 1, "finding", "message-ordering"},
 	} {
@@ -272,11 +272,11 @@ func TestPolicyMistakes(t *testing.T) {
 		{"another key", policy + "control: []\n", `gate.yaml:5:1: unknown key "control" in the policy; did you mean "controls"? allowed: max_age_days, targets, controls, allowed`},
 		{"no target", "max_age_days: 1\n", `gate.yaml:1:1: key "targets" is missing in the policy; write a list of mappings`},
 		{"a property that there is not", strings.Replace(policy, "message-ordering", "message-order", 1), `gate.yaml:4:32: targets.0.properties: unknown "message-order"; did you mean "message-ordering"?`},
-		{"a target twice", policy + "  - {kind: pestle, properties: [drain]}\n", `gate.yaml:5:12: targets.1.kind is pestle like that at gate.yaml:2:5; write one`},
+		{"a target twice", policy + "  - {kind: pestle, properties: [drain]}\n", `gate.yaml:5:12: targets.1.kind is pestle, which already has a target at gate.yaml:2:5; merge the two entries`},
 		{"an exception without an end", strings.Replace(allowing("fixed", 1), "until: fixed", "", 1), `key "until" is missing in allowed.0; write a string`},
-		{"an end that is no day", allowing("31.1.2027", 1), `gate.yaml:10:12: allowed.0.until is "31.1.2027"; write a day such as 2027-01-31, or fixed`},
-		{"a finding by another name", strings.Replace(allowing("fixed", 1), result.Fingerprint(checker.NoDataLoss, lost), "no-loss", 1), `gate.yaml:6:14: allowed.0.finding is "no-loss"; write the 8 hex digits`},
-		{"a finding twice", allowing("fixed", 1) + strings.TrimPrefix(fmt.Sprintf(exception, result.Fingerprint(checker.NoDataLoss, lost), "fixed", 1), "allowed:\n"), `gate.yaml:12:14: allowed.1.finding is allowed in swarm already, at gate.yaml:6:5`},
+		{"an end that is no day", allowing("31.1.2027", 1), `gate.yaml:10:12: allowed.0.until is "31.1.2027"; it must be a date such as 2027-01-31, or fixed`},
+		{"a finding by another name", strings.Replace(allowing("fixed", 1), result.Fingerprint(checker.NoDataLoss, lost), "no-loss", 1), `gate.yaml:6:14: allowed.0.finding is "no-loss"; it must be a finding's fingerprint of 8 hex digits`},
+		{"a finding twice", allowing("fixed", 1) + strings.TrimPrefix(fmt.Sprintf(exception, result.Fingerprint(checker.NoDataLoss, lost), "fixed", 1), "allowed:\n"), `gate.yaml:12:14: allowed.1.finding is already allowed in swarm at gate.yaml:6:5`},
 	} {
 		_, err := Parse("gate.yaml", []byte(c.policy))
 		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "\n") {
@@ -297,7 +297,7 @@ func TestUnneededException(t *testing.T) {
 }
 
 // The same policy, campaigns and day produce identical output.
-func TestSameAgain(t *testing.T) {
+func TestDecisionIsDeterministic(t *testing.T) {
 	p, err := Parse("gate.yaml", []byte(policy+control))
 	if err != nil {
 		t.Fatal(err)
@@ -317,14 +317,14 @@ func TestSameAgain(t *testing.T) {
 	}
 }
 
-// update regenerates the tables in docs/guides/ci.md.
-var update = flag.Bool("update", false, "rewrite the tables of docs/guides/ci.md")
+// update regenerates the tables in docs/reference/gate-policy.md.
+var update = flag.Bool("update", false, "rewrite the tables of docs/reference/gate-policy.md")
 
-// docs/guides/ci.md lists the current policy keys and rules.
+// docs/reference/gate-policy.md lists the current policy keys and rules.
 func TestDocumented(t *testing.T) {
-	formtest.Same(t, *update, "../../docs/guides/ci.md", func(old []byte) []byte {
+	formtest.Same(t, *update, "../../docs/reference/gate-policy.md", func(old []byte) []byte {
 		var rules bytes.Buffer
-		rules.WriteString("\n| rule | |\n|---|---|\n")
+		rules.WriteString("\n| rule | meaning |\n|---|---|\n")
 		for _, r := range Rules() {
 			fmt.Fprintf(&rules, "| `%s` | %s |\n", r.Name, r.About)
 		}

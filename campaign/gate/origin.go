@@ -44,9 +44,9 @@ func differ(a, b string) bool { return a != "" && b != "" && a != b }
 func (p part) originDiffers(o part) string {
 	switch {
 	case differ(p.in.origin.binary, o.in.origin.binary):
-		return "another binary of Pestle"
+		return "a different pestle binary"
 	case differ(p.in.origin.texts[p.Name], o.in.origin.texts[p.Name]):
-		return "another version of the scenario's file"
+		return "a different version of the scenario file"
 	}
 	return ""
 }
@@ -55,7 +55,7 @@ func (p part) originDiffers(o part) string {
 // first non-control campaign, since results do not carry over between builds. Different
 // binaries may come from the same source, so that alone is only a warning.
 func (g *evaluator) sameBuild(c, first *Campaign) {
-	const next = "run both with the program that is to go out"
+	const next = "run both campaigns with the build that you want to release"
 	switch {
 	case c.Environment.Pestle != first.Environment.Pestle:
 		g.note(ruleVersion, reports.Failed, "", c.Dir, next, "it was run by %s, but %s by %s", c.Environment.Pestle, first.Dir, first.Environment.Pestle)

@@ -47,9 +47,9 @@ func headline(d Decision) string {
 		}
 	}
 	if wrong == 0 {
-		return fmt.Sprintf("all %d checks of %s hold, over %s", len(d.Results), d.Policy, page.Counted(runs, "run"))
+		return fmt.Sprintf("all %d checks of %s passed (%s)", len(d.Results), d.Policy, page.Counted(runs, "run"))
 	}
-	return fmt.Sprintf("%d of %d checks of %s do not hold, over %s", wrong, len(d.Results), d.Policy, page.Counted(runs, "run"))
+	return fmt.Sprintf("%d of %d checks of %s did not pass (%s)", wrong, len(d.Results), d.Policy, page.Counted(runs, "run"))
 }
 
 // faultLine returns a line with the number of planned faults that took effect, followed by
@@ -70,33 +70,32 @@ func faultLine(d Decision) string {
 // Summary is SummaryWithReport for a decision that was not written to files.
 func Summary(w io.Writer, d Decision) error { return SummaryWithReport(w, d, "") }
 
-// SummaryWithReport prints a decision in ten lines at most: the first checks that do
-// not hold, or for a green decision the first that do. report is the file that lists all
-// checks, or "".
+// SummaryWithReport prints a decision in at most ten lines. If the gate is green, it lists
+// the first checks. Otherwise it ends with the most severe checks that did not pass, each
+// with its next step. report is the file that lists all checks, or "".
 func SummaryWithReport(w io.Writer, d Decision, report string) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s  %s\n", word(d.Status), page.Printable(headline(d)))
+	shown := d.Results
 	if d.Status == reports.Passed { // show fault coverage, so that a pass cannot hide weak testing
 		fmt.Fprintf(&b, "%s\n", page.Printable(faultLine(d)))
+	} else {
+		shown = slices.DeleteFunc(slices.Clone(shown), func(r Result) bool { return r.Status == reports.Passed })
 	}
-	shown, rest := d.Results, "passed"
-	if d.Status != reports.Passed {
-		shown, rest = slices.DeleteFunc(slices.Clone(shown), func(r Result) bool { return r.Status == reports.Passed }), "did not pass"
+	where := "--out DIR writes all checks to files"
+	if report != "" {
+		where = "all checks are in " + page.Printable(report)
+	}
+	if len(shown) > listed {
+		fmt.Fprintf(&b, "Showing %d of these %d checks; %s\n", listed, len(shown), where)
+	} else if report != "" {
+		fmt.Fprintf(&b, "%s\n", page.UpperFirst(where))
 	}
 	for _, r := range shown[:min(len(shown), listed)] {
 		fmt.Fprintf(&b, "  %s %s: %s\n", page.Glyph(string(r.Status)), page.Printable(r.Subject), page.Printable(r.Text))
 		if r.Next != "" {
 			fmt.Fprintf(&b, "    next: %s\n", page.Printable(r.Next))
 		}
-	}
-	where := "--out DIR writes all checks to files"
-	if report != "" {
-		where = "all checks are in " + page.Printable(report)
-	}
-	if more := len(shown) - listed; more > 0 {
-		fmt.Fprintf(&b, "  … and %d more that %s; %s\n", more, rest, where)
-	} else if report != "" {
-		fmt.Fprintf(&b, "  %s\n", where)
 	}
 	if _, err := io.WriteString(w, b.String()); err != nil {
 		return fmt.Errorf("print the decision: %w", err)
@@ -109,7 +108,7 @@ func Markdown(w io.Writer, d Decision) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "### Pestle: %s\n\n%s\n\n", strings.ToLower(word(d.Status)), page.MarkdownCell(page.UpperFirst(headline(d)))+".")
 	fmt.Fprintf(&b, "%s\n\n", page.MarkdownCell(faultLine(d)))
-	b.WriteString("| | what | found | next |\n|---|---|---|---|\n")
+	b.WriteString("| | check | result | next step |\n|---|---|---|---|\n")
 	held := 0
 	for _, r := range d.Results {
 		if r.Status == reports.Passed && r.Rule != ruleException {
@@ -118,7 +117,9 @@ func Markdown(w io.Writer, d Decision) error {
 		}
 		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", page.Glyph(string(r.Status)), page.MarkdownCell(r.Subject), page.MarkdownCell(r.Text), page.MarkdownCodeCell(r.Next))
 	}
-	fmt.Fprintf(&b, "| ✓ | %s | hold | |\n", page.Counted(int64(held), "check"))
+	if held > 0 {
+		fmt.Fprintf(&b, "| ✓ | %s | passed | |\n", page.Counted(int64(held), "check"))
+	}
 	if _, err := io.WriteString(w, b.String()); err != nil {
 		return fmt.Errorf("write Markdown: %w", err)
 	}

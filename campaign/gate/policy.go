@@ -86,28 +86,28 @@ func Keys() form.Table {
 		systems = append(systems, k.Name)
 	}
 	return form.Table{
-		{Path: "max_age_days", Shape: form.Number, Lo: 0, Hi: 366, Default: "1", About: "days since the newest run of each campaign, at most"},
-		{Path: "targets", Shape: form.List, Lo: 1, Hi: 100, Required: true, About: "what is asked of the runs against each kind of system"},
-		{Path: "targets[].kind", Shape: form.Choice, Choices: systems, Required: true, About: "the system, as target.kind of the scenarios says"},
-		{Path: "targets[].properties", Shape: form.Choices, Lo: 1, Choices: slugs, Required: true, About: "properties that must have been judged, and hold"},
-		{Path: "targets[].seeds", Shape: form.Number, Lo: 1, Hi: million, Default: "100", About: "runs in which each of them was judged, at least"},
-		{Path: "targets[].acks", Shape: form.Number, Lo: 0, Hi: million * million, Default: "0", About: "messages that the system acknowledged, over all runs, at least"},
+		{Path: "max_age_days", Shape: form.Number, Lo: 0, Hi: 366, Default: "1", About: "maximum age of each campaign's newest run, in days"},
+		{Path: "targets", Shape: form.List, Lo: 1, Hi: 100, Required: true, About: "the requirements for each kind of system under test"},
+		{Path: "targets[].kind", Shape: form.Choice, Choices: systems, Required: true, About: "the system under test; matches target.kind in the scenarios"},
+		{Path: "targets[].properties", Shape: form.Choices, Lo: 1, Choices: slugs, Required: true, About: "properties that must be checked and must hold"},
+		{Path: "targets[].seeds", Shape: form.Number, Lo: 1, Hi: million, Default: "100", About: "minimum number of runs with a conclusive result for each of these properties"},
+		{Path: "targets[].acks", Shape: form.Number, Lo: 0, Hi: million * million, Default: "0", About: "minimum number of acknowledged messages, summed over all runs"},
 		{Path: "targets[].faults", Shape: form.List, Lo: 1, Hi: 100, About: "faults that must have taken effect"},
 		{Path: "targets[].faults[].kind", Shape: form.Choice, Choices: kinds, Required: true, About: "kind of fault"},
-		{Path: "targets[].faults[].times", Shape: form.Number, Lo: 1, Hi: million * million, Default: "1", About: "how often, over all runs, at least"},
-		{Path: "targets[].recovery", Shape: form.Duration, Lo: form.Millisecond, Hi: form.Hour, About: "budget: in every run a send is acknowledged again so soon after faults are over"},
-		{Path: "targets[].latency", Shape: form.Duration, Lo: form.Millisecond, Hi: form.Hour, About: "budget: in every run 99 of 100 sends that met a fault were acknowledged within it"},
-		{Path: "controls", Shape: form.List, Lo: 1, Hi: 100, About: "runs that must fail, since the system is known to be unsafe in them"},
+		{Path: "targets[].faults[].times", Shape: form.Number, Lo: 1, Hi: million * million, Default: "1", About: "minimum number of times that the fault took effect, summed over all runs"},
+		{Path: "targets[].recovery", Shape: form.Duration, Lo: form.Millisecond, Hi: form.Hour, About: "maximum time, in any run, from the end of a fault to the next acknowledged send"},
+		{Path: "targets[].latency", Shape: form.Duration, Lo: form.Millisecond, Hi: form.Hour, About: "maximum p99 latency, in any run, of the sends that overlap a fault"},
+		{Path: "controls", Shape: form.List, Lo: 1, Hi: 100, About: "configurations that are known to be unsafe and must fail, to prove that the tests can detect violations"},
 		{Path: "controls[].scenario", Shape: form.Slug, Required: true, About: "name of the scenario"},
-		{Path: "controls[].set", Shape: form.Text, Hi: 200, About: "what the campaign had after --set, such as target.durability=memory"},
-		{Path: "controls[].property", Shape: form.Choice, Choices: slugs, Required: true, About: "property that must be found violated"},
-		{Path: "allowed", Shape: form.List, Lo: 1, Hi: 1000, About: "findings that are known, and do not stop a release for now"},
-		{Path: "allowed[].finding", Shape: form.Text, Hi: 8, Required: true, About: "its fingerprint, in quotes, as campaign.json and the gate write it"},
-		{Path: "allowed[].scenario", Shape: form.Slug, Required: true, About: "the scenario that it is allowed in"},
-		{Path: "allowed[].owner", Shape: form.Text, Hi: 100, Required: true, About: "who will fix it"},
-		{Path: "allowed[].reason", Shape: form.Text, Hi: 2000, Required: true, About: "why it may wait"},
-		{Path: "allowed[].until", Shape: form.Text, Hi: 100, Required: true, About: "the last day, such as 2027-01-31, or fixed: until it is no longer met"},
-		{Path: "allowed[].one_in", Shape: form.Number, Lo: 1, Hi: million, Default: "1", About: "it is met once in so many runs: when it is met clearly more often, or no longer, the gate is red"},
+		{Path: "controls[].set", Shape: form.Text, Hi: 200, About: "the control campaign's --set argument, such as target.durability=memory"},
+		{Path: "controls[].property", Shape: form.Choice, Choices: slugs, Required: true, About: "property that the control must violate"},
+		{Path: "allowed", Shape: form.List, Lo: 1, Hi: 1000, About: "exceptions: known findings that temporarily do not block a release"},
+		{Path: "allowed[].finding", Shape: form.Text, Hi: 8, Required: true, About: "the finding's fingerprint, in quotes, as printed by the campaign and the gate"},
+		{Path: "allowed[].scenario", Shape: form.Slug, Required: true, About: "the scenario in which the finding is allowed"},
+		{Path: "allowed[].owner", Shape: form.Text, Hi: 100, Required: true, About: "who is responsible for the fix"},
+		{Path: "allowed[].reason", Shape: form.Text, Hi: 2000, Required: true, About: "why the fix can wait"},
+		{Path: "allowed[].until", Shape: form.Text, Hi: 100, Required: true, About: "the last valid day, such as 2027-01-31, or the word fixed to allow the finding until it stops occurring"},
+		{Path: "allowed[].one_in", Shape: form.Number, Lo: 1, Hi: million, Default: "1", About: "expected rate: the finding occurs in one of this many runs; the gate is red if it occurs significantly more often or has stopped occurring"},
 	}
 }
 
@@ -131,7 +131,7 @@ func Parse(file string, source []byte) (Policy, error) {
 		t := bindTarget(v, "targets."+strconv.Itoa(i))
 		for _, o := range p.Targets {
 			if o.Kind == t.Kind {
-				return p, v.Contradiction(fmt.Sprintf("targets.%d.kind", i), "is %s like that at %s; write one", t.Kind, o.At)
+				return p, v.Contradiction(fmt.Sprintf("targets.%d.kind", i), "is %s, which already has a target at %s; merge the two entries", t.Kind, o.At)
 			}
 		}
 		p.Targets = append(p.Targets, t)
@@ -149,7 +149,7 @@ func Parse(file string, source []byte) (Policy, error) {
 		}
 		for _, o := range p.Allowed {
 			if o.Finding == e.Finding && o.Scenario == e.Scenario {
-				return p, v.Contradiction(fmt.Sprintf("allowed.%d.finding", i), "is allowed in %s already, at %s", e.Scenario, o.At)
+				return p, v.Contradiction(fmt.Sprintf("allowed.%d.finding", i), "is already allowed in %s at %s", e.Scenario, o.At)
 			}
 		}
 		p.Allowed = append(p.Allowed, e)
@@ -176,7 +176,7 @@ func bindException(v form.Values, at string) (Exception, error) {
 		Owner: v.Text(at + ".owner"), Reason: v.Text(at + ".reason"), OneIn: v.Number(at + ".one_in"),
 	}
 	if len(e.Finding) != 8 || strings.Trim(e.Finding, "0123456789abcdef") != "" {
-		return e, v.Contradiction(at+".finding", "is %q; write the 8 hex digits of a finding, such as \"139fe18d\"", e.Finding)
+		return e, v.Contradiction(at+".finding", "is %q; it must be a finding's fingerprint of 8 hex digits, such as \"139fe18d\"", e.Finding)
 	}
 	until := v.Text(at + ".until")
 	if until == untilFixed {
@@ -184,7 +184,7 @@ func bindException(v form.Values, at string) (Exception, error) {
 	}
 	var err error
 	if e.Until, err = time.Parse(time.DateOnly, until); err != nil {
-		return e, v.Contradiction(at+".until", "is %q; write a day such as 2027-01-31, or %s", until, untilFixed)
+		return e, v.Contradiction(at+".until", "is %q; it must be a date such as 2027-01-31, or %s", until, untilFixed)
 	}
 	return e, nil
 }

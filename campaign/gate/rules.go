@@ -41,21 +41,21 @@ const (
 // Rules returns all rules of the gate.
 func Rules() []Rule {
 	return []Rule{
-		{ruleFinding, "A property is violated, and no exception allows it."},
-		{ruleControl, "A control, which is known to be unsafe, must fail."},
+		{ruleFinding, "No property may be violated, unless an exception allows the finding."},
+		{ruleControl, "A control (a configuration that is known to be unsafe) must fail."},
 		{ruleEvaluated, "Every requirement of the policy must have runs to check it against."},
-		{ruleNewRun, "The campaign must have new runs."},
+		{ruleNewRun, "A campaign's newest run must not be older than max_age_days."},
 		{ruleComplete, "A campaign must not be interrupted, and must have all its shards."},
-		{ruleVersion, "All campaigns but the controls must be of one build."},
-		{ruleSeeds, "Enough runs must have been judged."},
-		{ruleProperty, "A required property must have been judged in enough runs."},
+		{ruleVersion, "All campaigns except the controls must come from the same build of Pestle."},
+		{ruleSeeds, "Enough runs must have reached a verdict, and no seed may be counted twice."},
+		{ruleProperty, "A required property must have a conclusive result in enough runs."},
 		{ruleExposure, "The system must have been exposed to enough messages and faults."},
-		{ruleRecovery, "After faults the system must recover in time."},
-		{ruleLatency, "Under faults the system must acknowledge in time."},
-		{ruleHarness, "The harness itself must not fail."},
-		{ruleException, "A known finding is allowed for now."},
+		{ruleRecovery, "The system must recover from faults within the policy's time limit."},
+		{ruleLatency, "Send latency during faults must stay within the policy's limit."},
+		{ruleHarness, "No run may end in a harness error (a failure of Pestle itself)."},
+		{ruleException, "An exception temporarily allows a known finding."},
 		{ruleExpired, "An exception must be renewed or removed when its end date has passed."},
-		{ruleOutgrown, "A known finding must not occur more often than was allowed."},
+		{ruleOutgrown, "A known finding must not occur more often than its exception allows."},
 		{ruleUnneeded, "An exception must be deleted once its finding is gone."},
 	}
 }
@@ -70,27 +70,27 @@ func (g *evaluator) checkControls() {
 		if k.Set != "" {
 			name += " with " + k.Set
 		}
-		judged, caught, next := int64(0), int64(0), ""
+		checked, caught, next := int64(0), int64(0), ""
 		for _, s := range g.unsafe {
 			if !k.matches(s) {
 				continue
 			}
-			judged += s.judged()
+			checked += s.checked()
 			caught += s.property(k.Property).Failed
 			next = s.in.Command
 		}
-		if judged == 0 {
-			g.note(ruleEvaluated, reports.Failed, k.At, "control "+name, g.controlCommand(k), "it was not run")
+		if checked == 0 {
+			g.note(ruleEvaluated, reports.Failed, k.At, "control "+name, g.controlCommand(k), "the control was not run")
 			continue
 		}
-		g.check(caught > 0, ruleControl, reports.Failed, k.At, "control "+name, "find out why before you trust the rest: "+next,
-			"%s was found violated in %d of %s", k.Property, caught, page.Counted(judged, "run"))
+		g.check(caught > 0, ruleControl, reports.Failed, k.At, "control "+name, "the control must fail; find out why it did not before you trust the other results: "+next,
+			"%s was violated in %d of %s", k.Property, caught, page.Counted(checked, "run"))
 	}
 }
 
-// controlCommand is the command that runs a control. A policy names the scenario, so
-// its file and world are taken from a campaign that ran the same scenario, if there is
-// one. The result goes next to the other campaigns, where their pattern matches it.
+// controlCommand returns the command that runs a control (a scenario that must fail). The
+// policy has only the scenario's name, so its file and world are taken from a campaign that
+// ran it, if any. The output goes next to the other campaigns, so the same glob matches it.
 func (g *evaluator) controlCommand(k Control) string {
 	file, world, folder := k.Scenario, "", "."
 	for _, s := range slices.Concat(g.unsafe, g.counted) {
@@ -122,29 +122,29 @@ func (p part) property(slug string) result.Property {
 func (g *evaluator) checkTargets() {
 	for _, t := range g.Targets {
 		var of []part
-		judged := int64(0)
+		checked := int64(0)
 		for _, s := range g.counted {
 			if s.Target == t.Kind {
 				of = append(of, s)
-				judged += s.judged()
+				checked += s.checked()
 			}
 		}
-		if judged == 0 {
-			g.note(ruleEvaluated, reports.Failed, t.At, t.Kind, "run a campaign against it, or delete the target", "no run against it was judged")
+		if checked == 0 {
+			g.note(ruleEvaluated, reports.Failed, t.At, t.Kind, "run a campaign against this system, or remove the target from the policy", "no run against this system reached a verdict")
 			continue
 		}
-		g.check(judged >= t.Seeds, ruleSeeds, reports.Inconclusive, t.At, t.Kind, "run more seeds",
-			"%s judged, at least %s wanted", page.Counted(judged, "run"), page.Number(t.Seeds))
+		g.check(checked >= t.Seeds, ruleSeeds, reports.Inconclusive, t.At, t.Kind, "run more seeds",
+			"%s reached a verdict (minimum %s)", page.Counted(checked, "run"), page.Number(t.Seeds))
 		for _, slug := range t.Properties {
-			g.checkProperty(t, slug, of, min(judged, t.Seeds))
+			g.checkProperty(t, slug, of, min(checked, t.Seeds))
 		}
 		g.exposure(t, of)
 		g.budgets(t, of)
 	}
 	for _, s := range g.counted {
 		if !slices.ContainsFunc(g.Targets, func(t Target) bool { return t.Kind == s.Target }) {
-			g.note(ruleEvaluated, reports.Failed, "", s.Name, "write a target for it, or leave the campaign out",
-				"it ran against %q, which the policy has no target for", s.Target)
+			g.note(ruleEvaluated, reports.Failed, "", s.Name, "add a target for this system to the policy, or leave the campaign out",
+				"the scenario tests %q, but the policy has no target of that kind", s.Target)
 		}
 		if n := s.Runs.HarnessError; n > 0 {
 			why, next := "", ""
@@ -176,19 +176,19 @@ func (g *evaluator) checkProperty(t Target, slug string, of []part, wanted int64
 			}
 		}
 	}
-	judged := sum.Passed + sum.Failed
-	if judged+sum.Inconclusive == 0 {
-		g.note(ruleEvaluated, reports.Failed, t.At, subject, "delete it from the target, or run a scenario in which the system promises it", "no run could judge it")
+	checked := sum.Passed + sum.Failed
+	if checked+sum.Inconclusive == 0 {
+		g.note(ruleEvaluated, reports.Failed, t.At, subject, "remove the property from the policy, or run a scenario to which it applies", "the property was not applicable in any run")
 		return
 	}
-	text := fmt.Sprintf("judged in %s, at least %s wanted", page.Counted(judged, "run"), page.Number(wanted))
+	text := fmt.Sprintf("checked in %s (minimum %s)", page.Counted(checked, "run"), page.Number(wanted))
 	if sum.Failed > 0 {
-		text += fmt.Sprintf("; violated in %s, see the findings", page.Number(sum.Failed))
+		text += fmt.Sprintf("; violated in %s, see the findings", page.Counted(sum.Failed, "run"))
 	}
-	if judged < wanted {
-		text += fmt.Sprintf("; inconclusive in %s%s", page.Number(sum.Inconclusive), why)
+	if checked < wanted {
+		text += fmt.Sprintf("; inconclusive in %s%s", page.Counted(sum.Inconclusive, "run"), why)
 	}
-	g.check(judged >= wanted, ruleProperty, reports.Inconclusive, t.At, subject, "run more seeds, or a scenario that shows it", "%s", text)
+	g.check(checked >= wanted, ruleProperty, reports.Inconclusive, t.At, subject, "run more seeds, or a scenario that exercises the property", "%s", text)
 }
 
 func (g *evaluator) exposure(t Target, of []part) {
@@ -201,11 +201,11 @@ func (g *evaluator) exposure(t Target, of []part) {
 	}
 	if t.Acks > 0 && (acks >= t.Acks || !g.unrecorded(ruleExposure, result.MeasureAcks, t, of)) {
 		g.check(acks >= t.Acks, ruleExposure, reports.Inconclusive, t.At, t.Kind+" acks", "run more seeds",
-			"%s acknowledged, at least %s wanted", page.Counted(acks, "message"), page.Number(t.Acks))
+			"%s acknowledged (minimum %s)", page.Counted(acks, "message"), page.Number(t.Acks))
 	}
 	for _, f := range t.Faults {
 		g.check(effective[f.Kind] >= f.Times, ruleExposure, reports.Inconclusive, t.At, t.Kind+" "+f.Kind, "run more seeds, or a scenario with this fault",
-			"took effect %s, at least %s wanted", page.Counted(effective[f.Kind], "time"), page.Number(f.Times))
+			"took effect %s (minimum %s)", page.Counted(effective[f.Kind], "time"), page.Number(f.Times))
 	}
 }
 
@@ -220,14 +220,14 @@ func (g *evaluator) budgets(t Target, of []part) {
 			latency = l
 		}
 	}
-	const unmeasured = "no run measured it: no fault ended under load"
+	const unmeasured = "not measured: no run had a fault that ended while messages were being sent"
 	switch subject := t.Kind + " recovery"; {
 	case t.Recovery == 0:
 	case recovery == nil:
 		g.note(ruleEvaluated, reports.Failed, t.At, subject, "run a scenario with faults", unmeasured)
 	default:
 		g.check(recovery.Took <= t.Recovery, ruleRecovery, reports.Failed, t.At, subject, recovery.Command,
-			"the slowest took %s after a %s, at most %s allowed", page.Span(recovery.Took), recovery.Kind, page.Span(t.Recovery))
+			"the slowest recovery took %s, after the fault %s (limit %s)", page.Span(recovery.Took), recovery.Kind, page.Span(t.Recovery))
 	}
 	switch subject := t.Kind + " latency"; {
 	case t.Latency == 0:
@@ -236,7 +236,7 @@ func (g *evaluator) budgets(t Target, of []part) {
 		g.note(ruleEvaluated, reports.Failed, t.At, subject, "run a scenario with faults", unmeasured)
 	default:
 		g.check(latency.P99 <= t.Latency, ruleLatency, reports.Failed, t.At, subject, latency.Command,
-			"99 in 100 sends under faults took up to %s, at most %s allowed", page.Span(latency.P99), page.Span(t.Latency))
+			"p99 send latency during faults was %s (limit %s)", page.Span(latency.P99), page.Span(t.Latency))
 	}
 }
 
@@ -313,40 +313,40 @@ func (g *evaluator) finding(c *Campaign, scenario, fingerprint, property, cause 
 // within its allowed rate.
 func (g *evaluator) checkExceptions() {
 	for i, e := range g.Allowed {
-		judged, clean := int64(0), int64(0)
+		checked, clean := int64(0), int64(0)
 		met, isMet := g.met[i]
 		for _, s := range g.counted {
 			if s.Name != e.Scenario {
 				continue
 			}
-			judged += s.judged()
-			clean += s.judged() - s.Runs.Inconclusive // inconclusive runs may have missed the finding
+			checked += s.checked()
+			clean += s.checked() - s.Runs.Inconclusive // inconclusive runs may have missed the finding
 			// The rate also counts shards and seed ranges in which the finding did not
 			// occur.
 			if slices.ContainsFunc(g.metIn[i], s.sameAs) && !slices.Contains(g.metIn[i], s) {
-				met = rate.Of(met.K, met.N+s.judged())
+				met = rate.Of(met.K, met.N+s.checked())
 			}
 		}
 		subject, remove := e.Scenario+" "+e.Finding, "delete "+e.Lines+" of "+g.File
-		where := fmt.Sprintf("met in %d of %s", met.K, page.Counted(met.N, "run"))
+		where := fmt.Sprintf("seen in %d of %s", met.K, page.Counted(met.N, "run"))
 		if !isMet {
-			where = "not met in " + page.Counted(clean, "run")
+			where = "not seen in " + page.Counted(clean, "run")
 		}
 		switch {
-		case judged == 0:
-			g.note(ruleEvaluated, reports.Failed, e.At, "exception "+subject, "run the scenario, or "+remove, "its scenario was not run")
+		case checked == 0:
+			g.note(ruleEvaluated, reports.Failed, e.At, "exception "+subject, "run the scenario, or "+remove, "the exception's scenario was not run")
 		case !isMet && rate.Still(1, e.OneIn, clean) <= goneBelow:
-			g.note(ruleUnneeded, reports.Failed, e.At, subject, remove, "%s, so that it is gone: the exception is not needed any more", where)
+			g.note(ruleUnneeded, reports.Failed, e.At, subject, remove, "%s, so the finding is considered fixed and the exception is no longer needed", where)
 		case !e.Until.IsZero() && g.day.After(e.Until):
-			g.note(ruleExpired, reports.Failed, e.At, subject, "fix it, or agree with "+e.Owner+" on another day",
-				"%s, and was allowed until %s (%s)", where, e.Until.Format(time.DateOnly), e.Reason)
+			g.note(ruleExpired, reports.Failed, e.At, subject, "fix the bug, or agree on a new end date with "+e.Owner,
+				"%s; the exception expired on %s (%s)", where, e.Until.Format(time.DateOnly), e.Reason)
 		case isMet && met.Low > rate.Million/e.OneIn:
-			g.note(ruleOutgrown, reports.Failed, e.At, subject, "see whether another bug looks the same, then set one_in",
-				"%s, and was allowed as one in %s", where, page.Number(e.OneIn))
+			g.note(ruleOutgrown, reports.Failed, e.At, subject, "check whether a second bug has the same symptom; if not, lower one_in",
+				"%s, but the exception allows only one in %s", where, page.Number(e.OneIn))
 		case isMet:
-			g.note(ruleException, reports.Passed, e.At, subject, "", "%s; %s will fix it: %s", where, e.Owner, e.Reason)
+			g.note(ruleException, reports.Passed, e.At, subject, "", "%s; allowed by an exception (owner %s): %s", where, e.Owner, e.Reason)
 		default:
-			g.note(ruleException, reports.Passed, e.At, subject, "", "%s; it counts as gone after %s", where,
+			g.note(ruleException, reports.Passed, e.At, subject, "", "%s; the finding counts as fixed after %s", where,
 				page.Counted(rate.Clean(1, e.OneIn, goneBelow), "clean run"))
 		}
 	}

@@ -13,7 +13,7 @@ import (
 
 func from(seed uint64) func(*Campaign) { return func(c *Campaign) { c.From = seed } }
 
-func TestExceptionCountsCampaignsThatDidNotMeetIt(t *testing.T) {
+func TestExceptionRateIncludesCampaignsWithoutTheFinding(t *testing.T) {
 	campaigns := []Campaign{swarm(loses(5))}
 	for i := range uint64(4) {
 		campaigns = append(campaigns, swarm(from(101+100*i)))
@@ -77,7 +77,7 @@ func TestCampaignsOfDifferentBuilds(t *testing.T) {
 		"the same":          {"commit aa", "1", true, 0, ""},
 		"another commit":    {"commit bb", "2", false, 1, "commit bb of Pestle"},
 		"an unknown commit": {"unknown commit", "2", false, 0, "different binaries"},
-		"shards":            {"commit aa", "2", true, 3, "another binary of Pestle"},
+		"shards":            {"commit aa", "2", true, 3, "a different pestle binary"},
 	} {
 		first, second := swarm(), swarm(from(101))
 		if c.shards {

@@ -46,33 +46,49 @@ func TestNumbersInABrowser(t *testing.T) {
 			seen := pagetest.Open(t, filepath.Join(dir, reports.ReportName))
 
 			r := c.Runs
-			has(t, seen, "li",
-				fmt.Sprintf("%d of %d runs done", r.Done, asked(c)), fmt.Sprintf("%d passed", r.Passed), fmt.Sprintf("%d failed", r.Failed),
-				fmt.Sprintf("%d inconclusive", r.Inconclusive), fmt.Sprintf("%d failed of the harness", r.HarnessError), fmt.Sprintf("%d distinct findings", len(c.Findings)))
+			has(t, seen, "li", fmt.Sprintf("%d of %d runs finished", r.Done, asked(c)))
+			for label, n := range map[string]int64{
+				"passed": r.Passed, "failed": r.Failed, "inconclusive": r.Inconclusive, "harness errors": r.HarnessError, "findings": int64(len(c.Findings)),
+			} {
+				if shown := slices.Contains(plain(seen.Texts("li")), fmt.Sprintf("%d %s", n, label)); shown != (n > 0) {
+					t.Errorf("the counter \"%d %s\" is shown: %v", n, label, shown)
+				}
+			}
 			var rows []string
 			for _, s := range c.Scenarios {
-				has(t, seen, "h3", fmt.Sprintf("%s %s, %s: %d runs, %d passed, %d failed, %d inconclusive, %d failed of the harness",
-					s.Name, s.File, s.World, s.Runs.Done, s.Runs.Passed, s.Runs.Failed, s.Runs.Inconclusive, s.Runs.HarnessError))
-				rows = append(rows, "property pass fail inconclusive not applicable")
+				has(t, seen, "h3", plain([]string{fmt.Sprintf("%s %s, %s: %s", s.Name, s.File, s.World, s.Runs.Text())})...)
+				const head = "property pass fail inconclusive not applicable"
+				rows = append(rows, head)
+				collapsed := []string{head}
 				for _, p := range s.Properties {
-					class := string(p.Class)
-					if !p.Required {
-						class += ", not required"
+					row := p.Slug + " " + string(p.Class)
+					if !p.Required && p.Failed == 0 {
+						row += ", not required"
 					}
-					rows = append(rows, fmt.Sprintf("%s %s %d %d %d %d", p.Slug, class, p.Passed, p.Failed, p.Inconclusive, p.NotApplicable))
+					for _, n := range []int64{p.Passed, p.Failed, p.Inconclusive, p.NotApplicable} {
+						if n > 0 {
+							row += fmt.Sprint(" ", n)
+						}
+					}
+					if p.Failed > 0 || p.Required && p.Applicable() {
+						rows = append(rows, row)
+					} else {
+						collapsed = append(collapsed, row)
+					}
 				}
+				rows = append(rows, collapsed...)
 			}
 			for _, list := range [][]result.Reason{c.HarnessErrors, c.Inconclusive} {
 				if len(list) > 0 {
 					rows = append(rows, "runs reason")
 				}
 				for _, reason := range list {
-					rows = append(rows, fmt.Sprintf("%d %s first %s, seed %d: %s %s", reason.Runs, reason.Reason, reason.Scenario, reason.Seed, reason.Example, reason.Command))
+					rows = append(rows, fmt.Sprintf("%d %s first seen in %s, seed %d: %s %s", reason.Runs, reason.Reason, reason.Scenario, reason.Seed, reason.Example, reason.Command))
 				}
 			}
 			if len(c.Cover.Points) > 0 {
 				has(t, seen, "b", fmt.Sprintf("%d of %d", c.Cover.Reached, len(c.Cover.Points)))
-				rows = append(rows, "point passed when runs times")
+				rows = append(rows, "point reached when runs hits")
 				for _, p := range c.Cover.Points {
 					rows = append(rows, fmt.Sprintf("%s %s %d %d", p.Name, p.When, p.Runs, p.Times))
 				}

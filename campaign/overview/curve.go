@@ -84,7 +84,7 @@ func rise(steps []result.Step) string {
 	for i := len(steps) - 1; i >= 0; i-- {
 		if s := steps[i]; 2*s.Runs <= last.Runs {
 			share := (last.States - s.States) * rate.Million / last.States
-			return fmt.Sprintf("%s of the states were met only after run %s.", page.Share(share), page.Number(s.Runs))
+			return fmt.Sprintf("%s of the states were first reached after run %s.", page.Share(share), page.Number(s.Runs))
 		}
 	}
 	return ""

@@ -38,17 +38,17 @@ type view struct {
 	page.Look
 	result.Campaign
 
-	Outcome, Word, Glyph string
-	Headline             string
-	Which                string
-	Tiles                []tile
-	BoundWords           string
-	Told                 []finding
-	MoreFindings         int
-	Doubts, Broken       reasons
-	Curve                *curve // nil if no state was reached
-	ReachedShare         int64  // share of the broker's named points reached, in parts per million
-	Facts                []fact
+	Outcome, Word, Glyph                string
+	Headline                            string
+	Which                               string
+	Tiles                               []tile
+	BoundWords                          string
+	Shown                               []finding
+	MoreFindings                        int
+	InconclusiveReasons, HarnessReasons reasons
+	Curve                               *curve // nil if no state was reached
+	ReachedShare                        int64  // share of the broker's named points reached, in parts per million
+	Facts                               []fact
 }
 
 type tile struct{ Number, Name string }
@@ -87,15 +87,15 @@ func render(c result.Campaign) ([]byte, error) {
 		Look: page.NewLook(), Campaign: c,
 		Outcome: outcome, Word: page.StatusWord(outcome), Glyph: page.Glyph(outcome),
 		Headline: page.Clip(headline(c)), Which: page.Clip(seedRange(c)), Tiles: tiles(c),
-		BoundWords:   page.UpperFirst(c.Bound.Text),
-		MoreFindings: max(0, len(c.Findings)-maxFindings),
-		Doubts:       newReasons("Inconclusive, and why", c.Inconclusive),
-		Broken:       newReasons("The harness failed", c.HarnessErrors),
-		Curve:        newCurve(c.Cover.Curve),
-		Facts:        facts(c),
+		BoundWords:          page.UpperFirst(c.Bound.Text),
+		MoreFindings:        max(0, len(c.Findings)-maxFindings),
+		InconclusiveReasons: newReasons("Inconclusive runs", c.Inconclusive),
+		HarnessReasons:      newReasons("Harness errors", c.HarnessErrors),
+		Curve:               newCurve(c.Cover.Curve),
+		Facts:               facts(c),
 	}
 	for i, f := range c.Findings[:min(len(c.Findings), maxFindings)] {
-		v.Told = append(v.Told, tell(i, f))
+		v.Shown = append(v.Shown, newFinding(i, f))
 	}
 	if n := int64(len(c.Cover.Points)); n > 0 {
 		v.ReachedShare = c.Cover.Reached * 1_000_000 / n
@@ -110,64 +110,63 @@ func asked(c result.Campaign) int64 { return int64(c.Seeds) * int64(len(c.Scenar
 func headline(c result.Campaign) string {
 	r := c.Runs
 	if r.Done == 0 {
-		return "No run was finished: " + endedWords(c) + "."
-	}
-	var parts []string
-	if r.Failed > 0 {
-		parts = append(parts, fmt.Sprintf("%s failed, in %s", page.Number(r.Failed), page.Counted(int64(len(c.Findings)), "finding")))
-	} else {
-		parts = append(parts, "none failed")
-	}
-	parts = append(parts, page.Number(r.Passed)+" passed")
-	if r.Inconclusive > 0 {
-		parts = append(parts, page.Number(r.Inconclusive)+" were inconclusive")
-	}
-	if r.HarnessError > 0 {
-		parts = append(parts, "in "+page.Number(r.HarnessError)+" the harness itself failed")
+		return "No run finished: " + endedWords(c) + "."
 	}
 	done := page.Counted(r.Done, "run")
 	if r.Done < asked(c) {
 		done = fmt.Sprintf("%s of %s (%s)", page.Number(r.Done), page.Counted(asked(c), "run"), endedWords(c))
 	}
-	return "Of " + done + " " + strings.Join(parts, ", ") + "."
+	if len(c.Findings) > 0 {
+		return fmt.Sprintf("%s: %s. The failures are grouped into %s.", done, r.Text(), page.Counted(int64(len(c.Findings)), "finding"))
+	}
+	return done + ": " + r.Text() + "."
 }
 
 func endedWords(c result.Campaign) string {
 	switch c.Ended {
 	case result.EndedBudget:
-		return "the time was up"
+		return "the time budget ran out"
 	case result.EndedFinding:
 		return "stopped at the first finding"
 	case result.EndedInterrupted:
 		return "interrupted"
 	}
-	return "done"
+	return "all seeds finished"
 }
 
 // seedRange describes the campaign's range of seeds.
 func seedRange(c result.Campaign) string {
 	switch {
 	case c.Seeds == 0:
-		return "no seed"
+		return "no seeds"
 	case len(c.Scenarios) > 1:
-		return fmt.Sprintf("seeds %d to %d of each", c.From, c.From+c.Seeds-1)
+		return fmt.Sprintf("seeds %d to %d of each scenario", c.From, c.From+c.Seeds-1)
 	}
 	return fmt.Sprintf("seeds %d to %d", c.From, c.From+c.Seeds-1)
 }
 
+// tiles returns the headline counters. It omits those that are zero, except for the number
+// of finished runs.
 func tiles(c result.Campaign) []tile {
-	return []tile{
-		{page.Number(c.Runs.Done), "of " + page.Counted(asked(c), "run") + " done"},
-		{page.Number(c.Runs.Passed), "passed"},
-		{page.Number(c.Runs.Failed), "failed"},
-		{page.Number(c.Runs.Inconclusive), "inconclusive"},
-		{page.Number(c.Runs.HarnessError), "failed of the harness"},
-		{page.Number(int64(len(c.Findings))), "distinct findings"},
+	list := []tile{{page.Number(c.Runs.Done), "of " + page.Counted(asked(c), "run") + " finished"}}
+	add := func(n int64, one, many string) {
+		switch {
+		case n == 1:
+			list = append(list, tile{"1", one})
+		case n > 1:
+			list = append(list, tile{page.Number(n), many})
+		}
 	}
+	add(c.Runs.Passed, "passed", "passed")
+	add(c.Runs.Failed, "failed", "failed")
+	add(c.Runs.Inconclusive, "inconclusive", "inconclusive")
+	add(c.Runs.HarnessError, "harness error", "harness errors")
+	add(int64(len(c.Findings)), "finding", "findings")
+	return list
 }
 
-func tell(i int, f result.Finding) finding {
-	told := finding{
+func newFinding(i int, f result.Finding) finding {
+	shown := finding{
 		Finding: f, Anchor: fmt.Sprintf("finding-%d", i+1),
 		Rate: rateWords(f.Rate),
 		Also: f.AlsoSeen[:min(len(f.AlsoSeen), maxSymptoms)], More: max(0, len(f.AlsoSeen)-maxSymptoms),
@@ -176,15 +175,15 @@ func tell(i int, f result.Finding) finding {
 	}
 	if len(f.PerWhere) > 1 {
 		for _, w := range f.PerWhere {
-			told.Where = append(told.Where, page.Clip(w.Scenario)+": "+rateWords(w.Rate))
+			shown.Where = append(shown.Where, page.Clip(w.Scenario)+": "+rateWords(w.Rate))
 		}
 	}
 	if f.Shortest.Scenario != f.First.Scenario || f.Shortest.Seed != f.First.Seed {
-		told.Runs = append(told.Runs, example{Example: f.Shortest, Name: "Shortest", Size: sizeWords(f.Shortest)})
+		shown.Runs = append(shown.Runs, example{Example: f.Shortest, Name: "Shortest", Size: sizeWords(f.Shortest)})
 	} else {
-		told.Runs[0].Name = "First and shortest"
+		shown.Runs[0].Name = "First and shortest"
 	}
-	return told
+	return shown
 }
 
 func sizeWords(e result.Example) string {
@@ -200,7 +199,7 @@ func shrunkWords(s *result.Story) string {
 	case s == nil:
 		return ""
 	case s.Error != "":
-		return "It could not be shrunk: " + page.Clip(s.Error)
+		return "Shrinking failed: " + page.Clip(s.Error)
 	}
 	return fmt.Sprintf("Shrunk from %s and %s to %s and %s",
 		page.Counted(int64(s.WasFaults), "fault"), page.Counted(int64(s.WasMessages), "message"),
@@ -215,11 +214,11 @@ func facts(c result.Campaign) []fact {
 	env, t := c.Environment, c.Throughput
 	list := []fact{
 		{"started", c.Started},
-		{"ended", endedWords(c)},
+		{"status", endedWords(c)},
 		{"settings", strings.Join(c.Settings, ", ")},
 		{"workers", page.Number(int64(t.Workers))},
-		{"speed", fmt.Sprintf("%s in %s, %s a minute", page.Counted(t.Runs, "run"), page.Span(t.Elapsed), page.Number(t.PerMinute))},
-		{"work", page.Span(t.Worked) + " of the workers, over all runs"},
+		{"speed", fmt.Sprintf("%s in %s, %s per minute", page.Counted(t.Runs, "run"), page.Span(t.Elapsed), page.Number(t.PerMinute))},
+		{"worker time", page.Span(t.Worked) + ", summed over all runs"},
 		{"simulated", simulatedWords(c)},
 		{"repeated", repeatedWords(c)},
 		{"pestle", env.Pestle},
@@ -246,10 +245,14 @@ func repeatedWords(c result.Campaign) string {
 	if c.Determinism.Repeated == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s run twice, of which %s went differently", page.Number(c.Determinism.Repeated), page.Number(c.Determinism.Diverged))
+	outcome := "with identical results"
+	if c.Determinism.Diverged > 0 {
+		outcome = page.Number(c.Determinism.Diverged) + " with a different result"
+	}
+	return page.Counted(c.Determinism.Repeated, "run") + " to check determinism, " + outcome
 }
 
 // rateWords formats a rate with its 95 % confidence interval.
 func rateWords(r rate.Rate) string {
-	return fmt.Sprintf("%s of %s, %s; 95 %% interval %s to %s", page.Number(r.K), page.Counted(r.N, "run"), page.Share(r.Share()), page.Share(r.Low), page.Share(r.High))
+	return fmt.Sprintf("%s of %s, %s (95 %% confidence interval %s to %s)", page.Number(r.K), page.Counted(r.N, "run"), page.Share(r.Share()), page.Share(r.Low), page.Share(r.High))
 }

@@ -55,7 +55,7 @@ func TestPageOfACampaign(t *testing.T) {
 	}
 }
 
-func TestPageIsWholeAndAlone(t *testing.T) {
+func TestPageIsSelfContained(t *testing.T) {
 	for name, c := range map[string]result.Campaign{
 		"sample": sample(), "clean": clean(), "process world": unseen(), "empty": {}, "huge": huge(), "hostile": hostile(),
 	} {
@@ -92,11 +92,11 @@ func TestHeadline(t *testing.T) {
 		campaign result.Campaign
 		want     string
 	}{
-		{campaign(2_000, 2_000, 0, 0, 0, result.EndedDone), "Of 2,000 runs none failed, 2,000 passed."},
-		{campaign(2_000, 1_985, 12, 2, 1, result.EndedDone), "Of 2,000 runs 12 failed, in 2 findings, 1,985 passed, 2 were inconclusive, in 1 the harness itself failed."},
-		{campaign(7, 6, 1, 0, 0, result.EndedFinding), "Of 7 of 2,000 runs (stopped at the first finding) 1 failed, in 2 findings, 6 passed."},
-		{campaign(7, 7, 0, 0, 0, result.EndedBudget), "Of 7 of 2,000 runs (the time was up) none failed, 7 passed."},
-		{campaign(0, 0, 0, 0, 0, result.EndedInterrupted), "No run was finished: interrupted."},
+		{campaign(2_000, 2_000, 0, 0, 0, result.EndedDone), "2,000 runs: 2,000 passed."},
+		{campaign(2_000, 1_985, 12, 2, 1, result.EndedDone), "2,000 runs: 1,985 passed, 12 failed, 2 inconclusive, 1 with a harness error. The failures are grouped into 2 findings."},
+		{campaign(7, 6, 1, 0, 0, result.EndedFinding), "7 of 2,000 runs (stopped at the first finding): 6 passed, 1 failed. The failures are grouped into 2 findings."},
+		{campaign(7, 7, 0, 0, 0, result.EndedBudget), "7 of 2,000 runs (the time budget ran out): 7 passed."},
+		{campaign(0, 0, 0, 0, 0, result.EndedInterrupted), "No run finished: interrupted."},
 	} {
 		if got := headline(row.campaign); got != row.want {
 			t.Errorf("%q, want %q", got, row.want)
@@ -115,7 +115,7 @@ func TestCurve(t *testing.T) {
 		Ticks: []dot{{X: "0.00", Text: "1"}, {X: "50.00", Text: "10"}, {X: "100.00", Text: "100"}},
 		Width: curveWidth, Height: curveHeight, Top: "100 states",
 		Label: "Distinct states over runs: 25 after the first, 100 after 100 runs",
-		Rise:  "10.0 % of the states were met only after run 50.",
+		Rise:  "10.0 % of the states were first reached after run 50.",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

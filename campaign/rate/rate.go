@@ -2,7 +2,7 @@
 // a 95 % Wilson score interval.
 //
 //	r := rate.Of(3, 20)
-//	fmt.Println(r) // 3 of 20, 15.0 % (95 %: 5.2 % to 36.0 %)
+//	fmt.Println(r) // 3 of 20, 15.0 % (95 % confidence interval 5.2 % to 36.0 %)
 //
 // The Wilson interval stays within 0 to 1 and remains accurate for small samples and for
 // rates near 0 or 1, which are typical of test runs. Rates are integers in parts per
@@ -39,7 +39,7 @@ func Of(k, n int64) Rate {
 // per million. It panics unless 0 ≤ k ≤ n.
 func Wilson(k, n int64) (low, high int64) {
 	if k < 0 || k > n {
-		panic(fmt.Sprintf("rate: %d of %d is no share", k, n))
+		panic(fmt.Sprintf("rate: %d occurrences in %d trials: must be between 0 and the number of trials", k, n))
 	}
 	if n == 0 {
 		return 0, Million
@@ -65,7 +65,7 @@ func (r Rate) String() string {
 	if r.N == 0 {
 		return "0 of 0"
 	}
-	return fmt.Sprintf("%d of %d, %s (95 %%: %s to %s)", r.K, r.N, percent(r.Share()), percent(r.Low), percent(r.High))
+	return fmt.Sprintf("%d of %d, %s (95 %% confidence interval %s to %s)", r.K, r.N, percent(r.Share()), percent(r.Low), percent(r.High))
 }
 
 // percent formats parts per million as a percentage with one decimal.

@@ -54,9 +54,9 @@ func TestString(t *testing.T) {
 		k, n int64
 		want string
 	}{
-		{3, 20, "3 of 20, 15.0 % (95 %: 5.2 % to 36.0 %)"},
-		{0, 10, "0 of 10, 0.0 % (95 %: 0.0 % to 27.8 %)"},
-		{10, 10, "10 of 10, 100.0 % (95 %: 72.2 % to 100.0 %)"},
+		{3, 20, "3 of 20, 15.0 % (95 % confidence interval 5.2 % to 36.0 %)"},
+		{0, 10, "0 of 10, 0.0 % (95 % confidence interval 0.0 % to 27.8 %)"},
+		{10, 10, "10 of 10, 100.0 % (95 % confidence interval 72.2 % to 100.0 %)"},
 		{0, 0, "0 of 0"},
 	} {
 		if got := rate.Of(c.k, c.n).String(); got != c.want {
@@ -65,7 +65,7 @@ func TestString(t *testing.T) {
 	}
 }
 
-func TestNoShare(t *testing.T) {
+func TestInvalidCountsPanic(t *testing.T) {
 	for _, c := range [][2]int64{{-1, 3}, {4, 3}} {
 		func() {
 			defer func() {

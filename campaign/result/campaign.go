@@ -150,7 +150,7 @@ type Latency struct {
 type Property struct {
 	Slug          string        `json:"slug"`
 	Class         checker.Class `json:"class"`
-	Required      bool          `json:"required"` // whether a violation counts as a finding
+	Required      bool          `json:"required"` // whether the scenario requires evidence for the property
 	Passed        int64         `json:"pass"`
 	Failed        int64         `json:"fail"`
 	Inconclusive  int64         `json:"inconclusive"`

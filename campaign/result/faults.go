@@ -5,7 +5,7 @@ import (
 	"pestle/reports"
 )
 
-// faultSummary sums the planned faults of the judged runs. Records of older releases
+// faultSummary sums the planned faults of runs with a verdict. Records of older releases
 // have the counts but no reasons.
 func faultSummary(records []*Record) reports.FaultSummary {
 	var sum reports.FaultSummary

@@ -85,7 +85,7 @@ func groupFailures(records []*Record) []group {
 	var groups []group
 	for left := failing; len(left) > 0; {
 		main := ranked(countFingerprints(left))[0]
-		family := append(echoes(main, failing), main)
+		family := append(sideEffects(main, failing), main)
 		g := group{fingerprint: main}
 		var rest []*Record
 		for _, r := range left {
@@ -100,9 +100,9 @@ func groupFailures(records []*Record) []group {
 	return groups
 }
 
-// echoes returns the fingerprints that usually accompany main and are treated as its side
+// sideEffects returns the fingerprints that usually accompany main and are treated as its side
 // effects, even in runs that do not show main.
-func echoes(main fingerprint, failing []*Record) []fingerprint {
+func sideEffects(main fingerprint, failing []*Record) []fingerprint {
 	total, beside := countFingerprints(failing), map[fingerprint]int64{}
 	for _, r := range failing {
 		if shows(r, main) {

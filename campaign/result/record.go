@@ -95,7 +95,7 @@ func AppendRecord(dst []byte, r Record) ([]byte, error) {
 		return dst, fmt.Errorf("encode the record of %s, seed %d: %w", r.Scenario, r.Seed, err)
 	}
 	if len(line) >= MaxRecord {
-		return dst, fmt.Errorf("the record of %s, seed %d has %d bytes; the longest is %d", r.Scenario, r.Seed, len(line), MaxRecord)
+		return dst, fmt.Errorf("the record of %s, seed %d has %d bytes; the limit is %d", r.Scenario, r.Seed, len(line), MaxRecord)
 	}
 	return append(append(dst, line...), '\n'), nil
 }
@@ -104,7 +104,7 @@ func AppendRecord(dst []byte, r Record) ([]byte, error) {
 // is wrong; the caller adds file and line number.
 func ParseRecord(line []byte) (Record, error) {
 	if len(line) > MaxRecord {
-		return Record{}, fmt.Errorf("a record of %d bytes; the longest is %d", len(line), MaxRecord)
+		return Record{}, fmt.Errorf("the record has %d bytes; the limit is %d", len(line), MaxRecord)
 	}
 	var r Record
 	d := json.NewDecoder(bytes.NewReader(line))
@@ -113,15 +113,15 @@ func ParseRecord(line []byte) (Record, error) {
 		return Record{}, fmt.Errorf("record: %w", err)
 	}
 	if _, err := d.Token(); err != io.EOF {
-		return Record{}, fmt.Errorf("record: more than one object")
+		return Record{}, fmt.Errorf("record: the line has more than one JSON object")
 	}
 	switch r.Outcome {
 	case reports.Passed, reports.Failed, reports.Inconclusive, reports.HarnessError:
 	default:
-		return Record{}, fmt.Errorf("record of %s, seed %d: there is no outcome %q", r.Scenario, r.Seed, r.Outcome)
+		return Record{}, fmt.Errorf("record of %s, seed %d: unknown outcome %q", r.Scenario, r.Seed, r.Outcome)
 	}
 	if r.Outcome == reports.Failed && len(r.Violations) == 0 {
-		return Record{}, fmt.Errorf("record of %s, seed %d: it failed without a violation", r.Scenario, r.Seed)
+		return Record{}, fmt.Errorf("record of %s, seed %d: the outcome is a failure, but no violation is listed", r.Scenario, r.Seed)
 	}
 	for i, v := range r.Violations {
 		r.Violations[i] = v.Identified()

@@ -43,11 +43,11 @@ func TestParseRecordRefuses(t *testing.T) {
 	for _, c := range []struct{ line, want string }{
 		{``, "EOF"},
 		{`{"scenario":"tiny","outcome":"pass"`, "unexpected EOF"},
-		{`{"scenario":"tiny","outcome":"pass"} {}`, "more than one object"},
+		{`{"scenario":"tiny","outcome":"pass"} {}`, "more than one JSON object"},
 		{`{"scenario":"tiny","outcome":"pass","why":1}`, `unknown field "why"`},
-		{`{"scenario":"tiny","outcome":"good"}`, `no outcome "good"`},
-		{`{"scenario":"tiny","outcome":"fail"}`, "failed without a violation"},
-		{strings.Repeat(" ", MaxRecord+1), "the longest is"},
+		{`{"scenario":"tiny","outcome":"good"}`, `unknown outcome "good"`},
+		{`{"scenario":"tiny","outcome":"fail"}`, "no violation is listed"},
+		{strings.Repeat(" ", MaxRecord+1), "the limit is"},
 	} {
 		if _, err := ParseRecord([]byte(c.line)); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%.50q: error %v, want one with %q", c.line, err, c.want)

@@ -12,6 +12,7 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/reports"
+	"pestle/reports/page"
 	"pestle/scenarios"
 )
 
@@ -189,14 +190,14 @@ func (o *Outcomes) add(b Outcomes) {
 	o.HarnessError += b.HarnessError
 }
 
-// judged returns the number of runs that have a verdict.
-func (o Outcomes) judged() int64 { return o.Done - o.HarnessError }
+// withVerdict returns the number of runs that have a verdict.
+func (o Outcomes) withVerdict() int64 { return o.Done - o.HarnessError }
 
 func (s *summary) findings() []Finding {
-	judged, each := int64(0), make([]int64, len(s.Scenarios))
+	withVerdict, each := int64(0), make([]int64, len(s.Scenarios))
 	for _, r := range s.records {
 		if r.Outcome != reports.HarnessError {
-			judged++
+			withVerdict++
 			each[s.index[r.Scenario]]++
 		}
 	}
@@ -209,7 +210,7 @@ func (s *summary) findings() []Finding {
 		})
 		f := Finding{
 			Fingerprint: g.name(), Property: g.property, Class: classOf(g.property), Cause: g.cause, Code: g.code,
-			Rate: rate.Of(int64(len(g.runs)), judged), PerWhere: []Where{}, AlsoSeen: g.alsoSeen(),
+			Rate: rate.Of(int64(len(g.runs)), withVerdict), PerWhere: []Where{}, AlsoSeen: g.alsoSeen(),
 			First: s.example(g, first),
 		}
 		f.Shortest = s.example(g, shortest(showing(clear, f.worst())))
@@ -333,13 +334,13 @@ func (s *summary) notExercised(c Cover) NotExercised {
 func bound(runs Outcomes) Bound {
 	switch n := runs.Passed; {
 	case runs.Failed > 0:
-		return Bound{Text: fmt.Sprintf("%d of %d judged runs failed: see the findings for their rates", runs.Failed, runs.judged())}
+		return Bound{Text: fmt.Sprintf("%d of %s with a verdict failed: see the findings for their rates", runs.Failed, page.Counted(runs.withVerdict(), "run"))}
 	case n < 3:
-		return Bound{Runs: n, Text: fmt.Sprintf("too few passing runs (%d) to bound the rate of failures", n)}
+		return Bound{Runs: n, Text: fmt.Sprintf("no failures, but too few passing runs (%d) to estimate a failure rate", n)}
 	default:
 		return Bound{
 			Runs: n, PerMillion: (3*rate.Million + n - 1) / n,
-			Text: fmt.Sprintf("no failure in %d runs bounds the rate of failures below 3/%d (95 %% confidence), for these scenarios", n, n),
+			Text: fmt.Sprintf("no failures in %d runs: the failure rate of these scenarios is below 3 in %d (95 %% confidence)", n, n),
 		}
 	}
 }
@@ -377,19 +378,19 @@ func status(c *Campaign) (reports.Outcome, string) {
 	case runs.Failed > 0:
 		var list []string
 		for _, f := range c.Findings {
-			list = append(list, fmt.Sprintf("%s in %d", f.Property, f.Rate.K))
+			list = append(list, f.Property+" in "+page.Counted(f.Rate.K, "run"))
 		}
-		return reports.Failed, fmt.Sprintf("%d of %d runs failed: %s", runs.Failed, runs.Done, strings.Join(list, ", "))
+		return reports.Failed, fmt.Sprintf("%d of %s failed: %s", runs.Failed, page.Counted(runs.Done, "run"), strings.Join(list, ", "))
 	case runs.HarnessError > 0:
-		return reports.HarnessError, fmt.Sprintf("the harness failed in %d of %d runs: %s", runs.HarnessError, runs.Done, c.HarnessErrors[0].Example)
+		return reports.HarnessError, fmt.Sprintf("the harness failed in %d of %s: %s", runs.HarnessError, page.Counted(runs.Done, "run"), c.HarnessErrors[0].Example)
 	case runs.Inconclusive > 0:
-		reason := fmt.Sprintf("%d of %d runs were inconclusive", runs.Inconclusive, runs.Done)
+		reason := fmt.Sprintf("%d of %s had too little evidence", runs.Inconclusive, page.Counted(runs.Done, "run"))
 		if len(c.Inconclusive) > 0 {
-			reason += "; most often: " + c.Inconclusive[0].Reason
+			reason += "; most often: " + c.Inconclusive[0].Example
 		}
 		return reports.Inconclusive, reason
 	case runs.Done == 0:
-		return reports.Inconclusive, "no run was finished"
+		return reports.Inconclusive, "no run finished"
 	case c.Ended == EndedInterrupted:
 		return reports.Inconclusive, fmt.Sprintf("interrupted after %d of %d runs", runs.Done, asked)
 	}

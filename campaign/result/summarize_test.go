@@ -25,7 +25,7 @@ func about(seeds uint64) About {
 }
 
 // failing returns one record per string, with seeds starting at 1. Each string lists the
-// run's symptoms, separated by commas; "" is a passing run.
+// run's violations, separated by commas; "" is a passing run.
 func failing(runs []string) []Record {
 	var list []Record
 	for i, symptoms := range runs {
@@ -59,11 +59,11 @@ func TestStatus(t *testing.T) {
 	}{
 		{"all pass", passed, EndedDone, 0, ""},
 		{"the time was up", passed, EndedBudget, 0, ""},
-		{"no run", nil, EndedBudget, 3, "no run was finished"},
+		{"no run", nil, EndedBudget, 3, "no run finished"},
 		{"interrupted", passed, EndedInterrupted, 3, "interrupted after 3 of 10 runs"},
-		{"inconclusive", append(passed, vague), EndedDone, 3, "1 of 4 runs were inconclusive; most often: drain: not proven"},
+		{"inconclusive", append(passed, vague), EndedDone, 3, "1 of 4 runs had too little evidence; most often: drain: not proven"},
 		{"harness over inconclusive", append(passed, vague, broken), EndedDone, 2, "the harness failed in 1 of 5 runs: no disk"},
-		{"violation over harness", append(failed, vague, broken), EndedInterrupted, 1, "1 of 4 runs failed: no-data-loss in 1"},
+		{"violation over harness", append(failed, vague, broken), EndedInterrupted, 1, "1 of 4 runs failed: no-data-loss in 1 run"},
 	} {
 		a := about(10)
 		a.Ended = c.ended
@@ -110,7 +110,7 @@ func TestOnlyWhatWasAskedFor(t *testing.T) {
 }
 
 // The per-scenario values that a gate checks are sums or worst cases over the runs.
-func TestWhatTheRunsMet(t *testing.T) {
+func TestScenarioTotals(t *testing.T) {
 	records := failing([]string{"", "", ""})
 	for i, faults := range [][]FaultCount{{{Kind: "kill", Planned: 3, Effective: 2}}, {{Kind: "cut", Planned: 1}, {Kind: "kill", Planned: 1, Effective: 1}}, nil} {
 		r := &records[i]
@@ -250,15 +250,15 @@ func TestSummary(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, line := range []string{
-		"FAIL  3 of 5 runs failed: no-data-loss in 2, no-data-corruption in 1",
-		"5 runs of 300 (the time was up), 6 a minute with 2 workers",
-		"tiny in sim: 5 runs, 2 pass, 3 fail, 0 inconclusive",
+		"FAIL  3 of 5 runs failed: no-data-loss in 2 runs, no-data-corruption in 1 run",
+		"5 of 300 runs finished (the time budget ran out), 6 per minute with 2 workers",
+		"tiny in sim: 2 passed, 3 failed\n",
 		"finding 1  no-data-loss: acked and gone",
-		"2 of 5, 40.0 % (95 %: 11.8 % to 76.9 %)",
-		"also seen in 1: consumer-progress: late",
+		"2 of 5, 40.0 % (95 % confidence interval 11.8 % to 76.9 %)",
+		"also      in 1 run: consumer-progress: late",
 		"run tiny 3\n            out/runs/tiny-3",
 		"finding 2  no-data-corruption: other bytes",
-		"go on      pestle campaign tiny",
+		"resume     pestle campaign tiny\ncause      no-data-loss: acked and gone\nnext       run tiny 3\n",
 	} {
 		if !strings.Contains(b.String(), line) {
 			t.Errorf("the summary lacks %q:\n%s", line, b.String())

@@ -14,30 +14,68 @@ import (
 // campaign.json has the full lists.
 const SummaryLines = 10
 
-// Summary prints a campaign's results for a terminal: the outcome, verdict counts per
-// property, the findings with commands that reproduce them, and the coverage gaps. dir is
-// the campaign's directory. If color is true the outcome is coloured; colour carries no
-// extra information.
+// Summary prints a campaign's results for a terminal: the outcome, the results of the
+// required and the violated properties, and the findings. If the campaign did not pass, it
+// ends with the main cause and the next command. dir is the campaign's directory. If color
+// is true the outcome is coloured; colour carries no extra information.
 func Summary(w io.Writer, dir string, c Campaign, color bool) error {
+	return printSummary(w, dir, c, color, false)
+}
+
+// VerboseSummary is like Summary, but also prints every property and the coverage gaps.
+func VerboseSummary(w io.Writer, dir string, c Campaign, color bool) error {
+	return printSummary(w, dir, c, color, true)
+}
+
+func printSummary(w io.Writer, dir string, c Campaign, color, verbose bool) error {
 	var b strings.Builder
 	headline(&b, c, color)
 	for _, s := range c.Scenarios {
-		table(&b, s)
+		table(&b, s, verbose)
 	}
 	for i, f := range c.Findings {
 		finding(&b, dir, i+1, f)
 	}
 	reasons(&b, "harness errors", c.HarnessErrors)
-	reasons(&b, "inconclusive", c.Inconclusive)
-	coverage(&b, c)
-	fmt.Fprintf(&b, "\nreport     %s\ncampaign   %s\n", page.Path(filepath.Join(dir, reports.ReportName)), page.Path(filepath.Join(dir, Name)))
+	reasons(&b, "inconclusive runs", c.Inconclusive)
+	b.WriteByte('\n')
+	coverage(&b, c, verbose)
+	fmt.Fprintf(&b, "report     %s\n", page.Path(filepath.Join(dir, reports.ReportName)))
+	if verbose {
+		fmt.Fprintf(&b, "campaign   %s\n", page.Path(filepath.Join(dir, Name)))
+	}
+	if c.Shard != nil {
+		fmt.Fprintf(&b, "shard      %s, %s; combine all shards with pestle merge\n", c.Shard, c.Range())
+	}
 	if c.Ended == EndedInterrupted || c.Ended == EndedBudget {
-		fmt.Fprintf(&b, "go on      %s\n", page.Printable(c.Command))
+		fmt.Fprintf(&b, "resume     %s\n", page.Printable(c.Command))
+	}
+	if cause, next := mainCause(c); cause != "" {
+		fmt.Fprintf(&b, "cause      %s\nnext       %s\n", page.Printable(cause), page.Printable(next))
 	}
 	if _, err := io.WriteString(w, b.String()); err != nil {
 		return fmt.Errorf("print the summary: %w", err)
 	}
 	return nil
+}
+
+// mainCause returns the most frequent reason for the campaign's status, and the command that
+// reproduces it. Both are empty if every finished run passed.
+func mainCause(c Campaign) (cause, next string) {
+	switch {
+	case len(c.Findings) > 0:
+		f := c.Findings[0]
+		next = f.Shortest.Command
+		if f.Story != nil && f.Story.Error == "" {
+			next = f.Story.Command
+		}
+		return f.Property + ": " + f.Cause, next
+	case len(c.HarnessErrors) > 0:
+		return c.HarnessErrors[0].Example, c.HarnessErrors[0].Command
+	case len(c.Inconclusive) > 0:
+		return c.Inconclusive[0].Example, c.Inconclusive[0].Command
+	}
+	return "", ""
 }
 
 func headline(b *strings.Builder, c Campaign, color bool) {
@@ -55,35 +93,60 @@ func headline(b *strings.Builder, c Campaign, color bool) {
 		fmt.Fprintf(b, "%s\n", page.Printable(warning))
 	}
 	ended := map[Ended]string{
-		EndedDone: "all of them", EndedBudget: "the time was up", EndedFinding: "stopped at the first failure", EndedInterrupted: "interrupted",
+		EndedBudget: " (the time budget ran out)", EndedFinding: " (stopped at the first failure)", EndedInterrupted: " (interrupted)",
 	}[c.Ended]
-	fmt.Fprintf(b, "%s of %s (%s)", page.Counted(c.Runs.Done, "run"), page.Number(int64(c.Seeds)*int64(len(c.Scenarios))), ended)
+	fmt.Fprintf(b, "%s of %s finished%s", page.Number(c.Runs.Done), page.Counted(c.Planned(), "run"), ended)
 	if c.Throughput.PerMinute > 0 { // a merge runs nothing, so it has no rate
-		fmt.Fprintf(b, ", %s a minute with %s", page.Number(c.Throughput.PerMinute), page.Counted(int64(c.Throughput.Workers), "worker"))
+		fmt.Fprintf(b, ", %s per minute with %s", page.Number(c.Throughput.PerMinute), page.Counted(int64(c.Throughput.Workers), "worker"))
 	}
 	b.WriteString("\n")
 	b.WriteString(c.FaultSummary.Text())
 }
 
-// table prints one scenario's verdict counts, one row per property.
-func table(b *strings.Builder, s Scenario) {
-	fmt.Fprintf(b, "\n%s in %s: %s, %s pass, %s fail, %s inconclusive", page.Printable(s.Name), s.World, page.Counted(s.Runs.Done, "run"),
-		page.Number(s.Runs.Passed), page.Number(s.Runs.Failed), page.Number(s.Runs.Inconclusive))
-	if s.Runs.HarnessError > 0 {
-		fmt.Fprintf(b, ", %s of the harness", page.Counted(s.Runs.HarnessError, "error"))
+// tally is a count with its label, such as 3 and "failed".
+type tally struct {
+	n     int64
+	label string
+}
+
+// nonZero joins the counts that are not zero, as in "7 passed, 3 failed".
+func nonZero(counts ...tally) string {
+	var list []string
+	for _, c := range counts {
+		if c.n > 0 {
+			list = append(list, page.Number(c.n)+" "+c.label)
+		}
 	}
+	return strings.Join(list, ", ")
+}
+
+// Text lists the outcomes that occurred, as in "7 passed, 3 failed".
+func (o Outcomes) Text() string {
+	if o.Done == 0 {
+		return "no runs finished"
+	}
+	return nonZero(tally{o.Passed, "passed"}, tally{o.Failed, "failed"}, tally{o.Inconclusive, "inconclusive"}, tally{o.HarnessError, "with a harness error"})
+}
+
+// Applicable reports whether the property applied to at least one run.
+func (p Property) Applicable() bool { return p.Passed+p.Failed+p.Inconclusive > 0 }
+
+// table prints one scenario's results, one row per property. Unless verbose is set, it
+// prints only the properties that were violated, or are required and applicable.
+func table(b *strings.Builder, s Scenario, verbose bool) {
+	fmt.Fprintf(b, "\n%s in %s: %s\n", page.Printable(s.Name), s.World, s.Runs.Text())
+	var rows []Property
 	width := 0
 	for _, p := range s.Properties {
-		width = max(width, len(p.Slug))
-	}
-	fmt.Fprintf(b, "\n  %-*s  %8s  %8s  %12s\n", width, "", "pass", "fail", "inconclusive")
-	for _, p := range s.Properties {
-		fmt.Fprintf(b, "  %-*s  %8s  %8s  %12s", width, p.Slug, page.Number(p.Passed), page.Number(p.Failed), page.Number(p.Inconclusive))
-		if p.NotApplicable > 0 {
-			fmt.Fprintf(b, "  not promised in %s", page.Number(p.NotApplicable))
+		if verbose && s.Runs.withVerdict() > 0 || p.Failed > 0 || p.Required && p.Applicable() {
+			rows, width = append(rows, p), max(width, len(p.Slug))
 		}
-		if !p.Required {
-			b.WriteString("  does not count")
+	}
+	for _, p := range rows {
+		fmt.Fprintf(b, "  %-*s  %s", width, p.Slug,
+			nonZero(tally{p.Passed, "passed"}, tally{p.Failed, "failed"}, tally{p.Inconclusive, "inconclusive"}, tally{p.NotApplicable, "not applicable"}))
+		if !p.Required && p.Failed == 0 {
+			b.WriteString(" (not required)")
 		}
 		b.WriteByte('\n')
 	}
@@ -92,17 +155,17 @@ func table(b *strings.Builder, s Scenario) {
 func finding(b *strings.Builder, dir string, number int, f Finding) {
 	if number > SummaryLines {
 		if number == SummaryLines+1 {
-			b.WriteString("\nfurther findings are in campaign.json\n")
+			b.WriteString("\nthe remaining findings are in campaign.json\n")
 		}
 		return
 	}
-	fmt.Fprintf(b, "\nfinding %d  %s: %s\n  %s\n", number, f.Property, page.Printable(f.Cause), f.Rate)
+	fmt.Fprintf(b, "\nfinding %d  %s: %s (fingerprint %s)\n  rate      %s\n", number, f.Property, page.Printable(f.Cause), page.Printable(f.Fingerprint), f.Rate)
 	for _, s := range f.AlsoSeen {
 		alone := ""
 		if s.Alone > 0 {
-			alone = fmt.Sprintf(" (alone in %s)", page.Number(s.Alone))
+			alone = fmt.Sprintf(" (%s without the main violation)", page.Number(s.Alone))
 		}
-		fmt.Fprintf(b, "  also seen in %s%s: %s: %s\n", page.Number(s.Runs), alone, s.Property, page.Printable(s.Cause))
+		fmt.Fprintf(b, "  also      in %s%s: %s: %s\n", page.Counted(s.Runs, "run"), alone, s.Property, page.Printable(s.Cause))
 	}
 	example(b, dir, "first", f.First)
 	if f.Shortest.Seed != f.First.Seed || f.Shortest.Scenario != f.First.Scenario {
@@ -113,8 +176,8 @@ func finding(b *strings.Builder, dir string, number int, f Finding) {
 	case s.Error != "":
 		fmt.Fprintf(b, "  not shrunk: %s\n", page.Printable(s.Error))
 	default:
-		fmt.Fprintf(b, "  smallest  %s and %s, of %d and %d\n            %s\n",
-			page.Counted(int64(s.Faults), "fault"), page.Counted(int64(s.Messages), "message"), s.WasFaults, s.WasMessages, page.Printable(s.Command))
+		fmt.Fprintf(b, "  shrunk    to %s and %s (from %s and %s)\n            %s\n",
+			page.Counted(int64(s.Faults), "fault"), page.Counted(int64(s.Messages), "message"), page.Number(int64(s.WasFaults)), page.Number(int64(s.WasMessages)), page.Printable(s.Command))
 	}
 }
 
@@ -134,52 +197,59 @@ func reasons(b *strings.Builder, title string, list []Reason) {
 	fmt.Fprintf(b, "\n%s\n", title)
 	for i, r := range list {
 		if i == SummaryLines {
-			fmt.Fprintf(b, "  … and %d more reasons\n", len(list)-i)
+			fmt.Fprintf(b, "  … and %s\n", page.Counted(int64(len(list)-i), "more reason"))
 			return
 		}
-		fmt.Fprintf(b, "  %6s  %s\n          first: %s\n", page.Number(r.Runs), page.Printable(r.Example), page.Printable(r.Command))
+		fmt.Fprintf(b, "  %-8s  %s\n            %s\n", page.Counted(r.Runs, "run"), page.Printable(r.Example), page.Printable(r.Command))
 	}
 }
 
-func coverage(b *strings.Builder, c Campaign) {
-	b.WriteByte('\n')
+// coverage prints how much of the broker's code the runs reached and, if verbose is set,
+// what they did not exercise.
+func coverage(b *strings.Builder, c Campaign, verbose bool) {
 	if n := len(c.Cover.Points); n > 0 {
-		fmt.Fprintf(b, "points     %d of %d reached", c.Cover.Reached, n)
-		names(b, c.NotExercised.Points, "; never ")
-		if steps := c.Cover.Curve; len(steps) > 0 {
-			last := steps[len(steps)-1]
-			fmt.Fprintf(b, "states     %s after %s", page.Number(last.States), page.Counted(last.Runs, "run"))
-			if len(steps) > 1 {
-				before := steps[len(steps)-2]
-				fmt.Fprintf(b, ", %s after %s", page.Number(before.States), page.Number(before.Runs))
-			}
-			b.WriteByte('\n')
+		fmt.Fprintf(b, "coverage   %d of %d instrumented points in the broker's code were reached", c.Cover.Reached, n)
+		if !verbose && len(c.NotExercised.Points) > 0 {
+			b.WriteString("; --verbose shows the gaps")
 		}
+		b.WriteByte('\n')
 	}
-	if len(c.NotExercised.FaultKinds) > 0 {
-		b.WriteString("no fault   ")
-		names(b, c.NotExercised.FaultKinds, "")
+	if !verbose {
+		return
 	}
-	if len(c.NotExercised.Claims) > 0 {
-		b.WriteString("no claim   ")
-		names(b, c.NotExercised.Claims, "")
+	names(b, "points never reached", c.NotExercised.Points)
+	names(b, "faults that never took effect", c.NotExercised.FaultKinds)
+	names(b, "claims (\"sometimes\" assertions) never reached", c.NotExercised.Claims)
+	if steps := c.Cover.Curve; len(steps) > 0 {
+		last := steps[len(steps)-1]
+		fmt.Fprintf(b, "states     %s in %s", page.Counted(last.States, "distinct coverage state"), page.Counted(last.Runs, "run"))
+		if len(steps) > 1 {
+			before := steps[len(steps)-2]
+			fmt.Fprintf(b, " (%s in the first %s)", page.Number(before.States), page.Counted(before.Runs, "run"))
+		}
+		b.WriteByte('\n')
 	}
 	if len(c.Recoveries) > 0 {
 		r := c.Recoveries[0]
-		fmt.Fprintf(b, "recovery   at the slowest %s after a %s: %s\n", page.Span(r.Took), r.Kind, page.Printable(r.Command))
+		fmt.Fprintf(b, "recovery   the slowest took %s, after the fault %s: %s\n", page.Span(r.Took), r.Kind, page.Printable(r.Command))
 	}
-	if c.Determinism.Repeated > 0 {
-		fmt.Fprintf(b, "repeated   %s, %s diverged\n", page.Counted(c.Determinism.Repeated, "run"), page.Number(c.Determinism.Diverged))
+	if d := c.Determinism; d.Repeated > 0 {
+		outcome := "with identical results"
+		if d.Diverged > 0 {
+			outcome = page.Number(d.Diverged) + " with a different result"
+		}
+		fmt.Fprintf(b, "repeated   %s to check determinism, %s\n", page.Counted(d.Repeated, "run"), outcome)
 	}
 }
 
-// names finishes the current line with up to SummaryLines names from list.
-func names(b *strings.Builder, list []string, before string) {
-	if len(list) > 0 {
-		b.WriteString(before + strings.Join(list[:min(len(list), SummaryLines)], ", "))
-		if more := len(list) - SummaryLines; more > 0 {
-			fmt.Fprintf(b, " and %d more", more)
-		}
+// names prints a line with a label and up to SummaryLines names, unless list is empty.
+func names(b *strings.Builder, label string, list []string) {
+	if len(list) == 0 {
+		return
+	}
+	fmt.Fprintf(b, "gap        %s: %s", label, strings.Join(list[:min(len(list), SummaryLines)], ", "))
+	if more := len(list) - SummaryLines; more > 0 {
+		fmt.Fprintf(b, " and %d more", more)
 	}
 	b.WriteByte('\n')
 }

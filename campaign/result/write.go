@@ -17,7 +17,7 @@ func (c Campaign) Line() ([]byte, error) { return document.Line(c) }
 func Write(dir string, c Campaign) error {
 	data, err := document.Encode(c, "  ")
 	if err != nil {
-		return fmt.Errorf("the campaign: %w", err)
+		return fmt.Errorf("encode campaign.json: %w", err)
 	}
 	return page.Replace(filepath.Join(dir, Name), data)
 }
@@ -28,9 +28,9 @@ func Read(dir string) (Campaign, error) {
 	c, err := document.Read[Campaign](path, Schema)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return Campaign{}, fmt.Errorf("read the campaign: %w; is %s the directory of a campaign that ended?", err, dir)
+		return Campaign{}, fmt.Errorf("read the campaign: %w; is %s the directory of a finished campaign?", err, dir)
 	case err != nil:
-		return Campaign{}, fmt.Errorf("read the campaign %s: %w; the campaign's own command writes it again", path, err)
+		return Campaign{}, fmt.Errorf("read the campaign %s: %w; run the campaign's command again to rewrite the file", path, err)
 	}
 	return c, nil
 }

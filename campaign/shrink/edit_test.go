@@ -190,7 +190,7 @@ func TestEditsLeaveAPlan(t *testing.T) {
 	})
 }
 
-func TestPlainerNumbers(t *testing.T) {
+func TestSimplerNumbers(t *testing.T) {
 	for _, c := range []struct {
 		plainer func(int64) []int64
 		v       int64

@@ -10,7 +10,7 @@ import (
 
 // simplifyNumbers makes the plan's numbers small and round.
 func (s *search) simplifyNumbers(ctx context.Context) {
-	s.edit(ctx, func(p *scenarios.Plan) { p.Features = nil }) // only labels; their effects are in the other fields
+	s.edit(ctx, func(p *scenarios.Plan) { p.Features = nil }) // feature names are only labels; other plan fields hold their effects
 	s.flatNetwork(ctx)
 	s.edit(ctx, func(p *scenarios.Plan) {
 		p.Target.Knobs = nil

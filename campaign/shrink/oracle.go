@@ -17,7 +17,7 @@ import (
 func Simulate(ctx context.Context, plan scenarios.Plan, noise uint64) (trial Trial, err error) {
 	defer func() {
 		if broken := recover(); broken != nil {
-			err = fmt.Errorf("the simulation panics: %v", broken)
+			err = fmt.Errorf("the simulation panicked: %v", broken)
 		}
 	}()
 	check := checker.New(campaign.Config(plan, campaign.WorldSim))

@@ -49,11 +49,11 @@ var regressionName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,63}$`)
 // returns the file's path. It fails if the file already exists.
 func (r Regression) Save(root, name string) (string, error) {
 	if !regressionName.MatchString(name) {
-		return "", fmt.Errorf("save regression: %q is no name of 1..64 of a-z, 0-9 and -", name)
+		return "", fmt.Errorf("save regression: invalid name %q: it must be 1 to 64 characters from a-z, 0-9 and '-'", name)
 	}
 	dir := filepath.Join(root, RegressionDir)
 	if _, err := os.Stat(filepath.Join(root, "sim", "testdata")); err != nil {
-		return "", fmt.Errorf("save regression: %w; call it at the root of Pestle's source tree", err)
+		return "", fmt.Errorf("save regression: %w; run the command at the root of Pestle's source tree", err)
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", fmt.Errorf("save regression: %w", err)
@@ -116,18 +116,18 @@ func (r Regression) Check(ctx context.Context, oracle Oracle) error {
 		noise := order.next()
 		trial, err := oracle(ctx, r.Plan, noise)
 		if err != nil {
-			return fmt.Errorf("noise %d: %w", noise, err)
+			return fmt.Errorf("scheduler seed %d: %w", noise, err)
 		}
 		_, shown := findSymptom(trial.Verdict, NewFingerprint(r.Property, r.Code, r.Cause))
 		switch symptoms := Symptoms(trial.Verdict); {
 		case shown && !r.Fixed:
 			return nil
 		case len(symptoms) > 0 && r.Fixed:
-			return fmt.Errorf("noise %d: it is said to be fixed, and fails: %s: %s", noise, symptoms[0].Fingerprint, symptoms[0].Violation.Detail)
+			return fmt.Errorf("scheduler seed %d: the regression is marked as fixed but still fails: %s: %s", noise, symptoms[0].Fingerprint, symptoms[0].Violation.Detail)
 		}
 	}
 	if !r.Fixed {
-		return fmt.Errorf("it does not fail under any of %d noises any more (%s): if that is what was wanted, set fixed to true", Simulated().Runs, r.Fingerprint)
+		return fmt.Errorf("the regression no longer fails with any of %d scheduler seeds (%s): if the bug was fixed, set fixed to true", Simulated().Runs, r.Fingerprint)
 	}
 	return nil
 }

@@ -86,12 +86,12 @@ func TestRegressionCheck(t *testing.T) {
 		{"open, fails", false, under(5, wanted), ""},
 		{"open, fails under another noise", false, under(18, wanted), ""},
 		{"open, fails too", false, under(5, another, wanted), ""},
-		{"open, fails under none of twenty", false, under(20, wanted), "it does not fail under any of 20 noises any more"},
-		{"open, fails otherwise", false, under(5, another), "it does not fail under any of 20 noises any more"},
+		{"open, fails under none of twenty", false, under(20, wanted), "the regression no longer fails with any of 20 scheduler seeds"},
+		{"open, fails otherwise", false, under(5, another), "the regression no longer fails with any of 20 scheduler seeds"},
 		{"fixed, passes", true, under(99), ""},
-		{"fixed, fails", true, under(3, wanted), "noise 3: it is said to be fixed, and fails: no-data-loss: acked but gone"},
-		{"fixed, fails otherwise", true, under(5, another), "noise 5: it is said to be fixed, and fails: message-ordering: overtaken"},
-		{"harness", true, func(context.Context, scenarios.Plan, uint64) (Trial, error) { return Trial{}, os.ErrClosed }, "noise 5: file already closed"},
+		{"fixed, fails", true, under(3, wanted), "scheduler seed 3: the regression is marked as fixed but still fails: no-data-loss: acked but gone"},
+		{"fixed, fails otherwise", true, under(5, another), "scheduler seed 5: the regression is marked as fixed but still fails: message-ordering: overtaken"},
+		{"harness", true, func(context.Context, scenarios.Plan, uint64) (Trial, error) { return Trial{}, os.ErrClosed }, "scheduler seed 5: file already closed"},
 	} {
 		r := regression(t)
 		r.Fixed = c.fixed

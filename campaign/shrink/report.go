@@ -113,7 +113,7 @@ func (r Report) write(dir string) error {
 		return err
 	}
 	if err := os.WriteFile(filepath.Join(dir, ReportName), data, 0o644); err != nil {
-		return fmt.Errorf("write what shrinking did: %w", err)
+		return fmt.Errorf("write shrink.json: %w", err)
 	}
 	return nil
 }
@@ -127,25 +127,25 @@ func (s Shrunk) Tell(out io.Writer, dir string) error {
 	fmt.Fprintf(&b, "  messages   %5d → %d\n", s.Before.Messages, s.After.Messages)
 	fmt.Fprintf(&b, "  producers  %5d → %d\n", s.Before.Producers, s.After.Producers)
 	fmt.Fprintf(&b, "  consumers  %5d → %d\n\n", s.Before.Consumers, s.After.Consumers)
-	fmt.Fprintf(&b, "%d candidates in %d runs, %.1f s of CPU", s.Candidates, s.Runs, s.CPU.Seconds())
+	fmt.Fprintf(&b, "tried %s in %s, using %.1f s of CPU time", page.Counted(int64(s.Candidates), "candidate plan"), page.Counted(int64(s.Runs), "run"), s.CPU.Seconds())
 	if !s.Complete {
-		b.WriteString("; the time was up before nothing more could be left out")
+		b.WriteString("; the search stopped early, so a larger --cpu may find a smaller plan")
 	}
 	b.WriteString("\n")
 	for i, o := range s.Report.Others {
-		fmt.Fprintf(&b, "another failure met on the way: %s", s.Others[i].Fingerprint)
+		fmt.Fprintf(&b, "the search also found a different failure: %s", s.Others[i].Fingerprint)
 		if o.Dir != "" {
 			fmt.Fprintf(&b, ", in %s", page.Path(filepath.Join(dir, o.Dir)))
 		}
 		b.WriteByte('\n')
 	}
 	if s.Broken > 0 {
-		fmt.Fprintf(&b, "the harness failed of %d runs, first: %s\n", s.Broken, s.BrokenFirst)
+		fmt.Fprintf(&b, "%s ended in a harness error; the first was: %s\n", page.Counted(int64(s.Broken), "run"), s.BrokenFirst)
 	}
 	if s.TraceHash != "" {
-		fmt.Fprintf(&b, "noise %d, trace %s\n", s.Noise, s.TraceHash)
+		fmt.Fprintf(&b, "scheduler seed (--noise) %d, trace hash %s\n", s.Noise, s.TraceHash)
 	}
-	fmt.Fprintf(&b, "report     %s\nrepeat     %s\n", page.Path(filepath.Join(dir, reports.ReportName)), s.Report.Command)
+	fmt.Fprintf(&b, "report     %s\nreproduce  %s\n", page.Path(filepath.Join(dir, reports.ReportName)), s.Report.Command)
 	_, err := io.WriteString(out, b.String())
 	return err
 }

@@ -44,7 +44,7 @@ type Shrunk struct {
 	Result
 	Report   Report
 	Final    campaign.Result  // result of the run saved in the directory
-	Smallest reports.Smallest // summary added to the original run's report
+	Smallest reports.Smallest // summary of the minimal reproduction, added to the original run's report
 }
 
 // Run shrinks a saved run and adds the smallest run to the top of the original's report. It
@@ -92,7 +92,7 @@ func Run(ctx context.Context, o RunOptions) (Shrunk, error) {
 	}
 	result, err := Shrink(ctx, search)
 	if errors.Is(err, ErrNoFailure) && !search.Elsewhere {
-		return Shrunk{}, fmt.Errorf("%w: %s was recorded with pestle %s, status %s; this build runs it without that failure", err, o.Run, recorded.Environment.Pestle, recorded.Status)
+		return Shrunk{}, fmt.Errorf("%w: %s was recorded by pestle %s with status %s, but this build does not reproduce a failure", err, o.Run, recorded.Environment.Pestle, recorded.Status)
 	}
 	if err != nil {
 		return Shrunk{}, err
@@ -122,7 +122,7 @@ func (o RunOptions) write(ctx context.Context, r Result, search Options, lineage
 		}
 	}
 	if _, same := findSymptom(done.Final.Verdict, r.Symptom.Fingerprint); !same {
-		return done, fmt.Errorf("the smallest plan does not fail when it is run once more: it is in %s, or else was run %d times", o.Out, search.Accept.Runs)
+		return done, fmt.Errorf("the minimal plan did not fail when it was run again (output directory %s, up to %d attempts)", o.Out, search.Accept.Runs)
 	}
 	for i, other := range done.Others {
 		if done.Report.Others[i].Dir == "" {
@@ -133,14 +133,14 @@ func (o RunOptions) write(ctx context.Context, r Result, search Options, lineage
 			World: done.Final.Run.World, Noise: other.Noise, Dir: dir, Command: o.Command(dir), Program: o.Program, Lineage: lineage,
 		})
 		if err != nil {
-			return done, fmt.Errorf("keep another failure met on the way: %w", err)
+			return done, fmt.Errorf("save a different failure found during the search: %w", err)
 		}
 	}
 	if err := o.updateReports(&done, search.Want); err != nil {
 		return done, err
 	}
 	if err := os.WriteFile(filepath.Join(o.Out, SequenceName), []byte(done.sequence()), 0o644); err != nil {
-		return done, fmt.Errorf("write the steps of the smallest run: %w", err)
+		return done, fmt.Errorf("write the failure timeline: %w", err)
 	}
 	return done, done.Report.write(o.Out)
 }
@@ -177,7 +177,7 @@ func (o RunOptions) updateReports(done *Shrunk, want Fingerprint) error {
 		return fmt.Errorf("resolve %s: %w", o.Out, err)
 	}
 	if s.Dir, err = filepath.Rel(from, to); err != nil {
-		return fmt.Errorf("lead from %s to %s: %w", o.Run, o.Out, err)
+		return fmt.Errorf("compute the relative path from %s to %s: %w", o.Run, o.Out, err)
 	}
 	done.Smallest = s
 	return campaign.Retell(o.Run, s)
@@ -193,7 +193,7 @@ type Processes struct {
 func (p Processes) Try(ctx context.Context, plan scenarios.Plan, noise uint64) (Trial, error) {
 	dir, err := os.MkdirTemp("", "pestle-shrink-")
 	if err != nil {
-		return Trial{}, fmt.Errorf("make a directory for a candidate: %w", err)
+		return Trial{}, fmt.Errorf("create a temporary directory for a candidate plan: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(dir) }() // best effort: it is a temporary directory
 	result, err := campaign.Run(ctx, plan, campaign.Options{

@@ -135,7 +135,7 @@ func TestShrinkAPass(t *testing.T) {
 }
 
 // Simulate returns a panic as a harness error instead of crashing.
-func TestSimulateOutlivesAPanic(t *testing.T) {
+func TestSimulateRecoversFromPanic(t *testing.T) {
 	p := many(t, 1)
 	p.Workload.Producers[0].Interval = 0 // makes the plan invalid
 	if _, err := shrink.Simulate(context.Background(), p, 0); err == nil {

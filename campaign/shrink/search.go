@@ -111,7 +111,7 @@ type best struct {
 // canceled.
 func Shrink(ctx context.Context, o Options) (Result, error) {
 	if o.Accept.Hits < 1 || o.Accept.Hits > o.Accept.Runs {
-		return Result{}, fmt.Errorf("shrink: %d of %d runs are to fail: want at least 1, and not more than there are", o.Accept.Hits, o.Accept.Runs)
+		return Result{}, fmt.Errorf("shrink: Accept.Hits is %d, but must be between 1 and Accept.Runs (%d)", o.Accept.Hits, o.Accept.Runs)
 	}
 	if o.Spent == nil {
 		o.Spent = cpuTime
@@ -133,7 +133,7 @@ func Shrink(ctx context.Context, o Options) (Result, error) {
 
 // runOriginal runs the unmodified plan and selects the failure to shrink.
 func (s *search) runOriginal(ctx context.Context) error {
-	s.step = "the run as it was"
+	s.step = "reproducing the original failure"
 	const more = 5 // runs spent looking for Want if a different failure appears
 	order := noises{first: s.Noise}
 	var other *best

@@ -45,7 +45,7 @@ func TestWatch(t *testing.T) {
 
 // A candidate may need a different scheduler seed to fail. The result records that seed
 // with the plan.
-func TestShrinkRollsNoise(t *testing.T) {
+func TestShrinkTriesOtherSchedulerSeeds(t *testing.T) {
 	f := &fake{verdict: func(p scenarios.Plan, noise uint64) checker.Verdict {
 		if noise == 7 && len(p.Faults) >= 7 || noise == uint64(len(p.Faults)) {
 			return failing(wanted)
@@ -97,7 +97,7 @@ func TestShrinkWhatFailedElsewhere(t *testing.T) {
 
 // A candidate that fails for a different reason is recorded as another finding but not
 // accepted.
-func TestShrinkDoesNotSlip(t *testing.T) {
+func TestShrinkRejectsADifferentFailure(t *testing.T) {
 	f := &fake{verdict: func(p scenarios.Plan, _ uint64) checker.Verdict {
 		if has(p, faults.Kill, "broker") {
 			return failing(wanted)
@@ -115,7 +115,7 @@ func TestShrinkDoesNotSlip(t *testing.T) {
 
 // A premature acknowledgement is shrunk as data loss if a leader failure can lose the
 // message.
-func TestShrinkShowsWhatAnEarlyAckIsWorth(t *testing.T) {
+func TestShrinkEscalatesPrematureAckToDataLoss(t *testing.T) {
 	early := Fingerprint{checker.Invariants, invariant.Acknowledged}
 	for _, loses := range []bool{true, false} {
 		f := &fake{verdict: func(p scenarios.Plan, _ uint64) checker.Verdict {
@@ -133,7 +133,7 @@ func TestShrinkShowsWhatAnEarlyAckIsWorth(t *testing.T) {
 
 // The search shrinks the requested failure; by default data loss, or else the earliest
 // violation.
-func TestShrinkWants(t *testing.T) {
+func TestShrinkSelectsTheFailure(t *testing.T) {
 	f := &fake{verdict: func(p scenarios.Plan, _ uint64) checker.Verdict {
 		if has(p, faults.Kill, "broker") {
 			return failing(another, wanted)
@@ -160,7 +160,7 @@ func TestShrinkWants(t *testing.T) {
 }
 
 // No plan is tried twice, and none runs more often than Acceptance.Runs allows.
-func TestShrinkRemembers(t *testing.T) {
+func TestShrinkTriesNoPlanTwice(t *testing.T) {
 	f := &fake{verdict: func(p scenarios.Plan, _ uint64) checker.Verdict {
 		if has(p, faults.Kill, "broker") && has(p, faults.Kill, "consumer-a") && has(p, faults.Pause, "broker") {
 			return failing(wanted)
@@ -184,7 +184,7 @@ func TestShrinkRemembers(t *testing.T) {
 
 // With nondeterministic runs, a candidate must fail in Hits of Runs runs. It is rejected as
 // soon as that becomes impossible.
-func TestShrinkByShares(t *testing.T) {
+func TestShrinkWithNondeterministicRuns(t *testing.T) {
 	counted := map[string]int{}
 	f := &fake{verdict: func(p scenarios.Plan, _ uint64) checker.Verdict {
 		hash := p.Hash()
@@ -252,7 +252,7 @@ func TestShrinkEndsInTime(t *testing.T) {
 }
 
 // A candidate that causes a harness error is rejected, and the search continues.
-func TestShrinkOutlivesABrokenHarness(t *testing.T) {
+func TestShrinkContinuesAfterHarnessError(t *testing.T) {
 	f := &fake{verdict: func(scenarios.Plan, uint64) checker.Verdict { return failing(wanted) }}
 	f.t = t
 	r, err := Shrink(t.Context(), Options{Plan: example(t), Accept: Simulated(), Oracle: func(ctx context.Context, p scenarios.Plan, noise uint64) (Trial, error) {

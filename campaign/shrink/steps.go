@@ -47,19 +47,19 @@ type step struct {
 
 func (s *search) order(round int) []step {
 	steps := []step{
-		{"what follows the violation", s.cutAfter},
-		{"the drain", s.cutDrain},
-		{"warm-up, claims and quiet windows", s.dropScaffolding},
-		{"times for triggers", s.replaceTriggers},
-		{"classes of faults", s.dropClasses},
-		{"clients", s.dropClients},
-		{"faults", s.fewerFaults},
+		{"removing everything after the violation", s.cutAfter},
+		{"shortening the drain phase", s.cutDrain},
+		{"removing the warm-up, claims and quiet windows", s.dropScaffolding},
+		{"replacing fault triggers with fixed times", s.replaceTriggers},
+		{"removing classes of faults", s.dropClasses},
+		{"removing clients", s.dropClients},
+		{"removing single faults", s.fewerFaults},
 	}
 	if round == 0 {
 		// Remove irrelevant messages early: runs then take a tenth of the time, which makes
 		// the remaining steps affordable.
-		steps = slices.Insert(steps, 4, step{"all messages but the violated", s.violatedOnly}, step{"an earlier start", s.startEarlier})
-		steps = slices.Insert(steps, 1, step{"whole classes of faults", s.dropClassesQuickly})
+		steps = slices.Insert(steps, 4, step{"removing messages unrelated to the violation", s.violatedOnly}, step{"moving faults and messages earlier", s.startEarlier})
+		steps = slices.Insert(steps, 1, step{"removing classes of faults (quick pass)", s.dropClassesQuickly})
 	}
 	if s.Coarse {
 		return steps
@@ -67,11 +67,11 @@ func (s *search) order(round int) []step {
 	return append(steps,
 		// Simplify clients first: a consumer with a high in-flight limit needs many
 		// messages to show a violation.
-		step{"plain clients", s.simplifyWorkload},
-		step{"fewer, larger messages", s.thin},
-		step{"messages", s.fewerMessages},
-		step{"an earlier start", s.startEarlier},
-		step{"plain numbers", s.simplifyNumbers},
+		step{"simplifying the clients", s.simplifyWorkload},
+		step{"using fewer, larger messages", s.thin},
+		step{"removing single messages", s.fewerMessages},
+		step{"moving faults and messages earlier", s.startEarlier},
+		step{"rounding numbers", s.simplifyNumbers},
 	)
 }
 

@@ -86,7 +86,7 @@ func TestShrinkNumbers(t *testing.T) {
 }
 
 // A fault triggered by another fault gets a fixed time.
-func TestShrinkTimesTriggers(t *testing.T) {
+func TestShrinkReplacesTriggersWithTimes(t *testing.T) {
 	f := &fake{verdict: func(p scenarios.Plan, _ uint64) checker.Verdict {
 		if has(p, faults.Pause, "broker") && has(p, faults.Kill, "producer") {
 			return failing(wanted)
@@ -106,7 +106,7 @@ func TestShrinkTimesTriggers(t *testing.T) {
 
 // A fault triggered by a point in the broker's code gets a fixed time only if the plan then
 // fails with other scheduler seeds too.
-func TestShrinkKeepsNarrowPoints(t *testing.T) {
+func TestShrinkKeepsTimingSensitiveTriggers(t *testing.T) {
 	point := faults.Fault{Ref: 1, Kind: faults.PowerLoss, Target: "broker-1", For: second,
 		Anchor: after(faults.Event{Point: "journal-write", Count: 3, Process: "broker-1"})}
 	for narrow, keeps := range map[bool]bool{true: true, false: false} {
@@ -123,8 +123,8 @@ func TestShrinkKeepsNarrowPoints(t *testing.T) {
 	}
 }
 
-// If the violation's message does not fail on its own, the search tries a broker crash at a
-// point in its code, with the consumer running and with it down.
+// If a plan reduced to the violation's message no longer fails, the search adds a broker
+// crash at a point in the broker's code, with the consumer running and with it down.
 func TestShrinkAtAPoint(t *testing.T) {
 	testsize.Slow(t)
 	for _, away := range []bool{false, true} {
@@ -170,7 +170,7 @@ func TestShrinkWarmUp(t *testing.T) {
 
 // Messages that no violation names are removed early and all at once, so that later steps
 // run without them.
-func TestShrinkKeepsTheViolated(t *testing.T) {
+func TestShrinkKeepsOnlyMessagesInViolations(t *testing.T) {
 	large := 0
 	f := &fake{verdict: func(p scenarios.Plan, _ uint64) checker.Verdict {
 		x := p.Workload.Producers[0]

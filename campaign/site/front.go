@@ -41,12 +41,12 @@ var frontPage = page.Parse("front", frontText)
 type front struct {
 	page.Look
 	Folder    string
-	Renew     int // page refresh interval, in seconds
+	Refresh   int // page refresh interval, in seconds
 	Running   []*campaign
 	Campaigns []*campaign
 	Runs      []run
 	Lines     []line
-	Wrong     []string // errors from reading the folder
+	Errors    []string // errors from reading the folder
 }
 
 // campaign is the page's entry for one campaign directory.
@@ -55,7 +55,7 @@ type campaign struct {
 	State                           string // running, interrupted or done
 	Outcome, Word                   string
 	Scenarios                       string
-	Runs, Passed, Failed, Undecided int64
+	Runs, Passed, Failed, Undecided int64 // Undecided counts inconclusive runs and harness errors
 	When                            string
 	Findings                        []campaignFinding
 
@@ -100,9 +100,9 @@ type bar struct {
 }
 
 func (s *Site) front(w http.ResponseWriter) {
-	v := front{Look: page.NewLook(), Folder: s.folder, Renew: 30}
+	v := front{Look: page.NewLook(), Folder: s.folder, Refresh: 30}
 	entries, err := os.ReadDir(s.folder)
-	v.wrong(err)
+	v.addError(err)
 	now := time.Now()
 	for _, e := range entries {
 		dir := filepath.Join(s.folder, e.Name())
@@ -118,23 +118,23 @@ func (s *Site) front(w http.ResponseWriter) {
 	slices.SortStableFunc(v.Runs, func(a, b run) int { return b.at.Compare(a.at) })
 	v.Campaigns, v.Runs = v.Campaigns[:min(len(v.Campaigns), maxCampaigns)], v.Runs[:min(len(v.Runs), maxRuns)]
 	if len(v.Running) > 0 {
-		v.Renew = 2
+		v.Refresh = 2
 	}
 	s.mu.Lock()
-	v.wrong(s.archive.Take(s.folder))
+	v.addError(s.archive.Take(s.folder))
 	lines, err := s.archive.Lines()
 	s.mu.Unlock()
-	v.wrong(err)
+	v.addError(err)
 	for _, l := range lines {
-		told := line{Line: l, Bars: bars(l.Parts), Size: page.Counted(l.Runs, "run") + " in " + page.Counted(int64(l.Campaigns), "campaign")}
+		trend := line{Line: l, Bars: bars(l.Parts), Size: page.Counted(l.Runs, "run") + " in " + page.Counted(int64(l.Campaigns), "campaign")}
 		for _, f := range l.Findings[:min(len(l.Findings), maxFindings)] {
 			one := trendFinding{Finding: f}
 			if _, err := os.Stat(filepath.Join(s.folder, f.Last, reports.ReportName)); err == nil {
 				one.Page = f.Last + "/" + reports.ReportName
 			}
-			told.Findings = append(told.Findings, one)
+			trend.Findings = append(trend.Findings, one)
 		}
-		v.Lines = append(v.Lines, told)
+		v.Lines = append(v.Lines, trend)
 	}
 	content, err := page.Render(frontPage, v)
 	if err != nil {
@@ -145,9 +145,9 @@ func (s *Site) front(w http.ResponseWriter) {
 	_, _ = w.Write(content) // a write error only means that the client disconnected
 }
 
-func (v *front) wrong(err error) {
+func (v *front) addError(err error) {
 	if err != nil {
-		v.Wrong = append(v.Wrong, page.Clip(err.Error()))
+		v.Errors = append(v.Errors, page.Clip(err.Error()))
 	}
 }
 
@@ -156,7 +156,7 @@ func (v *front) wrong(err error) {
 func (v *front) campaign(dir string, changed, now time.Time) {
 	id, records, err := fleet.Records(dir)
 	if err != nil {
-		v.wrong(err)
+		v.addError(err)
 		return
 	}
 	c := &campaign{Dir: filepath.Base(dir), State: "done", at: changed, When: when(changed)}
@@ -229,7 +229,7 @@ func (v *front) run(dir string) {
 		return // not a run directory, or the run has not finished
 	}
 	if err != nil {
-		v.wrong(err)
+		v.addError(err)
 		return
 	}
 	at, _ := time.Parse(time.RFC3339, verdict.Started) // a run without a start time sorts as the oldest

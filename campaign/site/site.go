@@ -47,7 +47,7 @@ func (s *Site) Close() error { return errors.Join(s.archive.Close(), s.root.Clos
 func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !s.admits(r) {
 		if s.token == "" {
-			http.Error(w, "ask for 127.0.0.1 or localhost; to be seen from elsewhere, pestle serve needs a token", http.StatusForbidden)
+			http.Error(w, "use the host name 127.0.0.1 or localhost; to allow other host names, start pestle serve with PESTLE_TOKEN set", http.StatusForbidden)
 			return
 		}
 		w.Header().Set("WWW-Authenticate", `Basic realm="Pestle: the token is the password"`)

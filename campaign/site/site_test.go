@@ -125,7 +125,7 @@ func TestOnlyReportsArePages(t *testing.T) {
 
 // The Host header is checked to prevent DNS rebinding: another site's name could resolve to
 // 127.0.0.1.
-func TestWhoMaySeeIt(t *testing.T) {
+func TestAccessControl(t *testing.T) {
 	for _, row := range []struct {
 		name, token, host, password string
 		want                        int

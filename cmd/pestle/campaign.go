@@ -36,6 +36,7 @@ type campaignFlags struct {
 	shard        string
 
 	interruptedCode int
+	verbose         bool
 	kubernetes      kubernetesFlags
 
 	// part is the parsed --shard flag. When it is set, from and seeds cover only that
@@ -48,29 +49,31 @@ type campaignFlags struct {
 	control bool
 }
 
+const verboseCampaignUsage = "also print the properties that are not required or not applicable, and the coverage gaps"
+
 func campaignCommand() *cobra.Command {
 	var f campaignFlags
 	cmd := &cobra.Command{
 		Use:   "campaign SCENARIO… --seeds N",
-		Short: "Run scenarios over many seeds in parallel, and group what fails into findings",
-		Long: `Campaign runs each scenario with N seeds on worker processes and judges every
-run. Runs that fail for the same reason are one finding, with its rate, its
-first and its shortest run, which are kept as run directories; in simulation the
-smallest run that fails for the same reason is kept, too. Simulated runs that
-pass leave nothing behind; every failing one and 5 % of the others are run twice,
-and must go alike.
+		Short: "Run scenarios with many seeds and group the failures into findings",
+		Long: `Campaign runs each scenario with N seeds and checks every run. Failures with the
+same cause are grouped into one finding. For each finding, the campaign reports
+how often it occurred and saves the first and the shortest failing run; in
+simulation it also saves a minimal reproduction. Passing simulated runs are not
+saved. To verify determinism, every failing simulated run and 5 % of the others
+are run twice.
 
-The directory remembers every seed that is done: the same command with the same
---out goes on where it stopped, also after it was killed. Real processes run one
-at a time unless --parallel asks for more.
+To resume an interrupted or killed campaign, run the same command with the same
+--out. Runs with real processes execute one at a time unless you set --parallel.
 
-With --shard 2/4 it runs the second quarter of the seeds, and pestle merge combines
-the four shards. With --kubernetes N it runs nothing, and prints a manifest: one Job
-that runs N shards, and one that merges them and runs the gate. See docs/guides/sharding.md.
+--shard 2/4 runs the second quarter of the seeds; combine the four shards with
+pestle merge. --kubernetes N runs nothing and prints a manifest with two Jobs: one
+runs N shards, and the other merges them and runs the gate. See
+docs/guides/sharding.md.
 
-Exit codes: 1 some run failed, else 2 the harness failed in some run, else 3
-some run was inconclusive or the campaign was interrupted, else 0; 64 wrong
-usage.`,
+Exit codes, in order of precedence: 1 a run failed, 2 a run had a harness error,
+3 a run was inconclusive or the campaign was interrupted, 0 all runs passed.
+A usage error exits with 64.`,
 		Example: `  pestle campaign scenarios/swarm.yaml --seeds 2000 --out campaigns/tonight
   pestle campaign swarm first-light --seeds 500 --from 10001 --budget 30m
   pestle campaign swarm --seeds 500 --set target.durability=memory --until-finding
@@ -81,12 +84,13 @@ usage.`,
 	flags := cmd.Flags()
 	f.defineRuns(flags)
 	f.kubernetes.define(flags)
-	flags.IntVar(&f.parallel, "parallel", 0, "runs at the same time (default: in sim, one for each CPU within the container's limit; else 1)")
-	flags.IntVar(&f.interruptedCode, "interrupted-code", 0, "exit with this `code` when interrupted, so that a scheduler can tell it from a verdict")
-	flags.DurationVar(&f.budget, "budget", 0, "stop after this time with what there is (30m)")
+	flags.IntVar(&f.parallel, "parallel", 0, "number of concurrent runs (default: in simulation, one per available CPU; otherwise 1)")
+	flags.IntVar(&f.interruptedCode, "interrupted-code", 0, "exit with this `code` when interrupted, so that a scheduler can distinguish an interruption from a verdict")
+	flags.DurationVar(&f.budget, "budget", 0, "stop after this time, such as 30m, and report the finished runs")
 	flags.BoolVar(&f.untilFinding, "until-finding", false, "stop at the first failing run")
-	flags.StringVar(&f.shard, "shard", "", "run the `i/n`-th part of the seeds only, such as 1/4; see merge")
-	flags.StringVar(&f.out, "out", "", "the campaign's directory (default runs/campaign-<scenario>-<time>)")
+	flags.StringVar(&f.shard, "shard", "", "run only shard `i/n` of the seeds, such as 1/4; see pestle merge")
+	flags.StringVar(&f.out, "out", "", "output directory of the campaign (default runs/campaign-<scenario>-<time>)")
+	flags.BoolVar(&f.verbose, "verbose", false, verboseCampaignUsage)
 	flags.BoolVar(&f.json, "json", false, "print campaign.json as the last line on standard output")
 	if err := cmd.MarkFlagRequired("seeds"); err != nil {
 		panic(err) // fails only if the flag is not defined
@@ -97,10 +101,10 @@ usage.`,
 // defineRuns defines the flags that select the campaign's runs: seeds, world and scenario
 // overrides.
 func (f *campaignFlags) defineRuns(flags *pflag.FlagSet) {
-	flags.Uint64Var(&f.seeds, "seeds", 0, "how many seeds of each scenario, at most "+page.Number(fleet.MaxSeeds))
-	flags.Uint64Var(&f.from, "from", 1, "the first seed")
-	flags.StringVar(&f.world, "world", "", "where to run: sim, process or docker (default: each scenario's first)")
-	flags.StringArrayVar(&f.set, "set", nil, "override a key of the scenarios, as path=value; may be repeated")
+	flags.Uint64Var(&f.seeds, "seeds", 0, "number of seeds to run for each scenario, at most "+page.Number(fleet.MaxSeeds))
+	flags.Uint64Var(&f.from, "from", 1, "first seed to run")
+	flags.StringVar(&f.world, "world", "", "where to run: sim, process or docker (default: the first world that each scenario lists)")
+	flags.StringArrayVar(&f.set, "set", nil, "override a scenario key, as path=value; may be repeated")
 }
 
 func runCampaign(cmd *cobra.Command, args []string, f campaignFlags) error {
@@ -133,13 +137,13 @@ func runCampaign(cmd *cobra.Command, args []string, f campaignFlags) error {
 	return err
 }
 
-var errInterrupted = errors.New("interrupted; the same command resumes")
+var errInterrupted = errors.New("interrupted; run the same command again to resume")
 
 // workerCommand returns the command line of a campaign's worker processes.
 func workerCommand() ([]string, error) {
 	binary, err := os.Executable()
 	if err != nil {
-		return nil, harness(fmt.Errorf("find Pestle's own binary: %w", err))
+		return nil, harness(fmt.Errorf("locate the pestle binary: %w", err))
 	}
 	return []string{binary, workerName}, nil
 }
@@ -155,7 +159,7 @@ func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []flee
 		shrinkFor = 0
 	}
 	show := newDisplay(cmd.ErrOrStderr())
-	show.line("%s, %d seeds from %d, in %s", strings.Join(args, " "), f.seeds, f.from, f.out)
+	show.line("%s: %s, writing to %s", strings.Join(args, " "), result.Range{From: f.from, Seeds: f.seeds}, f.out)
 	c, err := fleet.Run(cmd.Context(), fleet.Options{
 		Scenarios: sources, Settings: f.set, From: f.from, Seeds: f.seeds,
 		Parallel: f.workers(sources), Budget: f.budget, UntilFinding: f.untilFinding, Shard: f.part, Merged: f.parts != nil, Parts: f.parts,
@@ -176,7 +180,7 @@ func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []flee
 		return c, harness(err)
 	}
 	if err := addToHistory(f.out); err != nil {
-		show.line("this campaign is not in the history yet, pestle history takes it in: %v", err)
+		show.line("warning: could not add this campaign to history.db (pestle history will retry): %v", err)
 	}
 	return c, nil
 }
@@ -194,17 +198,17 @@ func addToHistory(dir string) error {
 func (f campaignFlags) check() error {
 	switch {
 	case f.seeds == 0:
-		return errors.New("--seeds 0: want at least 1")
+		return errors.New("--seeds 0: must be at least 1")
 	case f.seeds > fleet.MaxSeeds:
-		return fmt.Errorf("--seeds %d: want at most %d", f.seeds, uint64(fleet.MaxSeeds))
+		return fmt.Errorf("--seeds %d: must be at most %d", f.seeds, uint64(fleet.MaxSeeds))
 	case f.from+f.seeds < f.from:
-		return fmt.Errorf("--from %d: there are not %d seeds from there", f.from, f.seeds)
+		return fmt.Errorf("--from %d: too large; the last seed would exceed the largest 64-bit number", f.from)
 	case f.parallel < 0:
-		return fmt.Errorf("--parallel %d: want at least 1", f.parallel)
+		return fmt.Errorf("--parallel %d: must be at least 1", f.parallel)
 	case f.budget < 0:
-		return fmt.Errorf("--budget %v: want a time such as 30m", f.budget)
+		return fmt.Errorf("--budget %v: must be a positive duration, such as 30m", f.budget)
 	case f.interruptedCode < 0 || f.interruptedCode > 255:
-		return fmt.Errorf("--interrupted-code %d: want an exit code from 1 to 255", f.interruptedCode)
+		return fmt.Errorf("--interrupted-code %d: must be an exit code from 1 to 255", f.interruptedCode)
 	}
 	return nil
 }
@@ -219,7 +223,7 @@ func (f *campaignFlags) applyShard() error {
 	n, bad := strconv.ParseUint(parts, 10, 32)
 	i = shardNumber(i, n)
 	if err != nil || bad != nil || i < 1 || i > n || n > f.seeds {
-		return fmt.Errorf("--shard %s: want one of so many parts, such as 1/4, each with a seed at least", f.shard)
+		return fmt.Errorf("--shard %s: must be i/n, such as 1/4, with i at most n and n at most --seeds", f.shard)
 	}
 	f.part = &result.Shard{Index: i, Count: n, From: f.from, Seeds: f.seeds}
 	own := f.part.Range()
@@ -301,11 +305,12 @@ func printCampaign(cmd *cobra.Command, f campaignFlags, c result.Campaign) error
 	if f.json {
 		people = cmd.ErrOrStderr()
 	}
-	if err := result.Summary(people, f.out, c, isTerminal(people)); err != nil {
-		return harness(err)
+	summary := result.Summary
+	if f.verbose {
+		summary = result.VerboseSummary
 	}
-	if c.Shard != nil {
-		fmt.Fprintf(people, "shard      %s, with %s; pestle merge combines all shards into the verdict of the whole\n", c.Shard, c.Range())
+	if err := summary(people, f.out, c, isTerminal(people)); err != nil {
+		return harness(err)
 	}
 	if f.json {
 		line, err := c.Line()
@@ -328,7 +333,7 @@ const workerName = "campaign-worker"
 func campaignWorkerCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    workerName,
-		Short:  "Do runs for a campaign (campaign starts these)",
+		Short:  "Run a campaign's jobs (started by pestle campaign)",
 		Hidden: true,
 		Args:   cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -38,7 +38,7 @@ func TestInterruptedCampaignLeavesNoProcess(t *testing.T) {
 	if v, err := reports.ReadVerdict(filepath.Join(dir, "runs", "first-light-1")); err != nil || !v.Partial {
 		t.Errorf("the run was not ended in order: partial %v, error %v", v.Partial, err)
 	}
-	if !strings.Contains(told.String(), "go on      pestle campaign ") {
+	if !strings.Contains(told.String(), "resume     pestle campaign ") {
 		t.Errorf("it does not say how to go on:\n%s", told.String())
 	}
 }

@@ -26,7 +26,7 @@ func isHistoryFile(path string) bool {
 func campaignDirs(args []string) ([]string, error) {
 	dirs := slices.DeleteFunc(slices.Clone(args), isHistoryFile)
 	if len(dirs) == 0 {
-		return nil, fmt.Errorf("%s is the history, not a campaign: name the directories that pestle campaign --out wrote", args[0])
+		return nil, fmt.Errorf("%s is the history database, not a campaign: pass the directories that pestle campaign --out wrote", args[0])
 	}
 	return dirs, nil
 }

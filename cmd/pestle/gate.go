@@ -21,28 +21,31 @@ func gateCommand() *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use:   "gate --policy FILE CAMPAIGN…",
-		Short: "Decide from campaigns whether a release may go out",
-		Long: `Gate checks the campaigns in these directories against a policy file: properties
-that must have been judged, minimum numbers of messages and faults, time budgets,
-runs that must fail, and known findings that are allowed for a while. It runs
-nothing. history.db in the list is ignored, so that campaigns/* works. A campaign
-that was interrupted, or lacks one of its shards, is not enough evidence.
+		Short: "Check campaigns against a release policy",
+		Long: `Gate checks finished campaigns against a policy file. The policy lists the required
+properties, minimum numbers of runs, messages and faults, time limits, controls
+(unsafe configurations that must fail) and temporarily allowed findings. The gate
+runs no tests. It ignores history.db among its arguments, so campaigns/* works. A
+campaign that was interrupted or lacks a shard counts as not enough evidence.
 
-The smallest policy:
+A minimal policy:
 
   targets:
     - {kind: pestle, seeds: 100, properties: [no-data-loss]}
 
-With --out it also writes gate.json, junit.xml, gate.sarif and summary.md (for a
-pull request) into a directory. docs/guides/ci.md has every key of the policy, and
-pipelines for GitHub Actions and GitLab.
+--out writes gate.json, junit.xml, gate.sarif and summary.md (for a pull request)
+to a directory. docs/reference/gate-policy.md lists the policy keys, and
+docs/guides/ci.md has pipelines for GitHub Actions and GitLab.
 
-Exit codes: 0 green, 1 red, 2 the harness failed in some run, 3 not enough
-evidence, 64 wrong usage.`,
+Exit codes: 0 green, 1 red, 2 a run had a harness error, 3 not enough evidence,
+64 usage error.`,
 		Example: `  pestle campaign swarm --seeds 500 --out campaigns/swarm
   pestle gate --policy gate.yaml campaigns/* --out gate`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := checkDecisionDir(out); err != nil {
+				return err
+			}
 			if err := removeDecision(out); err != nil {
 				return harness(err)
 			}
@@ -58,8 +61,8 @@ evidence, 64 wrong usage.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&policy, "policy", "", "the policy `file`")
-	flags.StringVar(&out, "out", "", "`directory` to write the decision into, for machines and pull requests")
+	flags.StringVar(&policy, "policy", "", "policy `file` (YAML)")
+	flags.StringVar(&out, "out", "", "`directory` for the JSON, JUnit, SARIF and Markdown reports")
 	flags.BoolVar(&asJSON, "json", false, "print the decision as the last line on standard output, as one JSON object")
 	if err := cmd.MarkFlagRequired("policy"); err != nil {
 		panic(err) // fails only if the flag is not defined
@@ -105,6 +108,17 @@ var decisionFiles = map[string]func(io.Writer, gate.Decision) error{
 	decisionName: gate.JSON, "junit.xml": gate.JUnit, "gate.sarif": gate.SARIF, "summary.md": gate.Markdown,
 }
 
+// checkDecisionDir returns a usage error if dir cannot be a directory, because it or one of
+// its parents is a file.
+func checkDecisionDir(dir string) error {
+	for path := filepath.Clean(dir); path != filepath.Dir(path); path = filepath.Dir(path) {
+		if info, err := os.Stat(path); err == nil && !info.IsDir() {
+			return fmt.Errorf("--out %s: %s is a file; pass a directory for the reports, such as --out gate, or use --json to print the decision", dir, path)
+		}
+	}
+	return nil
+}
+
 // removeDecision deletes the reports of an earlier gate run from dir. Otherwise, if this
 // run fails before deciding, a pipeline would publish the stale and possibly green reports.
 func removeDecision(dir string) error {
@@ -113,7 +127,7 @@ func removeDecision(dir string) error {
 	}
 	for name := range decisionFiles {
 		if err := os.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return fmt.Errorf("remove the earlier decision: %w", err)
+			return fmt.Errorf("remove the reports of the previous gate run: %w", err)
 		}
 	}
 	return nil

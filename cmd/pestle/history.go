@@ -9,6 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"pestle/campaign/archive"
+	"pestle/campaign/fleet"
+	"pestle/reports"
+	"pestle/reports/page"
 )
 
 func historyCommand() *cobra.Command {
@@ -18,16 +21,16 @@ func historyCommand() *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use:   "history [FOLDER]",
-		Short: "Tell what became of the findings of earlier campaigns",
-		Long: `History lists the findings of each scenario as new, ongoing, rare (not met in the
-newest campaign, and too few runs were clean since) or resolved. For the last two it
-estimates the chance that the bug is still present. A run is clean if it was conclusive
-and the finding's property held. Replays and shrunk runs are listed with the settings
-of their original.
+		Short: "Track findings across campaigns",
+		Long: `History lists the findings of each scenario as new, ongoing, rare (absent from the
+newest campaign, but with too few clean runs since) or resolved. For rare and
+resolved findings it estimates the probability that the bug is still present. A run
+is clean if it was conclusive and did not violate the finding's property. Replays
+and shrunk runs are listed under the settings of the original run.
 
-FOLDER is where the campaigns lie, runs unless said otherwise. Their runs are kept
-in its history.db, also when a campaign's directory is removed later. Campaigns and
-single runs that lie elsewhere come in with --import.`,
+FOLDER is the directory that contains the campaigns (default "runs"). Their results
+are stored in FOLDER/history.db and remain there after a campaign's directory is
+deleted. Use --import to add campaigns or single runs from other directories.`,
 		Example: `  pestle history
   pestle history campaigns
   pestle history --compare campaigns/monday campaigns/tuesday
@@ -35,9 +38,9 @@ single runs that lie elsewhere come in with --import.`,
 		Args: func(_ *cobra.Command, args []string) error {
 			switch args = historyArgs(args, compare); {
 			case compare && len(args) != 2:
-				return errors.New("--compare wants the directories of two campaigns")
+				return errors.New("--compare requires two campaign directories")
 			case !compare && len(args) > 1:
-				return errors.New("name one folder with campaigns; two campaigns are held against each other with --compare")
+				return errors.New("pass one folder that contains campaigns, or use --compare to compare two campaigns")
 			}
 			return nil
 		},
@@ -48,6 +51,9 @@ single runs that lie elsewhere come in with --import.`,
 				folder = filepath.Dir(filepath.Clean(args[0]))
 			case len(args) > 0:
 				folder = args[0]
+			}
+			if err := checkHistoryFolder(cmd, folder); err != nil {
+				return err
 			}
 			a, err := archive.Open(folder)
 			if err != nil {
@@ -60,7 +66,7 @@ single runs that lie elsewhere come in with --import.`,
 			}
 			for _, dir := range take {
 				if err := a.Take(dir); err != nil {
-					fmt.Fprintf(cmd.ErrOrStderr(), "left out: %v\n", err)
+					fmt.Fprintf(cmd.ErrOrStderr(), "warning: skipped: %v\n", err)
 				}
 			}
 			if compare {
@@ -77,10 +83,29 @@ single runs that lie elsewhere come in with --import.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.BoolVar(&compare, "compare", false, "hold two campaigns against each other")
-	flags.StringArrayVar(&take, "import", nil, "take in the campaigns of another `folder`, or one campaign; may be repeated")
-	flags.BoolVar(&asJSON, "json", false, "print it as one JSON value on one line")
+	flags.BoolVar(&compare, "compare", false, "compare two campaigns")
+	flags.StringArrayVar(&take, "import", nil, "import one campaign, or all campaigns in another `folder`; may be repeated")
+	flags.BoolVar(&asJSON, "json", false, "print the result as one line of JSON")
 	return cmd
+}
+
+// checkHistoryFolder returns a usage error if folder is a single campaign or run instead of
+// their parent, so that no history.db is created inside it. An existing history.db is still
+// opened, because results may have been imported into it.
+func checkHistoryFolder(cmd *cobra.Command, folder string) error {
+	var kind string
+	switch {
+	case hasFile(folder, archive.Name):
+		return nil
+	case hasFile(folder, fleet.ResultsName):
+		kind = "campaign"
+	case hasFile(folder, reports.VerdictName):
+		kind = "run"
+	default:
+		return nil
+	}
+	return fmt.Errorf("%s is a single %s; pass the folder that contains it: pestle %s %s",
+		folder, kind, cmd.Name(), page.QuotedPath(filepath.Join(folder, "..")))
 }
 
 func printChanges(cmd *cobra.Command, a *archive.Archive, first, second string, asJSON bool) error {

@@ -66,14 +66,14 @@ func (k kubernetesFlags) check(flags *pflag.FlagSet, seeds uint64) error {
 	case k.image == "" || k.claim == "":
 		return errors.New("--kubernetes needs --image (Pestle's container image) and --claim (a ReadWriteMany volume claim); see docs/guides/sharding.md")
 	case k.wait <= 0:
-		return fmt.Errorf("--wait %v: want a time such as 30m", k.wait)
+		return fmt.Errorf("--wait %v: must be a positive duration, such as 30m", k.wait)
 	}
 	return k.checkShards("kubernetes", seeds)
 }
 
 func (k kubernetesFlags) checkShards(flag string, seeds uint64) error {
 	if most := min(seeds, kubernetes.MaxShards); k.shards < 1 || uint64(k.shards) > most {
-		return fmt.Errorf("--%s %d: want 1 to %d pods, each with at least one seed", flag, k.shards, most)
+		return fmt.Errorf("--%s %d: must be 1 to %d, with at least one seed per pod", flag, k.shards, most)
 	}
 	return nil
 }
@@ -124,7 +124,7 @@ func (f campaignFlags) ship(m *kubernetes.Campaign, sources []fleet.Source) ([]s
 	var names []string
 	for _, s := range sources {
 		if s.World != campaign.WorldSim {
-			return nil, fmt.Errorf("%s would run in the world %s, and --kubernetes runs simulated campaigns only: add --world sim if the scenario has that world, or use --shard on your own machines", s.File, s.World)
+			return nil, fmt.Errorf("%s would run in the %s world, but --kubernetes supports only simulation: add --world sim if the scenario supports it, or use --shard on your own machines", s.File, s.World)
 		}
 		name := s.File
 		if info, err := os.Stat(s.File); err == nil && !info.IsDir() {
@@ -146,6 +146,9 @@ func (f campaignFlags) shipPolicy(m *kubernetes.Campaign, sources []fleet.Source
 	if err != nil {
 		return nil, err
 	}
+	if err := f.checkPolicyMatches(policy, sources); err != nil {
+		return nil, err
+	}
 	args := []string{"--policy=" + m.AddFile(f.kubernetes.policy, text)}
 	for _, k := range policy.Controls {
 		name, err := f.shipControl(m, k, sources)
@@ -155,6 +158,19 @@ func (f campaignFlags) shipPolicy(m *kubernetes.Campaign, sources []fleet.Source
 		args = append(args, "--control="+name)
 	}
 	return args, nil
+}
+
+// checkPolicyMatches returns an error if the policy does not match the scenarios, so that
+// the gate would be red whatever the results.
+func (f campaignFlags) checkPolicyMatches(policy gate.Policy, sources []fleet.Source) error {
+	asked, err := fleet.Describe(fleet.Options{Scenarios: sources, Settings: f.set, From: f.from})
+	if err != nil {
+		return err
+	}
+	if err := policy.CheckScenarios(asked, f.set); err != nil {
+		return fmt.Errorf("the gate would fail whatever the results: %w", err)
+	}
+	return nil
 }
 
 // shipControl adds the scenario of a control (a run that must fail) to the manifest and

@@ -163,7 +163,7 @@ func TestKubernetesPods(t *testing.T) {
 	}
 	// A campaign with the same name but different settings must not reuse the earlier
 	// results.
-	if _, said := expectExit(t, container(gateJob, "", "--set=target.nodes=3"), exitUsage); !strings.Contains(said, "holds another campaign") {
+	if _, said := expectExit(t, container(gateJob, "", "--set=target.nodes=3"), exitUsage); !strings.Contains(said, "contains a different campaign") {
 		t.Errorf("it does not refuse the earlier results:\n%s", said)
 	}
 }
@@ -175,12 +175,12 @@ func TestKubernetesUsage(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--image=pestle":               "--image only works with --kubernetes",
 		"--kubernetes=2":               "needs --image",
-		cluster + "--kubernetes=0":     "want 1 to 4 pods",
-		cluster + "--kubernetes=5":     "want 1 to 4 pods",
+		cluster + "--kubernetes=0":     "must be 1 to 4,",
+		cluster + "--kubernetes=5":     "must be 1 to 4,",
 		cluster + "--shard=1/2":        "--shard does not work",
 		cluster + "--budget=1m":        "--budget does not work",
-		cluster + "--world=process":    "simulated campaigns only",
-		cluster + "first-light":        "two are named first-light",
+		cluster + "--world=process":    "supports only simulation",
+		cluster + "first-light":        "two scenarios are named first-light",
 		cluster + "--policy=" + policy: "cannot run this control",
 	} {
 		var stdout, stderr strings.Builder

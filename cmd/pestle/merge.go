@@ -17,15 +17,16 @@ func mergeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "merge CAMPAIGN… --out DIR",
 		Short: "Combine the shards of a campaign into one campaign",
-		Long: `Merge combines the parts of a campaign, as --shard makes them, and judges them as
-a whole: the findings are those that one machine would report. All parts must
-have been run by the same build with the same scenarios and settings.
+		Long: `Merge combines the shards of a campaign (see pestle campaign --shard) and reports
+the same findings as a single machine would have. All shards must have been run
+by the same build with the same scenarios and settings.
 
-A part that is missing, named twice, still running or killed is refused. If a part
-stopped before its last seed, the result cannot be a pass: resume the part, and
-run the same merge command again. history.db in the list is ignored.
+Merge exits with an error if a shard is missing, listed twice, still running or
+killed. If a shard stopped before its last seed, the result cannot be a pass:
+resume the shard, then run the same merge command again. Merge ignores history.db
+among its arguments.
 
-Exit codes are those of campaign.`,
+The exit codes are the same as for pestle campaign.`,
 		Example: `  pestle campaign swarm --seeds 1000 --shard 1/2 --out shards/1     # on one machine
   pestle campaign swarm --seeds 1000 --shard 2/2 --out shards/2     # on another
   pestle merge shards/* --out campaigns/swarm`,
@@ -47,7 +48,8 @@ Exit codes are those of campaign.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.out, "out", "", "`directory` for the merged campaign: new, empty, or an earlier merge of these parts")
+	flags.StringVar(&f.out, "out", "", "`directory` for the merged campaign: new, empty, or an earlier merge of the same shards")
+	flags.BoolVar(&f.verbose, "verbose", false, verboseCampaignUsage)
 	flags.BoolVar(&f.json, "json", false, "print campaign.json as the last line on standard output")
 	if err := cmd.MarkFlagRequired("out"); err != nil {
 		panic(err) // fails only if the flag is not defined
@@ -99,6 +101,6 @@ func warnIncomplete(show *display, parts *fleet.Parts) {
 		}
 	}
 	if !slices.ContainsFunc(parts.List, func(p fleet.Part) bool { return p.Shard != nil }) {
-		show.line("these campaigns do not record a whole range of seeds, so a missing first or last part cannot be detected; they have %s", parts.Range)
+		show.line("warning: these campaigns do not record the full range of seeds, so a missing first or last shard cannot be detected; they cover %s", parts.Range)
 	}
 }

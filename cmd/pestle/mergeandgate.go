@@ -52,7 +52,7 @@ func mergeAndGateCommand() *cobra.Command {
 	flags.IntVar(&f.kubernetes.shards, "shards", 0, "number of shards")
 	flags.DurationVar(&f.kubernetes.wait, "wait", defaultWait, "give up when no shard has made progress for this long")
 	flags.StringVar(&f.kubernetes.policy, "policy", "", "the gate's policy `file`")
-	flags.StringArrayVar(&controls, "control", nil, "the `scenario` of a control; one for each control of the policy, in its order")
+	flags.StringArrayVar(&controls, "control", nil, "`scenario` of a control (a run that must fail); repeat it for each control, in the policy's order")
 	flags.StringVar(&f.out, "out", "", "the `directory` that holds shards/0, shards/1, …")
 	return cmd
 }
@@ -105,7 +105,7 @@ func controlFlags(k gate.Control) campaignFlags {
 // result directories. It skips controls that the campaign itself already runs.
 func (f campaignFlags) runControls(cmd *cobra.Command, controls []gate.Control, files []string, sources []fleet.Source) ([]string, error) {
 	if len(files) != len(controls) {
-		return nil, fmt.Errorf("the policy has %d controls, and --control names %d scenarios", len(controls), len(files))
+		return nil, fmt.Errorf("the policy has %s, but --control was given %s", page.Counted(int64(len(controls)), "control"), page.Counted(int64(len(files)), "time"))
 	}
 	var dirs []string
 	for i, k := range controls {
@@ -118,7 +118,7 @@ func (f campaignFlags) runControls(cmd *cobra.Command, controls []gate.Control, 
 		if err != nil {
 			return nil, err
 		}
-		newDisplay(cmd.ErrOrStderr()).line("running a control, which must violate %s", k.Property)
+		newDisplay(cmd.ErrOrStderr()).line("running a control (an unsafe configuration), which must violate %s", k.Property)
 		if _, err := control.execute(cmd, files[i:i+1], found); err != nil {
 			return nil, err
 		}
@@ -143,7 +143,7 @@ func (f campaignFlags) awaitShards(cmd *cobra.Command, sources []fleet.Source) (
 		show.line("waiting for %d of %s", pending, page.Counted(int64(count), "shard"))
 	})
 	if errors.Is(err, fleet.ErrStalled) {
-		return nil, &exitError{Code: exitInconclusive, Err: fmt.Errorf("%w; look at the pods of the shards' Job and their logs", err)}
+		return nil, &exitError{Code: exitInconclusive, Err: fmt.Errorf("%w; check the pods of the shards' Job and their logs", err)}
 	}
 	if err != nil {
 		return nil, err
@@ -154,7 +154,7 @@ func (f campaignFlags) awaitShards(cmd *cobra.Command, sources []fleet.Source) (
 	}
 	why, err := parts.Differs(fleet.Options{Scenarios: sources, Settings: f.set, Worker: worker})
 	if err == nil && why != "" {
-		err = fmt.Errorf("%s holds another campaign: %s; print the manifest again with another --name or --out", f.out, why)
+		err = fmt.Errorf("%s contains a different campaign: %s; generate the manifest again with a different --name or --out", f.out, why)
 	}
 	return parts, err
 }

@@ -23,13 +23,13 @@ func serveCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve [FOLDER]",
 		Short: "Show runs, campaigns, findings and trends in a browser",
-		Long: `Serve shows what lies in FOLDER, runs unless said otherwise: the campaigns, live
-while they run, single runs, and what became of each finding. It changes nothing but
-history.db, as pestle history does.
+		Long: `Serve starts a web server that shows the campaigns, single runs and finding trends
+in FOLDER (default "runs"). Running campaigns update live. The only file it writes
+is FOLDER/history.db, as pestle history does.
 
-Only this machine can see it, unless ` + tokenVariable + ` is set: then --listen may name another
-address, and browsers ask for the token as a password. It is sent as it is: let a
-proxy speak TLS where others can listen.`,
+By default the server accepts only local connections. To listen on another address,
+set ` + tokenVariable + `; browsers then ask for that token as the password. The token
+is sent unencrypted, so use a TLS proxy on untrusted networks.`,
 		Example: `  pestle serve
   pestle serve campaigns --listen 127.0.0.1:9000
   ` + tokenVariable + `=$(cat token) pestle serve campaigns --listen :8080`,
@@ -41,20 +41,23 @@ proxy speak TLS where others can listen.`,
 			if args = historyArgs(args, false); len(args) > 0 {
 				folder = args[0]
 			}
+			if err := checkHistoryFolder(cmd, folder); err != nil {
+				return err
+			}
 			listener, err := net.Listen("tcp", listen)
 			if err != nil {
 				return fmt.Errorf("--listen %s: %w", listen, err)
 			}
 			defer listener.Close() // for early returns; the server also closes the listener
 			if !listener.Addr().(*net.TCPAddr).IP.IsLoopback() && token == "" {
-				return fmt.Errorf("--listen %s: others could see it: set %s to what they have to know", listen, tokenVariable)
+				return fmt.Errorf("--listen %s: this address is reachable from other machines; set %s to a password for visitors", listen, tokenVariable)
 			}
 			s, err := site.Open(folder, token)
 			if err != nil {
 				return err
 			}
 			defer func() { err = errors.Join(err, s.Close()) }()
-			fmt.Fprintf(cmd.ErrOrStderr(), "%s is at http://%s; Ctrl-C ends it\n", folder, listener.Addr())
+			fmt.Fprintf(cmd.ErrOrStderr(), "serving %s at http://%s; press Ctrl-C to stop\n", folder, listener.Addr())
 			server := &http.Server{Handler: s, ReadHeaderTimeout: 10 * time.Second}
 			defer context.AfterFunc(cmd.Context(), func() { _ = server.Close() })() // cutting off a response loses no data
 			if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
@@ -63,6 +66,6 @@ proxy speak TLS where others can listen.`,
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:8080", "address to listen at; port 0: any free one")
+	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:8080", "address to listen on; port 0 picks a free port")
 	return cmd
 }

@@ -27,32 +27,34 @@ func shrinkCommand() *cobra.Command {
 	var f shrinkFlags
 	cmd := &cobra.Command{
 		Use:   "shrink RUN",
-		Short: "Find the smallest plan that fails for the same reason as a saved run",
-		Long: `Shrink leaves out of a failing run's plan whatever it can: what follows the
-violation, faults, clients, messages, and makes the numbers small and round. A
-candidate counts when it breaks the same property for the same cause; in the
-simulated world under one of twenty noises, elsewhere in --accept of --times
-runs. What is left becomes a run directory of its own, with the search in
-shrink.json. Its report, and that of the run, begin with the story of the failure,
-which sequence.txt holds as text.
+		Short: "Find a minimal reproduction of a failed run",
+		Long: `Shrink searches for a minimal reproduction of a failed run. It removes faults,
+clients, messages and everything after the violation from the plan, and simplifies
+the remaining numbers. A smaller plan is accepted if it reproduces the same
+violation: in simulation with any of 20 scheduler seeds, otherwise in at least
+--accept of --times runs.
 
-The same simulated run and the same Pestle give the same result, unless the CPU
-time runs out first.
+The result is saved as a new run directory, with search statistics in shrink.json
+and the failure timeline in sequence.txt. The timeline is also added to the HTML
+reports of both runs.
 
-Exit codes: 0 the smallest plan is written, 2 the harness failed, 3 the run does
-not fail (any more), 64 wrong usage.`,
+In simulation, the same run and the same build of Pestle give the same result,
+unless the --cpu budget runs out first.
+
+Exit codes: 0 the result was saved, 2 harness error, 3 the run does not fail (or no
+longer fails), 64 usage error.`,
 		Example: `  pestle shrink runs/first-light-7
   pestle shrink runs/first-light-7 --out /tmp/small --save acked-before-sync
-  pestle shrink runs/first-light-7 --times 5 --accept 2 --cpu 10m   # of real processes`,
+  pestle shrink runs/first-light-7 --times 5 --accept 2 --cpu 10m   # for a run with real processes`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return shrinkRun(cmd, args[0], f) },
 	}
 	flags := cmd.Flags()
-	flags.DurationVar(&f.cpu, "cpu", time.Minute, "CPU time to spend, child processes included")
+	flags.DurationVar(&f.cpu, "cpu", time.Minute, "CPU time budget for the search, including child processes")
 	flags.StringVar(&f.out, "out", "", "run directory of the result (default runs/<run>-shrunk)")
-	flags.StringVar(&f.save, "save", "", "keep the plan as a regression of this name, in "+shrink.RegressionDir)
-	flags.IntVar(&f.times, "times", 0, "how often to run a candidate at most (default 20 in sim, else 3)")
-	flags.IntVar(&f.accept, "accept", 0, "how many of them have to fail (default 1 in sim, else 2)")
+	flags.StringVar(&f.save, "save", "", "save the plan as a regression test with this name in "+shrink.RegressionDir)
+	flags.IntVar(&f.times, "times", 0, "maximum number of runs per candidate plan (default 20 in simulation, otherwise 3)")
+	flags.IntVar(&f.accept, "accept", 0, "number of failing runs needed to accept a candidate plan (default 1 in simulation, otherwise 2)")
 	flags.BoolVar(&f.json, "json", false, "print shrink.json as the last line on standard output, as one JSON object")
 	return cmd
 }
@@ -60,11 +62,11 @@ not fail (any more), 64 wrong usage.`,
 func shrinkRun(cmd *cobra.Command, run string, f shrinkFlags) error {
 	switch {
 	case f.cpu <= 0:
-		return fmt.Errorf("--cpu %s: want more than nothing", f.cpu)
+		return fmt.Errorf("--cpu %s: must be greater than 0", f.cpu)
 	case (f.times == 0) != (f.accept == 0):
-		return errors.New("--times and --accept go together: a candidate counts when --accept of --times runs fail")
+		return errors.New("--times and --accept must be used together: a candidate plan is accepted when --accept of --times runs fail")
 	case f.times < 0 || f.accept < 0 || f.accept > f.times:
-		return fmt.Errorf("--times %d --accept %d: want at least one to fail, and not more than there are", f.times, f.accept)
+		return fmt.Errorf("--times %d --accept %d: --accept must be between 1 and --times", f.times, f.accept)
 	}
 	if err := checkRunDir(run); err != nil {
 		return err
@@ -78,7 +80,7 @@ func shrinkRun(cmd *cobra.Command, run string, f shrinkFlags) error {
 	}
 	program, err := os.Executable()
 	if err != nil {
-		return harness(fmt.Errorf("find Pestle's own binary: %w", err))
+		return harness(fmt.Errorf("locate the pestle binary: %w", err))
 	}
 	show := newDisplay(cmd.ErrOrStderr())
 	small, err := shrink.Run(cmd.Context(), shrink.RunOptions{
@@ -99,7 +101,7 @@ func shrinkRun(cmd *cobra.Command, run string, f shrinkFlags) error {
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(cmd.ErrOrStderr(), "kept as %s\n", path)
+		fmt.Fprintf(cmd.ErrOrStderr(), "saved the regression test as %s\n", path)
 	}
 	return printShrunk(cmd, f.out, small, f.json)
 }

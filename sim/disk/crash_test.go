@@ -76,7 +76,7 @@ func losePowerAfter(t *testing.T, sequence []int, how lot.Policy, key uint64) bo
 	l.Policy = how
 	pending := int64(len(d.pending))
 	loss := d.losePower(l)
-	if why := m.objection(d, how); why != "" {
+	if why := m.whyImpossible(d, how); why != "" {
 		t.Fatalf("steps %v, policy %d, key %d: %s\n%s", sequence, how, key, why, content(d))
 	}
 	if loss.Kept+loss.Torn+loss.Dropped != pending {
@@ -151,8 +151,8 @@ func TestPowerLossAfterMany(t *testing.T) {
 	})
 }
 
-// TestPowerLossReachesEverything checks that every state that a policy allows actually
-// occurs.
+// TestPowerLossReachesEverything checks that every disk state that a power-loss policy
+// allows actually occurs.
 func TestPowerLossReachesEverything(t *testing.T) {
 	tests := []struct {
 		name, transcript    string

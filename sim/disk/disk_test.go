@@ -151,7 +151,7 @@ func TestOperations(t *testing.T) {
 	}
 }
 
-func TestCallersBytesStayTheirs(t *testing.T) {
+func TestDiskCopiesCallerBuffers(t *testing.T) {
 	d := instant(1)
 	play(t, d, "create 1 8")
 	p := []byte("mine")
@@ -218,9 +218,9 @@ func TestNewFilesTakeNoRoom(t *testing.T) {
 	}
 }
 
-// TestOnlyTheStreamDecides checks that the same PRNG seed gives the same disk behaviour and
+// TestBehaviourDependsOnlyOnTheSeed checks that the same PRNG seed gives the same disk behaviour and
 // a different seed does not.
-func TestOnlyTheStreamDecides(t *testing.T) {
+func TestBehaviourDependsOnlyOnTheSeed(t *testing.T) {
 	run := func(seed uint64) []string {
 		var log []string
 		d := instant(seed)

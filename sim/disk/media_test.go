@@ -42,9 +42,9 @@ func TestDamageEnds(t *testing.T) {
 	}
 }
 
-// TestBitRotTurnsOneBit checks that BitRot flips the requested number of bits, anywhere in
+// TestBitRotFlipsOneBit checks that BitRot flips the requested number of bits, anywhere in
 // the stored data.
-func TestBitRotTurnsOneBit(t *testing.T) {
+func TestBitRotFlipsOneBit(t *testing.T) {
 	where := map[int]bool{}
 	for seed := range uint64(300) {
 		d := instant(seed)

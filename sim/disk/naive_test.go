@@ -105,24 +105,24 @@ func (m *naive) sync(n uint64, fails bool) {
 	}
 }
 
-// objection explains why a power loss under the policy how cannot have left d in its
+// whyImpossible explains why a power loss under the policy how cannot have left d in its
 // current state. It returns "" if the state is allowed.
-func (m *naive) objection(d *Disk, how lot.Policy) string {
+func (m *naive) whyImpossible(d *Disk, how lot.Policy) string {
 	if how != lot.Prefix {
-		return m.objectionTo(d, how, 0, m.operations)
+		return m.whyImpossibleBetween(d, how, 0, m.operations)
 	}
 	var why string
 	for cut := range m.operations + 1 {
-		if why = m.objectionTo(d, how, cut, cut); why == "" {
+		if why = m.whyImpossibleBetween(d, how, cut, cut); why == "" {
 			return ""
 		}
 	}
 	return why + " (and more with other numbers of operations kept)"
 }
 
-// objectionTo is like objection, but lets each part keep the operations up to any cut
+// whyImpossibleBetween is like whyImpossible, but lets each part keep the operations up to any cut
 // between first and last.
-func (m *naive) objectionTo(d *Disk, how lot.Policy, first, last int) string {
+func (m *naive) whyImpossibleBetween(d *Disk, how lot.Policy, first, last int) string {
 	for n := range uint64(4) {
 		content, there := d.Content(n)
 		why := fmt.Sprintf("file %d, there: %t, was never so", n, there)
@@ -132,7 +132,7 @@ func (m *naive) objectionTo(d *Disk, how lot.Policy, first, last int) string {
 					why = ""
 				}
 			} else if there {
-				why = f.objectionTo(content, how, first, last)
+				why = f.whyImpossibleBetween(content, how, first, last)
 			}
 		}
 		if why != "" {
@@ -142,7 +142,7 @@ func (m *naive) objectionTo(d *Disk, how lot.Policy, first, last int) string {
 	return ""
 }
 
-func (f *naiveFile) objectionTo(content []byte, how lot.Policy, first, last int) string {
+func (f *naiveFile) whyImpossibleBetween(content []byte, how lot.Policy, first, last int) string {
 	some := func(holds func(cut int) bool) bool {
 		for cut := first; cut <= last; cut++ {
 			if holds(cut) {

@@ -7,9 +7,9 @@ import (
 	"pestle/faults/disk/lot"
 )
 
-// TestUnderWay checks the set of states that a crash can leave while an operation is in
+// TestCrashDuringOperation checks the set of states that a crash can leave while an operation is in
 // progress.
-func TestUnderWay(t *testing.T) {
+func TestCrashDuringOperation(t *testing.T) {
 	const before = `
 		create 1 8192
 		write 1 0 old
@@ -108,9 +108,9 @@ func TestUnderWay(t *testing.T) {
 	}
 }
 
-// TestUnderWaySize checks the file size that an interrupted operation leaves, both after
+// TestFileSizeAfterCrashDuringOperation checks the file size that an interrupted operation leaves, both after
 // the crash and after later operations.
-func TestUnderWaySize(t *testing.T) {
+func TestFileSizeAfterCrashDuringOperation(t *testing.T) {
 	tests := []struct {
 		name, transcript string
 		sizes            []int64 // possible sizes of file 1 after the crash

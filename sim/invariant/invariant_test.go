@@ -9,8 +9,8 @@ import (
 
 type view = invariant.View
 
-// shown is one step of a test case: a view that a broker reports, or an event such as its
-// exit.
+// shown is one step of a test case: the Raft state that a broker reports, or an event such
+// as its exit.
 type shown struct {
 	node uint64
 	view view

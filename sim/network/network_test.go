@@ -286,7 +286,7 @@ func TestWindow(t *testing.T) {
 	r.expect(t, "2002ms 2 data c", "2002ms 2 data d", "2002ms 2 closed EOF")
 }
 
-func TestSentIsTold(t *testing.T) {
+func TestSenderIsNotifiedOfAcceptedBytes(t *testing.T) {
 	p := plain()
 	p.Window = 4
 	r := newRig(1, p)

@@ -79,7 +79,7 @@ func (v visit) outlived(replaced bool) (wrong string) {
 	return v.Outlived([]step.ChannelStats{{Name: ephemeral}}, func(string) bool { return replaced })
 }
 
-func TestWhatATenantKnows(t *testing.T) {
+func TestTenantChecks(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		habit usageMode
@@ -119,7 +119,7 @@ func TestWhatATenantKnows(t *testing.T) {
 }
 
 // A tenant avoids the operations that would invalidate the checks of its usage mode.
-func TestHabits(t *testing.T) {
+func TestUsageModes(t *testing.T) {
 	world := &script{}
 	x := New("tenant-1", random.New(1), world)
 	done := map[usageMode]map[step.RequestKind]bool{retaining: {}, transient: {}, unrestricted: {}}

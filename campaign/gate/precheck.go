@@ -1,0 +1,34 @@
+package gate
+
+import (
+	"fmt"
+	"slices"
+
+	"pestle/campaign/result"
+)
+
+// CheckScenarios returns an error if a gate over a single campaign of these scenarios, run
+// with these --set settings, would be red regardless of the results. That is the case if a
+// scenario has no target in the policy, or if a target or an exception has no scenario.
+func (p Policy) CheckScenarios(scenarios []result.Asked, settings []string) error {
+	campaign := &Campaign{Campaign: result.Campaign{Settings: settings}}
+	counted := slices.DeleteFunc(slices.Clone(scenarios), func(s result.Asked) bool {
+		return slices.ContainsFunc(p.Controls, func(k Control) bool { return k.matches(part{campaign, &result.Scenario{Name: s.Name}}) })
+	})
+	for _, s := range counted {
+		if !slices.ContainsFunc(p.Targets, func(t Target) bool { return t.Kind == s.Target }) {
+			return fmt.Errorf("%s has no target of kind %s, which the scenario %s tests; add one under targets", p.File, s.Target, s.Name)
+		}
+	}
+	for _, t := range p.Targets {
+		if !slices.ContainsFunc(counted, func(s result.Asked) bool { return s.Target == t.Kind }) {
+			return fmt.Errorf("%s: no scenario of this campaign tests %s, apart from controls; add such a scenario, or use a policy without this target", t.At, t.Kind)
+		}
+	}
+	for _, e := range p.Allowed {
+		if !slices.ContainsFunc(counted, func(s result.Asked) bool { return s.Name == e.Scenario }) {
+			return fmt.Errorf("%s: this exception is for the scenario %s, which the campaign does not run; add the scenario, or remove the exception", e.At, e.Scenario)
+		}
+	}
+	return nil
+}
