@@ -56,7 +56,7 @@ func TestReportDrawsTheStory(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, v, failed := reports.Subject(result.Verdict)
-		drawn := strings.Contains(string(text), "broker-1 acknowledged message "+v.ID+", and channel "+v.Channel+" never got it.")
+		drawn := strings.Contains(string(text), "broker-1 acknowledged message "+v.ID+", but channel "+v.Channel+" never received it.")
 		if drawn != failed || drawn != (row.outcome == reports.Failed) {
 			t.Errorf("durability %s, seed 1: the story of %s is told: %v", row.durability, v.ID, drawn)
 		}

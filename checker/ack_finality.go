@@ -136,7 +136,7 @@ func (p *ackFinality) checkRedelivery(m *message, d *delivery, s *stream, conn *
 		return
 	}
 	violation := newViolation(e, causeRedeliveredAfterFinish,
-		"%s was delivered to %s on %s at %s from position %.80q (attempts %d), although its finish there was proven durable by %s and this delivery was sent later, or by a later leader",
+		"%s was redelivered to %s on %s at %s (position %.80q, attempts %d), although it had been durably finished on that channel by %s",
 		e.ID, e.Src, s, p.at(e.T), e.Pos, e.Attempts, p.at(max(a.final, d.finished)))
 	switch {
 	case d.rest == durable, conn.newest >= a.final, conn.broker == a.finalBy && conn.openedAt >= a.final:
@@ -230,7 +230,7 @@ func (p *ackFinality) judge() judgement {
 	case p.proven == 0:
 		j.missing = append(j.missing, "no finish was proven to be durable")
 	case p.downs > 0 && p.beforeFailover == 0:
-		j.missing = append(j.missing, "no finish was proven to be durable before its broker ended or another took over")
+		j.missing = append(j.missing, "no finish was proven to be durable before a broker exit or a failover")
 	}
 	return j
 }

@@ -45,7 +45,7 @@ func (p *ackPositionOrder) acked(by *producer, place place, sent int64, e *histo
 		p.judged++
 		if last := acks[before-1]; last.highest >= place.offset {
 			p.add(newViolation(e, causeStoredOutOfOrder,
-				"%s, sent at %s, was acked at %s, although %s/%d was acked by %s, before it was sent",
+				"%s, sent at %s, was acked with position %s, although position %s/%d had already been acked at %s",
 				e.ID, p.at(sent), place, place.name, last.highest, p.at(last.at)))
 		}
 	}
@@ -64,7 +64,7 @@ func (p *ackPositionOrder) judge() judgement {
 	case len(p.producers) == 0:
 		p.unseen(&j, noPositions)
 	case p.judged == 0:
-		j.missing = append(j.missing, "no producer had an ack when it sent something more")
+		j.missing = append(j.missing, "no producer sent a message after it had received an ack")
 	}
 	return j
 }

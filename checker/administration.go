@@ -47,21 +47,21 @@ func (p *administration) recordPause(pausedAt *int64, e *history.Event) {
 func (p *administration) consumed(m *message, s *stream, by *consumer, conn *connection, e *history.Event) {
 	suspect := func(pause *int64, what string) {
 		p.pending = append(p.pending, pausedDelivery{e.T + noticeLag, pause, *pause, newViolation(e, causeDeliveredWhilePaused,
-			"%s was delivered to %s on %s at %s, and %s since %s", e.ID, e.Src, s, p.at(e.T), what, p.at(*pause-1))})
+			"%s was delivered to %s on %s at %s, although %s since %s", e.ID, e.Src, s, p.at(e.T), what, p.at(*pause-1))})
 	}
 	switch {
 	case s.pausedAt > 0 && p.sentAfter(s.pausedAt, by, conn, e):
 		suspect(&s.pausedAt, "the channel had been paused")
 	case s.topic.pausedAt > 0 && m.firstAttempt() >= s.topic.pausedAt && p.sentAfter(s.topic.pausedAt, by, conn, e):
-		suspect(&s.topic.pausedAt, "the topic had been paused, before it was sent,")
+		suspect(&s.topic.pausedAt, "it was sent to a topic that had been paused")
 	case m.firstAttempt() > s.absentDuring[0] && m.ackedWhole(s.absentDuring[1]) &&
 		!p.streamDisrupted(s, conn, s.absentDuring[0]-failoverLag, anyDisruption&^(lost|resting)):
 		p.add(newViolation(e, causeDeliveredWithoutChannel,
-			"%s, sent at %s, was delivered on %s at %s, which is ephemeral and had no consumer from %s to %s",
+			"%s, sent at %s, was delivered on %s at %s, although that ephemeral channel had no consumer from %s to %s",
 			e.ID, p.at(m.firstAttempt()), s, p.at(e.T), p.at(s.absentDuring[0]), p.at(s.absentDuring[1])))
 	case s.emptiedAt > 0 && m.ackedWhole(s.emptiedAt-noticeLag) && p.sentAfter(s.emptiedAt, by, conn, e):
 		p.add(newViolation(e, causeDiscardedMessageDelivered,
-			"%s, which was acked before, was delivered to %s on %s at %s, although all that it held was thrown away at %s",
+			"%s was delivered to %s on %s at %s, although the channel had been emptied or deleted at %s, after the ack",
 			e.ID, e.Src, s, p.at(e.T), p.at(s.emptiedAt-1)))
 	}
 }
@@ -98,9 +98,9 @@ func (p *administration) judge() judgement {
 	switch {
 	case p.paused+p.emptied > 0:
 	case p.now == 0:
-		j.missing = append(j.missing, "nothing was seen at all")
+		j.missing = append(j.missing, emptyHistory)
 	default:
-		j.blind = "nobody paused, emptied or deleted anything"
+		j.blind = "no topic or channel was paused, emptied or deleted"
 	}
 	return j
 }

@@ -44,8 +44,8 @@ func (p *attemptsTruthful) consumed(m *message, d *delivery, s *stream, conn *co
 		return
 	}
 	violation := newViolation(e, causeAttemptsMiscounted,
-		"%s was delivered on %s at %s with attempts %d, and nothing was wrong since %s: counted right, it is %d",
-		e.ID, s, p.at(e.T), e.Attempts, p.at(since), least)
+		"%s was delivered on %s at %s with attempts %d instead of %d, although there had been no fault since %s",
+		e.ID, s, p.at(e.T), e.Attempts, least, p.at(since))
 	if d.consumes > 0 {
 		p.add(violation)
 		return
@@ -69,7 +69,7 @@ func (p *attemptsTruthful) judge() judgement {
 		"deliveries-exempt": p.exempt + p.pending.judge(p.run, &j.findings),
 	}
 	if p.again == 0 {
-		j.missing = append(j.missing, "no message came again while nothing was wrong")
+		j.missing = append(j.missing, "no message was redelivered during a period without faults")
 	}
 	return j
 }

@@ -48,12 +48,12 @@ func (p *boundedMemory) checkLimits(broker int, e *history.Event) *Violation {
 	switch {
 	case p.cfg.Memory > 0 && int64(e.Size-first) > p.cfg.Memory:
 		v := newViolation(e, causeMemoryGrows,
-			"%s held %d bytes at its first quiet point and %d at %s; the plan allows %d more",
-			e.Target, first, e.Size, p.at(e.T), p.cfg.Memory)
+			"%s used %s of memory when it was first idle, and %s when it was idle at %s; the plan allows a growth of %s",
+			e.Target, byteSize(int64(first)), byteSize(int64(e.Size)), p.at(e.T), byteSize(p.cfg.Memory))
 		return &v
 	case p.cfg.Entries > 0 && e.Held > p.cfg.Entries:
 		v := newViolation(e, causeTablesGrow,
-			"%s had %d entries in its tables at %s, when nothing waited and nothing was in flight; its topics, channels, clients and other brokers explain %d",
+			"%s had %d entries in its tables at %s, when no message was queued or in flight; its topics, channels, clients and peers account for only %d",
 			e.Target, e.Held, p.at(e.T), p.cfg.Entries)
 		return &v
 	}
@@ -71,9 +71,9 @@ func (p *boundedMemory) judge() judgement {
 	}
 	switch {
 	case p.points == 0:
-		j.missing = append(j.missing, "no broker told its memory at two quiet points")
+		j.missing = append(j.missing, "no broker reported its memory usage at two idle moments")
 	case p.cfg.Memory <= 0:
-		j.missing = append(j.missing, "no bound is known to judge by")
+		j.missing = append(j.missing, "the run has no limit on memory growth to check against")
 	}
 	return j
 }

@@ -43,7 +43,8 @@ func (p *boundedStorage) checkSample(e *history.Event) {
 	p.peakExcess = max(p.peakExcess, beyond)
 	if p.cfg.Storage > 0 && beyond > p.cfg.Storage {
 		p.add(newViolation(e, causeFilesGrow,
-			"%s had files of %d bytes at %s, and %d bytes were still needed, and %d a moment before", e.Target, e.Size, p.at(e.T), needed, going))
+			"%s used %s of disk space at %s, although it held only %s of unfinished and %s of recently finished messages",
+			e.Target, byteSize(int64(e.Size)), p.at(e.T), byteSize(needed), byteSize(going)))
 	}
 }
 
@@ -72,9 +73,9 @@ func (p *boundedStorage) judge() judgement {
 	}}
 	switch {
 	case p.samples == 0:
-		j.missing = append(j.missing, "no broker told how large its files are")
+		j.missing = append(j.missing, "no broker reported its disk usage")
 	case p.cfg.Storage <= 0:
-		j.missing = append(j.missing, "no bound is known to judge by")
+		j.missing = append(j.missing, "the run has no limit on disk usage to check against")
 	}
 	return j
 }

@@ -125,15 +125,15 @@ func (c *Checker) Observe(e *history.Event) error {
 	}
 	if err != nil {
 		what := strings.Join(strings.Fields(string(e.Ev)+" "+e.What+" "+e.ID), " ")
-		return fmt.Errorf("judge line %d of %s (%s): %w; the recorder or the file of %s is at fault, not the target",
-			e.Seq, e.Src, what, err, e.Src)
+		return fmt.Errorf("invalid event %d of %s (%s): %w; this is an error in the history, not in the target",
+			e.Seq, e.Src, what, err)
 	}
 	return nil
 }
 
 func (c *Checker) inOrder(e *history.Event) error {
 	if c.any && !c.last.Before(e) {
-		return fmt.Errorf("its time %d and place do not come after line %d of %s at %d", e.T, c.last.Seq, c.last.Src, c.last.T)
+		return fmt.Errorf("events are out of order: this one, at time %d, must come after event %d of %s at time %d", e.T, c.last.Seq, c.last.Src, c.last.T)
 	}
 	last := c.lines[e.Src]
 	if last == nil {
@@ -143,13 +143,13 @@ func (c *Checker) inOrder(e *history.Event) error {
 	had := *last
 	switch {
 	case e.Src == "" || e.Seq == 0:
-		return fmt.Errorf("a line needs a source and a number from 1")
+		return fmt.Errorf("an event must have a src, and a seq of at least 1")
 	case e.Seq <= had:
-		return fmt.Errorf("line %d of this source came before", had)
+		return fmt.Errorf("seq must increase, but this source already had event %d", had)
 	case e.Seq > had+1:
 		c.lostLines += e.Seq - had - 1
 		if len(c.lost) < maxLost {
-			c.lost = append(c.lost, fmt.Sprintf("%s lacks %s before line %d", e.Src, count(e.Seq-had-1, "line", "lines"), e.Seq))
+			c.lost = append(c.lost, fmt.Sprintf("%s is missing %s before line %d", e.Src, count(e.Seq-had-1, "line", "lines"), e.Seq))
 		}
 	}
 	if !c.any {
@@ -193,7 +193,7 @@ func (c *Checker) checkEvent(e *history.Event) error {
 	case history.Note:
 		return c.note(e)
 	}
-	return fmt.Errorf("there is no such event")
+	return fmt.Errorf("unknown event type")
 }
 
 // Verdict returns the verdict on the events observed so far. It does not modify the
@@ -239,15 +239,15 @@ func (c *Checker) Verdict() Verdict {
 func (c *Checker) weaknesses() []string {
 	var list []string
 	if c.lostLines > 0 {
-		text := fmt.Sprintf("the history lost %s: %s", count(c.lostLines, "line", "lines"), strings.Join(c.lost, ", "))
+		text := fmt.Sprintf("the history is missing %s: %s", count(c.lostLines, "line", "lines"), strings.Join(c.lost, ", "))
 		if len(c.lost) == maxLost {
 			text += ", …"
 		}
 		list = append(list, text)
 	}
 	if c.early.met > 0 {
-		list = append(list, fmt.Sprintf("the times of the history contradict each other: %s came before the attempt",
-			count(c.early.met, "consume", "consumes")))
+		list = append(list, fmt.Sprintf("the history's timestamps are inconsistent: %s came before the message was sent",
+			count(c.early.met, "delivery", "deliveries")))
 	}
 	list = append(list, c.faults.changedNothing(c.now)...)
 	switch floor := c.cfg.WarmUpFloor; {

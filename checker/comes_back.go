@@ -55,7 +55,7 @@ func (p *comesBack) recordReady(broker int) {
 		p.ready++
 	}
 	if p.overdue(broker) {
-		p.tooLate(&p.findings, p.late(broker, "was ready only at "+p.at(p.now)))
+		p.tooLate(&p.findings, p.late(broker, "did not become ready until "+p.at(p.now)))
 	}
 	p.brokers[broker] = brokerRecovery{}
 }
@@ -100,27 +100,27 @@ func (p *comesBack) late(broker int, what string) Violation {
 	return Violation{
 		T:      due,
 		Code:   causeBrokerNotReady,
-		Detail: fmt.Sprintf("%s was started again at %s, had to be ready by %s, and %s", b.name, p.at(b.since), p.at(due), what),
+		Detail: fmt.Sprintf("%s was restarted at %s and had to be ready by %s, but %s", b.name, p.at(b.since), p.at(due), what),
 	}
 }
 
 // failed checks an event that reports an unexpected exit, crash or absence of a broker.
 func (p *comesBack) failed(broker int, e *history.Event) {
-	code, excuse, since := causeBrokerExited, badDisk, e.T-failoverLag
+	code, what, excuse, since := causeBrokerExited, "exited", badDisk, e.T-failoverLag
 	switch {
 	case e.What == history.NoteCrashed:
-		code, excuse = causeBrokerCrashed, 0
+		code, what, excuse = causeBrokerCrashed, "crashed", 0
 	case p.disruptions.since(broker, p.origin, dataDamaged):
 		return
 	case e.What == history.NoteAbsent:
-		code, excuse = causeBrokerAbsent, anyDisruption&^(gone|lost)
+		code, what, excuse = causeBrokerAbsent, "was absent", anyDisruption&^(gone|lost)
 	}
 	if p.disruptions.since(broker, since, excuse) {
 		return
 	}
 	v := Violation{
 		T: e.T, Code: code,
-		Detail: fmt.Sprintf("%s %s at %s, and nothing that had befallen it permits that: %s", e.Target, e.What, p.at(e.T), e.Text),
+		Detail: fmt.Sprintf("%s %s at %s, and no fault explains it: %s", e.Target, what, p.at(e.T), e.Text),
 	}
 	if e.What == history.NoteAbsent {
 		p.tooLate(&p.findings, v)
@@ -133,11 +133,11 @@ func (p *comesBack) judge() judgement {
 	j := judgement{findings: p.clone(), exposure: counts{"brokers-recovered": p.ready}}
 	for broker := range p.brokers {
 		if p.overdue(broker) {
-			p.tooLate(&j.findings, p.late(broker, "was not ready by "+p.at(p.now)))
+			p.tooLate(&j.findings, p.late(broker, "was still not ready at "+p.at(p.now)))
 		}
 	}
 	if p.ready == 0 {
-		j.missing = append(j.missing, "no broker was ended by a fault and seen ready again")
+		j.missing = append(j.missing, "no broker was stopped by a fault and then became ready again")
 	}
 	return j
 }

@@ -48,7 +48,7 @@ func (p *commitMonotonic) consumed(s *stream, place place) {
 // commits checks an offset whose commit the target confirmed.
 func (p *commitMonotonic) commits(s *stream, place place, e *history.Event) {
 	p.committed++
-	p.judgePosition(s, place, e, "was confirmed as finished")
+	p.judgePosition(s, place, e, "was committed")
 }
 
 // begins checks the offset at which a consumer is assigned to start reading.
@@ -59,14 +59,14 @@ func (p *commitMonotonic) begins(s *stream, place place, e *history.Event) {
 	if g := p.of(s, place.log); s.since > 0 && *g == (groupProgress{}) {
 		g.committed = place.offset // A channel created during the run may start at the end of the log.
 	}
-	p.judgePosition(s, place, e, "was where "+e.Src+" had to go on")
+	p.judgePosition(s, place, e, "was assigned to "+e.Src+" as its starting offset")
 }
 
 func (p *commitMonotonic) judgePosition(s *stream, place place, e *history.Event, what string) {
 	g := p.of(s, place.log)
 	if place.offset < g.committed {
 		p.add(newViolation(e, causeCommitWentBack,
-			"%s %s at %s on %s, although all before %s/%d was finished", place, what, p.at(e.T), s, place.name, g.committed))
+			"position %s %s at %s on %s, although %s/%d had already been committed", place, what, p.at(e.T), s, place.name, g.committed))
 		g.committed = place.offset
 		return
 	}
@@ -78,7 +78,7 @@ func (p *commitMonotonic) judgePosition(s *stream, place place, e *history.Event
 	g.committed = place.offset
 	if found {
 		p.add(newViolation(e, causeCommitAhead,
-			"%s %s at %s on %s, which never consumed %s/%d", place, what, p.at(e.T), s, place.name, missed))
+			"position %s %s at %s on %s, although that channel never consumed %s/%d", place, what, p.at(e.T), s, place.name, missed))
 	}
 }
 
@@ -89,9 +89,9 @@ func (p *commitMonotonic) judge() judgement {
 	}}
 	switch {
 	case p.committed == 0:
-		p.unseen(&j, "no position of a log was confirmed as finished")
+		p.unseen(&j, "no consumer committed an offset")
 	case p.resumed == 0:
-		j.missing = append(j.missing, "no consumer went on from a committed position")
+		j.missing = append(j.missing, "no consumer resumed from a committed offset")
 	}
 	return j
 }

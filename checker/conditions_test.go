@@ -22,21 +22,21 @@ func TestMissingExposureIsInconclusive(t *testing.T) {
 		edits  []string
 		config func(*Config)
 	}{
-		{"sentinel consumed only after the statistics", NoDataLoss, "its statistics never showed it empty after the last sentinel",
+		{"sentinel consumed only after the statistics", NoDataLoss, "statistics never showed it empty after the producers' last messages",
 			[]string{"- 8113 s1 consume p1-8 @13", "+ 8600 s1 consume p1-8 @13"}, nil},
 		{"no sentinel", NoDataLoss, "the last message of producer-2 was not consumed",
 			[]string{"- 8211 p2 sentinel 7"}, nil},
-		{"statistics empty only before the sentinel", NoDataLoss, "its statistics never showed it empty after the last sentinel",
+		{"statistics empty only before the sentinel", NoDataLoss, "statistics never showed it empty after the producers' last messages",
 			[]string{"- 8500 h drained ordered", "+ 8211 h drained ordered"}, nil},
-		{"a message missing, and the statistics know of it", NoDataLoss, "did not reach the end",
+		{"a message missing, and the statistics know of it", NoDataLoss, "was not fully drained",
 			[]string{"- 1005 o1 consume p1-4 @6", "- 8500 h drained ordered", "+ 8501 h drained ordered", "+ 8600 h backlog ordered text=1"}, nil},
 		{"a send after the proof", NoDataLoss, "the last message of producer-1 was not consumed",
 			[]string{"+ 8600 p1 attempt 9"}, nil},
-		{"a new sentinel after the proof", NoDataLoss, "its statistics never showed it empty after the last sentinel",
+		{"a new sentinel after the proof", NoDataLoss, "statistics never showed it empty after the producers' last messages",
 			[]string{"+ 8600 p1 attempt 9", "+ 8601 p1 ack 9", "+ 8602 p1 sentinel 9", "+ 8603 o1 consume p1-9 @15", "+ 8604 s1 consume p1-9 @15"}, nil},
-		{"a fault kind without effect", run, "stop changed nothing",
+		{"a fault kind without effect", run, "no stop fault took effect",
 			nil, func(c *Config) { c.FaultKinds = append(c.FaultKinds, "stop") }},
-		{"a fault kind with nothing in flight", NoDataLoss, "no acked message was in flight or stored during a stop",
+		{"a fault kind with nothing in flight", NoDataLoss, "no acked message was in flight or stored during any stop fault",
 			[]string{"+ 7200 h fault stop broker-1 effective 9", "+ 7300 h fault stop broker-1 ended 9", "+ 7301 h ready broker-1"},
 			func(c *Config) { c.FaultKinds = append(c.FaultKinds, "stop") }},
 
@@ -45,25 +45,25 @@ func TestMissingExposureIsInconclusive(t *testing.T) {
 		{"no large message", NoDataCorruption, "no message near the largest size",
 			nil, func(c *Config) { c.MaxSize = 9000 }},
 
-		{"one producer silent in the window", ProducerProgress, "producer-2 started no send early enough in any quiet window",
+		{"one producer silent in the window", ProducerProgress, "producer-2 sent no message early enough in a quiet window",
 			[]string{"- 2600 p2 attempt 6", "+ 1990 p2 attempt 6", "- 2610 p2 ack 6", "+ 1991 p2 ack 6",
 				"- 2611 o1 consume p2-6 @11", "+ 1992 o1 consume p2-6 @11"}, nil},
-		{"one producer sends too late in the window", ProducerProgress, "producer-2 started no send early enough in any quiet window",
+		{"one producer sends too late in the window", ProducerProgress, "producer-2 sent no message early enough in a quiet window",
 			[]string{"- 2600 p2 attempt 6", "- 2610 p2 ack 6", "- 2611 o1 consume p2-6 @11", "- 2612 s2 consume p2-6 @11",
 				"+ 5001 p2 attempt 6", "+ 6002 p2 ack 6", "+ 6003 o1 consume p2-6 @11", "+ 6004 s1 consume p2-6 @11"}, nil},
 
-		{"no window was ever full", FlowControl, "no consumer ever held as many deliveries as its RDY allows",
+		{"no window was ever full", FlowControl, "no consumer ever had as many messages in flight as its RDY count allows",
 			[]string{"+ 287 p1 attempt 53 defer=1", "+ 288 p1 ack 53", "+ 289 o1 consume p1-53 @43", "+ 289 s1 consume p1-53 @43",
 				"+ 290 p1 attempt 55 defer=1", "+ 291 p1 ack 55", "+ 292 o1 consume p1-55 @45", "+ 292 s1 consume p1-55 @45"},
 			func(c *Config) { c.Ready["consumer-ordered-1"] = 2 }},
-		{"nothing was held back while its clock was right", NotEarly, "nothing that was to be held back was delivered and could be judged",
+		{"nothing was held back while its clock was right", NotEarly, "no deferred or requeued message with a delay was delivered without a fault affecting it",
 			[]string{"+ 155 h fault clock-jump broker-1 effective 9", "+ 161 h fault clock-jump broker-1 ended 9"}, nil},
 
 		{"warm-up short of its floor", run, "the warm-up reached only 4 of 5 acks",
 			nil, func(c *Config) { c.WarmUpFloor = 5 }},
 		{"warm-up never ended", run, "the warm-up never ended",
 			[]string{"- 200 h phase chaos"}, nil},
-		{"a consume before its attempt", run, "the times of the history contradict each other: 1 consume came before the attempt",
+		{"a consume before its attempt", run, "the history's timestamps are inconsistent: 1 delivery came before the message was sent",
 			[]string{"- 2611 o1 consume p2-6 @11", "+ 1300 o1 consume p2-6 @11"}, nil},
 		{"an unknown claim", run, "claim no-such-claim was not reached",
 			nil, func(c *Config) { c.Claims = []string{ClaimGaveUp, "no-such-claim"} }},
@@ -294,10 +294,10 @@ func TestBacklogMustMoveInEachQuarter(t *testing.T) {
 		detail string // expected detail of the violation; empty if none
 	}{
 		{"it moves in each", nil, ""},
-		{"nothing in the first", []string{"- 2612 s2 consume p2-6 @11", "+ 3050 s2 consume p2-6 @11"}, "consumed nothing between +2.000000s and +3.000000s"},
-		{"nothing in the third", []string{"- 4100 s1 consume p1-2 @3", "+ 5400 s1 consume p1-2 @3"}, "consumed nothing between +4.000000s and +5.000000s"},
+		{"nothing in the first", []string{"- 2612 s2 consume p2-6 @11", "+ 3050 s2 consume p2-6 @11"}, "delivered no message between 2.000000 s and 3.000000 s"},
+		{"nothing in the third", []string{"- 4100 s1 consume p1-2 @3", "+ 5400 s1 consume p1-2 @3"}, "delivered no message between 4.000000 s and 5.000000 s"},
 		{"nothing in the second", []string{
-			"- 3012 s1 consume p1-7 @12", "+ 4012 s1 consume p1-7 @12", "- 3100 s1 consume p1-1 @1 attempts=2", "+ 4013 s1 consume p1-1 @1 attempts=2"}, "consumed nothing between +3.000000s and +4.000000s"},
+			"- 3012 s1 consume p1-7 @12", "+ 4012 s1 consume p1-7 @12", "- 3100 s1 consume p1-1 @1 attempts=2", "+ 4013 s1 consume p1-1 @1 attempts=2"}, "delivered no message between 3.000000 s and 4.000000 s"},
 		{"nothing in the last, but no backlog either", []string{"- 5500 s1 consume p1-4 @6", "+ 4900 s1 consume p1-4 @6", "- 6300 s1 consume p1-6 @10", "+ 4950 s1 consume p1-6 @10"}, ""},
 	} {
 		s := clean.edit(t, "+ 2999 s1 tick")
@@ -543,7 +543,7 @@ func TestDrainThatTheConsumersHeldUp(t *testing.T) {
 			p.worked(p.streams[0], 50, 100+row.held)
 		}
 		p.end(1000)
-		if j := p.judge(); len(j.findings.list) != row.want || (row.want == 0) != strings.Contains(strings.Join(j.missing, " "), "at work") {
+		if j := p.judge(); len(j.findings.list) != row.want || (row.want == 0) != strings.Contains(strings.Join(j.missing, " "), "still busy") {
 			t.Errorf("held for %d of 900 each: %d violations, missing %q; want %d", row.held, len(j.findings.list), j.missing, row.want)
 		}
 	}

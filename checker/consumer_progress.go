@@ -177,7 +177,7 @@ func (p *consumerProgress) acked(m *message, calm int64) {
 			p.tooLate(&p.findings, Violation{
 				Channel: s.channel, T: due,
 				Code: causeNoDeliveryWhileAvailable,
-				Detail: fmt.Sprintf("only a minority of the brokers had a fault since %s, and messages were acked from %s until %s, but nothing came on %s",
+				Detail: fmt.Sprintf("faults had affected only a minority of the brokers since %s, and messages were acked from %s to %s, but none was delivered on %s",
 					p.at(calm), p.at(w.owed), p.at(p.now), s),
 			})
 			w.owed = 0
@@ -243,7 +243,7 @@ func (p *consumerProgress) closeLate(s *stream) {
 	for _, l := range w.late {
 		due := w.partitions[l.partition].due(l.ackedAt, p.within(s))
 		if l.consumed > due && due <= p.now && !s.busy(l.work, l.consumed-p.quiet.start) {
-			p.tooLate(&p.findings, p.overdue(l.id, s, l.pos, l.ackedAt, due, "was consumed only at "+p.at(l.consumed)))
+			p.tooLate(&p.findings, p.overdue(l.id, s, l.pos, l.ackedAt, due, "was not consumed until "+p.at(l.consumed)))
 		}
 	}
 }
@@ -265,7 +265,7 @@ func (p *consumerProgress) closeWaiting(s *stream) {
 			continue
 		}
 		if due := backlog.due(m.ackedAt, p.within(s)); due <= p.now {
-			p.tooLate(&p.findings, p.overdue(m.messageID, s, "", m.ackedAt, due, "was not consumed in it"))
+			p.tooLate(&p.findings, p.overdue(m.messageID, s, "", m.ackedAt, due, "was not consumed before the window ended"))
 		}
 	}
 }
@@ -274,7 +274,7 @@ func (p *consumerProgress) overdue(id messageID, s *stream, pos string, ackedAt,
 	return Violation{
 		ID: id.String(), Channel: s.channel, Pos: pos, T: due,
 		Code: causeLateInQuietWindow,
-		Detail: fmt.Sprintf("%s was acked at %s, in the quiet window from %s to %s, had to be consumed on %s by %s and %s",
+		Detail: fmt.Sprintf("%s was acked at %s, in the quiet window from %s to %s, and had to be consumed on %s by %s, but %s",
 			id, p.at(ackedAt), p.at(p.quiet.start), p.at(p.now), s, p.at(due), what),
 	}
 }
@@ -316,7 +316,7 @@ func (p *consumerProgress) stalled(s *stream, partition int, quarter gap) Violat
 	return Violation{
 		Channel: s.channel, T: quarter.to,
 		Code: causeBacklogStalled,
-		Detail: fmt.Sprintf("%s, partition %q, had a backlog throughout the quiet window from %s to %s and consumed nothing between %s and %s",
+		Detail: fmt.Sprintf("%s, partition %q, had a backlog throughout the quiet window from %s to %s, but delivered no message between %s and %s",
 			s, s.partitions[partition], p.at(p.quiet.start), p.at(p.now), p.at(quarter.from), p.at(quarter.to)),
 	}
 }
@@ -329,7 +329,7 @@ func (p *consumerProgress) judge() judgement {
 		messages += w.messages
 		backlogs += w.backlogs
 		if w.there && w.judged == 0 {
-			j.missing = append(j.missing, fmt.Sprintf("%s had no message of its own and no backlog in any quiet window", s))
+			j.missing = append(j.missing, fmt.Sprintf("%s had neither a new message nor a backlog to deliver in any quiet window", s))
 		}
 	}
 	j.exposure["messages-in-time"] = messages

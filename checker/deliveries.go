@@ -15,9 +15,9 @@ func (c *Checker) consume(e *history.Event, malformed bool) error {
 	case err != nil:
 		return err
 	case e.Pos == "" && !malformed:
-		return fmt.Errorf("a consumed message needs a position")
+		return fmt.Errorf("a consume event must have a position")
 	case e.Attempts > 0 && e.Sum == "" && !malformed:
-		return fmt.Errorf("a message consumed live needs a checksum")
+		return fmt.Errorf("a consume event with an attempts field must have a checksum")
 	}
 	c.claims.consumed(by, e)
 	c.flow.consumed(by, e)
@@ -168,7 +168,7 @@ func (c *Checker) recordResponse(e *history.Event) error {
 	m, position := p.open[counter], fingerprint(e.Pos)
 	if m == nil {
 		if _, topic := p.facts(counter); topic < 0 && !c.early.holds(e.ID) && c.lostLines == 0 {
-			return fmt.Errorf("%s has not consumed it", e.Src)
+			return fmt.Errorf("%s has not consumed this message", e.Src)
 		}
 		return nil
 	}
@@ -177,7 +177,7 @@ func (c *Checker) recordResponse(e *history.Event) error {
 	}
 	d := m.delivery(position, s.index)
 	if !d.seen(by) && !m.reopened && c.lostLines == 0 {
-		return fmt.Errorf("%s has not consumed it from position %.80q", e.Src, e.Pos)
+		return fmt.Errorf("%s has not consumed this message from position %.80q", e.Src, e.Pos)
 	}
 	if e.Ev != history.Touch {
 		s.worksUntil = min(s.worksUntil, e.T)
@@ -275,7 +275,7 @@ func (c *Checker) reader(e *history.Event) (*stream, *consumer, error) {
 		return nil, nil, fmt.Errorf("the plan has no channel %s/%s", e.Topic, e.Channel)
 	}
 	if e.Consumer != "" && e.Consumer != e.Src {
-		return nil, nil, fmt.Errorf("it names the consumer %s", e.Consumer)
+		return nil, nil, fmt.Errorf("the event names a different consumer, %s", e.Consumer)
 	}
 	if by := c.consumerByName[e.Src]; by != nil && slices.Contains(by.streams, s) {
 		return s, by, nil

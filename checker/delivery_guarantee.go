@@ -71,7 +71,7 @@ func (p *deliveryGuarantee) appeared(m *message, position uint64, e *history.Eve
 
 func (p *deliveryGuarantee) tooMany(m *message, e *history.Event) {
 	p.add(newViolation(e, causeMoreCopiesThanTries,
-		"%s holds more than %s, as was proven at %s: it had %s, of which the target refused %d",
+		"%s was stored at more than %s (detected at %s), although it had only %s, of which the target refused %d",
 		e.ID, count(len(m.positions), "position", "positions"), p.at(e.T), count(len(m.tries), "try", "tries"), m.failed))
 }
 
@@ -92,7 +92,7 @@ func (p *deliveryGuarantee) refusedSeen(m *message, e *history.Event) {
 	}
 	m.refused = true
 	p.add(newViolation(e, causeRefusedMessageAppeared,
-		"%s was consumed although the target had refused every try of it, %s since %s; proven at %s",
+		"%s was consumed although the target had refused every send of it (%s, the first at %s); detected at %s",
 		e.ID, count(len(m.tries), "try", "tries"), p.at(m.firstAttempt()), p.at(e.T)))
 }
 
@@ -112,7 +112,7 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 		return
 	}
 	violation := newViolation(e, causeUnexplainedRedelivery,
-		"%s, sent at %s, was consumed on %s at %s from position %.80q (attempts %d), although it had come at %s and nothing recorded since (requeue, lease, consumer, link or broker) can have brought it back",
+		"%s, sent at %s, was redelivered on %s at %s (position %.80q, attempts %d), although no requeue, timeout or fault followed its previous delivery at %s",
 		e.ID, p.at(m.firstAttempt()), s, p.at(e.T), e.Pos, e.Attempts, p.at(d.deliveredAt))
 	held := e.T
 	if d.finished > 0 {

@@ -88,12 +88,12 @@ func (p *drain) end(now int64) {
 		}
 		left := p.left[s.index]
 		if left == "" {
-			left = "what is left there is not known"
+			left = "the size of its backlog is unknown"
 		}
 		p.tooLate(&p.findings, Violation{
 			Channel: s.channel, T: now,
 			Code: causeBacklogNotDrained,
-			Detail: fmt.Sprintf("%s was not seen empty, with every producer's last message consumed, in the drain from %s to %s: %s",
+			Detail: fmt.Sprintf("%s did not deliver all its messages in the drain phase from %s to %s: %s",
 				s, p.at(p.began), p.at(now), left),
 		})
 	}
@@ -105,13 +105,13 @@ func (p *drain) judge() judgement {
 	case len(p.streams) == 0:
 		j.missing = append(j.missing, "the plan has no channel")
 	case p.began == 0:
-		j.missing = append(j.missing, "the run has no drain")
+		j.missing = append(j.missing, "the run has no drain phase")
 	case p.ended == 0:
-		j.missing = append(j.missing, "the drain did not end")
+		j.missing = append(j.missing, "the drain phase did not end")
 	case p.slow != nil:
-		j.missing = append(j.missing, fmt.Sprintf("the consumers of %s were at work until its end, and messages are left", p.slow))
+		j.missing = append(j.missing, fmt.Sprintf("the consumers of %s were still busy with a backlog when the drain phase ended", p.slow))
 	case p.excused > 0:
-		j.missing = append(j.missing, fmt.Sprintf("the machine stood still for %s of the drain", seconds(p.stallTime)))
+		j.missing = append(j.missing, fmt.Sprintf("the machine was stalled for %s of the drain phase", duration(p.stallTime)))
 	}
 	return j
 }

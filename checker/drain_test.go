@@ -13,13 +13,13 @@ func TestDrain(t *testing.T) {
 		detail string // expected detail of the violation, or reason for the status
 	}{
 		{"every channel is seen empty", nil, Pass, ""},
-		{"one is not", []string{"- 8501 h drained shared"}, Fail, "what is left there is not known"},
+		{"one is not", []string{"- 8501 h drained shared"}, Fail, "the size of its backlog is unknown"},
 		{"a note says what is left", []string{"- 8501 h drained shared", "+ 8900 h backlog shared text=3_messages_left"}, Fail,
-			"orders/shared was not seen empty, with every producer's last message consumed, in the drain from +8.000000s to +9.000000s: 3_messages_left"},
+			"orders/shared did not deliver all its messages in the drain phase from 8.000000 s to 9.000000 s: 3_messages_left"},
 		{"a note of a channel that is empty after all", []string{"- 8501 h drained shared", "+ 8400 h backlog shared text=x", "+ 8502 h drained shared"}, Pass, ""},
-		{"seen empty before the drain", []string{"- 8501 h drained shared", "+ 7500 h drained shared"}, Fail, "not known"},
-		{"seen empty after the drain", []string{"- 8501 h drained shared", "+ 9001 h drained shared"}, Fail, "not known"},
-		{"interrupted in the drain", []string{"- 8501 h drained shared", "- 9000 h phase verify"}, Inconclusive, "the drain did not end"},
+		{"seen empty before the drain", []string{"- 8501 h drained shared", "+ 7500 h drained shared"}, Fail, "backlog is unknown"},
+		{"seen empty after the drain", []string{"- 8501 h drained shared", "+ 9001 h drained shared"}, Fail, "backlog is unknown"},
+		{"interrupted in the drain", []string{"- 8501 h drained shared", "- 9000 h phase verify"}, Inconclusive, "the drain phase did not end"},
 		{"interrupted before", []string{"- 8000 h phase drain", "- 9000 h phase verify"}, Inconclusive, "the run has no drain"},
 	} {
 		p := judge(t, testConfig(), clean.edit(t, test.edits...).events(t)).property(t, Drain)

@@ -35,7 +35,7 @@ func (p *exclusiveDelivery) begins(s *stream, by *consumer, place place, e *hist
 	p.moved++
 	if had.round == e.Try && !had.by.since(had.since, anyDisruption) && !had.by.links.since(anyBroker, had.since, anyDisruption) {
 		p.add(newViolation(e, causePartitionShared,
-			"%s was given %s of %s at %s in round %d, in which another consumer had been given it at %s", e.Src, place.name, s, p.at(e.T), e.Try, p.at(had.since)))
+			"%s was assigned partition %s of %s at %s in rebalance round %d, although another consumer had been assigned it in the same round at %s", e.Src, place.name, s, p.at(e.T), e.Try, p.at(had.since)))
 	}
 }
 
@@ -46,9 +46,9 @@ func (p *exclusiveDelivery) judge() judgement {
 	}}
 	switch {
 	case p.given == 0:
-		p.unseen(&j, "no consumer said which partitions it was given")
+		p.unseen(&j, "no consumer reported its partition assignment")
 	case p.moved == 0:
-		j.missing = append(j.missing, "no partition changed its consumer")
+		j.missing = append(j.missing, "no partition was reassigned to another consumer")
 	}
 	return j
 }

@@ -63,7 +63,7 @@ func (c *Checker) fault(e *history.Event) error {
 	list, had := c.faults.byRef[e.Ref]
 	switch {
 	case e.What == "" || e.Target == "":
-		return fmt.Errorf("a fault needs a kind and a target")
+		return fmt.Errorf("a fault event must have a kind and a target")
 	case e.Edge == history.EdgeEnded:
 		c.faults.byRef[e.Ref] = nil
 		if allContradicted(list, c.now) {
@@ -77,13 +77,13 @@ func (c *Checker) fault(e *history.Event) error {
 		}
 		return nil
 	case e.Edge != history.EdgeEffective:
-		return fmt.Errorf("there is no edge %q of a fault", e.Edge)
+		return fmt.Errorf("a fault event's edge must be effective or ended, not %q", e.Edge)
 	case had && len(list) == 0:
-		return fmt.Errorf("fault %d has ended before", e.Ref)
+		return fmt.Errorf("fault %d has already ended", e.Ref)
 	}
 	for _, f := range list {
 		if f.target == e.Target && f.peer == e.Peer {
-			return fmt.Errorf("fault %d on %s took effect before and has not ended", e.Ref, e.Target)
+			return fmt.Errorf("fault %d is already active on %s", e.Ref, e.Target)
 		}
 	}
 	f := &fault{kind: e.What, target: e.Target, peer: e.Peer, trouble: disruptionOf(e.What), began: e.T}
@@ -246,7 +246,7 @@ func (l *faultLog) changedNothing(now int64) []string {
 	var names []string
 	for i := range l.kinds {
 		if l.kinds[i].effective == void[l.kinds[i].name] {
-			names = append(names, l.kinds[i].name+" changed nothing")
+			names = append(names, "no "+l.kinds[i].name+" fault took effect")
 		}
 	}
 	return names

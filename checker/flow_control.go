@@ -48,7 +48,7 @@ func (p *flowControl) consumed(by *consumer, e *history.Event) {
 	p.lowered++
 	if int64(e.Held) > c.count {
 		p.pending.add(e.T+noticeLag, []deliveryPath{{by, broker, c.since}}, anyDisruption&^resting, newViolation(e, causeRDYExceeded,
-			"%s was sent to %s on %s/%s, received at %s as one of %d without an answer, although its RDY had been %d since %s",
+			"%s was sent to %s on %s/%s and arrived at %s as one of %d in flight, although the consumer's RDY count had been %d since %s",
 			e.ID, e.Src, e.Topic, e.Channel, p.at(e.T), e.Held, c.count, p.at(c.since)))
 	}
 }
@@ -62,12 +62,12 @@ type overrun struct {
 }
 
 func (p *flowControl) overrun(s *stream, by *consumer, e *history.Event) {
-	allowed := "an unknown number"
+	allowed := "unknown"
 	if by.ready > 0 {
 		allowed = fmt.Sprint(by.ready)
 	}
 	p.overruns = append(p.overruns, overrun{e.T, s, newViolation(e, causeRDYExceeded,
-		"%s was sent to %s on %s/%s, received at %s, although its RDY, %s, allowed no more: %s",
+		"%s was sent to %s on %s/%s and arrived at %s, in excess of the consumer's RDY count (%s): %s",
 		e.ID, e.Src, e.Topic, e.Channel, p.at(e.T), allowed, e.Text)})
 }
 
@@ -99,9 +99,9 @@ func (p *flowControl) judge() judgement {
 	}
 	switch {
 	case p.counted == 0:
-		j.missing = append(j.missing, "no client counted what was in flight to it")
+		j.missing = append(j.missing, "no consumer reported how many messages it had in flight")
 	case p.full == 0 && len(p.cfg.Ready) > 0: // Without a plan, the RDY limits are unknown.
-		j.missing = append(j.missing, "no consumer ever held as many deliveries as its RDY allows")
+		j.missing = append(j.missing, "no consumer ever had as many messages in flight as its RDY count allows")
 	}
 	return j
 }

@@ -30,7 +30,7 @@ func (p *invariants) watch(e *history.Event) {
 
 func (p *invariants) broken(e *history.Event) {
 	name, detail, _ := strings.Cut(e.Text, ": ")
-	p.add(Violation{T: e.T, Code: name, Detail: e.Target + " breaks " + name + " at " + p.at(e.T) + ": " + detail})
+	p.add(Violation{T: e.T, Code: name, Detail: e.Target + " violated the invariant " + name + " at " + p.at(e.T) + ": " + detail})
 }
 
 func (p *invariants) judge() judgement {
@@ -40,9 +40,42 @@ func (p *invariants) judge() judgement {
 		j.exposure = counts{"neighbour-checks": p.asked}
 	case p.watched > 0:
 	case p.now == 0:
-		j.missing = append(j.missing, "nothing was seen at all")
+		j.missing = append(j.missing, emptyHistory)
 	default:
-		j.blind = "nobody looks into the target in this world"
+		j.blind = "the target's internal state is not inspected in this world"
 	}
 	return j
+}
+
+// DescribeInvariant describes a violation of the named invariant in one clause. It returns
+// "" for an unknown name. The name is the Code of a violation of the property Invariants.
+func DescribeInvariant(name string) string {
+	return map[string]string{
+		"acknowledged":     "a message was acknowledged before any broker had stored it durably",
+		"agreement":        "an entry counted as committed although a later leader could still overwrite it",
+		"catches-up":       "a lagging replica did not receive the entries that it was missing",
+		"complete-leader":  "a leader was missing committed entries",
+		"durable-majority": "a committed entry was not on the disks of a majority",
+		"let-go":           "a broker kept messages that no channel needs any more",
+		"log-time":         "a broker's clock for delayed messages differed from the cluster's",
+		"neighbours":       "a guarantee to a background client of the brokers was violated",
+		"no-idling":        "a broker left a message undelivered or a finish unwritten although nothing blocked it",
+		"no-way-back":      "a running broker lost state that the cluster had committed",
+		"one-leader":       "two brokers were leader of one group in the same term",
+		"order":            "a broker committed or applied entries that are not in its log",
+		"orderly-stop":     "a broker forgot finished messages during a graceful stop",
+		"quarantine":       "a broker quarantined itself although its disk had lost nothing",
+		"readable":         "a broker could not find a message on its disk",
+		"repair":           "a broker gave up on a damaged message although another broker has a copy",
+		"restart":          "a broker restarted without data that its disk had held",
+		"same-entries":     "two brokers applied different entries at the same log index",
+		"same-state":       "two brokers reached different states from the same entries",
+		"statistics":       "a broker's statistics were inconsistent",
+		"steady-lead":      "a healthy leader was replaced",
+		"steps-down":       "a leader did not step down after it lost contact with the majority",
+		"tenants":          "a guarantee to a simulated background client of the brokers was violated",
+		"used-once":        "a broker that had lost its disk kept voting under the same node ID",
+		"vote-kept":        "a broker did not persist its vote, so it could vote twice after a restart",
+		"vote-with-data":   "a new broker became a voter before it had the data",
+	}[name]
 }

@@ -90,15 +90,15 @@ func (l *log) firstIn(from, to uint64) (offset uint64, found bool) {
 
 // Reasons why the log properties cannot be checked.
 const (
-	noLog       = "the target does not give positions in a log"
-	noPositions = "no ack said where its message is"
+	noLog       = "the target does not report partition offsets"
+	noPositions = "no ack reported a partition and offset"
 )
 
 // unseen records in j why the run has no evidence for a log property. An empty history
 // counts as missing coverage instead.
 func (r *run) unseen(j *judgement, why string) {
 	if r.now == 0 {
-		j.missing = append(j.missing, "nothing was seen at all")
+		j.missing = append(j.missing, emptyHistory)
 		return
 	}
 	j.blind = why

@@ -120,43 +120,43 @@ var logViolations = []struct {
 	name, slug, cause string
 	edits             []string
 }{
-	{"overwritten", PositionConsistency, "one position held two messages",
+	{"overwritten", PositionConsistency, "two different messages at the same position",
 		[]string{"- 302 s2 consume p1-4 @0/3", "+ 302 s2 consume p1-5 @0/3"}},
-	{"two-readers-see-two-messages", PositionConsistency, "one position held two messages",
+	{"two-readers-see-two-messages", PositionConsistency, "two different messages at the same position",
 		[]string{"+ 305 p1 attempt 6", "+ 306 s2 consume p1-6 @0/2"}},
 
-	{"overwritten-unseen", PositionConsistency, "one position held two messages",
+	{"overwritten-unseen", PositionConsistency, "two different messages at the same position",
 		[]string{"- 404 h kept p1-5 @0/5", "+ 404 h kept p1-5 @0/3"}},
-	{"gone-after-it-was-consumed", NoDataLoss, "acked and consumed, and gone when the topic was read back",
+	{"gone-after-it-was-consumed", NoDataLoss, "acked and consumed message missing when the topic was read back",
 		[]string{"- 400 h kept p1-1 @0/0"}},
 
-	{"stored-in-front", AckPositionOrder, "stored before a message that was acked earlier",
+	{"stored-in-front", AckPositionOrder, "message stored at a lower offset than one that was acked earlier",
 		[]string{"- 161 p1 ack 5 pos=0/5", "+ 161 p1 ack 5 pos=0/1"}},
 
-	{"read-backwards", PollMonotonic, "read a log backwards",
+	{"read-backwards", PollMonotonic, "a consumer moved backwards in a partition",
 		[]string{"+ 305 s2 consume p1-4 @0/3"}},
-	{"passed-over", PollMonotonic, "went past a message of a log",
+	{"passed-over", PollMonotonic, "a consumer skipped a message in a partition",
 		[]string{"- 302 s2 consume p1-4 @0/3"}},
-	{"passed-over-at-the-beginning", PollMonotonic, "went past a message of a log",
+	{"passed-over-at-the-beginning", PollMonotonic, "a consumer skipped a message in a partition",
 		[]string{"- 102 s1 consume p1-1 @0/0"}},
-	{"passed-over-and-acked-later", PollMonotonic, "went past a message of a log",
+	{"passed-over-and-acked-later", PollMonotonic, "a consumer skipped a message in a partition",
 		[]string{"- 121 p2 ack 1 pos=0/1", "- 122 s1 consume p2-1 @0/1", "+ 135 p2 ack 1 pos=0/1"}},
 
-	{"commit-lost", CommitMonotonic, "a committed position went back",
+	{"commit-lost", CommitMonotonic, "committed offset moved backwards",
 		[]string{"- 300 s2 assigned @0/3 try=2", "+ 300 s2 assigned @0/2 try=2"}},
-	{"committed-backwards", CommitMonotonic, "a committed position went back",
+	{"committed-backwards", CommitMonotonic, "committed offset moved backwards",
 		[]string{"+ 134 s1 committed @0/1"}},
-	{"begins-too-late", CommitMonotonic, "a committed position is ahead of what was consumed",
+	{"begins-too-late", CommitMonotonic, "committed offset skips a message that was never consumed",
 		[]string{"- 300 s2 assigned @0/3 try=2", "+ 300 s2 assigned @0/4 try=2"}},
-	{"committed-too-much", CommitMonotonic, "a committed position is ahead of what was consumed",
+	{"committed-too-much", CommitMonotonic, "committed offset skips a message that was never consumed",
 		[]string{"+ 170 s2 committed @0/4", "- 300 s2 assigned @0/3 try=2", "+ 300 s2 assigned @0/4 try=2", "- 302 s2 consume p1-4 @0/3"}},
 
-	{"two-owners", ExclusiveDelivery, "two consumers were given one partition",
+	{"two-owners", ExclusiveDelivery, "one partition assigned to two consumers at once",
 		[]string{"+ 30 s2 assigned @0/0 try=1"}},
 
-	{"in-another-partition", WrongDestination, "a message in another partition than it was sent to",
+	{"in-another-partition", WrongDestination, "message consumed from a different partition than it was sent to",
 		[]string{"- 111 p1 ack 2 pos=1/0", "+ 111 p1 ack 2 pos=2/0"}},
-	{"acked-in-another-partition", WrongDestination, "a message in another partition than it was sent to",
+	{"acked-in-another-partition", WrongDestination, "message consumed from a different partition than it was sent to",
 		[]string{"- 111 p1 ack 2 pos=1/0", "+ 114 p1 ack 2 pos=2/0"}},
 }
 

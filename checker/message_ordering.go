@@ -67,7 +67,7 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, conn *connection, 
 	p.separate(o, m)
 	if m.acked > 0 && m.ackedAt < o.attempted {
 		violation := newViolation(e, causeDeliveredOutOfOrder,
-			"%s, acked at %s, was first delivered on %s at %s; %s, sent only at %s, had been first delivered at %s",
+			"%s, acked at %s, was first delivered on %s at %s, but %s, sent later at %s, had already been delivered at %s",
 			e.ID, p.at(m.ackedAt), s, p.at(e.T), o.latest, p.at(o.attempted), p.at(o.delivered))
 		if m.ackedWhole(o.attempted) {
 			p.add(violation)
@@ -106,7 +106,7 @@ func (p *messageOrdering) checkRedelivery(m *message, d *delivery, s *stream, by
 	if m.ackedWhole(e.T) && conn.newest > m.ackedLast {
 		p.returned.add(e.T+noticeLag, []deliveryPath{{by, conn.broker, d.deliveredAt - noticeLag}}, anyDisruption&^gone&^lost&^resting, newViolation(e,
 			causeRedeliveredOutOfOrder,
-			"%s, acked at %s, was held by %s when its connection to %s ended, and came again on %s at %s, behind one over the same connection that was sent only at %s",
+			"%s, acked at %s, was in flight to %s when its connection to %s closed, and was redelivered on %s at %s, after a message that was sent later, at %s",
 			e.ID, p.at(m.ackedLast), e.Src, e.Target, s, p.at(e.T), p.at(conn.newest)))
 	}
 }
@@ -163,9 +163,9 @@ func (p *messageOrdering) judge() judgement {
 	}
 	switch {
 	case p.judged == 0:
-		j.missing = append(j.missing, "no first delivery was seen on a channel with one consumer")
+		j.missing = append(j.missing, "no message was delivered on a channel with a single consumer")
 	case p.separated == 0:
-		j.missing = append(j.missing, "no fault separated two messages in order")
+		j.missing = append(j.missing, "no fault took effect between two messages whose order was checked")
 	}
 	return j
 }

@@ -35,7 +35,7 @@ func (p *noDataCorruption) consumed(m *message, e *history.Event) {
 	sent := m.sum
 	same := m.sameContent(e)
 	if m.reopened {
-		sent, same = "another one", m.sumPrint == sumPrint(e.Sum)
+		sent, same = "(not kept)", m.sumPrint == sumPrint(e.Sum)
 	}
 	if sent == "" || e.Sum == "" {
 		p.uncheckable++

@@ -110,13 +110,13 @@ func (p *noDataLoss) streamEnd(s *stream) (why string, since int64, left int) {
 	counted := end.reportedAt > s.topic.sent && end.reportedAt >= s.lastDeliveredAt && s.topic.unread == ""
 	switch {
 	case p.proven(s):
-		return "the drain of " + s.String() + " reached its end", end.reportedAt, end.left
+		return "the channel was fully drained", end.reportedAt, end.left
 	case s.topic.read && (!counted || end.left > 0): // Messages acked during the drain may be newer than the read-back.
-		return s.topic.name + " was read to its end after the drain that began", p.drain.began, 0
+		return "topic " + s.topic.name + " was read back to its end after the drain that began", p.drain.began, 0
 	case counted:
-		return "the target's statistics said that " + count(end.left, "message is", "messages are") + " left on " + s.String(), end.reportedAt, end.left
+		return "the target's statistics showed " + count(end.left, "message", "messages") + " left on the channel", end.reportedAt, end.left
 	case end.reportedAt == 0 && p.drain.ended > 0 && s.lastDeliveredAt < half && p.drain.stallTime == 0 && s.attended() && !p.back.halfDown():
-		return "nothing came on " + s.String() + " in the second half of the drain, which ended", p.drain.ended, math.MaxInt
+		return "the channel delivered nothing in the second half of the drain, which ended", p.drain.ended, math.MaxInt
 	}
 	return "", 0, 0
 }
@@ -156,7 +156,7 @@ func (p *noDataLoss) readBack(t *topic, now int64) {
 	t.read = true
 	gone := func(id messageID) {
 		p.add(Violation{ID: id.String(), T: now, Code: causeMissingOnReadBack,
-			Detail: fmt.Sprintf("%s was acked and consumed, but was not in %s when that was read to its end at %s", id, t.name, p.at(now))})
+			Detail: fmt.Sprintf("%s was acked and consumed, but was missing when topic %s was read back to its end at %s", id, t.name, p.at(now))})
 	}
 	for _, by := range p.producers {
 		for _, counter := range slices.Sorted(maps.Keys(by.open)) {
@@ -221,7 +221,7 @@ func (p *noDataLoss) judge() judgement {
 		}
 		exposure["acked-during-"+kind.name] = during[i]
 		if kind.effective > 0 && during[i] == 0 {
-			missing = append(missing, fmt.Sprintf("no acked message was in flight or stored during a %s", kind.name))
+			missing = append(missing, fmt.Sprintf("no acked message was in flight or stored during any %s fault", kind.name))
 		}
 	}
 	p.addVanished(&found)
@@ -253,9 +253,9 @@ func (p *noDataLoss) lost(s *stream, found *findings) {
 		code, what := causeAckedMessageLost, "was never consumed on "+s.String()
 		if m.arrivals[s.slot].consumed {
 			code, what = causeRequeuedMessageLost,
-				"was given back, or never confirmed, whenever it was consumed on "+s.String()
+				"was consumed but never finished on "+s.String()
 		}
-		found.add(Violation{ID: m.String(), Channel: s.channel, T: since, Code: code, Detail: fmt.Sprintf("%s, sent at %s and acked at %s, %s nor seen stored there, and %s at %s",
+		found.add(Violation{ID: m.String(), Channel: s.channel, T: since, Code: code, Detail: fmt.Sprintf("%s, sent at %s and acked at %s, %s and was not found stored there; %s at %s",
 			m, p.at(m.firstAttempt()), p.at(m.ackedAt), what, why, p.at(since))})
 	}
 }
@@ -282,11 +282,11 @@ func (p *noDataLoss) countNotDue(list []*message, s *stream, t int64) (n int) {
 }
 
 func (p *noDataLoss) unproven(s *stream) string {
-	why := "its statistics never showed it empty after the last sentinel"
+	why := "the target's statistics never showed it empty after the producers' last messages"
 	if names := p.unseenSentinels(s); p.drain.ended > 0 && p.drain.busy(s) {
-		why = "its consumers were at work until then: make phases.drain longer, or let them hold more"
+		why = "its consumers were still busy; increase phases.drain or the channel's in_flight"
 	} else if len(names) > 0 {
 		why = "the last message of " + strings.Join(names, ", ") + " was not consumed"
 	}
-	return fmt.Sprintf("the drain of %s did not reach the end: %s", s, why)
+	return fmt.Sprintf("%s was not fully drained: %s", s, why)
 }

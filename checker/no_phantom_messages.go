@@ -24,7 +24,7 @@ func (p *noPhantomMessages) found(code string, e *history.Event) { p.add(p.phant
 func (p *noPhantomMessages) phantom(code string, e *history.Event) Violation {
 	name := fmt.Sprintf("%.80q", e.ID)
 	if e.ID == "" {
-		name = "a message without an id"
+		name = "a message without an ID"
 	}
 	return newViolation(e, code, "%s was consumed from %s/%s at %s, position %.80q: %s",
 		name, e.Topic, e.Channel, p.at(e.T), e.Pos, describe(code))

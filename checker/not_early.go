@@ -49,8 +49,8 @@ func (p *notEarly) afterDeferral(m *message, s *stream, conn *connection, e *his
 	p.deferred++
 	if due := sent + m.deferral; e.T+dueGrain < due {
 		p.add(newViolation(e, causeDeferredEarly,
-			"%s, first sent at %s with a deferral of %s, was delivered on %s at %s, before it can have been due at %s",
-			e.ID, p.at(sent), seconds(m.deferral), s, p.at(e.T), p.at(due)))
+			"%s, first sent at %s with a deferral of %s, was delivered on %s at %s, before its earliest due time of %s",
+			e.ID, p.at(sent), duration(m.deferral), s, p.at(e.T), p.at(due)))
 	}
 }
 
@@ -80,8 +80,8 @@ func (p *notEarly) afterRequeue(d *delivery, s *stream, conn *connection, e *his
 	default:
 		p.returned++
 		p.pending.add(e.T+noticeLag, ways, lost, newViolation(e, causeRequeuedEarly,
-			"%s, given back at %s for %s, was delivered again on %s at %s, before it was due at %s",
-			e.ID, p.at(d.requeuedAt), seconds(d.due-d.requeuedAt), s, p.at(e.T), p.at(d.due)))
+			"%s, requeued at %s with a delay of %s, was redelivered on %s at %s, before it was due at %s",
+			e.ID, p.at(d.requeuedAt), duration(d.due-d.requeuedAt), s, p.at(e.T), p.at(d.due)))
 	}
 }
 
@@ -101,7 +101,7 @@ func (p *notEarly) judge() judgement {
 		"deliveries-exempt":   exempt,
 	}
 	if p.deferred+returned == 0 {
-		j.missing = append(j.missing, "nothing that was to be held back was delivered and could be judged")
+		j.missing = append(j.missing, "no deferred or requeued message with a delay was delivered without a fault affecting it")
 	}
 	return j
 }

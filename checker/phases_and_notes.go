@@ -13,14 +13,14 @@ func (c *Checker) phase(e *history.Event) error {
 	switch e.What {
 	case history.PhaseQuiet:
 		if c.quiet.announced {
-			return fmt.Errorf("the quiet window before has not ended")
+			return fmt.Errorf("the previous quiet window has not ended")
 		}
 		c.quiet = quietWindow{announced: true}
 		c.openWindow()
 		return nil
 	case history.PhaseQuietEnd:
 		if !c.quiet.announced {
-			return fmt.Errorf("no quiet window has begun")
+			return fmt.Errorf("no quiet window has started")
 		}
 		if c.quiet.open {
 			c.producing.closed()
@@ -46,7 +46,7 @@ func (c *Checker) phase(e *history.Event) error {
 		}
 	case history.PhaseBoot, history.PhaseHeal:
 	default:
-		return fmt.Errorf("there is no such phase")
+		return fmt.Errorf("unknown phase")
 	}
 	if c.quiet.announced {
 		return fmt.Errorf("the quiet window has not ended")
@@ -216,7 +216,7 @@ func (c *Checker) progress(e *history.Event) error {
 	place, isLog := c.placeOf(s.topic, e.Pos)
 	switch {
 	case !isLog:
-		return fmt.Errorf("%.80q is no position in a log", e.Pos)
+		return fmt.Errorf("position %.80q must have the form <partition>/<offset>", e.Pos)
 	case e.What == history.NoteCommitted:
 		c.committing.commits(s, place, e)
 	default:
@@ -235,7 +235,7 @@ func (c *Checker) noteGaveUp(e *history.Event) error {
 	}
 	m := p.open[counter]
 	if m == nil || m.acked > 0 {
-		return fmt.Errorf("%s was acked or never attempted", e.ID)
+		return fmt.Errorf("a producer cannot give up on %s, which was already acked or never attempted", e.ID)
 	}
 	m.gaveUp = true
 	c.producing.gaveUp(m)
@@ -252,7 +252,7 @@ func (c *Checker) noteSentinel(e *history.Event) error {
 	}
 	_, topic := p.facts(counter)
 	if m := p.open[counter]; topic < 0 && (m == nil || m.acked == 0) {
-		return fmt.Errorf("%s is not acked", e.ID)
+		return fmt.Errorf("the sentinel %s has not been acked", e.ID)
 	}
 	p.sentinel = counter
 	for _, s := range c.streams {

@@ -57,10 +57,10 @@ func (p *pollMonotonic) consumed(by *consumer, place place, e *history.Event) {
 	p.read++
 	switch {
 	case place.offset < *next:
-		p.add(newViolation(e, causeReadBackwards, "%s read %s at %s, after it had come to %s/%d", e.Src, place, p.at(e.T), place.name, *next))
+		p.add(newViolation(e, causeReadBackwards, "%s read position %s at %s, although it had already advanced to %s/%d", e.Src, place, p.at(e.T), place.name, *next))
 	case place.offset > *next:
 		p.skipped(gapInLog{place.log, *next, place.offset, newViolation(e, causeReadSkipped,
-			"%s went from %s/%d to %s at %s, past a message", e.Src, place.name, *next, place, p.at(e.T))})
+			"%s jumped from position %s/%d to %s at %s and skipped a message", e.Src, place.name, *next, place, p.at(e.T))})
 	}
 	*next = place.offset + 1
 }
@@ -87,9 +87,9 @@ func (p *pollMonotonic) judge() judgement {
 	}
 	switch {
 	case p.readers == nil:
-		p.unseen(&j, "no consumer said where it begins to read a log")
+		p.unseen(&j, "no consumer reported its starting offset in a partition")
 	case p.read == 0:
-		j.missing = append(j.missing, "nothing was read of a log")
+		j.missing = append(j.missing, "no message was read from a partition")
 	}
 	return j
 }

@@ -39,7 +39,7 @@ func (p *positionConsistency) holds(place place, e *history.Event) {
 	known, other := place.seen(e.ID)
 	if other {
 		p.add(newViolation(e, causePositionConflict,
-			"%s was at %s at %s, where another message had been before", e.ID, place, p.run.at(e.T)))
+			"%s was seen at position %s at %s, although that position had held a different message", e.ID, place, p.run.at(e.T)))
 	}
 	p.count(known)
 }
@@ -57,7 +57,7 @@ func (p *positionConsistency) outsideLog(m *message, e *history.Event) {
 	}
 	if p.reuses++; len(p.reused) < MaxViolations {
 		p.reused = append(p.reused, reuse{t, newViolation(e, causePositionConflict,
-			"%s was at position %.80q of %s at %s, where another message had been before", e.ID, e.Pos, t.name, p.run.at(e.T))})
+			"%s was seen at position %.80q of %s at %s, although that position had held a different message", e.ID, e.Pos, t.name, p.run.at(e.T))})
 	}
 }
 

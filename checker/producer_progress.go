@@ -80,7 +80,7 @@ func (p *producerProgress) failed(m *message) {
 		p.tooLate(&p.findings, Violation{
 			ID: m.String(), T: p.now,
 			Code: causeNoAckWhileAvailable,
-			Detail: fmt.Sprintf("no fault, or only one of a minority, was active since %s, and %d sends ended from %s until %s, none of them with an ack",
+			Detail: fmt.Sprintf("faults had affected at most a minority of the brokers since %s, but none of the %d sends that ended from %s to %s was acked",
 				p.at(p.availableSince), p.tried, p.at(p.first), p.at(p.now)),
 		})
 		p.availableSince = 0
@@ -141,7 +141,7 @@ func (p *producerProgress) overdue(m *message, due int64) {
 	p.tooLate(&p.findings, Violation{
 		ID: m.String(), T: due,
 		Code: causeNoAckInQuietWindow,
-		Detail: fmt.Sprintf("%s was under way or sent at %s, in the quiet window that began at %s, and not acked by %s",
+		Detail: fmt.Sprintf("%s was sent or still pending at %s, in the quiet window that began at %s, but was not acked by %s",
 			m, p.at(m.owedSince), p.at(p.quiet.start), p.at(due)),
 	})
 }
@@ -159,7 +159,7 @@ func (p *producerProgress) judge() judgement {
 	for i, producer := range p.producers {
 		total += p.each[i].counts
 		if p.windows > 0 && p.each[i].counts == 0 {
-			j.missing = append(j.missing, producer.name+" started no send early enough in any quiet window")
+			j.missing = append(j.missing, producer.name+" sent no message early enough in a quiet window for the recovery bound to be checked")
 		}
 	}
 	j.exposure["windows-with-sends"] = total

@@ -49,7 +49,7 @@ func (p *punctual) consumed(m *message, d *delivery, s *stream, conn *connection
 		p.exempt++
 	default:
 		p.tooLate(&p.findings, newViolation(e, causeDelayedMessageLate,
-			"%s, due at %s, was delivered on %s only at %s, although nothing was wrong since %s and nothing was before it",
+			"%s, due at %s, was not delivered on %s until %s, although there had been no fault since %s and no backlog",
 			e.ID, p.at(due), s, p.at(e.T), p.at(held)))
 	}
 }
@@ -60,7 +60,7 @@ func (p *punctual) judge() judgement {
 		"late-exempt":     p.exempt,
 	}}
 	if p.inTime+p.total == 0 {
-		j.missing = append(j.missing, "nothing that was held back came while it could be judged")
+		j.missing = append(j.missing, "no delayed message was delivered during a period without faults or a backlog")
 	}
 	return j
 }

@@ -16,7 +16,7 @@ type quietWindow struct {
 // window was checked.
 func (r *run) noWindow() string {
 	if r.cfg.Recovery <= 0 {
-		return "no recovery bound is known to judge by"
+		return "the run has no recovery bound (phases.recovery) to check against"
 	}
 	return "no quiet window was completed after a fault"
 }

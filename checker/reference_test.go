@@ -400,11 +400,11 @@ func naiveJudgement(events []history.Event) map[string][]string {
 }
 
 var breachWord = map[string]string{
-	"a message appeared although every try of it failed":     " refused",
-	"more positions hold one id than it had tries":           " position",
-	"a position was consumed again without a recorded cause": " again",
-	"deferred message delivered before it was due":           " deferred",
-	"message given back delivered before its delay was over": " returned",
+	"message delivered although every send of it was refused":               " refused",
+	"message stored more often than it was sent":                            " position",
+	"message redelivered without a requeue, timeout or fault to explain it": " again",
+	"deferred message delivered before it was due":                          " deferred",
+	"requeued message delivered before its delay had passed":                " returned",
 }
 
 var histories = rapid.Custom(randomHistory)

@@ -39,7 +39,7 @@ func (p *refusals) answered(by *producer, sent int64, e *history.Event) {
 		if p.cfg.Exact && e.Ev == history.Unknown && e.T-sent >= responseTimeout {
 			p.unanswered++
 			p.silent = append(p.silent, producerError{sent, e.T, by, false, newViolation(e, causeSendUnanswered,
-				"%s, sent at %s, had no answer at %s (%.200s), and nothing was wrong for long", e.ID, p.at(sent), p.at(e.T), e.Text)})
+				"%s, sent at %s, still had no response at %s (%.200s), although there had been no recent fault", e.ID, p.at(sent), p.at(e.T), e.Text)})
 		}
 		return
 	}
@@ -54,7 +54,7 @@ func (p *refusals) answered(by *producer, sent int64, e *history.Event) {
 		}
 	}
 	p.silent = append(p.silent, producerError{sent, e.T, by, true, newViolation(e, causeSendRefused,
-		"%s was refused at %s (%.200s), and nothing was wrong with any broker since %s", e.ID, p.at(e.T), e.Text, p.at(since))})
+		"%s was refused at %s (%.200s), although no broker had had a fault since %s", e.ID, p.at(e.T), e.Text, p.at(since))})
 }
 
 // producerDisconnected handles the close of a producer's connection to a broker. An idle producer without
@@ -62,7 +62,7 @@ func (p *refusals) answered(by *producer, sent int64, e *history.Event) {
 func (p *refusals) producerDisconnected(by *producer, broker int, e *history.Event) {
 	if p.cfg.Exact && !p.stopping && !(by.mistaken && strings.HasPrefix(e.Text, "E_")) {
 		p.silent = append(p.silent, producerError{by.lastContactWith(broker), e.T, by, false, newViolation(e, causeConnectionClosed,
-			"%s lost its connection to %s at %s (%.200s), and nothing was wrong with either for long", e.Src, e.Target, p.at(e.T), e.Text)})
+			"%s lost its connection to %s at %s (%.200s), although neither had had a recent fault", e.Src, e.Target, p.at(e.T), e.Text)})
 	}
 }
 
@@ -109,7 +109,7 @@ func (p *refusals) consumerDisconnected(by *consumer, broker int, e *history.Eve
 		return
 	}
 	p.ends = append(p.ends, connectionEnd{e.T, by, broker, newViolation(e, causeConnectionClosed,
-		"%s lost its connection to %s at %s (%.200s), and nothing was wrong with either for long", e.Src, e.Target, p.at(e.T), e.Text)})
+		"%s lost its connection to %s at %s (%.200s), although neither had had a recent fault", e.Src, e.Target, p.at(e.T), e.Text)})
 }
 
 // reset drops the pending disconnects that a connection-reset fault explains. The fault may
@@ -136,7 +136,7 @@ func (p *refusals) checkExpired() {
 func (p *refusals) judge() judgement {
 	j := judgement{findings: p.clone(), exposure: counts{"sends-refused": p.refused, "sends-unanswered": p.unanswered, "consumer-disconnects": p.ended}}
 	if p.now == 0 {
-		j.missing = append(j.missing, "nothing was seen at all")
+		j.missing = append(j.missing, emptyHistory)
 	}
 	return j
 }

@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -192,25 +191,4 @@ func partitionOf(pos string) string {
 		return pos[:5]
 	}
 	return ""
-}
-
-// at formats t as seconds since the first event.
-func (r *run) at(t int64) string {
-	if t < r.origin {
-		return "before the first event"
-	}
-	return "+" + seconds(t-r.origin)
-}
-
-// seconds formats a non-negative duration as seconds with microsecond precision.
-func seconds(d int64) string {
-	return fmt.Sprintf("%d.%06ds", d/1e9, d%1e9/1e3)
-}
-
-// count formats n followed by the singular or plural noun.
-func count[N int | int64 | uint64](n N, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
 }

@@ -19,13 +19,13 @@ func (c *Checker) attempt(e *history.Event) error {
 	_, folded := p.facts(counter)
 	switch {
 	case folded >= 0:
-		return fmt.Errorf("%s was acked before", e.ID)
+		return fmt.Errorf("%s was already acked", e.ID)
 	case e.Topic == "":
-		return fmt.Errorf("an attempt needs a topic")
+		return fmt.Errorf("an attempt event must have a topic")
 	case e.Try != 0 && e.Try != tries+1:
 		return fmt.Errorf("try %d cannot follow try %d", e.Try, tries)
 	case c.cfg.MaxTries > 0 && tries == c.cfg.MaxTries:
-		return fmt.Errorf("try %d, but the plan allows %d", tries+1, tries)
+		return fmt.Errorf("this is try %d, but the plan allows only %d", tries+1, tries)
 	case m == nil:
 		m = c.newMessage(p, counter, e)
 	default:
@@ -73,17 +73,17 @@ func (c *Checker) newMessage(p *producer, counter uint64, e *history.Event) *mes
 func retryable(m *message, e *history.Event) error {
 	switch {
 	case m.acked > 0:
-		return fmt.Errorf("%s was acked before", e.ID)
+		return fmt.Errorf("%s was already acked", e.ID)
 	case m.gaveUp:
-		return fmt.Errorf("%s was given up before", e.ID)
+		return fmt.Errorf("the producer already gave up on %s", e.ID)
 	case m.tries[len(m.tries)-1].outcome == open:
 		return fmt.Errorf("try %d has no outcome yet", len(m.tries))
 	case m.topic.name != e.Topic:
-		return fmt.Errorf("its topic was %q and is %q", m.topic.name, e.Topic)
+		return fmt.Errorf("a retry changed the message's topic from %q to %q", m.topic.name, e.Topic)
 	case m.deferral != e.Defer:
-		return fmt.Errorf("its deferral was %d ns and is %d ns", m.deferral, e.Defer)
+		return fmt.Errorf("a retry changed the message's deferral from %d ns to %d ns", m.deferral, e.Defer)
 	case m.sum != "" && e.Sum != "" && !m.sameContent(e):
-		return fmt.Errorf("its content was %d bytes, checksum %.16q, and is %d bytes, checksum %.16q", m.size, m.sum, e.Size, e.Sum)
+		return fmt.Errorf("a retry changed the message's content from %d bytes with checksum %.16q to %d bytes with checksum %.16q", m.size, m.sum, e.Size, e.Sum)
 	}
 	return nil
 }
@@ -98,7 +98,7 @@ func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 	m := p.open[counter]
 	if m == nil || m.reopened {
 		if _, topic := p.facts(counter); topic >= 0 || m != nil {
-			return fmt.Errorf("%s was acked before", e.ID)
+			return fmt.Errorf("%s was already acked", e.ID)
 		}
 		return fmt.Errorf("%s was never attempted", e.ID)
 	}
@@ -110,7 +110,7 @@ func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 		return fmt.Errorf("try %d was never started", number)
 	}
 	if e.Topic != "" && e.Topic != m.topic.name {
-		return fmt.Errorf("it was sent to topic %q, not %q", m.topic.name, e.Topic)
+		return fmt.Errorf("the message was sent to topic %q, not %q", m.topic.name, e.Topic)
 	}
 	c.answerBatch(m, how, e)
 	if how == acked {
@@ -126,7 +126,7 @@ func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 			c.claims.unknownSeen++
 		}
 	default:
-		return fmt.Errorf("try %d had its outcome before", number)
+		return fmt.Errorf("try %d already has an outcome", number)
 	}
 	t.outcome = how
 	c.producing.answered(m, how)
@@ -193,9 +193,9 @@ func (c *Checker) ownID(e *history.Event) (*producer, uint64, error) {
 	name, _, ok := parseID(e.ID)
 	switch {
 	case !ok:
-		return nil, 0, fmt.Errorf("%.80q is no id: want <producer>-<counter>", e.ID)
+		return nil, 0, fmt.Errorf("message ID %.80q must have the form <producer>-<counter>", e.ID)
 	case name != e.Src:
-		return nil, 0, fmt.Errorf("%s is not an id of %s", e.ID, e.Src)
+		return nil, 0, fmt.Errorf("message ID %s does not belong to the producer %s", e.ID, e.Src)
 	}
 	return nil, 0, fmt.Errorf("the plan has no producer %s", e.Src)
 }

@@ -43,7 +43,7 @@ func TestAMachineThatStandsStillAccusesNobody(t *testing.T) {
 		if p.Status != c.want {
 			t.Errorf("%s: %s (%s), want %s", c.name, p.Status, p.Reason, c.want)
 		}
-		if c.want == Inconclusive && c.property == Drain && !strings.Contains(p.Reason, "the machine stood still for 1.") {
+		if c.want == Inconclusive && c.property == Drain && !strings.Contains(p.Reason, "the machine was stalled for 1 s") {
 			t.Errorf("%s: %s", c.name, p.Reason)
 		}
 	}

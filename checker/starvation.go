@@ -37,7 +37,7 @@ func (r *run) tooLate(f *findings, v Violation) {
 	if starved == 0 || 2*starved < r.recovery() {
 		f.add(v)
 	} else if f.doubt == "" {
-		f.doubt = fmt.Sprintf("%s, at %s, but a broker waited for a processor in %s of the %s before: run it on a calmer machine",
-			describe(v.Code), r.at(v.T), seconds(starved), seconds(r.recovery()))
+		f.doubt = fmt.Sprintf("a deadline was missed at %s (%s), but a broker was waiting for CPU during %s of the preceding %s; use a less loaded machine",
+			r.at(v.T), describe(v.Code), duration(starved), duration(r.recovery()))
 	}
 }

@@ -27,8 +27,8 @@ func TestStarvationExcusesLatenessAlone(t *testing.T) {
 			}
 			v := judge(t, testConfig(), clean.edit(t, slices.Concat(row.edits, starvedFor(70))...).events(t))
 			p := v.property(t, row.slug)
-			late := p.Class == Liveness && row.cause != "a broker crashed" && row.cause != "a broker exited"
-			if late && (v.Status != Inconclusive || !strings.Contains(p.Reason, "waited for a processor")) || !late && v.Status != Fail {
+			late := p.Class == Liveness && row.cause != "a broker crashed" && row.cause != "a broker exited unexpectedly"
+			if late && (v.Status != Inconclusive || !strings.Contains(p.Reason, "was waiting for CPU")) || !late && v.Status != Fail {
 				t.Errorf("starved: %s", explain(v))
 			}
 			doubted[row.slug] = doubted[row.slug] || late

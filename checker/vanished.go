@@ -51,7 +51,7 @@ func (c *Checker) vanished(e *history.Event) error {
 		return nil
 	}
 	v := &c.loss.vanishings
-	detail := fmt.Sprintf("%s has vanished: every broker says so at %s, and the plan did not delete it", name, c.at(e.T))
+	detail := fmt.Sprintf("%s no longer existed on any broker at %s, although the plan did not delete it", name, c.at(e.T))
 	if e.Text != "" {
 		detail += " (" + e.Text + ")"
 	}

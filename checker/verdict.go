@@ -140,7 +140,7 @@ func settle(entry Entry, cfg *Config, j judgement) Property {
 	}
 	reason, unpromised := cfg.Unpromised[entry.Slug]
 	if !unpromised && entry.Slug == MessageOrdering && cfg.Order == OrderNone {
-		reason, unpromised = "the target promises no order", true
+		reason, unpromised = "the target does not guarantee message order", true
 	}
 	if !unpromised && j.blind != "" && !p.Required {
 		reason, unpromised = j.blind, true

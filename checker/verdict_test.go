@@ -46,7 +46,7 @@ func TestUnpromisedIsNotApplicable(t *testing.T) {
 	cfg.Order = OrderNone
 	cfg.Unpromised = map[string]string{NoDataLoss: "in memory only"}
 	v := judge(t, cfg, clean.edit(t, "- 1005 o1 consume p1-4 @6", "+ 1008 o1 consume p1-4 @6", "- 1006 s1 consume p1-4 @6").events(t))
-	for slug, reason := range map[string]string{NoDataLoss: "in memory only", MessageOrdering: "the target promises no order"} {
+	for slug, reason := range map[string]string{NoDataLoss: "in memory only", MessageOrdering: "the target does not guarantee message order"} {
 		p := v.property(t, slug)
 		if p.Status != NotApplicable || p.Reason != reason || p.Required || len(p.Violations) > 0 || p.Total > 0 {
 			t.Errorf("%s: %+v, want not-applicable (%s)", slug, p, reason)
@@ -68,7 +68,7 @@ func TestLostLinesForbidAPass(t *testing.T) {
 		return judge(t, testConfig(), kept)
 	}
 	v := drop(clean, 115) // Drop a finish event; the message must not count as lost.
-	if want := "the history lost 1 line: consumer-shared-2 lacks 1 line before line 4"; v.Status != Inconclusive || v.Reason != want {
+	if want := "the history is missing 1 line: consumer-shared-2 is missing 1 line before line 4"; v.Status != Inconclusive || v.Reason != want {
 		t.Errorf("without a finish: %s (%s), want inconclusive (%s)", v.Status, v.Reason, want)
 	}
 	v = drop(clean.edit(t, "- 1006 s1 consume p1-4 @6"), 1008) // Drop a consume event.

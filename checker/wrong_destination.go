@@ -39,7 +39,7 @@ func (p *wrongDestination) judgeMessage(m *message, e *history.Event) {
 	if m.seenIn != m.sentTo {
 		m.scattered = true // Report each message only once.
 		p.add(newViolation(e, causeWrongPartition,
-			"%s was consumed from partition %s of %s, but was acked in partition %s, as was known at %s", e.ID, m.seenIn.name, m.topic.name, m.sentTo.name, p.at(e.T)))
+			"%s was consumed from partition %s of %s, but was acked in partition %s (detected at %s)", e.ID, m.seenIn.name, m.topic.name, m.sentTo.name, p.at(e.T)))
 	}
 }
 

@@ -61,7 +61,7 @@ func (t *storyBuilder) addBrokerSteps(moments []sim.Moment, troubles []effective
 		case m.Code == history.MomentSyncRequested, m.Code == history.MomentSyncFinished:
 			t.sync(m)
 		case m.Code == history.MomentLeaderElected:
-			led = append(led, newStep(m.T, StepLeaderElected, []string{m.Who}, fmt.Sprintf("%s leads group %d from now on", m.Who, m.Group)))
+			led = append(led, newStep(m.T, StepLeaderElected, []string{m.Who}, fmt.Sprintf("%s becomes the leader of group %d", m.Who, m.Group)))
 		case m.Code == history.MomentPeerSent && len(ids) > 0:
 			w := way{m.Who, m.Peer}
 			if _, known := arrived[w]; !known {
@@ -98,7 +98,7 @@ func (t *storyBuilder) addBrokerSteps(moments []sim.Moment, troubles []effective
 	}
 	for _, m := range passed {
 		if w := tells[m.Event]; !arrived[w] {
-			t.add(m.T, StepNotReplicated, w.from, "", "%s passes it on to %s, where it does not arrive", w.from, w.to)
+			t.add(m.T, StepNotReplicated, w.from, "", "%s replicates the message to %s, but it does not arrive", w.from, w.to)
 		}
 	}
 	t.addElections(led, len(troubles) <= few)
@@ -121,7 +121,7 @@ func (t *storyBuilder) sync(m sim.Moment) {
 			if from == "" {
 				from, to = to, ""
 			}
-			t.add(m.T, StepStored, from, to, "%s has %s on its disk", m.Who, t.name(id))
+			t.add(m.T, StepStored, from, to, "%s has synced %s to disk", m.Who, t.name(id))
 		}
 		t.holds[h] = now
 	}
@@ -133,9 +133,9 @@ func (t *storyBuilder) addLostMessages(m sim.Moment, power bool) {
 		h := holder{m.Who, id}
 		switch now := t.holds[h]; {
 		case now.how == inMemory:
-			t.add(m.T, StepLostInMemory, m.Who, "", "%s had %s in its memory only", m.Who, t.name(id))
+			t.add(m.T, StepLostInMemory, m.Who, "", "%s loses %s, which was only in memory", m.Who, t.name(id))
 		case now.how == written && power:
-			t.add(m.T, StepLostUnsynced, m.Who, "", "%s had not synced %s to its disk yet", m.Who, t.name(id))
+			t.add(m.T, StepLostUnsynced, m.Who, "", "%s had not yet synced %s to disk", m.Who, t.name(id))
 		default:
 			continue
 		}

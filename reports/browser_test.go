@@ -1,7 +1,6 @@
 package reports
 
 import (
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -43,9 +42,13 @@ func TestNumbersInABrowser(t *testing.T) {
 			for i, p := range file.Properties {
 				want := []string{page.StatusWord(string(p.Status)) + " " + p.Slug}
 				if p.Total > 0 {
-					want = append(want, fmt.Sprintf("%d violated", p.Total))
+					want = append(want, page.Counted(p.Total, "violation"))
 				}
-				want = append(want, describeExposure(p)...)
+				for _, c := range p.Counts() {
+					if value, label := describeCount(c); c.Value != 0 {
+						want = append(want, value+" "+label)
+					}
+				}
 				for _, text := range want {
 					if !strings.Contains(rows[i], text) {
 						t.Errorf("row %d is %q, without %q", i, rows[i], text)

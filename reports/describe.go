@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -16,14 +17,26 @@ const (
 	minute      = 60 * second
 )
 
-// describeExposure formats each of a property's counters, such as "1,204 messages
-// consumed".
-func describeExposure(p checker.Property) []string {
-	var words []string
-	for _, c := range p.Counts() {
-		words = append(words, page.Number(c.Value)+" "+c.Label)
+// describeCount formats a coverage counter as its value, such as "1,204" or "1.1 MB", and
+// the label that agrees with it.
+func describeCount(c checker.Count) (value, label string) {
+	switch {
+	case c.InBytes():
+		return formatBytes(c.Value), c.Label
+	case c.Value == 1:
+		return "1", c.Singular
 	}
-	return words
+	return page.Number(c.Value), c.Label
+}
+
+// describeCause returns the cause of a violation in a few words. For an invariant, that is
+// its name and description.
+func describeCause(slug string, v checker.Violation) string {
+	cause := checker.IdentifyCause(slug, v.Code, v.Cause)
+	if description := checker.DescribeInvariant(cause.Code); slug == checker.Invariants && description != "" {
+		return cause.Code + ": " + description
+	}
+	return cmp.Or(cause.Text, v.Detail)
 }
 
 // describeFailures lists the required properties that failed and their violation counts.
@@ -44,11 +57,11 @@ func describeFailures(v checker.Verdict) string {
 func headline(run Run, v checker.Verdict) string {
 	switch run.Outcome(v) {
 	case HarnessError:
-		return "The harness itself failed, so nothing is proven: " + run.HarnessError
+		return "Pestle itself failed, so the run says nothing about the target: " + run.HarnessError
 	case Failed:
 		return page.UpperFirst(run.Reason(v)) + "."
 	case Inconclusive:
-		return "Not enough was tested: " + strings.TrimRight(run.Reason(v), ".") + "."
+		return "No violation was found, but too little was tested: " + strings.TrimRight(run.Reason(v), ".") + "."
 	}
 	required := 0
 	for _, p := range v.Properties {
@@ -56,8 +69,15 @@ func headline(run Run, v checker.Verdict) string {
 			required++
 		}
 	}
-	if warning := run.Faults.warning(); warning != "" {
-		return fmt.Sprintf("All %d required properties hold, but %s.", required, warning)
+	sentence := fmt.Sprintf("All %d required properties hold", required)
+	switch required {
+	case 0:
+		sentence = "No property was violated"
+	case 1:
+		sentence = "The required property holds"
 	}
-	return fmt.Sprintf("All %d required properties hold, each with enough exposure to say so.", required)
+	if warning := run.Faults.warning(); warning != "" {
+		sentence += ", but " + warning
+	}
+	return sentence + "."
 }

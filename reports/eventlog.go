@@ -81,7 +81,7 @@ func (f *finding) fillEventLog(plan scenarios.Plan, events []history.Event, list
 	}
 	life = append(life, faultMoments(list, from, to)...)
 	life = append(life, worldMoments(events, from, to)...)
-	life = append(life, moment{t: f.t, rank: rankProof, Class: "proof", Glyph: "◆", Text: "here the violation was proven"})
+	life = append(life, moment{t: f.t, rank: rankProof, Class: "proof", Glyph: "◆", Text: "the violation is detected"})
 	slices.SortStableFunc(life, func(a, b moment) int {
 		return cmp.Or(cmp.Compare(a.t, b.t), cmp.Compare(a.rank, b.rank))
 	})
@@ -102,7 +102,7 @@ func messageMoment(e *history.Event) moment {
 	m := moment{t: e.T, rank: rankMessage, Class: "note", Glyph: "·"}
 	switch e.Ev {
 	case history.Attempt:
-		m.Class, m.Glyph, m.Text = "attempt", "○", fmt.Sprintf("%s sends it, try %d, %s", e.Src, e.Try, page.Counted(int64(e.Size), "byte"))
+		m.Class, m.Glyph, m.Text = "attempt", "○", fmt.Sprintf("sent by %s, try %d, %s", e.Src, e.Try, page.Counted(int64(e.Size), "byte"))
 	case history.Ack:
 		m.Class, m.Glyph, m.Text = "ack", "●", fmt.Sprintf("acked to %s, try %d", e.Src, e.Try)
 		if e.Pos != "" {
@@ -120,7 +120,7 @@ func messageMoment(e *history.Event) moment {
 	case history.Finish:
 		m.Text = fmt.Sprintf("finished by %s on channel %s", e.Src, e.Channel)
 	case history.Requeue:
-		m.Text = fmt.Sprintf("given back by %s on channel %s", e.Src, e.Channel)
+		m.Text = fmt.Sprintf("requeued by %s on channel %s", e.Src, e.Channel)
 	default:
 		m.Text = describeNote(e)
 	}
@@ -136,19 +136,19 @@ func describeNote(e *history.Event) string {
 	case history.NoteGaveUp:
 		return fmt.Sprintf("%s gives up after try %d", e.Src, e.Try)
 	case history.NoteForgot:
-		return e.Src + " keeps it and never answers"
+		return e.Src + " holds the message and never responds"
 	case history.NoteHungUp:
-		return e.Src + " ends its connection instead of answering"
+		return e.Src + " closes its connection instead of responding"
 	case history.NoteOverrun:
-		return e.Src + " gets it although it takes no more at a time"
+		return e.Src + " receives the message in excess of its RDY count"
 	case history.NoteSentinel:
 		return "the last message of " + e.Src
 	case history.NoteStored:
-		return "seen still stored for channel " + e.Channel
+		return "still stored for channel " + e.Channel
 	case history.NoteKept:
-		return "still there when the topic was read back, position " + e.Pos
+		return "found when the topic was read back, position " + e.Pos
 	case history.NoteReplayed:
-		return "the line before was rebuilt from the state file of " + e.Src
+		return "the previous event was recovered from the state file of " + e.Src
 	case history.NoteMalformed:
 		return e.Src + " received a damaged body on channel " + e.Channel
 	}
@@ -170,7 +170,7 @@ func readBack(events []history.Event) int64 {
 // for an acked message, its presence in the read-back and its delivery on each channel.
 func missing(plan scenarios.Plan, events []history.Event, lines []int, proven, end int64) []moment {
 	if len(lines) == 0 {
-		return []moment{{t: proven, rank: rankMissing, Class: "missing", Glyph: "✕", Text: "the history has no line about this message"}}
+		return []moment{{t: proven, rank: rankMissing, Class: "missing", Glyph: "✕", Text: "the history has no event for this message"}}
 	}
 	attempted, acked, kept := false, false, false
 	delivered := map[string]bool{}
@@ -187,19 +187,19 @@ func missing(plan scenarios.Plan, events []history.Event, lines []int, proven, e
 		}
 	}
 	if !attempted {
-		return []moment{{t: events[lines[0]].T, rank: rankPhase, Class: "missing", Glyph: "✕", Text: "no producer ever attempted to send this id"}}
+		return []moment{{t: events[lines[0]].T, rank: rankPhase, Class: "missing", Glyph: "✕", Text: "no producer ever attempted to send this message ID"}}
 	}
 	if !acked {
 		return nil
 	}
 	var list []moment
 	if at := readBack(events); at > 0 && !kept {
-		list = append(list, moment{t: at, rank: rankMissing, Class: "missing", Glyph: "✕", Text: "the topic was read back to its end; it is not there"})
+		list = append(list, moment{t: at, rank: rankMissing, Class: "missing", Glyph: "✕", Text: "the topic was read back to its end, and the message was not in it"})
 	}
 	for _, c := range plan.Workload.Consumers {
 		if !delivered[c.Channel] {
 			delivered[c.Channel] = true // report each channel once, even with several consumers
-			list = append(list, moment{t: end, rank: rankMissing, Class: "missing", Glyph: "✕", Text: "the run ends; never delivered on channel " + c.Channel})
+			list = append(list, moment{t: end, rank: rankMissing, Class: "missing", Glyph: "✕", Text: "the run ends, and the message was never delivered on channel " + c.Channel})
 		}
 	}
 	return list
@@ -240,12 +240,12 @@ func faultMoments(list []fault, from, to int64) []moment {
 		}
 		life = append(life, moment{
 			t: f.from, rank: rankFault, Class: "fault", Glyph: "▼",
-			Text: page.Clip(fmt.Sprintf("%s %d takes effect on %s", f.Kind, f.Ref, f.Target)),
+			Text: page.Clip(fmt.Sprintf("%s (fault %d) takes effect on %s", f.Kind, f.Ref, f.Target)),
 		})
 		if f.ended {
 			life = append(life, moment{
 				t: f.to, rank: rankFault, Class: "fault", Glyph: "▲",
-				Text: page.Clip(fmt.Sprintf("%s %d of %s is over, after %s", f.Kind, f.Ref, f.Target, f.Length)),
+				Text: page.Clip(fmt.Sprintf("%s (fault %d) on %s ends after %s", f.Kind, f.Ref, f.Target, f.Length)),
 			})
 		}
 	}
@@ -265,7 +265,7 @@ func worldMoments(events []history.Event, from, to int64) []moment {
 		case e.Ev == history.Phase:
 			life = append(life, moment{t: e.T, rank: rankPhase, Class: "phase", Glyph: "–", Text: describePhase(e.What)})
 		case e.Ev == history.Note && e.What == history.NoteExited:
-			life = append(life, moment{t: e.T, rank: rankFault, Class: "fault", Glyph: "✕", Text: page.Clip(e.Target + " exited by itself: " + e.Text)})
+			life = append(life, moment{t: e.T, rank: rankFault, Class: "fault", Glyph: "✕", Text: page.Clip(e.Target + " exited unexpectedly: " + e.Text)})
 		}
 	}
 	return life

@@ -113,7 +113,7 @@ func describeSchedule(f faults.Fault) string {
 func describeAnchor(f faults.Fault) string {
 	after := f.Anchor.After
 	if after == nil {
-		return page.Clock(f.Anchor.At) + " into chaos"
+		return page.Clock(f.Anchor.At) + " into the chaos phase"
 	}
 	var parts []string
 	if after.Acks > 0 {
@@ -130,10 +130,10 @@ func describeAnchor(f faults.Fault) string {
 		if after.Process != faults.AnyProcess {
 			who = page.Clip(after.Process)
 		}
-		parts = append(parts, fmt.Sprintf("after %s passed %s %s", who, page.Clip(after.Point), page.Counted(after.Count, "time")))
+		parts = append(parts, fmt.Sprintf("after %s reached the point %s %s", who, page.Clip(after.Point), page.Counted(after.Count, "time")))
 	}
 	if after.Delay > 0 {
-		parts = append(parts, "and "+page.Span(after.Delay)+" more")
+		parts = append(parts, "plus "+page.Span(after.Delay))
 	}
 	return strings.Join(parts, " ")
 }

@@ -147,8 +147,12 @@ const maxMissedLines = 5
 
 // Text formats the summary for a terminal: the total, the counts by kind, and why faults
 // were missed. Each line ends with a newline.
-func (s *FaultSummary) Text() string {
-	var kinds []string
+func (s *FaultSummary) Text() string { return s.text(false) }
+
+// text implements Text. If short is true, one paragraph lists the missed faults by reason
+// code.
+func (s *FaultSummary) text(short bool) string {
+	var kinds, reasons []string
 	for _, k := range s.Kinds {
 		kinds = append(kinds, fmt.Sprintf("%s %s/%s", k.Kind, page.Number(k.TookEffect), page.Number(k.Planned)))
 	}
@@ -158,11 +162,17 @@ func (s *FaultSummary) Text() string {
 	}
 	missed := s.missedLines()
 	if more := len(missed) - maxMissedLines; more > 1 {
-		missed = append(missed[:maxMissedLines], fmt.Sprintf("… and %d more groups; the JSON has all", more))
+		missed = append(missed[:maxMissedLines], fmt.Sprintf("… and %d more reasons, which --json lists", more))
 	}
-	text := hang(page.Printable(total), 2) + "\n"
+	if short && len(missed) > 1 {
+		for _, r := range s.Reasons {
+			reasons = append(reasons, fmt.Sprintf("%s missed (%s)", page.Number(r.Count), r.Reason))
+		}
+		missed = []string{strings.Join(reasons, ", ")}
+	}
+	text := paragraph(total)
 	for _, line := range missed {
-		text += "  " + page.Printable(line) + "\n"
+		text += "  " + wrap(page.Printable(line), 2, 4) + "\n"
 	}
 	return text
 }

@@ -52,7 +52,7 @@ func TestAWeaknessIsNotListedAsAViolation(t *testing.T) {
 		t.Fatal(err)
 	}
 	first, rest, _ := strings.Cut(strings.TrimSpace(out.String()), "\n")
-	if strings.Contains(first, weakness) || !strings.Contains(rest, "Not tested well in this run: "+weakness) {
+	if strings.Contains(first, weakness) || !strings.Contains(rest, "Coverage gaps in this run: "+weakness) {
 		t.Errorf("the summary is\n%s", &out)
 	}
 }

@@ -24,9 +24,9 @@ type file struct {
 func listFiles(dir string) ([]file, error) {
 	var list []file
 	for _, f := range []file{
-		{Path: VerdictName, What: "this verdict, for machines"},
-		{Path: "plan.json", What: "the plan: every choice of the run"},
-		{Path: "faults.ndjson", What: "the faults: asked, effective, ended"},
+		{Path: VerdictName, What: "the verdict as JSON"},
+		{Path: "plan.json", What: "the plan of the run"},
+		{Path: "faults.ndjson", What: "the times and outcome of each fault"},
 	} {
 		info, err := os.Stat(filepath.Join(dir, f.Path))
 		if os.IsNotExist(err) {
@@ -39,9 +39,9 @@ func listFiles(dir string) ([]file, error) {
 		list = append(list, f)
 	}
 	for _, folder := range []struct{ name, what string }{
-		{"history", "what it did, line by line"},
-		{"state", "its state file"},
-		{"logs", "what it printed"},
+		{"history", "recorded events"},
+		{"state", "client state file"},
+		{"logs", "process log"},
 	} {
 		entries, err := os.ReadDir(filepath.Join(dir, folder.name)) // sorted by name
 		if os.IsNotExist(err) {
@@ -76,6 +76,8 @@ func formatBytes(n int64) string {
 		return page.Counted(n, "byte")
 	case n < 1_000_000:
 		return fmt.Sprintf("%.1f kB", float64(n)/1e3)
+	case n >= 1_000_000_000:
+		return fmt.Sprintf("%.1f GB", float64(n)/1e9)
 	}
 	return fmt.Sprintf("%.1f MB", float64(n)/1e6)
 }

@@ -73,7 +73,7 @@ func newFindings(plan scenarios.Plan, verdict checker.Verdict, events []history.
 			told++
 			f := finding{
 				Anchor: fmt.Sprintf("violation-%d", told), Slug: p.Slug, ID: page.Clip(v.ID),
-				Cause: page.Clip(v.Cause), Detail: page.Clip(v.Detail), Open: len(g.Findings) < openOnes, t: v.T,
+				Cause: page.Clip(describeCause(p.Slug, v)), Detail: page.Clip(v.Detail), Open: len(g.Findings) < openOnes, t: v.T,
 			}
 			f.ids = messagesOf(v)
 			f.Several = len(f.ids) > 1

@@ -77,13 +77,16 @@ func TestSummaryOfRuns(t *testing.T) {
 		{"pass", newSynthetic(), false},
 		{"fail", failing(), false},
 		{"inconclusive", doubtful(), false},
+		{"fail, verbose", failing(), false},
+		{"inconclusive, verbose", doubtful(), false},
 		{"interrupted", interrupted, false},
 		{"harness error", broken, false},
 		{"control characters", hostile, false},
 		{"on a terminal with colours", small(), true},
 	} {
 		buf.WriteString("=== " + row.title + "\n")
-		if err := Summary(&buf, "runs/"+row.s.run.ID, row.s.run, row.s.verdict, row.color); err != nil {
+		o := SummaryOptions{Color: row.color, Verbose: strings.HasSuffix(row.title, "verbose")}
+		if err := WriteSummary(&buf, "runs/"+row.s.run.ID, row.s.run, row.s.verdict, o); err != nil {
 			t.Fatal(err)
 		}
 	}

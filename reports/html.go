@@ -130,18 +130,18 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 // commands returns the commands that help the reader to investigate the run.
 func commands(dir string, run Run, found []finding) (list []fact) {
 	if run.Smallest != nil {
-		list = append(list, fact{"See it happen", run.Smallest.Command})
+		list = append(list, fact{"Replay the smallest failing run", run.Smallest.Command})
 	}
 	if run.Command != "" {
-		list = append(list, fact{"Repeat this run", run.Command})
+		list = append(list, fact{"Reproduce this run", run.Command})
 	}
 	if run.Smallest != nil || run.World != scenarios.WorldSim || len(found) == 0 {
 		return list
 	}
 	if dir = page.QuotedPath(dir); found[0].ID != "" {
-		list = append(list, fact{"Follow the message", "pestle replay " + dir + " --message " + page.Quoted(found[0].ID)})
+		list = append(list, fact{"Trace the message", "pestle replay " + dir + " --message " + page.Quoted(found[0].ID)})
 	}
-	return append(list, fact{"Find the smallest run that fails", "pestle shrink " + dir})
+	return append(list, fact{"Find the smallest failing run", "pestle shrink " + dir})
 }
 
 func viewProperty(p checker.Property, anchor string) propertyView {
@@ -151,7 +151,11 @@ func viewProperty(p checker.Property, anchor string) propertyView {
 		Reason: page.Clip(p.Reason), Violations: p.Total, Anchor: anchor,
 	}
 	for _, c := range p.Counts() {
-		v.Exposure = append(v.Exposure, exposed{Count: page.Number(c.Value), Name: c.Label, Missing: c.Value == 0 && p.Status == checker.Inconclusive})
+		// A zero is shown only where it may explain an inconclusive status.
+		if c.Value != 0 || p.Status == checker.Inconclusive {
+			value, label := describeCount(c)
+			v.Exposure = append(v.Exposure, exposed{Count: value, Name: label, Missing: c.Value == 0})
+		}
 	}
 	return v
 }
@@ -173,13 +177,17 @@ func tiles(t Totals, events []history.Event, rows []fault) []tile {
 			hit++
 		}
 	}
+	counted := func(n int64, noun, suffix string) tile {
+		number, name, _ := strings.Cut(page.Counted(n, noun), " ")
+		return tile{number, name + suffix}
+	}
 	return []tile{
-		{page.Number(t.Acked), "messages acked"},
-		{page.Number(t.Consumes), "deliveries"},
-		{page.Number(t.Unknowns), "sends with unknown outcome"},
-		{page.Number(t.Fails), "sends refused"},
+		counted(t.Acked, "message", " acked"),
+		counted(t.Consumes, "delivery", ""),
+		counted(t.Unknowns, "send", " with unknown outcome"),
+		counted(t.Fails, "send", " refused"),
 		{page.Number(hit) + " of " + page.Number(int64(len(rows))), "faults took effect"},
-		{page.Number(quietWindows(events)), "quiet windows"},
+		counted(quietWindows(events), "quiet window", ""),
 	}
 }
 
@@ -188,11 +196,11 @@ func facts(run Run, plan scenarios.Plan) []fact {
 	list := []fact{
 		{"run", run.ID},
 		{"started", run.Started},
-		{"took", page.Span(run.Elapsed)},
+		{"duration", page.Span(run.Elapsed)},
 		{"scenario", run.Scenario},
 		{"seed", strconv.FormatUint(run.Seed, 10)},
-		{"plan", run.PlanHash},
-		{"trace", run.TraceHash},
+		{"plan hash", run.PlanHash},
+		{"trace hash", run.TraceHash},
 		{"world", run.World},
 		{"target", describeTarget(plan, env)},
 		{"producers", describeProducers(plan)},
@@ -234,7 +242,7 @@ func describeProducers(plan scenarios.Plan) string {
 	if len(plan.Workload.Producers) == 0 {
 		return ""
 	}
-	mode := "at least once, up to " + page.Counted(int64(plan.Workload.Tries), "try") + " a message"
+	mode := "at least once, up to " + page.Counted(int64(plan.Workload.Tries), "try") + " per message"
 	if plan.Workload.AtMostOnce {
 		mode = "at most once"
 	}
@@ -244,7 +252,7 @@ func describeProducers(plan scenarios.Plan) string {
 			rates += 1_000 * second / p.Interval
 		}
 	}
-	return fmt.Sprintf("%d, %s messages/s together, to topic %s, %s", len(plan.Workload.Producers),
+	return fmt.Sprintf("%d, sending %s messages/s in total to topic %s, %s", len(plan.Workload.Producers),
 		page.Number((rates+500)/1_000), plan.Workload.Topic, mode)
 }
 

@@ -39,7 +39,7 @@ func (t *timeline) lanes(s scale, events []history.Event, list []fault) {
 		kind := look(f.Kind)
 		add(f.Target, mark{
 			at: f.from, X: s.at(f.from), W: s.percent(to - f.from), Class: kind.Class, Label: kind.Letter + strconv.Itoa(f.Ref),
-			Title: page.Clip(fmt.Sprintf("%s %d of %s at %s, for %s", f.Kind, f.Ref, f.Target, page.Clock(f.from-s.origin), f.Length)),
+			Title: page.Clip(fmt.Sprintf("%s (fault %d) on %s at %s, duration: %s", f.Kind, f.Ref, f.Target, page.Clock(f.from-s.origin), f.Length)),
 			Href:  "#" + f.Anchor,
 		})
 	}
@@ -48,7 +48,7 @@ func (t *timeline) lanes(s scale, events []history.Event, list []fault) {
 			kind := look(exit)
 			add(e.Target, mark{
 				at: e.T, X: s.at(e.T), W: "0", Class: kind.Class, Label: kind.Letter,
-				Title: page.Clip(fmt.Sprintf("%s exited by itself at %s: %s", e.Target, page.Clock(e.T-s.origin), e.Text)),
+				Title: page.Clip(fmt.Sprintf("%s exited unexpectedly at %s: %s", e.Target, page.Clock(e.T-s.origin), e.Text)),
 			})
 		}
 	}
@@ -65,12 +65,12 @@ func (t *timeline) lanes(s scale, events []history.Event, list []fault) {
 		t.Lanes = append(t.Lanes, lane{Name: page.Clip(target), Marks: s.legible(byTarget[target])})
 	}
 	if left > 0 {
-		t.Left = page.Counted(int64(left), "more fault mark") + " not drawn; faults.ndjson has them all"
+		t.Left = "The chart omits " + page.Counted(int64(left), "fault") + "; faults.ndjson lists them all"
 	}
 }
 
 // exit is the kind of mark for a broker that exited without an injected fault.
-const exit = "ended by itself"
+const exit = "unexpected exit"
 
 // kindsOf returns a legend entry for each kind of fault in the history, sorted by name.
 func kindsOf(events []history.Event, list []fault) (kinds []key) {

@@ -99,19 +99,19 @@ func (r Run) Reason(v checker.Verdict) string {
 	case Failed:
 		why := describeFailures(v)
 		if r.HarnessError != "" {
-			why += "; then the harness itself failed: " + r.HarnessError
+			why += "; after that, Pestle itself failed: " + r.HarnessError
 		}
 		return why
 	}
 	why := slices.Clone(r.LeftOut)
 	if r.Partial {
-		why = append([]string{"the run was interrupted before its end"}, why...)
+		why = append([]string{"the run was interrupted"}, why...)
 	}
 	if v.Reason != "" {
 		why = append(why, v.Reason) // last, because it usually follows from the other reasons
 	}
 	if len(why) == 0 {
-		return "nothing was judged"
+		return "no property was checked"
 	}
 	return strings.Join(why, "; ")
 }

@@ -60,18 +60,19 @@ type Smallest struct {
 
 // Takes returns a sentence that lists the faults needed to reproduce the failure.
 func (s Smallest) Takes() string {
+	sentence := "Minimal reproduction: " + page.Counted(int64(s.Faults), "fault")
 	switch {
 	case s.Faults == 0:
-		return "It takes no fault at all."
+		return "Minimal reproduction: no faults are needed."
 	case len(s.Story.Faults) == 0:
-		return fmt.Sprintf("It takes %d faults.", s.Faults)
+		return sentence + "."
 	}
-	return "It takes " + strings.Join(s.Story.Faults, ", and ") + "."
+	return sentence + " (" + strings.Join(s.Story.Faults, "; ") + ")."
 }
 
 // Text formats the failure timeline for a terminal.
 func (s Smallest) Text() string {
-	return fmt.Sprintf("%s\n%s\n\n%s\n\n", page.Printable(s.Story.What), page.Printable(s.Takes()), strings.Join(s.Story.Lines(), "\n"))
+	return paragraph(s.Story.What) + paragraph(s.Takes()) + "\n" + s.Story.wrappedLines() + "\n"
 }
 
 // Subject returns the violation that a report is about, with its property's slug: a vanished
@@ -138,10 +139,10 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 	t.steps = slices.DeleteFunc(t.steps, func(s Step) bool { return s.T > v.T })
 	slices.SortStableFunc(t.steps, func(a, b Step) int { return cmp.Compare(a.T, b.T) })
 	s = Story{What: what, IDs: t.ids, Left: max(0, len(t.steps)-maxSteps)}
-	s.Steps = append(t.steps[s.Left:], newStep(v.T, StepViolation, t.culprits, "here it is proven: "+v.Detail))
+	s.Steps = append(t.steps[s.Left:], newStep(v.T, StepViolation, t.culprits, "violation: "+v.Detail))
 	if len(troubles) <= few {
 		for i := range troubles {
-			s.Faults = append(s.Faults, "a "+troubles[i].name()+t.fromAck(troubles[i].from))
+			s.Faults = append(s.Faults, troubles[i].name()+t.fromAck(troubles[i].from))
 		}
 	}
 	for i := range s.Steps {
@@ -221,12 +222,12 @@ func (t *storyBuilder) addClientSteps(events []history.Event) {
 			} else {
 				ended[e.Target] = why
 			}
-			code, what := StepExited, "ends by itself"
+			code, what := StepExited, "exits unexpectedly"
 			switch e.What {
 			case history.NoteCrashed:
 				code, what = StepCrashed, "crashes"
 			case history.NoteAbsent:
-				code, what = StepNotReady, "does not get ready"
+				code, what = StepNotReady, "does not become ready"
 			}
 			t.add(e.T, code, e.Target, "", "%s %s%s", e.Target, what, why)
 		}
@@ -242,22 +243,22 @@ func (t *storyBuilder) addClientSteps(events []history.Event) {
 			t.add(e.T, StepSent, e.Src, serving[e.Src], "%s sends %s%s", e.Src, name, again("try", e.Try))
 		case history.Ack:
 			t.acked, t.acker = e.T, serving[e.Src]
-			t.add(e.T, StepAcked, t.acker, e.Src, "%s has the acknowledgement of %s from %s", e.Src, name, cmp.Or(t.acker, "the target"))
+			t.add(e.T, StepAcked, t.acker, e.Src, "%s receives the ack for %s from %s", e.Src, name, cmp.Or(t.acker, "the target"))
 		case history.Fail:
-			t.add(e.T, StepSendRefused, e.Src, "", "%s cannot send %s: %s", e.Src, name, e.Text)
+			t.add(e.T, StepSendRefused, e.Src, "", "%s fails to send %s: %s", e.Src, name, e.Text)
 		case history.Unknown:
-			t.add(e.T, StepSendUnknown, e.Src, "", "%s does not learn what became of %s: %s", e.Src, name, e.Text)
+			t.add(e.T, StepSendUnknown, e.Src, "", "%s does not know whether %s was stored: %s", e.Src, name, e.Text)
 		case history.Consume:
 			copied := ""
 			if from, before := t.got[e.Channel+" "+e.ID]; before && from != e.Pos {
 				copied = "another copy of "
 			}
 			t.got[e.Channel], t.got[e.Channel+" "+e.ID] = e.Pos, e.Pos
-			t.add(e.T, StepDelivered, e.Target, e.Src, "%s gets %s%s%s", e.Src, copied, name, again("delivery", e.Attempts))
+			t.add(e.T, StepDelivered, e.Target, e.Src, "%s receives %s%s%s", e.Src, copied, name, again("delivery", e.Attempts))
 		case history.Finish:
-			t.add(e.T, StepFinished, e.Src, e.Target, "%s is done with %s", e.Src, name)
+			t.add(e.T, StepFinished, e.Src, e.Target, "%s finishes %s", e.Src, name)
 		case history.Requeue:
-			t.add(e.T, StepRequeued, e.Src, e.Target, "%s gives %s back", e.Src, name)
+			t.add(e.T, StepRequeued, e.Src, e.Target, "%s requeues %s", e.Src, name)
 		case history.Note:
 			t.add(e.T, StepNote, e.Src, "", "%s", describeNote(e))
 		}
@@ -288,9 +289,9 @@ func (t *storyBuilder) fromAck(at int64) string {
 	case t.acked == 0:
 		return " at " + page.Clock(at-t.origin)
 	case at < t.acked:
-		return ", " + page.Span(t.acked-at) + " before the acknowledgement arrived"
+		return ", " + page.Span(t.acked-at) + " before the ack"
 	}
-	return ", " + page.Span(at-t.acked) + " after the acknowledgement"
+	return ", " + page.Span(at-t.acked) + " after the ack"
 }
 
 // addFault adds steps for the start and end of a fault. Unless all is true, it skips faults
@@ -303,7 +304,7 @@ func (t *storyBuilder) addFault(f *effectiveFault, all bool) {
 	spec, _ := faults.Find(faults.Kind(f.kind))
 	t.steps = append(t.steps, newStep(f.from, StepFaultBegan, f.processes(), what+": "+spec.Does))
 	if f.to > f.from {
-		t.steps = append(t.steps, newStep(f.to, StepFaultEnded, f.processes(), "the "+what+" is over"))
+		t.steps = append(t.steps, newStep(f.to, StepFaultEnded, f.processes(), "the "+what+" ends"))
 	}
 }
 
@@ -411,16 +412,28 @@ func (f *effectiveFault) name() string {
 	return what + " " + strings.Join(parts, ", ")
 }
 
-// Lines writes the steps as lines of text, each with its time.
+// timeWidth is the width of the column of times in a timeline, with the gap after it.
+const timeWidth = 14
+
+// Lines formats the steps as lines of text, each with its time.
 func (s Story) Lines() []string {
 	lines := make([]string, 0, len(s.Steps)+1)
 	if s.Left > 0 {
-		lines = append(lines, fmt.Sprintf("%12s  after %s that %s not told here", "", page.Counted(int64(s.Left), "step"), map[bool]string{true: "is", false: "are"}[s.Left == 1]))
+		lines = append(lines, fmt.Sprintf("%*s(%s omitted)", timeWidth, "", page.Counted(int64(s.Left), "earlier step")))
 	}
 	for _, step := range s.Steps {
-		lines = append(lines, fmt.Sprintf("%12s  %s", micros(step.T), page.Printable(step.Text)))
+		lines = append(lines, fmt.Sprintf("%*s  %s", timeWidth-2, micros(step.T), page.Printable(step.Text)))
 	}
 	return lines
+}
+
+// wrappedLines returns Lines as one text that is wrapped for a terminal.
+func (s Story) wrappedLines() string {
+	var b strings.Builder
+	for _, line := range s.Lines() {
+		b.WriteString(line[:timeWidth] + hang(line[timeWidth:], timeWidth) + "\n")
+	}
+	return b.String()
 }
 
 // micros formats a time with microsecond precision, because a message passes through a

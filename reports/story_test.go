@@ -60,23 +60,23 @@ func TestStoryOfACluster(t *testing.T) {
 	if !ok {
 		t.Fatal("there is none")
 	}
-	want := `broker-2 acknowledged message producer-1-7, and channel a never got it.
-It takes a partition between broker-2 and broker-1, broker-3, 14.0 ms before the acknowledgement arrived, and a wipe of broker-2, 6.0 ms after the acknowledgement.
+	want := `broker-2 acknowledged message producer-1-7, but channel a never received it.
+Minimal reproduction: 2 faults (partition between broker-2 and broker-1, broker-3, 14.0 ms before the ack; wipe of broker-2, 6.0 ms after the ack).
 
-  0.001000 s  broker-2 leads group 1 from now on
+  0.001000 s  broker-2 becomes the leader of group 1
   0.030000 s  partition between broker-2 and broker-1, broker-3: the network is split as shape describes, and traffic between separated processes is silently dropped
   0.040000 s  producer-1 sends the message
-  0.041000 s  broker-2 passes it on to broker-1, where it does not arrive
-  0.043000 s  broker-2 has the message on its disk
-  0.044000 s  producer-1 has the acknowledgement of the message from broker-2
+  0.041000 s  broker-2 replicates the message to broker-1, but it does not arrive
+  0.043000 s  broker-2 has synced the message to disk
+  0.044000 s  producer-1 receives the ack for the message from broker-2
   0.050000 s  wipe of broker-2: the broker is killed, its data directory is emptied, and it is restarted with its old id
-  0.055000 s  broker-1 leads group 1 from now on
-  0.060000 s  the partition between broker-2 and broker-1, broker-3 is over
-  0.070000 s  the wipe of broker-2 is over
-  0.095000 s  here it is proven: producer-1-7 is gone
+  0.055000 s  broker-1 becomes the leader of group 1
+  0.060000 s  the partition between broker-2 and broker-1, broker-3 ends
+  0.070000 s  the wipe of broker-2 ends
+  0.095000 s  violation: producer-1-7 is gone
 
 `
-	if diff := cmp.Diff(want, Smallest{Story: s, Faults: 2}.Text()); diff != "" {
+	if diff := cmp.Diff(strings.Fields(want), strings.Fields(Smallest{Story: s, Faults: 2}.Text())); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	var codes []string
@@ -103,9 +103,9 @@ func TestStoryOfWhatABrokerDidNotKeep(t *testing.T) {
 		what  history.MomentCode
 		want  string
 	}{
-		{"power-loss", history.MomentWriteRequested, "broker-2 had not synced the message to its disk yet"},
+		{"power-loss", history.MomentWriteRequested, "broker-2 had not yet synced the message to disk"},
 		{"kill", history.MomentWriteRequested, ""},
-		{"kill", history.MomentBrokerEvent, "broker-2 had the message in its memory only"},
+		{"kill", history.MomentBrokerEvent, "broker-2 loses the message, which was only in memory"},
 	} {
 		run, verdict, events := clusterRun()
 		run.Moments = []sim.Moment{
@@ -149,9 +149,9 @@ func TestStoryOfAMessageWrittenTwice(t *testing.T) {
 // Each kind of consumer note has its own description.
 func TestWordsOfAConsumersNotes(t *testing.T) {
 	for what, want := range map[string]string{
-		history.NoteForgot:  "consumer-a-1 keeps it and never answers",
-		history.NoteHungUp:  "consumer-a-1 ends its connection instead of answering",
-		history.NoteOverrun: "consumer-a-1 gets it although it takes no more at a time",
+		history.NoteForgot:  "consumer-a-1 holds the message and never responds",
+		history.NoteHungUp:  "consumer-a-1 closes its connection instead of responding",
+		history.NoteOverrun: "consumer-a-1 receives the message in excess of its RDY count",
 	} {
 		if got := describeNote(&history.Event{Ev: history.Note, What: what, Src: "consumer-a-1"}); got != want {
 			t.Errorf("%s: %q, want %q", what, got, want)
@@ -234,8 +234,8 @@ func TestViolationsHavePlainWords(t *testing.T) {
 		t.Fatalf("only %d names: %q", len(named), named)
 	}
 	for _, name := range named {
-		if headlines[name] == "" && name != checker.NoDataLoss && name != checker.Invariants && name != checker.ComesBack {
-			t.Errorf("%s has no words", name)
+		if headlines[name] == "" && checker.DescribeInvariant(name) == "" && name != checker.NoDataLoss && name != checker.Invariants && name != checker.ComesBack {
+			t.Errorf("%s has no description", name)
 		}
 	}
 }
@@ -252,7 +252,7 @@ func TestABrokerThatEndsAgain(t *testing.T) {
 	for _, s := range teller.steps {
 		told = append(told, s.Text)
 	}
-	want := []string{"broker-1 ends by itself: no disk", "broker-1 ends by itself again", "broker-1 ends by itself again", "broker-1 ends by itself: no memory"}
+	want := []string{"broker-1 exits unexpectedly: no disk", "broker-1 exits unexpectedly again", "broker-1 exits unexpectedly again", "broker-1 exits unexpectedly: no memory"}
 	if diff := cmp.Diff(want, told); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

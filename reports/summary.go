@@ -5,140 +5,266 @@ import (
 	"io"
 	"path/filepath"
 	"strings"
-	"unicode/utf8"
 
 	"pestle/checker"
 	"pestle/reports/page"
 )
 
-// SummaryViolations is how many violations of a property the summary prints;
-// the report has more.
+// SummaryViolations is how many violations of a property the verbose summary prints. The
+// default summary prints one, and the report has more.
 const SummaryViolations = 3
 
-// SummaryWidth is the width, in columns, at which the table of properties wraps.
+// SummaryWidth is the width, in columns, at which the summary wraps. Paths and commands are
+// never wrapped, so that they can be pasted.
 const SummaryWidth = 100
 
-// Summary prints a run's result for a terminal: the outcome, the minimal reproduction, the
-// properties, the first violations, the report's path (unless dir is empty) and the command
-// that reproduces the run. It uses colour only if color is true, and never as the only
-// source of information.
+// SummaryOptions controls the output of WriteSummary.
+type SummaryOptions struct {
+	// Color enables ANSI colours. Colour is never the only source of information.
+	Color bool
+	// Verbose adds the properties that are not required or do not apply, every counter,
+	// the failover times and more violations.
+	Verbose bool
+	// MaxLines is the number of lines that the summary of a passing run should fit in. It
+	// is ignored if it is 0 or if Verbose is set.
+	MaxLines int
+	// Warnings and Notes are printed after the properties, one paragraph each.
+	Warnings, Notes []string
+	// Hint replaces the general advice for an inconclusive run.
+	Hint string
+	// Next replaces the command that is suggested after a run that did not pass.
+	Next string
+}
+
+// Summary prints a run's full result for a terminal. It is WriteSummary with Verbose set.
 func Summary(w io.Writer, dir string, run Run, verdict checker.Verdict, color bool) error {
-	var b strings.Builder
-	paint := func(outcome, text string) string {
-		code, ok := map[string]string{
-			string(Passed): "32", string(Failed): "31", string(Inconclusive): "33", string(HarnessError): "35",
-		}[outcome]
-		if !color || !ok {
-			return text
-		}
-		return "\x1b[1;" + code + "m" + text + "\x1b[0m"
-	}
+	return WriteSummary(w, dir, run, verdict, SummaryOptions{Color: color, Verbose: true})
+}
 
-	outcome := string(run.Outcome(verdict))
-	fmt.Fprintf(&b, "\n%s  %s\n", paint(outcome, strings.ToUpper(page.StatusWord(outcome))), page.Printable(headline(run, verdict)))
-	if run.PlanHash == "" {
-		fmt.Fprintf(&b, "%s, a history without its plan\n", page.Printable(run.ID))
-	} else {
-		fmt.Fprintf(&b, "%s, seed %d, world %s, plan %s, %s\n", page.Printable(run.Scenario), run.Seed, page.Printable(run.World), shortHash(run.PlanHash), page.Span(run.Elapsed))
-	}
-	if run.Faults != nil {
-		b.WriteString(run.Faults.Text())
-	}
-	if caveat := run.caveat(verdict); caveat != "" {
-		fmt.Fprintf(&b, "Not tested well in this run: %s.\n", page.Printable(caveat))
-	}
-	b.WriteByte('\n')
-
-	if run.Smallest != nil {
-		b.WriteString(run.Smallest.Text())
-	}
-	slugs, statuses := 0, 0
-	for _, p := range verdict.Properties {
-		slugs = max(slugs, len(p.Slug))
-		statuses = max(statuses, len(page.StatusWord(string(p.Status))))
-	}
-	indent := 2 + slugs + 2 + statuses + 2
-	for _, p := range verdict.Properties {
-		word := page.StatusWord(string(p.Status))
-		pad := strings.Repeat(" ", statuses-len(word))
-		fmt.Fprintf(&b, "  %-*s  %s%s  %s\n", slugs, p.Slug, paint(string(p.Status), word), pad, hang(page.Printable(describeProperty(p)), indent))
-	}
-	if words := FailoverWords(run.Failovers); words != "" {
-		fmt.Fprintf(&b, "  first ack after %s\n", words)
-	}
-	for _, c := range verdict.Claims {
-		if c.Required && !c.Reached {
-			fmt.Fprintf(&b, "  not reached: %s\n", page.Printable(c.Name))
+// WriteSummary prints a run's result for a terminal: the outcome, the faults that took
+// effect, the required properties, the report's path (unless dir is empty) and the command
+// that reproduces the run. If the run did not pass, the summary ends with its Conclusion.
+func WriteSummary(w io.Writer, dir string, run Run, verdict checker.Verdict, o SummaryOptions) error {
+	s := summary{SummaryOptions: o, dir: dir, run: run, verdict: verdict}
+	text := s.render()
+	if o.MaxLines > 0 && !o.Verbose && run.Outcome(verdict) == Passed {
+		for strings.Count(text, "\n") > o.MaxLines && s.shorten() {
+			text = s.render()
 		}
 	}
-	for _, p := range verdict.Properties {
-		if len(p.Violations) == 0 {
-			continue
-		}
-		fmt.Fprintf(&b, "\n%s: %s\n", p.Slug, page.Counted(p.Total, "violation"))
-		for _, v := range p.Violations[:min(len(p.Violations), SummaryViolations)] {
-			fmt.Fprintf(&b, "  %s\n", page.Printable(v.Detail))
-		}
-		if more := p.Total - SummaryViolations; more > 0 {
-			fmt.Fprintf(&b, "  … and %s more\n", page.Number(more))
-		}
-	}
-
-	b.WriteByte('\n')
-	if warning := run.Faults.warning(); warning != "" && outcome == string(Passed) {
-		fmt.Fprintf(&b, "%s    %s\n", paint(string(Inconclusive), "warning"), warning)
-	}
-	if dir != "" {
-		fmt.Fprintf(&b, "report     %s\n", page.Path(filepath.Join(dir, ReportName)))
-	}
-	if run.TraceHash != "" {
-		fmt.Fprintf(&b, "trace      %s\n", page.Printable(run.TraceHash))
-	}
-	if run.Smallest != nil {
-		fmt.Fprintf(&b, "see it     %s\n", page.Printable(run.Smallest.Command))
-	}
-	if run.Command != "" {
-		fmt.Fprintf(&b, "reproduce  %s\n", page.Printable(run.Command))
-	}
-	if _, err := io.WriteString(w, b.String()); err != nil {
+	if _, err := io.WriteString(w, text); err != nil {
 		return fmt.Errorf("print the summary: %w", err)
 	}
 	return nil
 }
 
-// describeProperty returns the text shown after a property's status: its reason and
-// coverage counts.
-func describeProperty(p checker.Property) string {
-	words := strings.Join(describeExposure(p), " · ")
-	switch {
-	case p.Reason == "":
-		return words
-	case words == "" || p.Status == checker.NotApplicable:
-		return p.Reason
-	}
-	return p.Reason + " (" + words + ")"
+// summary lays out the terminal summary of one run.
+type summary struct {
+	SummaryOptions
+	dir     string
+	run     Run
+	verdict checker.Verdict
+
+	dense       bool // omit blank lines and the count of the properties that are not shown
+	shortMissed bool // list the missed faults by reason code only
+	grouped     int  // number of properties at the end that share a list instead of a row each
 }
 
-// hang wraps text at SummaryWidth columns with a hanging indent. The first line is assumed
-// to start at column indent. Long words are not split.
-func hang(text string, indent int) string {
-	var b strings.Builder
-	column := indent
-	for i, word := range strings.Fields(text) {
-		width := utf8.RuneCountInString(word)
-		switch {
-		case i == 0:
-		case column+1+width > SummaryWidth:
-			b.WriteString("\n" + strings.Repeat(" ", indent))
-			column = indent
-		default:
-			b.WriteByte(' ')
-			column++
+// shorten selects the next shorter layout. It returns false if there is none.
+func (s *summary) shorten() bool {
+	switch {
+	case !s.dense:
+		s.dense = true
+	case !s.shortMissed:
+		s.shortMissed = true
+	case s.grouped < len(s.shownProperties()):
+		s.grouped++
+	default:
+		return false
+	}
+	return true
+}
+
+func (s *summary) render() string {
+	var sections []string
+	for _, section := range []string{s.header(), s.properties(), s.violations(), s.timeline(), s.footer()} {
+		if section != "" {
+			sections = append(sections, section)
 		}
-		b.WriteString(word)
-		column += width
+	}
+	if s.dense {
+		return strings.Join(sections, "")
+	}
+	return strings.Join(sections, "\n")
+}
+
+// paint returns text in the colour of a status, if colours are enabled.
+func (s *summary) paint(status, text string) string {
+	code, ok := map[Outcome]string{Passed: "32", Failed: "31", Inconclusive: "33", HarnessError: "35"}[Outcome(status)]
+	if !s.Color || !ok {
+		return text
+	}
+	return "\x1b[1;" + code + "m" + text + "\x1b[0m"
+}
+
+// header returns the outcome, the identity of the run and the faults that took effect.
+func (s *summary) header() string {
+	var b strings.Builder
+	run := s.run
+	outcome := string(run.Outcome(s.verdict))
+	word := strings.ToUpper(page.StatusWord(outcome))
+	fmt.Fprintf(&b, "%s  %s\n", s.paint(outcome, word), hang(page.Printable(headline(run, s.verdict)), len(word)+2))
+	identity := run.ID + ", a history without a plan"
+	if run.PlanHash != "" {
+		identity = fmt.Sprintf("%s, seed %d, world %s, plan %s, ", run.Scenario, run.Seed, run.World, shortHash(run.PlanHash))
+		if run.TraceHash != "" && !s.Verbose {
+			identity += "trace " + run.TraceHash + ", "
+		}
+		identity += page.Span(run.Elapsed)
+	}
+	b.WriteString(paragraph(identity))
+	if run.Faults != nil {
+		b.WriteString(run.Faults.text(s.shortMissed))
+	}
+	if caveat := run.caveat(s.verdict); caveat != "" {
+		b.WriteString(paragraph("Coverage gaps in this run: " + caveat + "."))
 	}
 	return b.String()
+}
+
+// shownProperties returns the properties that the summary lists. A violated property is
+// always among them.
+func (s *summary) shownProperties() (shown []checker.Property) {
+	for _, p := range s.verdict.Properties {
+		if s.Verbose || p.Status == checker.Fail || p.Required && p.Status != checker.NotApplicable {
+			shown = append(shown, p)
+		}
+	}
+	return shown
+}
+
+// properties returns the table of properties and the claims that were not reached.
+func (s *summary) properties() string {
+	var b strings.Builder
+	shown := s.shownProperties()
+	rows, grouped := shown[:len(shown)-s.grouped], shown[len(shown)-s.grouped:]
+	slugWidth, statusWidth := 0, 0
+	for _, p := range rows {
+		slugWidth = max(slugWidth, len(p.Slug))
+		statusWidth = max(statusWidth, len(p.Status))
+	}
+	indent := 2 + slugWidth + 2 + statusWidth + 2
+	for _, p := range rows {
+		word := page.StatusWord(string(p.Status))
+		row := fmt.Sprintf("  %-*s  %s%s  %s", slugWidth, p.Slug, s.paint(string(p.Status), word),
+			strings.Repeat(" ", statusWidth-len(word)), hang(page.Printable(s.describeProperty(p, SummaryWidth-indent)), indent))
+		b.WriteString(strings.TrimRight(row, " ") + "\n")
+	}
+	if len(grouped) > 0 {
+		var slugs []string
+		for _, p := range grouped {
+			slugs = append(slugs, p.Slug)
+		}
+		label := "  also passed: "
+		if len(rows) == 0 {
+			label = "  passed: "
+		}
+		b.WriteString(label + hang(strings.Join(slugs, ", "), len(label)) + "\n")
+	}
+	if hidden := len(s.verdict.Properties) - len(shown); hidden > 0 && !s.dense {
+		fmt.Fprintf(&b, "  (--verbose shows all counters and %s)\n", page.Counted(int64(hidden), "more property"))
+	}
+	if times := FailoverWords(s.run.Failovers); times != "" && s.Verbose {
+		fmt.Fprintf(&b, "  first ack after %s\n", times)
+	}
+	for _, c := range s.verdict.Claims {
+		if c.Required && !c.Reached {
+			fmt.Fprintf(&b, "  claim not reached: %s\n", page.Printable(c.Name))
+		}
+	}
+	return b.String()
+}
+
+// describeProperty returns the text after a property's status. The default summary has
+// the counters that are not zero, as many as fit in width columns.
+func (s *summary) describeProperty(p checker.Property, width int) string {
+	const separator = " · "
+	if p.Status == checker.NotApplicable || p.Reason != "" && !s.Verbose {
+		return p.Reason
+	}
+	var parts []string
+	if p.Total > 0 {
+		parts = append(parts, page.Counted(p.Total, "violation"))
+	}
+	for _, c := range p.Counts() {
+		if c.Value == 0 && !s.Verbose {
+			continue
+		}
+		value, label := describeCount(c)
+		longer := append(parts, value+" "+label)
+		if !s.Verbose && columns(strings.Join(longer, separator)) > width {
+			break
+		}
+		parts = longer
+	}
+	counts := strings.Join(parts, separator)
+	if p.Reason != "" && counts != "" {
+		return p.Reason + " (" + counts + ")"
+	}
+	return p.Reason + counts
+}
+
+// violations returns the first violations of each property.
+func (s *summary) violations() string {
+	limit := 1
+	if s.Verbose {
+		limit = SummaryViolations
+	}
+	var b strings.Builder
+	for _, p := range s.verdict.Properties {
+		shown := p.Violations[:min(len(p.Violations), limit)]
+		if len(shown) == 0 {
+			continue
+		}
+		fmt.Fprintf(&b, "%s: %s", p.Slug, page.Counted(p.Total, "violation"))
+		if p.Total > int64(len(shown)) {
+			b.WriteString(", for example:")
+		}
+		b.WriteByte('\n')
+		for _, v := range shown {
+			fmt.Fprintf(&b, "  - %s\n", hang(page.Printable(v.Detail), 4))
+		}
+	}
+	return b.String()
+}
+
+// timeline returns the steps of the minimal reproduction, if there is one.
+func (s *summary) timeline() string {
+	if s.run.Smallest == nil {
+		return ""
+	}
+	return "Timeline of the smallest failing run:\n" + s.run.Smallest.Story.wrappedLines()
+}
+
+// footer returns the warnings, the report's path, the commands and the conclusion.
+func (s *summary) footer() string {
+	var b strings.Builder
+	for _, warning := range s.Warnings {
+		b.WriteString(s.paint(string(Inconclusive), "warning") + strings.TrimPrefix(labelled("warning", warning), "warning"))
+	}
+	for _, note := range s.Notes {
+		b.WriteString(labelled("note", note))
+	}
+	if s.dir != "" {
+		b.WriteString(verbatim("report", page.Path(filepath.Join(s.dir, ReportName))))
+	}
+	if s.run.TraceHash != "" && s.Verbose {
+		b.WriteString(verbatim("trace", s.run.TraceHash))
+	}
+	if s.run.Command != "" {
+		b.WriteString(verbatim("reproduce", s.run.Command))
+	}
+	return b.String() + Conclusion(s.dir, s.run, s.verdict, s.SummaryOptions)
 }
 
 // shortHash returns the first 16 characters of a hash, enough to distinguish plans.

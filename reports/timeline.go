@@ -141,7 +141,7 @@ func newTimeline(x *Extract, list []fault, found []finding) timeline {
 			break
 		}
 		t.Proven = append(t.Proven, mark{
-			X: s.at(f.t), Title: f.Slug + " proven violated at " + page.Clock(f.t-s.origin), Href: "#" + f.Anchor,
+			X: s.at(f.t), Title: f.Slug + " violation detected at " + page.Clock(f.t-s.origin), Href: "#" + f.Anchor,
 		})
 	}
 	step := s.length()/tickCount + 1
@@ -268,7 +268,7 @@ func (s scale) chart(class, name string, counts, against []int64, againstName st
 		}
 		c.Hovers = append(c.Hovers, hover{X: s.percent(from), W: s.percent(s.width), Text: text})
 	}
-	c.Label = fmt.Sprintf("%s over time: %s in all, at most %s per second", name, page.Number(sum), page.Number(peak))
+	c.Label = fmt.Sprintf("%s over time: %s in total, with a peak of %s per second", name, page.Number(sum), page.Number(peak))
 	return c
 }
 

@@ -68,7 +68,7 @@ func TestLanes(t *testing.T) {
 	if len(lanes.Lanes) != maxLanes || drawn > maxMarks || drawn < maxMarks*9/10 {
 		t.Errorf("%d lanes with %d marks, want %d with at most %d", len(lanes.Lanes), drawn, maxLanes, maxMarks)
 	}
-	if want := page.Number(int64(len(many)-drawn)) + " more fault marks not drawn"; !strings.HasPrefix(lanes.Left, want) {
+	if want := "The chart omits " + page.Number(int64(len(many)-drawn)) + " faults;"; !strings.HasPrefix(lanes.Left, want) {
 		t.Errorf("left out: %q, want %q", lanes.Left, want)
 	}
 }

@@ -34,5 +34,5 @@ func (t *storyBuilder) vanished(v checker.Violation, events []history.Event) (he
 			name = "Channel " + e.Channel + " of topic " + e.Topic
 		}
 	}
-	return page.Clip(name) + " has vanished from the brokers, although the plan did not delete it."
+	return page.Clip(name) + " no longer exists on the brokers, although the plan did not delete it."
 }

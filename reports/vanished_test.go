@@ -21,7 +21,7 @@ func TestStoryOfAVanishedTopic(t *testing.T) {
 		{T: 5, Code: "acked-message-lost", ID: "producer-1-1"},
 	}}}}
 	story, _ := NewStory(Run{}, verdict, events)
-	if !strings.HasPrefix(story.What, "Topic orders has vanished") {
+	if !strings.HasPrefix(story.What, "Topic orders no longer exists") {
 		t.Errorf("the story is about %q", story.What)
 	}
 	steps := strings.Join(story.Lines(), "\n")

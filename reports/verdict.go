@@ -118,7 +118,7 @@ func (f VerdictFile) Line() ([]byte, error) { return document.Line(f) }
 func WriteVerdict(dir string, f VerdictFile) error {
 	data, err := document.Encode(f, "  ")
 	if err != nil {
-		return fmt.Errorf("the verdict of run %s: %w", f.Run, err)
+		return fmt.Errorf("write the verdict of run %s: %w", f.Run, err)
 	}
 	return page.Replace(filepath.Join(dir, VerdictName), data)
 }
@@ -131,7 +131,7 @@ func ReadVerdict(dir string) (VerdictFile, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return VerdictFile{}, fmt.Errorf("read the verdict: %w; is %s the directory of a finished run?", err, dir)
 	case err != nil:
-		return VerdictFile{}, fmt.Errorf("read the verdict %s: %w; judge the run again with: pestle check %s", path, err, page.QuotedPath(dir))
+		return VerdictFile{}, fmt.Errorf("read the verdict %s: %w; to check the run again, use: pestle check %s", path, err, page.QuotedPath(dir))
 	}
 	return verdict, nil
 }

@@ -74,7 +74,7 @@ func TestTotals(t *testing.T) {
 func TestReadVerdictRefuses(t *testing.T) {
 	for _, row := range []struct{ name, text, want string }{
 		{"a torn file", `{"schema":1,"status":`, "unexpected end of JSON input"},
-		{"another schema", `{"schema":2,"colour":"red"}`, "its schema is 2, this pestle reads 1"},
+		{"another schema", `{"schema":2,"colour":"red"}`, "the file has schema version 2, but this release of Pestle reads version 1"},
 		{"an unknown key", `{"schema":1,"colour":"red"}`, `unknown field "colour"`},
 		{"no object", `[]`, "cannot unmarshal array"},
 	} {

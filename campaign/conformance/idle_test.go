@@ -70,7 +70,7 @@ func TestFaultsThatDoNothingProveNothingInContainers(t *testing.T) {
 		t.Error("the run passes")
 	}
 	for _, kind := range kinds {
-		if !strings.Contains(run.Verdict.Reason, string(kind)+" changed nothing") {
+		if !strings.Contains(run.Verdict.Reason, "no "+string(kind)+" fault took effect") {
 			t.Errorf("%s counts as exposure; the verdict says %s", kind, run.Verdict.Reason)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 const (
 	formerLoss  = "acked but neither consumed nor stored after a proven drain"
-	currentLoss = "acked but neither consumed nor stored by the end of the drain"
+	currentLoss = "acked message neither delivered nor still stored at the end of the drain"
 )
 
 func TestFingerprintKeepsItsResults(t *testing.T) {

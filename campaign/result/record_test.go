@@ -115,7 +115,7 @@ func TestCampaignRoundTrip(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, Name), []byte(other), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Read(dir); err == nil || !strings.Contains(err.Error(), "its schema is 7, this pestle reads 1") {
+	if _, err := Read(dir); err == nil || !strings.Contains(err.Error(), "the file has schema version 7, but this release of Pestle reads version 1") {
 		t.Errorf("another schema: %v", err)
 	}
 	if _, err := Read(t.TempDir()); err == nil || !strings.Contains(err.Error(), "is") {

@@ -20,16 +20,16 @@ import (
 const unreadableInput reports.Outcome = "invalid-input"
 
 func checkCommand() *cobra.Command {
-	var asJSON bool
+	var f outputFlags
 	cmd := &cobra.Command{
 		Use:   "check RUN|FILE",
-		Short: "Judge a saved run again, or a history file",
-		Long: `Check reads plan.json and history/*.ndjson of a run directory and judges them as
-the live run did. It also judges a single history file, which any program can
-write: see docs/reference/file-formats.md. It writes nothing.
+		Short: "Check a saved run or a history file",
+		Long: `Check reads plan.json and history/*.ndjson from a run directory and checks the
+properties exactly as the original run did. It also accepts a single history file,
+which any program can write (see docs/reference/file-formats.md). It writes no files.
 
-A last line that is cut off is reported with a warning. A run directory can still
-pass with one; a history file cannot.
+A truncated last line causes a warning. A run directory can still pass with one,
+but a history file cannot.
 
 Exit codes: 0 pass, 1 violation, 3 inconclusive, 2 the run directory is damaged or
 the run had a harness error, 64 the history file is missing or malformed.`,
@@ -37,9 +37,9 @@ the run had a harness error, 64 the history file is missing or malformed.`,
   pestle check runs/first-light-7 --json | tail -n 1
   pestle check my-history.ndjson`,
 		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error { return checkPath(cmd, args[0], asJSON) },
+		RunE: func(cmd *cobra.Command, args []string) error { return checkPath(cmd, args[0], f) },
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print the verdict as the last line on standard output, as one JSON object")
+	f.register(cmd)
 	return cmd
 }
 
@@ -51,7 +51,7 @@ type checkLine struct {
 	Warnings     []string `json:"warnings,omitempty"`
 }
 
-func checkPath(cmd *cobra.Command, path string, asJSON bool) error {
+func checkPath(cmd *cobra.Command, path string, f outputFlags) error {
 	found, err := campaign.Inspect(path)
 	line := checkLine{VerdictFile: found.File, Warnings: found.Warnings}
 	problem := found.Invalid
@@ -61,17 +61,26 @@ func checkPath(cmd *cobra.Command, path string, asJSON bool) error {
 		line.Status = unreadableInput
 	}
 	end := outcomeError(found.Outcome)
-	summary := summaryOut(cmd, asJSON)
 	if problem != nil {
 		failure := badInput(path, problem)
 		line.ExitCode, line.Reason, line.InvalidInput, end = failure.Code, failure.Error(), true, failure
-	} else if err := reports.Summary(summary, found.Dir, found.Run, found.Verdict, isTerminal(summary)); err != nil {
-		return harness(err)
+		for _, warning := range found.Warnings {
+			fmt.Fprintf(summaryOut(cmd, f.json), "warning    %s\n", page.Printable(warning))
+		}
+	} else {
+		o := f.summaryOptions(cmd, 0)
+		o.Warnings = found.Warnings
+		switch {
+		case found.Dir == "" && !f.verbose:
+			o.Next = "pestle check " + page.QuotedPath(path) + " --verbose"
+		case found.Dir != "" && f.verbose && found.Outcome == reports.Inconclusive:
+			o.Next = found.Run.Command // the usual suggestion is the command just run
+		}
+		if err := reports.WriteSummary(summaryOut(cmd, f.json), found.Dir, found.Run, found.Verdict, o); err != nil {
+			return harness(err)
+		}
 	}
-	for _, warning := range found.Warnings {
-		fmt.Fprintf(summary, "warning    %s\n", page.Printable(warning))
-	}
-	if asJSON {
+	if f.json {
 		text, err := document.Line(line)
 		if err == nil {
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s\n", text)

@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 	"time"
 
 	"pestle/campaign/fleet"
@@ -20,6 +22,11 @@ type display struct {
 	phase    string
 	acks     int64 // ack count at the last update, used to compute the rate
 	dirty    bool  // the terminal shows a progress line with no newline yet
+
+	brief    bool // leave as few lines as possible, so that a passing run fits on one screen
+	lines    int  // number of permanent lines printed
+	statuses int  // number of those lines that announced a slow step
+	reported bool // a brief display has printed the progress of a long run
 }
 
 // Intervals between progress updates, on a terminal and on other outputs.
@@ -32,14 +39,60 @@ func newDisplay(out io.Writer) *display {
 	return &display{out: out, terminal: isTerminal(out)}
 }
 
+// Limits on what a single run prints before its summary, unless --verbose is set.
+const (
+	maxStatusLines = 3 // lines about slow steps and progress, if the output is not a terminal
+	maxNoteLines   = 6
+	longRun        = 2 * time.Minute // a longer run reports its progress once, when a third is done
+)
+
+// newRunDisplay returns the display for a single run.
+func newRunDisplay(out io.Writer, verbose bool) *display {
+	d := newDisplay(out)
+	d.brief = !verbose
+	return d
+}
+
 // line prints a permanent line below the current progress line.
 func (d *display) line(format string, args ...any) {
 	d.done()
 	fmt.Fprintf(d.out, format+"\n", args...)
+	d.lines++
+}
+
+// status announces a slow step. A brief display shows it only until the next update on a
+// terminal, and prints at most maxStatusLines of them on other outputs.
+func (d *display) status(text string) {
+	switch {
+	case d.brief && d.terminal:
+		d.redraw(text)
+	case !d.brief || d.statuses < maxStatusLines:
+		d.statuses++
+		d.line("%s", text)
+	}
+}
+
+// notes prints the notes about a scenario. A brief display prints at most maxNoteLines.
+func (d *display) notes(text string) {
+	lines := slices.Collect(strings.Lines(text))
+	if d.brief && len(lines) > maxNoteLines {
+		omitted := len(lines) - (maxNoteLines - 1)
+		lines = append(lines[:maxNoteLines-1], fmt.Sprintf("note: --verbose shows %d more lines of notes", omitted))
+	}
+	for _, line := range lines {
+		d.line("%s", strings.TrimSuffix(line, "\n"))
+	}
 }
 
 // progress shows a run's progress. Updates within one phase are rate-limited.
 func (d *display) progress(p driver.Progress) {
+	if d.brief && !d.terminal {
+		if p.Total > longRun && p.Elapsed > p.Total/3 && !d.reported {
+			d.reported = true
+			d.line("%s phase, %.0f s elapsed of at most %.0f s; --verbose shows continuous progress", p.Phase, p.Elapsed.Seconds(), p.Total.Seconds())
+		}
+		return
+	}
 	now := time.Now()
 	since := now.Sub(d.shown)
 	if since < d.interval() && p.Phase == d.phase {
@@ -76,17 +129,18 @@ func (d *display) campaign(p fleet.Progress) {
 		left := perRun * time.Duration(p.Total-p.Done)
 		text += fmt.Sprintf("  %.1f/s, %v left", 1/perRun.Seconds(), left.Round(time.Second))
 	}
-	d.redraw(fmt.Sprintf("%s  %d failed, with %s", text, p.Failed, page.Counted(int64(p.Fingerprints), "fingerprint")))
+	d.redraw(fmt.Sprintf("%s  %d failed, %s", text, p.Failed, page.Counted(int64(p.Fingerprints), "finding")))
 }
 
 // search shows the progress of shrinking a failing run. Updates are rate-limited.
 func (d *display) search(p shrink.Progress) {
 	now := time.Now()
-	if now.Sub(d.shown) < d.interval() && (d.terminal || p.Step == d.phase) {
+	if now.Sub(d.shown) < d.interval() && (d.terminal || d.brief || p.Step == d.phase) {
 		return
 	}
 	d.shown, d.phase = now, p.Step
-	d.redraw(fmt.Sprintf("%3d faults %5d messages  %5d runs %5.1f s of CPU  %s", p.Best.Faults, p.Best.Messages, p.Runs, p.CPU.Seconds(), p.Step))
+	d.redraw(fmt.Sprintf("smallest so far: %s, %s (%s, %.1f s CPU); step: %s", page.Counted(int64(p.Best.Faults), "fault"),
+		page.Counted(int64(p.Best.Messages), "message"), page.Counted(int64(p.Runs), "run"), p.CPU.Seconds(), p.Step))
 }
 
 // interval returns the minimum time between two progress updates.
@@ -109,10 +163,13 @@ func (d *display) redraw(text string) {
 }
 
 // done ends the current progress line with a newline, so that later output does not
-// overwrite it.
+// overwrite it. A brief display erases the line instead.
 func (d *display) done() {
-	if d.dirty {
+	switch {
+	case d.dirty && d.brief:
+		fmt.Fprint(d.out, "\r\x1b[K")
+	case d.dirty:
 		fmt.Fprintln(d.out)
-		d.dirty = false
 	}
+	d.dirty = false
 }

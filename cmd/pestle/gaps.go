@@ -18,3 +18,12 @@ func printCoverageGaps(out io.Writer, plan scenarios.Plan, world string) error {
 	}
 	return nil
 }
+
+// coverageHint returns advice for an inconclusive run whose plan has a known gap, or "".
+func coverageHint(plan scenarios.Plan, world string) string {
+	gaps := campaign.Gaps(plan, world)
+	if len(gaps) == 0 {
+		return ""
+	}
+	return "Add to the scenario: " + gaps[0].Add
+}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -28,24 +29,23 @@ type replayFlags struct {
 	log     string
 	message string
 	out     string
-	json    bool
+	outputFlags
 }
 
 func replayCommand() *cobra.Command {
 	var f replayFlags
 	cmd := &cobra.Command{
 		Use:   "replay RUN",
-		Short: "Carry out a saved run's plan again",
-		Long: `Replay takes the plan of a run directory and carries it out again, in the same
-world, into a new run directory.
+		Short: "Run the plan of a saved run again",
+		Long: `Replay reads the plan from a run directory and runs it again in the same world.
+It writes the results into a new run directory.
 
-The build that recorded a simulated run repeats it bit for bit; a different trace
-hash is a failure of the harness (exit code 2). Another build replays it from its
-plan, says that the build differs, and exits by the new verdict.
+The build of Pestle that recorded a simulated run repeats it exactly. If the trace
+hash differs, that is a harness error (exit code 2). With any other build, replay
+notes that the build differs, and the exit code is that of the new verdict.
 
-Real processes never
-interleave twice alike: with --times the line at the end tells in how many of
-the runs it failed, and between which rates the true one lies (95 %).`,
+A run with real processes never repeats exactly. Use --times to measure how often
+it fails; the output gives the failure rate with its 95 % confidence interval.`,
 		Example: `  pestle replay runs/first-light-7
   pestle replay runs/first-light-7 --until 12.5s --log debug
   pestle replay runs/first-light-7 --message producer-1-42
@@ -54,12 +54,12 @@ the runs it failed, and between which rates the true one lies (95 %).`,
 		RunE: func(cmd *cobra.Command, args []string) error { return replay(cmd, args[0], f) },
 	}
 	flags := cmd.Flags()
-	flags.IntVar(&f.times, "times", 1, "how often to run it")
-	flags.StringVar(&f.until, "until", "", "sim: stop at this virtual time (12.5s), or after this many events (5000)")
-	flags.StringVar(&f.log, "log", "", "sim: debug prints every event and effect on standard output")
-	flags.StringVar(&f.message, "message", "", "sim: print the life of this message through client, network, journal and delivery")
+	flags.IntVar(&f.times, "times", 1, "number of times to run the plan")
+	flags.StringVar(&f.until, "until", "", "stop at this virtual time (12.5s) or after this many events (5000) (sim only)")
+	flags.StringVar(&f.log, "log", "", "set to debug to print every simulator event on standard output (sim only)")
+	flags.StringVar(&f.message, "message", "", "trace this message ID through client, network, journal and delivery (sim only)")
 	flags.StringVar(&f.out, "out", "", "run directory (default runs/<scenario>-<seed>-<time>)")
-	flags.BoolVar(&f.json, "json", false, "print the verdict as the last line on standard output, as one JSON object")
+	f.register(cmd)
 	return cmd
 }
 
@@ -69,13 +69,13 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	case err != nil:
 		return err
 	case f.times < 1:
-		return fmt.Errorf("--times %d: want at least 1", f.times)
+		return fmt.Errorf("--times %d: must be at least 1", f.times)
 	case f.out != "" && f.times > 1:
-		return fmt.Errorf("--out names the directory of one run; with --times leave it out")
+		return fmt.Errorf("--out names the directory of one run, so it cannot be used with --times")
 	case f.message != "" && f.times > 1:
-		return fmt.Errorf("--message prints one run; leave --times out")
+		return fmt.Errorf("--message traces one run, so it cannot be used with --times")
 	case f.log != "" && f.log != "debug":
-		return fmt.Errorf("--log %s: want debug, or leave it out", f.log)
+		return fmt.Errorf("--log %s: the only log level is debug", f.log)
 	}
 	if err := checkRunDir(run); err != nil {
 		return err
@@ -94,7 +94,7 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 		return err
 	}
 	if recorded.World != campaign.WorldSim && (f.until != "" || f.log != "" || f.message != "") {
-		return fmt.Errorf("--until, --log and --message look into a simulated run; %s ran in the world %s", run, recorded.World)
+		return fmt.Errorf("--until, --log and --message need a simulated run, but %s ran in the %s world", run, recorded.World)
 	}
 	o := campaign.Options{
 		World: recorded.World, Noise: recorded.Noise, Dir: f.out, Command: page.ReplayCommand(run), Until: until,
@@ -103,32 +103,41 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 		o.Lineage = campaign.LineageOf(run, recorded)
 	}
 	o.Observe = eventPrinter(cmd.OutOrStdout(), f)
-	worst, n := reports.Passed, 0
-	var failed, judged int64
-	for n < f.times && cmd.Context().Err() == nil {
-		result, err := runPlan(cmd, plan, o, f.json, 0)
+	runs, n := newSeries(), 0
+	for ; n < f.times && cmd.Context().Err() == nil; n++ {
+		if n > 0 {
+			fmt.Fprintln(summaryOut(cmd, f.json))
+		}
+		show := newRunDisplay(cmd.ErrOrStderr(), f.verbose)
+		if o.Observe != nil {
+			show.terminal = false // a line that is redrawn in place would garble the printed events
+		}
+		result, err := executePlan(cmd.Context(), show, plan, o)
 		if err != nil {
 			return err
 		}
-		n++
-		if result.Outcome != reports.HarnessError { // a harness error says nothing about the target
-			judged++
+		options := f.summaryOptions(cmd, show.lines)
+		if result.Outcome == reports.Failed && result.Run.Shrunk && f.message != "" {
+			options.Next = page.ReplayCommand(run) + " --log debug" // the usual suggestion is the command just run
 		}
-		if result.Outcome == reports.Failed {
-			failed++
-		}
-		if err := compareTraces(summaryOut(cmd, f.json), recorded, result.Run); err != nil {
+		notes, mismatch := compareTraces(recorded, result.Run)
+		options.Notes = notes
+		if err := cmp.Or(printResult(cmd, result, f.json, options), mismatch); err != nil {
 			return err
 		}
-		worst = campaign.Worse(worst, result.Outcome)
-	}
-	if n < f.times { // replays skipped by an interrupt must not count as a pass
-		worst = campaign.Worse(worst, reports.Inconclusive)
+		if result.Outcome == reports.Failed && recorded.World != campaign.WorldSim {
+			options.Next = "pestle check " + page.QuotedPath(result.Dir) + " --verbose"
+		}
+		runs.add(result, options)
 	}
 	if f.times > 1 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "failed: %s\n", rate.Of(failed, judged))
+		checked := n - runs.counts[reports.HarnessError] // a harness error says nothing about the target
+		fmt.Fprintf(cmd.ErrOrStderr(), "\nfailed: %s\n%s", rate.Of(int64(runs.counts[reports.Failed]), int64(checked)), runs.conclusion)
 	}
-	return outcomeError(worst)
+	if n < f.times { // replays skipped by an interrupt must not count as a pass
+		return outcomeError(campaign.Worse(runs.worst, reports.Inconclusive))
+	}
+	return outcomeError(runs.worst)
 }
 
 // eventPrinter returns a callback that prints the simulation events selected by --log or
@@ -150,36 +159,37 @@ func eventPrinter(out io.Writer, f replayFlags) func(sim.Moment) {
 
 // compareTraces compares the trace hash of a replay with that of the recorded simulated
 // run. A mismatch is an error if the same build recorded the run. For a different build it
-// only prints a note to out.
-func compareTraces(out io.Writer, recorded reports.VerdictFile, replayed reports.Run) error {
+// only returns notes for the user.
+func compareTraces(recorded reports.VerdictFile, replayed reports.Run) (notes []string, err error) {
 	if recorded.TraceHash == "" {
-		return nil
+		return nil, nil
 	}
 	complete := !recorded.Partial && !replayed.Partial
 	was, now := recorded.Environment, replayed.Environment
 	if was.Build != "" && was.Build == now.Build {
 		if !complete || recorded.TraceHash == replayed.TraceHash {
-			return nil
+			return nil, nil
 		}
 		why := "the simulation is not deterministic"
 		if recorded.PlanHash != replayed.PlanHash {
 			why = driver.PlanName + " was changed after the run"
 		}
-		return harness(fmt.Errorf("the replay has the trace %s, but this same build recorded %s: %s",
+		return nil, harness(fmt.Errorf("the replay has the trace hash %s, but this same build recorded %s: %s",
 			replayed.TraceHash, page.Printable(recorded.TraceHash), why))
 	}
-	trace := "its trace hash may differ"
+	trace := "the trace hash may differ"
 	switch {
 	case !complete:
 	case recorded.TraceHash == replayed.TraceHash:
-		trace = "its trace hash is the same"
+		trace = "the trace hash is the same"
 	default:
-		trace = fmt.Sprintf("its trace hash differs from the recorded %s (recorded status: %s)", recorded.TraceHash, recorded.Status)
+		trace = fmt.Sprintf("the trace hash differs from the recorded %s (recorded status: %s)", recorded.TraceHash, recorded.Status)
 	}
-	note := fmt.Sprintf("note: another build of Pestle recorded this run (%s; this is %s). It was replayed from its plan, and %s.",
-		buildName(was), buildName(now), trace)
-	fmt.Fprintln(out, page.Printable(note))
-	return nil
+	return []string{
+		fmt.Sprintf("The run was recorded by another build of Pestle, so it was replayed from its plan. Recorded by %s; this is %s.",
+			buildName(was), buildName(now)),
+		page.UpperFirst(trace) + ".",
+	}, nil
 }
 
 func buildName(e reports.Environment) string {
@@ -200,5 +210,5 @@ func parseUntil(text string) (sim.Limit, error) {
 	if d, err := time.ParseDuration(strings.TrimSpace(text)); err == nil && d > 0 {
 		return sim.Limit{Time: int64(d)}, nil
 	}
-	return sim.Limit{}, fmt.Errorf("--until %s: want a virtual time such as 12.5s, or a number of events such as 5000", text)
+	return sim.Limit{}, fmt.Errorf("--until %s: must be a virtual time such as 12.5s, or a number of events such as 5000", text)
 }

@@ -28,8 +28,8 @@ type runFlags struct {
 	noise uint64
 	set   []string
 	out   string
-	json  bool
 	plant string
+	outputFlags
 
 	shrink time.Duration
 }
@@ -38,98 +38,115 @@ func runCommand() *cobra.Command {
 	var f runFlags
 	cmd := &cobra.Command{
 		Use:   "run SCENARIO",
-		Short: "Run a scenario: start the target, load it, inject faults, judge, report",
-		Long: `Run expands the scenario and the seed into a plan, carries it out, judges the
-recorded history and writes everything into a run directory. Open report.html
-there.
+		Short: "Run a scenario and check the result",
+		Long: `Run expands the scenario and the seed into a plan, starts the target and the
+workload, injects the faults and checks the recorded history. It writes the
+results, including report.html, into a run directory.
 
-The summary says how many of the planned faults took effect, and why the others
-did not.
+The summary shows the verdict, how many of the planned faults took effect, and
+each required property. If the run does not pass, the summary ends with the cause
+and the command to run next. Use --verbose to see every property and counter.
 
-If the run fails and the simulator can run its plan, Pestle searches in simulation
-for the smallest run that fails for the same reason, and the report begins with
-its timeline. With several seeds it does this for the first one that fails.
+If the run fails and the simulator supports its plan, Pestle searches in
+simulation for the smallest run that fails for the same reason, and shows its
+timeline. With several seeds it does this for the first seed that fails.
 
-Exit codes: 0 all required properties pass, 1 violation, 2 the harness itself
-failed, 3 inconclusive, 64 wrong usage. Over several seeds the worst counts:
-1, then 2, then 3.`,
+Exit codes: 0 all required properties pass, 1 violation, 2 harness error,
+3 inconclusive, 64 usage error. With several seeds the exit code is 1 if any run
+had a violation, otherwise 2 if any had a harness error, otherwise 3 or 0.`,
 		Example: `  pestle run scenarios/first-light.yaml
   pestle run scenarios/first-light.yaml --seed 1..20
   pestle run scenarios/first-light.yaml --set target.durability=memory   # must fail
   pestle run scenarios/first-light.yaml --json --out /tmp/run | tail -n 1`,
 		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			first, last, err := seedRange(f.seed)
-			if err != nil {
-				return err
-			}
-			if f.out != "" && first != last {
-				return errors.New("--out names the directory of one run; with several seeds leave it out")
-			}
-			if f.plant != "" {
-				f.set = append(f.set, "target.plant="+f.plant)
-			}
-			scenario, err := scenarios.Load(args[0], f.set)
-			if err != nil {
-				return err
-			}
-			world, err := selectWorldAndPrintNotes(cmd.ErrOrStderr(), f.world, scenario)
-			if err != nil {
-				return err
-			}
-			worst := reports.Passed
-			var failovers []reports.Failover
-			var planned reports.FaultSummary
-			for seed := first; ; seed++ {
-				plan, err := scenarios.Expand(scenario, seed)
-				if err != nil {
-					return err
-				}
-				if seed == first {
-					if err := printCoverageGaps(cmd.ErrOrStderr(), plan, world); err != nil {
-						return err
-					}
-				}
-				result, err := runPlan(cmd, plan, campaign.Options{
-					World: world, Noise: f.noise, Dir: f.out, Command: reproduce(args[0], seed, f),
-					Lineage: campaign.Lineage{Settings: append([]string{}, f.set...)},
-				}, f.json, f.shrink)
-				if err != nil {
-					return err
-				}
-				if result.Outcome == reports.Failed {
-					f.shrink = 0
-				}
-				worst = campaign.Worse(worst, result.Outcome)
-				failovers = append(failovers, result.Run.Failovers...)
-				planned.Add(result.Run.Faults.Kinds, result.Run.Faults.Reasons)
-				if seed == last {
-					if first != last {
-						fmt.Fprintf(summaryOut(cmd, f.json), "\nseeds %d to %d: %s", first, last, planned.Text())
-					}
-					if words := reports.FailoverWords(failovers); words != "" && first != last {
-						fmt.Fprintf(summaryOut(cmd, f.json), "seeds %d to %d: first ack after %s\n", first, last, words)
-					}
-					return outcomeError(worst)
-				}
-				if cmd.Context().Err() != nil {
-					// Seeds skipped by the interrupt must not count as a pass.
-					fmt.Fprintf(cmd.ErrOrStderr(), "interrupted: seeds %d to %d were not run\n", seed+1, last)
-					return outcomeError(campaign.Worse(worst, reports.Inconclusive))
-				}
-			}
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return runSeeds(cmd, args[0], f) },
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.world, "world", "", "where to run: sim, process or docker (default: the scenario's first)")
-	flags.StringVar(&f.seed, "seed", "1", "seed of the plan, or a range A..B, run in sequence")
-	flags.Uint64Var(&f.noise, "noise", 0, "sim: seed of what the plan leaves open, such as latencies and ties")
-	flags.StringArrayVar(&f.set, "set", nil, "override a key of the scenario, as path=value; may be repeated")
-	flags.DurationVar(&f.shrink, "shrink", time.Minute, "CPU time for finding the smallest run that fails for the same reason; 0: none")
-	flags.StringVar(&f.plant, "plant", "", "`name` of the bug that this program must have been built with, short for --set target.plant=name; see selftest")
+	flags.StringVar(&f.world, "world", "", "where to run: sim, process or docker (default: the scenario's first world)")
+	flags.StringVar(&f.seed, "seed", "1", "seed of the plan, or a range A..B to run in sequence")
+	flags.Uint64Var(&f.noise, "noise", 0, "scheduler seed, which decides latencies and the order of simultaneous events (sim only)")
+	flags.StringArrayVar(&f.set, "set", nil, "override a scenario key, as path=value; may be repeated")
+	flags.DurationVar(&f.shrink, "shrink", time.Minute, "CPU time to spend on finding the smallest failing run; 0 disables the search")
+	flags.StringVar(&f.plant, "plant", "", "require a binary built with the planted bug `name` (see pestle selftest)")
 	flags.StringVar(&f.out, "out", "", "run directory (default runs/<scenario>-<seed>-<time>)")
-	flags.BoolVar(&f.json, "json", false, "print the verdict as the last line on standard output, as one JSON object")
+	f.register(cmd)
 	return cmd
+}
+
+// runSeeds runs the named scenario once for each seed that the flags select.
+func runSeeds(cmd *cobra.Command, name string, f runFlags) error {
+	first, last, err := seedRange(f.seed)
+	if err != nil {
+		return err
+	}
+	if f.out != "" && first != last {
+		return errors.New("--out names the directory of one run, so it cannot be used with several seeds")
+	}
+	if f.plant != "" {
+		f.set = append(f.set, "target.plant="+f.plant)
+	}
+	scenario, err := scenarios.Load(name, f.set)
+	if err != nil {
+		return err
+	}
+	var notes strings.Builder
+	world, err := selectWorldAndPrintNotes(&notes, f.world, scenario)
+	if err != nil {
+		return err
+	}
+	out, runs := summaryOut(cmd, f.json), newSeries()
+	var failovers []reports.Failover
+	var planned reports.FaultSummary
+	for seed := first; ; seed++ {
+		plan, err := scenarios.Expand(scenario, seed)
+		if err != nil {
+			return err
+		}
+		show := newRunDisplay(cmd.ErrOrStderr(), f.verbose)
+		if seed == first {
+			if err := printCoverageGaps(&notes, plan, world); err != nil {
+				return err
+			}
+			show.notes(notes.String())
+		} else {
+			fmt.Fprintln(out)
+		}
+		result, err := executePlan(cmd.Context(), show, plan, campaign.Options{
+			World: world, Noise: f.noise, Dir: f.out, Command: reproduce(name, seed, f),
+			Lineage: campaign.Lineage{Settings: append([]string{}, f.set...)},
+		})
+		if err != nil {
+			return err
+		}
+		if result.Outcome == reports.Failed && f.shrink > 0 && cmd.Context().Err() == nil {
+			shrinkFailure(cmd.Context(), show, plan, &result, f.shrink)
+			f.shrink = 0
+		}
+		o := f.summaryOptions(cmd, show.lines)
+		o.Hint = coverageHint(plan, world)
+		if err := printResult(cmd, result, f.json, o); err != nil {
+			return err
+		}
+		runs.add(result, o)
+		failovers = append(failovers, result.Run.Failovers...)
+		planned.Add(result.Run.Faults.Kinds, result.Run.Faults.Reasons)
+		if seed == last {
+			break
+		}
+		if cmd.Context().Err() != nil {
+			// Seeds skipped by the interrupt must not count as a pass.
+			fmt.Fprintf(cmd.ErrOrStderr(), "interrupted: seeds %d to %d were not run\n", seed+1, last)
+			return outcomeError(campaign.Worse(runs.worst, reports.Inconclusive))
+		}
+	}
+	if first != last {
+		fmt.Fprintf(out, "\nseeds %d to %d: %s\n%s", first, last, runs, planned.Text())
+		if times := reports.FailoverWords(failovers); times != "" {
+			fmt.Fprintf(out, "first ack after %s\n", times)
+		}
+		fmt.Fprint(out, runs.conclusion)
+	}
+	return outcomeError(runs.worst)
 }
 
 // seedRange parses a single seed ("7") or an inclusive range ("1..20").
@@ -143,7 +160,7 @@ func seedRange(text string) (first, last uint64, err error) {
 		last, err = strconv.ParseUint(to, 10, 64)
 	}
 	if err != nil || first > last {
-		return 0, 0, fmt.Errorf("--seed %s: want a number, or a range such as 1..20", text)
+		return 0, 0, fmt.Errorf("--seed %s: must be a number, or a range such as 1..20", text)
 	}
 	return first, last, nil
 }
@@ -159,7 +176,7 @@ func chooseWorld(asked string, offered []string) (string, error) {
 			return asked, nil
 		}
 	}
-	return "", fmt.Errorf("--world %s: the scenario runs in %s", asked, strings.Join(offered, ", "))
+	return "", fmt.Errorf("--world %s: the scenario runs only in %s", asked, strings.Join(offered, ", "))
 }
 
 // reproduce returns the command line that repeats a run.
@@ -178,9 +195,19 @@ func reproduce(scenario string, seed uint64, f runFlags) string {
 	return line
 }
 
-// runPlan runs one plan and prints the result. If the run fails, it spends up to search of
-// CPU time on shrinking it. If o.Dir is empty, it generates a name for the run directory.
-func runPlan(cmd *cobra.Command, plan scenarios.Plan, o campaign.Options, asJSON bool, search time.Duration) (campaign.Result, error) {
+// runPlan runs one plan and prints its progress and summary.
+func runPlan(cmd *cobra.Command, plan scenarios.Plan, o campaign.Options) (campaign.Result, error) {
+	show := newRunDisplay(cmd.ErrOrStderr(), false)
+	result, err := executePlan(cmd.Context(), show, plan, o)
+	if err != nil {
+		return result, err
+	}
+	return result, printResult(cmd, result, false, outputFlags{}.summaryOptions(cmd, show.lines))
+}
+
+// executePlan runs one plan and shows its progress. If o.Dir is empty, it generates a name
+// for the run directory.
+func executePlan(ctx context.Context, show *display, plan scenarios.Plan, o campaign.Options) (campaign.Result, error) {
 	dir := o.Dir
 	if dir == "" {
 		dir = filepath.Join("runs", fmt.Sprintf("%s-%d-%s", plan.Scenario, plan.Seed, time.Now().UTC().Format("20060102-150405.000")))
@@ -192,14 +219,15 @@ func runPlan(cmd *cobra.Command, plan scenarios.Plan, o campaign.Options, asJSON
 	if o.Dir, err = filepath.Abs(dir); err != nil {
 		return campaign.Result{}, harness(fmt.Errorf("resolve %s: %w", dir, err))
 	}
-	show := newDisplay(cmd.ErrOrStderr())
-	show.line("%s, seed %d, plan %s, world %s", plan.Scenario, plan.Seed, plan.ShortHash(), o.World)
-	o.Progress = show.progress
-	o.Line = func(text string) { show.line("%s", text) }
+	// A simulated run is usually over too soon for the announcement to be useful in a log.
+	if o.World != campaign.WorldSim || show.terminal || !show.brief {
+		show.status(fmt.Sprintf("running %s, seed %d, plan %s, world %s", plan.Scenario, plan.Seed, plan.ShortHash(), o.World))
+	}
+	o.Progress, o.Line = show.progress, show.status
 	if o.World == campaign.WorldSim {
 		tuneSimulationGC()
 	}
-	result, err := campaign.Run(cmd.Context(), plan, o)
+	result, err := campaign.Run(ctx, plan, o)
 	show.done()
 	if errors.Is(err, campaign.ErrInUse) || errors.Is(err, campaign.ErrWorld) || errors.Is(err, campaign.ErrProgram) || errors.Is(err, scenarios.ErrUnsupported) {
 		return result, err
@@ -208,10 +236,7 @@ func runPlan(cmd *cobra.Command, plan scenarios.Plan, o campaign.Options, asJSON
 		return result, harness(err)
 	}
 	result.Dir = dir // print the path as the user gave it, not the absolute path
-	if result.Outcome == reports.Failed && search > 0 && cmd.Context().Err() == nil {
-		shrinkFailure(cmd.Context(), show, plan, &result, search)
-	}
-	return result, printResult(cmd, result, asJSON)
+	return result, nil
 }
 
 // smallestName is the subdirectory of a failed run that holds the shrunk run.
@@ -225,50 +250,24 @@ func shrinkFailure(ctx context.Context, show *display, plan scenarios.Plan, resu
 		return
 	}
 	show.line("%s", page.Printable(result.File.Reason))
-	show.line("looking in simulation for the smallest run that fails like this, for %s of CPU time at most; Ctrl-C ends the search", cpu)
+	show.line("searching in simulation for the smallest failing run (up to %s of CPU time; Ctrl-C skips this)", cpu)
 	small, err := shrink.Run(ctx, shrink.RunOptions{
 		Run: result.Dir, Out: filepath.Join(result.Dir, smallestName), World: campaign.WorldSim, CPU: cpu, Progress: show.search,
 	})
 	show.done()
 	switch {
 	case errors.Is(err, shrink.ErrNoFailure):
-		show.line("this plan does not fail in simulation: its cause is not simulated, or is rare. To see how often it fails here, run: %s --times 10", page.ReplayCommand(result.Dir))
+		show.line("this plan does not fail in simulation: the cause is rare or is not simulated")
 	case err != nil:
 		show.line("no smaller run was found: %v", err)
 	default:
 		result.Run.Smallest = &small.Smallest
 		if small.Smallest.Other != "" {
-			show.line("in simulation the same plan fails of something else, %s", small.Smallest.Other)
+			show.line("in simulation the same plan fails for a different reason: %s", small.Smallest.Other)
 		} else if result.Run.World != campaign.WorldSim {
-			show.line("the same failure comes up in simulation, where it can be repeated")
+			show.line("the same failure occurs in simulation, where it can be replayed exactly")
 		}
 	}
-}
-
-// printResult prints the run's summary and, if asJSON is set, the verdict as one JSON line.
-func printResult(cmd *cobra.Command, result campaign.Result, asJSON bool) error {
-	out, summary := cmd.OutOrStdout(), summaryOut(cmd, asJSON)
-	if err := reports.Summary(summary, result.Dir, result.Run, result.Verdict, isTerminal(summary)); err != nil {
-		return harness(err)
-	}
-	if !asJSON {
-		return nil
-	}
-	line, err := result.File.Line()
-	if err != nil {
-		return harness(err)
-	}
-	_, err = fmt.Fprintf(out, "%s\n", line)
-	return err
-}
-
-// summaryOut returns the writer for human-readable output: standard error if standard
-// output is reserved for JSON, and standard output otherwise.
-func summaryOut(cmd *cobra.Command, asJSON bool) io.Writer {
-	if asJSON {
-		return cmd.ErrOrStderr()
-	}
-	return cmd.OutOrStdout()
 }
 
 // harness wraps err so that the process exits with the code for a harness failure instead

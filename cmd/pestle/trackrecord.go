@@ -214,7 +214,7 @@ func runSeed(cmd *cobra.Command, scenario string, set []string, seed uint64) (pl
 		return plan, result, err
 	}
 	for range 3 {
-		result, err = runPlan(cmd, plan, campaign.Options{World: s.Worlds[0], Command: reproduce(scenario, seed, runFlags{set: set})}, false, 0)
+		result, err = runPlan(cmd, plan, campaign.Options{World: s.Worlds[0], Command: reproduce(scenario, seed, runFlags{set: set})})
 		if err == nil && cmd.Context().Err() != nil {
 			err = harness(errors.New("interrupted: the table has no line of this bug yet"))
 		}

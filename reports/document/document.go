@@ -29,7 +29,7 @@ func Encode(v any, indent string) ([]byte, error) {
 	enc.SetEscapeHTML(false)
 	enc.SetIndent("", indent)
 	if err := enc.Encode(v); err != nil {
-		return nil, fmt.Errorf("encode: %w", err)
+		return nil, fmt.Errorf("encode JSON: %w", err)
 	}
 	return buf.Bytes(), nil
 }
@@ -58,7 +58,7 @@ func Read[T any](path string, schema int) (v T, err error) {
 // order mark and different line endings, which an editor may have added.
 func Decode[T any](data []byte, schema int) (v T, err error) {
 	if len(data) > Most {
-		return v, fmt.Errorf("it is longer than %d bytes", Most)
+		return v, fmt.Errorf("the file is larger than the limit of %d MiB", Most>>20)
 	}
 	if data, err = textfile.Decode(data); err != nil {
 		return v, err
@@ -71,7 +71,7 @@ func Decode[T any](data []byte, schema int) (v T, err error) {
 	}
 	// Check the schema first, so that a version mismatch is not reported as an unknown key.
 	if head.Schema != schema {
-		return v, fmt.Errorf("its schema is %d, this pestle reads %d", head.Schema, schema)
+		return v, fmt.Errorf("the file has schema version %d, but this release of Pestle reads version %d", head.Schema, schema)
 	}
 	dec := json.NewDecoder(bytes.NewReader(data))
 	dec.DisallowUnknownFields()

@@ -61,8 +61,8 @@ func Counted(n int64, noun string) string {
 	if n == 1 {
 		return "1 " + noun
 	}
-	if stem, ok := strings.CutSuffix(noun, "ry"); ok {
-		return Number(n) + " " + stem + "ries"
+	if stem, ok := strings.CutSuffix(noun, "y"); ok && strings.TrimRight(stem, "aeiou") == stem {
+		return Number(n) + " " + stem + "ies"
 	}
 	return Number(n) + " " + noun + "s"
 }

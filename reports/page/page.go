@@ -9,6 +9,7 @@ import (
 	"html/template"
 	"os"
 	"path/filepath"
+	"reflect"
 )
 
 // Style is the style sheet of every page.
@@ -46,12 +47,13 @@ func Digest(text string) string {
 }
 
 // Parse parses a page template. The template can call number, share, span, clip and link
-// (this package's functions of those names) and count (Number for an int). Parse panics on
-// a syntax error, because templates are compiled into the binary.
+// (this package's functions of those names), count (Number for an int) and counted (Counted
+// for any integer). Parse panics on a syntax error, because templates are compiled into the binary.
 func Parse(name, text string) *template.Template {
 	functions := template.FuncMap{
 		"number": Number, "count": func(n int) string { return Number(int64(n)) },
 		"share": Share, "span": Span, "clip": Clip, "link": Link,
+		"counted": func(n any, noun string) string { return Counted(reflect.ValueOf(n).Int(), noun) },
 	}
 	return template.Must(template.New(name).Funcs(functions).Parse(text))
 }

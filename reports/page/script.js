@@ -1,5 +1,5 @@
 "use strict";
-// The copy buttons, shown only where there is a script to serve them.
+// Show and enable the copy buttons. They stay hidden if JavaScript is disabled.
 document.querySelectorAll(".reproduce").forEach(function (section) {
   var button = section.querySelector("button");
   var command = section.querySelector("code");
@@ -17,7 +17,7 @@ document.querySelectorAll(".reproduce").forEach(function (section) {
     navigator.clipboard.writeText(command.textContent).then(function () { say("copied"); }, select);
   });
 });
-// A link to a violation unfolds it.
+// Expand the violation that the URL fragment points to.
 (function () {
   function unfold() {
     var target = document.getElementById(location.hash.slice(1));

@@ -33,7 +33,7 @@ func (k Kind) form() form {
 	case Reachable:
 		return form{"reachability", "Reachable", true}
 	}
-	panic(fmt.Sprintf("sdk: there is no kind %d of assertion", k))
+	panic(fmt.Sprintf("sdk: unknown assertion kind %d", k))
 }
 
 // Assertion is one entry of an assertion catalog. Assertions with the same message count as
@@ -68,7 +68,7 @@ type assertLine struct {
 func (a Assertion) line(hit, condition bool, details any) ([]byte, error) {
 	written, err := json.Marshal(details)
 	if err != nil {
-		return nil, fmt.Errorf("details of assertion %q: %w", a.Message, err)
+		return nil, fmt.Errorf("encode the details of assertion %q: %w", a.Message, err)
 	}
 	f := a.Kind.form()
 	return encode("antithesis_assert", assertLine{
@@ -119,7 +119,7 @@ func setupLine(details any) ([]byte, error) {
 func encode(key string, value any) ([]byte, error) {
 	text, err := json.Marshal(map[string]any{key: value})
 	if err != nil {
-		return nil, fmt.Errorf("encode a line of %s: %w", key, err)
+		return nil, fmt.Errorf("encode the %s line: %w", key, err)
 	}
 	return append(text, '\n'), nil
 }

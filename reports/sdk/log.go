@@ -44,7 +44,7 @@ func Open(v Version, catalog []Assertion, paths ...string) (*Log, error) {
 		}
 		file, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 		if err != nil {
-			return nil, errors.Join(fmt.Errorf("open the log of assertions: %w", err), l.Close())
+			return nil, errors.Join(fmt.Errorf("open the assertion log: %w", err), l.Close())
 		}
 		l.files = append(l.files, file)
 	}

@@ -1,0 +1,55 @@
+package checker
+
+import (
+	"fmt"
+	"strings"
+)
+
+// emptyHistory is the reason why a property is inconclusive for a history without events.
+const emptyHistory = "the history is empty"
+
+// at formats t as seconds since the first event. It keeps microseconds, because the events
+// of one message are often less than a millisecond apart.
+func (r *run) at(t int64) string {
+	if t < r.origin {
+		return "a time before the first event"
+	}
+	t -= r.origin
+	return fmt.Sprintf("%d.%06d s", t/1e9, t%1e9/1e3)
+}
+
+// duration formats a non-negative duration, such as "285 ms" or "1.5 s".
+func duration(ns int64) string {
+	if ns < 1e9 {
+		return thousandths(ns/1e3) + " ms"
+	}
+	return thousandths(ns/1e6) + " s"
+}
+
+// thousandths formats n/1000 without trailing zeros.
+func thousandths(n int64) string {
+	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%d.%03d", n/1000, n%1000), "0"), ".")
+}
+
+// byteSize formats a non-negative size, such as "812 bytes" or "1.1 MB".
+func byteSize(n int64) string {
+	unit, name := int64(1e3), "kB"
+	switch {
+	case n < 1e3:
+		return count(n, "byte", "bytes")
+	case n >= 1e9:
+		unit, name = 1e9, "GB"
+	case n >= 1e6:
+		unit, name = 1e6, "MB"
+	}
+	tenths := (n + unit/20) / (unit / 10)
+	return fmt.Sprintf("%d.%d %s", tenths/10, tenths%10, name)
+}
+
+// count formats n followed by the singular or plural noun.
+func count[N int | int64 | uint64](n N, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return fmt.Sprintf("%d %s", n, many)
+}

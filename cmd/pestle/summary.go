@@ -1,0 +1,100 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"pestle/campaign"
+	"pestle/reports"
+)
+
+// maxPassLines is the most lines that a passing run prints without --verbose, on standard
+// output and standard error together.
+const maxPassLines = 20
+
+// outputFlags holds the flags that select the output of run, check and replay.
+type outputFlags struct {
+	json    bool
+	verbose bool
+}
+
+func (f *outputFlags) register(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&f.json, "json", false, "print the verdict as one JSON object on the last line of standard output")
+	cmd.Flags().BoolVarP(&f.verbose, "verbose", "v", false, "show every property and counter, more violations, and all progress")
+}
+
+// summaryOptions returns the options for a summary that follows the given number of lines.
+func (f outputFlags) summaryOptions(cmd *cobra.Command, printed int) reports.SummaryOptions {
+	if f.json {
+		printed++
+	}
+	return reports.SummaryOptions{
+		Color: isTerminal(summaryOut(cmd, f.json)), Verbose: f.verbose, MaxLines: max(1, maxPassLines-printed),
+	}
+}
+
+// printResult prints the run's summary and, if asJSON is set, the verdict as one JSON line.
+func printResult(cmd *cobra.Command, result campaign.Result, asJSON bool, o reports.SummaryOptions) error {
+	if err := reports.WriteSummary(summaryOut(cmd, asJSON), result.Dir, result.Run, result.Verdict, o); err != nil {
+		return harness(err)
+	}
+	if !asJSON {
+		return nil
+	}
+	line, err := result.File.Line()
+	if err != nil {
+		return harness(err)
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s\n", line)
+	return err
+}
+
+// summaryOut returns the writer for human-readable output: standard error if standard
+// output is reserved for JSON, and standard output otherwise.
+func summaryOut(cmd *cobra.Command, asJSON bool) io.Writer {
+	if asJSON {
+		return cmd.ErrOrStderr()
+	}
+	return cmd.OutOrStdout()
+}
+
+// series tracks the outcomes of several runs of one command.
+type series struct {
+	counts map[reports.Outcome]int
+	worst  reports.Outcome
+	// conclusion holds the cause and the next command of the first run with the worst
+	// outcome. It is printed again at the end, where the user looks for it.
+	conclusion string
+}
+
+func newSeries() *series {
+	return &series{counts: map[reports.Outcome]int{}, worst: reports.Passed}
+}
+
+func (s *series) add(result campaign.Result, o reports.SummaryOptions) {
+	s.counts[result.Outcome]++
+	if worse := campaign.Worse(s.worst, result.Outcome); worse != s.worst {
+		s.worst = worse
+		s.conclusion = reports.Conclusion(result.Dir, result.Run, result.Verdict, o)
+	}
+}
+
+// String returns the number of runs with each outcome, such as "3 passed, 1 failed".
+func (s *series) String() string {
+	var parts []string
+	for _, each := range []struct {
+		outcome reports.Outcome
+		text    string
+	}{
+		{reports.Passed, "passed"}, {reports.Failed, "failed"},
+		{reports.Inconclusive, "inconclusive"}, {reports.HarnessError, "with a harness error"},
+	} {
+		if n := s.counts[each.outcome]; n > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", n, each.text))
+		}
+	}
+	return strings.Join(parts, ", ")
+}

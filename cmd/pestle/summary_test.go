@@ -1,0 +1,33 @@
+package main
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"pestle/run/driver"
+)
+
+func TestAPassingRunIsShortUnlessVerbose(t *testing.T) {
+	for name, out := range map[string]string{
+		"run": runShort(t), "check": outputOf(t, exitPass, "check", "run"), "replay": outputOf(t, exitPass, "replay", "run", "--json"),
+	} {
+		if lines := strings.Count(out, "\n"); lines > maxPassLines || strings.Contains(out, "not applicable") {
+			t.Errorf("%s prints %d lines:\n%s", name, lines, out)
+		}
+	}
+	wantAll(t, "check --verbose", outputOf(t, exitPass, "check", "run", "--verbose"), "not applicable", "0 messages without a")
+}
+
+func TestABriefDisplayLeavesRoomForTheSummary(t *testing.T) {
+	var out strings.Builder
+	show := newRunDisplay(&out, false)
+	show.notes(strings.Repeat("note: a line\n", 30))
+	for i := range 60 {
+		show.status("a slow step")
+		show.progress(driver.Progress{Elapsed: time.Duration(i) * time.Minute, Total: time.Hour})
+	}
+	if lines := strings.Count(out.String(), "\n"); lines != show.lines || lines != maxNoteLines+maxStatusLines+1 {
+		t.Errorf("it counts %d lines and prints:\n%s", show.lines, &out)
+	}
+}

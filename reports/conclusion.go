@@ -1,0 +1,80 @@
+package reports
+
+import (
+	"cmp"
+
+	"pestle/checker"
+	"pestle/reports/page"
+	"pestle/scenarios"
+)
+
+// Conclusion returns the last lines of the summary of a run that did not pass: the cause
+// and the command to run next. It returns "" for a run that passed. Of the options, it
+// uses Hint and Next.
+func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) string {
+	var text, next string
+	switch run.Outcome(verdict) {
+	case Passed:
+		return ""
+	case Failed:
+		text, next = failureCause(run, verdict), nextAfterFailure(dir, run, verdict)
+	case HarnessError:
+		text, next = labelled("cause", run.HarnessError), "pestle doctor"
+	case Inconclusive:
+		text = labelled("cause", run.Reason(verdict))
+		switch {
+		case run.Partial:
+			next = run.Command
+		case len(run.LeftOut) > 0:
+			next = "pestle doctor"
+		case dir != "":
+			text += labelled("hint", cmp.Or(o.Hint, "Try other seeds, a longer phases.chaos or more faults."))
+			next = "pestle check " + page.QuotedPath(dir) + " --verbose"
+		}
+	}
+	if next = cmp.Or(o.Next, next); next != "" {
+		text += verbatim("next", next)
+	}
+	return text
+}
+
+// failureCause describes the main violation of a failed run, and the faults of its minimal
+// reproduction if one is known.
+func failureCause(run Run, verdict checker.Verdict) string {
+	small := run.Smallest
+	if small != nil && small.Other == "" {
+		return labelled("cause", small.Story.What) + labelled("", small.Takes())
+	}
+	slug, v, ok := Subject(verdict)
+	if !ok {
+		return labelled("cause", run.Reason(verdict))
+	}
+	cause := slug + ": " + describeCause(slug, v)
+	if v.ID != "" {
+		cause += " (message " + v.ID + ")"
+	}
+	text := labelled("cause", cause)
+	if small != nil {
+		text += labelled("", "In simulation the same plan fails differently: "+small.Story.What)
+	}
+	return text
+}
+
+// nextAfterFailure returns the command that best helps to investigate a failed run, or ""
+// if there is no run directory.
+func nextAfterFailure(dir string, run Run, verdict checker.Verdict) string {
+	_, v, _ := Subject(verdict)
+	switch {
+	case run.Smallest != nil:
+		return run.Smallest.Command
+	case dir == "":
+		return ""
+	case run.World != scenarios.WorldSim:
+		return page.ReplayCommand(dir) + " --times 10"
+	case !run.Shrunk:
+		return "pestle shrink " + page.QuotedPath(dir)
+	case v.ID != "":
+		return page.ReplayCommand(dir) + " --message " + page.Quoted(v.ID)
+	}
+	return page.ReplayCommand(dir) + " --log debug"
+}
