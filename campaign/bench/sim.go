@@ -50,7 +50,7 @@ properties: [no-data-corruption, no-phantom-messages, no-data-loss]
 // SimCount is the amount of work that one worker process completed.
 type SimCount struct {
 	Seeds   int64         `json:"seeds"`
-	Steps   uint64        `json:"steps"`  // steps of the deterministic (ring-0) state machines
+	Steps   uint64        `json:"steps"`  // steps of the broker's and the clients' state machines
 	Events  uint64        `json:"events"` // trace events: steps, effects, network and disk operations
 	Virtual int64         `json:"virtual"`
 	Took    time.Duration `json:"took"`
@@ -88,16 +88,20 @@ func CountSim(first uint64, while time.Duration) (SimCount, error) {
 }
 
 // Spread summarizes one measurement over several rounds.
-type Spread struct{ Min, Median, Max float64 }
+type Spread struct {
+	Min    float64 `json:"min"`
+	Median float64 `json:"median"`
+	Max    float64 `json:"max"`
+}
 
 // Sim is the result of `pestle bench sim`.
 type Sim struct {
-	Workers      int
-	Rounds       int
-	StepsPerCore Spread // state machine steps per second, per worker
-	EventsPer    Spread // trace events per second, per worker
-	SeedsPerHour Spread // total over all workers
-	Speed        Spread // simulated seconds per real second, per worker
+	Workers      int    `json:"workers"`
+	Rounds       int    `json:"rounds"`
+	StepsPerCore Spread `json:"steps_per_second"`             // state machine steps per second, per worker
+	EventsPer    Spread `json:"events_per_second"`            // trace events per second, per worker
+	SeedsPerHour Spread `json:"seeds_per_hour"`               // total over all workers
+	Speed        Spread `json:"simulated_seconds_per_second"` // simulated seconds per real second, per worker
 }
 
 // RunSim runs the simulator benchmark. Each round starts the given number of worker

@@ -10,13 +10,15 @@ func agentCommand() *cobra.Command {
 	var options server.Options
 	cmd := &cobra.Command{
 		Use:    "agent --subnet CIDR --gateway ADDRESS",
-		Short:  "Own a pod's network and carry its faults out (the harness starts these)",
+		Short:  "Inject network faults into a pod (started by the harness)",
 		Hidden: true,
 		Args:   cobra.NoArgs,
-		Long: `Carry out network faults in the network namespace it is started in: one JSON
-request a line on standard input, one JSON answer a line on standard output, a
-report of what the kernel can do first. It heals everything when its input ends.
-Linux, root, CAP_NET_ADMIN and CAP_NET_RAW.`,
+		Long: `Agent injects network faults into the network namespace that it runs in. It reads
+one JSON request per line from standard input and writes one JSON response per
+line to standard output, starting with a report of the kernel's capabilities.
+It heals all faults when standard input closes.
+
+It requires Linux, root, CAP_NET_ADMIN and CAP_NET_RAW.`,
 		Example: `  echo '{"id":1,"op":"probe"}' | pestle agent --subnet 172.29.0.0/24 --gateway 172.29.0.1`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := server.Serve(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout(), options); err != nil {
@@ -26,8 +28,8 @@ Linux, root, CAP_NET_ADMIN and CAP_NET_RAW.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.TextVar(&options.Subnet, "subnet", options.Subnet, "the test's network, IPv4; the pod has an address in it")
-	flags.TextVar(&options.Gateway, "gateway", options.Gateway, "where the harness comes from; it is never touched")
+	flags.TextVar(&options.Subnet, "subnet", options.Subnet, "IPv4 subnet of the test network, which contains the pod's address")
+	flags.TextVar(&options.Gateway, "gateway", options.Gateway, "address that the harness connects from; faults never affect its traffic")
 	for _, name := range []string{"subnet", "gateway"} {
 		if err := cmd.MarkFlagRequired(name); err != nil {
 			panic(err) // fails only if the flag is not defined

@@ -14,32 +14,36 @@ import (
 func antithesisCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "antithesis",
-		Short: "Be a command of an Antithesis test template (its composer starts these)",
-		Long: `The commands of the test template in /opt/antithesis/test/v1/pestle of Pestle's
-workload image, where links of the same names run them, and setup, the entry
-point of the workload's container. docs/guides/antithesis.md explains how to use them
-with and without the platform.
+		Short: "Run a command of the Antithesis test template",
+		Long: `These are the commands of Pestle's Antithesis test template. In the workload image,
+links in /opt/antithesis/test/v1/pestle run them, and setup is the container's
+entry point. docs/guides/antithesis.md explains how to use them with and without
+the Antithesis platform.
 
-Environment, with its defaults:
-  PESTLE_NSQD_TCP      127.0.0.1:4150   host:port of each broker, with commas between them
-  PESTLE_NSQD_HTTP     127.0.0.1:4151   of their HTTP interfaces, in the same order
-  PESTLE_STATE         /run/pestle      directory that all containers of the workload share
-  PESTLE_DRAIN_WITHIN  2m               until nothing may be left, once faults have stopped
+Environment variables and their defaults:
+  PESTLE_NSQD_TCP      127.0.0.1:4150  TCP address of each broker, comma-separated
+  PESTLE_NSQD_HTTP     127.0.0.1:4151  HTTP address of each broker, in the same order
+  PESTLE_STATE         /run/pestle     directory shared by all workload containers
+  PESTLE_DRAIN_WITHIN  2m              time allowed to consume the backlog after faults stop
 
-Exit codes: 0 the work was done, or no broker could be reached · 1 what must never
-happen · 2 the workload itself failed · 64 wrong usage.`,
+Exit codes: 0 done, or no broker was reachable; 1 violation; 2 the workload itself
+failed; 64 usage error.`,
 		Example: `  pestle antithesis setup &
   pestle antithesis first_topic
   pestle antithesis parallel_driver_produce & pestle antithesis parallel_driver_consume; wait
   pestle antithesis finally_verdict`,
 	}
 	setup := &cobra.Command{
-		Use: "setup", Short: "Wait for the brokers, say that the test may begin, and stay", Args: cobra.NoArgs,
-		RunE: withAntithesisSettings(antithesis.Setup),
+		Use: "setup", Short: "Wait for the brokers, then signal that setup is complete", Args: cobra.NoArgs,
+		Example: "  pestle antithesis setup &   # keeps running until it is stopped",
+		RunE:    withAntithesisSettings(antithesis.Setup),
 	}
 	cmd.AddCommand(setup)
 	for _, c := range antithesis.Commands() {
-		cmd.AddCommand(&cobra.Command{Use: c.Name, Short: c.Short, Args: cobra.NoArgs, RunE: withAntithesisSettings(c.Run)})
+		cmd.AddCommand(&cobra.Command{
+			Use: c.Name, Short: c.Short, Example: "  pestle antithesis " + c.Name,
+			Args: cobra.NoArgs, RunE: withAntithesisSettings(c.Run),
+		})
 	}
 	return cmd
 }

@@ -192,9 +192,9 @@ func TestStopFaultsByItsName(t *testing.T) {
 		code int
 		want string
 	}{
-		{[]string{"soon"}, "", exitUsage, `stop-faults "soon": want a number of seconds from 1 to 3600`},
-		{[]string{"0"}, "", exitUsage, "want a number of seconds"},
-		{nil, "", exitUsage, "accepts 1 arg(s), received 0"},
+		{[]string{"soon"}, "", exitUsage, `stop-faults "soon": SECONDS must be a whole number from 1 to 3600`},
+		{[]string{"0"}, "", exitUsage, "must be a whole number"},
+		{nil, "", exitUsage, "missing argument SECONDS"},
 		{[]string{"5"}, "", exitHarness, "no harness is there to stop faults: PESTLE_QUIET_DIR is not set"},
 		{[]string{"5"}, t.TempDir(), exitHarness, "is no directory of a run that goes on"},
 	} {
@@ -261,7 +261,7 @@ func TestStopFaultsInARun(t *testing.T) {
 	ask := exec.Command(filepath.Join(dir, "quiet", "stop-faults"), "3")
 	ask.Env = append(os.Environ(), "PESTLE_QUIET_DIR="+filepath.Join(dir, "quiet"))
 	said, err := ask.CombinedOutput()
-	if err != nil || !strings.HasPrefix(string(said), "quiet for 3 s") {
+	if err != nil || !strings.HasPrefix(string(said), "faults stopped for 3 s") {
 		t.Errorf("it says %q, %v", said, err)
 	}
 	before := read()

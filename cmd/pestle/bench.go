@@ -15,9 +15,10 @@ import (
 
 func benchCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "bench",
-		Short: "Measure Pestle on this machine",
-		Args:  cobra.NoArgs,
+		Use:     "bench",
+		Short:   "Benchmark the simulator and the broker",
+		Example: "  pestle bench sim\n  pestle bench publish --nodes 1",
+		Args:    cobra.NoArgs,
 	}
 	cmd.AddCommand(benchSimCommand(), benchPublishCommand())
 	return cmd
@@ -26,13 +27,14 @@ func benchCommand() *cobra.Command {
 func benchSimCommand() *cobra.Command {
 	var workers, rounds int
 	var each time.Duration
-	var worker bool
+	var worker, asJSON bool
 	cmd := &cobra.Command{
 		Use:   "sim",
-		Short: "Measure the simulated world: events per second and core, seeds per hour",
-		Long: `Bench sim runs and judges a minute of 50 messages/s from two producers to two
-consumers, with kills and power losses, seed after seed, in one process for
-each processor. None may fail.`,
+		Short: "Measure simulation speed",
+		Long: `Bench sim measures how fast this machine runs simulations. Each worker process
+runs and checks one seed after another. A seed simulates one minute of 50
+messages/s from two producers to two consumers, with kills and power losses.
+The benchmark stops with an error if a seed fails.`,
 		Example: `  pestle bench sim
   pestle bench sim --workers 1 --rounds 9`,
 		Args: cobra.NoArgs,
@@ -45,7 +47,7 @@ each processor. None may fail.`,
 				return json.NewEncoder(cmd.OutOrStdout()).Encode(count)
 			}
 			if workers < 1 || rounds < 1 || each < time.Second {
-				return fmt.Errorf("--workers and --rounds have to be at least 1, --each at least 1s")
+				return fmt.Errorf("--workers and --rounds must be at least 1, and --each at least 1s")
 			}
 			program, err := os.Executable()
 			if err != nil {
@@ -56,23 +58,27 @@ each processor. None may fail.`,
 				return harness(err)
 			}
 			out := cmd.OutOrStdout()
-			fmt.Fprintf(out, "%s, %d processors; %d workers, %d rounds of %v\n", campaign.Version(), runtime.NumCPU(), workers, rounds, each)
+			if asJSON {
+				return json.NewEncoder(out).Encode(result)
+			}
+			fmt.Fprintf(out, "%s\nCPUs: %d, workers: %d, rounds: %d of %v each\n", campaign.Version(), runtime.NumCPU(), workers, rounds, each)
 			fmt.Fprintf(out, "%-44s %12s %12s %12s\n", "", "min", "median", "max")
 			row := func(name string, s bench.Spread) {
 				fmt.Fprintf(out, "%-44s %12.0f %12.0f %12.0f\n", name, s.Min, s.Median, s.Max)
 			}
-			row("ring-0 events per second of a worker", result.StepsPerCore)
-			row("trace events per second of a worker", result.EventsPer)
-			row("virtual seconds per second of a worker", result.Speed)
-			row("seeds of a virtual minute per hour, in all", result.SeedsPerHour)
+			row("state machine steps per second, per worker", result.StepsPerCore)
+			row("trace events per second, per worker", result.EventsPer)
+			row("simulated seconds per second, per worker", result.Speed)
+			row("one-minute seeds per hour, all workers", result.SeedsPerHour)
 			return nil
 		},
 	}
 	flags := cmd.Flags()
-	flags.IntVar(&workers, "workers", runtime.NumCPU(), "processes at once")
-	flags.IntVar(&rounds, "rounds", 5, "rounds to measure")
-	flags.DurationVar(&each, "each", 5*time.Second, "length of a round")
-	flags.BoolVar(&worker, "worker", false, "be one worker of a round")
+	flags.IntVar(&workers, "workers", runtime.NumCPU(), "number of worker processes")
+	flags.IntVar(&rounds, "rounds", 5, "number of rounds to measure")
+	flags.DurationVar(&each, "each", 5*time.Second, "duration of each round")
+	flags.BoolVar(&asJSON, "json", false, "print the result as one JSON object")
+	flags.BoolVar(&worker, "worker", false, "run as one worker process of a round")
 	if err := flags.MarkHidden("worker"); err != nil {
 		panic(err) // fails only if the flag is not defined
 	}

@@ -25,15 +25,15 @@ func benchPublishCommand() *cobra.Command {
 	f := publishFlags{}
 	cmd := &cobra.Command{
 		Use:   "publish",
-		Short: "Measure how long a publish takes, and where",
-		Long: `Bench publish starts brokers as processes of their own and publishes at an even
-pace, at the broker that leads and at one that has to forward, in turn. Times
-count from the moment a message should have been sent, whatever held it up.
-Beside them stands what the disk takes for one message alone, and what the
-parts of the way take, as the brokers measure them.
+		Short: "Measure publish latency",
+		Long: `Bench publish starts broker processes and publishes at a constant rate, alternating
+between the leader and a follower that forwards to it. Latency is measured from
+the time at which a message was scheduled to be sent, so it includes any delay
+in sending. The output also shows the disk's own latency for one message, and
+the latency of each stage of a publish as measured by the brokers.
 
-With --tcp and --http it measures brokers that run already, all of one cluster.
-It publishes to topic ` + "`bench`" + ` there, and does not delete it.`,
+With --tcp and --http it measures an existing cluster instead. It publishes to
+the topic "bench" and does not delete that topic afterwards.`,
 		Example: `  pestle bench publish
   pestle bench publish --nodes 1 --rate 2000 --rounds 9
   pestle bench publish --tcp 127.0.0.1:4150,127.0.0.1:4250 --http 127.0.0.1:4151,127.0.0.1:4251`,
@@ -41,17 +41,17 @@ It publishes to topic ` + "`bench`" + ` there, and does not delete it.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
 	}
 	flags, c := cmd.Flags(), &f.config
-	flags.IntVar(&c.Nodes, "nodes", 3, "brokers to start: 1, 3 or 5")
+	flags.IntVar(&c.Nodes, "nodes", 3, "number of brokers to start: 1, 3 or 5")
 	flags.IntVar(&c.Rate, "rate", 500, "messages per second")
-	flags.IntVar(&c.Size, "size", 1024, "bytes of a message")
-	flags.DurationVar(&c.For, "for", 10*time.Second, "length of a round")
-	flags.DurationVar(&c.WarmUp, "warm-up", 2*time.Second, "time of the same load that is not counted")
-	flags.IntVar(&c.Rounds, "rounds", 5, "rounds to measure at each of the two brokers")
-	flags.IntVar(&c.Connections, "connections", 4, "connections, taken in turn")
-	flags.StringVar(&c.Dir, "dir", "", "`directory` for the data, on the disk to be measured; what is put there is removed (default a temporary one)")
-	flags.StringSliceVar(&f.tcp, "tcp", nil, "`host:port,…` for NSQ clients of brokers that run already")
-	flags.StringSliceVar(&f.http, "http", nil, "`host:port,…` for HTTP of these brokers, in the same order")
-	flags.BoolVar(&f.asJSON, "json", false, "print one JSON object")
+	flags.IntVar(&c.Size, "size", 1024, "message size in bytes")
+	flags.DurationVar(&c.For, "for", 10*time.Second, "duration of each round")
+	flags.DurationVar(&c.WarmUp, "warm-up", 2*time.Second, "how long to publish before measuring starts")
+	flags.IntVar(&c.Rounds, "rounds", 5, "number of rounds to measure at the leader, and again at a follower")
+	flags.IntVar(&c.Connections, "connections", 4, "number of connections, used round-robin")
+	flags.StringVar(&c.Dir, "dir", "", "`directory` on the disk to measure; the brokers' data is removed afterwards (default: a temporary directory)")
+	flags.StringSliceVar(&f.tcp, "tcp", nil, "TCP addresses of an existing cluster's brokers, as `host:port,…`")
+	flags.StringSliceVar(&f.http, "http", nil, "HTTP addresses of the same brokers in the same order, as `host:port,…`")
+	flags.BoolVar(&f.asJSON, "json", false, "print the result as one JSON object")
 	return cmd
 }
 
@@ -84,7 +84,7 @@ func (f *publishFlags) check() error {
 	c := &f.config
 	switch {
 	case len(f.tcp) != len(f.http):
-		return fmt.Errorf("--tcp has %d addresses and --http %d; give both of each broker", len(f.tcp), len(f.http))
+		return fmt.Errorf("--tcp and --http must list the same number of addresses, one per broker, but they list %d and %d", len(f.tcp), len(f.http))
 	case c.Nodes != 1 && c.Nodes != 3 && c.Nodes != 5:
 		return fmt.Errorf("--nodes is %d; it must be 1, 3 or 5", c.Nodes)
 	case c.Rate < 1 || c.Rate > 1_000_000:
@@ -92,9 +92,9 @@ func (f *publishFlags) check() error {
 	case c.Size < 1 || c.Size > 1<<20:
 		return fmt.Errorf("--size is %d; it must be 1 to %d", c.Size, 1<<20)
 	case c.Rounds < 1 || c.Connections < 1 || c.Connections > 1000:
-		return fmt.Errorf("--rounds must be at least 1, --connections 1 to 1000")
+		return fmt.Errorf("--rounds must be at least 1, and --connections must be 1 to 1000")
 	case c.For < time.Second/time.Duration(c.Rate) || c.WarmUp < 0:
-		return fmt.Errorf("--for has to be long enough for one message, and --warm-up not negative")
+		return fmt.Errorf("--for must be long enough to send one message, and --warm-up must not be negative")
 	}
 	// Brokers that the benchmark starts itself listen on loopback addresses that only Linux
 	// has.
@@ -115,7 +115,7 @@ func (f *publishFlags) prepareLocalBrokers() (remove func(), err error) {
 		return nil, fmt.Errorf("find Pestle's own binary: %w", err)
 	}
 	if c.Dir, err = os.MkdirTemp(c.Dir, "pestle-bench-"); err != nil {
-		return nil, fmt.Errorf("a directory for the data: %w", err)
+		return nil, fmt.Errorf("create the data directory: %w", err)
 	}
 	dir := c.Dir
 	return func() { _ = os.RemoveAll(dir) }, nil // best-effort cleanup of the temporary directory
@@ -129,17 +129,17 @@ func placeName(at bench.Place) string {
 }
 
 func printPublish(out io.Writer, r bench.Publish) {
-	fmt.Fprintf(out, "%s, %d processors, load average %s before and %s after\n", campaign.Version(), r.Processors, r.Busy[0], r.Busy[1])
-	fmt.Fprintf(out, "%d nodes; %d messages/s of %d bytes, %d connections, rounds of %v; times in ms\n\n", r.Nodes, r.Rate, r.Size, r.Connections, r.For)
+	fmt.Fprintf(out, "%s\nCPUs: %d, load average: %s before and %s after\n", campaign.Version(), r.Processors, r.Busy[0], r.Busy[1])
+	fmt.Fprintf(out, "nodes: %d, rate: %d/s, message size: %d B, connections: %d, round: %v; times are in ms\n\n", r.Nodes, r.Rate, r.Size, r.Connections, r.For)
 	fmt.Fprintf(out, "%-32s %8s %8s %8s %8s %8s %8s\n", "", "p50", "p90", "p99", "p99.9", "max", "sent late")
 	if r.Disk != nil {
-		printLatency(out, "disk alone: append, fdatasync", r.Disk.All, "")
+		printLatency(out, "disk only (append + fdatasync)", r.Disk.All, "")
 	}
 	for _, at := range r.Places {
 		for i, round := range at.Rounds {
 			printLatency(out, fmt.Sprintf("at the %s, round %d", placeName(at), i+1), round.Latency, ms(round.Late))
 			if round.Failed > 0 {
-				fmt.Fprintf(out, "  %d were not acknowledged: %s\n", round.Failed, round.Why)
+				fmt.Fprintf(out, "  publishes not acknowledged: %d (%s)\n", round.Failed, round.Why)
 			}
 		}
 		printLatency(out, fmt.Sprintf("at the %s, all rounds", placeName(at)), at.All, "")
@@ -151,10 +151,10 @@ func printPublish(out io.Writer, r bench.Publish) {
 		printSegments(out, at)
 	}
 	for _, line := range r.Noise {
-		fmt.Fprintf(out, "\ntoo noisy: %s", line)
+		fmt.Fprintf(out, "\nunreliable measurement: %s", line)
 	}
 	if len(r.Noise) > 0 {
-		fmt.Fprintln(out, "\nThese figures tell little about the broker: measure again when the machine is idle.")
+		fmt.Fprintln(out, "\nOther load on this machine distorted these figures. Measure again when it is idle.")
 	}
 }
 
@@ -163,11 +163,11 @@ func printLatency(out io.Writer, name string, l bench.Latency, late string) {
 }
 
 func printSegments(out io.Writer, at bench.Place) {
-	fmt.Fprintf(out, "\n%-32s %8s %8s %8s %8s\n", "parts of the way, at the "+placeName(at), "mean", "p50", "p99", "budget")
+	fmt.Fprintf(out, "\n%-32s %8s %8s %8s %8s\n", "publish stages at the "+placeName(at), "mean", "p50", "p99", "budget")
 	for _, s := range at.Segments {
 		over := ""
 		if s.P50 > s.Budget {
-			over = "  over"
+			over = "  over budget"
 		}
 		fmt.Fprintf(out, "  %-30s %8s %8s %8s %8s%s\n", s.Name, ms(s.Mean), ms(s.P50), ms(s.P99), ms(s.Budget), over)
 	}

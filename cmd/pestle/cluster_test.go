@@ -136,7 +136,7 @@ func TestClusterChangesAreAskedForAndSayHowTheyEnd(t *testing.T) {
 
 func TestClusterRefusesWrongUsageAndAsksNobody(t *testing.T) {
 	for _, test := range []struct{ args, want string }{
-		{"drain", "accepts 1 arg(s), received 0"},
+		{"drain", "missing argument NODE"},
 		{"drain two", `"two" is not a node's id; ids are numbers from 1`},
 		{"transfer-leader 0", `"0" is not a node's id`},
 		{"replace 3", "--new is 0; give the id of the new node, one that was never used, or --remove"},

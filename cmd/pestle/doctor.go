@@ -15,18 +15,18 @@ func doctorCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "doctor",
-		Short: "Tell what of the Docker world works on this machine",
+		Short: "Check whether this machine can run tests in Docker",
 		Long: `Doctor connects to the Docker engine as docker does (DOCKER_HOST, or else the
-current Docker context), starts one container and asks the kernel what it can do.
-A run with a fault that cannot be injected here leaves it out, and is
-inconclusive for that reason.
+current Docker context), starts one container and checks which faults the kernel
+supports. A run skips any fault that cannot be injected here, which makes the
+run inconclusive.
 
 The Docker world needs Linux and an engine on the same kernel, which may be
 rootless. Doctor reports an engine that cannot work: one in a virtual machine
 (Docker Desktop), on another machine, or with userns-remap.
 
 Exit codes: 0 scenarios can be run with --world docker, whether or not some
-faults are left out; 3 they cannot; 64 wrong usage.`,
+faults are unsupported; 3 they cannot; 64 usage error.`,
 		Example: `  pestle doctor
   pestle doctor --json | jq '.kinds[] | select(.ok | not)'`,
 		Args: cobra.NoArgs,
@@ -48,22 +48,22 @@ faults are left out; 3 they cannot; 64 wrong usage.`,
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the diagnosis as one JSON object")
 	return cmd
 }
 
 func printDiagnosisJSON(out io.Writer, d compose.Diagnosis, failed error) error {
-	said := struct {
+	report := struct {
 		Runs bool   `json:"runs"` // whether the Docker world can run on this machine
 		Why  string `json:"why,omitempty"`
 		compose.Diagnosis
 	}{Runs: failed == nil, Diagnosis: d}
 	if failed != nil {
-		said.Why = failed.Error()
+		report.Why = failed.Error()
 	}
 	lines := json.NewEncoder(out)
 	lines.SetIndent("", "  ")
-	return lines.Encode(said)
+	return lines.Encode(report)
 }
 
 // printDiagnosis prints the diagnosis as human-readable tables, followed by whether the
@@ -73,14 +73,14 @@ func printDiagnosis(out io.Writer, d compose.Diagnosis, failed error) {
 		fmt.Fprintf(out, "engine   Docker %s, API %s, on %s\n", e.Version, e.API, e.System)
 		fmt.Fprintf(out, "         at %s, context %s, rootless: %s\n", e.Host, e.Context, yesNo(e.Rootless))
 		fmt.Fprintf(out, "         kernel %s %s, cgroup version %s, storage %s\n", e.Kernel, e.Architecture, e.Cgroup, e.StorageDriver)
-		fmt.Fprintf(out, "         %d processors, %.1f GiB of memory\n", e.Processors, float64(e.Memory)/(1<<30))
+		fmt.Fprintf(out, "         CPUs: %d, memory: %.1f GiB\n", e.Processors, float64(e.Memory)/(1<<30))
 	}
 	if d.Program != "" {
-		fmt.Fprintf(out, "program  %s\n", d.Program)
+		fmt.Fprintf(out, "binary   %s\n", d.Program)
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	if len(d.Abilities) > 0 {
-		fmt.Fprintln(table, "\nABILITY\tHERE\t")
+		fmt.Fprintln(table, "\nCAPABILITY\tAVAILABLE\t")
 		for _, a := range d.Abilities {
 			fmt.Fprintf(table, "%s\t%s\t%s\n", a.Name, yesNo(a.OK), a.Why)
 		}
@@ -88,7 +88,7 @@ func printDiagnosis(out io.Writer, d compose.Diagnosis, failed error) {
 	}
 	missing := 0
 	if len(d.Kinds) > 0 {
-		fmt.Fprintln(table, "\nFAULT\tHERE\t")
+		fmt.Fprintln(table, "\nFAULT\tAVAILABLE\t")
 		for _, k := range d.Kinds {
 			fmt.Fprintf(table, "%s\t%s\t%s\n", k.Kind, yesNo(k.OK), k.Why)
 			if !k.OK {
@@ -101,7 +101,7 @@ func printDiagnosis(out io.Writer, d compose.Diagnosis, failed error) {
 	case failed != nil:
 		fmt.Fprintf(out, "the Docker world cannot run here: %v\n", failed)
 	case missing > 0:
-		fmt.Fprintf(out, "\nThe Docker world runs here, without %d of %d kinds of fault.\n", missing, len(d.Kinds))
+		fmt.Fprintf(out, "\nThe Docker world runs here, but it cannot inject %d of the %d kinds of fault.\n", missing, len(d.Kinds))
 	default:
 		fmt.Fprintln(out, "\nThe Docker world runs here, with every kind of fault.")
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,43 +13,44 @@ import (
 )
 
 func downCommand() *cobra.Command {
-	var all bool
+	var all, asJSON bool
 	cmd := &cobra.Command{
 		Use:   "down [RUN…]",
-		Short: "Remove what runs in the Docker world left behind",
-		Long: `Down removes containers, networks, volumes and images of runs whose pestle was
-killed. It leaves every other Docker object alone, and says what it removed. A
-run that is under way is taken down when it is named, or with --all. Run
-directories stay.
+		Short: "Remove Docker objects left by killed runs",
+		Long: `Down removes the containers, networks, volumes and images of runs whose pestle
+process was killed, and lists what it removed. It does not touch other Docker
+objects or run directories. An active run is removed only if you name it or
+pass --all.
 
-The next run --world docker does the same by itself.
+The next "pestle run --world docker" does the same cleanup automatically.
 
-Exit codes: 0 done, 2 something could not be removed or no engine answers,
-64 wrong usage.`,
+Exit codes: 0 done; 2 an object could not be removed, or Docker is unreachable;
+64 usage error.`,
 		Example: `  pestle down
-  pestle down first-light-1-20261130-042102-315-9f13c2   # whether it runs or not
+  pestle down first-light-1-20261130-042102-315-9f13c2   # even if it is still active
   pestle down --all`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if all && len(args) > 0 {
-				return errors.New("--all takes down every run; name some, or use --all")
+				return errors.New("--all removes every run, so it cannot be combined with run names")
 			}
 			engine, err := compose.Connect(cmd.Context())
 			if err != nil {
 				return harness(err)
 			}
-			if err := errors.Join(takeDown(cmd, engine, args, all), engine.Close()); err != nil {
+			if err := errors.Join(takeDown(cmd, engine, args, all, asJSON), engine.Close()); err != nil {
 				return harness(err)
 			}
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&all, "all", false, "take runs down that are under way, too")
+	cmd.Flags().BoolVar(&all, "all", false, "also remove runs that are still active")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the IDs of the removed and the kept runs as one JSON object")
 	return cmd
 }
 
 // takeDown removes the Docker objects of the named runs. Without names it removes runs
 // whose harness has died and, if all is set, active runs too.
-func takeDown(cmd *cobra.Command, engine *compose.Engine, names []string, all bool) error {
+func takeDown(cmd *cobra.Command, engine *compose.Engine, names []string, all, asJSON bool) error {
 	runs, err := engine.Runs(cmd.Context())
 	if err != nil {
 		return err
@@ -56,7 +58,7 @@ func takeDown(cmd *cobra.Command, engine *compose.Engine, names []string, all bo
 	var errs []error
 	for _, name := range names {
 		if !slices.ContainsFunc(runs, func(r compose.Run) bool { return r.ID == name }) {
-			errs = append(errs, fmt.Errorf("there is no run %s in the engine; pestle down without arguments lists those that there are", name))
+			errs = append(errs, fmt.Errorf("the Docker engine has no run named %s; pestle down without arguments lists the runs", name))
 		}
 	}
 	wanted := func(r compose.Run) bool {
@@ -64,6 +66,17 @@ func takeDown(cmd *cobra.Command, engine *compose.Engine, names []string, all bo
 	}
 	// Ignore Ctrl-C here, so that no run is left half removed.
 	removed, err := engine.Clear(context.WithoutCancel(cmd.Context()), wanted)
+	if asJSON {
+		ids := map[string][]string{"removed": {}, "kept": {}}
+		for _, r := range runs {
+			key := "kept"
+			if slices.ContainsFunc(removed, func(gone compose.Run) bool { return gone.ID == r.ID }) {
+				key = "removed"
+			}
+			ids[key] = append(ids[key], r.ID)
+		}
+		return errors.Join(append(errs, err, json.NewEncoder(cmd.OutOrStdout()).Encode(ids))...)
+	}
 	for _, r := range removed {
 		fmt.Fprintf(cmd.OutOrStdout(), "removed %s\n", r.Words())
 	}

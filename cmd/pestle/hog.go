@@ -13,7 +13,7 @@ const hogMaxBytes = 1 << 30
 func hogCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    "hog",
-		Short:  "Take a container's memory until its first process is killed (the harness starts these)",
+		Short:  "Exhaust a container's memory until its main process is killed (started by the harness)",
 		Hidden: true,
 		Args:   cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {

@@ -53,7 +53,10 @@ func main() {
 // counts as a usage error.
 func execute(ctx context.Context, root *cobra.Command, args []string) int {
 	root.SetArgs(args)
-	err := root.ExecuteContext(ctx)
+	err := checkSubcommand(root, args)
+	if err == nil {
+		err = root.ExecuteContext(ctx)
+	}
 	if err == nil {
 		return exitPass
 	}
@@ -72,42 +75,28 @@ func execute(ctx context.Context, root *cobra.Command, args []string) int {
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "pestle",
-		Short: "Grind message queues until they crack",
-		Long: `Pestle runs a message queue under load, injects faults, and judges from the
-recorded history whether it kept its promises. It also is a durable broker
-that speaks NSQ's protocol.`,
-		Example: `  pestle run scenarios/first-light.yaml             # break our broker, or fail to
-  pestle run scenarios/first-light.yaml --seed 7    # another plan
-  pestle check runs/first-light-7                   # judge a saved run again
-  pestle broker --data-path /tmp/data               # just the broker`,
+		Short: "Chaos testing for message queues",
+		Long: `Pestle runs a message queue under load, injects faults, and checks the recorded
+history for lost, corrupted, reordered and stuck messages. It also includes a
+durable, replicated broker that speaks the NSQ protocol.
+
+Exit codes: 0 pass, 1 violation, 2 harness error, 3 inconclusive, 64 usage error.`,
+		Example: `  pestle run first-light --world sim         # test Pestle's own broker in simulation
+  pestle init kafka                          # write a scenario for another system
+  pestle campaign swarm --seeds 200          # run many seeds and group the failures
+  pestle broker --data-path /var/lib/pestle  # run the broker`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.CompletionOptions.HiddenDefaultCmd = true
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		return fmt.Errorf("%w; %s --help tells which flags there are", err, cmd.CommandPath())
-	})
 	root.AddCommand(runCommand(), initCommand(), replayCommand(), shrinkCommand(), checkCommand(), planCommand(),
 		campaignCommand(), campaignWorkerCommand(), mergeCommand(), mergeAndGateCommand(), gateCommand(), historyCommand(), serveCommand(),
 		brokerCommand(), clusterCommand(), workloadCommand(), stopFaultsCommand(), antithesisCommand(), agentCommand(), hogCommand(), payDebtsCommand(),
 		doctorCommand(), linuxOnly(downCommand()), benchCommand(), selftestCommand(), systemsCommand(), linuxOnly(trackRecordCommand()), versionCommand())
 	addVersionFlag(root)
-	explainArguments(root)
+	addHelpCommand(root)
+	addCompletionCommand(root)
+	groupCommands(root)
+	explainUsageErrors(root)
+	registerCompletions(root)
 	return root
-}
-
-// explainArguments adds the usage line to the argument errors of cmd and all its
-// subcommands.
-func explainArguments(cmd *cobra.Command) {
-	for _, sub := range cmd.Commands() {
-		explainArguments(sub)
-	}
-	if fits := cmd.Args; fits != nil {
-		cmd.Args = func(cmd *cobra.Command, args []string) error {
-			if err := fits(cmd, args); err != nil {
-				return fmt.Errorf("%w; use %s, and see %s --help", err, cmd.UseLine(), cmd.CommandPath())
-			}
-			return nil
-		}
-	}
 }

@@ -9,7 +9,7 @@ import (
 func payDebtsCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    "pay-debts",
-		Short:  "Start again, once a run has gone, what it has ended and did not start (the harness starts this)",
+		Short:  "Restart the brokers that an aborted run left stopped (started by the harness)",
 		Hidden: true,
 		Args:   cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -17,7 +17,7 @@ func checkRunDir(path string) error {
 	case err != nil || hasFile(path, driver.PlanName):
 		return nil
 	case !info.IsDir():
-		return fmt.Errorf("%s is a file, not a run: name the directory that holds the run's %s", path, driver.PlanName)
+		return fmt.Errorf("%s is a file, not a run: name the directory that contains the run's %s", path, driver.PlanName)
 	case hasFile(path, fleet.ResultsName):
 		return fmt.Errorf("%s is a campaign, not a run: name one of the runs that it kept, in %s", path, filepath.Join(path, "runs"))
 	}

@@ -37,15 +37,16 @@ func selftestCommand() *cobra.Command {
 	var f selftestFlags
 	cmd := &cobra.Command{
 		Use:   "selftest",
-		Short: "Measure what the harness finds of bugs that are built into the broker",
-		Long: `Selftest builds programs with a known bug in the broker, one after another, and
-runs campaigns of each until a violation is found or the processor time is used
-up. It needs Pestle's source tree and the Go tool.
+		Short: "Measure how many planted bugs the harness finds",
+		Long: `Selftest measures how well the harness detects bugs. For each planted bug it builds
+a binary whose broker has that bug, and runs campaigns until one finds a
+violation or the CPU time is used up. It needs Pestle's source tree and Go.
 
-The same command with the same --out goes on where it stopped.
+To resume an interrupted selftest, run the same command with the same --out.
 
-Exit codes: 0 as good as what docs/results/detection.md tells, 1 a bug is not found any
-more, or a harmless change raises an alarm, 2 something broke, 64 wrong usage.`,
+Exit codes: 0 the results are as good as those in docs/results/detection.md;
+1 a bug is no longer found, or a harmless change causes a false positive;
+2 the selftest itself failed; 64 usage error.`,
 		Example: `  pestle selftest --quick
   pestle selftest --only ack-before-fsync,lease-forgotten --cpu 2m
   pestle selftest --out runs/selftest --unit-tests --record   # hours; writes docs/results/detection.md`,
@@ -53,16 +54,16 @@ more, or a harmless change raises an alarm, 2 something broke, 64 wrong usage.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runSelftest(cmd, f) },
 	}
 	flags := cmd.Flags()
-	flags.StringSliceVar(&f.only, "only", nil, "`names` of the bugs to look for (default all)")
+	flags.StringSliceVar(&f.only, "only", nil, "`names` of the bugs to search for (default: all)")
 	flags.StringSliceVar(&f.scenarios, "scenarios", []string{"everything", "swarm"}, "`names` of the scenarios to run")
-	flags.BoolVar(&f.quick, "quick", false, "look for a few bugs only, where they were found before")
-	flags.BoolVar(&f.ablate, "ablate", false, "look for the same few with parts of the harness left out, too")
-	flags.BoolVar(&f.unitTests, "unit-tests", false, "run the broker's own tests with each bug, too: half a minute each")
-	flags.BoolVar(&f.record, "record", false, "keep the results in the source tree, and write docs/results/detection.md")
+	flags.BoolVar(&f.quick, "quick", false, "search for a small sample of the bugs, starting at the seeds that found them before")
+	flags.BoolVar(&f.ablate, "ablate", false, "also search for that sample with parts of the harness disabled")
+	flags.BoolVar(&f.unitTests, "unit-tests", false, "also run the broker's unit tests against each bug (about 30 s per bug)")
+	flags.BoolVar(&f.record, "record", false, "save the results in the source tree and regenerate docs/results/detection.md")
 	flags.BoolVar(&f.json, "json", false, "print the results as the last line on standard output")
-	flags.DurationVar(&f.cpu, "cpu", 10*time.Minute, "processor time for each bug")
-	flags.IntVar(&f.parallel, "parallel", runtime.GOMAXPROCS(0), "runs at the same time")
-	flags.StringVar(&f.out, "out", "", "the directory of the results (default runs/selftest-<time>)")
+	flags.DurationVar(&f.cpu, "cpu", 10*time.Minute, "CPU time budget for each bug")
+	flags.IntVar(&f.parallel, "parallel", runtime.GOMAXPROCS(0), "number of concurrent runs")
+	flags.StringVar(&f.out, "out", "", "`directory` for the results (default: runs/selftest-<time>)")
 	cmd.AddCommand(selftestBuildCommand())
 	return cmd
 }
@@ -155,7 +156,7 @@ func ablate(cmd *cobra.Command, o selftest.Options) ([]selftest.Ablation, error)
 // bugs returns the planted bugs that --only or --quick select, or all of them by default.
 func (f selftestFlags) bugs() (list []bugs.Bug, err error) {
 	if f.quick && len(f.only) > 0 {
-		return nil, errors.New("--quick has its own bugs: leave --only out")
+		return nil, errors.New("--quick selects its own sample of bugs, so it cannot be combined with --only")
 	}
 	for _, name := range f.only {
 		b, err := bugs.Find(name)
@@ -185,9 +186,11 @@ func selftestBuildCommand() *cobra.Command {
 	out := ""
 	cmd := &cobra.Command{
 		Use:   "build BUG",
-		Short: "Build a program that has a bug in its broker",
-		Long: `Build makes a program like this one, with one bug in its broker. It runs in every
-world. docs/results/detection.md tells of each bug.`,
+		Short: "Build a binary with a planted bug",
+		Long: `Build compiles a pestle binary whose broker contains one planted bug. The binary
+works in every world. docs/results/detection.md describes each bug.`,
+		Example: `  pestle selftest build ack-before-fsync
+  ./pestle-ack-before-fsync run everything`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			bug, err := bugs.Find(args[0])
@@ -207,6 +210,6 @@ world. docs/results/detection.md tells of each bug.`,
 			return nil
 		},
 	}
-	cmd.Flags().StringVarP(&out, "out", "o", "", "the program's file (default pestle-BUG)")
+	cmd.Flags().StringVarP(&out, "out", "o", "", "`file` to write the binary to (default: pestle-BUG)")
 	return cmd
 }

@@ -13,9 +13,9 @@ func versionCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "version",
-		Short: "Print the version, its commit and the Go release it was built with",
+		Short: "Print the version",
 		Long: `Version prints the version, the commit, the Go release and the platform of this
-build. The commit is unknown if the program was built outside a git checkout, or
+build. The commit is unknown if the binary was built outside a git checkout, or
 with -buildvcs=false by anything but .ci/release. The JSON object also says
 whether the checkout had uncommitted changes.`,
 		Example: `  pestle version
@@ -32,7 +32,7 @@ whether the checkout had uncommitted changes.`,
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the version as one JSON object")
 	return cmd
 }
 

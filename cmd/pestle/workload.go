@@ -10,15 +10,16 @@ import (
 
 func workloadCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "workload",
-		Short: "Run one client process of a plan (the harness starts these)",
-		Long: `Run one producer or consumer of a plan as a process of its own. The harness
-starts these; by hand, keep standard input open: its end means that the harness
-is gone. The lines "drain" and "quit" on it are commands.`,
+		Use:    "workload",
+		Short:  "Run one producer or consumer (started by the harness)",
+		Hidden: true,
+		Long: `Workload runs one producer or consumer of a plan as a separate process. The harness
+starts it. If you run it by hand, keep standard input open, because the process
+exits when its input closes. It accepts the commands "drain" and "quit" there.`,
 	}
 	cmd.AddCommand(
 		clientCommand("producer", "Publish numbered messages to the target"),
-		clientCommand("consumer", "Check, record and confirm what the target delivers"))
+		clientCommand("consumer", "Consume, verify and record the target's messages"))
 	return cmd
 }
 
@@ -46,11 +47,11 @@ func clientCommand(use, short string) *cobra.Command {
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&plan, "plan", "", "plan.json of the run")
+	flags.StringVar(&plan, "plan", "", "path of the run's plan.json")
 	flags.StringVar(&options.Name, "name", "", "name of the process in the plan")
-	flags.StringVar(&options.Dir, "dir", "", "run directory, for state/ and history/")
+	flags.StringVar(&options.Dir, "dir", "", "run directory, where state/ and history/ are written")
 	flags.StringArrayVar(&options.Addresses, "address", nil, "host:port of a broker; repeat it for each broker, in order")
-	flags.StringArrayVar(&options.Addresses, "nsqd-tcp-address", nil, "the earlier name of --address")
+	flags.StringArrayVar(&options.Addresses, "nsqd-tcp-address", nil, "older name of --address")
 	cmd.MarkFlagsOneRequired("address", "nsqd-tcp-address")
 	cmd.MarkFlagsMutuallyExclusive("address", "nsqd-tcp-address")
 	for _, name := range []string{"plan", "name", "dir"} {

@@ -1,0 +1,118 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+)
+
+// executeLine runs pestle in this process and returns its exit code and all its output.
+func executeLine(t *testing.T, args ...string) (int, string) {
+	t.Helper()
+	var out bytes.Buffer
+	root := rootCommand()
+	root.SetOut(&out)
+	root.SetErr(&out)
+	return execute(t.Context(), root, args), out.String()
+}
+
+// visibleCommands returns the commands that help texts list, parents first.
+func visibleCommands(parent *cobra.Command) (list []*cobra.Command) {
+	for _, cmd := range parent.Commands() {
+		if !cmd.Hidden {
+			list = append(append(list, cmd), visibleCommands(cmd)...)
+		}
+	}
+	return list
+}
+
+func TestRootHelpListsCoreCommandsFirstAndHidesInternalOnes(t *testing.T) {
+	_, help := executeLine(t, "--help")
+	if !strings.Contains(help, "Test a message queue:\n  run ") {
+		t.Errorf("the list of commands does not start with run:\n%s", help)
+	}
+	if strings.Contains(help, "Additional Commands") {
+		t.Errorf("a command has no group:\n%s", help)
+	}
+	for _, name := range []string{"workload", "stop-faults", "agent", "campaign-worker"} {
+		if strings.Contains(help, "\n  "+name+" ") {
+			t.Errorf("the help lists the internal command %s", name)
+		}
+		if code, out := executeLine(t, name, "--help"); code != exitPass || !strings.Contains(out, "pestle "+name) {
+			t.Errorf("pestle %s --help: exit code %d:\n%s", name, code, out)
+		}
+	}
+}
+
+func TestUnknownSubcommandIsAUsageError(t *testing.T) {
+	walkCommands(rootCommand(), func(parent *cobra.Command) {
+		if !parent.HasSubCommands() {
+			return
+		}
+		path := strings.Fields(parent.CommandPath())[1:]
+		for _, args := range [][]string{
+			slices.Concat(path, []string{"nonsense"}),
+			slices.Concat(path, []string{"nonsense", "--help"}),
+			slices.Concat(path, []string{"nonsense", "--no-such-flag"}),
+			slices.Concat([]string{"help"}, path, []string{"nonsense"}),
+		} {
+			if code, out := executeLine(t, args...); code != exitUsage || !strings.Contains(out, `unknown command "nonsense"`) {
+				t.Errorf("pestle %v: exit code %d: %.200s", args, code, out)
+			}
+		}
+	})
+	for line, want := range map[string]string{
+		"campain":                           "did you mean campaign?",
+		"cluster statsu --json":             "did you mean status?",
+		"cluster --http 127.0.0.1:1 statsu": "did you mean status?",
+		"bench nonsense":                    "use one of: sim, publish",
+		"version nonsense":                  `unexpected argument "nonsense"`,
+		"gate --policy gate.yaml":           "missing argument CAMPAIGN",
+	} {
+		if code, out := executeLine(t, strings.Fields(line)...); code != exitUsage || !strings.Contains(out, want) {
+			t.Errorf("pestle %s: exit code %d and %q, want %d and %q", line, code, out, exitUsage, want)
+		}
+	}
+	if code, out := executeLine(t, "bench"); code != exitPass || !strings.Contains(out, "Usage:\n  pestle bench [command]\n") {
+		t.Errorf("pestle bench: exit code %d:\n%s", code, out)
+	}
+}
+
+func TestCompletion(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, name := range []string{"first-try.yaml", "first-notes.txt"} {
+		if err := os.WriteFile(name, nil, 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	// The last word of each expectation is cobra's directive: 0 offers files, 4 does not,
+	// 8 offers files with the listed extensions, and 16 offers directories.
+	for line, want := range map[string]string{
+		"camp":                                 "campaign :4",
+		"run first-":                           "first-light first-try.yaml :4",
+		"run ./":                               "yaml yml json :8",
+		"campaign swarm --world ":              "sim process docker :4",
+		"run swarm --seed ":                    ":4",
+		"replay ":                              ":16",
+		"check ":                               ":0",
+		"gate --policy ":                       ":0",
+		"init kaf":                             "kafka :4",
+		"systems install kaf":                  "kafka :4",
+		"selftest build ack-b":                 "ack-before-fsync :4",
+		"selftest --only lease-forgotten,mino": "lease-forgotten,minority-ack :4",
+		"broker --durab":                       "--durability :4",
+		"broker --durability ":                 "fsync memory :4",
+		"broker --durability=m":                "memory :4",
+		"broker --data-path ":                  ":16",
+	} {
+		code, out := executeLine(t, append([]string{cobra.ShellCompNoDescRequestCmd}, strings.Split(line, " ")...)...)
+		out, _, _ = strings.Cut(out, "Completion ended")
+		if got := strings.Join(strings.Fields(out), " "); code != exitPass || got != want {
+			t.Errorf("completing %q: exit code %d and %q, want %q", line, code, got, want)
+		}
+	}
+}
