@@ -57,13 +57,13 @@ func Ablations(source string) ([]Ablation, error) {
 	}
 	nothingHeld := slices.DeleteFunc(s.Properties, func(slug string) bool { return slug == checker.NotEarly })
 	return []Ablation{
-		{Name: "the scenario as it is"},
-		{Name: "no fault waits for a point of the code", Settings: []string{faults(untriggered)}},
+		{Name: "the unchanged scenario"},
+		{Name: "no faults triggered by code points", Settings: []string{faults(untriggered)}},
 		{Name: "clients only publish and finish", Settings: []string{
 			"properties=[" + strings.Join(nothingHeld, ", ") + "]", "few.features=0",
 			"workload.defer.share=0%", "workload.channels.1.requeue=0%", "workload.channels.1.forget=0%",
 		}},
-		{Name: "all faults and features that a seed draws, not a few", Settings: []string{"few={}"}},
+		{Name: "no limit on the faults and features of a seed", Settings: []string{"few={}"}},
 		{Name: "kills and partitions only", Settings: []string{faults(plain)}},
 	}, nil
 }
@@ -74,7 +74,7 @@ func ablationTable(list []Ablation) string {
 		return ""
 	}
 	var t strings.Builder
-	fmt.Fprintf(&t, "\n## What parts of the harness buy\n\nRuns of `%s` until the bug is found; – where it is not.\n\n| |", Ablated)
+	fmt.Fprintf(&t, "\n## What each part of the harness contributes\n\nEach row disables one part of the harness. A cell is the number of runs of `%s` until the bug was found, or – if it was not found.\n\n| |", Ablated)
 	for _, r := range list[0].Results {
 		fmt.Fprintf(&t, " `%s` |", r.Bug)
 	}

@@ -66,7 +66,7 @@ func (o Options) search(ctx context.Context, bug bugs.Bug) (Result, error) {
 			err = ctx.Err()
 		}
 		if err != nil {
-			return r, fmt.Errorf("look for %s: %w", bug.Name, err)
+			return r, fmt.Errorf("search for %s: %w", bug.Name, err)
 		}
 		r.CPU = int64(childCPUTime() - began)
 		r.note(c, bug)
@@ -91,7 +91,7 @@ func (o Options) control(ctx context.Context, sources []fleet.Source, r *Result)
 	}
 	self, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("find this program: %w", err)
+		return fmt.Errorf("find Pestle's own binary: %w", err)
 	}
 	dir := filepath.Join(o.Dir, r.Bug+".control")
 	if err := os.RemoveAll(dir); err != nil {
@@ -110,7 +110,7 @@ func (o Options) control(ctx context.Context, sources []fleet.Source, r *Result)
 	}
 	if slices.ContainsFunc(c.Findings, func(f result.Finding) bool { return f.Property == r.Property }) {
 		r.Found = false
-		r.Error = fmt.Sprintf("%s fails at seed %d of %s without the bug, too", r.Property, r.Seed, r.Scenario)
+		r.Error = fmt.Sprintf("%s also fails at seed %d of %s without the bug", r.Property, r.Seed, r.Scenario)
 		r.Broken++
 	}
 	return nil

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"pestle/campaign/selftest/bugs"
+	"pestle/reports/page"
 )
 
 // Options configure a selftest.
@@ -56,7 +57,7 @@ type Result struct {
 // Run searches for each bug, skipping those that already have a result in o.Dir.
 func Run(ctx context.Context, o Options) ([]Result, error) {
 	if err := os.MkdirAll(o.Dir, 0o755); err != nil {
-		return nil, fmt.Errorf("make the directory of the results: %w", err)
+		return nil, fmt.Errorf("create the results directory: %w", err)
 	}
 	var results []Result
 	for i, bug := range o.Bugs {
@@ -100,11 +101,11 @@ func write(path string, v any) error {
 func (r Result) summary() string {
 	text := "missed"
 	if r.Found {
-		text = fmt.Sprintf("%s, %s seed %d", r.Property, r.Scenario, r.Seed)
+		text = fmt.Sprintf("found by %s, %s seed %d", r.Property, r.Scenario, r.Seed)
 	}
-	text += fmt.Sprintf(", %d runs, %.0f s", r.Runs, time.Duration(r.CPU).Seconds())
+	text += fmt.Sprintf(", %s, %s", page.Counted(r.Runs, "run"), r.cpuTime())
 	if r.Broken > 0 {
-		text += fmt.Sprintf("; %d were an error of the harness: %.200s", r.Broken, r.Error)
+		text += fmt.Sprintf("; %s: %.200s", page.Counted(r.Broken, "harness error"), r.Error)
 	}
 	if r.UnitTests != "" {
 		text += "; unit tests " + r.UnitTests
@@ -123,9 +124,9 @@ func Worse(results, kept []Result) (list []string, err error) {
 		was := slices.ContainsFunc(kept, func(k Result) bool { return k.Bug == r.Bug && k.Found })
 		switch {
 		case bug.Effect == bugs.Harmless && r.Found:
-			list = append(list, fmt.Sprintf("%s is harmless, and %s has an alarm at seed %d of %s: %s", r.Bug, r.Property, r.Seed, r.Scenario, r.Cause))
+			list = append(list, fmt.Sprintf("false positive: the change %s is harmless, but %s fails at seed %d of %s: %s", r.Bug, r.Property, r.Seed, r.Scenario, r.Cause))
 		case bug.Effect != bugs.Harmless && was && !r.Found:
-			list = append(list, r.Bug+" is not found any more")
+			list = append(list, r.Bug+" is no longer found")
 		}
 	}
 	return list, nil

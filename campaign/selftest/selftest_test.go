@@ -16,11 +16,11 @@ func TestWorse(t *testing.T) {
 		want string
 	}{
 		{Result{Bug: "ack-before-fsync", Found: true}, ""},
-		{Result{Bug: "ack-before-fsync"}, "ack-before-fsync is not found any more"},
+		{Result{Bug: "ack-before-fsync"}, "ack-before-fsync is no longer found"},
 		{Result{Bug: "lease-forgotten"}, ""},
 		{Result{Bug: "ready-overrun"}, ""}, // never found before, so missing it is no regression
 		{Result{Bug: "equal-timers-backwards"}, ""},
-		{Result{Bug: "equal-timers-backwards", Found: true, Property: "drain", Scenario: "swarm", Seed: 7}, "equal-timers-backwards is harmless, and drain has an alarm at seed 7 of swarm: "},
+		{Result{Bug: "equal-timers-backwards", Found: true, Property: "drain", Scenario: "swarm", Seed: 7}, "false positive: the change equal-timers-backwards is harmless, but drain fails at seed 7 of swarm: "},
 	} {
 		got, err := Worse([]Result{c.now}, kept)
 		if err != nil || strings.Join(got, "; ") != c.want {
@@ -30,7 +30,7 @@ func TestWorse(t *testing.T) {
 }
 
 // A restarted selftest searches only for bugs that have no result yet.
-func TestRunGoesOn(t *testing.T) {
+func TestRunResumes(t *testing.T) {
 	dir := t.TempDir()
 	want := Result{Bug: "ack-before-fsync", Found: true, Runs: 3}
 	if err := write(filepath.Join(dir, "ack-before-fsync.json"), want); err != nil {

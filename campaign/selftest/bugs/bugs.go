@@ -70,7 +70,7 @@ func Find(name string) (Bug, error) {
 		}
 		names = append(names, b.Name)
 	}
-	return Bug{}, fmt.Errorf("there is no bug %q to be built in; there are %s", name, strings.Join(names, ", "))
+	return Bug{}, fmt.Errorf("unknown planted bug %q; the bugs are %s", name, strings.Join(names, ", "))
 }
 
 // built is the name of the bug planted in this binary. The linker sets it.
@@ -87,5 +87,5 @@ func Check(name string) error {
 	if _, err := Find(name); err != nil {
 		return err
 	}
-	return fmt.Errorf("the bug %s is not in this program: build one that has it with `pestle selftest build %s -o pestle-%s`", name, name, name)
+	return fmt.Errorf("this binary does not contain the planted bug %s; build one that does with `pestle selftest build %s -o pestle-%s`", name, name, name)
 }

@@ -39,10 +39,10 @@ func (b Bug) Build(ctx context.Context, source, out string) error {
 	if err != nil {
 		return err
 	}
-	said, err := b.run(ctx, source, "build", "-tags=chaos", "-buildvcs=false",
+	output, err := b.run(ctx, source, "build", "-tags=chaos", "-buildvcs=false",
 		"-ldflags=-s -X pestle/campaign/selftest/bugs.built="+b.Name, "-o="+out, "./cmd/pestle")
 	if err != nil {
-		return fmt.Errorf("build Pestle with the bug %s: %w\n%.2000s", b.Name, err, said)
+		return fmt.Errorf("build Pestle with the bug %s: %w\n%.2000s", b.Name, err, output)
 	}
 	return nil
 }
@@ -67,6 +67,6 @@ func (b Bug) run(ctx context.Context, source, verb string, args ...string) (stri
 	cmd := exec.CommandContext(ctx, "go", append([]string{verb, "-overlay=" + overlay}, args...)...)
 	cmd.Dir = source
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=", "GOGC=400") // less GC: builds take half of a selftest's time
-	said, err := cmd.CombinedOutput()
-	return string(said), err
+	output, err := cmd.CombinedOutput()
+	return string(output), err
 }

@@ -1,169 +1,170 @@
-# The bugs that can be built into the broker: NAME.patch says how, this list what
-# then goes wrong and in which situation. When the broker changes, the patches
-# follow it and the list stays.
+# The bugs that can be planted in the broker. NAME.patch holds the change, and this
+# list describes its effect. When the broker changes, update the patch so that it
+# makes the same mistake. After editing this list, regenerate docs/results/detection.md:
+#   go test ./campaign/selftest -run DetectionPage -update
 #
-#   effect: harmful, if it is not named; harmless: a change that must raise no
-#           alarm; unrepeatable: a run differs from its repetition, and that is all
-#   world:  where it can be seen; sim, if it is not named
-#   sample: one of the few that stand for all in a quick look
-#   missed: why campaigns do not find it
+#   does:   what goes wrong, and when
+#   effect: harmful (the default); harmless, if any violation would be a false
+#           positive; or unrepeatable, if the change only makes runs nondeterministic
+#   world:  the world in which the bug can be detected (default: sim)
+#   sample: true for the bugs that selftest --quick searches for
+#   missed: why campaigns do not find the bug
 
 - name: ack-before-fsync
   class: durability
   sample: true
   does: >-
-    A change counts as committed before its batch is synced. What was acknowledged last is gone
-    after a power loss.
+    An entry counts as committed before its batch is synced. The most recently acknowledged
+    messages are lost in a power loss.
 
 - name: fsync-error-ignored
   class: durability
   does: >-
-    A failed sync of the journal counts as done. Messages acknowledged after it are gone with
+    A failed journal sync is treated as a success. Messages acknowledged after it are lost in
     the next power loss, or the broker refuses to start.
 
 - name: torn-tail-accepted
   class: durability
   does: >-
-    Recovery takes a torn batch for a whole one. After a power loss a message has other bytes
-    than were published, or the broker refuses to start.
+    Recovery accepts a torn batch as complete. After a power loss a message is corrupted, or the
+    broker refuses to start.
 
 - name: finish-lost-at-recovery
   class: durability
   sample: true
   does: >-
-    Recovery leaves out which messages were finished since the oldest journal file began. They
-    are delivered again after every restart.
+    Recovery ignores the finishes recorded since the start of the oldest journal file. Those
+    messages are redelivered after every restart.
 
 - name: stale-records-replayed
   class: durability
   does: >-
-    What a journal file held before it was used again is taken for its own. A restart brings old
-    entries back, or is refused.
+    Records from a journal file's previous use are read as current. A restart brings back old
+    entries, or fails.
 
 - name: moved-before-durable
   class: durability
   does: >-
-    A message that is moved to the end of the journal counts as being there before it is
-    written. It cannot be read, is taken for damaged, and is never delivered.
+    Compaction points to a message's new location before that copy is written. The message
+    cannot be read, is treated as damaged, and is never delivered.
 
 - name: file-reused-before-finishes-durable
   class: durability
   does: >-
-    A journal file is used again before it is durable that its last messages are finished. A
-    power loss then leaves messages that are wanted and nowhere: the broker refuses to start.
+    A journal file is reused before the finishes of its last messages are durable. After a power
+    loss those messages are unfinished but missing, and the broker refuses to start.
 
 - name: torn-tail-not-wiped
   class: durability
   does: >-
-    Recovery leaves the torn end of the journal as it is. After a second crash a piece of it can
-    stand behind newer batches and is taken for what follows, or the start is refused.
+    Recovery does not erase the torn end of the journal. After a second crash, a fragment of it
+    can follow newer batches and be read as valid, or the broker refuses to start.
 
 - name: batch-at-file-end-cut
   class: durability
   does: >-
-    A batch that ends exactly where its journal file ends is taken for torn. After a message
-    larger than a file was stored, or a large state, the next start loses it or is refused.
+    A batch that ends exactly at the end of its journal file is treated as torn. After a message
+    or state record larger than a file, the next start loses it or fails.
 
 - name: last-finishes-not-written
   class: durability
   does: >-
-    What is finished while an earlier note of finishes is on its way waits for 32 changes. When
-    a queue has run empty, up to 31 finished messages come back after a crash, however long ago
-    that was.
+    Finishes that arrive while earlier ones are being written wait until 32 have accumulated.
+    Once a queue is empty, up to 31 finished messages are redelivered after a crash, however old
+    they are.
 
 - name: damaged-message-not-repaired
   class: durability
   does: >-
-    A leader that reads a damaged body from its disk gives the message up, though the other
-    nodes have it whole. An acknowledged message is never delivered.
+    A leader that reads a damaged body from its disk drops the message, although other nodes
+    have intact copies. An acknowledged message is never delivered.
 
 - name: minority-ack
   class: replication
   sample: true
   does: >-
-    A leader acknowledges a publish that only its own journal has. When it fails, the message is
-    gone.
+    A leader acknowledges a publish that is only in its own journal. If it fails, the message is
+    lost.
 
 - name: vote-forgotten
   class: replication
   does: >-
-    A vote is not written down. A node that restarts during an election votes twice in a term,
-    which can then have two leaders, and acknowledged messages are overwritten.
+    Votes are not persisted. A node that restarts during an election votes twice in one term, so
+    the term can have two leaders and acknowledged messages are overwritten.
 
 - name: term-forgotten
   class: replication
   does: >-
-    A node writes down the term of the last entry instead of the one it is in. After a restart
-    it votes once more in a term in which it has voted.
+    A node persists the term of its last entry instead of its current term. After a restart it
+    votes again in a term in which it has already voted.
 
 - name: truncation-forgotten
   class: replication
   does: >-
-    After a restart a follower has entries again that had given way to those of a new leader.
-    Nodes disagree about what is stored.
+    After a restart, a follower restores entries that a new leader had overwritten. The nodes
+    disagree about what is stored.
 
 - name: head-ahead-of-log
   class: replication
   does: >-
-    What a journal file begins with says that all entries are committed, also those that no
-    majority has. After a restart the node shows, and delivers, what was never acknowledged and
-    is taken back.
+    The state at the start of a journal file marks all entries as committed, including those
+    that no majority has. After a restart the node delivers messages that were never
+    acknowledged and are later rolled back.
 
 - name: prior-term-commit
   class: replication
   does: >-
-    A leader counts entries of an earlier term as committed as soon as a majority has them. The
-    next leader may still replace them: what was delivered or acknowledged is gone.
+    A leader commits entries of an earlier term as soon as a majority has them. The next leader
+    can still overwrite them, which loses delivered or acknowledged messages.
 
 - name: forwarded-twice-taken
   class: replication
   sample: true
   does: >-
-    A leader takes a forwarded publish that it has taken before. When an answer between nodes is
-    late or lost, a message is stored twice.
+    A leader accepts a forwarded publish that it has already accepted. If a response between
+    nodes is late or lost, the message is stored twice.
 
 - name: wiped-node-votes
   class: replication
   does: >-
-    A node that has lost its data goes on under its old id. It votes for leaders that lack what
-    it had acknowledged, and acknowledged messages are gone.
+    A node that has lost its data continues under its old id. It votes for leaders that lack
+    entries it had acknowledged, and acknowledged messages are lost.
 
 - name: leader-never-steps-down
   class: replication
   does: >-
-    A leader that no longer hears from a majority goes on as leader. Clients that are connected
-    to it wait for every publish until their time is up, and its consumers get what others have
-    finished meanwhile.
+    A leader that has lost contact with a majority does not step down. Its clients' publishes
+    all time out, and its consumers receive messages that others have already finished.
 
 - name: forwarded-publish-acked-on-receipt
   class: replication
   does: >-
-    A node answers OK to a publish that it has forwarded as soon as the leader has received it.
-    When that leader fails at once, an acknowledged message is gone.
+    A node answers OK to a forwarded publish as soon as the leader has received it. If that
+    leader fails immediately, an acknowledged message is lost.
 
 - name: snapshot-taken-one-body-short
   class: replication
   does: >-
-    A node that catches up by a snapshot goes over to it while it still lacks one body. When it
-    leads later, it never delivers that message.
+    A node installs a snapshot while one message body is still missing. If it later becomes
+    leader, it never delivers that message.
 
 - name: deferral-lost-in-snapshot
   class: replication
   does: >-
-    A node that has caught up by a snapshot does not know how long messages are deferred. When
-    it leads, it delivers them at once.
+    A node that has caught up from a snapshot does not know when deferred messages are due. As
+    leader, it delivers them immediately.
 
 - name: lost-snapshot-not-sent-again
   class: replication
   does: >-
-    A follower that fails while it gets a snapshot is never sent another one. It is never caught
-    up again while the leader stays, and the next failure of a node stops the cluster.
+    A follower that fails while receiving a snapshot is never sent another. It stays behind
+    until the leader changes, and the next node failure stops the cluster.
 
 - name: replacement-votes-too-early
   class: replication
   does: >-
-    A node that replaces another one gets its vote before it has any data. Until it has caught
-    up, one more failure stops all publishes.
+    A replacement node becomes a voter before it has any data. Until it has caught up, one more
+    failure stops all publishes.
 
 - name: ready-overrun
   class: delivery
@@ -174,789 +175,790 @@
 - name: timeout-is-no-attempt
   class: delivery
   does: >-
-    A delivery that timed out is not counted. A message that breaks its consumer comes back with
-    attempts 1 for ever, and no client gives it up.
+    A delivery that timed out is not counted as an attempt. A message that crashes its consumer
+    is redelivered with attempts 1 forever, so no client gives up on it.
 
 - name: attempts-forgotten-at-restart
   class: delivery
   does: >-
-    How often a message was delivered is not part of the state that a journal file, or a
-    snapshot, begins with. After a restart or a failover attempts begin anew, and a message that
-    breaks its consumer is never given up.
+    Delivery counts are missing from snapshots and from the state at the start of a journal
+    file. They reset after a restart or failover, so no client gives up on a message that
+    crashes its consumer.
 
 - name: requeue-delay-forgotten-at-restart
   class: delivery
   does: >-
-    Until when a requeued message is to wait is not part of the state that a journal file, or a
-    snapshot, begins with. After a restart or a failover it comes at once.
+    Requeue delays are missing from snapshots and from the state at the start of a journal file.
+    After a restart or failover, requeued messages are delivered immediately.
 
 - name: unsent-delivery-counted
   class: delivery
   does: >-
-    A delivery that is taken back before it was sent counts as an attempt. Clients that give up
-    after some attempts discard messages that they have hardly seen.
+    A delivery that is cancelled before it was sent counts as an attempt. Clients with an
+    attempt limit discard messages too early.
 
 - name: returned-message-loses-place
   class: delivery
   does: >-
-    What a lost consumer held goes to the end of the queue instead of its front. On an ordered
-    channel later messages are delivered before it.
+    The in-flight messages of a disconnected consumer go to the back of the queue instead of the
+    front. On an ordered channel, later messages overtake them.
 
 - name: touch-extends-nothing
   class: delivery
   does: >-
-    TOUCH is accepted and does not extend the timeout. A message that is being worked on is
-    given to somebody else, too.
+    TOUCH is accepted but does not extend the timeout. A message that is still being processed
+    is also delivered to another consumer.
 
 - name: first-channel-begins-empty
   class: delivery
   does: >-
-    The first channel of a topic begins with what is published after it. Whatever was
-    acknowledged before the first consumer came is never delivered.
+    A topic's first channel receives only messages published after its creation. Messages
+    acknowledged before the first consumer arrived are never delivered.
 
 - name: consumer-kept-after-lead-lost
   class: delivery
   does: >-
-    A node that stops to lead keeps the connections of its consumers, with what was in flight to
-    them. When it leads again, that still counts against their RDY, and they get less, or
-    nothing.
+    A node that loses leadership keeps its consumer connections and their in-flight messages.
+    When it leads again, those messages still count against RDY, so the consumers receive fewer
+    messages or none.
 
 - name: largest-message-refused
   class: protocol
   does: >-
-    A message of exactly the largest size is refused, and the connection closed.
+    A message of exactly the maximum size is refused, and the connection is closed.
 
 - name: mpub-tail-dropped
   class: protocol
   sample: true
   does: >-
-    Of an MPUB with more than 64 messages the first 64 are stored, and the whole is answered OK.
+    Only the first 64 messages of a larger MPUB are stored, but the response is OK.
 
 - name: waiting-publish-overwritten
   class: protocol
   does: >-
-    A publish that waits for its topic to be made shares memory with what its client sends next.
-    The first messages of a new topic are stored with wrong bytes.
+    A publish that waits for its topic to be created shares a buffer with the client's next
+    input. The first messages of a new topic are corrupted.
 
 - name: answer-to-oldest-request
   class: protocol
   does: >-
-    An answer goes to the oldest command that waits for one, also when it is for a later one.
-    When one of several publishes of a connection is refused, the client takes another one for
-    refused, and this one for stored.
+    A response goes to the oldest waiting command even if it belongs to a later one. If one of
+    several pipelined publishes is refused, the client sees the error on the wrong publish.
 
 - name: ready-zero-ignored
   class: protocol
   does: >-
-    RDY 0 is accepted and changes nothing. A consumer that backs off gets messages all the same.
+    RDY 0 is accepted but has no effect. A consumer that backs off still receives messages.
 
 - name: messages-after-close-wait
   class: protocol
   does: >-
-    A consumer that has ended its subscription with CLS gets further messages after CLOSE_WAIT.
-    It drops them, and they are late by a whole timeout.
+    A consumer that has sent CLS receives more messages after CLOSE_WAIT. It drops them, which
+    delays them by a full message timeout.
 
 - name: input-buffer-reused
   class: protocol
   world: process
   does: >-
-    A connection reads on into memory that the broker has not looked at yet. Under load commands
-    and messages are garbled.
+    A connection reads into a buffer that the broker has not processed yet. Under load, commands
+    and messages are corrupted.
 
 - name: http-deferral-ignored
   class: protocol
   world: process
   does: >-
-    What is published over HTTP with a deferral is delivered at once.
+    A deferred message that is published over HTTP is delivered immediately.
 
 - name: lease-forgotten
   class: clock
   sample: true
   does: >-
-    A delivery never times out while its consumer is connected. What a consumer forgets is
-    stuck.
+    A delivery never times out while its consumer is connected. A message that the consumer
+    never answers is stuck.
 
 - name: negotiated-timeout-ignored
   class: clock
   does: >-
-    The message timeout that a client asks for is confirmed, and the default of a minute is
-    used.
+    The broker confirms the message timeout that a client requests, but uses the default of one
+    minute.
 
 - name: deferral-dropped-at-restart
   class: clock
   sample: true
   does: >-
-    After a restart or a failover deferred messages are delivered at once.
+    After a restart or failover, deferred messages are delivered immediately.
 
 - name: shorter-deferral-waits
   class: clock
   does: >-
-    A message that is due before all others that are deferred wakes nobody. It is delivered when
-    the next of them is due, which may be an hour late.
+    A deferred message that is due before all others does not reset the timer. It is delivered
+    when the next one is due, which can be an hour late.
 
 - name: follower-clock-only-forward
   class: clock
   does: >-
-    Followers do not follow a leader whose clock is behind theirs. After a failover deferred
-    messages come too early.
+    Followers ignore a leader's clock if it is behind their own. After a failover, deferred
+    messages are delivered early.
 
 - name: restart-follows-wall-clock-back
   class: clock
   does: >-
-    When the wall clock was set back while a broker was down, its log time goes back, too.
-    Deferred messages are late by as much.
+    If the wall clock is set back while a broker is down, the log's clock goes back too.
+    Deferred messages are late by the same amount.
 
 - name: deferral-due-unnoticed
   class: liveness
   does: >-
-    When a deferred or requeued message is due, nothing happens until something else does on its
-    channel. On a quiet topic it waits for the next publish.
+    A deferred or requeued message that becomes due is not delivered until another event occurs
+    on its channel. On an idle topic it waits for the next publish.
 
 - name: ready-unnoticed
   class: liveness
   sample: true
   does: >-
-    A consumer that says RDY gets nothing until something else happens on its channel. On a
-    quiet topic what is stored waits for the next publish.
+    A consumer that sends RDY receives nothing until another event occurs on its channel. On an
+    idle topic, stored messages wait for the next publish.
 
 - name: slow-reader-forgotten
   class: liveness
   does: >-
-    A consumer whose output was full for a moment gets nothing more until something else happens
-    on its channel.
+    A consumer whose output buffer was briefly full receives nothing more until another event
+    occurs on its channel.
 
 - name: full-disk-tried-again-once
   class: liveness
   does: >-
-    When a disk stays full for more than a second, the broker does not look again. With all
-    queues empty it refuses every publish for ever, though there is room.
+    If the disk stays full for more than a second, the broker stops checking for free space. It
+    refuses every publish forever, even after all queues are empty.
 
 - name: read-only-for-ever
   class: liveness
   sample: true
   does: >-
-    A node that had no quorum for more than two seconds refuses publishes also when there is one
-    again, until it is restarted.
+    A node that had no quorum for more than two seconds refuses publishes until it is restarted,
+    even after the quorum returns.
 
 - name: forwarding-numbers-go-on
   class: liveness
   does: >-
-    A node goes on with its old numbers when it forwards to a new leader, who waits for the
-    first. After a failover publishes at that node time out.
+    A node does not reset its forwarding sequence numbers for a new leader, which waits for the
+    first number. After a failover, publishes at that node time out.
 
 - name: lost-forward-repeated-once
   class: liveness
   does: >-
-    A forwarded publish that is lost between nodes is sent again only once in a term. After the
-    next loss all publishes at that node time out until there is another leader.
+    A node resends lost forwarded publishes only once per term. After a second loss, all
+    publishes at that node time out until the leader changes.
 
 - name: quiet-client-disconnected
   class: liveness
   does: >-
-    The answer to a heartbeat does not count as a sign of life. A consumer without messages is
-    disconnected every minute.
+    A heartbeat response does not count as activity. An idle consumer is disconnected every
+    minute.
 
 - name: returning-node-deposes-leader
   class: liveness
   does: >-
-    A node that was cut off for a while makes the others elect a new leader when it returns.
-    Each short cut of one link stops publishes for as long as an election takes.
+    A node that returns from a partition forces a new election. Every short outage of one link
+    stops publishes for the duration of an election.
 
 - name: acked-publish-remembered
   class: memory
   does: >-
-    What belongs to a publish is kept after it was acknowledged. A broker uses more memory with
-    every message that it ever took.
+    The bookkeeping for a publish is kept after it is acknowledged. Memory grows with every
+    message that the broker has ever accepted.
 
 - name: follower-log-untrimmed
   class: memory
   does: >-
-    Only leaders let go of old entries. A follower uses more memory with every message.
+    Only leaders trim their in-memory log. A follower's memory grows with every message.
 
 - name: closed-connection-remembered
   class: memory
   does: >-
-    Connections that the broker has closed are kept for ever. Clients that come and go fill its
+    Connections that the broker has closed are never released. Short-lived clients fill its
     memory and its statistics.
 
 - name: deferral-keeps-files
   class: memory
   does: >-
-    Deferred messages are not moved out of old journal files. One that is due in an hour keeps
-    every file written meanwhile, and the disk fills.
+    Compaction does not move deferred messages out of old journal files. A message that is due
+    in an hour pins every file written meanwhile, and the disk fills.
 
 - name: withdrawn-publish-cuts-another
   class: protocol
   does: >-
-    Several publishes that arrived together wait for a leader. When two of them are given up,
-    the second one takes out bytes of its neighbour, which is stored garbled.
+    When two publishes are cancelled from a batch that is waiting for a leader, the second
+    removes bytes of a neighbouring message, which is stored corrupted.
 
 - name: late-requeue-taken
   class: delivery
   does: >-
-    A REQ that comes after the message has timed out is taken. The message is in the queue
-    twice, and the broker stops when it is finished twice.
+    A REQ that arrives after the message has timed out is accepted. The message is queued twice,
+    and the broker stops when it is finished twice.
 
 - name: message-between-pieces-skipped
   class: replication
   does: >-
-    Of what a node needs to catch up, the message at the end of a full piece is left out. When
-    the node leads later, it never delivers that message.
+    During catch-up, the message at the end of a full chunk is skipped. If the node later
+    becomes leader, it never delivers that message.
 
 - name: second-state-half-read
   class: replication
   does: >-
-    A node that catches up is told a newer state meanwhile, and asks for nothing more of the
-    topics that it was done with. When it leads later, it never delivers what they got in
-    between.
+    A node that receives a newer snapshot during catch-up does not fetch the new messages of
+    topics that it had already completed. If it later becomes leader, it never delivers them.
 
 - name: catch-up-asks-only-one
   class: replication
   does: >-
-    A node that catches up asks the same node again and again. When that one has stopped, it is
+    A node that is catching up always asks the same peer. If that peer is down, the node stays
     behind until it returns, and the next failure stops the cluster.
 
 - name: hanging-disk-keeps-the-lead
   class: liveness
   does: >-
-    A leader whose disk does not answer goes on to lead. All publishes wait as long as the disk
-    does, though two other nodes are well.
+    A leader whose disk hangs keeps its leadership. All publishes wait for that disk, although
+    two other nodes are healthy.
 
 - name: pause-forgotten-at-restart
   class: delivery
   does: >-
-    That a channel is paused is not part of the state that a journal file, or a snapshot, begins
-    with. After a restart or a failover it delivers again.
+    A channel's paused flag is missing from snapshots and from the state at the start of a
+    journal file. The channel resumes delivery after a restart or failover.
 
 - name: unpause-unnoticed
   class: liveness
   does: >-
-    A channel that is no longer paused delivers nothing until something else happens on it. On a
-    quiet topic what is stored waits for the next publish.
+    An unpaused channel delivers nothing until another event occurs on it. On an idle topic,
+    stored messages wait for the next publish.
 
 - name: channel-of-paused-topic-begins-late
   class: delivery
   does: >-
-    A second channel that is made while its topic is paused begins with what is published after
-    it. What came during the pause reaches the first channel only.
+    A second channel that is created while its topic is paused receives only later messages.
+    Those published earlier in the pause reach only the first channel.
 
 - name: emptied-channel-keeps-files
   class: memory
   does: >-
-    What was in a channel that is emptied stays stored for ever. The disk fills, however little
-    is waiting.
+    The messages of an emptied channel are never removed from disk. The disk fills even if the
+    backlog is small.
 
 - name: largest-batch-refused
   class: protocol
   does: >-
-    An MPUB that is just as large as the limit is refused, and the connection closed.
+    An MPUB of exactly the maximum size is refused, and the connection is closed.
 
 - name: touch-helps-once
   class: clock
   does: >-
-    TOUCH extends a delivery to twice its timeout at most. A message that takes longer is given
-    to somebody else, however often its consumer says that it works on it.
+    TOUCH extends a delivery to at most twice its timeout. A message that takes longer is
+    delivered to another consumer, however often it is touched.
 
 - name: client-without-heartbeats-disconnected
   class: protocol
   does: >-
-    A producer that has turned heartbeats off is disconnected when it publishes nothing for a
-    minute.
+    A producer that has disabled heartbeats is disconnected after a minute without a publish.
 
 - name: ephemeral-channel-goes-too-early
   class: delivery
   does: >-
-    An ephemeral channel goes when the first of its consumers at a node leaves. The others are
-    disconnected, and what waited for them is gone.
+    An ephemeral channel is deleted when the first of its consumers at a node leaves. The others
+    are disconnected, and their backlog is lost.
 
 - name: deferral-of-a-neighbour
   class: clock
   does: >-
-    Publishes that arrive together share one deferral. Some messages are held back that nobody
-    has deferred, and others come at once.
+    Publishes that arrive together share one deferral. Some messages are delayed although they
+    were not deferred, and some deferred ones are delivered immediately.
 
 - name: depth-counts-deferred
   class: protocol
   does: >-
-    The depth of a channel counts what is deferred. Who starts consumers by it starts them for
-    nothing, and a queue never seems empty.
+    A channel's depth includes deferred messages. An autoscaler starts consumers needlessly, and
+    the queue never appears empty.
 
 - name: forward-counts-as-taken-for-ever
   class: liveness
   does: >-
-    What one leader had taken of the publishes of another node counts as taken by the next
-    leader, too. When it is lost on its way there, all publishes at that node time out.
+    A forwarded publish that one leader accepted is assumed to have reached the next leader too.
+    If it is lost on the way there, all publishes at the forwarding node time out.
   missed: >-
-    Hardly reached: a forwarded publish has to be lost on its way to a new leader.
+    Rarely triggered: a forwarded publish must be lost on its way to a new leader.
 
 - name: first-delivery-counts-twice
   class: delivery
   does: >-
-    After a restart or a failover the first message that was never delivered comes with attempts
-    2. Clients take it for one that has failed before.
+    After a restart or failover, the first undelivered message arrives with attempts 2. Clients
+    treat it as a message that has failed before.
 
 - name: long-deferral-wraps
   class: clock
   does: >-
-    A deferral of more than 35 minutes does not fit into the number that it is computed with.
-    Such a message is delivered at once.
+    A deferral of more than 35 minutes overflows an integer. The message is delivered
+    immediately.
 
 - name: read-retry-unnoticed
   class: liveness
   does: >-
-    When a message could not be read from the disk, its channel waits a second and is then
-    forgotten. It delivers nothing until something else happens on it.
+    After a failed disk read, a channel waits one second but is never woken. It delivers nothing
+    until another event occurs on it.
 
 - name: stop-forgets-last-finishes
   class: durability
   does: >-
-    What consumers finished last is not written down at an orderly stop. It is delivered again
-    after every restart, though the broker had all the time it needed.
+    A graceful stop does not persist the most recent finishes. Those messages are redelivered
+    after the restart.
 
 - name: timeout-behind-last-forgotten
   class: clock
   does: >-
-    When the last of several deliveries is finished first, those that begin after it have no
-    timeout. What a consumer forgets then is stuck while it is connected.
+    If the newest of several deliveries is finished first, later deliveries get no timeout. A
+    message that the consumer then never answers is stuck while it stays connected.
 
 - name: http-last-line-dropped
   class: protocol
   world: process
   does: >-
-    Of messages that are published over HTTP line by line, the last one is lost when no line end
-    follows it. The answer is OK all the same.
+    A newline-separated HTTP publish loses its last message if that has no trailing newline. The
+    response is still OK.
 
 - name: map-order
   class: determinism
   effect: unrepeatable
   does: >-
-    A stop closes the connections in an order that differs from run to run. No client is harmed,
-    and a run cannot be repeated.
+    A stop closes the connections in random order. No client is harmed, but the run is not
+    reproducible.
 
 - name: deleted-channel-keeps-files
   class: memory
   does: >-
-    What a channel still had to get when it was deleted stays stored for ever.
+    The backlog of a deleted channel is never removed from disk.
 
 - name: deleted-topic-stays-stored
   class: memory
   does: >-
-    The messages of a topic that was deleted stay stored, until another node leads.
+    The messages of a deleted topic stay on disk until the leader changes.
 
 - name: highest-ready-refused
   class: protocol
   does: >-
-    A consumer that asks for as many messages at once as it may is refused, and disconnected.
+    A consumer that sends the maximum allowed RDY count is refused and disconnected.
 
 - name: too-large-message-taken
   class: protocol
   does: >-
-    A message that is larger by one byte than the largest allowed is stored.
+    A message that is one byte over the size limit is stored.
 
 - name: resumed-topic-forgets-deferrals
   class: delivery
   does: >-
-    What is published with a deferral while its topic is paused is not delivered when the topic
-    goes on, until another node leads.
+    Deferred messages that are published to a paused topic are not delivered after it is
+    unpaused, until the leader changes.
 
 - name: finish-of-another-taken
   class: delivery
   does: >-
-    A FIN that comes after the message has timed out finishes it, though another consumer works
-    on it by then. When that one fails, the message is gone.
+    A FIN that arrives after the timeout finishes the message, although another consumer is
+    processing it by then. If that consumer fails, the message is lost.
 
 - name: emptied-channel-keeps-deferrals
   class: delivery
   does: >-
-    What was deferred on a channel that is emptied is delivered all the same when it is due.
+    Emptying a channel does not remove its deferred messages, which are delivered when they are
+    due.
 
 - name: finishes-gathered-longer
   class: durability
   effect: harmless
   does: >-
-    What consumers finish is written down after 30 ms or 48 changes, not 20 ms or 32.
+    Finishes are persisted after 30 ms or 48 changes, instead of 20 ms or 32.
 
 - name: next-file-made-later
   class: durability
   effect: harmless
   does: >-
-    The next journal file is made when five eighths of the current one are used, not half.
+    The next journal file is created when the current one is five eighths full, instead of half
+    full.
 
 - name: smaller-messages-between-nodes
   class: replication
   effect: harmless
   does: >-
-    A leader sends entries in messages of at most 16 KiB, not 1 MiB, and of a snapshot 16 messages
-    are sent at once, not 4,096.
+    A leader sends entries in messages of at most 16 KiB instead of 1 MiB, and a snapshot in
+    chunks of 16 messages instead of 4,096.
 
 - name: consumers-served-backwards
   class: delivery
   effect: harmless
   does: >-
-    Consumers of a channel take turns in the opposite order.
+    The consumers of a channel are served in reverse order.
 
 - name: equal-timers-backwards
   class: clock
   effect: harmless
   sample: true
   does: >-
-    Of timers that are due in the same nanosecond the one that was set last goes first.
+    Timers that are due in the same nanosecond fire in reverse order.
 
 - name: offsets-counted-anew
   class: memory
   effect: harmless
   does: >-
-    A refactoring: what is finished on a channel is counted by adding up, span by span, in
-    another way, and statistics are as before.
+    A refactoring: a channel's finished messages are counted by summing ranges in a different
+    way, with the same result.
 
 - name: publishes-not-gathered
   class: replication
   effect: harmless
   does: >-
-    Each publish is an entry of its own, also when several arrive together.
+    Each publish gets its own log entry, even if several arrive together.
 
 - name: heartbeats-twice-as-often
   class: protocol
   effect: harmless
   does: >-
-    Clients are asked for a sign of life twice as often as was agreed.
+    The broker sends heartbeats twice as often as negotiated.
 
 - name: less-on-its-way-to-a-consumer
   class: delivery
   effect: harmless
   does: >-
-    No more than 8 KiB are on their way to a consumer, not 64 KiB.
+    A consumer's output buffer is limited to 8 KiB instead of 64 KiB.
 
 - name: ready-after-close-refused
   class: protocol
   does: >-
-    A consumer that sends RDY behind its CLS is disconnected. What it is working on is
-    delivered to others, too.
+    A consumer that sends RDY after CLS is disconnected. The messages that it is processing are
+    also delivered to others.
 
 - name: late-touch-ends-the-connection
   class: protocol
   does: >-
-    A TOUCH that comes after the message has timed out is taken for a mistake that ends the
-    connection.
+    A TOUCH that arrives after the message has timed out is treated as a fatal error, which
+    closes the connection.
 
 - name: longest-name-refused
   class: protocol
   does: >-
-    A topic or channel whose name has the longest length allowed is refused.
+    A topic or channel name of exactly the maximum length is refused.
 
 - name: heartbeat-interval-ignored
   class: protocol
   does: >-
-    The heartbeat interval that a client asks for is confirmed, and that of the broker is used.
-    Clients that asked for a shorter one take the broker for dead.
+    The broker confirms the heartbeat interval that a client requests, but uses its default.
+    Clients that requested a shorter one conclude that the broker is dead.
 
 - name: requeue-counts-from-the-ledger
   class: delivery
   does: >-
-    After a REQ the attempts go on from what is written down, which lacks the last ones. A
-    message that fails again and again is given up late, or never.
+    After a REQ, the attempt count continues from the persisted value, which lacks the latest
+    attempts. Clients give up on a failing message late, or never.
 
 - name: channel-of-before-the-snapshot
   class: replication
   does: >-
-    A node that has caught up by a snapshot goes on with what its channels had finished before.
-    When it leads, it delivers finished messages again.
+    A node that has caught up from a snapshot keeps its channels' earlier progress. As leader,
+    it redelivers finished messages.
 
 - name: taken-back-bytes-stay-owed
   class: liveness
   does: >-
-    What is taken back from a consumer before it was sent counts as on its way to it for ever.
-    After a while it gets nothing more.
+    The bytes of a delivery that is cancelled before it was sent count against the consumer's
+    output buffer forever. Eventually the consumer receives nothing more.
 
 - name: restarted-node-keeps-its-join
   class: liveness
   does: >-
-    A node that was restarted does not join an ephemeral channel anew. Its consumers wait for
-    ever.
+    A restarted node does not rejoin an ephemeral channel. Its consumers wait forever.
 
 - name: ephemeral-channel-outlives-its-clients
   class: memory
   does: >-
-    An ephemeral channel stays for two minutes after its last consumer has gone. Who comes then
-    gets what was meant for nobody.
+    An ephemeral channel survives for two minutes after its last consumer leaves. A new consumer
+    then receives messages that should have been dropped.
 
 - name: after-the-last-channel-all-is-kept
   class: durability
   does: >-
-    When the last channel of a topic is deleted, the next one is promised all messages since
-    the topic began, which are gone. The broker refuses its next start.
+    After a topic's last channel is deleted, the next channel starts at the topic's first
+    message, which is no longer stored. The broker refuses to start the next time.
 
 - name: emptied-topic-stays-held
   class: delivery
   does: >-
-    A topic that is emptied while it is paused keeps its place: what was thrown away counts as
-    not published.
+    A topic that is emptied while paused keeps its pause position, so the discarded messages
+    count as not yet published.
 
 - name: drained-node-leads-again
   class: replication
   does: >-
-    That a node is drained is not part of the state that a journal file, or a snapshot, begins
-    with. After a restart it leads again, in the middle of its maintenance.
+    A node's drained flag is missing from snapshots and from the state at the start of a journal
+    file. After a restart it becomes leader again during its maintenance.
 
 - name: emptied-channel-takes-held-messages
   class: delivery
   does: >-
-    Who empties a channel while its topic is paused throws away what the topic holds back for
-    it, too.
+    Emptying a channel while its topic is paused also discards the messages that the topic is
+    holding back for it.
 
 - name: forwarded-publish-said-unwritten
   class: replication
   does: >-
-    A publish that was sent to the leader and not answered is said to be written nowhere. The
-    client sends it again, and it is stored twice.
+    A forwarded publish that got no response from the leader is reported as definitely not
+    stored. The client retries, and the message is stored twice.
 
 - name: last-deferral-out-of-order
   class: clock
   does: >-
-    Of two deferred messages at the end of the queue of those that wait the later one may go
-    first. The other is late.
+    The last two messages in the deferred queue can be in the wrong order. The one that is due
+    first is delivered late.
 
 - name: busy-consumer-disconnected
   class: liveness
   does: >-
-    A consumer that always has messages on their way to it is disconnected after a heartbeat
-    interval, however fast it reads.
+    A consumer whose output buffer is never empty is disconnected after one heartbeat interval,
+    however fast it reads.
   missed: >-
-    Hardly reached: something has to be on its way to a consumer all the time for a heartbeat
+    Rarely triggered: a consumer's output buffer must stay non-empty for a whole heartbeat
     interval.
 
 - name: touch-gives-the-default-timeout
   class: delivery
   does: >-
-    TOUCH extends a delivery by the broker's own timeout of a minute, not by what the client
-    has asked for. What a consumer then forgets is late.
+    TOUCH extends a delivery by the default timeout of one minute instead of the negotiated one.
+    A message that the consumer then never answers is redelivered late.
 
 - name: stopping-node-keeps-the-lead
   class: liveness
   does: >-
-    A node that is stopped in order does not hand over what it leads. Publishes wait for an
-    election at every rolling restart.
+    A node that stops gracefully does not transfer its leadership. Publishes wait for an
+    election at every step of a rolling restart.
 
 - name: topic-without-channels-seems-empty
   class: protocol
   does: >-
-    The depth of a topic that has no channel yet is 0, whatever waits in it. Who watches it
-    learns nothing.
+    A topic without channels reports depth 0 regardless of its backlog, so monitoring misses it.
 
 - name: finished-attempts-remembered
   class: memory
   does: >-
-    How often a message was delivered is kept after it is finished. Memory, and what each journal
-    file begins with, grow with every message that ever needed a second delivery.
+    Delivery counts are kept after a message is finished. Memory, and the state at the start of
+    each journal file, grow with every message that was ever redelivered.
 
 - name: once-full-disk-stays-full
   class: liveness
   does: >-
-    The others go on to take a node's disk for full that has room again. When another node fails, or
-    had a full disk once, too, every publish is refused, though a majority has room.
+    Peers still consider a node's disk full after space was freed. If another node fails or has
+    had a full disk too, every publish is refused although a majority has space.
 
 - name: caught-up-node-refuses-restart
   class: durability
   does: >-
-    A node that catches up by a snapshot does not note that some messages are missing because they
-    were finished meanwhile. When it is restarted soon after, it takes them for lost and refuses to
-    start.
+    A node that catches up from a snapshot does not record that some messages are absent because
+    they were finished meanwhile. If it restarts soon after, it considers them lost and refuses
+    to start.
 
 - name: deleted-topic-stalls-catch-up
   class: replication
   does: >-
-    A topic is deleted while a node fetches its messages for a snapshot. Nobody answers it any more,
-    and it is never caught up while the leader stays: the next failure of a node stops the cluster.
+    If a topic is deleted while a node fetches its messages for a snapshot, the node gets no
+    response. It stays behind until the leader changes, and the next node failure stops the
+    cluster.
 
 - name: busy-leader-turns-read-only
   class: liveness
   does: >-
-    A leader that always has some entry on its way takes itself for one without a majority, though
-    one entry after the other is committed. Under steady load, or with slow disks, its clients'
-    publishes are refused.
+    A leader that always has an uncommitted entry concludes that it has no quorum, although
+    entries keep committing. Under steady load or with slow disks, it refuses publishes.
 
 - name: finishes-move-the-clock-ahead
   class: clock
   does: >-
-    After a restart the time between the last publish and the last finish counts twice. When
-    consumers worked on for a while after the last publish, deferred messages come early by as much.
+    After a restart, the time between the last publish and the last finish is counted twice.
+    Deferred messages are delivered early by that amount.
 
 - name: finishes-behind-an-emptying-refused
   class: durability
   does: >-
-    A channel of which everything was delivered is emptied while its last finishes are being written
-    down. They cannot be applied any more: all nodes go into quarantine, and a single broker ends
-    and never starts again.
+    A fully delivered channel is emptied while its last finishes are being persisted, and they
+    can no longer be applied. All nodes go into quarantine; a single broker exits and never
+    starts again.
 
 - name: replaced-node-keeps-its-ephemeral-channels
   class: memory
   world: process
   does: >-
-    An ephemeral channel that had consumers at a node which is replaced never goes. All that is
-    published from then on is stored for it, until the disk is full.
+    An ephemeral channel that had consumers at a replaced node is never deleted. It accumulates
+    every later message until the disk is full.
 
 - name: lead-offered-to-a-dead-node
   class: liveness
   does: >-
-    A leader that is to hand over, since it is drained or its disk hangs, may choose a node that is
-    down. On a topic that was quiet since then it tries again and again, and takes no publish
-    meanwhile.
+    A leader that must step down, because it is drained or its disk hangs, can choose a
+    successor that is down. On a topic that has been idle since then, it retries forever and
+    accepts no publishes.
   missed: >-
-    Hardly reached: a broker has to hand over while another one is away, on a topic that is
-    quiet.
+    Rarely triggered: a broker must transfer leadership of an idle topic while another broker is
+    down.
 
 - name: new-topic-dropped-by-old-leader
   class: replication
   does: >-
-    The leader of the metadata stands still, another one takes over, and a topic is made. When the
-    old one goes on and hears of the topic's messages first, it takes the topic for deleted: what
-    was acknowledged is gone, and nothing can be published to it.
+    The metadata leader is paused, another node takes over, and a topic is created. If the old
+    leader resumes and sees the topic's messages first, it treats the topic as deleted.
+    Acknowledged messages are lost, and the topic accepts no publishes.
 
 - name: old-deferrals-forgotten-at-restart
   class: durability
   does: >-
-    After a restart, messages that were published with a deferral and stand in journal files before
-    the last three are never delivered, when many of them follow one another.
+    After a restart, long sequences of deferred messages that are stored before the last three
+    journal files are never delivered.
 
 - name: finished-while-moved-keeps-files
   class: memory
   does: >-
-    A message that is finished while it is moved to the end of the journal keeps its new file for
-    ever, and with it every later one. The disk fills, until the broker is restarted.
+    A message that is finished while compaction moves it pins its new journal file, and every
+    later one. The disk fills until the broker is restarted.
 
 - name: pausing-twice-lets-messages-out
   class: delivery
   does: >-
-    Who pauses a topic that is paused already lets out what it has held back. What was deferred
-    among it is not delivered until another node leads.
+    Pausing a topic that is already paused releases the messages that it held back. The deferred
+    ones among them are not delivered until the leader changes.
 
 - name: timed-out-message-goes-first
   class: delivery
   does: >-
-    A message that has timed out keeps its place at the front of the queue. One that its consumers
-    never finish comes again and again, and all behind it wait.
+    A message that has timed out stays at the front of the queue. If consumers never finish it,
+    it is redelivered forever and blocks all later messages.
   missed: >-
-    Not judged: consumers finish everything in the end, and the messages behind are only late.
+    Not checked: the workload's consumers eventually finish every message, so the later messages
+    are only delayed.
 
 - name: unreadable-message-asked-for-once
   class: liveness
   does: >-
-    A leader that cannot read a message asks one other node for it, once. When no answer comes,
-    the channel stands still, for a quarter of an hour at least, and then the message is given up,
-    though others have it.
+    A leader that cannot read a message requests it from one peer, once. Without a response the
+    channel stalls for at least 15 minutes and then drops the message, although other nodes have
+    it.
   missed: >-
-    Hardly reached: a leader's copy has to be damaged, and the broker that it asks away at that
-    moment.
+    Rarely triggered: the leader's copy must be damaged while the peer that it asks is
+    unavailable.
 
 - name: clock-set-ahead-while-idle
   class: clock
   does: >-
-    When the wall clock is set ahead while a broker has nothing to write, and the broker is killed
-    then, the next start takes the jump for time that has passed. Deferred messages come early.
+    If the wall clock jumps ahead while a broker is idle, and the broker is then killed, the
+    next start counts the jump as elapsed time. Deferred messages are delivered early.
   missed: >-
-    Hardly reached: a clock has to jump while nothing is written, and its broker to be killed
-    then.
+    Rarely triggered: the clock must jump while nothing is being written, and the broker must
+    then be killed.
 
 - name: client-joins-a-leaving-channel
   class: delivery
   does: >-
-    Who subscribes to an ephemeral channel just after its last client has left gets one that is
-    about to go. The client is disconnected at once, and what was published since its OK is gone.
+    A client that subscribes to an ephemeral channel just after its last consumer left joins the
+    channel that is being deleted. It is disconnected immediately, and the messages published
+    since its OK are lost.
 
 - name: message-before-its-subscription
   class: protocol
   does: >-
-    A client that publishes and then subscribes over one connection, without waiting for answers,
-    can get its first messages before the OK to both.
+    A client that pipelines a publish and a SUB on one connection can receive its first messages
+    before the OK to either command.
 
 - name: waiting-message-keeps-later-places
   class: memory
   does: >-
-    While one message waits in memory, on a topic that nobody reads, say, the broker remembers a
-    place for each that comes and goes after it. It uses more memory with every message.
+    While one message stays in memory, for example on a topic without consumers, the broker
+    keeps a slot for every later message. Memory grows with every message.
   missed: >-
-    Not judged: twenty bytes a message are less than what logs and caches may take up.
+    Not checked: 20 bytes per message stay within the memory that is allowed for logs and
+    caches.
 
 - name: gone-channel-remembered
   class: memory
   does: >-
-    A node keeps its part of a channel that was deleted, or went with its last client. Clients that
-    each have an ephemeral channel of their own fill its memory.
+    A node keeps its local state for a channel that was deleted or lost its last ephemeral
+    consumer. Clients that each use their own ephemeral channel fill its memory.
 
 - name: http-upload-cut-at-the-limit
   class: protocol
   world: process
   does: >-
-    An HTTP publish that is too large and does not say its length before is not refused: it is cut
-    at the limit, stored and answered OK.
+    An oversized HTTP publish without a Content-Length is truncated at the limit, stored and
+    answered with OK, instead of being refused.
 
 - name: timers-follow-the-wall-clock
   class: clock
   world: process
   does: >-
-    All timers of a broker go by the wall clock. When that is set ahead, deliveries time out and
-    clients are disconnected; when it is set back, nothing is due until it has caught up.
+    All broker timers use the wall clock. If it jumps ahead, deliveries time out and clients are
+    disconnected. If it jumps back, no timer fires until it has caught up.
 
 - name: http-uploads-stay-counted
   class: liveness
   world: process
   does: >-
-    HTTP publishes of more than 16 KiB count as unfinished input for ever. After 64 MiB of them
-    large publishes are taken one at a time, and none any more once a client has broken off an
+    HTTP publishes over 16 KiB count against the input budget forever. After 64 MiB of them,
+    large publishes are accepted only one at a time, and not at all once a client has aborted an
     upload.
   missed: >-
-    Not reached: `over-http` uploads far less than 64 MiB in pieces of that size in one life of a
-    broker.
+    Never triggered: between two restarts of a broker, `over-http` uploads far less than 64 MiB
+    in publishes of that size.
 
 - name: deferred-in-backlog-never-delivered
   class: delivery
   does: >-
-    A deferred message in the midst of a backlog loses its slot, and no page has it. It is taken
-    for damaged and is not delivered.
+    A deferred message in the middle of a backlog is dropped from the in-memory index without
+    being written to an index page. It is treated as damaged and never delivered.
 
 - name: lone-unfinished-message-forgotten
   class: durability
   does: >-
-    A single unfinished message of a backlog is forgotten when the one behind it is finished. It
-    does not come again, or the broker crashes when it is to.
+    A single unfinished message in a backlog is dropped from the index when the next one is
+    finished. It is never redelivered, or the broker crashes when it tries.
 
 - name: finished-gaps-listed-as-messages
   class: durability
   does: >-
-    Waiting messages with finished ones between them are listed as one row. Their file is counted
-    wrongly: it goes while some still wait, or the broker crashes.
+    Waiting messages with finished ones between them are indexed as one contiguous range. Their
+    journal file is miscounted, so it is removed while some still wait, or the broker crashes.
 
 - name: catch-up-skips-first-of-page
   class: replication
   does: >-
-    A node that catches up on a backlog does not get the first message of a page that had to be
-    read. When it leads, these are never delivered.
+    A node that catches up on a backlog misses the first message of each index page that was
+    read from disk. If it becomes leader, those messages are never delivered.
 
 - name: catch-up-drops-messages-at-seam
   class: replication
   does: >-
-    A node that takes over a snapshot drops the fetched messages right behind its own. When it
-    leads, up to 63 acknowledged messages are never delivered.
+    A node that installs a snapshot drops the fetched messages that directly follow its own. If
+    it becomes leader, up to 63 acknowledged messages are never delivered.
 
 - name: channel-silent-after-lead-returns
   class: liveness
   does: >-
-    A node that loses the lead while it reads a page waits for that page for ever. When it leads
-    again, the channel delivers nothing.
+    A node that loses leadership while reading an index page waits for that page forever. When
+    it leads again, the channel delivers nothing.
   missed: >-
-    Hardly reached: the lead has to go during one read. A test of `broker/core` finds it.
+    Rarely triggered: leadership must be lost during one disk read. A unit test in `broker/core`
+    finds it.
 
 - name: old-backlog-stops-compaction
   class: liveness
   does: >-
-    Nothing is moved any more once a page was read for a move. A few old messages keep all later
-    files, and the disk fills.
+    Compaction stops for good after it has read an index page from disk. A few old messages pin
+    all later journal files, and the disk fills.
 
 - name: read-pages-stay-in-memory
   class: memory
   does: >-
-    A page that was read stays in memory as long as one of its messages waits. Memory grows with a
-    backlog that one channel has read and another has not.
+    An index page stays in memory as long as one of its messages is waiting. Memory grows with a
+    backlog that one channel has consumed and another has not.
   missed: >-
-    Not judged: the pages of a simulated backlog are too few to show in memory. A test of
-    `broker/core` finds it.
+    Not checked: a simulated backlog has too few index pages to affect memory use. A unit test
+    in `broker/core` finds it.

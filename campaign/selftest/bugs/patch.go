@@ -65,7 +65,7 @@ func applyHunk(text string, hunk *gitdiff.TextFragment) (string, error) {
 		}
 	}
 	if len(matches) != 1 {
-		return "", fmt.Errorf("the hunk for line %d matches %d places, want 1", hunk.OldPosition, len(matches))
+		return "", fmt.Errorf("the hunk for line %d matches %d places instead of exactly one", hunk.OldPosition, len(matches))
 	}
 	first, last := indexes[matches[0]], indexes[matches[0]+len(want)-1]
 	return strings.Join(slices.Replace(lines, first, last+1, newLines...), ""), nil

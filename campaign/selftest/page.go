@@ -1,0 +1,180 @@
+package selftest
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"pestle/campaign/selftest/bugs"
+	"pestle/reports/page"
+)
+
+// measured is a planted bug together with its recorded result.
+type measured struct {
+	bugs.Bug
+	Result
+}
+
+// page returns the content of docs/results/detection.md.
+func (r Record) page(list []bugs.Bug) string {
+	var harmful, unrepeatable, harmless []measured
+	var unmeasured []bugs.Bug
+	for _, b := range list {
+		switch i := slices.IndexFunc(r.Results, func(x Result) bool { return x.Bug == b.Name }); {
+		case i < 0:
+			unmeasured = append(unmeasured, b)
+		case b.Effect == bugs.Harmless:
+			harmless = append(harmless, measured{b, r.Results[i]})
+		case b.Effect == bugs.Unrepeatable:
+			unrepeatable = append(unrepeatable, measured{b, r.Results[i]})
+		default:
+			harmful = append(harmful, measured{b, r.Results[i]})
+		}
+	}
+	return r.introduction(harmful) + classTable(harmful) + reproduceSection + missedSection(harmful) + foundSection(harmful) +
+		unrepeatableSection(unrepeatable) + harmlessSection(harmless) + ablationTable(r.Ablations) + unmeasuredSection(unmeasured)
+}
+
+// introduction states the detection rate, its limits, and how it was measured.
+func (r Record) introduction(harmful []measured) string {
+	found := count(harmful, func(m measured) bool { return m.Found })
+	return fmt.Sprintf(`# Detection of planted bugs
+
+To measure what the harness detects, `+"`pestle selftest`"+` plants one bug at a time in Pestle's broker and runs campaigns against it, as in mutation testing. Each bug changes a few lines. It counts as found only if a property is violated with the bug, and not without it on the same seed.
+
+| bugs | found |
+|---|---|
+| Known while the checks were written | %d of %d (%.0f %%) |
+| Planted blind | 4 of 20 (20 %%) within 100 s of CPU time each, and 7 of 20 (35 %%) within about 600 s |
+
+The bugs on this page were known while the checks were written, so the first figure overstates what campaigns find in new code. For the second figure, a model that had read the broker but not the harness planted 20 bugs at commit 4a60afa, and the scenarios `+"`everything` and `swarm`"+` searched for them. That sample is small and leans towards subtle bugs.
+
+`+"`pestle selftest --record`"+` generates this page from `+"[record.json](../../campaign/selftest/record.json)"+` and the descriptions in [campaign/selftest/bugs](../../campaign/selftest/bugs). The record was last updated on %s (%s) by `+"`%s`"+`. An update replaces only the results of the bugs that it searched for, so other results are older and may have had a smaller CPU budget.
+`, found, len(harmful), 100*float64(found)/float64(max(1, len(harmful))), r.Date, r.Machine, r.Command)
+}
+
+// classTable counts the harmful bugs of each class. It has a column for the broker's unit
+// tests only if they were run.
+func classTable(harmful []measured) string {
+	tested := func(m measured) bool { return m.UnitTests != "" }
+	withTests := slices.ContainsFunc(harmful, tested)
+	row := func(name string, list []measured) string {
+		found := count(list, func(m measured) bool { return m.Found })
+		text := fmt.Sprintf("| %s | %d | %d | %d |", name, len(list), found, len(list)-found)
+		if withTests {
+			text += fmt.Sprintf(" %d of %d |", count(list, func(m measured) bool { return m.UnitTests == findIt }), count(list, tested))
+		}
+		return text + "\n"
+	}
+	text := "\n## By class\n\n| class | bugs | found | missed |\n|---|---|---|---|\n"
+	if withTests {
+		text = "\n## By class\n\n| class | bugs | found | missed | found by the broker's unit tests |\n|---|---|---|---|---|\n"
+	}
+	var classes []string
+	for _, m := range harmful {
+		if !slices.Contains(classes, m.Class) {
+			classes = append(classes, m.Class)
+			text += row(m.Class, slices.DeleteFunc(slices.Clone(harmful), func(o measured) bool { return o.Class != m.Class }))
+		}
+	}
+	return text + row("**all**", harmful)
+}
+
+const reproduceSection = `
+## Reproduce the results
+
+These commands need Pestle's source tree and Go.
+
+<!-- not run: each command compiles Pestle again; the selftest and docker steps of the gate run them -->
+` + "```sh" + `
+pestle selftest --quick                  # a sample of the bugs, in about three minutes
+pestle selftest --only ack-before-fsync  # one bug
+pestle selftest build ack-before-fsync   # build a binary that has the bug
+./pestle-ack-before-fsync campaign everything --seeds 100 --until-finding
+` + "```\n"
+
+func missedSection(harmful []measured) string {
+	var rows strings.Builder
+	for _, m := range harmful {
+		if m.Found {
+			continue
+		}
+		why := cmp.Or(m.Missed, "Not investigated yet.")
+		if m.Broken > 0 {
+			why += fmt.Sprintf(" %s ended in a harness error, which does not count as detection.", page.Counted(m.Broken, "run"))
+		}
+		fmt.Fprintf(&rows, "| `%s` | %s | %s | %s, %s |\n", m.Name, m.Does, why, page.Counted(m.Runs, "run"), m.cpuTime())
+	}
+	return section("Missed", "The last column has the runs and the CPU time that were spent on each bug. A longer search might find those that are rarely triggered.\n\n"+
+		"| bug | effect | why it is missed | searched for |\n|---|---|---|---|\n", rows.String())
+}
+
+func foundSection(harmful []measured) string {
+	var rows strings.Builder
+	for _, m := range harmful {
+		if m.Found {
+			fmt.Fprintf(&rows, "| `%s` | %s | `%s` | `%s` %d | %s |\n", m.Name, m.Does, m.Property, m.Scenario, m.Seed, m.cpuTime())
+		}
+	}
+	return section("Found", "| bug | effect | violated property | scenario and seed | CPU time |\n|---|---|---|---|---|\n", rows.String())
+}
+
+func unrepeatableSection(list []measured) string {
+	var rows strings.Builder
+	for _, m := range list {
+		outcome := "missed in " + page.Counted(m.Runs, "run")
+		if m.Found {
+			outcome = fmt.Sprintf("found at seed %d of `%s`", m.Seed, m.Scenario)
+		}
+		fmt.Fprintf(&rows, "| `%s` | %s | %s |\n", m.Name, m.Does, outcome)
+	}
+	return section("Nondeterminism", "These changes harm no client, so the figures above leave them out. A campaign finds one when it repeats a simulated run and gets a different trace.\n\n"+
+		"| change | effect | result |\n|---|---|---|\n", rows.String())
+}
+
+func harmlessSection(list []measured) string {
+	var rows strings.Builder
+	for _, m := range list {
+		outcome := "no violation in " + page.Counted(m.Runs, "run")
+		if m.Found {
+			outcome = fmt.Sprintf("**false positive: `%s` at seed %d of `%s`**", m.Property, m.Seed, m.Scenario)
+		}
+		fmt.Fprintf(&rows, "| `%s` | %s | %s |\n", m.Name, m.Does, outcome)
+	}
+	return section("Harmless changes", "These changes break no guarantee, so any violation would be a false positive.\n\n| change | effect | result |\n|---|---|---|\n", rows.String())
+}
+
+func unmeasuredSection(list []bugs.Bug) string {
+	var rows strings.Builder
+	for _, b := range list {
+		fmt.Fprintf(&rows, "| `%s` | %s |\n", b.Name, b.Does)
+	}
+	return section("Not measured yet", "The figures above do not include these bugs.\n\n| bug | effect |\n|---|---|\n", rows.String())
+}
+
+// section returns a Markdown section with a table, or "" if the table has no rows.
+func section(title, head, rows string) string {
+	if rows == "" {
+		return ""
+	}
+	return "\n## " + title + "\n\n" + head + rows
+}
+
+// cpuTime formats the CPU time of the search in whole seconds.
+func (r Result) cpuTime() string {
+	if time.Duration(r.CPU) < time.Second {
+		return "< 1 s"
+	}
+	return fmt.Sprintf("%.0f s", time.Duration(r.CPU).Seconds())
+}
+
+func count(list []measured, matches func(measured) bool) (n int) {
+	for _, m := range list {
+		if matches(m) {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,51 @@
+package selftest
+
+import (
+	"flag"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"pestle/campaign/selftest/bugs"
+)
+
+var update = flag.Bool("update", false, "rewrite docs/results/detection.md from record.json, without measuring")
+
+func TestDetectionPageMatchesTheRecord(t *testing.T) {
+	const source = "../.."
+	record, err := ReadRecord(source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	list, err := bugs.All()
+	if err != nil {
+		t.Fatal(err)
+	}
+	path, want := filepath.Join(source, pageFile), record.page(list)
+	if *update {
+		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, err := os.ReadFile(path); err != nil || string(got) != want {
+		t.Errorf("%s is out of date (%v); run go test ./campaign/selftest -run DetectionPage -update", pageFile, err)
+	}
+}
+
+func TestPageShowsOnlyWhatWasMeasured(t *testing.T) {
+	list := []bugs.Bug{{Name: "a", Class: "clock"}, {Name: "b", Class: "clock"}}
+	both := Record{Results: []Result{{Bug: "a", Found: true}, {Bug: "b", Runs: 1, CPU: 51e9}}}.page(list)
+	for text, want := range map[string]bool{
+		"1 of 2 (50 %)": true, "| 1 run, 51 s |": true, "known while the checks were written": true,
+		"unit tests": false, "Not measured yet": false, "Harmless changes": false,
+	} {
+		if strings.Contains(both, text) != want {
+			t.Errorf("the page contains %q: %t, want %t", text, !want, want)
+		}
+	}
+	one := Record{Results: []Result{{Bug: "a", Found: true}}}.page(list)
+	if !strings.Contains(one, "1 of 1 (100 %)") || !strings.Contains(one, "## Not measured yet") {
+		t.Errorf("a bug without a result must be listed and not counted:\n%s", one)
+	}
+}
