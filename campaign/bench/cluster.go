@@ -62,7 +62,7 @@ func startCluster(ctx context.Context, program, dir string, count int) (*cluster
 	for i, b := range c.brokers {
 		data := filepath.Join(dir, fmt.Sprintf("node-%d", i+1))
 		if err := os.Mkdir(data, 0o755); err != nil {
-			return nil, errors.Join(fmt.Errorf("make a broker's directory: %w", err), c.stop())
+			return nil, errors.Join(fmt.Errorf("create a broker's data directory: %w", err), c.stop())
 		}
 		args := []string{"broker", "--tcp-address=" + b.TCP, "--http-address=" + b.HTTP, "--data-path=" + data, "--die-with-stdin"}
 		if count > 1 {
@@ -111,7 +111,7 @@ func (c *cluster) ready(ctx context.Context) error {
 			select {
 			case <-time.After(askEvery):
 			case <-c.nodes[i].over:
-				return fmt.Errorf("broker %d has ended: %.2000s", i+1, c.nodes[i].log.String())
+				return fmt.Errorf("broker %d exited during startup: %.2000s", i+1, c.nodes[i].log.String())
 			case <-ctx.Done():
 				return fmt.Errorf("broker %d is not ready after %v: %w", i+1, bootWithin, err)
 			}
@@ -121,21 +121,25 @@ func (c *cluster) ready(ctx context.Context) error {
 }
 
 // stop shuts the brokers down gracefully and kills any that do not exit in time.
-func (c *cluster) stop() (failed error) {
+func (c *cluster) stop() error {
 	for _, n := range c.nodes {
 		_ = n.cmd.Process.Signal(syscall.SIGTERM) // fails only if the broker has already exited
 	}
-	late := time.After(stopWithin)
+	return c.awaitExit(stopWithin)
+}
+
+// awaitExit waits for each broker to exit, and kills one that takes longer than timeout.
+func (c *cluster) awaitExit(timeout time.Duration) (failed error) {
 	for i, n := range c.nodes {
 		select {
 		case <-n.over:
 			if !n.cmd.ProcessState.Success() {
 				failed = errors.Join(failed, fmt.Errorf("broker %d: %s: %.2000s", i+1, n.cmd.ProcessState, n.log.String()))
 			}
-		case <-late:
+		case <-time.After(timeout):
 			_ = n.cmd.Process.Kill()
 			<-n.over
-			failed = errors.Join(failed, fmt.Errorf("broker %d does not stop within %v", i+1, stopWithin))
+			failed = errors.Join(failed, fmt.Errorf("broker %d did not stop within %v and was killed", i+1, timeout))
 		}
 		n.stdin.Close()
 	}
@@ -160,7 +164,7 @@ func leaderOf(ctx context.Context, brokers []Broker, topic string) (int, error) 
 		select {
 		case <-time.After(askEvery):
 		case <-ctx.Done():
-			return 0, fmt.Errorf("none of the brokers leads topic %s after %v", topic, bootWithin)
+			return 0, fmt.Errorf("topic %s has no leader after %v", topic, bootWithin)
 		}
 	}
 }
@@ -176,7 +180,7 @@ func leads(ctx context.Context, b Broker, topic string) (bool, error) {
 		} `json:"topics"`
 	}
 	if err := json.Unmarshal(answer, &stats); err != nil {
-		return false, fmt.Errorf("statistics of %s: %w", b.HTTP, err)
+		return false, fmt.Errorf("parse /stats of %s: %w", b.HTTP, err)
 	}
 	return len(stats.Topics) == 1 && stats.Topics[0].Leads, nil
 }
