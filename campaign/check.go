@@ -14,9 +14,9 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/history/stream"
+	"pestle/internal/rundir"
 	"pestle/reports"
 	"pestle/reports/page"
-	"pestle/run/driver"
 	"pestle/scenarios"
 )
 
@@ -55,14 +55,14 @@ func Inspect(path string) (Inspection, error) {
 	case !info.IsDir():
 		return checkFile(path)
 	case !IsRunDir(path):
-		return Inspection{}, fmt.Errorf("check: the directory %s has no %s; name the directory of one run, or a history file", path, driver.PlanName)
+		return Inspection{}, fmt.Errorf("check: the directory %s has no %s; name the directory of one run, or a history file", path, rundir.PlanName)
 	}
 	return checkRun(path)
 }
 
 // IsRunDir reports whether path is the directory of a run, complete or not.
 func IsRunDir(path string) bool {
-	return slices.ContainsFunc([]string{driver.PlanName, reports.VerdictName, "history"}, func(name string) bool {
+	return slices.ContainsFunc([]string{rundir.PlanName, rundir.VerdictName, rundir.HistoryDir}, func(name string) bool {
 		_, err := os.Stat(filepath.Join(path, name))
 		return err == nil
 	})
@@ -70,7 +70,7 @@ func IsRunDir(path string) bool {
 
 // checkRun checks the history in a run directory.
 func checkRun(path string) (Inspection, error) {
-	plan, err := scenarios.ReadPlan(filepath.Join(path, driver.PlanName))
+	plan, err := scenarios.ReadPlan(rundir.Plan(path))
 	if err != nil {
 		return Inspection{}, fmt.Errorf("check %s: %w", path, err)
 	}
@@ -99,9 +99,9 @@ func checkRun(path string) (Inspection, error) {
 func requireAllStreams(dir string, plan scenarios.Plan, run reports.Run) error {
 	if !run.Partial && run.HarnessError == "" {
 		for _, name := range scenarios.Streams(plan) {
-			path := filepath.Join(dir, "history", name+".ndjson")
+			path := rundir.History(dir, name)
 			if _, err := os.Stat(path); err != nil {
-				return fmt.Errorf("check %s: the run has ended, and the history of one of its processes is gone: %w", dir, err)
+				return fmt.Errorf("check %s: the run finished, but the history file of one of its processes is missing: %w", dir, err)
 			}
 		}
 	}
@@ -125,8 +125,8 @@ func loadRun(dir string, plan scenarios.Plan) (run reports.Run, untested string,
 	case err != nil:
 		return run, "", err
 	case old.PlanHash != run.PlanHash:
-		return run, "", fmt.Errorf("check %s: its %s is plan %.16s, and the run was of plan %.16s: put its own plan back",
-			dir, driver.PlanName, run.PlanHash, old.PlanHash)
+		return run, "", fmt.Errorf("check %s: %s has the plan hash %.16s, but the run used the plan %.16s; restore the original file",
+			dir, rundir.PlanName, run.PlanHash, old.PlanHash)
 	}
 	run.Command, run.Started, run.Elapsed = old.Command, old.Started, old.Elapsed
 	run.Settings, run.Shrunk = old.Settings, old.Shrunk
@@ -236,7 +236,7 @@ func (g *configInference) observe(e *history.Event) {
 
 // unpromisedByLogs maps the properties that no log-based broker guarantees to the reason.
 var unpromisedByLogs = map[string]string{
-	checker.AckFinality:      "what was finished and not committed comes again",
+	checker.AckFinality:      "a log redelivers messages that were finished but whose offset was not committed",
 	checker.AttemptsTruthful: "a log does not count deliveries",
 }
 
@@ -257,7 +257,7 @@ func (g *configInference) stream(topic, channel, consumer string, t int64) {
 	if i < 0 {
 		i = len(c.Streams)
 		first := !slices.ContainsFunc(c.Streams, func(s checker.Stream) bool { return s.Topic == topic })
-		if born, known := g.firstStart[consumer]; first || known && born == 0 {
+		if started, known := g.firstStart[consumer]; first || known && started == 0 {
 			t = 0 // a topic's first channel receives the messages already stored in the topic
 		}
 		c.Streams = append(c.Streams, checker.Stream{Topic: topic, Channel: channel, Since: t, Ephemeral: strings.HasSuffix(channel, scenarios.Ephemeral)})
@@ -309,7 +309,7 @@ func checkHistory(dir string, run reports.Run, plan scenarios.Plan, config check
 	verdict := check.Verdict()
 	run.Faults, found.Warnings = savedFaultSummary(dir, plan, tally, check)
 	for _, place := range saved.Torn() {
-		warning := fmt.Sprintf("%s: the last line is cut off and was not judged", place)
+		warning := fmt.Sprintf("%s: the last line is cut off and was not checked", place)
 		found.Warnings = append(found.Warnings, warning)
 		// Pestle's processes record an event before acting on it, so a torn line in a run
 		// directory hides nothing. A standalone file has no such guarantee.
@@ -323,7 +323,7 @@ func checkHistory(dir string, run reports.Run, plan scenarios.Plan, config check
 	case invalid == nil:
 	case run.HarnessError != "": // the live run already reported a harness error
 	case verdict.Status == checker.Fail:
-		found.Warnings = append(found.Warnings, invalid.Error()+"; only the lines before it were judged")
+		found.Warnings = append(found.Warnings, invalid.Error()+"; only the lines before it were checked")
 	default:
 		found.Invalid, run.HarnessError = invalid, invalid.Error()
 	}

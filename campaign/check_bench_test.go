@@ -12,8 +12,8 @@ import (
 
 	"pestle/checker"
 	"pestle/history"
+	"pestle/internal/rundir"
 	"pestle/reports"
-	"pestle/run/driver"
 	"pestle/scenarios"
 )
 
@@ -89,7 +89,7 @@ func longRun(tb testing.TB, dir string, events int) scenarios.Plan {
 	}
 	r := &recorder{TB: tb, files: map[string]*bufio.Writer{}, lines: map[string]uint64{}}
 	for _, name := range scenarios.Streams(plan) {
-		file, err := os.Create(filepath.Join(dir, "history", name+".ndjson"))
+		file, err := os.Create(rundir.History(dir, name))
 		if err != nil {
 			tb.Fatal(err)
 		}
@@ -146,7 +146,7 @@ func longRun(tb testing.TB, dir string, events int) scenarios.Plan {
 		}
 	}
 	phase(t+10*ms, history.PhaseEnd)
-	if err := scenarios.WritePlan(filepath.Join(dir, driver.PlanName), plan); err != nil {
+	if err := scenarios.WritePlan(rundir.Plan(dir), plan); err != nil {
 		tb.Fatal(err)
 	}
 	return plan

@@ -9,9 +9,9 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/internal/rundir"
 	"pestle/internal/textfile/texttest"
 	"pestle/reports"
-	"pestle/run/driver"
 )
 
 func readText(t *testing.T, path string) string {
@@ -65,7 +65,7 @@ func TestDocumentedHistory(t *testing.T) {
 
 const phantomLine = `{"seq":10,"t":99000000000,"src":"billing","ev":"consume","id":"shop-9","topic":"orders","channel":"invoices","pos":"9"}`
 
-func TestCheckJudgesTheLastLineInEveryForm(t *testing.T) {
+func TestCheckReadsTheLastLineInEveryEncoding(t *testing.T) {
 	for name, form := range texttest.Forms("\n" + documentedHistory(t) + " \n" + phantomLine + "\n") {
 		found := inspectText(t, form)
 		if found.Outcome != reports.Failed || !strings.Contains(found.File.Reason, "no-phantom-messages") || found.Warnings != nil {
@@ -100,7 +100,7 @@ func TestCheckReadsARunThatWasSavedAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	writeText(t, filepath.Join(dir, FaultsName), "\n"+string(faults.AppendEntry(nil, faults.Entry{Ref: 1, Kind: plan.Faults[0].Kind})))
-	for _, name := range []string{driver.PlanName, reports.VerdictName, FaultsName, "history/producer-1.ndjson"} {
+	for _, name := range []string{rundir.PlanName, reports.VerdictName, FaultsName, "history/producer-1.ndjson"} {
 		path := filepath.Join(dir, name)
 		for form, text := range texttest.Forms(readText(t, path)) {
 			writeText(t, path, text)

@@ -9,14 +9,14 @@ import (
 
 	"pestle/checker"
 	"pestle/history"
+	"pestle/internal/rundir"
 	"pestle/reports"
-	"pestle/run/driver"
 	"pestle/scenarios"
 )
 
 // A history file can be checked without a plan. Each of the checker's test histories
 // violates only the property it is named after.
-func TestCheckJudgesABareHistory(t *testing.T) {
+func TestCheckOfAHistoryWithoutAPlan(t *testing.T) {
 	clean, err := Check("../checker/testdata/clean.ndjson")
 	if err != nil {
 		t.Fatal(err)
@@ -139,7 +139,7 @@ func savedRun(t *testing.T, dir, name string) scenarios.Plan {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := scenarios.WritePlan(filepath.Join(dir, driver.PlanName), plan); err != nil {
+	if err := scenarios.WritePlan(rundir.Plan(dir), plan); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.Mkdir(filepath.Join(dir, "history"), 0o755); err != nil {
@@ -200,10 +200,10 @@ func TestCheckOfAnIncompleteRun(t *testing.T) {
 		want    string // expected text in the error or the reason
 		fails   bool
 	}{
-		{"of a finished run a process's history is gone", reports.VerdictFile{Schema: 1, World: "process", Status: reports.Passed, Origin: 1}, gone, "the history of one of its processes is gone", true},
+		{"of a finished run a process's history is gone", reports.VerdictFile{Schema: 1, World: "process", Status: reports.Passed, Origin: 1}, gone, "the history file of one of its processes is missing", true},
 		{"of an interrupted run one is gone", reports.VerdictFile{Schema: 1, World: "process", Status: reports.Inconclusive, Origin: 1, Partial: true}, gone, "no message was consumed", false},
 		{"of a killed run one is gone", reports.VerdictFile{}, gone, "no message was consumed", false},
-		{"its plan is another", reports.VerdictFile{Schema: 1, World: "process", Status: reports.Passed, Origin: 1, PlanHash: "00ff"}, "", "the run was of plan 00ff", true},
+		{"its plan is another", reports.VerdictFile{Schema: 1, World: "process", Status: reports.Passed, Origin: 1, PlanHash: "00ff"}, "", "the run used the plan 00ff", true},
 		{"the target was not installed", reports.VerdictFile{Schema: 1, World: "process", Status: reports.Inconclusive, Reason: "no nsqd on PATH"}, "history", "no nsqd on PATH", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -259,7 +259,7 @@ func TestCheckReadsAnInconclusiveSimulatedRun(t *testing.T) {
 
 // Rechecking a run preserves its list of skipped faults, so the run cannot turn into a
 // pass.
-func TestCheckRemembersWhatWasLeftOut(t *testing.T) {
+func TestCheckKeepsTheSkippedFaults(t *testing.T) {
 	dir := t.TempDir()
 	plan := savedRun(t, dir, "first-light")
 	left := []string{"no clog was carried out: the kernel has no tbf"}

@@ -96,10 +96,10 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		c.Required = slices.DeleteFunc(slices.Clone(c.Required), func(slug string) bool { return slug == checker.Invariants })
 	}
 	if load.Client != "" {
-		c.Unpromised[checker.FlowControl] = load.Client + " does not tell what it holds"
+		c.Unpromised[checker.FlowControl] = load.Client + " does not report how many messages it has in flight"
 	}
 	if load.ConsumeAfterChaos {
-		c.Unpromised[checker.ConsumerProgress] = "the plan keeps the consumers away until the drain"
+		c.Unpromised[checker.ConsumerProgress] = "the plan starts the consumers only in the drain phase"
 	}
 	for i, p := range load.Producers {
 		c.Producers = append(c.Producers, p.Name)

@@ -28,7 +28,7 @@ func TestConfigOfAWorld(t *testing.T) {
 }
 
 // An invariant violation that a containerized broker reports itself still fails the run.
-func TestABreachCountsInEveryWorld(t *testing.T) {
+func TestInvariantViolationFailsTheRunInEveryWorld(t *testing.T) {
 	check := checker.New(Config(scenarios.Plan{Target: scenarios.Target{Kind: "pestle"}, Properties: []string{checker.NoDataLoss}}, WorldDocker))
 	if err := check.Observe(&history.Event{
 		Seq: 1, T: 1, Src: "harness", Ev: history.Note, What: history.NoteInvariant, Target: "broker-1", Text: "quarantine: broker-1 takes part in nothing",

@@ -26,13 +26,13 @@ func Gaps(plan scenarios.Plan, world string) (gaps []Gap) {
 		}
 	}
 	if len(plan.Faults) == 0 {
-		needs(someFaults(plan.Target), "the plan has no faults, and this property counts only under faults",
+		needs(someFaults(plan.Target), "the plan has no faults, and this property needs evidence from a period with faults",
 			checker.MessageOrdering, checker.ProducerProgress, checker.ConsumerProgress)
 		return gaps
 	}
 	alone := func(s checker.Stream) bool { return len(s.Consumers) == 1 }
 	if c.Order != checker.OrderNone && !slices.ContainsFunc(c.Streams, alone) {
-		needs("workload.channels: [{name: ordered, consumers: 1}]", "every channel has several consumers, and only one alone sees an order", checker.MessageOrdering)
+		needs("workload.channels: [{name: ordered, consumers: 1}]", "every channel has several consumers, and order can be checked only on a channel with one consumer", checker.MessageOrdering)
 	}
 	return gaps
 }

@@ -17,6 +17,7 @@ import (
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/internal/platform"
+	"pestle/internal/rundir"
 	"pestle/reports"
 	"pestle/reports/sdk"
 	"pestle/run/driver"
@@ -27,7 +28,7 @@ import (
 
 // FaultsName is the name of the file in a run directory that records the outcome of each
 // planned fault.
-const FaultsName = "faults.ndjson"
+const FaultsName = rundir.FaultsName
 
 // The worlds a plan can run in.
 const (
@@ -95,7 +96,7 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	if len(plan.Target.Running) > 0 {
 		plan = plan.Apart(strconv.FormatInt(began.UnixNano(), 36))
 	}
-	if err := scenarios.WritePlan(filepath.Join(o.Dir, driver.PlanName), plan); err != nil {
+	if err := scenarios.WritePlan(rundir.Plan(o.Dir), plan); err != nil {
 		return Result{}, err
 	}
 	check := checker.New(Config(plan, o.World))
@@ -112,7 +113,7 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	case WorldSim:
 		how, err = runSim(ctx, plan, o, check)
 	default:
-		err = fmt.Errorf("there is no world %q; the worlds are %s, %s and %s", o.World, WorldSim, WorldProcess, WorldDocker)
+		err = fmt.Errorf("unknown world %q; it must be %s, %s or %s", o.World, WorldSim, WorldProcess, WorldDocker)
 	}
 	run.Elapsed = int64(time.Since(began))
 	run.Environment = environment(how.target)
@@ -159,7 +160,7 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 		return Result{}, withHarnessError(run, err)
 	}
 	if result.Outcome == reports.Passed {
-		if err := os.RemoveAll(filepath.Join(dir, "data")); err != nil {
+		if err := os.RemoveAll(filepath.Join(dir, rundir.DataDir)); err != nil {
 			return Result{}, fmt.Errorf("remove the broker's files after a pass: %w", err)
 		}
 	}
@@ -213,10 +214,10 @@ func environment(target string) reports.Environment {
 }
 
 // ErrWorld means that the selected world cannot run the plan.
-var ErrWorld = errors.New("this plan is not for that world")
+var ErrWorld = errors.New("the plan cannot run in this world")
 
 // ErrProgram means that the plan needs a planted bug that this binary lacks.
-var ErrProgram = errors.New("this plan is not for this program")
+var ErrProgram = errors.New("the plan needs a different binary")
 
 // ErrInUse means that a run directory holds another run.
 var ErrInUse = errors.New("the directory is not empty")
@@ -224,7 +225,7 @@ var ErrInUse = errors.New("the directory is not empty")
 // makeDir creates the run directory. An existing directory must be empty.
 func makeDir(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return fmt.Errorf("make the run directory: %w", err)
+		return fmt.Errorf("create the run directory: %w", err)
 	}
 	held, err := os.ReadDir(dir)
 	if err != nil {
@@ -242,7 +243,7 @@ func writeFaults(dir string, entries []faults.Entry) error {
 		lines = faults.AppendEntry(lines, e)
 	}
 	if err := os.WriteFile(filepath.Join(dir, FaultsName), lines, 0o644); err != nil {
-		return fmt.Errorf("write the actuation journal: %w", err)
+		return fmt.Errorf("write the fault journal: %w", err)
 	}
 	return nil
 }

@@ -3,13 +3,12 @@ package campaign
 import (
 	"cmp"
 	"fmt"
-	"path/filepath"
 	"slices"
 
 	"pestle/checker"
 	"pestle/history"
+	"pestle/internal/rundir"
 	"pestle/reports"
-	"pestle/run/driver"
 	"pestle/scenarios"
 	"pestle/sim"
 )
@@ -34,10 +33,10 @@ func moments(plan scenarios.Plan, o Options, verdict checker.Verdict, events []h
 		},
 	})
 	if err != nil {
-		return nil, fmt.Errorf("run the failing plan again for its story: %w", err)
+		return nil, fmt.Errorf("rerun the failing plan to record its timeline: %w", err)
 	}
 	if now := formatTraceHash(again.TraceHash); now != trace {
-		return nil, fmt.Errorf("run the failing plan again for its story: its trace is %s, it was %s: the simulation is not deterministic", now, trace)
+		return nil, fmt.Errorf("rerun the failing plan to record its timeline: the simulation is not deterministic (trace hash %s, but %s in the first run)", now, trace)
 	}
 	return mergeStories(stories), nil
 }
@@ -59,7 +58,7 @@ func mergeStories(stories []*sim.Story) []sim.Moment {
 
 // Retell rewrites a run's HTML report to include its minimal reproduction.
 func Retell(dir string, smallest reports.Smallest) error {
-	plan, err := scenarios.ReadPlan(filepath.Join(dir, driver.PlanName))
+	plan, err := scenarios.ReadPlan(rundir.Plan(dir))
 	if err != nil {
 		return err
 	}

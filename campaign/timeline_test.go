@@ -30,7 +30,7 @@ func TestMerged(t *testing.T) {
 
 // The report of a run that loses messages shows the timeline of one lost message. A passing
 // run has no timeline.
-func TestReportDrawsTheStory(t *testing.T) {
+func TestReportShowsTheFailureTimeline(t *testing.T) {
 	for _, row := range []struct {
 		durability string
 		outcome    reports.Outcome

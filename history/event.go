@@ -77,8 +77,9 @@ const (
 	PhaseEnd      = "end"
 )
 
-// InvariantNeighbours is the invariant name used in a NoteInvariant when the target breaks
-// a guarantee to its neighbours, the other clients that share real brokers with the run.
+// InvariantNeighbours is the invariant name used in a NoteInvariant when the target
+// mishandles the background clients ("neighbours") that share its brokers with the
+// workload.
 const InvariantNeighbours = "neighbours"
 
 // Values of Event.Edge, which mark the start and end of a fault. See the package comment.
@@ -99,7 +100,7 @@ const (
 	NoteCrashed      = "crashed"      // Target died of a panic, a fatal error or an unexpected signal; Text has the log tail
 	NoteAbsent       = "absent"       // Target did not become ready or join within its bound; Text has the log tail
 	NoteStarved      = "starved"      // the broker Target was starved of CPU during the last Defer ns
-	NoteSettled      = "settled"      // the neighbour clients finished their initial publishes, which took Defer ns
+	NoteSettled      = "settled"      // the background clients finished their initial publishes, which took Defer ns
 	NoteMemory       = "memory"       // Target uses Size bytes and has Held table entries while no message is queued or in flight
 	NoteStorage      = "storage"      // Target uses Size bytes of disk after it had time to reclaim space
 	NoteGaveUp       = "gave-up"      // the producer will not try ID again; its last try was Try
@@ -113,7 +114,7 @@ const (
 	NoteCommitted    = "committed"    // the target confirmed that Channel has finished all messages before Pos in that partition
 	NoteOverrun      = "overrun"      // Src received ID at Pos in excess of its RDY; Text says how many messages it held
 	NoteDrained      = "drained"      // the target's statistics show Channel of Topic empty (nothing waiting, in flight or deferred)
-	NoteWatched      = "watched"      // the run checks the target's internal invariants or, if Text is InvariantNeighbours, its guarantees to neighbour clients
+	NoteWatched      = "watched"      // the run checks the target's internal invariants or, if Text is InvariantNeighbours, how it treats the background clients
 	NoteInvariant    = "invariant"    // Target violated an invariant; Text is "name: details"
 	NoteBacklog      = "backlog"      // Channel of Topic was not empty when the drain timed out; Text starts with the number of remaining messages, if known
 	NoteStored       = "stored"       // message ID was listed as still stored for Channel
@@ -149,7 +150,7 @@ type Event struct {
 	Pos      string `json:"pos,omitempty"`      // the target's position of the message
 	Attempts int    `json:"attempts,omitempty"` // deliveries so far, as the target counts them, from 1
 	Size     int    `json:"size,omitempty"`     // payload size in bytes
-	Sum      string `json:"sum,omitempty"`      // SHA-256 of the envelope's protected part, hex
+	Sum      string `json:"sum,omitempty"`      // SHA-256 of the message's id, topic, key and payload, in hex
 	Defer    int64  `json:"defer,omitempty"`    // attempt, requeue: delivery delay in ns, or 0 for none; for notes, see the Note… constants
 	Batch    int    `json:"batch,omitempty"`    // attempt: number of Src's multi-message request (MPUB), from 1; 0 if the message was sent alone
 	Held     int    `json:"held,omitempty"`     // consume: messages provably in flight on the connection, including this one, or 0 if unknown; memory note: table entries

@@ -117,7 +117,7 @@ type span struct {
 
 func read(line []byte) (object, error) {
 	if len(line) > MaxLine {
-		return object{}, fmt.Errorf("line of %d bytes: at most %d are allowed", len(line), MaxLine)
+		return object{}, fmt.Errorf("the line has %d bytes; the limit is %d", len(line), MaxLine)
 	}
 	o := object{line: line, rest: line}
 	if err := o.read(); err != nil {
@@ -161,24 +161,24 @@ func (o *object) read() error {
 	}
 	for first := true; !o.take('}'); first = false {
 		if !first && !o.take(',') {
-			return fmt.Errorf("want , or } before %s", excerpt(o.rest))
+			return fmt.Errorf("expected , or } before %s", excerpt(o.rest))
 		}
 		if !first && o.take('}') {
-			return fmt.Errorf("a comma stands before the closing }; remove it")
+			return fmt.Errorf("trailing comma before the closing }; remove it")
 		}
 		key, err := o.token()
 		if err != nil {
 			return fmt.Errorf("key: %w", err)
 		}
 		if !o.take(':') {
-			return fmt.Errorf("key %.40q: want : before %s", key, excerpt(o.rest))
+			return fmt.Errorf("key %.40q: expected : before %s", key, excerpt(o.rest))
 		}
 		if err := o.value(key); err != nil {
 			return fmt.Errorf("key %.40q: %w", key, err)
 		}
 	}
 	if o.space(); len(o.rest) > 0 {
-		return fmt.Errorf("something follows the object: %s; write one object per line, without a comma after it", excerpt(o.rest))
+		return fmt.Errorf("unexpected text after the object: %s; write one object per line, without a comma after it", excerpt(o.rest))
 	}
 	return nil
 }
@@ -197,7 +197,7 @@ func (o *object) complete() error {
 	case e.Seq == 0:
 		return fmt.Errorf(`key "seq": 0, but lines are counted from 1`)
 	case e.Src == "":
-		return fmt.Errorf(`key "src": empty, but every line has a writer`)
+		return fmt.Errorf(`key "src": empty; write the name of the process that recorded the event`)
 	}
 	switch e.Ev {
 	case Attempt, Ack, Fail, Unknown, Consume, Finish, Requeue, Touch, Phase, Fault, Note:
@@ -212,7 +212,7 @@ func (o *object) value(key []byte) (err error) {
 	case bit == 0 && bytes.HasPrefix(key, []byte("x-")):
 		return o.skip()
 	case bit == 0:
-		return fmt.Errorf(`unknown; a line has %s; start a key of your own with "x-" to have it ignored`, keys)
+		return fmt.Errorf(`unknown; the valid keys are %s; start a custom key with "x-" to have it ignored`, keys)
 	case (o.seen|o.null)&bit != 0:
 		return fmt.Errorf("given twice")
 	}
@@ -306,7 +306,7 @@ func (o *object) field(key []byte) (bit uint32, text *string, count *int) {
 func (o *object) token() ([]byte, error) {
 	o.space()
 	if len(o.rest) == 0 || o.rest[0] != '"' {
-		return nil, fmt.Errorf("want a string, not %s; strings need double quotes", excerpt(o.rest))
+		return nil, fmt.Errorf("must be a string, not %s; strings need double quotes", excerpt(o.rest))
 	}
 	plain := true
 	for i := 1; i < len(o.rest); i++ {
@@ -335,7 +335,7 @@ func (o *object) token() ([]byte, error) {
 			plain = false
 		}
 	}
-	return nil, fmt.Errorf("the string %s has no end", excerpt(o.rest))
+	return nil, fmt.Errorf("the string %s has no closing quote", excerpt(o.rest))
 }
 
 func (o *object) take(c byte) bool {

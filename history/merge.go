@@ -31,7 +31,7 @@ func (s *Sequence) Check(e *Event) error {
 		had = s.seqs[e.Src]
 	}
 	if e.Seq <= had {
-		return fmt.Errorf("seq %d of %.80q comes after its seq %d: each src must number its lines upwards", e.Seq, e.Src, had)
+		return fmt.Errorf("seq %d of %.80q comes after its seq %d: seq must increase within each src", e.Seq, e.Src, had)
 	}
 	s.last.T, s.last.Src, s.last.Seq, s.any = e.T, e.Src, e.Seq, true
 	return nil
@@ -85,11 +85,11 @@ func (m *Merger) Push(name string, e Event) error {
 	s := m.stream(name)
 	switch {
 	case s == nil:
-		return fmt.Errorf("history stream %q is not among those merged", name)
+		return fmt.Errorf("history stream %q is not one of the streams being merged", name)
 	case !s.open:
 		return fmt.Errorf("history stream %q got line %d after it was closed", name, e.Seq)
 	case m.any && !m.released.Before(&e):
-		return fmt.Errorf("history stream %q: line %d (t %d) comes too late: t %d was already judged",
+		return fmt.Errorf("history stream %q: line %d (t %d) arrived too late: events up to t %d were already checked",
 			name, e.Seq, e.T, m.released.T)
 	}
 	if err := s.order.Check(&e); err != nil {
@@ -148,7 +148,7 @@ func (m *Merger) Pop() (Event, bool) {
 	return m.released, true
 }
 
-// mayBring reports whether the stream's next event can be before e.
+// mayBring reports whether the stream could still produce an event that sorts before e.
 func (s *mergeStream) mayBring(e *Event) bool {
 	if !s.order.any {
 		return true

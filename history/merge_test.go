@@ -92,7 +92,7 @@ func TestMergerRefuses(t *testing.T) {
 		push  Event
 		want  string
 	}{
-		"an unknown stream": {func(*Merger) {}, at(1, 1, "c"), `history stream "c" is not among those merged`},
+		"an unknown stream": {func(*Merger) {}, at(1, 1, "c"), `history stream "c" is not one of the streams being merged`},
 		"a closed stream":   {func(m *Merger) { m.Close("a") }, at(1, 1, "a"), `history stream "a" got line 1 after it was closed`},
 		"time going back": {func(m *Merger) { _ = m.Push("a", at(1, 5, "a")) }, at(2, 4, "a"),
 			`seq 2 of "a" (t 4) does not come after seq 1 of "a" (t 5)`},
@@ -105,7 +105,7 @@ func TestMergerRefuses(t *testing.T) {
 			_ = m.Push("b", at(1, 10, "b"))
 			popAll(m)
 			m.Reopen("a")
-		}, at(1, 9, "a"), `history stream "a": line 1 (t 9) comes too late: t 10 was already judged`},
+		}, at(1, 9, "a"), `history stream "a": line 1 (t 9) arrived too late: events up to t 10 were already checked`},
 	} {
 		m := NewMerger("a", "b")
 		c.first(m)

@@ -3,8 +3,8 @@ package history
 // MomentCode is the stable code of a kind of event in a simulated run (sim.Moment).
 type MomentCode string
 
-// The kinds of moments. A trailing comment lists the fields of sim.Moment that the kind
-// sets.
+// Codes of the events in a simulated run. A trailing comment lists the fields of sim.Moment
+// that are set for that code.
 const (
 	MomentProcessStarted  MomentCode = "process-started"
 	MomentProcessEnded    MomentCode = "process-ended"

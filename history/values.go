@@ -14,11 +14,11 @@ func (o *object) number(most uint64) (uint64, error) {
 	token := o.numberToken()
 	digits, ok := wholeDigits(token)
 	if !ok {
-		return 0, fmt.Errorf("want a whole number ≥ 0, not %s; write it without quotes, sign or fraction", excerpt(start))
+		return 0, fmt.Errorf("must be a whole number ≥ 0, not %s; write it without quotes, sign or fraction", excerpt(start))
 	}
 	n, err := strconv.ParseUint(digits, 10, 64)
 	if err != nil || n > most {
-		return 0, fmt.Errorf("%.40s is more than %d", token, most)
+		return 0, fmt.Errorf("%.40s exceeds the maximum of %d", token, most)
 	}
 	return n, nil
 }
@@ -74,7 +74,7 @@ func (o *object) skip() error {
 		return err
 	}
 	if !json.Valid(o.numberToken()) {
-		return fmt.Errorf("want a string, number, true, false or null, not %s; a line has no nested objects or arrays", excerpt(start))
+		return fmt.Errorf("must be a string, number, true, false or null, not %s; nested objects and arrays are not allowed", excerpt(start))
 	}
 	return nil
 }

@@ -73,18 +73,18 @@ func TestDecodeNamesTheDamage(t *testing.T) {
 		id         ID
 		want       string
 	}{
-		"empty":                  {"orders", "", nil, ID{}, "0 bytes that are no envelope"},
-		"another magic":          {"orders", "", edit(0, 'X'), ID{}, "59 bytes that are no envelope"},
-		"another version":        {"orders", "", edit(4, 2), ID{}, "envelope version 2, want 1"},
-		"id longer than all":     {"orders", "", edit(5, 200), ID{}, "envelope of 59 bytes ends within its id of 200"},
-		"no id":                  {"orders", "", edit(6, 'P'), ID{}, `envelope: "Producer-1-7" is no id`},
-		"another id":             {"orders", "", edit(17, '8'), ID{1, 8}, "envelope of producer-1-8 in topic \"orders\" has checksum"},
-		"a flipped checksum":     {"orders", "", edit(18, body[18]^1), ID{1, 7}, "has checksum"},
-		"a flipped payload":      {"orders", "", edit(58, 'x'), ID{1, 7}, "has checksum"},
-		"payload cut off":        {"orders", "", body[:58], ID{1, 7}, "envelope of producer-1-7 says 5 payload bytes and has 4"},
-		"something behind":       {"orders", "", append(bytes.Clone(body), 'x'), ID{1, 7}, "says 5 payload bytes and has 6"},
-		"found in another topic": {"refunds", "", body, ID{1, 7}, `in topic "refunds" has checksum`},
-		"found under a key":      {"orders", "k", body, ID{1, 7}, "has checksum"},
+		"empty":                  {"orders", "", nil, ID{}, "the body (0 bytes) is not a Pestle message envelope"},
+		"another magic":          {"orders", "", edit(0, 'X'), ID{}, "the body (59 bytes) is not a Pestle message envelope"},
+		"another version":        {"orders", "", edit(4, 2), ID{}, "unsupported envelope version 2 (expected 1)"},
+		"id longer than all":     {"orders", "", edit(5, 200), ID{}, "envelope of 59 bytes is too short for its id of 200 bytes"},
+		"no id":                  {"orders", "", edit(6, 'P'), ID{}, `envelope: "Producer-1-7" is not a message id`},
+		"another id":             {"orders", "", edit(17, '8'), ID{1, 8}, "envelope of producer-1-8 in topic \"orders\" has the computed checksum"},
+		"a flipped checksum":     {"orders", "", edit(18, body[18]^1), ID{1, 7}, "has the computed checksum"},
+		"a flipped payload":      {"orders", "", edit(58, 'x'), ID{1, 7}, "has the computed checksum"},
+		"payload cut off":        {"orders", "", body[:58], ID{1, 7}, "envelope of producer-1-7 declares 5 payload bytes but has 4"},
+		"something behind":       {"orders", "", append(bytes.Clone(body), 'x'), ID{1, 7}, "declares 5 payload bytes but has 6"},
+		"found in another topic": {"refunds", "", body, ID{1, 7}, `in topic "refunds" has the computed checksum`},
+		"found under a key":      {"orders", "k", body, ID{1, 7}, "has the computed checksum"},
 	} {
 		m, _, err := Decode(c.topic, c.key, c.body)
 		if err == nil || !strings.Contains(err.Error(), c.want) || m.ID != c.id {
@@ -153,16 +153,16 @@ func TestProducerState(t *testing.T) {
 			ProducerState{Highest: 3, Acked: Ranges{{1, 1}}, Open: []ID{{1, 2}, {1, 3}}}, ""},
 		"torn last line":        {"producer-1-1, attempt\nproducer-1-1, ac", ProducerState{Highest: 1, Open: []ID{{1, 1}}}, ""},
 		"the end alone is torn": {"producer-1-1, attempt\nproducer-1-1, ack", ProducerState{Highest: 1, Open: []ID{{1, 1}}}, ""},
-		"torn in the middle":    {"producer-1-1, att\nproducer-1-1, ack\n", ProducerState{}, `line 1: want attempt or ack after producer-1-1, , not "att"`},
-		"no id":                 {"producer-1-1, attempt\nproducer-x-1, ack\n", ProducerState{}, `line 2: "producer-x-1" is no id`},
-		"another separator":     {"producer-1-1,attempt\n", ProducerState{}, `line 1: want <id>, …, not "producer-1-1,attempt"`},
-		"an empty line":         {"producer-1-1, attempt\n\n", ProducerState{}, `line 2: want <id>, …`},
-		"a long line":           {"producer-1-1, " + strings.Repeat("x", 300) + "\n", ProducerState{}, "line 1: 315 bytes, at most 256 are allowed"},
-		"another producer's":    {"producer-2-1, attempt\n", ProducerState{}, "line 1: producer-2-1 is not of producer-1"},
+		"torn in the middle":    {"producer-1-1, att\nproducer-1-1, ack\n", ProducerState{}, `line 1: expected attempt or ack after producer-1-1, , not "att"`},
+		"no id":                 {"producer-1-1, attempt\nproducer-x-1, ack\n", ProducerState{}, `line 2: "producer-x-1" is not a message id`},
+		"another separator":     {"producer-1-1,attempt\n", ProducerState{}, `line 1: expected <id>, …, not "producer-1-1,attempt"`},
+		"an empty line":         {"producer-1-1, attempt\n\n", ProducerState{}, `line 2: expected <id>, …`},
+		"a long line":           {"producer-1-1, " + strings.Repeat("x", 300) + "\n", ProducerState{}, "line 1 has 315 bytes; the limit is 256"},
+		"another producer's":    {"producer-2-1, attempt\n", ProducerState{}, "line 1: producer-2-1 does not belong in the state file of producer-1"},
 		"ack of nothing":        {"producer-1-1, ack\n", ProducerState{}, "line 1: ack of producer-1-1, which was never attempted"},
 		"a counter left out":    {"producer-1-1, attempt\nproducer-1-3, attempt\n", ProducerState{}, "line 2: attempt of producer-1-3, but the counter before it was 1"},
 		"acked twice":           {"producer-1-1, attempt\nproducer-1-1, ack\nproducer-1-1, ack\n", ProducerState{}, "line 3: second ack of producer-1-1"},
-		"tried after its ack":   {"producer-1-1, attempt\nproducer-1-1, ack\nproducer-1-1, attempt\n", ProducerState{}, "line 3: attempt of producer-1-1, which was acked before"},
+		"tried after its ack":   {"producer-1-1, attempt\nproducer-1-1, ack\nproducer-1-1, attempt\n", ProducerState{}, "line 3: attempt of producer-1-1, which was already acknowledged"},
 	} {
 		lines, err := ParseProducerLines([]byte(c.file))
 		var got ProducerState
@@ -226,7 +226,7 @@ func TestConsumerLines(t *testing.T) {
 		t.Errorf("written back as %q", back)
 	}
 	for _, bad := range []string{"producer-1-1, ", "producer-1-1, a b", "producer-1-1, a,b", "producer-1-1, é", "producer-1-1, " + strings.Repeat("0", 129)} {
-		if _, err := ParseConsumerLines([]byte(bad + "\n")); err == nil || !strings.HasPrefix(err.Error(), "line 1: want a position after producer-1-1, ") {
+		if _, err := ParseConsumerLines([]byte(bad + "\n")); err == nil || !strings.HasPrefix(err.Error(), "line 1: expected a position after producer-1-1, ") {
 			t.Errorf("%q: got %v", bad, err)
 		}
 	}

@@ -55,17 +55,17 @@ type Consumer struct {
 func NewConsumer(cfg ConsumerConfig, resume Resume) (*Consumer, error) {
 	switch {
 	case cfg.Name == "" || cfg.Topic == "" || cfg.Channel == "":
-		return nil, fmt.Errorf("consumer %q of channel %q of topic %q: every name must be set", cfg.Name, cfg.Channel, cfg.Topic)
+		return nil, fmt.Errorf("consumer %q of channel %q of topic %q: none of these names may be empty", cfg.Name, cfg.Channel, cfg.Topic)
 	case cfg.RequeuePermille < 0 || cfg.RequeuePermille > 1000:
-		return nil, fmt.Errorf("%s: requeue_permille is %d, want 0 to 1000", cfg.Name, cfg.RequeuePermille)
+		return nil, fmt.Errorf("%s: requeue_permille is %d; it must be 0 to 1000", cfg.Name, cfg.RequeuePermille)
 	case cfg.RequeueDelay < 0:
-		return nil, fmt.Errorf("%s: requeue_delay is %d ns, want ≥ 0", cfg.Name, cfg.RequeueDelay)
+		return nil, fmt.Errorf("%s: requeue_delay is %d ns; it must not be negative", cfg.Name, cfg.RequeueDelay)
 	case cfg.ForgetPermille < 0 || cfg.ForgetPermille > 1000:
-		return nil, fmt.Errorf("%s: forget_permille is %d, want 0 to 1000", cfg.Name, cfg.ForgetPermille)
+		return nil, fmt.Errorf("%s: forget_permille is %d; it must be 0 to 1000", cfg.Name, cfg.ForgetPermille)
 	case min(int64(cfg.Again), cfg.HangUpPermille, cfg.WorkPermille, cfg.WorkMax, cfg.TouchPermille, cfg.LatePermille, cfg.ReadyEvery, cfg.BreakEvery, cfg.DeafEvery, cfg.Reconnect) < 0 || cfg.DeafEvery > 0 && cfg.DeafFor < 1 || cfg.BreakEvery > 0 && cfg.BreakFor < 1:
-		return nil, fmt.Errorf("%s: again, hang_up, work, touches, ready_every, break_every, deaf_every and reconnect have to be ≥ 0, and a break or a pause in reading to last", cfg.Name)
+		return nil, fmt.Errorf("%s: again, hang_up_permille, work_permille, work_max, touch_permille, late_permille, ready_every, break_every, deaf_every and reconnect must not be negative; break_every requires break_for, and deaf_every requires deaf_for", cfg.Name)
 	case cfg.ForgetPermille+cfg.TouchPermille+cfg.LatePermille > 0 && (cfg.InFlight < 1 || cfg.MsgTimeout < 4):
-		return nil, fmt.Errorf("%s: in_flight is %d and msg_timeout %d ns; to forget, touch or be late, both must be there", cfg.Name, cfg.InFlight, cfg.MsgTimeout)
+		return nil, fmt.Errorf("%s: in_flight is %d and msg_timeout is %d ns; both must be positive for a consumer that forgets, touches or answers late", cfg.Name, cfg.InFlight, cfg.MsgTimeout)
 	}
 	return &Consumer{cfg: cfg, resume: resume, work: newWork(cfg.ConsumerPlan, resume)}, nil
 }
@@ -114,7 +114,7 @@ func (c *Consumer) deliver(now int64, d Delivery, fx *Effects) {
 		line.ID = m.ID.String()
 	}
 	if err == nil && !validPosition(d.Position) {
-		err = fmt.Errorf("the target's position %.40q cannot be written down", d.Position)
+		err = fmt.Errorf("the target sent the position %.40q, which cannot be stored in a state file", d.Position)
 	}
 	if err == nil && d.Damage != "" {
 		err = errors.New(d.Damage)

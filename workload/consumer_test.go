@@ -152,11 +152,11 @@ func TestConsumer(t *testing.T) {
   history finish producer-1-7 at 0000100000000008
   finish 3
 1002 deliver foreign
-  history malformed at 0000100000000009 attempts 1 2 bytes that are no envelope
+  history malformed at 0000100000000009 attempts 1 the body (2 bytes) is not a Pestle message envelope
   history finish at 0000100000000009
   finish 4
 1003 deliver position
-  history malformed producer-1-7 at a, b attempts 1 the target's position "a, b" cannot be written down
+  history malformed producer-1-7 at a, b attempts 1 the target sent the position "a, b", which cannot be stored in a state file
   history finish producer-1-7 at a, b
   finish 5
 `},
@@ -249,12 +249,12 @@ func TestConsumerRequeueShare(t *testing.T) {
 
 func TestNewConsumerNamesTheField(t *testing.T) {
 	for want, change := range map[string]func(*ConsumerConfig){
-		"every name must be set":              func(c *ConsumerConfig) { c.Channel = "" },
-		"requeue_permille is 1001, want 0 to": func(c *ConsumerConfig) { c.RequeuePermille = 1001 },
-		"requeue_delay is -1 ns, want ≥ 0":    func(c *ConsumerConfig) { c.RequeueDelay = -1 },
-		"forget_permille is -1, want 0 to":    func(c *ConsumerConfig) { c.ForgetPermille = -1 },
-		"in_flight is 0 and msg_timeout 5 ns": func(c *ConsumerConfig) { c.ForgetPermille, c.MsgTimeout = 1, 5 },
-		"in_flight is 5 and msg_timeout 0 ns": func(c *ConsumerConfig) { c.ForgetPermille, c.InFlight = 1, 5 },
+		"none of these names may be empty":              func(c *ConsumerConfig) { c.Channel = "" },
+		"requeue_permille is 1001; it must be 0 to": func(c *ConsumerConfig) { c.RequeuePermille = 1001 },
+		"requeue_delay is -1 ns; it must not be negative":    func(c *ConsumerConfig) { c.RequeueDelay = -1 },
+		"forget_permille is -1; it must be 0 to":    func(c *ConsumerConfig) { c.ForgetPermille = -1 },
+		"in_flight is 0 and msg_timeout is 5 ns": func(c *ConsumerConfig) { c.ForgetPermille, c.MsgTimeout = 1, 5 },
+		"in_flight is 5 and msg_timeout is 0 ns": func(c *ConsumerConfig) { c.ForgetPermille, c.InFlight = 1, 5 },
 	} {
 		cfg := consumerConfig()
 		change(&cfg)

@@ -64,14 +64,14 @@ func (m Message) Encode() ([]byte, Sum) {
 func Decode(topic, key string, body []byte) (Message, Sum, error) {
 	m := Message{Topic: topic, Key: key}
 	if len(body) < envelopeFixed || string(body[:4]) != envelopeMagic {
-		return m, Sum{}, fmt.Errorf("%d bytes that are no envelope", len(body))
+		return m, Sum{}, fmt.Errorf("the body (%d bytes) is not a Pestle message envelope", len(body))
 	}
 	if body[4] != envelopeVersion {
-		return m, Sum{}, fmt.Errorf("envelope version %d, want %d", body[4], envelopeVersion)
+		return m, Sum{}, fmt.Errorf("unsupported envelope version %d (expected %d)", body[4], envelopeVersion)
 	}
 	n := int(body[5])
 	if len(body) < envelopeFixed+n {
-		return m, Sum{}, fmt.Errorf("envelope of %d bytes ends within its id of %d", len(body), n)
+		return m, Sum{}, fmt.Errorf("envelope of %d bytes is too short for its id of %d bytes", len(body), n)
 	}
 	id, err := ParseID(string(body[6 : 6+n]))
 	if err != nil {
@@ -83,11 +83,11 @@ func Decode(topic, key string, body []byte) (Message, Sum, error) {
 	size := binary.BigEndian.Uint32(rest[sha256.Size:])
 	m.Payload = rest[sha256.Size+4:]
 	if uint64(size) != uint64(len(m.Payload)) {
-		return m, Sum{}, fmt.Errorf("envelope of %s says %d payload bytes and has %d", id, size, len(m.Payload))
+		return m, Sum{}, fmt.Errorf("envelope of %s declares %d payload bytes but has %d", id, size, len(m.Payload))
 	}
 	sum := m.Sum()
 	if sum != carried {
-		return m, sum, fmt.Errorf("envelope of %s in topic %q has checksum %s and carries %s", id, topic, sum, carried)
+		return m, sum, fmt.Errorf("envelope of %s in topic %q has the computed checksum %s but the stored checksum %s", id, topic, sum, carried)
 	}
 	return m, sum, nil
 }

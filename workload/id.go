@@ -35,7 +35,7 @@ func ParseID(s string) (ID, error) {
 	n, err := strconv.ParseUint(producer, 10, 31)
 	c, err2 := strconv.ParseUint(counter, 10, 64)
 	if !ours || err != nil || err2 != nil || producer[0] == '0' || counter[0] == '0' {
-		return ID{}, fmt.Errorf("%.80q is no id: want producer-<n>-<counter>", s)
+		return ID{}, fmt.Errorf("%.80q is not a message id; it must be producer-<n>-<counter>", s)
 	}
 	return ID{Producer: int(n), Counter: c}, nil
 }
@@ -45,7 +45,7 @@ func ProducerNumber(name string) (int, error) {
 	digits, ok := strings.CutPrefix(name, producerPrefix)
 	n, err := strconv.Atoi(digits)
 	if !ok || err != nil || n < 1 || n > math.MaxInt32 || strconv.Itoa(n) != digits {
-		return 0, fmt.Errorf("%.80q is no producer name: want producer-<n>, n from 1", name)
+		return 0, fmt.Errorf("%.80q is not a producer name; it must be producer-<n>, with n from 1", name)
 	}
 	return n, nil
 }

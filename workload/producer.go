@@ -67,7 +67,7 @@ type Producer struct {
 	silent    silence
 	phase     producerPhase
 	pause     int64 // current backoff between sentinel messages
-	sentinel  int64 // when the next sentinel may start
+	sentinel  int64 // earliest time to send the next sentinel (end-of-run marker) message
 }
 
 type producerPhase uint8
@@ -114,22 +114,22 @@ func NewProducer(cfg ProducerConfig, resume Resume) (*Producer, error) {
 		{"max_size", int64(cfg.MaxSize), MaxPayload},
 	} {
 		if bound.value < 1 || bound.value > bound.most {
-			return nil, fmt.Errorf("%s: %s is %d, want 1 to %d", cfg.Name, bound.field, bound.value, bound.most)
+			return nil, fmt.Errorf("%s: %s is %d; it must be 1 to %d", cfg.Name, bound.field, bound.value, bound.most)
 		}
 	}
 	switch {
 	case cfg.MinSize < 0 || cfg.MinSize > cfg.MaxSize:
-		return nil, fmt.Errorf("%s: min_size is %d, want 0 to max_size (%d)", cfg.Name, cfg.MinSize, cfg.MaxSize)
+		return nil, fmt.Errorf("%s: min_size is %d; it must be 0 to max_size (%d)", cfg.Name, cfg.MinSize, cfg.MaxSize)
 	case cfg.DeferPermille < 0 || cfg.DeferPermille > 1000:
-		return nil, fmt.Errorf("%s: defer_permille is %d, want 0 to 1000", cfg.Name, cfg.DeferPermille)
+		return nil, fmt.Errorf("%s: defer_permille is %d; it must be 0 to 1000", cfg.Name, cfg.DeferPermille)
 	case cfg.FarPermille < 0 || cfg.FarPermille > 1000:
-		return nil, fmt.Errorf("%s: far_permille is %d, want 0 to 1000", cfg.Name, cfg.FarPermille)
+		return nil, fmt.Errorf("%s: far_permille is %d; it must be 0 to 1000", cfg.Name, cfg.FarPermille)
 	case cfg.MistakePermille < 0 || cfg.MistakePermille > 1000:
-		return nil, fmt.Errorf("%s: mistake_permille is %d, want 0 to 1000", cfg.Name, cfg.MistakePermille)
+		return nil, fmt.Errorf("%s: mistake_permille is %d; it must be 0 to 1000", cfg.Name, cfg.MistakePermille)
 	case cfg.BatchPermille < 0 || cfg.BatchPermille > 1000 || cfg.BatchPermille > 0 && cfg.BatchMax < 2:
-		return nil, fmt.Errorf("%s: batch_permille is %d and batch_max %d, want 0 to 1000, and 2 or more", cfg.Name, cfg.BatchPermille, cfg.BatchMax)
+		return nil, fmt.Errorf("%s: batch_permille is %d and batch_max is %d; batch_permille must be 0 to 1000, and batch_max at least 2", cfg.Name, cfg.BatchPermille, cfg.BatchMax)
 	case cfg.DeferMin < 0 || cfg.DeferMin > cfg.DeferMax || cfg.DeferMin%millisecond != 0 || cfg.DeferMax%millisecond != 0:
-		return nil, fmt.Errorf("%s: defer_min and defer_max are %d and %d ns, want whole ms, 0 to defer_max", cfg.Name, cfg.DeferMin, cfg.DeferMax)
+		return nil, fmt.Errorf("%s: defer_min and defer_max are %d and %d ns; they must be whole milliseconds, with 0 ≤ defer_min ≤ defer_max", cfg.Name, cfg.DeferMin, cfg.DeferMax)
 	}
 	return &Producer{cfg: cfg, number: number, resume: resume, highest: resume.Highest}, nil
 }

@@ -89,13 +89,13 @@ func missing[Line any](state []Line, events []history.Event, rebuild func(Line) 
 		}
 		if next == len(state) {
 			return nil, &Contradiction{HistoryLine: i + 1,
-				Text: fmt.Sprintf("%s of %s has no state line, though state is always written first", have.Ev, have.ID)}
+				Text: fmt.Sprintf("%s of %s is missing from the state file, which is always written before the history", have.Ev, have.ID)}
 		}
 		want := rebuild(state[next])
 		next++
 		if !same(want, have) {
 			return nil, &Contradiction{StateLine: next, HistoryLine: i + 1,
-				Text: fmt.Sprintf("state says %s, history says %s", describe(want), describe(have))}
+				Text: fmt.Sprintf("the state file has %s, but the history has %s", describe(want), describe(have))}
 		}
 	}
 	var lacking []history.Event

@@ -318,13 +318,13 @@ func TestContradictions(t *testing.T) {
 		want   Contradiction
 	}{
 		"history without state": {nil, []history.Event{note, attempt(1)},
-			Contradiction{0, 2, "attempt of producer-1-1 has no state line, though state is always written first"}},
+			Contradiction{0, 2, "attempt of producer-1-1 is missing from the state file, which is always written before the history"}},
 		"another event": {[]ProducerLine{{ID: ID{1, 1}}, {ID: ID{1, 1}}}, []history.Event{attempt(1), note, ack},
-			Contradiction{2, 3, "state says attempt of producer-1-1, try 2, history says ack of producer-1-1, try 1"}},
+			Contradiction{2, 3, "the state file has attempt of producer-1-1, try 2, but the history has ack of producer-1-1, try 1"}},
 		"another id": {[]ProducerLine{{ID: ID{1, 2}}}, []history.Event{attempt(1)},
-			Contradiction{1, 1, "state says attempt of producer-1-2, try 1, history says attempt of producer-1-1, try 1"}},
+			Contradiction{1, 1, "the state file has attempt of producer-1-2, try 1, but the history has attempt of producer-1-1, try 1"}},
 		"another try": {[]ProducerLine{{ID: ID{1, 1}}}, []history.Event{attempt(2)},
-			Contradiction{1, 1, "state says attempt of producer-1-1, try 1, history says attempt of producer-1-1, try 2"}},
+			Contradiction{1, 1, "the state file has attempt of producer-1-1, try 1, but the history has attempt of producer-1-1, try 2"}},
 	} {
 		_, err := MissingFromProducer(producerConfig(), c.state, c.events)
 		var got *Contradiction
@@ -334,7 +334,7 @@ func TestContradictions(t *testing.T) {
 	}
 	consume := history.Event{Ev: history.Consume, ID: "producer-1-1", Pos: "0008"}
 	_, err := MissingFromConsumer(consumerConfig(), []ConsumerLine{{ID{1, 1}, "0007"}}, []history.Event{consume})
-	if want := "state line 1 and history line 1: state says consume of producer-1-1 at 0007, history says consume of producer-1-1 at 0008"; err == nil || err.Error() != want {
+	if want := "state line 1 and history line 1: the state file has consume of producer-1-1 at 0007, but the history has consume of producer-1-1 at 0008"; err == nil || err.Error() != want {
 		t.Errorf("another position: got %v, want %s", err, want)
 	}
 }

@@ -54,7 +54,7 @@ func ParseProducerLines(file []byte) ([]ProducerLine, error) {
 	var lines []ProducerLine
 	err := eachStateLine(file, func(id ID, rest string) error {
 		if rest != wordAttempt && rest != wordAck {
-			return fmt.Errorf("want %s or %s after %s%s, not %.40q", wordAttempt, wordAck, id, stateSeparator, rest)
+			return fmt.Errorf("expected %s or %s after %s%s, not %.40q", wordAttempt, wordAck, id, stateSeparator, rest)
 		}
 		lines = append(lines, ProducerLine{ID: id, Ack: rest == wordAck})
 		return nil
@@ -67,7 +67,7 @@ func ParseConsumerLines(file []byte) ([]ConsumerLine, error) {
 	var lines []ConsumerLine
 	err := eachStateLine(file, func(id ID, rest string) error {
 		if !validPosition(rest) {
-			return fmt.Errorf("want a position after %s%s, not %.40q", id, stateSeparator, rest)
+			return fmt.Errorf("expected a position after %s%s, not %.40q", id, stateSeparator, rest)
 		}
 		lines = append(lines, ConsumerLine{ID: id, Position: rest})
 		return nil
@@ -84,11 +84,11 @@ func eachStateLine(file []byte, take func(id ID, rest string) error) error {
 	for number := 1; len(rest) > 0; number++ {
 		end := bytes.IndexByte(rest, '\n')
 		if end >= MaxStateLine {
-			return fmt.Errorf("line %d: %d bytes, at most %d are allowed", number, end+1, MaxStateLine)
+			return fmt.Errorf("line %d has %d bytes; the limit is %d", number, end+1, MaxStateLine)
 		}
 		text, second, found := strings.Cut(string(rest[:end]), stateSeparator)
 		if !found {
-			return fmt.Errorf("line %d: want <id>%s…, not %.80q", number, stateSeparator, text)
+			return fmt.Errorf("line %d: expected <id>%s…, not %.80q", number, stateSeparator, text)
 		}
 		id, err := ParseID(text)
 		if err == nil {
@@ -141,7 +141,7 @@ func (s *ProducerState) add(n int, only Ranges, l ProducerLine) error {
 	at, open := slices.BinarySearchFunc(s.Open, l.ID, ID.Compare)
 	switch {
 	case l.ID.Producer != n:
-		return fmt.Errorf("%s is not of producer-%d, whose file this is", l.ID, n)
+		return fmt.Errorf("%s does not belong in the state file of producer-%d", l.ID, n)
 	case c > s.Highest && c <= next && !l.Ack:
 		s.Highest = c
 		s.Open = append(s.Open, l.ID)
@@ -156,7 +156,7 @@ func (s *ProducerState) add(n int, only Ranges, l ProducerLine) error {
 	case l.Ack:
 		return fmt.Errorf("second ack of %s", l.ID)
 	default:
-		return fmt.Errorf("attempt of %s, which was acked before", l.ID)
+		return fmt.Errorf("attempt of %s, which was already acknowledged", l.ID)
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 const LongestWork = 3
 
 // work holds a consumer's scheduled actions: deliveries to answer later, changes of its RDY
-// count, and pauses in reading.
+// count (NSQ's in-flight limit), and pauses in reading.
 type work struct {
 	plan ConsumerPlan
 	rng  *random.Stream // PRNG, seeded separately for each incarnation

@@ -76,7 +76,7 @@ func TestTouches(t *testing.T) {
 
 // A consumer abandons a held message only on its first delivery, so that a drain can
 // complete.
-func TestStuckOnce(t *testing.T) {
+func TestOnlyTheFirstDeliveryIsAbandoned(t *testing.T) {
 	all, _ := runConsumer(t, 2, func(c *ConsumerConfig) { c.TouchPermille = 1000 }, 60_000*ms)
 	if i := slices.IndexFunc(all, func(e Effect) bool { return e.Kind == FxForget }); i >= 0 {
 		t.Errorf("the second delivery of message %d is forgotten", all[i].Token)
@@ -85,7 +85,7 @@ func TestStuckOnce(t *testing.T) {
 
 // Deliveries from a lost connection are not finished, unless the disconnect event has
 // Answerable set.
-func TestLostWork(t *testing.T) {
+func TestDeliveriesOfALostConnectionAreNotFinished(t *testing.T) {
 	for answerable, want := range map[bool][]uint64{false: {1}, true: {0, 1}} {
 		if got := confirmedAfterALoss(t, answerable); !slices.Equal(got, want) {
 			t.Errorf("answerable %t: confirmed are %v, want %v", answerable, got, want)
@@ -143,7 +143,7 @@ func TestBreaks(t *testing.T) {
 
 // The RDY count takes every allowed value but is never 0 twice in a row, and every pause in
 // reading ends.
-func TestChangingCredit(t *testing.T) {
+func TestChangingReadyCount(t *testing.T) {
 	all, times := runConsumer(t, 1, func(c *ConsumerConfig) {
 		c.ReadyEvery, c.DeafEvery, c.DeafFor = 500*ms, 2000*ms, 1000*ms
 	}, 60_000*ms)

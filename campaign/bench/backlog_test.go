@@ -36,7 +36,7 @@ func BenchmarkBacklog(b *testing.B) {
 		return // skip the testing package's initial trial run
 	}
 	c := newFixture(b, 1)
-	c.make("t")
+	c.createTopic("t")
 	empty, _ := c.resident(0)
 	b.ReportMetric(empty, "MiB-empty")
 	b.ReportMetric(c.fill(0), "in/s")
@@ -63,7 +63,7 @@ func BenchmarkReplacement(b *testing.B) {
 		return // skip the testing package's initial trial run
 	}
 	c := newFixture(b, 3)
-	leader := c.make("t")
+	leader := c.createTopic("t")
 	c.fill(leader)
 	for i := range c.nodes {
 		now, most := c.resident(i)
@@ -80,7 +80,7 @@ func BenchmarkReplacement(b *testing.B) {
 		time.Sleep(time.Minute)
 		began := time.Now()
 		c.start(lost)
-		c.level(leader, lost+1)
+		c.awaitCatchUp(leader, lost+1)
 		b.ReportMetric(time.Since(began).Seconds(), "s-killed-until-level")
 	})
 	c.elections(before, c.status(leader), lost+1)
@@ -91,7 +91,7 @@ func BenchmarkReplacement(b *testing.B) {
 		c.kill(lost)
 		began := time.Now()
 		c.replace(leader, lost)
-		c.level(leader, 4)
+		c.awaitCatchUp(leader, 4)
 		b.ReportMetric(time.Since(began).Seconds(), "s-replaced-until-level")
 	})
 	c.elections(before, c.status(leader), lost+1)
@@ -110,7 +110,7 @@ func BenchmarkDeferred(b *testing.B) {
 	l := c.connect(0)
 	for i := range topics {
 		topic := fmt.Sprintf("deferred%d", i)
-		c.make(topic)
+		c.createTopic(topic)
 		for range b.N / topics {
 			l.session.DeferredPublish(topic, (50 * time.Minute).Milliseconds(), make([]byte, messageSize))
 		}
@@ -120,7 +120,7 @@ func BenchmarkDeferred(b *testing.B) {
 	b.ReportMetric(now, "MiB")
 	b.ReportMetric(most, "MiB-most")
 
-	c.make("t")
+	c.createTopic("t")
 	in := c.connect(0)
 	in.session.Subscribe("t", "ch")
 	in.await(nsq.NoticeSubscribed, 1)
@@ -168,8 +168,8 @@ func (f *fixture) check(err error) {
 	}
 }
 
-// make creates a topic with one channel and returns the index of its leader.
-func (f *fixture) make(topic string) int {
+// createTopic creates a topic with one channel and returns the index of its leader.
+func (f *fixture) createTopic(topic string) int {
 	leader, err := leaderOf(f.Context(), f.brokers, topic)
 	f.check(err)
 	_, err = call(f.Context(), http.MethodPost, f.brokers[leader].HTTP, "channel/create?channel=ch&topic="+topic)
@@ -248,7 +248,7 @@ func (f *fixture) besideEmpty() {
 	empty := &fixture{B: f.B, cluster: &cluster{nodes: []*node{n}, brokers: []Broker{{TCP: address(1, 4150), HTTP: address(1, 4151)}}}}
 	defer empty.kill(0)
 	f.check(empty.ready(f.Context()))
-	empty.make("t")
+	empty.createTopic("t")
 	took := []*hdrhistogram.Histogram{newHistogram(), newHistogram()}
 	for round := range 120 {
 		broker := round % 2
@@ -339,21 +339,21 @@ func (f *fixture) replace(leader, lost int) {
 	f.check(err)
 }
 
-// level waits until a node is a voter in every group and has caught up with the commit
+// awaitCatchUp waits until a node is a voter in every group and has caught up with the commit
 // index. It polls rarely, to avoid adding load.
-func (f *fixture) level(leader, node int) {
+func (f *fixture) awaitCatchUp(leader, node int) {
 	reached := map[uint32]uint64{}
 	for done := false; !done; time.Sleep(250 * time.Millisecond) {
 		done = true
 		for group := range f.status(leader).Groups {
-			done = f.has(uint64(node), uint32(group), reached) && done
+			done = f.caughtUp(uint64(node), uint32(group), reached) && done
 		}
 	}
 }
 
-// has asks a group's leader whether node has caught up. reached holds each group's commit
+// caughtUp asks a group's leader whether node has caught up. reached holds each group's commit
 // index at the previous poll.
-func (f *fixture) has(node uint64, group uint32, reached map[uint32]uint64) bool {
+func (f *fixture) caughtUp(node uint64, group uint32, reached map[uint32]uint64) bool {
 	for i, n := range f.nodes {
 		select {
 		case <-n.over:
@@ -399,24 +399,24 @@ func (f *fixture) elections(before, after server.ClusterStatus, lost int) {
 	}
 }
 
-// talk is a synchronous client connection.
-type talk struct {
+// syncClient is a synchronous client connection.
+type syncClient struct {
 	*testing.B
 	sock    net.Conn
 	session *nsq.Client
 	block   []byte
 }
 
-func (f *fixture) connect(broker int) *talk {
+func (f *fixture) connect(broker int) *syncClient {
 	sock, err := net.Dial("tcp", f.brokers[broker].TCP)
 	f.check(err)
 	f.Cleanup(func() { sock.Close() })
-	return &talk{f.B, sock, nsq.NewClient(nsq.ClientConfig{ClientID: "bench", HeartbeatMS: 30_000}), make([]byte, 256<<10)}
+	return &syncClient{f.B, sock, nsq.NewClient(nsq.ClientConfig{ClientID: "bench", HeartbeatMS: 30_000}), make([]byte, 256<<10)}
 }
 
 // await reads until count notices of the given kind have arrived, and returns the last one.
 // It flushes pending output before each read.
-func (t *talk) await(kind nsq.NoticeKind, count int) (notice nsq.Notice) {
+func (t *syncClient) await(kind nsq.NoticeKind, count int) (notice nsq.Notice) {
 	for count > 0 {
 		next, more := t.session.Next()
 		switch {

@@ -16,7 +16,7 @@ const syncs = 200
 func timeDisk(dir string, size int) (*hdrhistogram.Histogram, error) {
 	f, err := os.CreateTemp(dir, "disk-time-")
 	if err != nil {
-		return nil, fmt.Errorf("time the disk: %w", err)
+		return nil, fmt.Errorf("measure disk latency: %w", err)
 	}
 	defer func() {
 		f.Close()
@@ -26,10 +26,10 @@ func timeDisk(dir string, size int) (*hdrhistogram.Histogram, error) {
 	for range syncs {
 		began := time.Now()
 		if _, err := f.Write(block); err != nil {
-			return nil, fmt.Errorf("time the disk: %w", err)
+			return nil, fmt.Errorf("measure disk latency: %w", err)
 		}
 		if err := syncData(f); err != nil {
-			return nil, fmt.Errorf("time the disk: sync %s: %w", f.Name(), err)
+			return nil, fmt.Errorf("measure disk latency: sync %s: %w", f.Name(), err)
 		}
 		record(times, time.Since(began))
 	}

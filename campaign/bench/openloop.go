@@ -107,7 +107,7 @@ func openConnection(address string) (*connection, error) {
 	}
 	if _, err := sock.Write(l.session.TakeOutput()); err != nil {
 		sock.Close()
-		return nil, fmt.Errorf("introduce a connection to %s: %w", address, err)
+		return nil, fmt.Errorf("send IDENTIFY to %s: %w", address, err)
 	}
 	go l.read()
 	return l, nil

@@ -71,7 +71,7 @@ func TestEveryMessageIsSentAndCounted(t *testing.T) {
 }
 
 // When one response is slow, the delay must also count for every message queued behind it.
-func TestWhatWaitsForASlowAnswerIsNotLeftOut(t *testing.T) {
+func TestLatencyIncludesQueueingBehindASlowResponse(t *testing.T) {
 	const pause = 300 * time.Millisecond
 	address := broker(t, func(publish int) []byte {
 		if publish == 0 {
@@ -90,7 +90,7 @@ func TestWhatWaitsForASlowAnswerIsNotLeftOut(t *testing.T) {
 }
 
 // The latency of a message that is sent late is measured from its scheduled time.
-func TestTimesBeginWhenAMessageIsDue(t *testing.T) {
+func TestLatencyStartsAtTheScheduledSendTime(t *testing.T) {
 	l, err := openConnection(broker(t, func(int) []byte { return frame(nsq.FrameResponse, "OK") }))
 	if err != nil {
 		t.Fatal(err)
@@ -103,7 +103,7 @@ func TestTimesBeginWhenAMessageIsDue(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotAcknowledgedIsCountedAndToldWhy(t *testing.T) {
+func TestFailedPublishesAreCountedWithAReason(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		answer func(publish int) []byte

@@ -160,7 +160,7 @@ func (p *publishing) round(ctx context.Context, at *Place) (round Round, err err
 	}
 	at.Rounds = append(at.Rounds, round)
 	if still, err := leads(ctx, p.leader, publishTopic); err != nil || !still {
-		return round, errors.Join(err, fmt.Errorf("broker %s does not lead any more: a fault, or a machine that is far too busy; measure again", p.leader.TCP))
+		return round, errors.Join(err, fmt.Errorf("broker %s lost its leadership during the measurement, because of a failure or an overloaded machine; measure again", p.leader.TCP))
 	}
 	return round, nil
 }
@@ -212,10 +212,10 @@ func (at *Place) noise() (lines []string) {
 		late = max(late, r.Late)
 	}
 	if d := deviation(medians); d > noisyRounds {
-		lines = append(lines, fmt.Sprintf("%s: the medians of the rounds lie %.0f %% apart, and more than %.0f %% is too much", at.TCP, 100*d, 100*noisyRounds))
+		lines = append(lines, fmt.Sprintf("%s: the median latencies of the rounds differ by %.0f %% (the limit is %.0f %%)", at.TCP, 100*d, 100*noisyRounds))
 	}
 	if late > noisyLate {
-		lines = append(lines, fmt.Sprintf("%s: in some round one message of a hundred was sent %v late or more, and more than %v is too much", at.TCP, late.Round(10*time.Microsecond), noisyLate))
+		lines = append(lines, fmt.Sprintf("%s: in one round, 1 %% of the messages were sent at least %v later than scheduled (the limit is %v)", at.TCP, late.Round(10*time.Microsecond), noisyLate))
 	}
 	return lines
 }

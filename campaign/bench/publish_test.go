@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestANoisyMachineIsNamed(t *testing.T) {
+func TestNoisyMeasurementIsReported(t *testing.T) {
 	round := func(p50, late time.Duration) Round { return Round{Latency: Latency{P50: p50}, Late: late} }
 	const ms = time.Millisecond
 	for _, test := range []struct {
@@ -16,8 +16,8 @@ func TestANoisyMachineIsNamed(t *testing.T) {
 		want   []string
 	}{
 		{"quiet", []Round{round(100*ms, ms), round(110*ms, 0), round(125*ms, 0)}, nil},
-		{"rounds differ", []Round{round(100*ms, 0), round(80*ms, 0), round(106*ms, 0)}, []string{"lie 26 % apart"}},
-		{"sent late", []Round{round(100*ms, 0), round(100*ms, 2*ms)}, []string{"was sent 2ms late"}},
+		{"rounds differ", []Round{round(100*ms, 0), round(80*ms, 0), round(106*ms, 0)}, []string{"differ by 26 %"}},
+		{"sent late", []Round{round(100*ms, 0), round(100*ms, 2*ms)}, []string{"sent at least 2ms later"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			at := Place{Broker: Broker{TCP: "here"}, Rounds: test.rounds}

@@ -56,11 +56,11 @@ func segmentsOf(ctx context.Context, b Broker) (map[string]histogram, error) {
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(bytes.NewReader(text))
 	if err != nil {
-		return nil, fmt.Errorf("metrics of %s: %w", b.HTTP, err)
+		return nil, fmt.Errorf("read /metrics of %s: %w", b.HTTP, err)
 	}
 	family := families[segmentMetric]
 	if family == nil {
-		return nil, fmt.Errorf("metrics of %s have no %s", b.HTTP, segmentMetric)
+		return nil, fmt.Errorf("/metrics of %s lacks the metric %s", b.HTTP, segmentMetric)
 	}
 	out := map[string]histogram{}
 	for _, m := range family.GetMetric() {

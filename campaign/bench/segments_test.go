@@ -37,7 +37,7 @@ pestle_publish_segment_seconds_sum{segment="reply"} 0
 pestle_publish_segment_seconds_count{segment="reply"} 0
 `
 
-func TestSegmentsAreWhatTheBrokerCountedMeanwhile(t *testing.T) {
+func TestSegmentsAreTheDifferenceOfTwoScrapes(t *testing.T) {
 	b := serve(t, "/metrics", scraped)
 	now, err := segmentsOf(context.Background(), b)
 	if err != nil {
@@ -57,7 +57,7 @@ func TestSegmentsAreWhatTheBrokerCountedMeanwhile(t *testing.T) {
 	}
 }
 
-func TestABrokerThatDoesNotMeasureIsNamed(t *testing.T) {
+func TestMissingMetricIsReported(t *testing.T) {
 	b := serve(t, "/metrics", "# TYPE other gauge\nother 1\n")
 	if _, err := segmentsOf(context.Background(), b); err == nil || !strings.Contains(err.Error(), b.HTTP) {
 		t.Errorf("got %v, want an error that names %s", err, b.HTTP)

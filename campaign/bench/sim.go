@@ -70,8 +70,7 @@ func CountSim(first uint64, while time.Duration) (SimCount, error) {
 		if err != nil {
 			return n, err
 		}
-		check := checker.New(campaign.Config(plan, campaign.WorldSim))
-		result, err := sim.Run(sim.Options{Plan: plan, Sink: check.Observe})
+		result, check, err := campaign.Simulate(context.Background(), sim.Options{Plan: plan})
 		if err != nil {
 			return n, fmt.Errorf("bench-sim, seed %d: %w", seed, err)
 		}

@@ -33,7 +33,7 @@ func TestEveryKindOfBothWorldsHasARow(t *testing.T) {
 	}
 }
 
-func TestThePlansAreSound(t *testing.T) {
+func TestPlansAreValid(t *testing.T) {
 	for _, p := range Plans() {
 		for _, plan := range []scenarios.Plan{p.With(), p.Without()} {
 			if _, err := scenarios.ParsePlan(plan.Canonical()); err != nil {

@@ -19,8 +19,8 @@ import (
 	"pestle/scenarios"
 )
 
-// Contained runs a plan in containers on the host in. dir is the run directory and must be
-// empty.
+// Contained runs a plan in containers, using the given container host. dir is the run
+// directory and must be empty.
 func Contained(ctx context.Context, p scenarios.Plan, dir string, in driver.Host) (*Run, error) {
 	if err := scenarios.WritePlan(filepath.Join(dir, driver.PlanName), p); err != nil {
 		return nil, err

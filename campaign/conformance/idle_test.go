@@ -27,7 +27,7 @@ func (h *idleHost) Signal(process string, s syscall.Signal) error {
 
 // A fault of any kind that has no effect must not count as coverage, and the verdict must
 // say so.
-func TestFaultsThatDoNothingProveNothingInContainers(t *testing.T) {
+func TestIneffectiveFaultsAreNotCoverageInContainers(t *testing.T) {
 	t.Parallel()
 	requireDocker(t)
 	host := &idleHost{Host: compose.New(compose.Options{Idle: true})}
@@ -37,7 +37,7 @@ func TestFaultsThatDoNothingProveNothingInContainers(t *testing.T) {
 		faults.Kill: other, faults.OutOfMemory: shared, faults.Stop: "broker-2", faults.PowerLoss: "broker-3",
 		faults.Wipe: "broker-4", faults.Replace: "broker-5", faults.Pause: ordered,
 	}
-	g := group{name: "idle", cast: clustered()}
+	g := group{name: "idle", cast: clusterSetup()}
 	g.cast.target.Nodes = 5
 	g.cast.properties = []string{checker.NoDataCorruption} // the plan includes media faults, which may lose data
 	var kinds []faults.Kind

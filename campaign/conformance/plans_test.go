@@ -9,17 +9,18 @@ import (
 	"pestle/systems/target"
 )
 
-// Plan is one run that tests several rows in sequence.
+// Plan is one run that injects the faults of several test cases (Rows), one after another.
 type Plan struct {
 	Name   string
 	Stages []Stage
-	cast   cast
-	rests  int64          // multiplier for each row's rest period
-	beside []faults.Fault // supporting faults, with their start times set
+	cast   setup
+	rests  int64          // multiplier for the fault-free time after each fault
+	beside []faults.Fault // supporting faults that make the effects visible, with their start times set
 	chaos  int64
 }
 
-// Stage is a Row scheduled in a Plan: Fault.Anchor is set, but Fault.Ref is not.
+// Stage is a test case (Row) that has been given a start time in a Plan: Fault.Anchor is
+// set, but Fault.Ref is not.
 type Stage struct{ Row }
 
 const (
@@ -27,7 +28,7 @@ const (
 	usualRest = 1800 * millisecond
 )
 
-// Plans returns the plans that together cover all rows of the table.
+// Plans returns the plans that together run every test case in Table.
 func Plans() []Plan {
 	var list []Plan
 	for _, g := range groups() {
@@ -36,7 +37,8 @@ func Plans() []Plan {
 	return list
 }
 
-// Again returns a plan that retries the given stages with twice the rest between them.
+// Again returns a plan that retries the given test cases with twice as much fault-free time
+// between them.
 func (p Plan) Again(unseen []Stage) Plan {
 	g := group{name: p.Name, cast: p.cast}
 	for _, s := range unseen {
@@ -82,7 +84,8 @@ func (p Plan) With() scenarios.Plan {
 	return p.plan(list)
 }
 
-// Without returns the control plan, which has only the supporting faults.
+// Without returns the plan without the faults under test, as a negative control. It keeps
+// only the supporting faults.
 func (p Plan) Without() scenarios.Plan { return p.plan(slices.Clone(p.beside)) }
 
 func (p Plan) plan(list []faults.Fault) scenarios.Plan {
@@ -102,15 +105,15 @@ func (p Plan) plan(list []faults.Fault) scenarios.Plan {
 	return out
 }
 
-// cast is the setup of a run: the target, the workload and the properties to check.
-type cast struct {
+// setup describes a run: the target, the workload and the properties to check.
+type setup struct {
 	target     scenarios.Target
 	workload   scenarios.Workload
 	drain      int64
 	properties []string
 }
 
-// Process names and workload timings that the rows refer to.
+// Process names and workload timings that the test cases refer to.
 const (
 	one        = "broker-1"
 	third      = "broker-3"
@@ -122,10 +125,10 @@ const (
 	heldBackBy = 800 * millisecond // requeue delay of the shared channel's consumer
 )
 
-// together returns a single broker with active producers and consumers. Small journal files
+// singleBrokerSetup returns a single broker with active producers and consumers. Small journal files
 // make a full disk take effect quickly, and a small cache forces reads from disk.
-func together() cast {
-	return cast{
+func singleBrokerSetup() setup {
+	return setup{
 		target: scenarios.Target{
 			Kind: "pestle", Nodes: 1, Durability: "fsync",
 			Knobs: &scenarios.Knobs{FileSize: 16 << 10, Cache: 1 << 10},
@@ -147,18 +150,18 @@ func sender(name string, seed uint64) scenarios.Producer {
 	return scenarios.Producer{Name: name, Interval: sendEvery, Pending: 64, MinSize: 200, MaxSize: 300, Seed: seed}
 }
 
-// clustered returns a cluster of three brokers.
-func clustered() cast {
-	c := together()
+// clusterSetup returns a cluster of three brokers.
+func clusterSetup() setup {
+	c := singleBrokerSetup()
 	c.target.Nodes = 3
 	c.target.Knobs = nil
 	return c
 }
 
-// harmed returns the setup for media faults. Data loss is expected, so only the delivery of
+// mediaFaultSetup returns the setup for media faults. Data loss is expected, so only the delivery of
 // corrupt data is a violation.
-func harmed() cast {
-	c := together()
+func mediaFaultSetup() setup {
+	c := singleBrokerSetup()
 	c.target.Knobs.FileSize = 1 << 20
 	c.workload.Tries, c.workload.Timeout = 2, 2*second
 	c.drain = 8 * second // a corrupt message is never drained
@@ -166,10 +169,10 @@ func harmed() cast {
 	return c
 }
 
-// lonely returns a setup in which consumers start only after the chaos phase, so that every
+// lateConsumerSetup returns a setup in which consumers start only after the chaos phase, so that every
 // message is exposed to the disk faults before its delivery.
-func lonely() cast {
-	c := together()
+func lateConsumerSetup() setup {
+	c := singleBrokerSetup()
 	c.target.Knobs = nil
 	c.workload.ConsumeAfterChaos = true
 	c.workload.Tries, c.workload.Timeout = 2, second
@@ -179,9 +182,9 @@ func lonely() cast {
 	return c
 }
 
-// lying is like lonely, but on a disk that acknowledges syncs without performing them.
-func lying() cast {
-	c := lonely()
+// lyingDiskSetup is like lateConsumerSetup, but on a disk that acknowledges syncs without performing them.
+func lyingDiskSetup() setup {
+	c := lateConsumerSetup()
 	c.target.Disk = target.DiskLying
 	return c
 }

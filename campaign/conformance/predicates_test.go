@@ -8,9 +8,9 @@ import (
 	"pestle/history"
 )
 
-// fewest is the minimum number of acks or sends that counts as activity. Producers send 40
+// minActivity is the minimum number of acks or sends that counts as activity. Producers send 40
 // messages per second.
-const fewest = 5
+const minActivity = 5
 
 // both returns the names of both producers.
 func both() []string { return []string{producer, other} }
@@ -28,7 +28,7 @@ func halted(r *Run, from, to int64, producers ...string) error {
 				vain = 0
 			}
 		}
-		if vain < fewest || 2*vain < len(list) {
+		if vain < minActivity || 2*vain < len(list) {
 			errs = append(errs, fmt.Errorf("%s sent %d messages between %.3f and %.3f s, and only the last %d got no ack", p, len(list), seconds(from), seconds(to), vain))
 		}
 	}
@@ -39,7 +39,7 @@ func halted(r *Run, from, to int64, producers ...string) error {
 func works(r *Run, from, to int64, producers ...string) error {
 	var errs []error
 	for _, p := range producers {
-		if n := r.count(p, history.Ack, from, to); n < fewest {
+		if n := r.count(p, history.Ack, from, to); n < minActivity {
 			errs = append(errs, fmt.Errorf("%s got only %d acks between %.3f and %.3f s", p, n, seconds(from), seconds(to)))
 		}
 	}
@@ -166,17 +166,17 @@ func separated(r *Run, w Window) error {
 		works(r, w.From, w.To, other), resumes(r, w, producer), notRestarted(r, w))
 }
 
-// comeback records the actual and the requested delay of a requeued message, on the
+// redelivery records the actual and the requested delay of a requeued message, on the
 // consumer's clock.
-type comeback struct {
+type redelivery struct {
 	began, took, wanted int64
 	came                bool
 }
 
-// comebacks returns a comeback for each message that the consumer requeued with a delay
+// comebacks returns a redelivery for each message that the consumer requeued with a delay
 // between from and to.
-func (r *Run) comebacks(consumer string, from, to int64) []comeback {
-	var list []comeback
+func (r *Run) comebacks(consumer string, from, to int64) []redelivery {
+	var list []redelivery
 	open := map[string]int{}
 	for _, e := range r.Events {
 		if e.Src != consumer {
@@ -185,7 +185,7 @@ func (r *Run) comebacks(consumer string, from, to int64) []comeback {
 		switch i, waits := open[e.ID]; {
 		case e.Ev == history.Requeue && e.T >= from && e.T <= to && e.Defer > 0:
 			open[e.ID] = len(list)
-			list = append(list, comeback{began: e.T, wanted: e.Defer})
+			list = append(list, redelivery{began: e.T, wanted: e.Defer})
 		case e.Ev == history.Consume && waits:
 			list[i].took, list[i].came = e.T-list[i].began, true
 			delete(open, e.ID)
@@ -194,9 +194,9 @@ func (r *Run) comebacks(consumer string, from, to int64) []comeback {
 	return list
 }
 
-// connectedBy returns the connection time that the broker reported for the client of. It
-// uses the last sample before moment if before is true, and otherwise the first sample
-// after it.
+// connectedBy returns the time at which, by the broker's clock, the named client connected.
+// It reads the last /stats sample before moment if before is true, and otherwise the first
+// sample after it.
 func (r *Run) connectedBy(broker, of string, moment int64, before bool) (wall int64, ok bool) {
 	samples := slices.Clone(r.Samples)
 	slices.SortStableFunc(samples, func(a, b Sample) int { return int(a.T - b.T) })

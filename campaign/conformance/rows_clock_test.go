@@ -9,8 +9,8 @@ import (
 	"pestle/history"
 )
 
-// clockRows returns the rows for clock faults. A broker uses its wall clock to timestamp
-// connections and its monotonic clock to delay messages.
+// clockRows returns the test cases for clock faults. A broker uses its wall clock to
+// timestamp connections and its monotonic clock to delay messages.
 func clockRows() []Row {
 	return []Row{
 		{
@@ -60,10 +60,10 @@ func jumped(r *Run, w Window) error {
 // drifted checks that requeued messages came back early while the clock ran fast.
 func drifted(r *Run, w Window) error {
 	during, n := pace(r.comebacks(shared, w.From, w.To-heldBackBy))
-	if n < fewest {
+	if n < minActivity {
 		return fmt.Errorf("only %d messages came back", n)
 	}
-	if during > 960 { // a clock that is 10 % fast gives 909
+	if during > 960 { // in thousandths of the requested delay; a clock that is 10 % fast gives 909
 		return fmt.Errorf("messages that were given back stayed away for %d of 1000 parts of their time, want about %d", during, 1000*1_000_000/(1_000_000+w.Fault.Drift))
 	}
 	if before, n := pace(r.comebacks(shared, w.Asked-heldBackBy-second, w.Asked-heldBackBy)); n > 0 && before < 990 {
@@ -74,7 +74,7 @@ func drifted(r *Run, w Window) error {
 
 // pace returns the smallest ratio of actual to requested delay, in permille, and the number
 // of messages that came back. It uses the minimum because load can only lengthen delays.
-func pace(list []comeback) (permille int64, of int) {
+func pace(list []redelivery) (permille int64, of int) {
 	var all []int64
 	for _, c := range list {
 		if c.came {
@@ -101,7 +101,7 @@ func frozen(r *Run, w Window) error {
 			errs = append(errs, fmt.Errorf("a message that was given back at %.3f s came again at %.3f s", seconds(c.began), seconds(back)))
 		}
 	}
-	if due < fewest {
+	if due < minActivity {
 		errs = append(errs, fmt.Errorf("the time of only %d messages came", due))
 	}
 	return errors.Join(append(errs[:min(len(errs), 3)], notRestarted(r, w), resumes(r, w, both()...))...)

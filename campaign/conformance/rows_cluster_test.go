@@ -10,7 +10,7 @@ import (
 	"pestle/history"
 )
 
-// clusterRows returns the rows for faults that need several brokers.
+// clusterRows returns the test cases for faults that need several brokers.
 func clusterRows() []Row {
 	return []Row{
 		{

@@ -8,7 +8,7 @@ import (
 	"pestle/history"
 )
 
-// diskRows returns the rows for disk faults that lose no data.
+// diskRows returns the test cases for disk faults that lose no data.
 func diskRows() []Row {
 	return []Row{
 		{
@@ -30,7 +30,7 @@ func diskRows() []Row {
 		{
 			Fault: faults.Fault{Kind: faults.DiskStuck, Target: one, For: second},
 			Says:  "nothing is acknowledged, no client is told, and then all goes on",
-			Seen:  stoodStill,
+			Seen:  stalled,
 		},
 		{
 			Fault:  faults.Fault{Kind: faults.DiskReadError, Target: one, For: 3 * second, Rate: 1000},
@@ -43,13 +43,13 @@ func diskRows() []Row {
 			Fault: faults.Fault{Kind: faults.DiskWriteShort, Target: one, For: 400 * millisecond, Count: 1},
 			Says:  "the broker ends itself and is started again",
 			Rest:  3 * second,
-			Seen:  endedItself,
+			Seen:  exitedAndRecovered,
 		},
 		{
 			Fault: faults.Fault{Kind: faults.FsyncError, Target: one, For: 400 * millisecond, Count: 1},
 			Says:  "the broker ends itself and is started again",
 			Rest:  3 * second,
-			Seen:  endedItself,
+			Seen:  exitedAndRecovered,
 		},
 	}
 }
@@ -59,7 +59,7 @@ func full(r *Run, w Window) error {
 	var errs []error
 	for _, p := range both() {
 		list := r.sends(p, w.From, w.To)
-		if n := answered(list, "E_PUB_FAILED"); n < fewest {
+		if n := answered(list, "E_PUB_FAILED"); n < minActivity {
 			errs = append(errs, fmt.Errorf("%s was refused only %d of %d sends with E_PUB_FAILED", p, n, len(list)))
 		}
 	}
@@ -78,15 +78,15 @@ func unread(r *Run, w Window) error {
 	if n := r.count(ordered, history.Consume, began.T, w.To); n > 0 {
 		errs = append(errs, fmt.Errorf("%s got %d messages", ordered, n))
 	}
-	if n := r.count(ordered, history.Consume, w.Ended, w.Next); n < fewest {
+	if n := r.count(ordered, history.Consume, w.Ended, w.Next); n < minActivity {
 		errs = append(errs, fmt.Errorf("%s got only %d messages afterwards", ordered, n))
 	}
 	return errors.Join(append(errs, notRestarted(r, w))...)
 }
 
-// endedItself checks that the target exited on its own, restarted and served publishes
+// exitedAndRecovered checks that the target exited on its own, restarted and served publishes
 // again.
-func endedItself(r *Run, w Window) error {
+func exitedAndRecovered(r *Run, w Window) error {
 	if _, ok := r.noted(history.NoteExited, "", w.Fault.Target, w.Asked, w.Next); !ok {
 		return fmt.Errorf("%s did not end itself", w.Fault.Target)
 	}
@@ -119,13 +119,13 @@ func spoiltRow(kind faults.Kind) Row {
 		Beside: []faults.Fault{{Kind: faults.Kill, Target: ordered, For: 700 * millisecond, Anchor: faults.Anchor{At: 100 * millisecond}}},
 		Says:   "a message of that time that has left the broker's memory is not delivered, or the broker ends; nothing damaged is delivered",
 		Rest:   3 * second,
-		Seen:   spoilt,
+		Seen:   damagedWritesUndelivered,
 	}
 }
 
-// spoilt checks that the consumer received no message that was written to disk while the
+// damagedWritesUndelivered checks that the consumer received no message that was written to disk while the
 // consumer was down, until the fault ended.
-func spoilt(r *Run, w Window) error {
+func damagedWritesUndelivered(r *Run, w Window) error {
 	if _, ended := r.noted(history.NoteExited, "", w.Fault.Target, w.Asked, w.Ended); ended {
 		return intact(r)
 	}
@@ -144,7 +144,7 @@ func spoilt(r *Run, w Window) error {
 			return fmt.Errorf("%s got %s of that time at %.3f s", ordered, e.ID, seconds(e.T))
 		}
 	}
-	if n := r.count(ordered, history.Consume, w.Ended, w.Next); n < fewest {
+	if n := r.count(ordered, history.Consume, w.Ended, w.Next); n < minActivity {
 		return fmt.Errorf("%s got only %d messages afterwards", ordered, n)
 	}
 	return intact(r)

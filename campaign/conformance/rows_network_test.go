@@ -14,8 +14,8 @@ const (
 	longWay  = 150 * millisecond
 )
 
-// networkRows returns the rows for faults on the link between one producer and the broker.
-// The other producer serves as a control.
+// networkRows returns the test cases for faults on the link between one producer and the
+// broker. The other producer serves as a control.
 func networkRows() []Row {
 	return []Row{
 		{

@@ -6,8 +6,8 @@ import (
 	"pestle/faults"
 )
 
-// processRows returns the rows for faults of the broker's process. They leave the journal
-// intact, so the checker requires every acknowledged message to survive.
+// processRows returns the test cases for faults of the broker's process. They leave the
+// journal intact, so the checker requires every acknowledged message to survive.
 func processRows() []Row {
 	return []Row{
 		{
@@ -39,7 +39,7 @@ func processRows() []Row {
 			Fault: faults.Fault{Kind: faults.Pause, Target: one, For: second},
 			Says:  "the broker does nothing, no client is told, and then it goes on where it was",
 			Rest:  3 * second,
-			Seen:  stoodStill,
+			Seen:  stalled,
 		},
 		{
 			Fault: faults.Fault{Kind: faults.CPUSlow, Target: one, For: 1500 * millisecond, Factor: 50},
@@ -61,9 +61,9 @@ func gone(r *Run, w Window, inOrder bool) error {
 		restarted(r, w), resumes(r, w, both()...))
 }
 
-// stoodStill checks that the target stalled without dropping connections and then resumed
+// stalled checks that the target stalled without dropping connections and then resumed
 // without a restart. After resuming, it may disconnect clients that timed out.
-func stoodStill(r *Run, w Window) error {
+func stalled(r *Run, w Window) error {
 	return errors.Join(
 		halted(r, w.From, w.To, both()...), stayedConnected(r, w.Asked, w.To, both()...),
 		notRestarted(r, w), resumes(r, w, both()...))

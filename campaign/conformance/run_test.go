@@ -77,8 +77,8 @@ func (r *Run) setHistory(events []history.Event) error {
 	return nil
 }
 
-// Window returns the time span of a stage's fault. If the fault did not occur in this run,
-// it returns the planned span.
+// Window returns the time span of a test case's fault. If the fault did not occur in this
+// run, it returns the planned span.
 func (r *Run) Window(s Stage) Window {
 	f := s.Fault
 	i := slices.IndexFunc(r.Plan.Faults, func(o faults.Fault) bool {
@@ -100,5 +100,5 @@ func (r *Run) Window(s Stage) Window {
 	return w
 }
 
-// Happened reports whether a stage's fault took effect and ended.
+// Happened reports whether a test case's fault took effect and ended.
 func (r *Run) Happened(s Stage) bool { return r.Window(s).Fault.Ref != 0 }

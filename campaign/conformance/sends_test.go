@@ -71,7 +71,7 @@ func (r *Run) waits(producer string, from, to int64) []int64 {
 // quantile returns the given percentile of a sorted list, or an error if the list is too
 // short.
 func quantile(list []int64, percent int) (int64, error) {
-	if len(list) < fewest {
+	if len(list) < minActivity {
 		return 0, fmt.Errorf("only %d sends were acknowledged", len(list))
 	}
 	return list[min(len(list)*percent/100, len(list)-1)], nil

@@ -2,7 +2,8 @@ package conformance
 
 import "pestle/faults"
 
-// Row describes and checks one observable effect of a kind of fault.
+// Row is one test case: a fault to inject, and a predicate that checks its observable
+// effect.
 type Row struct {
 	Fault  faults.Fault   // the fault to inject, with its target and parameters
 	Says   string         // description of the expected effect
@@ -13,7 +14,8 @@ type Row struct {
 	Seen func(*Run, Window) error
 }
 
-// Table returns all rows: at least one for each kind of fault that both worlds support.
+// Table returns all test cases: at least one for each kind of fault that both the simulator
+// and Docker support.
 func Table() []Row {
 	var rows []Row
 	for _, g := range groups() {
@@ -22,24 +24,24 @@ func Table() []Row {
 	return rows
 }
 
-// group is a sequence of rows that can share one run.
+// group is a sequence of test cases that can share one run.
 type group struct {
 	name string
-	cast cast
+	cast setup
 	rows []Row
 }
 
-// groups divides the rows into runs. A fault that may stop a broker permanently gets its
-// own run.
+// groups divides the test cases into runs. A fault that may stop a broker permanently gets
+// its own run.
 func groups() []group {
 	return []group{
-		{"process", together(), append(processRows(), clockRows()...)},
-		{"disk", together(), diskRows()},
-		{"network", together(), networkRows()},
-		{"cluster", clustered(), clusterRows()},
-		{"rotten", lonely(), []Row{bitRotRow()}},
-		{"misdirected", harmed(), []Row{misdirectedRow()}},
-		{"lost", harmed(), []Row{lostRow()}},
-		{"lying", lying(), []Row{unsyncedRow()}},
+		{"process", singleBrokerSetup(), append(processRows(), clockRows()...)},
+		{"disk", singleBrokerSetup(), diskRows()},
+		{"network", singleBrokerSetup(), networkRows()},
+		{"cluster", clusterSetup(), clusterRows()},
+		{"rotten", lateConsumerSetup(), []Row{bitRotRow()}},
+		{"misdirected", mediaFaultSetup(), []Row{misdirectedRow()}},
+		{"lost", mediaFaultSetup(), []Row{lostRow()}},
+		{"lying", lyingDiskSetup(), []Row{unsyncedRow()}},
 	}
 }

@@ -72,8 +72,8 @@ func TestBrokerRefusesWrongValues(t *testing.T) {
 		{"-tls-required", "this broker does not support TLS or authentication"},
 		{"--tls-cert=server.pem", "this broker does not support TLS or authentication"},
 		{"--auth-http-address=auth:80", "this broker does not support TLS or authentication"},
-		{"--plant=none-such", `--plant: there is no bug "none-such" to be built in; there are ack-before-fsync, `},
-		{"--plant=lease-forgotten", "--plant: the bug lease-forgotten is not in this program: build one that has it with `pestle selftest build lease-forgotten -o "},
+		{"--plant=none-such", `--plant: unknown planted bug "none-such"; the bugs are ack-before-fsync, `},
+		{"--plant=lease-forgotten", "--plant: this binary does not contain the planted bug lease-forgotten; build one that does with `pestle selftest build lease-forgotten -o "},
 	} {
 		f, _, err := parseBroker(test.arg)
 		if err == nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // Replays that an interrupt skipped must not count as a pass.
-func TestRunsThatWereNotMadeDoNotPass(t *testing.T) {
+func TestSkippedReplaysDoNotPass(t *testing.T) {
 	scenario, err := scenarios.Load("../../scenarios/first-light.yaml", nil)
 	if err != nil {
 		t.Fatal(err)

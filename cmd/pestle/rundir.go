@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"pestle/campaign/fleet"
-	"pestle/run/driver"
+	"pestle/internal/rundir"
 )
 
 // checkRunDir returns a helpful error if path is a file or a campaign directory instead of
@@ -14,10 +14,10 @@ import (
 func checkRunDir(path string) error {
 	info, err := os.Stat(path)
 	switch {
-	case err != nil || hasFile(path, driver.PlanName):
+	case err != nil || hasFile(path, rundir.PlanName):
 		return nil
 	case !info.IsDir():
-		return fmt.Errorf("%s is a file, not a run: name the directory that contains the run's %s", path, driver.PlanName)
+		return fmt.Errorf("%s is a file, not a run: name the directory that contains the run's %s", path, rundir.PlanName)
 	case hasFile(path, fleet.ResultsName):
 		return fmt.Errorf("%s is a campaign, not a run: name one of the runs that it kept, in %s", path, filepath.Join(path, "runs"))
 	}

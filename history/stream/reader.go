@@ -84,10 +84,10 @@ func (t *Tail) Close() error {
 	return t.file.Close()
 }
 
-// ReadFile returns the events of a file whose writer may be running, or may start
-// again. Like Tail and OpenWriter, it leaves out whatever follows the last newline. Any
-// other damage is an error that names the file and line. To judge a history that is no
-// longer written, use OpenFile.
+// ReadFile returns the events of a file whose writer may still be running or may restart.
+// Like Tail and OpenWriter, it ignores the bytes after the last newline. Any other damage
+// is an error that names the file and line. To check a history that is no longer being
+// written, use OpenFile.
 func ReadFile(path string) (events []history.Event, err error) {
 	if _, err := os.Stat(path); err != nil {
 		return nil, fmt.Errorf("read history: %w", err)

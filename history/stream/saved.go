@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"pestle/history"
+	"pestle/internal/rundir"
 )
 
 // Place identifies a line in a file. Lines are numbered from 1.
@@ -44,12 +45,12 @@ func OpenFile(path string) (*Saved, error) {
 
 // ErrNone means that a directory has no history: it is not a run directory, or the
 // run ended before its first line.
-var ErrNone = errors.New("there is no history/*.ndjson")
+var ErrNone = errors.New("no history/*.ndjson files found")
 
 // OpenRun returns the history in the files history/*.ndjson of a run directory. The
 // error is ErrNone when there is no such file.
 func OpenRun(run string) (*Saved, error) {
-	dir := filepath.Join(run, "history")
+	dir := filepath.Join(run, rundir.HistoryDir)
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read histories of %s: %w", run, err)

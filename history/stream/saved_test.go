@@ -12,8 +12,9 @@ import (
 	"pestle/internal/textfile/texttest"
 )
 
-// walkSaved reads content as a file of its own, or as a file of a run directory. It
-// returns the line of each event and the torn line, or 0.
+// walkSaved reads content as a standalone history file, or as a file in a run directory. It
+// returns the line number of each event, and that of the torn last line (0 if there is
+// none).
 func walkSaved(t *testing.T, content string, ofRun bool) (lines []int, torn int, err error) {
 	t.Helper()
 	run := t.TempDir()
@@ -74,7 +75,7 @@ func TestSavedNamesTheDamage(t *testing.T) {
 		"[\n" + line1 + "]\n":                  `:1: not a JSON object: "[\n" starts an array`,
 		line2 + strings.TrimSpace(line1):       `:2: seq 1 of "p" (t 10) does not come after`,
 		line1 + strings.Repeat("[", 100_000):   ":2: the line is longer than 16384 bytes",
-		`{"x-a":` + strings.Repeat("[", 16000): `:1: key "x-a": want a string, number, true, false or null`,
+		`{"x-a":` + strings.Repeat("[", 16000): `:1: key "x-a": must be a string, number, true, false or null`,
 		"\x1f\x8b\x08\x00":                     ":1: the file is compressed",
 	} {
 		if _, _, err := walkSaved(t, content, false); err == nil || !strings.Contains(err.Error(), "p.ndjson"+want) {

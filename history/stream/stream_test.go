@@ -152,9 +152,9 @@ func TestWriterTime(t *testing.T) {
 
 func TestOpenWriterRefuses(t *testing.T) {
 	for name, c := range map[string]struct{ content, want string }{
-		"another source's file": {strings.ReplaceAll(line1, `"p"`, `"q"`), `last line is of "q", not of "p"`},
+		"another source's file": {strings.ReplaceAll(line1, `"p"`, `"q"`), `the last line was written by "q", not by "p"`},
 		"a damaged last line":   {line1 + "{}\n", `last line: key "seq" is missing`},
-		"something else":        {strings.Repeat("x", 3*history.MaxLine), `it is no history file`},
+		"something else":        {strings.Repeat("x", 3*history.MaxLine), `not a history file`},
 	} {
 		path := filepath.Join(t.TempDir(), "p.ndjson")
 		write(t, path, c.content)

@@ -52,11 +52,11 @@ func (w *Writer) resume() error {
 	}
 	whole := tail[:bytes.LastIndexByte(tail, '\n')+1]
 	if len(whole) == 0 && from > 0 {
-		return fmt.Errorf("no line ends within the last %d bytes: it is no history file", len(tail))
+		return fmt.Errorf("not a history file: there is no newline in the last %d bytes", len(tail))
 	}
 	if len(whole) < len(tail) {
 		if err := w.file.Truncate(from + int64(len(whole))); err != nil {
-			return fmt.Errorf("cut the torn last line off: %w", err)
+			return fmt.Errorf("truncate the torn last line: %w", err)
 		}
 	}
 	if len(whole) == 0 {
@@ -68,7 +68,7 @@ func (w *Writer) resume() error {
 		return fmt.Errorf("last line: %w", err)
 	}
 	if e.Src != w.src {
-		return fmt.Errorf("last line is of %q, not of %q: give every process its own file", e.Src, w.src)
+		return fmt.Errorf("the last line was written by %q, not by %q: give every process its own file", e.Src, w.src)
 	}
 	w.seq, w.t = e.Seq, e.T
 	return nil

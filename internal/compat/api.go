@@ -16,7 +16,7 @@ var publicPackages = []string{
 	"systems", "systems/adapter", "systems/target", "systems/catalog", "broker/server", "broker/nsq",
 }
 
-// loadAPI type-checks the public packages that a source tree has.
+// loadAPI type-checks those public packages that exist in the given source tree.
 func loadAPI(source string) ([]*packages.Package, error) {
 	var patterns []string
 	for _, name := range publicPackages {
@@ -33,7 +33,7 @@ func loadAPI(source string) ([]*packages.Package, error) {
 	return list, err
 }
 
-// recordAPI writes the export data of the public packages into dir, a file for each.
+// recordAPI writes the export data of the public packages into dir, one file per package.
 func recordAPI(source, dir string) error {
 	list, err := loadAPI(source)
 	if err != nil {

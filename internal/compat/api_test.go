@@ -31,7 +31,7 @@ func (r *release) checkAPI(t *testing.T) {
 		path := "pestle/" + name
 		file := filepath.Join(dir, path+".export")
 		if !exists(file) {
-			continue // the release did not have it
+			continue // the package did not exist in that release
 		} else if now[path] == nil {
 			changed[name] = "the package is gone"
 			continue
@@ -60,7 +60,8 @@ func (r *release) checkAPI(t *testing.T) {
 	}
 }
 
-// documentedNames returns the names in the first column of the table of Go names that changed.
+// documentedNames returns the changed Go names that docs/upgrading.md lists in the first
+// column of its table.
 func documentedNames(t *testing.T, source string) (names []string) {
 	text := must(os.ReadFile(filepath.Join(source, "docs", "upgrading.md")))(t)
 	_, section, _ := strings.Cut(string(text), "### Go names that changed\n")

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 )
 
-// pack writes the regular files under dir that keep accepts into a .tgz file.
+// pack writes a .tgz archive of the regular files under dir for which keep returns true.
 func pack(file, dir string, keep func(name string) bool) error {
 	var packed bytes.Buffer
 	zipped, err := gzip.NewWriterLevel(&packed, gzip.BestCompression)

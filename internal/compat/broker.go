@@ -64,7 +64,8 @@ var brokerRequests = []string{
 
 const unknownRoute = "GET /no-such-route"
 
-// addBroker adds the broker's routes, metrics and answers on the wire. Its data stays in dir.
+// addBroker starts a broker and records its HTTP routes, metrics and TCP responses. The
+// broker's data stays in dir.
 func (f Facts) addBroker(p Program, dir string) (err error) {
 	if err = os.Mkdir(dir, 0o755); err != nil {
 		return err
@@ -74,7 +75,7 @@ func (f Facts) addBroker(p Program, dir string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.stop()) }()
-	// With a consumer connected, /stats has the fields of a client.
+	// Connect a consumer first, so that /stats includes the per-client fields.
 	c, err := subscribe(s.tcp, "idle", "c")
 	if err != nil {
 		return err
@@ -95,12 +96,12 @@ func (f Facts) addRoute(s *server, line string) error {
 		return err
 	}
 	if bytes.Contains(body, []byte(`"NOT_FOUND"`)) && line != unknownRoute {
-		return nil // a release without the route promises nothing about it
+		return nil // this release does not have the route, so there is nothing to record
 	}
 	answer := strconv.Itoa(status)
 	var refusal struct{ Message string }
 	if json.Unmarshal(body, &refusal) == nil {
-		code, _, _ := strings.Cut(refusal.Message, " ") // a sentence for people may follow
+		code, _, _ := strings.Cut(refusal.Message, " ") // keep only the error code, not the explanation after it
 		answer = strings.TrimSpace(answer + " " + code)
 		err = f.addFields(line, body)
 	} else if line == "GET /metrics" {
@@ -110,7 +111,7 @@ func (f Facts) addRoute(s *server, line string) error {
 	return err
 }
 
-// addMetrics adds the name, type and labels of each metric.
+// addMetrics records the name, type and labels of each metric.
 func (f Facts) addMetrics(text []byte) error {
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(bytes.NewReader(text))

@@ -25,7 +25,8 @@ var (
 	storedSeconds = regexp.MustCompile(`"at":[0-9]{10},"judged"`)
 )
 
-// makeRecent dates a stored campaign today, since a gate refuses old ones.
+// makeRecent changes the date of a stored campaign to today, because the gate rejects old
+// campaigns.
 func makeRecent(t *testing.T, dir string) {
 	now := time.Now().UTC()
 	for _, name := range []string{"campaign.json", "results.ndjson"} {
@@ -57,7 +58,8 @@ func (r *release) checkCampaigns(t *testing.T) {
 			}
 		}
 	}
-	// Campaigns from before the gate did not record all that gate.yaml asks for.
+	// Releases that predate the gate did not record every measurement that gate.yaml
+	// requires.
 	if r.facts["command pestle gate"] != "" {
 		r.run(dir, "gate --policy gate.yaml campaigns/green campaigns/red", 0)
 	}
@@ -83,8 +85,9 @@ type historyLine struct {
 	Findings     []struct{ Fingerprint, Property, State, First, Last string }
 }
 
-// checkHistory reads the release's campaigns into a new history.db, and reads the
-// release's own history.db without them.
+// checkHistory tests pestle history in two ways: it imports the release's campaigns into a
+// new history.db, and it opens the release's own history.db without the campaign
+// directories.
 func (r *release) checkHistory(t *testing.T) {
 	dir := r.unpack(t, "stored.tgz")
 	folders := []string{"campaigns"}

@@ -16,8 +16,9 @@ import (
 type Cause struct {
 	Property, Cause string
 	Fingerprint     string
-	// A checker.Config and a history that shows the cause. They are absent where no
-	// test of the checker has one, as for most invariants, whose cause is their name.
+	// A checker.Config and a history that trigger the cause. Both are absent if no checker
+	// test triggers it. That is true of most invariant violations, whose cause is simply
+	// the invariant's name.
 	Config, Events json.RawMessage `json:",omitempty"`
 }
 
@@ -39,7 +40,8 @@ func findCauses(p Program, scratch string) ([]Cause, error) {
 	for _, name := range names {
 		others = append(others, Cause{Property: "invariants", Cause: name})
 	}
-	// No test of the checker shows these two. A release has them if its history has the word.
+	// No checker test triggers these two causes. A release can report them if its history
+	// package defines the corresponding note.
 	events, err := os.ReadFile(filepath.Join(p.Source, "history", "event.go"))
 	for word, c := range map[string]Cause{
 		`"neighbours"`: {Property: "invariants", Cause: "neighbours"},
@@ -100,7 +102,8 @@ func harvestCauses(p Program, scratch, dir string) error {
 	if err = os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	// The wrappers keep events, which the test of memory use would report.
+	// Skip the memory test: the instrumented checker retains all events, so that test would
+	// fail.
 	return goWithOverlay(p.Source, scratch, files, []string{"COMPAT_CAUSES=" + dir},
 		"test", "-vet=off", "-count=1", "-short", "-skip", "SettledMessagesAreFolded", "./checker")
 }
@@ -124,9 +127,10 @@ func readCauses(dir string) ([]Cause, error) {
 	return causes, nil
 }
 
-// campaignOf makes the program write a campaign, root/name, in which the run of seed
-// i+1 shows only violations[i]. It returns the fingerprint that the program gives each.
-// root is the directory of the program's session, whose red campaign is the template.
+// campaignOf makes the binary write a campaign, root/name, in which the run of seed i+1 has
+// only violations[i]. It returns the fingerprint that the binary assigns to each violation.
+// root must contain the output of the scripted commands (see session), whose failing
+// campaign serves as the template.
 func campaignOf(p Program, root, name string, violations []any) ([]string, error) {
 	template, err := os.ReadFile(filepath.Join(root, "campaigns", "red", "results.ndjson"))
 	if err != nil {
@@ -137,8 +141,8 @@ func campaignOf(p Program, root, name string, violations []any) ([]string, error
 	if err = json.Unmarshal([]byte(lines[1]), &record); err != nil {
 		return nil, err
 	}
-	// A run that names a directory is not run again. This one does not exist, so
-	// nothing is shrunk either.
+	// A campaign does not repeat a run whose record names a run directory. This directory
+	// does not exist, so nothing is shrunk either.
 	record["dir"] = json.RawMessage(`"runs/none"`)
 	results := bytes.NewBufferString(lines[0])
 	for i, v := range violations {
@@ -163,7 +167,7 @@ func campaignOf(p Program, root, name string, violations []any) ([]string, error
 	if err = json.Unmarshal(out.JSON(), &campaign); err != nil {
 		return nil, fmt.Errorf("resume a campaign with every cause: %v", out)
 	}
-	fingerprints := make([]string, len(violations)) // empty where a run repeats an earlier one's finding
+	fingerprints := make([]string, len(violations)) // empty for a run whose finding duplicates an earlier run's
 	for _, f := range campaign.Findings {
 		fingerprints[f.First.Seed-1] = f.Fingerprint
 	}

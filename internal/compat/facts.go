@@ -10,30 +10,34 @@ import (
 	"strings"
 )
 
-// Facts maps something that a program can rely on, such as "flag run --seed default",
-// to its value. The first word of a key is the kind of fact.
+// Facts describes the externally visible behaviour of a build. Each key names something
+// that users' scripts can rely on, such as "flag run --seed default", and maps to its
+// value. The first word of a key is its category.
 type Facts map[string]string
 
-// present is the value of a fact that only has to exist.
+// present is the value for a key whose existence is all that matters, such as a command
+// name.
 const present = "yes"
 
-// Endings of the keys whose value is a limit. A limit may be relaxed or removed.
+// Suffixes of the keys whose value is a limit. A later release may relax or remove a limit.
 const (
 	atLeast = " at least"
 	atMost  = " at most"
 )
 
-// relaxed reports whether key is a limit that allows all that it used to.
+// relaxed reports whether key is a limit whose new value still allows everything that the
+// old value allowed.
 func relaxed(key, then, now string) bool {
 	a, _ := strconv.ParseFloat(then, 64)
 	b, err := strconv.ParseFloat(now, 64)
 	return strings.HasSuffix(key, atLeast) && (err != nil || b <= a) || strings.HasSuffix(key, atMost) && (err != nil || b >= a)
 }
 
-// Difference is a broken promise.
+// Difference is an incompatibility between a release and the working tree.
 type Difference struct{ Key, Detail string }
 
-// Lost lists the facts that are missing or have another value in now, sorted by key.
+// Lost lists the entries of f that are missing or have a different value in now, sorted by
+// key.
 func (f Facts) Lost(now Facts) []Difference {
 	var list []Difference
 	for _, key := range slices.Sorted(maps.Keys(f)) {
@@ -77,7 +81,7 @@ func ReadFacts(path string) (Facts, error) {
 	return f, nil
 }
 
-// addFields adds the path and the type of every field in a JSON document.
+// addFields records the path and the type of every field in a JSON document.
 func (f Facts) addFields(name string, document []byte) error {
 	var v any
 	if err := json.Unmarshal(document, &v); err != nil {

@@ -14,9 +14,10 @@ import (
 	"pestle/history"
 )
 
-// checkFingerprints has today's checker judge the history of each cause. The finding
-// that results must have the release's fingerprint, a waiver with that fingerprint must
-// cover it, and pestle history must take the two for one finding.
+// checkFingerprints runs the current checker on the recorded history of each cause. The
+// resulting finding must have the same fingerprint as in the release, a gate exception for
+// that fingerprint must cover it, and pestle history must treat the old and the new finding
+// as the same.
 func (r *release) checkFingerprints(t *testing.T) {
 	causes := must(readCauses(r.unpack(t, "causes.tgz")))(t)
 	var violations []any
@@ -57,7 +58,8 @@ func (r *release) checkFingerprints(t *testing.T) {
 	}
 }
 
-// checkWaivers expects that the gate applies every waiver and reports no other finding.
+// checkWaivers checks that the gate applies every exception in the policy and reports no
+// other finding.
 func (r *release) checkWaivers(t *testing.T, dir string, causes []Cause) {
 	out := r.now.Run(dir, "gate --policy waivers.yaml every-cause/today --json")
 	type decision struct {
@@ -93,7 +95,7 @@ func (r *release) violationNow(t *testing.T, c Cause) result.Violation {
 	for _, p := range check.Verdict().Properties {
 		for _, v := range p.Violations {
 			if p.Slug == c.Property {
-				one := decode[result.Violation](t, must(json.Marshal(v))(t)) // the fields that both have
+				one := decode[result.Violation](t, must(json.Marshal(v))(t)) // copies the fields that both types have
 				one.Property = p.Slug
 				found = append(found, one)
 			}

@@ -22,8 +22,9 @@ func Releases(testdata string) ([]string, error) {
 	return names, err
 }
 
-// Observe collects the facts of a program. What the program stores meanwhile stays in
-// dir/stored. Besides an error it returns the facts that it could collect.
+// Observe runs a pestle binary and records its externally visible behaviour. The files that
+// the binary writes stay in dir/stored. If it returns an error, it also returns what it
+// could record.
 func Observe(p Program, dir string) (Facts, error) {
 	f := Facts{}
 	stored := filepath.Join(dir, "stored")
@@ -48,8 +49,8 @@ func Observe(p Program, dir string) (Facts, error) {
 	)
 }
 
-// addProbe adds commands, flags and policy keys, and what becomes of the scenario files
-// of every recorded release.
+// addProbe records the binary's commands, flags and policy keys, and the plans that it
+// makes from the scenario files of every recorded release.
 func (f Facts) addProbe(p Program, dir string) error {
 	releases, err := Releases(p.Testdata)
 	if err != nil {
@@ -75,15 +76,15 @@ func (f Facts) addProbe(p Program, dir string) error {
 	}
 	for _, file := range files {
 		if strings.Contains(f["plan "+file], "refused") {
-			continue // the message is the fact's value; Record drops it
+			continue // the binary rejects this scenario; Record discards such entries
 		}
-		// The command may check more than the library does.
+		// Also run pestle plan, which may validate more than the scenarios package does.
 		f["exit pestle plan "+file] = strconv.Itoa(p.Run(dir, "plan "+file).Code)
 	}
 	return nil
 }
 
-// addBuiltIn adds the names of the scenarios that the program has built in.
+// addBuiltIn records the names of the binary's built-in scenarios.
 func (f Facts) addBuiltIn(p Program, dir string) error {
 	empty := filepath.Join(dir, "empty")
 	if err := os.Mkdir(empty, 0o755); err != nil {

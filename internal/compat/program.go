@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// commandLimit ends a command that hangs. None needs more than a few seconds of CPU time.
+// commandLimit is the timeout for a command that hangs. No command needs more than a few
+// seconds of CPU time.
 const commandLimit = 5 * time.Minute
 
 // Program is a build of pestle, of a release or of the working tree.
@@ -56,13 +57,13 @@ func goWithOverlay(source, scratch string, files map[string]string, env []string
 	return nil
 }
 
-// Output is how a command ended.
+// Output is the exit code and the output of a command.
 type Output struct {
-	Code           int // -1: it did not start, or a signal ended it
+	Code           int // -1 if the command did not start or was killed by a signal
 	Stdout, Stderr string
 }
 
-// JSON returns the last line of standard output, which --json fills.
+// JSON returns the last line of standard output, where --json prints its result.
 func (o Output) JSON() []byte {
 	text := strings.TrimSuffix(o.Stdout, "\n")
 	return []byte(text[strings.LastIndexByte(text, '\n')+1:])

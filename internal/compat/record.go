@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// processRuns are recorded with real processes. They take real time, so they are not
-// part of the session, which every check repeats.
+// processRuns are runs with real processes. They are slow, so they are executed only when a
+// release is recorded, not in every compatibility test.
 var processRuns = []struct {
 	arguments string
 	code      int
@@ -41,7 +41,7 @@ func Record(source, testdata, name, scratch string, progress func(step string)) 
 	if err != nil {
 		return err
 	}
-	// A release promises nothing about the files that it refuses.
+	// Drop the scenario files that the release rejects: later releases may accept them.
 	maps.DeleteFunc(facts, func(key, value string) bool {
 		return strings.HasPrefix(key, "plan ") && strings.Contains(value, "refused") || key == "exit pestle plan running.yaml" && value != "0"
 	})
@@ -71,10 +71,11 @@ func Record(source, testdata, name, scratch string, progress func(step string)) 
 	)
 }
 
-// worthStoring leaves out the large files that no command reads back.
+// worthStoring reports whether to keep a file. It excludes large files that no command
+// reads back.
 func worthStoring(name string) bool {
 	switch {
-	case name == "campaigns/red/report.html": // for serve
+	case name == "campaigns/red/report.html": // pestle serve needs this report
 		return true
 	case strings.HasPrefix(name, "again/"), strings.Contains(name, "/others/"), strings.HasPrefix(name, "process-") && strings.Contains(name, "/data/"):
 		return false

@@ -36,7 +36,7 @@ func readJSON[T any](t *testing.T, path ...string) T {
 func (r *release) checkRuns(t *testing.T) {
 	const pass, fail, inconclusive = 0, 1, 3
 	dir := r.unpack(t, "stored.tgz")
-	var waiting sync.WaitGroup // real processes mostly wait, so they run side by side
+	var waiting sync.WaitGroup // runs with real processes mostly wait, so they can run concurrently
 	defer waiting.Wait()
 	for _, run := range []string{"process-pass", "process-fail", "sim-pass", "sim-fail", "sim-inconclusive", "cluster-pass", "cluster-fail"} {
 		then := readJSON[verdict](t, dir, run, "verdict.json")
@@ -55,12 +55,12 @@ func (r *release) checkRuns(t *testing.T) {
 		case then.ExitCode == fail:
 			replay(fail)
 			r.run(dir, "shrink "+run+" --cpu 5s --out small-"+run, pass)
-		default: // another build's schedule may expose more or less
+		default: // a different build schedules events differently, so it may or may not hit the failure
 			replay(pass, inconclusive)
 		}
 	}
 	waiting.Go(func() {
-		// This CPU time ends the search after the first few runs.
+		// The small CPU budget stops shrinking after the first few runs.
 		r.run(dir, "shrink process-fail --cpu 100ms --times 3 --accept 1 --out small-process-fail", pass)
 	})
 }
@@ -87,7 +87,7 @@ func (r *release) compareVerdicts(run string, then, now verdict) {
 
 // checkBrokerData starts a broker on the release's data directory and reads its messages.
 func (r *release) checkBrokerData(t *testing.T) {
-	const key, header = "stored broker data", 8 + 2 + 16 // a message's time, attempts and id
+	const key, header = "stored broker data", 8 + 2 + 16 // header: the bytes of a message's timestamp, attempt count and id
 	s, err := r.now.start(filepath.Join(r.unpack(t, "stored.tgz"), "broker-data"), brokerCommand)
 	if err != nil {
 		r.broken(key, "%v", err)

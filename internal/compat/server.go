@@ -55,7 +55,7 @@ func (p Program) start(dir, arguments string) (*server, error) {
 	return nil, errors.Join(fmt.Errorf("pestle %s printed no address:\n%s", arguments, strings.Join(output, "\n")), s.stop(), r.Close())
 }
 
-// stop asks the server to end, and waits for that.
+// stop interrupts the server and waits for it to exit.
 func (s *server) stop() error {
 	_ = s.cmd.Process.Signal(os.Interrupt) // it may have ended already, which Wait reports
 	kill := time.AfterFunc(time.Minute, func() { _ = s.cmd.Process.Kill() })
@@ -79,7 +79,8 @@ func (s *server) request(line string) (status int, body []byte, err error) {
 	return answer.StatusCode, body, err
 }
 
-// addServe adds the routes of pestle serve, over the campaigns of the session.
+// addServe runs pestle serve on the campaigns that the scripted commands wrote, and records
+// its HTTP routes.
 func (f Facts) addServe(p Program, dir string) (err error) {
 	if f["command pestle serve"] == "" {
 		return nil

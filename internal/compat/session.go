@@ -11,9 +11,9 @@ import (
 	"strings"
 )
 
-// session is a user's commands, in order. Each exit code is a fact, and so is each
-// field that --json prints. A release skips the commands and flags that it lacks.
-// Append to the list: changing a line requires recording the releases again.
+// session is a script of typical commands, run in order. Their exit codes and the fields of
+// their --json output are recorded. Commands and flags that a release lacks are skipped.
+// Only append to the list: changing a line requires recording the releases again.
 var session = []string{
 	"version",
 	"no-such-command",
@@ -53,7 +53,8 @@ var session = []string{
 	"systems list",
 }
 
-// outputs are the directories of the session whose files are facts.
+// outputs are the directories, written by the scripted commands, whose file names and JSON
+// fields are recorded.
 var outputs = []string{"sim-pass", "sim-fail", "again/small", "campaigns/green", "campaigns/red", "again/whole", "decision"}
 
 func (f Facts) addSession(p Program, dir string) error {
@@ -82,14 +83,14 @@ func (f Facts) addSession(p Program, dir string) error {
 	return errors.Join(errs...)
 }
 
-// addFiles adds the files of an output directory, and the fields of those with JSON.
+// addFiles records the file names in an output directory, and the fields of its JSON files.
 func (f Facts) addFiles(root, dir string) error {
 	var errs []error
 	for _, pattern := range []string{"*.*", "history/*", "state/*", "logs/*"} {
 		paths, _ := filepath.Glob(filepath.Join(root, dir, pattern)) // it fails only for a malformed pattern
 		for _, path := range paths {
 			name := strings.TrimPrefix(path, filepath.Join(root, dir)+"/")
-			if !strings.HasSuffix(dir, "small") || !strings.Contains(name, "/") { // which processes remain depends on the search
+			if !strings.HasSuffix(dir, "small") || !strings.Contains(name, "/") { // which per-process files a shrunk run has depends on the search
 				f["file "+dir+"/"+name] = present
 			}
 			errs = append(errs, f.addFile(path, name))

@@ -15,8 +15,9 @@ import (
 
 const structKind = "json-struct "
 
-// privateJSON are the directories and files whose JSON is no promise: it passes between
-// processes of one build, or is another system's. Some exist only in older releases.
+// privateJSON lists the directories and files whose JSON is not a public format, because it
+// is exchanged only between processes of one build or belongs to another system. Some exist
+// only in older releases.
 var privateJSON = []string{
 	"antithesis", "campaign/conductor", "campaign/fleet/protocol.go", "campaign/process",
 	"faults/agent", "faults/clock", "faults/control", "faults/disk", "internal/compat", "run", "sim",
@@ -24,8 +25,8 @@ var privateJSON = []string{
 	"workload/antithesis", "workload/client", "workload/driver",
 }
 
-// addStructs adds the JSON fields that the source declares. Sample output alone would
-// miss the fields that are omitted when empty, and those of commands too slow to run.
+// addStructs records the JSON fields that the source code declares. Sample output alone
+// would miss the fields that are omitted when empty, and those of commands too slow to run.
 func (f Facts) addStructs(source string) error {
 	return fs.WalkDir(os.DirFS(source), ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
@@ -72,8 +73,8 @@ func (f Facts) structs() map[string][]string {
 	return fields
 }
 
-// followRenames lets a struct of a release that has since been renamed or moved count
-// as present, if one struct in f has all its fields. JSON does not show the Go name.
+// followRenames matches a release's struct that was renamed or moved to a struct in f that
+// has all its fields. A rename is compatible because JSON does not contain the Go name.
 func (f Facts) followRenames(release Facts) {
 	now := f.structs()
 	for name, fields := range release.structs() {

@@ -24,7 +24,7 @@ func TestReleases(t *testing.T) {
 	program := must(Build(source, testdata, dir))(t)
 	now, err := Observe(program, dir)
 	if err != nil {
-		t.Error(err) // the facts that are missing as a result are reported too
+		t.Error(err) // continue, so that the entries that are missing as a result are reported too
 	}
 	releases := must(Releases(testdata))(t)
 	if len(releases) == 0 {
@@ -62,13 +62,13 @@ type release struct {
 	name, dir string
 	facts     Facts
 	now       Program // the working tree's build
-	session   string  // where that build's session stored its output
+	session   string  // directory with the output of that build's scripted commands
 
 	mu          sync.Mutex
 	differences []Difference
 }
 
-// broken notes a difference. Whether it fails the suite depends on the exceptions.
+// broken records an incompatibility. It fails the test unless exceptions_test.go allows it.
 func (r *release) broken(key, format string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -80,7 +80,7 @@ func (r *release) report(t *testing.T) {
 	for _, d := range unexcused {
 		t.Errorf("%s: %s", d.Key, d.Detail)
 	}
-	if flag.Lookup("test.run").Value.String() == "" { // a partial run cannot tell
+	if flag.Lookup("test.run").Value.String() == "" { // with -run, an exception can look unused only because its test was skipped
 		for _, key := range unneeded {
 			t.Errorf("the exception %q is no longer needed; delete it from exceptions_test.go", key)
 		}
@@ -136,7 +136,8 @@ func applyExceptions(list []exception, release string, differences []Difference)
 	return unexcused, unneeded
 }
 
-// must ends the test on an error: must(os.ReadFile(name))(t).
+// must returns a function that fails the test if err is not nil and otherwise returns the
+// value: must(os.ReadFile(name))(t).
 func must[T any](value T, err error) func(*testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()

@@ -18,8 +18,8 @@ var transport = &http.Transport{
 	IdleConnTimeout: 90 * time.Second,
 }
 
-// Client returns a client whose requests end after a timeout, or only with their context if
-// it is 0. All clients share one pool of connections.
+// Client returns an HTTP client with the given request timeout. With a timeout of 0, only
+// the request's context limits it. All clients share one connection pool.
 func Client(timeout time.Duration) *http.Client {
 	return &http.Client{Transport: transport, Timeout: timeout}
 }

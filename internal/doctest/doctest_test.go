@@ -45,7 +45,7 @@ func TestScriptFollowsThePage(t *testing.T) {
 func TestParseRefusesMistakes(t *testing.T) {
 	for page, want := range map[string]string{
 		"text\n~~~sh\ntrue":                         "p.md:2: the code block is never closed",
-		"<!-- not run: slow -->\ntext\n~~~sh\n~~~":  "p.md:1: the directive must stand directly before a code block",
+		"<!-- not run: slow -->\ntext\n~~~sh\n~~~":  "p.md:1: the directive must come directly before a code block",
 		"<!-- not run: -->\n~~~sh\n~~~":             "needs a value",
 		"<!-- file: ../outside -->\n~~~yaml\n~~~":   "not a valid value",
 		"<!-- run in: somewhere -->\n~~~sh\nx\n~~~": "not a valid value",

@@ -112,7 +112,7 @@ func Parse(path, text string) (Page, error) {
 	case closing != "":
 		return Page{}, fmt.Errorf("%s:%d: the code block is never closed", path, block.Line-1)
 	case pending != 0:
-		return Page{}, fmt.Errorf("%s:%d: the directive must stand directly before a code block", path, pending)
+		return Page{}, fmt.Errorf("%s:%d: the directive must come directly before a code block", path, pending)
 	}
 	return page, nil
 }

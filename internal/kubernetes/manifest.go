@@ -24,7 +24,7 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// Where the pods see the volume and the user's files.
+// Mount paths of the results volume and of the user's files in the pods.
 const (
 	VolumePath = "/campaigns"
 	FilesPath  = "/files" // the working directory
@@ -42,15 +42,15 @@ const (
 // Campaign describes the objects to write.
 type Campaign struct {
 	Name   string // prefix of the objects' names
-	Image  string // its entry point is pestle
+	Image  string // container image whose entry point is pestle
 	Claim  string // PersistentVolumeClaim that all pods write to
 	Dir    string // the campaign's directory in the pods, below VolumePath
 	Shards int
-	CPUs   int // requested by each shard
+	CPUs   int // number of CPUs that each shard requests
 
 	// Arguments of pestle. The manifest adds --shard and --out to ShardArgs.
 	ShardArgs, GateArgs []string
-	Scenarios           []string // the last arguments of both
+	Scenarios           []string // scenario arguments, appended to the commands of both Jobs
 
 	files []file
 }
@@ -84,7 +84,8 @@ var (
 	reference = regexp.MustCompile(`^[[:alnum:]\[][[:alnum:]._:/@\[\]-]*$`)
 )
 
-// check refuses what Kubernetes would refuse, in terms of the command's flags.
+// check rejects values that Kubernetes would reject, with errors that name the command's
+// flags.
 func (c *Campaign) check() error {
 	size := 0
 	for _, f := range c.files {
@@ -98,7 +99,7 @@ func (c *Campaign) check() error {
 	case !subdomain.MatchString(c.Claim) || len(c.Claim) > 253:
 		return fmt.Errorf("--claim %q: name a ReadWriteMany PersistentVolumeClaim; its name has lower-case letters, digits, '-' and '.'", c.Claim)
 	case size > MaxFiles:
-		return fmt.Errorf("the scenarios and the policy have %d bytes together, and a ConfigMap holds %d: run fewer scenarios in one campaign", size, MaxFiles)
+		return fmt.Errorf("the scenarios and the policy total %d bytes, but a ConfigMap holds at most %d: run fewer scenarios in one campaign", size, MaxFiles)
 	}
 	for _, arg := range slices.Concat(c.ShardArgs, c.GateArgs, c.Scenarios) {
 		if !utf8.ValidString(arg) {
@@ -111,10 +112,10 @@ func (c *Campaign) check() error {
 //go:embed manifest.yaml.tmpl
 var source string
 
-// Go's escapes in a quoted string are a subset of YAML's.
+// strconv.Quote can quote YAML strings, because Go's escapes are a subset of YAML's.
 var manifest = template.Must(template.New("manifest").Funcs(template.FuncMap{"quote": strconv.QuoteToASCII}).Parse(source))
 
-// pod is what differs between the pods of the two Jobs.
+// pod holds the template values that differ between the shard Job and the gate Job.
 type pod struct {
 	*Campaign
 	Container string

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// ExitWithParent is the child's half of KillWithParent. Where the kernel has no
-// parent-death signal, it starts a goroutine that ends this process within a
-// second of its parent's end, even if the process is stuck in a loop.
+// ExitWithParent is called by a child process that was started with KillWithParent. On
+// systems without a parent-death signal, it starts a goroutine that exits this process
+// within a second after its parent exits, even if the process is stuck in a loop.
 func ExitWithParent() {
 	if hasParentDeathSignal {
 		return

@@ -27,7 +27,8 @@ import (
 // BOM is the byte order mark in UTF-8.
 const BOM = "\ufeff"
 
-// Read returns the bytes of a file of at most limit bytes. It never holds more.
+// Read returns the contents of a file, or an error if it is longer than limit bytes. It
+// stops reading at the limit.
 func Read(path string, limit int64) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -65,7 +66,7 @@ func NewReader(r io.Reader) io.Reader {
 
 type reader struct {
 	in      *bufio.Reader
-	text    io.Reader // in as UTF-8; nil before the first Read
+	text    io.Reader // the input, converted to UTF-8; nil before the first Read
 	afterCR bool      // the last byte read was a CR, so an LF is part of the same line ending
 }
 

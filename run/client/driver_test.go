@@ -277,13 +277,13 @@ func TestDamageNamesFileAndLine(t *testing.T) {
 	const started = `{"seq":1,"t":5,"src":"producer-1","ev":"note","what":"started","try":1}` + "\n"
 	const attempt = `{"seq":2,"t":6,"src":"producer-1","ev":"attempt","id":"producer-1-1","try":1}` + "\n"
 	for name, c := range map[string]struct{ state, history, want string }{
-		"a damaged state line":   {"producer-1-1, attempt\nproducer-1-1\n", started, "STATE: line 2: want <id>, …"},
+		"a damaged state line":   {"producer-1-1, attempt\nproducer-1-1\n", started, "STATE: line 2: expected <id>, …"},
 		"an impossible one":      {"producer-1-1, ack\n", started, "STATE: line 1: ack of producer-1-1, which was never attempted"},
 		"a damaged history line": {"", started + "{}\n", `HISTORY:2: key "seq" is missing`},
-		"no state line":          {"", started + attempt, "HISTORY:2: attempt of producer-1-1 has no state line"},
+		"no state line":          {"", started + attempt, "HISTORY:2: attempt of producer-1-1 is missing from the state file"},
 		"contradicting lines": {"producer-1-1, attempt\nproducer-1-1, attempt\n",
 			started + attempt + strings.NewReplacer(`:2,`, `:3,`, "attempt", "ack").Replace(attempt),
-			"STATE:2 contradicts HISTORY:3: state says attempt of producer-1-1, try 2, history says ack of producer-1-1, try 1"},
+			"STATE:2 contradicts HISTORY:3: the state file has attempt of producer-1-1, try 2, but the history has ack of producer-1-1, try 1"},
 	} {
 		dir := t.TempDir()
 		write(t, statePath(dir, "producer-1"), c.state)
@@ -301,7 +301,7 @@ func TestBadOptions(t *testing.T) {
 		`plan: there is no producer or consumer "producer-9"`:                         func(o *Options) { o.Name = "producer-9" },
 		`producer-1: want at least one address of the target`:                         func(o *Options) { o.Addresses = nil },
 		`producer-1: address of broker-2: address 127.0.0.1: missing port in address`: func(o *Options) { o.Addresses[0] += ",127.0.0.1" },
-		`plan: producer-1: tries is 0, want 1 to `:                                    func(o *Options) { o.Plan.Workload.Tries = 0 },
+		`plan: producer-1: tries is 0; it must be 1 to `:                                    func(o *Options) { o.Plan.Workload.Tries = 0 },
 		`make the run directory: mkdir /dev/null: not a directory`:                    func(o *Options) { o.Dir = "/dev/null" },
 	} {
 		o := options(t.TempDir(), "producer-1", nil)

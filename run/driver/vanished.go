@@ -7,12 +7,12 @@ import (
 	"io"
 	"math"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"pestle/history"
+	"pestle/internal/rundir"
 	"pestle/systems"
 )
 
@@ -69,7 +69,7 @@ func (l *runner) markLogs(nodes []systems.Node) {
 	}
 }
 
-func (l *runner) logOf(n systems.Node) string { return filepath.Join(l.Dir, "logs", n.Name+".log") }
+func (l *runner) logOf(n systems.Node) string { return rundir.Log(l.Dir, n.Name) }
 
 // noteVanished records, after the drain, the topic or channels that no longer exist,
 // preceded by the log lines that may explain the loss. It blocks the run.

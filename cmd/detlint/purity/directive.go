@@ -70,16 +70,16 @@ func (f *file) checkDirectives() {
 		switch {
 		case d.name == ring0:
 			if !f.pure {
-				f.report(d.pos, "%s%s, but the table in cmd/detlint/purity/rings.go says otherwise: correct one of them", directivePrefix, ring0)
+				f.report(d.pos, "%s%s, but the table in cmd/detlint/purity/rings.go disagrees: correct one of them", directivePrefix, ring0)
 			}
 		case !f.pure:
-			f.report(d.pos, "%s%s means nothing outside ring 0: remove it", directivePrefix, d.name)
+			f.report(d.pos, "%s%s has no effect outside ring 0: remove it", directivePrefix, d.name)
 		case d.name != orderFree && d.name != table && d.name != floatingOK:
-			f.report(d.pos, "unknown directive %s%s: there are orderfree, table and float", directivePrefix, d.name)
+			f.report(d.pos, "unknown directive %s%s: it must be orderfree, table or float", directivePrefix, d.name)
 		case d.reason == "":
-			f.report(d.pos, "%s%s needs a reason behind it", directivePrefix, d.name)
+			f.report(d.pos, "%s%s must be followed by a reason", directivePrefix, d.name)
 		case !d.used:
-			f.report(d.pos, "%s%s excuses nothing on line %d: remove it", directivePrefix, d.name, d.line)
+			f.report(d.pos, "%s%s suppresses no finding on line %d: remove it", directivePrefix, d.name, d.line)
 		}
 	}
 }

@@ -51,7 +51,7 @@ var raftImports = []string{
 
 // refusedNames maps the impure members of allowed packages to a suggested alternative.
 var refusedNames = map[string]string{
-	"encoding/binary.NativeEndian": "name the byte order",
+	"encoding/binary.NativeEndian": "use an explicit byte order",
 	"fmt.Print":                    "return the text as an effect",
 	"fmt.Printf":                   "return the text as an effect",
 	"fmt.Println":                  "return the text as an effect",
@@ -86,13 +86,13 @@ func insteadOf(path string) string {
 	case path == "time":
 		return "take the time as an argument, in int64 nanoseconds"
 	case strings.HasSuffix(path, "/rand") || path == "math/rand/v2":
-		return "draw from a history/random stream that the caller hands in"
+		return "draw from a history/random stream that the caller passes in"
 	case first == "os" || first == "net" || first == "io" || first == "syscall" || first == "log":
-		return "return an effect that a driver carries out"
+		return "return an effect for the driver to execute"
 	case first == "sync" || path == "context":
 		return "ring 0 runs on one goroutine"
 	default:
-		return "it is neither on the allow-list of cmd/detlint/purity/imports.go nor ring 0"
+		return "the package is not in ring 0 and not on the allow list in cmd/detlint/purity/imports.go"
 	}
 }
 

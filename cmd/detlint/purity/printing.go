@@ -78,7 +78,7 @@ func (f *file) checkOperands(operands []ast.Expr) {
 	for _, operand := range operands {
 		t := f.pass.TypesInfo.TypeOf(operand)
 		if printsAddress(t, true, false, nil) {
-			f.report(operand.Pos(), "a %s prints as an address, or holds something that does: print an id", types.TypeString(t, types.RelativeTo(f.pass.Pkg)))
+			f.report(operand.Pos(), "a %s prints as an address, or contains a value that does: print an id", types.TypeString(t, types.RelativeTo(f.pass.Pkg)))
 		}
 	}
 }

@@ -72,7 +72,7 @@ import (
 func New(rings Rings) *analysis.Analyzer {
 	return &analysis.Analyzer{
 		Name: "purity",
-		Doc:  "report what would make ring-0 code depend on anything but its input",
+		Doc:  "report constructs that could make deterministic (ring 0) code depend on anything but its input",
 		Run: func(pass *analysis.Pass) (any, error) {
 			checkPackage(pass, rings)
 			return nil, nil

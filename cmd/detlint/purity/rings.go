@@ -2,7 +2,7 @@ package purity
 
 import "path"
 
-// Package is one ring-0 package.
+// Package is one package of ring 0, the deterministic part of Pestle.
 type Package struct {
 	Path string // import path
 
@@ -15,8 +15,8 @@ type Package struct {
 // Rings is the table of ring-0 packages, in import-path order.
 type Rings []Package
 
-// Pestle is the table for this module. Packages that are not listed belong to
-// ring 1 or 2.
+// Pestle lists this module's deterministic (ring 0) packages. Packages that are not listed
+// may do I/O.
 var Pestle = Rings{
 	{Path: "pestle/broker/client"},
 	{Path: "pestle/broker/cluster"},

@@ -12,7 +12,7 @@ func (f *file) checkSyntax() {
 	for cursor := range f.root.Preorder() {
 		switch node := cursor.Node().(type) {
 		case *ast.GoStmt:
-			f.report(node.Pos(), "go statement in ring 0: return an effect that a driver carries out")
+			f.report(node.Pos(), "go statement in ring 0: return an effect for the driver to execute")
 		case *ast.SelectStmt:
 			f.report(node.Pos(), "select in ring 0: take the choice as an event")
 		case *ast.ChanType:
@@ -27,7 +27,7 @@ func (f *file) checkSyntax() {
 			f.checkRange(node)
 		case *ast.FuncDecl:
 			if node.Recv == nil && node.Name.Name == "init" {
-				f.report(node.Pos(), "init function in ring 0: its order is nobody's to see; use a constructor or a table")
+				f.report(node.Pos(), "init function in ring 0: it runs in an implicit order; use a constructor or a table")
 			}
 		case *ast.CallExpr:
 			f.checkBuiltin(node)
@@ -106,7 +106,7 @@ func (f *file) checkTypes() {
 		case basic.Info()&(types.IsFloat|types.IsComplex) != 0 && basic.Info()&types.IsUntyped == 0:
 			if line := f.line(expr.Pos()); line != reported && !f.isExempt(floatingOK, expr.Pos()) {
 				reported = line
-				f.report(expr.Pos(), "floating point in ring 0: use integers, or say why it decides nothing with %sfloat", directivePrefix)
+				f.report(expr.Pos(), "floating point in ring 0: use integers, or explain why it cannot affect behaviour with %sfloat", directivePrefix)
 			}
 		case basic.Kind() == types.Uintptr && isTypeName(expr, f.pass.TypesInfo):
 			f.report(expr.Pos(), "uintptr in ring 0: an address differs in each run")
@@ -129,7 +129,7 @@ func underlying(t types.Type) types.Type {
 
 func (f *file) checkKey(m *ast.MapType) {
 	if key := f.pass.TypesInfo.TypeOf(m.Key); holdsIdentity(key) {
-		f.report(m.Key.Pos(), "map key %s in ring 0 is or holds a pointer, channel or interface, which no order can be given: use an id",
+		f.report(m.Key.Pos(), "map key %s in ring 0 is or contains a pointer, channel or interface, which cannot be sorted: use an id",
 			types.TypeString(key, types.RelativeTo(f.pass.Pkg)))
 	}
 }

@@ -9,7 +9,7 @@ var calls int
 // want-above "//det:ring0, but the table"
 
 //det:orderfree drivers may range as they like
-// want-above "//det:orderfree means nothing outside ring 0"
+// want-above "//det:orderfree has no effect outside ring 0"
 
 func run() {
 	calls++

@@ -33,7 +33,7 @@ type address struct {
 }
 
 func hostOrder(b []byte) uint64 {
-	return binary.NativeEndian.Uint64(b) // want "must not use encoding/binary.NativeEndian: name the byte order"
+	return binary.NativeEndian.Uint64(b) // want "must not use encoding/binary.NativeEndian: use an explicit byte order"
 }
 
 func lockStep() {

@@ -1,0 +1,36 @@
+// Package rundir defines the layout of a run directory, for the packages that write one and
+// for those that read one. docs/reference/file-formats.md describes the files.
+package rundir
+
+import "path/filepath"
+
+// Files in a run directory.
+const (
+	PlanName    = "plan.json"     // the plan; the workload processes read it
+	FaultsName  = "faults.ndjson" // the outcome of each planned fault
+	VerdictName = "verdict.json"  // the verdict, for programs
+	ReportName  = "report.html"   // the verdict, for people
+)
+
+// Subdirectories of a run directory.
+const (
+	HistoryDir = "history" // the events that each process recorded
+	StateDir   = "state"   // the state files that let a killed client resume
+	LogsDir    = "logs"    // the output of each process
+	DataDir    = "data"    // one data directory for each broker
+)
+
+// Plan returns the path of the plan in the run directory dir.
+func Plan(dir string) string { return filepath.Join(dir, PlanName) }
+
+// History returns the path of the history file that a process writes.
+func History(dir, process string) string { return filepath.Join(dir, HistoryDir, process+".ndjson") }
+
+// State returns the path of a client's state file.
+func State(dir, process string) string { return filepath.Join(dir, StateDir, process+".state") }
+
+// Log returns the path of the file that receives the output of a process.
+func Log(dir, process string) string { return filepath.Join(dir, LogsDir, process+".log") }
+
+// Data returns the path of a broker's data directory.
+func Data(dir, broker string) string { return filepath.Join(dir, DataDir, broker) }
