@@ -1,0 +1,116 @@
+package main
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+var updateReference = flag.Bool("update", false, "rewrite docs/reference/cli.md from the commands")
+
+const referenceIntroduction = `# Command line
+
+<!-- Generated from the commands' help by: go test ./cmd/pestle -run TestCLIReference -update -->
+
+This page lists every command of ` + "`pestle`" + ` with its flags. ` + "`pestle COMMAND --help`" + ` prints the same text.
+
+## Exit codes
+
+| code | meaning |
+|---|---|
+| 0 | The command succeeded, or the test passed. |
+| 1 | A property was violated, or the gate is red. |
+| 2 | Pestle itself failed (a harness error), or the operation could not be completed. |
+| 3 | The result is inconclusive: nothing was violated, but evidence is missing. |
+| 64 | The command line or an input file is invalid. |
+
+With ` + "`--json`" + `, standard output ends with the result as JSON, and progress goes to standard error. [File formats](file-formats.md) describes the main JSON objects.
+
+## Commands
+`
+
+func TestCLIReferenceMatchesTheCommands(t *testing.T) {
+	const path = "../../docs/reference/cli.md"
+	want := cliReference(rootCommand())
+	if *updateReference {
+		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, err := os.ReadFile(path); err != nil || string(got) != want {
+		t.Errorf("docs/reference/cli.md is out of date (%v); run go test ./cmd/pestle -run TestCLIReference -update", err)
+	}
+}
+
+// cliReference returns the Markdown reference of the visible commands below root.
+func cliReference(root *cobra.Command) string {
+	var page strings.Builder
+	page.WriteString(referenceIntroduction)
+	for _, group := range root.Groups() {
+		fmt.Fprintf(&page, "\n**%s**\n\n| command | summary |\n|---|---|\n", strings.TrimSuffix(group.Title, ":"))
+		for _, cmd := range root.Commands() {
+			if cmd.GroupID == group.ID && !cmd.Hidden {
+				fmt.Fprintf(&page, "| [`%s`](#pestle-%[1]s) | %s |\n", cmd.Name(), tableCell(cmd.Short))
+			}
+		}
+	}
+	for _, cmd := range visibleCommands(root) {
+		writeCommandReference(&page, cmd)
+	}
+	return page.String()
+}
+
+func writeCommandReference(page *strings.Builder, cmd *cobra.Command) {
+	level := "###"
+	if cmd.Parent() == cmd.Root() {
+		level = "##"
+	}
+	usage := cmd.Parent().CommandPath() + " " + cmd.Use
+	if cmd.Annotations[helpOnly] != "" {
+		usage += " COMMAND"
+	}
+	text := strings.TrimSpace("Usage: " + usage + "\n\n" + strings.TrimSpace(cmd.Long))
+	fmt.Fprintf(page, "\n%s %s\n\n%s.\n\n```text\n%s\n```\n", level, cmd.CommandPath(), cmd.Short, text)
+
+	var rows []string
+	addRow := func(f *pflag.Flag) {
+		if !f.Hidden && f.Name != "help" {
+			rows = append(rows, flagRow(f))
+		}
+	}
+	cmd.LocalFlags().VisitAll(addRow)
+	cmd.InheritedFlags().VisitAll(addRow)
+	if len(rows) > 0 {
+		fmt.Fprintf(page, "\n| flag | default | meaning |\n|---|---|---|\n%s", strings.Join(rows, ""))
+	}
+	if cmd.Example != "" {
+		example := strings.ReplaceAll("\n"+strings.TrimRight(cmd.Example, "\n"), "\n  ", "\n")
+		fmt.Fprintf(page, "\n<!-- not run: the examples are independent of each other, and some need a cluster or take hours -->\n```sh%s\n```\n", example)
+	}
+}
+
+func flagRow(f *pflag.Flag) string {
+	placeholder, usage := pflag.UnquoteUsage(f)
+	name := strings.TrimSpace("--" + f.Name + " " + placeholder)
+	if f.Shorthand != "" {
+		name = "-" + f.Shorthand + ", " + name
+	}
+	value := "`" + f.DefValue + "`"
+	switch {
+	case f.DefValue == "" || f.DefValue == "0" || f.DefValue == "0s" || f.DefValue == "false" || f.DefValue == "[]":
+		value = ""
+	case f.Name == "parallel" || f.Name == "workers": // the number depends on the machine
+		value = "one per CPU"
+	}
+	return fmt.Sprintf("| `%s` | %s | %s |\n", strings.ReplaceAll(name, "|", `\|`), value, tableCell(usage))
+}
+
+// tableCell escapes text for a cell of a Markdown table.
+func tableCell(text string) string {
+	return strings.NewReplacer("|", `\|`, "<", "&lt;", "*", `\*`, "\n", " ").Replace(text)
+}
