@@ -30,7 +30,7 @@ func history(picture string) []run {
 			case '!':
 				r.outcome = reports.HarnessError
 			default:
-				r.outcome, r.met = reports.Failed, []string{string(letter)}
+				r.outcome, r.findings = reports.Failed, []string{string(letter)}
 			}
 			runs = append(runs, r)
 		}

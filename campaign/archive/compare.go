@@ -114,7 +114,7 @@ func difference(one, other []run) Change {
 				continue
 			}
 			judged++
-			for _, name := range r.met {
+			for _, name := range r.findings {
 				if met[name]++; met[name] == 1 {
 					order = append(order, name)
 				}

@@ -30,12 +30,12 @@ const shrunkSuffix = "/shrunk"
 
 // importedDir holds the data read from one campaign or run directory.
 type importedDir struct {
-	mark, pestle, build, settings string
-	world                         map[string]string // world of each scenario, by scenario name
-	records                       []result.Record
+	key, pestle, build, settings string
+	world                        map[string]string // world of each scenario, by scenario name
+	records                      []result.Record
 }
 
-func markOf(x ...any) string {
+func uniqueKey(x ...any) string {
 	sum := sha256.Sum256([]byte(fmt.Sprint(x...)))
 	return hex.EncodeToString(sum[:8])
 }
@@ -51,7 +51,7 @@ func readCampaign(dir string) (importedDir, error) {
 	first := records[0]
 	t := importedDir{
 		// The first run's timing distinguishes two campaigns with the same seeds.
-		mark:   markOf(identityText(id), first.Scenario, first.Seed, first.At, first.Worked),
+		key:    uniqueKey(identityText(id), first.Scenario, first.Seed, first.At, first.Worked),
 		pestle: id.Pestle, build: id.Binary, settings: asFlags(id.Settings), world: map[string]string{}, records: records,
 	}
 	for _, s := range id.Scenarios {
@@ -100,7 +100,7 @@ func readRun(dir string) (importedDir, error) {
 		}
 	}
 	t := importedDir{
-		mark: markOf(v.Run, v.Started, v.PlanHash, v.TraceHash), pestle: v.Environment.Pestle, build: cmp.Or(v.Environment.Build, v.Environment.Pestle),
+		key: uniqueKey(v.Run, v.Started, v.PlanHash, v.TraceHash), pestle: v.Environment.Pestle, build: cmp.Or(v.Environment.Build, v.Environment.Pestle),
 		world: map[string]string{v.Scenario: v.World}, records: []result.Record{r},
 	}
 	lineage := campaign.LineageOf(dir, v)
@@ -122,7 +122,7 @@ func (t importedDir) write(tx *sql.Tx, dir, stamp string) error {
 	var id int64
 	if err := tx.QueryRow(`INSERT INTO campaign (mark, dir, stamp, pestle, build, settings) VALUES (?, ?, ?, ?, ?, ?)
 		ON CONFLICT (mark) DO UPDATE SET dir = excluded.dir, stamp = excluded.stamp, settings = excluded.settings RETURNING id`,
-		t.mark, dir, stamp, t.pestle, t.build, t.settings).Scan(&id); err != nil {
+		t.key, dir, stamp, t.pestle, t.build, t.settings).Scan(&id); err != nil {
 		return err
 	}
 	run, err := tx.Prepare("INSERT OR REPLACE INTO run VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)") // closed when the transaction ends

@@ -83,7 +83,7 @@ type run struct {
 	outcome   reports.Outcome
 	recovery  int64
 	latency   int64
-	met       []string // fingerprints of the run's findings
+	findings  []string // fingerprints of the run's findings
 	simulated bool
 	shrunk    bool
 	repeat    bool // the run duplicates an earlier one; see markRepeats
@@ -132,7 +132,7 @@ func trackFindings(runs []run, causes map[string]checker.Cause) (parts []Part, f
 		if r.isSample() {
 			samples++
 		}
-		for _, name := range r.met {
+		for _, name := range r.findings {
 			i, known := place[name]
 			if !known {
 				i = len(findings)
@@ -148,7 +148,7 @@ func trackFindings(runs []run, causes map[string]checker.Cause) (parts []Part, f
 			in[name][r.campaign] = true
 		}
 		for i := range findings {
-			if f := &findings[i]; r.clears(f.Property) && !slices.Contains(r.met, f.Fingerprint) {
+			if f := &findings[i]; r.clears(f.Property) && !slices.Contains(r.findings, f.Fingerprint) {
 				f.Clean++
 			}
 		}
@@ -222,7 +222,7 @@ func (a *Archive) Lines() ([]Line, error) {
 		}
 		causes := map[string]checker.Cause{}
 		for _, r := range runs {
-			for _, name := range r.met {
+			for _, name := range r.findings {
 				if _, known := causes[name]; !known {
 					if causes[name], err = a.cause(name); err != nil {
 						return nil, err
@@ -264,7 +264,7 @@ func (a *Archive) runs(l Line, campaign int64) ([]run, error) {
 	})
 	var runs []run
 	for _, r := range list {
-		r.run.met = currentFingerprints(r.met)
+		r.run.findings = currentFingerprints(r.met)
 		r.simulated, r.shrunk = l.World == scenarios.WorldSim, strings.HasSuffix(r.inputs, shrunkSuffix)
 		if err := json.Unmarshal([]byte(r.statuses), &r.notPassed); err != nil {
 			return nil, fmt.Errorf("read the history: a run of %s: %w", r.part.Dir, err)

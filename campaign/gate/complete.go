@@ -17,21 +17,21 @@ func (g *evaluator) checkComplete() {
 		c := s.in
 		stopped := c.Ended == result.EndedInterrupted || c.Shard != nil && c.Runs.Done < c.Planned()
 		if stopped && !slices.ContainsFunc(g.counted[:i], func(o part) bool { return o.in == c }) {
-			g.note(ruleComplete, reports.Inconclusive, "", c.Dir, c.Command,
+			g.addResult(ruleComplete, reports.Inconclusive, "", c.Dir, c.Command,
 				"the campaign is incomplete: %s of %s finished", page.Number(c.Runs.Done), page.Counted(c.Planned(), "run"))
 		}
 		sameWhole := func(o part) bool {
 			return o.sameAs(s) && s.originDiffers(o) == "" && o.in.Shard != nil && o.in.WholeRange() == c.WholeRange()
 		}
 		if c.Shard != nil && !slices.ContainsFunc(g.counted[:i], sameWhole) {
-			g.allShards(s)
+			g.checkAllShards(s)
 		}
 	}
 }
 
-// allShards reports the seeds of a sharded campaign that none of the given shards ran. As in
+// checkAllShards reports the seeds of a sharded campaign that none of the given shards ran. As in
 // a merge, runs with a different binary or scenario file do not count.
-func (g *evaluator) allShards(s part) {
+func (g *evaluator) checkAllShards(s part) {
 	var have []result.Range
 	unfit := ""
 	for _, o := range g.counted {
@@ -48,7 +48,7 @@ func (g *evaluator) allShards(s part) {
 		missing = append(missing, gap.String())
 	}
 	if len(missing) > 0 {
-		g.note(ruleComplete, reports.Inconclusive, "", s.Name+" in "+s.in.Dir, "run all shards, combine them with pestle merge, and run the gate on the result",
+		g.addResult(ruleComplete, reports.Inconclusive, "", s.Name+" in "+s.in.Dir, "run all shards, combine them with pestle merge, and run the gate on the result",
 			"this is shard %s, and no campaign has %s%s", s.in.Shard, strings.Join(missing, " or "), unfit)
 	}
 }
@@ -63,7 +63,7 @@ func (p part) sameAs(o part) bool {
 func (g *evaluator) unrecorded(rule, measure string, t Target, of []part) bool {
 	i := slices.IndexFunc(of, func(s part) bool { return slices.Contains(s.Unrecorded, measure) })
 	if i >= 0 {
-		g.note(rule, reports.Inconclusive, t.At, t.Kind+" "+measure, "run the campaign again in a new directory, or remove "+measure+" from the policy",
+		g.addResult(rule, reports.Inconclusive, t.At, t.Kind+" "+measure, "run the campaign again in a new directory, or remove "+measure+" from the policy",
 			"%s was run by an older release, which did not record this measurement", of[i].in.Dir)
 	}
 	return i >= 0

@@ -94,7 +94,7 @@ func (r Result) withNext() string {
 // ignored.
 func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
 	y, m, d := day.Date()
-	g := &evaluator{Policy: p, campaigns: campaigns, met: map[int]rate.Rate{}, metIn: map[int][]part{}, warnings: map[*Campaign]string{}, day: time.Date(y, m, d, 0, 0, 0, 0, time.UTC)}
+	g := &evaluator{Policy: p, campaigns: campaigns, observed: map[int]rate.Rate{}, observedIn: map[int][]part{}, warnings: map[*Campaign]string{}, day: time.Date(y, m, d, 0, 0, 0, 0, time.UTC)}
 	decision := Decision{Schema: Schema, Policy: p.File, Day: g.day.Format(time.DateOnly), Campaigns: []Judged{}}
 	for _, c := range campaigns {
 		g.checkFresh(c)
@@ -127,14 +127,14 @@ func rank(o reports.Outcome) int {
 // evaluator applies a policy's rules to campaigns and collects the results.
 type evaluator struct {
 	Policy
-	campaigns []Campaign
-	day       time.Time
-	counted   []part            // scenarios that are not controls
-	unsafe    []part            // scenarios that ran as controls, which must fail
-	met       map[int]rate.Rate // observed rate of each allowed finding, by index in Allowed
-	metIn     map[int][]part    // scenarios in which each allowed finding occurred, by index in Allowed
-	warnings  map[*Campaign]string
-	results   []Result
+	campaigns   []Campaign
+	day         time.Time
+	counted     []part            // scenarios that are not controls
+	controlRuns []part            // scenarios that ran as controls, which must fail
+	observed    map[int]rate.Rate // observed rate of each allowed finding, by index in Allowed
+	observedIn  map[int][]part    // scenarios in which each allowed finding occurred, by index in Allowed
+	warnings    map[*Campaign]string
+	results     []Result
 }
 
 // part is one scenario of a campaign.
@@ -146,7 +146,7 @@ type part struct {
 // checked returns the number of the scenario's runs that have a verdict.
 func (p part) checked() int64 { return p.Runs.Done - p.Runs.HarnessError }
 
-func (g *evaluator) note(rule string, status reports.Outcome, at, subject, next, format string, args ...any) {
+func (g *evaluator) addResult(rule string, status reports.Outcome, at, subject, next, format string, args ...any) {
 	g.results = append(g.results, Result{Rule: rule, Status: status, Subject: subject, Text: fmt.Sprintf(format, args...), Next: next, At: at})
 }
 
@@ -156,7 +156,7 @@ func (g *evaluator) check(holds bool, rule string, otherwise reports.Outcome, at
 	if holds {
 		otherwise, next = reports.Passed, ""
 	}
-	g.note(rule, otherwise, at, subject, next, format, args...)
+	g.addResult(rule, otherwise, at, subject, next, format, args...)
 }
 
 // checkFresh fails a campaign that has no runs, or whose newest run is older than the
@@ -167,9 +167,9 @@ func (g *evaluator) checkFresh(c Campaign) {
 	age := int(g.day.Sub(newest.Truncate(24*time.Hour)).Hours() / 24)
 	switch {
 	case c.Runs.Done == 0:
-		g.note(ruleNewRun, reports.Failed, "", c.Dir, next, "no run finished")
+		g.addResult(ruleNewRun, reports.Failed, "", c.Dir, next, "no run finished")
 	case err != nil:
-		g.note(ruleNewRun, reports.Failed, "", c.Dir, next, "the campaign does not record when it ran: run it again in a new directory")
+		g.addResult(ruleNewRun, reports.Failed, "", c.Dir, next, "the campaign does not record when it ran: run it again in a new directory")
 	default:
 		g.check(age <= g.MaxAge, ruleNewRun, reports.Failed, "", c.Dir, "move the old directory away so that the campaign starts afresh, then run: "+next,
 			"the newest run is from %s (%s)", newest.Format(time.DateOnly), ago(age))
@@ -195,14 +195,14 @@ func (g *evaluator) classifyScenarios() {
 		for j := range c.Scenarios {
 			s := part{c, &c.Scenarios[j]}
 			if slices.ContainsFunc(g.Controls, func(k Control) bool { return k.matches(s) }) {
-				g.unsafe = append(g.unsafe, s)
+				g.controlRuns = append(g.controlRuns, s)
 				continue
 			}
 			g.checkDuplicateSeeds(s)
 			g.counted = append(g.counted, s)
 		}
 		if before < len(g.counted) {
-			g.sameBuild(c, g.counted[0].in)
+			g.checkSameBuild(c, g.counted[0].in)
 		}
 	}
 }
@@ -219,7 +219,7 @@ func (g *evaluator) checkDuplicateSeeds(s part) {
 		same := o.sameAs(s) &&
 			(s.World == scenarios.WorldSim || o.in.Started == s.in.Started)
 		if same && o.in.From < s.in.From+s.in.Seeds && s.in.From < o.in.From+o.in.Seeds {
-			g.note(ruleSeeds, reports.Failed, "", s.Name, "leave one of the campaigns out, or run other seeds with --from",
+			g.addResult(ruleSeeds, reports.Failed, "", s.Name, "leave one of the campaigns out, or run other seeds with --from",
 				"%s and %s ran the same seeds, which would be counted twice", o.in.Dir, s.in.Dir)
 		}
 	}

@@ -51,16 +51,16 @@ func (p part) originDiffers(o part) string {
 	return ""
 }
 
-// sameBuild checks that a campaign was run by the same version and commit of Pestle as the
+// checkSameBuild checks that a campaign was run by the same version and commit of Pestle as the
 // first non-control campaign, since results do not carry over between builds. Different
 // binaries may come from the same source, so that alone is only a warning.
-func (g *evaluator) sameBuild(c, first *Campaign) {
+func (g *evaluator) checkSameBuild(c, first *Campaign) {
 	const next = "run both campaigns with the build that you want to release"
 	switch {
 	case c.Environment.Pestle != first.Environment.Pestle:
-		g.note(ruleVersion, reports.Failed, "", c.Dir, next, "it was run by %s, but %s by %s", c.Environment.Pestle, first.Dir, first.Environment.Pestle)
+		g.addResult(ruleVersion, reports.Failed, "", c.Dir, next, "it was run by %s, but %s by %s", c.Environment.Pestle, first.Dir, first.Environment.Pestle)
 	case differ(c.origin.commit, first.origin.commit):
-		g.note(ruleVersion, reports.Failed, "", c.Dir, next, "it was run by commit %.12s of Pestle, but %s by commit %.12s", c.origin.commit, first.Dir, first.origin.commit)
+		g.addResult(ruleVersion, reports.Failed, "", c.Dir, next, "it was run by commit %.12s of Pestle, but %s by commit %.12s", c.origin.commit, first.Dir, first.origin.commit)
 	case differ(c.origin.binary, first.origin.binary):
 		g.warnings[c] = fmt.Sprintf("%s and %s were run by different binaries of Pestle.", first.Dir, c.Dir)
 	}

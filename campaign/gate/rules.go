@@ -71,7 +71,7 @@ func (g *evaluator) checkControls() {
 			name += " with " + k.Set
 		}
 		checked, caught, next := int64(0), int64(0), ""
-		for _, s := range g.unsafe {
+		for _, s := range g.controlRuns {
 			if !k.matches(s) {
 				continue
 			}
@@ -80,7 +80,7 @@ func (g *evaluator) checkControls() {
 			next = s.in.Command
 		}
 		if checked == 0 {
-			g.note(ruleEvaluated, reports.Failed, k.At, "control "+name, g.controlCommand(k), "the control was not run")
+			g.addResult(ruleEvaluated, reports.Failed, k.At, "control "+name, g.controlCommand(k), "the control was not run")
 			continue
 		}
 		g.check(caught > 0, ruleControl, reports.Failed, k.At, "control "+name, "the control must fail; find out why it did not before you trust the other results: "+next,
@@ -93,7 +93,7 @@ func (g *evaluator) checkControls() {
 // ran it, if any. The output goes next to the other campaigns, so the same glob matches it.
 func (g *evaluator) controlCommand(k Control) string {
 	file, world, folder := k.Scenario, "", "."
-	for _, s := range slices.Concat(g.unsafe, g.counted) {
+	for _, s := range slices.Concat(g.controlRuns, g.counted) {
 		folder = filepath.Dir(filepath.Clean(s.in.Dir))
 		if s.Name == k.Scenario && s.File != "" {
 			file, world = s.File, " --world "+page.Quoted(s.World)
@@ -130,7 +130,7 @@ func (g *evaluator) checkTargets() {
 			}
 		}
 		if checked == 0 {
-			g.note(ruleEvaluated, reports.Failed, t.At, t.Kind, "run a campaign against this system, or remove the target from the policy", "no run against this system reached a verdict")
+			g.addResult(ruleEvaluated, reports.Failed, t.At, t.Kind, "run a campaign against this system, or remove the target from the policy", "no run against this system reached a verdict")
 			continue
 		}
 		g.check(checked >= t.Seeds, ruleSeeds, reports.Inconclusive, t.At, t.Kind, "run more seeds",
@@ -138,12 +138,12 @@ func (g *evaluator) checkTargets() {
 		for _, slug := range t.Properties {
 			g.checkProperty(t, slug, of, min(checked, t.Seeds))
 		}
-		g.exposure(t, of)
-		g.budgets(t, of)
+		g.checkExposure(t, of)
+		g.checkTimeLimits(t, of)
 	}
 	for _, s := range g.counted {
 		if !slices.ContainsFunc(g.Targets, func(t Target) bool { return t.Kind == s.Target }) {
-			g.note(ruleEvaluated, reports.Failed, "", s.Name, "add a target for this system to the policy, or leave the campaign out",
+			g.addResult(ruleEvaluated, reports.Failed, "", s.Name, "add a target for this system to the policy, or leave the campaign out",
 				"the scenario tests %q, but the policy has no target of that kind", s.Target)
 		}
 		if n := s.Runs.HarnessError; n > 0 {
@@ -154,7 +154,7 @@ func (g *evaluator) checkTargets() {
 					break
 				}
 			}
-			g.note(ruleHarness, reports.HarnessError, "", s.Name, next, "the harness failed in %d of %s%s", n, page.Counted(s.Runs.Done, "run"), why)
+			g.addResult(ruleHarness, reports.HarnessError, "", s.Name, next, "the harness failed in %d of %s%s", n, page.Counted(s.Runs.Done, "run"), why)
 		}
 	}
 }
@@ -178,7 +178,7 @@ func (g *evaluator) checkProperty(t Target, slug string, of []part, wanted int64
 	}
 	checked := sum.Passed + sum.Failed
 	if checked+sum.Inconclusive == 0 {
-		g.note(ruleEvaluated, reports.Failed, t.At, subject, "remove the property from the policy, or run a scenario to which it applies", "the property was not applicable in any run")
+		g.addResult(ruleEvaluated, reports.Failed, t.At, subject, "remove the property from the policy, or run a scenario to which it applies", "the property was not applicable in any run")
 		return
 	}
 	text := fmt.Sprintf("checked in %s (minimum %s)", page.Counted(checked, "run"), page.Number(wanted))
@@ -191,7 +191,7 @@ func (g *evaluator) checkProperty(t Target, slug string, of []part, wanted int64
 	g.check(checked >= wanted, ruleProperty, reports.Inconclusive, t.At, subject, "run more seeds, or a scenario that exercises the property", "%s", text)
 }
 
-func (g *evaluator) exposure(t Target, of []part) {
+func (g *evaluator) checkExposure(t Target, of []part) {
 	acks, effective := int64(0), map[string]int64{}
 	for _, s := range of {
 		acks += s.Acks
@@ -209,7 +209,7 @@ func (g *evaluator) exposure(t Target, of []part) {
 	}
 }
 
-func (g *evaluator) budgets(t Target, of []part) {
+func (g *evaluator) checkTimeLimits(t Target, of []part) {
 	var recovery *result.Recovery
 	var latency *result.Latency
 	for _, s := range of {
@@ -224,7 +224,7 @@ func (g *evaluator) budgets(t Target, of []part) {
 	switch subject := t.Kind + " recovery"; {
 	case t.Recovery == 0:
 	case recovery == nil:
-		g.note(ruleEvaluated, reports.Failed, t.At, subject, "run a scenario with faults", unmeasured)
+		g.addResult(ruleEvaluated, reports.Failed, t.At, subject, "run a scenario with faults", unmeasured)
 	default:
 		g.check(recovery.Took <= t.Recovery, ruleRecovery, reports.Failed, t.At, subject, recovery.Command,
 			"the slowest recovery took %s, after the fault %s (limit %s)", page.Span(recovery.Took), recovery.Kind, page.Span(t.Recovery))
@@ -233,7 +233,7 @@ func (g *evaluator) budgets(t Target, of []part) {
 	case t.Latency == 0:
 	case latency == nil && g.unrecorded(ruleLatency, result.MeasureLatency, t, of):
 	case latency == nil:
-		g.note(ruleEvaluated, reports.Failed, t.At, subject, "run a scenario with faults", unmeasured)
+		g.addResult(ruleEvaluated, reports.Failed, t.At, subject, "run a scenario with faults", unmeasured)
 	default:
 		g.check(latency.P99 <= t.Latency, ruleLatency, reports.Failed, t.At, subject, latency.Command,
 			"p99 send latency during faults was %s (limit %s)", page.Span(latency.P99), page.Span(t.Latency))
@@ -250,7 +250,7 @@ func (g *evaluator) checkFindings() {
 				if len(g.partsOf(c, w.Scenario)) == 0 {
 					continue
 				}
-				known := g.finding(c, w.Scenario, checker.CurrentFingerprint(f.Fingerprint), f.Property, f.Cause, w.Rate, example(f, w.Scenario).Command)
+				known := g.recordFinding(c, w.Scenario, checker.CurrentFingerprint(f.Fingerprint), f.Property, f.Cause, w.Rate, example(f, w.Scenario).Command)
 				// Symptoms that accompany an allowed finding are usually its side effects.
 				// A different safety violation may be another bug, so it needs its own
 				// exception.
@@ -258,7 +258,7 @@ func (g *evaluator) checkFindings() {
 					here := s.Scenario == w.Scenario || slices.Contains(s.Scenarios, w.Scenario)
 					if known && here && safety(s.Property) {
 						fingerprint := checker.IdentifyCause(s.Property, s.Code, s.Cause).Fingerprint
-						g.finding(c, w.Scenario, fingerprint, s.Property, s.Cause, rate.Of(s.Runs, f.Rate.N), s.Command)
+						g.recordFinding(c, w.Scenario, fingerprint, s.Property, s.Cause, rate.Of(s.Runs, f.Rate.N), s.Command)
 					}
 				}
 			}
@@ -283,14 +283,14 @@ func safety(slug string) bool {
 	return slices.ContainsFunc(checker.Catalog(), func(e checker.Entry) bool { return e.Slug == slug && e.Class == checker.Safety })
 }
 
-// finding records a finding and reports whether an exception allows it. An
+// recordFinding records a finding and reports whether an exception allows it. An
 // exception may name it by the fingerprint of any release.
-func (g *evaluator) finding(c *Campaign, scenario, fingerprint, property, cause string, met rate.Rate, next string) bool {
+func (g *evaluator) recordFinding(c *Campaign, scenario, fingerprint, property, cause string, met rate.Rate, next string) bool {
 	allowed := false
 	for i, e := range g.Allowed {
 		if e.Scenario == scenario && checker.CurrentFingerprint(e.Finding) == fingerprint {
-			g.met[i], allowed = rate.Of(g.met[i].K+met.K, g.met[i].N+met.N), true
-			g.metIn[i] = append(g.metIn[i], g.partsOf(c, scenario)...)
+			g.observed[i], allowed = rate.Of(g.observed[i].K+met.K, g.observed[i].N+met.N), true
+			g.observedIn[i] = append(g.observedIn[i], g.partsOf(c, scenario)...)
 		}
 	}
 	if allowed {
@@ -314,7 +314,7 @@ func (g *evaluator) finding(c *Campaign, scenario, fingerprint, property, cause 
 func (g *evaluator) checkExceptions() {
 	for i, e := range g.Allowed {
 		checked, clean := int64(0), int64(0)
-		met, isMet := g.met[i]
+		met, isMet := g.observed[i]
 		for _, s := range g.counted {
 			if s.Name != e.Scenario {
 				continue
@@ -323,7 +323,7 @@ func (g *evaluator) checkExceptions() {
 			clean += s.checked() - s.Runs.Inconclusive // inconclusive runs may have missed the finding
 			// The rate also counts shards and seed ranges in which the finding did not
 			// occur.
-			if slices.ContainsFunc(g.metIn[i], s.sameAs) && !slices.Contains(g.metIn[i], s) {
+			if slices.ContainsFunc(g.observedIn[i], s.sameAs) && !slices.Contains(g.observedIn[i], s) {
 				met = rate.Of(met.K, met.N+s.checked())
 			}
 		}
@@ -334,19 +334,19 @@ func (g *evaluator) checkExceptions() {
 		}
 		switch {
 		case checked == 0:
-			g.note(ruleEvaluated, reports.Failed, e.At, "exception "+subject, "run the scenario, or "+remove, "the exception's scenario was not run")
+			g.addResult(ruleEvaluated, reports.Failed, e.At, "exception "+subject, "run the scenario, or "+remove, "the exception's scenario was not run")
 		case !isMet && rate.Still(1, e.OneIn, clean) <= goneBelow:
-			g.note(ruleUnneeded, reports.Failed, e.At, subject, remove, "%s, so the finding is considered fixed and the exception is no longer needed", where)
+			g.addResult(ruleUnneeded, reports.Failed, e.At, subject, remove, "%s, so the finding is considered fixed and the exception is no longer needed", where)
 		case !e.Until.IsZero() && g.day.After(e.Until):
-			g.note(ruleExpired, reports.Failed, e.At, subject, "fix the bug, or agree on a new end date with "+e.Owner,
+			g.addResult(ruleExpired, reports.Failed, e.At, subject, "fix the bug, or agree on a new end date with "+e.Owner,
 				"%s; the exception expired on %s (%s)", where, e.Until.Format(time.DateOnly), e.Reason)
 		case isMet && met.Low > rate.Million/e.OneIn:
-			g.note(ruleOutgrown, reports.Failed, e.At, subject, "check whether a second bug has the same symptom; if not, lower one_in",
+			g.addResult(ruleOutgrown, reports.Failed, e.At, subject, "check whether a second bug has the same symptom; if not, lower one_in",
 				"%s, but the exception allows only one in %s", where, page.Number(e.OneIn))
 		case isMet:
-			g.note(ruleException, reports.Passed, e.At, subject, "", "%s; allowed by an exception (owner %s): %s", where, e.Owner, e.Reason)
+			g.addResult(ruleException, reports.Passed, e.At, subject, "", "%s; allowed by an exception (owner %s): %s", where, e.Owner, e.Reason)
 		default:
-			g.note(ruleException, reports.Passed, e.At, subject, "", "%s; the finding counts as fixed after %s", where,
+			g.addResult(ruleException, reports.Passed, e.At, subject, "", "%s; the finding counts as fixed after %s", where,
 				page.Counted(rate.Clean(1, e.OneIn, goneBelow), "clean run"))
 		}
 	}

@@ -17,7 +17,7 @@ func (s *search) escalateToDataLoss(ctx context.Context) {
 		return
 	}
 	s.step = "trying to turn the premature ack into data loss"
-	noises := noises{first: s.best.noise}
+	noises := schedulerSeeds{first: s.best.noise}
 	for try := range 20 {
 		noise, acks := noises.next(), []int64{10, 20, 40, 80, 160}[try%5]
 		p := keepFaults(s.best.plan, s.best.trial, func(faults.Fault) bool { return false })

@@ -111,7 +111,7 @@ func ReadRegression(path string) (Regression, error) {
 // An unfixed regression must show its failure with at least one seed. A fixed regression
 // must show no failure with any seed.
 func (r Regression) Check(ctx context.Context, oracle Oracle) error {
-	order := noises{first: r.Noise}
+	order := schedulerSeeds{first: r.Noise}
 	for range Simulated().Runs {
 		noise := order.next()
 		trial, err := oracle(ctx, r.Plan, noise)

@@ -135,7 +135,7 @@ func Shrink(ctx context.Context, o Options) (Result, error) {
 func (s *search) runOriginal(ctx context.Context) error {
 	s.step = "reproducing the original failure"
 	const more = 5 // runs spent looking for Want if a different failure appears
-	order := noises{first: s.Noise}
+	order := schedulerSeeds{first: s.Noise}
 	var other *best
 	for i := range s.Accept.Runs {
 		if s.Elsewhere && (s.exhausted(ctx) || other != nil && i >= more) {
@@ -208,7 +208,7 @@ func (s *search) try(ctx context.Context, p scenarios.Plan) bool {
 // It returns the first run that showed the failure.
 func (s *search) repeat(ctx context.Context, p scenarios.Plan) (found best, ok bool) {
 	hits := 0
-	noises := noises{first: s.best.noise}
+	noises := schedulerSeeds{first: s.best.noise}
 	for left := s.Accept.Runs; left > 0 && hits+left >= s.Accept.Hits; left-- {
 		if s.exhausted(ctx) {
 			return best{}, false
@@ -236,15 +236,15 @@ func (s *search) repeat(ctx context.Context, p scenarios.Plan) (found best, ok b
 	return best{}, false
 }
 
-// noises generates the scheduler seeds to try: first, then 0, 1, 2, … without repeating
+// schedulerSeeds generates the scheduler seeds to try: first, then 0, 1, 2, … without repeating
 // first.
-type noises struct {
+type schedulerSeeds struct {
 	first uint64
 	given uint64 // next value of the sequence 0, 1, 2, …
 	begun bool
 }
 
-func (n *noises) next() uint64 {
+func (n *schedulerSeeds) next() uint64 {
 	if !n.begun {
 		n.begun = true
 		return n.first

@@ -60,7 +60,7 @@ func TestShrinkTriesOtherSchedulerSeeds(t *testing.T) {
 	if r, err = searched(t, f, once); err != nil || len(r.Plan.Faults) != 7 || r.Noise != 7 {
 		t.Errorf("with one noise each: %d faults under noise %d, want 7 under noise 7; error %v", len(r.Plan.Faults), r.Noise, err)
 	}
-	order := noises{first: 2}
+	order := schedulerSeeds{first: 2}
 	for i, want := range []uint64{2, 0, 1, 3, 4} {
 		if got := order.next(); got != want {
 			t.Errorf("noise %d is %d, want %d", i, got, want)

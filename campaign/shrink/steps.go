@@ -68,7 +68,7 @@ func (s *search) order(round int) []step {
 		// Simplify clients first: a consumer with a high in-flight limit needs many
 		// messages to show a violation.
 		step{"simplifying the clients", s.simplifyWorkload},
-		step{"using fewer, larger messages", s.thin},
+		step{"using fewer, larger messages", s.useFewerLargerMessages},
 		step{"removing single messages", s.fewerMessages},
 		step{"moving faults and messages earlier", s.startEarlier},
 		step{"rounding numbers", s.simplifyNumbers},
@@ -304,10 +304,10 @@ func (s *search) violatedOnly(ctx context.Context) {
 	}
 }
 
-// thin tries to keep only every n-th message and make it n times as large. If the failure
+// useFewerLargerMessages tries to keep only every n-th message and make it n times as large. If the failure
 // needs a certain volume of data, such as a full file, a few large messages reach that
 // volume at the same time as many small ones.
-func (s *search) thin(ctx context.Context) {
+func (s *search) useFewerLargerMessages(ctx context.Context) {
 	base := s.best
 	for n := 32; n > 1; n /= 2 {
 		if len(base.trial.Sent) < 2*n {
