@@ -304,9 +304,9 @@ func (s *search) violatedOnly(ctx context.Context) {
 	}
 }
 
-// useFewerLargerMessages tries to keep only every n-th message and make it n times as large. If the failure
-// needs a certain volume of data, such as a full file, a few large messages reach that
-// volume at the same time as many small ones.
+// useFewerLargerMessages tries to keep only every n-th message and make it n times as
+// large. If the failure needs a certain volume of data, such as a full file, a few large
+// messages reach that volume at the same time as many small ones.
 func (s *search) useFewerLargerMessages(ctx context.Context) {
 	base := s.best
 	for n := 32; n > 1; n /= 2 {

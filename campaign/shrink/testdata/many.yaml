@@ -1,5 +1,5 @@
 name: many
-about: Faults of several kinds, most of them for nothing.
+about: Faults of several kinds, most of them irrelevant to the failure.
 worlds: [sim]
 target: {kind: pestle, durability: memory, knobs: {file_size: 128KiB, cache: 16KiB}}
 workload:
