@@ -9,12 +9,13 @@ import (
 
 	"pestle/checker"
 	"pestle/history"
+	"pestle/internal/rundir"
 	"pestle/reports/page"
 	"pestle/scenarios"
 )
 
 // ReportName is the report's file name in a run directory.
-const ReportName = "report.html"
+const ReportName = rundir.ReportName
 
 //go:embed run.html.tmpl
 var runText string

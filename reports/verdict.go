@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"pestle/checker"
+	"pestle/internal/rundir"
 	"pestle/reports/document"
 	"pestle/reports/page"
 )
@@ -15,7 +16,7 @@ import (
 const VerdictSchema = 1
 
 // VerdictName is the verdict's file name in a run directory.
-const VerdictName = "verdict.json"
+const VerdictName = rundir.VerdictName
 
 // VerdictFile is the content of verdict.json. The package comment describes its keys.
 type VerdictFile struct {

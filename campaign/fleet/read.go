@@ -12,6 +12,7 @@ import (
 
 	"pestle/campaign"
 	"pestle/campaign/result"
+	"pestle/internal/rundir"
 	"pestle/internal/textfile"
 	"pestle/reports/page"
 )
@@ -117,7 +118,7 @@ func targetOf(dir string, s result.Scenario, records []result.Record) string {
 			continue
 		}
 		var plan struct{ Target struct{ Kind string } }
-		text, err := os.ReadFile(filepath.Join(dir, r.Dir, "plan.json"))
+		text, err := os.ReadFile(rundir.Plan(filepath.Join(dir, r.Dir)))
 		if err == nil && json.Unmarshal(text, &plan) == nil {
 			return plan.Target.Kind
 		}

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -26,11 +27,10 @@ func repeated(seed uint64) bool { return random.Mix(seed)%100 < repeatPercent }
 
 // simulate runs a plan in memory and checks its history.
 func simulate(plan scenarios.Plan) result.Record {
-	check := checker.New(campaign.Config(plan, campaign.WorldSim))
 	var w runMetrics
-	first, err := sim.Run(sim.Options{Plan: plan, Sink: func(e *history.Event) error {
+	first, check, err := campaign.Simulate(context.Background(), sim.Options{Plan: plan, Sink: func(e *history.Event) error {
 		w.observe(*e)
-		return check.Observe(e)
+		return nil
 	}})
 	run := reports.Run{Faults: reports.NewFaultSummary(plan.Faults, first.Faults, check.ContradictedFaults())}
 	if err != nil {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"pestle/campaign"
-	"pestle/checker"
 	"pestle/history"
 	"pestle/scenarios"
 	"pestle/sim"
@@ -20,15 +19,10 @@ func Simulate(ctx context.Context, plan scenarios.Plan, noise uint64) (trial Tri
 			err = fmt.Errorf("the simulation panicked: %v", broken)
 		}
 	}()
-	check := checker.New(campaign.Config(plan, campaign.WorldSim))
 	var watch Watch
-	events := 0
-	result, err := sim.Run(sim.Options{Plan: plan, Noise: noise, Sink: func(e *history.Event) error {
-		if events++; events%1024 == 0 && ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
+	result, check, err := campaign.Simulate(ctx, sim.Options{Plan: plan, Noise: noise, Sink: func(e *history.Event) error {
 		watch.Observe(*e)
-		return check.Observe(e)
+		return nil
 	}})
 	return watch.Trial(check.Verdict(), result.Faults, fmt.Sprintf("%016x", result.TraceHash)), err
 }

@@ -13,9 +13,9 @@ import (
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/internal/platform"
+	"pestle/internal/rundir"
 	"pestle/reports"
 	"pestle/reports/page"
-	"pestle/run/driver"
 	"pestle/scenarios"
 )
 
@@ -56,7 +56,7 @@ func Run(ctx context.Context, o RunOptions) (Shrunk, error) {
 	if o.Command == nil {
 		o.Command = page.ReplayCommand
 	}
-	plan, err := scenarios.ReadPlan(filepath.Join(o.Run, driver.PlanName))
+	plan, err := scenarios.ReadPlan(rundir.Plan(o.Run))
 	if err != nil {
 		return Shrunk{}, fmt.Errorf("shrink %s: %w", o.Run, err)
 	}

@@ -55,7 +55,7 @@ func campaignCommand() *cobra.Command {
 	var f campaignFlags
 	cmd := &cobra.Command{
 		Use:   "campaign SCENARIO… --seeds N",
-		Short: "Run scenarios with many seeds and group the failures into findings",
+		Short: "Run many seeds and group the failures",
 		Long: `Campaign runs each scenario with N seeds and checks every run. Failures with the
 same cause are grouped into one finding. For each finding, the campaign reports
 how often it occurred and saves the first and the shortest failing run; in

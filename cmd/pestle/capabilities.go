@@ -37,7 +37,7 @@ func systemsCapabilitiesCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "capabilities [NAME]…",
-		Short: "Show which faults, features and workload keys each system supports",
+		Short: "Show the faults and features that each system supports",
 		Long: `Capabilities lists what each system supports, and gives the reason for each
 capability that it lacks. A scenario that needs a missing capability is refused
 before it runs. Without a name, all systems are shown.`,

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -17,7 +18,8 @@ func initCommand() *cobra.Command {
 	for _, k := range target.Kinds() {
 		systems += fmt.Sprintf("  %-16s %s\n", k.Name, k.About)
 	}
-	return &cobra.Command{
+	var asJSON bool
+	cmd := &cobra.Command{
 		Use:   "init SYSTEM",
 		Short: "Create a commented starter scenario for a system",
 		Long: `Init creates SYSTEM.yaml in the current directory. It is a scenario that the
@@ -46,8 +48,13 @@ Systems:
 			if err := errors.Join(err, file.Close()); err != nil {
 				return harness(fmt.Errorf("write the scenario: %w", err))
 			}
+			if asJSON {
+				return json.NewEncoder(cmd.OutOrStdout()).Encode(map[string]string{"file": name})
+			}
 			fmt.Fprintf(cmd.OutOrStdout(), "Created %s. To run it:\n  pestle run %s\n", name, name)
 			return nil
 		},
 	}
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the name of the created file as one JSON object")
+	return cmd
 }

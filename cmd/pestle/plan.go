@@ -16,7 +16,7 @@ func planCommand() *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use:   "plan SCENARIO --seed N",
-		Short: "Show what a scenario and a seed expand to, without running it",
+		Short: "Show the plan of a seed without running it",
 		Long: `Plan expands a scenario with a seed and prints a summary: the brokers and
 clients, the time and target of each fault, and the hash that identifies the
 plan. The same scenario and seed give the same plan on every machine.

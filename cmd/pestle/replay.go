@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -15,9 +14,9 @@ import (
 
 	"pestle/campaign"
 	"pestle/campaign/rate"
+	"pestle/internal/rundir"
 	"pestle/reports"
 	"pestle/reports/page"
-	"pestle/run/driver"
 	"pestle/scenarios"
 	"pestle/sim"
 )
@@ -80,7 +79,7 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	if err := checkRunDir(run); err != nil {
 		return err
 	}
-	plan, err := scenarios.ReadPlan(filepath.Join(run, driver.PlanName))
+	plan, err := scenarios.ReadPlan(rundir.Plan(run))
 	if err != nil {
 		return err
 	}
@@ -172,7 +171,7 @@ func compareTraces(recorded reports.VerdictFile, replayed reports.Run) (notes []
 		}
 		why := "the simulation is not deterministic"
 		if recorded.PlanHash != replayed.PlanHash {
-			why = driver.PlanName + " was changed after the run"
+			why = rundir.PlanName + " was changed after the run"
 		}
 		return nil, harness(fmt.Errorf("the replay has the trace hash %s, but this same build recorded %s: %s",
 			replayed.TraceHash, page.Printable(recorded.TraceHash), why))

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -21,8 +22,24 @@ import (
 // is published.
 const salvageBatch = 256 << 10
 
+// salvageReport is the result that `pestle broker salvage --json` prints.
+type salvageReport struct {
+	Damage    []string        `json:"damage"` // one description for each damaged part of the journal
+	Topics    []salvagedTopic `json:"topics"`
+	Published bool            `json:"published"` // whether the recovered messages were published with --to
+}
+
+// salvagedTopic counts the unfinished messages of one topic.
+type salvagedTopic struct {
+	Name      string   `json:"name"`
+	Channels  []string `json:"channels"`
+	Messages  int      `json:"messages"`  // messages found in the journal
+	Recovered int      `json:"recovered"` // those whose body could be read
+}
+
 func salvageCommand() *cobra.Command {
 	var to string
+	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "salvage DIRECTORY",
 		Short: "Recover the intact messages from a damaged data directory",
@@ -52,35 +69,45 @@ or publishing failed; 64 usage error.`,
 				return &exitError{exitHarness, err}
 			}
 			out := cmd.OutOrStdout()
+			if asJSON {
+				out = cmd.ErrOrStderr()
+			}
+			report := salvageReport{Damage: append([]string{}, s.Damages...), Topics: []salvagedTopic{}, Published: to != ""}
 			for _, line := range s.Damages {
 				fmt.Fprintln(out, line)
 			}
 			for _, t := range s.Topics {
-				if err = salvageTopic(s, t, to, out); err != nil {
+				topic := salvagedTopic{Name: t.Name, Channels: append([]string{}, t.Channels...), Messages: len(t.Messages)}
+				if topic.Recovered, err = salvageTopic(s, t, to, out); err != nil {
 					break
 				}
+				report.Topics = append(report.Topics, topic)
 			}
 			if err = errors.Join(err, s.Close()); err != nil {
 				return &exitError{exitHarness, err}
+			}
+			if asJSON {
+				return json.NewEncoder(cmd.OutOrStdout()).Encode(report)
 			}
 			return nil
 		},
 	}
 	cmd.Flags().StringVar(&to, "to", "", "HTTP address (`host:port`) of the broker to publish the messages to")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the damage and the message counts as one JSON object")
 	return cmd
 }
 
-// salvageTopic prints how many of a topic's messages are still readable. If the address to
+// salvageTopic prints and returns how many of a topic's messages are still readable. If the address to
 // is set, it also publishes them to that broker.
-func salvageTopic(s *datadir.Salvage, t core.SalvagedTopic, to string, out io.Writer) error {
+func salvageTopic(s *datadir.Salvage, t core.SalvagedTopic, to string, out io.Writer) (int, error) {
 	query := url.Values{"topic": {t.Name}}
 	if to != "" {
 		if err := salvagePost(to, "/topic/create", query, nil); err != nil {
-			return err
+			return 0, err
 		}
 		for _, channel := range t.Channels {
 			if err := salvagePost(to, "/channel/create", url.Values{"topic": {t.Name}, "channel": {channel}}, nil); err != nil {
-				return err
+				return 0, err
 			}
 		}
 	}
@@ -107,7 +134,7 @@ func salvageTopic(s *datadir.Salvage, t core.SalvagedTopic, to string, out io.Wr
 		}
 		if m.Delay != delay || len(batch)+len(body) > salvageBatch {
 			if err := flush(); err != nil {
-				return err
+				return 0, err
 			}
 		}
 		delay = m.Delay
@@ -115,14 +142,14 @@ func salvageTopic(s *datadir.Salvage, t core.SalvagedTopic, to string, out io.Wr
 		count++
 	}
 	if err := flush(); err != nil {
-		return err
+		return 0, err
 	}
 	done := "can be read"
 	if to != "" {
 		done = "were published"
 	}
 	fmt.Fprintf(out, "topic %s, channels %v: %d of %d messages %s\n", t.Name, t.Channels, left, len(t.Messages), done)
-	return nil
+	return left, nil
 }
 
 func salvagePost(to, path string, query url.Values, body []byte) error {

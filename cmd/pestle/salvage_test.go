@@ -95,6 +95,11 @@ func TestSalvageBringsBackWhatIsLeft(t *testing.T) {
 		t.Errorf("salvage says:\n%s", out)
 	}
 
+	const counts = `"topics":[{"name":"orders","channels":["bill"],"messages":19,"recovered":19}],"published":false}`
+	if _, out := executeLine(t, "broker", "salvage", old, "--json"); !strings.HasSuffix(out, counts+"\n") {
+		t.Errorf("salvage --json prints:\n%s", out)
+	}
+
 	to, stop, err = serveIn(t, fresh)
 	if err != nil {
 		t.Fatal(err)
