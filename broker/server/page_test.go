@@ -1,0 +1,96 @@
+package server
+
+import (
+	"bytes"
+	flags "flag"
+	"fmt"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"pestle/internal/testsize"
+)
+
+var update = flags.Bool("update", false, "rewrite the generated part of the HTTP page")
+
+const httpPage = "../../docs/broker/http-and-metrics.md"
+
+func TestHTTPPageListsEveryRoute(t *testing.T) {
+	page, err := os.ReadFile(httpPage)
+	if err != nil {
+		t.Fatal(err)
+	}
+	source, err := os.ReadFile("http.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	routes := regexp.MustCompile(`\{"(?:GET|POST)", "(/[^"]+)"`).FindAllSubmatch(source, -1)
+	if len(routes) < 20 {
+		t.Fatalf("only %d routes were found in http.go", len(routes))
+	}
+	for _, route := range routes {
+		if !bytes.Contains(page, fmt.Appendf(nil, "%s`", route[1])) {
+			t.Errorf("%s does not mention %s", httpPage, route[1])
+		}
+	}
+}
+
+// TestHTTPPageListsEveryMetric compares the page's table of metrics with scrapes of a
+// cluster. Some metrics exist only on a leader, so it scrapes every node.
+func TestHTTPPageListsEveryMetric(t *testing.T) {
+	testsize.Slow(t)
+	nodes := spawnThree(t)
+	rows := map[string]string{}
+	for _, n := range nodes {
+		// A node responds after it has applied the change, so its scrape then has the channel.
+		for _, path := range []string{"pub?topic=t", "channel/create?topic=t&channel=c"} {
+			if status, body := n.ask("POST", path, "m"); status != 200 {
+				t.Fatalf("%s: %d %s", path, status, body)
+			}
+		}
+		_, scrape := n.ask("GET", "metrics", "")
+		maps.Copy(rows, metricRows(scrape))
+	}
+	table := "\n| metric | type | labels | meaning |\n|---|---|---|---|\n"
+	for _, name := range slices.Sorted(maps.Keys(rows)) {
+		table += rows[name]
+	}
+
+	const marker = "<!-- Generated from here on: go test ./broker/server -run TestHTTPPage -update -->\n"
+	page, err := os.ReadFile(httpPage)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, old, found := strings.Cut(string(page), marker)
+	switch {
+	case !found:
+		t.Fatalf("%s lacks the line %s", httpPage, marker)
+	case *update:
+		if err := os.WriteFile(httpPage, []byte(text+marker+table), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	case old != table:
+		t.Errorf("%s is out of date; run this test with -update. The table should be:\n%s", httpPage, table)
+	}
+}
+
+// metricRows returns a Markdown table row for each of Pestle's metrics in a scrape, by name.
+func metricRows(scrape string) map[string]string {
+	family := regexp.MustCompile(`# HELP (pestle_\w+) (.*)\n# TYPE \w+ (\w+)\n(.*)`)
+	label := regexp.MustCompile(`(\w+)="`)
+	rows := map[string]string{}
+	for _, m := range family.FindAllStringSubmatch(scrape, -1) {
+		name, help, kind, firstSample := m[1], m[2], m[3], m[4]
+		var labels []string
+		for _, l := range label.FindAllStringSubmatch(firstSample, -1) {
+			if l[1] != "le" { // the upper bound of a histogram bucket
+				labels = append(labels, "`"+l[1]+"`")
+			}
+		}
+		rows[name] = fmt.Sprintf("| `%s` | %s | %s | %s |\n", name, kind, strings.Join(labels, ", "), help)
+	}
+	return rows
+}
