@@ -8,42 +8,42 @@ import (
 
 	"pestle/faults"
 	"pestle/faults/clock/vdso"
-	"pestle/run/driver"
+	"pestle/internal/inject"
 )
 
-// skewClock injects a clock fault into a third-party broker from outside, by patching the
-// vDSO in the memory of its processes. The engine must run on this machine.
-func (h *Host) skewClock(ctx context.Context, f faults.Fault) (outcome, error) {
-	pod, pid, err := h.pidOf(ctx, f.Target)
-	if err != nil {
-		return outcome{}, err
-	}
-	return outcome{evidence: "vDSO: changed"}, pod.clocks.Impose(f, pid)
+// clockInjector injects clock faults into a third-party broker from outside its container.
+// The engine must run on this machine.
+type clockInjector struct {
+	inject.Clock
+	host *Host
 }
 
-func (h *Host) sampleClock(ctx context.Context, f faults.Fault) (outcome, error) {
-	pod, pid, err := h.pidOf(ctx, f.Target)
+// unavailable inspects an agent's container to check that the engine runs on this machine.
+func (c clockInjector) unavailable(faults.Fault) string {
+	ctx, cancel := context.WithTimeout(c.host.ctx, callWithin)
+	defer cancel()
+	agent := c.host.pods[0].owner
+	seen, err := c.host.engine.api.ContainerInspect(ctx, agent)
 	if err != nil {
-		return outcome{}, err
+		return "the Docker engine does not report a container's pid: " + err.Error()
 	}
-	felt, err := pod.clocks.Follow(pid)
-	return outcome{on: readBy(f, felt)}, err
+	switch err := vdso.Can(); {
+	case err != nil:
+		return err.Error()
+	case os.Geteuid() != 0 || !runsHere(seen.State.Pid, agent):
+		return "clock faults in a container require running pestle as root on the Docker engine's machine"
+	}
+	return ""
 }
 
-func (h *Host) healClock(ctx context.Context, f faults.Fault) (outcome, error) {
-	pod, pid, err := h.pidOf(ctx, f.Target)
+// clocksOf returns a process's clock state and its pid on the engine's machine. The pid is 0
+// if the process is not running.
+func (h *Host) clocksOf(ctx context.Context, process string) (*vdso.Clocks, int, error) {
+	p, pid, err := h.pidOf(ctx, process)
 	if err != nil {
-		return outcome{}, err
+		return nil, 0, err
 	}
-	felt, err := pod.clocks.Lift(f.Ref, pid)
-	return outcome{on: readBy(f, felt), evidence: vdso.Evidence(felt)}, err
-}
-
-func readBy(f faults.Fault, felt bool) []driver.Link {
-	if !felt {
-		return nil
-	}
-	return []driver.Link{{Process: f.Target}}
+	return &p.clocks, pid, nil
 }
 
 // pidOf returns a process's pod and its pid on the engine's machine. The pid is 0 if the
@@ -55,7 +55,7 @@ func (h *Host) pidOf(ctx context.Context, process string) (*pod, int, error) {
 	}
 	seen, err := h.engine.api.ContainerInspect(ctx, p.process.id)
 	if err != nil {
-		return nil, 0, fmt.Errorf("look for its process: %w", err)
+		return nil, 0, fmt.Errorf("look up the pid of %s: %w", process, err)
 	}
 	return p, seen.State.Pid, nil
 }
@@ -72,23 +72,4 @@ func (h *Host) Pid(ctx context.Context, process string) int {
 func runsHere(pid int, container string) bool {
 	groups, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid))
 	return strings.Contains(string(groups), container)
-}
-
-// canSkewClock returns the reason why clock faults cannot be injected from outside, or "".
-// It uses an agent's container to check that the engine's pids are this machine's.
-func (h *Host) canSkewClock(faults.Fault) string {
-	ctx, cancel := context.WithTimeout(h.ctx, callWithin)
-	defer cancel()
-	agent := h.pods[0].owner
-	seen, err := h.engine.api.ContainerInspect(ctx, agent)
-	if err != nil {
-		return "the engine does not tell the process of a container: " + err.Error()
-	}
-	switch err := vdso.Can(); {
-	case err != nil:
-		return err.Error()
-	case os.Geteuid() != 0 || !runsHere(seen.State.Pid, agent):
-		return "the clock of a container's process can be set wrong by root on the machine of the engine only"
-	}
-	return ""
 }

@@ -18,6 +18,7 @@ import (
 	"pestle/faults/agent"
 	"pestle/faults/control"
 	"pestle/history/stream"
+	"pestle/internal/inject"
 	"pestle/run/driver"
 )
 
@@ -67,19 +68,19 @@ func (t *activeFaults) losePower() {
 	t.dying = true
 }
 
-// withProcess calls by if the broker is running, and without if it is not. The broker can
+// withProcess calls ifUp if the broker is running, and ifDown if it is not. The broker can
 // neither start nor lose power during the call. While a power loss is in progress,
 // withProcess calls neither function and returns errDown.
-func (t *activeFaults) withProcess(by, without func() error) error {
+func (t *activeFaults) withProcess(ifUp, ifDown func() error) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
 	case !t.live:
-		return without()
+		return ifDown()
 	case t.dying:
 		return errDown
 	}
-	return by()
+	return ifUp()
 }
 
 // ifActive calls do if fault ref is still active. The fault cannot be healed during the
@@ -113,14 +114,14 @@ func (p *pod) control() *control.Client {
 		case err != nil:
 			return 0, nil, err
 		case a.Reply == nil:
-			return 0, nil, errors.New("the agent relayed no answer")
+			return 0, nil, errors.New("the agent returned no response from the control port")
 		}
 		return a.Reply.Status, []byte(a.Reply.Body), nil
 	})
 }
 
 // errDown means that the broker process is not running.
-var errDown = errors.New("its process does not run")
+var errDown = errors.New("the broker process is not running")
 
 // isUnreachable reports whether err means that the broker's control port cannot be reached
 // at the moment.
@@ -148,35 +149,40 @@ func reach(ctx context.Context, down func() bool, call func() error) error {
 	}
 }
 
-// injectByControl injects a disk or clock fault through the broker's control port. If the
-// broker is down, it waits for the restart.
-func (h *Host) injectByControl(ctx context.Context, f faults.Fault) (outcome, error) {
-	pod, err := h.pod(f.Target)
+// controlInjector injects disk and clock faults into Pestle's own broker, through the control
+// port that a build with the chaos tag has.
+type controlInjector struct{ host *Host }
+
+func (c controlInjector) unavailable(f faults.Fault) string { return c.host.onlyOwn(f) }
+
+// Inject sends the fault to the control port. If the broker is down, it waits for the restart.
+func (c controlInjector) Inject(ctx context.Context, f faults.Fault, seed uint64) (inject.Effect, error) {
+	pod, err := c.host.pod(f.Target)
 	if err != nil {
-		return outcome{}, err
+		return inject.Effect{}, err
 	}
 	pod.activeFaults.add(f)
 	never := func() bool { return false }
-	if err := reach(ctx, never, func() error { return pod.control().Impose(ctx, f, h.layout.Plan.SeedOf(f)) }); err != nil {
-		return outcome{}, err
+	if err := reach(ctx, never, func() error { return pod.control().Impose(ctx, f, seed) }); err != nil {
+		return inject.Effect{}, err
 	}
-	return outcome{evidence: "control port: imposed"}, nil
+	return inject.Effect{Evidence: "control port: injected"}, nil
 }
 
-// sampleByControl asks the broker's control port whether a disk or clock fault has taken
+// Sample asks the broker's control port whether a disk or clock fault has taken
 // effect.
-func (h *Host) sampleByControl(ctx context.Context, f faults.Fault) (outcome, error) {
-	pod, err := h.pod(f.Target)
+func (c controlInjector) Sample(ctx context.Context, f faults.Fault) (inject.Effect, error) {
+	pod, err := c.host.pod(f.Target)
 	if err != nil {
-		return outcome{}, err
+		return inject.Effect{}, err
 	}
 	s, err := pod.control().Status(ctx)
 	for _, imposed := range s.Faults {
 		if imposed.Ref == f.Ref && imposed.Bites > 0 {
-			return outcome{on: []driver.Link{{Process: f.Target}}}, nil
+			return inject.Effect{On: inject.OnTarget(f, true)}, nil
 		}
 	}
-	return outcome{}, err
+	return inject.Effect{}, err
 }
 
 // reportLoggedEffects reports the faults that took effect on an exited broker. It reads the
@@ -187,7 +193,7 @@ func (h *Host) reportLoggedEffects(p *pod) {
 	p.activeFaults.mu.Unlock()
 	for _, f := range list {
 		if on := h.loggedEffect(p, f.Ref); on != nil {
-			h.report(driver.Actuation{Ref: f.Ref, On: on, At: stream.Now()})
+			h.dispatcher.Report(driver.Actuation{Ref: f.Ref, On: on, At: stream.Now()})
 		}
 	}
 }
@@ -202,27 +208,27 @@ func (h *Host) loggedEffect(p *pod, ref int) []driver.Link {
 	return []driver.Link{{Process: p.Name}}
 }
 
-// healByControl heals a disk or clock fault through the broker's control port. If the
+// Heal heals a disk or clock fault through the broker's control port. If the
 // broker is down, its faults have ended with it, and only those stored in its files need
 // healing.
-func (h *Host) healByControl(ctx context.Context, f faults.Fault) (outcome, error) {
-	pod, err := h.pod(f.Target)
+func (c controlInjector) Heal(ctx context.Context, f faults.Fault) (inject.Effect, error) {
+	pod, err := c.host.pod(f.Target)
 	if err != nil {
-		return outcome{}, err
+		return inject.Effect{}, err
 	}
 	pod.activeFaults.remove(f.Ref)
-	var out outcome
+	var out inject.Effect
 	for {
 		err := pod.activeFaults.withProcess(func() error {
 			bites, err := pod.control().Lift(ctx, f.Ref)
-			out.evidence = fmt.Sprintf("control port: lifted, it bit %d times", bites)
+			out.Evidence = fmt.Sprintf("control port: healed, hits=%d", bites)
 			if bites > 0 {
-				out.on = []driver.Link{{Process: f.Target}}
+				out.On = []driver.Link{{Process: f.Target}}
 			}
 			return err
 		}, func() error {
-			out.evidence, out.on = "its process was gone when it was lifted", h.loggedEffect(pod, f.Ref)
-			return h.healAtRest(f)
+			out.Evidence, out.On = "the process had exited before the fault was healed", c.host.loggedEffect(pod, f.Ref)
+			return c.host.healAtRest(f)
 		})
 		if !isUnreachable(err) {
 			return out, err
@@ -243,10 +249,6 @@ func (h *Host) healAtRest(f faults.Fault) error {
 	return control.Mend(filepath.Join(h.layout.Dir, "data", f.Target), f.Ref)
 }
 
-// usesControlPort reports whether faults of kind k are injected through a broker's control
-// port.
-func usesControlPort(k faults.Kind) bool { return control.Carries(k) }
-
 // reinject injects the still active faults into a restarting broker. It skips fsync errors
 // and short writes, because those are what ended the previous incarnation.
 func (h *Host) reinject(ctx context.Context, p *pod) error {
@@ -264,7 +266,7 @@ func (h *Host) reinject(ctx context.Context, p *pod) error {
 			return nil // the next incarnation will get the faults
 		}
 		if err != nil {
-			return fmt.Errorf("put %s under fault %d, %s, again: %w", p.Name, f.Ref, f.Kind, err)
+			return fmt.Errorf("inject fault %d (%s) into the restarted %s: %w", f.Ref, f.Kind, p.Name, err)
 		}
 	}
 	return nil
@@ -272,25 +274,25 @@ func (h *Host) reinject(ctx context.Context, p *pod) error {
 
 // loseUnsynced rolls back the data that a broker has written but not synced, and freezes
 // its disk.
-func (h *Host) loseUnsynced(ctx context.Context, p *pod, f faults.Fault) (string, error) {
+func (p *pod) loseUnsynced(ctx context.Context, seed uint64) (string, error) {
 	p.activeFaults.losePower()
 	var loss control.Loss
 	err := reach(ctx, p.process.isDown, func() error {
 		var err error
-		loss, err = p.control().PowerLoss(ctx, h.layout.Plan.SeedOf(f))
+		loss, err = p.control().PowerLoss(ctx, seed)
 		return err
 	})
 	if errors.Is(err, errDown) {
-		return "its process was gone already", nil
+		return "the process had already exited", nil
 	}
-	return fmt.Sprintf("control port: of the operations that were not synced %d kept, %d torn, %d dropped", loss.Kept, loss.Torn, loss.Dropped), err
+	return fmt.Sprintf("control port: unsynced operations kept=%d torn=%d dropped=%d", loss.Kept, loss.Torn, loss.Dropped), err
 }
 
 // decode reads one JSON value of at most 1 MiB.
 func decode(r io.Reader, into any) error {
 	const longest = 1 << 20
 	if err := json.NewDecoder(io.LimitReader(r, longest)).Decode(into); err != nil {
-		return fmt.Errorf("decode the answer: %w", err)
+		return fmt.Errorf("decode the response: %w", err)
 	}
 	return nil
 }

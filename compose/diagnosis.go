@@ -40,12 +40,12 @@ func Diagnose(ctx context.Context, o Options) (d Diagnosis, err error) {
 	}
 	dir, err := os.MkdirTemp("", "pestle-doctor-")
 	if err != nil {
-		return d, fmt.Errorf("make a directory for the trial: %w", err)
+		return d, fmt.Errorf("create a temporary directory for the Docker check: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	for _, sub := range []string{"history", "state", "logs"} {
 		if err := os.Mkdir(filepath.Join(dir, sub), 0o755); err != nil {
-			return d, fmt.Errorf("make a directory for the trial: %w", err)
+			return d, fmt.Errorf("create a temporary directory for the Docker check: %w", err)
 		}
 	}
 	h := New(o)
@@ -83,10 +83,10 @@ func (h *Host) examine(ctx context.Context, d *Diagnosis) error {
 	defer cancel()
 	if err := h.project.startAgent(ctx, trial); err != nil {
 		if trial.log == nil { // no container was created, so there is no log
-			return fmt.Errorf("start an agent: %w", err)
+			return fmt.Errorf("start a network agent: %w", err)
 		}
 		words, _ := driver.LastWords(trial.log.Name())
-		return fmt.Errorf("start an agent: %w; its log ends: %s", err, words)
+		return fmt.Errorf("start a network agent: %w; its log ends: %s", err, words)
 	}
 	d.Abilities = trial.report.Abilities
 	for _, spec := range faults.Kinds() {
@@ -94,7 +94,7 @@ func (h *Host) examine(ctx context.Context, d *Diagnosis) error {
 			continue
 		}
 		k := KindHere{Kind: spec.Kind, OK: true}
-		if _, ours := injectorOf(spec.Kind); ours { // faults without an injector are signals, which always work
+		if h.injectorOf(spec.Kind) != nil { // faults without an injector are signals, which always work
 			k.Why = h.Can(faults.Fault{Kind: spec.Kind})
 			k.OK = k.Why == ""
 		}

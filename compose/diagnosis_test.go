@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// An engine that makes no container is told of, with its own words.
+// If the engine cannot create a container, Diagnose returns the engine's error message.
 func TestDiagnoseWithoutContainers(t *testing.T) {
 	engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")

@@ -18,6 +18,6 @@
 //	engine, err := compose.Connect(ctx)
 //	defer engine.Close()
 //	removed, err := engine.Sweep(ctx) // leftovers of dead runs
-//	host := compose.New(compose.Options{Engine: engine, Program: path})
+//	host := compose.New(compose.Options{Program: path})
 //	outcome, err := driver.Run(ctx, driver.Options{Host: host, Plan: plan})
 package compose

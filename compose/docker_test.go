@@ -25,12 +25,11 @@ import (
 	"pestle/scenarios"
 )
 
-// engineFor connects to the engine, or skips the test with one line that says
-// why.
+// engineFor connects to the Docker engine, or skips the test if there is none.
 func engineFor(t *testing.T) *Engine {
 	t.Helper()
 	testsize.Integration(t)
-	e, err := Connect(context.Background()) // also when the test is being cleaned up
+	e, err := Connect(context.Background()) // not t.Context, because cleanup functions call this too
 	if err != nil {
 		t.Skipf("not run: %v", err)
 	}
@@ -42,10 +41,10 @@ func engineFor(t *testing.T) *Engine {
 	return e
 }
 
-// standinDir is where the stand-in was built; "": it was not.
+// standinDir is the directory of the fake Pestle binary, or "" if it was not built.
 var standinDir string
 
-// standin builds the program that stands in for Pestle, once.
+// standin builds the fake Pestle binary in testdata/standin once, and returns its path.
 var standin = sync.OnceValues(func() (string, error) {
 	dir, err := os.MkdirTemp("", "pestle-standin")
 	if err != nil {
@@ -55,20 +54,20 @@ var standin = sync.OnceValues(func() (string, error) {
 	path := filepath.Join(dir, "standin")
 	cmd := exec.Command("go", "build", "-ldflags=-s", "-o", path, "./testdata/standin")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+runtime.GOARCH)
-	if said, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build the stand-in: %w\n%s", err, said)
+	if output, err := cmd.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("build the stand-in: %w\n%s", err, output)
 	}
 	return path, nil
 })
 
 func TestMain(m *testing.M) {
 	code := m.Run()
-	_ = os.RemoveAll(standinDir) // it lies in the system's temporary directory, which is emptied in time
+	_ = os.RemoveAll(standinDir) // a leftover temporary directory is harmless
 	os.Exit(code)
 }
 
-// layout makes a run directory with a cluster of so many brokers, a producer
-// and a consumer.
+// layout creates a run directory for the given number of brokers, one producer and one
+// consumer.
 func layout(t *testing.T, brokers int) driver.Layout {
 	t.Helper()
 	dir := t.TempDir()
@@ -92,7 +91,7 @@ func layout(t *testing.T, brokers int) driver.Layout {
 	return l
 }
 
-// prepared returns a host whose pods are up, and closes it after the test.
+// prepared returns a Host that has created its containers, and closes it after the test.
 func prepared(t *testing.T, brokers int) (*Host, driver.Layout) {
 	t.Helper()
 	engineFor(t)
@@ -116,8 +115,7 @@ func prepared(t *testing.T, brokers int) (*Host, driver.Layout) {
 	return h, l
 }
 
-// nothingLeft fails the test if the engine holds anything of the run, or a
-// mount of it is there.
+// nothingLeft fails the test if a Docker object or a mount of the run still exists.
 func nothingLeft(t *testing.T, run string) {
 	t.Helper()
 	e := engineFor(t)
@@ -135,8 +133,8 @@ func nothingLeft(t *testing.T, run string) {
 	}
 }
 
-// patience is how long something that is to come is waited for: an engine on a
-// busy machine takes its time.
+// patience is the timeout for an event that a test expects. It is long because a Docker
+// engine is slow on a busy machine.
 const patience = 2 * time.Minute
 
 func exitOn(t *testing.T, h *Host) driver.Exit {
@@ -178,7 +176,7 @@ func answers(address string) bool {
 	return answer.Body.Close() == nil && answer.StatusCode == http.StatusOK
 }
 
-func TestABrokerOutlivesItsKillsInAContainer(t *testing.T) {
+func TestBrokerRestartsInItsContainer(t *testing.T) {
 	h, l := prepared(t, 1)
 	at := h.Address(1)
 	if err := h.Start("broker-1"); err != nil {
@@ -188,12 +186,12 @@ func TestABrokerOutlivesItsKillsInAContainer(t *testing.T) {
 	if mark, err := os.ReadFile(filepath.Join(l.Dir, "data", "broker-1", "mark")); err != nil || string(mark) != "here" {
 		t.Errorf("what the broker wrote is not in the run directory: %q, %v", mark, err)
 	}
-	for life := 1; life <= 3; life++ {
+	for incarnation := 1; incarnation <= 3; incarnation++ {
 		if err := h.Signal("broker-1", 9); err != nil {
 			t.Fatal(err)
 		}
-		if e := exitOn(t, h); e.Process != "broker-1" || e.Life != life || e.Signal != 9 || e.Err != nil {
-			t.Fatalf("life %d ended with %+v", life, e)
+		if e := exitOn(t, h); e.Process != "broker-1" || e.Life != incarnation || e.Signal != 9 || e.Err != nil {
+			t.Fatalf("incarnation %d ended with %+v", incarnation, e)
 		}
 		if answers(at.Call) {
 			t.Error("it answers after its end")
@@ -215,7 +213,7 @@ func TestABrokerOutlivesItsKillsInAContainer(t *testing.T) {
 	}
 }
 
-func TestAWorkloadProcessIsToldAndEnds(t *testing.T) {
+func TestWorkloadReceivesCommandsAndExits(t *testing.T) {
 	h, l := prepared(t, 1)
 	for _, c := range []struct {
 		name string
@@ -271,20 +269,20 @@ func TestAPausedProcessDoesNothing(t *testing.T) {
 	eventually(t, "it goes on", func() bool { return answers(call) })
 }
 
-// An agent that is gone carries no fault out, and nothing else would show it
-// before one is due.
-func TestAnAgentThatIsGoneEndsTheRun(t *testing.T) {
+// The run fails as soon as a network agent dies. Otherwise nobody would notice until the
+// next network fault.
+func TestDeadAgentFailsTheRun(t *testing.T) {
 	h, _ := prepared(t, 1)
 	if err := h.engine.api.ContainerKill(t.Context(), h.byName["broker-1"].owner, "KILL"); err != nil {
 		t.Fatal(err)
 	}
 	e := exitOn(t, h)
-	if e.Process != "broker-1" || e.Err == nil || !strings.Contains(e.Err.Error(), "-broker-1-pod that owns its network, has ended (signal: killed)") {
+	if e.Process != "broker-1" || e.Err == nil || !strings.Contains(e.Err.Error(), "-broker-1-pod exited unexpectedly (signal: killed)") {
 		t.Errorf("it is told as %+v", e)
 	}
 }
 
-func TestARunThatIsGivenUpLeavesNothing(t *testing.T) {
+func TestCanceledPrepareLeavesNothing(t *testing.T) {
 	engineFor(t)
 	path, err := standin()
 	if err != nil {
@@ -301,17 +299,17 @@ func TestARunThatIsGivenUpLeavesNothing(t *testing.T) {
 		return err == nil && slices.ContainsFunc(runs, func(r Run) bool { return r.ID == runID(l.Dir) && len(r.Containers) > 0 })
 	})
 	giveUp()
-	if err := <-prepared; err != nil && !errors.Is(err, context.Canceled) { // it may be done just in time
+	if err := <-prepared; err != nil && !errors.Is(err, context.Canceled) { // Prepare may have finished before the cancellation
 		t.Errorf("prepared: %v", err)
 	}
 	if err := h.Close(); err != nil {
 		t.Error(err)
 	}
-	time.Sleep(settle) // what the engine had still been asked for it would have made by now
+	time.Sleep(settle) // let the engine finish any requests that were still in flight
 	nothingLeft(t, h.project.run)
 }
 
-func TestASweepTakesDeadRunsOnly(t *testing.T) {
+func TestSweepRemovesOnlyDeadRuns(t *testing.T) {
 	e := engineFor(t)
 	alive, err := self()
 	if err != nil {
@@ -320,7 +318,7 @@ func TestASweepTakesDeadRunsOnly(t *testing.T) {
 	dead, elsewhere := alive, alive
 	dead.start = "1." + strings.Repeat("0", 8)
 	elsewhere.machine = "another machine"
-	ours := fmt.Sprintf("sweep-%d-", os.Getpid()) // others may be testing beside us
+	ours := fmt.Sprintf("sweep-%d-", os.Getpid()) // other test processes may share the engine
 	runs := map[string]map[string]string{
 		ours + "alive": alive.labels(ours + "alive"), ours + "dead": dead.labels(ours + "dead"),
 		ours + "elsewhere": elsewhere.labels(ours + "elsewhere"), ours + "unsigned": {labelRun: ours + "unsigned"},
@@ -374,7 +372,7 @@ func TestASweepTakesDeadRunsOnly(t *testing.T) {
 			t.Errorf("after the sweep the run %s is %q, want %q", run, state, want)
 		}
 	}
-	// The dead one any harness of this machine may have swept first; this is ours.
+	// Test Clear on the run without an owner label, which no other harness would sweep.
 	cleared, err := e.Clear(t.Context(), func(r Run) bool { return r.ID == ours+"unsigned" })
 	if got := wordsOf(cleared); err != nil || got != ours+"unsigned: 1 network, 1 image" {
 		t.Errorf("cleared: %s, %v", got, err)
@@ -383,22 +381,22 @@ func TestASweepTakesDeadRunsOnly(t *testing.T) {
 
 func TestAProcessRunsOutOfMemory(t *testing.T) {
 	h, l := prepared(t, 1)
-	for life := 1; life <= 2; life++ {
+	for incarnation := 1; incarnation <= 2; incarnation++ {
 		if err := h.Start("broker-1"); err != nil {
 			t.Fatal(err)
 		}
 		eventually(t, "the broker answers", func() bool { return answers(h.Address(1).Call) })
-		h.Impose(faults.Fault{Ref: life, Kind: faults.OutOfMemory, Target: "broker-1"})
+		h.Impose(faults.Fault{Ref: incarnation, Kind: faults.OutOfMemory, Target: "broker-1"})
 		if e := exitOn(t, h); e.Signal != 9 || !strings.HasPrefix(e.How, "out of memory") {
-			t.Errorf("life %d ended with %+v", life, e)
+			t.Errorf("incarnation %d ended with %+v", incarnation, e)
 		}
 		a := actuationOn(t, h)
-		if a.Err != nil || a.Ref != life || a.Edge != driver.Imposed || !strings.Contains(a.Evidence, "killed, exitCode=137") {
-			t.Errorf("life %d: %+v", life, a)
+		if a.Err != nil || a.Ref != incarnation || a.Edge != driver.Imposed || !strings.Contains(a.Evidence, "killed, exitCode=137") {
+			t.Errorf("incarnation %d: %+v", incarnation, a)
 		}
 		seen, err := h.engine.api.ContainerInspect(t.Context(), h.byName["broker-1"].process.id)
 		if err != nil || seen.HostConfig.Memory < h.engine.info.MemTotal/2 {
-			t.Errorf("life %d: its successor would have %d bytes (%v)", life, seen.HostConfig.Memory, err)
+			t.Errorf("incarnation %d: its successor would have %d bytes (%v)", incarnation, seen.HostConfig.Memory, err)
 		}
 	}
 	eventually(t, "the engine's events tell of both ends", func() bool {
@@ -407,13 +405,13 @@ func TestAProcessRunsOutOfMemory(t *testing.T) {
 	})
 }
 
-// A broker may end itself for another fault just when it is to run out of memory.
-func TestAProcessThatIsGoneDoesNotRunOutOfMemory(t *testing.T) {
+// Another fault may make a broker exit just before an out-of-memory fault is injected.
+func TestOutOfMemoryMissesExitedProcess(t *testing.T) {
 	h, _ := prepared(t, 1)
 	if err := h.Start("broker-1"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the broker answers", func() bool { return answers(h.Address(1).Call) }) // and hears signals
+	eventually(t, "the broker answers", func() bool { return answers(h.Address(1).Call) }) // it now also handles signals
 	if err := h.Signal("broker-1", 15); err != nil {
 		t.Fatal(err)
 	}
@@ -429,20 +427,20 @@ func TestAProcessThatIsGoneDoesNotRunOutOfMemory(t *testing.T) {
 	}
 }
 
-func TestAProcessGetsAShareOfAProcessor(t *testing.T) {
+func TestCPUSlowThrottlesProcess(t *testing.T) {
 	h, _ := prepared(t, 1)
 	if err := h.Start("producer-1"); err != nil {
 		t.Fatal(err)
 	}
 	slow := faults.Fault{Ref: 1, Kind: faults.CPUSlow, Target: "producer-1", Factor: 20}
-	// The stand-in counts for as much of its processor as it gets.
+	// The "count" command makes the process use all the CPU time that it can get.
 	if err := h.Tell("producer-1", "count"); err != nil {
 		t.Fatal(err)
 	}
-	// What it gets depends on who else wants a processor; what it is kept from
-	// the kernel counts.
+	// Assert on the kernel's count of throttled periods, because the CPU time that the
+	// process gets depends on the machine's load.
 	cpu := func() container.CPUStats {
-		had, err := h.engine.processor(t.Context(), h.byName["producer-1"].process.id)
+		had, err := h.engine.cpuStats(t.Context(), h.byName["producer-1"].process.id)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -452,7 +450,7 @@ func TestAProcessGetsAShareOfAProcessor(t *testing.T) {
 	if a := actuationOn(t, h); a.Err != nil || a.Evidence != "docker: update NanoCPUs=50000000" {
 		t.Fatalf("%+v", a)
 	}
-	const periods = 10 // of the kernel's accounts, 100 ms each
+	const periods = 10 // CFS quota periods of 100 ms each
 	began, before := time.Now(), cpu()
 	now := before
 	eventually(t, "it is held back in some periods", func() bool {
@@ -491,8 +489,8 @@ func actuationOn(t *testing.T, h *Host) driver.Actuation {
 	}
 }
 
-// processor returns what a container has had of the processors.
-func (e *Engine) processor(ctx context.Context, id string) (container.CPUStats, error) {
+// cpuStats returns a container's CPU statistics.
+func (e *Engine) cpuStats(ctx context.Context, id string) (container.CPUStats, error) {
 	stats, err := e.usage(ctx, id)
 	return stats.CPUStats, err
 }

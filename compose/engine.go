@@ -70,9 +70,9 @@ func Connect(ctx context.Context) (*Engine, error) {
 // how to fix it.
 func noEngine(at string, err error) error {
 	if errors.Is(err, fs.ErrPermission) || strings.Contains(err.Error(), "permission denied") { // the Docker client does not always wrap fs.ErrPermission
-		return fmt.Errorf("%w to this user at %s, who has no permission for it; run this as root or as a user of the group that owns it, often docker, or point DOCKER_HOST to another: %w", ErrNoEngine, at, err)
+		return fmt.Errorf("%w at %s: %w; run pestle as root or as a member of the socket's group (usually docker), or set DOCKER_HOST to another engine", ErrNoEngine, at, err)
 	}
-	return fmt.Errorf("%w at %s: %w; start one (dockerd, which may be rootless), or point DOCKER_HOST to it", ErrNoEngine, at, err)
+	return fmt.Errorf("%w at %s: %w; start one (dockerd, which may be rootless), or set DOCKER_HOST to its address", ErrNoEngine, at, err)
 }
 
 // Close closes the connection to the engine.

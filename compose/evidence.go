@@ -37,7 +37,7 @@ type evidence struct {
 func (e *Engine) watch(ctx context.Context, run, path string) (*evidence, error) {
 	file, err := os.Create(path)
 	if err != nil {
-		return nil, fmt.Errorf("open the file of the engine's events: %w", err)
+		return nil, fmt.Errorf("create the Docker event log: %w", err)
 	}
 	ctx, stop := context.WithCancel(ctx)
 	v := &evidence{file: file, stop: stop, done: make(chan struct{})}
@@ -57,12 +57,12 @@ func (v *evidence) follow(ctx context.Context, messages <-chan events.Message, f
 				_, err = v.file.Write(append(line, '\n'))
 			}
 			if err != nil {
-				v.err = fmt.Errorf("write the engine's events: %w", err)
+				v.err = fmt.Errorf("write the Docker event log: %w", err)
 				return
 			}
 		case err := <-failed:
 			if ctx.Err() == nil {
-				v.err = fmt.Errorf("follow the engine's events: %w", err)
+				v.err = fmt.Errorf("read events from the Docker engine: %w", err)
 			}
 			return
 		}
@@ -86,7 +86,7 @@ func (v *evidence) close() error {
 		return v.err
 	}
 	if err != nil {
-		return fmt.Errorf("close the file of the engine's events: %w", err)
+		return fmt.Errorf("close the Docker event log: %w", err)
 	}
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 
 	"pestle/compose/program"
 	"pestle/faults"
+	"pestle/internal/inject"
 	"pestle/run/driver"
 	"pestle/run/quiet"
 	"pestle/scenarios"
@@ -42,7 +43,7 @@ const ordinaryUser = 65532
 type Options struct {
 	Program  string       // path of the static binary for the containers; if "", it is found or built
 	Progress func(string) // receives a line before each slow step and about leftovers of dead runs; may be nil
-	Idle     bool         // sample the faults' effects without injecting the faults, to test for false evidence
+	Idle     bool         // sample the faults' effects without injecting the faults, so that tests can check that none is reported
 }
 
 // Host runs the processes of one run in Docker containers. It implements driver.Host.
@@ -59,10 +60,9 @@ type Host struct {
 	cancel     context.CancelFunc
 	background sync.WaitGroup
 	exits      chan driver.Exit
-	actuations chan driver.Actuation
+	dispatcher *inject.Dispatcher
 	powerless  map[string]int // Ref of the power-loss fault that has cut each process off the network, by process name
 	evidence   *evidence
-	watches    driver.Watches
 }
 
 var _ driver.Host = (*Host)(nil)
@@ -74,9 +74,10 @@ func New(o Options) *Host {
 	}
 	h := &Host{
 		options: o, byName: map[string]*pod{}, powerless: map[string]int{},
-		exits: make(chan driver.Exit, 64), actuations: make(chan driver.Actuation, 64),
+		exits: make(chan driver.Exit, 64),
 	}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
+	h.dispatcher = inject.NewDispatcher(h.ctx, callWithin)
 	return h
 }
 
@@ -100,7 +101,7 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 	}
 	if other := l.Plan.Target.Program; other != "" {
 		if err := program.Unfit(other, h.engine.Facts().Architecture); err != nil {
-			return fmt.Errorf("target.program cannot run in containers: %w", err)
+			return fmt.Errorf("target.program cannot run in the containers: %w", err)
 		}
 	}
 	if err := h.makeProject(ctx); err != nil {
@@ -125,10 +126,10 @@ func (h *Host) tidy(ctx context.Context) {
 	defer cancel()
 	swept, err := h.engine.Sweep(ctx)
 	for _, r := range swept {
-		h.options.Progress("removed what a dead run left: " + r.Words())
+		h.options.Progress("removed the leftovers of an earlier run: " + r.Words())
 	}
 	if err != nil {
-		h.options.Progress("what a dead run left stays: " + err.Error())
+		h.options.Progress("could not remove the leftovers of an earlier run: " + err.Error())
 	}
 }
 
@@ -143,7 +144,7 @@ func (h *Host) watchAgent(p *pod) {
 	how := h.project.howItEnded(h.ctx, p.owner)
 	words, _ := driver.LastWords(p.log.Name())
 	select {
-	case h.exits <- driver.Exit{Process: p.Name, Err: fmt.Errorf("its agent, the container %s-pod that owns its network, has ended (%s); its log ends: %s",
+	case h.exits <- driver.Exit{Process: p.Name, Err: fmt.Errorf("the network agent in container %s-pod exited unexpectedly (%s); its log ends: %s",
 		h.project.name(p.Name), how, words)}:
 	case <-h.ctx.Done():
 	}
@@ -208,7 +209,7 @@ func (h *Host) makeVolumes(ctx context.Context) error {
 			DriverOpts: map[string]string{"type": "none", "o": "bind", "device": filepath.Join(h.layout.Dir, dir)},
 		})
 		if err != nil {
-			return fmt.Errorf("make the volume of %s: %w", dir, err)
+			return fmt.Errorf("create the volume for %s: %w", dir, err)
 		}
 	}
 	return nil
@@ -369,7 +370,7 @@ func (h *Host) Tell(process, line string) error {
 func (h *Host) Exits() <-chan driver.Exit { return h.exits }
 
 // Actuations delivers the results of Impose and Lift.
-func (h *Host) Actuations() <-chan driver.Actuation { return h.actuations }
+func (h *Host) Actuations() <-chan driver.Actuation { return h.dispatcher.Actuations() }
 
 // LoseData empties the data directory of a broker. The directory itself stays:
 // it is bound into a volume.
@@ -462,7 +463,7 @@ func ownDirs(l driver.Layout) error {
 	}
 	for _, dir := range dirs {
 		if err := os.Chown(filepath.Join(l.Dir, dir), ordinaryUser, ordinaryUser); err != nil {
-			return fmt.Errorf("give %s to the containers' user: %w", dir, err)
+			return fmt.Errorf("make the containers' user the owner of %s: %w", dir, err)
 		}
 	}
 	return nil

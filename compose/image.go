@@ -28,7 +28,7 @@ const (
 func (e *Engine) importImage(ctx context.Context, program, run string, labels map[string]string) (string, error) {
 	sum, err := hashFile(program)
 	if err != nil {
-		return "", fmt.Errorf("make the image: %w", err)
+		return "", fmt.Errorf("create the image: %w", err)
 	}
 	name := fmt.Sprintf("pestle-%s:%x", run, sum[:6])
 	content, w := io.Pipe()
@@ -43,7 +43,7 @@ func (e *Engine) importImage(ctx context.Context, program, run string, labels ma
 	}
 	_ = content.Close() // unblock the writing goroutine; closing a pipe cannot fail
 	if err != nil {
-		return "", fmt.Errorf("make the image %s: %w", name, err)
+		return "", fmt.Errorf("create the image %s: %w", name, err)
 	}
 	return name, nil
 }
@@ -60,7 +60,7 @@ func imported(answer io.Reader) error {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
-			return fmt.Errorf("read the engine's answer: %w", err)
+			return fmt.Errorf("read the Docker engine's response: %w", err)
 		case line.Error != "":
 			return errors.New(strings.TrimSpace(line.Error))
 		}

@@ -8,13 +8,13 @@ import (
 
 	"pestle/faults"
 	"pestle/faults/agent"
+	"pestle/internal/inject"
 	"pestle/run/driver"
 	"pestle/scenarios"
 )
 
-// paper is a host whose pods exist on paper only: brokers 1 to 3 at .1 to .3, a
-// producer at .4.
-func paper() *Host {
+// mockHost returns a Host with three brokers and a producer, but without any containers.
+func mockHost() *Host {
 	h := New(Options{})
 	h.layout = driver.Layout{Plan: scenarios.Plan{Seed: 7, Target: scenarios.Target{Kind: "pestle"}}}
 	for n, name := range []string{"broker-1", "broker-2", "broker-3", "producer-1"} {
@@ -28,23 +28,24 @@ func paper() *Host {
 	return h
 }
 
-// TestEveryKindOfTheWorldCanBeCarriedOut keeps the table and the catalog
-// together: a kind that says it works in containers is one of the driver's
-// signals or of this table.
-func TestEveryKindOfTheWorldCanBeCarriedOut(t *testing.T) {
+// Every kind of fault that the catalog lists for the Docker world is either a signal, which
+// the driver sends, or has an injector.
+func TestEveryDockerFaultHasAnInjector(t *testing.T) {
 	signals := []faults.Kind{faults.Kill, faults.Stop, faults.Pause, faults.Wipe, faults.Replace}
 	for _, spec := range faults.Kinds() {
-		d, ours := injectorOf(spec.Kind)
+		by := mockHost().injectorOf(spec.Kind)
+		ours := by != nil
 		if theirs := slices.Contains(signals, spec.Kind); spec.In(scenarios.WorldDocker) != (ours || theirs) || ours && theirs {
-			t.Errorf("%s: in the world docker %v, a signal %v, a deed %v", spec.Kind, spec.In(scenarios.WorldDocker), theirs, ours)
+			t.Errorf("%s: listed for Docker: %v, is a signal: %v, has an injector: %v", spec.Kind, spec.In(scenarios.WorldDocker), theirs, ours)
 		}
 		if !ours {
 			continue
 		}
-		// What ends its target, and what is over at once, is not lifted.
-		lifted := spec.MaxFor > 0 && spec.Kind != faults.PowerLoss && spec.Kind != faults.OutOfMemory
-		if (d.heal != nil) != lifted {
-			t.Errorf("%s: it has an end %v, want %v", spec.Kind, d.heal != nil, lifted)
+		switch by.(type) {
+		case powerInjector, memoryInjector:
+			if inject.Lasts(spec.Kind) {
+				t.Errorf("%s must be healed, but its injector cannot heal", spec.Kind)
+			}
 		}
 	}
 }
@@ -60,7 +61,7 @@ func TestCanNamesWhatTheKernelLacks(t *testing.T) {
 		{agent.Destroy, []faults.Kind{faults.Reset, faults.HalfOpen, faults.Refuse}},
 		{agent.RawSock, []faults.Kind{faults.Duplicate}},
 	} {
-		h := paper()
+		h := mockHost()
 		for _, p := range h.pods {
 			for i := range p.report.Abilities {
 				if p.report.Abilities[i].Name == c.lack {
@@ -69,7 +70,7 @@ func TestCanNamesWhatTheKernelLacks(t *testing.T) {
 			}
 		}
 		for _, spec := range faults.Kinds() {
-			if d, ours := injectorOf(spec.Kind); !ours || spec.Class != faults.OfNetwork && spec.Kind != faults.PowerLoss || d.can == nil {
+			if h.injectorOf(spec.Kind) == nil || spec.Class != faults.OfNetwork && spec.Kind != faults.PowerLoss {
 				continue
 			}
 			why := h.Can(faults.Fault{Kind: spec.Kind, Target: faults.Leader, Rate: 1})
@@ -83,17 +84,16 @@ func TestCanNamesWhatTheKernelLacks(t *testing.T) {
 	}
 }
 
-// What a fault of the network has changed is told by what became of packets, for
-// each link apart; that packets have passed an agent is none when they came out as
-// they were.
+// A network fault takes effect only if it changed a packet. For faults that pick packets at
+// random, packets that pass unchanged do not count.
 func TestPacketsAreEvidence(t *testing.T) {
 	passed := agent.Hits{Packets: 9, Bytes: 900}
 	for _, spec := range faults.Kinds() {
-		if d, ours := injectorOf(spec.Kind); !ours || spec.Class != faults.OfNetwork || d.sample == nil {
+		if !spec.In(scenarios.WorldDocker) || spec.Class != faults.OfNetwork || !inject.Lasts(spec.Kind) {
 			continue
 		}
 		changed := agent.Hits{Packets: 9}
-		draws := true // whether a packet is changed at all
+		draws := true // the fault changes only randomly chosen packets
 		switch spec.Kind {
 		case faults.Loss:
 			changed.Lost = 1

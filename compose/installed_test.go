@@ -10,7 +10,7 @@ import (
 	"pestle/systems"
 )
 
-// What a command says of its environment goes before what this machine has.
+// A command's own environment variables override the inherited ones.
 func TestEnvironmentOfAnInstalledSystem(t *testing.T) {
 	t.Setenv("PATH", "/here")
 	t.Setenv("JAVA_HOME", "/java")
@@ -26,19 +26,18 @@ func TestEnvironmentOfAnInstalledSystem(t *testing.T) {
 	}
 }
 
-// A fault that only Pestle's broker can carry out is refused with what is there
-// instead; others are for every system.
+// Faults that are implemented inside Pestle's broker are refused for a third-party broker.
+// All other faults work with every system.
 func TestFaultsOfAnInstalledSystem(t *testing.T) {
-	h := paper()
+	h := mockHost()
 	h.engine, h.layout.Plan.Target = &Engine{}, scenarios.Target{Kind: "nats"}
 	for _, spec := range faults.Kinds() {
-		d, ours := injectorOf(spec.Kind)
-		if !ours || spec.Class == faults.OfClock { // which goes wrong from outside
+		if h.injectorOf(spec.Kind) == nil || spec.Class == faults.OfClock { // checking a clock fault needs a real engine
 			continue
 		}
-		why := d.can(h, faults.Fault{Kind: spec.Kind, Target: "broker-1", Rate: 1})
+		why := h.Can(faults.Fault{Kind: spec.Kind, Target: "broker-1", Rate: 1})
 		inside := spec.Class == faults.OfDisk || spec.Class == faults.OfMedia || spec.Kind == faults.PowerLoss
-		if inside != strings.Contains(why, "nats is another program") {
+		if inside != strings.Contains(why, "own broker, not with nats") {
 			t.Errorf("%s: %q", spec.Kind, why)
 		}
 	}

@@ -9,11 +9,11 @@ import (
 	"testing"
 )
 
-// victimDir is the variable by which a test starts itself again, as a harness
-// that is killed in the middle of a run. It names that run's directory.
+// victimDir is the environment variable that makes the test binary act as a harness to be
+// killed in the middle of a run. Its value is that run's directory.
 const victimDir = "PESTLE_TEST_VICTIM_DIR"
 
-func TestAKilledHarnessLeavesNothingForLong(t *testing.T) {
+func TestSweepRemovesObjectsOfKilledHarness(t *testing.T) {
 	if dir := os.Getenv(victimDir); dir != "" {
 		beVictim(t, dir)
 		return
@@ -21,7 +21,7 @@ func TestAKilledHarnessLeavesNothingForLong(t *testing.T) {
 	e := engineFor(t)
 	l := layout(t, 2)
 	victim := exec.Command(os.Args[0], "-test.run", "^"+t.Name()+"$")
-	victim.Env = append(os.Environ(), victimDir+"="+l.Dir, "TMPDIR="+t.TempDir()) // it cannot tidy up
+	victim.Env = append(os.Environ(), victimDir+"="+l.Dir, "TMPDIR="+t.TempDir()) // a killed process cannot remove its temporary files
 	victim.Stderr = os.Stderr
 	out, err := victim.StdoutPipe()
 	if err != nil {
@@ -43,18 +43,18 @@ func TestAKilledHarnessLeavesNothingForLong(t *testing.T) {
 	if err := victim.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	_ = victim.Wait() // it was killed
+	_ = victim.Wait() // returns the expected "killed" error
 	if state := runIn(t, e, run).State; state == Alive {
 		t.Error("after the kill the run passes for alive")
 	}
-	// Any harness of this machine sweeps when it begins, and may have been first.
+	// Every harness on this machine sweeps when it starts, so the run may be gone already.
 	if _, err := e.Sweep(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	nothingLeft(t, run)
 }
 
-// beVictim prepares a run, starts a broker, says so and waits for the kill.
+// beVictim prepares a run, starts a broker, prints "up" and waits to be killed.
 func beVictim(t *testing.T, dir string) {
 	path, err := standin()
 	if err != nil {
@@ -74,7 +74,7 @@ func beVictim(t *testing.T, dir string) {
 	select {} // until it is killed
 }
 
-// runIn returns what the engine holds of a run; the zero value: nothing.
+// runIn returns the engine's objects of one run, or the zero Run if there are none.
 func runIn(t *testing.T, e *Engine, id string) Run {
 	t.Helper()
 	runs, err := e.Runs(t.Context())

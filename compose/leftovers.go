@@ -131,21 +131,24 @@ func (e *Engine) Sweep(ctx context.Context) ([]Run, error) {
 // a removal and Clear must check again.
 const (
 	settle = 300 * time.Millisecond // pause before checking again
-	rounds = 5                      // maximum number of checks
+	rounds = 5                      // maximum number of removal attempts
 )
 
 // Clear removes the objects of every run for which wanted returns true, and repeats until
-// none remain, up to a limit. It returns the removed runs.
+// none remain. It returns the removed runs, and an error if objects keep appearing.
 func (e *Engine) Clear(ctx context.Context, wanted func(Run) bool) ([]Run, error) {
 	var cleared []Run
-	for range rounds {
+	for round := 0; ; round++ {
 		runs, err := e.Runs(ctx)
 		if err != nil {
-			return cleared, fmt.Errorf("look for what runs left: %w", err)
+			return cleared, fmt.Errorf("list the Docker objects of runs: %w", err)
 		}
 		runs = slices.DeleteFunc(runs, func(r Run) bool { return !wanted(r) })
 		if len(runs) == 0 {
-			break
+			return cleared, nil
+		}
+		if round == rounds {
+			return cleared, errRemaining(runs)
 		}
 		for _, r := range runs {
 			if err := e.Remove(ctx, r); err != nil {
@@ -159,7 +162,16 @@ func (e *Engine) Clear(ctx context.Context, wanted func(Run) bool) ([]Run, error
 		case <-time.After(settle):
 		}
 	}
-	return cleared, nil
+}
+
+// errRemaining describes the objects that Clear could not remove.
+func errRemaining(runs []Run) error {
+	var lines []string
+	for _, r := range runs {
+		lines = append(lines, r.Words())
+	}
+	return fmt.Errorf("some Docker objects remain after %d attempts to remove them (%s); stop any pestle process that is still creating them, then run `pestle down` again",
+		rounds, strings.Join(lines, "; "))
 }
 
 // addTo merges r's objects into the same run's entry in list, or appends r.
@@ -169,10 +181,11 @@ func addTo(list []Run, r Run) []Run {
 		return append(list, r)
 	}
 	was := &list[i]
-	was.Containers = append(was.Containers, r.Containers...)
-	was.Networks = append(was.Networks, r.Networks...)
-	was.Volumes = append(was.Volumes, r.Volumes...)
-	was.Images = append(was.Images, r.Images...)
+	union := func(a, b []string) []string { return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b)))) }
+	was.Containers = union(was.Containers, r.Containers)
+	was.Networks = union(was.Networks, r.Networks)
+	was.Volumes = union(was.Volumes, r.Volumes)
+	was.Images = union(was.Images, r.Images)
 	return list
 }
 
@@ -211,7 +224,7 @@ func briefly(err error) error {
 	if !several || len(all.Unwrap()) < 2 {
 		return err
 	}
-	return fmt.Errorf("%w (the same befell %d more; pestle down removes them once the engine answers)", all.Unwrap()[0], len(all.Unwrap())-1)
+	return fmt.Errorf("%w (and %d more; run `pestle down` when the Docker engine responds again)", all.Unwrap()[0], len(all.Unwrap())-1)
 }
 
 // removeWithRetry removes one object, retrying while the engine reports that it is in use

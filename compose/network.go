@@ -10,7 +10,7 @@ import (
 
 	"pestle/faults"
 	"pestle/faults/agent"
-	"pestle/run/driver"
+	"pestle/internal/inject"
 )
 
 // makeNetwork creates the run's bridge network on the first free subnet.
@@ -27,34 +27,21 @@ func (e *Engine) makeNetwork(ctx context.Context, name, run string, labels map[s
 			return subnet, nil
 		}
 		if !strings.Contains(err.Error(), "overlaps") { // the engine has no error type for an overlapping subnet
-			return agent.Subnet{}, fmt.Errorf("make network %s: %w", name, err)
+			return agent.Subnet{}, fmt.Errorf("create network %s: %w", name, err)
 		}
 	}
-	return agent.Subnet{}, fmt.Errorf("make network %s: all of %s is taken; remove what dead runs left with pestle down", name, agent.Range)
+	return agent.Subnet{}, fmt.Errorf("create network %s: no subnet of %s is free; run `pestle down` to remove the leftovers of earlier runs", name, agent.Range)
 }
 
-// network returns the run's pods in the form that package agent uses.
-func (h *Host) network() (all agent.Network) {
+// networkInjector injects network faults through the agents of the run's pods.
+type networkInjector struct{ inject.Network }
+
+// network returns the injector for the run's network faults.
+func (h *Host) network() (n networkInjector) {
 	for _, p := range h.pods {
-		all = append(all, &agent.Pod{Name: p.Name, Address: p.address, Agent: p.agent, Abilities: p.report.Abilities})
+		n.Agents = append(n.Agents, &agent.Pod{Name: p.Name, Address: p.address, Agent: p.agent, Abilities: p.report.Abilities})
 	}
-	return all
+	return n
 }
 
-func (h *Host) canInjectNetwork(f faults.Fault) string { return h.network().Can(f) }
-
-func (h *Host) injectNetwork(ctx context.Context, f faults.Fault) (outcome, error) {
-	return outcomeOf(h.network().Impose(ctx, f, h.layout.Plan.SeedOf(f)))
-}
-
-func (h *Host) sampleNetwork(ctx context.Context, f faults.Fault) (outcome, error) {
-	return outcomeOf(h.network().Look(ctx, f))
-}
-
-func (h *Host) healNetwork(ctx context.Context, f faults.Fault) (outcome, error) {
-	return outcomeOf(h.network().Lift(ctx, f))
-}
-
-func outcomeOf(e agent.Effect, err error) (outcome, error) {
-	return outcome{driver.Links(e.Links), e.Evidence}, err
-}
+func (n networkInjector) unavailable(f faults.Fault) string { return n.Agents.Can(f) }

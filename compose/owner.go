@@ -27,7 +27,7 @@ func self() (owner, error) {
 	pid := os.Getpid()
 	start, err := startOf(pid)
 	if err != nil {
-		return owner{}, fmt.Errorf("find out when this process began: %w", err)
+		return owner{}, fmt.Errorf("read this process's start time: %w", err)
 	}
 	return owner{pid: pid, start: start, machine: machine()}, nil
 }

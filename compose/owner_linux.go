@@ -23,7 +23,7 @@ func startOf(pid int) (string, error) {
 	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
 	const start, state = 19, 0 // fields 22 and 3 of proc(5)
 	if len(fields) <= start {
-		return "", fmt.Errorf("/proc/%d/stat has %d fields after the name", pid, len(fields))
+		return "", fmt.Errorf("/proc/%d/stat is too short: it has %d fields after the command name", pid, len(fields))
 	}
 	if s := fields[state][0]; s == 'Z' || s == 'X' {
 		return "", os.ErrNotExist // a zombie: exited but not yet reaped

@@ -11,7 +11,7 @@ import (
 	"pestle/run/driver"
 )
 
-func TestAnOwnerIsDeadWhenItsProcessIsAnother(t *testing.T) {
+func TestOwnerIsDeadIfPidIsGoneOrReused(t *testing.T) {
 	own, err := self()
 	if err != nil {
 		t.Fatal(err)
@@ -57,13 +57,13 @@ func TestAnOwnerIsDeadWhenItsProcessIsAnother(t *testing.T) {
 	}
 }
 
-func TestWhatToDoAboutAnEngineThatDoesNotAnswer(t *testing.T) {
+func TestNoEngineErrorGivesAdvice(t *testing.T) {
 	for _, c := range []struct {
 		err  error
 		want string
 	}{
-		{&os.PathError{Op: "dial", Path: "docker.sock", Err: syscall.EACCES}, "who has no permission for it; run this as root"},
-		{errors.New("Get \"http://docker.sock/info\": connect: permission denied"), "who has no permission for it; run this as root"},
+		{&os.PathError{Op: "dial", Path: "docker.sock", Err: syscall.EACCES}, "permission denied; run pestle as root"},
+		{errors.New("Get \"http://docker.sock/info\": connect: permission denied"), "permission denied; run pestle as root"},
 		{syscall.ECONNREFUSED, "connection refused; start one"},
 	} {
 		err := noEngine("unix:///docker.sock", c.err)
@@ -73,11 +73,11 @@ func TestWhatToDoAboutAnEngineThatDoesNotAnswer(t *testing.T) {
 	}
 }
 
-func TestManyErrorsOfOneSortAreToldBriefly(t *testing.T) {
+func TestBrieflyShortensJoinedErrors(t *testing.T) {
 	one, two, three := errors.New("remove a: late"), errors.New("remove b: late"), errors.New("remove c: late")
 	for want, err := range map[string]error{
 		"remove a: late": errors.Join(one),
-		"remove a: late (the same befell 2 more; pestle down removes them once the engine answers)": errors.Join(one, two, three),
+		"remove a: late (and 2 more; run `pestle down` when the Docker engine responds again)": errors.Join(one, two, three),
 	} {
 		if got := briefly(err); got.Error() != want || !errors.Is(got, one) {
 			t.Errorf("%q, want %q", got, want)
@@ -124,7 +124,7 @@ func TestAnExitIsReadFromItsCode(t *testing.T) {
 	}
 }
 
-func TestWordsOfARun(t *testing.T) {
+func TestRunSummary(t *testing.T) {
 	r := Run{ID: "x-1", Containers: []string{"a", "b"}, Networks: []string{"n"}}
 	if got := r.Words(); got != "x-1: 2 containers, 1 network" {
 		t.Error(got)

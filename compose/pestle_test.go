@@ -14,14 +14,14 @@ import (
 
 	"pestle/compose/program"
 	"pestle/faults"
+	"pestle/internal/inject"
 	"pestle/systems/target"
 )
 
-// These tests have Pestle itself in their containers, built from this source
-// tree.
+// These tests run the real Pestle binary, built from this source tree, in their containers.
 
-// pestles returns a host with so many real brokers, which run and serve. Their
-// disk is honest ("") or lying.
+// pestles returns a Host with the given number of real brokers, once they accept messages.
+// disk is "" for a normal disk, or target.DiskLying for one that ignores fsync.
 func pestles(t *testing.T, brokers int, disk string) *Host {
 	t.Helper()
 	e := engineFor(t)
@@ -63,12 +63,12 @@ func start(t *testing.T, h *Host, broker int) {
 	}
 }
 
-// publish sends a message over HTTP; nil: it was acknowledged.
+// publish sends a message over HTTP and returns nil if it was acknowledged.
 func publish(ctx context.Context, h *Host, broker int, text string) error {
 	return call(ctx, h, broker, http.MethodPost, "/pub?topic=orders", text, nil)
 }
 
-// stored returns what a broker shows of its log, a message a line.
+// stored returns the messages in a broker's log of the topic, one per line.
 func stored(t *testing.T, h *Host, broker int) string {
 	t.Helper()
 	const page = 64
@@ -85,8 +85,8 @@ func stored(t *testing.T, h *Host, broker int) string {
 	}
 }
 
-// call asks a broker. One that does not answer in ten seconds is to be asked
-// again: the connection may be one that nobody knows any more.
+// call sends an HTTP request to a broker. It times out after ten seconds, because a power
+// loss may have left the connection half open.
 func call(ctx context.Context, h *Host, broker int, method, path, body string, into *string) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
@@ -112,8 +112,8 @@ func call(ctx context.Context, h *Host, broker int, method, path, body string, i
 	return nil
 }
 
-// inflict imposes a fault and waits until it is effective, or lifts it and
-// waits until it has ended.
+// inflict calls do, which is Host.Impose or Host.Lift, waits for the host's report and
+// returns the evidence in it.
 func inflict(t *testing.T, h *Host, do func(faults.Fault), f faults.Fault) string {
 	t.Helper()
 	if why := h.Can(f); why != "" {
@@ -128,8 +128,8 @@ func inflict(t *testing.T, h *Host, do func(faults.Fault), f faults.Fault) strin
 }
 
 func TestAcknowledgedMessagesOutliveAPowerLoss(t *testing.T) {
-	// Under a disk that syncs nothing they do not: the power loss takes what it
-	// should, which a kill alone would leave.
+	// The disk that ignores fsync is the control: it must lose messages, which shows that
+	// the power loss discards data that a plain kill would keep.
 	for name, disk := range map[string]string{"honest": "", "lying": target.DiskLying} {
 		t.Run(name, func(t *testing.T) {
 			h := pestles(t, 1, disk)
@@ -149,13 +149,13 @@ func TestAcknowledgedMessagesOutliveAPowerLoss(t *testing.T) {
 				eventually(t, "some messages are acknowledged", func() bool { return strings.Count(stored(t, h, 1), fmt.Sprintf("of try %d.", try)) > 20 })
 				evidence := inflict(t, h, h.Impose, faults.Fault{Ref: try, Kind: faults.PowerLoss, Target: "broker-1"})
 				t.Log(evidence)
-				powerless() // nobody tells the publisher
+				powerless() // the publisher's connection is not closed, so cancel its request
 				<-done
 				if e := exitOn(t, h); e.Signal != 9 {
 					t.Fatalf("after the power loss: %+v", e)
 				}
 				start(t, h, 1)
-				refuses := false // to start from what a lying disk has left
+				refuses := false // the broker refuses to start on data damaged by the ignored fsyncs
 				eventually(t, "a publish is taken again", func() bool {
 					select {
 					case e := <-h.Exits():
@@ -199,7 +199,7 @@ func TestDiskAndClockFaultsReachABroker(t *testing.T) {
 	inflict(t, h, h.Lift, slow)
 	eventually(t, "a publish is taken after the disk goes on", func() bool { return publish(t.Context(), h, 1, "goes on") == nil })
 
-	// A fault of the clock goes on in the next process.
+	// A clock fault stays active when the broker restarts.
 	jump := faults.Fault{Ref: 2, Kind: faults.ClockJump, Target: "broker-1", Offset: int64(5 * time.Hour)}
 	inflict(t, h, h.Impose, jump)
 	for range 2 {
@@ -220,34 +220,35 @@ func TestDiskAndClockFaultsReachABroker(t *testing.T) {
 	}
 }
 
-// A broker that knows nothing of the fault reads a wrong clock in its container, also when it
-// was started again.
-func TestAClockSetWrongFromOutside(t *testing.T) {
+// A clock fault injected through the vDSO reaches a broker in a container, also after a
+// restart.
+func TestClockFaultThroughVDSO(t *testing.T) {
 	h := pestles(t, 1, "")
 	jump := faults.Fault{Ref: 1, Kind: faults.ClockJump, Target: "broker-1", Offset: int64(5 * time.Hour)}
-	if why := h.canSkewClock(jump); why != "" {
+	clock := clockInjector{inject.Clock{Find: h.clocksOf}, h}
+	if why := clock.unavailable(jump); why != "" {
 		t.Fatal(why)
 	}
-	if _, err := h.skewClock(t.Context(), jump); err != nil {
+	if _, err := clock.Inject(t.Context(), jump, 0); err != nil {
 		t.Fatal(err)
 	}
-	felt := func() bool {
-		out, err := h.sampleClock(t.Context(), jump)
-		return err == nil && len(out.on) == 1
+	tookEffect := func() bool {
+		out, err := clock.Sample(t.Context(), jump)
+		return err == nil && len(out.On) == 1
 	}
-	eventually(t, "it reads a wrong clock", felt)
+	eventually(t, "it reads a wrong clock", tookEffect)
 	if err := h.Signal("broker-1", 9); err != nil {
 		t.Fatal(err)
 	}
 	exitOn(t, h)
 	start(t, h, 1)
-	eventually(t, "it serves", func() bool { return felt() && answers(h.Address(1).Call) })
-	if out, err := h.healClock(t.Context(), jump); err != nil || len(out.on) != 1 {
-		t.Errorf("set right: %+v, %v", out, err)
+	eventually(t, "it serves", func() bool { return tookEffect() && answers(h.Address(1).Call) })
+	if out, err := clock.Heal(t.Context(), jump); err != nil || len(out.On) != 1 {
+		t.Errorf("heal: %+v, %v", out, err)
 	}
 }
 
-func TestRottenBitsTurnBackWhileTheBrokerIsDown(t *testing.T) {
+func TestBitRotIsHealedWhileBrokerIsDown(t *testing.T) {
 	h := pestles(t, 1, "")
 	journal := func() string {
 		files, err := filepath.Glob(filepath.Join(h.layout.Dir, "data", "broker-1", "journal-*"))
@@ -260,11 +261,11 @@ func TestRottenBitsTurnBackWhileTheBrokerIsDown(t *testing.T) {
 		}
 		return string(text)
 	}
-	for range 10 { // pages whose bytes are durable: only such rot
+	for range 10 { // fill some pages, because bit rot hits only synced data
 		eventually(t, "a publish is taken", func() bool { return publish(t.Context(), h, 1, strings.Repeat("x", 4000)) == nil })
 	}
 	whole := strings.TrimRight(journal(), "\x00")
-	whole = whole[:len(whole)-4096] // the journal goes on behind it
+	whole = whole[:len(whole)-4096] // ignore the last page, which the broker still appends to
 	rot := faults.Fault{Ref: 3, Kind: faults.BitRot, Target: "broker-1", Count: 3}
 	inflict(t, h, h.Impose, rot)
 	if err := h.Signal("broker-1", 9); err != nil {
@@ -280,7 +281,7 @@ func TestRottenBitsTurnBackWhileTheBrokerIsDown(t *testing.T) {
 	if len(turned) == 0 || len(turned) > int(rot.Count) {
 		t.Fatalf("bytes %v have rotted, want up to %d", turned, rot.Count)
 	}
-	if evidence := inflict(t, h, h.Lift, rot); !strings.Contains(evidence, "gone") {
+	if evidence := inflict(t, h, h.Lift, rot); !strings.Contains(evidence, "had exited") {
 		t.Errorf("evidence %q", evidence)
 	}
 	start(t, h, 1)
@@ -293,7 +294,7 @@ func TestRottenBitsTurnBackWhileTheBrokerIsDown(t *testing.T) {
 	}
 }
 
-func TestAClusterGoesOnWithoutWhoIsCutOff(t *testing.T) {
+func TestClusterSurvivesPartitionedBroker(t *testing.T) {
 	h := pestles(t, 3, "")
 	cut := faults.Fault{Ref: 1, Kind: faults.Partition, Target: "broker-1", Shape: faults.Minority, Side: []string{"broker-1"}, Among: faults.Broker}
 	inflict(t, h, h.Impose, cut)
@@ -307,7 +308,7 @@ func TestAClusterGoesOnWithoutWhoIsCutOff(t *testing.T) {
 		t.Error("the broker that was cut off has not caught up")
 	}
 
-	// The kernel kills the real program, too.
+	// An out-of-memory fault also kills the real broker.
 	inflict(t, h, h.Impose, faults.Fault{Ref: 2, Kind: faults.OutOfMemory, Target: "broker-2"})
 	if e := exitOn(t, h); e.Process != "broker-2" || !strings.Contains(e.How, "out of memory") {
 		t.Errorf("%+v", e)

@@ -62,7 +62,7 @@ func (p *project) logPath(process string) string { return filepath.Join(p.dir, "
 // removes any containers already created.
 func (p *project) makePod(ctx context.Context, pod *pod, command systems.Command, mounts []mount.Mount) error {
 	if err := p.startAgent(ctx, pod); err != nil {
-		return fmt.Errorf("agent of %s: %w", pod.Name, err)
+		return fmt.Errorf("start the network agent of %s: %w", pod.Name, err)
 	}
 	made, err := p.engine.api.ContainerCreate(ctx, &container.Config{
 		Image: p.image, Entrypoint: command.Args[:1], Cmd: command.Args[1:],
@@ -72,7 +72,7 @@ func (p *project) makePod(ctx context.Context, pod *pod, command systems.Command
 		NetworkMode: container.NetworkMode("container:" + pod.owner), Mounts: mounts,
 	}), nil, nil, p.name(pod.Name))
 	if err != nil {
-		return fmt.Errorf("make the container of %s: %w", pod.Name, err)
+		return fmt.Errorf("create the container of %s: %w", pod.Name, err)
 	}
 	pod.process = process{
 		engine: p.engine, name: pod.Name, id: made.ID,
@@ -102,14 +102,14 @@ func (p *project) startAgent(ctx context.Context, pod *pod) error {
 		}},
 	}, nil, p.name(pod.Name)+"-pod")
 	if err != nil {
-		return fmt.Errorf("make its container: %w", err)
+		return fmt.Errorf("create the container: %w", err)
 	}
 	pod.owner = made.ID
 	if pod.stream, err = p.engine.attach(ctx, made.ID); err != nil {
-		return fmt.Errorf("attach to its container: %w", err)
+		return fmt.Errorf("attach to the container: %w", err)
 	}
 	if pod.log, err = os.Create(filepath.Join(p.dir, "logs", pod.Name+".agent.log")); err != nil {
-		return fmt.Errorf("open its log: %w", err)
+		return fmt.Errorf("create the log file: %w", err)
 	}
 	out, w := io.Pipe()
 	go func() {
@@ -122,7 +122,7 @@ func (p *project) startAgent(ctx context.Context, pod *pod) error {
 	}{out, pod.stream.Conn}, func(a agent.Answer) { fmt.Fprintf(pod.log, "%s: %s\n", a.Op, a.Err) })
 	started := stream.Now()
 	if err := p.engine.start(ctx, made.ID); err != nil {
-		return fmt.Errorf("start its container: %w", err)
+		return fmt.Errorf("start the container: %w", err)
 	}
 	if pod.Number > 0 {
 		if pod.call, err = p.engine.published(ctx, made.ID, port); err != nil {
@@ -139,7 +139,7 @@ func (p *project) startAgent(ctx context.Context, pod *pod) error {
 
 // sameClock checks that a time read in a container lies between two times read
 // here. Histories are merged by the monotonic clock, so a run on an engine with
-// another kernel would be judged in the wrong order.
+// another kernel would be checked in the wrong order.
 func sameClock(before, inContainer, after int64) error {
 	if before <= inContainer && inContainer <= after {
 		return nil
@@ -164,14 +164,14 @@ func (p *project) hardened(h container.HostConfig) *container.HostConfig {
 func (e *Engine) published(ctx context.Context, id string, port nat.Port) (string, error) {
 	seen, err := e.api.ContainerInspect(ctx, id)
 	if err != nil {
-		return "", fmt.Errorf("look up its port: %w", err)
+		return "", fmt.Errorf("look up the container's published port: %w", err)
 	}
 	for _, b := range seen.NetworkSettings.Ports[port] {
 		if b.HostIP == "127.0.0.1" {
 			return b.HostIP + ":" + b.HostPort, nil
 		}
 	}
-	return "", fmt.Errorf("the engine published no port for %s", port)
+	return "", fmt.Errorf("the Docker engine did not publish port %s", port)
 }
 
 // howItEnded returns a human-readable description of how a container exited.
@@ -183,7 +183,7 @@ func (p *project) howItEnded(ctx context.Context, id string) string {
 	case end := <-ended:
 		return exitOf(int(end.StatusCode), false).How
 	case err := <-failed:
-		return "nobody knows how: " + err.Error()
+		return "exit status unknown: " + err.Error()
 	}
 }
 
@@ -200,7 +200,7 @@ func (p *pod) close() error {
 		return nil
 	}
 	if err := p.log.Close(); err != nil && !errors.Is(err, os.ErrClosed) {
-		return fmt.Errorf("close the log of the agent of %s: %w", p.Name, err)
+		return fmt.Errorf("close the log of %s's network agent: %w", p.Name, err)
 	}
 	return nil
 }

@@ -5,39 +5,46 @@ import (
 	"fmt"
 
 	"pestle/faults"
+	"pestle/internal/inject"
 )
 
-// cutPower simulates a power loss. It freezes the broker's disk at its synced state, cuts
+// powerInjector injects power-loss faults into Pestle's own broker.
+type powerInjector struct {
+	inject.OneShot
+	host *Host
+}
+
+// Inject simulates a power loss. It freezes the broker's disk at its synced state, cuts
 // the pod off the network, and kills the process, so that peers see no connection close.
 //
 // Disk and network are cut as close to simultaneously as possible. If the network went
 // first, a broker that acknowledges too early would have time to persist the messages it
 // had acknowledged.
-func (h *Host) cutPower(ctx context.Context, f faults.Fault) (outcome, error) {
-	pod, err := h.pod(f.Target)
+func (p powerInjector) Inject(ctx context.Context, f faults.Fault, seed uint64) (inject.Effect, error) {
+	pod, err := p.host.pod(f.Target)
 	if err != nil {
-		return outcome{}, err
+		return inject.Effect{}, err
 	}
 	var lost string
-	var silence outcome
+	var silence inject.Effect
 	err = parallel([]func() error{
-		func() (err error) { lost, err = h.loseUnsynced(ctx, pod, f); return err },
-		func() (err error) { silence, err = h.injectNetwork(ctx, f); return err },
+		func() (err error) { lost, err = pod.loseUnsynced(ctx, seed); return err },
+		func() (err error) { silence, err = p.host.network().Inject(ctx, f, seed); return err },
 	}, func(step func() error) error { return step() })
 	if err != nil {
-		return outcome{}, err
+		return inject.Effect{}, err
 	}
-	if err := h.kill(ctx, pod); err != nil {
-		return outcome{}, err
+	if err := p.host.kill(ctx, pod); err != nil {
+		return inject.Effect{}, err
 	}
-	return outcome{evidence: fmt.Sprintf("%s; %s; docker: kill signal=9", lost, silence.evidence)}, nil
+	return inject.Effect{Evidence: fmt.Sprintf("%s; %s; docker: kill signal=9", lost, silence.Evidence)}, nil
 }
 
-func (h *Host) canCutPower(f faults.Fault) string {
-	if why := h.onlyOwn(f); why != "" {
+func (p powerInjector) unavailable(f faults.Fault) string {
+	if why := p.host.onlyOwn(f); why != "" {
 		return why
 	}
-	return h.canInjectNetwork(f)
+	return p.host.network().unavailable(f)
 }
 
 // power returns a function that reconnects a pod's network before its process restarts
@@ -49,8 +56,8 @@ func (h *Host) power(p *pod) func(context.Context) error {
 	}
 	delete(h.powerless, p.Name)
 	return func(ctx context.Context) error {
-		if _, err := h.healNetwork(ctx, faults.Fault{Ref: ref, Kind: faults.PowerLoss, Target: p.Name}); err != nil {
-			return fmt.Errorf("end the silence after the power loss of %s: %w", p.Name, err)
+		if _, err := h.network().Heal(ctx, faults.Fault{Ref: ref, Kind: faults.PowerLoss, Target: p.Name}); err != nil {
+			return fmt.Errorf("reconnect %s to the network after its power loss: %w", p.Name, err)
 		}
 		return nil
 	}

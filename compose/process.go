@@ -46,12 +46,12 @@ type process struct {
 func (p *process) start(ctx context.Context, first func(context.Context) error, exit func(driver.Exit)) <-chan struct{} {
 	p.mu.Lock()
 	p.incarnation++
-	life, up := p.incarnation, make(chan struct{})
+	number, up := p.incarnation, make(chan struct{})
 	p.up, p.over, p.starved = up, false, false
 	p.mu.Unlock()
 	go func() {
 		end := p.runIncarnation(ctx, first, up)
-		end.Process, end.Life = p.name, life
+		end.Process, end.Life = p.name, number
 		p.mu.Lock()
 		p.over = true
 		p.mu.Unlock()
@@ -108,7 +108,7 @@ func (p *process) runIncarnation(ctx context.Context, first func(context.Context
 		select {
 		case <-copied:
 		case <-time.After(callWithin):
-			return driver.Exit{Err: fmt.Errorf("wait for %s: its output does not end %v after itself", p.name, callWithin)}
+			return driver.Exit{Err: fmt.Errorf("wait for %s: its output is still open %v after it exited", p.name, callWithin)}
 		}
 		return p.exit(ctx, int(end.StatusCode))
 	case err := <-failed:
@@ -122,7 +122,7 @@ func (p *process) exit(ctx context.Context, code int) driver.Exit {
 	defer cancel()
 	seen, err := p.engine.api.ContainerInspect(ctx, p.id)
 	if err != nil {
-		return driver.Exit{Err: fmt.Errorf("look at how %s ended: %w", p.name, err)}
+		return driver.Exit{Err: fmt.Errorf("read the exit status of %s: %w", p.name, err)}
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -174,7 +174,7 @@ func (p *process) await(ctx context.Context) error {
 	up := p.up
 	p.mu.Unlock()
 	if up == nil {
-		return errors.New("it was never started")
+		return errors.New("the process was never started")
 	}
 	select {
 	case <-up:
@@ -187,19 +187,19 @@ func (p *process) await(ctx context.Context) error {
 // sendCommand writes one control command to the container's standard input.
 func (p *process) sendCommand(ctx context.Context, line string) error {
 	if err := p.await(ctx); err != nil {
-		return fmt.Errorf("tell %s to %s: %w", p.name, line, err)
+		return fmt.Errorf("send the command %q to %s: %w", line, p.name, err)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.stdin == nil {
-		return fmt.Errorf("tell %s to %s: it is not running", p.name, line)
+		return fmt.Errorf("send the command %q to %s: the process is not running", line, p.name)
 	}
 	err := p.stdin.SetWriteDeadline(time.Now().Add(commandWithin))
 	if err == nil {
 		_, err = io.WriteString(p.stdin, line+"\n")
 	}
 	if err != nil {
-		return fmt.Errorf("tell %s to %s: %w", p.name, line, err)
+		return fmt.Errorf("send the command %q to %s: %w", line, p.name, err)
 	}
 	return nil
 }

@@ -11,8 +11,8 @@ import (
 	"pestle/systems"
 )
 
-// A container sees a program, a Java or a Kafka below the home directory, read-only,
-// and nothing else of that directory.
+// A broker binary, JDK or Kafka installed below the home directory is mounted read-only.
+// The rest of the home directory is not mounted.
 func TestMountsBelowHome(t *testing.T) {
 	home, err := filepath.EvalSymlinks(t.TempDir())
 	if err != nil {

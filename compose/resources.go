@@ -11,56 +11,59 @@ import (
 	"github.com/docker/docker/api/types/container"
 
 	"pestle/faults"
-	"pestle/run/driver"
+	"pestle/internal/inject"
 )
 
 const oneCPU = int64(1e9) // one CPU, in Docker's NanoCPUs unit
 
-// slowDown limits the process's container to 1/f.Factor of one CPU.
-func (h *Host) slowDown(ctx context.Context, f faults.Fault) (outcome, error) {
-	pod, err := h.pod(f.Target)
+// cpuInjector injects cpu-slow faults through a container's CPU quota.
+type cpuInjector struct{ host *Host }
+
+// Inject limits the process's container to 1/f.Factor of one CPU.
+func (c cpuInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (inject.Effect, error) {
+	pod, err := c.host.pod(f.Target)
 	if err != nil {
-		return outcome{}, err
+		return inject.Effect{}, err
 	}
-	stats, err := h.engine.usage(ctx, pod.process.id)
+	stats, err := c.host.engine.usage(ctx, pod.process.id)
 	if err != nil {
-		return outcome{}, err
+		return inject.Effect{}, err
 	}
 	pod.throttled = stats.CPUStats.ThrottlingData.ThrottledPeriods
 	share := oneCPU / f.Factor
-	if err := h.update(ctx, f.Target, container.Resources{NanoCPUs: share}); err != nil {
-		return outcome{}, err
+	if err := c.host.update(ctx, f.Target, container.Resources{NanoCPUs: share}); err != nil {
+		return inject.Effect{}, err
 	}
-	return outcome{evidence: fmt.Sprintf("docker: update NanoCPUs=%d", share)}, nil
+	return inject.Effect{Evidence: fmt.Sprintf("docker: update NanoCPUs=%d", share)}, nil
 }
 
-// speedUp raises the container's limit to all CPUs, because the engine does not accept 0 as
+// Heal raises the container's limit to all CPUs, because the engine does not accept 0 as
 // "no limit" in an update.
-func (h *Host) speedUp(ctx context.Context, f faults.Fault) (outcome, error) {
-	all := oneCPU * int64(h.engine.info.NCPU)
-	if err := h.update(ctx, f.Target, container.Resources{NanoCPUs: all}); err != nil {
-		return outcome{}, err
+func (c cpuInjector) Heal(ctx context.Context, f faults.Fault) (inject.Effect, error) {
+	all := oneCPU * int64(c.host.engine.info.NCPU)
+	if err := c.host.update(ctx, f.Target, container.Resources{NanoCPUs: all}); err != nil {
+		return inject.Effect{}, err
 	}
-	return outcome{evidence: fmt.Sprintf("docker: update NanoCPUs=%d", all)}, nil
+	return inject.Effect{Evidence: fmt.Sprintf("docker: update NanoCPUs=%d", all)}, nil
 }
 
-// throttled checks whether the kernel has throttled the container's CPU since the fault was
+// Sample checks whether the kernel has throttled the container's CPU since the fault was
 // injected.
-func (h *Host) throttled(ctx context.Context, f faults.Fault) (outcome, error) {
-	pod, err := h.pod(f.Target)
+func (c cpuInjector) Sample(ctx context.Context, f faults.Fault) (inject.Effect, error) {
+	pod, err := c.host.pod(f.Target)
 	if err != nil {
-		return outcome{}, err
+		return inject.Effect{}, err
 	}
-	stats, err := h.engine.usage(ctx, pod.process.id)
+	stats, err := c.host.engine.usage(ctx, pod.process.id)
 	if err != nil || stats.CPUStats.ThrottlingData.ThrottledPeriods <= pod.throttled {
-		return outcome{}, err
+		return inject.Effect{}, err
 	}
-	return outcome{on: []driver.Link{{Process: f.Target}}}, nil
+	return inject.Effect{On: inject.OnTarget(f, true)}, nil
 }
 
-func (h *Host) canSlowDown(faults.Fault) string {
-	if !h.engine.info.CPUCfsQuota {
-		return "the engine cannot limit the processor time of a container"
+func (c cpuInjector) unavailable(faults.Fault) string {
+	if !c.host.engine.info.CPUCfsQuota {
+		return "the Docker engine cannot limit a container's CPU time"
 	}
 	return ""
 }
@@ -76,36 +79,42 @@ const (
 // container.
 const hogCommand = "hog"
 
-// exhaust injects an out-of-memory fault. It limits the container to slightly more than its
+// memoryInjector injects out-of-memory faults through a container's memory limit.
+type memoryInjector struct {
+	inject.OneShot
+	host *Host
+}
+
+// Inject limits the process's container to slightly more than its
 // current usage, starts a second process that consumes the rest, and waits until the kernel
 // kills the main process. It then removes the limit for the restart. If the process had
 // already exited, it returns os.ErrProcessDone.
-func (h *Host) exhaust(ctx context.Context, f faults.Fault) (out outcome, err error) {
-	pod, err := h.pod(f.Target)
+func (m memoryInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (out inject.Effect, err error) {
+	pod, err := m.host.pod(f.Target)
 	if err != nil {
-		return outcome{}, err
+		return inject.Effect{}, err
 	}
 	if !pod.process.expectOOM() {
-		return outcome{}, os.ErrProcessDone
+		return inject.Effect{}, os.ErrProcessDone
 	}
 	defer func() {
-		free := h.engine.info.MemTotal
+		free := m.host.engine.info.MemTotal
 		ctx, cancel := uncancelable(ctx) // remove the limit even after a failure: the next incarnation needs memory
 		defer cancel()
-		err = errors.Join(err, h.update(ctx, f.Target, container.Resources{Memory: free, MemorySwap: -1}))
+		err = errors.Join(err, m.host.update(ctx, f.Target, container.Resources{Memory: free, MemorySwap: -1}))
 	}()
-	limit, err := h.squeeze(ctx, pod)
+	limit, err := m.host.squeeze(ctx, pod)
 	if err != nil {
-		return outcome{}, err
+		return inject.Effect{}, err
 	}
-	if err := h.engine.run(ctx, pod.process.id, programPath, hogCommand); err != nil && !isGone(err) { // the process may have hit the limit on its own
-		return outcome{}, fmt.Errorf("take its memory: %w", err)
+	if err := m.host.engine.run(ctx, pod.process.id, programPath, hogCommand); err != nil && !isGone(err) { // the process may have hit the limit on its own
+		return inject.Effect{}, fmt.Errorf("start the process that exhausts the container's memory: %w", err)
 	}
-	died, err := h.awaitDeath(ctx, pod)
+	died, err := m.host.awaitDeath(ctx, pod)
 	if err != nil {
-		return outcome{}, err
+		return inject.Effect{}, err
 	}
-	return outcome{evidence: fmt.Sprintf("docker: update Memory=%d; %s", limit, died)}, nil
+	return inject.Effect{Evidence: fmt.Sprintf("docker: update Memory=%d; %s", limit, died)}, nil
 }
 
 // run starts a second process in a container. It returns os.ErrProcessDone if the container
@@ -153,11 +162,11 @@ func (h *Host) awaitDeath(ctx context.Context, p *pod) (string, error) {
 		seen, err := h.engine.api.ContainerInspect(ctx, p.process.id)
 		switch {
 		case ctx.Err() != nil:
-			return "", fmt.Errorf("it still lives although its memory was taken: %w", ctx.Err())
+			return "", fmt.Errorf("the process is still running although its memory was exhausted: %w", ctx.Err())
 		case err != nil:
-			return "", fmt.Errorf("look whether it still lives: %w", err)
+			return "", fmt.Errorf("check whether the process is still running: %w", err)
 		case !seen.State.Running && exitOf(seen.State.ExitCode, false).Signal != syscall.SIGKILL:
-			return "", fmt.Errorf("it ended with exit status %d before its memory did: %w", seen.State.ExitCode, os.ErrProcessDone)
+			return "", fmt.Errorf("the process exited with status %d before it ran out of memory: %w", seen.State.ExitCode, os.ErrProcessDone)
 		case !seen.State.Running:
 			return fmt.Sprintf("killed, exitCode=%d", seen.State.ExitCode), nil
 		}
@@ -168,9 +177,9 @@ func (h *Host) awaitDeath(ctx context.Context, p *pod) (string, error) {
 	}
 }
 
-func (h *Host) canExhaust(faults.Fault) string {
-	if !h.engine.info.MemoryLimit {
-		return "the engine cannot limit the memory of a container"
+func (m memoryInjector) unavailable(faults.Fault) string {
+	if !m.host.engine.info.MemoryLimit {
+		return "the Docker engine cannot limit a container's memory"
 	}
 	return ""
 }
@@ -182,7 +191,7 @@ func (h *Host) update(ctx context.Context, process string, r container.Resources
 		return err
 	}
 	if _, err := h.engine.api.ContainerUpdate(ctx, p.process.id, container.UpdateConfig{Resources: r}); err != nil {
-		return fmt.Errorf("set the limits of the container of %s: %w", process, err)
+		return fmt.Errorf("set the resource limits of %s's container: %w", process, err)
 	}
 	return nil
 }
@@ -191,11 +200,11 @@ func (h *Host) update(ctx context.Context, process string, r container.Resources
 func (e *Engine) usage(ctx context.Context, id string) (stats container.StatsResponse, err error) {
 	answer, err := e.api.ContainerStatsOneShot(ctx, id)
 	if err != nil {
-		return stats, fmt.Errorf("look what it takes: %w", err)
+		return stats, fmt.Errorf("read the container's resource usage: %w", err)
 	}
 	defer answer.Body.Close()
 	if err := decode(answer.Body, &stats); err != nil {
-		return stats, fmt.Errorf("look what it takes: %w", err)
+		return stats, fmt.Errorf("read the container's resource usage: %w", err)
 	}
 	return stats, nil
 }

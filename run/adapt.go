@@ -25,7 +25,7 @@ func (m *Machine) adaptFaults(c Config) {
 		if c.Cannot != nil {
 			if why := c.Cannot(*f); why != "" {
 				m.skipped = append(m.skipped, skippedFault{f.Ref, why})
-				if clause := fmt.Sprintf("no %s was carried out: %s", f.Kind, why); !slices.Contains(m.leftOut, clause) {
+				if clause := fmt.Sprintf("%s faults were not injected: %s", f.Kind, why); !slices.Contains(m.leftOut, clause) {
 					m.leftOut = append(m.leftOut, clause)
 				}
 			}
@@ -61,5 +61,5 @@ func fallbackTime(plan scenarios.Plan, f faults.Fault) int64 {
 		}
 		at -= w.To - w.From
 	}
-	panic("run: a moment outside the room it was drawn from")
+	panic("run: the drawn fault time lies outside every open window")
 }

@@ -72,13 +72,13 @@ func (e *Emptiness) Observe(line history.Event) {
 func (e *Emptiness) Look(left map[string]int64, far int64) (proven []string) {
 	for i := range e.channels {
 		c := &e.channels[i]
-		n, told := left[c.name]
-		if told {
+		n, reported := left[c.name]
+		if reported {
 			c.left, c.reported = n, true
 		}
 		switch {
 		case c.seen >= emptyPolls:
-		case !told || n > far || len(e.last) < e.producers || slices.ContainsFunc(e.last, func(id string) bool { return !c.consumed[id] }):
+		case !reported || n > far || len(e.last) < e.producers || slices.ContainsFunc(e.last, func(id string) bool { return !c.consumed[id] }):
 			c.seen = 0
 		default:
 			if c.seen++; c.seen == emptyPolls {
@@ -101,7 +101,7 @@ func (e *Emptiness) Rest(each func(channel, text string)) {
 		switch {
 		case c.seen >= emptyPolls:
 		case !c.reported:
-			each(c.name, "no broker that leads the topic gave statistics")
+			each(c.name, "no leader of the topic reported its backlog")
 		default:
 			each(c.name, fmt.Sprintf("%d messages left", c.left))
 		}
@@ -164,7 +164,7 @@ func (m *Machine) drained() bool {
 func (m *Machine) drainTimedOut() {
 	for _, p := range m.processes {
 		if p.lagPolls >= stuckPolls {
-			m.note(history.NoteAbsent, p, "it has not caught up with the other brokers")
+			m.note(history.NoteAbsent, p, "it did not catch up with the other brokers")
 		}
 	}
 	m.drain.Rest(func(channel, text string) {

@@ -133,7 +133,7 @@ func (m *Machine) advanceFault(a *action) (over bool) {
 		}
 	case a.began == never || a.healing && !a.healed:
 		if m.timedOut(a.since, actWithin) {
-			m.fail("the host has not done what it was told to about the " + string(a.fault.Kind) + " of " + a.on.Name)
+			m.fail("timed out injecting or healing the " + string(a.fault.Kind) + " fault on " + a.on.Name)
 		}
 		return false
 	case a.spec.MaxFor > 0 && !a.healed:

@@ -49,7 +49,7 @@ func TestSilence(t *testing.T) {
 
 // A kill with a Count interrupts that many of the following restarts, however far they have
 // got.
-func TestStartsThatAreCutShort(t *testing.T) {
+func TestInterruptedRestarts(t *testing.T) {
 	f := at(1000, faults.Kill, "broker-1", 100)
 	f.Count = 2
 	play(t, booted(t, planOf(f)), []script{

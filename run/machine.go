@@ -294,7 +294,7 @@ func (m *Machine) create() {
 func (m *Machine) createTimedOut() {
 	for _, p := range m.processes {
 		if p.ready && p.Role == faults.Broker {
-			m.note(history.NoteAbsent, p, "it does not make topic "+m.plan.Workload.Topic+" and its channels")
+			m.note(history.NoteAbsent, p, "it did not create topic "+m.plan.Workload.Topic+" and its channels")
 			return
 		}
 	}

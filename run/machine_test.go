@@ -90,7 +90,7 @@ func TestRuns(t *testing.T) {
 			{50000, "-", "kill broker-3"}, {50010, "exited broker-3 killed", "done"},
 		}},
 		"a client that ends is the harness's own failure": {nil, []script{
-			{1000, "exited producer-1 ended", "exited producer-1, done producer-1 ended by itself: its words"}, {2000, "-", ""},
+			{1000, "exited producer-1 ended", "exited producer-1, done producer-1 exited unexpectedly: its words"}, {2000, "-", ""},
 		}},
 		"a fault on the leader waits until somebody says who that is": {[]faults.Fault{at(1000, faults.Kill, faults.Leader, 300)}, []script{
 			{1000, "-", "look"}, {1005, "survey", ""}, {1025, "-", "look"}, {1030, "survey broker-2 0", "impose kill"},
@@ -192,7 +192,7 @@ func TestAdaptFaults(t *testing.T) {
 		}})
 	}
 	m, again := make(), make()
-	if len(m.skipped) != 2 || len(m.LeftOut()) != 1 || m.LeftOut()[0] != "no cut was carried out: no nft" {
+	if len(m.skipped) != 2 || len(m.LeftOut()) != 1 || m.LeftOut()[0] != "cut faults were not injected: no nft" {
 		t.Errorf("left out: %v, %q", m.skipped, m.LeftOut())
 	}
 	before, after := 0, 0

@@ -86,14 +86,14 @@ func (m *Machine) operated() {
 	note := func(what, channel string) {
 		m.record(history.Event{Ev: history.Note, What: what, Topic: m.plan.Workload.Topic, Channel: channel})
 	}
-	say := func(what string) { note(what, d.Channel) }
+	noteChannel := func(what string) { note(what, d.Channel) }
 	switch d.Do {
 	case scenarios.Pause:
 		o.paused = d
-		say(history.NotePaused)
+		noteChannel(history.NotePaused)
 	case scenarios.Unpause:
 		o.paused = nil
-		say(history.NoteResumed)
+		noteChannel(history.NoteResumed)
 	case scenarios.Drain:
 		o.paused = d
 		m.note(history.NoteRelieved, m.process(d.Channel), "")
@@ -101,7 +101,7 @@ func (m *Machine) operated() {
 		o.paused = nil
 		m.note(history.NoteServes, m.process(d.Channel), "")
 	case scenarios.Empty:
-		say(history.NoteEmptied)
+		noteChannel(history.NoteEmptied)
 	case scenarios.Renew:
 		again := m.channelsToRecreate(*d)
 		gone := d.Gone(again)
@@ -123,7 +123,7 @@ func (m *Machine) operationTimedOut() {
 	m.operator.asked, m.operator.paused = nil, nil
 	i := slices.IndexFunc(m.processes, func(p *process) bool { return p.member && p.ready })
 	if i >= 0 {
-		m.note(history.NoteAbsent, m.processes[i], "it does not "+d.Do+" "+m.plan.Workload.Topic+"/"+d.Channel)
+		m.note(history.NoteAbsent, m.processes[i], "the admin operation "+d.Do+" on "+m.plan.Workload.Topic+"/"+d.Channel+" timed out")
 	}
 }
 

@@ -54,7 +54,7 @@ func TestAnOperatorActsWhileNoFaultIsActive(t *testing.T) {
 
 // A topic stays paused when its channels are recreated, and is resumed before the quiet
 // window.
-func TestChannelsOfAPausedTopicAreMadeAnew(t *testing.T) {
+func TestChannelsOfPausedTopicAreRecreated(t *testing.T) {
 	plan := planOf()
 	plan.Workload.Deeds = []scenarios.Deed{{Do: scenarios.Pause, Then: &scenarios.Deed{Do: scenarios.Renew, Channel: scenarios.EveryChannel}}}
 	m := New(Config{Plan: plan})

@@ -44,7 +44,7 @@ const (
 	// timeouts, which give more specific errors.
 	actWithin    = 75 * second
 	createWithin = 60 * second // timeout for creating the topic and its channels
-	fillEach     = 50_000      // added to createWithin for each message in the neighbours' backlog
+	fillEach     = 50_000      // added to createWithin for each message of the backlog in workload.neighbours
 
 	minRestart      = 100 * millisecond // shortest delay before restarting a process that exited unexpectedly
 	maxRestart      = 500 * millisecond // longest such delay
@@ -82,7 +82,7 @@ const (
 	Imposed                   // fault Ref was injected; Text is the evidence
 	Missed                    // fault Ref could not be injected because its target had just exited
 	Lifted                    // fault Ref was healed; Text is the evidence
-	Created                   // the topic and channels exist, or Text is the error; For is the time spent setting up neighbours
+	Created                   // the topic and channels exist, or Text is the error; For is the time spent setting up background clients
 	Surveyed                  // a status poll of the target returned Survey
 	Joined                    // Process has joined the cluster, and the broker it replaces has left
 	Operated                  // the last admin operation (Effect.Deed) has completed

@@ -145,7 +145,7 @@ func (m *Machine) ready(p *process, apart string) {
 // which violates an invariant.
 func (m *Machine) quarantined(p *process, why string) {
 	if p.member && !p.diskDamaged {
-		m.note(history.NoteInvariant, p, "quarantine: "+p.Name+" takes part in nothing although its disk has lost nothing: "+why)
+		m.note(history.NoteInvariant, p, "quarantine: "+p.Name+" quarantined itself although its disk lost no data: "+why)
 	}
 	p.member = false
 }
@@ -165,7 +165,7 @@ func (m *Machine) exited(p *process, how End, words string) {
 		}
 		m.note(what, p, words)
 		if p.Role != faults.Broker {
-			m.fail(p.Name + " ended by itself: " + words)
+			m.fail(p.Name + " exited unexpectedly: " + words)
 		}
 	}
 	switch a := m.terminatingFault(p); {
@@ -176,7 +176,7 @@ func (m *Machine) exited(p *process, how End, words string) {
 		}
 	case p.retired:
 	case p.failures >= maxFailedStarts && !m.underFault(p):
-		m.leaveOut(p, "it ended "+strconv.Itoa(p.failures)+" times in a row before it was ready")
+		m.leaveOut(p, "it exited "+strconv.Itoa(p.failures)+" times in a row before it was ready")
 	default:
 		p.restartAt = m.now + m.rng.Between(minRestart, maxRestart)
 	}
@@ -217,10 +217,10 @@ func (m *Machine) supervise(p *process) {
 			return
 		}
 		if p.Role != faults.Broker {
-			m.fail(p.Name + " does not stop when it is asked to")
+			m.fail(p.Name + " did not shut down in time when asked to stop")
 		}
 		if !m.lostQuorum(p) {
-			m.note(history.NoteAbsent, p, "it does not stop when it is asked to")
+			m.note(history.NoteAbsent, p, "it did not shut down in time when asked to stop")
 		}
 		m.end(p, Killed)
 	case p.asked:
@@ -229,20 +229,20 @@ func (m *Machine) supervise(p *process) {
 		}
 		a := m.terminatingFault(p)
 		if a == nil {
-			m.fail(p.Name + " was killed and does not end")
+			m.fail(p.Name + " was killed but did not exit")
 			return
 		}
 		m.giveUp(a, faults.ReasonNoEffect)
 	case !p.ready && !p.retired && m.timedOut(p.since, readyWithin):
 		if p.Role != faults.Broker {
-			m.fail(p.Name + " does not begin")
+			m.fail(p.Name + " did not start in time")
 			return
 		}
-		m.leaveOut(p, "it is not ready")
+		m.leaveOut(p, "it did not become ready in time")
 		if !m.externalBrokers() {
 			m.end(p, Killed)
 		}
 	case p.ready && p.replaces != "" && m.timedOut(p.since, readyWithin):
-		m.leaveOut(p, "it has not taken the place of "+p.replaces)
+		m.leaveOut(p, "it did not join the cluster as the replacement for "+p.replaces)
 	}
 }

@@ -195,8 +195,8 @@ func TestStopFaultsByItsName(t *testing.T) {
 		{[]string{"soon"}, "", exitUsage, `stop-faults "soon": SECONDS must be a whole number from 1 to 3600`},
 		{[]string{"0"}, "", exitUsage, "must be a whole number"},
 		{nil, "", exitUsage, "missing argument SECONDS"},
-		{[]string{"5"}, "", exitHarness, "no harness is there to stop faults: PESTLE_QUIET_DIR is not set"},
-		{[]string{"5"}, t.TempDir(), exitHarness, "is no directory of a run that goes on"},
+		{[]string{"5"}, "", exitHarness, "no Pestle run is active that could stop its faults: PESTLE_QUIET_DIR is not set"},
+		{[]string{"5"}, t.TempDir(), exitHarness, "is not the request directory of a run"},
 	} {
 		cmd := exec.Command("stop-faults", c.args...)
 		cmd.Env = append(os.Environ(), "PESTLE_QUIET_DIR="+c.dir)

@@ -15,16 +15,16 @@ const block = 1 << 20 // bytes allocated at a time
 func Starve(victim int, limit int64) error {
 	const first = "1000" // the highest oom_score_adj, so the victim is killed first
 	if err := os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", victim), []byte(first), 0); err != nil {
-		return fmt.Errorf("name the process to be killed: %w", err)
+		return fmt.Errorf("mark the target process for the OOM killer: %w", err)
 	}
 	fd, err := unix.MemfdCreate("hog", unix.MFD_CLOEXEC)
 	if err != nil {
-		return fmt.Errorf("take memory: %w", err)
+		return fmt.Errorf("create an in-memory file: %w", err)
 	}
 	zeros := make([]byte, block)
 	for at := int64(0); at < limit; at += block {
 		if _, err := unix.Pwrite(fd, zeros, at); err != nil {
-			return fmt.Errorf("take %d bytes of memory: %w", at+block, err)
+			return fmt.Errorf("allocate %d bytes of memory: %w", at+block, err)
 		}
 	}
 	return nil

@@ -6,5 +6,5 @@ import "errors"
 
 // Starve always fails on this platform. It works only in Linux containers.
 func Starve(int, int64) error {
-	return errors.New("starve a process: that works in a Linux container only")
+	return errors.New("out-of-memory faults work only in Linux containers")
 }

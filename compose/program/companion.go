@@ -14,7 +14,7 @@ import (
 // the ordinary binary, whose broker cannot inject faults.
 const companionName = "pestle-chaos"
 
-var errNoCompanion = errors.New("no " + companionName + " is installed with this program")
+var errNoCompanion = errors.New("no " + companionName + " binary is installed next to this binary")
 
 // companion returns the path of the chaos binary installed with the binary at own: in the
 // same directory (release archive) or in ../libexec/pestle (Debian package).
@@ -36,7 +36,7 @@ func companion(ctx context.Context, own, arch string) (string, error) {
 			versions[i] = bytes.TrimSpace(out)
 		}
 		if !bytes.Equal(versions[0], versions[1]) {
-			return "", fmt.Errorf("%s is %s, but this is %s; install both from the same release", path, versions[1], versions[0])
+			return "", fmt.Errorf("%s has the version %s, but this binary has %s; install both from the same release", path, versions[1], versions[0])
 		}
 		return path, nil
 	}

@@ -42,7 +42,7 @@ type Wanted struct {
 func Find(ctx context.Context, w Wanted) (string, error) {
 	own, err := os.Executable()
 	if err != nil {
-		return "", fmt.Errorf("find the running program: %w", err)
+		return "", fmt.Errorf("find the path of the running binary: %w", err)
 	}
 	unfit := Unfit(own, w.Arch)
 	if unfit == nil {
@@ -57,9 +57,9 @@ func Find(ctx context.Context, w Wanted) (string, error) {
 		return build(ctx, source, w)
 	}
 	if !errors.Is(unusable, errNoCompanion) {
-		return "", fmt.Errorf("find the containers' program: %w", unusable)
+		return "", fmt.Errorf("find the binary for the containers: %w", unusable)
 	}
-	return "", fmt.Errorf("the containers need a program that this one is not (%w), and it cannot be built here: %w; put the %s of a release archive beside this program, or build it in the source tree with `%s` and run that",
+	return "", fmt.Errorf("this binary cannot run in the containers (%w), and a suitable one cannot be built here: %w; put %s from a release archive next to this binary, or build one in the source tree with `%s` and run that",
 		unfit, err, companionName, strings.Join(append([]string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + w.Arch, "go"}, arguments("pestle", tags())...), " "))
 }
 
@@ -73,11 +73,11 @@ func Unfit(path, arch string) error {
 	settings := settingsOf(info)
 	switch {
 	case info.Path != main:
-		return fmt.Errorf("%s is %s", path, info.Path)
+		return fmt.Errorf("%s is not a Pestle binary: its main package is %s", path, info.Path)
 	case settings["GOOS"] != "linux":
-		return fmt.Errorf("%s is for %s", path, settings["GOOS"])
+		return fmt.Errorf("%s is built for %s, not for Linux", path, settings["GOOS"])
 	case settings["GOARCH"] != arch:
-		return fmt.Errorf("%s is for %s, the engine's machine is %s", path, settings["GOARCH"], arch)
+		return fmt.Errorf("%s is built for %s, but the Docker engine runs on %s", path, settings["GOARCH"], arch)
 	case !slices.Contains(strings.Split(settings["-tags"], ","), chaos):
 		return fmt.Errorf("%s was built without the tag %s", path, chaos)
 	}
@@ -120,7 +120,7 @@ func tags() []string {
 	return list
 }
 
-var errNoSource = errors.New("neither the working directory nor the program's is in the source tree of module " + module)
+var errNoSource = errors.New("neither the working directory nor this binary is inside the source tree of the Go module " + module)
 
 // Source returns the root of the module's source tree.
 func Source() (string, error) {
@@ -164,24 +164,24 @@ func arguments(out string, tags []string) []string {
 func build(ctx context.Context, source string, w Wanted) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		return "", fmt.Errorf("find a place for the containers' program: %w", err)
+		return "", fmt.Errorf("find a cache directory for the containers' binary: %w", err)
 	}
 	tags := tags()
 	id := sha256.Sum256([]byte(strings.Join(append([]string{source, w.Arch}, tags...), "\x00")))
 	out := filepath.Join(cache, module, fmt.Sprintf("pestle-linux-%s-%x", w.Arch, id[:6]))
 	if w.Progress != nil {
-		w.Progress(fmt.Sprintf("building the containers' program from %s (tags %s)", source, strings.Join(tags, ",")))
+		w.Progress(fmt.Sprintf("building the binary for the containers from %s (tags %s)", source, strings.Join(tags, ",")))
 	}
 	cmd := exec.CommandContext(ctx, "go", arguments(out, tags)...)
 	cmd.Dir = source
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+w.Arch, "GOFLAGS=")
-	said, err := cmd.CombinedOutput()
+	output, err := cmd.CombinedOutput()
 	if err != nil && ctx.Err() != nil {
-		return "", fmt.Errorf("build the containers' program: %w", ctx.Err())
+		return "", fmt.Errorf("build the binary for the containers: %w", ctx.Err())
 	}
 	if err != nil {
-		return "", fmt.Errorf("build the containers' program: (cd %s && CGO_ENABLED=0 GOOS=linux GOARCH=%s go %s): %w\n%.2000s",
-			source, w.Arch, strings.Join(cmd.Args[1:], " "), err, said)
+		return "", fmt.Errorf("build the binary for the containers: (cd %s && CGO_ENABLED=0 GOOS=linux GOARCH=%s go %s): %w\n%.2000s",
+			source, w.Arch, strings.Join(cmd.Args[1:], " "), err, output)
 	}
 	return out, Unfit(out, w.Arch)
 }

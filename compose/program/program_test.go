@@ -11,7 +11,7 @@ import (
 	"pestle/internal/testsize"
 )
 
-// write makes a source tree of a small program that bears Pestle's module path.
+// write creates the source tree of a tiny program that has Pestle's module path.
 func write(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -30,14 +30,15 @@ func write(t *testing.T) string {
 	return dir
 }
 
-// compile builds the small program in its own way.
+// compile builds the tiny program with the given environment and flags, and returns its
+// path.
 func compile(t *testing.T, source string, env []string, args ...string) string {
 	t.Helper()
 	out := filepath.Join(t.TempDir(), "program")
 	cmd := exec.Command("go", append(append([]string{"build", "-o", out}, args...), "./cmd/pestle")...)
 	cmd.Dir, cmd.Env = source, append(os.Environ(), env...)
-	if said, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, said)
+	if output, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("go build: %v\n%s", err, output)
 	}
 	return out
 }
@@ -51,8 +52,8 @@ func TestUnfitSaysWhatIsWrong(t *testing.T) {
 	}{
 		{"the right one", compile(t, source, static, "-tags=chaos"), "amd64", ""},
 		{"without the tag", compile(t, source, static, "-tags=other"), "amd64", "without the tag chaos"},
-		{"for another machine", compile(t, source, static, "-tags=chaos"), "arm64", "is for amd64"},
-		{"for another system", compile(t, source, []string{"CGO_ENABLED=0", "GOOS=darwin", "GOARCH=amd64"}, "-tags=chaos"), "amd64", "is for darwin"},
+		{"for another machine", compile(t, source, static, "-tags=chaos"), "arm64", "is built for amd64"},
+		{"for another system", compile(t, source, []string{"CGO_ENABLED=0", "GOOS=darwin", "GOARCH=amd64"}, "-tags=chaos"), "amd64", "is built for darwin"},
 		{"with a loader", compile(t, source, static, "-tags=chaos", "-buildmode=pie", "-ldflags=-linkmode=internal"), "amd64", "not static"},
 		{"another program", os.Args[0], runtime.GOARCH, "program.test"},
 		{"no program", filepath.Join(source, "go.mod"), "amd64", "go.mod"},
@@ -64,7 +65,7 @@ func TestUnfitSaysWhatIsWrong(t *testing.T) {
 	}
 }
 
-func TestFindBuildsFromTheSourceTreeThatOneStandsIn(t *testing.T) {
+func TestFindBuildsFromWorkingDirectory(t *testing.T) {
 	testsize.Slow(t)
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	t.Chdir(filepath.Join(write(t), "cmd"))

@@ -73,15 +73,15 @@ func Run(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	book, m, err := open(o.Dir, o.Name, config)
+	files, m, err := open(o.Dir, o.Name, config)
 	if err != nil {
 		return err
 	}
-	defer book.close()
+	defer files.close()
 	box := newMailbox()
 	wants := config.ClientConfig(brokers)
 	if wants.Channel != "" {
-		lines, err := workload.ParseConsumerLines(book.past)
+		lines, err := workload.ParseConsumerLines(files.past)
 		if err != nil {
 			return err // not expected: open has parsed the same lines
 		}
@@ -91,9 +91,9 @@ func Run(ctx context.Context, o Options) error {
 	}
 	c, err := o.Connect(o.Plan.Workload.Client, wants, box.put)
 	if err != nil {
-		return fmt.Errorf("%s: make its client: %w", o.Name, err)
+		return fmt.Errorf("%s: create the client: %w", o.Name, err)
 	}
-	return run(ctx, m, c, book, box, o.Control)
+	return run(ctx, m, c, files, box, o.Control)
 }
 
 // brokers returns the addresses as broker-1, broker-2 and so on. The list is rotated for
@@ -113,7 +113,7 @@ func (o Options) brokers() ([]workload.Broker, error) {
 		}
 	}
 	if len(list) == 0 {
-		return nil, fmt.Errorf("%s: want at least one address of the target", o.Name)
+		return nil, fmt.Errorf("%s: at least one broker address is required", o.Name)
 	}
 	if number, err := workload.ProducerNumber(o.Name); err == nil {
 		first := (number - 1) % len(list)
@@ -155,7 +155,7 @@ func run(ctx context.Context, m workload.Machine, c workload.Client, b *clientFi
 			case "hush":
 				t, err := strconv.ParseInt(until, 10, 64)
 				if err != nil {
-					return fmt.Errorf("standard input: hush until %.40q: want a time of the history", until)
+					return fmt.Errorf("standard input: invalid time %.40q in a hush command: must be an integer number of nanoseconds", until)
 				}
 				pending = append(pending, workload.Event{Kind: workload.EvSilence, Until: t})
 			case "drain":
@@ -163,7 +163,7 @@ func run(ctx context.Context, m workload.Machine, c workload.Client, b *clientFi
 			case "quit":
 				c.Stop()
 			default:
-				return fmt.Errorf("standard input: unknown command %.40q: want hush, drain or quit", command)
+				return fmt.Errorf("standard input: unknown command %.40q: must be hush, drain or quit", command)
 			}
 		case err := <-problems:
 			return err

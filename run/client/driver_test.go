@@ -32,22 +32,22 @@ func options(dir, name string, control io.Reader) Options {
 	}
 }
 
-// willing is a fake client that acknowledges every send and delivers a new message for each
+// eagerClient is a fake client that acknowledges every send and delivers a new message for each
 // one the consumer responds to.
-type willing struct {
+type eagerClient struct {
 	report  func(workload.Event)
 	counter uint64
 }
 
 func connect(_ string, config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
-	c := &willing{report: report}
+	c := &eagerClient{report: report}
 	if config.Channel != "" {
 		c.deliver()
 	}
 	return c, nil
 }
 
-func (c *willing) Carry(e workload.Effect) {
+func (c *eagerClient) Carry(e workload.Effect) {
 	if e.Kind != workload.FxSend {
 		c.deliver()
 	}
@@ -56,14 +56,14 @@ func (c *willing) Carry(e workload.Effect) {
 	}
 }
 
-func (c *willing) deliver() {
+func (c *eagerClient) deliver() {
 	c.counter++
 	body, _ := workload.Message{ID: workload.ID{Producer: 1, Counter: c.counter}, Topic: "orders", Payload: []byte("hello")}.Encode()
 	c.report(workload.Event{Kind: workload.EvDelivery, Delivery: workload.Delivery{
 		Token: c.counter, Position: fmt.Sprintf("%016x", c.counter), Attempts: 1, Body: body}})
 }
 
-func (c *willing) Stop() { c.report(workload.Event{Kind: workload.EvStop}) }
+func (c *eagerClient) Stop() { c.report(workload.Event{Kind: workload.EvStop}) }
 
 // process is a call of Run in a background goroutine.
 type process struct {
@@ -168,16 +168,16 @@ func TestProducerResumes(t *testing.T) {
 		p.cancel() // as SIGTERM does
 		p.end(nil)
 	}
-	lives := 0
+	incarnations := 0
 	for _, e := range consistent(t, dir, "producer-1") {
 		if note(history.NoteStarted)(e) {
-			if lives++; e.Try != lives {
-				t.Errorf("life %d calls itself %d", lives, e.Try)
+			if incarnations++; e.Try != incarnations {
+				t.Errorf("incarnation %d calls itself %d", incarnations, e.Try)
 			}
 		}
 	}
-	if lives != 3 {
-		t.Errorf("the history tells of %d lives, want 3", lives)
+	if incarnations != 3 {
+		t.Errorf("the history tells of %d incarnations, want 3", incarnations)
 	}
 }
 
@@ -207,7 +207,7 @@ func TestEndsWithTheHarness(t *testing.T) {
 func TestUnknownCommand(t *testing.T) {
 	p := start(t, t.TempDir(), "producer-1")
 	p.say("dance")
-	if err := <-p.ended; err == nil || err.Error() != `standard input: unknown command "dance": want hush, drain or quit` {
+	if err := <-p.ended; err == nil || err.Error() != `standard input: unknown command "dance": must be hush, drain or quit` {
 		t.Errorf("ended with %v", err)
 	}
 }
@@ -299,10 +299,10 @@ func TestDamageNamesFileAndLine(t *testing.T) {
 func TestBadOptions(t *testing.T) {
 	for want, change := range map[string]func(*Options){
 		`plan: there is no producer or consumer "producer-9"`:                         func(o *Options) { o.Name = "producer-9" },
-		`producer-1: want at least one address of the target`:                         func(o *Options) { o.Addresses = nil },
+		`producer-1: at least one broker address is required`:                         func(o *Options) { o.Addresses = nil },
 		`producer-1: address of broker-2: address 127.0.0.1: missing port in address`: func(o *Options) { o.Addresses[0] += ",127.0.0.1" },
-		`plan: producer-1: tries is 0; it must be 1 to `:                                    func(o *Options) { o.Plan.Workload.Tries = 0 },
-		`make the run directory: mkdir /dev/null: not a directory`:                    func(o *Options) { o.Dir = "/dev/null" },
+		`plan: producer-1: tries is 0; it must be 1 to `:                              func(o *Options) { o.Plan.Workload.Tries = 0 },
+		`create the run directory: mkdir /dev/null: not a directory`:                  func(o *Options) { o.Dir = "/dev/null" },
 	} {
 		o := options(t.TempDir(), "producer-1", nil)
 		change(&o)
@@ -347,7 +347,7 @@ func TestFullDisk(t *testing.T) {
 		{Kind: workload.FxState, Line: []byte("producer-1-1, attempt\n")},
 		{Kind: workload.FxSend},
 	}, &carried)
-	if done || err == nil || !strings.Contains(err.Error(), "write state: write /dev/full: no space left") || len(carried) > 0 {
+	if done || err == nil || !strings.Contains(err.Error(), "write the state file: write /dev/full: no space left") || len(carried) > 0 {
 		t.Errorf("got %v, %v, and carried out %v", done, err, carried)
 	}
 }

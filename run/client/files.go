@@ -29,7 +29,7 @@ func (b *clientFiles) execute(effects []workload.Effect, c workload.Client) (don
 		switch e.Kind {
 		case workload.FxState:
 			if _, err := b.state.Write(e.Line); err != nil {
-				return false, fmt.Errorf("write state: %w", err)
+				return false, fmt.Errorf("write the state file: %w", err)
 			}
 		case workload.FxHistory:
 			if _, err := b.history.Append(e.History); err != nil {
@@ -56,7 +56,7 @@ func supported(effects []workload.Effect, c workload.Client) error {
 			continue
 		}
 		if err := limited.Check(e); err != nil {
-			return fmt.Errorf("carry out the plan: %w", err)
+			return fmt.Errorf("the client cannot run this plan: %w", err)
 		}
 	}
 	return nil
@@ -94,7 +94,7 @@ func open(dir, name string, config workload.Config) (*clientFiles, workload.Mach
 	historyPath := filepath.Join(dir, "history", name+".ndjson")
 	for _, path := range []string{statePath, historyPath} {
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			return nil, nil, fmt.Errorf("make the run directory: %w", err)
+			return nil, nil, fmt.Errorf("create the run directory: %w", err)
 		}
 	}
 	events, err := stream.ReadFile(historyPath)
@@ -128,16 +128,16 @@ func open(dir, name string, config workload.Config) (*clientFiles, workload.Mach
 func openState(path string) (*os.File, []byte, error) {
 	content, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, fmt.Errorf("read state: %w", err)
+		return nil, nil, fmt.Errorf("read the state file: %w", err)
 	}
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {
-		return nil, nil, fmt.Errorf("open state: %w", err)
+		return nil, nil, fmt.Errorf("open the state file: %w", err)
 	}
 	whole := workload.WholeLines(content)
 	if whole < len(content) {
 		if err := file.Truncate(int64(whole)); err != nil {
-			return nil, nil, errors.Join(fmt.Errorf("cut the torn last state line off: %w", err), file.Close())
+			return nil, nil, errors.Join(fmt.Errorf("truncate the state file's incomplete last line: %w", err), file.Close())
 		}
 	}
 	return file, content[:whole], nil

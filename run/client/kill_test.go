@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 func TestKilledProcesses(t *testing.T) {
 	for _, name := range []string{"producer-1", "consumer-shared-1"} {
 		dir := t.TempDir()
-		for life := range 4 {
+		for incarnation := range 4 {
 			cmd := exec.Command(os.Args[0])
 			cmd.Env = append(os.Environ(), envName+"="+name, envDir+"="+dir)
 			cmd.Stderr = os.Stderr
@@ -45,8 +45,8 @@ func TestKilledProcesses(t *testing.T) {
 				t.Fatal(err)
 			}
 			tail := stream.NewTail(historyPath(dir, name))
-			await(t, tail, life+1, note(history.NoteStarted))
-			await(t, tail, 20+7*life, func(e history.Event) bool { return e.Ev == history.Ack || e.Ev == history.Finish })
+			await(t, tail, incarnation+1, note(history.NoteStarted))
+			await(t, tail, 20+7*incarnation, func(e history.Event) bool { return e.Ev == history.Ack || e.Ev == history.Finish })
 			if err := cmd.Process.Kill(); err != nil {
 				t.Fatal(err)
 			}

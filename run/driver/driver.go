@@ -194,7 +194,7 @@ func (l *runner) checkExternal(ctx context.Context, n systems.Node) error {
 	}
 	if !ready {
 		why := strings.TrimPrefix(version, "unknown: ") // if the broker did not respond, version holds the error
-		return fmt.Errorf("%s, which should run at %s, is not ready: %s; start it, or correct target.running.%d", n.Name, n.TCP, why, n.Number-1)
+		return fmt.Errorf("%s at %s is not ready: %s; start it, or correct target.running.%d", n.Name, n.TCP, why, n.Number-1)
 	}
 	return nil
 }
@@ -233,19 +233,19 @@ func (l *runner) collectReports() {
 	for {
 		select {
 		case e := <-l.Host.Exits():
-			for told := true; told; { // handle fault reports before the exit that they may have caused
+			for more := true; more; { // handle fault reports before the exit that they may have caused
 				select {
 				case a := <-l.Host.Actuations():
 					l.handleActuation(a)
 				default:
-					told = false
+					more = false
 				}
 			}
 			l.exited(e)
 		case a := <-l.Host.Actuations():
 			l.handleActuation(a)
-		case tell := <-l.callbacks:
-			tell()
+		case callback := <-l.callbacks:
+			callback()
 		default:
 			return
 		}
@@ -279,9 +279,9 @@ func (l *runner) pollQuietRequests() {
 		return
 	}
 	l.lastRequestPoll = time.Now()
-	came, err := l.desk.Requests()
+	requests, err := l.desk.Requests()
 	l.check(err)
-	for _, r := range came {
+	for _, r := range requests {
 		l.asked = append(l.asked, r)
 		l.enqueue(run.Event{Kind: run.Asked, For: int64(r.Seconds) * int64(time.Second)})
 	}

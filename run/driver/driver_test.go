@@ -26,22 +26,22 @@ import (
 // scripted is a fake Host without real processes. The test decides what signals do, and the
 // brokers always respond.
 type scripted struct {
-	address string
-	exits   chan Exit
-	answers chan Actuation
-	numb    bool  // signals and faults silently have no effect
-	refuse  error // error for Prepare to return
+	address     string
+	exits       chan Exit
+	answers     chan Actuation
+	ineffective bool  // signals and faults silently have no effect
+	refuse      error // error for Prepare to return
 
-	mu    sync.Mutex
-	lives map[string]int
-	told  []string
+	mu           sync.Mutex
+	incarnations map[string]int
+	told         []string
 }
 
 func newScripted(t *testing.T) *scripted {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") }))
 	t.Cleanup(server.Close)
 	return &scripted{
-		address: strings.TrimPrefix(server.URL, "http://"), lives: map[string]int{},
+		address: strings.TrimPrefix(server.URL, "http://"), incarnations: map[string]int{},
 		exits: make(chan Exit, 64), answers: make(chan Actuation, 64),
 	}
 }
@@ -68,12 +68,12 @@ func (s *scripted) Start(process string) error {
 	s.note("start", process)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.lives[process]++
+	s.incarnations[process]++
 	return nil
 }
 
 func (s *scripted) Signal(process string, sig syscall.Signal) error {
-	if s.numb {
+	if s.ineffective {
 		return nil
 	}
 	switch sig {
@@ -88,12 +88,12 @@ func (s *scripted) Signal(process string, sig syscall.Signal) error {
 func (s *scripted) end(process string, e Exit) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	e.Process, e.Life = process, s.lives[process]
+	e.Process, e.Life = process, s.incarnations[process]
 	s.exits <- e
 }
 
 func (s *scripted) Impose(f faults.Fault) {
-	if !s.numb {
+	if !s.ineffective {
 		s.answers <- Actuation{Ref: f.Ref, On: []Link{{Process: f.Target, Peer: "producer-1"}}, At: stream.Now()}
 	}
 	s.answers <- Actuation{Ref: f.Ref, Edge: Imposed}
@@ -159,22 +159,22 @@ func ended(l *runner, ref int) func() bool {
 // changes something, not when it is requested.
 func TestEvidence(t *testing.T) {
 	for _, k := range []faults.Kind{faults.Kill, faults.Stop, faults.Wipe, faults.Cut} {
-		for _, numb := range []bool{false, true} {
+		for _, ineffective := range []bool{false, true} {
 			host := newScripted(t)
-			host.numb = numb
+			host.ineffective = ineffective
 			l := begun(t, host, faults.Fault{Ref: 1, Kind: k, Target: "broker-1"})
-			if !numb || k == faults.Cut {
+			if !ineffective || k == faults.Cut {
 				until(t, l, ended(l, 1))
 			} else {
 				until(t, l, func() bool { f := l.machine.Faults(); return f != nil && f[0].Asked != faults.Never })
 			}
 			l.runCycle()
 			want := []string{string(k) + " broker-1 effective", string(k) + " broker-1 ended"}
-			if numb {
+			if ineffective {
 				want = nil
 			}
 			if got := lines(t, l); !slices.Equal(got, want) {
-				t.Errorf("%s, which does nothing: %v; the history has %q, want %q", k, numb, got, want)
+				t.Errorf("%s, which does nothing: %v; the history has %q, want %q", k, ineffective, got, want)
 			}
 		}
 	}
@@ -255,7 +255,7 @@ func TestLastWords(t *testing.T) {
 		name, log, want string
 		crash           bool
 	}{
-		{"nothing", "", "it wrote nothing", false},
+		{"nothing", "", "(the log is empty)", false},
 		{"the last three lines", "a\nb\n\tc\nd\n", "b | c | d", false},
 		{"a crash says why far above its end", "up\npanic: core: two syncs\n\ngoroutine 1 [running]:\n" + strings.Repeat("\tcore.go:1\n", 500), "panic: core: two syncs", true},
 		{"also above the stacks of many goroutines", "fatal error: stack overflow\n" + strings.Repeat("\ngoroutine 7 [select]:\n\tserver.go:1\n", 5000), "fatal error: stack overflow", true},
@@ -282,7 +282,7 @@ func (slow) Survey(ctx context.Context, _ []systems.Node, _ string) (s history.S
 	return s
 }
 
-func TestASurveyGetsMoreTimeUntilItFindsTheLeader(t *testing.T) {
+func TestStatusPollTimeoutGrowsUntilLeaderIsFound(t *testing.T) {
 	l := &runner{system: slow{}, callbacks: make(chan func(), 1), ctx: t.Context()}
 	var got []int
 	for _, within := range []time.Duration{0, 0, 0, time.Hour} {
@@ -295,11 +295,11 @@ func TestASurveyGetsMoreTimeUntilItFindsTheLeader(t *testing.T) {
 	}
 }
 
-// grumbler is a neighbour workload that always reports a problem.
-type grumbler struct{}
+// failingNeighbours is a neighbour workload that always reports a problem.
+type failingNeighbours struct{}
 
-func (grumbler) Disturb(context.Context) {}
-func (grumbler) Complaints(context.Context, []systems.Node, []systems.Node) []string {
+func (failingNeighbours) Disturb(context.Context) {}
+func (failingNeighbours) Complaints(context.Context, []systems.Node, []systems.Node) []string {
 	return []string{"this", "that"}
 }
 
@@ -309,7 +309,7 @@ func TestComplaintsAreNoted(t *testing.T) {
 	l := begun(t, newScripted(t))
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
-	l.neighbours, l.ctx = grumbler{}, over
+	l.neighbours, l.ctx = failingNeighbours{}, over
 	l.checkNeighbours()
 	l.check(l.history.applyWatermarks())
 	events, err := stream.ReadFile(filepath.Join(l.Dir, "history", scenarios.Harness+".ndjson"))

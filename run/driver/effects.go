@@ -177,9 +177,9 @@ func (l *runner) signalFault(f faults.Fault, s syscall.Signal, edge Edge) {
 
 // handleActuation processes the host's report about a fault.
 func (l *runner) handleActuation(a Actuation) {
-	f, hurts := l.activeFaults[a.Ref]
+	f, active := l.activeFaults[a.Ref]
 	switch {
-	case !hurts: // the fault's target exited before this report arrived
+	case !active: // the fault's target exited before this report arrived
 	case errors.Is(a.Err, os.ErrProcessDone) && a.Edge == Imposed:
 		l.releaseFault(a.Ref)
 		l.enqueue(run.Event{Kind: run.Missed, Ref: a.Ref})
@@ -331,11 +331,11 @@ func (l *runner) pollStatus(nodes []systems.Node, within time.Duration) {
 	})
 }
 
-func (l *runner) replace(others []systems.Node, gone, come systems.Node) {
-	if l.system.Replace(l.ctx, others, gone, come) == nil { // on failure, the state machine times out waiting for the join
+func (l *runner) replace(others []systems.Node, old, spare systems.Node) {
+	if l.system.Replace(l.ctx, others, old, spare) == nil { // on failure, the state machine times out waiting for the join
 		l.post(func() {
-			l.replaced = append(l.replaced, gone)
-			l.enqueue(run.Event{Kind: run.Joined, Process: come.Name})
+			l.replaced = append(l.replaced, old)
+			l.enqueue(run.Event{Kind: run.Joined, Process: spare.Name})
 		})
 	}
 }

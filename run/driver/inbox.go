@@ -57,7 +57,7 @@ func (b *inbox) tail(name string) *tail {
 			return &b.tails[i]
 		}
 	}
-	panic("driver: no history stream of " + name)
+	panic("driver: no history stream for " + name)
 }
 
 // read reads the events written since the previous call. observe receives them at once; the

@@ -44,7 +44,7 @@ func (l Layout) makeDirs() error {
 	}
 	for _, sub := range dirs {
 		if err := os.MkdirAll(filepath.Join(l.Dir, sub), 0o755); err != nil {
-			return fmt.Errorf("make the run directory: %w", err)
+			return fmt.Errorf("create the run directory: %w", err)
 		}
 	}
 	return nil

@@ -14,18 +14,18 @@ func LastWords(log string) (words string, crash bool) {
 	const tail, most, lines = 64 << 10, 64 << 20, 3
 	file, err := os.Open(log)
 	if err != nil {
-		return "its log cannot be read: " + err.Error(), false
+		return "cannot read the log: " + err.Error(), false
 	}
 	defer file.Close()
 	info, err := file.Stat()
 	if err != nil {
-		return "its log cannot be read: " + err.Error(), false
+		return "cannot read the log: " + err.Error(), false
 	}
 	var all []string
 	for length := int64(tail); ; length *= 8 {
 		text, err := io.ReadAll(io.NewSectionReader(file, max(0, info.Size()-length), length))
 		if err != nil {
-			return "its log cannot be read: " + err.Error(), false
+			return "cannot read the log: " + err.Error(), false
 		}
 		all = strings.Split(strings.TrimSpace(string(text)), "\n")
 		for i, line := range all {
@@ -39,7 +39,7 @@ func LastWords(log string) (words string, crash bool) {
 			}
 		}
 		// Read further back while the tail contains goroutine stacks. They can be longer
-		// than any fixed tail, and a crash mistaken for an ordinary exit might be excused.
+		// than any fixed tail, and a crash mistaken for an ordinary exit might not count as a violation.
 		if length >= min(info.Size(), most) || !bytes.Contains(text, []byte("\ngoroutine ")) {
 			break
 		}
@@ -49,7 +49,7 @@ func LastWords(log string) (words string, crash bool) {
 	}
 	words = strings.Join(all, " | ")
 	if words == "" {
-		words = "it wrote nothing"
+		words = "(the log is empty)"
 	}
 	return words, false
 }

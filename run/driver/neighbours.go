@@ -13,11 +13,11 @@ import (
 	"pestle/systems/target"
 )
 
-// A problem reported by the neighbour workload is a violation if it persists for
+// A problem reported by the neighbours (background clients of the brokers) is a violation if it persists for
 // complaintFor. It is rechecked every complaintEvery.
 const complaintFor, complaintEvery = 20 * time.Second, 200 * time.Millisecond
 
-// setUpNeighbours creates the plan's neighbour workload on the brokers and returns how long
+// setUpNeighbours starts the plan's background clients (workload.neighbours) and returns how long
 // that took, in ns. It runs on a background goroutine.
 func (l *runner) setUpNeighbours(nodes []systems.Node) (took int64) {
 	system, shared := l.system.(systems.Shared)
@@ -49,7 +49,7 @@ func (l *runner) checkNeighbours() {
 	l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteWatched, Text: history.InvariantNeighbours}))
 	ctx, cancel := context.WithTimeout(l.ctx, complaintFor)
 	defer cancel()
-	var stands string
+	var previous string
 	for ; ; time.Sleep(complaintEvery) {
 		complaint := strings.Join(l.neighbours.Complaints(ctx, l.members(""), l.replaced), "; ")
 		if complaint == "" {
@@ -57,11 +57,11 @@ func (l *runner) checkNeighbours() {
 		}
 		if ctx.Err() != nil { // the timeout may have cut the last check short, so prefer the previous result
 			l.check(l.history.note(history.Event{
-				Ev: history.Note, What: history.NoteInvariant, Target: "the cluster", Text: history.InvariantNeighbours + ": " + cmp.Or(stands, complaint),
+				Ev: history.Note, What: history.NoteInvariant, Target: "the cluster", Text: history.InvariantNeighbours + ": " + cmp.Or(previous, complaint),
 			}))
 			return
 		}
-		stands = complaint
+		previous = complaint
 	}
 }
 

@@ -24,7 +24,7 @@ func (s *slowStarter) Ready(context.Context, systems.Node) (bool, string) {
 
 func starting(t *testing.T, system systems.System) *runner {
 	l := &runner{
-		Options: Options{Host: &scripted{lives: map[string]int{}}}, nodes: []systems.Node{{Name: "broker-1"}},
+		Options: Options{Host: &scripted{incarnations: map[string]int{}}}, nodes: []systems.Node{{Name: "broker-1"}},
 		incarnations: map[string]int{"broker-1": 1}, callbacks: make(chan func(), 1), ctx: t.Context(),
 	}
 	l.use(system)

@@ -58,10 +58,10 @@ func TestDeclaredExitCodeWithoutSIGTERMIsAFailure(t *testing.T) {
 	l := begun(t, newScripted(t))
 	l.use(exitsWithOne{l.system})
 	l.signal("broker-1", syscall.SIGTERM)
-	for life, want := range []run.End{run.InOrder, run.ByItself} {
+	for incarnation, want := range []run.End{run.InOrder, run.ByItself} {
 		l.exited(Exit{Process: "broker-1", Code: 1})
 		if got := l.pending[len(l.pending)-1].End; got != want {
-			t.Errorf("incarnation %d ends as %d, want %d", life+1, got, want)
+			t.Errorf("incarnation %d ends as %d, want %d", incarnation+1, got, want)
 		}
 	}
 }

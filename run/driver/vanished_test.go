@@ -80,7 +80,7 @@ func TestOnlyCertainAbsenceIsNoted(t *testing.T) {
 	}
 }
 
-func TestWhatWasNeverSeenCannotVanish(t *testing.T) {
+func TestUnconfirmedTopicIsNotReportedAsVanished(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &runner{ctx: t.Context(), callbacks: make(chan func(), 2)}
 		before := inventory{answer: func(node, channel string) (string, error) {

@@ -44,7 +44,7 @@ func (b *bridge) make() (err error) {
 	}
 	b.device = &netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: "bridge", Flags: net.FlagUp, TxQLen: -1}}
 	if err := b.in(b.own, func() error { return netlink.LinkAdd(b.device) }); err != nil {
-		return fmt.Errorf("make a bridge: %w", err)
+		return fmt.Errorf("create a network bridge: %w", err)
 	}
 	for b.subnet = range agent.Subnets(byte(os.Getpid())) {
 		// The device name reserves the subnet: if two runs pick the same subnet, only one
@@ -54,7 +54,7 @@ func (b *bridge) make() (err error) {
 			return err
 		}
 	}
-	return fmt.Errorf("all of %s is taken", agent.Range)
+	return fmt.Errorf("no subnet of %s is free", agent.Range)
 }
 
 // plug creates a process's network namespace and connects it to the bridge.
@@ -78,7 +78,7 @@ func (b *bridge) wire(name string, address netip.Addr) (netlink.Link, error) {
 	link := netlink.NewVeth(netlink.LinkAttrs{Name: name, TxQLen: -1})
 	link.PeerName, link.PeerNamespace = port, netlink.NsFd(b.own)
 	if err := netlink.LinkAdd(link); err != nil {
-		return nil, fmt.Errorf("make a veth device: %w", err)
+		return nil, fmt.Errorf("create a veth device: %w", err)
 	}
 	here, err := netns.Get()
 	if err != nil {
@@ -97,7 +97,7 @@ func (b *bridge) wire(name string, address netip.Addr) (netlink.Link, error) {
 func (b *bridge) namespace() (netns.NsHandle, error) {
 	ns, err := netns.New()
 	if err != nil {
-		return netns.None(), fmt.Errorf("make a network namespace: %w", err)
+		return netns.None(), fmt.Errorf("create a network namespace: %w", err)
 	}
 	return ns, netns.Set(b.home)
 }

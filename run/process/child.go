@@ -59,7 +59,7 @@ func (n *spawner) do(what func() error) error {
 // Wait for the returned command.
 func (n *spawner) start(c *child, at *bridge) (*exec.Cmd, error) {
 	if c.process != nil {
-		return nil, fmt.Errorf("start %s: it is running already (pid %d)", c.name, c.process.Pid)
+		return nil, fmt.Errorf("start %s: it is already running (pid %d)", c.name, c.process.Pid)
 	}
 	log, err := os.OpenFile(c.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
@@ -70,8 +70,8 @@ func (n *spawner) start(c *child, at *bridge) (*exec.Cmd, error) {
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.Env = append(os.Environ(), c.Env...)
 	// Use a new session, so that Ctrl-C reaches only the harness, which then stops its
-	// children gracefully. Kernels that share CPU time by session also give the child as
-	// much as a whole build running beside it.
+	// children gracefully. With autogroup scheduling, its own session also keeps the
+	// child from being starved of CPU by a parallel build.
 	cmd.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{Setsid: true})
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
@@ -108,10 +108,10 @@ func (c *child) signal(sig syscall.Signal) error {
 // sendCommand writes one control command to the child's standard input.
 func (c *child) sendCommand(line string) error {
 	if c.stdin == nil {
-		return fmt.Errorf("tell %s to %s: it is not running", c.name, line)
+		return fmt.Errorf("send the command %q to %s: the process is not running", line, c.name)
 	}
 	if _, err := io.WriteString(c.stdin, line+"\n"); err != nil {
-		return fmt.Errorf("tell %s to %s: %w", c.name, line, err)
+		return fmt.Errorf("send the command %q to %s: %w", line, c.name, err)
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package process
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -13,7 +14,7 @@ import (
 	"pestle/faults"
 	"pestle/faults/disk"
 	"pestle/faults/disk/mount"
-	"pestle/run/driver"
+	"pestle/internal/inject"
 )
 
 // imageSize is the capacity of a broker's dedicated disk, in bytes. The image file is
@@ -23,7 +24,7 @@ const imageSize = 2 << 30
 // volume is a broker's data directory, as mounted in the children's mount namespace.
 type volume struct {
 	dir string
-	mu  sync.Mutex // guards over
+	mu  sync.Mutex // guards the field over
 
 	// image is the path of the file system image mounted at dir, which allows power-loss
 	// faults: data that the kernel has not written to the image when the broker is killed
@@ -113,7 +114,7 @@ func (n *spawner) syncVolume(v *volume) error {
 	return n.run("sync", "--file-system", v.dir)
 }
 
-// idle tells the disk whether the broker is down, so that disk faults do not block a killed
+// idle records whether the broker is down, so that disk faults do not block a killed
 // broker.
 func (v *volume) idle(idle bool) {
 	if v != nil && v.disk != nil {
@@ -121,30 +122,29 @@ func (v *volume) idle(idle bool) {
 	}
 }
 
-func (v *volume) inject(f faults.Fault, seed uint64) (effect, error) {
+// Inject implements inject.Injector for disk faults.
+func (v *volume) Inject(ctx context.Context, f faults.Fault, seed uint64) (inject.Effect, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if err := v.over.Impose(f, seed); err != nil {
-		return effect{}, err
+		return inject.Effect{}, err
 	}
-	return v.sample(f)
+	return v.Sample(ctx, f)
 }
 
-func (v *volume) sample(f faults.Fault) (e effect, _ error) {
+// Sample implements inject.Injector.
+func (v *volume) Sample(_ context.Context, f faults.Fault) (e inject.Effect, _ error) {
 	for _, now := range v.disk.Faults() {
-		if now.Ref != f.Ref {
-			continue
+		if now.Ref == f.Ref {
+			e = inject.Effect{On: inject.OnTarget(f, now.Bites > 0), Evidence: fmt.Sprintf("disk: hits=%d", now.Bites)}
 		}
-		if now.Bites > 0 {
-			e.on = []driver.Link{{Process: f.Target}}
-		}
-		e.evidence = fmt.Sprintf("disk: it bit %d times", now.Bites)
 	}
 	return e, nil
 }
 
-func (v *volume) heal(f faults.Fault) (effect, error) {
-	e, _ := v.sample(f)
+// Heal implements inject.Injector.
+func (v *volume) Heal(ctx context.Context, f faults.Fault) (inject.Effect, error) {
+	e, _ := v.Sample(ctx, f)
 	_, err := v.disk.Lift(f.Ref)
 	return e, err
 }
@@ -155,15 +155,15 @@ func (n *spawner) run(args ...string) error {
 	if _, err := exec.LookPath(program); err != nil {
 		program = filepath.Join("/usr/sbin", program) // /usr/sbin is usually only in root's PATH
 	}
-	var said bytes.Buffer
+	var output bytes.Buffer
 	cmd := exec.Command(program, args[1:]...)
-	cmd.Stdout, cmd.Stderr = &said, &said
+	cmd.Stdout, cmd.Stderr = &output, &output
 	err := n.do(cmd.Start)
 	if err == nil {
 		err = cmd.Wait()
 	}
 	if err != nil {
-		return fmt.Errorf("%q: %w: %s", args, err, bytes.TrimSpace(said.Bytes()))
+		return fmt.Errorf("%q: %w: %s", args, err, bytes.TrimSpace(output.Bytes()))
 	}
 	return nil
 }

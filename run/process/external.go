@@ -157,7 +157,7 @@ func (h *Host) terminate(b *externalBroker, s syscall.Signal, command brokerComm
 		exit := driver.Exit{Process: b.name(), Signal: s, How: "by " + command.Key}
 		for end := time.Now().Add(within); h.ctx.Err() == nil && !ended(before) && listens(b.Address); {
 			if time.Now().After(end) {
-				exit.Err = fmt.Errorf("%s %q has ended, and %s still takes connections on %s", command.Key, command.Args, b.name(), b.Address)
+				exit.Err = fmt.Errorf("%s %q finished, but %s still accepts connections on %s", command.Key, command.Args, b.name(), b.Address)
 				break
 			}
 		}
@@ -197,7 +197,7 @@ func (h *Host) pause(b *externalBroker) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%s %q has ended, and %s still answers", command.Key, command.Args, b.name())
+	return fmt.Errorf("%s %q finished, but %s still responds", command.Key, command.Args, b.name())
 }
 
 // restorer is a helper process that outlives the harness, however that exits, and runs the

@@ -111,8 +111,8 @@ func (o owned) pid() int {
 	return pid
 }
 
-// borrowed returns a prepared Host that has o as its external broker.
-func (o owned) borrowed() *Host {
+// host returns a prepared Host that has o as its external broker.
+func (o owned) host() *Host {
 	program, err := os.Executable()
 	if err != nil {
 		o.Fatal(err)
@@ -139,7 +139,7 @@ func TestExternalBrokersAreRestored(t *testing.T) {
 	for name, s := range map[string]syscall.Signal{"untouched": 0, "killed": syscall.SIGKILL, "stopped": syscall.SIGTERM, "paused": syscall.SIGSTOP} {
 		t.Run(name, func(t *testing.T) {
 			o := own(t)
-			before, h := o.pid(), o.borrowed()
+			before, h := o.pid(), o.host()
 			if s != 0 {
 				if err := h.Signal("broker-1", s); err != nil {
 					t.Fatal(err)
@@ -216,7 +216,7 @@ func TestWrongCommands(t *testing.T) {
 	} {
 		o := own(t)
 		change(&o.Node)
-		h := o.borrowed()
+		h := o.host()
 		if err := h.Signal("broker-1", syscall.SIGKILL); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error %v, want %s", err, want)
 		}
@@ -230,7 +230,7 @@ func TestWrongCommands(t *testing.T) {
 // Signalling an external broker that has already exited returns os.ErrProcessDone.
 func TestExternalBrokerIsGone(t *testing.T) {
 	o := own(t)
-	h := o.borrowed()
+	h := o.host()
 	if err := syscall.Kill(o.pid(), syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}

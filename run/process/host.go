@@ -17,6 +17,7 @@ import (
 	"pestle/faults/clock/vdso"
 	"pestle/faults/disk"
 	"pestle/faults/proxy"
+	"pestle/internal/inject"
 	"pestle/run/driver"
 	"pestle/run/quiet"
 	"pestle/scenarios"
@@ -39,9 +40,9 @@ type Host struct {
 	restorerMu sync.Mutex
 	restorer   *restorer // nil until the first restore command is registered
 
-	watches driver.Watches // samples the effects of active faults
-	ctx     context.Context
-	cancel  context.CancelFunc
+	dispatcher *inject.Dispatcher
+	ctx        context.Context
+	cancel     context.CancelFunc
 
 	bridge     *bridge       // nil if all processes use the loopback device
 	network    agent.Network // the processes' network namespaces and their agents
@@ -50,7 +51,6 @@ type Host struct {
 	volumes      map[string]*volume // dedicated volumes, by broker name
 	powerLossErr error              // why power-loss faults are unavailable
 	diskFaultErr error              // why disk faults are unavailable
-	actuations   chan driver.Actuation
 
 	mu       sync.Mutex
 	children map[string]*child
@@ -63,10 +63,11 @@ type Host struct {
 // provides both the broker and the workload.
 func NewHost(program string) *Host {
 	h := &Host{
-		program: program, exits: make(chan driver.Exit, 64), actuations: make(chan driver.Actuation, faults.MaxFaults), children: map[string]*child{},
+		program: program, exits: make(chan driver.Exit, 64), children: map[string]*child{},
 		external: map[string]*externalBroker{}, proxy: proxy.New(),
 	}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
+	h.dispatcher = inject.NewDispatcher(h.ctx, answerWithin)
 	return h
 }
 
@@ -104,7 +105,7 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 	}
 	if slices.ContainsFunc(l.Processes, func(p scenarios.Process) bool { return p.Role != faults.Broker }) {
 		if err := os.Symlink(h.program, site.Quiet); err != nil {
-			return fmt.Errorf("make the stop-faults command: %w", err)
+			return fmt.Errorf("create the stop-faults command: %w", err)
 		}
 	}
 	h.makeVolumes()
@@ -208,7 +209,7 @@ func (h *Host) syncVolumes() {
 }
 
 // await waits for an incarnation to exit, cleans up and reports the exit.
-func (h *Host) await(c *child, life int, cmd *exec.Cmd) {
+func (h *Host) await(c *child, incarnation int, cmd *exec.Cmd) {
 	err := cmd.Wait()
 	var status *exec.ExitError
 	if errors.As(err, &status) {
@@ -219,15 +220,15 @@ func (h *Host) await(c *child, life int, cmd *exec.Cmd) {
 	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
 	h.mu.Lock()
 	c.gone()
-	closing, dark := h.closing, c.losingPower && !h.closing
+	closing, powerLost := h.closing, c.losingPower && !h.closing
 	c.losingPower = false
 	h.mu.Unlock()
 	h.volumes[c.name].idle(true)
 	h.reportDiskEffects(c.name)
-	e := exitOf(c.name, life, cmd.ProcessState, err)
-	if dark {
+	e := exitOf(c.name, incarnation, cmd.ProcessState, err)
+	if powerLost {
 		if err := h.spawner.cutPower(h.volumes[c.name]); err != nil {
-			e.Err = fmt.Errorf("cut the power of its disk: %w", err)
+			e.Err = fmt.Errorf("simulate the power loss on its disk: %w", err)
 		}
 	}
 	h.living.Done()
@@ -235,14 +236,14 @@ func (h *Host) await(c *child, life int, cmd *exec.Cmd) {
 	case c.companion && closing:
 		return
 	case c.companion && e.Err == nil: // no fault targets a companion, and the system cannot work without it
-		e.Err = fmt.Errorf("%s, which the system under test needs beside its nodes, has ended: %s; see %s", c.name, e.How, c.log)
+		e.Err = fmt.Errorf("the auxiliary process %s exited unexpectedly: %s; see %s", c.name, e.How, c.log)
 	}
 	h.exits <- e
 }
 
 // exitOf converts a process's final state to a driver.Exit.
-func exitOf(process string, life int, state *os.ProcessState, err error) driver.Exit {
-	e := driver.Exit{Process: process, Life: life, Err: err}
+func exitOf(process string, incarnation int, state *os.ProcessState, err error) driver.Exit {
+	e := driver.Exit{Process: process, Life: incarnation, Err: err}
 	if state == nil {
 		return e
 	}
@@ -309,7 +310,7 @@ func (h *Host) LoseData(broker string) error {
 		return fmt.Errorf("empty the data directory of %s: %w", broker, err)
 	}
 	if err := os.MkdirAll(h.dataDir(broker), 0o755); err != nil {
-		return fmt.Errorf("make the data directory of %s: %w", broker, err)
+		return fmt.Errorf("create the data directory of %s: %w", broker, err)
 	}
 	return nil
 }
@@ -321,7 +322,7 @@ func (h *Host) Can(f faults.Fault) (why string) {
 	case len(h.external) > 0 && spec.ByProxy():
 		return ""
 	case spec.Class == faults.OfNetwork && h.networkErr != nil:
-		return "a process has no network of its own that could fail, which takes root: " + h.networkErr.Error()
+		return "network faults need a network namespace for each process, which requires root: " + h.networkErr.Error()
 	case spec.Class == faults.OfNetwork && len(h.external) == 0:
 		return h.network.Can(f)
 	case spec.Class == faults.OfClock:
@@ -329,11 +330,11 @@ func (h *Host) Can(f faults.Fault) (why string) {
 			return err.Error()
 		}
 	case disk.Does(f.Kind) && h.diskFaultErr != nil:
-		return "a broker has no disk of its own that could fail, which takes root and /dev/fuse (modprobe fuse): " + h.diskFaultErr.Error()
+		return "disk faults need a FUSE mount for each broker, which requires root and /dev/fuse (modprobe fuse): " + h.diskFaultErr.Error()
 	case f.Kind == faults.PowerLoss && h.powerLossErr != nil:
-		return "a broker has no disk of its own whose power could be lost, which takes root and loop devices: " + h.powerLossErr.Error()
+		return "power-loss faults need a disk image for each broker, which requires root and loop devices: " + h.powerLossErr.Error()
 	case f.Kind != faults.PowerLoss && !disk.Does(f.Kind):
-		return fmt.Sprintf("the world of processes has no %s", f.Kind)
+		return fmt.Sprintf("the process world does not support %s faults", f.Kind)
 	}
 	return ""
 }
@@ -342,7 +343,7 @@ func (h *Host) Can(f faults.Fault) (why string) {
 // before its exit is reported.
 func (h *Host) Impose(f faults.Fault) {
 	if f.Kind != faults.PowerLoss {
-		h.background.Go(func() { h.inject(f) })
+		h.background.Go(func() { h.dispatcher.Inject(h.injector(f), f, h.layout.Plan.SeedOf(f)) })
 		return
 	}
 	h.mu.Lock()
@@ -351,14 +352,14 @@ func (h *Host) Impose(f faults.Fault) {
 	err := c.signal(syscall.SIGKILL)
 	c.losingPower = err == nil
 	h.volumes[f.Target].idle(true)
-	h.actuations <- driver.Actuation{Ref: f.Ref, Edge: driver.Imposed, Err: err}
+	h.dispatcher.Report(driver.Actuation{Ref: f.Ref, Edge: driver.Imposed, Err: err})
 }
 
 // Lift implements driver.Host.
-func (h *Host) Lift(f faults.Fault) { h.background.Go(func() { h.heal(f) }) }
+func (h *Host) Lift(f faults.Fault) { h.background.Go(func() { h.dispatcher.Heal(h.injector(f), f) }) }
 
 // Actuations implements driver.Host.
-func (h *Host) Actuations() <-chan driver.Actuation { return h.actuations }
+func (h *Host) Actuations() <-chan driver.Actuation { return h.dispatcher.Actuations() }
 
 // Close implements driver.Host.
 func (h *Host) Close() error {
@@ -388,7 +389,7 @@ func (h *Host) Close() error {
 	select {
 	case <-gone:
 	case <-time.After(goneWithin):
-		errs = append(errs, fmt.Errorf("killed processes are not gone after %v", goneWithin))
+		errs = append(errs, fmt.Errorf("some processes are still running %v after they were killed", goneWithin))
 	}
 	for _, v := range h.volumes {
 		errs = append(errs, h.spawner.uncover(v))

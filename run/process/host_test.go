@@ -63,7 +63,7 @@ func next(t *testing.T, h *Host) driver.Exit {
 }
 
 // An Exit reports the signal or exit code with which the process ended.
-func TestAnExitTellsHow(t *testing.T) {
+func TestExitReportsSignalOrCode(t *testing.T) {
 	for _, c := range []struct {
 		script string
 		want   driver.Exit
@@ -75,8 +75,8 @@ func TestAnExitTellsHow(t *testing.T) {
 	} {
 		h := newHost(t, c.script)
 		c.want.Process = "broker-1"
-		for life := 1; life <= 2; life++ {
-			c.want.Life = life
+		for incarnation := 1; incarnation <= 2; incarnation++ {
+			c.want.Life = incarnation
 			if err := h.Start("broker-1"); err != nil {
 				t.Fatal(err)
 			}
@@ -127,7 +127,7 @@ func TestCloseEndsEverything(t *testing.T) {
 }
 
 // After a power loss, a broker keeps its synced data and loses its unsynced writes.
-func TestPowerLossTakesWhatWasNotSynced(t *testing.T) {
+func TestPowerLossDiscardsUnsyncedData(t *testing.T) {
 	loss := faults.Fault{Ref: 1, Kind: faults.PowerLoss, Target: "broker-1"}
 	h := newHost(t, `cd "$(dirname "$0")/data/broker-1"
 echo "$(cat synced) and $(cat written)"
@@ -139,24 +139,24 @@ exec sleep 60`, loss)
 	if why := h.Can(loss); why != "" {
 		t.Skip(why)
 	}
-	for life := 1; life <= 2; life++ {
-		if said := liveAndLose(t, h, life, loss); life == 2 && !strings.Contains(said, "all and \n") {
+	for incarnation := 1; incarnation <= 2; incarnation++ {
+		if said := startAndLosePower(t, h, incarnation, loss); incarnation == 2 && !strings.Contains(said, "all and \n") {
 			t.Errorf("its log is %q; want that it found all of one file and nothing of the other", said)
 		}
 	}
 }
 
-// liveAndLose starts the broker, waits until its incarnation number life is up, and injects
+// startAndLosePower starts the broker, waits until the given incarnation is up, and injects
 // the power loss. It returns the broker's log.
-func liveAndLose(t *testing.T, h *Host, life int, loss faults.Fault) string {
+func startAndLosePower(t *testing.T, h *Host, incarnation int, loss faults.Fault) string {
 	t.Helper()
 	if err := h.Start("broker-1"); err != nil {
 		t.Fatal(err)
 	}
 	said := ""
-	for deadline := time.Now().Add(patience); strings.Count(said, "up\n") < life; time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(patience); strings.Count(said, "up\n") < incarnation; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("its log is %q in life %d", said, life)
+			t.Fatalf("its log is %q in incarnation %d", said, incarnation)
 		}
 		log, _ := os.ReadFile(h.children["broker-1"].log) // the log does not exist before the first start
 		said = string(log)
@@ -190,7 +190,7 @@ func awaitEdge(t *testing.T, h *Host, f faults.Fault, edge driver.Edge) (on []dr
 
 // A disk fault affects only its target broker. A later sync does not persist the data of a
 // failed sync, so a power loss discards it.
-func TestAFailedSyncIsForGood(t *testing.T) {
+func TestFailedSyncLosesDataPermanently(t *testing.T) {
 	failure := faults.Fault{Ref: 1, Kind: faults.FsyncError, Target: "broker-1", Count: 1}
 	loss := faults.Fault{Ref: 2, Kind: faults.PowerLoss, Target: "broker-1"}
 	h := newHost(t, `cd "$(dirname "$0")/data/broker-1"
@@ -205,24 +205,24 @@ exec sleep 60`, failure, loss)
 	}
 	h.Impose(failure)
 	awaitEdge(t, h, failure, driver.Imposed)
-	if said := liveAndLose(t, h, 1, loss); !strings.Contains(said, "failed\nsynced\n") {
+	if said := startAndLosePower(t, h, 1, loss); !strings.Contains(said, "failed\nsynced\n") {
 		t.Errorf("its log is %q; want one sync that fails and one that does not", said)
 	}
 	h.Lift(failure)
 	if on := awaitEdge(t, h, failure, driver.Lifted); len(on) == 0 || on[0].Process != "broker-1" {
 		t.Errorf("it took effect on %v", on)
 	}
-	if said := liveAndLose(t, h, 2, loss); !strings.Contains(said, "found .\nsynced\nup") {
+	if said := startAndLosePower(t, h, 2, loss); !strings.Contains(said, "found .\nsynced\nup") {
 		t.Errorf("its log is %q; want nothing found, and syncs that do not fail", said)
 	}
-	if said := liveAndLose(t, h, 3, loss); !strings.Contains(said, "found all.") {
+	if said := startAndLosePower(t, h, 3, loss); !strings.Contains(said, "found all.") {
 		t.Errorf("its log is %q; want that it found what was synced", said)
 	}
 }
 
 // A clock fault survives a restart of the broker, and the clock is correct again after
 // healing.
-func TestAWrongClock(t *testing.T) {
+func TestClockFault(t *testing.T) {
 	jump := faults.Fault{Ref: 1, Kind: faults.ClockJump, Target: "broker-1", Offset: int64(time.Hour), For: int64(time.Hour)}
 	h := newHost(t, "exec bash -c 'while :; do echo $EPOCHSECONDS; sleep 0.01; done'", jump)
 	if why := h.Can(jump); why != "" {
@@ -241,8 +241,8 @@ func TestAWrongClock(t *testing.T) {
 			}
 		}
 	}
-	// told waits until the host sends an Actuation that satisfies is.
-	told := func(what string, is func(driver.Actuation) bool) {
+	// awaitReport waits until the host sends an Actuation that satisfies is.
+	awaitReport := func(what string, is func(driver.Actuation) bool) {
 		t.Helper()
 		for {
 			select {
@@ -263,8 +263,8 @@ func TestAWrongClock(t *testing.T) {
 	}
 	reads(0)
 	h.Impose(jump)
-	told("began", func(a driver.Actuation) bool { return a.Edge == driver.Imposed })
-	told("is felt", func(a driver.Actuation) bool { return a.Edge == driver.Looked && len(a.On) == 1 })
+	awaitReport("began", func(a driver.Actuation) bool { return a.Edge == driver.Imposed })
+	awaitReport("is felt", func(a driver.Actuation) bool { return a.Edge == driver.Looked && len(a.On) == 1 })
 	reads(time.Hour)
 	if err := h.Signal("broker-1", syscall.SIGKILL); err != nil {
 		t.Fatal(err)
@@ -275,20 +275,20 @@ func TestAWrongClock(t *testing.T) {
 	}
 	reads(time.Hour)
 	h.Lift(jump)
-	told("is over", func(a driver.Actuation) bool { return a.Edge == driver.Lifted })
+	awaitReport("is over", func(a driver.Actuation) bool { return a.Edge == driver.Lifted })
 	reads(0)
 }
 
 // A power loss also kills the broker's child processes, such as Redis's background save,
 // which hold files open on the disk.
-func TestPowerLossTakesTheWholeFamily(t *testing.T) {
+func TestPowerLossKillsChildProcesses(t *testing.T) {
 	loss := faults.Fault{Ref: 1, Kind: faults.PowerLoss, Target: "broker-1"}
 	h := newHost(t, `cd "$(dirname "$0")/data/broker-1"; sleep 20 & echo up; exec sleep 60`, loss)
 	if why := h.Can(loss); why != "" {
 		t.Skip(why)
 	}
-	for life := 1; life <= 2; life++ {
-		liveAndLose(t, h, life, loss)
+	for incarnation := 1; incarnation <= 2; incarnation++ {
+		startAndLosePower(t, h, incarnation, loss)
 	}
 }
 

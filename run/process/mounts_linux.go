@@ -33,7 +33,7 @@ func (n *spawner) private() error {
 		return syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, "")
 	})
 	if err != nil {
-		return fmt.Errorf("mounts of its own: %w", err)
+		return fmt.Errorf("create a mount namespace: %w", err)
 	}
 	return nil
 }

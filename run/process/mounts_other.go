@@ -5,6 +5,6 @@ package process
 import "errors"
 
 // private always fails, because mount namespaces exist only on Linux.
-func (n *spawner) private() error { return errors.New("mounts of its own: only Linux has them") }
+func (n *spawner) private() error { return errors.New("only Linux has mount namespaces") }
 
 func shutDown(string) error { return errors.ErrUnsupported }

@@ -42,11 +42,11 @@ func (h *Host) makeNetwork(ctx context.Context) error {
 			return err
 		}
 		if err := h.bridge.plug(p.Name, address); err != nil {
-			return fmt.Errorf("make the network of %s: %w", p.Name, err)
+			return fmt.Errorf("create the network namespace of %s: %w", p.Name, err)
 		}
 		client, err := h.startAgent(p.Name)
 		if err != nil {
-			return fmt.Errorf("start the agent of %s: %w", p.Name, err)
+			return fmt.Errorf("start the network agent of %s: %w", p.Name, err)
 		}
 		h.network = append(h.network, &agent.Pod{Name: p.Name, Address: address, Agent: client})
 	}
@@ -55,7 +55,7 @@ func (h *Host) makeNetwork(ctx context.Context) error {
 	for _, pod := range h.network {
 		report, err := pod.Agent.Report(ctx)
 		if err != nil {
-			return fmt.Errorf("start the agent of %s: %w; see %s", pod.Name, err, h.agentLog(pod.Name))
+			return fmt.Errorf("start the network agent of %s: %w; see %s", pod.Name, err, h.agentLog(pod.Name))
 		}
 		pod.Abilities = report.Abilities
 	}
@@ -98,32 +98,9 @@ func (h *Host) startAgent(process string) (*agent.Client, error) {
 		}
 		words, _ := driver.LastWords(log.Name())
 		select {
-		case h.exits <- driver.Exit{Process: process, Err: fmt.Errorf("the agent that owns its network has ended (%s); its log ends: %s", cmd.ProcessState, words)}:
+		case h.exits <- driver.Exit{Process: process, Err: fmt.Errorf("its network agent exited unexpectedly (%s); its log ends: %s", cmd.ProcessState, words)}:
 		case <-h.ctx.Done():
 		}
 	})
 	return client, nil
-}
-
-// byAgents injects network faults through the agents in the run's network namespaces.
-type byAgents struct {
-	ctx     context.Context
-	network agent.Network
-}
-
-func (a byAgents) inject(f faults.Fault, seed uint64) (effect, error) {
-	return a.ask(f, func(ctx context.Context, f faults.Fault) (agent.Effect, error) { return a.network.Impose(ctx, f, seed) })
-}
-
-func (a byAgents) sample(f faults.Fault) (effect, error) { return a.ask(f, a.network.Look) }
-func (a byAgents) heal(f faults.Fault) (effect, error)   { return a.ask(f, a.network.Lift) }
-
-func (a byAgents) ask(f faults.Fault, do func(context.Context, faults.Fault) (agent.Effect, error)) (effect, error) {
-	ctx, cancel := context.WithTimeout(a.ctx, answerWithin)
-	defer cancel()
-	e, err := do(ctx, f)
-	if err != nil {
-		err = fmt.Errorf("fault %d, %s of %s: %w", f.Ref, f.Kind, f.Target, err)
-	}
-	return effect{driver.Links(e.Links), e.Evidence}, err
 }

@@ -16,9 +16,9 @@ import (
 
 var cut = faults.Fault{Ref: 1, Kind: faults.Cut, Target: "broker-1", Peer: "broker-2"}
 
-// threeApart returns a Host with three brokers, each of which has its own network namespace
+// isolatedBrokers returns a Host with three brokers, each of which has its own network namespace
 // and prints it.
-func threeApart(t *testing.T) *Host {
+func isolatedBrokers(t *testing.T) *Host {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
@@ -53,7 +53,7 @@ func threeApart(t *testing.T) *Host {
 }
 
 func TestEachProcessHasANetworkOfItsOwn(t *testing.T) {
-	h := threeApart(t)
+	h := isolatedBrokers(t)
 	here, err := os.Readlink("/proc/thread-self/ns/net")
 	if err != nil {
 		t.Fatal(err)
@@ -81,7 +81,7 @@ func TestEachProcessHasANetworkOfItsOwn(t *testing.T) {
 
 // A cut affects only its two brokers: the third broker and the harness still get through.
 func TestACutIsBetweenTwoProcesses(t *testing.T) {
-	h := threeApart(t)
+	h := isolatedBrokers(t)
 	within := func(process string, do func() error) error {
 		return h.spawner.do(func() error { return h.bridge.within(process, do) })
 	}

@@ -63,7 +63,7 @@ func (d brokerCommand) run(ctx context.Context) error {
 		case starts && listens(d.Address):
 			return nil
 		case late && !starts:
-			return fmt.Errorf("%s %q: no end after %v", d.Key, d.Args, commandWithin)
+			return fmt.Errorf("%s %q did not finish within %v", d.Key, d.Args, commandWithin)
 		case late:
 			return err
 		}
@@ -92,8 +92,8 @@ func (d brokerCommand) start() (ended <-chan error, err error) {
 	go func() {
 		err := cmd.Wait()
 		if err != nil {
-			said, _ := os.ReadFile(d.Log) // if the log is unreadable, the error simply quotes no output
-			err = fmt.Errorf("%s %q: %w: %.300s", d.Key, d.Args, err, bytes.TrimSpace(said[min(int(info.Size()), len(said)):]))
+			output, _ := os.ReadFile(d.Log) // if the log is unreadable, the error simply quotes no output
+			err = fmt.Errorf("%s %q: %w: %.300s", d.Key, d.Args, err, bytes.TrimSpace(output[min(int(info.Size()), len(output)):]))
 		}
 		done <- err
 	}()
@@ -112,18 +112,18 @@ func listens(address string) bool {
 // broker's pending start or resume command from run as JSON lines, and at the end of the
 // stream executes those that are still pending.
 func PayDebts(run io.Reader) error {
-	owed := map[string]brokerCommand{}
+	pending := map[string]brokerCommand{}
 	for lines := json.NewDecoder(run); ; {
 		var d brokerCommand
 		if err := lines.Decode(&d); err != nil { // end of the stream, possibly in the middle of a line
 			break
 		}
-		owed[d.Broker] = d
+		pending[d.Broker] = d
 	}
 	var all sync.WaitGroup
 	var mu sync.Mutex
 	var errs []error
-	for _, d := range owed {
+	for _, d := range pending {
 		if len(d.Args) == 0 {
 			continue
 		}
@@ -131,7 +131,7 @@ func PayDebts(run io.Reader) error {
 			if err := d.run(context.Background()); err != nil {
 				mu.Lock()
 				defer mu.Unlock()
-				errs = append(errs, fmt.Errorf("%s is left as a fault made it, do this yourself: %w", d.Broker, err))
+				errs = append(errs, fmt.Errorf("could not restore %s after a fault; start or resume it yourself: %w", d.Broker, err))
 			}
 		})
 	}

@@ -13,7 +13,7 @@ func awaitStopped(pid int) error {
 	for began := time.Now(); time.Since(began) < within; time.Sleep(time.Millisecond) {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 		if err != nil {
-			return fmt.Errorf("look whether process %d stands still: %w", pid, os.ErrProcessDone)
+			return fmt.Errorf("check whether process %d is stopped: %w", pid, os.ErrProcessDone)
 		}
 		// The command name, in parentheses, may contain any character, so parse after the
 		// last ')'.
@@ -21,5 +21,5 @@ func awaitStopped(pid int) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("process %d goes on %v after SIGSTOP", pid, within)
+	return fmt.Errorf("process %d is still running %v after SIGSTOP", pid, within)
 }

@@ -18,10 +18,10 @@ import (
 const pollEvery = 10 * time.Millisecond
 
 // ErrNoHarness means that no running harness serves the request directory.
-var ErrNoHarness = errors.New("no harness is there to stop faults")
+var ErrNoHarness = errors.New("no Pestle run is active that could stop its faults")
 
 // ErrRefused means that the harness refused to stop faults.
-var ErrRefused = errors.New("the harness refuses")
+var ErrRefused = errors.New("the harness refused to stop the faults")
 
 // Ask requests a fault-free period and waits until every fault has ended and every process
 // is ready. No fault starts for the given number of seconds after that. Ask fails with
@@ -38,11 +38,11 @@ func Ask(ctx context.Context, dir string, seconds int) (Answer, error) {
 	}
 	var number [8]byte
 	if _, err := rand.Read(number[:]); err != nil {
-		return Answer{}, fmt.Errorf("name a request of quiet: %w", err)
+		return Answer{}, fmt.Errorf("generate a name for the stop-faults request: %w", err)
 	}
 	name := hex.EncodeToString(number[:])
 	if err := write(dir, name+requestEnd, requestFile{Schema: schema, Seconds: seconds}); err != nil {
-		return Answer{}, fmt.Errorf("ask for quiet: %w", err)
+		return Answer{}, fmt.Errorf("write the stop-faults request: %w", err)
 	}
 	return await(ctx, dir, name)
 }
@@ -59,7 +59,7 @@ func await(ctx context.Context, dir, name string) (Answer, error) {
 			return consumeAnswer(path, data)
 		}
 		if !errors.Is(err, fs.ErrNotExist) {
-			return Answer{}, fmt.Errorf("read the answer to a request of quiet: %w", err)
+			return Answer{}, fmt.Errorf("read the response to the stop-faults request: %w", err)
 		}
 		if gone != nil {
 			return Answer{}, gone
@@ -80,10 +80,10 @@ func consumeAnswer(path string, data []byte) (Answer, error) {
 	}
 	var file answerFile
 	if err := decode(data, &file); err != nil {
-		return Answer{}, fmt.Errorf("read the answer %s: %w", path, err)
+		return Answer{}, fmt.Errorf("read the response %s: %w", path, err)
 	}
 	if file.Schema != schema {
-		return Answer{}, fmt.Errorf("read the answer %s: its schema is %d, this program reads %d", path, file.Schema, schema)
+		return Answer{}, fmt.Errorf("read the response %s: its schema version is %d, but this binary supports only %d", path, file.Schema, schema)
 	}
 	a := Answer{Quiet: file.Quiet, Until: file.Until, Reason: file.Reason}
 	if !a.Quiet {
@@ -94,7 +94,7 @@ func consumeAnswer(path string, data []byte) (Answer, error) {
 
 func removeIfExists(path string) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("remove a request of quiet: %w", err)
+		return fmt.Errorf("remove a stop-faults file: %w", err)
 	}
 	return nil
 }
@@ -104,17 +104,17 @@ func removeIfExists(path string) error {
 func checkHarness(dir string) error {
 	file, err := os.Open(filepath.Join(dir, lockName))
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w: %s is no directory of a run that goes on", ErrNoHarness, dir)
+		return fmt.Errorf("%w: %s is not the request directory of a run", ErrNoHarness, dir)
 	}
 	if err != nil {
-		return fmt.Errorf("look for the harness: %w", err)
+		return fmt.Errorf("check whether the harness is running: %w", err)
 	}
 	defer file.Close()
 	switch err := unix.Flock(int(file.Fd()), unix.LOCK_SH|unix.LOCK_NB); {
 	case errors.Is(err, unix.EWOULDBLOCK):
 		return nil
 	case err != nil:
-		return fmt.Errorf("look for the harness: lock %s: %w", file.Name(), err)
+		return fmt.Errorf("check whether the harness is running: lock %s: %w", file.Name(), err)
 	}
-	return fmt.Errorf("%w: the run of %s has ended", ErrNoHarness, dir)
+	return fmt.Errorf("%w: the run that used %s has ended", ErrNoHarness, dir)
 }

@@ -22,17 +22,17 @@ type Desk struct {
 // than the harness.
 func Open(dir string) (*Desk, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, fmt.Errorf("make the desk for requests of quiet: %w", err)
+		return nil, fmt.Errorf("create the directory for stop-faults requests: %w", err)
 	}
 	if err := os.Chmod(dir, 0o777); err != nil { // override the umask
-		return nil, fmt.Errorf("make the desk for requests of quiet: %w", err)
+		return nil, fmt.Errorf("create the directory for stop-faults requests: %w", err)
 	}
 	lock, err := os.OpenFile(filepath.Join(dir, lockName), os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
-		return nil, fmt.Errorf("make the desk for requests of quiet: %w", err)
+		return nil, fmt.Errorf("create the directory for stop-faults requests: %w", err)
 	}
 	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
-		return nil, errors.Join(fmt.Errorf("make the desk for requests of quiet: lock %s: %w; another run uses it", lock.Name(), err), lock.Close())
+		return nil, errors.Join(fmt.Errorf("lock %s: %w; another run is using this directory", lock.Name(), err), lock.Close())
 	}
 	return &Desk{dir: dir, lock: lock}, nil
 }
@@ -42,7 +42,7 @@ func Open(dir string) (*Desk, error) {
 func (d *Desk) Requests() ([]Request, error) {
 	entries, err := os.ReadDir(d.dir)
 	if err != nil {
-		return nil, fmt.Errorf("look for requests of quiet: %w", err)
+		return nil, fmt.Errorf("list the stop-faults requests: %w", err)
 	}
 	var list []Request
 	for _, entry := range entries {
@@ -52,7 +52,7 @@ func (d *Desk) Requests() ([]Request, error) {
 		r, damage := d.readRequest(entry.Name())
 		path := filepath.Join(d.dir, entry.Name())
 		if err := os.RemoveAll(path); err != nil { // the entry may be a directory
-			return nil, fmt.Errorf("take a request of quiet: %w", err)
+			return nil, fmt.Errorf("remove a stop-faults request: %w", err)
 		}
 		if damage != nil {
 			if err := d.refuse(r, fmt.Sprintf("the request %s cannot be read: %v", entry.Name(), damage)); err != nil {
@@ -78,7 +78,7 @@ func (d *Desk) readRequest(name string) (Request, error) {
 		return r, err
 	}
 	if file.Schema != schema {
-		return r, fmt.Errorf("its schema is %d, this harness reads %d", file.Schema, schema)
+		return r, fmt.Errorf("its schema version is %d, but this harness supports only %d", file.Schema, schema)
 	}
 	r.Seconds = file.Seconds
 	return r, checkSeconds(file.Seconds)
@@ -95,7 +95,7 @@ func (d *Desk) Answer(r Request, a Answer) error {
 	err := write(d.dir, strings.TrimSuffix(r.name, requestEnd)+answerEnd,
 		answerFile{Schema: schema, Quiet: a.Quiet, Until: a.Until, Reason: a.Reason})
 	if err != nil {
-		return fmt.Errorf("answer a request of quiet: %w", err)
+		return fmt.Errorf("respond to a stop-faults request: %w", err)
 	}
 	return nil
 }

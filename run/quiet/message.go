@@ -57,7 +57,7 @@ type answerFile struct {
 // checkSeconds returns an error unless n is between 1 and MaxSeconds.
 func checkSeconds(n int) error {
 	if n < 1 || n > MaxSeconds {
-		return fmt.Errorf("%d seconds of quiet: want 1 to %d", n, MaxSeconds)
+		return fmt.Errorf("cannot stop faults for %d seconds: the duration must be between 1 and %d", n, MaxSeconds)
 	}
 	return nil
 }
@@ -88,7 +88,7 @@ func readSmall(path string) ([]byte, error) {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() {
-		return nil, errors.New("it is no regular file")
+		return nil, errors.New("it is not a regular file")
 	}
 	data, err := io.ReadAll(io.LimitReader(file, maxFile+1))
 	if err != nil {

@@ -65,7 +65,7 @@ func TestARequestIsAnswered(t *testing.T) {
 		refuse string
 	}{
 		{Answer{Quiet: true, Until: 77}, ""},
-		{Answer{Reason: "the run drains"}, "the harness refuses: the run drains"},
+		{Answer{Reason: "the run drains"}, "the harness refused to stop the faults: the run drains"},
 	} {
 		d, dir := desk(t)
 		heard := asking(t.Context(), dir, 30)
@@ -96,9 +96,9 @@ func TestADamagedRequest(t *testing.T) {
 		{"empty", "", "EOF"},
 		{"torn", `{"schema":1,"sec`, "unexpected EOF"},
 		{"no number", `{"schema":1,"seconds":"ten"}`, "cannot unmarshal"},
-		{"zero", `{"schema":1,"seconds":0}`, "0 seconds of quiet: want 1 to 3600"},
+		{"zero", `{"schema":1,"seconds":0}`, "for 0 seconds: the duration must be between 1 and 3600"},
 		{"too many", `{"schema":1,"seconds":3601}`, "3601 seconds"},
-		{"another schema", `{"schema":2,"seconds":1}`, "its schema is 2, this harness reads 1"},
+		{"another schema", `{"schema":2,"seconds":1}`, "its schema version is 2, but this harness supports only 1"},
 		{"an unknown key", `{"schema":1,"seconds":1,"kill":"all"}`, `unknown field "kill"`},
 		{"two values", `{"schema":1,"seconds":1}{}`, "more than one JSON value"},
 		{"too long", strings.Repeat(" ", maxFile+1), "longer than 4096 bytes"},
@@ -116,7 +116,7 @@ func TestADamagedRequest(t *testing.T) {
 		if err := unix.Mkfifo(filepath.Join(dir, name+requestEnd), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		refused(t, d, dir, name, "no regular file")
+		refused(t, d, dir, name, "not a regular file")
 	})
 	t.Run("a link", func(t *testing.T) {
 		d, dir := desk(t)
@@ -192,7 +192,7 @@ func TestTheEndOfTheRun(t *testing.T) {
 	}
 }
 
-func TestAnAskerThatGivesUp(t *testing.T) {
+func TestCanceledRequestIsWithdrawn(t *testing.T) {
 	_, dir := desk(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -206,15 +206,15 @@ func TestAnAskerThatGivesUp(t *testing.T) {
 
 func TestSecondsOutOfRange(t *testing.T) {
 	for _, n := range []int{-1, 0, MaxSeconds + 1} {
-		if _, err := Ask(t.Context(), t.TempDir(), n); err == nil || !strings.Contains(err.Error(), "want 1 to 3600") {
+		if _, err := Ask(t.Context(), t.TempDir(), n); err == nil || !strings.Contains(err.Error(), "must be between 1 and 3600") {
 			t.Errorf("%d seconds: %v", n, err)
 		}
 	}
 }
 
-func TestOneDeskADirectory(t *testing.T) {
+func TestDirectoryIsLockedByOneRun(t *testing.T) {
 	_, dir := desk(t)
-	if _, err := Open(dir); err == nil || !strings.Contains(err.Error(), "another run uses it") {
+	if _, err := Open(dir); err == nil || !strings.Contains(err.Error(), "another run is using this directory") {
 		t.Errorf("a second desk: %v", err)
 	}
 }

@@ -1,7 +1,9 @@
 package pestle
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -48,9 +50,9 @@ func (s System) Survey(ctx context.Context, nodes []systems.Node, topic string) 
 	}
 	found := summary(list, s.Size(), topic)
 	found.Apart = apart
-	level := s.applied.reached(list, s.Size())
+	caughtUp := s.applied.reached(list, s.Size())
 	for _, n := range nodes {
-		if apart[n.Name] == "" && !slices.Contains(level, n.Name) {
+		if apart[n.Name] == "" && !slices.Contains(caughtUp, n.Name) {
 			found.Behind = append(found.Behind, n.Name)
 		}
 	}
@@ -160,20 +162,20 @@ func (s System) Operate(ctx context.Context, n systems.Node, verb, topic, channe
 const joinPollInterval = 100 * time.Millisecond
 
 // Replace implements systems.System.
-func (System) Replace(ctx context.Context, others []systems.Node, gone, come systems.Node) error {
-	last := fmt.Errorf("no node was asked")
+func (System) Replace(ctx context.Context, others []systems.Node, old, spare systems.Node) error {
+	last := errors.New("no node was available to ask")
 	for turn, asked := 0, false; ; turn++ {
 		if !asked && len(others) > 0 {
 			last = web.Post(ctx, others[turn%len(others)], "/cluster/replace", map[string]string{
-				"node": strconv.Itoa(gone.Number), "new": strconv.Itoa(come.Number), "address": come.Peer,
+				"node": strconv.Itoa(old.Number), "new": strconv.Itoa(spare.Number), "address": spare.Peer,
 			})
 			asked = last == nil
-		} else if replacementDone(pollMembership(ctx, append(others, come)), uint64(gone.Number), uint64(come.Number)) {
+		} else if replacementDone(pollMembership(ctx, append(others, spare)), uint64(old.Number), uint64(spare.Number)) {
 			return nil
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%s has not taken the place of %s; what became of asking for it: %w", come.Name, gone.Name, last)
+			return fmt.Errorf("%s has not replaced %s: %w", spare.Name, old.Name, cmp.Or(last, ctx.Err()))
 		case <-time.After(joinPollInterval):
 		}
 	}
@@ -205,9 +207,9 @@ func pollMembership(ctx context.Context, nodes []systems.Node) []membership {
 	return list
 }
 
-// replacementDone reports whether every group has a leader that lists the new node (come)
-// as a voter and does not list the old node (gone).
-func replacementDone(list []membership, gone, come uint64) bool {
+// replacementDone reports whether every group has a leader that lists the spare node
+// as a voter and does not list the old node.
+func replacementDone(list []membership, old, spare uint64) bool {
 	highest, done := map[uint32]uint64{}, map[uint32]bool{}
 	for _, m := range list {
 		for _, g := range m.Groups {
@@ -217,10 +219,10 @@ func replacementDone(list []membership, gone, come uint64) bool {
 			if g.Role != "leader" || g.Term < highest[g.Group] {
 				continue
 			}
-			voter, out := m.Node == come, true
+			voter, out := m.Node == spare, true
 			for _, p := range g.Peers {
-				voter = voter || p.Node == come && !p.Learner
-				out = out && p.Node != gone
+				voter = voter || p.Node == spare && !p.Learner
+				out = out && p.Node != old
 			}
 			done[g.Group] = voter && out
 		}

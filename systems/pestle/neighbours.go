@@ -12,7 +12,7 @@ import (
 	"pestle/systems/target"
 )
 
-// The topics that the neighbours use, and the unread channel that holds the backlog.
+// The topics that the neighbours (background clients) use, and the unread channel that holds the backlog.
 const (
 	backlogTopic  = "neighbours.backlog"
 	listenerTopic = "neighbours.listeners"
@@ -47,7 +47,7 @@ type neighbours struct {
 type listener struct {
 	node       systems.Node
 	subscribed atomic.Bool
-	excused    atomic.Bool // was disconnected for longer than maxAbsence, so its channel may be gone
+	timedOut   atomic.Bool // was disconnected for longer than maxAbsence, so its channel may have been deleted
 }
 
 func (l *listener) channel() string { return l.node.Name + "#ephemeral" }
@@ -113,7 +113,7 @@ func (l *listener) listen(ctx context.Context) {
 				return
 			}
 			if time.Since(left) > maxAbsence {
-				l.excused.Store(true)
+				l.timedOut.Store(true)
 			}
 			l.subscribed.Store(true)
 			c.await(0)
@@ -165,13 +165,13 @@ func (n *neighbours) Complaints(ctx context.Context, nodes, replaced []systems.N
 			continue
 		}
 		if left[topic] = n.Survey(ctx, nodes, topic).Left; left[topic] == nil {
-			return []string{"no broker that leads topic " + topic + " gives statistics"}
+			return []string{"no leader of topic " + topic + " reports statistics"}
 		}
 	}
 	list := n.complaints(left[backlogTopic][unread], left[listenerTopic], replaced)
 	for _, l := range n.listeners {
 		if l.subscribed.Load() && !acceptsPublish(ctx, l.node) {
-			list = append(list, l.node.Name+" has subscribers, and takes no message for topic "+deferralTopic)
+			list = append(list, l.node.Name+" serves subscribers but does not acknowledge a publish to topic "+deferralTopic)
 		}
 	}
 	return list
@@ -193,14 +193,14 @@ func acceptsPublish(ctx context.Context, node systems.Node) (acked bool) {
 // description of each violation.
 func (n *neighbours) complaints(backlog int64, channels map[string]int64, replaced []systems.Node) (list []string) {
 	if backlog < n.Backlog {
-		list = append(list, fmt.Sprintf("topic %s holds %d messages of %d that were acked, and nobody has read any", backlogTopic, backlog, n.Backlog))
+		list = append(list, fmt.Sprintf("topic %s holds %d of its %d acknowledged messages, although none was consumed", backlogTopic, backlog, n.Backlog))
 	}
 	for _, l := range n.listeners {
 		switch held, there := channels[l.channel()]; {
 		case there && slices.Contains(replaced, l.node):
-			list = append(list, fmt.Sprintf("channel %s is still there, though its only client was at %s, which was replaced", l.channel(), l.node.Name))
-		case held == 0 && l.subscribed.Load() && !l.excused.Load():
-			list = append(list, fmt.Sprintf("channel %s has lost its message, though its client never left", l.channel()))
+			list = append(list, fmt.Sprintf("channel %s still exists, although its only client was connected to %s, which was replaced", l.channel(), l.node.Name))
+		case held == 0 && l.subscribed.Load() && !l.timedOut.Load():
+			list = append(list, fmt.Sprintf("channel %s lost its message, although its client never disconnected voluntarily", l.channel()))
 		}
 	}
 	return list

@@ -40,7 +40,7 @@ func running(t *testing.T) (node systems.Node, stop func()) {
 
 // Complaints returns nothing for a healthy broker, and one complaint for each violated
 // guarantee.
-func TestWhatNeighboursComplainOf(t *testing.T) {
+func TestNeighbourComplaints(t *testing.T) {
 	node, stop := running(t)
 	nodes, system := []systems.Node{node}, New(target.Target{})
 	n, err := system.Settle(t.Context(), nodes, target.Neighbours{Backlog: 2*backlogBatch + 1, Regular: true})
@@ -58,19 +58,19 @@ func TestWhatNeighboursComplainOf(t *testing.T) {
 		t.Errorf("\n got %s\nwant %s", got, complaints)
 	}
 	want(nil, "")
-	want(nodes, "channel broker-1#ephemeral is still there, though its only client was at broker-1, which was replaced")
+	want(nodes, "channel broker-1#ephemeral still exists, although its only client was connected to broker-1, which was replaced")
 	for _, topic := range []string{backlogTopic, listenerTopic} {
 		for channel := range system.Survey(t.Context(), nodes, topic).Left {
 			for system.Operate(t.Context(), node, "empty", topic, channel) != nil {
 			}
 		}
 	}
-	want(nil, "topic neighbours.backlog holds 0 messages of 4001 that were acked, and nobody has read any; "+
-		"channel broker-1#ephemeral has lost its message, though its client never left")
+	want(nil, "topic neighbours.backlog holds 0 of its 4001 acknowledged messages, although none was consumed; "+
+		"channel broker-1#ephemeral lost its message, although its client never disconnected voluntarily")
 	if stop(); acceptsPublish(t.Context(), node) {
 		t.Error("a broker that has ended takes a message")
 	}
-	want(nil, "no broker that leads topic neighbours.backlog gives statistics")
+	want(nil, "no leader of topic neighbours.backlog reports statistics")
 }
 
 // The stalled upload is a valid batch minus its last byte, so a broker has no reason to

@@ -93,8 +93,8 @@ func cluster(at systems.Site) string {
 // Ready implements systems.System.
 func (System) Ready(ctx context.Context, n systems.Node) (ready bool, apart string) {
 	err := web.Get(ctx, n, "/ping", nil, nil)
-	var said *web.StatusError
-	if !errors.As(err, &said) {
+	var status *web.StatusError
+	if !errors.As(err, &status) {
 		return err == nil, ""
 	}
 	var how struct {

@@ -24,7 +24,7 @@ func answer(t *testing.T, n int, leads bool, term uint64, left int64) *nodeStats
 	return &nodeStats{systems.Node{Name: fmt.Sprintf("broker-%d", n)}, s}
 }
 
-func TestWhoLeads(t *testing.T) {
+func TestFindLeader(t *testing.T) {
 	for name, c := range map[string]struct {
 		size    int
 		answers []*nodeStats
@@ -51,7 +51,7 @@ func TestWhoLeads(t *testing.T) {
 
 // A replacement is complete when every group's leader, in the highest known term, lists the
 // new broker as a voter.
-func TestANewBrokerIsTakenByEveryGroup(t *testing.T) {
+func TestReplacementNeedsEveryGroup(t *testing.T) {
 	const (
 		before  = `"peers":[{"node":2},{"node":3}]`
 		learns  = `"peers":[{"node":3},{"node":4,"learner":true}]`
@@ -141,7 +141,7 @@ func TestCommand(t *testing.T) {
 
 // A node has caught up when it has reached, in every group, the highest applied index of
 // the previous poll.
-func TestWhoIsLevel(t *testing.T) {
+func TestWatermarkFindsCaughtUpNodes(t *testing.T) {
 	at := func(name string, applied ...int) *nodeStats {
 		var groups []string
 		for group, n := range applied {
@@ -163,7 +163,7 @@ func TestWhoIsLevel(t *testing.T) {
 }
 
 // A node that does not respond counts as lagging, because it may be busy catching up.
-func TestWhoDoesNotAnswerIsBehind(t *testing.T) {
+func TestUnresponsiveNodeCountsAsLagging(t *testing.T) {
 	s := New(target.Target{}).Survey(t.Context(), []systems.Node{{Name: "broker-1", Endpoints: systems.Endpoints{Call: "127.0.0.1:1"}}}, "orders")
 	if len(s.Behind) != 1 {
 		t.Errorf("behind are %v", s.Behind)

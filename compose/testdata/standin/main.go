@@ -1,5 +1,5 @@
-// Command standin stands in for Pestle in the containers of this package's
-// tests: a small program that is built in a moment, and does what it is told.
+// Command standin replaces the Pestle binary in the containers of this package's tests. It
+// builds quickly and imitates the agent, broker, workload and hog subcommands.
 package main
 
 import (
@@ -29,7 +29,7 @@ func main() {
 	}
 }
 
-// obey answers every request as an agent that can do everything.
+// obey imitates an agent that supports every fault and acknowledges every request.
 func obey() {
 	report := agent.Answer{Op: agent.Report, At: stream.Now()}
 	for _, name := range []string{agent.NFT, agent.Rejects, agent.Destroy, agent.NFQueue, agent.RawSock} {
@@ -54,8 +54,7 @@ func say(a agent.Answer) {
 	}
 }
 
-// serve answers on the HTTP address of its arguments, and leaves its mark in
-// its data directory.
+// serve imitates a broker: it writes a marker file to its data directory and serves HTTP.
 func serve() {
 	var address, data string
 	for _, arg := range os.Args[2:] {
@@ -80,7 +79,8 @@ func serve() {
 
 var count int
 
-// listen repeats what it is told; some words it follows.
+// listen imitates a workload process. It executes the commands "count" (spin on the CPU)
+// and "fail" (exit with status 3), and echoes all others.
 func listen() {
 	term := make(chan os.Signal, 1)
 	signal.Notify(term, syscall.SIGTERM)
@@ -100,7 +100,7 @@ func listen() {
 				}
 			}()
 		case "fail":
-			// Much is said at the end: all of it has to be in the log.
+			// Print a lot just before exiting, to test that all output reaches the log.
 			fmt.Println(strings.Repeat("failing\n", 100_000))
 			fmt.Println("failing")
 			os.Exit(3)
