@@ -26,8 +26,8 @@ const (
 	msgTimeout = 5 * time.Second
 	maxReady   = 20 // the largest RDY of any consumer
 
-	// maxActor is the size limit of an actor's file, in bytes. Real files have a few
-	// hundred.
+	// maxActor is the size limit, in bytes, of the file that describes an actor (a producer or
+	// consumer). Real files have a few hundred bytes.
 	maxActor = 64 << 10
 )
 
@@ -44,8 +44,8 @@ type actor struct {
 // release unlocks the actor for other commands.
 func (a *actor) release() { a.file.Close() }
 
-// errTaken means that another process holds the actor's lock.
-var errTaken = errors.New("another command has it")
+// errLocked means that another process holds the actor's lock.
+var errLocked = errors.New("another command is running this client")
 
 // workload returns the settings that all actors share. The timeouts suit a persistent
 // client whose target is on the same machine.
@@ -68,9 +68,9 @@ func (g *commandEnv) newProducer() (*actor, error) {
 	})
 }
 
-// newSharer creates a consumer of the shared channel that requeues the given share of
+// newSharedConsumer creates a consumer of the shared channel that requeues the given share of
 // messages, in permille.
-func (g *commandEnv) newSharer(requeue int64) (*actor, error) {
+func (g *commandEnv) newSharedConsumer(requeue int64) (*actor, error) {
 	ready := oneOf(1, 2, 5, maxReady)
 	return g.newActor("consumer-"+shared+"-", func(name string, n uint64) scenarios.Workload {
 		return consumer(name, shared, ready, requeue, n)
@@ -86,9 +86,9 @@ func consumer(name, channel string, ready int, requeue int64, seed uint64) scena
 	return w
 }
 
-// theOrdered locks and returns the only consumer of the ordered channel. It fails with
-// errTaken while another process runs that consumer.
-func (g *commandEnv) theOrdered() (*actor, error) {
+// orderedConsumer locks and returns the only consumer of the ordered channel. It fails with
+// errLocked while another process runs that consumer.
+func (g *commandEnv) orderedConsumer() (*actor, error) {
 	const name = "consumer-" + ordered + "-1"
 	if err := g.write(name, consumer(name, ordered, maxReady, 100, 1)); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
@@ -119,8 +119,8 @@ func (g *commandEnv) newActor(prefix string, of func(name string, n uint64) scen
 			return nil, err
 		}
 		a, err := g.take(name)
-		if errors.Is(err, errTaken) {
-			continue // reconcile locked the new actor first and will release it unused
+		if errors.Is(err, errLocked) {
+			continue // the drain's reconcile step locked the new actor first
 		}
 		return a, err
 	}
@@ -132,11 +132,11 @@ func (g *commandEnv) path(name string) string { return filepath.Join(g.State, "a
 func (g *commandEnv) write(name string, w scenarios.Workload) error {
 	content, err := json.Marshal(w)
 	if err != nil {
-		panic("composer: encode " + name + ": " + err.Error()) // encoding integers and strings cannot fail
+		panic("antithesis: encode " + name + ": " + err.Error()) // encoding integers and strings cannot fail
 	}
 	temp, err := os.CreateTemp(filepath.Join(g.State, "actors"), ".new-")
 	if err != nil {
-		return fmt.Errorf("make actor %s: %w", name, err)
+		return fmt.Errorf("create the file of client %s: %w", name, err)
 	}
 	_, err = temp.Write(content)
 	err = errors.Join(err, temp.Chmod(0o644), temp.Close())
@@ -144,25 +144,25 @@ func (g *commandEnv) write(name string, w scenarios.Workload) error {
 		err = os.Link(temp.Name(), g.path(name))
 	}
 	if err = errors.Join(err, os.Remove(temp.Name())); err != nil {
-		return fmt.Errorf("make actor %s: %w", name, err)
+		return fmt.Errorf("create the file of client %s: %w", name, err)
 	}
 	return nil
 }
 
-// take locks an actor and reads its plan. It fails with errTaken if the actor is already
+// take locks an actor and reads its plan. It fails with errLocked if the actor is already
 // locked.
 func (g *commandEnv) take(name string) (*actor, error) {
 	file, err := os.Open(g.path(name))
 	if err != nil {
-		return nil, fmt.Errorf("take actor %s: %w", name, err)
+		return nil, fmt.Errorf("lock client %s: %w", name, err)
 	}
 	a := &actor{name: name, file: file}
 	if err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
 		a.release()
 		if errors.Is(err, unix.EWOULDBLOCK) {
-			err = errTaken
+			err = errLocked
 		}
-		return nil, fmt.Errorf("take actor %s: %w", name, err)
+		return nil, fmt.Errorf("lock client %s: %w", name, err)
 	}
 	if a.plan.Workload, err = g.read(name); err != nil {
 		a.release()
@@ -176,7 +176,7 @@ func (g *commandEnv) read(name string) (scenarios.Workload, error) {
 	var w scenarios.Workload
 	info, err := os.Stat(g.path(name))
 	if err == nil && info.Size() > maxActor {
-		err = fmt.Errorf("it has %d bytes, at most %d are allowed", info.Size(), maxActor)
+		err = fmt.Errorf("the file has %d bytes, but the limit is %d", info.Size(), maxActor)
 	}
 	var content []byte
 	if err == nil {
@@ -188,10 +188,10 @@ func (g *commandEnv) read(name string) (scenarios.Workload, error) {
 		err = d.Decode(&w)
 	}
 	if err == nil && len(w.Producers)+len(w.Consumers) != 1 {
-		err = errors.New("want one producer or consumer in it")
+		err = errors.New("the file must describe exactly one producer or consumer")
 	}
 	if err != nil {
-		return w, fmt.Errorf("read actor %s: %w", g.path(name), err)
+		return w, fmt.Errorf("read the client file %s: %w", g.path(name), err)
 	}
 	return w, nil
 }
@@ -200,7 +200,7 @@ func (g *commandEnv) read(name string) (scenarios.Workload, error) {
 func (g *commandEnv) names() ([]string, error) {
 	entries, err := os.ReadDir(filepath.Join(g.State, "actors"))
 	if err != nil {
-		return nil, fmt.Errorf("list the actors: %w", err)
+		return nil, fmt.Errorf("list the client files: %w", err)
 	}
 	var names []string
 	for _, e := range entries {

@@ -1,8 +1,12 @@
 package antithesis
 
-import "pestle/reports/sdk"
+import (
+	"pestle/reports/sdk"
+	"pestle/sim/invariant"
+)
 
-// The commands' own assertions, in addition to the checker's properties.
+// The commands' own assertions, in addition to the checker's properties. Do not reword their
+// messages: Antithesis uses the message as the ID that identifies a property across test runs.
 var (
 	produced = sdk.Assertion{Message: "a producer did its work to the end", Kind: sdk.Sometimes, File: "antithesis/work.go"}
 	consumed = sdk.Assertion{Message: "a consumer consumed", Kind: sdk.Sometimes, File: "antithesis/work.go"}
@@ -13,8 +17,8 @@ var (
 // that is never reached is still reported.
 func assertions() []sdk.Assertion {
 	all := []sdk.Assertion{produced, consumed, drained}
-	for _, c := range checks() {
-		all = append(all, c.assertion)
+	for _, rule := range invariant.StatisticsRules() {
+		all = append(all, statsAssertion(rule))
 	}
 	return all
 }

@@ -23,7 +23,7 @@ const (
 var web = direct.Client(callWithin)
 
 // errRefused means that a broker responded with an HTTP status other than 200.
-var errRefused = errors.New("refused")
+var errRefused = errors.New("request refused")
 
 // call sends one HTTP request to a broker. If out is not nil, it decodes the JSON response
 // into it.
@@ -40,7 +40,7 @@ func call(ctx context.Context, method, broker, path string, query url.Values, ou
 	defer answer.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
 	if err != nil {
-		return fmt.Errorf("%s %s: read the answer: %w", method, address.Redacted(), err)
+		return fmt.Errorf("%s %s: read the response: %w", method, address.Redacted(), err)
 	}
 	if answer.StatusCode != http.StatusOK {
 		return fmt.Errorf("%s %s: %w: %s: %.200s", method, address.Redacted(), errRefused, answer.Status, body)
@@ -49,7 +49,7 @@ func call(ctx context.Context, method, broker, path string, query url.Values, ou
 		return nil
 	}
 	if err := json.Unmarshal(body, out); err != nil {
-		return fmt.Errorf("%s %s: decode the answer: %w", method, address.Redacted(), err)
+		return fmt.Errorf("%s %s: decode the response: %w", method, address.Redacted(), err)
 	}
 	return nil
 }
@@ -96,7 +96,7 @@ func (g *commandEnv) ready(ctx context.Context) error {
 				break
 			}
 			if ctx.Err() != nil {
-				return fmt.Errorf("wait for the brokers: %w; correct %s, or start them", err, VariableHTTP)
+				return fmt.Errorf("wait for the brokers: %w; start them, or correct %s", err, VariableHTTP)
 			}
 			pause(ctx, askEvery)
 		}
@@ -109,11 +109,11 @@ func (g *commandEnv) ready(ctx context.Context) error {
 // complete if that has not been signalled yet.
 func (g *commandEnv) makeTopic(ctx context.Context) error {
 	if err := g.anyBroker(ctx, "/topic/create", url.Values{"topic": {topic}}); err != nil {
-		return fmt.Errorf("make topic %s: %w", topic, err)
+		return fmt.Errorf("create topic %s: %w", topic, err)
 	}
 	for _, channel := range channels() {
 		if err := g.anyBroker(ctx, "/channel/create", url.Values{"topic": {topic}, "channel": {channel}}); err != nil {
-			return fmt.Errorf("make channel %s: %w", channel, err)
+			return fmt.Errorf("create channel %s: %w", channel, err)
 		}
 	}
 	return g.assertions.SetupComplete(map[string]any{"topic": topic, "channels": channels()})

@@ -25,12 +25,12 @@ type Command struct {
 // Commands returns the commands of the template.
 func Commands() []Command {
 	return []Command{
-		{"first_topic", "Make the topic and its channels", (*commandEnv).makeTopic},
-		{"parallel_driver_produce", "Publish for a few seconds", (*commandEnv).produce},
-		{"parallel_driver_consume", "Consume for a few seconds", (*commandEnv).consume},
-		{"anytime_health", "Check that what each broker says of itself fits together", (*commandEnv).health},
-		{"eventually_drained", "With faults stopped, see everything acked consumed in time, and judge", (*commandEnv).conclude},
-		{"finally_verdict", "The same where no command was cut off", (*commandEnv).conclude},
+		{"first_topic", "Create the topic and its channels", (*commandEnv).makeTopic},
+		{"parallel_driver_produce", "Publish messages for a few seconds", (*commandEnv).produce},
+		{"parallel_driver_consume", "Consume messages for a few seconds", (*commandEnv).consume},
+		{"anytime_health", "Check that each broker's /stats response is consistent", (*commandEnv).health},
+		{"eventually_drained", "After faults have stopped, drain all channels and check the history", (*commandEnv).conclude},
+		{"finally_verdict", "After all drivers have finished, drain all channels and check the history", (*commandEnv).conclude},
 	}
 }
 
@@ -63,15 +63,15 @@ type commandEnv struct {
 func open(s Settings, command string) (*commandEnv, error) {
 	for _, sub := range []string{"actors", "state", "history", "sdk"} {
 		if err := os.MkdirAll(filepath.Join(s.State, sub), 0o755); err != nil {
-			return nil, fmt.Errorf("make the directory of the workload: %w; name another with %s", err, VariableState)
+			return nil, fmt.Errorf("create the workload's state directory: %w; set %s to a writable directory", err, VariableState)
 		}
 	}
 	own, err := os.CreateTemp(filepath.Join(s.State, "sdk"), command+"-*.jsonl")
 	if err != nil {
-		return nil, fmt.Errorf("make the log of assertions: %w", err)
+		return nil, fmt.Errorf("create the assertion log: %w", err)
 	}
 	if err := own.Close(); err != nil {
-		return nil, fmt.Errorf("make the log of assertions: %w", err)
+		return nil, fmt.Errorf("create the assertion log: %w", err)
 	}
 	version := sdk.Version{Pestle: s.Release, Go: runtime.Version()}
 	log, err := sdk.Open(version, assertions(), own.Name(), sdk.Platform())

@@ -45,10 +45,10 @@ func TestSettings(t *testing.T) {
 	}
 	for _, c := range []struct{ tcp, http, drain, want string }{
 		{"a:1,b:1,c:1", "a:2,b:2,c:2", "90s", ""},
-		{"a:1,b:1", "a:2", "", "names 2 brokers and PESTLE_NSQD_HTTP 1"},
+		{"a:1,b:1", "a:2", "", "the same number of brokers, but they list 2 and 1"},
 		{"a", "a:2", "", "PESTLE_NSQD_TCP: address a: missing port"},
 		{"a:1", "a:2", "soon", `PESTLE_DRAIN_WITHIN is "soon"`},
-		{"a:1", "a:2", "1ms", "want a duration of a second or more"},
+		{"a:1", "a:2", "1ms", "must be a duration of at least 1s"},
 	} {
 		_, err := FromEnvironment(func(name string) string {
 			return map[string]string{VariableTCP: c.tcp, VariableHTTP: c.http, VariableDrain: c.drain}[name]
@@ -83,7 +83,7 @@ func TestActors(t *testing.T) {
 	names := map[string]int{}
 	var all sync.WaitGroup
 	for range 20 {
-		for _, recruit := range []func() (*actor, error){g.newProducer, func() (*actor, error) { return g.newSharer(50) }} {
+		for _, recruit := range []func() (*actor, error){g.newProducer, func() (*actor, error) { return g.newSharedConsumer(50) }} {
 			all.Go(func() {
 				a, err := recruit()
 				if err != nil {
@@ -104,15 +104,15 @@ func TestActors(t *testing.T) {
 			}
 		}
 	}
-	first, err := g.theOrdered()
+	first, err := g.orderedConsumer()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := g.theOrdered(); !errors.Is(err, errTaken) {
+	if _, err := g.orderedConsumer(); !errors.Is(err, errLocked) {
 		t.Errorf("a second consumer of the ordered channel: %v", err)
 	}
 	first.release()
-	again, err := g.theOrdered()
+	again, err := g.orderedConsumer()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,9 +127,9 @@ func TestADamagedActor(t *testing.T) {
 	for _, c := range []struct{ content, want string }{
 		{"", "EOF"},
 		{`{"topic":"x"`, "unexpected EOF"},
-		{`{"topic":"x","producers":[],"consumers":[]}`, "want one producer or consumer"},
+		{`{"topic":"x","producers":[],"consumers":[]}`, "exactly one producer or consumer"},
 		{`{"gear":5}`, `unknown field "gear"`},
-		{strings.Repeat(" ", maxActor+1), "at most 65536 are allowed"},
+		{strings.Repeat(" ", maxActor+1), "the limit is 65536"},
 	} {
 		g := newStage(t, Settings{})
 		if err := os.WriteFile(g.path("producer-1"), []byte(c.content), 0o600); err != nil {
@@ -141,28 +141,29 @@ func TestADamagedActor(t *testing.T) {
 	}
 }
 
-// sound is the /stats response of a healthy broker.
-const sound = `{"node":1,"groups":[{"group":2,"term":3,"first":2,"commit":40,"applied":39,"last":41}],
+// healthyStats is the /stats response of a healthy broker.
+const healthyStats = `{"node":1,"groups":[{"group":2,"role":"leader","term":3,"first":2,"commit":40,"applied":39,"last":41}],
 "topics":[{"topic_name":"a","group":2,"leads":true,"depth":0,"message_count":42,"channels":[
  {"channel_name":"c","depth":2,"in_flight_count":3,"deferred_count":1,"message_count":42,"finished_below":36,
-  "clients":[{"client_id":"x","ready_count":48,"in_flight_count":2},{"client_id":"y","ready_count":0,"in_flight_count":1}]}]}]}`
+  "clients":[{"client_id":"x","ready_count":48,"in_flight_count":2},{"client_id":"y","ready_count":0,"in_flight_count":1,"message_count":3,"finish_count":1,"requeue_count":1}]}]}]}`
 
-// Each change to the healthy /stats response violates exactly the expected invariant.
+// Each change to the healthy /stats response fails the assertion with the given ID, and no other.
 func TestHealth(t *testing.T) {
-	for i, c := range []struct{ from, to, want string }{
-		{"", "", ""},
-		{`"commit":40`, `"commit":42`, "group 2: applied 39, commit 42, last 41"},
-		{`"ready_count":48,"in_flight_count":2`, `"ready_count":1,"in_flight_count":21`, "x has 21 in flight with RDY 1"},
-		{`"deferred_count":1`, `"deferred_count":38`, "depth 2, in flight 3, deferred 38, given 42, published 42"},
-		{`"finished_below":36`, `"finished_below":42`, "all 42 finished, and 6 left"},
-		{`{"topic_name":"a",`, `{"topic_name":"a","channels":null},{"topic_name":"a",`, "topic a is there twice"},
-		{`"first":2`, `"first":43`, "group 2: first 43, last 41"},
+	for _, c := range []struct{ from, to, id, want string }{
+		{},
+		{`"commit":40`, `"commit":42`, "", ""}, // a healthy broker can learn of a commit before it stores the entry
+		{`"applied":39`, `"applied":41`, "nothing is committed that is not in the log, nor applied that is not committed", "applied=41 commit=40 last=41"},
+		{`"ready_count":48,"in_flight_count":2`, `"ready_count":1,"in_flight_count":21`, "a consumer has no more in flight than it asked for", "x has 21 in flight, but its highest RDY is 20"},
+		{`"ready_count":48,"in_flight_count":2`, `"ready_count":48,"in_flight_count":21`, "a consumer has no more in flight than it asked for", "add up to 22"},
+		{`"message_count":42,"finished_below"`, `"message_count":5,"finished_below"`, "a channel holds no more than it was given", "received=5 depth=2 in_flight=3 deferred=1"},
+		{`"finished_below":36`, `"finished_below":42`, "a channel that has finished everything holds nothing", "finished_below=42"},
+		{`{"topic_name":"a",`, `{"topic_name":"a","channels":null},{"topic_name":"a",`, "every topic, and every channel of it, is there once", "topic a is listed twice"},
+		{`"first":2`, `"first":43`, "a log begins no later than it ends", "first=43"},
+		{`"leader"`, `"follower"`, "a topic's leader also leads the topic's Raft group", "not its Raft group 2"},
+		{`"message_count":3`, `"message_count":1`, "a consumer has not finished or requeued more messages than it received", "client y"},
 	} {
-		said := strings.Replace(sound, c.from, c.to, 1)
-		if i == 2 {
-			said = strings.Replace(said, `"in_flight_count":3`, `"in_flight_count":22`, 1)
-		}
-		broker := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, said) }))
+		response := strings.Replace(healthyStats, c.from, c.to, 1)
+		broker := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, response) }))
 		g := newStage(t, Settings{HTTP: []string{"127.0.0.1:1", strings.TrimPrefix(broker.URL, "http://")}})
 		err := g.health(t.Context())
 		broker.Close()
@@ -172,11 +173,16 @@ func TestHealth(t *testing.T) {
 			}
 			continue
 		}
-		if !errors.Is(err, ErrViolation) || strings.Count(err.Error(), "violation") != 1 || !strings.HasSuffix(err.Error(), c.want) {
+		if !errors.Is(err, ErrViolation) || strings.Count(err.Error(), "violation") != 1 || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want one violation: %s", c.to, err, c.want)
 		}
-		if message := checks()[i-1].assertion.Message; !strings.Contains(err.Error(), message) {
-			t.Errorf("%s: %v, want that of %q", c.to, err, message)
+		logs, _ := filepath.Glob(filepath.Join(g.State, "sdk", "*.jsonl"))
+		if len(logs) != 1 {
+			t.Fatalf("assertion logs %q, want one", logs)
+		}
+		log, err := os.ReadFile(logs[0])
+		if failed := `"id":"stats: ` + c.id + `","hit":true,"must_hit":true,"condition":false`; err != nil || !strings.Contains(string(log), failed) {
+			t.Errorf("%s: the assertion log lacks %s (error: %v)", c.to, failed, err)
 		}
 	}
 }
@@ -249,7 +255,7 @@ func TestSetupWithoutABroker(t *testing.T) {
 	g := newStage(t, Settings{HTTP: []string{"127.0.0.1:1"}})
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
-	if err := g.setUp(ctx); err == nil || !strings.Contains(err.Error(), "correct PESTLE_NSQD_HTTP, or start them") {
+	if err := g.setUp(ctx); err == nil || !strings.Contains(err.Error(), "start them, or correct PESTLE_NSQD_HTTP") {
 		t.Errorf("error %v", err)
 	}
 }
@@ -258,7 +264,7 @@ func TestSetupWithoutABroker(t *testing.T) {
 // requires no quiet window.
 func TestTheCheckersConfig(t *testing.T) {
 	g := newStage(t, Settings{})
-	for _, recruit := range []func() (*actor, error){g.newProducer, g.newProducer, g.theOrdered, func() (*actor, error) { return g.newSharer(0) }} {
+	for _, recruit := range []func() (*actor, error){g.newProducer, g.newProducer, g.orderedConsumer, func() (*actor, error) { return g.newSharedConsumer(0) }} {
 		a, err := recruit()
 		if err != nil {
 			t.Fatal(err)

@@ -14,8 +14,8 @@ import (
 	"pestle/run/client"
 )
 
-// sealers limits how many producers send their last message concurrently.
-const sealers = 8
+// maxSentinelSenders limits how many producers send their last message concurrently.
+const maxSentinelSenders = 8
 
 // drainer runs the final phase of a test: with faults stopped, every producer sends a last
 // message, and the consumers empty the channels.
@@ -70,12 +70,12 @@ func (g *commandEnv) reconcile(ctx context.Context) (dead []history.Event, err e
 	}
 	for _, name := range names {
 		a, err := g.take(name)
-		for errors.Is(err, errTaken) && ctx.Err() == nil {
+		for errors.Is(err, errLocked) && ctx.Err() == nil {
 			pause(ctx, pollEvery)
 			a, err = g.take(name)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%w: end the drivers first", err)
+			return nil, fmt.Errorf("%w; stop all parallel_driver commands first", err)
 		}
 		err = client.Reconcile(a.plan, g.State, name)
 		a.release()
@@ -109,7 +109,7 @@ func (g *commandEnv) killed(name string) ([]history.Event, error) {
 		return nil, nil
 	}
 	last := events[len(events)-1]
-	return []history.Event{{T: last.T + 1, Ev: history.Note, What: history.NoteExited, Target: name, Text: "killed, or cut off"}}, nil
+	return []history.Event{{T: last.T + 1, Ev: history.Note, What: history.NoteExited, Target: name, Text: "killed before it could stop gracefully"}}, nil
 }
 
 // newHarnessHistory creates a new history stream for this drain. Each drain needs its own,
@@ -122,7 +122,7 @@ func (g *commandEnv) newHarnessHistory() (*stream.Writer, error) {
 			continue
 		}
 		if err = errors.Join(err, file.Close()); err != nil {
-			return nil, fmt.Errorf("make the history of the drain: %w", err)
+			return nil, fmt.Errorf("create the history file for the drain: %w", err)
 		}
 		return stream.OpenWriter(g.history(name), name)
 	}
@@ -191,8 +191,8 @@ func (d *drainer) consumed(e history.Event) {
 // It returns the channels that were not proven empty.
 func (d *drainer) whileConsuming(ctx context.Context) (left []string, err error) {
 	var consumers []*actor
-	for _, make := range []func() (*actor, error){d.theOrdered, func() (*actor, error) { return d.newSharer(0) }} {
-		a, err := make()
+	for _, create := range []func() (*actor, error){d.orderedConsumer, func() (*actor, error) { return d.newSharedConsumer(0) }} {
+		a, err := create()
 		if err != nil {
 			return nil, err
 		}
@@ -215,7 +215,7 @@ func (d *drainer) whileConsuming(ctx context.Context) (left []string, err error)
 			})
 		}()
 	}
-	if err = d.seal(ctx); err == nil {
+	if err = d.sendSentinels(ctx); err == nil {
 		left, err = d.watch(ctx)
 	}
 	close(done)
@@ -225,10 +225,10 @@ func (d *drainer) whileConsuming(ctx context.Context) (left []string, err error)
 	return left, err
 }
 
-// seal makes a producer send a new last message if it has no acknowledged one, or if some
+// sendSentinels makes a producer send a new last message if it has no acknowledged one, or if some
 // channel has not delivered it. The old one may be lost, and only a delivered last message
 // proves that nothing more will arrive.
-func (d *drainer) seal(ctx context.Context) error {
+func (d *drainer) sendSentinels(ctx context.Context) error {
 	var names []string
 	for name, last := range d.lastIDs {
 		if last == "" || len(d.missing(last)) > 0 {
@@ -239,12 +239,12 @@ func (d *drainer) seal(ctx context.Context) error {
 	var mu sync.Mutex
 	var errs []error
 	var all sync.WaitGroup
-	free := make(chan struct{}, sealers)
+	free := make(chan struct{}, maxSentinelSenders)
 	for _, name := range names {
 		free <- struct{}{}
 		all.Go(func() {
 			defer func() { <-free }()
-			err := d.sealOne(ctx, name)
+			err := d.sendSentinel(ctx, name)
 			mu.Lock()
 			defer mu.Unlock()
 			errs = append(errs, err)
@@ -257,7 +257,7 @@ func (d *drainer) seal(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-func (d *drainer) sealOne(ctx context.Context, name string) error {
+func (d *drainer) sendSentinel(ctx context.Context, name string) error {
 	a, err := d.take(name)
 	if err != nil {
 		return err

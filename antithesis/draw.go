@@ -14,7 +14,7 @@ import (
 func below(n int64) int64 {
 	drawn, err := rand.Int(rand.Reader, big.NewInt(n))
 	if err != nil {
-		panic("composer: the system has no randomness: " + err.Error()) // unreachable: crypto/rand crashes the program instead of failing
+		panic("antithesis: cannot read random bytes: " + err.Error()) // unreachable: crypto/rand crashes the program instead of failing
 	}
 	return drawn.Int64()
 }

@@ -40,18 +40,18 @@ func FromEnvironment(get func(string) string) (Settings, error) {
 	if text := get(VariableDrain); text != "" {
 		var err error
 		if s.Drain, err = time.ParseDuration(text); err != nil || s.Drain < time.Second {
-			return Settings{}, fmt.Errorf("%s is %.40q: want a duration of a second or more, such as 2m", VariableDrain, text)
+			return Settings{}, fmt.Errorf("%s is %.40q: must be a duration of at least 1s, such as 2m", VariableDrain, text)
 		}
 	}
 	for variable, addresses := range map[string][]string{VariableTCP: s.TCP, VariableHTTP: s.HTTP} {
 		for _, address := range addresses {
 			if _, _, err := net.SplitHostPort(address); err != nil {
-				return Settings{}, fmt.Errorf("%s: %w; want host:port, several with commas between them", variable, err)
+				return Settings{}, fmt.Errorf("%s: %w; must be a comma-separated list of host:port", variable, err)
 			}
 		}
 	}
 	if len(s.TCP) != len(s.HTTP) {
-		return Settings{}, fmt.Errorf("%s names %d brokers and %s %d: want the same", VariableTCP, len(s.TCP), VariableHTTP, len(s.HTTP))
+		return Settings{}, fmt.Errorf("%s and %s must list the same number of brokers, but they list %d and %d", VariableTCP, VariableHTTP, len(s.TCP), len(s.HTTP))
 	}
 	return s, nil
 }

@@ -4,32 +4,33 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+
+	"pestle/broker/step"
 )
 
-// stats holds the fields of a broker's /stats response that the commands use.
-type stats struct {
+// statsResponse holds the fields of a broker's /stats response that the commands use.
+type statsResponse struct {
 	Node   uint64 `json:"node"`
 	Groups []struct {
 		Group   uint32 `json:"group"`
+		Role    string `json:"role"`
 		Term    uint64 `json:"term"`
 		First   uint64 `json:"first"`
 		Commit  uint64 `json:"commit"`
 		Applied uint64 `json:"applied"`
 		Last    uint64 `json:"last"`
 	} `json:"groups"`
-	Topics []topicStats `json:"topics"`
+	Topics []struct {
+		Name         string            `json:"topic_name"`
+		Group        uint32            `json:"group"`
+		Leads        bool              `json:"leads"`
+		Depth        int64             `json:"depth"`
+		MessageCount int64             `json:"message_count"`
+		Channels     []channelResponse `json:"channels"`
+	} `json:"topics"`
 }
 
-type topicStats struct {
-	Name         string         `json:"topic_name"`
-	Group        uint32         `json:"group"`
-	Leads        bool           `json:"leads"` // the broker leads this topic; only then are the in-flight and deferred counts known
-	Depth        int64          `json:"depth"`
-	MessageCount int64          `json:"message_count"`
-	Channels     []channelStats `json:"channels"`
-}
-
-type channelStats struct {
+type channelResponse struct {
 	Name          string `json:"channel_name"`
 	Depth         int64  `json:"depth"`
 	InFlight      int64  `json:"in_flight_count"`
@@ -37,25 +38,56 @@ type channelStats struct {
 	MessageCount  int64  `json:"message_count"`
 	FinishedBelow int64  `json:"finished_below"`
 	Clients       []struct {
-		ID       string `json:"client_id"`
-		Ready    int64  `json:"ready_count"`
-		InFlight int64  `json:"in_flight_count"`
+		ID           string `json:"client_id"`
+		Ready        int64  `json:"ready_count"`
+		InFlight     int64  `json:"in_flight_count"`
+		MessageCount int64  `json:"message_count"`
+		FinishCount  int64  `json:"finish_count"`
+		RequeueCount int64  `json:"requeue_count"`
 	} `json:"clients"`
 }
 
-// left returns the number of messages that the channel still holds, including in-flight and
-// deferred ones.
-func (c channelStats) left() int64 { return c.Depth + c.InFlight + c.Deferred }
-
-// stats fetches one broker's /stats.
-func (g *commandEnv) stats(ctx context.Context, broker string) (stats, error) {
-	var s stats
-	err := call(ctx, http.MethodGet, broker, "/stats", url.Values{"format": {"json"}, "include_mem": {"false"}}, &s)
-	return s, err
+// stats fetches one broker's /stats and converts it to the broker's own type, which package
+// invariant checks. Of a group's roles, only that of leader is kept.
+func (g *commandEnv) stats(ctx context.Context, broker string) (*step.Stats, error) {
+	var r statsResponse
+	if err := call(ctx, http.MethodGet, broker, "/stats", url.Values{"format": {"json"}, "include_mem": {"false"}}, &r); err != nil {
+		return nil, err
+	}
+	s := &step.Stats{Node: r.Node}
+	for _, in := range r.Groups {
+		group := step.GroupStats{Group: in.Group, Term: in.Term, First: in.First, Commit: in.Commit, Applied: in.Applied, Last: in.Last}
+		if in.Role == step.Leader.String() {
+			group.Role = step.Leader
+		}
+		s.Groups = append(s.Groups, group)
+	}
+	for _, in := range r.Topics {
+		t := step.TopicStats{Name: in.Name, Group: in.Group, Leads: in.Leads, Depth: in.Depth, MessageCount: in.MessageCount}
+		for _, ch := range in.Channels {
+			t.Channels = append(t.Channels, ch.convert())
+		}
+		s.Topics = append(s.Topics, t)
+	}
+	return s, nil
 }
 
-// backlog returns the number of messages left in each of the topic's channels, according to
-// the leader with the highest term. It returns nil if no broker leads the topic.
+func (r channelResponse) convert() step.ChannelStats {
+	ch := step.ChannelStats{
+		Name: r.Name, Depth: r.Depth, InFlight: r.InFlight, Deferred: r.Deferred,
+		MessageCount: r.MessageCount, FinishedBelow: r.FinishedBelow,
+	}
+	for _, c := range r.Clients {
+		ch.Clients = append(ch.Clients, step.ClientStats{
+			ClientID: c.ID, Ready: c.Ready, InFlight: c.InFlight,
+			MessageCount: c.MessageCount, FinishCount: c.FinishCount, RequeueCount: c.RequeueCount,
+		})
+	}
+	return ch
+}
+
+// backlog returns the number of unfinished messages in each of the topic's channels, according
+// to the leader with the highest term. It returns nil if no broker leads the topic.
 func (g *commandEnv) backlog(ctx context.Context) map[string]int64 {
 	var left map[string]int64
 	var highest uint64
@@ -68,10 +100,10 @@ func (g *commandEnv) backlog(ctx context.Context) map[string]int64 {
 			if t.Name != topic || !t.Leads {
 				continue
 			}
-			if term := s.term(t.Group); left == nil || term > highest {
+			if term := termOf(s, t.Group); left == nil || term > highest {
 				left, highest = map[string]int64{}, term
 				for _, c := range t.Channels {
-					left[c.Name] = t.Depth + c.left()
+					left[c.Name] = t.Depth + c.Depth + c.InFlight + c.Deferred
 				}
 			}
 		}
@@ -79,7 +111,7 @@ func (g *commandEnv) backlog(ctx context.Context) map[string]int64 {
 	return left
 }
 
-func (s stats) term(group uint32) uint64 {
+func termOf(s *step.Stats, group uint32) uint64 {
 	for _, g := range s.Groups {
 		if g.Group == group {
 			return g.Term

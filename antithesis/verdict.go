@@ -31,11 +31,11 @@ func (g *commandEnv) conclude(ctx context.Context) error {
 	var found error
 	for _, p := range verdict.Properties {
 		if p.Status == checker.Fail {
-			found = errors.Join(found, fmt.Errorf("%w of %s (%d): %s", ErrViolation, p.Slug, p.Total, p.Violations[0].Detail))
+			found = errors.Join(found, fmt.Errorf("%w of %s (%d in total); the first: %s", ErrViolation, p.Slug, p.Total, p.Violations[0].Detail))
 		}
 	}
 	if found == nil && !done {
-		found = fmt.Errorf("%w: not everything was consumed within %v of the end of faults", ErrViolation, g.Drain)
+		found = fmt.Errorf("%w: not all messages were consumed within %v after the faults stopped", ErrViolation, g.Drain)
 	}
 	return found
 }
@@ -90,13 +90,13 @@ func (g *commandEnv) config() (checker.Config, error) {
 	if err != nil {
 		return checker.Config{}, err
 	}
-	const unseen = "the faults are not told: no quiet window is known"
+	const unseen = "Antithesis does not report its faults, so no fault-free period is known"
 	c := checker.Config{
 		Order: checker.OrderPartition, MaxTries: workload().Tries, MsgTimeout: int64(msgTimeout),
 		Ready: map[string]int{},
 		Unpromised: map[string]string{
 			checker.ProducerProgress: unseen, checker.ConsumerProgress: unseen,
-			checker.AttemptsTruthful: "the faults are not told: deliveries may have been lost",
+			checker.AttemptsTruthful: "Antithesis does not report its faults, so any delivery may have been lost in transit",
 		},
 		Required: []string{
 			checker.NoDataCorruption, checker.NoPhantomMessages, checker.NoDataLoss, checker.DeliveryGuarantee, checker.Drain,

@@ -17,9 +17,9 @@ import (
 const (
 	pollEvery = 20 * time.Millisecond // interval between polls of a history file
 
-	// sealWithin is how long a producer tries to send its last message. After that the
+	// sentinelWithin is how long a producer tries to send its last message. After that the
 	// final drain sends it, because under faults no broker may respond.
-	sealWithin = 10 * time.Second
+	sentinelWithin = 10 * time.Second
 )
 
 // produce runs a new producer for a random time of up to 4 s and then has it send its last
@@ -30,30 +30,30 @@ func (g *commandEnv) produce(ctx context.Context) error {
 		return err
 	}
 	defer a.release()
-	sealed, err := g.publish(ctx, a, between(200*time.Millisecond, 4*time.Second), sealWithin)
+	acked, err := g.publish(ctx, a, between(200*time.Millisecond, 4*time.Second), sentinelWithin)
 	if err != nil {
 		return err
 	}
-	return g.assertions.Hit(produced, sealed, map[string]any{"producer": a.name})
+	return g.assertions.Hit(produced, acked, map[string]any{"producer": a.name})
 }
 
 // publish runs a producer for the duration work, then waits up to bound for its last
 // message to be acknowledged. It reports whether that happened.
-func (g *commandEnv) publish(ctx context.Context, a *actor, work, bound time.Duration) (sealed bool, err error) {
+func (g *commandEnv) publish(ctx context.Context, a *actor, work, bound time.Duration) (acked bool, err error) {
 	tail := stream.NewTail(g.history(a.name))
 	defer func() { err = errors.Join(err, tail.Close()) }()
 	if _, err := g.drainTail(tail, nil); err != nil { // skip the lines of earlier incarnations
 		return false, err
 	}
-	err = g.runActor(ctx, a, func(ctx context.Context, say func(string)) error {
+	err = g.runActor(ctx, a, func(ctx context.Context, send func(string)) error {
 		pause(ctx, work)
-		say("drain")
+		send("drain")
 		ctx, cancel := context.WithTimeout(ctx, bound)
 		defer cancel()
-		for !sealed && ctx.Err() == nil {
+		for !acked && ctx.Err() == nil {
 			pause(ctx, pollEvery)
 			_, err := g.drainTail(tail, func(e history.Event) {
-				sealed = sealed || e.Ev == history.Note && e.What == history.NoteSentinel
+				acked = acked || e.Ev == history.Note && e.What == history.NoteSentinel
 			})
 			if err != nil {
 				return err
@@ -61,7 +61,7 @@ func (g *commandEnv) publish(ctx context.Context, a *actor, work, bound time.Dur
 		}
 		return nil
 	})
-	return sealed, err
+	return acked, err
 }
 
 // consume runs a consumer for a random time of up to 5 s.
@@ -95,12 +95,12 @@ func (g *commandEnv) consume(ctx context.Context) error {
 // channel if the ordered channel's only consumer is in use.
 func (g *commandEnv) anyConsumer() (*actor, error) {
 	if oneOf(true, false) {
-		a, err := g.theOrdered()
-		if !errors.Is(err, errTaken) {
+		a, err := g.orderedConsumer()
+		if !errors.Is(err, errLocked) {
 			return a, err
 		}
 	}
-	return g.newSharer(oneOf[int64](0, 50, 200))
+	return g.newSharedConsumer(oneOf[int64](0, 50, 200))
 }
 
 // runActor runs an actor's client until script returns, then stops it gracefully. The
@@ -112,16 +112,16 @@ func (g *commandEnv) runActor(ctx context.Context, a *actor, script func(context
 	}
 	reader, writer := io.Pipe()
 	scripted, ended := context.WithCancel(ctx)
-	told := make(chan error, 1)
-	say := func(line string) { _, _ = io.WriteString(writer, line+"\n") } // fails only if the client has exited, which Run reports below
+	scriptErr := make(chan error, 1)
+	send := func(line string) { _, _ = io.WriteString(writer, line+"\n") } // fails only if the client has exited, which Run reports below
 	go func() {
-		err := script(scripted, say)
-		say("quit")
-		told <- err
+		err := script(scripted, send)
+		send("quit")
+		scriptErr <- err
 	}()
 	err = client.Run(ctx, client.Options{Plan: a.plan, Name: a.name, Dir: g.State, Connect: system.Connect, Addresses: g.TCP, Control: reader})
 	ended()
-	return errors.Join(err, reader.Close(), <-told)
+	return errors.Join(err, reader.Close(), <-scriptErr)
 }
 
 func (g *commandEnv) history(name string) string {

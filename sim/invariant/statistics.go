@@ -1,41 +1,171 @@
 package invariant
 
 import (
-	"pestle/broker/nsq"
+	"fmt"
+
 	"pestle/broker/step"
 )
 
-// OfStatistics checks that one snapshot of a broker's statistics is consistent. It returns
-// the first violation, or nil.
-//
-//	commit          applied entries are committed and in the log; compacted entries are committed
-//	in flight       a channel's count is the sum over its clients, and no client exceeds its RDY
-//	conservation    queued + in flight + deferred does not exceed the unfinished messages
-//	owner           a broker that leads a topic also leads the topic's group
-//	deliveries      a client has not finished or requeued more messages than it was sent
-//
-// credit returns the highest RDY that a client ever sends. The highest is used because
-// messages stay in flight when a client lowers its RDY.
-func OfStatistics(s *step.Stats, credit func(client string) int64) *Breach {
-	for i := range s.Groups {
-		g := &s.Groups[i]
-		if g.Applied > g.Commit || g.Applied > g.Last || g.First > g.Commit+1 {
-			return violation(Statistics, "broker-%d, group %d: the log begins at %d, applied %d, commit %d, last %d",
-				s.Node, g.Group, g.First, g.Applied, g.Commit, g.Last)
-		}
+// Credit returns the highest RDY count that the client with the given ID ever sends. The
+// highest count is the limit because messages stay in flight when a client lowers its RDY.
+type Credit = func(client string) int64
+
+// StatisticsRule is a rule that every snapshot of one broker's statistics (/stats) must
+// satisfy. The simulator and the Antithesis test template check the same rules.
+type StatisticsRule struct {
+	// ID names the rule in Antithesis assertions. It must never change, because Antithesis
+	// uses it to follow a property from one test run to the next.
+	ID string
+
+	// Check returns a description of the first violation in a snapshot, or "".
+	Check func(s *step.Stats, credit Credit) string
+}
+
+// StatisticsRules returns all rules for a broker's statistics.
+func StatisticsRules() []StatisticsRule {
+	return []StatisticsRule{
+		{"nothing is committed that is not in the log, nor applied that is not committed", eachGroup(indexesInOrder)},
+		{"a consumer has no more in flight than it asked for", eachChannel(inFlightWithinCredit)},
+		{"a channel holds no more than it was given", eachChannel(messagesConserved)},
+		{"a channel that has finished everything holds nothing", eachChannel(finishedNotHeld)},
+		{"every topic, and every channel of it, is there once", namesUnique},
+		{"a log begins no later than it ends", eachGroup(onlyCommittedCompacted)},
+		{"a topic's leader also leads the topic's Raft group", topicLeaderLeadsGroup},
+		{"a consumer has not finished or requeued more messages than it received", eachChannel(responsesWithinDeliveries)},
 	}
-	for i := range s.Topics {
-		t := &s.Topics[i]
-		if t.Leads && !leadsGroup(s, t.Group) {
-			return violation(Statistics, "broker-%d leads topic %s and not its group %d", s.Node, t.Name, t.Group)
-		}
-		for j := range t.Channels {
-			if found := ofChannel(s, t, &t.Channels[j], credit); found != nil {
-				return found
-			}
+}
+
+// OfStatistics checks a snapshot of a broker's statistics against all StatisticsRules. It
+// returns the first violation, or nil.
+func OfStatistics(s *step.Stats, credit Credit) *Breach {
+	for _, rule := range StatisticsRules() {
+		if problem := rule.Check(s, credit); problem != "" {
+			return violation(Statistics, "broker-%d, %s", s.Node, problem)
 		}
 	}
 	return nil
+}
+
+// eachGroup returns a check that applies check to every Raft group.
+func eachGroup(check func(*step.GroupStats) string) func(*step.Stats, Credit) string {
+	return func(s *step.Stats, _ Credit) string {
+		for i := range s.Groups {
+			g := &s.Groups[i]
+			if problem := check(g); problem != "" {
+				return fmt.Sprintf("group %d: %s (first=%d applied=%d commit=%d last=%d)", g.Group, problem, g.First, g.Applied, g.Commit, g.Last)
+			}
+		}
+		return ""
+	}
+}
+
+// eachChannel returns a check that applies check to every channel.
+func eachChannel(check func(*step.TopicStats, *step.ChannelStats, Credit) string) func(*step.Stats, Credit) string {
+	return func(s *step.Stats, credit Credit) string {
+		for i := range s.Topics {
+			t := &s.Topics[i]
+			for j := range t.Channels {
+				ch := &t.Channels[j]
+				if problem := check(t, ch, credit); problem != "" {
+					return fmt.Sprintf("topic %s, channel %s: %s (published=%d received=%d depth=%d in_flight=%d deferred=%d finished_below=%d)",
+						t.Name, ch.Name, problem, t.MessageCount, ch.MessageCount, ch.Depth, ch.InFlight, ch.Deferred, ch.FinishedBelow)
+				}
+			}
+		}
+		return ""
+	}
+}
+
+// indexesInOrder does not require Commit <= Last. Last is the end of the log that Raft has
+// handed to storage, and a healthy follower can learn of a commit before that happens.
+func indexesInOrder(g *step.GroupStats) string {
+	switch {
+	case g.Applied > g.Commit:
+		return "an uncommitted entry was applied"
+	case g.Applied > g.Last:
+		return "the applied index is past the end of the log"
+	}
+	return ""
+}
+
+func onlyCommittedCompacted(g *step.GroupStats) string {
+	if g.First > min(g.Commit, g.Last)+1 {
+		return "the log was compacted past its last committed entry"
+	}
+	return ""
+}
+
+// inFlightWithinCredit applies only to the topic's leader, because no other broker knows
+// which messages are in flight.
+func inFlightWithinCredit(t *step.TopicStats, ch *step.ChannelStats, credit Credit) string {
+	if !t.Leads {
+		return ""
+	}
+	sum := int64(0)
+	for i := range ch.Clients {
+		c := &ch.Clients[i]
+		sum += c.InFlight
+		if limit := credit(c.ClientID); c.InFlight > limit {
+			return fmt.Sprintf("client %s has %d in flight, but its highest RDY is %d", c.ClientID, c.InFlight, limit)
+		}
+	}
+	if sum != ch.InFlight {
+		return fmt.Sprintf("the clients' in-flight counts add up to %d, which differs from the channel's count", sum)
+	}
+	return ""
+}
+
+// unfinished returns the number of messages that a channel holds: queued, in flight or deferred.
+func unfinished(ch *step.ChannelStats) int64 { return ch.Depth + ch.InFlight + ch.Deferred }
+
+func messagesConserved(t *step.TopicStats, ch *step.ChannelStats, _ Credit) string {
+	switch {
+	case ch.Depth < 0 || ch.InFlight < 0 || ch.Deferred < 0 || ch.FinishedBelow < 0:
+		return "a count is negative"
+	case ch.MessageCount > t.MessageCount:
+		return "the channel received more messages than were published"
+	case unfinished(ch) > ch.MessageCount:
+		return "the channel holds more messages than it received"
+	}
+	return ""
+}
+
+func finishedNotHeld(t *step.TopicStats, ch *step.ChannelStats, _ Credit) string {
+	switch {
+	case ch.FinishedBelow > t.MessageCount:
+		return "the channel finished more messages than were published"
+	case unfinished(ch) > t.MessageCount-ch.FinishedBelow:
+		return "the channel holds more messages than are unfinished"
+	}
+	return ""
+}
+
+func namesUnique(s *step.Stats, _ Credit) string {
+	seen := map[[2]string]bool{} // topic and channel; the channel is "" for the topic itself
+	for i := range s.Topics {
+		t := &s.Topics[i]
+		if seen[[2]string{t.Name}] {
+			return "topic " + t.Name + " is listed twice"
+		}
+		seen[[2]string{t.Name}] = true
+		for j := range t.Channels {
+			key := [2]string{t.Name, t.Channels[j].Name}
+			if seen[key] {
+				return "topic " + t.Name + ": channel " + key[1] + " is listed twice"
+			}
+			seen[key] = true
+		}
+	}
+	return ""
+}
+
+func topicLeaderLeadsGroup(s *step.Stats, _ Credit) string {
+	for i := range s.Topics {
+		if t := &s.Topics[i]; t.Leads && !leadsGroup(s, t.Group) {
+			return fmt.Sprintf("topic %s: the broker leads the topic but not its Raft group %d", t.Name, t.Group)
+		}
+	}
+	return ""
 }
 
 func leadsGroup(s *step.Stats, number uint32) bool {
@@ -47,36 +177,11 @@ func leadsGroup(s *step.Stats, number uint32) bool {
 	return false
 }
 
-func ofChannel(s *step.Stats, t *step.TopicStats, ch *step.ChannelStats, credit func(string) int64) *Breach {
-	wrong := func(what string) *Breach {
-		return violation(Statistics, "broker-%d, topic %s, channel %s: %s: %d messages of %d, %d waiting, %d in flight, %d deferred, all below %d finished",
-			s.Node, t.Name, ch.Name, what, ch.MessageCount, t.MessageCount, ch.Depth, ch.InFlight, ch.Deferred, ch.FinishedBelow)
-	}
-	held := ch.Depth + ch.InFlight + ch.Deferred
-	switch {
-	case ch.Depth < 0 || ch.InFlight < 0 || ch.Deferred < 0 || ch.FinishedBelow < 0:
-		return wrong("a count is negative")
-	case ch.MessageCount > t.MessageCount || ch.FinishedBelow > t.MessageCount:
-		return wrong("it has more than its topic got")
-	case held > ch.MessageCount || held > t.MessageCount-ch.FinishedBelow:
-		return wrong("it holds more than it got and has not finished")
-	}
-	if !t.Leads {
-		return nil // only the leader knows which messages are in flight
-	}
-	inFlight := int64(0)
+func responsesWithinDeliveries(t *step.TopicStats, ch *step.ChannelStats, _ Credit) string {
 	for i := range ch.Clients {
-		c := &ch.Clients[i]
-		inFlight += c.InFlight
-		if c.InFlight > credit(c.ClientID) && c.State == int(nsq.StateSubscribed) {
-			return wrong("client " + c.ClientID + " has more in flight than it was ever ready for")
-		}
-		if c.FinishCount+c.RequeueCount > c.MessageCount {
-			return wrong("client " + c.ClientID + " answered more than it was sent")
+		if c := &ch.Clients[i]; t.Leads && c.FinishCount+c.RequeueCount > c.MessageCount {
+			return fmt.Sprintf("client %s finished or requeued more messages than the %d it received", c.ClientID, c.MessageCount)
 		}
 	}
-	if inFlight != ch.InFlight {
-		return wrong("its clients have another number in flight")
-	}
-	return nil
+	return ""
 }

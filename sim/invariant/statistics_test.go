@@ -35,32 +35,43 @@ func two(string) int64 { return 2 }
 
 func TestOfStatistics(t *testing.T) {
 	if found := invariant.OfStatistics(snapshot(), two); found != nil {
-		t.Fatalf("a snapshot that fits together: %s", found.Detail)
+		t.Fatalf("a consistent snapshot: %s", found.Detail)
 	}
 	for name, c := range map[string]struct {
-		spoil func(s *step.Stats, ch *step.ChannelStats)
-		want  string
+		corrupt func(s *step.Stats, ch *step.ChannelStats)
+		want    string
 	}{
-		"applied behind the log": {func(s *step.Stats, _ *step.ChannelStats) { s.Groups[1].Last = 40 }, "group 1"},
-		"applied behind commit":  {func(s *step.Stats, _ *step.ChannelStats) { s.Groups[0].Applied = 4 }, "group 0"},
-		"a gap before the log":   {func(s *step.Stats, _ *step.ChannelStats) { s.Groups[1].First = 43 }, "group 1"},
-		"an owner without group": {func(s *step.Stats, _ *step.ChannelStats) { s.Groups[1].Role = step.Follower }, "leads topic orders and not its group 1"},
-		"a negative depth":       {func(_ *step.Stats, ch *step.ChannelStats) { ch.Depth = -1 }, "negative"},
-		"more than was sent":     {func(_ *step.Stats, ch *step.ChannelStats) { ch.MessageCount = 9 }, "more than its topic got"},
-		"a floor above the end":  {func(_ *step.Stats, ch *step.ChannelStats) { ch.FinishedBelow = 9 }, "more than its topic got"},
-		"more than is left":      {func(_ *step.Stats, ch *step.ChannelStats) { ch.Depth = 3 }, "it holds more than it got and has not finished"},
-		"left behind the floor": {func(s *step.Stats, ch *step.ChannelStats) {
-			ch.FinishedBelow, ch.Depth, ch.Deferred = 8, 0, 0
-		}, "it holds more"},
-		"more than ready":       {func(_ *step.Stats, ch *step.ChannelStats) { ch.Clients[0].InFlight = 3 }, "c1 has more in flight"},
-		"of nobody":             {func(_ *step.Stats, ch *step.ChannelStats) { ch.InFlight, ch.Depth = 1, 2 }, "another number in flight"},
-		"answers without cause": {func(_ *step.Stats, ch *step.ChannelStats) { ch.Clients[0].MessageCount = 4 }, "c1 answered more"},
+		"applied past the log":        {func(s *step.Stats, _ *step.ChannelStats) { s.Groups[1].Last = 40 }, "group 1: the applied index is past the end"},
+		"applied past commit":         {func(s *step.Stats, _ *step.ChannelStats) { s.Groups[0].Applied = 4 }, "group 0: an uncommitted entry"},
+		"compacted past commit":       {func(s *step.Stats, _ *step.ChannelStats) { s.Groups[1].First = 43 }, "group 1: the log was compacted"},
+		"topic leader is a follower":  {func(s *step.Stats, _ *step.ChannelStats) { s.Groups[1].Role = step.Follower }, "topic orders: the broker leads the topic but not its Raft group 1"},
+		"negative depth":              {func(_ *step.Stats, ch *step.ChannelStats) { ch.Depth = -1 }, "negative"},
+		"received too many":           {func(_ *step.Stats, ch *step.ChannelStats) { ch.MessageCount = 9 }, "received more messages than were published"},
+		"finished too many":           {func(_ *step.Stats, ch *step.ChannelStats) { ch.FinishedBelow = 9 }, "finished more messages than were published"},
+		"holds too many":              {func(_ *step.Stats, ch *step.ChannelStats) { ch.MessageCount = 3 }, "holds more messages than it received"},
+		"holds finished messages":     {func(_ *step.Stats, ch *step.ChannelStats) { ch.Depth = 3 }, "holds more messages than are unfinished"},
+		"all finished, two in flight": {func(_ *step.Stats, ch *step.ChannelStats) { ch.FinishedBelow, ch.Depth, ch.Deferred = 8, 0, 0 }, "holds more"},
+		"in flight above RDY":         {func(_ *step.Stats, ch *step.ChannelStats) { ch.Clients[0].InFlight = 3 }, "c1 has 3 in flight"},
+		"closing client above RDY":    {func(_ *step.Stats, ch *step.ChannelStats) { ch.Clients[0].State, ch.Clients[0].InFlight = 4, 3 }, "c1 has 3 in flight"},
+		"in-flight counts disagree":   {func(_ *step.Stats, ch *step.ChannelStats) { ch.InFlight, ch.Depth = 1, 2 }, "add up to 2"},
+		"too many responses":          {func(_ *step.Stats, ch *step.ChannelStats) { ch.Clients[0].MessageCount = 4 }, "c1 finished or requeued more"},
+		"duplicate topic":             {func(s *step.Stats, _ *step.ChannelStats) { s.Topics = append(s.Topics, s.Topics[0]) }, "topic orders is listed twice"},
+		"duplicate channel":           {func(s *step.Stats, ch *step.ChannelStats) { s.Topics[0].Channels = append(s.Topics[0].Channels, *ch) }, "channel billing is listed twice"},
 	} {
 		s := snapshot()
-		c.spoil(s, &s.Topics[0].Channels[0])
+		c.corrupt(s, &s.Topics[0].Channels[0])
 		if found := invariant.OfStatistics(s, two); found == nil || found.Name != invariant.Statistics || !strings.Contains(found.Detail, c.want) {
 			t.Errorf("%s: %+v, want %q", name, found, c.want)
 		}
+	}
+}
+
+// A healthy follower's commit index can be ahead of the log that it has handed to storage.
+func TestOfStatisticsAllowsCommitAheadOfStorage(t *testing.T) {
+	s := snapshot()
+	s.Groups[0].Commit = 9
+	if found := invariant.OfStatistics(s, two); found != nil {
+		t.Error(found.Detail)
 	}
 }
 
