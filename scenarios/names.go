@@ -6,9 +6,6 @@ import (
 	"strconv"
 )
 
-// brokerName returns the name of the broker with node ID n, counting from 1.
-func brokerName(n int) string { return "broker-" + strconv.Itoa(n) }
-
 // producerName returns the name of the n-th producer, counting from 1.
 func producerName(n int) string { return "producer-" + strconv.Itoa(n) }
 

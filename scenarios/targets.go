@@ -30,7 +30,7 @@ const (
 func brokersOf(t Target) []string {
 	var names []string
 	for n := 1; n <= t.Size(); n++ {
-		names = append(names, brokerName(n))
+		names = append(names, BrokerName(n))
 	}
 	return names
 }

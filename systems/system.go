@@ -18,8 +18,8 @@ import (
 	"path"
 
 	"pestle/checker"
-	"pestle/faults/agent"
 	"pestle/history"
+	"pestle/internal/subnet"
 	"pestle/workload"
 )
 
@@ -62,9 +62,9 @@ type System interface {
 	// messages in each channel of a topic.
 	Survey(ctx context.Context, nodes []Node, topic string) history.Survey
 
-	// Replace asks the other nodes to replace the node gone with the node come, and returns
+	// Replace asks the other nodes to replace the node old with the node spare, and returns
 	// when the membership change is complete.
-	Replace(ctx context.Context, others []Node, gone, come Node) error
+	Replace(ctx context.Context, others []Node, old, spare Node) error
 }
 
 // Operated is a System whose topics and channels can be paused, emptied and deleted while
@@ -133,7 +133,7 @@ func Beside(tcp string, n int) string {
 	at, _ := netip.ParseAddrPort(tcp) // the harness generated the address, so it parses
 	host := at.Addr()
 	if !host.IsLoopback() {
-		host = agent.SubnetOf(host).Gateway()
+		host = subnet.Gateway(host)
 	}
 	return netip.AddrPortFrom(host, at.Port()+5+uint16(n)).String()
 }
@@ -170,4 +170,4 @@ func (at Site) Data(n Node) string { return path.Join(at.Dir, "data", n.Name) }
 var ErrMissing = errors.New("the system under test is not installed")
 
 // ErrRefused means that the system rejected a request permanently, so retrying cannot help.
-var ErrRefused = errors.New("it refuses")
+var ErrRefused = errors.New("the system under test refused the request")

@@ -6,6 +6,8 @@ import (
 	"iter"
 	"net"
 	"net/netip"
+
+	"pestle/internal/subnet"
 )
 
 // Range is the private address range from which each run takes one of 256 /24 subnets. It
@@ -17,7 +19,6 @@ type Subnet struct{ netip.Prefix }
 
 // Host numbers (last address byte) within a subnet.
 const (
-	gateway   = 1
 	firstHost = 10 // first pod address; lower ones are reserved for the gateway and the container engine
 	lastHost  = 250
 )
@@ -40,10 +41,10 @@ func Subnets(from byte) iter.Seq[Subnet] {
 }
 
 // SubnetOf returns the subnet of an IPv4 address.
-func SubnetOf(a netip.Addr) Subnet { return Subnet{netip.PrefixFrom(a, 24).Masked()} }
+func SubnetOf(a netip.Addr) Subnet { return Subnet{subnet.Of(a)} }
 
 // Gateway returns the address that the harness uses. Faults never treat it as a peer.
-func (s Subnet) Gateway() netip.Addr { return s.at(gateway) }
+func (s Subnet) Gateway() netip.Addr { return subnet.Gateway(s.Addr()) }
 
 // Pod returns the address of the n-th process of a run, from 0, or ErrTooMany.
 func (s Subnet) Pod(n int) (netip.Addr, error) {

@@ -7,7 +7,7 @@
 //		c.Command() // "PUB orders", body
 //		c.Respond("OK")
 //	})
-//	client := client.NewNSQProducer(… server.Address …)
+//	producer := client.Open(config, report) // config.Brokers holds server.Address
 //
 // The script runs once for each connection, from its first byte. The connection is closed
 // when the script returns.
@@ -115,7 +115,7 @@ func (c *Conn) Command() (command string, body []byte) {
 		if verb == "NOP" {
 			continue
 		}
-		if verb != "IDENTIFY" && verb != "PUB" && verb != "DPUB" {
+		if verb != "IDENTIFY" && verb != "PUB" && verb != "DPUB" && verb != "MPUB" {
 			return command, nil
 		}
 		var size [4]byte
