@@ -21,7 +21,7 @@ func TestMistakesAboutClusters(t *testing.T) {
 		{"one of the list", "[3, 4]", nil, `2:21: target.nodes is "4"; write one of 1, 3, 5 or a list of them such as [3, 5]`},
 		{"twice", "[3, 3]", nil, "2:21: target.nodes: 3 is listed twice"},
 		{"an empty list", "[]", nil, "2:17: target.nodes is a list; write one of 1, 3, 5 or a list of them such as [3, 5]"},
-		{"of nsqd", "5, kind: nsq", nil, "2:17: target.nodes is 5; nsq can have 1, 3"},
+		{"of nsqd", "5, kind: nsq", nil, "2:17: target.nodes is 5; for nsq it must be 1 or 3"},
 
 		{"leader of one", "1", []string{"kind: kill, target: leader, for: 1s"}, "8:26: faults.0.target is leader, " + needs},
 		{"follower of one", "1", []string{"kind: kill, target: follower-1, for: 1s"}, "8:26: faults.0.target is follower-1, " + needs},
@@ -76,8 +76,8 @@ func TestWrongPlansOfClusters(t *testing.T) {
 	}
 	const words = "; there are broker-1, broker-2, broker-3, broker-4, broker-5, producer-1, consumer-all-1, leader, follower-1, follower-2, follower-3, follower-4, metadata-leader, metadata-follower-1, metadata-follower-2, metadata-follower-3, metadata-follower-4"
 	for _, c := range []struct{ name, old, new, want string }{
-		{"nodes", `"nodes":5`, `"nodes":4`, "target: nodes is 4; pestle can have 1, 3, 5"},
-		{"negative nodes", `"nodes":5`, `"nodes":-1`, "target: nodes is -1; pestle can have 1, 3, 5"},
+		{"nodes", `"nodes":5`, `"nodes":4`, "target: nodes is 4; for pestle it must be 1, 3 or 5"},
+		{"negative nodes", `"nodes":5`, `"nodes":-1`, "target: nodes is -1; for pestle it must be 1, 3 or 5"},
 		{"no such follower", `"target":"follower-4"`, `"target":"follower-5"`, `fault 4: no process is named "follower-5"` + words},
 		{"no such passer", `"process":"any"`, `"process":"broker-6"`, `fault 4: no process is named "broker-6"` + words},
 		{"away", `"away":2`, `"away":6`, "fault 3: away is 6, but the number of brokers is 5"},

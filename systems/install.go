@@ -30,11 +30,11 @@ type Installer interface {
 func Install(ctx context.Context, name string, i Installer, version string, progress io.Writer) (dir string, err error) {
 	if version == "" {
 		if version, err = i.Newest(ctx); err != nil {
-			return "", fmt.Errorf("look for the newest release of %s: %w", name, err)
+			return "", fmt.Errorf("find the newest release of %s: %w", name, err)
 		}
 	}
 	if strings.ContainsAny(version, `/\`) || strings.HasPrefix(version, ".") { // the version becomes a directory name
-		return "", fmt.Errorf("install %s: %q is not a version; write one such as 4.0.0", name, version)
+		return "", fmt.Errorf("install %s: %q is not a valid version; use one such as 4.0.0", name, version)
 	}
 	if err := CheckVersion(i, version); err != nil {
 		return "", fmt.Errorf("install %s: %w", name, err)
@@ -50,18 +50,18 @@ func Install(ctx context.Context, name string, i Installer, version string, prog
 	if err := os.MkdirAll(releases, 0o755); err != nil {
 		return "", fmt.Errorf("install %s: %w", name, err)
 	}
-	begun, err := os.MkdirTemp(releases, ".begun-")
+	partial, err := os.MkdirTemp(releases, ".begun-")
 	if err != nil {
 		return "", fmt.Errorf("install %s: %w", name, err)
 	}
-	defer func() { _ = os.RemoveAll(begun) }() // no-op after a successful rename
-	if err := os.Chmod(begun, 0o755); err != nil {
+	defer func() { _ = os.RemoveAll(partial) }() // no-op after a successful rename
+	if err := os.Chmod(partial, 0o755); err != nil {
 		return "", fmt.Errorf("install %s: %w", name, err)
 	}
-	if err := i.Install(ctx, begun, version, progress); err != nil {
+	if err := i.Install(ctx, partial, version, progress); err != nil {
 		return "", fmt.Errorf("install %s %s: %w", name, version, err)
 	}
-	if err := os.Rename(begun, dir); err != nil && !errors.Is(err, os.ErrExist) { // ErrExist: a concurrent install finished first
+	if err := os.Rename(partial, dir); err != nil && !errors.Is(err, os.ErrExist) { // ErrExist: a concurrent install finished first
 		return "", fmt.Errorf("install %s: %w", name, err)
 	}
 	return dir, nil
@@ -114,7 +114,7 @@ func Versions(name string) (versions []string) {
 func Releases() (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		return "", fmt.Errorf("look for installed releases: %w", err)
+		return "", fmt.Errorf("find the directory of installed releases: %w", err)
 	}
 	return filepath.Join(cache, "pestle", "systems"), nil
 }
@@ -146,5 +146,5 @@ func Missing(t target.Target) error {
 	if t.Version != "" {
 		name += "@" + t.Version
 	}
-	return fmt.Errorf("%w: there is no %s here; pestle systems install %s fetches it", ErrMissing, name, name)
+	return fmt.Errorf("%w; to install it, run: pestle systems install %s", ErrMissing, name)
 }

@@ -15,7 +15,7 @@ import (
 
 // The harness reaches systems only through this package: no code outside this directory
 // imports a system's package or mentions its name.
-func TestNobodyElseKnowsASystem(t *testing.T) {
+func TestOnlyThisDirectoryNamesSystems(t *testing.T) {
 	// The simulator runs Pestle's own broker, with the same NSQ client that real processes
 	// use.
 	allowed := map[string]string{"sim": "pestle/systems/nsq/client"}

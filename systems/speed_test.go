@@ -52,8 +52,8 @@ type peer interface {
 	close()
 }
 
-// load is a benchmark workload: a number of producers that each keep window publishes
-// unacknowledged, and takes consumers.
+// load is a benchmark workload: a number of producers, the number of unacknowledged
+// publishes that each keeps (window), and a number of consumers (takes).
 type load struct {
 	name                     string
 	producers, window, takes int
@@ -149,8 +149,8 @@ func measure(b *testing.B, s side, nodes int, program string) map[string]figures
 		server := exec.Command(command.Args[0], command.Args[1:]...)
 		server.Env = append(os.Environ(), command.Env...)
 		server.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{})
-		var said bytes.Buffer
-		server.Stderr = &said
+		var stderr bytes.Buffer
+		server.Stderr = &stderr
 		if err := server.Start(); err != nil {
 			b.Fatal(err)
 		}
@@ -159,7 +159,7 @@ func measure(b *testing.B, s side, nodes int, program string) map[string]figures
 			_ = server.Process.Kill()
 			_ = server.Wait() // an error is expected: the server was killed
 			if b.Failed() {
-				b.Logf("%s: %.1000s", n.Name, said.String())
+				b.Logf("%s: %.1000s", n.Name, stderr.String())
 			}
 		}()
 	}

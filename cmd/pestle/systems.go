@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -16,7 +18,7 @@ import (
 func systemsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "systems",
-		Short: "List the systems that can be tested, and install their releases",
+		Short: "List and install the systems that Pestle can test",
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
@@ -24,39 +26,64 @@ func systemsCommand() *cobra.Command {
 	return cmd
 }
 
+// systemStatus is one system in the output of "pestle systems list".
+type systemStatus struct {
+	Name      string   `json:"name"`
+	About     string   `json:"about"`
+	Installed bool     `json:"installed"`
+	Versions  []string `json:"versions"` // releases installed by "pestle systems install", oldest first
+}
+
 func systemsListCommand() *cobra.Command {
-	return &cobra.Command{
+	var asJSON bool
+	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List the systems under test, and what is there of each",
-		Args:  cobra.NoArgs,
+		Short: "List the supported systems and their installed versions",
+		Long: `List the systems that a scenario can name in target.kind.
+
+INSTALLED shows the versions that "pestle systems install" has installed. "yes" means
+that the system is built in or was found on this machine, and "no" that it is missing.`,
+		Example: "  pestle systems list\n  pestle systems list --json",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
-			fmt.Fprintln(table, "NAME\tHERE\tABOUT")
+			var list []systemStatus
 			for _, k := range target.Kinds() {
-				here, err := installStatus(k)
+				status, err := statusOfSystem(k)
 				if err != nil {
 					return harness(err)
 				}
-				fmt.Fprintf(table, "%s\t%s\t%s\n", k.Name, here, k.About)
+				list = append(list, status)
+			}
+			if asJSON {
+				return json.NewEncoder(cmd.OutOrStdout()).Encode(map[string]any{"systems": list})
+			}
+			table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
+			fmt.Fprintln(table, "NAME\tINSTALLED\tDESCRIPTION")
+			for _, s := range list {
+				installed := "no"
+				if s.Installed {
+					installed = cmp.Or(strings.Join(s.Versions, ", "), "yes")
+				}
+				fmt.Fprintf(table, "%s\t%s\t%s\n", s.Name, installed, s.About)
 			}
 			return table.Flush()
 		},
 	}
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the list as one JSON object")
+	return cmd
 }
 
-// installStatus returns the installed versions of a system or, if it has no versioned
-// install, "yes" or "no" for whether it can run here.
-func installStatus(k target.Kind) (string, error) {
-	if versions := systems.Versions(k.Name); len(versions) > 0 {
-		return strings.Join(versions, ", "), nil
+// statusOfSystem finds out whether a system can run on this machine, and in which versions.
+func statusOfSystem(k target.Kind) (systemStatus, error) {
+	status := systemStatus{Name: k.Name, About: k.About, Installed: true, Versions: append([]string{}, systems.Versions(k.Name)...)}
+	if len(status.Versions) > 0 {
+		return status, nil
 	}
-	switch err := checkInstalled(target.Target{Kind: k.Name}); {
-	case errors.Is(err, systems.ErrMissing):
-		return "no", nil
-	case err != nil:
-		return "", err
+	err := checkInstalled(target.Target{Kind: k.Name})
+	if errors.Is(err, systems.ErrMissing) {
+		status.Installed, err = false, nil
 	}
-	return "yes", nil
+	return status, err
 }
 
 // checkInstalled returns systems.ErrMissing if a target's broker could not be started here.
@@ -74,12 +101,13 @@ func checkInstalled(t target.Target) error {
 func systemsInstallCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "install NAME[@VERSION]…",
-		Short: "Install releases of systems for this user",
-		Long: `Install fetches a release, the newest unless one is named, and puts it below the
-user's cache directory, where runs find it (target.version picks one of several).
-It starts no service, and changes nothing else of this machine.
+		Short: "Install a release of a system for the current user",
+		Long: `Download a release of a system into your cache directory, and print its path.
+Without @VERSION, the newest release is installed. No service is started.
 
-Exit codes: 0 done, 2 it could not be fetched, 64 wrong usage.`,
+A run uses the newest installed release, unless target.version selects another.
+
+Exit codes: 0 installed, 2 the installation failed, 64 usage error.`,
 		Example: `  pestle systems install nats
   pestle systems install nats@2.10.0 redis
   pestle run targets/nats-safe --set target.version=2.10.0`,
@@ -94,7 +122,7 @@ Exit codes: 0 done, 2 it could not be fetched, 64 wrong usage.`,
 				kind, _ := target.Find(name) // cannot fail: catalog.Open accepted the name
 				installer, ok := system.(systems.Installer)
 				if !ok || !kind.Versions { // Pestle's broker shares NSQ's methods but has no releases to install
-					return fmt.Errorf("%s is not to be installed: it comes with pestle, or is looked for on PATH", name)
+					return fmt.Errorf("%s is built into this binary and needs no installation", name)
 				}
 				dir, err := systems.Install(cmd.Context(), name, installer, version, cmd.ErrOrStderr())
 				if err != nil {

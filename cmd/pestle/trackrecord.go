@@ -23,7 +23,7 @@ const knownBugs = "known-bugs/"
 const (
 	tableBegins = "<!-- known-bugs: begin -->\n"
 	tableEnds   = "<!-- known-bugs: end -->\n"
-	tableHead   = `| bug | in | violates | seeds | shown | with | passes | found unaided |
+	tableHead   = `| bug | system | violated property | seeds | reproduced | fix | passed with the fix | found by a general scenario |
 |---|---|---|---|---|---|---|---|
 `
 )
@@ -32,16 +32,18 @@ func trackRecordCommand() *cobra.Command {
 	var seeds, file string
 	cmd := &cobra.Command{
 		Use:   "track-record [BUG…]",
-		Short: "Show known bugs of other systems again, and count how often that works",
-		Long: `Track-record runs the scenarios of known bugs, each as it is and with the setting
-that mends the bug, one run after the other, and writes into a table in how many
-runs the bug was there. A run counts when it violates the property that the scenario
-names. Where that says so, a general scenario, which was not made for the bug, gets the
-same target, and runs seed after seed until one fails that does not with that setting. Lines
-of bugs that are not named stay as they are.
+		Short: "Reproduce known bugs in other systems and record the results",
+		Long: `Run the scenario of each known bug with a range of seeds, first as it is and then with
+the setting that fixes the bug. A run reproduces the bug if it violates the scenario's
+first property. The counts are written to a Markdown table; the rows of other bugs are
+left unchanged. Without arguments, all known bugs are run.
+
+If a bug's file also names a general scenario (one not written for that bug), that
+scenario is run against the same target until a seed fails without the fix and passes
+with it.
 
 The default file is in Pestle's source tree. Elsewhere, name one with --file.`,
-		Example: `  pestle track-record                       # all, five seeds each: an hour
+		Example: `  pestle track-record                       # all bugs, five seeds each; takes about an hour
   pestle track-record nats-6888 --seeds 1..20 --file record.md`,
 		RunE: func(cmd *cobra.Command, names []string) error {
 			first, last, err := seedRange(seeds)
@@ -73,8 +75,8 @@ The default file is in Pestle's source tree. Elsewhere, name one with --file.`,
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&seeds, "seeds", "1..5", "`range` of seeds")
-	cmd.Flags().StringVar(&file, "file", "docs/track-record.md", "file with the table; one that you name is created if it is missing")
+	cmd.Flags().StringVar(&seeds, "seeds", "1..5", "`range` of seeds to run for each bug")
+	cmd.Flags().StringVar(&file, "file", "docs/track-record.md", "Markdown file with the results table; a file that you name is created if it is missing")
 	return cmd
 }
 
@@ -138,20 +140,20 @@ func reproduceBug(cmd *cobra.Command, name string, first, last uint64) (string, 
 	if err != nil {
 		return "", err
 	}
-	unaided, err := findUnaided(cmd, bug, first, last)
+	general, err := findWithGeneralScenario(cmd, bug, first, last)
 	if err != nil {
 		return "", err
 	}
 	return fmt.Sprintf("| [%s](../scenarios/%s%s.yaml): %s | %s %s | `%s` | %d to %d | %s | `%s` | %s | %s |\n",
 		name, knownBugs, name, strings.TrimSuffix(bug.About, "."), bug.Target.Kind, version, property, first, last,
-		shown, bug.Control, passed, unaided), nil
+		shown, bug.Control, passed, general), nil
 }
 
-// findUnaided runs a general scenario, one not written for the bug, and returns a table
+// findWithGeneralScenario runs a general scenario, one not written for the bug, and returns a table
 // cell with the first seed that finds the bug and the violated properties. A seed counts
 // only if, with the bug fixed, it does not fail and one of those properties passes;
 // otherwise it may have found a different bug.
-func findUnaided(cmd *cobra.Command, bug scenarios.Scenario, first, last uint64) (string, error) {
+func findWithGeneralScenario(cmd *cobra.Command, bug scenarios.Scenario, first, last uint64) (string, error) {
 	if bug.General == "" {
 		return "", nil
 	}
@@ -216,7 +218,7 @@ func runSeed(cmd *cobra.Command, scenario string, set []string, seed uint64) (pl
 	for range 3 {
 		result, err = runPlan(cmd, plan, campaign.Options{World: s.Worlds[0], Command: reproduce(scenario, seed, runFlags{set: set})})
 		if err == nil && cmd.Context().Err() != nil {
-			err = harness(errors.New("interrupted: the table has no line of this bug yet"))
+			err = harness(errors.New("interrupted; the table row of this bug was not updated"))
 		}
 		if err != nil || slices.ContainsFunc(result.File.Properties, func(p checker.Property) bool {
 			return p.Slug == checker.NoDataLoss && p.Count("messages-acked") >= plan.Phases.WarmUpAcks
@@ -233,7 +235,7 @@ func prepareTable(file string, named bool) error {
 	f, err := os.OpenFile(file, os.O_WRONLY, 0)
 	switch {
 	case errors.Is(err, os.ErrNotExist) && !named:
-		return fmt.Errorf("there is no %s here; run this command in Pestle's source tree, or name a file for the table with --file", file)
+		return fmt.Errorf("%s does not exist; run this command in Pestle's source tree, or name a file for the table with --file", file)
 	case errors.Is(err, os.ErrNotExist):
 		err = os.WriteFile(file, []byte(tableBegins+tableHead+tableEnds), 0o644)
 	case err == nil:
@@ -255,7 +257,7 @@ func readTable(file string) (before, table, after string, err error) {
 	before, rest, begins := strings.Cut(string(text), tableBegins)
 	table, after, ends := strings.Cut(rest, tableEnds)
 	if !begins || !ends {
-		return "", "", "", fmt.Errorf("%s has no place for the table; add the lines %q and %q", file, strings.TrimSpace(tableBegins), strings.TrimSpace(tableEnds))
+		return "", "", "", fmt.Errorf("%s has no markers for the table; add the lines %q and %q", file, strings.TrimSpace(tableBegins), strings.TrimSpace(tableEnds))
 	}
 	return before, table, after, nil
 }
@@ -267,7 +269,11 @@ func writeRow(file, row string) error {
 		return err
 	}
 	subject := func(row string) string { bug, _, _ := strings.Cut(row, "]"); return bug }
-	rows := slices.DeleteFunc(strings.SplitAfter(strings.TrimPrefix(table, tableHead), "\n"), func(other string) bool {
+	// Drop the header by its separator line, because earlier releases wrote other column names.
+	if _, body, found := strings.Cut(table, "|---|\n"); found {
+		table = body
+	}
+	rows := slices.DeleteFunc(strings.SplitAfter(table, "\n"), func(other string) bool {
 		return other == "" || subject(other) == subject(row)
 	})
 	rows = append(rows, row)

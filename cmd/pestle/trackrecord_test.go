@@ -12,7 +12,7 @@ import (
 // Writing a bug's table row replaces its old row and leaves the rest of the file unchanged.
 func TestTrackRecordKeepsTheOtherLines(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "record.md")
-	if err := os.WriteFile(file, []byte("before\n"+tableBegins+tableEnds+"after\n"), 0o644); err != nil {
+	if err := os.WriteFile(file, []byte("before\n"+tableBegins+"| an older | header |\n|---|---|\n"+tableEnds+"after\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	for _, row := range []string{"| [b](b.yaml): 1 of 5 |\n", "| [a](a.yaml): 5 of 5 |\n", "| [b](b.yaml): 4 of 5 |\n"} {

@@ -100,7 +100,7 @@ func TestLateAnswers(t *testing.T) {
 		"in time":       {func(s *send) { s.begin(); s.end(nil, nil); s.expire() }, "ack"},
 		"late":          {func(s *send) { s.begin(); s.expire(); s.end(nil, nil) }, "unknown no answer in time, ack"},
 		"late, nothing": {func(s *send) { s.begin(); s.expire(); s.end(nil, errors.New("EOF")) }, "unknown no answer in time"},
-		"never begun":   {func(s *send) { s.expire(); s.begin() }, "fail not sent: 64 others wait for an answer"},
+		"never begun":   {func(s *send) { s.expire(); s.begin() }, "fail not sent: 64 other sends are still waiting for a response"},
 	} {
 		var got []string
 		s := &send{Effect: publish(time.Hour), timer: time.NewTimer(time.Hour), report: func(e workload.Event) { got = append(got, words(e)) }}
@@ -206,7 +206,7 @@ func TestLeases(t *testing.T) {
 }
 
 // A consumer that loses its connection reconnects to the next broker.
-func TestConsumerGoesOn(t *testing.T) {
+func TestConsumerReconnectsToNextBroker(t *testing.T) {
 	r := listen(t)
 	c := NewConsumer(two, r.put, func(_ context.Context, c *Consumer, to workload.Broker) error {
 		c.Up(to.Name)

@@ -123,7 +123,7 @@ func (s *send) expire() {
 	case s.begun:
 		s.reportOutcome(workload.EvUnknown, "no answer in time", nil)
 	default:
-		s.reportOutcome(workload.EvFail, fmt.Sprintf("not sent: %d others wait for an answer", maxConcurrent), nil)
+		s.reportOutcome(workload.EvFail, fmt.Sprintf("not sent: %d other sends are still waiting for a response", maxConcurrent), nil)
 	}
 	s.late = true
 }

@@ -37,7 +37,7 @@ func Needs(e workload.Effect) (needs []target.Capability) {
 func check(e workload.Effect, implemented ...target.Capability) error {
 	for _, c := range Needs(e) {
 		if !slices.Contains(implemented, c) {
-			return fmt.Errorf("%w: the client of this system does not implement %q (see pestle systems capabilities)", errors.ErrUnsupported, c)
+			return fmt.Errorf("%w: Pestle's client for this system does not implement %q (see pestle systems capabilities)", errors.ErrUnsupported, c)
 		}
 	}
 	return nil

@@ -45,7 +45,7 @@ var (
 // Promises implements systems.System.
 func (System) Promises() systems.Promises {
 	return systems.Promises{Order: checker.OrderUndisturbed, Not: map[string]string{
-		checker.AckFinality: "Artemis does not confirm acknowledgements: it may deliver again after any end",
+		checker.AckFinality: "Artemis does not confirm consumer acknowledgements, so it may redeliver a message after any restart or disconnect",
 	}}
 }
 
@@ -63,7 +63,7 @@ func (System) Install(ctx context.Context, dir, version string, progress io.Writ
 		cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 		cmd.Dir, cmd.Stdout, cmd.Stderr = dir, progress, progress
 		if err := cmd.Run(); err != nil {
-			return fmt.Errorf("%s, which takes Maven and Java: %w", strings.Join(args, " "), err)
+			return fmt.Errorf("%s (requires Maven and Java): %w", strings.Join(args, " "), err)
 		}
 	}
 	return nil
@@ -98,7 +98,7 @@ func (s System) Prepare(ctx context.Context, at systems.Site) error {
 		if out, err := exec.CommandContext(ctx, program, append(args, s.Flags...)...).CombinedOutput(); err != nil {
 			return fmt.Errorf("configure %s: %w: %s", n.Name, err, out)
 		}
-		if err := liftDiskLimit(filepath.Join(instanceOf(n, at), "etc/broker.xml")); err != nil {
+		if err := removeDiskLimit(filepath.Join(instanceOf(n, at), "etc/broker.xml")); err != nil {
 			return fmt.Errorf("configure %s: %w", n.Name, err)
 		}
 	}
@@ -107,10 +107,10 @@ func (s System) Prepare(ctx context.Context, at systems.Site) error {
 
 var maxDiskUsage = regexp.MustCompile(`<max-disk-usage>[^<]*</max-disk-usage>`)
 
-// liftDiskLimit lets a broker use all of its disk. By default it blocks producers once the
+// removeDiskLimit lets a broker use all of its disk. By default it blocks producers once the
 // disk is 90 % full, which would make the verdict depend on the host's other files. It still
 // blocks them on a disk that is completely full, as under the disk-full fault.
-func liftDiskLimit(config string) error {
+func removeDiskLimit(config string) error {
 	text, err := os.ReadFile(config)
 	if err != nil {
 		return err
@@ -176,7 +176,7 @@ func (System) Survey(ctx context.Context, nodes []systems.Node, topic string) hi
 
 // Replace implements systems.System.
 func (System) Replace(context.Context, []systems.Node, systems.Node, systems.Node) error {
-	return fmt.Errorf("%w: there is one broker", systems.ErrRefused)
+	return fmt.Errorf("%w: Pestle runs Artemis with only one broker", systems.ErrRefused)
 }
 
 // Connect implements systems.System.
@@ -228,7 +228,7 @@ func manage(ctx context.Context, n systems.Node, operation string, out any, args
 	}
 	var results []json.RawMessage
 	if err := json.Unmarshal([]byte(text), &results); err != nil || len(results) != 1 {
-		return fmt.Errorf("%s answers %.200q, want a list of one: %w", operation, text, err)
+		return fmt.Errorf("%s returned %.200q, which is not a JSON list with one element", operation, text)
 	}
 	return json.Unmarshal(results[0], out)
 }

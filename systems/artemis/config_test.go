@@ -11,7 +11,7 @@ import (
 )
 
 // By default Artemis blocks producers once the host's disk is 90 % full.
-func TestPrepareLiftsDiskLimit(t *testing.T) {
+func TestPrepareRemovesDiskLimit(t *testing.T) {
 	const create = `#!/bin/sh
 mkdir -p "$2/etc"
 echo '<core><max-disk-usage>90</max-disk-usage><name>broker</name></core>' >"$2/etc/broker.xml"

@@ -46,7 +46,7 @@ func (System) Missing(ctx context.Context, n systems.Node, topic, channel string
 	if err := manage(ctx, n, "getAddressNames", &addresses); err != nil || slices.Contains(addresses, topic) {
 		return "", err
 	}
-	return "there is no such address", nil
+	return "the address does not exist", nil
 }
 
 // missingQueue looks for the queue that Create made. Artemis creates a missing queue for a
@@ -56,9 +56,9 @@ func missingQueue(queues []queue, name string) (evidence string, err error) {
 	case i < 0 && len(queues) >= maxQueues:
 		return "", fmt.Errorf("%s is not among the first %d queues", name, maxQueues)
 	case i < 0:
-		return "there is no queue " + name, nil
+		return "the queue " + name + " does not exist", nil
 	case fmt.Sprint(queues[i].AutoCreated) == "true":
-		return "the queue " + name + " is a new one, which a consumer created", nil
+		return "the queue " + name + " was lost and then created again by a consumer", nil
 	}
 	return "", nil
 }

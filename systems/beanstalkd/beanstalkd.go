@@ -45,7 +45,7 @@ var (
 // Promises implements systems.System.
 func (System) Promises() systems.Promises {
 	return systems.Promises{Order: checker.OrderPartition, Not: map[string]string{
-		checker.Punctual: "beanstalkd counts leases and delays in whole seconds",
+		checker.Punctual: "beanstalkd counts timeouts and delays in whole seconds",
 	}}
 }
 

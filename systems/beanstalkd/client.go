@@ -73,8 +73,8 @@ var putRejections = []error{beanstalk.ErrDraining, beanstalk.ErrJobTooBig, beans
 // isServerResponse reports whether err is an error response from the server rather than a
 // connection failure.
 func isServerResponse(err error) bool {
-	said := func(one error) bool { return errors.Is(err, one) }
-	return slices.ContainsFunc(putRejections, said) || said(beanstalk.ErrTimeout) || said(beanstalk.ErrDeadline) || said(beanstalk.ErrNotFound)
+	is := func(one error) bool { return errors.Is(err, one) }
+	return slices.ContainsFunc(putRejections, is) || is(beanstalk.ErrTimeout) || is(beanstalk.ErrDeadline) || is(beanstalk.ErrNotFound)
 }
 
 type producer struct {
@@ -116,7 +116,7 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, er
 			err = adapter.Refused(err)
 		}
 		if i > 0 {
-			err = fmt.Errorf("in %d tubes of %d: %s", i, len(p.Channels), err.Error()) // drops the Refused mark: some tubes have the job
+			err = fmt.Errorf("stored in only %d of %d tubes: %s", i, len(p.Channels), err.Error()) // drops the Refused mark: some tubes have the job
 		}
 		return nil, err
 	}

@@ -57,13 +57,13 @@ func implements[I any](s subject) bool {
 	return ok
 }
 
-// mutes reports whether producers use the one client that reads ClientConfig.Mute.
+// mutes reports whether producers can turn heartbeats off. Only Pestle's own NSQ client can.
 func mutes(s subject) bool {
 	_, ok := s.producer.(*client.Sockets)
 	return ok
 }
 
-// takesKnobs reports whether the sizes of a plan reach the command line of a broker.
+// takesKnobs reports whether a plan's size settings (target.Knobs) reach the command line of a broker.
 func takesKnobs(s subject) bool {
 	tuned := s.target
 	tuned.Knobs = &target.Knobs{FileSize: 123456, Cache: 1}
@@ -73,8 +73,8 @@ func takesKnobs(s subject) bool {
 	return strings.Contains(strings.Join(command.Args, " "), "123456")
 }
 
-// drains reports whether the adapter addresses the cluster, and not a channel, when it is to
-// keep a broker from leading.
+// drains reports whether the adapter implements the admin operation that moves leadership
+// away from a broker. Such an adapter calls a /cluster/ route, not a channel route.
 func drains(s subject) bool {
 	system, ok := s.System.(systems.Operated)
 	if !ok {

@@ -57,12 +57,12 @@ func (s *System) Version(ctx context.Context, n systems.Node) string {
 			for _, b := range brokers {
 				there = append(there, addressOf(b))
 			}
-			err = fmt.Errorf("the cluster knows no broker by that address, but %s (advertised.listeners)", strings.Join(there, ", "))
+			err = fmt.Errorf("no broker advertises this address; advertised.listeners has %s", strings.Join(there, ", "))
 		}
 		if err != nil {
 			return "unknown: " + err.Error()
 		}
-		return "that of the cluster"
+		return "not reported by the cluster"
 	}
 	home, err := s.home()
 	if err != nil {
@@ -86,7 +86,7 @@ func (s *System) Create(ctx context.Context, n systems.Node, topic, channel stri
 	// Create the topic before reading its metadata, or the broker may auto-create it with
 	// only one replica.
 	if err := s.createTopic(ctx, n, topic); err != nil {
-		return fmt.Errorf("make topic %s: %w", topic, err)
+		return fmt.Errorf("create topic %s: %w", topic, err)
 	}
 	_, partitions, err := readMetadata(ctx, n, topic)
 	if err != nil {
@@ -94,7 +94,7 @@ func (s *System) Create(ctx context.Context, n systems.Node, topic, channel stri
 	}
 	for _, p := range partitions {
 		if p.Leader.Host == "" || len(p.Isr) < s.Copies() {
-			return fmt.Errorf("partition %d of %s has %d of %d copies in sync", p.ID, topic, len(p.Isr), s.Copies())
+			return fmt.Errorf("partition %d of %s has %d of %d replicas in sync", p.ID, topic, len(p.Isr), s.Copies())
 		}
 	}
 	return nil
@@ -117,14 +117,14 @@ func (s *System) createTopic(ctx context.Context, n systems.Node, topic string) 
 // Survey implements systems.System. A group's backlog is the number of offsets after its
 // committed offsets.
 func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string) history.Survey {
-	type said struct{ by, leader, controller string } // broker addresses; "" if unknown
-	answers := make(chan said, len(nodes))
+	type view struct{ by, leader, controller string } // broker addresses; "" if unknown
+	answers := make(chan view, len(nodes))
 	for _, n := range nodes {
 		go func() {
 			brokers, partitions, err := readMetadata(ctx, n, topic)
 			// Query the controller last: the broker forwards that request, so it may use up
 			// the whole timeout.
-			a, leads := said{by: n.TCP}, controller(ctx, n.TCP)
+			a, leads := view{by: n.TCP}, controller(ctx, n.TCP)
 			if err == nil && len(partitions) > 0 {
 				first := slices.MinFunc(partitions, func(a, b kafka.Partition) int { return a.ID - b.ID })
 				a.leader = addressOf(first.Leader)
@@ -216,13 +216,13 @@ func (s *System) Kept(ctx context.Context, nodes []systems.Node, topic string, e
 	for i := range s.partitions() {
 		conn, err := route(nil).dialLeader(ctx, brokers, topic, i)
 		if err != nil {
-			return fmt.Errorf("read partition %d of %s back: %w", i, topic, err)
+			return fmt.Errorf("read back partition %d of %s: %w", i, topic, err)
 		}
 		err = readAll(ctx, conn, func(at int64) ([]kafka.Message, int64, error) { return s.fetcher(nil)(ctx, conn, topic, i, at) },
 			func(m kafka.Message) { each(string(m.Key), position(i, m.Offset)) })
 		conn.Close()
 		if err != nil {
-			return fmt.Errorf("read partition %d of %s back: %w", i, topic, err)
+			return fmt.Errorf("read back partition %d of %s: %w", i, topic, err)
 		}
 	}
 	return nil
@@ -238,7 +238,7 @@ func readAll(ctx context.Context, conn *kafka.Conn, fetch func(at int64) ([]kafk
 			each(m)
 		}
 		if err = failed; err == nil && next == at {
-			err = fmt.Errorf("offset %d of %d is not given out: a transaction is open", at, end)
+			err = fmt.Errorf("cannot read from offset %d to the end at %d, because a transaction is still open", at, end)
 		}
 		at = next
 	}

@@ -41,7 +41,7 @@ func (s *System) java(class string, args ...string) ([]string, error) {
 	}
 	program, err := exec.LookPath("java")
 	if err != nil {
-		return nil, fmt.Errorf("%w: there is no java on PATH; Kafka 4 needs Java 17 or later", systems.ErrMissing)
+		return nil, fmt.Errorf("%w: java was not found on PATH; Kafka 4 needs Java 17 or later", systems.ErrMissing)
 	}
 	return append([]string{
 		program, "-Xms256m", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:+ExitOnOutOfMemoryError",
@@ -65,8 +65,8 @@ func (s *System) Prepare(ctx context.Context, at systems.Site) error {
 			return err
 		}
 		all.Go(func() error {
-			if said, err := exec.CommandContext(ctx, format[0], format[1:]...).CombinedOutput(); err != nil {
-				return fmt.Errorf("format the directory of %s: %w: %s", n.Name, err, said)
+			if output, err := exec.CommandContext(ctx, format[0], format[1:]...).CombinedOutput(); err != nil {
+				return fmt.Errorf("format the data directory of %s: %w: %s", n.Name, err, output)
 			}
 			return nil
 		})

@@ -132,7 +132,7 @@ func (p *partition) follow(ctx context.Context) {
 
 var (
 	errStopped    = errors.New("stopped") // the consumer is stopping
-	errRebalanced = errors.New("the group gives its partitions out anew")
+	errRebalanced = errors.New("the consumer group is rebalancing")
 )
 
 // dialLeader connects to a partition's leader. It tries each broker in turn to find the
@@ -247,11 +247,11 @@ func (p *partition) deliver(m kafka.Message, leader string) error {
 func bodyOf(m kafka.Message) (body []byte, damage string) {
 	id, err := workload.ParseID(string(m.Key))
 	if err != nil {
-		return m.Value, "its key: " + err.Error()
+		return m.Value, "the record's key is invalid: " + err.Error()
 	}
 	body, _ = workload.Message{ID: id, Topic: m.Topic, Payload: m.Value}.Encode()
 	if sum := sumOf(m.Value); !slices.ContainsFunc(m.Headers, func(h kafka.Header) bool { return h.Key == checksum && string(h.Value) == sum }) {
-		damage = "its value has the checksum " + sum + ", and no header says so"
+		damage = "the record's value has the checksum " + sum + ", which does not match its checksum header"
 	}
 	return body, damage
 }

@@ -37,17 +37,17 @@ func (*System) Newest(context.Context) (string, error) { return "4.4.0", nil }
 func (*System) Install(ctx context.Context, dir, version string, progress io.Writer) error {
 	maven, err := exec.LookPath("mvn")
 	if err != nil {
-		return errors.New("there is no Maven (mvn) on PATH; install it, or unpack a release of Kafka and set KAFKA_HOME to it")
+		return errors.New("the Maven command mvn was not found on PATH; install it, or unpack a release of Kafka and set KAFKA_HOME to it")
 	}
 	pom := filepath.Join(dir, "pom.xml")
 	if err := os.WriteFile(pom, fmt.Appendf(nil, project, version), 0o644); err != nil {
 		return err
 	}
-	fmt.Fprintln(progress, "Maven fetches Kafka", version)
+	fmt.Fprintln(progress, "downloading Kafka", version, "with Maven")
 	fetch := exec.CommandContext(ctx, maven, "--batch-mode", "--quiet", "--file", pom,
 		"dependency:copy-dependencies", "-DincludeScope=runtime", "-DoutputDirectory="+filepath.Join(dir, libs))
-	if said, err := fetch.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w: %s", fetch, err, said)
+	if output, err := fetch.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w: %s", fetch, err, output)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func (*System) Missing(ctx context.Context, n systems.Node, topic, channel strin
 	case !has(brokers, n):
 		return "", errors.New("the broker has not caught up with the cluster's metadata")
 	}
-	return "the cluster's metadata has no such topic", nil
+	return "the topic is not in the cluster's metadata", nil
 }
 
 // LossKeywords implements systems.Inventory.

@@ -48,10 +48,10 @@ func New(t target.Target) *System { return &System{Target: t} }
 // the checker catches settings that lose messages.
 func (*System) Promises() systems.Promises {
 	return systems.Promises{Order: checker.OrderPartition, Not: map[string]string{
-		checker.AckFinality:      "a commit can be lost with the member that made it",
-		checker.AttemptsTruthful: "a log does not count deliveries",
-		checker.FlowControl:      "a consumer of a log takes what it wants",
-		checker.Refusals:         "Kafka refuses what too few replicas would have, and a slow machine is enough for that",
+		checker.AckFinality:      "an offset commit can be lost when the consumer that sent it fails",
+		checker.AttemptsTruthful: "Kafka does not count deliveries",
+		checker.FlowControl:      "Kafka consumers fetch messages, so the broker enforces no in-flight limit",
+		checker.Refusals:         "Kafka rejects writes when too few replicas are in sync, which a slow machine can cause without any fault",
 	}}
 }
 
@@ -96,12 +96,12 @@ func (s *System) fetcher(by route) fetcher {
 func (s *System) partitions() int {
 	n, err := strconv.Atoi(s.Settings["partitions"])
 	if err != nil {
-		panic(fmt.Sprintf("kafka: the target is not complete: %v", err))
+		panic(fmt.Sprintf("kafka: the target's defaults were not filled in with Target.Complete: %v", err))
 	}
 	return n
 }
 
 // Replace implements systems.System.
 func (*System) Replace(context.Context, []systems.Node, systems.Node, systems.Node) error {
-	return fmt.Errorf("%w: the voters of this cluster are fixed", systems.ErrRefused)
+	return fmt.Errorf("%w: the voters of the KRaft quorum are fixed", systems.ErrRefused)
 }

@@ -27,7 +27,7 @@ func fake(t *testing.T) (*kfake.Cluster, []systems.Node) {
 
 // Whether an error code means a failed or an unknown send depends on whether the leader may
 // have appended the message first.
-func TestWhatBecameOfASend(t *testing.T) {
+func TestSendOutcomeByErrorCode(t *testing.T) {
 	const failed, unknown = workload.EvFail, workload.EvUnknown
 	for _, c := range []struct {
 		answer            *kerr.Error

@@ -34,7 +34,7 @@ func (r route) roundTrip(ctx context.Context, address string, request kmsg.Reque
 		return nil, err
 	}
 	if size > maxResponse {
-		return nil, fmt.Errorf("an answer of %d bytes, at most %d are taken", size, maxResponse)
+		return nil, fmt.Errorf("the response has %d bytes, but the limit is %d", size, maxResponse)
 	}
 	body := make([]byte, size)
 	if _, err := io.ReadFull(conn, body); err != nil {

@@ -25,7 +25,7 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 		known = known || b.Address == address
 	}
 	if !known {
-		return nil, fmt.Errorf("the cluster has a broker at %s, which the scenario does not name", address)
+		return nil, fmt.Errorf("the cluster advertises a broker at %s, which the scenario does not list", address)
 	}
 	return (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, network, address)
 }

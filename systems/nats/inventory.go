@@ -31,9 +31,9 @@ func (System) Missing(ctx context.Context, n systems.Node, topic, channel string
 	}
 	switch {
 	case errors.Is(err, jetstream.ErrStreamNotFound):
-		return `JetStream answers "stream not found"`, nil
+		return `JetStream reports "stream not found"`, nil
 	case errors.Is(err, jetstream.ErrConsumerNotFound):
-		return `JetStream answers "consumer not found"`, nil
+		return `JetStream reports "consumer not found"`, nil
 	}
 	return "", err
 }

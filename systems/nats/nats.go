@@ -54,10 +54,10 @@ func (s System) queue() bool { return s.Settings["retention"] == "interest" }
 // Promises implements systems.System.
 func (s System) Promises() systems.Promises {
 	not := map[string]string{
-		checker.AckFinality:      "NATS writes acknowledgements of consumers down a moment later",
-		checker.Punctual:         "NATS delivers again what was given back when it next looks after it",
-		checker.AttemptsTruthful: "NATS also counts what it has sent to a request that had ended meanwhile",
-		checker.FlowControl:      "NATS counts what is in flight to a consumer by its requests, not by its connections",
+		checker.AckFinality:      "NATS persists consumer acknowledgements asynchronously",
+		checker.Punctual:         "NATS redelivers a requeued message only at its next periodic check",
+		checker.AttemptsTruthful: "NATS also counts deliveries to pull requests that have already expired",
+		checker.FlowControl:      "NATS limits in-flight messages for each pull request, not for each connection",
 	}
 	if s.Size() > 1 { // a new leader does not mark messages that the old leader sent as redeliveries
 		return systems.Promises{Order: checker.OrderUndisturbed, Not: not}
@@ -71,7 +71,7 @@ func (s System) Prepare(ctx context.Context, at systems.Site) error {
 	sync := ""
 	if s.Settings["sync_interval"] == "always" {
 		if version := s.resolvedVersion(ctx); systems.Before(version, "2.10") {
-			return fmt.Errorf("NATS %s cannot sync each write, which came with 2.10: set target.settings.sync_interval=2m", version)
+			return fmt.Errorf("NATS %s does not support sync_interval: always, which needs 2.10 or later; set target.settings.sync_interval=2m", version)
 		}
 		sync = ", sync_interval: always"
 	}
@@ -174,8 +174,8 @@ func (s System) Create(ctx context.Context, n systems.Node, topic, channel strin
 	} else {
 		_, err = js.CreateOrUpdateStream(ctx, s.stream(topic))
 	}
-	if wrong, ok := errors.AsType[*jetstream.APIError](err); ok && wrong.Code == 400 && wrong.ErrorCode != noPeers {
-		return fmt.Errorf("%w: make %s %s: %w", systems.ErrRefused, topic, channel, err)
+	if failure, ok := errors.AsType[*jetstream.APIError](err); ok && failure.Code == 400 && failure.ErrorCode != noPeers {
+		return fmt.Errorf("%w: create %s %s: %w", systems.ErrRefused, topic, channel, err)
 	}
 	return err
 }
@@ -326,5 +326,5 @@ func (c cluster) ledBy(n systems.Node, names map[string]string, size int) bool {
 
 // Replace implements systems.System.
 func (System) Replace(context.Context, []systems.Node, systems.Node, systems.Node) error {
-	return fmt.Errorf("%w: Pestle does not replace servers of NATS", systems.ErrRefused)
+	return fmt.Errorf("%w: Pestle does not implement replacing a NATS server", systems.ErrRefused)
 }

@@ -16,6 +16,6 @@ func TestCluster(t *testing.T) {
 	systemtest.Run(t, New(target.Target{Kind: "nats", Nodes: 3}.Complete()), 3, workload.FxRequeue)
 }
 
-func TestAsAQueue(t *testing.T) {
+func TestInterestRetention(t *testing.T) {
 	systemtest.Run(t, New(target.Target{Kind: "nats", Settings: map[string]string{"retention": "interest"}}.Complete()), 1, workload.FxRequeue)
 }

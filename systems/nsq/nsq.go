@@ -35,10 +35,10 @@ const module = "github.com/nsqio/nsq"
 // Promises implements systems.System.
 func (System) Promises() systems.Promises {
 	return systems.Promises{Order: checker.OrderNone, Not: map[string]string{
-		checker.MessageOrdering: "NSQ promises no order",
-		checker.AckFinality:     "NSQ does not write finishes down: it may deliver again after any end",
-		checker.NotEarly:        "NSQ forgets deferrals when it ends, and when its memory queue is full",
-		checker.Punctual:        "nsqd looks after what is due in a new channel only up to five seconds later",
+		checker.MessageOrdering: "NSQ does not guarantee message order",
+		checker.AckFinality:     "NSQ does not persist finishes, so it may redeliver a message after any restart",
+		checker.NotEarly:        "NSQ drops a message's delay when nsqd restarts or its memory queue is full",
+		checker.Punctual:        "nsqd can take up to five seconds to start checking a new channel for due messages",
 	}}
 }
 

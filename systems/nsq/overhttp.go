@@ -144,12 +144,12 @@ func outcome(answer *http.Response) error {
 	if err != nil || answer.StatusCode == http.StatusOK {
 		return err
 	}
-	var said struct{ Message string }
-	if json.Unmarshal(text, &said) != nil {
-		said.Message = answer.Status
+	var body struct{ Message string }
+	if json.Unmarshal(text, &body) != nil {
+		body.Message = answer.Status
 	}
-	err = errors.New(said.Message)
-	if answer.StatusCode < http.StatusInternalServerError || strings.HasPrefix(said.Message, "READ_ONLY_DEGRADED") {
+	err = errors.New(body.Message)
+	if answer.StatusCode < http.StatusInternalServerError || strings.HasPrefix(body.Message, "READ_ONLY_DEGRADED") {
 		return adapter.Refused(err)
 	}
 	return err

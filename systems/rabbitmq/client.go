@@ -122,7 +122,7 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, er
 		return nil, errors.New("not confirmed")
 	}
 	if l.wasReturned(m.MessageId) {
-		return nil, adapter.Refused(errors.New("NO_ROUTE: no queue took it"))
+		return nil, adapter.Refused(errors.New("NO_ROUTE: the message was not routed to any queue"))
 	}
 	return []string{m.MessageId}, nil
 }

@@ -37,14 +37,14 @@ func (*System) Missing(ctx context.Context, n systems.Node, topic, channel strin
 		switch {
 		case one.Name != name || one.Vhost != "/":
 		case one.Arguments == nil:
-			return "", errors.New("the node does not show the arguments of " + name)
+			return "", errors.New("the node does not report the arguments of " + name)
 		case one.Arguments[marker] == nil:
-			return "the " + kind + " " + name + " is a new one, which a consumer declared", nil
+			return "the " + kind + " " + name + " was lost and then declared again by a consumer", nil
 		default:
 			return "", nil
 		}
 	}
-	return "there is no " + kind + " " + name, nil
+	return "the " + kind + " " + name + " does not exist", nil
 }
 
 // LossKeywords implements systems.Inventory.

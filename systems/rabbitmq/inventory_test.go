@@ -19,8 +19,8 @@ func TestMissingQueue(t *testing.T) {
 		unknown        bool
 	}{
 		"the original":         {list: `[{"name":"orders.shared","vhost":"/","state":"down","arguments":{"pestle-original":true}}]`},
-		"declared again":       {list: `[{"name":"orders.shared","vhost":"/","arguments":{}}]`, evidence: "is a new one"},
-		"in another vhost":     {list: `[{"name":"orders.shared","vhost":"b","arguments":{"pestle-original":true}}]`, evidence: "there is no queue orders.shared"},
+		"declared again":       {list: `[{"name":"orders.shared","vhost":"/","arguments":{}}]`, evidence: "declared again"},
+		"in another vhost":     {list: `[{"name":"orders.shared","vhost":"b","arguments":{"pestle-original":true}}]`, evidence: "queue orders.shared does not exist"},
 		"without arguments":    {list: `[{"name":"orders.shared","vhost":"/"}]`, unknown: true},
 		"an unreadable answer": {list: `<html>`, unknown: true},
 	} {

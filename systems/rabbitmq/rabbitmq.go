@@ -59,12 +59,12 @@ func New(t target.Target) *System { return &System{Target: t, empty: map[string]
 // Promises implements systems.System.
 func (s *System) Promises() systems.Promises {
 	p := systems.Promises{Order: checker.OrderPartition, Not: map[string]string{
-		checker.AckFinality: "RabbitMQ does not confirm acknowledgements: it may deliver again after any end",
+		checker.AckFinality: "RabbitMQ does not confirm consumer acknowledgements, so it may redeliver a message after any restart or disconnect",
 	}}
 	if !s.quorum() {
-		p.Not[checker.AttemptsTruthful] = "a classic queue only tells whether a message was delivered before"
+		p.Not[checker.AttemptsTruthful] = "a classic queue reports only whether a message was delivered before, not how often"
 	} else if s.Size() > 1 {
-		p.Not[checker.AttemptsTruthful] = "a quorum queue also counts what it has sent to consumers that went with their node"
+		p.Not[checker.AttemptsTruthful] = "a quorum queue also counts deliveries to consumers whose node has failed"
 	}
 	return p
 }
@@ -420,7 +420,7 @@ func (s *System) trustDepth(queue string, left int64) bool {
 
 // Replace implements systems.System.
 func (*System) Replace(context.Context, []systems.Node, systems.Node, systems.Node) error {
-	return fmt.Errorf("%w: Pestle does not replace nodes of RabbitMQ", systems.ErrRefused)
+	return fmt.Errorf("%w: Pestle does not implement replacing a RabbitMQ node", systems.ErrRefused)
 }
 
 // Connect implements systems.System.

@@ -60,7 +60,7 @@ func publishOver(ctx context.Context, line *adapter.Line[*stream.Conn], e worklo
 	if conn.Err() != nil {
 		line.Lost(generation, conn.Err())
 	}
-	if code, told := errors.AsType[stream.Code](err); told && code.NotStored() {
+	if code, ok := errors.AsType[stream.Code](err); ok && code.NotStored() {
 		return adapter.Refused(err)
 	}
 	return err

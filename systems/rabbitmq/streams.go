@@ -43,10 +43,10 @@ func NewStreams(t target.Target) *Streams { return &Streams{System: New(t), grou
 // Promises implements systems.System.
 func (*Streams) Promises() systems.Promises {
 	return systems.Promises{Order: checker.OrderPartition, Not: map[string]string{
-		checker.AckFinality:      "nobody is told whether more than one node has the offset that a group has stored",
-		checker.CommitMonotonic:  "nobody is told whether more than one node has the offset that a group has stored",
-		checker.AttemptsTruthful: "a stream does not count deliveries",
-		checker.FlowControl:      "a stream is sent in chunks, each with as many messages as were stored together",
+		checker.AckFinality:      "RabbitMQ does not confirm that a stored offset was replicated",
+		checker.CommitMonotonic:  "RabbitMQ does not confirm that a stored offset was replicated",
+		checker.AttemptsTruthful: "RabbitMQ streams do not count deliveries",
+		checker.FlowControl:      "a stream is delivered in whole chunks, which can exceed the consumer's in-flight limit",
 	}}
 }
 
@@ -102,11 +102,11 @@ func (s *Streams) Create(ctx context.Context, n systems.Node, topic, channel str
 	}
 	defer c.Close()
 	if err := c.Create(ctx, topic, s.Copies()); err != nil {
-		return fmt.Errorf("make stream %s: %w", topic, err)
+		return fmt.Errorf("create stream %s: %w", topic, err)
 	}
 	copies, err := c.Copies(ctx, topic)
 	if err == nil && (len(copies) < s.Copies() || copies[0] == "") {
-		err = fmt.Errorf("stream %s has %d of %d copies", topic, len(copies), s.Copies())
+		err = fmt.Errorf("stream %s has %d of %d replicas", topic, len(copies), s.Copies())
 	}
 	return err
 }
@@ -131,21 +131,21 @@ func (s *Streams) Survey(ctx context.Context, nodes []systems.Node, topic string
 func leaderOf(ctx context.Context, nodes []systems.Node, topic string) (leader systems.Node, ok bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	said, votes := make(chan string, len(nodes)), map[string]int{}
+	replies, votes := make(chan string, len(nodes)), map[string]int{}
 	for _, n := range nodes {
 		go func() {
 			c, err := stream.Dial(ctx, "harness", n.TCP)
 			if err != nil {
-				said <- ""
+				replies <- ""
 				return
 			}
 			defer c.Close()
 			copies, _ := c.Copies(ctx, topic)
-			said <- append(copies, "")[0]
+			replies <- append(copies, "")[0]
 		}()
 	}
 	for range nodes {
-		address := <-said
+		address := <-replies
 		votes[address]++
 		for _, n := range nodes {
 			if n.TCP == address && votes[address] > len(nodes)/2 {
@@ -226,7 +226,7 @@ func read(ctx context.Context, c *stream.Conn, topic string, from uint64, each f
 func (*Streams) Kept(ctx context.Context, nodes []systems.Node, topic string, each func(id, position string)) error {
 	leader, ok := leaderOf(ctx, nodes, topic)
 	if !ok {
-		return fmt.Errorf("read %s back: nobody leads it", topic)
+		return fmt.Errorf("read back %s: the stream has no leader", topic)
 	}
 	c, err := stream.Dial(ctx, "harness", leader.TCP)
 	if err != nil {

@@ -74,7 +74,7 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) (positions []
 }
 
 // errNoCopy means that the primary stored a message but too few replicas acknowledged it.
-var errNoCopy = errors.New("not every replica says that it has it")
+var errNoCopy = errors.New("not all replicas acknowledged the write")
 
 // publish appends one entry to the stream, or several in a transaction. It does not
 // recreate a stream that has vanished.

@@ -33,13 +33,13 @@ func (System) Missing(ctx context.Context, n systems.Node, topic, channel string
 		}
 		switch {
 		case redis.HasErrorPrefix(err, "no such key"):
-			evidence = "there is no such stream"
+			evidence = "the stream does not exist"
 		case err != nil:
 			return err
 		case channel == "" && !has(markerGroup):
-			evidence = "the stream of that name is a new one, which a consumer created"
+			evidence = "the stream was lost and then created again by a consumer"
 		case channel != "" && !has(channel):
-			evidence = "the stream has no such group"
+			evidence = "the consumer group does not exist"
 		}
 		return nil
 	})

@@ -16,8 +16,8 @@ func TestMissingStream(t *testing.T) {
 		unknown                bool
 	}{
 		"the original":                {role: "master", groups: onlyGroup(markerGroup)},
-		"no stream":                   {role: "master", groups: "-ERR no such key\r\n", evidence: "no such stream"},
-		"created again by a consumer": {role: "master", groups: onlyGroup("shared"), evidence: "a new one"},
+		"no stream":                   {role: "master", groups: "-ERR no such key\r\n", evidence: "stream does not exist"},
+		"created again by a consumer": {role: "master", groups: onlyGroup("shared"), evidence: "created again"},
 		"still loading":               {role: "master", groups: "-LOADING Redis is loading the dataset in memory\r\n", unknown: true},
 		"a replica that is cut off":   {role: "slave\r\nmaster_link_status:down", groups: "-ERR no such key\r\n", unknown: true},
 	} {

@@ -42,11 +42,11 @@ var (
 // Promises implements systems.System.
 func (s System) Promises() systems.Promises {
 	not := map[string]string{
-		checker.AckFinality: "Redis sends on whether or not a confirmation has reached it, so that nothing proves that one did",
-		checker.Punctual:    "Redis brings nothing back by itself: consumers look for it now and then",
+		checker.AckFinality: "Redis keeps delivering whether or not it has received an XACK, so the history cannot prove that it did",
+		checker.Punctual:    "Redis does not redeliver by itself; consumers poll for timed-out entries",
 	}
 	if s.Size() > 1 {
-		not[checker.Refusals] = "a primary that was replaced is told so ten seconds later, and refuses from then on"
+		not[checker.Refusals] = "after a failover, the old primary is demoted about ten seconds later and only then starts to reject writes"
 	}
 	return systems.Promises{Order: checker.OrderPartition, Not: not}
 }
@@ -65,7 +65,7 @@ var condaAdvice = conda.Advice("redis", "8.8.0")
 // CheckVersion implements systems.VersionChecker.
 func (System) CheckVersion(version string) error {
 	if systems.Before(version, "6.2") {
-		return fmt.Errorf("the harness needs Redis 6.2 or later (for XAUTOCLAIM and XADD NOMKSTREAM), and this is %s; %s", version, condaAdvice)
+		return fmt.Errorf("the harness needs Redis 6.2 or later (for XAUTOCLAIM and XADD NOMKSTREAM), but this is version %s; %s", version, condaAdvice)
 	}
 	return nil
 }
@@ -242,7 +242,7 @@ func (s System) Kept(ctx context.Context, nodes []systems.Node, topic string, ea
 	leader := s.Survey(ctx, nodes, topic).Leader
 	i := slices.IndexFunc(nodes, func(n systems.Node) bool { return n.Name == leader })
 	if i < 0 {
-		return errors.New("no server is the only primary")
+		return errors.New("the servers do not have exactly one primary")
 	}
 	return withClient(nodes[i], func(c *redis.Client) error {
 		for from := "-"; ; {
@@ -261,5 +261,5 @@ func (s System) Kept(ctx context.Context, nodes []systems.Node, topic string, ea
 
 // Replace implements systems.System.
 func (System) Replace(context.Context, []systems.Node, systems.Node, systems.Node) error {
-	return fmt.Errorf("%w: Pestle does not replace servers of Redis", systems.ErrRefused)
+	return fmt.Errorf("%w: Pestle does not implement replacing a Redis server", systems.ErrRefused)
 }

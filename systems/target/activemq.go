@@ -5,20 +5,22 @@ package target
 func activemq() Kind {
 	return Kind{
 		Name: "activemq", About: "ActiveMQ Artemis",
-		Nodes:    []int{1},
-		Versions: true,
+		Model:        "A single ActiveMQ Artemis broker, reached over AMQP 1.0. A topic is a multicast address, and a channel is a queue on it.",
+		Installation: "Releases come from Maven Central (2.40.0 by default), which requires `mvn` and Java. Without an installed release, `artemis` on `PATH` is used.",
+		Nodes:        []int{1},
+		Versions:     true,
 		Settings: []Setting{
-			{Name: "messages", About: "whether producers ask for them to be kept over the end of a broker", Choices: []string{"durable", "transient"}},
+			{Name: "messages", About: "whether messages survive a restart of the broker", Choices: []string{"durable", "transient"}},
 		},
 		Can: []Capability{Requeue},
 		Cannot: clientLibraryLimits().
-			and("Pestle asks this system for no delays", Defer).
-			and("a queue takes one message at a time", Batch).
-			and("a queue delivers at once what it takes back", RequeueDelay).
-			and("a queue knows no leases", Lease, Touch).
-			and("a queue knows no leases: what has no answer comes again only when its consumer has gone", Forget).
-			and("a consumer says once how many messages it takes", Credit).
-			and("an address keeps nothing for queues that come later", LateSubscriber, LateChannel).
+			and("Pestle's client for this system does not send delayed messages", Defer).
+			and("this system has no atomic batch publish", Batch).
+			and("a requeued message is redelivered immediately", RequeueDelay).
+			and("deliveries have no timeout", Lease, Touch).
+			and("deliveries have no timeout, so an unacknowledged message is redelivered only after its consumer disconnects", Forget).
+			and("a consumer's prefetch limit is fixed when it subscribes", Credit).
+			and("an address does not retain messages for queues that are created later", LateSubscriber, LateChannel).
 			and("Pestle does not implement pausing and emptying a queue", Operate).
 			and(oneBroker, Leader, MetadataLeader, PeerLinks, Wipe, Replace),
 	}

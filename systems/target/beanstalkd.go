@@ -4,15 +4,17 @@ package target
 
 func beanstalkd() Kind {
 	return Kind{
-		Name: "beanstalkd", About: "Beanstalk, a work queue",
-		Nodes:    []int{1},
-		Versions: true,
+		Name: "beanstalkd", About: "beanstalkd, a work queue",
+		Model:        "A single beanstalkd server. It has no topics, so each channel is a tube, and a producer puts every message into all tubes.",
+		Installation: "The release that apt offers is unpacked, which requires Debian or Ubuntu. Without an installed release, `beanstalkd` on `PATH` is used.",
+		Nodes:        []int{1},
+		Versions:     true,
 		Settings: []Setting{
-			{Name: "binlog", About: "when a server syncs its log of jobs: before each answer, or at most so often; none: it has no log", Choices: []string{"always", "50ms", "none"}, AtStart: true},
+			{Name: "binlog", About: "when the server syncs its binlog: before every response (always) or at most every 50 ms (50ms); none disables the binlog", Choices: []string{"always", "50ms", "none"}, AtStart: true},
 		},
 		Can: []Capability{Defer, Lease, Requeue, RequeueDelay, Forget, Touch, Credit, LateSubscriber, LateChannel},
 		Cannot: clientLibraryLimits().
-			and("a tube takes one job at a time", Batch).
+			and("this system has no atomic batch publish", Batch).
 			and("a tube can be paused, but neither emptied nor deleted", Operate).
 			and(oneBroker, Leader, MetadataLeader, PeerLinks, Wipe, Replace),
 	}

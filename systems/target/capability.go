@@ -5,7 +5,7 @@ package target
 import "slices"
 
 // Capability is something that a plan can ask for and that not every system, or every
-// client of a system, can carry out. Each Kind declares every capability as supported
+// client of a system, supports. Each Kind declares every capability as supported
 // (Can) or unsupported, with the reason (Cannot).
 type Capability string
 
@@ -61,30 +61,30 @@ func Capabilities() []CapabilitySpec {
 		{Defer, "publish a message that is delivered after a delay", []string{"workload.defer", "features.stragglers", "features.long-deferrals", "features.far-deferrals"}},
 		{Batch, "publish several messages atomically", []string{"features.batches", "features.near-limits"}},
 		{BadPublish, "send a publish that the broker must reject", []string{"features.mistakes", "features.near-limits"}},
-		{OtherTopics, "publish to topics that nobody has created", []string{"features.other-topics"}},
+		{OtherTopics, "publish to topics that do not exist yet", []string{"features.other-topics"}},
 		{NoHeartbeats, "turn a producer's heartbeats off", []string{"features.no-heartbeats"}},
-		{Lease, "set how long a delivery may stay unanswered", []string{"workload.msg_timeout"}},
-		{Requeue, "give a delivery back", []string{channel + "requeue", channel + "requeue_delay", "features.again", "features.late-answers"}},
-		{RequeueDelay, "give a delivery back with a delay", []string{channel + "requeue_delay"}},
-		{Forget, "leave a delivery unanswered until its lease ends", []string{channel + "forget", "features.again", "features.touches"}},
-		{Touch, "extend the lease of a delivery", []string{"features.touches", "features.late-answers"}},
-		{Credit, "change how many deliveries a consumer takes at a time", []string{"features.credit", "features.late-answers", "features.breaks"}},
+		{Lease, "set the timeout after which an unacknowledged message is redelivered", []string{"workload.msg_timeout"}},
+		{Requeue, "requeue a message", []string{channel + "requeue", channel + "requeue_delay", "features.again", "features.late-answers"}},
+		{RequeueDelay, "requeue a message with a delay", []string{channel + "requeue_delay"}},
+		{Forget, "ignore a delivery until it times out", []string{channel + "forget", "features.again", "features.touches"}},
+		{Touch, "extend the timeout of a delivery", []string{"features.touches", "features.late-answers"}},
+		{Credit, "change a consumer's limit of in-flight messages", []string{"features.credit", "features.late-answers", "features.breaks"}},
 		{Unsubscribe, "end a subscription and keep the connection", []string{"features.breaks"}},
-		{HangUp, "close a connection instead of answering a delivery", []string{"features.hang-ups", "features.ephemeral"}},
+		{HangUp, "close a connection instead of responding to a delivery", []string{"features.hang-ups", "features.ephemeral"}},
 		{StallReads, "stop reading from a connection for a while", []string{"features.slow-readers"}},
 
 		{LateSubscriber, "keep a topic's messages for a first consumer that subscribes after chaos", []string{"workload.consume"}},
 		{LateChannel, "create a channel when its topic already has messages", []string{"features.late-channels"}},
 		{Ephemeral, "delete a channel when its last consumer leaves", []string{"features.ephemeral"}},
 		{Operate, "pause, empty and delete topics and channels", []string{"features.operators"}},
-		{Maintenance, "keep a broker from leading", []string{"features.maintenance"}},
+		{Maintenance, "move all leadership away from a broker", []string{"features.maintenance"}},
 		{Tuning, "start brokers with other limits, file sizes, data groups and disks", []string{"features.near-limits", "features.tenants", "features.small-files", "features.uneven-nodes", "features.slow-disks"}},
-		{OtherUsers, "add load from other users of the brokers", []string{"features.neighbours", "features.stalled-uploads", "features.unread-backlog"}},
+		{OtherUsers, "add background load from other clients of the brokers", []string{"features.neighbours", "features.stalled-uploads", "features.unread-backlog"}},
 		{Leader, "find the topic's leader, for the fault targets leader, follower and followers", nil},
 		{MetadataLeader, "find the metadata leader, for the fault targets metadata-leader and metadata-follower", nil},
-		{PeerLinks, "inject network faults between brokers: corrupt, a partition of the brokers, a broker as peer of a broker", nil},
+		{PeerLinks, "inject network faults between brokers: corrupt, partitions of the brokers, and any fault whose target and peer are both brokers", nil},
 		{Wipe, "restart a broker with an empty data directory: the fault wipe", nil},
-		{Replace, "put a new broker in the place of a lost one: the fault replace", nil},
+		{Replace, "replace a lost broker with a new one: the fault replace", nil},
 	}
 }
 
@@ -130,7 +130,7 @@ func thirdPartyLimits() Reasons {
 		Ephemeral:   "Pestle tests ephemeral channels on its own broker only",
 		Maintenance: "only Pestle's own broker can be asked to stop leading",
 		Tuning:      "it changes settings that only Pestle's own broker has",
-		OtherUsers:  "the other users speak to Pestle's own broker only",
+		OtherUsers:  "the background clients work only with Pestle's own broker",
 	}
 }
 
@@ -190,7 +190,7 @@ func (t Target) Refuses(client string, needs ...Capability) (Refusal, bool) {
 func runningCannot() Reasons {
 	return Reasons{}.
 		and("it needs brokers that Pestle starts itself", Tuning, OtherUsers, Wipe, Replace).
-		and("these brokers reach one another without Pestle's proxy", PeerLinks)
+		and("traffic between these brokers does not pass through Pestle's proxy", PeerLinks)
 }
 
 // clientCannot returns the capabilities that a client from Kind.Clients lacks with any
@@ -198,7 +198,7 @@ func runningCannot() Reasons {
 func clientCannot(client string) Reasons {
 	switch client {
 	case goNSQ:
-		return Reasons{Forget: "go-nsq answers every delivery"}.
+		return Reasons{Forget: "go-nsq responds to every delivery"}.
 			and("go-nsq runs with its default behaviour", BadPublish, OtherTopics, NoHeartbeats, Unsubscribe, HangUp, StallReads)
 	case OverHTTP:
 		return Reasons{NoHeartbeats: "HTTP producers have no heartbeats"}

@@ -5,25 +5,27 @@ package target
 func kafka() Kind {
 	return Kind{
 		Name: "kafka", About: "Apache Kafka",
-		Nodes:    []int{1, 3},
-		Versions: true,
+		Model:        "Apache Kafka in KRaft mode. A channel is a consumer group.",
+		Installation: "Releases come from Maven Central (4.4.0 by default), which requires `mvn`. Kafka 4 runs on Java 17 or later. Without an installed release, the one in `KAFKA_HOME` is used.",
+		Nodes:        []int{1, 3},
+		Versions:     true,
 		Settings: []Setting{
-			{Name: "acks", About: "whose copy a producer waits for: that of all replicas in sync (acks=all), of the leader (1) or of nobody (0)", Choices: []string{"all", "leader", "none"}},
-			{Name: "positions", About: "who knows how far a channel has read: its consumer group, or its one consumer, by its own state file; early: the group, which is told of each message before that is worked on", Choices: []string{"group", "reader", "early"}},
+			{Name: "acks", About: "which acknowledgement a producer waits for: all in-sync replicas (acks=all), the leader (acks=1) or none (acks=0)", Choices: []string{"all", "leader", "none"}},
+			{Name: "positions", About: "where a consumer resumes: at its group's committed offset (group) or at the offset in its own state file (reader); early is like group, but commits each offset before processing the message", Choices: []string{"group", "reader", "early"}},
 			{
-				Name: "controller", About: "who leads the metadata: the brokers themselves, or a process apart, which gets no faults", Choices: []string{"brokers", "apart"}, AtStart: true,
+				Name: "controller", About: "where the KRaft controller runs: in the brokers (brokers), or in a separate process that gets no faults (apart)", Choices: []string{"brokers", "apart"}, AtStart: true,
 				Cannot: map[string]Reasons{"apart": {MetadataLeader: "the controller is a separate process, which gets no faults"}},
 			},
-			{Name: "transactions", About: "whether producers send in transactions, of which every tenth is aborted, and whether a slow network delivers its messages, or a second copy of the request that ends it, only afterwards; late: the one and the other in turn", Choices: []string{"no", "yes", "late", "late-messages", "late-ends"}},
-			{Name: "partitions", About: "of the topic; each keeps its order", Least: 1, Most: 64},
+			{Name: "transactions", About: "whether producers use transactions, of which every tenth is aborted; late-messages sends its messages after the abort, late-ends repeats the abort during a later transaction, and late alternates between the two", Choices: []string{"no", "yes", "late", "late-messages", "late-ends"}},
+			{Name: "partitions", About: "the number of partitions of the topic; order is checked within each", Least: 1, Most: 64},
 		},
 		Can: []Capability{Batch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks},
 		Cannot: clientLibraryLimits().
-			and("a log holds nothing back", Defer).
-			and("a log takes nothing back", Requeue, RequeueDelay).
-			and("a log knows no leases", Lease, Touch).
-			and("a log knows no leases: what is not finished comes again only when its consumer has gone", Forget).
-			and("a log can neither be paused nor emptied", Operate).
+			and("a log cannot delay the delivery of a message", Defer).
+			and("a consumer of a log cannot requeue a message", Requeue, RequeueDelay).
+			and("deliveries have no timeout", Lease, Touch).
+			and("deliveries have no timeout, so an uncommitted message is redelivered only after its consumer leaves the group", Forget).
+			and("a log cannot be paused or emptied", Operate).
 			and("Pestle formats a broker's data directory once per run, and Kafka does not start on an empty one", Wipe).
 			and("the voters of the KRaft quorum are fixed when the cluster is formatted", Replace),
 	}

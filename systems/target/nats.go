@@ -5,23 +5,25 @@ package target
 func nats() Kind {
 	return Kind{
 		Name: "nats", About: "NATS with JetStream",
-		Nodes:    []int{1, 3},
-		HTTP:     true,
-		Versions: true,
+		Model:        "NATS with JetStream. A topic is a stream, and a channel is a durable pull consumer.",
+		Installation: "Any release of the Go module is built from source (the newest by default), which requires Go. Without an installed release, `nats-server` on `PATH` is used. Releases before 2.10 need `sync_interval: 2m`.",
+		Nodes:        []int{1, 3},
+		HTTP:         true,
+		Versions:     true,
 		Settings: []Setting{
-			{Name: "sync_interval", About: "when a server syncs what it has written", Choices: []string{"always", "2m"}, AtStart: true},
-			{Name: "storage", About: "where a stream keeps its messages", Choices: []string{"file", "memory"}},
-			{Name: "replicas", About: "of a stream: one on each server, or one alone", Choices: []string{"all", "one"}},
+			{Name: "sync_interval", About: "how often a server syncs its files to disk", Choices: []string{"always", "2m"}, AtStart: true},
+			{Name: "storage", About: "where the stream stores its messages", Choices: []string{"file", "memory"}},
+			{Name: "replicas", About: "whether the stream is replicated to three servers (all) or stored on only one (one)", Choices: []string{"all", "one"}},
 			{
-				Name: "retention", About: "what a stream keeps: all, as a log, or what some consumer has not acknowledged yet, as a queue", Choices: []string{"limits", "interest"},
-				Cannot: map[string]Reasons{"interest": Reasons{}.and("such a stream keeps nothing for consumers that come later", LateSubscriber, LateChannel)},
+				Name: "retention", About: "whether the stream retains every message (limits), or only those that some consumer has not acknowledged (interest)", Choices: []string{"limits", "interest"},
+				Cannot: map[string]Reasons{"interest": Reasons{}.and("with interest retention, a stream does not retain messages for consumers that are created later", LateSubscriber, LateChannel)},
 			},
 		},
 		Can: []Capability{Lease, Requeue, RequeueDelay, Forget, Touch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe},
 		Cannot: clientLibraryLimits().
-			and("a stream delivers at once", Defer).
-			and("a stream takes one message at a time", Batch).
+			and("a stream cannot delay the delivery of a message", Defer).
+			and("Pestle's client for this system publishes one message at a time", Batch).
 			and("Pestle does not implement pausing and emptying a stream", Operate).
-			and("Pestle does not replace servers of NATS", Replace),
+			and("Pestle does not implement replacing a NATS server", Replace),
 	}
 }

@@ -12,20 +12,22 @@ const OverHTTP = "http"
 
 func nsq() Kind {
 	return Kind{
-		Name: "nsq", About: "nsqd",
-		Nodes:    []int{1, 3},
-		Clients:  []string{goNSQ, OverHTTP},
-		HTTP:     true,
-		Versions: true,
+		Name: "nsq", About: "NSQ (nsqd)",
+		Model:        "One or more independent nsqd processes, without replication. Configure them with `target.flags`.",
+		Installation: "Any release of the Go module is built from source (the newest by default), which requires Go. Without an installed release, `nsqd` and `nsqlookupd` on `PATH` are used.",
+		Nodes:        []int{1, 3},
+		Clients:      []string{goNSQ, OverHTTP},
+		HTTP:         true,
+		Versions:     true,
 		Settings: []Setting{
-			{Name: "discovery", About: "how consumers of go-nsq find the brokers of a topic: they are told all of them, or ask nsqlookupd", Choices: []string{"none", "nsqlookupd"}, AtStart: true, Optional: true},
+			{Name: "discovery", About: "how go-nsq consumers find the brokers: from a fixed list (none) or through nsqlookupd", Choices: []string{"none", "nsqlookupd"}, AtStart: true, Optional: true},
 		},
 		Standalone: true,
 		Can:        append(nsqProtocol(), Wipe),
 		Cannot: thirdPartyLimits().
-			and("each nsqd stands alone, so there are no leaders or followers; use the target broker", Leader, MetadataLeader).
-			and("each nsqd stands alone and sends the others nothing; cut a broker off from its clients with silence", PeerLinks).
-			and("each nsqd stands alone, so there is no cluster for a new one to join", Replace),
+			and("nsqd nodes are independent, so there are no leaders or followers; use the fault target broker", Leader, MetadataLeader).
+			and("nsqd nodes do not connect to each other; use the fault silence to cut a broker off from its clients", PeerLinks).
+			and("nsqd nodes are independent, so there is no cluster for a new node to join", Replace),
 	}
 }
 

@@ -5,42 +5,46 @@ package target
 func rabbitmq() Kind {
 	return Kind{
 		Name: "rabbitmq", About: "RabbitMQ",
-		Nodes:    []int{1, 3},
-		HTTP:     true,
-		Versions: true,
+		Model:        "RabbitMQ queues, reached over AMQP 0-9-1. A topic is a fanout exchange, and a channel is a queue bound to it.",
+		Installation: "By default, the release that apt offers is unpacked, together with Erlang. Other releases come from conda-forge, which requires micromamba, mamba or conda. Without an installed release, the one in `/usr/lib/rabbitmq` is used.",
+		Nodes:        []int{1, 3},
+		HTTP:         true,
+		Versions:     true,
 		Settings: []Setting{
-			{Name: "queues", About: "their type", Choices: []string{"quorum", "classic"}},
-			{Name: "messages", About: "whether producers ask for them to be kept over the end of a node", Choices: []string{"persistent", "transient"}},
+			{Name: "queues", About: "the type of the queues", Choices: []string{"quorum", "classic"}},
+			{Name: "messages", About: "whether messages survive a restart of the node", Choices: []string{"persistent", "transient"}},
 		},
 		Can: []Capability{Requeue, Leader, MetadataLeader, PeerLinks, Wipe},
 		Cannot: clientLibraryLimits().
-			and("a queue delivers at once", Defer).
-			and("a queue takes one message at a time", Batch).
-			and("a queue delivers at once what it takes back", RequeueDelay).
-			and("a queue knows no leases", Lease, Touch).
-			and("a queue knows no leases: what has no answer comes again only when its consumer has gone", Forget).
-			and("a consumer says once how many messages it takes", Credit).
-			and("an exchange keeps nothing for queues that come later", LateSubscriber, LateChannel).
+			and("a queue cannot delay the delivery of a message", Defer).
+			and("this system has no atomic batch publish", Batch).
+			and("a requeued message is redelivered immediately", RequeueDelay).
+			and("deliveries have no timeout", Lease, Touch).
+			and("deliveries have no timeout, so an unacknowledged message is redelivered only after its consumer disconnects", Forget).
+			and("a consumer's prefetch limit is fixed when it subscribes", Credit).
+			and("an exchange does not retain messages for queues that are bound later", LateSubscriber, LateChannel).
 			and("Pestle does not implement pausing and emptying a queue", Operate).
-			and("Pestle does not replace nodes of RabbitMQ", Replace),
+			and("Pestle does not implement replacing a RabbitMQ node", Replace),
 	}
 }
 
 func rabbitmqStream() Kind {
 	return Kind{
-		Name: "rabbitmq-stream", About: "RabbitMQ's streams",
-		Nodes:    []int{1, 3},
-		HTTP:     true,
-		Versions: true,
-		Can:      []Capability{Credit, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe},
+		Name: "rabbitmq-stream", About: "RabbitMQ streams",
+		Model:        "RabbitMQ streams, reached over the stream protocol. A topic is a stream, and a channel is a consumer group with a single active consumer.",
+		Installation: "RabbitMQ 3.11 or later is required (4.2.5 by default). Releases come from the same sources as those of `rabbitmq`, but are installed separately.",
+		Nodes:        []int{1, 3},
+		HTTP:         true,
+		Versions:     true,
+		Can:          []Capability{Credit, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe},
 		Cannot: clientLibraryLimits().
-			and("a log holds nothing back", Defer).
-			and("a log takes nothing back", Requeue, RequeueDelay).
-			and("a log knows no leases", Lease, Touch).
-			and("a log knows no leases: what is not finished comes again only when its consumer has gone", Forget).
-			and("a log can neither be paused nor emptied", Operate).
-			and("each message is confirmed by itself", Batch).
-			and("Pestle cannot ask RabbitMQ which groups read a stream, and knows those only that are made before", LateSubscriber).
-			and("Pestle does not replace nodes of RabbitMQ", Replace),
+			and("a log cannot delay the delivery of a message", Defer).
+			and("a consumer of a log cannot requeue a message", Requeue, RequeueDelay).
+			and("deliveries have no timeout", Lease, Touch).
+			and("deliveries have no timeout, so an uncommitted message is redelivered only after its consumer leaves the group", Forget).
+			and("a log cannot be paused or emptied", Operate).
+			and("the broker confirms each message separately, so a batch is not atomic", Batch).
+			and("RabbitMQ cannot list a stream's consumer groups, so Pestle knows only the groups that it created in advance", LateSubscriber).
+			and("Pestle does not implement replacing a RabbitMQ node", Replace),
 	}
 }

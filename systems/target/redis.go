@@ -4,19 +4,21 @@ package target
 
 func redis() Kind {
 	return Kind{
-		Name: "redis", About: "Redis with its streams",
-		Nodes:    []int{1, 3},
-		Versions: true,
+		Name: "redis", About: "Redis Streams",
+		Model:        "Redis Streams. A topic is a stream, and a channel is a consumer group. Three nodes are a primary and two replicas, with a sentinel that handles failover.",
+		Installation: "Redis 6.2 or later is required. By default, the release that apt offers is unpacked. Other releases come from conda-forge, which requires micromamba, mamba or conda. Without an installed release, `redis-server` on `PATH` is used.",
+		Nodes:        []int{1, 3},
+		Versions:     true,
 		Settings: []Setting{
-			{Name: "appendonly", About: "whether a server writes down what it does", Choices: []string{"yes", "no"}, AtStart: true},
-			{Name: "appendfsync", About: "when it syncs that", Choices: []string{"always", "everysec", "no"}, AtStart: true},
-			{Name: "acks", About: "whose copy a producer waits for, when a primary has replicas: that of all (WAIT), or of the primary alone", Choices: []string{"all", "primary"}},
+			{Name: "appendonly", About: "whether a server logs every write to an append-only file (AOF)", Choices: []string{"yes", "no"}, AtStart: true},
+			{Name: "appendfsync", About: "how often a server syncs its append-only file", Choices: []string{"always", "everysec", "no"}, AtStart: true},
+			{Name: "acks", About: "whether a producer waits for all replicas with WAIT (all), or only for the primary (primary)", Choices: []string{"all", "primary"}},
 		},
 		Can: []Capability{Batch, Lease, Forget, Touch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe},
 		Cannot: clientLibraryLimits().
-			and("a stream delivers at once", Defer).
-			and("a consumer group takes nothing back; what is not confirmed comes again after its lease", Requeue, RequeueDelay).
-			and("a stream can neither be paused nor emptied", Operate).
-			and("Pestle does not replace servers of Redis", Replace),
+			and("a stream cannot delay the delivery of a message", Defer).
+			and("a consumer cannot requeue an entry; an unacknowledged entry is redelivered after workload.msg_timeout", Requeue, RequeueDelay).
+			and("Pestle does not implement pausing and emptying a stream", Operate).
+			and("Pestle does not implement replacing a Redis server", Replace),
 	}
 }

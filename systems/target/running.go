@@ -26,38 +26,38 @@ const MaxRunning = 9
 // checkRunning validates an external cluster. It returns the first invalid key and the
 // reason.
 func (t Target) checkRunning(k Kind) (key, why string) {
-	theirs := "is for brokers that Pestle starts; those of " + t.runningKey() + " run already"
+	notExternal := "applies only to brokers that Pestle starts, not to those in " + t.runningKey()
 	switch {
 	case len(t.Flags) > 0:
-		return "target.flags", theirs
+		return "target.flags", notExternal
 	case t.Version != "":
-		return "target.version", theirs
+		return "target.version", notExternal
 	case t.Program != "":
-		return "target.program", theirs
+		return "target.program", notExternal
 	case t.Durability != "":
-		return "target.durability", theirs
+		return "target.durability", notExternal
 	case t.Disk != "":
-		return "target.disk", theirs
+		return "target.disk", notExternal
 	case t.Plant != "":
-		return "target.plant", theirs
+		return "target.plant", notExternal
 	case t.Knobs != nil:
-		return "target.knobs", theirs
+		return "target.knobs", notExternal
 	}
 	switch most := k.Nodes[len(k.Nodes)-1]; {
 	case most == 1 && len(t.Running) > 1:
-		return "target.running", fmt.Sprintf("lists %d brokers; %s can have 1", len(t.Running), k.Name)
+		return "target.running", fmt.Sprintf("lists %d brokers, but Pestle supports only 1 for %s", len(t.Running), k.Name)
 	case len(t.Running) > MaxRunning:
-		return "target.running", fmt.Sprintf("lists %d brokers; there may be %d", len(t.Running), MaxRunning)
+		return "target.running", fmt.Sprintf("lists %d brokers; the maximum is %d", len(t.Running), MaxRunning)
 	case len(t.Running) != t.Size():
-		return "target.nodes", fmt.Sprintf("is %d, but %s lists %d; leave it out", t.Size(), t.runningKey(), len(t.Running))
+		return "target.nodes", fmt.Sprintf("is %d, but %s lists %d; remove target.nodes", t.Size(), t.runningKey(), len(t.Running))
 	}
 	for i, n := range t.Running {
 		at := "target.running." + strconv.Itoa(i)
 		switch {
 		case n.HTTP == "" && k.HTTP:
-			return at + ".http", "is missing: host:port where " + k.Name + " answers questions about itself"
+			return at + ".http", "is missing; set it to the host:port of this " + k.Name + " broker's HTTP API"
 		case n.HTTP != "" && !k.HTTP:
-			return at + ".http", "is not for " + k.Name + ", which is asked at its address"
+			return at + ".http", "does not apply to " + k.Name + ", which has no separate HTTP API; remove it"
 		}
 	}
 	return "", ""
@@ -83,13 +83,13 @@ func (t Target) checkStandalone(k Kind) (key, why string) {
 	}
 	switch {
 	case !k.Standalone:
-		return key, "is for kind " + nsq().Name + "; list the running brokers of " + k.Name + " under target.running"
+		return key, "applies only to kind " + nsq().Name + "; list the running brokers of " + k.Name + " under target.running"
 	case t.Address == "":
-		return key, "needs target.address beside it"
+		return key, "also needs target.address"
 	case t.HTTP == "":
-		return key, "needs target.http beside it: the drain is proven by the broker's statistics"
+		return key, "also needs target.http, because Pestle reads the broker's backlog from its HTTP API"
 	case len(t.Running) > 1 || len(t.Running) == 1 && (t.Running[0].Address != t.Address || t.Running[0].HTTP != t.HTTP):
-		return key, "cannot be with target.running; list every broker there"
+		return key, "cannot be used with target.running; list every broker there"
 	}
 	return "", ""
 }

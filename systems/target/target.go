@@ -5,7 +5,7 @@
 // system is in a sibling package.
 //
 //	kind, err := target.Find("nsq")
-//	key, why := t.Contradiction() // target.disk, "is for …"
+//	key, why := t.Contradiction() // target.disk, "applies only to …"
 package target
 
 import (
@@ -71,18 +71,18 @@ const unevenSizes = 4
 // Widest returns the largest sizes that a node may have.
 func (k Knobs) Widest() Knobs { return k.Of(unevenSizes-1, 0) }
 
-// Times returns the factor, from 1 to 8, by which a node's sizes are scaled. life is the
-// node's incarnation, in worlds that can change the sizes at a restart.
-func (k Knobs) Times(node, life int) int64 {
+// Times returns the factor, from 1 to 8, by which a node's sizes are scaled. The factor also
+// depends on the node's incarnation, in worlds that can change the sizes at a restart.
+func (k Knobs) Times(node, incarnation int) int64 {
 	if !k.Uneven {
 		return 1
 	}
-	return 1 << ((node + life) % unevenSizes)
+	return 1 << ((node + incarnation) % unevenSizes)
 }
 
-// Of returns the sizes for one incarnation (life) of a node, scaled by Times.
-func (k Knobs) Of(node, life int) Knobs {
-	times := k.Times(node, life)
+// Of returns the sizes for one incarnation of a node, scaled by Times.
+func (k Knobs) Of(node, incarnation int) Knobs {
+	times := k.Times(node, incarnation)
 	k.FileSize, k.Cache, k.Log = k.FileSize*times, k.Cache*times, k.Log*times
 	return k
 }
@@ -102,8 +102,12 @@ type Neighbours struct {
 type Kind struct {
 	Name, About string
 
+	// Model says how topics and channels map to the system, and Installation says where its
+	// releases come from. Both are Markdown sentences for docs/reference/systems.md.
+	Model, Installation string
+
 	// Own reports whether this is Pestle's own broker, which runs in every world and
-	// supports code points, knobs, planted bugs and a choice of disk.
+	// supports faults at named points in its code, Knobs, planted bugs and a choice of disk.
 	Own bool
 
 	Nodes      []int     // Supported cluster sizes, ascending.
@@ -117,7 +121,7 @@ type Kind struct {
 	// target.http.
 	Standalone bool
 
-	// Can and Cannot declare what the system and Pestle's adapter for it carry out. Every
+	// Can and Cannot declare what the system and Pestle's adapter for it support. Every
 	// capability is in exactly one of them.
 	Can    []Capability
 	Cannot Reasons
@@ -169,7 +173,7 @@ func Find(name string) (Kind, error) {
 			return k, nil
 		}
 	}
-	return Kind{}, fmt.Errorf("there is no system %q; pestle systems list names them", name)
+	return Kind{}, fmt.Errorf("unknown system %q; run `pestle systems list` to see the supported systems", name)
 }
 
 // versionLetters are the characters allowed in a version, which is used as a directory
@@ -213,49 +217,57 @@ func (t Target) Complete() Target {
 func (t Target) Contradiction() (key, why string) {
 	k, err := Find(t.Kind)
 	if err != nil {
-		return "target.kind", "is wrong: " + err.Error()
+		return "target.kind", "is invalid: " + err.Error()
 	}
 	if key, why := t.checkStandalone(k); key != "" {
 		return key, why
 	}
 	switch {
 	case t.Program != "" && !k.Own:
-		return "target.program", "is for Pestle's own broker"
+		return "target.program", "applies only to Pestle's own broker"
 	case t.Program != "" && !strings.HasPrefix(t.Program, "/"):
-		return "target.program", fmt.Sprintf("is %q; write its whole path, from /", t.Program)
+		return "target.program", fmt.Sprintf("is %q; it must be an absolute path", t.Program)
 	case t.Disk != "" && !k.Own:
-		return "target.disk", "is for Pestle's own broker"
+		return "target.disk", "applies only to Pestle's own broker"
 	case t.Disk != "" && t.Disk != DiskSlow && t.Disk != DiskLying:
-		return "target.disk", fmt.Sprintf("is %q; it can be %s or %s", t.Disk, DiskSlow, DiskLying)
+		return "target.disk", fmt.Sprintf("is %q; it must be %s or %s", t.Disk, DiskSlow, DiskLying)
 	case t.Plant != "" && !k.Own:
-		return "target.plant", "is for Pestle's own broker"
+		return "target.plant", "applies only to Pestle's own broker"
 	case t.Knobs != nil && !k.Own:
-		return "target.knobs", "are for Pestle's own broker"
+		return "target.knobs", "applies only to Pestle's own broker"
 	case t.Version != "" && !k.Versions:
-		return "target.version", "cannot be chosen for " + k.Name
+		return "target.version", "does not apply to " + k.Name
 	case strings.Trim(t.Version, versionLetters) != "":
-		return "target.version", fmt.Sprintf("is %q; write one such as 4.0.0", t.Version)
+		return "target.version", fmt.Sprintf("is %q; it must be a version such as 4.0.0", t.Version)
 	case len(t.Running) > 0:
 		if key, why := t.checkRunning(k); key != "" {
 			return key, why
 		}
 		return t.checkSettings(k)
 	case !slices.Contains(k.Nodes, t.Size()) || t.Nodes < 0:
-		return "target.nodes", fmt.Sprintf("is %d; %s can have %s", t.Nodes, k.Name, numbers(k.Nodes))
+		return "target.nodes", fmt.Sprintf("is %d; for %s it must be %s", t.Nodes, k.Name, alternatives(numbers(k.Nodes)))
 	case len(k.Durability) == 0 && t.Durability != "":
-		return "target.durability", fmt.Sprintf("cannot be chosen for %s; see its target.flags and target.settings", k.Name)
+		return "target.durability", fmt.Sprintf("does not apply to %s; use target.settings or target.flags", k.Name)
 	case len(k.Durability) > 0 && !slices.Contains(k.Durability, t.Durability):
-		return "target.durability", fmt.Sprintf("is %q; for %s it can be %s", t.Durability, k.Name, strings.Join(k.Durability, ", "))
+		return "target.durability", fmt.Sprintf("is %q; for %s it must be %s", t.Durability, k.Name, alternatives(k.Durability))
 	}
 	return t.checkSettings(k)
 }
 
-func numbers(list []int) string {
-	var words []string
+func numbers(list []int) (words []string) {
 	for _, n := range list {
 		words = append(words, strconv.Itoa(n))
 	}
-	return strings.Join(words, ", ")
+	return words
+}
+
+// alternatives formats a non-empty list as "a, b or c".
+func alternatives(words []string) string {
+	last := len(words) - 1
+	if last == 0 {
+		return words[0]
+	}
+	return strings.Join(words[:last], ", ") + " or " + words[last]
 }
 
 // checkSettings validates the target's settings against its kind. It returns the first
@@ -267,18 +279,18 @@ func (t Target) checkSettings(k Kind) (key, why string) {
 		switch value, given := t.Settings[s.Name]; {
 		case s.AtStart && len(t.Running) > 0:
 			if given {
-				return "target.settings." + s.Name, "is for brokers that Pestle starts; those of " + t.runningKey() + " have their own"
+				return "target.settings." + s.Name, "applies only to brokers that Pestle starts; configure those in " + t.runningKey() + " yourself"
 			}
 		case s.takes(value), s.Optional && !given:
 		case len(s.Choices) > 0:
-			return "target.settings." + s.Name, fmt.Sprintf("is %q; for %s it can be %s", value, k.Name, strings.Join(s.Choices, ", "))
+			return "target.settings." + s.Name, fmt.Sprintf("is %q; for %s it must be %s", value, k.Name, alternatives(s.Choices))
 		default:
-			return "target.settings." + s.Name, fmt.Sprintf("is %q; for %s it can be %d to %d", value, k.Name, s.Least, s.Most)
+			return "target.settings." + s.Name, fmt.Sprintf("is %q; for %s it must be between %d and %d", value, k.Name, s.Least, s.Most)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.Settings)) {
 		if !slices.Contains(names, name) {
-			return "target.settings." + name, "is nothing that can be set of " + k.Name
+			return "target.settings." + name, "is not a setting of " + k.Name
 		}
 	}
 	return "", ""

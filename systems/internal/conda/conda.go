@@ -16,7 +16,7 @@ import (
 // Advice returns a hint on how to install a system from conda-forge, for use when apt has
 // no suitable release.
 func Advice(system, example string) string {
-	return fmt.Sprintf("pestle systems install %[1]s@VERSION (for example %[1]s@%[2]s) fetches a release from conda-forge, with micromamba, mamba or conda", system, example)
+	return fmt.Sprintf("to install a release from conda-forge (needs micromamba, mamba or conda), run: pestle systems install %[1]s@VERSION (for example %[1]s@%[2]s)", system, example)
 }
 
 // Install installs a version of a package into dir, which must not exist yet.
@@ -29,9 +29,9 @@ func Install(ctx context.Context, dir string, progress io.Writer, pkg, version s
 		cmd := exec.CommandContext(ctx, program, "create", "--yes", "--quiet", "--prefix", dir, "--override-channels", "--channel", "conda-forge", pkg+"="+version)
 		cmd.Stdout, cmd.Stderr = progress, progress
 		if err := cmd.Run(); err != nil {
-			return fmt.Errorf("%s does not get it from conda-forge (%w); see which releases are there: %[1]s search --channel conda-forge %[3]s", name, err, pkg)
+			return fmt.Errorf("%s could not install it from conda-forge (%w); to list the available releases, run: %[1]s search --channel conda-forge %[3]s", name, err, pkg)
 		}
 		return nil
 	}
-	return errors.New("there is no micromamba, mamba or conda on PATH, which fetch it from conda-forge; install one of them")
+	return errors.New("this release comes from conda-forge, but micromamba, mamba and conda were not found on PATH; install one of them")
 }

@@ -45,7 +45,7 @@ func Newest(ctx context.Context, name string) (string, error) {
 func listCandidates(ctx context.Context, name string) (offers []candidate, err error) {
 	out, err := exec.CommandContext(ctx, "apt-cache", "madison", name).Output()
 	if err != nil {
-		return nil, fmt.Errorf("ask apt for %s, which needs Debian or Ubuntu: %w", name, err)
+		return nil, fmt.Errorf("look up %s with apt (requires Debian or Ubuntu): %w", name, err)
 	}
 	for line := range strings.Lines(string(out)) { // each line is " name | version | source"
 		if fields := strings.Split(line, "|"); len(fields) == 3 {
@@ -54,7 +54,7 @@ func listCandidates(ctx context.Context, name string) (offers []candidate, err e
 		}
 	}
 	if len(offers) == 0 {
-		return nil, fmt.Errorf("apt knows no package %s; bring its lists up to date by apt-get update", name)
+		return nil, fmt.Errorf("apt has no package %s; run apt-get update and try again", name)
 	}
 	return offers, nil
 }
@@ -113,7 +113,7 @@ func Unpack(ctx context.Context, dir, version string, progress io.Writer, name s
 func toInstall(ctx context.Context, args ...string) (packages []string, err error) {
 	out, err := exec.CommandContext(ctx, "apt-get", append([]string{"--simulate", "--no-install-recommends", "install"}, args...)...).CombinedOutput()
 	if err != nil {
-		return nil, fmt.Errorf("ask apt for the dependencies of %s: %w: %s", strings.Join(args, " "), err, out)
+		return nil, fmt.Errorf("list the dependencies of %s with apt: %w: %s", strings.Join(args, " "), err, out)
 	}
 	for line := range strings.Lines(string(out)) { // package lines start with "Inst name (version"
 		if words := strings.Fields(line); len(words) > 1 && words[0] == "Inst" {
@@ -144,7 +144,7 @@ func unpack(ctx context.Context, dir string, packages []string, progress io.Writ
 	}
 	list, err := filepath.Glob(filepath.Join(files, "*.deb"))
 	if err != nil || len(list) == 0 {
-		return errors.Join(err, errors.New("apt loaded nothing"))
+		return errors.Join(err, errors.New("apt downloaded no packages"))
 	}
 	for _, file := range list {
 		if err := run("dpkg-deb", "--extract", file, dir); err != nil {

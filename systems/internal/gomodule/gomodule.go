@@ -34,7 +34,7 @@ func Build(ctx context.Context, dir, module, version, program string, progress i
 	build := command(ctx, "build", "-C", source.Dir, "-o", dir+string(os.PathSeparator), program)
 	build.Stdout, build.Stderr = progress, progress
 	if err := build.Run(); err != nil {
-		return fmt.Errorf("build it with Go: %w", err)
+		return fmt.Errorf("build the release with Go: %w", err)
 	}
 	return nil
 }
@@ -44,15 +44,15 @@ func Build(ctx context.Context, dir, module, version, program string, progress i
 type moduleInfo struct{ Version, Dir, Error string }
 
 func queryModule(ctx context.Context, args ...string) (found moduleInfo, err error) {
-	var said bytes.Buffer
+	var stderr bytes.Buffer
 	cmd := command(ctx, args...)
-	cmd.Stderr = &said
+	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if unread := json.Unmarshal(out, &found); err == nil {
 		err = unread
 	}
 	if err != nil {
-		return found, fmt.Errorf("ask Go for it, which must be installed: %w: %s%s", err, &said, found.Error)
+		return found, fmt.Errorf("look up the module with the go command (requires Go): %w: %s%s", err, &stderr, found.Error)
 	}
 	return found, nil
 }

@@ -67,7 +67,7 @@ func (t *trial) checkRedelivery(least time.Duration, answers ...workload.Effect)
 	}
 	t.finish(t.receive(body))
 	if waited := time.Since(began); waited < least {
-		t.consumer.Errorf("a message given back for %v came again after %v", least, waited)
+		t.consumer.Errorf("a message requeued with a delay of %v was redelivered after %v", least, waited)
 	}
 }
 
@@ -98,7 +98,7 @@ func (t *trial) send(e workload.Effect) (bodies [][]byte) {
 			answer = t.producer.wait(workload.EvAck, workload.EvFail, workload.EvUnknown)
 		}
 		if answer.Kind != workload.EvAck {
-			t.producer.Fatalf("a message of %d bytes is not taken: %s", len(one.Body), answer.Text)
+			t.producer.Fatalf("a message of %d bytes was not acknowledged: %s", len(one.Body), answer.Text)
 		}
 		bodies = append(bodies, one.Body)
 	}

@@ -64,9 +64,9 @@ func Run(t *testing.T, system systems.System, nodes int, back workload.EffectKin
 	if version := system.Version(t.Context(), s.Nodes[0]); version == "" || strings.Contains(version, "unknown") {
 		t.Errorf("its version is %q", version)
 	}
-	s.eventually("make the topic", func(ctx context.Context) error { return system.Create(ctx, s.Nodes[0], "orders", "") })
+	s.eventually("create the topic", func(ctx context.Context) error { return system.Create(ctx, s.Nodes[0], "orders", "") })
 	for range 2 { // creating an existing channel must succeed
-		s.eventually("make a channel", func(ctx context.Context) error { return system.Create(ctx, s.Nodes[0], "orders", "shared") })
+		s.eventually("create a channel", func(ctx context.Context) error { return system.Create(ctx, s.Nodes[0], "orders", "shared") })
 	}
 
 	s.inventory()
@@ -85,7 +85,7 @@ func Run(t *testing.T, system systems.System, nodes int, back workload.EffectKin
 	for range more {
 		d := consumer.finish()
 		if again := string(d.Body) == string(first.Body); again != (d.Attempts == 2) || again && d.Position != first.Position {
-			t.Errorf("%q came from %s for the %d. time; message 1 was at %s and given back once", d.Body, d.Position, d.Attempts, first.Position)
+			t.Errorf("%q has position %s and attempts=%d; only message 1, at %s, was requeued once", d.Body, d.Position, d.Attempts, first.Position)
 		}
 	}
 	s.waitForBacklog(0)
@@ -251,12 +251,12 @@ func (s *site) eventually(what string, do func(context.Context) error) {
 // waitForBacklog waits until the system reports exactly want unfinished messages.
 func (s *site) waitForBacklog(want int64) {
 	s.Helper()
-	s.eventually("look what is left", func(ctx context.Context) error { return s.checkBacklog(ctx, want) })
+	s.eventually("check the backlog", func(ctx context.Context) error { return s.checkBacklog(ctx, want) })
 }
 
 func (s *site) checkBacklog(ctx context.Context, want int64) error {
 	survey := s.Survey(ctx, s.Nodes, "orders")
-	if n, told := survey.Left["shared"]; !told || n != want || survey.Leader == "" {
+	if n, reported := survey.Left["shared"]; !reported || n != want || survey.Leader == "" {
 		return fmt.Errorf("the system says %+v, want %d left and a leader", survey, want)
 	}
 	return nil
@@ -290,7 +290,7 @@ func (c client) publish(counter uint64) {
 		case e.Kind == workload.EvAck:
 			return
 		case try == 100:
-			c.Fatalf("message %d is not taken: %s", counter, e.Text)
+			c.Fatalf("message %d was not acknowledged: %s", counter, e.Text)
 		}
 		time.Sleep(50 * time.Millisecond)
 	}

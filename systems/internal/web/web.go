@@ -73,7 +73,7 @@ func call(ctx context.Context, method string, n systems.Node, path string, query
 	defer answer.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
 	if err != nil {
-		return fmt.Errorf("%s: read the answer: %w", call, err)
+		return fmt.Errorf("%s: read the response: %w", call, err)
 	}
 	if answer.StatusCode != http.StatusOK {
 		return &StatusError{Call: call, Status: answer.Status, Code: answer.StatusCode, Body: string(body)}
@@ -82,7 +82,7 @@ func call(ctx context.Context, method string, n systems.Node, path string, query
 		return nil
 	}
 	if err := json.Unmarshal(body, out); err != nil {
-		return fmt.Errorf("%s: decode the answer: %w", call, err)
+		return fmt.Errorf("%s: decode the response: %w", call, err)
 	}
 	return nil
 }

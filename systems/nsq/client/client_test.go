@@ -377,7 +377,7 @@ func TestDenied(t *testing.T) {
 }
 
 // If the broker stops responding at any stage, the client times out and reconnects.
-func TestNothingHoldsAClient(t *testing.T) {
+func TestClientReconnectsFromSilentBroker(t *testing.T) {
 	for _, cfg := range []workload.ClientConfig{producer(1), consumer(1)} {
 		for steps := range 4 {
 			t.Run(fmt.Sprint(cfg.Name, " after step ", steps), func(t *testing.T) {

@@ -84,7 +84,7 @@ func TestProducer(t *testing.T) {
 	}
 }
 
-func TestNobodyListens(t *testing.T) {
+func TestPublishWithoutBrokerFails(t *testing.T) {
 	p := open(t, "", "127.0.0.1:1")
 	p.Carry(publish(time.Hour))
 	p.expect("fail  dial tcp 127.0.0.1:1")

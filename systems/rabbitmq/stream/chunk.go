@@ -29,7 +29,7 @@ type Message struct {
 func readChunk(f fields) ([]Message, error) {
 	f.u8()
 	if kind := f.u8(); kind != 0 {
-		return nil, fmt.Errorf("a chunk of kind %d", kind)
+		return nil, fmt.Errorf("unexpected chunk type %d", kind)
 	}
 	entries, messages := f.u16(), f.u32()
 	f.take(8 + 8)
@@ -41,11 +41,11 @@ func readChunk(f fields) ([]Message, error) {
 		return nil, errShort
 	}
 	if uint32(entries) != messages {
-		return nil, errors.New("a chunk with compressed messages, which no producer of Pestle sends")
+		return nil, errors.New("unexpected chunk with compressed messages; Pestle's producers do not send any")
 	}
 	damage := ""
 	if is := crc32.ChecksumIEEE(data.rest); is != sum {
-		damage = fmt.Sprintf("its chunk has the checksum %08x, and says %08x", is, sum)
+		damage = fmt.Sprintf("the message's chunk has the checksum %08x, but its header says %08x", is, sum)
 	}
 	var list []Message
 	for range messages {

@@ -41,7 +41,7 @@ const (
 )
 
 func (c Code) Error() string {
-	names := map[Code]string{NoStream: "the stream does not exist", 6: "the stream is not available", 8: "authentication failed", accessRefused: "access refused", preconditionFailed: "precondition failed", noPublisher: "there is no such publisher", NoOffset: "no offset was stored"}
+	names := map[Code]string{NoStream: "the stream does not exist", 6: "the stream is not available", 8: "authentication failed", accessRefused: "access refused", preconditionFailed: "precondition failed", noPublisher: "the publisher does not exist", NoOffset: "no offset was stored"}
 	if name := names[c]; name != "" {
 		return name
 	}
@@ -56,7 +56,7 @@ func (c Code) NotStored() bool {
 
 // errMoved ends a connection when the node announces that its replica of the stream has
 // stopped, even though the socket still works.
-var errMoved = errors.New("the node's part of the stream has ended: it follows another leader, or is started again")
+var errMoved = errors.New("the node's replica of the stream has stopped, because of a leader change or a restart")
 
 // call identifies a request or a published message that awaits its response.
 type call struct {
@@ -263,7 +263,7 @@ func (c *Conn) handleFrame(f fields) error {
 		f.u32()
 		// Do not wrap the Code: it says nothing about whether pending publishes were
 		// stored.
-		return fmt.Errorf("the node ends the connection: %s: %s", Code(f.u16()).Error(), f.text())
+		return fmt.Errorf("the node closed the connection: %s: %s", Code(f.u16()).Error(), f.text())
 	default:
 		if command&responseBit != 0 {
 			c.completeCall(call{command &^ responseBit, uint64(f.u32())}, f)

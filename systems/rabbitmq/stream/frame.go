@@ -82,7 +82,7 @@ func readFrame(from io.Reader) (fields, error) {
 	}
 	n := binary.BigEndian.Uint32(size[:])
 	if n < 4 || n > maxFrame {
-		return fields{}, fmt.Errorf("a frame of %d bytes", n)
+		return fields{}, fmt.Errorf("invalid frame size of %d bytes", n)
 	}
 	f := fields{rest: make([]byte, n)}
 	_, err := io.ReadFull(from, f.rest)
@@ -114,7 +114,7 @@ func (f *fields) u64() uint64 { return f.number(8) }
 
 func (f *fields) text() string { return string(f.take(int(f.u16()))) }
 
-var errShort = errors.New("a frame ends too early")
+var errShort = errors.New("the frame is truncated")
 
 func (f *fields) err() error {
 	if f.bad {

@@ -79,10 +79,10 @@ func TestPublish(t *testing.T) {
 		want   string
 	}{
 		"confirmed":       {func(n uint64) frame { return newFrame(publishConfirm).u8(0).u32(2).u64(n + 7).u64(n) }, "stored"},
-		"refused":         {func(n uint64) frame { return newFrame(publishError).u8(0).u32(1).u64(n).u16(18) }, "not stored: there is no such publisher"},
+		"refused":         {func(n uint64) frame { return newFrame(publishError).u8(0).u32(1).u64(n).u16(18) }, "not stored: the publisher does not exist"},
 		"no leader":       {func(uint64) frame { return newFrame(metadataUpdate).u16(6).text("orders") }, "unknown: " + errMoved.Error()},
-		"end by the node": {func(uint64) frame { return newFrame(closing).u32(1).u16(16).text("enough") }, "unknown: the node ends the connection: access refused: enough"},
-		"not a frame":     {func(uint64) frame { return newFrame(publishConfirm).u8(0).u32(9) }, "unknown: a frame ends too early"},
+		"end by the node": {func(uint64) frame { return newFrame(closing).u32(1).u16(16).text("enough") }, "unknown: the node closed the connection: access refused: enough"},
+		"not a frame":     {func(uint64) frame { return newFrame(publishConfirm).u8(0).u32(9) }, "unknown: the frame is truncated"},
 	} {
 		conn := dial(t, node(t, func(_ uint16, f fields) []frame {
 			f.take(1 + 4)
@@ -141,10 +141,10 @@ func TestChunk(t *testing.T) {
 		want  string
 	}{
 		"two messages":    {chunk(0, 2, 0, 7, "a", "b"), "[{7 a } {8 b }] <nil>"},
-		"another sum":     {chunk(0, 1, 5, 7, "a"), "[{7 a its chunk has the checksum e58c9792, and says 00000005}] <nil>"},
-		"what was stored": {chunk(1, 1, 0, 7, "a"), "[] a chunk of kind 1"},
-		"compressed":      {chunk(0, 1, 0, 7, "a", "b"), "[] a chunk with compressed messages, which no producer of Pestle sends"},
-		"cut off":         {chunk(0, 2, 0, 7, "a", "b")[:55], "[] a frame ends too early"},
+		"another sum":     {chunk(0, 1, 5, 7, "a"), "[{7 a the message's chunk has the checksum e58c9792, but its header says 00000005}] <nil>"},
+		"what was stored": {chunk(1, 1, 0, 7, "a"), "[] unexpected chunk type 1"},
+		"compressed":      {chunk(0, 1, 0, 7, "a", "b"), "[] unexpected chunk with compressed messages; Pestle's producers do not send any"},
+		"cut off":         {chunk(0, 2, 0, 7, "a", "b")[:55], "[] the frame is truncated"},
 	} {
 		got, err := readChunk(fields{rest: c.chunk})
 		text := []string{}

@@ -7,8 +7,8 @@ import (
 )
 
 var (
-	errEager    = errors.New("the node sends more than it was asked for")
-	errReplaced = errors.New("another member of the group reads now")
+	errOverCredit = errors.New("the node sent more chunks than its credit allows")
+	errReplaced   = errors.New("another member of the group became the active consumer")
 )
 
 // From is the starting position of a subscription.
@@ -76,7 +76,7 @@ func (c *Conn) handleSubscriptionFrame(command uint16, f fields) error {
 	c.mu.Lock()
 	if id >= len(c.subscriptions) {
 		c.mu.Unlock()
-		return fmt.Errorf("there is no subscription %d", id)
+		return fmt.Errorf("the node sent a frame for the unknown subscription %d", id)
 	}
 	s := c.subscriptions[id]
 	c.mu.Unlock()
@@ -91,7 +91,7 @@ func (c *Conn) handleSubscriptionFrame(command uint16, f fields) error {
 }
 
 // offer sends a value to a channel without blocking. A full channel means that the node
-// exceeded its credit, and returns errEager. A non-nil err is returned unchanged.
+// exceeded its credit, and returns errOverCredit. A non-nil err is returned unchanged.
 func offer[T any](to chan T, what T, err error) error {
 	if err != nil {
 		return err
@@ -100,7 +100,7 @@ func offer[T any](to chan T, what T, err error) error {
 	case to <- what:
 		return nil
 	default:
-		return errEager
+		return errOverCredit
 	}
 }
 
