@@ -146,7 +146,7 @@ func (cn *Conn) Message(log int64, attempts uint16, id nsq.MessageID, body []byt
 }
 
 // Timeout returns the message timeout that the client negotiated, in ns.
-func (cn *Conn) Timeout() int64 { return cn.session.Identity().MsgTimeoutMS * step.Millisecond }
+func (cn *Conn) Timeout() int64 { return step.Nanos(cn.session.Identity().MsgTimeoutMS) }
 
 // HangUp closes the connection from the broker's side.
 func (cn *Conn) HangUp(fx *step.Effects) { cn.core.hangUp(cn, fx) }
@@ -263,7 +263,7 @@ func (c *Clients) interval(cn *Conn) int64 {
 	if ms <= 0 {
 		ms = c.Config.Limits.HeartbeatMS
 	}
-	return ms * step.Millisecond
+	return step.Nanos(ms)
 }
 
 // Expire sends a heartbeat when one is due, and closes the connection if the client is

@@ -23,6 +23,8 @@ func (c *Clients) clusterRequest(now step.Time, r *step.Request, fx *step.Effect
 	switch r.Kind {
 	case step.ReqRead:
 		c.readStored(r, fx)
+	case step.ReqUpgrade:
+		c.upgrade(r, fx)
 	case step.ReqTransfer:
 		c.transfer(r, fx)
 	case step.ReqDrain:
@@ -144,7 +146,7 @@ func answerRead(id step.RequestID, f *storage.Fetch, fx *step.Effects) {
 	reply := &step.Reply{Read: []step.StoredMessage{}}
 	for _, x := range f.Items {
 		if x.Content != nil {
-			reply.Read = append(reply.Read, step.StoredMessage{Offset: x.Offset, Log: x.LogTime, Body: x.Content})
+			reply.Read = append(reply.Read, step.StoredMessage{Offset: x.Offset, Log: x.LogTime, Body: state.BodyOf(x.Content, x.Sum)})
 		}
 	}
 	fx.Add(step.Effect{Kind: step.FxReply, Request: id, Reply: reply})

@@ -291,7 +291,11 @@ func (c *Clients) createTopic(op *operation, fx *step.Effects) (over bool) {
 		return true
 	}
 	if c.Meta.Full() {
-		c.fail(op, "no partition id is left for another topic", fx)
+		why := "no partition id is left for another topic"
+		if advice := c.levelAdvice(state.Level2, "creating more topics"); advice != "" {
+			why += ": " + advice
+		}
+		c.fail(op, why, fx)
 		return true
 	}
 	if w := c.work(op.topic); !w.creating {
@@ -398,14 +402,14 @@ func (c *Clients) ProposeClose(t *state.Topic, id uint32) {
 
 // proposePublish adds an operation's messages to the partition's pending publish entry.
 func (c *Clients) proposePublish(op *operation, t *state.Topic, fx *step.Effects) {
-	size := 0
+	size := state.RunHead
 	for _, body := range op.bodies {
 		size += state.MessageHead + len(body)
 	}
 	if !c.mayPropose(op, t.Group, size, false, fx) {
 		return
 	}
-	c.consensus.EntryFor(t, op.deferMS*step.Millisecond, size).Add(op, op.bodies)
+	c.consensus.EntryFor(t, step.Nanos(op.deferMS), size).Add(op, op.bodies)
 	op.bodies = nil
 }
 

@@ -21,18 +21,20 @@ import (
 //	from · sender's instance number, 8 bytes
 //	to · receiver's instance number as the sender has durably recorded it, 8 bytes; 0 if unknown
 //	length and bytes of the sender's address
-//	flags: 1 if the sender knows that the cluster has started, 2 if it cannot create its next journal file, 4 if it will need that file soon
+//	flags: 1 if the sender knows that the cluster has started, 2 if it cannot create its next journal file, 4 if it will need that file soon; bits 8 to 31 hold its Levels
 //	items, each: kind, 1 byte · length · bytes
 //	CRC-32C of all preceding bytes, 4 bytes
 const (
-	frameMagic   = 'P'
-	frameVersion = 3
+	frameMagic    = 'P'
+	frameVersion  = 3
+	frameVersion2 = 4 // Replaces frameVersion above feature level 1; see Levels.version.
 )
 
 // The kinds of items in a frame, each with the fields of its body. Hello, Welcome and
 // Retired concern node identity, which this package manages.
 const (
-	// Hello asks the receiver to record the sender's instance number. It has no body.
+	// Hello asks the receiver to record the sender's instance number. Its body is empty or
+	// holds the sender's version; see sendVersion.
 	Hello = 1
 	// Raft carries a Raft message: group · ns (the time taken to acknowledge entries, or a
 	// heartbeat's log time) · message (see package replica).
@@ -94,13 +96,14 @@ func (p *Peers) Compose(to uint64, kind byte, size int, body func(dst []byte) []
 // whose identity is not durable yet, because a power loss would give it a different
 // instance number.
 func (p *Peers) Flush(begun bool, fx *step.Effects) {
+	p.announce()
 	const first = 1 // The journal's first batch, which holds the identity.
 	if p.Quarantine != "" || p.freshIdentity && !p.writer.IsDurable(first) && !p.writer.Memory() {
 		clear(p.out)
 	}
 	for _, to := range slices.Sorted(maps.Keys(p.out)) {
 		address := p.addressOf(to)
-		if address == "" { // Drop the items so that they do not pile up. Important ones are resent.
+		if address == "" || p.cannotRead(to) { // Drop the items so that they do not pile up. Important ones are resent.
 			delete(p.out, to)
 			continue
 		}
@@ -110,6 +113,7 @@ func (p *Peers) Flush(begun bool, fx *step.Effects) {
 			fx.Frames = Frame{
 				Cluster: p.Identity.Cluster, From: p.Config.Node, Instance: p.Identity.Instance,
 				To: to, Known: p.InstanceOf(to), Address: p.addressOf(p.Config.Node), Begun: begun, Full: p.writer.Why != "", Short: p.writer.Short(), Items: items[:n],
+				Levels: p.levels(),
 			}.Append(fx.Frames)
 			fx.Add(step.Effect{Kind: step.FxTell, Node: to, Text: address, Data: slices.Clip(fx.Frames[from:])})
 			items = items[n:]
@@ -167,24 +171,25 @@ type Frame struct {
 	Address        string
 	Begun          bool
 	Full, Short    bool
+	Levels         Levels
 	Items          []byte
 }
 
 // Append appends the frame's encoding to data.
 func (f Frame) Append(data []byte) []byte {
 	from := len(data)
-	data = append(slices.Grow(data, 64+len(f.Items)), frameMagic, frameVersion)
+	data = append(slices.Grow(data, 64+len(f.Items)), frameMagic, f.Levels.version())
 	data = binary.LittleEndian.AppendUint64(data, f.Cluster)
 	data = binary.LittleEndian.AppendUint64(codec.AppendUint(data, f.From), f.Instance)
 	data = binary.LittleEndian.AppendUint64(codec.AppendUint(data, f.To), f.Known)
-	data = append(codec.AppendUint(codec.AppendWord(data, f.Address), codec.Bit(f.Begun)|codec.Bit(f.Full)<<1|codec.Bit(f.Short)<<2), f.Items...)
+	data = append(codec.AppendUint(codec.AppendWord(data, f.Address), codec.Bit(f.Begun)|codec.Bit(f.Full)<<1|codec.Bit(f.Short)<<2|f.Levels.flags()), f.Items...)
 	return binary.LittleEndian.AppendUint32(data, crc32.Checksum(data[from:], crc32.MakeTable(crc32.Castagnoli)))
 }
 
 // DecodeFrame decodes a frame that Frame.Append encoded.
 func DecodeFrame(in []byte) (Frame, error) {
-	if len(in) < 2+4 || in[0] != frameMagic || in[1] != frameVersion {
-		return Frame{}, fmt.Errorf("not a version %d frame", frameVersion)
+	if len(in) < 2+4 || in[0] != frameMagic || in[1] != frameVersion && in[1] != frameVersion2 {
+		return Frame{}, fmt.Errorf("not a frame of version %d or %d; the peer may run an incompatible release", frameVersion, frameVersion2)
 	}
 	body, sum := in[:len(in)-4], binary.LittleEndian.Uint32(in[len(in)-4:])
 	if sum != crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli)) {
@@ -194,6 +199,7 @@ func DecodeFrame(in []byte) (Frame, error) {
 	f := Frame{Cluster: d.Fixed64(), From: d.Uint(), Instance: d.Fixed64(), To: d.Uint(), Known: d.Fixed64(), Address: d.Text(state.MaxAddress)}
 	flags := d.Uint()
 	f.Begun, f.Full, f.Short, f.Items = flags&1 != 0, flags&2 != 0, flags&4 != 0, d.In
+	f.Levels = levelsOf(flags)
 	if d.Err == nil && (f.From == 0 || f.Instance == 0) {
 		d.Fail(fmt.Errorf("the frame has no sender ID or instance number"))
 	}

@@ -38,6 +38,7 @@ type Identity struct {
 	Cluster  uint64 // Cluster ID, derived from the initial members; 0 while a joining node has not learned it.
 	Born     bool
 	Known    map[uint64]Acquaintance // Recorded peer instances, by node ID.
+	Level    state.Level             // Feature level that this journal is prepared for, or 0 for level 1; see Prepare.
 
 	// Quarantine is the reason why the node is quarantined, or empty. It is persisted
 	// because the peers that revealed the problem may exit, and a restart must not let this
@@ -51,9 +52,14 @@ type Acquaintance struct {
 	batch    uint64 // Journal batch that records the instance; 0 if it was recovered from the journal.
 }
 
-// Record encodes the identity as a journal record.
+// Record encodes the identity as a journal record. Above level 1 it has a version that
+// release 4a60afa refuses, followed by the level.
 func (id *Identity) Record() journal.Record {
-	payload := binary.LittleEndian.AppendUint64(codec.AppendUint([]byte{state.Version}, id.Node), id.Instance)
+	payload := []byte{state.VersionOf(id.Level)}
+	if id.Level > state.Level1 {
+		payload = append(payload, id.Level)
+	}
+	payload = binary.LittleEndian.AppendUint64(codec.AppendUint(payload, id.Node), id.Instance)
 	payload = binary.LittleEndian.AppendUint64(payload, id.Cluster)
 	born := uint64(0)
 	if id.Born {
@@ -69,8 +75,12 @@ func (id *Identity) Record() journal.Record {
 
 // DecodeIdentity decodes the payload of a record that Identity.Record created.
 func DecodeIdentity(in []byte) (Identity, error) {
-	d := state.NewDecoder(in)
-	id := Identity{Node: d.Uint(), Instance: d.Fixed64(), Cluster: d.Fixed64(), Born: d.Uint() != 0, Known: map[uint64]Acquaintance{}}
+	d, form := state.NewLevelDecoder(in)
+	var level state.Level
+	if form > state.Level1 {
+		level = state.DecodeLevel(d, state.MaxLevel)
+	}
+	id := Identity{Level: level, Node: d.Uint(), Instance: d.Fixed64(), Cluster: d.Fixed64(), Born: d.Uint() != 0, Known: map[uint64]Acquaintance{}}
 	for n := d.Count(9); n > 0; n-- {
 		node := d.Uint()
 		id.Known[node] = Acquaintance{instance: d.Fixed64()}
@@ -132,7 +142,7 @@ func (p *Peers) Introduce() {
 
 // addVoucher notes that a peer has recorded this node's instance number. Once a majority of
 // the peers have, it writes to the journal that this node is bootstrapped.
-func (p *Peers) addVoucher(node uint64) {
+func (p *Peers) addVoucher(node uint64, fx *step.Effects) {
 	if p.Identity.Born || p.bootstrapBatch != 0 {
 		return
 	}
@@ -146,7 +156,7 @@ func (p *Peers) addVoucher(node uint64) {
 			attest++
 		}
 	}
-	if 2*attest <= others {
+	if 2*attest <= others || !p.prepareFounder(fx) {
 		return
 	}
 	born := p.Identity
@@ -203,4 +213,7 @@ func (p *Peers) Begin() {
 	name := sha256.Sum256(list)
 	p.Identity.Cluster = binary.LittleEndian.Uint64(name[:])
 	p.Identity.Born = len(p.Meta.Members) == 1
+	if p.Identity.Born {
+		p.startAlone()
+	}
 }

@@ -12,6 +12,7 @@ type Peers struct {
 	*step.Loop
 	*state.Shared
 	writer *storage.Writer
+	levelState
 
 	Identity       Identity
 	freshIdentity  bool            // Identity was created by this incarnation, not recovered from the journal.
@@ -84,6 +85,9 @@ func (p *Peers) Receive(data []byte, fx *step.Effects) (from uint64, items []byt
 		p.handleInstanceMismatch(f, fx)
 		return 0, nil
 	}
+	if !p.acceptLevels(f, fx) {
+		return 0, nil
+	}
 	p.addresses[f.From], p.heard[f.From] = f.Address, p.Ticks
 	if delete(p.Full, f.From); f.Full {
 		p.Full[f.From] = true
@@ -100,7 +104,7 @@ func (p *Peers) Receive(data []byte, fx *step.Effects) (from uint64, items []byt
 		return 0, nil
 	}
 	if f.Known != 0 {
-		p.addVoucher(f.From)
+		p.addVoucher(f.From, fx)
 	}
 	return f.From, f.Items
 }

@@ -164,6 +164,9 @@ func AppendWord(dst []byte, s string) []byte {
 	return append(AppendUint(dst, uint64(len(s))), s...)
 }
 
+// AppendBytes appends a length-prefixed byte slice.
+func AppendBytes(dst, b []byte) []byte { return append(AppendUint(dst, uint64(len(b))), b...) }
+
 // Bit returns 1 for true and 0 for false.
 func Bit(is bool) uint64 {
 	if is {

@@ -71,7 +71,7 @@ func (c *Consensus) EntryFor(t *state.Topic, delay int64, size int) *proposal.Pr
 	p := o.Gathering[t.Partition]
 	if p == nil || p.Delay != delay || int64(len(p.Payload)+size) > min(maxGathered, c.Config.FileSize/gatheredShare) {
 		p = c.Propose(proposal.Proposal{
-			Group: t.Group, Kind: state.KindPublish, Payload: state.PublishHead(t.Partition, delay), Partition: t.Partition, Delay: delay,
+			Group: t.Group, Kind: state.KindPublish, Payload: state.PublishHead(c.LevelFor(t.Group), t.Partition, delay), Partition: t.Partition, Delay: delay,
 		})
 		p.Hold(slices.Grow(p.Data, max(size, o.Usual)), len(p.Payload))
 		o.Gathering[t.Partition] = p
@@ -125,6 +125,7 @@ func (c *Consensus) FullText() string {
 
 // HandInAll submits the queued proposals of every group to the group's leader.
 func (c *Consensus) HandInAll(fx *step.Effects) {
+	c.raiseLevel()
 	for _, s := range c.Replicas {
 		c.submit(s, true, fx)
 	}
@@ -173,6 +174,9 @@ func (c *Consensus) submitOne(s *Replica, p *proposal.Proposal, fx *step.Effects
 		c.encode(p) // Encode into a new buffer: the log of an earlier term may still refer to the old one.
 	}
 	state.Stamp(p.Kind, p.Payload, s.Clock.At(c.Now))
+	if c.refuseMalformed(s, p, fx) {
+		return true
+	}
 	if !s.Group.Propose(p.Data) {
 		return false
 	}
@@ -235,7 +239,7 @@ func (c *Consensus) handleForward(now step.Time, f forward, fx *step.Effects) {
 		t.Refuse(seq, why)
 		c.sendTaken(s, from, seq, why)
 	}
-	if err := state.CheckEntry(p.Group, p.Kind, p.Payload, c.Config.Limits.MaxDeferMS*step.Millisecond); err != nil {
+	if err := c.checkForwarded(s, &p); err != nil {
 		fx.Warn("rejected an invalid forwarded proposal", step.Int("peer", from.node), step.Err(err))
 		refuse("the node that leads refuses it: " + err.Error())
 		return

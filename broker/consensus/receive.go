@@ -63,6 +63,7 @@ func (c *Consensus) Retired(node uint64) bool {
 
 func (c *Consensus) receiveItem(now step.Time, from uint64, kind byte, body []byte, fx *step.Effects) error {
 	if kind == cluster.Hello {
+		c.peers.ReadVersion(from, body)
 		c.peers.Send(from, cluster.Welcome, nil)
 		return nil
 	}

@@ -465,6 +465,9 @@ func (c *Consensus) Unfinished() (n int) {
 // peers.
 func (c *Consensus) cannotApply(o Outcome, err error, fx *step.Effects) {
 	why := fmt.Sprintf("entry %d of group %d is committed and cannot be applied: %v", o.index, o.Group, err)
+	if c.exitIfNewer(why, err, fx) {
+		return
+	}
 	if !c.peers.Exist() {
 		c.Exit(fx, why+"; this is a bug or data corruption: keep the data directory and report it")
 		return

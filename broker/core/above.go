@@ -60,6 +60,8 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 		case o.Kind == state.KindMembers:
 			c.clients.MembersChanged(s, o, fx)
 			return
+		case o.Kind == state.KindLevel:
+			fx.Info("cluster feature level raised", step.Int("level", c.Meta.Level))
 		case o.Kind == state.KindChannelLeave && s.Leads:
 			c.clients.ChannelLeft(o.Payload)
 		case o.Kind == state.KindDelete && s.Leads:

@@ -22,7 +22,7 @@ func frameFrom(from, instance, to, known uint64, items ...[]byte) []byte {
 	for _, item := range items {
 		data = append(append(data, item[0]), codec.AppendWord(nil, string(item[1:]))...)
 	}
-	return cluster.Frame{From: from, Instance: instance, To: to, Known: known, Address: "elsewhere", Begun: true, Items: data}.Append(nil)
+	return cluster.Frame{From: from, Instance: instance, To: to, Known: known, Address: "elsewhere", Begun: true, Levels: cluster.Levels{Supported: state.MaxLevel}, Items: data}.Append(nil)
 }
 
 func sealFrame(data []byte) []byte {

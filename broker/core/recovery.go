@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -263,8 +264,8 @@ func (r *Recovery) load(files []File, read func(file uint64, size int64) ([]byte
 // its ID.
 func (r *Recovery) advise(err error) error {
 	switch {
-	case err == nil:
-		return nil
+	case err == nil || isNewer(err):
+		return err
 	case r.foreign:
 		return fmt.Errorf("%w; give it its own data directory", err)
 	case len(r.c.Config.Cluster) > 1:
@@ -289,6 +290,9 @@ func (r *Recovery) replay(file uint64, size int64, batches []journal.Batch) erro
 	for i, b := range batches {
 		for _, record := range b.Records {
 			err := r.replayRecord(file, b.LogTime, record, first && i == 0)
+			if isNewer(err) {
+				return newerJournalError(file, err)
+			}
 			if r.foreign {
 				return fmt.Errorf("journal file %d: %w", file, err)
 			}
@@ -320,7 +324,7 @@ func (r *Recovery) replayRecord(file uint64, stamp int64, record journal.Record,
 			r.foreign = true
 			err = fmt.Errorf("the journal belongs to node %d, but --node-id is %d", c.peers.Identity.Node, c.Config.Node)
 		}
-		return err
+		return cmp.Or(err, c.checkLevel())
 	case state.RecordMessages:
 		return r.recordCopies(record.Group, record.Payload, journal.Position{File: file, Offset: record.At})
 	}

@@ -131,7 +131,7 @@ func TestDamageWhereNothingIsNeededStopsNobody(t *testing.T) {
 
 // publishSize returns the size of the journal record for one message of n bytes.
 func publishSize(n int) int64 {
-	e := state.AppendMessage(state.PublishHead(1, 0), make([]byte, n))
+	e := state.AppendMessage(state.Run{Count: 1}.Append(state.PublishHead(state.Level2, 1, 0)), make([]byte, n))
 	origin := replica.Origin{Node: 1, Life: 1, Ticket: 1}
 	return journal.RecordSize(len(replica.EncodeEntry(state.KindPublish, origin, e)) - 1)
 }

@@ -173,6 +173,9 @@ func (r *rig) peek(at journal.Position, size int64) []byte {
 func (r *rig) step(ev step.Event) {
 	r.fx.Reset()
 	r.core.Step(r.now, ev, &r.fx)
+	if what := r.core.Anomaly(); what != "" {
+		r.t.Fatalf("the node met an entry that no correct node proposes: %s", what)
+	}
 	if work := r.core.Idle(); work != "" {
 		r.t.Fatalf("the node has %s, and does nothing", work)
 	}

@@ -148,7 +148,7 @@ func (s *Salvage) entry(g *salvagedGroup, e replica.Entry) {
 	if x, err := state.DecodePublish(e.Payload); e.Kind == state.KindPublish && err == nil {
 		for m := range x.Messages {
 			where := journal.Position{File: e.Where.File, Offset: e.Where.Offset + int64(m.At)}
-			g.loose = append(g.loose, SalvagedMessage{partition: x.Partition, due: x.Due(), Where: where, Size: int64(len(m.Body)), Sum: m.Sum})
+			g.loose = append(g.loose, SalvagedMessage{partition: x.Partition, due: m.Due, Where: where, Size: int64(len(m.Body)), Sum: m.Sum})
 		}
 	}
 }

@@ -3,6 +3,7 @@ package core
 import (
 	"bytes"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -16,7 +17,7 @@ import (
 
 func TestNoPartitionIDLeft(t *testing.T) {
 	r := newRig(t, step.Config{})
-	r.core.Meta.Partitions = state.MaxPartition
+	r.core.Meta.Partitions = math.MaxUint32
 	p := r.dial()
 	p.Publish("t", []byte("a"))
 	p.want("E_PUB_FAILED no partition id is left for another topic")

@@ -20,6 +20,9 @@ func (c *Core) health() string {
 	if c.Quarantine != "" {
 		return "quarantine: " + c.Quarantine
 	}
+	if why := c.peers.Outdated(); why != "" {
+		return why
+	}
 	for _, s := range c.consensus.Replicas {
 		if s.Quorum.State == step.ReadOnly {
 			return fmt.Sprintf("group %d is %s: publishes to it are refused, but committed messages can be read", s.ID, s.Quorum.State)
@@ -36,12 +39,14 @@ func (c *Core) health() string {
 
 // clusterStats adds the cluster's members and the status of each group to s.
 func (c *Core) clusterStats(s *step.Stats) {
+	s.Level = c.Meta.Level
 	for _, m := range c.Meta.Members {
 		if m.Retired {
 			continue
 		}
 		learner := len(c.consensus.Replicas) > 0 && slices.Contains(c.consensus.Replicas[0].Log.Conf.Learners, m.ID)
 		s.Cluster = append(s.Cluster, step.Member{ID: m.ID, Address: m.Address, Learner: learner})
+		s.Releases = append(s.Releases, c.peers.ReleaseOf(m.ID))
 		if m.Draining {
 			s.Draining = append(s.Draining, m.ID)
 		}

@@ -388,14 +388,18 @@ func (c *Delivery) Published(now step.Time, done state.Applied, o consensus.Outc
 		}
 		return
 	}
-	first, _ := p.Messages.At(done.From)
-	deferred := first.Due != 0
+	if done.Full {
+		for _, w := range o.Waiting {
+			w.Failed("the topic has run out of message IDs; delete it and create it again", fx)
+		}
+		return
+	}
 	for _, shared := range p.Channels {
 		ch := c.Channels[shared.ID]
 		if !ch.leads {
 			continue
 		}
-		if deferred {
+		if done.Deferred {
 			c.parkFrom(now, ch, done.From)
 		}
 		c.Wake(ch)

@@ -2,6 +2,7 @@ package delivery
 
 import (
 	"fmt"
+	"math"
 
 	"pestle/broker/index"
 	"pestle/broker/journal"
@@ -124,7 +125,7 @@ func (c *Delivery) flushOutbox(now step.Time, cn *Consumer, fx *step.Effects) {
 		} else {
 			fx.Point(step.PointRedelivery)
 		}
-		cn.Client.Message(it.logTime, it.Attempts, it.id(), it.body)
+		cn.Client.Message(it.logTime, it.Attempts, it.id(), state.BodyOf(it.body, it.sum))
 		cn.queued -= it.queued
 		cn.Framed += it.queued
 		cn.Delivered++
@@ -137,6 +138,7 @@ func (c *Delivery) flushOutbox(now step.Time, cn *Consumer, fx *step.Effects) {
 	cn.outbox = cn.outbox[:rest]
 }
 
+// id returns the message's ID: the low 20 bits of its partition's ID and 44 bits of offset.
 func (it *item) id() nsq.MessageID {
 	return nsq.ID(uint64(it.ch.part.ID)<<44 | it.offset)
 }
@@ -276,7 +278,7 @@ func (it *item) Expire(now step.Time, fx *step.Effects) {
 // it, and nil otherwise.
 func (c *Delivery) heldBy(cn *Consumer, id nsq.MessageID) *item {
 	position, ok := id.Position()
-	if !ok || cn.Channel == nil || position>>44 != uint64(cn.Channel.part.ID) {
+	if !ok || cn.Channel == nil || position>>44 != uint64(cn.Channel.part.ID&state.MaxPartition) {
 		return nil
 	}
 	it := cn.Channel.Items[position&(state.MaxOffset-1)]
@@ -316,7 +318,8 @@ func (c *Delivery) Requeue(now step.Time, cn *Consumer, id nsq.MessageID, delayM
 	c.endFlight(it)
 	it.holder = nil
 	delete(it.ch.Items, it.offset)
-	it.eligible = c.clock(it.ch).At(now) + delayMS*step.Millisecond
+	at := c.clock(it.ch).At(now)
+	it.eligible = at + min(step.Nanos(delayMS), math.MaxInt64-at)
 	it.ch.requeues++
 	cn.Requeued++
 	c.enqueue(now, it.ch, it.offset, it.eligible, it.Attempts)
@@ -333,7 +336,7 @@ func (c *Delivery) Extend(now step.Time, cn *Consumer, id nsq.MessageID) bool {
 		return false
 	}
 	until := now.Mono + cn.Client.Timeout()
-	longest := it.started + c.Config.Limits.MaxMsgTimeoutMS*step.Millisecond
+	longest := it.started + step.Nanos(c.Config.Limits.MaxMsgTimeoutMS)
 	c.Deadlines.Set(&it.lease, min(until, longest), it)
 	return true
 }

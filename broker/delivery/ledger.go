@@ -112,6 +112,7 @@ func (c *Delivery) proposeLedger(now step.Time, ch *Channel) {
 	e := state.Ledger{
 		Partition: ch.part.ID, Channel: ch.State.ID,
 		AsOf: c.clock(ch).At(now), Watermark: l.watermark, Finished: l.finished.Spans(),
+		Level: c.consensus.LevelFor(ch.group), Epoch: ch.State.Epoch,
 	}
 	for _, o := range slices.Sorted(maps.Keys(l.attempts)) {
 		e.Attempts = append(e.Attempts, state.Attempts{Offset: o, Count: l.attempts[o]})

@@ -26,7 +26,7 @@ type Message struct {
 
 // Matches reports whether body has the message's size and checksum.
 func (m *Message) Matches(body []byte) bool {
-	return uint64(len(body)) == uint64(m.Size) && journal.Sum(body) == m.Sum
+	return uint64(len(body)) == uint64(m.Size) && Intact(body, m.Sum)
 }
 
 func slotOf(m *Message) slot {

@@ -58,6 +58,9 @@ func (p *Proposal) Add(w Waiter, bodies [][]byte) {
 	head := len(p.Data) - len(p.Payload)
 	s := w.Part()
 	s.Entry, s.from = p, len(p.Payload)
+	if state.LevelOf(p.Payload) >= state.Level2 {
+		p.Data = state.Run{Delay: p.Delay, Count: uint64(len(bodies))}.Append(p.Data)
+	}
 	for _, body := range bodies {
 		p.Data = state.AppendMessage(p.Data, body)
 	}

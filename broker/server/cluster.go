@@ -20,6 +20,7 @@ type ClusterStatus struct {
 	Members    []MemberStatus `json:"members"`
 	Draining   []uint64       `json:"draining"` // nodes that must not become leader
 	Groups     []GroupStatus  `json:"groups"`   // sorted by group; group 0 holds the metadata
+	Level      int            `json:"level"`    // the cluster's feature level
 }
 
 // MemberStatus describes one cluster member, as recorded in the metadata group.
@@ -27,6 +28,12 @@ type MemberStatus struct {
 	ID      uint64 `json:"id"`
 	Address string `json:"address"`
 	Learner bool   `json:"learner"` // the node replicates the log but cannot vote yet
+
+	// The remaining fields are what the queried node last heard from the member. They are
+	// zero if it has heard nothing since it started.
+	Version        string `json:"version"`         // also empty for release 4a60afa, which announces none
+	SupportedLevel int    `json:"supported_level"` // highest feature level of the member's release
+	PreparedLevel  int    `json:"prepared_level"`  // feature level that a release needs to open the member's data
 }
 
 // GroupStatus is the queried node's view of one Raft group. First, Commit, Applied and Last
@@ -92,8 +99,9 @@ func describeCluster(st *step.Stats) ClusterStatus {
 		Groups:   describeGroups(st.Groups),
 	}
 	for _, m := range st.Cluster {
-		out.Members = append(out.Members, MemberStatus(m))
+		out.Members = append(out.Members, MemberStatus{ID: m.ID, Address: m.Address, Learner: m.Learner})
 	}
+	out.describeReleases(st)
 	return out
 }
 

@@ -63,6 +63,7 @@ func clusterStats() *step.Stats {
 		Health: "OK", Node: 2,
 		Cluster:  []step.Member{{ID: 1, Address: "a:1"}, {ID: 2, Address: "b:1"}, {ID: 4, Address: "d:1", Learner: true}},
 		Draining: []uint64{1},
+		Level:    1, Releases: []step.Release{{Node: 1, Supported: 1, Prepared: 1}, {Node: 2, Version: "1.2", Supported: 2, Prepared: 1}, {Node: 4}},
 		Groups: []step.GroupStats{
 			{Group: 0, Role: step.Follower, State: step.Healthy, Term: 7, Lead: 1, First: 3, Commit: 20, Applied: 19, Last: 21},
 			{Group: 1, Role: step.Leader, State: step.Degraded, Term: 8, Lead: 2, First: 1, Commit: 9, Applied: 9, Last: 9, Peers: []step.PeerStats{
@@ -81,9 +82,11 @@ func clusterStats() *step.Stats {
 func TestClusterStatus(t *testing.T) {
 	f := withFakeCore(t, step.Reply{Stats: clusterStats()})
 	code, body := f.call("GET", "/cluster")
-	const want = `{"node":2,"health":"OK","members":[{"id":1,"address":"a:1","learner":false},{"id":2,"address":"b:1","learner":false},{"id":4,"address":"d:1","learner":true}],` +
+	const want = `{"node":2,"health":"OK","members":[{"id":1,"address":"a:1","learner":false,"version":"","supported_level":1,"prepared_level":1},` +
+		`{"id":2,"address":"b:1","learner":false,"version":"1.2","supported_level":2,"prepared_level":1},` +
+		`{"id":4,"address":"d:1","learner":true,"version":"","supported_level":0,"prepared_level":0}],` +
 		`"draining":[1],"groups":[{"group":0,"role":"follower","state":"healthy","term":7,"lead":1,"first":3,"commit":20,"applied":19,"last":21},` +
-		`{"group":1,"role":"leader","state":"degraded","term":8,"lead":2,"first":1,"commit":9,"applied":9,"last":9,"peers":[{"node":1,"match":9,"active":true,"learner":false},{"node":4,"match":2,"active":false,"learner":true}]}]}`
+		`{"group":1,"role":"leader","state":"degraded","term":8,"lead":2,"first":1,"commit":9,"applied":9,"last":9,"peers":[{"node":1,"match":9,"active":true,"learner":false},{"node":4,"match":2,"active":false,"learner":true}]}],"level":1}`
 	if code != 200 || body != want {
 		t.Errorf("got %d %s\nwant 200 %s", code, body, want)
 	}

@@ -127,6 +127,7 @@ func (g *Group) controlChannel(p *Partition, ch *Channel, verb uint8) {
 		g.release(p, from, p.End())
 		clear(ch.Attempts)
 		clear(ch.Due)
+		clear(ch.Failures)
 	}
 }
 

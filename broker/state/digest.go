@@ -22,10 +22,18 @@ func (d *Digest) Add(list ...uint64) {
 
 func (d *Digest) addString(s string) { d.Add(uint64(len(s)), uint64(journal.Sum([]byte(s)))) }
 
+func (d *Digest) addSettings(all Settings) {
+	for _, x := range all {
+		d.Add(uint64(x.Partition), uint64(x.Channel), uint64(journal.Sum(x.Value)))
+		d.addString(x.Name)
+	}
+}
+
 // Sum returns a hash of the in-memory metadata, independent of the checkpoint encoding.
 func (m *Metadata) Sum() uint64 {
 	var d Digest
-	d.Add(uint64(m.Groups), uint64(m.Partitions), uint64(m.channels))
+	d.Add(uint64(m.Groups), uint64(m.Partitions), uint64(m.channels), uint64(m.Level))
+	d.addSettings(m.Settings)
 	for _, x := range m.Members {
 		d.Add(x.ID, codec.Bit(x.Retired), codec.Bit(x.Draining))
 		d.addString(x.Address)
@@ -33,6 +41,9 @@ func (m *Metadata) Sum() uint64 {
 	for _, t := range m.Topics {
 		d.addString(t.Name)
 		d.Add(uint64(t.Partition), uint64(t.Group), uint64(len(t.Channels)))
+		for _, x := range t.Others {
+			d.Add(uint64(x.Partition), uint64(x.Group))
+		}
 		for _, ch := range t.Channels {
 			d.addString(ch.Name)
 			d.Add(uint64(ch.ID), uint64(len(ch.joins)))
@@ -48,7 +59,8 @@ func (m *Metadata) Sum() uint64 {
 // stored message.
 func (g *Group) Sum(read index.Reader) uint64 {
 	var d Digest
-	d.Add(uint64(g.LogTime))
+	d.Add(uint64(g.LogTime), uint64(g.Level))
+	d.addSettings(g.Settings)
 	for _, p := range g.Partitions {
 		d.addString(p.Topic)
 		d.Add(uint64(p.ID), p.Next, uint64(p.Bytes), p.KeepFrom, codec.Bit(p.Paused), p.pausedAt, uint64(len(p.Channels)))
@@ -64,6 +76,14 @@ func (g *Group) Sum(read index.Reader) uint64 {
 			for _, o := range slices.Sorted(maps.Keys(ch.Due)) {
 				d.Add(o, uint64(ch.Due[o]))
 			}
+			d.Add(uint64(ch.Epoch), ch.Expired, ch.Dead)
+			for _, o := range slices.Sorted(maps.Keys(ch.Failures)) {
+				d.Add(o, uint64(ch.Failures[o].Count), uint64(ch.Failures[o].First))
+			}
+		}
+		for _, x := range p.producers.sorted() {
+			d.addString(x.Producer)
+			d.Add(uint64(x.Epoch), x.First, x.count, x.offset, uint64(x.logTime))
 		}
 		p.Messages.Inspect(read, func(m index.Message) {
 			d.Add(m.Offset, uint64(m.LogTime), uint64(m.Due), uint64(m.Size), uint64(m.Sum))

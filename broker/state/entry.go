@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"pestle/broker/codec"
-	"pestle/broker/journal"
 )
 
 // The kinds of log entries, which are also the kinds of their journal records. Kinds 0 and
@@ -24,6 +23,12 @@ const (
 	KindMembers       = 10 // for the metadata group
 	KindDelete        = 11 // for the metadata group; the payload is a Deletion
 	KindControl       = 12 // the payload is a Control
+
+	// The remaining kinds need Level2. Kinds up to 30 are available.
+	KindLevel      = 13 // for the metadata group; the payload is a LevelRaise
+	KindSetting    = 14 // for any group
+	KindDeadLetter = 15
+	KindSeek       = 16
 )
 
 // TopicCreate is the entry that creates a topic with one partition. It has no effect if a
@@ -167,99 +172,6 @@ func decodeChannelClose(in []byte) (ChannelClose, error) {
 	return e, d.End()
 }
 
-// publish is the entry that stores messages. It batches, in order, one or more PUB, MPUB or
-// DPUB commands that were pending for the partition at the same time. The log time comes
-// first and has a fixed 8 bytes, so that the leader can fill it in. The messages run to the
-// end of the entry, each encoded as its length, the CRC-32C of its body (4 bytes) and its
-// body.
-type publish struct {
-	Partition uint32
-	LogTime   int64 // log time when the leader accepted the entry, in ns; the messages' timestamp
-	delay     int64 // time from LogTime until delivery, in ns; 0 means no delay
-	count     uint64
-	entry     []byte
-	first     int // byte offset of the first message in entry
-}
-
-// publishBody is the byte offset in a publish entry of the fields after the version and log
-// time.
-const publishBody = 1 + 8
-
-// Due returns the earliest log time at which the messages may be delivered, or 0 if they
-// are not deferred.
-func (e publish) Due() int64 {
-	if e.delay == 0 {
-		return 0
-	}
-	return e.LogTime + e.delay
-}
-
-// published is one message of a publish entry.
-type published struct {
-	Body []byte
-	Sum  uint32
-	At   int // byte offset of the body in the entry
-}
-
-// PublishHead returns the header of a publish entry. AppendMessage adds the messages to it.
-func PublishHead(partition uint32, delay int64) []byte {
-	dst := append(make([]byte, 0, 256), Version)
-	dst = binary.LittleEndian.AppendUint64(dst, 0)
-	return codec.AppendInt(codec.AppendUint(dst, uint64(partition)), delay)
-}
-
-// MessageHead is the maximum size in bytes of the length and checksum that precede each
-// body in a publish entry.
-const MessageHead = binary.MaxVarintLen32 + 4
-
-// AppendMessage adds a message to a publish entry.
-func AppendMessage(dst, body []byte) []byte {
-	dst = binary.LittleEndian.AppendUint32(codec.AppendUint(dst, uint64(len(body))), journal.Sum(body))
-	return append(dst, body...)
-}
-
-// DecodePublish decodes a publish entry. It does not copy the bodies: the result refers to
-// the input.
-func DecodePublish(in []byte) (publish, error) {
-	d := NewDecoder(in)
-	e := publish{LogTime: int64(d.Fixed64()), Partition: d.Uint32(), delay: d.Int()}
-	if d.Err == nil && (e.LogTime < 0 || e.LogTime+e.delay < e.LogTime) {
-		d.Fail(fmt.Errorf("timestamp %d with delay %d is out of range", e.LogTime, e.delay))
-	}
-	for e.entry, e.first = in, len(in)-len(d.In); len(d.In) > 0; e.count++ {
-		e.next(d)
-	}
-	if d.Err == nil && e.count == 0 {
-		d.Fail(fmt.Errorf("the entry has no messages"))
-	}
-	return e, d.End()
-}
-
-// Messages yields the entry's messages in order.
-func (e *publish) Messages(yield func(published) bool) {
-	for d := (codec.Decoder{In: e.entry[e.first:]}); len(d.In) > 0 && yield(e.next(&d)); {
-	}
-}
-
-// next reads a message from the rest of the entry.
-func (e *publish) next(rest *codec.Decoder) published {
-	size, sum := rest.Uint(), rest.Fixed32()
-	at := len(e.entry) - len(rest.In)
-	return published{Body: rest.Take(size), Sum: sum, At: at}
-}
-
-// Ledger is the entry that records a channel's delivery progress: the messages delivered,
-// finished and requeued since the channel's previous ledger entry.
-type Ledger struct {
-	Partition uint32
-	Channel   uint32
-	AsOf      int64      // log time when the entry was proposed, in ns
-	Watermark uint64     // every message delivered so far has an offset below this
-	Finished  []Span     // newly finished offsets, ascending; encoded as gaps and lengths
-	Attempts  []Attempts // delivery counts of 2 or more, by ascending offset; offsets are encoded as gaps
-	Due       []DueTime  // due times of requeued messages, by ascending offset; offsets are encoded as gaps
-}
-
 // Attempts records how many times the message at an offset was delivered.
 type Attempts struct {
 	Offset uint64
@@ -270,25 +182,6 @@ type Attempts struct {
 type DueTime struct {
 	Offset uint64
 	At     int64
-}
-
-// Encode returns the payload of the entry.
-func (e Ledger) Encode() []byte {
-	dst := codec.AppendUint(codec.AppendUint([]byte{Version}, uint64(e.Partition)), uint64(e.Channel))
-	dst = codec.AppendUint(codec.AppendInt(dst, e.AsOf), e.Watermark)
-	dst = appendSpans(dst, e.Finished)
-	dst = appendAttempts(dst, e.Attempts)
-	return appendDueTimes(dst, e.Due)
-}
-
-// DecodeLedger reads the payload of a KindLedger.
-func DecodeLedger(in []byte) (Ledger, error) {
-	d := NewDecoder(in)
-	e := Ledger{Partition: d.Uint32(), Channel: d.Uint32(), AsOf: d.Int(), Watermark: d.Uint()}
-	e.Finished = decodeSpans(d)
-	e.Attempts = decodeAttempts(d)
-	e.Due = decodeDueTimes(d)
-	return e, d.End()
 }
 
 func appendSpans(dst []byte, spans []Span) []byte {
@@ -387,23 +280,26 @@ const (
 	RecordPages      = 38 // pages with the exact file positions of the messages in a RecordListing; see package index
 )
 
-// Stamp writes into a publish entry the log time at which the leader accepted it. Other
-// kinds of entries are left unchanged.
+// Stamp writes into a publish or dead-letter entry the log time at which the leader
+// accepted it. Other kinds of entries are left unchanged.
 func Stamp(kind uint8, payload []byte, log int64) {
-	if kind == KindPublish && len(payload) >= publishBody {
+	if StoresMessages(kind) && len(payload) >= publishBody {
 		binary.LittleEndian.PutUint64(payload[1:], uint64(log))
 	}
 }
 
+// StoresMessages reports whether entries of the given kind add messages to a partition.
+func StoresMessages(kind uint8) bool { return kind == KindPublish || kind == KindDeadLetter }
+
 // IsStamped reports whether records of the given kind carry their group's log time.
 func IsStamped(kind uint8) bool {
-	return kind == KindPublish || kind == KindLedger || kind == RecordSnapshot
+	return StoresMessages(kind) || kind == KindLedger || kind == RecordSnapshot
 }
 
 // StampOf returns the log time that an entry carries, or 0 if it carries none.
 func StampOf(kind uint8, payload []byte) int64 {
 	switch kind {
-	case KindPublish:
+	case KindPublish, KindDeadLetter:
 		if len(payload) >= publishBody {
 			return int64(binary.LittleEndian.Uint64(payload[1:]))
 		}
@@ -418,8 +314,20 @@ func StampOf(kind uint8, payload []byte) int64 {
 // MaxAddress is the maximum length of a node's address, in bytes.
 const MaxAddress = 255
 
-// CheckEntry validates an entry that another node has forwarded, so that a malformed entry
-// is never committed. longest is the maximum delay of a deferred publish, in ns.
+// CheckForwarded validates an entry that another node has forwarded. longest is the maximum
+// delay of a deferred publish, in ns. It refuses the kinds that only a group's leader
+// proposes.
+func CheckForwarded(group uint32, kind uint8, payload []byte, longest int64) error {
+	switch kind {
+	case KindLedger, KindLevel, KindDeadLetter, KindSeek:
+		return fmt.Errorf("entries of kind %d are not forwarded", kind)
+	}
+	return CheckEntry(group, kind, payload, longest)
+}
+
+// CheckEntry validates an entry before a leader appends it to the log, so that a malformed
+// entry is never committed. The entry must already have its timestamp. longest is the
+// maximum delay of a deferred publish, in ns.
 //
 // It does not check that the entry's partition exists. The partition may be opened by an
 // earlier entry that a leader with a slow disk has not applied yet.
@@ -427,7 +335,11 @@ func CheckEntry(group uint32, kind uint8, payload []byte, longest int64) error {
 	var err error
 	switch kind {
 	case KindTopicCreate:
-		_, err = decodeTopicCreate(payload)
+		if LevelOf(payload) == Level1 {
+			_, err = decodeTopicCreate(payload)
+		} else {
+			_, err = decodePartitionedCreate(payload)
+		}
 	case KindChannelCreate:
 		_, err = decodeChannelCreate(payload)
 	case KindChannelLeave:
@@ -447,26 +359,29 @@ func CheckEntry(group uint32, kind uint8, payload []byte, longest int64) error {
 	case KindPublish:
 		var e publish
 		e, err = DecodePublish(payload)
-		if err == nil && e.delay > longest {
-			err = fmt.Errorf("its delay is %d ns, which is more than %d", e.delay, longest)
+		if err == nil && e.longest > longest {
+			err = fmt.Errorf("its delay is %d ns, which is more than %d", e.longest, longest)
 		}
+	case KindLedger:
+		_, err = DecodeLedger(payload)
+	case KindLevel:
+		_, err = decodeLevelRaise(payload)
+	case KindSetting:
+		_, err = decodeSettingEntry(payload)
+	case KindDeadLetter:
+		_, err = decodeDeadLetter(payload)
+	case KindSeek:
+		_, err = decodeSeek(payload)
 	default:
 		err = fmt.Errorf("entries of kind %d are not forwarded", kind)
 	}
-	if meta := kind <= KindChannelLeave || kind == KindMembers || kind == KindDelete; err == nil && meta != (group == 0) {
+	if err == nil && kind != KindSetting && isMetadataKind(kind) != (group == 0) {
 		err = fmt.Errorf("entries of kind %d are not for group %d", kind, group)
 	}
 	return err
 }
 
-// Version is the first byte of every entry.
-const Version = 3
-
-// NewDecoder checks the payload's version byte and returns a decoder positioned after it.
-func NewDecoder(in []byte) *codec.Decoder {
-	d := &codec.Decoder{In: in}
-	if v := d.Byte(); d.Err == nil && v != Version {
-		d.Fail(fmt.Errorf("format version %d is not supported; this release reads version %d", v, Version))
-	}
-	return d
+// isMetadataKind reports whether entries of the given kind belong only in group 0.
+func isMetadataKind(kind uint8) bool {
+	return kind <= KindChannelLeave || kind == KindMembers || kind == KindDelete || kind == KindLevel
 }

@@ -52,7 +52,8 @@ func TestMalformedEntriesAreRejected(t *testing.T) {
 		want string
 	}{
 		{"nothing", KindPublish, nil, "unexpected end of data"},
-		{"a newer version", KindPublish, []byte{Version + 1}, "format version 4 is not supported"},
+		{"a newer version", KindPublish, []byte{Version2 + 1}, "written by a newer release"},
+		{"the version of an unreleased build", KindPublish, []byte{Version + 1}, "format version 4 is not supported"},
 		{"bytes left over", KindPartitionOpen, []byte{Version, 7, 1, 't', 0}, "unexpected data after the last field (length 1)"},
 		{"a name too long", KindPartitionOpen, append([]byte{Version, 7, 65}, make([]byte, 65)...), "string of 65 bytes"},
 		{"a name cut short", KindPartitionOpen, []byte{Version, 7, 9, 't'}, "unexpected end of data"},
@@ -78,7 +79,7 @@ func TestMalformedEntriesAreRejected(t *testing.T) {
 	}
 }
 
-// Applying an entry that is inconsistent with the state returns an error.
+// An entry that is inconsistent with the state either fails or is reported as an anomaly.
 func TestInconsistentEntries(t *testing.T) {
 	g := &Group{Keep: Nowhere{}}
 	apply := func(kind uint8, e interface{ Encode() []byte }) error {
@@ -115,8 +116,10 @@ func TestInconsistentEntries(t *testing.T) {
 		"due time of nothing":          {Watermark: 5, Due: []DueTime{{6, 2}}},
 	} {
 		e.Partition, e.Channel, e.AsOf = 1, 1, 5
-		if err := apply(KindLedger, e); err == nil {
-			t.Errorf("%s: accepted", name)
+		g.Anomaly = ""
+		nonexistent := e.end() > 6
+		if err := apply(KindLedger, e); nonexistent != (err != nil) || nonexistent == (g.Anomaly != "") {
+			t.Errorf("%s: error %v, anomaly %q", name, err, g.Anomaly)
 		}
 	}
 	if apply(KindTopicCreate, TopicCreate{"t"}) == nil {
@@ -179,7 +182,7 @@ type publishOf struct {
 }
 
 func (e publishOf) Encode() []byte {
-	dst := PublishHead(e.Partition, e.delay)
+	dst := PublishHead(Level1, e.Partition, e.delay)
 	binary.LittleEndian.PutUint64(dst[1:], uint64(e.LogTime))
 	for _, body := range e.bodies {
 		dst = AppendMessage(dst, []byte(body))

@@ -11,12 +11,14 @@ import (
 // Metadata is the replicated state of group 0: the cluster's members, and its topics and
 // channels in order of creation.
 type Metadata struct {
+	Level      Level  // the cluster's feature level
 	Groups     uint32 // number of data groups in the cluster, or 0 if this node does not know it yet
 	Members    []member
 	Partitions uint32 // number of partition IDs allocated so far; IDs start at 1
 	channels   uint32 // last ID allocated to a channel or a Join; the two share one counter, which starts at 1
 	Topics     []*Topic
 	ByName     map[string]*Topic
+	Settings   Settings
 }
 
 // member is a current or former node of the cluster.
@@ -90,8 +92,9 @@ func (m *Metadata) ChangeMembers(e MembersChange) {
 // Topic is the metadata of one topic.
 type Topic struct {
 	Name      string
-	Partition uint32
-	Group     uint32 // ID of the data group that holds the partition
+	Partition uint32      // ID of the first partition, which also identifies the topic
+	Group     uint32      // ID of the data group that holds the first partition
+	Others    []Placement // the further partitions; always empty at level 1
 	Channels  []ChannelInfo
 }
 
@@ -103,11 +106,10 @@ type ChannelInfo struct {
 }
 
 // NewMetadata returns the empty metadata of a cluster that is not bootstrapped yet.
-func NewMetadata() *Metadata { return &Metadata{ByName: map[string]*Topic{}} }
+func NewMetadata() *Metadata { return &Metadata{Level: Level1, ByName: map[string]*Topic{}} }
 
-// Full reports whether all partition IDs are used up. A message ID has 20 bits for the
-// partition.
-func (m *Metadata) Full() bool { return m.Partitions >= MaxPartition }
+// Full reports whether all partition IDs are used up.
+func (m *Metadata) Full() bool { return m.partitionsLeft() == 0 }
 
 // Channel returns the topic's channel with the given name, and whether it exists.
 func (t *Topic) Channel(name string) (ChannelInfo, bool) {
@@ -129,7 +131,7 @@ func (t *Topic) Has(id uint32) bool {
 // this node may be a deposed leader of group 0 that has not heard from its successor yet.
 func (m *Metadata) Dropped(p *Partition) bool {
 	t := m.ByName[p.Topic]
-	return p.ID <= m.Partitions && (t == nil || t.Partition != p.ID)
+	return p.ID <= m.Partitions && (t == nil || !t.Owns(p.ID))
 }
 
 // Closed reports whether the channel with the given ID has been deleted from t. An ID that
@@ -139,8 +141,27 @@ func (m *Metadata) Closed(t *Topic, id uint32) bool { return id <= m.channels &&
 
 // Apply applies one entry and returns the name of the affected topic.
 func (m *Metadata) Apply(kind uint8, payload []byte) (string, error) {
+	topic, err := m.apply(kind, payload)
+	if kind == KindDelete || kind == KindChannelLeave || kind == KindMembers {
+		m.Settings.prune(m.hasOwner)
+	}
+	return topic, err
+}
+
+func (m *Metadata) apply(kind uint8, payload []byte) (string, error) {
+	if LevelOf(payload) > m.Level && kind != KindLevel {
+		return "", fmt.Errorf("entry of kind %d needs feature level %d, and the cluster is at level %d", kind, LevelOf(payload), m.Level)
+	}
 	switch kind {
 	case KindTopicCreate:
+		if LevelOf(payload) > Level1 {
+			e, err := decodePartitionedCreate(payload)
+			if err != nil {
+				return "", fmt.Errorf("topic-create entry: %w", err)
+			}
+			m.createPartitioned(e)
+			return e.Name, nil
+		}
 		e, err := decodeTopicCreate(payload)
 		if err != nil {
 			return "", fmt.Errorf("topic-create entry: %w", err)
@@ -179,6 +200,22 @@ func (m *Metadata) Apply(kind uint8, payload []byte) (string, error) {
 		return m.remove(e), nil
 	case KindMigrated:
 		m.channels++
+		return "", nil
+	case KindLevel:
+		e, err := decodeLevelRaise(payload)
+		if err != nil {
+			return "", fmt.Errorf("feature-level entry: %w", err)
+		}
+		m.Level = max(m.Level, e.Level)
+		return "", nil
+	case KindSetting:
+		e, err := decodeSettingEntry(payload)
+		if err != nil {
+			return "", fmt.Errorf("setting entry: %w", err)
+		}
+		if m.hasOwner(e) {
+			m.Settings.set(e)
+		}
 		return "", nil
 	}
 	return "", fmt.Errorf("entry of kind %d does not belong in the metadata group", kind)
@@ -230,7 +267,7 @@ func (m *Metadata) leaveChannel(e ChannelLeave) {
 
 // Checkpoint returns an encoding of the whole metadata, which LoadMetadata decodes.
 func (m *Metadata) Checkpoint() []byte {
-	dst := codec.AppendUint(codec.AppendUint([]byte{Version}, uint64(m.Partitions)), uint64(m.channels))
+	dst := codec.AppendUint(codec.AppendUint(checkpointHead(m.Level, m.Settings, m.sections), uint64(m.Partitions)), uint64(m.channels))
 	dst = codec.AppendUint(codec.AppendUint(dst, uint64(m.Groups)), uint64(len(m.Members)))
 	for _, x := range m.Members {
 		flags := byte(0)
@@ -260,7 +297,7 @@ func (m *Metadata) Checkpoint() []byte {
 // LoadMetadata reads what Checkpoint wrote.
 func LoadMetadata(in []byte) (*Metadata, error) {
 	m := NewMetadata()
-	d := NewDecoder(in)
+	d, sections := openCheckpoint(in)
 	m.Partitions, m.channels = d.Uint32(), d.Uint32()
 	if m.Groups = d.Uint32(); m.Groups > MaxGroups {
 		d.Fail(fmt.Errorf("%d data groups exceed the maximum of %d", m.Groups, MaxGroups))
@@ -282,6 +319,7 @@ func LoadMetadata(in []byte) (*Metadata, error) {
 		}
 		m.add(t)
 	}
+	loadSections(d, sections, &m.Level, &m.Settings, m.loadRecord)
 	if err := d.End(); err != nil {
 		return nil, fmt.Errorf("checkpoint of the metadata group: %w", err)
 	}

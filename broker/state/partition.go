@@ -13,7 +13,7 @@ import (
 // Limits that follow from the sizes of the message ID and the attempt count in NSQ's
 // protocol.
 const (
-	MaxPartition = 1<<20 - 1 // a message ID has 20 bits for the partition
+	MaxPartition = 1<<20 - 1 // highest partition ID at level 1: a message ID has 20 bits for it
 	MaxOffset    = 1 << 44   // a message ID has 44 bits for the offset
 	MaxAttempts  = 1<<16 - 1 // the attempt count has 16 bits and saturates at this value
 )
@@ -42,20 +42,29 @@ type Group struct {
 	LogTime    int64        // highest log time of any applied entry, in ns
 	Partitions []*Partition // sorted by ID
 	ended      []channelKey // most recently deleted partitions and channels; see markEnded
-	Keep       Keeper
+	Settings   Settings
+	// Level is the highest feature level of any applied entry, or 0 until that exceeds level
+	// 1. It selects the form of the checkpoint.
+	Level Level
+	Keep  Keeper
+	// Anomaly describes the first ledger entry that was late or repeated, or is empty. It is
+	// not replicated. Applying such an entry is safe, but a correct leader does not propose
+	// one, so the simulator reports it.
+	Anomaly string
 }
 
 // Partition is one log of messages and the channels that read it.
 type Partition struct {
-	ID       uint32
-	Topic    string
-	Next     uint64 // offset of the next message
-	Bytes    int64  // total size of all bodies ever stored
-	KeepFrom uint64 // while there is no channel, messages from this offset on are kept for the first channel
-	Paused   bool   // new messages are not passed to the channels
-	pausedAt uint64 // while Paused, the offset of the first message published after the pause
-	Channels []*Channel
-	Messages index.Index
+	ID        uint32
+	Topic     string
+	Next      uint64 // offset of the next message
+	Bytes     int64  // total size of all bodies ever stored
+	KeepFrom  uint64 // while there is no channel, messages from this offset on are kept for the first channel
+	Paused    bool   // new messages are not passed to the channels
+	pausedAt  uint64 // while Paused, the offset of the first message published after the pause
+	Channels  []*Channel
+	Messages  index.Index
+	producers producers
 }
 
 // Channel is the replicated state of a channel: the finished offsets, and the attempt
@@ -72,6 +81,12 @@ type Channel struct {
 	// Due holds, by offset, the due times of unfinished messages that were requeued, or
 	// were published with a delay and have been delivered.
 	Due map[uint64]int64
+
+	// The remaining fields stay zero at level 1.
+	Epoch    uint32              // number of Seek entries applied to the channel
+	Failures map[uint64]Failures // failures of unfinished messages, by offset
+	Expired  uint64              // number of finished messages that expired
+	Dead     uint64              // number of finished messages that became dead letters
 }
 
 // Partition returns the partition with the given ID, or nil if the group does not have it.
@@ -119,12 +134,26 @@ func (ch *Channel) Floor() uint64 { return ch.Finished.Next(ch.Start) }
 // Applied is the result of applying an entry to a Group.
 type Applied struct {
 	Partition *Partition
-	From      uint64 // offset of the first message that a publish stored or a control entry affected
+	From      uint64    // offset of the first message that a publish stored or a control entry affected
+	Deferred  bool      // some messages of the publish have a delay
+	Full      bool      // the publish stored nothing, because the partition has run out of offsets
+	Skipped   []Skipped // runs of the publish that were not stored
 }
 
 // Apply applies one entry. where is the position of the payload in the journal. An entry
 // for a partition that has been dropped has no effect.
 func (g *Group) Apply(kind uint8, payload []byte, where journal.Position) (Applied, error) {
+	done, err := g.apply(kind, payload, where)
+	if level := LevelOf(payload); err == nil && level > Level1 {
+		g.Level = max(g.Level, level)
+	}
+	if kind == KindChannelClose || kind == KindControl {
+		g.Settings.prune(g.hasOwner)
+	}
+	return done, err
+}
+
+func (g *Group) apply(kind uint8, payload []byte, where journal.Position) (Applied, error) {
 	switch kind {
 	case KindPartitionOpen:
 		e, err := decodePartitionOpen(payload)
@@ -151,7 +180,7 @@ func (g *Group) Apply(kind uint8, payload []byte, where journal.Position) (Appli
 		if err != nil {
 			return Applied{}, fmt.Errorf("publish entry: %w", err)
 		}
-		return g.publish(e, where)
+		return g.publish(e, where), nil
 	case KindLedger:
 		e, err := DecodeLedger(payload)
 		if err != nil {
@@ -164,6 +193,27 @@ func (g *Group) Apply(kind uint8, payload []byte, where journal.Position) (Appli
 			return Applied{}, fmt.Errorf("control entry: %w", err)
 		}
 		return g.control(e), nil
+	case KindSetting:
+		e, err := decodeSettingEntry(payload)
+		if err != nil {
+			return Applied{}, fmt.Errorf("setting entry: %w", err)
+		}
+		if g.hasOwner(e) {
+			g.Settings.set(e)
+		}
+		return Applied{Partition: g.Partition(e.Partition)}, nil
+	case KindDeadLetter:
+		e, err := decodeDeadLetter(payload)
+		if err != nil {
+			return Applied{}, fmt.Errorf("dead-letter entry: %w", err)
+		}
+		return g.deadLetter(e, len(payload), where), nil
+	case KindSeek:
+		e, err := decodeSeek(payload)
+		if err != nil {
+			return Applied{}, fmt.Errorf("seek entry: %w", err)
+		}
+		return g.seek(e), nil
 	}
 	return Applied{}, fmt.Errorf("entry of kind %d does not belong in a data group", kind)
 }
@@ -292,94 +342,10 @@ func (p *Partition) NextNeeded(from uint64) uint64 {
 	return first
 }
 
-func (g *Group) publish(e publish, where journal.Position) (Applied, error) {
-	g.LogTime = max(g.LogTime, e.LogTime) // even if the topic is deleted, because the group's clocks follow LogTime
-	p := g.Partition(e.Partition)
-	if p == nil {
-		return Applied{}, nil
-	}
-	if p.Next+e.count > MaxOffset {
-		return Applied{}, fmt.Errorf("publish entry: partition %d is full", e.Partition)
-	}
-	from := p.Next
-	for x := range e.Messages {
-		m := index.Message{
-			Offset:  p.Next,
-			LogTime: e.LogTime,
-			Due:     e.Due(),
-			Size:    uint32(len(x.Body)),
-			Sum:     x.Sum,
-			Where:   journal.Position{File: where.File, Offset: where.Offset + int64(x.At)},
-		}
-		p.Messages.Put(m)
-		p.Next++
-		p.Bytes += int64(len(x.Body))
-		g.Keep.Keep(&p.Messages, m, x.Body)
-	}
-	return Applied{Partition: p, From: from}, nil
-}
-
-// applyLedger updates a channel with the deliveries, finishes and requeues that the entry
-// records.
-func (g *Group) applyLedger(e Ledger) (Applied, error) {
-	g.LogTime = max(g.LogTime, e.AsOf)
-	p := g.Partition(e.Partition)
-	if p == nil {
-		return Applied{}, nil
-	}
-	ch := p.Channel(e.Channel)
-	if ch == nil || e.Watermark <= ch.Start {
-		return Applied{Partition: p}, nil // the channel was closed or emptied after the entry was proposed
-	}
-	if err := ch.check(e, p.Next); err != nil {
-		return Applied{}, fmt.Errorf("ledger entry of channel %d, partition %d: %w", e.Channel, e.Partition, err)
-	}
-	ch.Watermark, ch.AsOf = e.Watermark, e.AsOf
-	for _, x := range e.Attempts {
-		ch.Attempts[x.Offset] = x.Count
-	}
-	for _, x := range e.Due {
-		ch.Due[x.Offset] = x.At
-	}
-	for _, s := range e.Finished {
-		ch.Finished.Add(s)
-		for o := s.Lo; o < s.Hi; o++ {
-			delete(ch.Attempts, o)
-			delete(ch.Due, o)
-		}
-		g.release(p, s.Lo, s.Hi)
-	}
-	return Applied{Partition: p}, nil
-}
-
-// check returns an error if a ledger entry is inconsistent with the channel's state. next
-// is the partition's next offset.
-func (ch *Channel) check(e Ledger, next uint64) error {
-	if e.Watermark < ch.Watermark || e.Watermark > next || e.AsOf < ch.AsOf {
-		return fmt.Errorf("watermark %d at time %d is inconsistent with the previous watermark %d at time %d and the next offset %d", e.Watermark, e.AsOf, ch.Watermark, ch.AsOf, next)
-	}
-	for _, s := range e.Finished {
-		if s.Lo < ch.Start || s.Hi > next || ch.Finished.overlaps(s) {
-			return fmt.Errorf("offsets %d to %d are finished twice or do not exist", s.Lo, s.Hi-1)
-		}
-	}
-	for _, x := range e.Attempts {
-		if x.Offset >= next || !ch.Unfinished(x.Offset) {
-			return fmt.Errorf("offset %d has an attempt count but is finished or does not exist", x.Offset)
-		}
-	}
-	for _, x := range e.Due {
-		if x.Offset >= next || !ch.Unfinished(x.Offset) {
-			return fmt.Errorf("offset %d has a due time but is finished or does not exist", x.Offset)
-		}
-	}
-	return nil
-}
-
 // Checkpoint returns an encoding of the group's state without its messages, which LoadGroup
 // decodes.
 func (g *Group) Checkpoint() []byte {
-	dst := codec.AppendUint(codec.AppendInt([]byte{Version}, g.LogTime), uint64(len(g.Partitions)))
+	dst := codec.AppendUint(codec.AppendInt(checkpointHead(g.Level, g.Settings, g.sections), g.LogTime), uint64(len(g.Partitions)))
 	for _, p := range g.Partitions {
 		dst = codec.AppendWord(codec.AppendUint(dst, uint64(p.ID)), p.Topic)
 		dst = codec.AppendUint(codec.AppendInt(codec.AppendUint(dst, p.Next), p.Bytes), p.KeepFrom)
@@ -415,7 +381,7 @@ func (ch *Channel) Encode(dst []byte) []byte {
 // caller must restore them.
 func LoadGroup(in []byte, keep Keeper) (*Group, error) {
 	g := &Group{Keep: keep}
-	d := NewDecoder(in)
+	d, sections := openCheckpoint(in)
 	g.LogTime = d.Int()
 	for range d.Count(8) {
 		p := &Partition{ID: d.Uint32(), Topic: d.Word(), Next: d.Uint(), Bytes: d.Int(), KeepFrom: d.Uint(), Paused: d.Uint() != 0, pausedAt: d.Uint()}
@@ -430,6 +396,7 @@ func LoadGroup(in []byte, keep Keeper) (*Group, error) {
 	for len(d.In) > 0 && d.Err == nil {
 		g.ended = append(g.ended, channelKey{d.Uint32(), d.Uint32()})
 	}
+	loadSections(d, sections, &g.Level, &g.Settings, g.loadRecord)
 	if err := d.End(); err != nil {
 		return nil, fmt.Errorf("checkpoint of a data group: %w", err)
 	}

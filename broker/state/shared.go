@@ -7,6 +7,9 @@ type Shared struct {
 	Meta   *Metadata
 	Groups []*Group // group g is Groups[g-1]
 	Keeper Keeper   // manages this node's storage for the messages of all groups
+	// Malformed describes the first entry that this node created and then had to refuse, or is
+	// empty. It is not replicated. It indicates a bug, which the simulator reports.
+	Malformed string
 }
 
 // Group returns the data group with the given ID, creating it if necessary.

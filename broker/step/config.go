@@ -48,6 +48,14 @@ type Config struct {
 	// follower that lags further gets a snapshot. A node without peers keeps at most 64
 	// KiB. Default: 8 MiB.
 	LogBytes int64
+
+	Release string // Version of this build, which the node announces to its peers.
+	// InitialLevel is the feature level at which a new cluster starts. It has no effect on an
+	// existing cluster. Default: the highest level that all of the initial members support.
+	InitialLevel uint8
+	// MaxLevel makes the node behave like a release that supports no higher feature level,
+	// for tests of upgrades. Default: the highest level of this build.
+	MaxLevel uint8
 }
 
 const (

@@ -172,6 +172,7 @@ const (
 	ReqTransfer                             // Transfer leadership of Group (0 for the metadata, or AllGroups) to Node.
 	ReqDrain                                // Move all leadership off Node so that it can be stopped. With Undo, let it lead again.
 	ReqReplace                              // Replace Node with the joining node NewNode at Address. If NewNode is 0, only remove Node.
+	ReqUpgrade                              // Start to raise the cluster's feature level. It is done when Stats.Level has risen.
 )
 
 // AllGroups as Request.Group means every group.
@@ -287,6 +288,8 @@ type Stats struct {
 	StartWall  int64  // Start time of the node, in ns since the Unix epoch.
 	Node       uint64
 	Cluster    []Member     // Members of the cluster according to the metadata.
+	Releases   []Release    // Software of each member, in the order of Cluster.
+	Level      uint8        // The cluster's feature level.
 	Draining   []uint64     // IDs of the drained nodes, which should not lead.
 	Groups     []GroupStats // Indexed by group ID.
 	Quarantine string       // Why the node is quarantined and how to replace it; empty if it is not quarantined.

@@ -269,6 +269,7 @@ func (f *brokerFlags) run(cmd *cobra.Command) error {
 	if err != nil {
 		return &exitError{exitHarness, err}
 	}
+	cfg.Release = brokerRelease()
 	s, err := server.Open(server.Config{
 		Core: cfg, TCPAddress: f.tcp, HTTPAddress: f.http, PeerAddress: f.peer, BroadcastAddress: f.broadcast,
 		FS: dir, Clock: clock, Log: log,

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"pestle/broker/state"
 	"pestle/broker/step"
 )
 
@@ -19,6 +20,7 @@ type clusterFlags struct {
 	cluster string
 	join    bool
 	groups  uint32
+	level   uint8
 }
 
 // maxDataGroups is the upper limit of --data-groups. No machine benefits from more Raft
@@ -30,6 +32,7 @@ func (f *clusterFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.peer, "peer-address", "", "`host:port` to listen on for other nodes (default this node's address in --cluster)")
 	flags.StringVar(&f.cluster, "cluster", "", "`nodes` that a new cluster begins with, this one among them: 1=host:port,2=host:port,3=host:port")
 	flags.BoolVar(&f.join, "join", false, "wait to be added to a running cluster; --cluster tells where its nodes are")
+	flags.Uint8Var(&f.level, "initial-feature-level", 0, "feature `level` of a new cluster, the same on every node; 1 keeps its data readable by release 4a60afa (default the highest)")
 	flags.Uint32Var(&f.groups, "data-groups", 4, "`number` of groups, each with a leader of its own, that topics are spread over, 1 to 64; the same on every node")
 }
 
@@ -41,6 +44,10 @@ func (f *clusterFlags) set(cfg *step.Config) error {
 	if f.groups < 1 || f.groups > maxDataGroups {
 		return fmt.Errorf("--data-groups is %d; it must be 1 to %d", f.groups, maxDataGroups)
 	}
+	if f.level > state.MaxLevel {
+		return fmt.Errorf("--initial-feature-level is %d; it must be 1 to %d", f.level, state.MaxLevel)
+	}
+	cfg.InitialLevel = f.level
 	cfg.Node, cfg.DataGroups, cfg.Join = f.node, f.groups, f.join
 	if f.cluster == "" {
 		switch {

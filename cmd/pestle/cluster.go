@@ -38,6 +38,7 @@ node is in quarantine; 2 the node cannot be reached; 64 wrong usage.`,
 	}
 	cmd.PersistentFlags().StringVar(&node.http, "http", "127.0.0.1:4151", "`host:port` of a node's HTTP address")
 	cmd.AddCommand(clusterStatusCommand(&node), clusterTransferCommand(&node), clusterDrainCommand(&node), clusterReplaceCommand(&node))
+	cmd.AddCommand(clusterUpgradeCommand(&node))
 	return cmd
 }
 

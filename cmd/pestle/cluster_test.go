@@ -43,8 +43,12 @@ func runCluster(t *testing.T, node http.Handler, args ...string) (code int, out,
 
 func threeNodes() server.ClusterStatus {
 	return server.ClusterStatus{
-		Node: 2, Health: "OK", Draining: []uint64{1},
-		Members: []server.MemberStatus{{ID: 1, Address: "a:4160"}, {ID: 2, Address: "b:4160"}, {ID: 4, Address: "long.example:4160", Learner: true}},
+		Node: 2, Health: "OK", Draining: []uint64{1}, Level: 1,
+		Members: []server.MemberStatus{
+			{ID: 1, Address: "a:4160", SupportedLevel: 1, PreparedLevel: 1},
+			{ID: 2, Address: "b:4160", Version: "1.2.0", SupportedLevel: 2, PreparedLevel: 1},
+			{ID: 4, Address: "long.example:4160", Learner: true},
+		},
 		Groups: []server.GroupStatus{
 			{Group: 0, Role: "follower", State: "healthy", Term: 7, Lead: 1, Commit: 20, Applied: 19, Last: 21},
 			{Group: 1, Role: "leader", State: "degraded", Term: 8, Lead: 2, Commit: 9, Applied: 9, Last: 9, Peers: []server.PeerStatus{
@@ -69,10 +73,12 @@ func answering(t *testing.T, st server.ClusterStatus) *fakeNode {
 func TestClusterStatusIsATable(t *testing.T) {
 	node := answering(t, threeNodes())
 	code, out, errors := runCluster(t, node, "status")
-	const want = `NODE  ADDRESS            LEADS     NOTES
-1     a:4160             metadata  draining
-2     b:4160             1, 2      asked
-4     long.example:4160  -         learner
+	const want = `NODE  ADDRESS            VERSION  MAX LEVEL  LEADS     NOTES
+1     a:4160             older    1          metadata  draining
+2     b:4160             1.2.0    2          1, 2      asked
+4     long.example:4160  ?        ?          -         learner
+
+feature level 1; level 2 needs the new release on every node
 
 GROUP     STATE     LEADER  TERM  COMMIT  APPLIED  BEHIND
 metadata  healthy   1       7     20      19       ?

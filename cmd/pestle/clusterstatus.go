@@ -53,12 +53,12 @@ quarantine; 2 the node cannot be reached; 64 wrong usage.`,
 // printStatus prints the node and group tables, followed by one line per cluster problem.
 func printStatus(out io.Writer, st *server.ClusterStatus) {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "NODE\tADDRESS\tLEADS\tNOTES")
+	fmt.Fprintln(table, "NODE\tADDRESS\tVERSION\tMAX LEVEL\tLEADS\tNOTES")
 	for _, m := range st.Members {
-		fmt.Fprintf(table, "%d\t%s\t%s\t%s\n", m.ID, m.Address, leads(st, m.ID), notes(st, m))
+		fmt.Fprintf(table, "%d\t%s\t%s\t%s\t%s\n", m.ID, m.Address, memberVersion(m), leads(st, m.ID), notes(st, m))
 	}
 	_ = table.Flush() // there is nowhere to report a failed write to the terminal
-	fmt.Fprintln(out)
+	fmt.Fprintf(out, "\n%s\n\n", levelSummary(st))
 	fmt.Fprintln(table, "GROUP\tSTATE\tLEADER\tTERM\tCOMMIT\tAPPLIED\tBEHIND")
 	for _, g := range st.Groups {
 		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%d\t%s\n", g.Name(), g.State, leader(g), g.Term, g.Commit, g.Applied, formatLag(g))

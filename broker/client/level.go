@@ -1,0 +1,81 @@
+package client
+
+import (
+	"fmt"
+	"strings"
+
+	"pestle/broker/state"
+	"pestle/broker/step"
+)
+
+// Error codes of requests that concern the cluster's feature level.
+const (
+	CodeLevelTooLow    = "FEATURE_LEVEL_TOO_LOW" // the request needs a higher level
+	CodeUpgradeBlocked = "UPGRADE_BLOCKED"       // some member is not known to support the next level
+)
+
+// levelAdvice returns "" if the cluster has reached the given feature level. Otherwise it
+// says that feature needs the level, and how to get there.
+func (c *Clients) levelAdvice(level state.Level, feature string) string {
+	if c.Meta.Level >= level {
+		return ""
+	}
+	text := fmt.Sprintf("%s needs cluster feature level %d, but the cluster is at level %d", feature, level, c.Meta.Level)
+	if c.peers.Identity.Level >= level {
+		return text + "; the upgrade has started, so try again, or run pestle cluster upgrade to see which node it waits for"
+	}
+	return text + "; once every node runs this release, run pestle cluster upgrade"
+}
+
+// requireLevel reports whether the cluster has reached the feature level that a request
+// needs. If not, it refuses the request. feature names it, as in "adding a node".
+func (c *Clients) requireLevel(r *step.Request, level state.Level, feature string, fx *step.Effects) bool {
+	advice := c.levelAdvice(level, feature)
+	if advice != "" {
+		fx.Reply(r.ID, CodeLevelTooLow, advice)
+	}
+	return advice == ""
+}
+
+// upgrade starts to raise the cluster to the highest feature level that this node supports,
+// unless some member is not known to support it. The nodes complete the upgrade by
+// themselves; see package cluster.
+func (c *Clients) upgrade(r *step.Request, fx *step.Effects) {
+	level := c.peers.Supported()
+	if c.Meta.Level >= level {
+		fx.Reply(r.ID, "", "")
+		return
+	}
+	if why, refused := c.consensus.Refusal(0); refused {
+		fx.Reply(r.ID, CodeUpgradeBlocked, why)
+		return
+	}
+	if blockers := c.upgradeBlockers(level); len(blockers) > 0 {
+		fx.Reply(r.ID, CodeUpgradeBlocked, strings.Join(blockers, "; "))
+		return
+	}
+	if !c.peers.Prepare(level, fx) {
+		fx.Reply(r.ID, CodeUpgradeBlocked, fmt.Sprintf("node %d is waiting for its next journal file: check its free disk space and try again", c.Config.Node))
+		return
+	}
+	fx.Reply(r.ID, "", "")
+}
+
+// upgradeBlockers returns one sentence for each node that prevents an upgrade to level.
+func (c *Clients) upgradeBlockers(level state.Level) (list []string) {
+	if m := c.Meta.Member(c.Config.Node); m == nil || m.Retired {
+		return []string{fmt.Sprintf("node %d is not a member of the cluster: ask another node", c.Config.Node)}
+	}
+	for _, node := range c.consensus.Recipients() {
+		switch r := c.peers.ReleaseOf(node); {
+		case r.Prepared >= level:
+		case c.Meta.Member(node).Retired:
+			list = append(list, fmt.Sprintf("node %d is still being replaced or removed: wait until that is complete", node))
+		case !r.Reachable:
+			list = append(list, fmt.Sprintf("node %d is not reachable from node %d: start it, or replace it if it is lost", node, c.Config.Node))
+		case r.Supported < level:
+			list = append(list, fmt.Sprintf("node %d supports only feature level %d: restart it with the new release", node, r.Supported))
+		}
+	}
+	return list
+}

@@ -1,0 +1,26 @@
+package server
+
+import (
+	"net/http"
+	"net/url"
+
+	"pestle/broker/step"
+)
+
+// upgrade handles POST /cluster/upgrade, which starts to raise the cluster's feature level.
+// The upgrade is complete when GET /cluster shows the new level.
+func (s *Server) upgrade(r *http.Request) (any, error) {
+	return s.change(r, func(url.Values) (step.Request, error) { return step.Request{Kind: step.ReqUpgrade}, nil })
+}
+
+// describeReleases adds the feature level and the members' versions to a status.
+func (c *ClusterStatus) describeReleases(st *step.Stats) {
+	c.Level = int(st.Level)
+	for _, r := range st.Releases {
+		for i := range c.Members {
+			if m := &c.Members[i]; m.ID == r.Node {
+				m.Version, m.SupportedLevel, m.PreparedLevel = r.Version, int(r.Supported), int(r.Prepared)
+			}
+		}
+	}
+}

@@ -1,0 +1,102 @@
+package state
+
+import (
+	"errors"
+	"fmt"
+
+	"pestle/broker/codec"
+)
+
+// Level is a cluster feature level: the set of formats that every member is known to read.
+// Code that proposes an entry or sends a frame looks at the level. Code that applies an
+// entry looks only at the entry's own version byte, because a data group cannot read the
+// metadata, and an entry of an older form may be committed long after the level was raised.
+type Level = uint8
+
+// The feature levels.
+const (
+	// Level1 is exactly what release 4a60afa reads and writes.
+	Level1 Level = 1
+	// Level2 adds the payloads that start with Version2.
+	Level2 Level = 2
+	// MaxLevel is the highest level that this release supports.
+	MaxLevel = Level2
+)
+
+// The values of the first byte of an entry or journal record. A number is never reused:
+// 1 belongs to release 65b9c6a, and unreleased builds wrote 2 and 4. The next free one is 6.
+const (
+	Version  = 3 // a payload that every level can read
+	Version2 = 5 // a payload that needs Level2
+)
+
+// ErrNewer is wrapped by the error for data that only a newer release can read.
+var ErrNewer = errors.New("it was written by a newer release of Pestle")
+
+// LevelOf returns the feature level that is needed to read a payload.
+func LevelOf(payload []byte) Level {
+	if len(payload) > 0 && payload[0] == Version2 {
+		return Level2
+	}
+	return Level1
+}
+
+// NewDecoder returns a decoder positioned after the version byte of a payload that has only
+// a level 1 form.
+func NewDecoder(in []byte) *codec.Decoder { return decoderOf(in, Version) }
+
+// newDecoder2 is like NewDecoder for a payload that has only a level 2 form.
+func newDecoder2(in []byte) *codec.Decoder { return decoderOf(in, Version2) }
+
+// NewLevelDecoder is like NewDecoder for a payload that has a form for each level. It also
+// returns the level of the form that it found.
+func NewLevelDecoder(in []byte) (*codec.Decoder, Level) {
+	level := LevelOf(in)
+	return decoderOf(in, VersionOf(level)), level
+}
+
+// VersionOf returns the version byte of the payloads that a level introduced.
+func VersionOf(level Level) byte {
+	if level >= Level2 {
+		return Version2
+	}
+	return Version
+}
+
+func decoderOf(in []byte, version byte) *codec.Decoder {
+	d := &codec.Decoder{In: in}
+	switch v := d.Byte(); {
+	case d.Err != nil || v == version:
+	case v > Version2:
+		d.Fail(fmt.Errorf("format version %d is not supported: %w", v, ErrNewer))
+	default:
+		d.Fail(fmt.Errorf("format version %d is not supported; expected version %d", v, version))
+	}
+	return d
+}
+
+// DecodeLevel reads a feature level of 2 or more. A level above highest fails with ErrNewer.
+func DecodeLevel(d *codec.Decoder, highest Level) Level {
+	level := d.Byte()
+	switch {
+	case d.Err != nil:
+	case level > highest:
+		d.Fail(fmt.Errorf("it needs feature level %d, and this release supports up to level %d: %w", level, highest, ErrNewer))
+	case level < Level2:
+		d.Fail(fmt.Errorf("feature level %d is invalid here", level))
+	}
+	return level
+}
+
+// LevelRaise is the entry that raises the cluster's feature level. It has no effect if the
+// level is already as high.
+type LevelRaise struct{ Level Level }
+
+// Encode returns the payload of the entry.
+func (e LevelRaise) Encode() []byte { return []byte{Version2, e.Level} }
+
+func decodeLevelRaise(in []byte) (LevelRaise, error) {
+	d := newDecoder2(in)
+	e := LevelRaise{DecodeLevel(d, MaxLevel)}
+	return e, d.End()
+}

@@ -1,0 +1,242 @@
+package state
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"pestle/broker/codec"
+	"pestle/broker/index"
+	"pestle/broker/journal"
+)
+
+// publish is the entry that stores messages. It batches, in order, one or more PUB, MPUB or
+// DPUB commands that were pending for the partition at the same time. The log time has a
+// fixed position and 8 bytes, so that the leader can fill it in.
+//
+//	level 1   version · log time · partition · delay · message…
+//	level 2   version · log time · partition · run…
+//	run       flags · [delay] · [producer · epoch · first sequence number] · count · message…
+//	message   length · checksum, 4 bytes · stored bytes (see Content)
+//
+// A run holds the messages of one command, which are stored all or not at all. A level 1
+// entry is read as a single run.
+type publish struct {
+	Partition uint32
+	LogTime   int64 // log time when the leader accepted the entry, in ns; the messages' timestamp
+	level     Level
+	delay     int64  // at level 1, the delay of all messages, in ns
+	longest   int64  // longest delay of any run, in ns
+	count     uint64 // number of messages in all runs
+	entry     []byte
+	first     int // byte offset in entry of the first message (level 1) or run (level 2)
+}
+
+// publishBody is the byte offset in a publish entry of the fields after the version and log
+// time.
+const publishBody = 1 + 8
+
+// Run is the header of the messages of one publish command.
+type Run struct {
+	Delay    int64 // time from the entry's log time until delivery, in ns; 0 means no delay
+	Count    uint64
+	Sequence Sequence // zero unless the publish is idempotent
+}
+
+// The flags of a run. Each announces an optional field.
+const (
+	hasDelay = 1 << iota
+	hasSequence
+	runFlags = 1<<iota - 1
+)
+
+// published is one message of a publish entry.
+type published struct {
+	Body []byte // the stored bytes; see Open
+	Sum  uint32
+	At   int   // byte offset of Body in the entry
+	Due  int64 // earliest log time for delivery, or 0 if the message is not deferred
+}
+
+// due returns the earliest log time at which messages with the given delay may be
+// delivered, or 0 if they are not deferred.
+func (e *publish) due(delay int64) int64 {
+	if delay == 0 {
+		return 0
+	}
+	return e.LogTime + delay
+}
+
+// PublishHead returns the header of a publish entry in the form of the given level. At level
+// 2 the delay is not part of it: it goes into each Run.
+func PublishHead(level Level, partition uint32, delay int64) []byte {
+	dst := append(make([]byte, 0, 256), VersionOf(level))
+	dst = codec.AppendUint(binary.LittleEndian.AppendUint64(dst, 0), uint64(partition))
+	if level == Level1 {
+		dst = codec.AppendInt(dst, delay)
+	}
+	return dst
+}
+
+const (
+	// MessageHead is the maximum size in bytes of the length and checksum that precede each
+	// body in a publish entry.
+	MessageHead = binary.MaxVarintLen32 + 4
+	// RunHead is the maximum size in bytes of a Run without a Sequence.
+	RunHead = 1 + binary.MaxVarintLen64 + binary.MaxVarintLen32
+)
+
+// Append starts a run in a level 2 publish entry. Exactly r.Count messages must follow.
+func (r Run) Append(dst []byte) []byte {
+	idempotent := r.Sequence.Producer != ""
+	dst = codec.AppendUint(dst, codec.Bit(r.Delay != 0)*hasDelay|codec.Bit(idempotent)*hasSequence)
+	if r.Delay != 0 {
+		dst = codec.AppendInt(dst, r.Delay)
+	}
+	if idempotent {
+		dst = r.Sequence.append(dst)
+	}
+	return codec.AppendUint(dst, r.Count)
+}
+
+// AppendMessage adds a message that has only a body to a publish entry.
+func AppendMessage(dst, body []byte) []byte { return AppendStored(dst, body, journal.Sum(body)) }
+
+// AppendStored adds the result of Content.Seal to a publish entry. An envelope needs level 2.
+func AppendStored(dst, stored []byte, sum uint32) []byte {
+	dst = binary.LittleEndian.AppendUint32(codec.AppendUint(dst, uint64(len(stored))), sum)
+	return append(dst, stored...)
+}
+
+// DecodePublish decodes a publish entry of either level. It does not copy the bodies: the
+// result refers to the input.
+func DecodePublish(in []byte) (publish, error) {
+	d, level := NewLevelDecoder(in)
+	e := publish{LogTime: int64(d.Fixed64()), Partition: d.Uint32(), level: level, entry: in}
+	if level == Level1 {
+		e.delay = d.Int()
+	}
+	e.first, e.longest = len(in)-len(d.In), e.delay
+	for len(d.In) > 0 {
+		n := uint64(1)
+		if level > Level1 {
+			r := e.nextRun(d)
+			n, e.longest = r.Count, max(e.longest, r.Delay)
+		}
+		for e.count += n; n > 0; n-- {
+			e.checkEnvelope(d, e.next(d))
+		}
+	}
+	checkTimestamp(d, e.LogTime, e.longest)
+	if d.Err == nil && e.count == 0 {
+		d.Fail(fmt.Errorf("the entry has no messages"))
+	}
+	return e, d.End()
+}
+
+// checkTimestamp fails d if a log time is negative, or overflows when delay is added.
+func checkTimestamp(d *codec.Decoder, logTime, delay int64) {
+	if d.Err == nil && (logTime < 0 || logTime+delay < logTime) {
+		d.Fail(fmt.Errorf("timestamp %d with delay %d is out of range", logTime, delay))
+	}
+}
+
+// checkEnvelope fails d if m is an envelope that is malformed or in a level 1 entry.
+func (e *publish) checkEnvelope(d *codec.Decoder, m published) {
+	if !index.IsEnvelope(m.Body, m.Sum) {
+		return
+	}
+	if _, err := decodeEnvelope(m.Body); err != nil {
+		d.Fail(err)
+	} else if e.level == Level1 {
+		d.Fail(fmt.Errorf("a message with a key or headers needs feature level %d", Level2))
+	}
+}
+
+// Messages yields the entry's messages in order, including those that applying the entry
+// would skip as duplicates.
+func (e *publish) Messages(yield func(published) bool) {
+	for d := e.runs(); len(d.In) > 0; {
+		r := e.nextRun(&d)
+		for range r.Count {
+			m := e.next(&d)
+			if m.Due = e.due(r.Delay); !yield(m) {
+				return
+			}
+		}
+	}
+}
+
+// runs returns a decoder that is positioned at the first run.
+func (e *publish) runs() codec.Decoder { return codec.Decoder{In: e.entry[e.first:]} }
+
+// nextRun reads the header of a run from the rest of the entry.
+func (e *publish) nextRun(rest *codec.Decoder) Run {
+	if e.level == Level1 {
+		return Run{Delay: e.delay, Count: e.count}
+	}
+	var r Run
+	flags := rest.Uint()
+	if flags&^runFlags != 0 {
+		rest.Fail(fmt.Errorf("a run of messages has unknown flags %#x", flags))
+	}
+	if flags&hasDelay != 0 {
+		r.Delay = rest.Int()
+	}
+	if flags&hasSequence != 0 {
+		r.Sequence = decodeSequence(rest)
+	}
+	if r.Count = uint64(rest.Count(1 + 4)); r.Count == 0 {
+		rest.Fail(fmt.Errorf("a run has no messages"))
+	}
+	return r
+}
+
+// next reads a message from the rest of the entry.
+func (e *publish) next(rest *codec.Decoder) published {
+	size, sum := rest.Uint(), rest.Fixed32()
+	at := len(e.entry) - len(rest.In)
+	return published{Body: rest.Take(size), Sum: sum, At: at}
+}
+
+func (g *Group) publish(e publish, where journal.Position) Applied {
+	g.LogTime = max(g.LogTime, e.LogTime) // even if the topic is deleted, because the group's clocks follow LogTime
+	p := g.Partition(e.Partition)
+	if p == nil {
+		return Applied{}
+	}
+	done := Applied{Partition: p, From: p.Next, Deferred: e.longest != 0}
+	if done.Full = p.Next+e.count > MaxOffset; done.Full {
+		return done
+	}
+	for d, i := e.runs(), 0; len(d.In) > 0; i++ {
+		r := e.nextRun(&d)
+		skipped, isNew := p.producers.admit(r, p.Next, e.LogTime)
+		if !isNew {
+			skipped.Run = i
+			done.Skipped = append(done.Skipped, skipped)
+		}
+		for range r.Count {
+			if x := e.next(&d); isNew {
+				x.Due = e.due(r.Delay)
+				g.store(p, x, e.LogTime, where)
+			}
+		}
+	}
+	return done
+}
+
+// store appends a message to a partition. where is the position of its entry in the journal.
+func (g *Group) store(p *Partition, x published, logTime int64, where journal.Position) {
+	m := index.Message{
+		Offset:  p.Next,
+		LogTime: logTime,
+		Due:     x.Due,
+		Size:    uint32(len(x.Body)),
+		Sum:     x.Sum,
+		Where:   journal.Position{File: where.File, Offset: where.Offset + int64(x.At)},
+	}
+	p.Messages.Put(m)
+	p.Next++
+	p.Bytes += int64(len(BodyOf(x.Body, x.Sum)))
+	g.Keep.Keep(&p.Messages, m, x.Body)
+}

@@ -1,0 +1,166 @@
+package state
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"pestle/broker/codec"
+)
+
+// A level 2 checkpoint is the version byte, a list of tagged sections that ends with tag 0,
+// and then the fields of a level 1 checkpoint. A section is its tag, its length and a list
+// of records. Tags ascend, and an empty section is left out. A later feature adds a tag and
+// changes nothing else. An unknown tag is an error: skipping it would lose state.
+const (
+	tagLevel      = 1 // level
+	tagSettings   = 2 // each: the fields of a Setting
+	tagPartitions = 3 // metadata only; each: a topic's first partition · further partition · its group
+	tagChannels   = 4 // data groups only; each: partition · channel · epoch · expired · dead · failures
+	tagProducers  = 5 // data groups only; each: partition · sequence · count · offset · log time
+)
+
+// section is the encoded records of one tag.
+type section struct {
+	tag  uint64
+	data []byte
+}
+
+// checkpointHead returns the bytes that precede the level 1 fields of a checkpoint.
+func checkpointHead(level Level, settings Settings, others func() []section) []byte {
+	dst := []byte{VersionOf(level)}
+	if level < Level2 {
+		return dst
+	}
+	var encoded []byte
+	for _, x := range settings {
+		encoded = x.append(encoded)
+	}
+	for _, s := range append([]section{{tagLevel, []byte{level}}, {tagSettings, encoded}}, others()...) {
+		if len(s.data) > 0 {
+			dst = codec.AppendBytes(codec.AppendUint(dst, s.tag), s.data)
+		}
+	}
+	return append(dst, 0)
+}
+
+// openCheckpoint returns a checkpoint's sections and a decoder for its level 1 fields.
+func openCheckpoint(in []byte) (d *codec.Decoder, list []section) {
+	d, level := NewLevelDecoder(in)
+	if level == Level1 {
+		return d, nil
+	}
+	for tag := d.Uint(); tag != 0; tag = d.Uint() {
+		if len(list) > 0 && tag <= list[len(list)-1].tag {
+			d.Fail(fmt.Errorf("section %d is out of order", tag))
+		}
+		list = append(list, section{tag, d.Bytes()})
+	}
+	if len(list) == 0 || list[0].tag != tagLevel || len(list[0].data) != 1 {
+		d.Fail(fmt.Errorf("the feature level is missing"))
+		return d, nil
+	}
+	first := codec.Decoder{In: list[0].data}
+	if DecodeLevel(&first, MaxLevel); first.Err != nil {
+		d.Fail(first.Err) // before the other fields, which a newer level may have changed
+	}
+	return d, list
+}
+
+// loadSections decodes the sections that all groups have. It calls other for each record of
+// the remaining sections; other returns false if it does not know the tag.
+func loadSections(d *codec.Decoder, list []section, level *Level, settings *Settings, other func(tag uint64, d *codec.Decoder) bool) {
+	for _, s := range list {
+		records := codec.Decoder{In: s.data}
+		for len(records.In) > 0 && d.Err == nil {
+			switch {
+			case s.tag == tagLevel:
+				*level = records.Byte()
+			case s.tag == tagSettings:
+				settings.set(decodeSetting(&records))
+			case !other(s.tag, &records):
+				records.Fail(fmt.Errorf("unknown tag"))
+			}
+		}
+		if records.Err != nil {
+			d.Fail(fmt.Errorf("section %d: %w", s.tag, records.Err))
+		}
+	}
+}
+
+func appendUints(dst []byte, list ...uint64) []byte {
+	for _, n := range list {
+		dst = codec.AppendUint(dst, n)
+	}
+	return dst
+}
+
+func (m *Metadata) sections() []section {
+	var partitions []byte
+	for _, t := range m.Topics {
+		for _, x := range t.Others {
+			partitions = appendUints(partitions, uint64(t.Partition), uint64(x.Partition), uint64(x.Group))
+		}
+	}
+	return []section{{tagPartitions, partitions}}
+}
+
+func (m *Metadata) loadRecord(tag uint64, d *codec.Decoder) (known bool) {
+	if tag != tagPartitions {
+		return false
+	}
+	first, x := d.Uint32(), Placement{d.Uint32(), d.Uint32()}
+	if i := slices.IndexFunc(m.Topics, func(t *Topic) bool { return t.Partition == first }); i >= 0 {
+		m.Topics[i].Others = append(m.Topics[i].Others, x)
+	} else {
+		d.Fail(fmt.Errorf("no topic starts with partition %d", first))
+	}
+	return true
+}
+
+func (g *Group) sections() []section {
+	var channels, producers []byte
+	for _, p := range g.Partitions {
+		for _, ch := range p.Channels {
+			if ch.Epoch == 0 && ch.Expired == 0 && ch.Dead == 0 && len(ch.Failures) == 0 {
+				continue
+			}
+			var failures []Failures
+			for _, o := range slices.Sorted(maps.Keys(ch.Failures)) {
+				failures = append(failures, ch.Failures[o])
+			}
+			channels = appendFailures(appendUints(channels, uint64(p.ID), uint64(ch.ID), uint64(ch.Epoch), ch.Expired, ch.Dead), failures)
+		}
+		for _, x := range p.producers.sorted() {
+			producers = appendUints(x.append(codec.AppendUint(producers, uint64(p.ID))), x.count, x.offset, uint64(x.logTime))
+		}
+	}
+	return []section{{tagChannels, channels}, {tagProducers, producers}}
+}
+
+func (g *Group) loadRecord(tag uint64, d *codec.Decoder) (known bool) {
+	if tag != tagChannels && tag != tagProducers {
+		return false
+	}
+	id := d.Uint32()
+	p := g.Partition(id)
+	if p == nil {
+		d.Fail(fmt.Errorf("partition %d does not exist", id))
+		return true
+	}
+	if tag == tagProducers {
+		p.producers.put(latestRun{decodeSequence(d), d.Uint(), d.Uint(), d.Int()})
+		return true
+	}
+	id = d.Uint32()
+	ch := p.Channel(id)
+	if ch == nil {
+		d.Fail(fmt.Errorf("channel %d does not exist", id))
+		return true
+	}
+	ch.Epoch, ch.Expired, ch.Dead = d.Uint32(), d.Uint(), d.Uint()
+	for _, x := range decodeFailures(d) {
+		ch.setFailures(x)
+	}
+	return true
+}

@@ -1,0 +1,46 @@
+package state
+
+import "pestle/broker/codec"
+
+// Seek is the level 2 entry that repositions a channel: every stored message from Offset on
+// is delivered to it, as if for the first time, and no earlier one. The entry starts a new
+// epoch of the channel, so that ledger entries proposed before it have no effect. It has no
+// effect itself unless Epoch is the current epoch, so repeating it is harmless.
+type Seek struct {
+	Partition, Channel uint32
+	Epoch              uint32
+	Offset             uint64
+}
+
+// Encode returns the payload of the entry.
+func (e Seek) Encode() []byte {
+	dst := codec.AppendUint(codec.AppendUint([]byte{Version2}, uint64(e.Partition)), uint64(e.Channel))
+	return codec.AppendUint(codec.AppendUint(dst, uint64(e.Epoch)), e.Offset)
+}
+
+func decodeSeek(in []byte) (Seek, error) {
+	d := newDecoder2(in)
+	e := Seek{Partition: d.Uint32(), Channel: d.Uint32(), Epoch: d.Uint32(), Offset: d.Uint()}
+	return e, d.End()
+}
+
+func (g *Group) seek(e Seek) Applied {
+	p := g.Partition(e.Partition)
+	if p == nil {
+		return Applied{}
+	}
+	ch := p.Channel(e.Channel)
+	if ch == nil || ch.Epoch != e.Epoch {
+		return Applied{Partition: p}
+	}
+	floor, start := ch.Floor(), min(e.Offset, p.End())
+	var discarded Offsets
+	p.Unneeded(start, p.Next, func(lo, hi uint64) { discarded.Add(Span{lo, hi}) })
+	ch.Epoch++
+	ch.Start, ch.Watermark, ch.Finished = start, start, discarded
+	clear(ch.Attempts)
+	clear(ch.Due)
+	clear(ch.Failures)
+	g.release(p, floor, start)
+	return Applied{Partition: p, From: start}
+}

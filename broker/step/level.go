@@ -1,0 +1,11 @@
+package step
+
+// Release describes the software of one node, as the reporting node last heard of it. Its
+// levels are 0 if the reporting node has heard nothing since it started.
+type Release struct {
+	Node      uint64
+	Version   string // The node's Config.Release. It is empty for release 4a60afa, which does not announce one.
+	Supported uint8  // Highest feature level that the node supports.
+	Prepared  uint8  // Lowest feature level that a release must support to open the node's data directory.
+	Reachable bool   // The node has been heard within the last few seconds.
+}
