@@ -2,9 +2,9 @@ package checker
 
 import "pestle/history"
 
-// ledgerBound is the longest time that a target may wait before it starts to persist a
+// finishFlushBound is the longest time that a target may wait before it starts to persist a
 // finish, in nanoseconds of its own clock.
-const ledgerBound = 20_000_000
+const finishFlushBound = 20_000_000
 
 // ackFinality checks that a message is not redelivered on a channel once its finish must be
 // durable, even after a crash or a failover.
@@ -20,8 +20,8 @@ const ledgerBound = 20_000_000
 //     has not passed since the finished message was first attempted. RDY messages
 //     would suffice, but a target that exceeds RDY by one must not fail here.
 //  2. The finish is committed. The connection delivered a message first sent
-//     ledgerBound later, and then a second message sent after that delivery. A
-//     channel has at most one ledger entry in flight. When the first message was
+//     finishFlushBound later, and then a second message sent after that delivery. A
+//     channel has at most one log entry with finishes in flight. When the first message was
 //     proposed, the finish was either proposed or waiting for the previous entry.
 //     When the first message was delivered, all earlier entries were applied, so
 //     the finish had been proposed. The second message therefore follows the
@@ -44,8 +44,8 @@ const ledgerBound = 20_000_000
 //     the proof. That broker is a later leader and had the finish whenever it sent the
 //     redelivery.
 //
-// A clock fault on the broker stretches ledgerBound, so counting restarts when the fault
-// ends.
+// A clock fault on the broker stretches finishFlushBound, so counting restarts when the
+// fault ends.
 //
 // Elapsed time is also a proof. After settleTime without any disruption, the finish is
 // durable and no copy is in transit, so any redelivery is a violation.
@@ -66,23 +66,23 @@ type ackFinality struct {
 // finishTracker tracks the finishes on one connection until they are proven durable.
 type finishTracker struct {
 	consumes     int64    // Number of deliveries so far.
-	lastDelivery finish   // Latest delivery. It is ignored if its stream is nil.
+	lastDelivery finish   // Latest delivery. It is ignored if its channel is nil.
 	id, pos      string   // Message ID and position of the latest delivery.
 	sent         []finish // Finishes sent but not yet known to be processed, in order.
 	served       []finish // Finishes processed but not yet known to be committed, in order.
 
 	// Latest first-attempt time of any delivered message.
 	latest int64
-	// The current proof round covers the finishes processed at least ledgerBound before
-	// this time.
+	// Finishes are proven durable in rounds. The current round covers the finishes processed at least finishFlushBound
+	// before this time.
 	round int64
 	// The round completes when a message attempted at or after this time is delivered.
 	roundAt int64
 
-	doubtful []suspectRedelivery
+	suspects []suspectRedelivery
 }
 
-// finish is the FIN of one message on one stream, not yet proven durable.
+// finish is the FIN of one message on one channel, not yet proven durable.
 type finish struct {
 	id        messageID
 	stream    *stream
@@ -91,7 +91,7 @@ type finish struct {
 	servedAt  int64 // Time of that delivery.
 }
 
-// suspectRedelivery is a suspect redelivery. It becomes a violation if its connection delivers a
+// suspectRedelivery is a redelivery that may predate the finish. It becomes a violation if its connection delivers a
 // message attempted after the finish was proven durable.
 type suspectRedelivery struct {
 	since     int64
@@ -132,24 +132,24 @@ func (p *ackFinality) consumed(m *message, d *delivery, s *stream, conn *connect
 // checkRedelivery checks whether a delivery repeats a message whose finish is proven durable.
 func (p *ackFinality) checkRedelivery(m *message, d *delivery, s *stream, conn *connection, e *history.Event) {
 	a := &m.arrivals[s.slot]
-	if d.rest != durable && a.final == 0 {
+	if d.certainty != durable && a.final == 0 {
 		return
 	}
 	violation := newViolation(e, causeRedeliveredAfterFinish,
 		"%s was redelivered to %s on %s at %s (position %.80q, attempts %d), although it had been durably finished on that channel by %s",
 		e.ID, e.Src, s, p.at(e.T), e.Pos, e.Attempts, p.at(max(a.final, d.finished)))
 	switch {
-	case d.rest == durable, conn.newest >= a.final, conn.broker == a.finalBy && conn.openedAt >= a.final:
+	case d.certainty == durable, conn.newest >= a.final, conn.broker == a.finalBy && conn.openedAt >= a.final:
 		p.add(violation)
-	case !maybeSameBroker(conn.broker, a.finalBy) && len(conn.doubtful) < MaxViolations:
-		conn.doubtful = append(conn.doubtful, suspectRedelivery{since: a.final, violation: violation})
+	case !maybeSameBroker(conn.broker, a.finalBy) && len(conn.suspects) < MaxViolations:
+		conn.suspects = append(conn.suspects, suspectRedelivery{since: a.final, violation: violation})
 	}
 }
 
 // prove records that the broker's deliveries prove the finish of m on s durable.
 func (p *ackFinality) prove(m *message, s *stream, broker int) {
 	if m == nil || m.arrivals[s.slot].final > 0 {
-		return // The finish is already proven, or the message is folded.
+		return // The finish is already proven, or the message is compacted.
 	}
 	m.arrivals[s.slot].final, m.arrivals[s.slot].finalBy = p.now, broker
 	p.proven++
@@ -158,15 +158,15 @@ func (p *ackFinality) prove(m *message, s *stream, broker int) {
 // confirmSuspects reports the suspect redeliveries on conn that are confirmed by the delivery
 // of a message first attempted at time sent.
 func (p *ackFinality) confirmSuspects(conn *connection, sent int64) {
-	kept := conn.doubtful[:0]
-	for _, d := range conn.doubtful {
+	kept := conn.suspects[:0]
+	for _, d := range conn.suspects {
 		if sent >= d.since {
 			p.add(d.violation)
 		} else {
 			kept = append(kept, d)
 		}
 	}
-	conn.doubtful = kept
+	conn.suspects = kept
 }
 
 // finished records that the consumer sent FIN. Only a FIN for the latest delivery on conn
@@ -180,11 +180,11 @@ func (p *ackFinality) finished(s *stream, by *consumer, conn *connection, e *his
 	a.lastDelivery = finish{}
 }
 
-// proveEarlierFinishes handles the delivery on conn of a message first attempted at time sent. The
-// finishes that precede the message in the log are thereby proven committed.
+// proveEarlierFinishes handles the delivery on conn of a message first attempted at time
+// sent. The finishes that precede the message in the log are thereby proven committed.
 func (p *ackFinality) proveEarlierFinishes(conn *connection, sent int64) {
 	a := &conn.finishTracker
-	if p.disruptions.since(conn.broker, sent-ledgerBound, badClock) {
+	if p.disruptions.since(conn.broker, sent-finishFlushBound, badClock) {
 		return
 	}
 	a.latest = max(a.latest, sent)
@@ -193,7 +193,7 @@ func (p *ackFinality) proveEarlierFinishes(conn *connection, sent int64) {
 	}
 	kept := a.served[:0]
 	for _, f := range a.served {
-		if f.servedAt+ledgerBound > a.round {
+		if f.servedAt+finishFlushBound > a.round {
 			kept = append(kept, f)
 		} else {
 			p.prove(f.id.producer.open[f.id.counter], f.stream, conn.broker)
@@ -221,8 +221,8 @@ func (p *ackFinality) anyDelivered(which func(broker int) bool) bool {
 	return false
 }
 
-func (p *ackFinality) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{
+func (p *ackFinality) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{
 		"durable-finishes":                 p.proven,
 		"durable-finishes-before-failover": p.beforeFailover,
 	}}

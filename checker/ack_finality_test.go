@@ -2,10 +2,10 @@ package checker
 
 import "testing"
 
-// The clean run finishes p1-1 on channel ordered at 103. It is proven served at
-// 153, by the second message consumed after it, and durable at 258: a message
-// sent at 250 came at 252, and then one that was sent at 256. The broker is
-// killed at 300, and the consumers are connected again at 602.
+// The passing baseline run finishes p1-1 on channel ordered at 103. It is proven processed at
+// 153, by the second message consumed after it, and durable at 258: a message sent at 250
+// came at 252, and then one that was sent at 256. The broker is killed at 300, and the
+// consumers are connected again at 602.
 
 // TestWhatProvesAFinish removes single steps from the proof that a finish is durable. A
 // redelivery after the crash is then not a violation.
@@ -51,7 +51,7 @@ func TestWhatProvesAFinish(t *testing.T) {
 		{"a clock stood still within the ledger bound", []string{"+ 160 h fault clock-freeze broker-1 effective 9", "+ 235 h fault clock-freeze broker-1 ended 9"}, 0},
 		{"a clock ran again for the ledger bound", []string{"+ 160 h fault clock-freeze broker-1 effective 9", "+ 229 h fault clock-freeze broker-1 ended 9"}, 1},
 	} {
-		v := judge(t, testConfig(), clean.edit(t, append(test.edits, again)...).events(t))
+		v := verdictOf(t, testConfig(), clean.edit(t, append(test.edits, again)...).events(t))
 		if p := v.property(t, AckFinality); p.Total != test.total {
 			t.Errorf("%s: %d violations, want %d\n%s", test.name, p.Total, test.total, explain(v))
 		}
@@ -79,7 +79,7 @@ func TestWhatBreaksFinality(t *testing.T) {
 		{"another copy of the message", []string{"+ 604 o1 consume p1-1 @77 attempts=1"}, 0},
 		{"on a channel that has not finished it", []string{"+ 604 s1 consume p1-1 @1 attempts=2"}, 0},
 	} {
-		v := judge(t, testConfig(), clean.edit(t, test.edits...).events(t))
+		v := verdictOf(t, testConfig(), clean.edit(t, test.edits...).events(t))
 		if p := v.property(t, AckFinality); p.Total != test.total {
 			t.Errorf("%s: %d violations, want %d\n%s", test.name, p.Total, test.total, explain(v))
 		}
@@ -92,7 +92,7 @@ func TestFinalityWithoutLeases(t *testing.T) {
 	for timeout, total := range map[int64]int64{0: 1, 53e6: 0, 54e6: 1} {
 		cfg := testConfig()
 		cfg.MsgTimeout = timeout
-		v := judge(t, cfg, clean.edit(t, "+ 604 o1 consume p1-1 @1 attempts=2").events(t))
+		v := verdictOf(t, cfg, clean.edit(t, "+ 604 o1 consume p1-1 @1 attempts=2").events(t))
 		if p := v.property(t, AckFinality); p.Total != total {
 			t.Errorf("message timeout of %d ns: %d violations, want %d\n%s", timeout, p.Total, total, explain(v))
 		}

@@ -16,7 +16,7 @@ type ackPositionOrder struct {
 	*run
 	findings
 	producers []map[int][]ackedPlace // Recent acks, by producer index and log index.
-	judged    int64
+	checked   int64
 }
 
 // ackedPlace is the highest offset acked to one producer in one partition, as of some time.
@@ -42,7 +42,7 @@ func (p *ackPositionOrder) acked(by *producer, place place, sent int64, e *histo
 	})
 	highest := place.offset
 	if before > 0 {
-		p.judged++
+		p.checked++
 		if last := acks[before-1]; last.highest >= place.offset {
 			p.add(newViolation(e, causeStoredOutOfOrder,
 				"%s, sent at %s, was acked with position %s, although position %s/%d had already been acked at %s",
@@ -58,12 +58,12 @@ func (p *ackPositionOrder) acked(by *producer, place place, sent int64, e *histo
 	p.producers[by.index][place.index] = append(acks, ackedPlace{p.now, highest})
 }
 
-func (p *ackPositionOrder) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{"acks-compared": p.judged}}
+func (p *ackPositionOrder) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{"acks-compared": p.checked}}
 	switch {
 	case len(p.producers) == 0:
-		p.unseen(&j, noPositions)
-	case p.judged == 0:
+		p.markUncheckable(&j, noPositions)
+	case p.checked == 0:
 		j.missing = append(j.missing, "no producer sent a message after it had received an ack")
 	}
 	return j

@@ -11,7 +11,7 @@ import (
 // A paused channel delivers nothing, and a paused topic delivers no message sent after the
 // pause. Messages discarded by emptying or deleting a channel are not delivered on it
 // again. An ephemeral channel is deleted with its last consumer, so it does not get
-// messages sent before the next consumer connects. A late delivery is excused only by a
+// messages sent before the next consumer connects. A late delivery is justified only by a
 // network fault or a stalled process.
 //
 // An operation is recorded after the target confirms it, so the checker learns of a resume
@@ -54,12 +54,12 @@ func (p *administration) consumed(m *message, s *stream, by *consumer, conn *con
 		suspect(&s.pausedAt, "the channel had been paused")
 	case s.topic.pausedAt > 0 && m.firstAttempt() >= s.topic.pausedAt && p.sentAfter(s.topic.pausedAt, by, conn, e):
 		suspect(&s.topic.pausedAt, "it was sent to a topic that had been paused")
-	case m.firstAttempt() > s.absentDuring[0] && m.ackedWhole(s.absentDuring[1]) &&
+	case m.firstAttempt() > s.absentDuring[0] && m.fullyAckedBefore(s.absentDuring[1]) &&
 		!p.streamDisrupted(s, conn, s.absentDuring[0]-failoverLag, anyDisruption&^(lost|resting)):
 		p.add(newViolation(e, causeDeliveredWithoutChannel,
 			"%s, sent at %s, was delivered on %s at %s, although that ephemeral channel had no consumer from %s to %s",
 			e.ID, p.at(m.firstAttempt()), s, p.at(e.T), p.at(s.absentDuring[0]), p.at(s.absentDuring[1])))
-	case s.emptiedAt > 0 && m.ackedWhole(s.emptiedAt-noticeLag) && p.sentAfter(s.emptiedAt, by, conn, e):
+	case s.emptiedAt > 0 && m.fullyAckedBefore(s.emptiedAt-noticeLag) && p.sentAfter(s.emptiedAt, by, conn, e):
 		p.add(newViolation(e, causeDiscardedMessageDelivered,
 			"%s was delivered to %s on %s at %s, although the channel had been emptied or deleted at %s, after the ack",
 			e.ID, e.Src, s, p.at(e.T), p.at(s.emptiedAt-1)))
@@ -70,8 +70,8 @@ func (p *administration) consumed(m *message, s *stream, by *consumer, conn *con
 // fault can have delayed it that long.
 func (p *administration) sentAfter(since int64, by *consumer, conn *connection, e *history.Event) bool {
 	before := since - failoverLag
-	return e.T > since+noticeLag && !by.since(before, severed|stalled) && !by.links.since(conn.broker, before, severed) &&
-		!p.disruptions.since(conn.broker, before, severed|stalled) && !p.disruptions.since(anyBroker, p.origin, dataDamaged)
+	return e.T > since+noticeLag && !by.since(before, networkFault|stalled) && !by.links.since(conn.broker, before, networkFault) &&
+		!p.disruptions.since(conn.broker, before, networkFault|stalled) && !p.disruptions.since(anyBroker, p.origin, dataDamaged)
 }
 
 // checkExpired checks the pending deliveries whose grace period for a late resume event has
@@ -79,28 +79,28 @@ func (p *administration) sentAfter(since int64, by *consumer, conn *connection, 
 func (p *administration) checkExpired() {
 	n := 0
 	for ; n < len(p.pending) && p.now > p.pending[n].until; n++ {
-		p.pending[n].judge(&p.findings)
+		p.pending[n].report(&p.findings)
 	}
 	p.pending = p.pending[n:]
 }
 
-func (d pausedDelivery) judge(found *findings) {
+func (d pausedDelivery) report(found *findings) {
 	if *d.pause == d.began {
 		found.add(d.violation)
 	}
 }
 
-func (p *administration) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{"pauses": p.paused, "channels-discarded": p.emptied}}
+func (p *administration) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{"pauses": p.paused, "channels-discarded": p.emptied}}
 	for _, d := range p.pending {
-		d.judge(&j.findings)
+		d.report(&j.findings)
 	}
 	switch {
 	case p.paused+p.emptied > 0:
 	case p.now == 0:
 		j.missing = append(j.missing, emptyHistory)
 	default:
-		j.blind = "no topic or channel was paused, emptied or deleted"
+		j.uncheckable = "no topic or channel was paused, emptied or deleted"
 	}
 	return j
 }

@@ -61,12 +61,12 @@ func (p *attemptsTruthful) consumed(m *message, d *delivery, s *stream, conn *co
 // expired.
 func (p *attemptsTruthful) checkExpired() { p.exempt += p.pending.settle(p.run, &p.findings) }
 
-func (p *attemptsTruthful) judge() judgement {
-	j := judgement{findings: p.clone()}
+func (p *attemptsTruthful) result() rawResult {
+	j := rawResult{findings: p.clone()}
 	j.exposure = counts{
 		"first-deliveries":  p.first,
 		"redeliveries":      p.again,
-		"deliveries-exempt": p.exempt + p.pending.judge(p.run, &j.findings),
+		"deliveries-exempt": p.exempt + p.pending.report(p.run, &j.findings),
 	}
 	if p.again == 0 {
 		j.missing = append(j.missing, "no message was redelivered during a period without faults")

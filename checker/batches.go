@@ -10,12 +10,12 @@ import (
 	"pestle/history"
 )
 
-// A target with Config.AtomicBatches gives a channel all messages of one request or
-// none of them. That also holds where the channel is not owed the messages: when it
-// was created while the request was under way, or when the request was never acked.
+// A target with Config.AtomicBatches gives a channel all messages of one request or none of
+// them. That also holds where the channel need not receive the messages: when it was
+// created while the request was in progress, or when the request was never acked.
 //
-// A message only records its place in its batch, which survives folding. The batches
-// are put together again when the verdict is drawn, so they take no memory of their own.
+// A message only records its place in its batch, which survives compaction. The batches are
+// put together again when the verdict is computed, so they take no memory of their own.
 
 // request is a send of one or more messages by one producer.
 type request struct {
@@ -44,7 +44,8 @@ func (r *run) joinBatch(m *message, e *history.Event) {
 	}
 	q.last = m.counter
 	place := uint32(m.counter-q.first) + 1
-	// An event rebuilt from a state file has neither a checksum nor its original time.
+	// An event recovered from a killed client's state file has neither a checksum nor its
+	// original time.
 	byTime := r.cfg.BatchesByTime && len(m.tries) == 0 && e.Sum != "" && e.Defer == 0
 	if e.Batch == 0 && !byTime || len(m.tries) > 0 && m.inBatch != place {
 		place = 0
@@ -68,7 +69,7 @@ func (r *run) answerBatch(m *message, how outcome, e *history.Event) {
 	}
 }
 
-// member is a message of a batch, open or folded.
+// member is a message of a batch, in either its full or its compact form.
 type member struct {
 	messageID
 	first uint64 // Counter of the first message of the batch.
@@ -77,8 +78,8 @@ type member struct {
 	tries int
 	acked bool
 
-	open   *message // The full message, or nil if it is folded.
-	missed uint16   // For a folded message, a copy of foldedFacts.missed.
+	open   *message // The full message, or nil if it is compacted.
+	missed uint16   // For a compacted message, a copy of compactMessage.missed.
 }
 
 // reached reports whether the channel consumed the message or still stores it.
@@ -102,8 +103,8 @@ func (r *run) eachMember(p *producer, do func(member)) {
 			}
 		}
 	}
-	for _, number := range slices.Sorted(maps.Keys(p.folded)) {
-		for i, facts := range p.folded[number] {
+	for _, number := range slices.Sorted(maps.Keys(p.compacted)) {
+		for i, facts := range p.compacted[number] {
 			if counter := number*blockSize + uint64(i); facts.topic > 0 && facts.inBatch > 0 && !facts.kept {
 				openUpTo(counter)
 				do(member{messageID: messageID{p, counter}, first: counter + 1 - uint64(facts.inBatch), topic: r.topics[facts.topic-1],

@@ -2,7 +2,7 @@ package checker
 
 import "testing"
 
-// lateChannel creates the channel "shared" while a batch of two is under way.
+// lateChannel creates the channel "shared" while a batch of two is in progress.
 const lateChannel script = `
 	0    h  phase boot
 	10   h  created ordered
@@ -61,7 +61,7 @@ func TestAChannelGetsAllOfABatchOrNone(t *testing.T) {
 			if test.config != nil {
 				test.config(&cfg)
 			}
-			v := judge(t, cfg, lateChannel.edit(t, test.edits...).events(t))
+			v := verdictOf(t, cfg, lateChannel.edit(t, test.edits...).events(t))
 			got := ""
 			for _, x := range v.property(t, NoDataLoss).Violations {
 				got += x.ID

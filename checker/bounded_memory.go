@@ -5,10 +5,10 @@ import "pestle/history"
 // boundedMemory checks that a broker's memory does not grow with the number of finished
 // messages.
 //
-// Memory is sampled at quiet points, when no message is queued or in flight. A sample may
+// Memory is sampled at idle moments, when no message is queued or in flight. A sample may
 // exceed the broker's first sample by at most the plan's bound, which allows for buffers
 // that fill once. The broker's tables may have no more entries than there are topics,
-// channels, clients and brokers. Exceeding a limit is a violation at the last quiet point
+// channels, clients and brokers. Exceeding a limit is a violation at the last idle moment
 // or at two consecutive ones. A single excess is tolerated, because data may still be
 // waiting for a slow disk.
 type boundedMemory struct {
@@ -22,7 +22,7 @@ type boundedMemory struct {
 	entries int64
 }
 
-// samePoint is the maximum time between two brokers' samples of the same quiet point, in
+// samePoint is the maximum time between two brokers' samples of the same idle moment, in
 // ns.
 const samePoint = 1e9
 
@@ -60,8 +60,8 @@ func (p *boundedMemory) checkLimits(broker int, e *history.Event) *Violation {
 	return nil
 }
 
-func (p *boundedMemory) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{
+func (p *boundedMemory) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{
 		"memory-samples": p.points, "max-growth-bytes": p.most, "max-table-entries": p.entries,
 	}}
 	for _, last := range p.above {

@@ -22,10 +22,10 @@ const (
 // boundedStorage checks that a broker's disk usage does not grow with the number of
 // finished messages.
 //
-// Usage is sampled at the end of a quiet window, when the broker has had time to reclaim
-// finished and discarded messages. A message counts as needed while, as far as the clients
-// know, some channel has not finished it. The plan's bound allows for partly filled files
-// and one preallocated file.
+// Usage is sampled at the end of a quiet (fault-free) window, when the broker has had time
+// to reclaim finished and discarded messages. A message counts as needed while, as far as
+// the clients know, some channel has not finished it. The plan's bound allows for partly
+// filled files and one preallocated file.
 type boundedStorage struct {
 	*run
 	findings
@@ -67,8 +67,8 @@ func (r *run) needed() (needed, going int64) {
 	return needed, going
 }
 
-func (p *boundedStorage) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{
+func (p *boundedStorage) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{
 		"storage-samples": p.samples, "max-excess-bytes": p.peakExcess,
 	}}
 	switch {

@@ -44,89 +44,190 @@ func Core() []string {
 
 // Entry describes one property of the catalog.
 type Entry struct {
-	Slug      string
-	Class     Class
-	Statement string // The guarantee, in one sentence.
-	Needs     string // Coverage that a run needs; without it the result is inconclusive.
+	Slug       string
+	Class      Class
+	Statement  string // The guarantee, in one sentence.
+	Needs      string // Evidence that a run needs; without it the result is inconclusive.
+	Exemptions string // Faults and situations that exempt the target from the guarantee.
 }
 
 // Catalog returns the properties that a Checker checks, in catalog order.
 func Catalog() []Entry {
-	return []Entry{
-		{NoDataCorruption, Safety,
-			"a message is delivered exactly as it was published",
-			"a checked message; with a size menu also one near each of its ends"},
-		{NoPhantomMessages, Safety,
-			"nothing is consumed that was never attempted",
-			"a consumed message"},
-		{MessageOrdering, Safety,
-			"a message acked before another was sent is first delivered before it, within one partition read by one consumer",
-			"an ordered pair that a fault separated"},
-		{NoDataLoss, Safety,
-			"an acked message is consumed, and again after each requeue, or still stored, on every channel; a channel gets all of an atomic batch or none of it",
-			"a proven drain of every channel; an acked message in flight or stored during each fault kind of the plan"},
-		{ProducerProgress, Liveness,
-			"with faults stopped, every producer gets acks within the recovery bound",
-			"for every producer, a quiet window after a fault in which it started a send early enough"},
-		{ConsumerProgress, Liveness,
-			"with faults stopped, acked messages are delivered on every channel within the recovery bound",
-			"for every channel, a quiet window after a fault with a message of its own or a backlog"},
-		{DeliveryGuarantee, Safety,
-			"one id holds no more positions than it had tries, a position is consumed again only for a recorded cause, and a refused message never appears",
-			"a consumed message; at least once: one that was sent twice, delivered again or in flight during a fault"},
-		{AckFinality, Safety,
-			"a message whose finish had to be durable is not delivered again on that channel, whoever ends or takes over",
-			"a finish that was proven durable; where a broker that delivers ended, one that was proven before that or before another took over"},
-		{Drain, Liveness,
-			"with the producers stopped, the backlog reaches zero within the drain's bound",
-			"a drain that came to its end"},
-		{FlowControl, Safety,
-			"no more messages are in flight to a consumer than its RDY allows",
-			"clients that count what is in flight to them; a delivery that filled a window"},
-		{NotEarly, Safety,
-			"a deferred message, or one given back with a delay, is not delivered before it is due",
-			"a delivery of a message that was to be held back, while no clock was set wrong"},
-		{PositionConsistency, Safety,
-			"a position holds one message, for every reader and for ever",
-			"in a log, a position that was seen twice; else a target that promises unique positions"},
-		{AckPositionOrder, Safety,
-			"what a producer sends after an ack comes behind it in the same partition of a log",
-			"an ack that tells its position, of a message sent after another ack"},
-		{PollMonotonic, Safety,
-			"who reads a partition of a log never goes back, and passes no message over",
-			"a consumer that tells where it begins to read"},
-		{CommitMonotonic, Safety,
-			"what a channel has finished in a log stays finished, and is never more than it has consumed",
-			"a consumer that went on from a committed position"},
-		{ExclusiveDelivery, Safety,
-			"a partition of a log has one consumer of a channel at a time",
-			"a partition that was given to another consumer"},
-		{WrongDestination, Safety,
-			"a message is only seen in the partition that it was sent to",
-			"a consumed message whose ack told its position"},
-		{Punctual, Liveness,
-			"a message that was held back is delivered soon after it is due",
-			"a message held back that came while nothing was wrong"},
-		{AttemptsTruthful, Safety,
-			"the attempts number of a delivery counts the deliveries, from 1",
-			"a message that came again while nothing was wrong"},
-		{Administration, Safety,
-			"a paused channel delivers nothing, and what was thrown away does not come back",
-			"a channel or topic that an operator paused, emptied or deleted"},
-		{Refusals, Safety,
-			"the target refuses no send, and ends no consumer's connection, while nothing is wrong with it",
-			"a history"},
-		{BoundedMemory, Safety,
-			"what a broker holds when nothing is left to do does not grow with what has been finished",
-			"two quiet points at which a broker told its memory"},
-		{BoundedStorage, Safety,
-			"the files of a broker do not grow with what has been finished",
-			"a look at the files of a broker"},
-		{ComesBack, Liveness,
-			"a broker neither crashes nor stays away, but for a disk that failed it",
-			"a broker that a fault ended and that was seen ready again"},
-		{Invariants, Safety,
-			"nothing is seen inside the target that its design rules out: two leaders of a term, committed entries that change or that no majority has on disk",
-			"a world that looks into the target, and a cluster to look at; or neighbours"},
+	var entries []Entry
+	for _, p := range new(Checker).properties() {
+		entries = append(entries, p.Entry)
+	}
+	return entries
+}
+
+// propertyRow connects a catalog entry to the code that checks it.
+type propertyRow struct {
+	shared   **run            // The property's pointer to the shared run state, which New sets.
+	evaluate func() rawResult // Returns the result for the events observed so far.
+	Entry
+}
+
+// properties returns the table of all properties, in catalog order. A table is valid for
+// one verdict, because it caches the result of no-data-loss, which two properties use.
+func (c *Checker) properties() []propertyRow {
+	var cached *rawResult
+	loss := func() rawResult {
+		if cached == nil {
+			result := c.loss.result()
+			cached = &result
+		}
+		return *cached
+	}
+	return []propertyRow{
+		{&c.corruption.run, c.corruption.result, Entry{
+			Slug: NoDataCorruption, Class: Safety,
+			Statement:  "a message is delivered with exactly the content that was sent",
+			Needs:      "a delivered message with a checksum; if the payload size is a range, one near each end of the range",
+			Exemptions: "none",
+		}},
+		{&c.phantoms.run, c.phantoms.result, Entry{
+			Slug: NoPhantomMessages, Class: Safety,
+			Statement:  "every delivered message was sent to that topic by a producer",
+			Needs:      "a delivered message",
+			Exemptions: "none",
+		}},
+		{&c.ordering.run, c.ordering.result, Entry{
+			Slug: MessageOrdering, Class: Safety,
+			Statement:  "within one partition with a single consumer, a message that was acked before another was sent is delivered first",
+			Needs:      "a fault that took effect between two messages whose order was checked",
+			Exemptions: "deferred and requeued messages; a message whose first delivery may have been lost to a fault or an expired lease",
+		}},
+		{&c.loss.run, loss, Entry{
+			Slug: NoDataLoss, Class: Safety,
+			Statement:  "every channel delivers each acked message until it is finished, or still stores it, and gets all of an atomic batch or none of it",
+			Needs:      "every channel fully drained, and an acked message in flight or stored during each kind of fault in the plan",
+			Exemptions: "no fault exempts a lost message; messages that an admin operation discarded, or that an ephemeral channel missed while it had no consumer, are not expected",
+		}},
+		{&c.producing.run, c.producing.result, Entry{
+			Slug: ProducerProgress, Class: Liveness,
+			Statement:  "once faults have stopped, every producer gets acks within the recovery bound",
+			Needs:      "for every producer, a quiet window after a fault, with a send early enough for the bound to be checked",
+			Exemptions: "any active fault, except a kill, stop, pause or similar outage of a minority of the brokers of a target that promises to stay available",
+		}},
+		{&c.consuming.run, c.consuming.result, Entry{
+			Slug: ConsumerProgress, Class: Liveness,
+			Statement:  "once faults have stopped, every channel delivers acked messages within the recovery bound",
+			Needs:      "for every channel, a quiet window after a fault, with a new message or a backlog to deliver",
+			Exemptions: "the same faults as for producer-progress; paused channels, deferred messages and consumers that are busy",
+		}},
+		{&c.guarantee.run, c.guarantee.result, Entry{
+			Slug: DeliveryGuarantee, Class: Safety,
+			Statement:  "every duplicate is explained by a retry, requeue, timeout or fault, and a refused message is never delivered",
+			Needs:      "a delivered message; for at-least-once delivery, one that was retried, redelivered or in flight during a fault",
+			Exemptions: "a process, network or clock fault on the consumer, the delivering broker or their link, after the previous delivery; a fault on a follower exempts nothing",
+		}},
+		{&c.finality.run, c.finality.result, Entry{
+			Slug: AckFinality, Class: Safety,
+			Statement:  "a durably finished message is not delivered again on that channel, even after a crash or failover",
+			Needs:      "a finish that was proven durable; if a delivering broker exited, one that was proven before that exit or a failover",
+			Exemptions: "none; a fault can only delay the proof that a finish is durable",
+		}},
+		{&c.drain.run, c.drain.result, Entry{
+			Slug: Drain, Class: Liveness,
+			Statement:  "after the producers stop, the backlog reaches zero before the drain phase ends",
+			Needs:      "a completed drain phase",
+			Exemptions: "no fault; the result is inconclusive if the consumers were busy throughout, or the machine was stalled for half of the phase",
+		}},
+		{&c.flow.run, c.flow.result, Entry{
+			Slug: FlowControl, Class: Safety,
+			Statement:  "a consumer never has more messages in flight than its RDY count allows",
+			Needs:      "clients that count their in-flight messages, and a delivery that reached the RDY limit",
+			Exemptions: "a fault that may have delayed a lowered RDY count; a channel that was just emptied",
+		}},
+		{&c.notEarly.run, c.notEarly.result, Entry{
+			Slug: NotEarly, Class: Safety,
+			Statement:  "a deferred message, or one requeued with a delay, is not delivered before it is due",
+			Needs:      "the delivery of a delayed message that no fault exempts",
+			Exemptions: "for a deferral, a clock fault; for a requeue, an expired lease, a failover, or a process, network or clock fault on the consumer, the broker or their link",
+		}},
+		{&c.positions.run, func() rawResult { return c.positions.result(loss().findings.total > 0) }, Entry{
+			Slug: PositionConsistency, Class: Safety,
+			Statement:  "a position always holds the same message, for every reader",
+			Needs:      "a partition offset that was seen twice, or a target that promises unique positions",
+			Exemptions: "none for partition offsets; other positions may be reused after their topic was deleted or a fault destroyed stored data",
+		}},
+		{&c.ackOrder.run, c.ackOrder.result, Entry{
+			Slug: AckPositionOrder, Class: Safety,
+			Statement:  "within one partition, a message that a producer sends after an ack gets a higher offset than the acked message",
+			Needs:      "an ack with an offset, for a message that was sent after another ack",
+			Exemptions: "none",
+		}},
+		{&c.polling.run, c.polling.result, Entry{
+			Slug: PollMonotonic, Class: Safety,
+			Statement:  "a consumer reads a partition in offset order and skips no message",
+			Needs:      "a consumer that reports its starting offset and reads a message",
+			Exemptions: "no fault; the check restarts with each partition assignment and each restart of the consumer",
+		}},
+		{&c.committing.run, c.committing.result, Entry{
+			Slug: CommitMonotonic, Class: Safety,
+			Statement:  "a consumer group's committed offset never moves backwards or past a message that was not consumed",
+			Needs:      "a consumer that resumed from a committed offset",
+			Exemptions: "no fault; with at-most-once delivery, a commit may be one message ahead",
+		}},
+		{&c.exclusive.run, c.exclusive.result, Entry{
+			Slug: ExclusiveDelivery, Class: Safety,
+			Statement:  "a partition is assigned to only one consumer of a group at a time",
+			Needs:      "a partition that was reassigned to another consumer",
+			Exemptions: "a fault on the previous consumer or its link since the partition was assigned to it",
+		}},
+		{&c.destination.run, c.destination.result, Entry{
+			Slug: WrongDestination, Class: Safety,
+			Statement:  "a message is consumed only from the partition that it was sent to",
+			Needs:      "a delivered message whose ack named its partition",
+			Exemptions: "no fault; a message is skipped if one of its sends has an unknown outcome, or its acks name several partitions",
+		}},
+		{&c.punctual.run, c.punctual.result, Entry{
+			Slug: Punctual, Class: Liveness,
+			Statement:  "a deferred, requeued or timed-out message is delivered soon after it is due",
+			Needs:      "a delayed message that was delivered while there was no fault and no backlog",
+			Exemptions: "any fault on a broker, the channel's consumers or their links since shortly before the delay started; a backlog",
+		}},
+		{&c.attempts.run, c.attempts.result, Entry{
+			Slug: AttemptsTruthful, Class: Safety,
+			Statement:  "a message's attempts field counts its deliveries, starting at 1",
+			Needs:      "a redelivery during a period without faults",
+			Exemptions: "any fault except a disk I/O fault on a broker, the channel's consumers or their links since the previous delivery; a failover",
+		}},
+		{&c.admin.run, c.admin.result, Entry{
+			Slug: Administration, Class: Safety,
+			Statement:  "a paused channel delivers nothing, and the messages of an emptied or deleted channel do not come back",
+			Needs:      "a topic or channel that was paused, emptied or deleted",
+			Exemptions: "a network fault or a stalled process that may have delayed a delivery which was already sent",
+		}},
+		{&c.refusals.run, c.refusals.result, Entry{
+			Slug: Refusals, Class: Safety,
+			Statement:  "the target does not refuse or ignore a send, or close a connection, unless there is a fault",
+			Needs:      "a history that is not empty",
+			Exemptions: "a fault on any broker or on the client, or an admin operation, within the recovery bound before the send; damage to stored data, for the rest of the run",
+		}},
+		{&c.memory.run, c.memory.result, Entry{
+			Slug: BoundedMemory, Class: Safety,
+			Statement:  "an idle broker's memory usage does not grow with the number of finished messages",
+			Needs:      "two memory samples of one broker, taken while no message was queued or in flight",
+			Exemptions: "no fault; a single high sample is tolerated unless it is the last one",
+		}},
+		{&c.storage.run, c.storage.result, Entry{
+			Slug: BoundedStorage, Class: Safety,
+			Statement:  "a broker's disk usage does not grow with the number of finished messages",
+			Needs:      "a sample of a broker's disk usage",
+			Exemptions: "no fault; a sample is skipped if a channel was just emptied or deleted",
+		}},
+		{&c.recoveries.run, c.recoveries.result, Entry{
+			Slug: ComesBack, Class: Liveness,
+			Statement:  "a broker does not crash or exit on its own, and is ready within the recovery bound after a restart",
+			Needs:      "a broker that was stopped by a fault and became ready again",
+			Exemptions: "nothing exempts a crash; a disk fault or damage to stored data exempts an orderly exit; another fault during the restart exempts a late recovery",
+		}},
+		{&c.invariants.run, c.invariants.result, Entry{
+			Slug: Invariants, Class: Safety,
+			Statement:  "the target's internal invariants hold, such as one leader per term and committed entries on a majority of the disks",
+			Needs:      "a simulated cluster, or background clients (neighbours) in a run with real processes",
+			Exemptions: "none, other than those that are part of an invariant",
+		}},
 	}
 }

@@ -19,12 +19,12 @@
 //
 // Each event costs amortised O(1) time. Memory is dominated by open messages, whose full
 // state may be needed to check later events. Once every channel has finished a message and
-// no disruption has occurred for a while, the message is folded: compacted to 24 bytes.
+// no disruption has occurred for a while, the message is compacted to 24 bytes.
 //
 // Terms: a try is one send of a message ID. Its outcome is acked, failed (definitely
 // refused) or unknown, and it has none if the producer was killed. A copy is one position
 // that holds the ID. A stream is one channel of one topic. A disruption is a fault or an
-// incident, such as a lost connection, that can excuse an anomaly.
+// incident, such as a lost connection, that can justify an anomaly.
 package checker
 
 import (
@@ -40,39 +40,39 @@ type Checker struct {
 	*run
 	last  history.Event      // Previous event, kept to verify the order of events.
 	any   bool               // Whether any event has been observed.
-	lines map[string]*uint64 // Last line number of each source.
-	lost  []string           // Descriptions of the gaps in the line numbers.
+	lines map[string]*uint64 // Last sequence number seen from each process.
+	lost  []string           // Descriptions of the events that are missing from the history.
 	early earlyConsumes
 
 	acksBeforeChaos int64
 	chaos           bool // Whether the chaos phase has started.
 
-	corruption noDataCorruption
-	phantoms   noPhantomMessages
-	ordering   messageOrdering
-	loss       noDataLoss
-	producing  producerProgress
-	consuming  consumerProgress
-	guarantee  deliveryGuarantee
-	finality   ackFinality
-	drain      drain
-	flow       flowControl
-	holding    notEarly
-	places     positionConsistency
-	storing    ackPositionOrder
-	polling    pollMonotonic
-	committing commitMonotonic
-	owning     exclusiveDelivery
-	placing    wrongDestination
-	late       punctual
-	counting   attemptsTruthful
-	obeying    administration
-	refusing   refusals
-	memory     boundedMemory
-	storage    boundedStorage
-	back       comesBack
-	inside     invariants
-	claims     claims
+	corruption  noDataCorruption
+	phantoms    noPhantomMessages
+	ordering    messageOrdering
+	loss        noDataLoss
+	producing   producerProgress
+	consuming   consumerProgress
+	guarantee   deliveryGuarantee
+	finality    ackFinality
+	drain       drain
+	flow        flowControl
+	notEarly    notEarly
+	positions   positionConsistency
+	ackOrder    ackPositionOrder
+	polling     pollMonotonic
+	committing  commitMonotonic
+	exclusive   exclusiveDelivery
+	destination wrongDestination
+	punctual    punctual
+	attempts    attemptsTruthful
+	admin       administration
+	refusals    refusals
+	memory      boundedMemory
+	storage     boundedStorage
+	recoveries  comesBack
+	invariants  invariants
+	claims      claims
 }
 
 // New returns a checker for a run of the plan that cfg describes.
@@ -80,31 +80,14 @@ func New(cfg Config) *Checker {
 	c := &Checker{cfg: cfg, lines: make(map[string]*uint64)}
 	c.run = newRun(&c.cfg)
 	c.early.byID = make(map[string][]int)
-	c.corruption.run = c.run
-	c.phantoms = noPhantomMessages{run: c.run, early: &c.early}
-	c.ordering.run = c.run
-	c.loss = noDataLoss{run: c.run, drain: &c.drain, back: &c.back, ordering: &c.ordering, during: make([]int64, len(c.faults.kinds))}
-	c.producing = producerProgress{run: c.run, each: make([]windowSends, len(c.producers))}
-	c.consuming = consumerProgress{run: c.run, each: make([]windowStream, len(c.streams))}
-	c.guarantee.run = c.run
-	c.finality.run = c.run
-	c.drain = drain{run: c.run, emptied: make([]bool, len(c.streams)), left: make([]string, len(c.streams)), work: make([]int64, len(c.streams))}
-	c.flow.run = c.run
-	c.holding.run = c.run
-	c.places.run = c.run
-	c.storing.run = c.run
-	c.polling.run = c.run
-	c.committing.run = c.run
-	c.owning.run = c.run
-	c.placing.run = c.run
-	c.late.run = c.run
-	c.counting.run = c.run
-	c.obeying.run = c.run
-	c.refusing.run = c.run
-	c.memory.run = c.run
-	c.storage.run = c.run
-	c.back.run = c.run
-	c.inside.run = c.run
+	c.phantoms.early = &c.early
+	c.loss = noDataLoss{drain: &c.drain, recoveries: &c.recoveries, ordering: &c.ordering, during: make([]int64, len(c.faults.kinds))}
+	c.producing.each = make([]windowSends, len(c.producers))
+	c.consuming.each = make([]windowStream, len(c.streams))
+	c.drain = drain{emptied: make([]bool, len(c.streams)), left: make([]string, len(c.streams)), work: make([]int64, len(c.streams))}
+	for _, p := range c.properties() {
+		*p.shared = c.run
+	}
 	return c
 }
 
@@ -166,12 +149,12 @@ func (c *Checker) checkEvent(e *history.Event) error {
 		c.recordInstant(c.disruptions.of(anyBroker), stalled)
 	}
 	c.guarantee.checkExpired()
-	c.holding.checkExpired()
+	c.notEarly.checkExpired()
 	c.flow.checkExpired()
 	c.ordering.checkExpired()
-	c.counting.checkExpired()
-	c.obeying.checkExpired()
-	c.refusing.checkExpired()
+	c.attempts.checkExpired()
+	c.admin.checkExpired()
+	c.refusals.checkExpired()
 	c.settle()
 	switch e.Ev {
 	case history.Attempt:
@@ -199,44 +182,16 @@ func (c *Checker) checkEvent(e *history.Event) error {
 // Verdict returns the verdict on the events observed so far. It does not modify the
 // checker, so more events may follow. Equal histories give equal verdicts.
 func (c *Checker) Verdict() Verdict {
-	loss := c.loss.judge()
-	judgements := []judgement{ // in catalog order
-		c.corruption.judge(),
-		c.phantoms.judge(),
-		c.ordering.judge(),
-		loss,
-		c.producing.judge(),
-		c.consuming.judge(),
-		c.guarantee.judge(),
-		c.finality.judge(),
-		c.drain.judge(),
-		c.flow.judge(),
-		c.holding.judge(),
-		c.places.judge(loss.findings.total > 0),
-		c.storing.judge(),
-		c.polling.judge(),
-		c.committing.judge(),
-		c.owning.judge(),
-		c.placing.judge(),
-		c.late.judge(),
-		c.counting.judge(),
-		c.obeying.judge(),
-		c.refusing.judge(),
-		c.memory.judge(),
-		c.storage.judge(),
-		c.back.judge(),
-		c.inside.judge(),
+	v := Verdict{Claims: c.claims.result(&c.cfg)}
+	for _, p := range c.properties() {
+		v.Properties = append(v.Properties, newProperty(p.Entry, &c.cfg, p.evaluate()))
 	}
-	v := Verdict{Claims: c.claims.judge(&c.cfg)}
-	for i, entry := range Catalog() {
-		v.Properties = append(v.Properties, settle(entry, &c.cfg, judgements[i]))
-	}
-	v.Status, v.Reason = overall(&c.cfg, v.Properties, v.Claims, c.weaknesses())
+	v.Status, v.Reason = overall(&c.cfg, v.Properties, v.Claims, c.runWideProblems())
 	return v
 }
 
-// weaknesses returns the reasons, independent of any property, why the run cannot pass.
-func (c *Checker) weaknesses() []string {
+// runWideProblems returns the reasons, independent of any property, why the run cannot pass.
+func (c *Checker) runWideProblems() []string {
 	var list []string
 	if c.lostLines > 0 {
 		text := fmt.Sprintf("the history is missing %s: %s", count(c.lostLines, "line", "lines"), strings.Join(c.lost, ", "))
@@ -249,7 +204,7 @@ func (c *Checker) weaknesses() []string {
 		list = append(list, fmt.Sprintf("the history's timestamps are inconsistent: %s came before the message was sent",
 			count(c.early.met, "delivery", "deliveries")))
 	}
-	list = append(list, c.faults.changedNothing(c.now)...)
+	list = append(list, c.faults.kindsWithoutEffect(c.now)...)
 	switch floor := c.cfg.WarmUpFloor; {
 	case floor == 0:
 	case !c.chaos:

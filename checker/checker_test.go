@@ -17,7 +17,7 @@ import (
 var update = flag.Bool("update", false, "write the saved histories of testdata again from the scripts")
 
 func TestCleanRunPasses(t *testing.T) {
-	v := judge(t, testConfig(), clean.events(t))
+	v := verdictOf(t, testConfig(), clean.events(t))
 	for _, p := range v.Properties {
 		if want := wanted(p, ""); p.Status != want {
 			t.Errorf("%s: want %s", p.Slug, want)
@@ -33,8 +33,8 @@ func TestCleanRunPasses(t *testing.T) {
 	}
 }
 
-// violations are edits of the clean run that each violate one property. The first case of
-// each property is also saved in testdata.
+// violations are edits of the passing baseline run that each violate one property. The
+// first case of each property is also saved in testdata.
 var violations = []struct {
 	name  string
 	slug  string // the property that fails; no other does
@@ -186,7 +186,7 @@ var violations = []struct {
 func TestOneViolationFailsItsPropertyAlone(t *testing.T) {
 	for _, test := range violations {
 		t.Run(test.name, func(t *testing.T) {
-			v := judge(t, testConfig(), clean.edit(t, test.edits...).events(t))
+			v := verdictOf(t, testConfig(), clean.edit(t, test.edits...).events(t))
 			wantOnly(t, v, test.slug)
 			p := v.property(t, test.slug)
 			if p.Total != 1 || p.Violations[0].Cause != test.cause {
@@ -246,7 +246,7 @@ func TestSavedHistories(t *testing.T) {
 	}
 	for _, name := range order {
 		t.Run(name, func(t *testing.T) {
-			v := judge(t, cfg, asSaved(t, name, saved[name]))
+			v := verdictOf(t, cfg, asSaved(t, name, saved[name]))
 			if name == "clean" {
 				if v.Status != Pass {
 					t.Fatalf("want pass, got %s", explain(v))
@@ -296,7 +296,7 @@ func readHistory(t *testing.T, path string) []history.Event {
 }
 
 func TestEmptyHistoryProvesNothing(t *testing.T) {
-	v := judge(t, testConfig(), nil)
+	v := verdictOf(t, testConfig(), nil)
 	for _, p := range v.Properties {
 		if p.Status != Inconclusive || p.Reason == "" || len(p.Exposure) == 0 {
 			t.Errorf("%s: %s (%s), exposure %v; want inconclusive with reason and exposure", p.Slug, p.Status, p.Reason, p.Exposure)
@@ -326,7 +326,7 @@ func TestVerdictChangesNothing(t *testing.T) {
 				t.Fatalf("%s: two verdicts at one place differ:\n%s", test.name, cmp.Diff(first, second))
 			}
 		}
-		if diff := cmp.Diff(judge(t, testConfig(), events), c.Verdict()); diff != "" {
+		if diff := cmp.Diff(verdictOf(t, testConfig(), events), c.Verdict()); diff != "" {
 			t.Fatalf("%s: asking on the way changed the verdict:\n%s", test.name, diff)
 		}
 	}

@@ -19,11 +19,11 @@ const (
 )
 
 // ClaimNames returns every claim, in the order of a verdict.
-func ClaimNames() []string {
-	return []string{
-		ClaimRetriedFailedSend, ClaimGaveUp, ClaimDuplicateConsumed,
-		ClaimUnknownLaterSeen, ClaimConsumerResumed, ClaimProducerKilledBetween,
+func ClaimNames() (names []string) {
+	for _, claim := range new(claims).counts() {
+		names = append(names, claim.Name)
 	}
+	return names
 }
 
 // claims counts how often the situation of each reachability claim occurred.
@@ -47,7 +47,7 @@ func (c *claims) newPosition(m *message) {
 }
 
 func (c *claims) consumed(by *consumer, e *history.Event) {
-	live := e.Attempts > 0 // An event rebuilt from a state file is not a new delivery.
+	live := e.Attempts > 0 // An event recovered from a killed client's state file is not a new delivery.
 	if by.killed && live {
 		by.killed = false
 		c.resumed++
@@ -71,16 +71,23 @@ func (c *claims) faulted(kind string, p *producer, by *consumer) {
 	}
 }
 
-func (c *claims) judge(cfg *Config) []Claim {
-	counts := []int64{c.retried, c.gaveUp, c.duplicates, c.unknownSeen, c.resumed, c.killedBetween}
-	var list []Claim
-	for i, name := range ClaimNames() {
-		list = append(list, Claim{
-			Name:     name,
-			Required: slices.Contains(cfg.Claims, name),
-			Count:    counts[i],
-			Reached:  counts[i] > 0,
-		})
+// counts returns every claim with the number of times that it was reached.
+func (c *claims) counts() []Claim {
+	return []Claim{
+		{Name: ClaimRetriedFailedSend, Count: c.retried},
+		{Name: ClaimGaveUp, Count: c.gaveUp},
+		{Name: ClaimDuplicateConsumed, Count: c.duplicates},
+		{Name: ClaimUnknownLaterSeen, Count: c.unknownSeen},
+		{Name: ClaimConsumerResumed, Count: c.resumed},
+		{Name: ClaimProducerKilledBetween, Count: c.killedBetween},
+	}
+}
+
+func (c *claims) result(cfg *Config) []Claim {
+	list := c.counts()
+	for i := range list {
+		claim := &list[i]
+		claim.Required, claim.Reached = slices.Contains(cfg.Claims, claim.Name), claim.Count > 0
 	}
 	return list
 }

@@ -7,8 +7,8 @@ import (
 	"pestle/history"
 )
 
-// clustered is the clean run with a cluster of three: broker-1 leads until it
-// is killed at 300, then broker-2 does. Each consumer is connected to all.
+// clustered is the passing baseline run with a cluster of three: broker-1 leads until it is
+// killed at 300, then broker-2 does. Each consumer is connected to all.
 var clustered = clean + script(`
 25   o1 connected target=broker-1
 25   o1 connected target=broker-2
@@ -90,7 +90,7 @@ func TestClusterRuns(t *testing.T) {
 	cfg.FaultKinds = nil
 	for _, test := range clusterRuns {
 		t.Run(test.name, func(t *testing.T) {
-			v := judge(t, cfg, asSaved(t, filepath.Join("cluster", test.name), inCluster(t, test.edits...)))
+			v := verdictOf(t, cfg, asSaved(t, filepath.Join("cluster", test.name), inCluster(t, test.edits...)))
 			for _, p := range v.Properties {
 				if want := wanted(p, test.slug); p.Status != want {
 					t.Errorf("%s: %s, want %s", p.Slug, p.Status, want)
@@ -105,7 +105,7 @@ func TestClusterRuns(t *testing.T) {
 
 // A fault on a minority of the brokers must not stop acks. Here acks stop at 6300 ms, and
 // the recovery bound ends at 7300 ms.
-func TestAMinorityStopsNobody(t *testing.T) {
+func TestAcksContinueDuringAMinorityFault(t *testing.T) {
 	for _, test := range []struct {
 		name  string
 		edits []string
@@ -123,7 +123,7 @@ func TestAMinorityStopsNobody(t *testing.T) {
 		}
 		cfg := testConfig()
 		cfg.Available = true
-		if p := judge(t, cfg, inCluster(t, edits...)).property(t, ProducerProgress); p.Total != test.total {
+		if p := verdictOf(t, cfg, inCluster(t, edits...)).property(t, ProducerProgress); p.Total != test.total {
 			t.Errorf("%s: %d violations, want %d: %v", test.name, p.Total, test.total, p.Violations)
 		}
 	}
@@ -161,7 +161,7 @@ func TestFinalityInACluster(t *testing.T) {
 		{"another broker's clock was wrong", []string{"+ 160 h fault clock-freeze broker-2 effective 9", "+ 235 h fault clock-freeze broker-2 ended 9", forgotten}, 1},
 		{"the broker's clock was wrong", []string{"+ 160 h fault clock-freeze broker-1 effective 9", "+ 235 h fault clock-freeze broker-1 ended 9", forgotten}, 0},
 	} {
-		v := judge(t, testConfig(), inCluster(t, test.edits...))
+		v := verdictOf(t, testConfig(), inCluster(t, test.edits...))
 		if p := v.property(t, AckFinality); p.Total != test.total {
 			t.Errorf("%s: %d violations, want %d\n%s", test.name, p.Total, test.total, explain(v))
 		}
@@ -170,7 +170,7 @@ func TestFinalityInACluster(t *testing.T) {
 
 // Only the exit or replacement of the delivering broker counts as failover coverage for
 // ack-finality. Faults on other brokers neither provide nor require that coverage.
-func TestFinalityNeedsAnEndOrATakeover(t *testing.T) {
+func TestFinalityNeedsABrokerExitOrFailover(t *testing.T) {
 	noKill := []string{"- 300 h fault kill broker-1 effective 1", "- 600 h fault kill broker-1 ended 1"}
 	for name, test := range map[string]struct {
 		edits  []string
@@ -190,15 +190,15 @@ func TestFinalityNeedsAnEndOrATakeover(t *testing.T) {
 				events[i].Target = test.leader
 			}
 		}
-		p := judge(t, testConfig(), events).property(t, AckFinality)
+		p := verdictOf(t, testConfig(), events).property(t, AckFinality)
 		if got := p.Exposure["finishes proven durable before their broker ended or another took over"]; got != test.before || p.Status != test.status {
 			t.Errorf("%s: %d proven before, %s, want %d, %s", name, got, p.Status, test.before, test.status)
 		}
 	}
 }
 
-// TestWhatExplainsADuplicateInACluster checks which faults excuse a redelivery of p1-70, by
-// broker-2 (which delivered it first) or by another broker.
+// TestWhatExplainsADuplicateInACluster checks which faults justify a redelivery of p1-70,
+// by broker-2 (which delivered it first) or by another broker.
 func TestWhatExplainsADuplicateInACluster(t *testing.T) {
 	const (
 		same  = "+ 6120 s2 consume p1-70 @50 attempts=2"
@@ -238,7 +238,7 @@ func TestWhatExplainsADuplicateInACluster(t *testing.T) {
 		edits := append([]string{
 			"+ 6100 p1 attempt 70", "+ 6101 p1 ack 70", "+ 6102 o1 consume p1-70 @50", "+ 6103 s1 consume p1-70 @50",
 			"- 9100 h phase end", "+ 13000 h phase end", test.again}, test.edits...)
-		v := judge(t, testConfig(), inCluster(t, edits...))
+		v := verdictOf(t, testConfig(), inCluster(t, edits...))
 		if p := v.property(t, DeliveryGuarantee); p.Total != test.total {
 			t.Errorf("%s: %d violations, want %d\n%s", test.name, p.Total, test.total, explain(v))
 		}
@@ -275,7 +275,7 @@ func TestDueTimesInACluster(t *testing.T) {
 			"+ 6100 p1 attempt 70 defer=100", "+ 6101 p1 ack 70",
 			"+ 6150 o1 consume p1-70 @50 target=" + test.from, "+ 6250 s1 consume p1-70 @50",
 		}, test.edits...)
-		v := judge(t, testConfig(), inCluster(t, edits...))
+		v := verdictOf(t, testConfig(), inCluster(t, edits...))
 		if p := v.property(t, NotEarly); p.Total != test.total {
 			t.Errorf("%s: %d violations, want %d\n%s", test.name, p.Total, test.total, explain(v))
 		}
@@ -306,7 +306,7 @@ func TestDelayOfARequeueInACluster(t *testing.T) {
 		edits := append([]string{
 			"+ 6100 p1 attempt 70", "+ 6101 p1 ack 70", "+ 6102 o1 consume p1-70 @50", "+ 6103 s1 consume p1-70 @50",
 			"+ 6104 s1 requeue p1-70 @50 defer=500", test.again}, test.edits...)
-		v := judge(t, testConfig(), inCluster(t, edits...))
+		v := verdictOf(t, testConfig(), inCluster(t, edits...))
 		if p := v.property(t, NotEarly); p.Total != test.total {
 			t.Errorf("%s: %d violations, want %d\n%s", test.name, p.Total, test.total, explain(v))
 		}

@@ -9,16 +9,10 @@ import (
 
 // TestCodesPage checks the tables of docs/reference/codes.md; -update writes them.
 func TestCodesPage(t *testing.T) {
-	const path, marker = "../docs/reference/codes.md", "<!-- Generated from here on: go test ./checker -run TestCodesPage -update -->\n"
-	data, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	introduction, _, _ := strings.Cut(string(data), marker)
 	var b strings.Builder
-	b.WriteString(introduction + marker + "\n## Causes\n\n| property | code | fingerprint | earlier fingerprint | cause |\n|---|---|---|---|---|\n")
+	b.WriteString("\n## Causes\n\n| property | code | fingerprint | earlier fingerprint | cause |\n|---|---|---|---|---|\n")
 	for _, c := range Causes() {
-		fmt.Fprintf(&b, "| `%s` | `%s` | `%s` | %s | %s |\n", c.Property, c.Code, c.Fingerprint, strings.Join(c.Aliases, ", "), c.Text)
+		fmt.Fprintf(&b, "| `%s` | `%s` | `%s` | %s | %s |\n", c.Property, c.Code, c.Fingerprint, strings.Join(c.Aliases, ", "), meaning(c))
 	}
 	b.WriteString("\n## Exposure counters\n\n| property | code | key in `exposure` | label |\n|---|---|---|---|\n")
 	for _, c := range Counters() {
@@ -28,11 +22,26 @@ func TestCodesPage(t *testing.T) {
 		}
 		fmt.Fprintf(&b, "| `%s` | `%s` | %s | %s |\n", c.Property, c.Code+kind, c.LegacyKey+kind, c.Label+kind)
 	}
+	checkGeneratedPage(t, "../docs/reference/codes.md", b.String())
+}
+
+// checkGeneratedPage checks that the page at path has the given text after its marker
+// line. With -update it rewrites that part instead.
+func checkGeneratedPage(t *testing.T, path, generated string) {
+	t.Helper()
+	command := "go test ./checker -run " + t.Name() + " -update"
+	marker := "<!-- Generated from here on: " + command + " -->\n"
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	introduction, _, _ := strings.Cut(string(data), marker)
+	want := introduction + marker + generated
 	if *update {
-		if err := os.WriteFile(path, []byte(b.String()), 0o644); err != nil {
+		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
 		}
-	} else if b.String() != string(data) {
-		t.Errorf("%s is out of date; run: go test ./checker -run TestCodesPage -update", path)
+	} else if want != string(data) {
+		t.Errorf("%s is out of date; run: %s", path, command)
 	}
 }

@@ -10,9 +10,9 @@ import (
 // comesBack checks that a broker runs until a fault stops it, and recovers when it is
 // restarted.
 //
-// A crash is never excused. A graceful exit, or a failure to become ready or to join, is
-// excused only by a disk fault or possible loss of stored data. A broker restarted after a
-// fault must be ready within the recovery bound, unless another disruption affects it
+// A crash is never justified. A graceful exit, or a failure to become ready or to join, is
+// justified only by a disk fault or possible loss of stored data. A broker restarted after
+// a fault must be ready within the recovery bound, unless another disruption affects it
 // meanwhile.
 type comesBack struct {
 	*run
@@ -37,10 +37,10 @@ func (p *comesBack) recordDown(broker int, name string) {
 }
 
 // started records that a broker was restarted or, slightly later, that the fault which
-// stopped it has ended. void means that the broker never went down.
-func (p *comesBack) started(broker int, void bool) {
+// stopped it has ended. noEffect means that the broker never went down.
+func (p *comesBack) started(broker int, noEffect bool) {
 	p.brokers = grown(p.brokers, broker)
-	if b := &p.brokers[broker]; void {
+	if b := &p.brokers[broker]; noEffect {
 		*b = brokerRecovery{}
 	} else if b.down {
 		b.since, b.stallBefore = p.now, p.stalls.total
@@ -55,7 +55,7 @@ func (p *comesBack) recordReady(broker int) {
 		p.ready++
 	}
 	if p.overdue(broker) {
-		p.tooLate(&p.findings, p.late(broker, "did not become ready until "+p.at(p.now)))
+		p.addMissedDeadline(&p.findings, p.late(broker, "did not become ready until "+p.at(p.now)))
 	}
 	p.brokers[broker] = brokerRecovery{}
 }
@@ -76,7 +76,7 @@ func (p *comesBack) halfDown() bool {
 	return away > 0 && 2*away >= len(p.run.brokers)
 }
 
-// due returns the deadline for a broker to be ready, and whether a disruption excuses
+// due returns the deadline for a broker to be ready, and whether a disruption justifies
 // missing it. Without Config.Available a broker may wait for its peers, so the bound starts
 // when the last disruption of any broker ends.
 func (p *comesBack) due(broker int) (at int64, excused bool) {
@@ -123,17 +123,17 @@ func (p *comesBack) failed(broker int, e *history.Event) {
 		Detail: fmt.Sprintf("%s %s at %s, and no fault explains it: %s", e.Target, what, p.at(e.T), e.Text),
 	}
 	if e.What == history.NoteAbsent {
-		p.tooLate(&p.findings, v)
+		p.addMissedDeadline(&p.findings, v)
 	} else {
 		p.add(v)
 	}
 }
 
-func (p *comesBack) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{"brokers-recovered": p.ready}}
+func (p *comesBack) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{"brokers-recovered": p.ready}}
 	for broker := range p.brokers {
 		if p.overdue(broker) {
-			p.tooLate(&j.findings, p.late(broker, "was still not ready at "+p.at(p.now)))
+			p.addMissedDeadline(&j.findings, p.late(broker, "was still not ready at "+p.at(p.now)))
 		}
 	}
 	if p.ready == 0 {

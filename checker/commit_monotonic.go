@@ -48,7 +48,7 @@ func (p *commitMonotonic) consumed(s *stream, place place) {
 // commits checks an offset whose commit the target confirmed.
 func (p *commitMonotonic) commits(s *stream, place place, e *history.Event) {
 	p.committed++
-	p.judgePosition(s, place, e, "was committed")
+	p.checkOffset(s, place, e, "was committed")
 }
 
 // begins checks the offset at which a consumer is assigned to start reading.
@@ -59,10 +59,10 @@ func (p *commitMonotonic) begins(s *stream, place place, e *history.Event) {
 	if g := p.of(s, place.log); s.since > 0 && *g == (groupProgress{}) {
 		g.committed = place.offset // A channel created during the run may start at the end of the log.
 	}
-	p.judgePosition(s, place, e, "was assigned to "+e.Src+" as its starting offset")
+	p.checkOffset(s, place, e, "was assigned to "+e.Src+" as its starting offset")
 }
 
-func (p *commitMonotonic) judgePosition(s *stream, place place, e *history.Event, what string) {
+func (p *commitMonotonic) checkOffset(s *stream, place place, e *history.Event, what string) {
 	g := p.of(s, place.log)
 	if place.offset < g.committed {
 		p.add(newViolation(e, causeCommitWentBack,
@@ -82,14 +82,14 @@ func (p *commitMonotonic) judgePosition(s *stream, place place, e *history.Event
 	}
 }
 
-func (p *commitMonotonic) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{
+func (p *commitMonotonic) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{
 		"positions-committed": p.committed,
 		"consumers-resumed":   p.resumed,
 	}}
 	switch {
 	case p.committed == 0:
-		p.unseen(&j, "no consumer committed an offset")
+		p.markUncheckable(&j, "no consumer committed an offset")
 	case p.resumed == 0:
 		j.missing = append(j.missing, "no consumer resumed from a committed offset")
 	}

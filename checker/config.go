@@ -40,8 +40,8 @@ type Config struct {
 	Recovery    int64          // Time allowed for recovery after a fault, and for progress without faults; 0 disables liveness checks.
 	Exact       bool           // Time is simulated, so a busy machine cannot cause delays.
 	Available   bool           // The target promises to serve clients while a minority of its brokers is down.
-	Memory      int64          // Allowed growth of a broker's memory since its first quiet point, in bytes; 0 disables the check.
-	Entries     int            // Allowed table entries (topics, channels, clients, peers) per broker at a quiet point; 0 disables the check.
+	Memory      int64          // Allowed growth of a broker's memory since its first idle moment, in bytes; 0 disables the check.
+	Entries     int            // Allowed table entries (topics, channels, clients, peers) per broker at an idle moment; 0 disables the check.
 	Storage     int64          // Allowed disk usage per broker beyond what unfinished messages explain, in bytes; 0 disables the check.
 	FaultKinds  []string       // Kinds of fault in the plan, without duplicates.
 	Ready       map[string]int // RDY count of each consumer process, by name; 0 if unknown.

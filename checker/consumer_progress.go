@@ -9,14 +9,14 @@ import (
 
 // consumerProgress checks that queued messages are delivered.
 //
-// For each quiet window and stream, it checks the messages first attempted and acked inside
-// the window. Each must be consumed within the recovery bound. The bound starts at the ack
-// or, if older messages were still being consumed, after the last of those. Deferred
-// messages and messages whose deadline is after the window are not checked.
+// For each quiet (fault-free) window and channel, it checks the messages first attempted
+// and acked inside the window. Each must be consumed within the recovery bound. The bound
+// starts at the ack or, if older messages were still being consumed, after the last of
+// those. Deferred messages and messages whose deadline is after the window are not checked.
 //
 // If the backlog outlasts the window, each partition must instead deliver a message in
 // every quarter of the window. Quarters that end within the recovery bound of the window's
-// start are skipped, because the stream may still be recovering. So are quarters after the
+// start are skipped, because the channel may still be recovering. So are quarters after the
 // last older message, because the partition may be empty.
 //
 // A message delivered before the window and again inside it counts as backlog only once.
@@ -24,38 +24,39 @@ import (
 // paused during the window or its consumers had not started. A message is not checked if
 // the consumers were busy the whole time until it arrived.
 //
-// With Config.Available there is also a check outside quiet windows. While only a minority
-// of the brokers is down and messages are being acked, a channel with healthy consumers
-// must get a delivery within the bound, or once their leases have expired.
+// With Config.Available there is also a check outside quiet (fault-free) windows. While
+// only a minority of the brokers is down and messages are being acked, a channel with
+// healthy consumers must get a delivery within the bound, or once their leases have
+// expired.
 type consumerProgress struct {
 	*run
 	findings
 	windows int64
-	each    []windowStream // State of each stream, by stream index.
+	each    []windowStream // State of each channel, by channel index.
 }
 
-// windowStream holds one stream's state in the open quiet window and its totals over all
-// windows.
+// windowStream holds one channel's state in the open quiet (fault-free) window and its
+// totals over all windows.
 type windowStream struct {
-	partitions []windowPartition
-	late       []lateArrival // Late deliveries, checked once the end of the backlog is known.
-	inTime     int64         // Messages consumed in time in the open window.
-	messages   int64         // Messages consumed in time in all windows.
-	judged     int64         // Number of windows that count as coverage.
-	backlogs   int64         // Number of those windows whose backlog outlasted them.
-	paused     bool          // The channel was paused or had no consumer during the open window.
-	work       int64         // Total processing time of the messages finished in the open window.
-	there      bool          // The channel existed during at least one window.
+	partitions     []windowPartition
+	late           []lateArrival // Late deliveries, checked once the end of the backlog is known.
+	inTime         int64         // Messages consumed in time in the open window.
+	messages       int64         // Messages consumed in time in all windows.
+	checkedWindows int64         // Number of windows that count as coverage.
+	backlogs       int64         // Number of checked windows that ended with a backlog.
+	paused         bool          // The channel was paused or had no consumer during the open window.
+	work           int64         // Total processing time of the messages finished in the open window.
+	existed        bool          // The channel existed during at least one window.
 
-	owed        int64 // Time of the first ack since the latest delivery, in or outside a window; 0 if none.
-	stallBefore int64 // Total machine stall time before that ack.
+	waitingSince int64 // Time of the first ack since the latest delivery, in or outside a window; 0 if none.
+	stallBefore  int64 // Total machine stall time before that ack.
 }
 
-// windowPartition tracks the deliveries of one partition of a stream in the open quiet
-// window.
+// windowPartition tracks the deliveries of one partition of a channel in the open quiet
+// (fault-free) window.
 type windowPartition struct {
 	lastOld    int64 // Time of the latest delivery of a message sent before the window; 0 if none.
-	lastWaited int64 // Like lastOld, but for first deliveries only. The backlog lasted until then.
+	lastWaited int64 // Time of the latest first delivery of such a message, which is when the backlog ended.
 	last       int64 // Time of the latest delivery that made progress; initially the window's start.
 	gaps       [4]gap
 }
@@ -74,7 +75,7 @@ type lateArrival struct {
 }
 
 // consumed records a delivery. old means that the message was sent before the window, and
-// first that this is its first delivery on the stream.
+// first that this is its first delivery on the channel.
 func (w *windowPartition) consumed(now int64, old, first bool) {
 	if old {
 		w.lastOld = now
@@ -105,7 +106,7 @@ func (p *consumerProgress) opened() {
 		w := &p.each[i]
 		w.work = 0
 		w.partitions, w.late, w.inTime, w.paused = w.partitions[:0], w.late[:0], 0, p.streams[i].paused || p.streams[i].absent
-		w.there = w.there || p.faults.effective > 0 && p.streams[i].since <= p.quiet.start && !p.streams[i].gone
+		w.existed = w.existed || p.faults.effective > 0 && p.streams[i].since <= p.quiet.start && !p.streams[i].gone
 	}
 }
 
@@ -137,7 +138,7 @@ func (p *consumerProgress) window(s *stream, index int) *windowPartition {
 // consumed records a delivery of m; first means that it is the first on s. Repeating a
 // delivery from the same window does not count as progress.
 func (p *consumerProgress) consumed(m *message, s *stream, e *history.Event, first bool) {
-	p.each[s.index].owed = 0
+	p.each[s.index].waitingSince = 0
 	if !p.quiet.open {
 		return
 	}
@@ -159,28 +160,28 @@ func (p *consumerProgress) consumed(m *message, s *stream, e *history.Event, fir
 	})
 }
 
-// acked runs at the first ack of m and reports streams that have received no deliveries for
-// too long. calm is the time since which the target must be available, or 0 if it need not
-// be.
+// acked runs at the first ack of m and reports channels that have received no deliveries
+// for too long. calm is the time since which the target must be available, or 0 if it need
+// not be.
 func (p *consumerProgress) acked(m *message, calm int64) {
 	if !p.cfg.Available || calm == 0 || p.faults.active == 0 || m.deferral > 0 {
 		return
 	}
 	for _, s := range m.topic.streams {
 		w := &p.each[s.index]
-		due := max(w.owed, s.answered, s.worksUntil) + max(p.recovery(), p.lease()+punctualWithin) + s.away + p.stalls.total - w.stallBefore
+		due := max(w.waitingSince, s.answered, s.worksUntil) + max(p.recovery(), p.lease()+punctualWithin) + s.away + p.stalls.total - w.stallBefore
 		switch {
-		case m.arrivals[s.slot].consumed, m.arrivals[s.slot].unowed:
-		case w.owed < calm || !s.waitedSince(w.owed):
-			w.owed, w.stallBefore = p.now, p.stalls.total
+		case m.arrivals[s.slot].consumed, m.arrivals[s.slot].notExpected:
+		case w.waitingSince < calm || !s.waitedSince(w.waitingSince):
+			w.waitingSince, w.stallBefore = p.now, p.stalls.total
 		case p.now > due:
-			p.tooLate(&p.findings, Violation{
+			p.addMissedDeadline(&p.findings, Violation{
 				Channel: s.channel, T: due,
 				Code: causeNoDeliveryWhileAvailable,
 				Detail: fmt.Sprintf("faults had affected only a minority of the brokers since %s, and messages were acked from %s to %s, but none was delivered on %s",
-					p.at(calm), p.at(w.owed), p.at(p.now), s),
+					p.at(calm), p.at(w.waitingSince), p.at(p.now), s),
 			})
-			w.owed = 0
+			w.waitingSince = 0
 		}
 	}
 }
@@ -194,8 +195,8 @@ func (s *stream) waitedSince(t int64) bool {
 		})
 }
 
-// ackedLate runs at the first ack of m and counts m as in time on the streams that consumed
-// it before the ack.
+// ackedLate runs at the first ack of m and counts m as in time on the channels that
+// consumed it before the ack.
 func (p *consumerProgress) ackedLate(m *message) {
 	if !p.quiet.contains(m.firstAttempt()) || m.deferral > 0 {
 		return
@@ -230,7 +231,7 @@ func (p *consumerProgress) closed() {
 			w.backlogs++
 		}
 		if outlasted || w.inTime > 0 || p.total > before {
-			w.judged++
+			w.checkedWindows++
 		}
 		w.messages += w.inTime
 	}
@@ -243,7 +244,7 @@ func (p *consumerProgress) closeLate(s *stream) {
 	for _, l := range w.late {
 		due := w.partitions[l.partition].due(l.ackedAt, p.within(s))
 		if l.consumed > due && due <= p.now && !s.busy(l.work, l.consumed-p.quiet.start) {
-			p.tooLate(&p.findings, p.overdue(l.id, s, l.pos, l.ackedAt, due, "was not consumed until "+p.at(l.consumed)))
+			p.addMissedDeadline(&p.findings, p.overdue(l.id, s, l.pos, l.ackedAt, due, "was not consumed until "+p.at(l.consumed)))
 		}
 	}
 }
@@ -261,11 +262,11 @@ func (p *consumerProgress) closeWaiting(s *stream) {
 		if m.topic != s.topic || m.deferral > 0 || !p.quiet.contains(m.firstAttempt()) {
 			continue
 		}
-		if a := &m.arrivals[s.slot]; a.consumed || a.unowed {
+		if a := &m.arrivals[s.slot]; a.consumed || a.notExpected {
 			continue
 		}
 		if due := backlog.due(m.ackedAt, p.within(s)); due <= p.now {
-			p.tooLate(&p.findings, p.overdue(m.messageID, s, "", m.ackedAt, due, "was not consumed before the window ended"))
+			p.addMissedDeadline(&p.findings, p.overdue(m.messageID, s, "", m.ackedAt, due, "was not consumed before the window ended"))
 		}
 	}
 }
@@ -293,9 +294,9 @@ func (p *consumerProgress) closeBacklog(s *stream) bool {
 		length := p.now - p.quiet.start
 		for q := int64(0); q < 4; q++ {
 			quarter := gap{p.quiet.start + length*q/4, p.quiet.start + length*(q+1)/4}
-			judged := quarter.to >= p.quiet.start+p.within(s) && quarter.to <= part.lastWaited
-			if judged && part.silentFor(quarter) {
-				p.tooLate(&p.findings, p.stalled(s, i, quarter))
+			checked := quarter.to >= p.quiet.start+p.within(s) && quarter.to <= part.lastWaited
+			if checked && part.silentFor(quarter) {
+				p.addMissedDeadline(&p.findings, p.stalled(s, i, quarter))
 				break // One violation per partition and window is enough.
 			}
 		}
@@ -321,14 +322,14 @@ func (p *consumerProgress) stalled(s *stream, partition int, quarter gap) Violat
 	}
 }
 
-func (p *consumerProgress) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{"quiet-windows": p.windows}}
+func (p *consumerProgress) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{"quiet-windows": p.windows}}
 	var messages, backlogs int64
 	for _, s := range p.streams {
 		w := &p.each[s.index]
 		messages += w.messages
 		backlogs += w.backlogs
-		if w.there && w.judged == 0 {
+		if w.existed && w.checkedWindows == 0 {
 			j.missing = append(j.missing, fmt.Sprintf("%s had neither a new message nor a backlog to deliver in any quiet window", s))
 		}
 	}

@@ -31,7 +31,7 @@ func TestReleasedCountersKeepTheirCodesAndKeys(t *testing.T) {
 }
 
 func TestEveryReportedCounterIsListed(t *testing.T) {
-	for _, p := range judge(t, testConfig(), clean.events(t)).Properties {
+	for _, p := range verdictOf(t, testConfig(), clean.events(t)).Properties {
 		for _, c := range p.Counts() {
 			if c.LegacyKey == "" && !slices.Contains(Counters(), c.Counter) {
 				t.Errorf("%s reports the counter %q, which Counters does not list", p.Slug, c.Code)
@@ -40,7 +40,7 @@ func TestEveryReportedCounterIsListed(t *testing.T) {
 	}
 }
 
-func TestAMessageIsPassedOverUntilItArrives(t *testing.T) {
+func TestOvertakenMessageIsCountedUntilDelivered(t *testing.T) {
 	const overtaken script = `
 		0   h  phase boot
 		100 p1 attempt 1
@@ -49,7 +49,7 @@ func TestAMessageIsPassedOverUntilItArrives(t *testing.T) {
 		111 p1 ack 2
 		120 o1 consume p1-2 @2`
 	for want, s := range []script{overtaken.edit(t, "+ 130 o1 consume p1-1 @1"), overtaken} {
-		if got := judge(t, testConfig(), s.events(t)).property(t, NoDataLoss).Exposure["acked messages passed over so far"]; got != int64(want) {
+		if got := verdictOf(t, testConfig(), s.events(t)).property(t, NoDataLoss).Exposure["acked messages passed over so far"]; got != int64(want) {
 			t.Errorf("%d messages are passed over, want %d", got, want)
 		}
 	}

@@ -27,7 +27,7 @@ func (c *Checker) consume(e *history.Event, malformed bool) error {
 		c.committing.consumed(s, place)
 	}
 	if isLog && e.ID != "" && !malformed {
-		c.places.holds(place, e)
+		c.positions.holds(place, e)
 	}
 	m := c.lookUpMessage(e.ID)
 	switch {
@@ -38,9 +38,9 @@ func (c *Checker) consume(e *history.Event, malformed bool) error {
 		c.phantoms.found(causeNeverSent, e)
 	default:
 		if isLog {
-			c.placing.consumed(m, place, e)
+			c.destination.consumed(m, place, e)
 		} else if !malformed && m.topic == s.topic {
-			c.places.outsideLog(m, e)
+			c.positions.outsideLog(m, e)
 		}
 		c.checkConsume(m, s, by, e, malformed)
 	}
@@ -62,7 +62,8 @@ func (c *Checker) checkConsume(m *message, s *stream, by *consumer, e *history.E
 	c.arrive(m, s, by, e)
 }
 
-// hasKnownProducer reports whether id belongs to a producer in the plan, which may still attempt it.
+// hasKnownProducer reports whether id belongs to a producer in the plan, which may still
+// attempt it.
 func (c *Checker) hasKnownProducer(id string) bool {
 	p, _ := c.sender(id)
 	return p != nil
@@ -72,7 +73,7 @@ func (c *Checker) hasKnownProducer(id string) bool {
 func (c *Checker) arrive(m *message, s *stream, by *consumer, e *history.Event) {
 	position := fingerprint(e.Pos)
 	conn := by.connectionTo(c.brokers.of(e.Target))
-	live := e.Attempts > 0 // An event rebuilt from a state file has lost its connection and time.
+	live := e.Attempts > 0 // An event recovered from a killed client's state file has lost its connection and time.
 	a := &m.arrivals[s.slot]
 	first, done := !a.consumed, false
 	if live {
@@ -94,16 +95,16 @@ func (c *Checker) arrive(m *message, s *stream, by *consumer, e *history.Event) 
 		c.guarantee.delivered(m, d, s, by, conn, e, !first)
 		if live {
 			c.ordering.checkRedelivery(m, d, s, by, conn, e)
-			c.counting.consumed(m, d, s, conn, e)
-			c.holding.consumed(m, d, s, conn, e, first)
-			c.late.consumed(m, d, s, conn, e, first)
+			c.attempts.consumed(m, d, s, conn, e)
+			c.notEarly.consumed(m, d, s, conn, e, first)
+			c.punctual.consumed(m, d, s, conn, e, first)
 			c.finality.consumed(m, d, s, conn, e)
 		}
 		done = live && d.staleFinishBy == by
 		c.recordDelivery(m, d, by, conn.broker, e)
 	}
 	if live {
-		c.obeying.consumed(m, s, by, conn, e)
+		c.admin.consumed(m, s, by, conn, e)
 		conn.delivered(m, e.T)
 		s.lastDeliveredAt, s.newest = e.T, max(s.newest, m.firstAttempt())
 	}
@@ -113,27 +114,28 @@ func (c *Checker) arrive(m *message, s *stream, by *consumer, e *history.Event) 
 	}
 }
 
-// markFinished marks m as finished on the stream whose arrival record is a.
+// markFinished marks m as finished on the channel whose arrival record is a.
 func (c *Checker) markFinished(m *message, a *arrival) {
 	if a.finished {
 		return
 	}
-	if a.owed() {
+	if a.expected() {
 		m.missing--
 	}
 	a.finished = true
 	c.complete(m)
 }
 
-// recordDelivery updates d with a new delivery. A delivery rebuilt from a state file happened at an
-// unknown time after m was sent, so it sets the holder only if no other delivery is known.
+// recordDelivery updates d with a new delivery. A delivery recovered from a killed client's
+// state file happened at an unknown time after m was sent, so it sets the holder only if no
+// other delivery is known.
 func (c *Checker) recordDelivery(m *message, d *delivery, by *consumer, broker int, e *history.Event) {
 	d.consumes++
 	if by.index < maxConsumers {
 		d.seenBy |= 1 << by.index
 	}
 	if e.Attempts > 0 && int32(e.Attempts) < d.attempts && broker == d.broker && !c.anywhere.since(d.deliveredAt-noticeLag, anyDisruption) {
-		return // This delivery was sent before the previous one but read after it.
+		return // The broker sent this delivery before the previous one, but the client read it later.
 	}
 	came, sent := e.T, max(m.firstAttempt(), d.deliveredAt)
 	if e.Attempts == 0 {
@@ -151,7 +153,7 @@ func (c *Checker) recordDelivery(m *message, d *delivery, by *consumer, broker i
 		d.leased = sent
 	}
 	d.by, d.broker, d.deliveredAt, d.attempts = by, broker, came, int32(e.Attempts)
-	d.finished, d.requeuedAt, d.due, d.staleRequeueBy, d.staleFinishBy, d.rest = 0, 0, 0, nil, nil, unsettled
+	d.finished, d.requeuedAt, d.due, d.staleRequeueBy, d.staleFinishBy, d.certainty = 0, 0, 0, nil, nil, unsettled
 }
 
 // recordResponse records that a consumer is about to finish, requeue or touch a message. The
@@ -163,11 +165,11 @@ func (c *Checker) recordResponse(e *history.Event) error {
 	}
 	p, counter := c.sender(e.ID)
 	if p == nil {
-		return nil // The delivery was already counted as a phantom.
+		return nil // No producer sent this ID, which no-phantom-messages has already reported.
 	}
 	m, position := p.open[counter], fingerprint(e.Pos)
 	if m == nil {
-		if _, topic := p.facts(counter); topic < 0 && !c.early.holds(e.ID) && c.lostLines == 0 {
+		if _, topic := p.compactForm(counter); topic < 0 && !c.early.holds(e.ID) && c.lostLines == 0 {
 			return fmt.Errorf("%s has not consumed this message", e.Src)
 		}
 		return nil
@@ -259,8 +261,8 @@ func (c *Checker) settle() {
 		}
 		original := m.positions[0] == f.position
 		proven := original && m.arrivals[f.stream.slot].final > 0 // A proven finish stays durable even if its connection was lost.
-		if d.rest = durable; !proven && c.pathDisrupted([]deliveryPath{{d.by, d.broker, d.deliveredAt}}, gone|lost) {
-			d.rest = unsure
+		if d.certainty = durable; !proven && c.pathDisrupted([]deliveryPath{{d.by, d.broker, d.deliveredAt}}, gone|lost) {
+			d.certainty = unsure
 		} else if original {
 			c.finality.prove(m, f.stream, d.broker)
 		}
@@ -268,7 +270,7 @@ func (c *Checker) settle() {
 	}
 }
 
-// reader returns the stream and the consumer that a consumer's event refers to.
+// reader returns the channel and the consumer that a consumer's event refers to.
 func (c *Checker) reader(e *history.Event) (*stream, *consumer, error) {
 	s := c.streamNamed(e.Topic, e.Channel)
 	if s == nil {
@@ -283,8 +285,8 @@ func (c *Checker) reader(e *history.Event) (*stream, *consumer, error) {
 	return nil, nil, fmt.Errorf("the plan has no consumer %s on %s", e.Src, s)
 }
 
-// lookUpMessage returns the message with the given ID, reopening it if it was folded. It returns
-// nil if the ID was never attempted.
+// lookUpMessage returns the message with the given ID, reopening it if it was compacted. It
+// returns nil if the ID was never attempted.
 func (c *Checker) lookUpMessage(id string) *message {
 	p, counter := c.sender(id)
 	if p == nil {
@@ -293,26 +295,26 @@ func (c *Checker) lookUpMessage(id string) *message {
 	if m := p.open[counter]; m != nil {
 		return m
 	}
-	facts, topic := p.facts(counter)
+	facts, topic := p.compactForm(counter)
 	if topic < 0 {
 		return nil
 	}
 	return c.reopen(p, counter, c.topics[topic], facts)
 }
 
-// reopen rebuilds a message from its folded (compacted) form.
-func (c *Checker) reopen(p *producer, counter uint64, t *topic, facts foldedFacts) *message {
-	p.unfold(counter)
+// reopen rebuilds a message from its compact form.
+func (c *Checker) reopen(p *producer, counter uint64, t *topic, facts compactMessage) *message {
+	p.dropCompacted(counter)
 	sent := c.origin + int64(facts.sent)*sentUnit
 	m := &message{
 		messageID: messageID{producer: p, counter: counter}, topic: t,
-		reopened: true, covered: true, kept: facts.kept, sumPrint: facts.sum, inBatch: facts.inBatch,
+		reopened: true, covered: true, foundInReadBack: facts.kept, sumPrint: facts.sum, inBatch: facts.inBatch,
 		acked: 1, ackedLast: sent + noticeLag, tries: []try{{at: sent, outcome: acked}}, // The ack time is lost; assume it soon followed the send.
 	}
 	if facts.position == 0 { // No channel had to receive the message.
 		m.arrivals = append(m.arrivals, make([]arrival, len(t.streams))...)
 		for i := range m.arrivals {
-			m.arrivals[i].unowed = true
+			m.arrivals[i].notExpected = true
 		}
 		p.open[counter] = m
 		return m
@@ -320,12 +322,12 @@ func (c *Checker) reopen(p *producer, counter uint64, t *topic, facts foldedFact
 	m.positions = append(m.positions, facts.position)
 	for _, s := range t.streams {
 		if facts.missed>>s.slot&1 == 1 {
-			m.arrivals = append(m.arrivals, arrival{unowed: true})
+			m.arrivals = append(m.arrivals, arrival{notExpected: true})
 			continue
 		}
 		m.arrivals = append(m.arrivals, arrival{consumed: true, finished: true})
 		*m.delivery(facts.position, s.index) = delivery{position: facts.position, stream: s.index,
-			consumes: 1, by: &c.unknownConsumer, deliveredAt: sent, leased: sent, finished: sent, rest: facts.rest}
+			consumes: 1, by: &c.unknownConsumer, deliveredAt: sent, leased: sent, finished: sent, certainty: facts.rest}
 	}
 	p.open[counter] = m
 	return m

@@ -13,7 +13,7 @@ const maxPositions = 64
 // definitely refused, and only one in at-most-once mode. An ID whose tries all failed never
 // appears.
 //
-// Consuming: each redelivery of a position on a stream needs one of these causes, not
+// Consuming: each redelivery of a position on a channel needs one of these causes, not
 // already used by an earlier redelivery:
 //
 //   - The consumer requeued the message.
@@ -25,7 +25,7 @@ const maxPositions = 64
 //     two paths was disrupted.
 //
 // A fault on a follower explains nothing. If the target promises ackFinality, no cause
-// excuses a redelivery after a settled finish. A cause may be recorded up to noticeLag
+// justifies a redelivery after a settled finish. A cause may be recorded up to noticeLag
 // after the redelivery, or up to failoverLag if the previous delivery came from another
 // broker.
 type deliveryGuarantee struct {
@@ -37,7 +37,7 @@ type deliveryGuarantee struct {
 	consumed   int64
 	retries    int64
 	copies     int64 // Number of extra copies, that is, positions after an ID's first.
-	duplicates int64 // Number of repeated deliveries of an ID on one stream.
+	duplicates int64 // Number of repeated deliveries of an ID on one channel.
 	explained  int64 // Number of duplicates that have a known cause.
 	atRisk     int64 // Number of deliveries that a fault or a retry could have duplicated.
 }
@@ -96,7 +96,7 @@ func (p *deliveryGuarantee) refusedSeen(m *message, e *history.Event) {
 		e.ID, count(len(m.tries), "try", "tries"), p.at(m.firstAttempt()), p.at(e.T)))
 }
 
-// delivered checks that a redelivery has a cause. again means that the stream has consumed
+// delivered checks that a redelivery has a cause. again means that the channel has consumed
 // the message ID before.
 func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *consumer, conn *connection, e *history.Event, again bool) {
 	p.consumed++
@@ -125,9 +125,9 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 	}
 	_, forgets := p.cfg.Unpromised[AckFinality]
 	switch {
-	case d.rest == durable && !forgets:
+	case d.certainty == durable && !forgets:
 		p.add(violation)
-	case d.by == &p.unknownConsumer && p.anywhere.since(d.deliveredAt, anyDisruption): // The message was folded, so its previous consumer is unknown.
+	case d.by == &p.unknownConsumer && p.anywhere.since(d.deliveredAt, anyDisruption): // The message was compacted, so its previous consumer is unknown.
 		p.explained++
 	case s.assignedAt > d.deliveredAt, d.requeuedAt > 0, d.requeuedLate, p.leaseOver(d.leased, held), p.pathDisrupted(ways, causesRedelivery):
 		p.explained++
@@ -145,9 +145,9 @@ func (p *deliveryGuarantee) checkExpired() {
 	p.explained += p.pending.settle(p.run, &p.findings) + p.failover.settle(p.run, &p.findings)
 }
 
-func (p *deliveryGuarantee) judge() judgement {
-	j := judgement{findings: p.clone()}
-	explained := p.explained + p.pending.judge(p.run, &j.findings) + p.failover.judge(p.run, &j.findings)
+func (p *deliveryGuarantee) result() rawResult {
+	j := rawResult{findings: p.clone()}
+	explained := p.explained + p.pending.report(p.run, &j.findings) + p.failover.report(p.run, &j.findings)
 	j.exposure = counts{
 		"messages-consumed":    p.consumed,
 		"retries":              p.retries,

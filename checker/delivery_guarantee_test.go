@@ -23,7 +23,7 @@ func TestDeliveryGuaranteePassesWithoutADuplicate(t *testing.T) {
 		{"a duplicate without a reason", []string{"+ 600 o1 consume p1-1 @2"}, Fail},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			v := judge(t, testConfig(), once.edit(t, test.edits...).events(t))
+			v := verdictOf(t, testConfig(), once.edit(t, test.edits...).events(t))
 			if v.property(t, DeliveryGuarantee).Status != test.want {
 				t.Errorf("want %s\n%s", test.want, explain(v))
 			}

@@ -8,10 +8,10 @@ import (
 	"pestle/history"
 )
 
-// This file and fault_log.go track the disruptions that can excuse an anomaly. A disruption
-// applies only to the affected process or link, and only for as long as it can have an
-// effect. A redelivery needs a disruption after the previous delivery, so that one cause
-// cannot explain two.
+// This file and fault_log.go track the disruptions that can justify an anomaly. A
+// disruption applies only to the affected process or link, and only for as long as it can
+// have an effect. A redelivery needs a disruption after the previous delivery, so that one
+// cause cannot explain two.
 
 // noticeLag is the longest time, in nanoseconds, by which a cause may be recorded after its
 // effect. For example, a broker may redeliver a dead consumer's messages before the harness
@@ -33,12 +33,12 @@ const settleTime = 3_000_000_000
 type disruption uint8
 
 const (
-	gone        disruption = 1 << iota // A fault terminated the process.
-	lost                               // The process exited or the connection closed; this may be noticed late.
-	stalled                            // The process is alive but makes little or no progress.
-	severed                            // Network traffic is dropped, delayed or truncated.
-	badDisk                            // Disk operations fail or are slow.
-	dataDamaged                        // Stored data may be corrupt or lost.
+	gone         disruption = 1 << iota // A fault terminated the process.
+	lost                                // The process exited or the connection closed; this may be noticed late.
+	stalled                             // The process is alive but makes little or no progress.
+	networkFault                        // Network traffic is dropped, delayed or truncated.
+	badDisk                             // Disk operations fail or are slow.
+	dataDamaged                         // Stored data may be corrupt or lost.
 	badClock
 	resting // A consumer deliberately accepts no messages.
 
@@ -46,7 +46,7 @@ const (
 	anyDisruption   = 1<<disruptionKinds - 1
 
 	// causesRedelivery is the set of disruptions that can cause a redelivery.
-	causesRedelivery = gone | lost | stalled | severed | badClock
+	causesRedelivery = gone | lost | stalled | networkFault | badClock
 )
 
 // disruptionOf returns the disruption that a fault of the given kind causes.
@@ -60,7 +60,7 @@ func disruptionOf(kind string) disruption {
 	spec, _ := faults.Find(faults.Kind(kind))
 	switch spec.Class {
 	case faults.OfNetwork:
-		return severed
+		return networkFault
 	case faults.OfDisk:
 		return badDisk
 	case faults.OfMedia:
@@ -89,10 +89,10 @@ type record struct {
 
 func (r *record) begin(t disruption) { r.active[bits.TrailingZeros8(uint8(t))]++ }
 
-// end records the end of a disruption. void means that it never took effect.
-func (r *record) end(t disruption, now int64, void bool) {
+// end records the end of a disruption. noEffect means that it never took effect.
+func (r *record) end(t disruption, now int64, noEffect bool) {
 	r.active[bits.TrailingZeros8(uint8(t))]--
-	if !void {
+	if !noEffect {
 		r.recordInstant(t, now)
 	}
 }
@@ -106,7 +106,8 @@ func (r *record) extendUntil(t disruption, until int64) {
 	*over = max(*over, until+1)
 }
 
-// recordInstant records an instantaneous disruption in the given record and in the run-wide record.
+// recordInstant records an instantaneous disruption in the given record and in the run-wide
+// record.
 func (r *run) recordInstant(on *record, t disruption) {
 	on.recordInstant(t, r.now)
 	r.anywhere.recordInstant(t, r.now)
@@ -154,7 +155,8 @@ func (l records) over() (t int64) {
 	return t
 }
 
-// deliveryPath is the delivery path from a broker to a consumer, considered from time since onwards.
+// deliveryPath is the delivery path from a broker to a consumer, considered from time since
+// onwards.
 type deliveryPath struct {
 	by     *consumer
 	broker int
@@ -172,14 +174,14 @@ func (r *run) pathDisrupted(ways []deliveryPath, of disruption) bool {
 	return false
 }
 
-// pendingViolations is a time-ordered queue of suspected violations. Each is dropped if a disruption
-// of its delivery path is recorded before its deadline.
+// pendingViolations is a time-ordered queue of suspected violations. Each is dropped if a
+// disruption of its delivery path is recorded before its deadline.
 type pendingViolations []pendingViolation
 
 type pendingViolation struct {
-	until     int64 // Deadline for recording a disruption that excuses the violation.
+	until     int64 // Deadline for recording a disruption that justifies the violation.
 	ways      []deliveryPath
-	of        disruption // Kinds of disruption that excuse the violation.
+	of        disruption // Kinds of disruption that justify the violation.
 	violation Violation
 }
 
@@ -187,8 +189,8 @@ func (d *pendingViolations) add(until int64, ways []deliveryPath, of disruption,
 	*d = append(*d, pendingViolation{until, ways, of, violation})
 }
 
-// settle removes the suspected violations whose deadline has passed, adds the unexcused
-// ones to found, and returns the number excused.
+// settle removes the suspected violations whose deadline has passed, adds the unexplained
+// ones to found, and returns the number justified.
 func (d *pendingViolations) settle(r *run, found *findings) (excused int64) {
 	n := 0
 	for n < len(*d) && r.now > (*d)[n].until {
@@ -196,10 +198,10 @@ func (d *pendingViolations) settle(r *run, found *findings) (excused int64) {
 	}
 	past := (*d)[:n]
 	*d = (*d)[n:]
-	return past.judge(r, found)
+	return past.report(r, found)
 }
 
-func (d pendingViolations) judge(r *run, found *findings) (excused int64) {
+func (d pendingViolations) report(r *run, found *findings) (excused int64) {
 	for _, x := range d {
 		if r.pathDisrupted(x.ways, x.of) {
 			excused++

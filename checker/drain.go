@@ -15,12 +15,12 @@ type drain struct {
 	findings
 	began     int64 // Start time of the drain; 0 if it has not started.
 	ended     int64
-	emptied   []bool   // Whether each stream was seen empty.
-	left      []string // Latest description of each stream's backlog.
-	work      []int64  // Total processing time of the messages that each stream finished in the drain.
-	slow      *stream  // A stream that did not drain because its consumers were busy; nil if none.
+	emptied   []bool   // Whether each channel was seen empty.
+	left      []string // Latest description of each channel's backlog.
+	work      []int64  // Total processing time of the messages that each channel finished in the drain.
+	slow      *stream  // A channel that did not drain because its consumers were busy; nil if none.
 	drained   int64
-	excused   int64
+	exempt    int64
 	stallTime int64 // Machine stall time during the drain. Until the drain ends, the stall time before it.
 }
 
@@ -30,7 +30,7 @@ func (p *drain) begin(now int64) {
 	clear(p.work)
 }
 
-// worked adds the processing time of a finished message to the stream's total for the
+// worked adds the processing time of a finished message to the channel's total for the
 // drain.
 func (p *drain) worked(s *stream, came, finished int64) {
 	if p.began > 0 && p.ended == 0 {
@@ -60,13 +60,15 @@ func (s *stream) busy(work, length int64) bool {
 	return busyShare*work >= held*length
 }
 
-// owedNothing reports whether a channel was deleted, or was recreated during the drain, and
-// so may have missed the last messages.
-func (p *drain) owedNothing(s *stream) bool { return s.gone || s.ephemeral && s.since > p.began }
+// mayMissLastMessages reports whether a channel was deleted, or was recreated during the
+// drain, and so may have missed the last messages.
+func (p *drain) mayMissLastMessages(s *stream) bool {
+	return s.gone || s.ephemeral && s.since > p.began
+}
 
 func (p *drain) empty(s *stream) { p.emptied[s.index] = true }
 
-// end checks every stream when the verify phase starts.
+// end checks every channel when the verify phase starts.
 func (p *drain) end(now int64) {
 	if p.began == 0 || p.ended > 0 {
 		return
@@ -74,12 +76,12 @@ func (p *drain) end(now int64) {
 	p.ended, p.stallTime = now, p.stalls.total-p.stallTime
 	still := 2*p.stallTime >= now-p.began && p.stallTime > 0
 	for _, s := range p.streams {
-		if p.emptied[s.index] || p.owedNothing(s) {
+		if p.emptied[s.index] || p.mayMissLastMessages(s) {
 			p.drained++
 			continue
 		}
 		if still {
-			p.excused++
+			p.exempt++
 			continue
 		}
 		if p.busy(s) {
@@ -90,7 +92,7 @@ func (p *drain) end(now int64) {
 		if left == "" {
 			left = "the size of its backlog is unknown"
 		}
-		p.tooLate(&p.findings, Violation{
+		p.addMissedDeadline(&p.findings, Violation{
 			Channel: s.channel, T: now,
 			Code: causeBacklogNotDrained,
 			Detail: fmt.Sprintf("%s did not deliver all its messages in the drain phase from %s to %s: %s",
@@ -99,8 +101,8 @@ func (p *drain) end(now int64) {
 	}
 }
 
-func (p *drain) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{"channels-drained": p.drained}}
+func (p *drain) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{"channels-drained": p.drained}}
 	switch {
 	case len(p.streams) == 0:
 		j.missing = append(j.missing, "the plan has no channel")
@@ -110,7 +112,7 @@ func (p *drain) judge() judgement {
 		j.missing = append(j.missing, "the drain phase did not end")
 	case p.slow != nil:
 		j.missing = append(j.missing, fmt.Sprintf("the consumers of %s were still busy with a backlog when the drain phase ended", p.slow))
-	case p.excused > 0:
+	case p.exempt > 0:
 		j.missing = append(j.missing, fmt.Sprintf("the machine was stalled for %s of the drain phase", duration(p.stallTime)))
 	}
 	return j

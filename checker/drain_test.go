@@ -22,7 +22,7 @@ func TestDrain(t *testing.T) {
 		{"interrupted in the drain", []string{"- 8501 h drained shared", "- 9000 h phase verify"}, Inconclusive, "the drain phase did not end"},
 		{"interrupted before", []string{"- 8000 h phase drain", "- 9000 h phase verify"}, Inconclusive, "the run has no drain"},
 	} {
-		p := judge(t, testConfig(), clean.edit(t, test.edits...).events(t)).property(t, Drain)
+		p := verdictOf(t, testConfig(), clean.edit(t, test.edits...).events(t)).property(t, Drain)
 		said := p.Reason
 		for _, v := range p.Violations {
 			said += v.Detail
@@ -35,7 +35,7 @@ func TestDrain(t *testing.T) {
 
 // Undelivered messages are not reported lost while their broker is down, because it may
 // still store them.
-func TestNothingIsLostOfABrokerThatIsAway(t *testing.T) {
+func TestNoLossIsReportedWhileTheBrokerIsDown(t *testing.T) {
 	silent := []string{"- 8501 h drained shared", "+ 7600 p1 attempt 70", "+ 7601 p1 ack 70", "+ 7602 o1 consume p1-70 @50", "+ 7603 o1 finish p1-70 @50"}
 	for _, test := range []struct {
 		edits  []string
@@ -45,7 +45,7 @@ func TestNothingIsLostOfABrokerThatIsAway(t *testing.T) {
 		{append(silent, "+ 8450 h exited broker-1"), Inconclusive},
 		{append(silent, "+ 8450 h exited broker-1", "+ 8460 h ready broker-1"), Fail},
 	} {
-		if p := judge(t, testConfig(), clean.edit(t, test.edits...).events(t)).property(t, NoDataLoss); p.Status != test.status {
+		if p := verdictOf(t, testConfig(), clean.edit(t, test.edits...).events(t)).property(t, NoDataLoss); p.Status != test.status {
 			t.Errorf("%v: %s, want %s", test.edits, p.Status, test.status)
 		}
 	}
@@ -53,7 +53,7 @@ func TestNothingIsLostOfABrokerThatIsAway(t *testing.T) {
 
 // The statistics of a log show no backlog, but the last message has not arrived. Only
 // reading the log back can prove that it is lost.
-func TestWhatMayBeOnItsWayIsNotLost(t *testing.T) {
+func TestMessageInTransitIsNotLost(t *testing.T) {
 	counted := []string{"- 8501 h drained shared", "+ 8900 h backlog shared text=0",
 		"+ 7600 p1 attempt 70", "+ 7601 p1 ack 70", "+ 7602 o1 consume p1-70 @50", "+ 7603 o1 finish p1-70 @50"}
 	for _, test := range []struct {
@@ -66,7 +66,7 @@ func TestWhatMayBeOnItsWayIsNotLost(t *testing.T) {
 		{"the log cannot be read", append(counted, "+ 9001 h unreadable text=timeout"), Inconclusive},
 		{"all has come, and the log cannot be read", []string{"+ 9001 h unreadable text=timeout"}, Inconclusive},
 	} {
-		if p := judge(t, testConfig(), clean.edit(t, test.edits...).events(t)).property(t, NoDataLoss); p.Status != test.status {
+		if p := verdictOf(t, testConfig(), clean.edit(t, test.edits...).events(t)).property(t, NoDataLoss); p.Status != test.status {
 			t.Errorf("%s: %s (%s), want %s", test.name, p.Status, p.Reason, test.status)
 		}
 	}
@@ -74,7 +74,7 @@ func TestWhatMayBeOnItsWayIsNotLost(t *testing.T) {
 
 // An acked message missing from the read-back is lost, whatever the result of the drain.
 // For example, NATS 2.10.22 can lose a stream, and then no consumer stays connected.
-func TestWhatIsNotInTheLogIsLost(t *testing.T) {
+func TestMessageMissingFromTheReadBackIsLost(t *testing.T) {
 	const sent = `
 10  p1 started 1
 100 p1 attempt 1
@@ -87,7 +87,7 @@ func TestWhatIsNotInTheLogIsLost(t *testing.T) {
 		"290 h kept p1-1 @1\n300 h read-back":                                 Inconclusive,
 		"280 h kept p1-1 @1\n290 p1 attempt 2\n291 p1 ack 2\n300 h read-back": Inconclusive,
 	} {
-		if p := judge(t, logConfig(), (sent+end).events(t)).property(t, NoDataLoss); p.Status != want {
+		if p := verdictOf(t, logConfig(), (sent+end).events(t)).property(t, NoDataLoss); p.Status != want {
 			t.Errorf("%q: %s (%s), want %s", end, p.Status, p.Reason, want)
 		}
 	}
@@ -95,39 +95,39 @@ func TestWhatIsNotInTheLogIsLost(t *testing.T) {
 
 // A message that its consumer never answered must be redelivered, even if the statistics
 // show no backlog.
-func TestForgottenMessagesComeAgain(t *testing.T) {
+func TestUnansweredMessagesMustBeRedelivered(t *testing.T) {
 	forgot := []string{"- 612 s1 finish p1-2 @3", "+ 612 s1 forgot p1-2 @3"}
-	wantOnly(t, judge(t, testConfig(), clean.edit(t, forgot...).events(t)), NoDataLoss)
+	wantOnly(t, verdictOf(t, testConfig(), clean.edit(t, forgot...).events(t)), NoDataLoss)
 	back := append(forgot, "+ 5600 s2 consume p1-2 @3 attempts=2", "+ 5601 s2 finish p1-2 @3")
-	if v := judge(t, testConfig(), clean.edit(t, back...).events(t)); v.Status != Pass {
+	if v := verdictOf(t, testConfig(), clean.edit(t, back...).events(t)); v.Status != Pass {
 		t.Errorf("want pass, got %s", explain(v))
 	}
 }
 
 // An ephemeral channel need not get messages sent before its consumer reconnects, unless
 // another consumer stayed connected.
-func TestAnEphemeralChannelGoesWithItsConsumers(t *testing.T) {
+func TestEphemeralChannelIsDeletedWithItsLastConsumer(t *testing.T) {
 	cfg := testConfig()
 	cfg.Streams[1].Ephemeral = true
 	lost := []string{"+ 7480 s1 disconnected", "+ 7500 p1 attempt 70", "+ 7501 p1 ack 70", "+ 7502 o1 consume p1-70 @50", "+ 7503 o1 finish p1-70 @50", "+ 7510 s1 connected"}
-	if p := judge(t, cfg, clean.edit(t, lost...).events(t)).property(t, NoDataLoss); p.Status != Fail {
+	if p := verdictOf(t, cfg, clean.edit(t, lost...).events(t)).property(t, NoDataLoss); p.Status != Fail {
 		t.Errorf("another one was there: %s", p.Status)
 	}
-	if p := judge(t, cfg, clean.edit(t, append(lost, "- 602 s2 connected")...).events(t)).property(t, NoDataLoss); p.Status != Pass {
+	if p := verdictOf(t, cfg, clean.edit(t, append(lost, "- 602 s2 connected")...).events(t)).property(t, NoDataLoss); p.Status != Pass {
 		t.Errorf("nobody was there: %s", p.Status)
 	}
 }
 
 // An ephemeral channel must not deliver messages sent while it had no consumer.
-func TestNobodyGetsWhatWasSentToNobody(t *testing.T) {
+func TestEphemeralChannelMustNotDeliverOlderMessages(t *testing.T) {
 	cfg := testConfig()
 	cfg.Streams[1].Ephemeral = true
 	edits := []string{"- 602 s2 connected", "+ 7480 s1 hung-up p1-2 @3", "+ 7480 s1 disconnected",
 		"+ 7900 p1 attempt 70", "+ 7901 p1 ack 70", "+ 7902 o1 consume p1-70 @50", "+ 7903 o1 finish p1-70 @50", "+ 8300 s1 connected"}
-	if p := judge(t, cfg, clean.edit(t, edits...).events(t)).property(t, Administration); p.Status == Fail {
+	if p := verdictOf(t, cfg, clean.edit(t, edits...).events(t)).property(t, Administration); p.Status == Fail {
 		t.Errorf("nobody got it: %s", p.Reason)
 	}
-	if p := judge(t, cfg, clean.edit(t, append(edits, "+ 8301 s1 consume p1-70 @50")...).events(t)).property(t, Administration); p.Status != Fail {
+	if p := verdictOf(t, cfg, clean.edit(t, append(edits, "+ 8301 s1 consume p1-70 @50")...).events(t)).property(t, Administration); p.Status != Fail {
 		t.Errorf("who came later got it: %s", p.Status)
 	}
 }

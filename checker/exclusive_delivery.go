@@ -39,14 +39,14 @@ func (p *exclusiveDelivery) begins(s *stream, by *consumer, place place, e *hist
 	}
 }
 
-func (p *exclusiveDelivery) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{
+func (p *exclusiveDelivery) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{
 		"partitions-assigned":   p.given,
 		"partitions-reassigned": p.moved,
 	}}
 	switch {
 	case p.given == 0:
-		p.unseen(&j, "no consumer reported its partition assignment")
+		p.markUncheckable(&j, "no consumer reported its partition assignment")
 	case p.moved == 0:
 		j.missing = append(j.missing, "no partition was reassigned to another consumer")
 	}

@@ -10,10 +10,10 @@ import (
 // fault is an active fault that has taken effect.
 type fault struct {
 	kind, target, peer string
-	trouble            disruption
+	disruption         disruption
 	on                 []*record
 	began              int64
-	served             int64 // Time when the target first did work that the fault should prevent; 0 if never.
+	workedAt           int64 // Time when the target first did work that the fault should prevent; 0 if never.
 }
 
 // faultLog tracks the faults that took effect.
@@ -86,7 +86,7 @@ func (c *Checker) fault(e *history.Event) error {
 			return fmt.Errorf("fault %d is already active on %s", e.Ref, e.Target)
 		}
 	}
-	f := &fault{kind: e.What, target: e.Target, peer: e.Peer, trouble: disruptionOf(e.What), began: e.T}
+	f := &fault{kind: e.What, target: e.Target, peer: e.Peer, disruption: disruptionOf(e.What), began: e.T}
 	f.on = c.affectedRecords(f)
 	c.faults.byRef[e.Ref] = append(list, f)
 	c.beginFault(f)
@@ -131,39 +131,39 @@ func (c *Checker) beginFault(f *fault) {
 	kind.active++
 	kind.acked = c.loss.acked
 	for _, r := range f.on {
-		r.begin(f.trouble)
+		r.begin(f.disruption)
 		if f.silences() {
 			r.silent = f
 		}
 	}
 	c.claims.faulted(f.kind, c.producerByName[f.target], c.consumerByName[f.target])
-	if f.trouble == lost {
-		c.refusing.reset(f)
+	if f.disruption == lost {
+		c.refusals.reset(f)
 	}
 	c.quiet.cancel()
 	c.producing.availableSince = 0
 	c.faultsChanged()
 	if by := c.consumerByName[f.target]; by != nil && faults.Kind(f.kind) == faults.PowerLoss {
-		c.recordInstant(&by.record, severed) // After a power loss, the broker sees no connection close.
+		c.recordInstant(&by.record, networkFault) // After a power loss, the broker sees no connection close.
 	}
-	if c.isClient(f.target) || f.trouble != gone {
+	if c.isClient(f.target) || f.disruption != gone {
 		return
 	}
 	broker := c.brokers.of(f.target)
 	c.finality.wentDown(broker)
-	c.back.recordDown(broker, f.target)
+	c.recoveries.recordDown(broker, f.target)
 	if spec, _ := faults.Find(faults.Kind(f.kind)); spec.Class == faults.OfMedia {
 		c.recordInstant(c.disruptions.of(broker), dataDamaged) // A wipe also destroys stored data.
 	}
 }
 
 func (c *Checker) endFault(f *fault) {
-	l, void := &c.faults, f.contradicted(c.now)
+	l, noEffect := &c.faults, f.contradicted(c.now)
 	l.active--
 	for _, r := range f.on {
-		r.end(f.trouble, c.now, void)
-		if f.trouble == severed && !void { // TCP backoff can prolong the outage by about its own length.
-			r.extendUntil(severed, c.now+c.now-f.began)
+		r.end(f.disruption, c.now, noEffect)
+		if f.disruption == networkFault && !noEffect { // TCP backoff can prolong the outage by about its own length.
+			r.extendUntil(networkFault, c.now+c.now-f.began)
 		}
 		if r.silent == f {
 			r.silent = nil
@@ -172,11 +172,11 @@ func (c *Checker) endFault(f *fault) {
 	kind := l.kind(f.kind)
 	kind.active--
 	kind.lastEnded = c.now + 1
-	if void {
+	if noEffect {
 		kind.effective--
 	}
-	if f.trouble == gone && !c.isClient(f.target) {
-		c.back.started(c.brokers.of(f.target), void)
+	if f.disruption == gone && !c.isClient(f.target) {
+		c.recoveries.started(c.brokers.of(f.target), noEffect)
 	}
 }
 
@@ -193,7 +193,7 @@ func (c *Checker) mustBeAvailable() bool {
 	}
 	idle := 0
 	for broker := 1; broker <= len(c.brokers); broker++ {
-		if r := c.disruptions.of(broker); r.active != (record{}).active || r.since(c.origin, dataDamaged) || c.back.isDown(broker) {
+		if r := c.disruptions.of(broker); r.active != (record{}).active || r.since(c.origin, dataDamaged) || c.recoveries.isDown(broker) {
 			idle++
 		}
 	}
@@ -206,7 +206,7 @@ func (f *fault) silences() bool {
 	case faults.Pause, faults.Cut, faults.Silence:
 		return true
 	}
-	return f.trouble == gone
+	return f.disruption == gone
 }
 
 // recordRestart records that a process was restarted, which proves that it had exited. Work done
@@ -214,7 +214,7 @@ func (f *fault) silences() bool {
 // not contradict the fault.
 func (r *record) recordRestart() {
 	if f := r.silent; f != nil && faults.Kind(f.kind) == faults.Stop {
-		f.served, r.silent = 0, nil
+		f.workedAt, r.silent = 0, nil
 	}
 }
 
@@ -222,30 +222,30 @@ func (r *record) recordRestart() {
 // contradicts any fault that should have silenced them at least noticeLag before t.
 func (r *run) recordActivity(t int64, on ...*record) {
 	for _, x := range on {
-		if f := x.silent; f != nil && f.served == 0 && t >= f.began+noticeLag {
-			f.served = r.now
+		if f := x.silent; f != nil && f.workedAt == 0 && t >= f.began+noticeLag {
+			f.workedAt = r.now
 		}
 	}
 }
 
 // contradicted reports whether the fault's target kept working despite the fault. Work in
 // the last noticeLag is ignored, because the fault may already have ended.
-func (f *fault) contradicted(now int64) bool { return f.served > 0 && f.served+noticeLag <= now }
+func (f *fault) contradicted(now int64) bool { return f.workedAt > 0 && f.workedAt+noticeLag <= now }
 
-// changedNothing returns a message for each fault kind in the plan that never took effect.
-func (l *faultLog) changedNothing(now int64) []string {
-	void := make(map[string]int64)
+// kindsWithoutEffect returns a message for each fault kind in the plan that never took effect.
+func (l *faultLog) kindsWithoutEffect(now int64) []string {
+	noEffect := make(map[string]int64)
 	//det:orderfree the faults are only counted
 	for _, list := range l.byRef {
 		for _, f := range list {
 			if f.contradicted(now) {
-				void[f.kind]++
+				noEffect[f.kind]++
 			}
 		}
 	}
 	var names []string
 	for i := range l.kinds {
-		if l.kinds[i].effective == void[l.kinds[i].name] {
+		if l.kinds[i].effective == noEffect[l.kinds[i].name] {
 			names = append(names, "no "+l.kinds[i].name+" fault took effect")
 		}
 	}

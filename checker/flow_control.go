@@ -53,7 +53,7 @@ func (p *flowControl) consumed(by *consumer, e *history.Event) {
 	}
 }
 
-// overrun is a delivery in excess of RDY. It is excused if the channel was just emptied,
+// overrun is a delivery in excess of RDY. It is justified if the channel was just emptied,
 // because the server then stops counting the messages that clients still hold.
 type overrun struct {
 	at        int64
@@ -71,7 +71,7 @@ func (p *flowControl) overrun(s *stream, by *consumer, e *history.Event) {
 		e.ID, e.Src, e.Topic, e.Channel, p.at(e.T), allowed, e.Text)})
 }
 
-func (p *flowControl) judgeOverrun(x overrun, found *findings) {
+func (p *flowControl) checkOverrun(x overrun, found *findings) {
 	if x.stream.emptiedAt == 0 || x.stream.emptiedAt+p.lease() < x.at {
 		found.add(x.violation)
 	}
@@ -81,16 +81,16 @@ func (p *flowControl) judgeOverrun(x overrun, found *findings) {
 func (p *flowControl) checkExpired() {
 	p.pending.settle(p.run, &p.findings)
 	for len(p.overruns) > 0 && p.now > p.overruns[0].at+noticeLag {
-		p.judgeOverrun(p.overruns[0], &p.findings)
+		p.checkOverrun(p.overruns[0], &p.findings)
 		p.overruns = p.overruns[1:]
 	}
 }
 
-func (p *flowControl) judge() judgement {
-	j := judgement{findings: p.clone()}
-	p.pending.judge(p.run, &j.findings)
+func (p *flowControl) result() rawResult {
+	j := rawResult{findings: p.clone()}
+	p.pending.report(p.run, &j.findings)
 	for _, x := range p.overruns {
-		p.judgeOverrun(x, &j.findings)
+		p.checkOverrun(x, &j.findings)
 	}
 	j.exposure = counts{
 		"deliveries-counted":          p.counted,

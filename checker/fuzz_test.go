@@ -8,9 +8,10 @@ import (
 	"pestle/history"
 )
 
-// FuzzObserve mutates the clean history and feeds all of it to the checker, continuing
-// after errors. The checker must not panic, and equal input must give equal verdicts. Each
-// three input bytes choose a mutation, the event to mutate, and a second event.
+// FuzzObserve mutates the passing baseline history and feeds all of it to the checker,
+// continuing after errors. The checker must not panic, and equal input must give equal
+// verdicts. Each three input bytes choose a mutation, the event to mutate, and a second
+// event.
 func FuzzObserve(f *testing.F) {
 	undamaged := clean.events(f)
 	f.Add([]byte{})
@@ -36,7 +37,7 @@ func FuzzObserve(f *testing.F) {
 		refusals, v := run()
 		againRefusals, againVerdict := run()
 		if diff := cmp.Diff(refusals, againRefusals) + cmp.Diff(v, againVerdict); diff != "" {
-			t.Fatalf("the same lines gave another judgement:\n%s", diff)
+			t.Fatalf("the same lines gave another rawResult:\n%s", diff)
 		}
 	})
 }

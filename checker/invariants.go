@@ -11,13 +11,13 @@ import (
 // Clients notice a broken log late or never, because data held by only one broker is lost
 // only after a second failure. A world that inspects running brokers detects the violation
 // at once, records it and ends the run. This property reports those records, as well as
-// failed checks by the neighbour clients of real brokers. A violation counts even if the
-// scenario does not require the property.
+// failed checks by the background clients that add load to real brokers. A violation counts
+// even if the scenario does not require the property.
 type invariants struct {
 	*run
 	findings
 	watched int64
-	asked   int64 // Number of checks by neighbour clients.
+	asked   int64 // Number of checks by background clients.
 }
 
 func (p *invariants) watch(e *history.Event) {
@@ -33,8 +33,8 @@ func (p *invariants) broken(e *history.Event) {
 	p.add(Violation{T: e.T, Code: name, Detail: e.Target + " violated the invariant " + name + " at " + p.at(e.T) + ": " + detail})
 }
 
-func (p *invariants) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{"clusters-watched": p.watched}}
+func (p *invariants) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{"clusters-watched": p.watched}}
 	switch {
 	case p.asked > 0:
 		j.exposure = counts{"neighbour-checks": p.asked}
@@ -42,7 +42,7 @@ func (p *invariants) judge() judgement {
 	case p.now == 0:
 		j.missing = append(j.missing, emptyHistory)
 	default:
-		j.blind = "the target's internal state is not inspected in this world"
+		j.uncheckable = "the target's internal state is not inspected in this world"
 	}
 	return j
 }

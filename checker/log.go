@@ -94,12 +94,12 @@ const (
 	noPositions = "no ack reported a partition and offset"
 )
 
-// unseen records in j why the run has no evidence for a log property. An empty history
+// markUncheckable records in j why the run has no evidence for a log property. An empty history
 // counts as missing coverage instead.
-func (r *run) unseen(j *judgement, why string) {
+func (r *run) markUncheckable(j *rawResult, why string) {
 	if r.now == 0 {
 		j.missing = append(j.missing, emptyHistory)
 		return
 	}
-	j.blind = why
+	j.uncheckable = why
 }

@@ -64,11 +64,11 @@ func logConfig() Config {
 }
 
 // If a log is read back, every message acked before a fault counts as stored during that
-// fault, even if it was already consumed (seed 1 of targets/kafka-alone).
-func TestALogStoresWhatWasConsumed(t *testing.T) {
+// fault, even if it was already consumed (found by seed 1 of scenario targets/kafka-alone).
+func TestConsumedMessagesOfALogCountAsStored(t *testing.T) {
 	for edit, want := range map[string]int64{"+ 406 h tick": 6, "- 406 h read-back": 0} {
 		cfg := logConfig()
-		v := judge(t, cfg, cleanLog.edit(t, edit, "+ 350 h fault pause broker-1 effective 2", "+ 360 h fault pause broker-1 ended 2").events(t))
+		v := verdictOf(t, cfg, cleanLog.edit(t, edit, "+ 350 h fault pause broker-1 effective 2", "+ 360 h fault pause broker-1 ended 2").events(t))
 		if got := v.property(t, NoDataLoss).Exposure["acked messages in flight or stored during pause"]; got != want {
 			t.Errorf("%s: %d messages, want %d", edit, got, want)
 		}
@@ -80,7 +80,7 @@ func TestALogStoresWhatWasConsumed(t *testing.T) {
 func TestCleanLog(t *testing.T) {
 	cfg := logConfig()
 	cfg.Required = ofLogs
-	v := judge(t, cfg, cleanLog.events(t))
+	v := verdictOf(t, cfg, cleanLog.events(t))
 	for _, slug := range ofLogs {
 		if p := v.property(t, slug); p.Status != Pass {
 			t.Errorf("%s: %s (%s), want pass", slug, p.Status, p.Reason)
@@ -89,8 +89,8 @@ func TestCleanLog(t *testing.T) {
 }
 
 // The log properties do not apply to a queue, which has no offsets.
-func TestAQueueIsNoLog(t *testing.T) {
-	v := judge(t, testConfig(), clean.events(t))
+func TestOffsetPropertiesDoNotApplyToAQueue(t *testing.T) {
+	v := verdictOf(t, testConfig(), clean.events(t))
 	for _, slug := range ofLogs {
 		if p := v.property(t, slug); p.Status != NotApplicable {
 			t.Errorf("%s: %s, want not applicable", slug, p.Status)
@@ -100,7 +100,7 @@ func TestAQueueIsNoLog(t *testing.T) {
 
 // A transactional log has an empty offset after each transaction. A skipped message is
 // detected however many such gaps precede it.
-func TestPassedOverBehindManyHoles(t *testing.T) {
+func TestSkippedMessageAfterManyEmptyOffsets(t *testing.T) {
 	var s strings.Builder
 	s.WriteString("1 s1 assigned @0/0 try=1\n")
 	for n := range 70 {
@@ -109,7 +109,7 @@ func TestPassedOverBehindManyHoles(t *testing.T) {
 			fmt.Fprintf(&s, "%d s1 consume p1-%d @0/%d\n", 10*n+12, n+1, 2*n)
 		}
 	}
-	if v := judge(t, logConfig(), script(s.String()).events(t)); v.property(t, PollMonotonic).Total != 1 {
+	if v := verdictOf(t, logConfig(), script(s.String()).events(t)); v.property(t, PollMonotonic).Total != 1 {
 		t.Error(explain(v))
 	}
 }
@@ -169,7 +169,7 @@ func TestOneViolationOfALog(t *testing.T) {
 				saved[test.slug] = true
 				events = asSaved(t, filepath.Join("histories", "log-"+test.name), events)
 			}
-			v := judge(t, logConfig(), events)
+			v := verdictOf(t, logConfig(), events)
 			if p := v.property(t, test.slug); p.Total != 1 || p.Violations[0].Cause != test.cause {
 				t.Errorf("want one violation of %s, %q, got %s", test.slug, test.cause, explain(v))
 			}
@@ -181,14 +181,14 @@ func TestOneViolationOfALog(t *testing.T) {
 }
 
 // In at-most-once mode, a commit may skip one unconsumed message, but not two.
-func TestFinishedBeforeItIsHandedOver(t *testing.T) {
+func TestAtMostOnceCommitMayBeOneAhead(t *testing.T) {
 	cfg := logConfig()
 	cfg.AtMostOnce = true
 	for edits, want := range map[string]Status{
 		"4": Pass,
 		"6": Fail,
 	} {
-		v := judge(t, cfg, cleanLog.edit(t, "- 300 s2 assigned @0/3 try=2", "+ 300 s2 assigned @0/"+edits+" try=2", "- 302 s2 consume p1-4 @0/3",
+		v := verdictOf(t, cfg, cleanLog.edit(t, "- 300 s2 assigned @0/3 try=2", "+ 300 s2 assigned @0/"+edits+" try=2", "- 302 s2 consume p1-4 @0/3",
 			"- 303 s2 consume p1-5 @0/5").events(t))
 		if p := v.property(t, CommitMonotonic); p.Status != want {
 			t.Errorf("begins at %s: %s, want %s", edits, p.Status, want)
@@ -201,7 +201,7 @@ func TestALateChannelOfALog(t *testing.T) {
 	for since, want := range map[int64]int64{0: 1, 1.4e9: 0} {
 		cfg := logConfig()
 		cfg.Streams = append(cfg.Streams, Stream{Topic: testTopic, Channel: "ordered", Consumers: []string{"consumer-ordered-1"}, Since: since})
-		v := judge(t, cfg, cleanLog.edit(t, "+ 410 o1 assigned @0/6 try=1").events(t))
+		v := verdictOf(t, cfg, cleanLog.edit(t, "+ 410 o1 assigned @0/6 try=1").events(t))
 		if p := v.property(t, CommitMonotonic); p.Total != want {
 			t.Errorf("made at %d: %s", since, explain(v))
 		}
@@ -209,9 +209,9 @@ func TestALateChannelOfALog(t *testing.T) {
 }
 
 // A newly assigned consumer resumes at the last committed offset.
-func TestAPartitionIsGivenToAnotherReader(t *testing.T) {
+func TestReassignedPartitionResumesAtTheCommit(t *testing.T) {
 	for given, want := range map[string]int64{"+ 502 s1 assigned @0/6 try=3": 0, "+ 502 s1 tick": 1} {
-		v := judge(t, logConfig(), cleanLog.edit(t, "+ 500 p1 attempt 6", "+ 500 p1 ack 6 pos=0/6", "+ 501 s2 consume p1-6 @0/6", given, "+ 503 s1 consume p1-6 @0/6").events(t))
+		v := verdictOf(t, logConfig(), cleanLog.edit(t, "+ 500 p1 attempt 6", "+ 500 p1 ack 6 pos=0/6", "+ 501 s2 consume p1-6 @0/6", given, "+ 503 s1 consume p1-6 @0/6").events(t))
 		if p := v.property(t, DeliveryGuarantee); p.Total != want {
 			t.Errorf("%s: %s", given, explain(v))
 		}
@@ -219,7 +219,7 @@ func TestAPartitionIsGivenToAnotherReader(t *testing.T) {
 }
 
 // Anomalies in a log that have a legitimate cause are not violations.
-func TestOdditiesOfALog(t *testing.T) {
+func TestLegalAnomaliesOfALog(t *testing.T) {
 	for name, edits := range map[string][]string{
 		"a commit that was not confirmed": {"- 304 s2 committed @0/6"},
 		"what was not committed is read again": {
@@ -240,7 +240,7 @@ func TestOdditiesOfALog(t *testing.T) {
 			"- 111 p1 ack 2 pos=1/0", "+ 110 p1 unknown 2", "+ 111 p1 attempt 2", "+ 113 p1 ack 2 pos=2/0"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			v := judge(t, logConfig(), cleanLog.edit(t, edits...).events(t))
+			v := verdictOf(t, logConfig(), cleanLog.edit(t, edits...).events(t))
 			for _, p := range v.Properties {
 				if slices.Contains(ofLogs, p.Slug) && p.Status == Fail {
 					t.Errorf("%s", explain(v))

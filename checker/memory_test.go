@@ -50,8 +50,8 @@ func (l *load) next() []history.Event {
 }
 
 // After a long healthy run, only recently finished messages remain open; all others are
-// folded (compacted).
-func TestSettledMessagesAreFolded(t *testing.T) {
+// compacted.
+func TestFinishedMessagesAreCompacted(t *testing.T) {
 	c, l := New(testConfig()), newLoad()
 	const (
 		messages = 20_000
@@ -67,13 +67,13 @@ func TestSettledMessagesAreFolded(t *testing.T) {
 	if got := len(c.producers[0].open) + len(c.producers[1].open); got != open || c.waiting.first != nil {
 		t.Errorf("%d messages are open, want %d", got, int(open))
 	}
-	if blocks := len(c.producers[0].folded); blocks != (messages-open)/2/blockSize+1 {
+	if blocks := len(c.producers[0].compacted); blocks != (messages-open)/2/blockSize+1 {
 		t.Errorf("%d blocks of folded messages, want %d", blocks, int(messages-open)/2/blockSize+1)
 	}
 }
 
 // BenchmarkObserve measures the cost per event of a healthy run. B/op includes 24 bytes per
-// folded message (six events) and the history's own strings.
+// compacted message (six events) and the history's own strings.
 func BenchmarkObserve(b *testing.B) {
 	c, l := New(testConfig()), newLoad()
 	var events []history.Event

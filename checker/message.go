@@ -62,21 +62,21 @@ type try struct {
 	outcome outcome
 }
 
-// arrival is the state of one message on one stream.
+// arrival is the state of one message on one channel.
 type arrival struct {
-	consumed bool
-	finished bool  // A consumer finished the message at least once.
-	unowed   bool  // The channel need not deliver the message: it did not exist, or discarded the message.
-	stored   int64 // Time when the message was last listed as still stored; 0 if never.
+	consumed    bool
+	finished    bool  // A consumer finished the message at least once.
+	notExpected bool  // The channel need not deliver the message: it did not exist, or discarded the message.
+	stored      int64 // Time when the message was last listed as still stored; 0 if never.
 
 	final   int64 // Time when the finish was proven durable; 0 if it is not proven.
 	finalBy int   // Broker whose deliveries proved the finish durable.
 }
 
-// owed reports whether the target still has to deliver the message on this stream.
-func (a *arrival) owed() bool { return !a.finished && !a.unowed }
+// expected reports whether the target still has to deliver the message on this channel.
+func (a *arrival) expected() bool { return !a.finished && !a.notExpected }
 
-// delivery is the delivery state of one copy of a message on one stream.
+// delivery is the delivery state of one copy of a message on one channel.
 type delivery struct {
 	position uint64 // Hash of the copy's position.
 	stream   int32
@@ -94,7 +94,7 @@ type delivery struct {
 	due            int64     // Earliest time for a redelivery after the requeue; 0 if there is no limit.
 	staleRequeueBy *consumer // Consumer that sent a stale requeue, which may apply to its next delivery.
 	staleFinishBy  *consumer // Consumer that sent a stale finish, which may apply to its next delivery.
-	rest           certainty
+	certainty      certainty
 	late           bool // The delivery may have been sent before the previous one but read after it.
 	requeuedLate   bool // The previous delivery was requeued late, which may cause one more redelivery.
 }
@@ -107,7 +107,7 @@ func (d *delivery) seen(by *consumer) bool {
 }
 
 // message is the full state of an open message, one that may be needed to check later
-// events. Settled messages are folded into foldedFacts.
+// events. Settled messages are compacted into compactMessage.
 type message struct {
 	messageID
 	topic *topic
@@ -115,7 +115,7 @@ type message struct {
 	sum   string // Checksum of the payload; empty if unknown.
 
 	deferral int64  // Requested delivery delay, in ns.
-	sumPrint uint32 // Hash of the checksum. It replaces size and sum after folding.
+	sumPrint uint32 // Hash of the checksum. It replaces size and sum after compaction.
 	inBatch  uint32 // 1-based index in the batch, by counter; 0 if not checked as part of a batch.
 
 	tries                  []try
@@ -124,30 +124,30 @@ type message struct {
 	gaveUp                 bool
 
 	sentTo, seenIn *log // Partition named in the ack, and partition consumed from; nil if unknown.
-	scattered      bool // The acks name several partitions, or a mismatch was already reported.
+	scattered      bool // Skip the partition check: the acks name several partitions, or a mismatch was reported.
 
 	positions  []uint64   // Hashes of the distinct positions at which the message was seen.
-	deliveries []delivery // One entry per copy and stream.
-	arrivals   []arrival  // one for each stream of the topic
-	missing    int        // Number of streams that still have to finish the message.
+	deliveries []delivery // One entry per copy and channel.
+	arrivals   []arrival  // one for each channel of the topic
+	missing    int        // Number of channels that still have to finish the message.
 
-	owedSince  int64 // Start of the wait for an ack in the quiet window; 0 if no ack is due.
-	owesAnswer bool  // The try predates the window, so any response suffices.
+	awaitedSince        int64 // Start of the wait for an ack in the quiet (fault-free) window; 0 if no ack is due.
+	anyResponseSuffices bool  // The send started before the fault-free window, so even an error response counts as progress.
 
-	kept      bool // The message was found when reading the topic back after the drain.
-	covered   bool // The message was counted as coverage for no-data-loss.
-	refused   bool // The message was already reported for appearing although every try failed.
-	reopened  bool // The message was rebuilt after folding, so size, sum and ackedAt are unknown.
-	isWaiting bool // The message is in run.waiting.
-	prev      *message
-	next      *message
+	foundInReadBack bool // The message was found when reading the topic back after the drain.
+	covered         bool // The message was counted as coverage for no-data-loss.
+	refused         bool // The message was already reported for appearing although every try failed.
+	reopened        bool // The message was rebuilt after compaction, so size, sum and ackedAt are unknown.
+	isWaiting       bool // The message is in run.waiting.
+	prev            *message
+	next            *message
 }
 
 // firstAttempt returns the start time of the message's first try.
 func (m *message) firstAttempt() int64 { return m.tries[0].at }
 
-// firstUnrefusedTry returns the start time of the first try that was not definitely refused, and so may
-// have stored a copy.
+// firstUnrefusedTry returns the start time of the first try that was not definitely
+// refused, and so may have stored a copy.
 func (m *message) firstUnrefusedTry() int64 {
 	for i := range m.tries {
 		if m.tries[i].outcome != failed {
@@ -157,15 +157,15 @@ func (m *message) firstUnrefusedTry() int64 {
 	return m.firstAttempt()
 }
 
-// ackedWhole reports whether every try that may have stored a copy was acked before t.
-func (m *message) ackedWhole(t int64) bool {
+// fullyAckedBefore reports whether every try that may have stored a copy was acked before t.
+func (m *message) fullyAckedBefore(t int64) bool {
 	return m.acked > 0 && m.acked+m.failed == len(m.tries) && m.ackedLast < t
 }
 
 // everyTryFailed reports whether the target has definitely refused every try so far.
 func (m *message) everyTryFailed() bool { return m.failed == len(m.tries) }
 
-// delivery returns the delivery state of a position on a stream, creating it on first use.
+// delivery returns the delivery state of a position on a channel, creating it on first use.
 func (m *message) delivery(position uint64, stream int32) *delivery {
 	for i := range m.deliveries {
 		if d := &m.deliveries[i]; d.position == position && d.stream == stream {
@@ -176,7 +176,7 @@ func (m *message) delivery(position uint64, stream int32) *delivery {
 	return &m.deliveries[len(m.deliveries)-1]
 }
 
-// lastDeliveredAt returns the time of the latest delivery of any copy of m on a stream.
+// lastDeliveredAt returns the time of the latest delivery of any copy of m on a channel.
 func (m *message) lastDeliveredAt(stream int32) (t int64) {
 	for i := range m.deliveries {
 		if d := &m.deliveries[i]; d.stream == stream {
@@ -186,21 +186,21 @@ func (m *message) lastDeliveredAt(stream int32) (t int64) {
 	return t
 }
 
-// rest returns how certain it is that m will not be redelivered. Any certainty requires
-// that m had a single, acked try, has at most one position, and was finished on every
-// stream.
-func (m *message) rest() certainty {
+// finishCertainty returns how certain it is that m will not be redelivered. Any certainty
+// requires that m had a single, acked try, has at most one position, and was finished on
+// every channel.
+func (m *message) finishCertainty() certainty {
 	if m.acked != 1 || len(m.tries) != 1 || m.missing > 0 || len(m.positions) > 1 {
 		return unsettled
 	}
 	least := durable
 	for i := range m.deliveries {
-		least = min(least, m.deliveries[i].rest)
+		least = min(least, m.deliveries[i].certainty)
 	}
 	return least
 }
 
-// waitingList is a linked list of the acked messages that some stream has not finished, in
+// waitingList is a linked list of the acked messages that some channel has not finished, in
 // ack order.
 type waitingList struct{ first, last *message }
 
@@ -233,8 +233,8 @@ func (l *waitingList) remove(m *message) {
 }
 
 // fingerprint returns a 64-bit hash of s, computed eight bytes at a time. A collision can
-// hide a violation, with probability 2^-32 for a folded checksum, but cannot cause a false
-// positive.
+// hide a violation, with probability 2^-32 for a compacted checksum, but cannot cause a
+// false positive.
 func fingerprint(s string) uint64 {
 	const odd = 0x9e3779b97f4a7c15
 	h, last := uint64(len(s)+1)*odd, uint64(0)

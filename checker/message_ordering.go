@@ -3,18 +3,18 @@ package checker
 import "pestle/history"
 
 // messageOrdering checks that if A was acked before B was attempted, A is first delivered
-// before B. It applies within one partition of a stream that has a single consumer.
+// before B. It applies within one partition of a channel that has a single consumer.
 //
 // The check runs when A arrives and needs one number per partition: the latest attempt time
 // among the messages delivered so far. Only the first delivery of a message ID on the
-// stream counts. These cases are exempt:
+// channel counts. These cases are exempt:
 //
 //   - A message that first arrives with attempts > 1, if there was a disruption since
 //     shortly before it was sent. An earlier delivery never reached a handler, so its order
 //     is unknown. With OrderUndisturbed this holds for any value of attempts.
-//   - An event rebuilt from a state file, which lacks the attempts field.
+//   - An event recovered from a killed client's state file, which lacks the attempts field.
 //   - A requeued message, because it was consumed before.
-//   - A message that was reopened after folding, because too little is known about it.
+//   - A message that was reopened after compaction, because too little is known about it.
 //   - A deferred message, and any message that overtakes one.
 //
 // Messages in flight when a connection closes also keep their order. On the next connection
@@ -23,15 +23,15 @@ import "pestle/history"
 // message since, and its lease had not expired.
 //
 // If several tries of A may have stored a copy, the late copy may not be the acked one. The
-// acked copy must then arrive too, so the violation is reported only if the stream drains
+// acked copy must then arrive too, so the violation is reported only if the channel drains
 // with a single copy seen.
 type messageOrdering struct {
 	*run
 	findings
-	streams   [][]partitionOrder // Ordering state, by stream index and partition index.
+	streams   [][]partitionOrder // Ordering state, by channel index and partition index.
 	suspects  []suspect
 	returned  pendingViolations
-	judged    int64
+	checked   int64
 	kept      int64 // Number of redeliveries after a disconnect that were checked.
 	separated int64
 }
@@ -39,12 +39,12 @@ type messageOrdering struct {
 // suspect is an out-of-order delivery. It is a violation unless a second copy of the
 // message arrives.
 type suspect struct {
-	m         *message // The message, which is never folded because it had several tries.
+	m         *message // The message, which is never compacted because it had several tries.
 	stream    *stream
 	violation Violation
 }
 
-// partitionOrder summarizes the first deliveries so far in one partition of one stream.
+// partitionOrder summarizes the first deliveries so far in one partition of one channel.
 type partitionOrder struct {
 	latest    messageID // The delivered message with the latest attempt time.
 	attempted int64     // Attempt time of that message.
@@ -63,13 +63,13 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, conn *connection, 
 		return
 	}
 	o := p.orderOf(s, p.partition(s, e.Pos))
-	p.judged++
+	p.checked++
 	p.separate(o, m)
 	if m.acked > 0 && m.ackedAt < o.attempted {
 		violation := newViolation(e, causeDeliveredOutOfOrder,
 			"%s, acked at %s, was first delivered on %s at %s, but %s, sent later at %s, had already been delivered at %s",
 			e.ID, p.at(m.ackedAt), s, p.at(e.T), o.latest, p.at(o.attempted), p.at(o.delivered))
-		if m.ackedWhole(o.attempted) {
+		if m.fullyAckedBefore(o.attempted) {
 			p.add(violation)
 		} else {
 			p.suspects = append(p.suspects, suspect{m, s, violation})
@@ -78,7 +78,7 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, conn *connection, 
 	if begun := m.firstUnrefusedTry(); begun > o.attempted {
 		o.latest, o.attempted, o.delivered = m.messageID, begun, e.T
 	}
-	if m.ackedWhole(e.T) && (o.firstAcked == 0 || m.ackedAt < o.firstAcked) {
+	if m.fullyAckedBefore(e.T) && (o.firstAcked == 0 || m.ackedAt < o.firstAcked) {
 		o.firstAcked = m.ackedAt
 	}
 }
@@ -87,8 +87,8 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, conn *connection, 
 // fault, in nanoseconds.
 const slowPacket = 150_000_000
 
-// checkRedelivery checks the order of a redelivery to a consumer that has reconnected. d must still
-// describe the previous delivery.
+// checkRedelivery checks the order of a redelivery to a consumer that has reconnected. d
+// must still describe the previous delivery.
 func (p *messageOrdering) checkRedelivery(m *message, d *delivery, s *stream, by *consumer, conn *connection, e *history.Event) {
 	if p.cfg.Order == OrderNone || m.deferral > 0 || d.consumes != 1 || d.attempts != 1 || d.requeuedAt > 0 ||
 		d.by != by || d.broker != conn.broker || conn.openedAt <= d.deliveredAt || p.leaseOver(d.leased, e.T) ||
@@ -103,7 +103,7 @@ func (p *messageOrdering) checkRedelivery(m *message, d *delivery, s *stream, by
 		}
 	}
 	p.kept++
-	if m.ackedWhole(e.T) && conn.newest > m.ackedLast {
+	if m.fullyAckedBefore(e.T) && conn.newest > m.ackedLast {
 		p.returned.add(e.T+noticeLag, []deliveryPath{{by, conn.broker, d.deliveredAt - noticeLag}}, anyDisruption&^gone&^lost&^resting, newViolation(e,
 			causeRedeliveredOutOfOrder,
 			"%s, acked at %s, was in flight to %s when its connection to %s closed, and was redelivered on %s at %s, after a message that was sent later, at %s",
@@ -132,7 +132,7 @@ func (p *messageOrdering) passedOver(m *message, s *stream) bool {
 		return false
 	}
 	for _, o := range p.streams[s.index] {
-		if m.ackedWhole(o.attempted) {
+		if m.fullyAckedBefore(o.attempted) {
 			return true
 		}
 	}
@@ -149,20 +149,20 @@ func (p *messageOrdering) orderOf(s *stream, index int) *partitionOrder {
 	return &p.streams[s.index][index]
 }
 
-func (p *messageOrdering) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{
-		"first-deliveries":                p.judged,
+func (p *messageOrdering) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{
+		"first-deliveries":                p.checked,
 		"faults-between-ordered-messages": p.separated,
 		"redeliveries-after-disconnect":   p.kept,
 	}}
-	p.returned.judge(p.run, &j.findings)
+	p.returned.report(p.run, &j.findings)
 	for _, x := range p.suspects {
 		if len(x.m.positions) == 1 && x.stream.ending.proven {
 			j.findings.add(x.violation)
 		}
 	}
 	switch {
-	case p.judged == 0:
+	case p.checked == 0:
 		j.missing = append(j.missing, "no message was delivered on a channel with a single consumer")
 	case p.separated == 0:
 		j.missing = append(j.missing, "no fault took effect between two messages whose order was checked")

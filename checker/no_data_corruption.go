@@ -13,7 +13,8 @@ import (
 // checksum, is recorded as a malformed note. It violates this property if its ID was
 // attempted, and no-phantom-messages otherwise.
 //
-// An event rebuilt from a state file has no checksum and is counted as uncheckable.
+// An event recovered from a killed client's state file has no checksum and is counted as
+// uncheckable.
 type noDataCorruption struct {
 	*run
 	findings
@@ -28,7 +29,7 @@ func (m *message) sameContent(e *history.Event) bool {
 	return sameSum && (m.size == e.Size || m.size == 0 || e.Size == 0)
 }
 
-// sumPrint returns the 32-bit hash of a checksum that a folded message keeps.
+// sumPrint returns the 32-bit hash of a checksum that a compacted message keeps.
 func sumPrint(sum string) uint32 { return uint32(fingerprint(strings.ToLower(sum))) }
 
 func (p *noDataCorruption) consumed(m *message, e *history.Event) {
@@ -66,8 +67,8 @@ func (p *noDataCorruption) malformed(m *message, e *history.Event) {
 		e.ID, e.Topic, e.Channel, p.at(e.T), e.Text, p.at(m.firstAttempt())))
 }
 
-func (p *noDataCorruption) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{
+func (p *noDataCorruption) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{
 		"messages-checked":          p.checked,
 		"messages-without-checksum": p.uncheckable,
 		"smallest-messages":         p.small,

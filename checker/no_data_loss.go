@@ -14,12 +14,12 @@ import (
 
 // noDataLoss checks that an acked message is never lost.
 //
-// Every stream of the topic must consume and finish the message, or the message must be
-// listed as still stored for that stream. A delivery that was requeued or never answered
+// Every channel of the topic must consume and finish the message, or the message must be
+// listed as still stored for that channel. A delivery that was requeued or never answered
 // must be repeated. A message is reported lost only when no more deliveries can be
 // expected, as shown by one of these:
 //
-//   - The stream consumed every producer's last message, and the target's statistics then
+//   - The channel consumed every producer's last message, and the target's statistics then
 //     showed it empty. These are two independent read paths.
 //   - The topic was read back to its end.
 //   - The statistics report a backlog, and nothing was delivered since. At most that many
@@ -42,26 +42,26 @@ import (
 type noDataLoss struct {
 	*run
 	findings
-	drain    *drain
-	back     *comesBack
-	ordering *messageOrdering
-	acked    int64
-	stored   int64
-	kept     int64   // Number of messages read back after the drain.
-	during   []int64 // Number of acked messages in flight or stored during each fault kind.
+	drain      *drain
+	recoveries *comesBack
+	ordering   *messageOrdering
+	acked      int64
+	stored     int64
+	kept       int64   // Number of messages read back after the drain.
+	during     []int64 // Number of acked messages in flight or stored during each fault kind.
 
 	vanishings vanishings
 }
 
-// drainEvidence is the evidence that a stream has drained.
+// drainEvidence is the evidence that a channel has drained.
 type drainEvidence struct {
-	proven     bool  // The stream consumed every producer's last message and was then seen empty.
+	proven     bool  // The channel consumed every producer's last message and was then seen empty.
 	reportedAt int64 // Time when the statistics last reported the backlog; 0 if never.
 	left       int   // Number of messages in that backlog.
 }
 
 // cover counts m, once, as coverage for each fault kind that was active since its first
-// attempt. Call it when m is acked and every stream has finished it.
+// attempt. Call it when m is acked and every channel has finished it.
 func (p *noDataLoss) cover(m *message) {
 	if m.covered {
 		return
@@ -78,9 +78,9 @@ func (p *noDataLoss) through(m *message, during []int64) {
 	}
 }
 
-// recordBacklog records the backlog of s from a statistics note, whose text starts with the number
-// of remaining messages. A drained channel may still hold messages that are due long after
-// the run.
+// recordBacklog records the backlog of s from a statistics note, whose text starts with the
+// number of remaining messages. A drained channel may still hold messages that are due long
+// after the run.
 func (p *noDataLoss) recordBacklog(s *stream, e *history.Event) {
 	number, _, _ := strings.Cut(e.Text, " ")
 	left, err := strconv.Atoi(number)
@@ -115,13 +115,13 @@ func (p *noDataLoss) streamEnd(s *stream) (why string, since int64, left int) {
 		return "topic " + s.topic.name + " was read back to its end after the drain that began", p.drain.began, 0
 	case counted:
 		return "the target's statistics showed " + count(end.left, "message", "messages") + " left on the channel", end.reportedAt, end.left
-	case end.reportedAt == 0 && p.drain.ended > 0 && s.lastDeliveredAt < half && p.drain.stallTime == 0 && s.attended() && !p.back.halfDown():
+	case end.reportedAt == 0 && p.drain.ended > 0 && s.lastDeliveredAt < half && p.drain.stallTime == 0 && s.attended() && !p.recoveries.halfDown():
 		return "the channel delivered nothing in the second half of the drain, which ended", p.drain.ended, math.MaxInt
 	}
 	return "", 0, 0
 }
 
-// attended reports whether the stream has a consumer without an active disruption.
+// attended reports whether the channel has a consumer without an active disruption.
 func (s *stream) attended() bool {
 	for _, by := range s.consumers {
 		if by.active == (record{}).active {
@@ -151,7 +151,7 @@ func (p *producer) sentinelSeen(s *stream) bool {
 
 // readBack runs once topic t has been read to its end. It reports messages that every
 // channel finished but that the topic does not hold. Unfinished messages are checked
-// separately, per stream.
+// separately, per channel.
 func (p *noDataLoss) readBack(t *topic, now int64) {
 	t.read = true
 	gone := func(id messageID) {
@@ -160,12 +160,12 @@ func (p *noDataLoss) readBack(t *topic, now int64) {
 	}
 	for _, by := range p.producers {
 		for _, counter := range slices.Sorted(maps.Keys(by.open)) {
-			if m := by.open[counter]; m.topic == t && m.acked > 0 && m.missing == 0 && !m.kept {
+			if m := by.open[counter]; m.topic == t && m.acked > 0 && m.missing == 0 && !m.foundInReadBack {
 				gone(m.messageID)
 			}
 		}
-		for _, number := range slices.Sorted(maps.Keys(by.folded)) {
-			for i, facts := range by.folded[number] {
+		for _, number := range slices.Sorted(maps.Keys(by.compacted)) {
+			for i, facts := range by.compacted[number] {
 				if int(facts.topic)-1 == t.index && !facts.kept {
 					gone(messageID{by, number*blockSize + uint64(i)})
 				}
@@ -174,14 +174,14 @@ func (p *noDataLoss) readBack(t *topic, now int64) {
 	}
 }
 
-func (p *noDataLoss) judge() judgement {
+func (p *noDataLoss) result() rawResult {
 	found := p.clone()
 	during := append([]int64(nil), p.during...)
 	var passedOver int64
 	for m := p.waiting.first; m != nil; m = m.next {
 		p.through(m, during)
 		for _, s := range m.topic.streams {
-			if a := &m.arrivals[s.slot]; a.owed() && !a.consumed && a.stored == 0 && p.ordering.passedOver(m, s) {
+			if a := &m.arrivals[s.slot]; a.expected() && !a.consumed && a.stored == 0 && p.ordering.passedOver(m, s) {
 				passedOver++
 			}
 		}
@@ -203,7 +203,7 @@ func (p *noDataLoss) judge() judgement {
 		switch {
 		case p.proven(s):
 			drained++
-		case !p.drain.owedNothing(s):
+		case !p.drain.mayMissLastMessages(s):
 			missing = append(missing, p.unproven(s))
 		}
 	}
@@ -225,7 +225,7 @@ func (p *noDataLoss) judge() judgement {
 		}
 	}
 	p.addVanished(&found)
-	return judgement{findings: found, exposure: exposure, missing: missing}
+	return rawResult{findings: found, exposure: exposure, missing: missing}
 }
 
 // lost adds a violation to found for each message that s has definitely lost.
@@ -238,7 +238,7 @@ func (p *noDataLoss) lost(s *stream, found *findings) {
 	for m := p.waiting.first; m != nil; m = m.next {
 		if m.topic == s.topic && m.ackedAt < since {
 			a := &m.arrivals[s.slot]
-			if unsure := a.consumed && p.lostLines > 0; a.owed() && a.stored <= since && !unsure {
+			if unsure := a.consumed && p.lostLines > 0; a.expected() && a.stored <= since && !unsure {
 				absent = append(absent, m)
 			}
 		}

@@ -30,8 +30,8 @@ func (p *noPhantomMessages) phantom(code string, e *history.Event) Violation {
 		name, e.Topic, e.Channel, p.at(e.T), e.Pos, describe(code))
 }
 
-func (p *noPhantomMessages) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{"messages-consumed": p.consumed}}
+func (p *noPhantomMessages) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{"messages-consumed": p.consumed}}
 	for i := range p.early.held {
 		if h := &p.early.held[i]; !h.attempted {
 			j.findings.add(p.phantom(causeNeverSent, &h.event))

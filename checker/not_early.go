@@ -8,10 +8,10 @@ const dueGrain = 1_000_000
 // notEarly checks that a delayed message is not delivered before it is due.
 //
 // A deferred message is due no earlier than its first attempt plus its delay. Due times use
-// the leader's clock, so any clock fault on the leader since the attempt excuses an early
+// the leader's clock, so any clock fault on the leader since the attempt justifies an early
 // delivery. A new leader uses its own wall clock, and skewed clocks stay skewed. Unless one
-// broker is known to have led throughout, a clock fault on any broker at any time is
-// therefore an excuse.
+// broker is known to have led throughout, a clock fault on any broker at any time therefore
+// exempts the delivery.
 //
 // A requeued message is due at the requeue event plus its delay. That event only shows that
 // the client was about to send REQ, and other causes redeliver a message at once. An early
@@ -91,9 +91,9 @@ func (p *notEarly) checkExpired() {
 	p.exempt, p.returned = p.exempt+excused, p.returned-excused
 }
 
-func (p *notEarly) judge() judgement {
-	j := judgement{findings: p.clone()}
-	excused := p.pending.judge(p.run, &j.findings)
+func (p *notEarly) result() rawResult {
+	j := rawResult{findings: p.clone()}
+	excused := p.pending.report(p.run, &j.findings)
 	exempt, returned := p.exempt+excused, p.returned-excused
 	j.exposure = counts{
 		"deferred-deliveries": p.deferred,

@@ -25,7 +25,7 @@ func TestDueTimes(t *testing.T) {
 		{"a clock was wrong before", []string{"+ 155 h fault clock-jump broker-1 effective 9", "+ 159 h fault clock-jump broker-1 ended 9", "- 265 o1 consume p2-51 @41", "+ 258 o1 consume p2-51 @41"}, 1},
 		{"another fault excuses nothing", []string{"+ 200 h fault kill broker-1 effective 9", "+ 250 h fault kill broker-1 ended 9", "- 265 o1 consume p2-51 @41", "+ 258 o1 consume p2-51 @41"}, 1},
 	} {
-		v := judge(t, testConfig(), clean.edit(t, test.edits...).events(t))
+		v := verdictOf(t, testConfig(), clean.edit(t, test.edits...).events(t))
 		if p := v.property(t, NotEarly); p.Total != test.total {
 			t.Errorf("%s: %d violations, want %d\n%s", test.name, p.Total, test.total, explain(v))
 		}
@@ -70,7 +70,7 @@ func TestDelayOfARequeue(t *testing.T) {
 			"+ 6100 p1 attempt 70", "+ 6101 p1 ack 70", "+ 6102 o1 consume p1-70 @50", "+ 6103 s1 consume p1-70 @50",
 			"+ 6104 s1 requeue p1-70 @50 defer=500", "+ 6300 s2 consume p1-70 @50 attempts=2",
 		}, test.edits...)
-		v := judge(t, testConfig(), clean.edit(t, edits...).events(t))
+		v := verdictOf(t, testConfig(), clean.edit(t, edits...).events(t))
 		if p := v.property(t, NotEarly); p.Total != test.total {
 			t.Errorf("%s: %d violations, want %d\n%s", test.name, p.Total, test.total, explain(v))
 		}
@@ -80,7 +80,7 @@ func TestDelayOfARequeue(t *testing.T) {
 // An early redelivery is not a violation if the lease may have expired before the requeue.
 func TestRequeueAfterTheLease(t *testing.T) {
 	for returned, total := range map[int]int64{10601: 1, 10603: 0} {
-		v := judge(t, testConfig(), clean.edit(t, "+ 6100 p1 attempt 70", "+ 6101 p1 ack 70", "+ 6102 o1 consume p1-70 @50",
+		v := verdictOf(t, testConfig(), clean.edit(t, "+ 6100 p1 attempt 70", "+ 6101 p1 ack 70", "+ 6102 o1 consume p1-70 @50",
 			"+ 6102 s1 consume p1-70 @50", fmt.Sprintf("+ %d s1 requeue p1-70 @50 defer=500", returned),
 			"+ 10700 s2 consume p1-70 @50 attempts=2").events(t))
 		if p := v.property(t, NotEarly); p.Total != total {
@@ -90,7 +90,7 @@ func TestRequeueAfterTheLease(t *testing.T) {
 }
 
 // A deferred message does not count as out of order or as backlog, and has no delivery
-// deadline in a quiet window.
+// deadline in a quiet (fault-free) window.
 func TestDeferredMessagesWait(t *testing.T) {
 	for name, edits := range map[string][]string{
 		"it is passed by messages sent after its ack": nil,
@@ -102,17 +102,17 @@ func TestDeferredMessagesWait(t *testing.T) {
 		"one sent before a quiet window is no backlog": {
 			"+ 1990 p2 attempt 70 defer=3900", "+ 1991 p2 ack 70", "+ 5900 o1 consume p2-70 @70", "+ 5900 s1 consume p2-70 @70"},
 	} {
-		v := judge(t, testConfig(), clean.edit(t, edits...).events(t))
+		v := verdictOf(t, testConfig(), clean.edit(t, edits...).events(t))
 		if v.Status != Pass {
 			t.Errorf("%s: %s", name, explain(v))
 		}
 	}
 }
 
-// A message left unanswered before a quiet window and redelivered late in it does not count
-// as a backlog.
-func TestComingAgainIsNoBacklog(t *testing.T) {
-	v := judge(t, testConfig(), clean.edit(t, "- 612 s1 finish p1-2 @3", "+ 612 s1 forgot p1-2 @3",
+// A message left unanswered before a quiet (fault-free) window and redelivered late in it
+// does not count as a backlog.
+func TestRedeliveryIsNotABacklog(t *testing.T) {
+	v := verdictOf(t, testConfig(), clean.edit(t, "- 612 s1 finish p1-2 @3", "+ 612 s1 forgot p1-2 @3",
 		"+ 5950 s2 consume p1-2 @3 attempts=2").events(t))
 	if p := v.property(t, ConsumerProgress); p.Status != Pass || p.Exposure["windows that a backlog outlasted"] != 0 {
 		t.Errorf("%s", explain(v))

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// again adds a message after the quiet window that is delivered twice on channel "shared".
-// Test cases add the cause of the redelivery.
+// again adds a message after the quiet (fault-free) window that is delivered twice on
+// channel "shared". Test cases add the cause of the redelivery.
 var again = []string{
 	"+ 6100 p1 attempt 70", "+ 6101 p1 ack 70",
 	"+ 6102 o1 consume p1-70 @50", "+ 6103 s1 consume p1-70 @50",
@@ -206,10 +206,10 @@ func additionsFirst(edits []string) []string {
 	return slices.SortedStableFunc(slices.Values(edits), func(a, b string) int { return cmp.Compare(a[0], b[0]) }) // '+' is less than '-'
 }
 
-func TestLegalOdditiesRaiseNothing(t *testing.T) {
+func TestLegalAnomaliesPass(t *testing.T) {
 	for _, test := range oddities {
 		t.Run(test.name, func(t *testing.T) {
-			v := judge(t, testConfig(), clean.edit(t, additionsFirst(test.edits)...).events(t))
+			v := verdictOf(t, testConfig(), clean.edit(t, additionsFirst(test.edits)...).events(t))
 			for _, p := range v.Properties {
 				if p.Status != wanted(p, "") {
 					t.Errorf("%s: %s", p.Slug, p.Status)
@@ -224,7 +224,7 @@ func TestLegalOdditiesRaiseNothing(t *testing.T) {
 
 // A duplicate without a cause is a violation. A cause does not count if it ended before the
 // send, came too late, or affected another channel.
-func TestOdditiesNeedTheirCause(t *testing.T) {
+func TestAnomaliesWithoutACauseFail(t *testing.T) {
 	for name, edits := range map[string][]string{
 		"no cause":                          nil,
 		"requeue on another channel":        {"+ 6104 o1 requeue p1-70 @50"},
@@ -236,7 +236,7 @@ func TestOdditiesNeedTheirCause(t *testing.T) {
 		"fault on a producer":               {"+ 6110 h fault kill producer-2 effective 9", "+ 6150 h fault kill producer-2 ended 9"},
 		"first start of a consumer":         {"+ 6110 s1 started 1"},
 	} {
-		v := judge(t, testConfig(), clean.edit(t, append(edits, again...)...).events(t))
+		v := verdictOf(t, testConfig(), clean.edit(t, append(edits, again...)...).events(t))
 		if p := v.property(t, DeliveryGuarantee); p.Total != 1 {
 			t.Errorf("%s: want one violation, got %s", name, explain(v))
 		}
@@ -245,7 +245,7 @@ func TestOdditiesNeedTheirCause(t *testing.T) {
 
 // In real time, part of a lease may have elapsed before the delivery arrives. In
 // simulation, a delivery is not delayed without a cause.
-func TestADeliveryIsHeldUp(t *testing.T) {
+func TestLeaseMayStartBeforeTheDeliveryArrives(t *testing.T) {
 	for _, c := range []struct {
 		exact bool
 		again int // time of the redelivery in ms; the 5 s lease started at 6103
@@ -254,7 +254,7 @@ func TestADeliveryIsHeldUp(t *testing.T) {
 		cfg := testConfig()
 		cfg.Exact = c.exact
 		edits := append([]string{"+ 6104 s1 forgot p1-70 @50", "- 6120 s2 consume p1-70 @50 attempts=2", fmt.Sprintf("+ %d s2 consume p1-70 @50 attempts=2", c.again)}, again...)
-		v := judge(t, cfg, clean.edit(t, additionsFirst(edits)...).events(t))
+		v := verdictOf(t, cfg, clean.edit(t, additionsFirst(edits)...).events(t))
 		if p := v.property(t, DeliveryGuarantee); p.Total != c.want {
 			t.Errorf("%+v: %s", c, explain(v))
 		}
@@ -267,7 +267,7 @@ func TestAConsumerConnectsAgainAtOnce(t *testing.T) {
 	for again, want := range map[int]int64{6306: 0, 6520: 1} {
 		cfg := testConfig()
 		cfg.Exact = false
-		v := judge(t, cfg, clean.edit(t, "+ 6300 p1 attempt 70", "+ 6301 p1 ack 70", "+ 6302 s1 consume p1-70 @50", "+ 6302 o1 consume p1-70 @50",
+		v := verdictOf(t, cfg, clean.edit(t, "+ 6300 p1 attempt 70", "+ 6301 p1 ack 70", "+ 6302 s1 consume p1-70 @50", "+ 6302 o1 consume p1-70 @50",
 			"+ 6303 p1 attempt 71", "+ 6303 p1 ack 71", "+ 6303 s1 consume p1-71 @51",
 			"+ 6304 o1 hung-up p1-70 @50", "+ 6304 o1 disconnected", "+ 6305 o1 connected", "+ 6305 o1 consume p1-71 @51",
 			fmt.Sprintf("+ %d o1 consume p1-70 @50 attempts=2", again)).events(t))
@@ -279,10 +279,10 @@ func TestAConsumerConnectsAgainAtOnce(t *testing.T) {
 
 // Reading an older delivery after a newer one does not affect the newer one's lease (seed
 // 70 of swarm, with timers in another order).
-func TestADeliveryIsReadBehindTheNext(t *testing.T) {
+func TestOlderDeliveryReadLateKeepsTheNewerLease(t *testing.T) {
 	cfg := testConfig()
 	cfg.Exact = true
-	v := judge(t, cfg, clean.edit(t, "+ 1600 s2 deaf defer=6000", "+ 1700 p1 attempt 70", "+ 1701 p1 ack 70", "+ 1702 o1 consume p1-70 @50",
+	v := verdictOf(t, cfg, clean.edit(t, "+ 1600 s2 deaf defer=6000", "+ 1700 p1 attempt 70", "+ 1701 p1 ack 70", "+ 1702 o1 consume p1-70 @50",
 		"+ 6802 s1 consume p1-70 @50 attempts=2", "+ 6803 s1 forgot p1-70 @50", "+ 7600 s2 consume p1-70 @50", "+ 7600 s2 finish p1-70 @50",
 		"+ 11810 s2 consume p1-70 @50 attempts=3").events(t))
 	if p := v.property(t, DeliveryGuarantee); p.Total != 0 {
@@ -290,16 +290,16 @@ func TestADeliveryIsReadBehindTheNext(t *testing.T) {
 	}
 }
 
-// A reset fault explains a disconnect even if it is recorded just after it (seed 29001646
-// of swarm). A second disconnect does not.
-func TestAResetIsNotedBehindItsEnd(t *testing.T) {
+// A reset fault explains a disconnect even if it is recorded just after it (found by seed
+// 29001646 of scenario swarm). A second disconnect does not.
+func TestResetRecordedAfterItsDisconnect(t *testing.T) {
 	for want, next := range [][]string{
 		{"+ 9000 h fault reset consumer-shared-1 effective 9 peer=broker-1", "+ 9000 h fault reset consumer-shared-1 ended 9"},
 		{"+ 9010 s1 connected target=broker-1", "+ 9020 s1 disconnected target=broker-1"},
 	} {
 		cfg := testConfig()
 		cfg.Exact = true
-		v := judge(t, cfg, script("0 h phase boot").edit(t, append(next,
+		v := verdictOf(t, cfg, script("0 h phase boot").edit(t, append(next,
 			"+ 10 s1 connected target=broker-1", "+ 9000 s1 disconnected target=broker-1", "+ 20000 h tick")...).events(t))
 		if p := v.property(t, Refusals); p.Total != int64(want) {
 			t.Errorf("after %q: %s", next, explain(v))
@@ -308,10 +308,10 @@ func TestAResetIsNotedBehindItsEnd(t *testing.T) {
 }
 
 // A consumer finishes the old leader's delivery and leaves the new leader's delivery of the
-// same message unanswered (seed 29000049 of scenario "everything").
+// same message unanswered (found by seed 29000049 of scenario "everything").
 func TestAFinishAtTheOldLeader(t *testing.T) {
 	for at, want := range map[string]int64{"broker-1": 0, "broker-2": 1} {
-		v := judge(t, testConfig(), script("0 h phase boot").edit(t, "+ 10 s1 connected target=broker-1", "+ 10 s1 connected target=broker-2",
+		v := verdictOf(t, testConfig(), script("0 h phase boot").edit(t, "+ 10 s1 connected target=broker-1", "+ 10 s1 connected target=broker-2",
 			"+ 100 p1 attempt 70", "+ 101 p1 ack 70", "+ 103 s1 consume p1-70 @50 target=broker-1", "+ 103 s1 lost p1-70 @50",
 			"+ 5104 s1 consume p1-70 @50 attempts=2 target=broker-2", "+ 5104 s1 forgot p1-70 @50 target=broker-2", "+ 5200 s1 finish p1-70 @50 target="+at,
 			"+ 10105 s1 consume p1-70 @50 attempts=3 target=broker-2").events(t))
@@ -323,11 +323,11 @@ func TestAFinishAtTheOldLeader(t *testing.T) {
 
 // A late finish may apply to a redelivery that the same consumer has not read yet (seed 70
 // of scenario "everything", with one log entry per publish).
-func TestAFinishOfWhatIsNotReadYet(t *testing.T) {
+func TestLateFinishAppliesToAnUnreadRedelivery(t *testing.T) {
 	for reader, want := range map[string]int64{"s2": 0, "s1": 1} {
 		cfg := testConfig()
 		cfg.Exact = true
-		v := judge(t, cfg, clean.edit(t, "+ 100 p1 attempt 70", "+ 101 p1 ack 70", "+ 102 o1 consume p1-70 @50", "+ 102 o1 finish p1-70 @50",
+		v := verdictOf(t, cfg, clean.edit(t, "+ 100 p1 attempt 70", "+ 101 p1 ack 70", "+ 102 o1 consume p1-70 @50", "+ 102 o1 finish p1-70 @50",
 			"+ 103 s2 consume p1-70 @50", "+ 5104 s1 consume p1-70 @50 attempts=2", "+ 5104 s1 requeue p1-70 @50", "+ 5400 s2 finish p1-70 @50",
 			"+ 5600 "+reader+" consume p1-70 @50 attempts=3", "+ 5900 "+reader+" requeue p1-70 @50").events(t))
 		if p := v.property(t, NoDataLoss); p.Total != want {
@@ -337,12 +337,12 @@ func TestAFinishOfWhatIsNotReadYet(t *testing.T) {
 }
 
 // A consumer reads the new leader's delivery before the old leader's, requeues the old one
-// and finishes the new one (seed 26100387 of scenario "everything").
+// and finishes the new one (found by seed 26100387 of scenario "everything").
 func TestAFinishAtAnotherBrokerThanTheRequeue(t *testing.T) {
 	for at, want := range map[string]int64{"broker-2": 0, "broker-1": 1} {
 		cfg := testConfig()
 		cfg.Exact = true
-		v := judge(t, cfg, clean.edit(t, "+ 100 p1 attempt 70", "+ 101 p1 ack 70", "+ 102 o1 consume p1-70 @50", "+ 102 o1 finish p1-70 @50",
+		v := verdictOf(t, cfg, clean.edit(t, "+ 100 p1 attempt 70", "+ 101 p1 ack 70", "+ 102 o1 consume p1-70 @50", "+ 102 o1 finish p1-70 @50",
 			"+ 5103 s1 consume p1-70 @50 attempts=2 target=broker-2", "+ 5103 s1 lost p1-70 @50", "+ 5104 s1 consume p1-70 @50 target=broker-1",
 			"+ 5105 s1 requeue p1-70 @50 target=broker-1", "+ 5106 s1 finish p1-70 @50 target="+at).events(t))
 		if p := v.property(t, NoDataLoss); p.Total != want {
@@ -352,12 +352,13 @@ func TestAFinishAtAnotherBrokerThanTheRequeue(t *testing.T) {
 }
 
 // A consumer requeues the second delivery and then finishes the first while a third is in
-// transit to it. The finish applies to the third (seed 27100097 of scenario "everything").
-func TestALateFinishCrossesWhatWasGivenBack(t *testing.T) {
+// transit to it. The finish applies to the third (found by seed 27100097 of scenario
+// "everything").
+func TestLateFinishAppliesAfterARequeue(t *testing.T) {
 	for next, want := range map[string]int64{"s1": 0, "s2": 1} {
 		cfg := testConfig()
 		cfg.Exact = true
-		v := judge(t, cfg, clean.edit(t, "+ 100 p1 attempt 70", "+ 101 p1 ack 70", "+ 102 o1 consume p1-70 @50", "+ 102 o1 finish p1-70 @50",
+		v := verdictOf(t, cfg, clean.edit(t, "+ 100 p1 attempt 70", "+ 101 p1 ack 70", "+ 102 o1 consume p1-70 @50", "+ 102 o1 finish p1-70 @50",
 			"+ 103 s1 consume p1-70 @50", "+ 103 s1 lost p1-70 @50", "+ 5104 s1 consume p1-70 @50 attempts=2", "+ 5105 s1 requeue p1-70 @50",
 			"+ 5106 s1 finish p1-70 @50", "+ 5107 "+next+" consume p1-70 @50 attempts=3", "+ 5107 "+next+" lost p1-70 @50").events(t))
 		if p := v.property(t, NoDataLoss); p.Total != want {
@@ -367,12 +368,12 @@ func TestALateFinishCrossesWhatWasGivenBack(t *testing.T) {
 }
 
 // A lease that started during a clock fault may expire early, even if the fault ended
-// before the delivery was read (seed 110 of targets/redis).
-func TestALeaseFromTheLastMomentOfAWrongClock(t *testing.T) {
+// before the delivery was read (found by seed 110 of scenario targets/redis).
+func TestLeaseStartedDuringAClockFault(t *testing.T) {
 	for ended, want := range map[string]int64{"7002": 0, "6999": 1} {
 		cfg := testConfig()
 		cfg.Exact = false
-		v := judge(t, cfg, clean.edit(t, "+ 6950 h fault clock-jump broker-1 effective 9", "+ "+ended+" h fault clock-jump broker-1 ended 9",
+		v := verdictOf(t, cfg, clean.edit(t, "+ 6950 h fault clock-jump broker-1 effective 9", "+ "+ended+" h fault clock-jump broker-1 ended 9",
 			"+ 7000 p1 attempt 70", "+ 7001 p1 ack 70", "+ 7003 o1 consume p1-70 @50",
 			"+ 7003 s1 consume p1-70 @50", "+ 7020 s1 consume p1-70 @50 attempts=2").events(t))
 		if p := v.property(t, DeliveryGuarantee); p.Total != want {
@@ -382,7 +383,7 @@ func TestALeaseFromTheLastMomentOfAWrongClock(t *testing.T) {
 }
 
 // A Redis ID can be 16 characters long, like a Pestle position, but must not be parsed as
-// one (seed 103 of targets/redis).
+// one (found by seed 103 of scenario targets/redis).
 func TestWhichPositionsNameAPartition(t *testing.T) {
 	for pos, want := range map[string]string{"000a100000000010": "000a1", "3/17": "3", "1798257026540-9": "", "1798257026540-10": ""} {
 		if got := partitionOf(pos); got != want {
@@ -392,8 +393,8 @@ func TestWhichPositionsNameAPartition(t *testing.T) {
 }
 
 // A message in transit to a killed consumer may be redelivered out of order, and some
-// brokers do not mark it as a redelivery (seed 2 of targets/activemq).
-func TestADeliveryThatNobodyCounted(t *testing.T) {
+// brokers do not mark it as a redelivery (found by seed 2 of scenario targets/activemq).
+func TestUnmarkedRedeliveryMayBeOutOfOrder(t *testing.T) {
 	gone := []string{"+ 7850 h fault kill consumer-ordered-1 effective 9", "+ 7905 h fault kill consumer-ordered-1 ended 9", "+ 7910 o1 started 2"}
 	for _, c := range []struct {
 		order Order
@@ -404,7 +405,7 @@ func TestADeliveryThatNobodyCounted(t *testing.T) {
 		cfg.Order = c.order
 		edits := append([]string{"+ 7900 p1 attempt 70", "+ 7901 p1 ack 70", "+ 7902 p1 attempt 71", "+ 7903 p1 ack 71",
 			"+ 7912 o1 consume p1-71 @51", "+ 7913 o1 consume p1-70 @50", "+ 7912 s1 consume p1-71 @51", "+ 7913 s1 consume p1-70 @50"}, c.fault...)
-		v := judge(t, cfg, clean.edit(t, additionsFirst(edits)...).events(t))
+		v := verdictOf(t, cfg, clean.edit(t, additionsFirst(edits)...).events(t))
 		if p := v.property(t, MessageOrdering); p.Total != c.want {
 			t.Errorf("%+v: %s", c, explain(v))
 		}
@@ -412,10 +413,10 @@ func TestADeliveryThatNobodyCounted(t *testing.T) {
 }
 
 // A requeue still explains a redelivery if the consumer reads an older delivery in between
-// (seed 3000040 of swarm).
+// (found by seed 3000040 of scenario swarm).
 func TestAnEarlierDeliveryIsReadLate(t *testing.T) {
 	for attempts, want := range map[int]int64{1: 0, 2: 1} {
-		v := judge(t, testConfig(), clean.edit(t, "+ 6100 p1 attempt 70", "+ 6101 p1 ack 70", "+ 6102 o1 consume p1-70 @50",
+		v := verdictOf(t, testConfig(), clean.edit(t, "+ 6100 p1 attempt 70", "+ 6101 p1 ack 70", "+ 6102 o1 consume p1-70 @50",
 			"+ 6103 s2 consume p1-70 @50 attempts=2", "+ 6104 s2 requeue p1-70 @50",
 			fmt.Sprintf("+ 6105 s1 consume p1-70 @50 attempts=%d", attempts), "+ 6106 s1 finish p1-70 @50",
 			"+ 6120 s2 consume p1-70 @50 attempts=3").events(t))
@@ -425,9 +426,10 @@ func TestAnEarlierDeliveryIsReadLate(t *testing.T) {
 	}
 }
 
-// Deleting and recreating a paused channel unpauses it, so the next quiet window checks it.
-func TestAPausedChannelIsMadeAnew(t *testing.T) {
-	v := judge(t, testConfig(), clean.edit(t, "+ 1500 h paused shared", "+ 1990 h deleted shared", "+ 1991 h created shared").events(t))
+// Deleting and recreating a paused channel unpauses it, so the next quiet (fault-free)
+// window checks it.
+func TestRecreatedChannelIsNotPaused(t *testing.T) {
+	v := verdictOf(t, testConfig(), clean.edit(t, "+ 1500 h paused shared", "+ 1990 h deleted shared", "+ 1991 h created shared").events(t))
 	if p := v.property(t, ConsumerProgress); p.Status != Pass {
 		t.Errorf("%s: %s", p.Status, p.Reason)
 	}
@@ -441,16 +443,16 @@ func TestManyChannels(t *testing.T) {
 		cfg.Streams = append(cfg.Streams, Stream{Topic: testTopic, Channel: channel, Consumers: []string{"o1", "consumer-ordered-1"}, Since: int64(n/16) * 9e9})
 		s += fmt.Sprintf("\n%d o1 consume p1-1 @1 channel=%s", 102+n/16*9000, channel)
 	}
-	if v := judge(t, cfg, script(s).events(t)); v.property(t, DeliveryGuarantee).Total != 0 {
+	if v := verdictOf(t, cfg, script(s).events(t)); v.property(t, DeliveryGuarantee).Total != 0 {
 		t.Error(explain(v))
 	}
 }
 
 // A broker replaced just after catching up has no later memory sample, so its single high
-// sample is not a violation (seed 10100269 of scenario "everything").
-func TestABrokerThatIsGoneHoldsNothing(t *testing.T) {
+// sample is not a violation (found by seed 10100269 of scenario "everything").
+func TestHighMemorySampleOfAReplacedBroker(t *testing.T) {
 	for later, want := range map[string]int64{"+ 7900 h memory broker-2 size=1900": 1, "+ 9100 h memory broker-2 size=1900": 0} {
-		v := judge(t, testConfig(), clean.edit(t, "- 7900 h memory broker-1 size=1900", "+ 7900 h memory broker-1 size=100000000", later).events(t))
+		v := verdictOf(t, testConfig(), clean.edit(t, "- 7900 h memory broker-1 size=1900", "+ 7900 h memory broker-1 size=100000000", later).events(t))
 		if p := v.property(t, BoundedMemory); p.Total != want {
 			t.Errorf("%s: %s", later, explain(v))
 		}
@@ -458,11 +460,12 @@ func TestABrokerThatIsGoneHoldsNothing(t *testing.T) {
 }
 
 // A leader that temporarily lost its majority restarts its attempts count. The lower count
-// must not be mistaken for an older delivery (seed 10100431 of scenario "everything").
-func TestAttemptsAreCountedAnew(t *testing.T) {
+// must not be mistaken for an older delivery (found by seed 10100431 of scenario
+// "everything").
+func TestAttemptsRestartAfterALostMajority(t *testing.T) {
 	cfg := testConfig()
 	cfg.Exact = true
-	v := judge(t, cfg, clean.edit(t, "+ 6700 p1 attempt 70", "+ 6701 p1 ack 70", "+ 6702 o1 consume p1-70 @50", "+ 6702 o1 finish p1-70 @50",
+	v := verdictOf(t, cfg, clean.edit(t, "+ 6700 p1 attempt 70", "+ 6701 p1 ack 70", "+ 6702 o1 consume p1-70 @50", "+ 6702 o1 finish p1-70 @50",
 		"+ 6800 s1 consume p1-70 @50 target=broker-1", "+ 6801 s1 requeue p1-70 @50", "+ 6802 s1 consume p1-70 @50 attempts=2 target=broker-1",
 		"+ 6803 s1 requeue p1-70 @50", "+ 6804 s1 consume p1-70 @50 attempts=3 target=broker-1", "+ 6805 s1 requeue p1-70 @50", "+ 6000 h fault kill broker-2 effective 9", "+ 7300 h fault kill broker-2 ended 9",
 		"+ 7000 s2 consume p1-70 @50 attempts=2 target=broker-1", "+ 7000 s2 finish p1-70 @50").events(t))
@@ -472,11 +475,11 @@ func TestAttemptsAreCountedAnew(t *testing.T) {
 }
 
 // A consumer reads two deliveries of a message at once. Its undelayed requeue of the first
-// applies to the second (seed 30000804 of scenario "everything").
+// applies to the second (found by seed 30000804 of scenario "everything").
 func TestALateRequeueCountsForTheNextDelivery(t *testing.T) {
 	cfg := testConfig()
 	cfg.Exact = true
-	v := judge(t, cfg, clean.edit(t, "+ 1600 s2 deaf defer=6000", "+ 1700 p1 attempt 70", "+ 1701 p1 ack 70", "+ 1702 o1 consume p1-70 @50",
+	v := verdictOf(t, cfg, clean.edit(t, "+ 1600 s2 deaf defer=6000", "+ 1700 p1 attempt 70", "+ 1701 p1 ack 70", "+ 1702 o1 consume p1-70 @50",
 		"+ 7600 s2 consume p1-70 @50", "+ 7600 s2 requeue p1-70 @50", "+ 7601 s2 consume p1-70 @50 attempts=2",
 		"+ 7601 s2 requeue p1-70 @50 defer=500", "+ 7608 s2 consume p1-70 @50 attempts=3").events(t))
 	if p := v.property(t, NotEarly); p.Total != 0 {

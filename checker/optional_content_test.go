@@ -19,8 +19,8 @@ func TestEquivalentContentIsNotCorruption(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			cfg := testConfig()
 			cfg.MinSize, cfg.MaxSize = 0, 0
-			// The last delivery comes after the message was folded.
-			v := judge(t, cfg, script(`
+			// The last delivery comes after the message was compacted.
+			v := verdictOf(t, cfg, script(`
 				100   p1 attempt 1 `+test.sent+`
 				101   p1 ack 1
 				102   o1 consume p1-1 @1 `+test.consumed+`

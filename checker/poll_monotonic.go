@@ -78,8 +78,8 @@ func (p *pollMonotonic) skipped(g gapInLog) {
 	p.gaps = append(p.gaps, g)
 }
 
-func (p *pollMonotonic) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{"messages-read": p.read}}
+func (p *pollMonotonic) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{"messages-read": p.read}}
 	for _, g := range p.gaps {
 		if _, found := g.log.firstIn(g.from, g.to); found {
 			j.findings.add(g.violation)
@@ -87,7 +87,7 @@ func (p *pollMonotonic) judge() judgement {
 	}
 	switch {
 	case p.readers == nil:
-		p.unseen(&j, "no consumer reported its starting offset in a partition")
+		p.markUncheckable(&j, "no consumer reported its starting offset in a partition")
 	case p.read == 0:
 		j.missing = append(j.missing, "no message was read from a partition")
 	}

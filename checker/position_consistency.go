@@ -80,8 +80,8 @@ func (p *positionConsistency) count(known bool) {
 	}
 }
 
-func (p *positionConsistency) judge(dataLost bool) judgement {
-	j := judgement{findings: p.clone(), exposure: counts{
+func (p *positionConsistency) result(dataLost bool) rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{
 		"positions-known":    p.known,
 		"positions-compared": p.compared,
 	}}
@@ -93,7 +93,7 @@ func (p *positionConsistency) judge(dataLost bool) judgement {
 	}
 	switch {
 	case p.known == 0:
-		p.unseen(&j, noLog)
+		p.markUncheckable(&j, noLog)
 	case p.compared == 0 && p.logs > 0:
 		j.missing = append(j.missing, "no position was seen twice")
 	}

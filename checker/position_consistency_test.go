@@ -40,7 +40,7 @@ func TestAPositionOutsideALogHoldsOneMessage(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			cfg := testConfig()
 			cfg.UniquePositions = test.promised
-			v := judge(t, cfg, reusedPosition.edit(t, test.edits...).events(t))
+			v := verdictOf(t, cfg, reusedPosition.edit(t, test.edits...).events(t))
 			if p := v.property(t, PositionConsistency); p.Status != test.want || p.Total > 1 {
 				t.Errorf("want %s\n%s", test.want, explain(v))
 			}

@@ -7,17 +7,17 @@ import (
 
 // producer holds the state of one producer process and all its messages.
 //
-// An open message takes about 500 bytes. A settled message is folded into the 24 bytes
+// An open message takes about 500 bytes. A settled message is compacted into the 24 bytes
 // needed to check a late duplicate: topic, position, checksum, send time and how certain
 // its finish is. Memory use is therefore the open messages plus 24 bytes per message ever
 // sent.
 type producer struct {
-	record // Disruptions of the producer and its connections.
-	name   string
-	index  int
-	open   map[uint64]*message // Open messages, by counter.
-	folded map[uint64]*block   // Folded messages, by counter / blockSize.
-	spare  []*message          // Free list of message structs for reuse.
+	record    // Disruptions of the producer and its connections.
+	name      string
+	index     int
+	open      map[uint64]*message // Messages whose full state is still needed, by counter.
+	compacted map[uint64]*block   // Compacted messages, by counter / blockSize.
+	spare     []*message          // Free list of message structs for reuse.
 
 	brokers     []bool  // Whether the producer is connected to each broker, by broker number.
 	newest      int     // Broker of the most recent connection.
@@ -25,7 +25,7 @@ type producer struct {
 	idleSince   []int64 // By broker, the time since which the connection may be idle because another is open; 0 if not.
 	mistaken    bool    // The producer deliberately sent an invalid publish.
 	openTries   int     // Number of this incarnation's tries that have no outcome yet.
-	before      uint64  // Highest counter of an open message from earlier incarnations; 0 if none.
+	before      uint64  // Highest message counter still in open when the process last restarted; 0 if none.
 	sentinel    uint64  // Counter of the producer's last message of the run; 0 if unknown.
 	request     request // The most recently started request.
 }
@@ -52,9 +52,9 @@ func (p *producer) lastContactWith(broker int) int64 {
 	return cmp.Or(p.idleSince[broker], p.lastContact)
 }
 
-// underWay returns the sorted counters of this incarnation's messages that await a
+// pendingSends returns the sorted counters of this incarnation's messages that await a
 // response.
-func (p *producer) underWay() (list []uint64) {
+func (p *producer) pendingSends() (list []uint64) {
 	//det:orderfree the result is sorted
 	for counter, m := range p.open {
 		if counter > p.before && m.tries[len(m.tries)-1].outcome == open {
@@ -80,11 +80,11 @@ func (p *producer) started() {
 // on gaps against the size of the map.
 const blockSize = 256
 
-// block holds the folded messages of blockSize consecutive counters.
-type block [blockSize]foldedFacts
+// block holds the compacted messages of blockSize consecutive counters.
+type block [blockSize]compactMessage
 
-// foldedFacts is the compact, 24-byte form of a settled message.
-type foldedFacts struct {
+// compactMessage is the compact, 24-byte form of a settled message.
+type compactMessage struct {
 	position uint64 // Hash of the position; 0 if no channel had to receive the message.
 	sum      uint32 // Low 32 bits of the hash of the checksum.
 	sent     uint32 // Send time since the first event, in sentUnit, rounded down.
@@ -95,23 +95,23 @@ type foldedFacts struct {
 	missed   uint16 // Bit set, by slot, of the channels that did not get the message and need not.
 }
 
-// sentUnit is the resolution of foldedFacts.sent in nanoseconds. At 65.5 µs, 32 bits cover
-// 78 hours.
+// sentUnit is the resolution of compactMessage.sent in nanoseconds. At 65.5 µs, 32 bits
+// cover 78 hours.
 const sentUnit = 1 << 16
 
-// fold compacts m into foldedFacts and recycles its struct. A message that does not fit
-// that form stays open.
-func (p *producer) fold(m *message, origin int64) {
+// compact converts m to a compactMessage and recycles its struct. A message that does not
+// fit that form stays open.
+func (p *producer) compact(m *message, origin int64) {
 	sent := (m.firstAttempt() - origin) / sentUnit
 	if sent > 1<<32-1 || m.topic.index >= 255 || len(m.arrivals) > 16 || m.sum == "" && !m.reopened {
 		return
 	}
-	b := p.folded[m.counter/blockSize]
+	b := p.compacted[m.counter/blockSize]
 	if b == nil {
 		b = &block{}
-		p.folded[m.counter/blockSize] = b
+		p.compacted[m.counter/blockSize] = b
 	}
-	facts := foldedFacts{sum: m.sumPrint, sent: uint32(sent), topic: uint8(m.topic.index) + 1, rest: m.rest(), kept: m.kept, inBatch: m.inBatch}
+	facts := compactMessage{sum: m.sumPrint, sent: uint32(sent), topic: uint8(m.topic.index) + 1, rest: m.finishCertainty(), kept: m.foundInReadBack, inBatch: m.inBatch}
 	if !m.reopened {
 		facts.sum = sumPrint(m.sum)
 	}
@@ -139,14 +139,16 @@ func (p *producer) blank(counter uint64) *message {
 	return m
 }
 
-// facts returns the compact form of a folded message and its topic index. The index is
-// negative if the message is not folded.
-func (p *producer) facts(counter uint64) (facts foldedFacts, topic int) {
-	if b := p.folded[counter/blockSize]; b != nil {
+// compactForm returns the compact form of a message and its topic index. The index is
+// negative if the message is not compacted.
+func (p *producer) compactForm(counter uint64) (facts compactMessage, topic int) {
+	if b := p.compacted[counter/blockSize]; b != nil {
 		facts = b[counter%blockSize]
 	}
 	return facts, int(facts.topic) - 1
 }
 
-// unfold clears the folded entry of the message with the given counter.
-func (p *producer) unfold(counter uint64) { p.folded[counter/blockSize][counter%blockSize].topic = 0 }
+// dropCompacted clears the compacted entry of the message with the given counter.
+func (p *producer) dropCompacted(counter uint64) {
+	p.compacted[counter/blockSize][counter%blockSize].topic = 0
+}

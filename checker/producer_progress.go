@@ -4,15 +4,15 @@ import "fmt"
 
 // producerProgress checks that every producer gets acks once faults have stopped.
 //
-// In each quiet window, every message must be acked within the recovery bound after its
-// first try in the window. A send pending at the window's start must get a response within
-// the bound. A message is not checked if its deadline is after the window, or if the
-// producer gave up while the target was still allowed to recover. A window counts as
-// coverage only for producers with a checked message.
+// In each quiet (fault-free) window, every message must be acked within the recovery bound
+// after its first try in the window. A send pending at the window's start must get a
+// response within the bound. A message is not checked if its deadline is after the window,
+// or if the producer gave up while the target was still allowed to recover. A window counts
+// as coverage only for producers with a checked message.
 //
-// The bound also applies outside quiet windows, while no fault is active or only a minority
-// of the brokers is down. Producers that keep trying must then get an ack within the bound
-// after the first failed send.
+// The bound also applies outside quiet (fault-free) windows, while no fault is active or
+// only a minority of the brokers is down. Producers that keep trying must then get an ack
+// within the bound after the first failed send.
 type producerProgress struct {
 	*run
 	findings
@@ -20,51 +20,51 @@ type producerProgress struct {
 	each    []windowSends // State of each producer, by producer index.
 
 	availableSince int64 // Time since which the target must be available; 0 if it need not be.
-	tried          int64 // Number of consecutive unacked sends since that time.
-	first          int64 // Time when the first of those sends ended. Waiting on a hung broker before that does not count.
-	stallBefore    int64 // Total machine stall time before that send ended.
+	tried          int64 // Number of consecutive unacked sends since availableSince.
+	first          int64 // Time when the first unacked send ended. Waiting on a hung broker before that does not count.
+	stallBefore    int64 // Total machine stall time when the first unacked send ended.
 }
 
 // fewSends is the number of consecutive unacked sends tolerated before the target can count
 // as unavailable.
 const fewSends = 3
 
-// windowSends holds one producer's state in the open quiet window and its total over all
-// windows.
+// windowSends holds one producer's state in the open quiet (fault-free) window and its
+// total over all windows.
 type windowSends struct {
-	owed   []uint64 // Counters of the messages that await an ack, in send order.
-	judged int64    // Number of messages checked in the open window.
-	counts int64    // Number of windows that count as coverage.
+	awaited []uint64 // Counters of the messages that await an ack, in send order.
+	checked int64    // Number of messages checked in the open window.
+	counts  int64    // Number of windows that count as coverage.
 }
 
 func (p *producerProgress) opened() {
 	for i, producer := range p.producers {
 		w := &p.each[i]
-		w.judged, w.owed = 0, w.owed[:0]
-		for _, counter := range producer.underWay() {
+		w.checked, w.awaited = 0, w.awaited[:0]
+		for _, counter := range producer.pendingSends() {
 			m := producer.open[counter]
-			m.owedSince, m.owesAnswer = p.now, true
-			w.owed = append(w.owed, counter)
+			m.awaitedSince, m.anyResponseSuffices = p.now, true
+			w.awaited = append(w.awaited, counter)
 		}
 	}
 }
 
 // attempted records that a try of m started.
 func (p *producerProgress) attempted(m *message) {
-	if !p.quiet.open || p.quiet.contains(m.owedSince) && !m.owesAnswer {
+	if !p.quiet.open || p.quiet.contains(m.awaitedSince) && !m.anyResponseSuffices {
 		return
 	}
 	w := &p.each[m.producer.index]
-	for len(w.owed) > 0 && !p.owes(m.producer, w.owed[0]) {
-		w.owed = w.owed[1:]
+	for len(w.awaited) > 0 && !p.awaitsAck(m.producer, w.awaited[0]) {
+		w.awaited = w.awaited[1:]
 	}
-	m.owedSince, m.owesAnswer = p.now, false
-	w.owed = append(w.owed, m.counter)
+	m.awaitedSince, m.anyResponseSuffices = p.now, false
+	w.awaited = append(w.awaited, m.counter)
 }
 
-func (p *producerProgress) owes(producer *producer, counter uint64) bool {
+func (p *producerProgress) awaitsAck(producer *producer, counter uint64) bool {
 	m := producer.open[counter]
-	return m != nil && p.quiet.contains(m.owedSince)
+	return m != nil && p.quiet.contains(m.awaitedSince)
 }
 
 // failed records that a try of m ended without an ack, and reports a violation if the
@@ -77,7 +77,7 @@ func (p *producerProgress) failed(m *message) {
 		p.first, p.stallBefore = p.now, p.stalls.total
 	}
 	if p.availableSince > 0 && p.tried > fewSends && p.now > p.first+p.recovery()+p.stalls.total-p.stallBefore {
-		p.tooLate(&p.findings, Violation{
+		p.addMissedDeadline(&p.findings, Violation{
 			ID: m.String(), T: p.now,
 			Code: causeNoAckWhileAvailable,
 			Detail: fmt.Sprintf("faults had affected at most a minority of the brokers since %s, but none of the %d sends that ended from %s to %s was acked",
@@ -96,20 +96,20 @@ func (p *producerProgress) answered(m *message, how outcome) {
 	} else {
 		p.failed(m)
 	}
-	if !p.quiet.contains(m.owedSince) || how != acked && !m.owesAnswer {
+	if !p.quiet.contains(m.awaitedSince) || how != acked && !m.anyResponseSuffices {
 		return
 	}
-	if due := m.owedSince + p.bound(); p.now > due {
+	if due := m.awaitedSince + p.bound(); p.now > due {
 		p.overdue(m, due)
 	}
-	p.each[m.producer.index].judged++
-	m.owedSince = 0
+	p.each[m.producer.index].checked++
+	m.awaitedSince = 0
 }
 
 // gaveUp records that the producer will not retry m.
 func (p *producerProgress) gaveUp(m *message) {
-	if p.quiet.contains(m.owedSince) && p.now < p.quiet.start+p.bound() {
-		m.owedSince = 0
+	if p.quiet.contains(m.awaitedSince) && p.now < p.quiet.start+p.bound() {
+		m.awaitedSince = 0
 	}
 }
 
@@ -120,29 +120,29 @@ func (p *producerProgress) closed() {
 	}
 	for i, producer := range p.producers {
 		w := &p.each[i]
-		for _, counter := range w.owed {
-			if !p.owes(producer, counter) {
+		for _, counter := range w.awaited {
+			if !p.awaitsAck(producer, counter) {
 				continue
 			}
 			m := producer.open[counter]
-			if due := m.owedSince + p.bound(); due <= p.now {
+			if due := m.awaitedSince + p.bound(); due <= p.now {
 				p.overdue(m, due)
-				w.judged++
+				w.checked++
 			}
-			m.owedSince = 0
+			m.awaitedSince = 0
 		}
-		if w.judged > 0 && after {
+		if w.checked > 0 && after {
 			w.counts++
 		}
 	}
 }
 
 func (p *producerProgress) overdue(m *message, due int64) {
-	p.tooLate(&p.findings, Violation{
+	p.addMissedDeadline(&p.findings, Violation{
 		ID: m.String(), T: due,
 		Code: causeNoAckInQuietWindow,
 		Detail: fmt.Sprintf("%s was sent or still pending at %s, in the quiet window that began at %s, but was not acked by %s",
-			m, p.at(m.owedSince), p.at(p.quiet.start), p.at(due)),
+			m, p.at(m.awaitedSince), p.at(p.quiet.start), p.at(due)),
 	})
 }
 
@@ -153,8 +153,8 @@ func (p *producerProgress) faultsCleared() {
 	}
 }
 
-func (p *producerProgress) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{"quiet-windows": p.windows}}
+func (p *producerProgress) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{"quiet-windows": p.windows}}
 	var total int64
 	for i, producer := range p.producers {
 		total += p.each[i].counts

@@ -48,14 +48,14 @@ func (p *punctual) consumed(m *message, d *delivery, s *stream, conn *connection
 	case !turn || p.streamDisrupted(s, conn, held-failoverLag, anyDisruption):
 		p.exempt++
 	default:
-		p.tooLate(&p.findings, newViolation(e, causeDelayedMessageLate,
+		p.addMissedDeadline(&p.findings, newViolation(e, causeDelayedMessageLate,
 			"%s, due at %s, was not delivered on %s until %s, although there had been no fault since %s and no backlog",
 			e.ID, p.at(due), s, p.at(e.T), p.at(held)))
 	}
 }
 
-func (p *punctual) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{
+func (p *punctual) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{
 		"delayed-in-time": p.inTime,
 		"late-exempt":     p.exempt,
 	}}

@@ -13,7 +13,7 @@ type quietWindow struct {
 }
 
 // noWindow returns the reason why the liveness properties are inconclusive when no quiet
-// window was checked.
+// (fault-free) window was checked.
 func (r *run) noWindow() string {
 	if r.cfg.Recovery <= 0 {
 		return "the run has no recovery bound (phases.recovery) to check against"
@@ -32,7 +32,7 @@ func (c *Checker) openWindow() {
 	c.consuming.opened()
 }
 
-// cancel cancels the current quiet window, if any.
+// cancel cancels the current quiet (fault-free) window, if any.
 func (q *quietWindow) cancel() { q.canceled, q.open = true, false }
 
 // contains reports whether the window is open and contains time t.

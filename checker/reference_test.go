@@ -327,7 +327,7 @@ func (n *naive) endOf(j, i int) int64 {
 	began := n.events[j]
 	for _, o := range n.events[j:i] {
 		if o.Ev == history.Fault && o.Edge == history.EdgeEnded && o.Ref == began.Ref {
-			if disruptionOf(began.What) == severed {
+			if disruptionOf(began.What) == networkFault {
 				return o.T + o.T - began.T
 			}
 			return o.T
@@ -339,7 +339,7 @@ func (n *naive) endOf(j, i int) int64 {
 func TestOnlineEqualsNaive(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		events := histories.Draw(t, "history")
-		want, v := naiveJudgement(events), judge(t, referenceConfig(), events)
+		want, v := naiveViolations(events), verdictOf(t, referenceConfig(), events)
 		for _, slug := range naiveSlugs {
 			p := v.property(t, slug)
 			var got []string
@@ -363,7 +363,7 @@ func TestOnlineEqualsNaive(t *testing.T) {
 func TestRandomHistoriesBreakEachProperty(t *testing.T) {
 	breaches := map[string]int{}
 	for seed := range 1000 {
-		want := naiveJudgement(histories.Example(seed))
+		want := naiveViolations(histories.Example(seed))
 		for _, slug := range naiveSlugs {
 			for _, breach := range want[slug] {
 				breaches[slug+breach[len("producer-1-"):][strings.IndexByte(breach[len("producer-1-"):]+" ", ' '):]]++
@@ -389,8 +389,8 @@ func referenceConfig() Config {
 	return cfg
 }
 
-// naiveJudgement returns the reference model's sorted violations, by property.
-func naiveJudgement(events []history.Event) map[string][]string {
+// naiveViolations returns the reference model's sorted violations, by property.
+func naiveViolations(events []history.Event) map[string][]string {
 	n := &naive{cfg: referenceConfig(), events: events}
 	all := map[string][]string{MessageOrdering: n.ordering(), NoDataLoss: n.loss(), DeliveryGuarantee: n.delivery(), NotEarly: n.early()}
 	for _, list := range all {

@@ -57,8 +57,8 @@ func (p *refusals) answered(by *producer, sent int64, e *history.Event) {
 		"%s was refused at %s (%.200s), although no broker had had a fault since %s", e.ID, p.at(e.T), e.Text, p.at(since))})
 }
 
-// producerDisconnected handles the close of a producer's connection to a broker. An idle producer without
-// heartbeats may notice the close long after its cause.
+// producerDisconnected handles the close of a producer's connection to a broker. An idle
+// producer without heartbeats may notice the close long after its cause.
 func (p *refusals) producerDisconnected(by *producer, broker int, e *history.Event) {
 	if p.cfg.Exact && !p.stopping && !(by.mistaken && strings.HasPrefix(e.Text, "E_")) {
 		p.silent = append(p.silent, producerError{by.lastContactWith(broker), e.T, by, false, newViolation(e, causeConnectionClosed,
@@ -118,8 +118,8 @@ func (p *refusals) reset(f *fault) {
 	p.ends = slices.DeleteFunc(p.ends, func(x connectionEnd) bool { return slices.Contains(f.on, x.by.links.of(x.broker)) })
 }
 
-// checkExpired checks the pending producer errors and consumer disconnects whose grace period has
-// expired. A disconnect does not excuse itself.
+// checkExpired checks the pending producer errors and consumer disconnects whose grace
+// period has expired. A disconnect does not justify itself.
 func (p *refusals) checkExpired() {
 	p.checkProducerErrors()
 	n := 0
@@ -133,8 +133,8 @@ func (p *refusals) checkExpired() {
 	p.ends = p.ends[n:]
 }
 
-func (p *refusals) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{"sends-refused": p.refused, "sends-unanswered": p.unanswered, "consumer-disconnects": p.ended}}
+func (p *refusals) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{"sends-refused": p.refused, "sends-unanswered": p.unanswered, "consumer-disconnects": p.ended}}
 	if p.now == 0 {
 		j.missing = append(j.missing, emptyHistory)
 	}

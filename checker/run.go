@@ -6,14 +6,14 @@ import (
 )
 
 // run is the state shared by all properties: the plan, the current time, and the known
-// producers, streams, messages and faults. The Checker updates it and the properties read
+// producers, channels, messages and faults. The Checker updates it and the properties read
 // it.
 type run struct {
 	cfg            *Config
 	origin         int64 // time of the first event
 	now            int64 // time of the last event
 	boot           int64 // Duration of the target's first startup; 0 in simulated time.
-	neighbourSetup int64 // Setup time of the neighbour clients before the warm-up, excluded from boot.
+	neighbourSetup int64 // Setup time of the background clients before the warm-up, excluded from boot.
 
 	lostLines uint64 // Number of lines missing from the history.
 
@@ -32,18 +32,18 @@ type run struct {
 	faults          faultLog
 	stalls          stallDetector
 	starved         starvation
-	unknownConsumer consumer // Placeholder for the unknown consumer of a folded message.
+	unknownConsumer consumer // Placeholder for the unknown consumer of a compacted message.
 	sent            sent     // Cache of the last parsed message ID.
 	batched         bool     // At least one request had several messages.
 
 	discardedAt int64 // Time when a channel was last emptied or deleted, plus 1; 0 if never.
 
 	waiting  waitingList
-	settling []settling // Finishes waiting for settleTime, oldest first.
+	settling []settling // Finishes waiting for settleTime to pass, oldest first.
 	quiet    quietWindow
 }
 
-// topic is one topic and the streams that read it.
+// topic is one topic and the channels that read it.
 type topic struct {
 	name      string
 	index     int
@@ -101,7 +101,7 @@ type consumer struct {
 	record            // Disruptions of the process.
 	links   records   // Disruptions of the consumer's link to each broker.
 	index   int       // Index in run.consumers.
-	streams []*stream // Streams that the consumer reads; usually one.
+	streams []*stream // Channels that the consumer reads; usually one.
 	killed  bool      // The process was killed and has not consumed since.
 	hungUp  int64     // Time when the consumer last closed a connection deliberately.
 	ready   int64     // Highest RDY count that the consumer uses; 0 if unknown.
@@ -121,7 +121,7 @@ func newRun(cfg *Config) *run {
 		faults:         newFaultLog(cfg.FaultKinds),
 	}
 	for i, name := range cfg.Producers {
-		p := &producer{name: name, index: i, open: make(map[uint64]*message), folded: make(map[uint64]*block)}
+		p := &producer{name: name, index: i, open: make(map[uint64]*message), compacted: make(map[uint64]*block)}
 		r.producers = append(r.producers, p)
 		r.producerByName[name] = p
 	}
@@ -145,7 +145,7 @@ func newRun(cfg *Config) *run {
 }
 
 // topicNamed returns the named topic, creating it on first use, because a producer may send
-// to a topic that no stream reads.
+// to a topic that no channel reads.
 func (r *run) topicNamed(name string) *topic {
 	t := r.topicByName[name]
 	if t == nil {
@@ -156,7 +156,7 @@ func (r *run) topicNamed(name string) *topic {
 	return t
 }
 
-// streamNamed returns a declared stream, or nil.
+// streamNamed returns a declared channel, or nil.
 func (r *run) streamNamed(topic, channel string) *stream {
 	for _, s := range r.streams {
 		if s.channel == channel && s.topic.name == topic {

@@ -309,9 +309,9 @@ type failer interface {
 	Fatalf(format string, args ...any)
 }
 
-// judge checks a whole history and returns its verdict. It fails the test if the history is
+// verdictOf checks a whole history and returns its verdict. It fails the test if the history is
 // malformed.
-func judge(t failer, cfg Config, events []history.Event) Verdict {
+func verdictOf(t failer, cfg Config, events []history.Event) Verdict {
 	t.Helper()
 	c := New(cfg)
 	for _, e := range events {

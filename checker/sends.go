@@ -16,9 +16,9 @@ func (c *Checker) attempt(e *history.Event) error {
 	if m != nil {
 		tries = len(m.tries)
 	}
-	_, folded := p.facts(counter)
+	_, compactedTopic := p.compactForm(counter)
 	switch {
-	case folded >= 0:
+	case compactedTopic >= 0:
 		return fmt.Errorf("%s was already acked", e.ID)
 	case e.Topic == "":
 		return fmt.Errorf("an attempt event must have a topic")
@@ -42,7 +42,7 @@ func (c *Checker) attempt(e *history.Event) error {
 	m.tries = append(m.tries, try{at: e.T})
 	m.topic.sent = e.T
 	p.openTries++
-	p.sentinel = 0 // Any earlier sentinel was not the producer's last message after all.
+	p.sentinel = 0 // A new send means that the producer's last message is not known yet.
 	c.producing.attempted(m)
 	for _, consumed := range c.early.take(e.ID) {
 		s, by := c.streamNamed(consumed.Topic, consumed.Channel), c.consumerByName[consumed.Src]
@@ -59,9 +59,9 @@ func (c *Checker) newMessage(p *producer, counter uint64, e *history.Event) *mes
 	m := p.blank(counter)
 	m.topic, m.size, m.sum, m.deferral = c.topicNamed(e.Topic), e.Size, e.Sum, e.Defer
 	for _, s := range m.topic.streams {
-		unowed := s.gone || e.T < s.since
-		m.arrivals = append(m.arrivals, arrival{unowed: unowed})
-		if !unowed {
+		notExpected := s.gone || e.T < s.since
+		m.arrivals = append(m.arrivals, arrival{notExpected: notExpected})
+		if !notExpected {
 			m.missing++
 		}
 	}
@@ -97,13 +97,13 @@ func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 	}
 	m := p.open[counter]
 	if m == nil || m.reopened {
-		if _, topic := p.facts(counter); topic >= 0 || m != nil {
+		if _, topic := p.compactForm(counter); topic >= 0 || m != nil {
 			return fmt.Errorf("%s was already acked", e.ID)
 		}
 		return fmt.Errorf("%s was never attempted", e.ID)
 	}
 	number := e.Try
-	if number == 0 { // An event rebuilt from a state file has no try number.
+	if number == 0 { // An event recovered from a killed client's state file has no try number.
 		number = len(m.tries)
 	}
 	if number < 0 || number > len(m.tries) {
@@ -134,19 +134,19 @@ func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 	case acked:
 		c.acked(m, t)
 		if place, isLog := c.placeOf(m.topic, e.Pos); isLog {
-			c.places.holds(place, e)
-			c.storing.acked(p, place, m.firstUnrefusedTry(), e) // A deduplicating log may ack the copy of an earlier try.
-			c.placing.acked(m, place, e)
+			c.positions.holds(place, e)
+			c.ackOrder.acked(p, place, m.firstUnrefusedTry(), e) // A deduplicating log may ack the copy of an earlier try.
+			c.destination.acked(m, place, e)
 		} else if e.Pos != "" {
-			c.places.outsideLog(m, e)
+			c.positions.outsideLog(m, e)
 		}
 	case failed:
 		m.failed++
 		c.guarantee.failedTry(m, e)
-		c.refusing.answered(p, t.at, e)
+		c.refusals.answered(p, t.at, e)
 	case unknown:
 		m.unknown++
-		c.refusing.answered(p, t.at, e)
+		c.refusals.answered(p, t.at, e)
 	}
 	return nil
 }
@@ -171,16 +171,16 @@ func (c *Checker) acked(m *message, t *try) {
 	c.complete(m)
 }
 
-// complete removes m from the waiting list once it is acked and finished on every stream,
-// and folds it once those finishes have settled.
+// complete removes m from the waiting list once it is acked and finished on every channel,
+// and compacts it once those finishes have settled.
 func (c *Checker) complete(m *message) {
 	if m.acked == 0 || m.missing > 0 {
 		return
 	}
 	c.waiting.remove(m)
 	c.loss.cover(m)
-	if m.rest() != unsettled {
-		m.producer.fold(m, c.origin)
+	if m.finishCertainty() != unsettled {
+		m.producer.compact(m, c.origin)
 	}
 }
 

@@ -19,7 +19,7 @@ func ticks(from, to int) (edits []string) {
 
 // A deadline missed during a machine stall is not a violation, and does not count as
 // coverage either.
-func TestAMachineThatStandsStillAccusesNobody(t *testing.T) {
+func TestMachineStallExtendsDeadlines(t *testing.T) {
 	undrained := []string{"- 8501 h drained shared", "- 8500 h drained ordered"}
 	unacked := []string{"- 2610 p2 ack 6"}
 	late := []string{"- 2512 s1 consume p1-6 @10", "+ 3511 s1 consume p1-6 @10"}
@@ -39,7 +39,7 @@ func TestAMachineThatStandsStillAccusesNobody(t *testing.T) {
 		{"too late", late, 0, 0, ConsumerProgress, Fail},
 		{"too late, it stood still", late, 2500, 5900, ConsumerProgress, Pass}, // Other messages arrived in time and provide the coverage.
 	} {
-		p := judge(t, testConfig(), clean.edit(t, append(ticks(c.from, c.to), c.edits...)...).events(t)).property(t, c.property)
+		p := verdictOf(t, testConfig(), clean.edit(t, append(ticks(c.from, c.to), c.edits...)...).events(t)).property(t, c.property)
 		if p.Status != c.want {
 			t.Errorf("%s: %s (%s), want %s", c.name, p.Status, p.Reason, c.want)
 		}
@@ -47,13 +47,13 @@ func TestAMachineThatStandsStillAccusesNobody(t *testing.T) {
 			t.Errorf("%s: %s", c.name, p.Reason)
 		}
 	}
-	if v := judge(t, testConfig(), clean.edit(t, ticks(2500, 5900)...).events(t)); v.Status != Pass {
+	if v := verdictOf(t, testConfig(), clean.edit(t, ticks(2500, 5900)...).events(t)); v.Status != Pass {
 		t.Errorf("a clean run whose machine stood still for a while: %s", explain(v))
 	}
 }
 
 // In real time, the recovery bound is extended by twice the duration of the first startup.
-func TestAMachineThatIsBusy(t *testing.T) {
+func TestSlowStartupExtendsTheRecoveryBound(t *testing.T) {
 	slow := []string{"- 10 h phase warm-up", "+ 95 h phase warm-up", "+ 6400 h fault kill broker-1 effective 9", "+ 6450 h fault kill broker-1 ended 9"}
 	for _, c := range []struct {
 		exact bool
@@ -62,7 +62,7 @@ func TestAMachineThatIsBusy(t *testing.T) {
 	}{{true, 7500, Fail}, {false, 7600, Pass}, {false, 7700, Fail}} {
 		cfg := testConfig()
 		cfg.Exact = c.exact
-		v := judge(t, cfg, clean.edit(t, append(slow, fmt.Sprintf("+ %d h ready broker-1", c.ready))...).events(t))
+		v := verdictOf(t, cfg, clean.edit(t, append(slow, fmt.Sprintf("+ %d h ready broker-1", c.ready))...).events(t))
 		if p := v.property(t, ComesBack); p.Status != c.want {
 			t.Errorf("%+v: %s", c, p.Status)
 		}

@@ -18,14 +18,14 @@ func starvedFor(ms int) (edits []string) {
 
 // A deadline missed during CPU starvation is inconclusive. Other violations still fail, and
 // so do missed deadlines under mild starvation.
-func TestStarvationExcusesLatenessAlone(t *testing.T) {
+func TestStarvationExemptsOnlyMissedDeadlines(t *testing.T) {
 	doubted := map[string]bool{}
 	for _, row := range violations {
 		t.Run(row.name, func(t *testing.T) {
-			if v := judge(t, testConfig(), clean.edit(t, slices.Concat(row.edits, starvedFor(30))...).events(t)); v.Status != Fail {
+			if v := verdictOf(t, testConfig(), clean.edit(t, slices.Concat(row.edits, starvedFor(30))...).events(t)); v.Status != Fail {
 				t.Errorf("starved a little: %s", explain(v))
 			}
-			v := judge(t, testConfig(), clean.edit(t, slices.Concat(row.edits, starvedFor(70))...).events(t))
+			v := verdictOf(t, testConfig(), clean.edit(t, slices.Concat(row.edits, starvedFor(70))...).events(t))
 			p := v.property(t, row.slug)
 			late := p.Class == Liveness && row.cause != "a broker crashed" && row.cause != "a broker exited unexpectedly"
 			if late && (v.Status != Inconclusive || !strings.Contains(p.Reason, "was waiting for CPU")) || !late && v.Status != Fail {
@@ -41,8 +41,8 @@ func TestStarvationExcusesLatenessAlone(t *testing.T) {
 	}
 }
 
-func TestWhatIsInTimeThoughStarvedPasses(t *testing.T) {
-	if v := judge(t, testConfig(), clean.edit(t, starvedFor(100)...).events(t)); v.Status != Pass {
+func TestDeadlineMetDuringStarvationPasses(t *testing.T) {
+	if v := verdictOf(t, testConfig(), clean.edit(t, starvedFor(100)...).events(t)); v.Status != Pass {
 		t.Error(explain(v))
 	}
 }

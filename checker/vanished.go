@@ -16,7 +16,7 @@ import (
 //   - A fault destroyed a broker's data, but no message was lost, because the clients
 //     recreated the topic or channel.
 //
-// As for any other loss, settings that keep nothing on disk are no excuse.
+// As for any other loss, settings that keep nothing on disk are no exemption.
 type vanishings struct {
 	list   []vanishing
 	quoted string // First broker log line that may explain the disappearance.
@@ -24,7 +24,7 @@ type vanishings struct {
 
 type vanishing struct {
 	Violation
-	streams []*stream // Streams of the missing topic or channel.
+	streams []*stream // Channels of the missing topic or channel.
 }
 
 // logged keeps the first broker log line, to quote it in violations.

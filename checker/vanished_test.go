@@ -43,7 +43,7 @@ func TestVanished(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cfg := testConfig()
 			cfg.FaultKinds, cfg.Streams[1].Ephemeral = append(cfg.FaultKinds, "wipe"), c.ephemeral
-			v := judge(t, cfg, withVanished(t, clean.edit(t, c.edits...), c.channel))
+			v := verdictOf(t, cfg, withVanished(t, clean.edit(t, c.edits...), c.channel))
 			found := v.property(t, NoDataLoss).Violations
 			if c.code == "" {
 				if len(found) > 0 {
@@ -70,7 +70,7 @@ func TestVanishedTopicAmongManyLostMessages(t *testing.T) {
 	for i := range 2 * MaxViolations {
 		edits = append(edits, fmt.Sprintf("+ %d p1 attempt %d", 7100+2*i, 100+i), fmt.Sprintf("+ %d p1 ack %d", 7101+2*i, 100+i))
 	}
-	p := judge(t, testConfig(), withVanished(t, clean.edit(t, edits...), "")).property(t, NoDataLoss)
+	p := verdictOf(t, testConfig(), withVanished(t, clean.edit(t, edits...), "")).property(t, NoDataLoss)
 	if len(p.Violations) != MaxViolations || !p.Violations[0].Vanished() || p.Total != 4*MaxViolations+1 {
 		t.Errorf("%d violations of %d, beginning with %+v", len(p.Violations), p.Total, p.Violations[0])
 	}

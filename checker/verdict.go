@@ -91,7 +91,7 @@ type Verdict struct {
 type findings struct {
 	list  []Violation
 	total int64
-	doubt string // First missed deadline that CPU starvation may explain, as text.
+	doubt string // Description of the first missed deadline that a lack of CPU may explain.
 }
 
 func (f *findings) add(v Violation) {
@@ -106,18 +106,18 @@ func (f *findings) clone() findings {
 	return findings{list: slices.Clone(f.list), total: f.total, doubt: f.doubt}
 }
 
-// judgement is the raw result of one property, before the configuration decides whether it
+// rawResult is the raw result of one property, before the configuration decides whether it
 // is required.
-type judgement struct {
-	findings findings
-	exposure counts
-	missing  []string // Descriptions of the missing coverage; empty if coverage is sufficient.
-	blind    string   // Why this run cannot check the property at all; empty if it can.
+type rawResult struct {
+	findings    findings
+	exposure    counts
+	missing     []string // Descriptions of the missing coverage; empty if coverage is sufficient.
+	uncheckable string   // Why this run cannot check the property at all; empty if it can.
 }
 
-// settle converts a raw result into a Property. An unpromised property is not applicable, a
+// newProperty converts a raw result into a Property. An unpromised property is not applicable, a
 // violation means fail, and missing coverage means inconclusive.
-func settle(entry Entry, cfg *Config, j judgement) Property {
+func newProperty(entry Entry, cfg *Config, j rawResult) Property {
 	p := Property{
 		Slug:       entry.Slug,
 		Class:      entry.Class,
@@ -135,15 +135,15 @@ func settle(entry Entry, cfg *Config, j judgement) Property {
 	if j.findings.doubt != "" {
 		p.Required, j.missing = true, append([]string{j.findings.doubt}, j.missing...)
 	}
-	if j.blind != "" && p.Required {
-		j.missing = append(j.missing, j.blind)
+	if j.uncheckable != "" && p.Required {
+		j.missing = append(j.missing, j.uncheckable)
 	}
 	reason, unpromised := cfg.Unpromised[entry.Slug]
 	if !unpromised && entry.Slug == MessageOrdering && cfg.Order == OrderNone {
 		reason, unpromised = "the target does not guarantee message order", true
 	}
-	if !unpromised && j.blind != "" && !p.Required {
-		reason, unpromised = j.blind, true
+	if !unpromised && j.uncheckable != "" && !p.Required {
+		reason, unpromised = j.uncheckable, true
 	}
 	switch {
 	case unpromised:

@@ -35,7 +35,7 @@ func TestRunStatus(t *testing.T) {
 		if test.promised != nil {
 			test.promised(&cfg)
 		}
-		if v := judge(t, cfg, clean.edit(t, test.edits...).events(t)); v.Status != test.status {
+		if v := verdictOf(t, cfg, clean.edit(t, test.edits...).events(t)); v.Status != test.status {
 			t.Errorf("%q with %q required: want %s, got %s", test.edits, test.required, test.status, explain(v))
 		}
 	}
@@ -45,7 +45,7 @@ func TestUnpromisedIsNotApplicable(t *testing.T) {
 	cfg := testConfig()
 	cfg.Order = OrderNone
 	cfg.Unpromised = map[string]string{NoDataLoss: "in memory only"}
-	v := judge(t, cfg, clean.edit(t, "- 1005 o1 consume p1-4 @6", "+ 1008 o1 consume p1-4 @6", "- 1006 s1 consume p1-4 @6").events(t))
+	v := verdictOf(t, cfg, clean.edit(t, "- 1005 o1 consume p1-4 @6", "+ 1008 o1 consume p1-4 @6", "- 1006 s1 consume p1-4 @6").events(t))
 	for slug, reason := range map[string]string{NoDataLoss: "in memory only", MessageOrdering: "the target does not guarantee message order"} {
 		p := v.property(t, slug)
 		if p.Status != NotApplicable || p.Reason != reason || p.Required || len(p.Violations) > 0 || p.Total > 0 {
@@ -65,7 +65,7 @@ func TestLostLinesForbidAPass(t *testing.T) {
 				break
 			}
 		}
-		return judge(t, testConfig(), kept)
+		return verdictOf(t, testConfig(), kept)
 	}
 	v := drop(clean, 115) // Drop a finish event; the message must not count as lost.
 	if want := "the history is missing 1 line: consumer-shared-2 is missing 1 line before line 4"; v.Status != Inconclusive || v.Reason != want {
@@ -131,7 +131,7 @@ func TestCatalogAndFilesAgree(t *testing.T) {
 }
 
 func TestMissingSplitsTheReason(t *testing.T) {
-	v := judge(t, testConfig(), script("0 h phase boot").events(t))
+	v := verdictOf(t, testConfig(), script("0 h phase boot").events(t))
 	missing := v.Missing()
 	if strings.Join(missing, "; ") != v.Reason || len(missing) != 1+len(Core())+len(ClaimNames()) {
 		t.Errorf("%q is split into %q", v.Reason, missing)

@@ -11,7 +11,7 @@ import "pestle/history"
 type wrongDestination struct {
 	*run
 	findings
-	judged int64
+	checked int64
 }
 
 // acked records the partition named in an ack of m.
@@ -20,7 +20,7 @@ func (p *wrongDestination) acked(m *message, place place, e *history.Event) {
 		m.scattered = true
 	}
 	m.sentTo = place.log
-	p.judgeMessage(m, e)
+	p.checkMessage(m, e)
 }
 
 // consumed records the partition from which m was consumed.
@@ -28,14 +28,14 @@ func (p *wrongDestination) consumed(m *message, place place, e *history.Event) {
 	if m.seenIn == nil || m.seenIn == m.sentTo {
 		m.seenIn = place.log
 	}
-	p.judgeMessage(m, e)
+	p.checkMessage(m, e)
 }
 
-func (p *wrongDestination) judgeMessage(m *message, e *history.Event) {
+func (p *wrongDestination) checkMessage(m *message, e *history.Event) {
 	if m.sentTo == nil || m.seenIn == nil || m.scattered || m.acked+m.failed < len(m.tries) {
 		return
 	}
-	p.judged++
+	p.checked++
 	if m.seenIn != m.sentTo {
 		m.scattered = true // Report each message only once.
 		p.add(newViolation(e, causeWrongPartition,
@@ -43,10 +43,10 @@ func (p *wrongDestination) judgeMessage(m *message, e *history.Event) {
 	}
 }
 
-func (p *wrongDestination) judge() judgement {
-	j := judgement{findings: p.clone(), exposure: counts{"partitions-compared": p.judged}}
-	if p.judged == 0 {
-		p.unseen(&j, noPositions)
+func (p *wrongDestination) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{"partitions-compared": p.checked}}
+	if p.checked == 0 {
+		p.markUncheckable(&j, noPositions)
 	}
 	return j
 }

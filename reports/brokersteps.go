@@ -38,9 +38,9 @@ const (
 
 // addBrokerSteps adds the steps that only a simulation can see: which disks hold a message,
 // where its replication failed, and which broker was leader.
-func (t *storyBuilder) addBrokerSteps(moments []sim.Moment, troubles []effectiveFault) {
+func (t *storyBuilder) addBrokerSteps(moments []sim.Moment, effective []effectiveFault) {
 	type way struct{ from, to string }
-	tells, arrived := map[uint64]way{}, map[way]bool{}
+	transfers, arrived := map[uint64]way{}, map[way]bool{}
 	var passed []sim.Moment // first send for each pair of brokers
 	var led []Step
 	for _, m := range moments {
@@ -55,7 +55,7 @@ func (t *storyBuilder) addBrokerSteps(moments []sim.Moment, troubles []effective
 		}
 		switch {
 		case m.Code == history.MomentProcessEnded:
-			t.addLostMessages(m, slices.ContainsFunc(troubles, func(f effectiveFault) bool {
+			t.addLostMessages(m, slices.ContainsFunc(effective, func(f effectiveFault) bool {
 				return f.kind == string(faults.PowerLoss) && f.from == m.T && f.links[0][0] == m.Who
 			}))
 		case m.Code == history.MomentSyncRequested, m.Code == history.MomentSyncFinished:
@@ -68,10 +68,10 @@ func (t *storyBuilder) addBrokerSteps(moments []sim.Moment, troubles []effective
 				arrived[w] = false
 				passed = append(passed, m)
 			}
-			tells[m.Event] = w
+			transfers[m.Event] = w
 		default:
-			from, told := tells[m.From]
-			if told {
+			from, fromPeer := transfers[m.From]
+			if fromPeer {
 				arrived[from] = true
 			}
 			for _, id := range ids {
@@ -97,11 +97,11 @@ func (t *storyBuilder) addBrokerSteps(moments []sim.Moment, troubles []effective
 		}
 	}
 	for _, m := range passed {
-		if w := tells[m.Event]; !arrived[w] {
+		if w := transfers[m.Event]; !arrived[w] {
 			t.add(m.T, StepNotReplicated, w.from, "", "%s replicates the message to %s, but it does not arrive", w.from, w.to)
 		}
 	}
-	t.addElections(led, len(troubles) <= few)
+	t.addElections(led, len(effective) <= few)
 }
 
 // sync follows a broker's syncs. A message is on its disk once the first sync requested

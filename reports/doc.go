@@ -1,5 +1,5 @@
 // Package reports presents the result of a run in three forms: verdict.json for programs,
-// Summary for a terminal, and report.html for a browser.
+// a summary for a terminal (WriteSummary), and report.html for a browser.
 //
 // It also determines a run's outcome and exit code. It checks no properties: every status,
 // coverage count and violation comes from the checker, and the history is only counted and

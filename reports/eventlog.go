@@ -41,27 +41,27 @@ const (
 	rankProof
 )
 
-// fillEventLog sets f.Life to the events of the finding's messages, the expected events
+// fillEventLog sets f.Events to the events of the finding's messages, the expected events
 // that are missing, the surrounding phases and faults, and the detection of the violation.
 func (f *finding) fillEventLog(plan scenarios.Plan, events []history.Event, list []fault, lines map[string][]int) {
 	if len(events) == 0 {
 		return
 	}
 	origin, end := events[0].T, events[len(events)-1].T
-	var life []moment
+	var log []moment
 	for _, id := range f.ids {
 		for _, i := range lines[id] {
 			m := messageMoment(&events[i])
 			if f.Several {
 				m.ID = page.Clip(id)
 			}
-			life = append(life, m)
+			log = append(log, m)
 		}
 	}
 	var from, to, first int64
-	if len(life) > 0 {
-		from, to = life[0].t, life[0].t
-		for _, m := range life {
+	if len(log) > 0 {
+		from, to = log[0].t, log[0].t
+		for _, m := range log {
 			from, to = min(from, m.t), max(to, m.t)
 		}
 		first = from
@@ -76,25 +76,25 @@ func (f *finding) fillEventLog(plan scenarios.Plan, events []history.Event, list
 			if f.Several {
 				m.ID = page.Clip(id)
 			}
-			life = append(life, m)
+			log = append(log, m)
 		}
 	}
-	life = append(life, faultMoments(list, from, to)...)
-	life = append(life, worldMoments(events, from, to)...)
-	life = append(life, moment{t: f.t, rank: rankProof, Class: "proof", Glyph: "◆", Text: "the violation is detected"})
-	slices.SortStableFunc(life, func(a, b moment) int {
+	log = append(log, faultMoments(list, from, to)...)
+	log = append(log, worldMoments(events, from, to)...)
+	log = append(log, moment{t: f.t, rank: rankProof, Class: "proof", Glyph: "◆", Text: "the violation is detected"})
+	slices.SortStableFunc(log, func(a, b moment) int {
 		return cmp.Or(cmp.Compare(a.t, b.t), cmp.Compare(a.rank, b.rank))
 	})
-	if n := len(life) - maxMoments; n > 0 {
+	if n := len(log) - maxMoments; n > 0 {
 		// Omit the middle: the first and last events are the most informative.
 		f.Left, f.Half = n, maxMoments/2
-		life = slices.Concat(life[:f.Half], life[len(life)-f.Half:])
+		log = slices.Concat(log[:f.Half], log[len(log)-f.Half:])
 	}
-	for i := range life {
-		life[i].At = page.Clock(life[i].t - origin)
-		life[i].Since = page.Signed(life[i].t - first)
+	for i := range log {
+		log[i].At = page.Clock(log[i].t - origin)
+		log[i].Since = page.Signed(log[i].t - first)
 	}
-	f.Life = life
+	f.Events = log
 }
 
 // messageMoment converts a history event about a message to a line of the event log.
@@ -233,29 +233,29 @@ func widenToFaults(list []fault, from, to int64) (int64, int64) {
 // faultMoments returns lines for the start and end of every fault that was active between
 // from and to.
 func faultMoments(list []fault, from, to int64) []moment {
-	var life []moment
+	var log []moment
 	for _, f := range list {
 		if !f.activeBetween(from, to) {
 			continue
 		}
-		life = append(life, moment{
+		log = append(log, moment{
 			t: f.from, rank: rankFault, Class: "fault", Glyph: "▼",
 			Text: page.Clip(fmt.Sprintf("%s (fault %d) takes effect on %s", f.Kind, f.Ref, f.Target)),
 		})
 		if f.ended {
-			life = append(life, moment{
+			log = append(log, moment{
 				t: f.to, rank: rankFault, Class: "fault", Glyph: "▲",
 				Text: page.Clip(fmt.Sprintf("%s (fault %d) on %s ends after %s", f.Kind, f.Ref, f.Target, f.Length)),
 			})
 		}
 	}
-	return life
+	return log
 }
 
 // worldMoments returns lines for the phase changes and unexpected process exits between
 // from and to.
 func worldMoments(events []history.Event, from, to int64) []moment {
-	var life []moment
+	var log []moment
 	for i := range events {
 		e := &events[i]
 		if e.T < from || e.T > to {
@@ -263,12 +263,12 @@ func worldMoments(events []history.Event, from, to int64) []moment {
 		}
 		switch {
 		case e.Ev == history.Phase:
-			life = append(life, moment{t: e.T, rank: rankPhase, Class: "phase", Glyph: "–", Text: describePhase(e.What)})
+			log = append(log, moment{t: e.T, rank: rankPhase, Class: "phase", Glyph: "–", Text: describePhase(e.What)})
 		case e.Ev == history.Note && e.What == history.NoteExited:
-			life = append(life, moment{t: e.T, rank: rankFault, Class: "fault", Glyph: "✕", Text: page.Clip(e.Target + " exited unexpectedly: " + e.Text)})
+			log = append(log, moment{t: e.T, rank: rankFault, Class: "fault", Glyph: "✕", Text: page.Clip(e.Target + " exited unexpectedly: " + e.Text)})
 		}
 	}
-	return life
+	return log
 }
 
 func describePhase(phase string) string {

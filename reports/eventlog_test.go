@@ -20,7 +20,7 @@ func lives(s *synthetic) []group {
 // transcript formats a finding's event log as text.
 func transcript(f finding) string {
 	var b strings.Builder
-	for _, m := range f.Life {
+	for _, m := range f.Events {
 		fmt.Fprintf(&b, "%s %s %s %s", m.At, m.Since, m.Glyph, m.Text)
 		if m.ID != "" {
 			fmt.Fprintf(&b, " [%s]", m.ID)
@@ -30,7 +30,7 @@ func transcript(f finding) string {
 	return b.String()
 }
 
-func TestLives(t *testing.T) {
+func TestEventLogs(t *testing.T) {
 	told := map[string]finding{}
 	for _, g := range lives(failing()) {
 		told[g.Slug] = g.Findings[0]
@@ -101,7 +101,7 @@ func TestLives(t *testing.T) {
 }
 
 // If the topic was read back, the event log says whether the message was still stored.
-func TestWhatWasReadBack(t *testing.T) {
+func TestEventLogShowsTheReadBack(t *testing.T) {
 	gone := "the topic was read back to its end, and the message was not in it"
 	for _, there := range []bool{false, true} {
 		s := failing()
@@ -122,15 +122,15 @@ func TestWhatWasReadBack(t *testing.T) {
 
 // The event log of a message that was redelivered a thousand times shows only its first and
 // last events.
-func TestLongLifeLosesItsMiddle(t *testing.T) {
+func TestLongEventLogOmitsItsMiddle(t *testing.T) {
 	s := small()
 	for i := range int64(1_000) {
 		s.add(900*millisecond+i*millisecond, history.Event{Src: "consumer-a-1", Ev: history.Consume, ID: "producer-1-2", Channel: "a", Attempts: int(i) + 1})
 	}
 	s.sort()
 	f := lives(s)[0].Findings[0]
-	if len(f.Life) != maxMoments || f.Half != maxMoments/2 {
-		t.Errorf("%d moments, the gap after %d; want %d, %d", len(f.Life), f.Half, maxMoments, maxMoments/2)
+	if len(f.Events) != maxMoments || f.Half != maxMoments/2 {
+		t.Errorf("%d moments, the gap after %d; want %d, %d", len(f.Events), f.Half, maxMoments, maxMoments/2)
 	}
 	text := transcript(f)
 	if !strings.Contains(text, "acked to producer-1") || !strings.Contains(text, "attempts 1000\n") {

@@ -17,7 +17,7 @@ type Extract struct {
 	Lines []history.Event
 
 	keptIDs  map[string]bool // IDs of the messages whose events are kept
-	messages int             // number of IDs kept only because they were among the first sent
+	messages int             // number of messages kept only because they were among the first sent
 	spare    bool            // the last entry of Lines is kept only until the next event arrives
 	channels []string
 	rates    []rate

@@ -26,9 +26,9 @@ type finding struct {
 	Cause   string
 	Detail  string
 	Open    bool
-	Several bool // Life covers more than one message
-	Life    []moment
-	Left    int // number of events omitted after the first Half entries of Life
+	Several bool // Events covers more than one message
+	Events  []moment
+	Left    int // number of events omitted after the first Half entries of Events
 	Half    int
 
 	t   int64    // time at which the violation was detected
@@ -63,16 +63,16 @@ func newFindings(plan scenarios.Plan, verdict checker.Verdict, events []history.
 		}
 	}
 	var groups []group
-	told := 0
+	shown := 0
 	for i, p := range verdict.Properties {
 		if p.Total == 0 && len(p.Violations) == 0 {
 			continue
 		}
 		g := group{Slug: p.Slug, Total: max(p.Total, int64(len(p.Violations)))}
 		for _, v := range p.Violations[:take[i]] {
-			told++
+			shown++
 			f := finding{
-				Anchor: fmt.Sprintf("violation-%d", told), Slug: p.Slug, ID: page.Clip(v.ID),
+				Anchor: fmt.Sprintf("violation-%d", shown), Slug: p.Slug, ID: page.Clip(v.ID),
 				Cause: page.Clip(describeCause(p.Slug, v)), Detail: page.Clip(v.Detail), Open: len(g.Findings) < openOnes, t: v.T,
 			}
 			f.ids = messagesOf(v)

@@ -50,16 +50,16 @@ type view struct {
 	Commands []fact // suggested next commands
 	Tiles    []tile
 
-	Properties []propertyView
-	Beside     []propertyView // properties that do not apply to this run
-	Claims     []checker.Claim
-	Timeline   *timeline // nil when the history is empty
-	Picture    *picture  // nil when there is no violation
-	Groups     []group
-	Faults     []fault
-	MoreFaults int
-	Facts      []fact
-	Files      []file
+	Properties    []propertyView
+	NotApplicable []propertyView // properties that do not apply to this run
+	Claims        []checker.Claim
+	Timeline      *timeline // nil when the history is empty
+	Picture       *picture  // nil when there is no violation
+	Groups        []group
+	Faults        []fault
+	MoreFaults    int
+	Facts         []fact
+	Files         []file
 }
 
 type tile struct{ Number, Name string }
@@ -119,7 +119,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	}
 	for _, p := range verdict.Properties {
 		if one := viewProperty(p, anchors[p.Slug]); p.Status == checker.NotApplicable {
-			v.Beside = append(v.Beside, one)
+			v.NotApplicable = append(v.NotApplicable, one)
 		} else {
 			v.Properties = append(v.Properties, one)
 		}

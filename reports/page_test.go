@@ -28,7 +28,7 @@ func renderPage(t *testing.T, s *synthetic) []byte {
 	return text
 }
 
-func TestPageIsWholeAndAlone(t *testing.T) {
+func TestPageIsWellFormedAndSelfContained(t *testing.T) {
 	empty := &synthetic{verdict: checker.Verdict{Status: checker.Inconclusive}}
 	silent := newSynthetic() // phases and faults, but no messages
 	silent.events = silent.events[:1]

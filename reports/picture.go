@@ -18,7 +18,7 @@ const (
 // downwards. Horizontal positions are percentages, so the page can have any width.
 type picture struct {
 	Story
-	Small *Smallest // nil if the Story comes from the original, unshrunk run
+	Small *Smallest // the minimal reproduction; nil if the diagram shows the original run
 	Heads []head
 	Rows  []row
 }

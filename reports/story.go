@@ -127,11 +127,11 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 	}
 	t := storyBuilder{ids: Told(verdict, events), origin: events[0].T, proven: v.T, got: map[string]string{}, holds: map[holder]holding{}}
 	t.addClientSteps(events)
-	troubles := effectiveFaults(events)
-	for i := range troubles {
-		t.addFault(&troubles[i], len(troubles) <= few)
+	effective := effectiveFaults(events)
+	for i := range effective {
+		t.addFault(&effective[i], len(effective) <= few)
 	}
-	t.addBrokerSteps(run.moments(), troubles)
+	t.addBrokerSteps(run.moments(), effective)
 	what := t.describeViolation(slug, v)
 	if v.Vanished() {
 		what = t.vanished(v, events)
@@ -140,9 +140,9 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 	slices.SortStableFunc(t.steps, func(a, b Step) int { return cmp.Compare(a.T, b.T) })
 	s = Story{What: what, IDs: t.ids, Left: max(0, len(t.steps)-maxSteps)}
 	s.Steps = append(t.steps[s.Left:], newStep(v.T, StepViolation, t.culprits, "violation: "+v.Detail))
-	if len(troubles) <= few {
-		for i := range troubles {
-			s.Faults = append(s.Faults, troubles[i].name()+t.fromAck(troubles[i].from))
+	if len(effective) <= few {
+		for i := range effective {
+			s.Faults = append(s.Faults, effective[i].name()+t.fromAck(effective[i].from))
 		}
 	}
 	for i := range s.Steps {

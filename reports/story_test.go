@@ -97,7 +97,7 @@ Minimal reproduction: 2 faults (partition between broker-2 and broker-1, broker-
 
 // The timeline shows that a power loss destroys unsynced messages, and that a process exit
 // destroys unwritten ones.
-func TestStoryOfWhatABrokerDidNotKeep(t *testing.T) {
+func TestStoryOfUnsyncedMessages(t *testing.T) {
 	for _, row := range []struct {
 		fault string
 		what  history.MomentCode
@@ -147,7 +147,7 @@ func TestStoryOfAMessageWrittenTwice(t *testing.T) {
 }
 
 // Each kind of consumer note has its own description.
-func TestWordsOfAConsumersNotes(t *testing.T) {
+func TestConsumerNoteDescriptions(t *testing.T) {
 	for what, want := range map[string]string{
 		history.NoteForgot:  "consumer-a-1 holds the message and never responds",
 		history.NoteHungUp:  "consumer-a-1 closes its connection instead of responding",
@@ -242,7 +242,7 @@ func TestViolationsHavePlainWords(t *testing.T) {
 
 // If a broker repeatedly exits for the same reason, the timeline gives the reason only
 // once.
-func TestABrokerThatEndsAgain(t *testing.T) {
+func TestRepeatedExitReasonIsShownOnce(t *testing.T) {
 	teller := storyBuilder{got: map[string]string{}}
 	ends := func(why string) history.Event {
 		return history.Event{Src: "harness", Ev: history.Note, What: history.NoteExited, Target: "broker-1", Text: why}

@@ -110,7 +110,7 @@ func TestRoundUp(t *testing.T) {
 	}
 }
 
-func TestBytesWords(t *testing.T) {
+func TestFormatBytes(t *testing.T) {
 	got := []string{formatBytes(999), formatBytes(1_500), formatBytes(2_500_000)}
 	if diff := cmp.Diff([]string{"999 bytes", "1.5 kB", "2.5 MB"}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

@@ -39,7 +39,7 @@ func Open(t *testing.T, path string) Seen {
 		t.Errorf("%s wrote to the console: %s", path, line)
 	}
 	for _, address := range seen.Requests {
-		t.Errorf("%s asked for %s", path, address)
+		t.Errorf("%s requested %s", path, address)
 	}
 	return seen
 }
@@ -86,7 +86,7 @@ func Look(t *testing.T, path string) Seen {
 	}
 	requests, err := requested(log)
 	if err != nil {
-		t.Fatalf("read what %s asked for: %v", path, err)
+		t.Fatalf("read the requests of %s: %v", path, err)
 	}
 	if served {
 		requests = slices.DeleteFunc(requests, func(asked string) bool { return strings.HasPrefix(asked, address) })

@@ -66,7 +66,7 @@ func Parse(t *testing.T, content []byte) []Element {
 		}
 	}
 	if len(open) > 0 {
-		t.Fatalf("never closed: %v", open)
+		t.Fatalf("elements were not closed: %v", open)
 	}
 	return elements
 }
@@ -82,7 +82,7 @@ func Alone(t *testing.T, content []byte, allowed func(link string) bool) []Eleme
 		count[e.Name]++
 		if id := e.Attrs["id"]; id != "" {
 			if ids[id] {
-				t.Errorf("the id %s is there twice", id)
+				t.Errorf("duplicate id %s", id)
 			}
 			ids[id] = true
 		}
@@ -102,7 +102,7 @@ func Alone(t *testing.T, content []byte, allowed func(link string) bool) []Eleme
 			switch {
 			case attr == "href" && strings.HasPrefix(value, "#"):
 				if !ids[value[1:]] {
-					t.Errorf("the link %s leads nowhere", value)
+					t.Errorf("broken link %s", value)
 				}
 			case attr == "href":
 				if !allowed(value) {
@@ -110,7 +110,7 @@ func Alone(t *testing.T, content []byte, allowed func(link string) bool) []Eleme
 				}
 			case attr == "aria-labelledby" || attr == "aria-describedby":
 				if !ids[value] {
-					t.Errorf("%s names %s, which is not there", attr, value)
+					t.Errorf("%s refers to the missing element %s", attr, value)
 				}
 			case slices.Contains([]string{"src", "srcset", "data", "style"}, attr) || strings.HasPrefix(attr, "on"):
 				t.Errorf("<%s> has an attribute %s", e.Name, attr)

@@ -1,0 +1,133 @@
+package checker
+
+import (
+	"slices"
+
+	"pestle/history"
+)
+
+// administer records an admin operation on a topic or channel.
+func (c *Checker) administer(e *history.Event) {
+	t := c.topicNamed(e.Topic)
+	c.refusals.administered = e.T + 1
+	if e.Channel == "" {
+		c.admin.recordPause(&t.pausedAt, e)
+		if e.What == history.NoteDeleted {
+			t.logs = nil // A recreated topic restarts its positions.
+			c.positions.deleted(t)
+		}
+	}
+	first := !slices.ContainsFunc(t.streams, func(s *stream) bool { return s.exists })
+	for _, s := range t.streams {
+		if e.Channel != "" && s.channel != e.Channel {
+			continue
+		}
+		if e.Channel != "" || e.What == history.NoteDeleted { // Deleting a topic deletes its channels.
+			c.admin.recordPause(&s.pausedAt, e)
+		}
+		switch e.What {
+		case history.NoteCreated:
+			if e.Channel != "" {
+				if !first && (!s.exists || s.gone) { // Creating a channel that already exists changes nothing.
+					c.exempt(s, t.pausedAt)
+				}
+				s.exists, s.gone = true, false
+			}
+		case history.NoteDeleted:
+			s.exists, s.gone = false, true
+			c.pause(s, s.topic.pausedAt > 0) // A recreated channel is paused only if its topic is.
+			c.recordDiscard(s, e)
+		case history.NoteEmptied:
+			c.recordDiscard(s, e)
+		default:
+			c.pause(s, e.What == history.NotePaused)
+		}
+	}
+}
+
+// recordDiscard records that a channel's messages were discarded. Its consumers may still be
+// processing deliveries that the target has stopped counting as in flight.
+func (c *Checker) recordDiscard(s *stream, e *history.Event) {
+	held := s.topic.pausedAt
+	if e.Channel == "" {
+		held = 0
+	}
+	c.exempt(s, held)
+	c.discardedAt, s.discardedAt = e.T+1, e.T+1
+	if s.emptiedAt = 0; e.Channel == "" || held > 0 {
+		return // The topic may still hold messages that the channel will get.
+	}
+	s.emptiedAt = e.T + 1
+	c.admin.emptied++
+	for _, by := range s.consumers {
+		by.links.of(anyBroker).extendUntil(stalled, e.T+c.lease())
+	}
+}
+
+// exempt releases a channel from delivering the messages attempted so far. If held is not
+// 0, it is the time when the topic was paused; later messages are still in the topic and
+// must be delivered. The scan of all open messages is acceptable because admin operations
+// are rare.
+func (c *Checker) exempt(s *stream, held int64) {
+	s.since = c.now
+	for _, p := range c.producers {
+		//det:orderfree each message is changed alone
+		for _, m := range p.open {
+			if m.topic != s.topic || held > 0 && m.firstAttempt() >= held {
+				continue
+			}
+			if a := &m.arrivals[s.slot]; a.expected() {
+				a.notExpected = true
+				m.missing--
+				c.complete(m)
+			}
+		}
+	}
+}
+
+// leavesWithin is the longest time, in ns, that a healthy target needs to notice that a
+// consumer has connected or disconnected.
+const leavesWithin = 300_000_000
+
+// recordConsumerLeft records that a consumer may have left its channels. An ephemeral
+// channel may then have been deleted, unless another healthy consumer is connected.
+func (c *Checker) recordConsumerLeft(by *consumer) {
+	for _, s := range by.streams {
+		s.maybeAbandoned = s.maybeAbandoned || s.ephemeral && !slices.ContainsFunc(s.consumers, func(other *consumer) bool {
+			since := c.now - failoverLag
+			return other != by && other.connected > 0 && !other.since(since, anyDisruption) && !other.links.since(anyBroker, since, anyDisruption)
+		})
+		if s.ephemeral && len(c.brokers) == 1 && c.now <= by.hungUp+leavesWithin && !slices.ContainsFunc(s.consumers, func(other *consumer) bool { return other.connected > 0 }) {
+			s.left = c.now + 1
+		}
+	}
+}
+
+// recordRecreated records that an ephemeral channel may have been recreated.
+func (c *Checker) recordRecreated(s *stream) {
+	if s.absentDuring = [2]int64{}; s.left > 0 && c.refusals.administered == 0 { // No admin operation can have created the channel.
+		s.absentDuring = [2]int64{s.left + leavesWithin, c.now - leavesWithin}
+	}
+	s.left = 0
+	s.maybeAbandoned, s.pausedAt, s.emptiedAt = false, 0, 0
+	c.exempt(s, s.topic.pausedAt)
+}
+
+// pause records that a channel was paused or resumed. A paused channel is treated as if the
+// links to its consumers were stalled.
+func (c *Checker) pause(s *stream, paused bool) {
+	if s.paused == paused {
+		return
+	}
+	s.paused = paused
+	c.consuming.each[s.index].paused = true
+	for _, by := range s.consumers {
+		for _, r := range []*record{&c.anywhere, by.links.of(anyBroker)} {
+			if paused {
+				r.begin(stalled)
+			} else {
+				r.end(stalled, c.now, false)
+			}
+		}
+	}
+}

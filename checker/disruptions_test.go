@@ -1,0 +1,32 @@
+package checker
+
+import (
+	"testing"
+)
+
+// A broker may keep working during a graceful stop. That does not mean that the stop fault
+// had no effect.
+func TestWorkDuringAGracefulStopDoesNotContradictIt(t *testing.T) {
+	cfg := testConfig()
+	cfg.FaultKinds = []string{"stop"}
+	v := verdictOf(t, cfg, clean.edit(t, "+ 6010 h fault stop broker-1 effective 9",
+		"+ 7050 p1 attempt 70", "+ 7051 p1 ack 70", "+ 7052 o1 consume p1-70 @90", "+ 7052 s1 consume p1-70 @90",
+		"+ 8299 h restarted broker-1", "+ 8300 h fault stop broker-1 ended 9", "+ 8301 h ready broker-1").events(t))
+	if v.Status != Pass {
+		t.Error(explain(v))
+	}
+}
+
+// A simulated clock starts at 0. Looking back before that time must not find a disruption
+// that never happened.
+func TestNoDisruptionBeforeTimeZero(t *testing.T) {
+	const late script = `
+		0    h  phase boot
+		10   o1 connected
+		100  p1 attempt 1 defer=100
+		101  p1 ack 1
+		3000 o1 consume p1-1 @1`
+	if v := verdictOf(t, testConfig(), late.events(t)); v.property(t, Punctual).Total != 1 {
+		t.Error(explain(v))
+	}
+}

@@ -1,0 +1,33 @@
+package checker
+
+import (
+	"testing"
+)
+
+func TestLossInOneChannelOutranksAnUnprovenDrainOfAnother(t *testing.T) {
+	v := verdictOf(t, testConfig(), clean.edit(t, "- 1005 o1 consume p1-4 @6", "- 8501 h drained shared").events(t))
+	p := v.property(t, NoDataLoss)
+	if p.Status != Fail || p.Total != 1 || p.Exposure["channels proven drained"] != 1 {
+		t.Errorf("want one loss and one proven channel, got %s", explain(v))
+	}
+}
+
+// A message due long after the run is not lost, even if the target cannot list it. Nor may
+// it mask a loss: a message tried twice may have only one copy, so the rest of the backlog
+// had to be delivered.
+func TestOnlyMessagesNotYetDueMayRemain(t *testing.T) {
+	far := []string{"+ 6300 p1 attempt 70 defer=1200000", "+ 6301 p1 unknown 70", "+ 6302 p1 attempt 70 defer=1200000", "+ 6303 p1 ack 70"}
+	for name, test := range map[string]struct {
+		edits []string
+		want  int64
+	}{
+		"no statistics": {[]string{"- 8500 h drained ordered", "- 8501 h drained shared"}, 0},
+		"a message is stuck": {[]string{"- 1005 o1 consume p1-4 @6", "- 8500 h drained ordered", "+ 8500 h drained ordered text=2",
+			"- 8501 h drained shared", "+ 8501 h drained shared text=1"}, 1},
+	} {
+		v := verdictOf(t, testConfig(), clean.edit(t, append(test.edits, far...)...).events(t))
+		if p := v.property(t, NoDataLoss); p.Total != test.want {
+			t.Errorf("%s: %s", name, explain(v))
+		}
+	}
+}

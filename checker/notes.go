@@ -1,0 +1,257 @@
+package checker
+
+import (
+	"fmt"
+
+	"pestle/history"
+)
+
+// recordExit records that a process exited or restarted.
+func (c *Checker) recordExit(process string) {
+	switch by := c.consumerByName[process]; {
+	case by != nil:
+		c.recordInstant(&by.record, lost)
+		c.recordConsumerLeft(by)
+	case c.producerByName[process] == nil:
+		c.recordInstant(c.disruptions.of(c.brokers.of(process)), lost)
+	}
+}
+
+// note dispatches a note event to the properties that use it. Purely informational notes
+// are ignored.
+func (c *Checker) note(e *history.Event) error {
+	p, by := c.producerByName[e.Src], c.consumerByName[e.Src]
+	switch e.What {
+	case history.NoteStarted:
+		if p != nil {
+			p.started()
+		}
+		if by != nil {
+			by.connections, by.connected, by.credit = nil, 0, credit{}
+			for _, s := range by.streams {
+				s.absent = false
+			}
+			c.polling.ends(by)
+			if e.Try > 1 {
+				c.recordExit(e.Src)
+			}
+		}
+	case history.NoteConnected:
+		if by != nil {
+			by.connects(c.brokers.of(e.Target), e.T)
+			for _, s := range by.streams {
+				if s.maybeAbandoned {
+					c.recordRecreated(s)
+				}
+				if s.firstReader == 0 {
+					s.firstReader = e.T + 1
+				}
+			}
+		}
+		if p != nil {
+			p.connected(c.brokers.of(e.Target), true)
+			p.lastContact = e.T
+		}
+	case history.NoteStopped:
+		c.recordExit(e.Src)
+	case history.NoteDisconnected:
+		if by != nil {
+			c.refusals.consumerDisconnected(by, c.brokers.of(e.Target), e)
+			c.recordInstant(by.links.of(c.brokers.of(e.Target)), lost)
+			by.connected--
+			c.recordConsumerLeft(by)
+		}
+		if p != nil {
+			c.refusals.producerDisconnected(p, c.brokers.of(e.Target), e)
+			p.connected(c.brokers.of(e.Target), false)
+		}
+	case history.NoteReady:
+		c.recoveries.recordReady(c.brokers.of(e.Target))
+	case history.NoteRestarted:
+		broker := c.brokers.of(e.Target)
+		c.recoveries.started(broker, false)
+		c.disruptions.of(broker).recordRestart()
+	case history.NoteExited, history.NoteCrashed, history.NoteAbsent:
+		c.recordExit(e.Target)
+		if !c.isClient(e.Target) {
+			broker := c.brokers.of(e.Target)
+			c.recoveries.failed(broker, e)
+			c.recoveries.recordDown(broker, e.Target)
+			c.finality.wentDown(broker)
+			c.faultsChanged()
+		}
+	case history.NoteStarved:
+		c.starved.add(e.T-e.Defer, e.T)
+	case history.NoteSettled:
+		c.neighbourSetup = e.Defer
+	case history.NoteMemory:
+		c.memory.checkSample(c.brokers.of(e.Target), e)
+	case history.NoteStorage:
+		c.storage.checkSample(e)
+	case history.NoteMistake:
+		if p != nil {
+			p.mistaken = true
+		}
+	case history.NoteForgot:
+		return c.recordResponse(e)
+	case history.NoteCredit:
+		if by != nil {
+			by.credit = credit{known: true, count: int64(e.Size), since: e.T}
+			for _, s := range by.streams {
+				s.answered = e.T // The consumer may have had no capacity until now.
+			}
+			if e.Size == 0 {
+				by.extendUntil(resting, e.T+e.Defer)
+				c.consuming.recordBreak(by, e.Defer)
+			}
+		}
+	case history.NoteHungUp:
+		if by != nil {
+			by.recordInstant(resting, e.T)
+			by.hungUp = e.T
+		}
+	case history.NoteDeaf:
+		if by != nil {
+			by.extendUntil(stalled, e.T+e.Defer)
+		}
+	case history.NoteAssigned, history.NoteCommitted:
+		return c.progress(e)
+	case history.NoteOverrun:
+		s, by, err := c.reader(e)
+		if err == nil {
+			c.flow.overrun(s, by, e)
+		}
+		return err
+	case history.NoteMalformed:
+		return c.consume(e, true)
+	case history.NoteGaveUp:
+		return c.noteGaveUp(e)
+	case history.NoteSentinel:
+		return c.noteSentinel(e)
+	case history.NoteDrained, history.NoteBacklog, history.NoteStored:
+		return c.recordStatusPoll(e)
+	case history.NoteKept:
+		c.recordReadBack(e)
+	case history.NoteReadBack:
+		c.loss.readBack(c.topicNamed(e.Topic), e.T)
+	case history.NoteLogged:
+		c.loss.vanishings.logged(e)
+	case history.NoteVanished:
+		return c.vanished(e)
+	case history.NoteUnreadable:
+		c.topicNamed(e.Topic).unread = e.Topic + " could not be read back to its end: " + e.Text
+	case history.NoteCreated, history.NoteEmptied, history.NoteDeleted, history.NotePaused, history.NoteResumed:
+		c.administer(e)
+	case history.NoteWatched:
+		c.invariants.watch(e)
+	case history.NoteInvariant:
+		c.invariants.broken(e)
+	}
+	return nil
+}
+
+// progress handles a note with a consumer's assigned or committed offset in a log.
+func (c *Checker) progress(e *history.Event) error {
+	s, by, err := c.reader(e)
+	if err != nil {
+		return err
+	}
+	place, isLog := c.placeOf(s.topic, e.Pos)
+	switch {
+	case !isLog:
+		return fmt.Errorf("position %.80q must have the form <partition>/<offset>", e.Pos)
+	case e.What == history.NoteCommitted:
+		c.committing.commits(s, place, e)
+	default:
+		s.assignedAt = e.T
+		c.exclusive.begins(s, by, place, e)
+		c.polling.begins(by, place)
+		c.committing.begins(s, place, e)
+	}
+	return nil
+}
+
+func (c *Checker) noteGaveUp(e *history.Event) error {
+	p, counter, err := c.ownID(e)
+	if err != nil {
+		return err
+	}
+	m := p.open[counter]
+	if m == nil || m.acked > 0 {
+		return fmt.Errorf("a producer cannot give up on %s, which was already acked or never attempted", e.ID)
+	}
+	m.gaveUp = true
+	c.producing.gaveUp(m)
+	c.claims.gaveUpAfter(len(m.tries), c.cfg.MaxTries)
+	return nil
+}
+
+// noteSentinel records a producer's last message. It invalidates all earlier proofs of a
+// drain, because they did not cover this message.
+func (c *Checker) noteSentinel(e *history.Event) error {
+	p, counter, err := c.ownID(e)
+	if err != nil {
+		return err
+	}
+	_, topic := p.compactForm(counter)
+	if m := p.open[counter]; topic < 0 && (m == nil || m.acked == 0) {
+		return fmt.Errorf("the sentinel %s has not been acked", e.ID)
+	}
+	p.sentinel = counter
+	for _, s := range c.streams {
+		s.ending.proven = false
+	}
+	return nil
+}
+
+// recordStatusPoll handles the result of a status poll of a channel: the channel is empty, has a
+// backlog, or still stores a given message.
+func (c *Checker) recordStatusPoll(e *history.Event) error {
+	s := c.streamNamed(e.Topic, e.Channel)
+	switch {
+	case s == nil:
+		return fmt.Errorf("the plan has no channel %s/%s", e.Topic, e.Channel)
+	case e.What == history.NoteDrained:
+		c.loss.recordBacklog(s, e)
+		c.drain.empty(s)
+		return nil
+	case e.What == history.NoteBacklog:
+		c.loss.recordBacklog(s, e)
+		c.drain.left[s.index] = e.Text
+		return nil
+	}
+	p, counter := c.sender(e.ID)
+	if p == nil {
+		return nil // No producer sent this ID, but that is a violation only once it is consumed.
+	}
+	if m := p.open[counter]; m != nil && m.topic == s.topic {
+		if m.arrivals[s.slot].stored == 0 {
+			c.loss.stored++
+		}
+		m.arrivals[s.slot].stored = e.T
+	} else if _, topic := p.compactForm(counter); topic >= 0 {
+		p.compacted[counter/blockSize][counter%blockSize].inBatch = 0 // a compacted message cannot record that it is stored
+	}
+	return nil
+}
+
+// recordReadBack records a message found when reading a topic back. An ID that was never
+// attempted is reported only if a consumer receives it.
+func (c *Checker) recordReadBack(e *history.Event) {
+	if place, isLog := c.placeOf(c.topicNamed(e.Topic), e.Pos); isLog {
+		c.positions.holds(place, e)
+	}
+	p, counter := c.sender(e.ID)
+	if p == nil {
+		return
+	}
+	c.loss.kept++
+	if _, topic := p.compactForm(counter); topic >= 0 {
+		p.compacted[counter/blockSize][counter%blockSize].kept = true
+	} else if m := p.open[counter]; m != nil {
+		m.foundInReadBack = true
+		for i := range m.arrivals {
+			m.arrivals[i].stored = e.T
+		}
+	}
+}

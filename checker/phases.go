@@ -1,0 +1,63 @@
+package checker
+
+import (
+	"fmt"
+
+	"pestle/history"
+)
+
+// phase handles the start of a phase. It opens and closes the quiet (fault-free) windows in
+// which liveness is checked.
+func (c *Checker) phase(e *history.Event) error {
+	switch e.What {
+	case history.PhaseQuiet:
+		if c.quiet.announced {
+			return fmt.Errorf("the previous quiet window has not ended")
+		}
+		c.quiet = quietWindow{announced: true}
+		c.openWindow()
+		return nil
+	case history.PhaseQuietEnd:
+		if !c.quiet.announced {
+			return fmt.Errorf("no quiet window has started")
+		}
+		if c.quiet.open {
+			c.producing.closed()
+			c.consuming.closed()
+		}
+		c.quiet = quietWindow{}
+		return nil
+	case history.PhaseChaos:
+		c.chaos = true
+	case history.PhaseDrain:
+		c.drain.begin(e.T)
+	case history.PhaseVerify:
+		c.drain.end(e.T)
+		c.refusals.stopping = true
+	case history.PhaseEnd:
+		// An interrupted run can end in any phase. A quiet (fault-free) window that was cut
+		// short is not checked.
+		c.quiet = quietWindow{}
+		return nil
+	case history.PhaseWarmUp:
+		if !c.cfg.Exact {
+			c.boot = e.T - c.origin - c.neighbourSetup
+		}
+	case history.PhaseBoot, history.PhaseHeal:
+	default:
+		return fmt.Errorf("unknown phase")
+	}
+	if c.quiet.announced {
+		return fmt.Errorf("the quiet window has not ended")
+	}
+	return nil
+}
+
+// faultsChanged handles a change in the set of active faults. It starts the liveness checks if no
+// remaining fault can justify an outage.
+func (c *Checker) faultsChanged() {
+	if c.faults.active == 0 || c.mustBeAvailable() {
+		c.producing.faultsCleared()
+	}
+	c.openWindow()
+}
