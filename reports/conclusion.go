@@ -19,9 +19,13 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 	case Failed:
 		text, next = failureCause(run, verdict), nextAfterFailure(dir, run, verdict)
 	case HarnessError:
-		text, next = labelled("cause", run.HarnessError), "pestle doctor"
+		// The error is not wrapped, because it may contain a path or a command.
+		text, next = verbatim("cause", run.HarnessError), "pestle doctor"
 	case Inconclusive:
-		text = labelled("cause", run.Reason(verdict))
+		label := "cause"
+		for _, reason := range run.inconclusiveReasons(verdict) {
+			text, label = text+labelled(label, reason), ""
+		}
 		switch {
 		case run.Partial:
 			next = run.Command

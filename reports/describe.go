@@ -53,15 +53,21 @@ func describeFailures(v checker.Verdict) string {
 	return "violated: " + strings.Join(parts, "; ")
 }
 
+// Beginnings of the headlines that continue with a reason.
+const (
+	harnessErrorHeadline = "Pestle itself failed, so the run says nothing about the target"
+	inconclusiveHeadline = "No violation was found, but too little was tested"
+)
+
 // headline returns the run's outcome as one sentence.
 func headline(run Run, v checker.Verdict) string {
 	switch run.Outcome(v) {
 	case HarnessError:
-		return "Pestle itself failed, so the run says nothing about the target: " + run.HarnessError
+		return harnessErrorHeadline + ": " + run.HarnessError
 	case Failed:
 		return page.UpperFirst(run.Reason(v)) + "."
 	case Inconclusive:
-		return "No violation was found, but too little was tested: " + strings.TrimRight(run.Reason(v), ".") + "."
+		return inconclusiveHeadline + ": " + strings.TrimRight(run.Reason(v), ".") + "."
 	}
 	required := 0
 	for _, p := range v.Properties {

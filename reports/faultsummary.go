@@ -172,7 +172,7 @@ func (s *FaultSummary) text(short bool) string {
 	}
 	text := paragraph(total)
 	for _, line := range missed {
-		text += "  " + wrap(page.Printable(line), 2, 4) + "\n"
+		text += "  " + wrapFrom(page.Printable(line), 2, 4) + "\n"
 	}
 	return text
 }

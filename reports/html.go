@@ -186,7 +186,7 @@ func tiles(t Totals, events []history.Event, rows []fault) []tile {
 		counted(t.Acked, "message", " acked"),
 		counted(t.Consumes, "delivery", ""),
 		counted(t.Unknowns, "send", " with unknown outcome"),
-		counted(t.Fails, "send", " refused"),
+		counted(t.Fails, "send", " failed"),
 		{page.Number(hit) + " of " + page.Number(int64(len(rows))), "faults took effect"},
 		counted(quietWindows(events), "quiet window", ""),
 	}

@@ -103,17 +103,25 @@ func (r Run) Reason(v checker.Verdict) string {
 		}
 		return why
 	}
+	return strings.Join(r.inconclusiveReasons(v), "; ")
+}
+
+// inconclusiveReasons lists why a run without violations did not pass.
+func (r Run) inconclusiveReasons(v checker.Verdict) []string {
 	why := slices.Clone(r.LeftOut)
 	if r.Partial {
 		why = append([]string{"the run was interrupted"}, why...)
 	}
-	if v.Reason != "" {
-		why = append(why, v.Reason) // last, because it usually follows from the other reasons
+	// The checker's reasons come last, because they usually follow from the others.
+	if clauses := v.Missing(); strings.Join(clauses, "; ") == v.Reason {
+		why = append(why, clauses...)
+	} else if v.Reason != "" {
+		why = append(why, v.Reason)
 	}
 	if len(why) == 0 {
-		return "no property was checked"
+		return []string{"no property was checked"}
 	}
-	return strings.Join(why, "; ")
+	return why
 }
 
 // caveat returns the coverage gaps of a failed run, such as a kind of fault that never took

@@ -431,7 +431,7 @@ func (s Story) Lines() []string {
 func (s Story) wrappedLines() string {
 	var b strings.Builder
 	for _, line := range s.Lines() {
-		b.WriteString(line[:timeWidth] + hang(line[timeWidth:], timeWidth) + "\n")
+		b.WriteString(line[:timeWidth] + Wrap(line[timeWidth:], timeWidth) + "\n")
 	}
 	return b.String()
 }

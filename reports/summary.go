@@ -113,7 +113,11 @@ func (s *summary) header() string {
 	run := s.run
 	outcome := string(run.Outcome(s.verdict))
 	word := strings.ToUpper(page.StatusWord(outcome))
-	fmt.Fprintf(&b, "%s  %s\n", s.paint(outcome, word), hang(page.Printable(headline(run, s.verdict)), len(word)+2))
+	sentence := headline(run, s.verdict)
+	if short, ok := map[Outcome]string{Inconclusive: inconclusiveHeadline, HarnessError: harnessErrorHeadline}[Outcome(outcome)]; ok {
+		sentence = short + "." // the reason can be long, and the conclusion has it
+	}
+	fmt.Fprintf(&b, "%s  %s\n", s.paint(outcome, word), Wrap(page.Printable(sentence), len(word)+2))
 	identity := run.ID + ", a history without a plan"
 	if run.PlanHash != "" {
 		identity = fmt.Sprintf("%s, seed %d, world %s, plan %s, ", run.Scenario, run.Seed, run.World, shortHash(run.PlanHash))
@@ -157,7 +161,7 @@ func (s *summary) properties() string {
 	for _, p := range rows {
 		word := page.StatusWord(string(p.Status))
 		row := fmt.Sprintf("  %-*s  %s%s  %s", slugWidth, p.Slug, s.paint(string(p.Status), word),
-			strings.Repeat(" ", statusWidth-len(word)), hang(page.Printable(s.describeProperty(p, SummaryWidth-indent)), indent))
+			strings.Repeat(" ", statusWidth-len(word)), Wrap(page.Printable(s.describeProperty(p, SummaryWidth-indent)), indent))
 		b.WriteString(strings.TrimRight(row, " ") + "\n")
 	}
 	if len(grouped) > 0 {
@@ -169,7 +173,7 @@ func (s *summary) properties() string {
 		if len(rows) == 0 {
 			label = "  passed: "
 		}
-		b.WriteString(label + hang(strings.Join(slugs, ", "), len(label)) + "\n")
+		b.WriteString(label + Wrap(strings.Join(slugs, ", "), len(label)) + "\n")
 	}
 	if hidden := len(s.verdict.Properties) - len(shown); hidden > 0 && !s.dense {
 		fmt.Fprintf(&b, "  (--verbose shows all counters and %s)\n", page.Counted(int64(hidden), "more property"))
@@ -232,7 +236,7 @@ func (s *summary) violations() string {
 		}
 		b.WriteByte('\n')
 		for _, v := range shown {
-			fmt.Fprintf(&b, "  - %s\n", hang(page.Printable(v.Detail), 4))
+			fmt.Fprintf(&b, "  - %s\n", Wrap(page.Printable(v.Detail), 4))
 		}
 	}
 	return b.String()

@@ -14,7 +14,7 @@ const labelWidth = 11
 
 // labelled returns a label and its text, wrapped, with a final newline.
 func labelled(label, text string) string {
-	return fmt.Sprintf("%-*s%s\n", labelWidth, label, hang(page.Printable(text), labelWidth))
+	return fmt.Sprintf("%-*s%s\n", labelWidth, label, Wrap(page.Printable(text), labelWidth))
 }
 
 // verbatim returns a label and a path or command on one line, however long.
@@ -23,14 +23,15 @@ func verbatim(label, text string) string {
 }
 
 // paragraph returns text wrapped with its later lines indented, with a final newline.
-func paragraph(text string) string { return wrap(page.Printable(text), 0, 2) + "\n" }
+func paragraph(text string) string { return wrapFrom(page.Printable(text), 0, 2) + "\n" }
 
-// hang wraps text that starts at column indent, and aligns its later lines with the first.
-func hang(text string, indent int) string { return wrap(text, indent, indent) }
+// Wrap wraps text that starts at column indent to SummaryWidth columns, and aligns its later
+// lines with the first.
+func Wrap(text string, indent int) string { return wrapFrom(text, indent, indent) }
 
-// wrap wraps text at SummaryWidth columns. The first line starts at the given column, and
+// wrapFrom wraps text at SummaryWidth columns. The first line starts at the given column, and
 // later lines are indented by indent. Long words are not split.
-func wrap(text string, column, indent int) string {
+func wrapFrom(text string, column, indent int) string {
 	var b strings.Builder
 	for i, word := range unbreakable(text) {
 		switch {

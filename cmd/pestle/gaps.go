@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"strings"
 
 	"pestle/campaign"
 	"pestle/scenarios"
@@ -11,10 +12,18 @@ import (
 // printCoverageGaps warns about each property that the plan will probably leave
 // inconclusive, and suggests a line to add to the scenario.
 func printCoverageGaps(out io.Writer, plan scenarios.Plan, world string) error {
-	for _, g := range campaign.Gaps(plan, world) {
-		if _, err := fmt.Fprintf(out, "note: %s is likely to be inconclusive: %s.\n      Add %s\n", g.Property, g.Why, g.Add); err != nil {
-			return harness(err)
+	gaps := campaign.Gaps(plan, world)
+	var properties []string
+	for i, g := range gaps {
+		properties = append(properties, g.Property)
+		if i+1 < len(gaps) && gaps[i+1].Why == g.Why && gaps[i+1].Add == g.Add {
+			continue // properties with the same gap share a note
 		}
+		note := fmt.Sprintf("the run is likely to be inconclusive for %s: %s.\nAdd %s", strings.Join(properties, ", "), g.Why, g.Add)
+		if err := writeNote(out, note); err != nil {
+			return err
+		}
+		properties = nil
 	}
 	return nil
 }

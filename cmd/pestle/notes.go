@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 
+	"pestle/reports"
 	"pestle/scenarios"
 )
 
@@ -12,9 +13,21 @@ import (
 // faults.
 func writeNotes(out io.Writer, s scenarios.Scenario) error {
 	for _, note := range s.Notes() {
-		if _, err := fmt.Fprintf(out, "note: %s\n", strings.ReplaceAll(note, "\n", "\n      ")); err != nil {
-			return harness(err)
+		if err := writeNote(out, note); err != nil {
+			return err
 		}
+	}
+	return nil
+}
+
+// writeNote prints a note of one or more lines. It wraps the first line, which is prose.
+// The others may be YAML or commands to copy.
+func writeNote(out io.Writer, note string) error {
+	const prefix, indent = "note: ", "\n      "
+	lines := strings.Split(note, "\n")
+	lines[0] = reports.Wrap(lines[0], len(prefix))
+	if _, err := fmt.Fprintln(out, prefix+strings.Join(lines, indent)); err != nil {
+		return harness(err)
 	}
 	return nil
 }
