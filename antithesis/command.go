@@ -30,7 +30,7 @@ func Commands() []Command {
 		{"parallel_driver_consume", "Consume messages for a few seconds", (*commandEnv).consume},
 		{"anytime_health", "Check that each broker's /stats response is consistent", (*commandEnv).health},
 		{"eventually_drained", "After faults have stopped, drain all channels and check the history", (*commandEnv).conclude},
-		{"finally_verdict", "After all drivers have finished, drain all channels and check the history", (*commandEnv).conclude},
+		{"finally_verdict", "Drain the channels and check the history after the drivers finish", (*commandEnv).conclude},
 	}
 }
 

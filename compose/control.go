@@ -9,7 +9,6 @@ import (
 	"io"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -19,6 +18,7 @@ import (
 	"pestle/faults/control"
 	"pestle/history/stream"
 	"pestle/internal/inject"
+	"pestle/internal/rundir"
 	"pestle/run/driver"
 )
 
@@ -246,7 +246,7 @@ func (h *Host) healAtRest(f faults.Fault) error {
 	if spec, _ := faults.Find(f.Kind); spec.Class != faults.OfMedia {
 		return nil
 	}
-	return control.Mend(filepath.Join(h.layout.Dir, "data", f.Target), f.Ref)
+	return control.Mend(rundir.Data(h.layout.Dir, f.Target), f.Ref)
 }
 
 // reinject injects the still active faults into a restarting broker. It skips fsync errors

@@ -19,6 +19,7 @@ import (
 	"pestle/compose/program"
 	"pestle/faults"
 	"pestle/internal/inject"
+	"pestle/internal/rundir"
 	"pestle/run/driver"
 	"pestle/run/quiet"
 	"pestle/scenarios"
@@ -200,7 +201,7 @@ func (h *Host) makeVolumes(ctx context.Context) error {
 	dirs := map[string]string{"history": "history", "state": "state", "quiet": quiet.Dir}
 	for _, p := range h.layout.Processes {
 		if p.Role == faults.Broker {
-			dirs[p.Name] = filepath.Join("data", p.Name)
+			dirs[p.Name] = filepath.Join(rundir.DataDir, p.Name)
 		}
 	}
 	for name, dir := range dirs {
@@ -275,7 +276,7 @@ func (h *Host) mounts(p scenarios.Process) []mount.Mount {
 		{Type: mount.TypeVolume, Source: h.project.name("history"), Target: runPath + "/history"},
 		{Type: mount.TypeVolume, Source: h.project.name("state"), Target: runPath + "/state"},
 		{Type: mount.TypeVolume, Source: h.project.name("quiet"), Target: runPath + "/" + quiet.Dir},
-		{Type: mount.TypeBind, Source: filepath.Join(h.layout.Dir, driver.PlanName), Target: runPath + "/" + driver.PlanName, ReadOnly: true},
+		{Type: mount.TypeBind, Source: rundir.Plan(h.layout.Dir), Target: runPath + "/" + rundir.PlanName, ReadOnly: true},
 	}
 }
 
@@ -375,7 +376,7 @@ func (h *Host) Actuations() <-chan driver.Actuation { return h.dispatcher.Actuat
 // LoseData empties the data directory of a broker. The directory itself stays:
 // it is bound into a volume.
 func (h *Host) LoseData(broker string) error {
-	dir := filepath.Join(h.layout.Dir, "data", broker)
+	dir := rundir.Data(h.layout.Dir, broker)
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return fmt.Errorf("empty the data directory of %s: %w", broker, err)
@@ -458,7 +459,7 @@ func ownDirs(l driver.Layout) error {
 	dirs := []string{"history", "state"}
 	for _, p := range l.Processes {
 		if p.Role == faults.Broker {
-			dirs = append(dirs, filepath.Join("data", p.Name))
+			dirs = append(dirs, filepath.Join(rundir.DataDir, p.Name))
 		}
 	}
 	for _, dir := range dirs {

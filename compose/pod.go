@@ -19,6 +19,7 @@ import (
 	"pestle/faults/agent"
 	"pestle/faults/clock/vdso"
 	"pestle/history/stream"
+	"pestle/internal/rundir"
 	"pestle/scenarios"
 	"pestle/systems"
 )
@@ -56,7 +57,7 @@ type project struct {
 func (p *project) name(of string) string { return "pestle-" + p.run + "-" + of }
 
 // logPath returns the path of a process's log file.
-func (p *project) logPath(process string) string { return filepath.Join(p.dir, "logs", process+".log") }
+func (p *project) logPath(process string) string { return rundir.Log(p.dir, process) }
 
 // makePod creates both containers of a pod and starts the agent. After an error, Close
 // removes any containers already created.

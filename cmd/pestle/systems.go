@@ -17,10 +17,9 @@ import (
 
 func systemsCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "systems",
-		Short: "List and install the systems that Pestle can test",
-		Args:  cobra.NoArgs,
-		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Use:     "systems",
+		Short:   "List and install the systems that Pestle can test",
+		Example: "  pestle systems list\n  pestle systems capabilities kafka\n  pestle systems install nats",
 	}
 	cmd.AddCommand(systemsListCommand(), systemsCapabilitiesCommand(), linuxOnly(systemsInstallCommand()))
 	return cmd
@@ -99,7 +98,8 @@ func checkInstalled(t target.Target) error {
 }
 
 func systemsInstallCommand() *cobra.Command {
-	return &cobra.Command{
+	var asJSON bool
+	cmd := &cobra.Command{
 		Use:   "install NAME[@VERSION]…",
 		Short: "Install a release of a system for the current user",
 		Long: `Download a release of a system into your cache directory, and print its path.
@@ -113,6 +113,7 @@ Exit codes: 0 installed, 2 the installation failed, 64 usage error.`,
   pestle run targets/nats-safe --set target.version=2.10.0`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			installed := map[string]string{} // directory of each argument
 			for _, arg := range args {
 				name, version, _ := strings.Cut(arg, "@")
 				system, err := catalog.Open(target.Target{Kind: name}.Complete())
@@ -128,9 +129,16 @@ Exit codes: 0 installed, 2 the installation failed, 64 usage error.`,
 				if err != nil {
 					return harness(err)
 				}
-				fmt.Fprintln(cmd.OutOrStdout(), dir)
+				if installed[arg] = dir; !asJSON {
+					fmt.Fprintln(cmd.OutOrStdout(), dir)
+				}
+			}
+			if asJSON {
+				return json.NewEncoder(cmd.OutOrStdout()).Encode(map[string]any{"installed": installed})
 			}
 			return nil
 		},
 	}
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the directory of each release as one JSON object")
+	return cmd
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -30,6 +31,7 @@ const (
 
 func trackRecordCommand() *cobra.Command {
 	var seeds, file string
+	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "track-record [BUG…]",
 		Short: "Reproduce known bugs in other systems and record the results",
@@ -63,20 +65,26 @@ The default file is in Pestle's source tree. Elsewhere, name one with --file.`,
 			if err := checkBugs(names); err != nil {
 				return err
 			}
+			var results []bugResult
 			for _, name := range names {
-				row, err := reproduceBug(cmd, name, first, last)
+				result, err := reproduceBug(cmd, name, first, last)
 				if err != nil {
 					return err
 				}
-				if err := writeRow(file, row); err != nil {
+				if err := writeRow(file, result.row()); err != nil {
 					return err
 				}
+				results = append(results, result)
+			}
+			if asJSON {
+				return json.NewEncoder(cmd.OutOrStdout()).Encode(map[string]any{"bugs": results})
 			}
 			return nil
 		},
 	}
 	cmd.Flags().StringVar(&seeds, "seeds", "1..5", "`range` of seeds to run for each bug")
 	cmd.Flags().StringVar(&file, "file", "docs/track-record.md", "Markdown file with the results table; a file that you name is created if it is missing")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the results as the last line on standard output, as one JSON object")
 	return cmd
 }
 
@@ -106,47 +114,64 @@ func checkBugs(names []string) error {
 	return nil
 }
 
+// bugResult says how reliably a known bug was reproduced.
+type bugResult struct {
+	Bug           string `json:"bug"`
+	About         string `json:"about"`
+	System        string `json:"system"`
+	Version       string `json:"version"`
+	Property      string `json:"property"` // the property that the bug violates
+	FirstSeed     uint64 `json:"first_seed"`
+	LastSeed      uint64 `json:"last_seed"`
+	Reproduced    int    `json:"reproduced"`        // number of seeds that violated Property
+	Fix           string `json:"fix"`               // the setting that fixes the bug, as path=value
+	PassedWithFix int    `json:"passed_with_fix"`   // number of seeds that passed with Fix
+	General       string `json:"general,omitempty"` // how a general scenario found the bug, as Markdown
+}
+
+// row returns the result as a row of the Markdown table.
+func (r bugResult) row() string {
+	seeds := r.LastSeed - r.FirstSeed + 1
+	return fmt.Sprintf("| [%s](../scenarios/%s%s.yaml): %s | %s %s | `%s` | %d to %d | %d of %d | `%s` | %d of %d | %s |\n",
+		r.Bug, knownBugs, r.Bug, strings.TrimSuffix(r.About, "."), r.System, r.Version, r.Property, r.FirstSeed, r.LastSeed,
+		r.Reproduced, seeds, r.Fix, r.PassedWithFix, seeds, r.General)
+}
+
 // reproduceBug runs a known bug's scenario with and without the setting that fixes the bug,
-// then tries to find the bug with a general scenario. It returns the bug's table row.
-func reproduceBug(cmd *cobra.Command, name string, first, last uint64) (string, error) {
+// then tries to find the bug with a general scenario.
+func reproduceBug(cmd *cobra.Command, name string, first, last uint64) (bugResult, error) {
 	bug, err := scenarios.Load(knownBugs+name, nil)
 	if err != nil {
-		return "", err
+		return bugResult{}, err
 	}
-	var property, version string
-	count := func(set []string, counts func(campaign.Result) bool) (string, error) {
-		times := 0
+	out := bugResult{Bug: name, About: bug.About, System: bug.Target.Kind, FirstSeed: first, LastSeed: last, Fix: bug.Control}
+	count := func(set []string, counts func(campaign.Result) bool) (times int, err error) {
 		for seed := first; seed <= last; seed++ {
 			plan, result, err := runSeed(cmd, knownBugs+name, set, seed)
 			if err != nil {
-				return "", err
+				return 0, err
 			}
-			if property == "" {
-				property, version = plan.Properties[0], result.File.Environment.Target
+			if out.Property == "" {
+				out.Property, out.Version = plan.Properties[0], result.File.Environment.Target
 			}
 			if counts(result) {
 				times++
 			}
 		}
-		return fmt.Sprintf("%d of %d", times, last-first+1), nil
+		return times, nil
 	}
-	shown, err := count(nil, func(r campaign.Result) bool {
-		return slices.Contains(propertiesWithStatus(r, checker.Fail), property)
+	out.Reproduced, err = count(nil, func(r campaign.Result) bool {
+		return slices.Contains(propertiesWithStatus(r, checker.Fail), out.Property)
 	})
 	if err != nil {
-		return "", err
+		return out, err
 	}
-	passed, err := count([]string{bug.Control}, func(r campaign.Result) bool { return r.Outcome == reports.Passed })
+	out.PassedWithFix, err = count([]string{bug.Control}, func(r campaign.Result) bool { return r.Outcome == reports.Passed })
 	if err != nil {
-		return "", err
+		return out, err
 	}
-	general, err := findWithGeneralScenario(cmd, bug, first, last)
-	if err != nil {
-		return "", err
-	}
-	return fmt.Sprintf("| [%s](../scenarios/%s%s.yaml): %s | %s %s | `%s` | %d to %d | %s | `%s` | %s | %s |\n",
-		name, knownBugs, name, strings.TrimSuffix(bug.About, "."), bug.Target.Kind, version, property, first, last,
-		shown, bug.Control, passed, general), nil
+	out.General, err = findWithGeneralScenario(cmd, bug, first, last)
+	return out, err
 }
 
 // findWithGeneralScenario runs a general scenario, one not written for the bug, and returns a table

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"pestle/history/stream"
+	"pestle/internal/rundir"
 	"pestle/scenarios"
 	"pestle/workload"
 )
@@ -90,8 +91,8 @@ func open(dir, name string, config workload.Config) (*clientFiles, workload.Mach
 	if _, _, err := config.Resume(nil, nil); err != nil { // with no state or history, an error can only come from the plan
 		return nil, nil, fmt.Errorf("plan: %w", err)
 	}
-	statePath := filepath.Join(dir, "state", name+".state")
-	historyPath := filepath.Join(dir, "history", name+".ndjson")
+	statePath := rundir.State(dir, name)
+	historyPath := rundir.History(dir, name)
 	for _, path := range []string{statePath, historyPath} {
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			return nil, nil, fmt.Errorf("create the run directory: %w", err)

@@ -20,6 +20,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/history/stream"
+	"pestle/internal/rundir"
 	"pestle/run"
 	"pestle/run/client"
 	"pestle/run/quiet"
@@ -165,7 +166,7 @@ func (l *runner) prepare(ctx context.Context) error {
 	}
 	l.machine = run.New(run.Config{Plan: l.Plan, Seed: l.Plan.Seed, Cannot: l.cannot, Blind: true})
 	l.inbox = newInbox(l.Dir, scenarios.Streams(l.Plan), l.Sink)
-	l.history, err = newHistoryWriter(filepath.Join(l.Dir, "history", scenarios.Harness+".ndjson"))
+	l.history, err = newHistoryWriter(rundir.History(l.Dir, scenarios.Harness))
 	return err
 }
 

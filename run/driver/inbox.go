@@ -1,10 +1,9 @@
 package driver
 
 import (
-	"path/filepath"
-
 	"pestle/history"
 	"pestle/history/stream"
+	"pestle/internal/rundir"
 	"pestle/scenarios"
 )
 
@@ -24,7 +23,7 @@ type tail struct {
 func newInbox(dir string, names []string, sink func(*history.Event) error) *inbox {
 	b := &inbox{merger: history.NewMerger(names...), sink: sink}
 	for _, name := range names {
-		t := tail{name: name, file: stream.NewTail(filepath.Join(dir, "history", name+".ndjson"))}
+		t := tail{name: name, file: stream.NewTail(rundir.History(dir, name))}
 		if name != scenarios.Harness {
 			t.closed = true
 			b.merger.Close(name)

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"pestle/faults"
+	"pestle/internal/rundir"
 	"pestle/run/quiet"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -15,7 +16,7 @@ import (
 )
 
 // PlanName is the name of the plan file in a run directory. The workload processes read it.
-const PlanName = "plan.json"
+const PlanName = rundir.PlanName
 
 // Layout describes a run's directory and the processes that a Host must be able to start.
 type Layout struct {
@@ -36,10 +37,10 @@ type Site struct {
 
 // makeDirs creates the subdirectories of the run directory.
 func (l Layout) makeDirs() error {
-	dirs := []string{"history", "logs", "state"}
+	dirs := []string{rundir.HistoryDir, rundir.LogsDir, rundir.StateDir}
 	for _, p := range l.Processes {
 		if p.Role == faults.Broker {
-			dirs = append(dirs, filepath.Join("data", p.Name))
+			dirs = append(dirs, filepath.Join(rundir.DataDir, p.Name))
 		}
 	}
 	for _, sub := range dirs {

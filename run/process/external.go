@@ -9,11 +9,11 @@ import (
 	"net"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"syscall"
 	"time"
 
 	"pestle/faults"
+	"pestle/internal/rundir"
 	"pestle/run/driver"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -247,5 +247,5 @@ func (h *Host) restoreExternal() error {
 }
 
 func (h *Host) logOf(process string) string {
-	return filepath.Join(h.layout.Dir, "logs", process+".log")
+	return rundir.Log(h.layout.Dir, process)
 }

@@ -18,6 +18,7 @@ import (
 	"pestle/faults/disk"
 	"pestle/faults/proxy"
 	"pestle/internal/inject"
+	"pestle/internal/rundir"
 	"pestle/run/driver"
 	"pestle/run/quiet"
 	"pestle/scenarios"
@@ -170,7 +171,7 @@ func (h *Host) Address(broker int) systems.Endpoints {
 	return endpointsOf(loopback(os.Getpid()), broker)
 }
 
-func (h *Host) dataDir(broker string) string { return filepath.Join(h.layout.Dir, "data", broker) }
+func (h *Host) dataDir(broker string) string { return rundir.Data(h.layout.Dir, broker) }
 
 // Start implements driver.Host.
 func (h *Host) Start(process string) error {
