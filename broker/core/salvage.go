@@ -7,6 +7,7 @@ import (
 
 	"pestle/broker/consensus"
 	"pestle/broker/index"
+	"pestle/broker/internal/journalv1"
 	"pestle/broker/journal"
 	"pestle/broker/replica"
 	"pestle/broker/state"
@@ -67,7 +68,9 @@ func (s *Salvage) Feed(file uint64, salts []uint64, data []byte) {
 		}
 		s.markGap()
 		for _, r := range run {
-			s.record(file, r)
+			for file, r := range journalv1.Upgrade(file, r) {
+				s.record(file, r)
+			}
 		}
 	}
 }

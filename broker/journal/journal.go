@@ -97,9 +97,15 @@ const (
 	RecordHeaderSize = 32
 	MarkSize         = BatchHeaderSize // a mark is a batch without records; see the package comment
 
-	align   = 8
-	sector  = 4 << 10 // largest unit in which a disk corrupts data, in bytes
-	version = 2
+	align  = 8
+	sector = 4 << 10 // largest unit in which a disk corrupts data, in bytes
+)
+
+// Format versions in the file header. Both have the same batches and records, and differ in
+// the records' payloads.
+const (
+	Version    = 2 // the version that this binary writes
+	OldVersion = 1 // the version of release 65b9c6a, which is migrated at startup
 )
 
 const (
@@ -149,7 +155,7 @@ func padded(n int64) int64 { return (n + align - 1) &^ (align - 1) }
 func AppendFileHeader(dst []byte, seq, salt uint64) []byte {
 	start := len(dst)
 	dst = append(dst, fileMagic...)
-	dst = binary.LittleEndian.AppendUint32(dst, version)
+	dst = binary.LittleEndian.AppendUint32(dst, Version)
 	dst = binary.LittleEndian.AppendUint32(dst, 0)
 	dst = binary.LittleEndian.AppendUint64(dst, seq)
 	dst = binary.LittleEndian.AppendUint64(dst, salt)

@@ -330,8 +330,8 @@ func TestJournalsThatMustNotStart(t *testing.T) {
 		"a file is of a newer release":   {[]uint64{1}, [][]byte{newer}, "journal file 1 has format version 9, but this binary reads version 2"},
 		"a file was wiped in the middle": {[]uint64{1, 2, 3}, [][]byte{one.file(), make([]byte, fileSize), three.file()}, "journal file 3 does not continue from the end of file 1"},
 		"the end of a file is cut":       {[]uint64{1, 2}, [][]byte{one.file()[:one.ends[1]], two.file()}, "journal file 2 does not continue from the end of file 1 (offset 128)"},
-		"a file continues too early":       {[]uint64{1, 2}, [][]byte{one.file(), short.file()}, "journal file 2 does not continue from the end of file 1"},
-		"a file's header is damaged":      {[]uint64{1, 2}, [][]byte{one.file(), headless}, "journal file 2 is damaged at offset 0: the file has data but no valid header"},
+		"a file continues too early":     {[]uint64{1, 2}, [][]byte{one.file(), short.file()}, "journal file 2 does not continue from the end of file 1"},
+		"a file's header is damaged":     {[]uint64{1, 2}, [][]byte{one.file(), headless}, "journal file 2 is damaged at offset 0: the file has data but no valid header"},
 		"the oldest file is empty":       {[]uint64{4}, [][]byte{make([]byte, fileSize)}, "the journal files before file 4 are missing"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -443,7 +443,7 @@ func TestMisplacedBlocks(t *testing.T) {
 		if strings.Contains(name, "another file") {
 			seq = 2
 		}
-		c, err := scan(seq, data)
+		c, err := scan(seq, Version, data)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,6 +5,9 @@ import "fmt"
 // Reader reads a journal's files in order and decides whether a node can safely start from
 // them. The zero value is ready to use.
 type Reader struct {
+	// Old makes the Reader accept files of OldVersion instead of Version.
+	Old bool
+
 	first, last uint64 // sequence numbers of the first and last file fed, or 0
 	filled      uint64 // sequence number of the last file that has a batch, or 0
 	end         int64  // offset at which the valid batches of file filled end
@@ -52,7 +55,11 @@ func (r *Reader) Feed(seq uint64, data []byte) ([]Batch, error) {
 	if r.last != 0 && seq != r.last+1 {
 		return nil, fmt.Errorf("journal file %d is missing between %d and %d; %s", r.last+1, r.last, seq, remedy)
 	}
-	c, err := scan(seq, data)
+	version := uint32(Version)
+	if r.Old {
+		version = OldVersion
+	}
+	c, err := scan(seq, version, data)
 	if err != nil {
 		return nil, err
 	}

@@ -100,9 +100,14 @@ func saltOf(at Position, h []byte) (salt uint64) {
 	return salt
 }
 
-// Salt returns the salt in a file's header, or false if the header is invalid.
+// Salt returns the salt in a file's header, or false if the header is invalid. It accepts
+// both Version and OldVersion.
 func Salt(seq uint64, data []byte) (uint64, bool) {
-	salt, ok, err := readFileHeader(seq, data)
+	version := uint32(Version)
+	if FileVersion(data) == OldVersion {
+		version = OldVersion
+	}
+	salt, ok, err := readFileHeader(seq, version, data)
 	return salt, ok && err == nil
 }
 

@@ -20,11 +20,11 @@ type content struct {
 
 // scan parses journal file seq. It returns an error if the file header is damaged, or is
 // for another file or format version. The records refer to data.
-func scan(seq uint64, data []byte) (content, error) {
+func scan(seq uint64, version uint32, data []byte) (content, error) {
 	var c content
 	body := data[min(FileHeaderSize, len(data)):]
 	c.used = bytes.Count(body, []byte{0}) < len(body)
-	salt, valid, err := readFileHeader(seq, data)
+	salt, valid, err := readFileHeader(seq, version, data)
 	if !valid && err == nil && c.used {
 		err = fmt.Errorf("journal file %d is damaged at offset 0: the file has data but no valid header; %s", seq, remedy)
 	}
@@ -73,16 +73,25 @@ func later(p, q Position) Position {
 	return p
 }
 
+// FileVersion returns the format version of the file that starts with data, or 0 if data
+// does not start with a valid file header.
+func FileVersion(data []byte) uint32 {
+	if len(data) < FileHeaderSize || string(data[:8]) != fileMagic ||
+		binary.LittleEndian.Uint32(data[32:]) != crc32.Checksum(data[:32], castagnoli()) {
+		return 0
+	}
+	return binary.LittleEndian.Uint32(data[8:])
+}
+
 // readFileHeader returns the salt of file seq, or false if data does not start with a valid
 // file header. It returns an error if the header has a different format version or sequence
 // number.
-func readFileHeader(seq uint64, data []byte) (salt uint64, ok bool, err error) {
-	if len(data) < FileHeaderSize || string(data[:8]) != fileMagic ||
-		binary.LittleEndian.Uint32(data[32:]) != crc32.Checksum(data[:32], castagnoli()) ||
-		binary.LittleEndian.Uint32(data[12:]) != 0 || binary.LittleEndian.Uint32(data[36:]) != 0 {
+func readFileHeader(seq uint64, version uint32, data []byte) (salt uint64, ok bool, err error) {
+	v := FileVersion(data)
+	if v == 0 || binary.LittleEndian.Uint32(data[12:]) != 0 || binary.LittleEndian.Uint32(data[36:]) != 0 {
 		return 0, false, nil
 	}
-	if v := binary.LittleEndian.Uint32(data[8:]); v != version {
+	if v != version {
 		return 0, false, fmt.Errorf("journal file %d has format version %d, but this binary reads version %d; use the release of Pestle that wrote it", seq, v, version)
 	}
 	if is := binary.LittleEndian.Uint64(data[16:]); is != seq {

@@ -52,17 +52,17 @@ func TestReadersWaitForADiskThatIsBehind(t *testing.T) {
 	}
 }
 
-// released is a fake peer frame that counts the calls of Release.
-type released int
+// countedFrame is a fake peer frame that counts the calls of Release.
+type countedFrame int
 
-func (r *released) Release() { *r++ }
+func (r *countedFrame) Release() { *r++ }
 
 // Too many unanswered publishes pause clients but not peers, whose messages are needed to
 // answer those publishes.
 func TestClientsWaitForAnswers(t *testing.T) {
 	sock, _ := socketPair(t)
 	c := newConn(1, sock, queue.New[message](), newSegmentTimes(), lifecycle{}, newBudget(1))
-	l, frame := &loop{flooded: true}, released(0)
+	l, frame := &loop{flooded: true}, countedFrame(0)
 	l.releaseOrPause(c)
 	l.releaseOrPause(&frame)
 	l.resumeReaders()

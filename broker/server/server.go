@@ -53,6 +53,7 @@ type Server struct {
 	peerListener net.Listener // nil if Config.PeerAddress is empty
 	http         *http.Server
 	peers        *peer.Transport
+	oldPeers     oldPeers
 
 	mail        *queue.Queue[message]
 	disk        *datadir.Disk
@@ -69,9 +70,17 @@ type Server struct {
 	requests atomic.Uint64 // last RequestID assigned
 }
 
-// Open locks the data directory and binds the ports. The caller must then call Run;
+// Open checks and locks the data directory, and binds the ports. The caller must then call Run;
 // otherwise the lock and the ports are held until the process exits.
 func Open(cfg Config) (*Server, error) {
+	nsqdFiles, err := datadir.Check(cfg.FS)
+	if err != nil {
+		return nil, err
+	}
+	if len(nsqdFiles) > 0 {
+		cfg.Log.Warn("the data directory also has files of nsqd; their messages are not delivered",
+			"file", nsqdFiles[0], "files", len(nsqdFiles), "advice", "move them to a directory of their own, start nsqd there, and transfer the messages with nsq_to_nsq")
+	}
 	lock, err := cfg.FS.Lock()
 	if err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
@@ -152,8 +161,12 @@ func (s *Server) Ready() <-chan struct{} { return s.ready }
 // failure to start.
 func (s *Server) Run(ctx context.Context) error {
 	go s.serveHTTP()
-	l, err := s.recover()
+	l, err := s.recover(ctx)
 	if err != nil {
+		if errors.Is(err, context.Canceled) {
+			s.cfg.Log.Info("stopped during the migration; the data directory is unchanged")
+			err = nil
+		}
 		s.peers.Close()
 		return errors.Join(err, s.http.Close(), s.tcp.Close(), s.disk.Close(), s.lock.Close())
 	}
@@ -199,12 +212,16 @@ func (s *Server) asStartError(err error) error {
 	return err
 }
 
-// recover rebuilds the core from the journal and returns an event loop for it.
-func (s *Server) recover() (*loop, error) {
+// recover migrates the journal if necessary, rebuilds the core from it, and returns an event
+// loop for the core.
+func (s *Server) recover(ctx context.Context) (*loop, error) {
 	cfg := s.cfg.Core
 	var salt [8]byte
 	_, _ = rand.Read(salt[:]) // never fails
 	cfg.Salt = binary.LittleEndian.Uint64(salt[:])
+	if err := datadir.Migrate(ctx, s.cfg.FS, cfg, s.cfg.Log); err != nil {
+		return nil, err
+	}
 	r := core.NewRecovery(cfg)
 	if err := s.disk.Load(r); err != nil {
 		return nil, err
@@ -220,6 +237,10 @@ func (s *Server) recover() (*loop, error) {
 
 // deliverFrame puts a frame from another node into the loop's mailbox.
 func (s *Server) deliverFrame(f *peer.Frame) {
+	if s.oldPeers.refuses(f, s.cfg.Clock, s.cfg.Log) {
+		f.Release()
+		return
+	}
 	s.mail.Put(message{event: step.Event{Kind: step.EvTold, Data: f.Data}, frame: f})
 }
 

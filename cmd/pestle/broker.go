@@ -72,6 +72,9 @@ can publish to any node; consumers should connect to all nodes. The nodes
 communicate through their peer addresses, which must not be reachable from
 untrusted networks. See pestle cluster --help to inspect or change a cluster.
 
+A data directory of an earlier release is migrated at startup if necessary. The
+directory of a newer release, or of nsqd, is refused and left unchanged.
+
 SIGTERM or Ctrl-C stops the broker gracefully. A second signal stops it
 immediately.
 

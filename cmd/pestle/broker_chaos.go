@@ -42,6 +42,9 @@ func (f *chaosFlags) machine(path string, log *slog.Logger) (datadir.FS, server.
 		}
 		return dir, server.SystemClock(), err
 	}
+	if _, err := datadir.Check(dir); err != nil { // before the lock file is created
+		return nil, nil, err
+	}
 	l, err := port.Listen(f.address)
 	if err != nil {
 		return nil, nil, err

@@ -9,9 +9,6 @@ var exceptions = []exception{
 		"flag pestle broker --tls-root-ca-file type",
 	}, "They had no effect and are now refused. They return with TLS itself."},
 	{"65b9c6a", []string{
-		"stored broker data",
-	}, "The journal's format changed, and there is no migration yet."},
-	{"65b9c6a", []string{
 		"scenario-key .worlds default",
 		"scenario-key .target.knobs.cache default",
 		"scenario-key .phases.warm_up.within default",

@@ -1,6 +1,6 @@
 // Package datadir manages a broker's data directory. FS abstracts the file system, so that
 // tests and fault injection can replace it. Disk executes the core's effects on journal
-// files. Salvage reads what it can from a journal that is too damaged to start a broker
+// files. Check and Migrate prepare a directory that another release wrote. Salvage reads what it can from a journal that is too damaged to start a broker
 // from.
 package datadir
 
@@ -361,23 +361,24 @@ func (d *Disk) Load(r *core.Recovery) error {
 		return fmt.Errorf("list data directory: %w", err)
 	}
 	var files []core.File
-	for _, name := range names { // sorted by name, and so by sequence number, which has a fixed width
-		if isUnfinished(name) {
-			if err := d.fs.Remove(name); err != nil {
-				return fmt.Errorf("remove unfinished journal file: %w", err)
-			}
-		}
-		n, ours := parseFileName(name)
-		if !ours {
-			continue
-		}
+	for _, n := range journalFiles(names) {
 		size, err := d.Open(n)
 		if err != nil {
 			return err
 		}
 		files = append(files, core.File{Number: n, Size: size})
 	}
-	return r.Load(files, func(n uint64, size int64) ([]byte, error) { return d.ReadAt(n, 0, size) })
+	if err := r.Load(files, func(n uint64, size int64) ([]byte, error) { return d.ReadAt(n, 0, size) }); err != nil {
+		return err
+	}
+	for _, name := range names { // only now, so that a refused directory stays unchanged
+		if isUnfinished(name) {
+			if err := d.fs.Remove(name); err != nil {
+				return fmt.Errorf("remove unfinished journal file: %w", err)
+			}
+		}
+	}
+	return nil
 }
 
 // Open opens journal file n and returns its size in bytes.
@@ -387,7 +388,13 @@ func (d *Disk) Open(n uint64) (size int64, err error) {
 		return 0, fmt.Errorf("open journal file: %w", err)
 	}
 	d.setFile(n, f)
-	if size, err = f.Size(); err != nil {
+	return sizeOf(f, n)
+}
+
+// sizeOf returns the size in bytes of f, which is journal file n.
+func sizeOf(f File, n uint64) (int64, error) {
+	size, err := f.Size()
+	if err != nil {
 		return 0, fmt.Errorf("get the size of journal file %s: %w", FileName(n), err)
 	}
 	if size > maxFile {
