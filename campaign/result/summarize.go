@@ -376,11 +376,7 @@ func status(c *Campaign) (reports.Outcome, string) {
 	asked := c.Seeds * uint64(len(c.Scenarios))
 	switch runs := c.Runs; {
 	case runs.Failed > 0:
-		var list []string
-		for _, f := range c.Findings {
-			list = append(list, f.Property+" in "+page.Counted(f.Rate.K, "run"))
-		}
-		return reports.Failed, fmt.Sprintf("%d of %s failed: %s", runs.Failed, page.Counted(runs.Done, "run"), strings.Join(list, ", "))
+		return reports.Failed, fmt.Sprintf("%d of %s failed: %s", runs.Failed, page.Counted(runs.Done, "run"), runsByProperty(c.Findings))
 	case runs.HarnessError > 0:
 		return reports.HarnessError, fmt.Sprintf("the harness failed in %d of %s: %s", runs.HarnessError, page.Counted(runs.Done, "run"), c.HarnessErrors[0].Example)
 	case runs.Inconclusive > 0:
@@ -395,6 +391,23 @@ func status(c *Campaign) (reports.Outcome, string) {
 		return reports.Inconclusive, fmt.Sprintf("interrupted after %d of %d runs", runs.Done, asked)
 	}
 	return reports.Passed, ""
+}
+
+// runsByProperty lists each property that has a finding, with the runs of all its findings.
+// A failed run belongs to exactly one finding, so the runs can be added up.
+func runsByProperty(findings []Finding) string {
+	var properties []string
+	runs := map[string]int64{}
+	for _, f := range findings {
+		if _, seen := runs[f.Property]; !seen {
+			properties = append(properties, f.Property)
+		}
+		runs[f.Property] += f.Rate.K
+	}
+	for i, p := range properties {
+		properties[i] += " in " + page.Counted(runs[p], "run")
+	}
+	return strings.Join(properties, ", ")
 }
 
 func orEmpty(list []string) []string {
