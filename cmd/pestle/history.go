@@ -9,9 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"pestle/campaign/archive"
-	"pestle/campaign/fleet"
-	"pestle/reports"
-	"pestle/reports/page"
 )
 
 func historyCommand() *cobra.Command {
@@ -52,9 +49,6 @@ deleted. Use --import to add campaigns or single runs from other directories.`,
 			case len(args) > 0:
 				folder = args[0]
 			}
-			if err := checkHistoryFolder(cmd, folder); err != nil {
-				return err
-			}
 			a, err := archive.Open(folder)
 			if err != nil {
 				return err
@@ -87,25 +81,6 @@ deleted. Use --import to add campaigns or single runs from other directories.`,
 	flags.StringArrayVar(&take, "import", nil, "import one campaign, or all campaigns in another `folder`; may be repeated")
 	flags.BoolVar(&asJSON, "json", false, "print the result as one line of JSON")
 	return cmd
-}
-
-// checkHistoryFolder returns a usage error if folder is a single campaign or run instead of
-// their parent, so that no history.db is created inside it. An existing history.db is still
-// opened, because results may have been imported into it.
-func checkHistoryFolder(cmd *cobra.Command, folder string) error {
-	var kind string
-	switch {
-	case hasFile(folder, archive.Name):
-		return nil
-	case hasFile(folder, fleet.ResultsName):
-		kind = "campaign"
-	case hasFile(folder, reports.VerdictName):
-		kind = "run"
-	default:
-		return nil
-	}
-	return fmt.Errorf("%s is a single %s; pass the folder that contains it: pestle %s %s",
-		folder, kind, cmd.Name(), page.QuotedPath(filepath.Join(folder, "..")))
 }
 
 func printChanges(cmd *cobra.Command, a *archive.Archive, first, second string, asJSON bool) error {

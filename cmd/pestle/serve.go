@@ -41,9 +41,6 @@ is sent unencrypted, so use a TLS proxy on untrusted networks.`,
 			if args = historyArgs(args, false); len(args) > 0 {
 				folder = args[0]
 			}
-			if err := checkHistoryFolder(cmd, folder); err != nil {
-				return err
-			}
 			listener, err := net.Listen("tcp", listen)
 			if err != nil {
 				return fmt.Errorf("--listen %s: %w", listen, err)
