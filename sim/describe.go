@@ -53,6 +53,7 @@ func requestName(k step.RequestKind) string {
 		step.ReqPublish: "publish", step.ReqCreateTopic: "create", step.ReqCreateChannel: "create", step.ReqDelete: "delete",
 		step.ReqEmpty: "empty", step.ReqPause: "pause", step.ReqResume: "unpause", step.ReqStats: "stats", step.ReqRead: "read",
 		step.ReqTransfer: "transfer", step.ReqDrain: "drain", step.ReqReplace: "replace",
+		step.ReqAdd: "add", step.ReqRemove: "remove",
 	}[k]
 }
 

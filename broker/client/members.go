@@ -35,6 +35,10 @@ func (c *Clients) clusterRequest(now step.Time, r *step.Request, fx *step.Effect
 		c.changeMembers(now, r, state.MembersChange{Verb: verb, Node: r.Node}, fx)
 	case step.ReqReplace:
 		c.changeMembers(now, r, state.MembersChange{Verb: state.MemberReplace, Node: r.Node, NewNode: r.NewNode, Address: r.Address}, fx)
+	case step.ReqAdd:
+		c.add(now, r, fx)
+	case step.ReqRemove:
+		c.remove(now, r, fx)
 	default:
 		panic(fmt.Sprintf("client: unknown request kind %d", r.Kind))
 	}
@@ -46,7 +50,72 @@ func (c *Clients) changeMembers(now step.Time, r *step.Request, e state.MembersC
 		fx.Reply(r.ID, code, text)
 		return
 	}
-	c.startWithProposal(now, &operation{kind: opManage, http: true, request: r.ID}, proposal.Proposal{Kind: state.KindMembers, Payload: e.Encode(), Essential: true}, fx)
+	p := proposal.Proposal{Kind: state.KindMembers, Payload: e.Encode(), Essential: true}
+	if e.Verb != state.MemberReplace || c.Meta.Member(e.Node).Retired {
+		c.proposeChange(now, r, p, fx)
+		return
+	}
+	if e.NewNode == 0 && c.Meta.Level >= state.Level2 {
+		p.Kind, p.Payload = state.KindMembership, state.Membership{Verb: state.MembershipRemove, Node: e.Node}.Encode()
+	}
+	c.proposeRemoval(now, r, p, fx)
+}
+
+// proposeChange proposes a membership entry and responds to r when the entry is applied.
+func (c *Clients) proposeChange(now step.Time, r *step.Request, p proposal.Proposal, fx *step.Effects) {
+	c.startWithProposal(now, &operation{kind: opManage, http: true, request: r.ID}, p, fx)
+}
+
+// add handles a request to add a node. Repeating the request is harmless.
+func (c *Clients) add(now step.Time, r *step.Request, fx *step.Effects) {
+	if m := c.Meta.Member(r.Node); m != nil && !m.Retired && (m.Address == r.Address || c.peers.AddressOf(r.Node) == r.Address) {
+		fx.Reply(r.ID, "", "")
+	} else if code, text := c.checkAdd(r.Node, r.Address); code != "" {
+		fx.Reply(r.ID, code, text)
+	} else if c.requireLevel(r, state.Level2, "adding a node", fx) {
+		e := state.Membership{Verb: state.MembershipAdd, Node: r.Node, Address: r.Address}
+		c.proposeChange(now, r, proposal.Proposal{Kind: state.KindMembership, Payload: e.Encode(), Essential: true}, fx)
+	}
+}
+
+// checkAdd validates a new node. It returns an error code and message, or empty strings if
+// the node can be added.
+func (c *Clients) checkAdd(node uint64, address string) (code, text string) {
+	switch m := c.Meta.Member(node); {
+	case len(c.Meta.Members) == 0:
+		return "NOT_A_MEMBER", notAMemberText
+	case node == 0:
+		return "INVALID_ARG_NODE", "node IDs start at 1"
+	case address == "" || len(address) > state.MaxAddress:
+		return "INVALID_ADDRESS", fmt.Sprintf("the peer address of node %d must be 1 to %d bytes long", node, state.MaxAddress)
+	case m != nil && m.Retired:
+		return "NODE_ID_USED", c.idTakenText(node)
+	case m != nil:
+		return "NODE_ID_USED", fmt.Sprintf("node %d is already a member, with the address %q; to change its address, restart it with the new address in --cluster", node, c.peers.AddressOf(node))
+	case !c.peers.Listens():
+		return "NO_PEER_ADDRESS", fmt.Sprintf("node %d does not listen for other nodes; restart it with --cluster %[1]d=HOST:PORT, the address at which they will reach it", c.Config.Node)
+	}
+	for _, m := range c.Meta.Members {
+		if !m.Retired && c.peers.AddressOf(m.ID) == address {
+			return "ADDRESS_USED", fmt.Sprintf("node %d has the address %s; to put a new node in its place, run pestle cluster replace", m.ID, address)
+		}
+	}
+	return "", ""
+}
+
+const notAMemberText = "this node has not joined a cluster yet; send the request to a member"
+
+func (c *Clients) idTakenText(node uint64) string {
+	return fmt.Sprintf("node ID %d is already taken, and IDs are never reused; choose one that is not in %v", node, c.memberIDs())
+}
+
+// remove handles a request to remove a node. Repeating the request is harmless.
+func (c *Clients) remove(now step.Time, r *step.Request, fx *step.Effects) {
+	if m := c.Meta.Member(r.Node); m != nil && m.Retired || r.Node == c.Config.Node && c.consensus.HasLeft() {
+		fx.Reply(r.ID, "", "")
+		return
+	}
+	c.changeMembers(now, r, state.MembersChange{Verb: state.MemberReplace, Node: r.Node}, fx)
 }
 
 // checkChange validates a membership change. It returns an error code and message, or empty
@@ -54,6 +123,8 @@ func (c *Clients) changeMembers(now step.Time, r *step.Request, e state.MembersC
 func (c *Clients) checkChange(e state.MembersChange) (code, text string) {
 	old := c.Meta.Member(e.Node)
 	switch {
+	case len(c.Meta.Members) == 0:
+		return "UNKNOWN_NODE", notAMemberText
 	case old == nil:
 		return "UNKNOWN_NODE", fmt.Sprintf("node %d is not a member of the cluster; the known node IDs are %v", e.Node, c.memberIDs())
 	case e.Verb != state.MemberReplace:
@@ -66,7 +137,10 @@ func (c *Clients) checkChange(e state.MembersChange) (code, text string) {
 		return "NODE_GONE", fmt.Sprintf("node %d has already been replaced or removed", e.Node)
 	}
 	if other != nil && !(old.Retired && !other.Retired && other.Address == e.Address) {
-		return "NODE_ID_USED", fmt.Sprintf("node ID %d is already taken, and IDs are never reused; choose one that is not in %v", e.NewNode, c.memberIDs())
+		return "NODE_ID_USED", c.idTakenText(e.NewNode)
+	}
+	if e.NewNode != 0 && !c.peers.Listens() {
+		return c.checkAdd(e.NewNode, e.Address)
 	}
 	return "", ""
 }
@@ -86,7 +160,30 @@ func (c *Clients) MembersChanged(s *consensus.Replica, o consensus.Outcome, fx *
 	if s.Leads {
 		c.Reopen() // removing a node may have deleted ephemeral channels
 	}
+	if code, text := c.lostRace(o); code != "" {
+		for _, w := range o.Waiting {
+			if op, ok := w.(*operation); ok {
+				c.deny(op, code, text, fx)
+			}
+		}
+		return
+	}
 	o.Answer(fx)
+}
+
+// lostRace returns an error code and message if an applied Membership entry had no effect
+// because a conflicting change was committed first.
+func (c *Clients) lostRace(o consensus.Outcome) (code, text string) {
+	e, err := state.DecodeMembership(o.Payload)
+	m := c.Meta.Member(e.Node)
+	switch {
+	case o.Kind != state.KindMembership || err != nil || m == nil:
+	case e.Verb == state.MembershipRemove && !m.Retired:
+		return codeLastNode, lastNodeText(e.Node)
+	case e.Verb == state.MembershipAdd && (m.Retired || m.Address != e.Address):
+		return "NODE_ID_USED", c.idTakenText(e.Node)
+	}
+	return "", ""
 }
 
 // transfer starts a leadership transfer to the requested node, for one group or for all

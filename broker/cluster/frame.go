@@ -55,8 +55,8 @@ const (
 	Messages = 7
 	// Transfer requests a leadership transfer: group · ID of the new leader.
 	Transfer = 8
-	// Welcome is the response to Hello. It has no body, because the frame header carries
-	// the instance numbers.
+	// Welcome is the response to Hello. It needs no body, because the frame header carries
+	// the instance numbers. At the start of a frame, it may carry an introduction.
 	Welcome = 9
 	// Retired tells the receiver that it is no longer a member of any group. It has no
 	// body.
@@ -102,20 +102,24 @@ func (p *Peers) Flush(begun bool, fx *step.Effects) {
 		clear(p.out)
 	}
 	for _, to := range slices.Sorted(maps.Keys(p.out)) {
-		address := p.addressOf(to)
+		address, others := p.addressesOf(to)
 		if address == "" || p.cannotRead(to) { // Drop the items so that they do not pile up. Important ones are resent.
 			delete(p.out, to)
 			continue
+		}
+		if p.introduceTo[to] || !p.Identity.Born && len(p.out[to]) > 0 {
+			p.out[to] = append(p.ownIntroduction().item(), p.out[to]...)
+			delete(p.introduceTo, to)
 		}
 		for items := p.out[to]; len(items) > 0; {
 			n := cutItems(items)
 			from := len(fx.Frames)
 			fx.Frames = Frame{
 				Cluster: p.Identity.Cluster, From: p.Config.Node, Instance: p.Identity.Instance,
-				To: to, Known: p.InstanceOf(to), Address: p.addressOf(p.Config.Node), Begun: begun, Full: p.writer.Why != "", Short: p.writer.Short(), Items: items[:n],
+				To: to, Known: p.InstanceOf(to), Address: p.AddressOf(p.Config.Node), Begun: begun, Full: p.writer.Why != "", Short: p.writer.Short(), Items: items[:n],
 				Levels: p.levels(),
 			}.Append(fx.Frames)
-			fx.Add(step.Effect{Kind: step.FxTell, Node: to, Text: address, Data: slices.Clip(fx.Frames[from:])})
+			fx.Add(step.Effect{Kind: step.FxTell, Node: to, Text: address, Others: others, Data: slices.Clip(fx.Frames[from:])})
 			items = items[n:]
 		}
 		p.out[to] = p.out[to][:0] // The frames hold copies of the items.
@@ -146,20 +150,6 @@ func cutItems(items []byte) (n int) {
 		n = end
 	}
 	return n
-}
-
-// addressOf returns a node's address. It tries the metadata, then the configuration, then
-// the address in the node's last frame.
-func (p *Peers) addressOf(node uint64) string {
-	if m := p.Meta.Member(node); m != nil && m.Address != "" {
-		return m.Address
-	}
-	for _, m := range p.Config.Cluster {
-		if m.ID == node {
-			return m.Address
-		}
-	}
-	return p.addresses[node]
 }
 
 // Frame is one message from one node to another. See frameMagic for its fields and

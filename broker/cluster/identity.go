@@ -26,16 +26,16 @@ import (
 // therefore starts only when nearly all of its nodes are up: three of three, or four of
 // five.
 //
-// A frame is accepted only if its sender is a known member or the frame carries the
-// cluster's ID. The second case is needed because a node that was down during replacements
-// does not know the new members. Only members are told the cluster's ID.
+// A frame with another cluster's ID is rejected; see Peers.admit. A frame with this
+// cluster's ID is accepted even from an unknown sender, because a node that was down during
+// membership changes does not know the new members.
 
 // Identity holds this node's identity and the instance numbers that it has recorded for its
 // peers. Every journal file starts with a copy.
 type Identity struct {
 	Node     uint64
 	Instance uint64
-	Cluster  uint64 // Cluster ID, derived from the initial members; 0 while a joining node has not learned it.
+	Cluster  uint64 // Cluster ID, derived from the founders; 0 while a joining node has not learned it.
 	Born     bool
 	Known    map[uint64]Acquaintance // Recorded peer instances, by node ID.
 	Level    state.Level             // Feature level that this journal is prepared for, or 0 for level 1; see Prepare.
@@ -92,17 +92,6 @@ func DecodeIdentity(in []byte) (Identity, error) {
 	return id, d.Err
 }
 
-// isFromCluster reports whether the sender of a frame belongs to this cluster. A joining
-// node adopts the cluster ID from the first frame sent by a node in its configuration.
-func (p *Peers) isFromCluster(f Frame) bool {
-	id := &p.Identity
-	listed := p.Meta.Member(f.From) != nil || slices.ContainsFunc(p.Config.Cluster, func(m step.Member) bool { return m.ID == f.From })
-	if listed && id.Cluster == 0 {
-		id.Cluster = f.Cluster
-	}
-	return listed || f.Cluster != 0 && f.Cluster == id.Cluster
-}
-
 // recordInstance records a peer's instance number on first contact. It reports whether
 // instance matches the durably recorded number. For a new peer, it returns false until the
 // record is durable.
@@ -128,16 +117,41 @@ func (p *Peers) InstanceOf(node uint64) uint64 {
 	return 0
 }
 
+// electorate returns the nodes of which a majority must record this node before it is
+// bootstrapped: the cluster's voters if a member has reported them, or else the nodes in
+// the configuration. The list may include this node.
+func (p *Peers) electorate() []step.Member {
+	if slices.ContainsFunc(p.reported, func(m step.Member) bool { return m.ID != p.Config.Node }) {
+		return p.reported
+	}
+	return p.Config.Cluster
+}
+
+// waitingTicks is the interval at which a node that is not bootstrapped logs why.
+const waitingTicks = 400
+
 // Introduce sends Hello to the other nodes while this node is not yet bootstrapped.
-func (p *Peers) Introduce() {
+func (p *Peers) Introduce(fx *step.Effects) {
 	if p.Identity.Born || p.bootstrapBatch != 0 {
 		return
 	}
-	for _, m := range p.Config.Cluster {
-		if m.ID != p.Config.Node {
-			p.Send(m.ID, Hello, nil)
+	var silent []uint64
+	for _, m := range p.electorate() {
+		if m.ID == p.Config.Node {
+			continue
+		}
+		if p.Send(m.ID, Hello, nil); !p.vouchers[m.ID] {
+			silent = append(silent, m.ID)
 		}
 	}
+	if p.Ticks%waitingTicks != 0 {
+		return
+	}
+	advice := "start them with the same --cluster and --data-groups; to join a running cluster instead, use an empty data directory and --join"
+	if p.Config.Join {
+		advice = fmt.Sprintf("run pestle cluster add %d --address %s, or pestle cluster replace", p.Config.Node, p.AddressOf(p.Config.Node))
+	}
+	fx.Warn("waiting for other nodes to accept this node", step.IDs("peers", silent), step.Advice(advice))
 }
 
 // addVoucher notes that a peer has recorded this node's instance number. Once a majority of
@@ -148,7 +162,7 @@ func (p *Peers) addVoucher(node uint64, fx *step.Effects) {
 	}
 	p.vouchers[node] = true
 	others, attest := 0, 0
-	for _, m := range p.Config.Cluster {
+	for _, m := range p.electorate() {
 		if m.ID == p.Config.Node {
 			continue
 		}
@@ -186,17 +200,17 @@ func (p *Peers) handleInstanceMismatch(f Frame, fx *step.Effects) {
 	if p.Identity.Born {
 		return
 	}
-	why := fmt.Sprintf("node %d knows node %d as one that has lost its data: an id is used once", f.From, p.Config.Node)
+	why := fmt.Sprintf("node %d knows node %d with other data, so this node has lost its data, and a node ID is never reused", f.From, p.Config.Node)
 	if f.Begun {
 		p.EnterQuarantine(why, "", fx)
 		return
 	}
-	p.EnterQuarantine(why, fmt.Sprintf("if pestle cluster status shows TERM %d for every group at every other node, the cluster has not begun: stop all nodes, empty their data directories and start them again; else %s", replica.FirstTerm, p.replacement()), fx)
+	p.EnterQuarantine(why, fmt.Sprintf("if pestle cluster status shows TERM %d for every group on every other node, the cluster never started: stop all nodes, empty their data directories and restart them; otherwise %s", replica.FirstTerm, p.replacement()), fx)
 }
 
 // replacement returns instructions for the operator on how to replace this node.
 func (p *Peers) replacement() string {
-	return fmt.Sprintf("start a new node under a new id with --join and run pestle cluster replace %d --new ID --address HOST:PORT", p.Config.Node)
+	return fmt.Sprintf("start a new node with a new ID and --join, and run pestle cluster replace %d --new ID --address HOST:PORT", p.Config.Node)
 }
 
 // Begin creates the identity of a node whose journal is empty.
@@ -215,5 +229,14 @@ func (p *Peers) Begin() {
 	p.Identity.Born = len(p.Meta.Members) == 1
 	if p.Identity.Born {
 		p.startAlone()
+	}
+}
+
+// NameSingleNode gives a node that has never had a peer a cluster ID of its own. An ID
+// derived from the member list would be shared by all single nodes, and by the clusters
+// that grow from them. The ID is stored with the first peer that the node records.
+func (p *Peers) NameSingleNode() {
+	if len(p.Meta.Members) == 1 && len(p.Identity.Known) == 0 {
+		p.Identity.Cluster = p.Identity.Instance
 	}
 }

@@ -19,19 +19,28 @@ type Peers struct {
 	bootstrapBatch uint64          // Journal batch that records the node as bootstrapped; 0 if none is pending.
 	vouchers       map[uint64]bool // Peers that have recorded this node's instance number during bootstrap.
 
-	stranger  uint64 // ID of the last sender rejected as not in the cluster, to avoid repeated warnings.
-	addresses map[uint64]string
-	heard     map[uint64]uint64 // Tick of the last frame received from each node.
-	Full      map[uint64]bool   // Nodes that cannot create their next journal file.
-	Short     map[uint64]bool   // Nodes that are waiting for their next journal file and have little room left.
-	out       map[uint64][]byte // Encoded items for the next frame to each node.
+	Voters      []uint64          // Voters of the metadata group, which the consensus layer keeps current.
+	reported    []step.Member     // On a joining node, the voters as a member last reported them.
+	otherIDs    []uint64          // Further IDs of this cluster; see admit.
+	introduceTo map[uint64]bool   // Nodes whose next frame starts with an introduction.
+	ownPending  uint64            // See ReportProgress.
+	pending     map[uint64]uint64 // See Pending.
+	warned      map[uint64]int64  // Monotonic time of the last warning about each rejected sender.
+
+	advertised map[uint64]string // Address in each node's last frame.
+	reached    map[uint64]string // Address at which the driver last connected to each node.
+	heard      map[uint64]uint64 // Tick of the last frame received from each node.
+	Full       map[uint64]bool   // Nodes that cannot create their next journal file.
+	Short      map[uint64]bool   // Nodes that are waiting for their next journal file and have little room left.
+	out        map[uint64][]byte // Encoded items for the next frame to each node.
 }
 
 // New returns the Peers of a node that knows no other node yet.
 func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer) *Peers {
 	return &Peers{
 		Loop: loop, Shared: shared, writer: writer,
-		vouchers: map[uint64]bool{}, addresses: map[uint64]string{}, heard: map[uint64]uint64{}, Full: map[uint64]bool{}, Short: map[uint64]bool{}, out: map[uint64][]byte{},
+		introduceTo: map[uint64]bool{}, pending: map[uint64]uint64{}, warned: map[uint64]int64{}, advertised: map[uint64]string{}, reached: map[uint64]string{},
+		vouchers: map[uint64]bool{}, heard: map[uint64]uint64{}, Full: map[uint64]bool{}, Short: map[uint64]bool{}, out: map[uint64][]byte{},
 	}
 }
 
@@ -43,6 +52,9 @@ func (p *Peers) Active(node uint64) bool {
 	at, ever := p.heard[node]
 	return ever && p.Ticks-at < replica.ElectionTicks
 }
+
+// HeardAfter reports whether a frame from the node arrived after the given tick.
+func (p *Peers) HeardAfter(node, tick uint64) bool { return p.heard[node] > tick }
 
 // IsFull reports whether a node cannot create its next journal file, and so will soon
 // refuse publishes.
@@ -73,12 +85,8 @@ func (p *Peers) Receive(data []byte, fx *step.Effects) (from uint64, items []byt
 		fx.Warn("dropped a frame addressed to another node", step.Int("peer", f.From), step.Int("to", f.To), step.Advice("check the addresses in --cluster"))
 		return 0, nil
 	}
-	if !p.isFromCluster(f) {
-		if p.stranger != f.From {
-			p.stranger = f.From
-			fx.Warn("ignoring a node that is not a member of this cluster", step.Int("peer", f.From), step.String("address", f.Address),
-				step.Advice("to make it a member, run pestle cluster replace"))
-		}
+	in := decodeIntroduction(f.Items)
+	if !p.admit(f, in, fx) {
 		return 0, nil
 	}
 	if f.Known != 0 && f.Known != p.Identity.Instance {
@@ -88,7 +96,10 @@ func (p *Peers) Receive(data []byte, fx *step.Effects) (from uint64, items []byt
 	if !p.acceptLevels(f, fx) {
 		return 0, nil
 	}
-	p.addresses[f.From], p.heard[f.From] = f.Address, p.Ticks
+	if known, met := p.Identity.Known[f.From]; !met || known.instance == f.Instance {
+		p.advertised[f.From], p.heard[f.From] = f.Address, p.Ticks
+		p.readIntroduction(f.From, in)
+	}
 	if delete(p.Full, f.From); f.Full {
 		p.Full[f.From] = true
 	}
@@ -103,7 +114,7 @@ func (p *Peers) Receive(data []byte, fx *step.Effects) (from uint64, items []byt
 		}
 		return 0, nil
 	}
-	if f.Known != 0 {
+	if f.Known != 0 && (f.Cluster != 0 || !p.Config.Join) { // Nodes that are all still joining cannot vouch for each other.
 		p.addVoucher(f.From, fx)
 	}
 	return f.From, f.Items

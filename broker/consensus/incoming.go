@@ -139,18 +139,23 @@ func (c *Consensus) missing(s *Replica) (partition uint32, from, to uint64) {
 	a := s.Incoming
 	for ; a.complete() && a.at < len(a.parts); a.at++ {
 		p := a.parts[a.at]
-		if own := c.Group(s.ID).Partition(p.ID); own != nil {
-			from = own.Next
-		}
-		if f := a.Fetched[p.ID]; f != nil {
-			from = max(from, f.next)
-		}
-		if from = p.NextNeeded(from); from < p.Next {
+		if from := c.nextMissing(s, p); from < p.Next {
 			return p.ID, from, p.Next
 		}
-		from = 0
 	}
 	return 0, 0, 0
+}
+
+// nextMissing returns the first offset that partition p of the incoming state needs and
+// this node lacks.
+func (c *Consensus) nextMissing(s *Replica, p *state.Partition) (from uint64) {
+	if own := c.Group(s.ID).Partition(p.ID); own != nil {
+		from = own.Next
+	}
+	if f := s.Incoming.Fetched[p.ID]; f != nil {
+		from = max(from, f.next)
+	}
+	return p.NextNeeded(from)
 }
 
 // receiveState handles a piece of the state. It accepts pieces only from the leader that

@@ -79,8 +79,9 @@ func (t tickTimer) Expire(now step.Time, fx *step.Effects) {
 	}
 	c.Ticks++
 	c.Birth(fx)
-	c.peers.Introduce()
-	if c.Retired(c.Config.Node) { // No peer sends to a retired node any more.
+	c.peers.Introduce(fx)
+	c.tickMembership()
+	if c.mayLeave() { // No peer sends to a retired node any more.
 		c.leave("", fx)
 		return
 	}
@@ -125,8 +126,9 @@ func (c *Consensus) tickLeader(s *Replica, fx *step.Effects) {
 
 // reconcile takes one step to bring a group's Raft membership closer to the membership in
 // the metadata. A new node is first added as a learner and then promoted to voter. A
-// retired voter is removed only after its replacement can vote. A new node that is slow or
-// never starts does not block other changes.
+// retired voter is removed only after all new nodes can vote, and only while a majority of
+// the remaining voters is active. A new node that is slow or never starts does not block
+// the promotion of others.
 func (c *Consensus) reconcile(s *Replica, peers []replica.Peer, fx *step.Effects) {
 	conf := s.Log.Conf
 	if len(conf.VotersOutgoing) > 0 {
@@ -158,11 +160,14 @@ func (c *Consensus) reconcile(s *Replica, peers []replica.Peer, fx *step.Effects
 			continue
 		}
 		if m.ID != c.Config.Node {
+			if !c.survivesRemoval(s, m.ID) {
+				continue
+			}
 			fx.Point(step.PointRemovalAsked)
 			s.Group.ProposeConf(pb.ConfChangeRemoveNode, m.ID)
 			return
 		}
-		if to := c.successor(s, peers); to != 0 { // A leader does not remove itself.
+		if to := c.heir(s, peers); to != 0 { // A leader does not remove itself.
 			s.Group.Transfer(to)
 		}
 		return

@@ -47,7 +47,7 @@ func (c *Consensus) EnterQuarantine(why string, fx *step.Effects) {
 // leave quarantines this node because it was replaced or removed. If another node reported
 // that, who is a suffix for the log message that names the other node.
 func (c *Consensus) leave(who string, fx *step.Effects) {
-	c.peers.EnterQuarantine(fmt.Sprintf("node %d was replaced or removed%s", c.Config.Node, who), "stop it for ever, nobody needs its data", fx)
+	c.peers.EnterQuarantine(fmt.Sprintf("node %d %s%s", c.Config.Node, removedText, who), "stop it and delete its data directory, which is no longer needed", fx)
 	c.standDown(fx)
 }
 

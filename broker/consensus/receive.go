@@ -25,7 +25,7 @@ func (c *Consensus) Receive(now step.Time, data []byte, fx *step.Effects) {
 		c.standDown(fx)
 		return
 	}
-	if from != 0 && c.Retired(from) {
+	if from != 0 && c.Retired(from) && !c.mayForgetBeingAlone() {
 		c.peers.Send(from, cluster.Retired, nil)
 		return
 	}
@@ -71,7 +71,7 @@ func (c *Consensus) receiveItem(now step.Time, from uint64, kind byte, body []by
 		return nil
 	}
 	if kind == cluster.Retired {
-		c.leave(fmt.Sprintf(", says node %d", from), fx)
+		c.leave(fmt.Sprintf(", according to node %d", from), fx)
 		return nil
 	}
 	d := codec.Decoder{In: body}

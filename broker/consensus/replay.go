@@ -139,6 +139,7 @@ func (c *Consensus) SetClocks() {
 // Start starts the node's Raft groups after recovery, once the whole journal is durable.
 // The groups stay stopped if the node is quarantined or not yet bootstrapped.
 func (c *Consensus) Start(now step.Time, fx *step.Effects) {
+	c.peers.NameSingleNode()
 	for _, s := range c.Replicas {
 		if s.Clock == (replica.Clock{}) {
 			s.Clock = replica.Clock{Log: c.writer.LogTime(now), Mono: now.Mono}

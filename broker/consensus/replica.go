@@ -54,6 +54,9 @@ type Replica struct {
 	past           uint64 // On the leader, the value of Applied between lagTicks and 2*lagTicks ago.
 	recent         uint64 // The latest sample of Applied. It becomes past after lagTicks.
 
+	confBatch      uint64 // Journal batch that records the last membership change as committed.
+	confUnrecorded bool   // That record did not fit in the journal file and must be retried.
+
 	GaveTerm uint64 // Term of the last vote granted to another node since this node started; 0 if none.
 	Gave     uint64 // ID of the node that received the vote of GaveTerm.
 }
@@ -137,7 +140,7 @@ func (c *Consensus) Run(now step.Time, fx *step.Effects) (moved bool) {
 			c.updateLeader(now, s, fx)
 		}
 		if s.Group != nil && s.Group.Broken() != "" {
-			c.EnterQuarantine(fmt.Sprintf("what this node has of group %d contradicts what another node has: %s", s.ID, s.Group.Broken()), fx)
+			c.EnterQuarantine(fmt.Sprintf("this node's log of group %d contradicts another node's: %s", s.ID, s.Group.Broken()), fx)
 			return moved
 		}
 	}
@@ -193,7 +196,7 @@ func (c *Consensus) applyEntry(now step.Time, s *Replica, raw *pb.Entry, fx *ste
 	case replica.KindConf:
 		fx.Point(step.PointMembersChanged)
 		fx.Info("membership changed", step.Int("group", s.ID), step.IDs("voters", s.Log.Conf.Voters), step.IDs("learners", s.Log.Conf.Learners))
-		c.writer.PutUrgent(c.hardRecord(s, s.Log.Hard, s.Applied)) // Without this record, a restart would restore the old membership.
+		c.recordConf(s)
 	default:
 		if err := c.apply(now, s, &o); err != nil {
 			c.cannotApply(o, err, fx)
@@ -464,7 +467,7 @@ func (c *Consensus) Unfinished() (n int) {
 // state has diverged from the proposer's. The node enters quarantine, or exits if it has no
 // peers.
 func (c *Consensus) cannotApply(o Outcome, err error, fx *step.Effects) {
-	why := fmt.Sprintf("entry %d of group %d is committed and cannot be applied: %v", o.index, o.Group, err)
+	why := fmt.Sprintf("entry %d of group %d is committed but cannot be applied: %v", o.index, o.Group, err)
 	if c.exitIfNewer(why, err, fx) {
 		return
 	}

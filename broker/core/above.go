@@ -57,7 +57,7 @@ func (c above) Repaired(s *consensus.Replica) {
 func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome, fx *step.Effects) {
 	if o.Group == 0 {
 		switch {
-		case o.Kind == state.KindMembers:
+		case o.Kind == state.KindMembers || o.Kind == state.KindMembership:
 			c.clients.MembersChanged(s, o, fx)
 			return
 		case o.Kind == state.KindLevel:
@@ -106,7 +106,7 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 // create one is refused. Their clients are expected to retry.
 func (c above) Refused(kind uint8, why string, fx *step.Effects) {
 	switch kind {
-	case state.KindPublish, state.KindMembers, state.KindDelete, state.KindControl:
+	case state.KindPublish, state.KindMembers, state.KindMembership, state.KindDelete, state.KindControl:
 		return
 	}
 	c.clients.RefuseWaiting(why, fx)

@@ -164,7 +164,7 @@ func TestWipedAndReplaced(t *testing.T) {
 	before := c.disks[gone]
 	r := c.boot(gone, c.cfg)
 	c.pass(3 * second)
-	if why := r.core.Quarantined(); !strings.Contains(why, "an id is used once") {
+	if why := r.core.Quarantined(); !strings.Contains(why, "a node ID is never reused") {
 		t.Fatalf("a wiped node goes on: %q", why)
 	}
 	c.publish(c.leader(0), "OK", "d")
@@ -404,7 +404,7 @@ func TestWipedBeforeBirth(t *testing.T) {
 	c.pass(second)
 	c.boot(3, c.cfg)
 	c.pass(10 * second)
-	const advice = "stop all nodes, empty their data directories and start them again"
+	const advice = "stop all nodes, empty their data directories and restart them"
 	if q := c.nodes[2].core.Quarantined(); !strings.Contains(q, advice) {
 		t.Errorf("the node that was wiped says %q", q)
 	}
@@ -437,7 +437,7 @@ func TestAnotherNodesJournal(t *testing.T) {
 	r := c.nodes[2]
 	c.kill(2)
 	r.cfg.Node = 1
-	if err := r.tryStart(); err == nil || !strings.Contains(err.Error(), "belongs to node 2, but --node-id is 1; give it its own data directory") {
+	if err := r.tryStart(); err == nil || !strings.Contains(err.Error(), "belongs to node 2, but --node-id is 1; start with --node-id 2") {
 		t.Errorf("node 1 on node 2's journal: %v", err)
 	}
 	r.cfg.Node = 2

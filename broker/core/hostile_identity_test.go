@@ -157,7 +157,7 @@ func TestTwoNodesWithOneID(t *testing.T) {
 		}
 		twin.outbox = nil
 	}
-	if twin.core.peers.Identity.Born || !strings.Contains(twin.core.Quarantined(), "an id is used once") {
+	if twin.core.peers.Identity.Born || !strings.Contains(twin.core.Quarantined(), "a node ID is never reused") {
 		t.Errorf("the twin of node 2 takes part: %q", twin.core.Quarantined())
 	}
 	c.publish(2, "OK", "b")

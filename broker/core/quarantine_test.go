@@ -9,6 +9,8 @@ import (
 
 	"pestle/broker/cluster"
 	"pestle/broker/consensus"
+	"pestle/broker/proposal"
+	"pestle/broker/state"
 	"pestle/broker/step"
 )
 
@@ -130,7 +132,9 @@ func TestLaggingNodeRetiresNoMember(t *testing.T) {
 		at := fmt.Sprint("node-", id)
 		cfg.Cluster = append(cfg.Cluster, step.Member{ID: id, Address: at})
 		l.boot(id, cfg)
-		l.manage(l.leader(0), step.Request{Kind: step.ReqReplace, Node: old, NewNode: id, Address: at})
+		// A request would be refused while a node is down, but an older release proposes this entry.
+		e := state.MembersChange{Verb: state.MemberReplace, Node: old, NewNode: id, Address: at}
+		l.nodes[l.leader(0)].core.consensus.Propose(proposal.Proposal{Kind: state.KindMembers, Payload: e.Encode(), Essential: true})
 		l.pass(10 * second)
 	}
 	third := l.other(l.lead, l.away)

@@ -267,7 +267,7 @@ func (r *Recovery) advise(err error) error {
 	case err == nil || isNewer(err):
 		return err
 	case r.foreign:
-		return fmt.Errorf("%w; give it its own data directory", err)
+		return fmt.Errorf("%w; start with --node-id %d. A node's ID cannot change: a new node needs an empty data directory, --join and pestle cluster add", err, r.c.peers.Identity.Node)
 	case len(r.c.Config.Cluster) > 1:
 		return fmt.Errorf("%w. This node belongs to a cluster, so do not restore it from a copy: start a new node with a new ID and --join, and run pestle cluster replace %d --new ID --address HOST:PORT", err, r.c.Config.Node)
 	}
@@ -294,7 +294,7 @@ func (r *Recovery) replay(file uint64, size int64, batches []journal.Batch) erro
 				return newerJournalError(file, err)
 			}
 			if r.foreign {
-				return fmt.Errorf("journal file %d: %w", file, err)
+				return err
 			}
 			if err != nil {
 				return fmt.Errorf("journal file %d, record at offset %d: %w; this is a bug or data corruption: keep the data directory and report it", file, record.At, err)
@@ -322,7 +322,7 @@ func (r *Recovery) replayRecord(file uint64, stamp int64, record journal.Record,
 	case state.RecordIdentity:
 		if c.peers.Identity, err = cluster.DecodeIdentity(record.Payload); err == nil && c.peers.Identity.Node != c.Config.Node {
 			r.foreign = true
-			err = fmt.Errorf("the journal belongs to node %d, but --node-id is %d", c.peers.Identity.Node, c.Config.Node)
+			err = fmt.Errorf("the data directory belongs to node %d, but --node-id is %d", c.peers.Identity.Node, c.Config.Node)
 		}
 		return cmp.Or(err, c.checkLevel())
 	case state.RecordMessages:
@@ -383,6 +383,9 @@ func (r *Recovery) Finish(now step.Time, fx *step.Effects) (*Core, error) {
 		return nil, r.failed
 	}
 	c := r.c
+	if err := c.checkFlags(); err != nil {
+		return nil, err
+	}
 	c.Now, c.startWall = now, now.Wall
 	if r.unlisted != "" {
 		fx.Warn("fast recovery failed, so the whole journal was read", step.String("reason", r.unlisted))

@@ -41,11 +41,18 @@ func (c *Core) health() string {
 func (c *Core) clusterStats(s *step.Stats) {
 	s.Level = c.Meta.Level
 	for _, m := range c.Meta.Members {
-		if m.Retired {
+		switch voting := c.consensus.VotingGroups(m.ID); {
+		case c.consensus.Leaving(m.ID):
+			s.Leaving = append(s.Leaving, m.ID)
 			continue
+		case m.Retired || m.ID == c.Config.Node && c.consensus.HasLeft():
+			s.Removed = append(s.Removed, m.ID)
+			continue
+		case voting <= int(c.Meta.Groups):
+			s.Joining = append(s.Joining, step.Joining{Node: m.ID, Reachable: m.ID == c.Config.Node || c.peers.Reachable(m.ID), Voting: voting, Pending: c.peers.Pending(m.ID)})
 		}
 		learner := len(c.consensus.Replicas) > 0 && slices.Contains(c.consensus.Replicas[0].Log.Conf.Learners, m.ID)
-		s.Cluster = append(s.Cluster, step.Member{ID: m.ID, Address: m.Address, Learner: learner})
+		s.Cluster = append(s.Cluster, step.Member{ID: m.ID, Address: c.peers.AddressOf(m.ID), Learner: learner})
 		s.Releases = append(s.Releases, c.peers.ReleaseOf(m.ID))
 		if m.Draining {
 			s.Draining = append(s.Draining, m.ID)

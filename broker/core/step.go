@@ -61,6 +61,8 @@ func (c *Core) handle(now step.Time, ev step.Event, fx *step.Effects) {
 		c.clients.Requested(now, ev.Request, fx)
 	case step.EvTold:
 		c.consensus.Receive(now, ev.Data, fx)
+	case step.EvReached:
+		c.peers.Reached(ev.Node, ev.Text)
 	case step.EvStop:
 		c.stop(now, fx)
 	default:

@@ -21,6 +21,18 @@ type ClusterStatus struct {
 	Draining   []uint64       `json:"draining"` // nodes that must not become leader
 	Groups     []GroupStatus  `json:"groups"`   // sorted by group; group 0 holds the metadata
 	Level      int            `json:"level"`    // the cluster's feature level
+
+	Joining []JoiningStatus `json:"joining,omitempty"` // members that do not vote in every group yet
+	Leaving []uint64        `json:"leaving,omitempty"` // removed or replaced nodes that a group still needs
+	Removed []uint64        `json:"removed,omitempty"` // nodes whose removal is complete
+}
+
+// JoiningStatus is the progress of a node that is being added.
+type JoiningStatus struct {
+	Node      uint64 `json:"node"`
+	Reachable bool   `json:"reachable"`        // the queried node has heard from it recently
+	Voting    int    `json:"voting_groups"`    // number of groups in which it votes
+	Pending   uint64 `json:"pending_messages"` // upper bound on the messages that it still has to copy
 }
 
 // MemberStatus describes one cluster member, as recorded in the metadata group.
@@ -98,6 +110,10 @@ func describeCluster(st *step.Stats) ClusterStatus {
 		Draining: append([]uint64{}, st.Draining...),
 		Groups:   describeGroups(st.Groups),
 	}
+	out.Leaving, out.Removed = st.Leaving, st.Removed
+	for _, j := range st.Joining {
+		out.Joining = append(out.Joining, JoiningStatus(j))
+	}
 	for _, m := range st.Cluster {
 		out.Members = append(out.Members, MemberStatus{ID: m.ID, Address: m.Address, Learner: m.Learner})
 	}
@@ -168,6 +184,30 @@ func (s *Server) replace(r *http.Request) (any, error) {
 			return req, &httpError{http.StatusBadRequest, "INVALID_ARG_ADDRESS", fmt.Sprintf("address %q: give host:port, where the other nodes reach node %d", req.Address, req.NewNode)}
 		}
 		return req, nil
+	})
+}
+
+// add handles POST /cluster/add?node=&address=, which adds a node that was started, or will
+// be started, to join the cluster.
+func (s *Server) add(r *http.Request) (any, error) {
+	return s.change(r, func(values url.Values) (step.Request, error) {
+		node, err := nodeOf(values, "node")
+		if err != nil {
+			return step.Request{}, err
+		}
+		address := values.Get("address")
+		if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" {
+			return step.Request{}, &httpError{http.StatusBadRequest, "INVALID_ARG_ADDRESS", fmt.Sprintf("address %q must be the host:port at which the other nodes reach node %d", address, node)}
+		}
+		return step.Request{Kind: step.ReqAdd, Node: node, Address: address}, nil
+	})
+}
+
+// remove handles POST /cluster/remove?node=, which removes a node from the cluster.
+func (s *Server) remove(r *http.Request) (any, error) {
+	return s.change(r, func(values url.Values) (step.Request, error) {
+		node, err := nodeOf(values, "node")
+		return step.Request{Kind: step.ReqRemove, Node: node}, err
 	})
 }
 

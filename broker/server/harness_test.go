@@ -268,6 +268,7 @@ const (
 	childDir    = "PESTLE_TEST_CHILD_DIR"
 	childMemory = "PESTLE_TEST_CHILD_MEMORY"
 	childNode   = "PESTLE_TEST_CHILD_NODE"  // the child's node ID in a cluster
+	childJoin   = "PESTLE_TEST_CHILD_JOIN"  // if set, the child waits to be added to a cluster
 	childPeers  = "PESTLE_TEST_CHILD_PEERS" // the addresses of nodes 1, 2, …, comma-separated
 )
 
@@ -300,7 +301,7 @@ func runChild(dir string) error {
 		for i, address := range strings.Split(os.Getenv(childPeers), ",") {
 			cfg.Core.Cluster = append(cfg.Core.Cluster, step.Member{ID: uint64(i + 1), Address: address})
 		}
-		cfg.Core.DataGroups = 2
+		cfg.Core.DataGroups, cfg.Core.DefaultGroups, cfg.Core.Join = 2, true, os.Getenv(childJoin) != ""
 		cfg.PeerAddress = cfg.Core.Cluster[cfg.Core.Node-1].Address
 	}
 	s, err := Open(cfg)

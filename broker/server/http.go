@@ -54,6 +54,8 @@ func (s *Server) newHTTP() *http.Server {
 		{"POST", "/cluster/transfer", s.transfer},
 		{"POST", "/cluster/drain", s.drain},
 		{"POST", "/cluster/replace", s.replace},
+		{"POST", "/cluster/add", s.add},
+		{"POST", "/cluster/remove", s.remove},
 		{"POST", "/cluster/upgrade", s.upgrade},
 		{"POST", "/pub", s.publish},
 		{"POST", "/mpub", s.multiPublish},
@@ -172,7 +174,8 @@ func replyError(r step.Reply) error {
 		return nil
 	case strings.HasSuffix(r.Code, "_NOT_FOUND"), strings.HasPrefix(r.Code, "UNKNOWN_"):
 		return &httpError{http.StatusNotFound, r.Code, r.Text}
-	case strings.HasSuffix(r.Code, "_USED"), r.Code == "NODE_GONE", r.Code == "FEATURE_LEVEL_TOO_LOW", r.Code == "UPGRADE_BLOCKED":
+	case strings.HasSuffix(r.Code, "_USED"), r.Code == "NODE_GONE", r.Code == "FEATURE_LEVEL_TOO_LOW", r.Code == "UPGRADE_BLOCKED",
+		r.Code == "MAJORITY_AT_RISK", r.Code == "LAST_NODE", r.Code == "NO_PEER_ADDRESS", r.Code == "NOT_A_MEMBER":
 		return &httpError{http.StatusConflict, r.Code, r.Text}
 	case strings.HasSuffix(r.Code, "_TOO_BIG"):
 		return &httpError{http.StatusRequestEntityTooLarge, r.Code, r.Text}

@@ -307,7 +307,7 @@ func (l *loop) applyEffects(now step.Time) (done bool, err error) {
 		case step.FxRead:
 			l.disk.Reads.Put(*e)
 		case step.FxTell:
-			l.peers.Tell(e.Node, e.Text, e.Data)
+			l.peers.Tell(e.Node, e.Text, e.Data, e.Others...)
 		case step.FxReply:
 			l.reply(e.Request, *e.Reply)
 		case step.FxLog:

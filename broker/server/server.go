@@ -98,7 +98,7 @@ func Open(cfg Config) (*Server, error) {
 	if err := s.listenAll(); err != nil {
 		return nil, errors.Join(err, s.closeListeners(), lock.Close())
 	}
-	s.peers = peer.New(peer.Config{Node: cfg.Core.Node, Listener: s.peerListener, Deliver: s.deliverFrame, Log: cfg.Log})
+	s.peers = peer.New(peer.Config{Node: cfg.Core.Node, Listener: s.peerListener, Deliver: s.deliverFrame, Reached: s.reachedPeer, Log: cfg.Log})
 	s.http = s.newHTTP()
 	return s, nil
 }
@@ -242,6 +242,11 @@ func (s *Server) deliverFrame(f *peer.Frame) {
 		return
 	}
 	s.mail.Put(message{event: step.Event{Kind: step.EvTold, Data: f.Data}, frame: f})
+}
+
+// reachedPeer tells the core at which address another node has responded.
+func (s *Server) reachedPeer(node uint64, address string) {
+	s.mail.Put(message{event: step.Event{Kind: step.EvReached, Node: node, Text: address}})
 }
 
 func (s *Server) serveHTTP() {

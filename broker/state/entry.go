@@ -344,6 +344,8 @@ func CheckEntry(group uint32, kind uint8, payload []byte, longest int64) error {
 		_, err = decodeChannelCreate(payload)
 	case KindChannelLeave:
 		_, err = DecodeChannelLeave(payload)
+	case KindMembership:
+		_, err = DecodeMembership(payload)
 	case KindMembers:
 		_, err = decodeMembersChange(payload)
 	case KindDelete:
@@ -383,5 +385,5 @@ func CheckEntry(group uint32, kind uint8, payload []byte, longest int64) error {
 
 // isMetadataKind reports whether entries of the given kind belong only in group 0.
 func isMetadataKind(kind uint8) bool {
-	return kind <= KindChannelLeave || kind == KindMembers || kind == KindDelete || kind == KindLevel
+	return kind <= KindChannelLeave || kind == KindMembers || kind == KindMembership || kind == KindDelete || kind == KindLevel
 }

@@ -27,6 +27,7 @@ type member struct {
 	Address  string
 	Retired  bool // the node was permanently replaced or removed
 	Draining bool // the node should not be a leader
+	Added    bool // the node was added by a Membership entry, so the founders' flags need not list it
 }
 
 // Member returns the node with the given ID, or nil if it has never been in the cluster.
@@ -142,7 +143,7 @@ func (m *Metadata) Closed(t *Topic, id uint32) bool { return id <= m.channels &&
 // Apply applies one entry and returns the name of the affected topic.
 func (m *Metadata) Apply(kind uint8, payload []byte) (string, error) {
 	topic, err := m.apply(kind, payload)
-	if kind == KindDelete || kind == KindChannelLeave || kind == KindMembers {
+	if kind == KindDelete || kind == KindChannelLeave || kind == KindMembers || kind == KindMembership {
 		m.Settings.prune(m.hasOwner)
 	}
 	return topic, err
@@ -178,6 +179,8 @@ func (m *Metadata) apply(kind uint8, payload []byte) (string, error) {
 		}
 		m.createChannel(e)
 		return e.Topic, nil
+	case KindMembership:
+		return "", m.applyMembership(payload)
 	case KindMembers:
 		e, err := decodeMembersChange(payload)
 		if err != nil {
@@ -277,6 +280,9 @@ func (m *Metadata) Checkpoint() []byte {
 		if x.Draining {
 			flags |= 2
 		}
+		if x.Added {
+			flags |= 4
+		}
 		dst = append(codec.AppendWord(codec.AppendUint(dst, x.ID), x.Address), flags)
 	}
 	dst = codec.AppendUint(dst, uint64(len(m.Topics)))
@@ -305,7 +311,7 @@ func LoadMetadata(in []byte) (*Metadata, error) {
 	for range d.Count(3) {
 		x := member{ID: d.Uint(), Address: d.Text(MaxAddress)}
 		flags := d.Byte()
-		x.Retired, x.Draining = flags&1 != 0, flags&2 != 0
+		x.Retired, x.Draining, x.Added = flags&1 != 0, flags&2 != 0, flags&4 != 0
 		m.Members = append(m.Members, x)
 	}
 	for range d.Count(4) {

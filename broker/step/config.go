@@ -29,17 +29,21 @@ type Config struct {
 	// DataGroups is the number of Raft groups over which a new cluster spreads its
 	// partitions. Default: 1.
 	DataGroups uint32
+	// DefaultGroups means that the operator did not choose DataGroups, so the node accepts
+	// whatever number its cluster has. Otherwise it refuses to run with another number.
+	DefaultGroups bool
 	// Salt is a random number that differs each time the node starts. Clients must not be
 	// able to guess it; see package journal.
 	Salt uint64
 
 	Node uint64 // This node's ID. Default: 1.
-	// Cluster lists the initial members of a new cluster, including this node. It has no
-	// effect once the journal holds a membership. Default: this node alone.
+	// Cluster lists the initial members of a new cluster, including this node. Once the
+	// journal holds a membership, Cluster only gives the nodes' current addresses, and the
+	// node refuses to start if it contradicts the journal. Default: this node alone.
 	Cluster []Member
 	// Join makes a node with an empty journal wait to be added to a running cluster
-	// (ReqReplace) instead of starting a new one. Cluster then only gives the addresses of
-	// the other nodes.
+	// (ReqAdd or ReqReplace) instead of starting a new one. Cluster then needs to list only
+	// this node and one running member.
 	Join bool
 	// Tick is the interval between Raft ticks, in ns. A follower starts an election after
 	// 16 to 32 ticks without a leader. Default: 25 ms.
@@ -77,7 +81,7 @@ func (cfg Config) WithDefaults() Config {
 		cfg.CacheBytes = defaultCacheBytes
 	}
 	if cfg.DataGroups == 0 {
-		cfg.DataGroups = 1
+		cfg.DataGroups, cfg.DefaultGroups = 1, true
 	}
 	if cfg.Node == 0 {
 		cfg.Node = 1

@@ -37,6 +37,7 @@ const (
 	EvRequest                      // Request arrived.
 	EvTold                         // Data arrived from another node's FxTell. Frames may be lost, delayed, duplicated or reordered.
 	EvStop                         // A graceful stop was requested. No new connections follow.
+	EvReached                      // The driver connected to the peer Node at address Text. Reporting this is optional.
 )
 
 // Event is one input of the core.
@@ -49,6 +50,7 @@ type Event struct {
 	Failed  bool
 	Text    string
 	Request *Request
+	Node    uint64
 }
 
 // Member is one node of a cluster.
@@ -77,8 +79,9 @@ const (
 	FxRemove // Delete File.
 	FxRead   // Read N bytes at Offset of File, then report EvRead.
 	FxReply  // Respond to Request with Reply.
-	// FxTell sends Data to the peer Node at address Text. The driver may drop the frame,
-	// and must drop it rather than block for long. Data is valid until Effects.Reset.
+	// FxTell sends Data to the peer Node at address Text or, if the peer is not there, at
+	// one of Others. The driver may drop the frame, and must drop it rather than block for
+	// long. Data is valid until Effects.Reset.
 	FxTell
 	FxLog     // Log the message Text with Attrs at severity Level.
 	FxExit    // Exit now with a non-zero status, without further writes or acknowledgements. Text is the reason.
@@ -109,6 +112,7 @@ type Effect struct {
 	Leads   uint32 // For an FxLog that announces leadership, the data group that this node now leads; otherwise 0.
 	Text    string
 	Attrs   []Attr
+	Others  []string
 	Request RequestID
 	Reply   *Reply
 	Node    uint64
@@ -173,6 +177,8 @@ const (
 	ReqDrain                                // Move all leadership off Node so that it can be stopped. With Undo, let it lead again.
 	ReqReplace                              // Replace Node with the joining node NewNode at Address. If NewNode is 0, only remove Node.
 	ReqUpgrade                              // Start to raise the cluster's feature level. It is done when Stats.Level has risen.
+	ReqAdd                                  // Add the joining node Node, whose peer address is Address.
+	ReqRemove                               // Remove Node. Unlike ReqReplace, it succeeds if Node has already been removed.
 )
 
 // AllGroups as Request.Group means every group.
@@ -291,10 +297,21 @@ type Stats struct {
 	Releases   []Release    // Software of each member, in the order of Cluster.
 	Level      uint8        // The cluster's feature level.
 	Draining   []uint64     // IDs of the drained nodes, which should not lead.
+	Joining    []Joining    // Members that do not vote in every group yet.
+	Leaving    []uint64     // IDs of the removed or replaced nodes that a group still needs.
+	Removed    []uint64     // IDs of the nodes whose removal is complete.
 	Groups     []GroupStats // Indexed by group ID.
 	Quarantine string       // Why the node is quarantined and how to replace it; empty if it is not quarantined.
 	Topics     []TopicStats
 	Producers  []ClientStats
+}
+
+// Joining is the progress of a node that is being added.
+type Joining struct {
+	Node      uint64
+	Reachable bool   // The node was heard from recently.
+	Voting    int    // Number of groups in which the node votes.
+	Pending   uint64 // Upper bound on the number of messages that the node still has to copy.
 }
 
 // TopicStats holds the counters of one topic. Depth counts the messages that no channel has

@@ -1,7 +1,5 @@
 package step
 
-import "fmt"
-
 // Point is a named place in the core's code on which a fault can be triggered. A step
 // records each point that it passes in Effects.Points. Passing a point has no other effect.
 type Point uint8
@@ -200,8 +198,3 @@ func (p Point) String() string {
 
 // Point records that the step passed p.
 func (fx *Effects) Point(p Point) { fx.Points = append(fx.Points, p) }
-
-// Log adds a formatted line to the operator's log. Use Info, Warn or Error instead.
-func (fx *Effects) Log(level Level, format string, args ...any) {
-	fx.Add(Effect{Kind: FxLog, Level: level, Text: fmt.Sprintf(format, args...)})
-}

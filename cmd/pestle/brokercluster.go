@@ -21,6 +21,8 @@ type clusterFlags struct {
 	join    bool
 	groups  uint32
 	level   uint8
+
+	groupsFlag *pflag.Flag // --data-groups, to find out whether it was given
 }
 
 // maxDataGroups is the upper limit of --data-groups. No machine benefits from more Raft
@@ -28,12 +30,13 @@ type clusterFlags struct {
 const maxDataGroups = 64
 
 func (f *clusterFlags) define(flags *pflag.FlagSet) {
-	flags.Uint64Var(&f.node, "node-id", 1, "`number` of this node, from 1; never used again for a node that lost its data")
+	flags.Uint64Var(&f.node, "node-id", 1, "`ID` of this node, from 1; never reuse the ID of a node that was removed or lost its data")
 	flags.StringVar(&f.peer, "peer-address", "", "`host:port` to listen on for other nodes (default this node's address in --cluster)")
-	flags.StringVar(&f.cluster, "cluster", "", "`nodes` that a new cluster begins with, this one among them: 1=host:port,2=host:port,3=host:port")
-	flags.BoolVar(&f.join, "join", false, "wait to be added to a running cluster; --cluster tells where its nodes are")
 	flags.Uint8Var(&f.level, "initial-feature-level", 0, "feature `level` of a new cluster, the same on every node; 1 keeps its data readable by release 4a60afa (default the highest)")
-	flags.Uint32Var(&f.groups, "data-groups", 4, "`number` of groups, each with a leader of its own, that topics are spread over, 1 to 64; the same on every node")
+	flags.StringVar(&f.cluster, "cluster", "", "`nodes` of the cluster, including this one: 1=host:port,2=host:port,3=host:port")
+	flags.BoolVar(&f.join, "join", false, "wait to be added to a running cluster (pestle cluster add); --cluster must list at least one of its nodes")
+	flags.Uint32Var(&f.groups, "data-groups", 4, "`number` of Raft groups that topics are spread over, 1 to 64; fixed when the cluster is created")
+	f.groupsFlag = flags.Lookup("data-groups")
 }
 
 // set validates the cluster flags and copies them into cfg.
@@ -49,12 +52,13 @@ func (f *clusterFlags) set(cfg *step.Config) error {
 	}
 	cfg.InitialLevel = f.level
 	cfg.Node, cfg.DataGroups, cfg.Join = f.node, f.groups, f.join
+	cfg.DefaultGroups = !f.groupsFlag.Changed
 	if f.cluster == "" {
 		switch {
 		case f.join:
-			return fmt.Errorf("--join needs --cluster with the nodes of the running cluster")
+			return fmt.Errorf("--join needs --cluster with at least one node of the running cluster")
 		case f.peer != "":
-			return fmt.Errorf("--peer-address needs --cluster with the nodes that may connect, or this one alone: %d=%s", f.node, f.peer)
+			return fmt.Errorf("--peer-address needs --cluster; for a single node, use --cluster %d=%s", f.node, f.peer)
 		}
 		return nil
 	}
@@ -74,10 +78,10 @@ func (f *clusterFlags) resolveSelf(members []step.Member) ([]step.Member, error)
 	case at >= 0 && f.peer == "":
 		f.peer = members[at].Address
 	case at < 0 && !f.join:
-		return nil, fmt.Errorf("--cluster %q does not have node %d, which is this one (--node-id)", f.cluster, f.node)
+		return nil, fmt.Errorf("--cluster %q does not list this node (--node-id %d); to add it to that cluster, start it with --join and run pestle cluster add", f.cluster, f.node)
 	case at < 0:
 		if err := checkAddress(f.peer); err != nil {
-			return nil, fmt.Errorf("--peer-address, where the other nodes reach this one when --cluster does not tell: %w", err)
+			return nil, fmt.Errorf("--peer-address is required because --cluster does not list this node: %w", err)
 		}
 		members = append(members, step.Member{ID: f.node, Address: f.peer})
 	}
@@ -90,7 +94,7 @@ func parseMembers(text string) ([]step.Member, error) {
 	for entry := range strings.SplitSeq(text, ",") {
 		id, address, found := strings.Cut(entry, "=")
 		if !found {
-			return nil, fmt.Errorf("%q is not a node; give id=host:port", entry)
+			return nil, fmt.Errorf("%q must have the form id=host:port", entry)
 		}
 		node, err := parseNode(id)
 		if err != nil {
@@ -101,7 +105,7 @@ func parseMembers(text string) ([]step.Member, error) {
 		}
 		for _, m := range members {
 			if m.ID == node {
-				return nil, fmt.Errorf("node %d is there twice", node)
+				return nil, fmt.Errorf("node %d is listed twice", node)
 			}
 			if m.Address == address {
 				return nil, fmt.Errorf("nodes %d and %d have the same address", m.ID, node)
@@ -116,7 +120,7 @@ func parseMembers(text string) ([]step.Member, error) {
 func parseNode(text string) (uint64, error) {
 	node, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || node == 0 {
-		return 0, fmt.Errorf("%q is not a node's id; ids are numbers from 1", text)
+		return 0, fmt.Errorf("invalid node ID %q: it must be a number, 1 or higher", text)
 	}
 	return node, nil
 }
@@ -125,11 +129,11 @@ func parseNode(text string) (uint64, error) {
 func checkAddress(address string) error {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
-		return fmt.Errorf("%w; give host:port", err)
+		return fmt.Errorf("%w; it must be host:port", err)
 	}
 	n, err := strconv.ParseUint(port, 10, 16)
 	if err != nil || n == 0 || host == "" {
-		return fmt.Errorf("%q cannot be dialled; give host:port with a port from 1 to 65535", address)
+		return fmt.Errorf("invalid address %q: it must be host:port with a port from 1 to 65535", address)
 	}
 	return nil
 }

@@ -16,15 +16,15 @@ func TestBrokerFlagsMakeACluster(t *testing.T) {
 		want       step.Config
 		peer       string
 	}{
-		{"a broker alone", "", step.Config{Node: 1, DataGroups: 4}, ""},
+		{"a broker alone", "", step.Config{Node: 1, DataGroups: 4, DefaultGroups: true}, ""},
 		{"a node of three", "--node-id=2 --cluster=1=a:1,2=b:1,3=[::1]:1 --data-groups=7",
 			step.Config{Node: 2, DataGroups: 7, Cluster: three}, "b:1"},
 		{"behind another address", "-node-id 3 -cluster 1=a:1,2=b:1,3=[::1]:1 -peer-address :9",
-			step.Config{Node: 3, DataGroups: 4, Cluster: three}, ":9"},
+			step.Config{Node: 3, DataGroups: 4, DefaultGroups: true, Cluster: three}, ":9"},
 		{"a node that joins", "--node-id=4 --join --cluster=1=a:1,2=b:1,3=[::1]:1 --peer-address=d:1",
-			step.Config{Node: 4, DataGroups: 4, Cluster: append(three[:3:3], step.Member{ID: 4, Address: "d:1"}), Join: true}, "d:1"},
+			step.Config{Node: 4, DataGroups: 4, DefaultGroups: true, Cluster: append(three[:3:3], step.Member{ID: 4, Address: "d:1"}), Join: true}, "d:1"},
 		{"a node that joins behind another address", "--node-id=3 --join --cluster=1=a:1,2=b:1,3=[::1]:1 --peer-address=:9",
-			step.Config{Node: 3, DataGroups: 4, Cluster: three, Join: true}, ":9"},
+			step.Config{Node: 3, DataGroups: 4, DefaultGroups: true, Cluster: three, Join: true}, ":9"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			f, _, err := parseBroker(strings.Fields(test.args)...)
@@ -53,20 +53,20 @@ func TestBrokerRefusesWrongClusters(t *testing.T) {
 		{"--data-groups=0", "--data-groups is 0; it must be 1 to 64"},
 		{"--data-groups=65", "--data-groups is 65; it must be 1 to 64"},
 		{"--join", "--join needs --cluster"},
-		{"--peer-address=a:1 --node-id=5", "--peer-address needs --cluster with the nodes that may connect, or this one alone: 5=a:1"},
-		{"--cluster=a:1", `--cluster "a:1": "a:1" is not a node; give id=host:port`},
-		{"--cluster=1=a:1,", `"" is not a node; give id=host:port`},
-		{"--cluster=0=a:1", `"0" is not a node's id; ids are numbers from 1`},
-		{"--cluster=-1=a:1", `"-1" is not a node's id; ids are numbers from 1`},
-		{"--cluster=1=a", "node 1: address a: missing port in address; give host:port"},
-		{"--cluster=1=:1", `node 1: ":1" cannot be dialled; give host:port with a port from 1 to 65535`},
-		{"--cluster=1=a:0", `node 1: "a:0" cannot be dialled`},
-		{"--cluster=1=a:65536", `node 1: "a:65536" cannot be dialled`},
-		{"--cluster=1=a:1,2=b:1,1=c:1", "node 1 is there twice"},
+		{"--peer-address=a:1 --node-id=5", "--peer-address needs --cluster; for a single node, use --cluster 5=a:1"},
+		{"--cluster=a:1", `--cluster "a:1": "a:1" must have the form id=host:port`},
+		{"--cluster=1=a:1,", `"" must have the form id=host:port`},
+		{"--cluster=0=a:1", `invalid node ID "0": it must be a number, 1 or higher`},
+		{"--cluster=-1=a:1", `invalid node ID "-1"`},
+		{"--cluster=1=a", "node 1: address a: missing port in address; it must be host:port"},
+		{"--cluster=1=:1", `node 1: invalid address ":1": it must be host:port with a port from 1 to 65535`},
+		{"--cluster=1=a:0", `node 1: invalid address "a:0"`},
+		{"--cluster=1=a:65536", `node 1: invalid address "a:65536"`},
+		{"--cluster=1=a:1,2=b:1,1=c:1", "node 1 is listed twice"},
 		{"--cluster=1=a:1,2=a:1", "nodes 1 and 2 have the same address"},
-		{"--cluster=1=a:1,2=b:1 --node-id=3", `--cluster "1=a:1,2=b:1" does not have node 3, which is this one (--node-id)`},
-		{"--cluster=1=a:1,2=b:1 --join --node-id=3", "--peer-address, where the other nodes reach this one when --cluster does not tell: missing port in address; give host:port"},
-		{"--cluster=1=a:1,2=b:1 --join --node-id=3 --peer-address=:1", `":1" cannot be dialled`},
+		{"--cluster=1=a:1,2=b:1 --node-id=3", `--cluster "1=a:1,2=b:1" does not list this node (--node-id 3)`},
+		{"--cluster=1=a:1,2=b:1 --join --node-id=3", "--peer-address is required because --cluster does not list this node: missing port in address; it must be host:port"},
+		{"--cluster=1=a:1,2=b:1 --join --node-id=3 --peer-address=:1", `invalid address ":1"`},
 	} {
 		f, _, err := parseBroker(strings.Fields(test.args)...)
 		if err == nil {

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pestle/broker/server"
 	"pestle/internal/direct"
 	"pestle/reports/page"
 )
@@ -23,22 +25,26 @@ func clusterCommand() *cobra.Command {
 	var node clusterNode
 	cmd := &cobra.Command{
 		Use:   "cluster",
-		Short: "Watch and change a cluster of brokers",
-		Long: `Cluster asks one node of a cluster over HTTP, any that answers. It tells what
-that node knows, and passes on what is to be changed.
+		Short: "Inspect and change a cluster of brokers",
+		Long: `Inspect and change a running cluster. Each command sends its request to the node
+that --http names, which can be any member.
 
-Exit codes: 0 done, or healthy; 1 refused, or some group has no leader, or the
-node is in quarantine; 2 the node cannot be reached; 64 wrong usage.`,
+Exit codes: 0 done or healthy; 1 the request was refused, a group has no leader,
+or the node is quarantined; 2 the node is unreachable; 3 an add or remove is
+still in progress after --timeout; 64 usage error.`,
 		Example: `  pestle cluster status --http 127.0.0.1:4151
   pestle cluster drain 2                                   # before node 2 is stopped
-  pestle cluster drain 2 --undo                            # after it came back
-  pestle cluster transfer-leader 1                         # node 1 shall lead every group
+  pestle cluster drain 2 --undo                            # after it has restarted
+  pestle cluster transfer-leader 1                         # make node 1 lead every group
+  pestle cluster add 4 --address 10.0.0.4:4160               # grow the cluster
+  pestle cluster remove 4                                    # shrink it
   pestle cluster replace 3 --new 4 --address 10.0.0.4:4160 # node 3 lost its data`,
 		Args: cobra.NoArgs,
 	}
 	cmd.PersistentFlags().StringVar(&node.http, "http", "127.0.0.1:4151", "`host:port` of a node's HTTP address")
 	cmd.AddCommand(clusterStatusCommand(&node), clusterTransferCommand(&node), clusterDrainCommand(&node), clusterReplaceCommand(&node))
 	cmd.AddCommand(clusterUpgradeCommand(&node))
+	cmd.AddCommand(clusterAddCommand(&node), clusterRemoveCommand(&node))
 	return cmd
 }
 
@@ -46,7 +52,7 @@ func clusterTransferCommand(node *clusterNode) *cobra.Command {
 	var group string
 	cmd := &cobra.Command{
 		Use:     "transfer-leader NODE",
-		Short:   "Make a node lead a group, or all",
+		Short:   "Transfer the leadership of one group, or of all groups, to a node",
 		Example: `  pestle cluster transfer-leader 1 --group 3 --http 127.0.0.1:4151`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -57,11 +63,11 @@ func clusterTransferCommand(node *clusterNode) *cobra.Command {
 			if err := node.post(cmd.Context(), "transfer", url.Values{"node": {args[0]}, "group": {group}}); err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "asked: node %d leads group %s. Done when it is the leader there in: %s\n", to, group, node.status())
-			return nil
+			return node.accepted(cmd, to, fmt.Sprintf("requested a leadership transfer to node %d (group: %s)", to, group))
 		},
 	}
-	cmd.Flags().StringVar(&group, "group", "all", "`number` of the group, metadata or all")
+	cmd.Flags().StringVar(&group, "group", "all", "`group` to transfer: a number, metadata or all")
+	node.defineJSON(cmd)
 	return cmd
 }
 
@@ -69,10 +75,10 @@ func clusterDrainCommand(node *clusterNode) *cobra.Command {
 	var undo bool
 	cmd := &cobra.Command{
 		Use:   "drain NODE",
-		Short: "Take the lead of every group from a node that is to be stopped",
-		Long: `Drain makes other nodes lead what the node leads, and keeps it from leading
-again, until --undo. It keeps its vote and its copy. A node that was drained is
-stopped without any publish having to wait for an election.`,
+		Short: "Move all leadership off a node before it is stopped",
+		Long: `Move the leadership of all groups off a node, and keep the node from leading
+until --undo. The node still votes and replicates. A drained node can be stopped
+without making any publish wait for an election.`,
 		Example: `  pestle cluster drain 2 --http 127.0.0.1:4151
   pestle cluster drain 2 --undo --http 127.0.0.1:4151`,
 		Args: cobra.ExactArgs(1),
@@ -85,14 +91,13 @@ stopped without any publish having to wait for an election.`,
 				return err
 			}
 			if undo {
-				fmt.Fprintf(cmd.OutOrStdout(), "asked: node %d may lead again. Done when it is not draining in: %s\n", id, node.status())
-			} else {
-				fmt.Fprintf(cmd.OutOrStdout(), "asked: node %d leads nothing any more. It can be stopped when it leads no group in: %s\n", id, node.status())
+				return node.accepted(cmd, id, fmt.Sprintf("node %d may lead again", id))
 			}
-			return nil
+			return node.accepted(cmd, id, fmt.Sprintf("draining node %d; it can be stopped once it leads no group", id))
 		},
 	}
 	cmd.Flags().BoolVar(&undo, "undo", false, "let the node lead again")
+	node.defineJSON(cmd)
 	return cmd
 }
 
@@ -100,14 +105,16 @@ func clusterReplaceCommand(node *clusterNode) *cobra.Command {
 	var r replacement
 	cmd := &cobra.Command{
 		Use:   "replace NODE",
-		Short: "Put a new node in the place of one that lost its data",
-		Long: `Replace adds the new node, which gets everything and then a vote, and removes
-the old one. The new node has an id that was never used, an empty directory, and
-was started with --join.`,
+		Short: "Replace a node that lost its data with a new node",
+		Long: `Replace a node with a new one. The new node copies all data and becomes a voter,
+and then the old node is removed. Start the new node with an ID that was never
+used, an empty data directory and --join.
+
+The request is refused unless a majority of the other voters is reachable.`,
 		Example: `  pestle broker --node-id 4 --join --cluster 1=10.0.0.1:4160,2=10.0.0.2:4160 \
     --peer-address 10.0.0.4:4160 --data-path /var/lib/pestle &
   pestle cluster replace 3 --new 4 --address 10.0.0.4:4160 --http 10.0.0.1:4151
-  pestle cluster replace 3 --remove --http 10.0.0.1:4151      # without a new one`,
+  pestle cluster replace 3 --remove --http 10.0.0.1:4151      # without a replacement`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			old, err := parseNode(args[0])
@@ -122,17 +129,15 @@ was started with --join.`,
 				return err
 			}
 			if r.remove {
-				fmt.Fprintf(cmd.OutOrStdout(), "asked: node %d is removed. Done when it is not a member in: %s\n", old, node.status())
-			} else {
-				fmt.Fprintf(cmd.OutOrStdout(), "asked: node %d takes the place of node %d. Done when it is a member and no learner, and node %d is none, in: %s\n",
-					r.node, old, old, node.status())
+				return node.accepted(cmd, old, fmt.Sprintf("removing node %d; this is complete when the node is no longer listed", old))
 			}
-			return nil
+			return node.accepted(cmd, old, fmt.Sprintf("replacing node %d with node %d; this is complete when node %[1]d is no longer listed", old, r.node))
 		},
 	}
-	cmd.Flags().Uint64Var(&r.node, "new", 0, "`id` of the new node")
-	cmd.Flags().StringVar(&r.address, "address", "", "`host:port` where the others reach the new node, its --peer-address")
-	cmd.Flags().BoolVar(&r.remove, "remove", false, "remove the node without a new one")
+	cmd.Flags().Uint64Var(&r.node, "new", 0, "`ID` of the new node")
+	cmd.Flags().StringVar(&r.address, "address", "", "`host:port` at which the other nodes reach the new node")
+	cmd.Flags().BoolVar(&r.remove, "remove", false, "remove the node without a replacement; see also pestle cluster remove")
+	node.defineJSON(cmd)
 	cmd.MarkFlagsMutuallyExclusive("remove", "new")
 	cmd.MarkFlagsMutuallyExclusive("remove", "address")
 	return cmd
@@ -153,11 +158,14 @@ func (r replacement) values(old uint64) (url.Values, error) {
 	if r.remove {
 		return values, nil
 	}
-	if r.node == 0 || r.node == old {
-		return nil, fmt.Errorf("--new is %d; give the id of the new node, one that was never used, or --remove", r.node)
+	if r.node == 0 {
+		return nil, errors.New("give either --new with the ID of the new node, or --remove")
+	}
+	if r.node == old {
+		return nil, fmt.Errorf("--new must be an ID that was never used; to change the address of node %d, restart it with the new address in --cluster", old)
 	}
 	if err := checkAddress(r.address); err != nil {
-		return nil, fmt.Errorf("--address, where the others reach node %d: %w", r.node, err)
+		return nil, fmt.Errorf("--address of node %d: %w", r.node, err)
 	}
 	values.Set("new", strconv.FormatUint(r.node, 10))
 	values.Set("address", r.address)
@@ -165,7 +173,59 @@ func (r replacement) values(old uint64) (url.Values, error) {
 }
 
 // clusterNode is an HTTP client for the node that the cluster commands talk to.
-type clusterNode struct{ http string }
+type clusterNode struct {
+	http string
+	json bool // print the result of a change as JSON
+}
+
+func (n *clusterNode) defineJSON(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&n.json, "json", false, "print the result as JSON")
+}
+
+// changeResult is the --json output of a command that changes the cluster.
+type changeResult struct {
+	Command string                `json:"command"`
+	Node    uint64                `json:"node"`
+	Status  string                `json:"status"` // accepted, done, pending (still in progress after --timeout) or failed
+	Message string                `json:"message"`
+	Members []server.MemberStatus `json:"members,omitempty"` // set if Status is done
+}
+
+// print writes a result to standard output, as JSON or as its message.
+func (n *clusterNode) print(cmd *cobra.Command, result changeResult) error {
+	if result.Command = cmd.Name(); n.json {
+		return json.NewEncoder(cmd.OutOrStdout()).Encode(result)
+	}
+	_, err := fmt.Fprintln(cmd.OutOrStdout(), result.Message)
+	return err
+}
+
+// accepted reports a change that the cluster has accepted and completes in the background.
+func (n *clusterNode) accepted(cmd *cobra.Command, node uint64, message string) error {
+	return n.print(cmd, changeResult{Node: node, Status: "accepted", Message: message + ". Check with: " + n.status()})
+}
+
+// refusal is a node's error response.
+type refusal struct {
+	node    string
+	status  int
+	message string
+}
+
+func (r *refusal) Error() string { return fmt.Sprintf("%s refused: %s", r.node, r.message) }
+
+// fetchStatus returns the node's view of the cluster, decoded and as it was received.
+func (n *clusterNode) fetchStatus(ctx context.Context) (*server.ClusterStatus, []byte, error) {
+	body, err := n.call(ctx, http.MethodGet, "/cluster")
+	if err != nil {
+		return nil, nil, err
+	}
+	var status server.ClusterStatus
+	if err := json.Unmarshal(body, &status); err != nil {
+		return nil, nil, harness(fmt.Errorf("%s did not return a cluster status; check that it is a broker's HTTP address: %w", n.http, err))
+	}
+	return &status, body, nil
+}
 
 // status returns the `pestle cluster status` command line with which the user can check
 // whether a change has completed.
@@ -190,15 +250,15 @@ func (n *clusterNode) call(ctx context.Context, method, path string) ([]byte, er
 	}
 	resp, err := direct.Client(0).Do(req)
 	if err != nil {
-		return nil, harness(fmt.Errorf("the node cannot be reached; name another one with --http: %w", err))
+		return nil, harness(fmt.Errorf("cannot reach the node; choose another one with --http: %w", err))
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
 	if err != nil {
-		return nil, harness(fmt.Errorf("read the answer of %s: %w", n.http, err))
+		return nil, harness(fmt.Errorf("read the response of %s: %w", n.http, err))
 	}
 	if resp.StatusCode != http.StatusOK {
-		return nil, &exitError{exitViolation, fmt.Errorf("%s refused: %s", n.http, rejectionMessage(body))}
+		return nil, &exitError{exitViolation, &refusal{n.http, resp.StatusCode, rejectionMessage(body)}}
 	}
 	return body, nil
 }

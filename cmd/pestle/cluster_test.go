@@ -75,7 +75,7 @@ func TestClusterStatusIsATable(t *testing.T) {
 	code, out, errors := runCluster(t, node, "status")
 	const want = `NODE  ADDRESS            VERSION  MAX LEVEL  LEADS     NOTES
 1     a:4160             older    1          metadata  draining
-2     b:4160             1.2.0    2          1, 2      asked
+2     b:4160             1.2.0    2          1, 2      queried
 4     long.example:4160  ?        ?          -         learner
 
 feature level 1; level 2 needs the new release on every node
@@ -122,15 +122,15 @@ func TestClusterStatusAsJSONIsTheAnswer(t *testing.T) {
 	}
 }
 
-func TestClusterChangesAreAskedForAndSayHowTheyEnd(t *testing.T) {
-	const look = " in: pestle cluster status --http HTTP\n"
+func TestClusterChangesSendTheirRequest(t *testing.T) {
+	const look = ". Check with: pestle cluster status --http HTTP\n"
 	for _, test := range []struct{ args, asked, out string }{
-		{"transfer-leader 1", "transfer?group=all&node=1", "asked: node 1 leads group all. Done when it is the leader there" + look},
-		{"transfer-leader 1 --group 3", "transfer?group=3&node=1", "asked: node 1 leads group 3. Done when it is the leader there" + look},
-		{"drain 2", "drain?node=2&undo=false", "asked: node 2 leads nothing any more. It can be stopped when it leads no group" + look},
-		{"drain 2 --undo", "drain?node=2&undo=true", "asked: node 2 may lead again. Done when it is not draining" + look},
-		{"replace 3 --new 4 --address d:4160", "replace?address=d%3A4160&new=4&node=3", "asked: node 4 takes the place of node 3. Done when it is a member and no learner, and node 3 is none," + look},
-		{"replace 3 --remove", "replace?node=3", "asked: node 3 is removed. Done when it is not a member" + look},
+		{"transfer-leader 1", "transfer?group=all&node=1", "requested a leadership transfer to node 1 (group: all)" + look},
+		{"transfer-leader 1 --group 3", "transfer?group=3&node=1", "requested a leadership transfer to node 1 (group: 3)" + look},
+		{"drain 2", "drain?node=2&undo=false", "draining node 2; it can be stopped once it leads no group" + look},
+		{"drain 2 --undo", "drain?node=2&undo=true", "node 2 may lead again" + look},
+		{"replace 3 --new 4 --address d:4160", "replace?address=d%3A4160&new=4&node=3", "replacing node 3 with node 4; this is complete when node 3 is no longer listed" + look},
+		{"replace 3 --remove", "replace?node=3", "removing node 3; this is complete when the node is no longer listed" + look},
 	} {
 		node := &fakeNode{status: 200, answer: "OK"}
 		code, out, errors := runCluster(t, node, strings.Fields(test.args)...)
@@ -143,13 +143,16 @@ func TestClusterChangesAreAskedForAndSayHowTheyEnd(t *testing.T) {
 func TestClusterRefusesWrongUsageAndAsksNobody(t *testing.T) {
 	for _, test := range []struct{ args, want string }{
 		{"drain", "missing argument NODE"},
-		{"drain two", `"two" is not a node's id; ids are numbers from 1`},
-		{"transfer-leader 0", `"0" is not a node's id`},
-		{"replace 3", "--new is 0; give the id of the new node, one that was never used, or --remove"},
-		{"replace 3 --new 3 --address d:1", "--new is 3; give the id of the new node, one that was never used"},
-		{"replace 3 --new 4", "--address, where the others reach node 4: missing port in address; give host:port"},
+		{"drain two", `invalid node ID "two": it must be a number, 1 or higher`},
+		{"transfer-leader 0", `invalid node ID "0"`},
+		{"add 4", "--address of node 4: missing port in address"},
+		{"add 4 --address 0.0.0.0:4160", "--address of node 4 is a wildcard address"},
+		{"remove 4 --timeout 0s", "--timeout is 0s; it must be positive"},
+		{"replace 3", "give either --new with the ID of the new node, or --remove"},
+		{"replace 3 --new 3 --address d:1", "to change the address of node 3, restart it"},
+		{"replace 3 --new 4", "--address of node 4: missing port in address; it must be host:port"},
 		{"replace 3 --remove --new 4", "if any flags in the group [remove new] are set none of the others can be"},
-		{"status --http nowhere", "--http: address nowhere: missing port in address; give host:port"},
+		{"status --http nowhere", "--http: address nowhere: missing port in address; it must be host:port"},
 	} {
 		node := &fakeNode{status: 200}
 		code, out, errors := runCluster(t, node, strings.Fields(test.args)...)
@@ -159,7 +162,7 @@ func TestClusterRefusesWrongUsageAndAsksNobody(t *testing.T) {
 	}
 }
 
-func TestClusterTellsARefusalFromSilence(t *testing.T) {
+func TestClusterDistinguishesRefusalFromUnreachableNode(t *testing.T) {
 	refusing := &fakeNode{status: 404, answer: `{"message":"NODE_NOT_FOUND","detail":"there is no node 9"}`}
 	code, _, errors := runCluster(t, refusing, "drain", "9")
 	if code != exitViolation || errors != "pestle: HTTP refused: NODE_NOT_FOUND: there is no node 9\n" {
@@ -170,11 +173,11 @@ func TestClusterTellsARefusalFromSilence(t *testing.T) {
 		t.Errorf("not a broker: code %d, %s", code, errors)
 	}
 	code, _, errors = runCluster(t, &fakeNode{status: 200, answer: "hello"}, "status")
-	if code != exitHarness || !strings.Contains(errors, "the answer of HTTP is not a cluster's") {
+	if code != exitHarness || !strings.Contains(errors, "HTTP did not return a cluster status") {
 		t.Errorf("something else: code %d, %s", code, errors)
 	}
 	code, _, errors = runCluster(t, refusing, "status", "--http", "127.0.0.1:1")
-	if code != exitHarness || !strings.Contains(errors, "the node cannot be reached; name another one with --http") {
+	if code != exitHarness || !strings.Contains(errors, "cannot reach the node; choose another one with --http") {
 		t.Errorf("nobody: code %d, %s", code, errors)
 	}
 }

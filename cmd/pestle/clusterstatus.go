@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
@@ -18,27 +17,23 @@ func clusterStatusCommand(node *clusterNode) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show the nodes and groups of a cluster",
-		Long: `Status shows what one node knows. Only the leader of a group knows how far the
-others are behind.
+		Long: `Show the cluster as one node sees it. Only the leader of a group knows how far
+its followers lag.
 
-Exit codes: 0 every group has a leader; 1 some group has none, or the node is in
-quarantine; 2 the node cannot be reached; 64 wrong usage.`,
+Exit codes: 0 every group has a leader; 1 a group has no leader, or the node is
+quarantined; 2 the node is unreachable; 64 usage error.`,
 		Example: `  pestle cluster status --http 127.0.0.1:4151
   pestle cluster status --json | jq '.groups[] | {group, lead}'`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			body, err := node.call(cmd.Context(), "GET", "/cluster")
+			status, body, err := node.fetchStatus(cmd.Context())
 			if err != nil {
 				return err
-			}
-			var status server.ClusterStatus
-			if err := json.Unmarshal(body, &status); err != nil {
-				return harness(fmt.Errorf("the answer of %s is not a cluster's: %w", node.http, err))
 			}
 			if asJSON {
 				fmt.Fprintf(cmd.OutOrStdout(), "%s\n", body)
 			} else {
-				printStatus(cmd.OutOrStdout(), &status)
+				printStatus(cmd.OutOrStdout(), status)
 			}
 			if len(status.Troubles()) > 0 {
 				return &exitError{Code: exitViolation}
@@ -46,7 +41,7 @@ quarantine; 2 the node cannot be reached; 64 wrong usage.`,
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print the answer as it came")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the node's response as JSON")
 	return cmd
 }
 
@@ -65,6 +60,12 @@ func printStatus(out io.Writer, st *server.ClusterStatus) {
 	}
 	_ = table.Flush()
 	fmt.Fprintln(out)
+	for _, j := range st.Joining {
+		fmt.Fprintln(out, describeJoining(st, j))
+	}
+	for _, id := range st.Leaving {
+		fmt.Fprintln(out, describeLeaving(st, id))
+	}
 	troubles := st.Troubles()
 	if len(troubles) == 0 {
 		fmt.Fprintln(out, "every group has a leader")
@@ -87,7 +88,7 @@ func leads(st *server.ClusterStatus, node uint64) string {
 func notes(st *server.ClusterStatus, m server.MemberStatus) string {
 	var notes []string
 	if m.ID == st.Node {
-		notes = append(notes, "asked")
+		notes = append(notes, "queried")
 	}
 	if m.Learner {
 		notes = append(notes, "learner")

@@ -47,7 +47,11 @@ type link struct {
 	ctx     context.Context // cancelled when the link closes
 	cancel  context.CancelFunc
 
+	reached func(node uint64, address string) // see Config.Reached
+	working string                            // address of the last successful connection; used only by the writer goroutine
+
 	mu        sync.Mutex
+	others    []string      // addresses to try besides address
 	out       []byte        // queued frames that the writer goroutine has not taken yet
 	frames    int           // number of frames in out
 	begun     int           // bytes at the start of out that writeNow has already sent
@@ -62,7 +66,7 @@ type link struct {
 func newLink(t *Transport, node uint64, address string) *link {
 	ctx, cancel := context.WithCancel(t.ctx)
 	return &link{
-		node: node, address: address, self: t.cfg.Node, limits: t.limits,
+		node: node, address: address, self: t.cfg.Node, limits: t.limits, reached: t.cfg.Reached,
 		log: t.cfg.Log.With("peer", node, "address", address), counts: t.count(node),
 		ctx: ctx, cancel: cancel, wake: make(chan struct{}, 1),
 	}
@@ -70,10 +74,11 @@ func newLink(t *Transport, node uint64, address string) *link {
 
 // queue appends a frame to the send queue. It drops the frame if the queue is full or the
 // link is waiting to reconnect.
-func (l *link) queue(frame []byte) {
+func (l *link) queue(frame []byte, others ...string) {
 	size := headerSize + len(frame)
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.others = others
 	if l.suspended || l.pending+size > l.limits.queue {
 		l.counts.droppedFrames.Add(1)
 		return
@@ -104,7 +109,7 @@ func (l *link) run() {
 		}
 		sock, err := l.open()
 		if err == nil {
-			l.log.Info("connected to peer")
+			l.log.Info("connected to peer", "via", l.working)
 			warned = false
 			l.flush() // send the frames that were queued before and while connecting
 			began := time.Now()
@@ -131,10 +136,33 @@ func (l *link) run() {
 	}
 }
 
-// open dials the peer and completes the handshake.
+// open connects to the peer at the first of its addresses that works, starting with the one
+// that worked last. The handshake fails if another node listens at an address.
 func (l *link) open() (net.Conn, error) {
+	l.mu.Lock()
+	addresses := append([]string{l.address}, l.others...)
+	l.mu.Unlock()
+	if i := slices.Index(addresses, l.working); i > 0 {
+		addresses[0], addresses[i] = addresses[i], addresses[0]
+	}
+	var failures []error
+	for _, address := range addresses {
+		sock, err := l.dial(address)
+		if err == nil {
+			if l.working = address; l.reached != nil {
+				l.reached(l.node, address)
+			}
+			return sock, nil
+		}
+		failures = append(failures, err)
+	}
+	return nil, errors.Join(failures...)
+}
+
+// dial connects to the peer at one address and completes the handshake.
+func (l *link) dial(address string) (net.Conn, error) {
 	dialer := net.Dialer{Timeout: l.limits.open}
-	sock, err := dialer.DialContext(l.ctx, "tcp", l.address)
+	sock, err := dialer.DialContext(l.ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}

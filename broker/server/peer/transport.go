@@ -15,6 +15,9 @@ type Config struct {
 	// Deliver is called for each received frame, and must not block. Calls for one
 	// connection are in order; calls for different connections may be concurrent.
 	Deliver func(*Frame)
+	// Reached is called after each successful handshake with a peer that this node dialled.
+	// It must not block, and may be nil.
+	Reached func(node uint64, address string)
 	Log     *slog.Logger
 }
 
@@ -55,11 +58,12 @@ func New(cfg Config) *Transport {
 	}
 }
 
-// Tell queues a copy of data as a frame for the node at address. It never blocks, and the
-// frame may be dropped. Tell and Flush must be called from a single goroutine.
-func (t *Transport) Tell(node uint64, address string, data []byte) {
+// Tell queues a copy of data as a frame for the node at address. If the node cannot be
+// reached there, the other addresses are tried. Tell never blocks, and the frame may be
+// dropped. Tell and Flush must be called from a single goroutine.
+func (t *Transport) Tell(node uint64, address string, data []byte, others ...string) {
 	l := t.link(node, address)
-	l.queue(data)
+	l.queue(data, others...)
 	if n := len(t.toFlush); n == 0 || t.toFlush[n-1] != l {
 		t.toFlush = append(t.toFlush, l)
 	}

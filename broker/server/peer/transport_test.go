@@ -157,3 +157,18 @@ func BenchmarkRoundTrip(b *testing.B) {
 		<-back
 	}
 }
+
+// A link skips an address at which nothing listens and one that belongs to another node,
+// and reports the address that worked.
+func TestOtherAddressesAreTried(t *testing.T) {
+	a, b, other, gone := start(t, 1, "", nil), start(t, 2, "", nil), start(t, 3, "", nil), start(t, 2, "", nil)
+	gone.Close()
+	reached := make(chan string, 1)
+	a.cfg.Reached = func(node uint64, address string) { reached <- fmt.Sprint(node, " ", address) }
+	a.Tell(2, gone.address, []byte("found"), other.address, b.address)
+	a.Flush(true)
+	b.want(t, 1, "found")
+	if got := <-reached; got != "2 "+b.address {
+		t.Errorf("reached %s, want node 2 at %s", got, b.address)
+	}
+}

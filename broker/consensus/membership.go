@@ -1,0 +1,132 @@
+package consensus
+
+import (
+	"slices"
+	"strings"
+
+	"pestle/broker/cluster"
+	"pestle/broker/proposal"
+	"pestle/broker/replica"
+	"pestle/broker/state"
+	"pestle/broker/step"
+)
+
+// tickMembership does every node's periodic membership work.
+func (c *Consensus) tickMembership() {
+	c.peers.Voters = c.Replicas[0].Log.Conf.Voters
+	for _, s := range c.Replicas {
+		if s.confUnrecorded {
+			c.recordConf(s)
+		}
+	}
+	if c.Ticks%memberTicks == 0 {
+		c.peers.ReportProgress(c.pendingMessages())
+		c.recordAddresses()
+	}
+}
+
+// recordConf writes a group's commit index to the journal after a membership change was
+// applied. Without that record, a restart would restore the old membership.
+func (c *Consensus) recordConf(s *Replica) {
+	s.confBatch = c.writer.Batch
+	s.confUnrecorded = !c.writer.PutUrgent(c.hardRecord(s, s.Log.Hard, s.Applied))
+}
+
+// mayForgetBeingAlone reports whether this node has just become the only member of a group
+// and would not know that after a crash. It would then need the vote of the removed node.
+func (c *Consensus) mayForgetBeingAlone() bool {
+	return !c.writer.Memory() && slices.ContainsFunc(c.Replicas, func(s *Replica) bool {
+		return len(s.Log.Conf.Voters) == 1 && (s.confUnrecorded || !c.writer.IsDurable(s.confBatch))
+	})
+}
+
+// mayLeave reports whether this node was removed and may stop voting. If a single voter
+// remains, this node waits until that voter confirms the removal; see mayForgetBeingAlone.
+func (c *Consensus) mayLeave() bool {
+	if !c.Retired(c.Config.Node) {
+		return false
+	}
+	for _, s := range c.Replicas {
+		if voters := s.Log.Conf.Voters; len(voters) == 1 {
+			c.peers.Send(voters[0], cluster.Hello, nil) // The response is cluster.Retired.
+			return false
+		}
+	}
+	return true
+}
+
+// removedText is part of the quarantine reason of a node that was replaced or removed.
+const removedText = "was replaced or removed"
+
+// HasLeft reports whether this node was removed from every group and has stopped voting.
+func (c *Consensus) HasLeft() bool { return strings.Contains(c.Quarantine, removedText) }
+
+// Leaving reports whether a node was replaced or removed, but is still needed by a group.
+func (c *Consensus) Leaving(node uint64) bool {
+	if m := c.Meta.Member(node); m == nil || !m.Retired {
+		return false
+	}
+	if node == c.Config.Node {
+		return !c.HasLeft()
+	}
+	return c.mayForgetBeingAlone() || slices.ContainsFunc(c.Replicas, func(s *Replica) bool { return s.Log.Conf.Has(node) })
+}
+
+// VotingGroups returns the number of groups in which a node is a voter.
+func (c *Consensus) VotingGroups(node uint64) (n int) {
+	for _, s := range c.Replicas {
+		if slices.Contains(s.Log.Conf.Voters, node) {
+			n++
+		}
+	}
+	return n
+}
+
+// survivesRemoval reports whether a majority of a group's voters is active without node.
+func (c *Consensus) survivesRemoval(s *Replica, node uint64) bool {
+	voters := s.Log.Conf.Voters
+	if !slices.Contains(voters, node) {
+		return true
+	}
+	return 2*(1+c.peers.Others(voters, map[uint64]bool{node: true})) > len(voters)-1
+}
+
+// heir returns the node to which a removed leader transfers leadership, or 0 if there is
+// none. Unlike successor, it accepts a drained node if no other is left.
+func (c *Consensus) heir(s *Replica, peers []replica.Peer) uint64 {
+	if to := c.successor(s, peers); to != 0 {
+		return to
+	}
+	for _, p := range peers {
+		if m := c.Meta.Member(p.Node); m != nil && !m.Retired && !p.Learner && c.keepsUp(s, p) {
+			return p.Node
+		}
+	}
+	return 0
+}
+
+// pendingMessages returns an upper bound on the number of messages that this node still has
+// to fetch for its incoming snapshots.
+func (c *Consensus) pendingMessages() (n uint64) {
+	for _, s := range c.Replicas {
+		if a := s.Incoming; a != nil && a.complete() {
+			for _, p := range a.parts[a.at:] {
+				n += p.Next - min(p.Next, c.nextMissing(s, p))
+			}
+		}
+	}
+	return n
+}
+
+// recordAddresses proposes to record the new address of a peer that has moved.
+func (c *Consensus) recordAddresses() {
+	if s := c.Replicas[0]; c.Meta.Level < state.Level2 || s.Serving == 0 || len(s.Proposed.All) > 0 || c.Stopping != step.Serving {
+		return
+	}
+	for _, m := range c.Meta.Members {
+		if address := c.peers.ConfirmedAddress(m.ID); address != "" && address != m.Address && !m.Retired {
+			e := state.Membership{Verb: state.MembershipMove, Node: m.ID, Address: address}
+			c.Propose(proposal.Proposal{Kind: state.KindMembership, Payload: e.Encode(), Essential: true})
+		}
+	}
+}
