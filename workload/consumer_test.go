@@ -249,12 +249,12 @@ func TestConsumerRequeueShare(t *testing.T) {
 
 func TestNewConsumerNamesTheField(t *testing.T) {
 	for want, change := range map[string]func(*ConsumerConfig){
-		"none of these names may be empty":              func(c *ConsumerConfig) { c.Channel = "" },
-		"requeue_permille is 1001; it must be 0 to": func(c *ConsumerConfig) { c.RequeuePermille = 1001 },
-		"requeue_delay is -1 ns; it must not be negative":    func(c *ConsumerConfig) { c.RequeueDelay = -1 },
-		"forget_permille is -1; it must be 0 to":    func(c *ConsumerConfig) { c.ForgetPermille = -1 },
-		"in_flight is 0 and msg_timeout is 5 ns": func(c *ConsumerConfig) { c.ForgetPermille, c.MsgTimeout = 1, 5 },
-		"in_flight is 5 and msg_timeout is 0 ns": func(c *ConsumerConfig) { c.ForgetPermille, c.InFlight = 1, 5 },
+		"none of these names may be empty":                func(c *ConsumerConfig) { c.Channel = "" },
+		"requeue_permille is 1001; it must be 0 to":       func(c *ConsumerConfig) { c.RequeuePermille = 1001 },
+		"requeue_delay is -1 ns; it must not be negative": func(c *ConsumerConfig) { c.RequeueDelay = -1 },
+		"forget_permille is -1; it must be 0 to":          func(c *ConsumerConfig) { c.ForgetPermille = -1 },
+		"in_flight is 0 and msg_timeout is 5 ns":          func(c *ConsumerConfig) { c.ForgetPermille, c.MsgTimeout = 1, 5 },
+		"in_flight is 5 and msg_timeout is 0 ns":          func(c *ConsumerConfig) { c.ForgetPermille, c.InFlight = 1, 5 },
 	} {
 		cfg := consumerConfig()
 		change(&cfg)

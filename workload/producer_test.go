@@ -646,7 +646,7 @@ func TestFullBatches(t *testing.T) {
 
 func TestNewProducerNamesTheField(t *testing.T) {
 	for want, change := range map[string]func(*ProducerConfig){
-		`"p-1" is not a producer name`:                     func(c *ProducerConfig) { c.Name = "p-1" },
+		`"p-1" is not a producer name`:                        func(c *ProducerConfig) { c.Name = "p-1" },
 		"producer-1: tries is 0; it must be 1 to ":            func(c *ProducerConfig) { c.Tries = 0 },
 		"producer-1: backoff is 0; it must be 1 to ":          func(c *ProducerConfig) { c.Backoff = 0 },
 		"producer-1: timeout is 0; it must be 1 to ":          func(c *ProducerConfig) { c.Timeout = 0 },
@@ -655,8 +655,8 @@ func TestNewProducerNamesTheField(t *testing.T) {
 		"producer-1: max_size is 67108865; it must be 1 to ":  func(c *ProducerConfig) { c.MaxSize = MaxPayload + 1 },
 		"producer-1: min_size is 21; it must be 0 to max_siz": func(c *ProducerConfig) { c.MinSize = 21 },
 		"producer-1: defer_permille is 1001; it must be 0 to": func(c *ProducerConfig) { c.DeferPermille = 1001 },
-		"producer-1: defer_min and defer_max are 20000": func(c *ProducerConfig) { c.DeferMin, c.DeferMax = 2*ms, ms },
-		"producer-1: defer_min and defer_max are 0 and": func(c *ProducerConfig) { c.DeferMax = ms + 1 },
+		"producer-1: defer_min and defer_max are 20000":       func(c *ProducerConfig) { c.DeferMin, c.DeferMax = 2*ms, ms },
+		"producer-1: defer_min and defer_max are 0 and":       func(c *ProducerConfig) { c.DeferMax = ms + 1 },
 	} {
 		cfg := producerConfig()
 		change(&cfg)
