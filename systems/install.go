@@ -146,5 +146,5 @@ func Missing(t target.Target) error {
 	if t.Version != "" {
 		name += "@" + t.Version
 	}
-	return fmt.Errorf("%w; to install it, run: pestle systems install %s", ErrMissing, name)
+	return fmt.Errorf("%w; run: pestle systems install %s", ErrMissing, name)
 }
