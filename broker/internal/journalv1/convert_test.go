@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/broker/cluster"
 	"pestle/broker/codec"
 	"pestle/broker/consensus"
 	"pestle/broker/core"
@@ -315,15 +316,38 @@ func TestMissingMessagesAreRefused(t *testing.T) {
 	}
 }
 
-// The output is the format of release 4a60afa, which has opened these very bytes. It must
-// not follow later changes of the broker's formats.
+// A founder that first starts with this release, and a node that missed a replacement, must
+// recognise the migrated nodes as their cluster.
+func TestClusterIDIsThatOfTheFounders(t *testing.T) {
+	idOf := func(f files) uint64 {
+		records, _ := f.records(t)
+		id, err := cluster.DecodeIdentity(records[0].Payload)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return id.Cluster
+	}
+	want := idOf(released.Load(t, "4a60afa", 3).Nodes[0].Journal()) // a cluster with the same addresses
+	old := files(released.Load(t, "65b9c6a", 3).Nodes[0].Journal())
+	l := log{group: 0}
+	l.add(state.KindMembers, []byte{state.MemberReplace}, 1, 4, "d:1")
+	l.records[0].Index = old.mustConvert(t).recover(t).View(0).Last + 1
+	for _, f := range []files{old, old.with(t, l.records[0], commitRecord(1, 0, l.records[0].Index))} {
+		if got := idOf(f.mustConvert(t)); got != want {
+			t.Errorf("the cluster ID is %x, want %x", got, want)
+		}
+	}
+}
+
+// The output has the format of feature level 1. It must not follow later changes of the
+// broker's formats.
 func TestOutputDoesNotChange(t *testing.T) {
 	hash := sha256.New()
 	converted := files(released.Load(t, "65b9c6a", 3).Nodes[0].Journal()).mustConvert(t)
 	for _, n := range converted.numbers() {
 		hash.Write(converted[n])
 	}
-	if got, want := fmt.Sprintf("%x", hash.Sum(nil)[:8]), "98f5189f88f88214"; got != want {
+	if got, want := fmt.Sprintf("%x", hash.Sum(nil)[:8]), "63b8b88b910ced41"; got != want {
 		t.Errorf("the converted journal has the hash %s, want %s", got, want)
 	}
 }

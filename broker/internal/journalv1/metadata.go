@@ -114,14 +114,24 @@ func (m *metadata) addEphemeral(id uint32, name channelName) {
 	m.ephemeral[id], m.inUse[name] = name, true
 }
 
-// clusterID returns an ID for the cluster, which had none in version 1. All nodes must
-// choose the same ID although some may have missed replacements, so it depends only on the
-// member with the lowest node ID. Replaced members stay in the list. The result is 0 on a
-// joining node that does not know the members yet, and that node learns the ID from them.
+// clusterID returns the cluster's ID, which version 1 did not store. Today's broker derives
+// it from the founding members. Replaced members stay in the list, and replacements usually
+// have higher node IDs, so the founders are taken to be the first members. If that is wrong,
+// the nodes may get different cluster IDs, which nodes that have met before accept.
+//
+// The result is 0 on a joining node that does not know the members yet.
 func (m *metadata) clusterID() uint64 {
-	if len(m.Members) == 0 {
+	size := 0
+	for _, x := range m.Members {
+		size += int(codec.Bit(!x.Retired))
+	}
+	var founders []byte
+	for _, x := range m.Members[:size] {
+		founders = codec.AppendWord(codec.AppendUint(founders, x.ID), x.Address)
+	}
+	if founders == nil {
 		return 0
 	}
-	sum := sha256.Sum256(codec.AppendWord(codec.AppendUint(nil, m.Members[0].ID), m.Members[0].Address))
+	sum := sha256.Sum256(founders)
 	return binary.LittleEndian.Uint64(sum[:])
 }
