@@ -156,6 +156,7 @@ func Causes() []Cause {
 		{Invariants, "steps-down", "562a1a3b", nil, "steps-down"},
 		{Invariants, "tenants", "9dde9de4", nil, "tenants"},
 		{Invariants, "used-once", "ae29ff6d", nil, "used-once"},
+		{Invariants, "valid-entries", "f7201090", nil, "valid-entries"},
 		{Invariants, "vote-kept", "13c23e02", nil, "vote-kept"},
 		{Invariants, "vote-with-data", "8e2fd34c", nil, "vote-with-data"},
 	}

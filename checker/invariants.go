@@ -75,6 +75,7 @@ func DescribeInvariant(name string) string {
 		"steps-down":       "a leader did not step down after it lost contact with the majority",
 		"tenants":          "a guarantee to a simulated background client of the brokers was violated",
 		"used-once":        "a broker that had lost its disk kept voting under the same node ID",
+		"valid-entries":    "a broker proposed a log entry that was malformed or finished a message twice",
 		"vote-kept":        "a broker did not persist its vote, so it could vote twice after a restart",
 		"vote-with-data":   "a new broker became a voter before it had the data",
 	}[name]

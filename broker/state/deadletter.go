@@ -38,7 +38,7 @@ func decodeDeadLetter(in []byte) (DeadLetter, error) {
 	copied := publish{level: Level2, entry: in}
 	m := copied.next(d)
 	copied.checkEnvelope(d, m)
-	checkTimestamp(d, e.LogTime, 0)
+	checkTimestamp(d, e.LogTime)
 	e.Stored, e.Sum = m.Body, m.Sum
 	return e, d.End()
 }

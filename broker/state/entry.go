@@ -361,8 +361,8 @@ func CheckEntry(group uint32, kind uint8, payload []byte, longest int64) error {
 	case KindPublish:
 		var e publish
 		e, err = DecodePublish(payload)
-		if err == nil && e.longest > longest {
-			err = fmt.Errorf("its delay is %d ns, which is more than %d", e.longest, longest)
+		if err == nil {
+			err = e.checkDelay(longest)
 		}
 	case KindLedger:
 		_, err = DecodeLedger(payload)

@@ -63,7 +63,7 @@ func TestMalformedEntriesAreRejected(t *testing.T) {
 		{"an empty span", KindLedger, ledgerOf(1, 3, 0, 0, 0), "offset ranges are out of order"},
 		{"spans that touch", KindLedger, ledgerOf(2, 3, 1, 0, 1, 0, 0), "offset ranges are out of order"},
 		{"attempts of 1", KindLedger, ledgerOf(0, 1, 3, 1, 0), "attempt count 1 must be"},
-		{"a log time before the epoch", KindPublish, []byte{Version, 0, 0, 0, 0, 0, 0, 0, 0x80, 7, 0, 0, 0, 0, 0, 0}, "with delay 0 is out of range"},
+		{"a log time before the epoch", KindPublish, []byte{Version, 0, 0, 0, 0, 0, 0, 0, 0x80, 7, 0, 0, 0, 0, 0, 0}, "is out of range"},
 		{"no data groups", KindTopicCreate, []byte{Version, 1, 't'}, "there are no data groups"},
 		{"a control of no verb", KindControl, []byte{Version, 9, 1, 0}, "invalid control operation"},
 		{"a channel that is dropped like a partition", KindControl, []byte{Version, ControlDrop, 1, 2}, "invalid control operation"},

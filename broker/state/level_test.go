@@ -379,3 +379,14 @@ func FuzzCheckpoints(f *testing.F) {
 		}
 	})
 }
+
+// Release 4a60afa could commit a delay that overflows, and then never started again.
+func TestCommittedOverflowIsSaturated(t *testing.T) {
+	e := publishOf{Partition: 1, LogTime: 1.8e18, delay: 9e18, bodies: []string{"x"}}
+	if err := CheckEntry(1, KindPublish, e.Encode(), math.MaxInt64); err == nil {
+		t.Error("a leader would propose the entry")
+	}
+	if m, _ := newFixture(t).do(KindPublish, e).Partition.Messages.At(5); m.Due != latestDue {
+		t.Errorf("the message is due at %d", m.Due)
+	}
+}

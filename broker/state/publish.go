@@ -3,6 +3,7 @@ package state
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
 
 	"pestle/broker/codec"
 	"pestle/broker/index"
@@ -63,8 +64,12 @@ func (e *publish) due(delay int64) int64 {
 	if delay == 0 {
 		return 0
 	}
-	return e.LogTime + delay
+	return e.LogTime + min(delay, latestDue-e.LogTime)
 }
+
+// latestDue is the due time of a message whose delay would overflow. Release 4a60afa could
+// commit such an entry. The margin leaves room for the arithmetic of timers.
+const latestDue = math.MaxInt64 - 1e12
 
 // PublishHead returns the header of a publish entry in the form of the given level. At level
 // 2 the delay is not part of it: it goes into each Run.
@@ -126,18 +131,30 @@ func DecodePublish(in []byte) (publish, error) {
 			e.checkEnvelope(d, e.next(d))
 		}
 	}
-	checkTimestamp(d, e.LogTime, e.longest)
+	checkTimestamp(d, e.LogTime)
 	if d.Err == nil && e.count == 0 {
 		d.Fail(fmt.Errorf("the entry has no messages"))
 	}
 	return e, d.End()
 }
 
-// checkTimestamp fails d if a log time is negative, or overflows when delay is added.
-func checkTimestamp(d *codec.Decoder, logTime, delay int64) {
-	if d.Err == nil && (logTime < 0 || logTime+delay < logTime) {
-		d.Fail(fmt.Errorf("timestamp %d with delay %d is out of range", logTime, delay))
+// checkTimestamp fails d if a log time is negative.
+func checkTimestamp(d *codec.Decoder, logTime int64) {
+	if d.Err == nil && logTime < 0 {
+		d.Fail(fmt.Errorf("timestamp %d is out of range", logTime))
 	}
+}
+
+// checkDelay returns an error if a delay of the entry exceeds longest, or overflows when it
+// is added to the timestamp. Release 4a60afa cannot apply an entry that overflows.
+func (e *publish) checkDelay(longest int64) error {
+	switch {
+	case e.longest > longest:
+		return fmt.Errorf("its delay is %d ns, which is more than %d", e.longest, longest)
+	case e.LogTime+e.longest < e.LogTime:
+		return fmt.Errorf("timestamp %d with delay %d is out of range", e.LogTime, e.longest)
+	}
+	return nil
 }
 
 // checkEnvelope fails d if m is an envelope that is malformed or in a level 1 entry.

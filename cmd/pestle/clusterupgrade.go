@@ -173,12 +173,17 @@ func levelSummary(st *server.ClusterStatus) string {
 	level, highest := max(st.Level, 1), highestLevel(st)
 	started, supported := false, true
 	for _, m := range st.Members {
+		if m.SupportedLevel != 0 && m.SupportedLevel < level {
+			return fmt.Sprintf("feature level %d; node %d is ignored until it is restarted with a release that supports this level", level, m.ID)
+		}
 		started = started || m.PreparedLevel > level
 		supported = supported && m.SupportedLevel >= highest
 	}
 	switch {
 	case st.Level == 0:
 		return "feature level 1 (this node runs an older release, which does not report versions)"
+	case highest == 0:
+		return "feature level unknown, because this node is not a member yet"
 	case level >= highest:
 		return fmt.Sprintf("feature level %d", level)
 	case started:

@@ -36,6 +36,7 @@
 //	tenants            the tenants' expectations of their topics hold; see package tenant
 //	statistics         a broker's statistics are consistent with each other and with its state
 //	quarantine         a broker whose disk has lost nothing never quarantines itself
+//	valid-entries      no broker proposes a malformed entry, or records a finish late or twice
 //	vote-kept          a granted vote is durable, so no broker votes twice in a term
 //	restart            a restarted broker has all its durable entries, except those truncated by a later term;
 //	                   once it serves, its disk needs no further repair
@@ -71,6 +72,7 @@ const (
 	Repair          = "repair"
 	LogTime         = "log-time"
 	VoteWithData    = "vote-with-data"
+	ValidEntries    = "valid-entries"
 	Tenants         = "tenants"
 )
 
