@@ -74,13 +74,14 @@ func (e *ExitError) Error() string { return e.Reason }
 // loop is the event loop that feeds the core and executes its effects. Only the goroutine
 // that calls run may access its fields.
 type loop struct {
-	core  *core.Core
-	clock Clock
-	log   *slog.Logger
-	mail  *queue.Queue[message]
-	disk  *datadir.Disk
-	peers *peer.Transport
-	ready chan struct{} // closed once the core is ready to serve clients
+	core     *core.Core
+	clock    Clock
+	log      *slog.Logger
+	mail     *queue.Queue[message]
+	disk     *datadir.Disk
+	peers    *peer.Transport
+	oldPeers *oldPeers
+	ready    chan struct{} // closed once the core is ready to serve clients
 
 	segments   *segmentTimes
 	batchStart time.Time // start of the current batch; latency of its output is measured from here
@@ -307,7 +308,9 @@ func (l *loop) applyEffects(now step.Time) (done bool, err error) {
 		case step.FxRead:
 			l.disk.Reads.Put(*e)
 		case step.FxTell:
-			l.peers.Tell(e.Node, e.Text, e.Data, e.Others...)
+			if !l.oldPeers.has(e.Node, now.Mono) {
+				l.peers.Tell(e.Node, e.Text, e.Data, e.Others...)
+			}
 		case step.FxReply:
 			l.reply(e.Request, *e.Reply)
 		case step.FxLog:

@@ -13,35 +13,52 @@ import (
 // frame. That release has the same handshake as today's, so only its frames reveal it.
 const oldFramePrefix = "P\x01"
 
-// oldPeerInterval is the minimum time between two log lines about peers of release 65b9c6a.
-const oldPeerInterval = time.Minute
+const (
+	// oldPeerInterval is the time between two log lines about a peer of release 65b9c6a. It
+	// is also the longest time for which nothing is sent to a peer that has gone silent.
+	oldPeerInterval = time.Minute
 
-// oldPeers filters out the frames of release 65b9c6a, which cannot share a cluster with
-// later releases. It is safe for concurrent use.
+	// maxOldPeers limits the number of peers that oldPeers remembers.
+	maxOldPeers = 16
+)
+
+// oldPeers cuts off the peers of release 65b9c6a, which cannot share a cluster with later
+// releases. Each side would otherwise log a warning for every frame of the other. It is
+// safe for concurrent use.
 type oldPeers struct {
-	mu      sync.Mutex
-	nextLog map[uint64]int64 // monotonic time from which each peer may be reported again
+	mu    sync.Mutex
+	until map[uint64]int64 // monotonic time at which each peer's last log line expires
 }
-
-// maxOldPeers limits the number of peers that oldPeers reports.
-const maxOldPeers = 16
 
 // refuses reports whether f comes from release 65b9c6a, and logs that from time to time.
 func (o *oldPeers) refuses(f *peer.Frame, clock Clock, log *slog.Logger) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	if !bytes.HasPrefix(f.Data, []byte(oldFramePrefix)) {
+		delete(o.until, f.From) // the peer may just have been upgraded
+		return false
+	}
+	now := clock.Now().Mono
+	if until, known := o.until[f.From]; known && now < until || !known && len(o.until) == maxOldPeers {
+		return true
+	}
+	if o.until == nil {
+		o.until = map[uint64]int64{}
+	}
+	o.until[f.From] = now + int64(oldPeerInterval)
+	log.Error("a peer runs release 65b9c6a, which cannot share a cluster with this release; ignoring it", "peer", f.From,
+		"advice", "stop all nodes of release 65b9c6a, then start each with this release, which migrates its data directory")
+	return true
+}
+
+// has reports whether a node was recently found to run release 65b9c6a, so that no frames
+// should be sent to it. A nil oldPeers has no nodes.
+func (o *oldPeers) has(node uint64, now int64) bool {
+	if o == nil {
 		return false
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	now := clock.Now().Mono
-	if next, known := o.nextLog[f.From]; known && now < next || !known && len(o.nextLog) == maxOldPeers {
-		return true
-	}
-	if o.nextLog == nil {
-		o.nextLog = map[uint64]int64{}
-	}
-	o.nextLog[f.From] = now + int64(oldPeerInterval)
-	log.Error("a peer runs release 65b9c6a, which cannot share a cluster with this release; ignoring it", "peer", f.From,
-		"advice", "stop all nodes of release 65b9c6a, then start each with this release, which migrates its data directory")
-	return true
+	until, known := o.until[node]
+	return known && now < until
 }

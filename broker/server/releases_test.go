@@ -127,4 +127,8 @@ func TestOldPeerIsReportedOnceAMinute(t *testing.T) {
 			t.Errorf("node %d was reported %d times in 90 s, want %d", from, got, want)
 		}
 	}
+	old.refuses(&peer.Frame{From: 3, Data: []byte("P\x03…")}, clock, log)
+	if now := clock.Now().Mono; !old.has(2, now) || old.has(3, now) || old.has(4, now) {
+		t.Error("frames must be withheld from node 2 only, since node 3 was upgraded")
+	}
 }

@@ -227,7 +227,7 @@ func (s *Server) recover(ctx context.Context) (*loop, error) {
 		return nil, err
 	}
 	l := &loop{
-		clock: s.cfg.Clock, log: s.cfg.Log, mail: s.mail, disk: s.disk, peers: s.peers, ready: s.ready, segments: s.segments,
+		clock: s.cfg.Clock, log: s.cfg.Log, mail: s.mail, disk: s.disk, peers: s.peers, oldPeers: &s.oldPeers, ready: s.ready, segments: s.segments,
 		conns: map[step.ConnID]*conn{}, replies: map[step.RequestID]chan<- step.Reply{},
 	}
 	var err error
