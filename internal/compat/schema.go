@@ -40,8 +40,10 @@ func (f Facts) addSchema(source string) error {
 }
 
 func (f Facts) addKey(key string, n schemaNode) {
-	if _, value, ok := strings.Cut(n.Description, "; default "); ok {
+	if _, value, ok := strings.Cut(n.Description, "; default "); ok { // as releases up to 4a60afa write it
 		f[key+" default"] = value
+	} else if _, value, ok := strings.Cut(n.Description, " Default: "); ok {
+		f[key+" default"] = strings.TrimSuffix(value, ".")
 	}
 	for limit, value := range map[string]json.Number{
 		" value" + atLeast: n.Minimum, " items" + atLeast: n.MinItems, " length" + atLeast: n.MinLength,
