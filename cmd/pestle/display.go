@@ -26,7 +26,7 @@ type display struct {
 	brief    bool // leave as few lines as possible, so that a passing run fits on one screen
 	lines    int  // number of permanent lines printed
 	statuses int  // number of those lines that announced a slow step
-	reported bool // a brief display has printed the progress of a long run
+	reported int  // number of progress lines that a brief display has printed for this run
 }
 
 // Intervals between progress updates, on a terminal and on other outputs.
@@ -43,7 +43,10 @@ func newDisplay(out io.Writer) *display {
 const (
 	maxStatusLines = 3 // lines about slow steps and progress, if the output is not a terminal
 	maxNoteLines   = 6
-	longRun        = 2 * time.Minute // a longer run reports its progress once, when a third is done
+	// In a log file, a run without --verbose reports its progress after briefDelay, and then
+	// once in each briefInterval. The output of a typical run therefore stays short.
+	briefDelay    = time.Minute
+	briefInterval = 3 * time.Minute
 )
 
 // newRunDisplay returns the display for a single run.
@@ -87,8 +90,10 @@ func (d *display) notes(text string) {
 // progress shows a run's progress. Updates within one phase are rate-limited.
 func (d *display) progress(p driver.Progress) {
 	if d.brief && !d.terminal {
-		if p.Total > longRun && p.Elapsed > p.Total/3 && !d.reported {
-			d.reported = true
+		if p.Elapsed < briefDelay { // a new run of the same command starts over
+			d.reported = 0
+		} else if p.Elapsed >= briefDelay+time.Duration(d.reported)*briefInterval {
+			d.reported++
 			d.line("%s phase, %.0f s elapsed of at most %.0f s; --verbose shows continuous progress", p.Phase, p.Elapsed.Seconds(), p.Total.Seconds())
 		}
 		return

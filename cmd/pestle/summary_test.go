@@ -23,11 +23,22 @@ func TestABriefDisplayLeavesRoomForTheSummary(t *testing.T) {
 	var out strings.Builder
 	show := newRunDisplay(&out, false)
 	show.notes(strings.Repeat("note: a line\n", 30))
-	for i := range 60 {
+	for i := range 200 {
 		show.status("a slow step")
-		show.progress(driver.Progress{Elapsed: time.Duration(i) * time.Minute, Total: time.Hour})
+		show.progress(driver.Progress{Elapsed: time.Duration(i) * time.Second, Total: time.Hour})
 	}
 	if lines := strings.Count(out.String(), "\n"); lines != show.lines || lines != maxNoteLines+maxStatusLines+1 {
 		t.Errorf("it counts %d lines and prints:\n%s", show.lines, &out)
+	}
+}
+
+func TestALongRunKeepsReportingProgress(t *testing.T) {
+	var out strings.Builder
+	show := newRunDisplay(&out, false)
+	for i := range 11 * 60 {
+		show.progress(driver.Progress{Elapsed: time.Duration(i) * time.Second, Total: time.Hour})
+	}
+	if lines := strings.Count(out.String(), "\n"); lines != 4 {
+		t.Errorf("got %d lines, want those of minutes 1, 4, 7 and 10:\n%s", lines, &out)
 	}
 }
