@@ -49,7 +49,7 @@ func (p *Peers) AddressOf(node uint64) string {
 // Listens reports whether this node was started with a peer address.
 func (p *Peers) Listens() bool { return addressIn(p.Config.Cluster, p.Config.Node) != "" }
 
-// Reached notes that the driver has connected to a node at the given address.
+// Reached records that this node has connected to the given node at address.
 func (p *Peers) Reached(node uint64, address string) { p.reached[node] = address }
 
 // ConfirmedAddress returns the address that a node announces if this node has also reached

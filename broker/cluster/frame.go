@@ -27,7 +27,7 @@ import (
 const (
 	frameMagic    = 'P'
 	frameVersion  = 3
-	frameVersion2 = 4 // Replaces frameVersion above feature level 1; see Levels.version.
+	frameVersion2 = 4 // Used instead of frameVersion once the cluster's feature level is above 1.
 )
 
 // The kinds of items in a frame, each with the fields of its body. Hello, Welcome and
@@ -36,12 +36,15 @@ const (
 	// Hello asks the receiver to record the sender's instance number. Its body is empty or
 	// holds the sender's version; see sendVersion.
 	Hello = 1
-	// Raft carries a Raft message: group · ns (the time taken to acknowledge entries, or a
-	// heartbeat's log time) · message (see package replica).
+	// Raft carries a Raft message. Its fields are the group, a time in nanoseconds and the
+	// message (see package replica). In a heartbeat, the time is the leader's log time (the
+	// group's clock). In an append response, it is how long the follower took to
+	// acknowledge the entries.
 	Raft = 2
-	// Forward carries a proposal to the leader: group · term · sequence number · sequence
-	// number up to which all responses arrived · incarnation, 8 bytes · ticket · kind, 1
-	// byte · essential, 1 byte · payload.
+	// Forward carries a proposal to the leader. Its fields are: group · term · sequence
+	// number · sequence number up to which the sender has all responses · sender's
+	// incarnation, 8 bytes · ticket (the proposal's ID) · kind, 1 byte · whether it may use
+	// reserved disk space, 1 byte · payload.
 	Forward = 3
 	// Taken is the response to Forward: group · term · sequence number · incarnation, 8
 	// bytes · reason for the refusal, empty if the proposal was accepted.
@@ -49,23 +52,25 @@ const (
 	// Fetch requests stored messages: group · partition · first offset · end offset
 	// (exclusive) · maximum bytes · one extra byte if unreadable messages are wanted too.
 	Fetch = 6
-	// Messages is the response to Fetch: group · first offset · end offset (exclusive) ·
-	// index of the entry by which the omitted messages were finished · messages (see
-	// state.AppendCopies).
+	// Messages is the response to Fetch. It omits messages that consumers have finished.
+	// Its fields are: group · first offset · end offset (exclusive) · a log index by which
+	// all omitted messages were finished · messages (see state.AppendCopies).
 	Messages = 7
 	// Transfer requests a leadership transfer: group · ID of the new leader.
 	Transfer = 8
 	// Welcome is the response to Hello. It needs no body, because the frame header carries
-	// the instance numbers. At the start of a frame, it may carry an introduction.
+	// the instance numbers. As the first item of a frame, it may describe the sender's
+	// cluster; see the introduction type.
 	Welcome = 9
 	// Retired tells the receiver that it is no longer a member of any group. It has no
 	// body.
 	Retired = 10
-	// AskState requests a piece of a snapshot's state: group · index of the state, or 0 for
-	// a new one · bytes received so far.
+	// AskState requests the next chunk of a snapshot's state. Its fields are: group · log
+	// index of the snapshot, or 0 to request a new one · bytes received so far.
 	AskState = 11
-	// GroupState is the response to AskState: group · index · term · members · chain, 8
-	// bytes · total size of the state · offset of this piece · bytes.
+	// GroupState is the response to AskState and carries one snapshot chunk. Its fields
+	// are: group · index · term · members · hash of the applied entries, 8 bytes · total
+	// size of the state · offset of this chunk · bytes.
 	GroupState = 12
 )
 
@@ -89,12 +94,12 @@ func (p *Peers) Compose(to uint64, kind byte, size int, body func(dst []byte) []
 	p.out[to] = dst
 }
 
-// Flush sends the queued items as frames. The begun argument says whether this node knows
-// that the cluster has started.
+// Flush sends the queued items as frames. The frames carry the flag begun, which means that
+// this node knows that the cluster has started.
 //
-// A quarantined node discards its items, including those queued earlier. So does a new node
-// whose identity is not durable yet, because a power loss would give it a different
-// instance number.
+// A node that is quarantined (excluded from Raft) discards all queued items instead. So
+// does a new node whose identity is not durable yet, because a power loss would give it a
+// different instance number.
 func (p *Peers) Flush(begun bool, fx *step.Effects) {
 	p.announce()
 	const first = 1 // The journal's first batch, which holds the identity.
@@ -136,7 +141,7 @@ const maxRetainedItemBytes = 640 << 10
 // larger.
 const frameBytes = 4 << 20
 
-// cutItems returns how many bytes of the items go into the next frame.
+// cutItems returns how many leading bytes of the encoded items fit in the next frame.
 func cutItems(items []byte) (n int) {
 	if len(items) <= frameBytes {
 		return len(items)

@@ -35,25 +35,25 @@ import (
 type Identity struct {
 	Node     uint64
 	Instance uint64
-	Cluster  uint64 // Cluster ID, derived from the founders; 0 while a joining node has not learned it.
+	Cluster  uint64 // Cluster ID, derived from the initial members; 0 while a joining node has not learned it.
 	Born     bool
-	Known    map[uint64]Acquaintance // Recorded peer instances, by node ID.
-	Level    state.Level             // Feature level that this journal is prepared for, or 0 for level 1; see Prepare.
+	Known    map[uint64]Acquaintance // Instance number (data directory ID) of each peer, by node ID.
+	Level    state.Level             // Feature level whose formats this journal may contain, or 0 for level 1; see Prepare.
 
-	// Quarantine is the reason why the node is quarantined, or empty. It is persisted
-	// because the peers that revealed the problem may exit, and a restart must not let this
-	// node vote for a leader that lacks the entries that this node lost.
+	// Quarantine is the reason why the node is permanently excluded from Raft, or empty. It
+	// is persisted because the peers that revealed the problem may exit. After a restart,
+	// this node must still not vote for a leader that lacks entries that this node lost.
 	Quarantine string
 }
 
-// Acquaintance is the recorded instance number of another node.
+// Acquaintance holds another node's instance number, the random ID of its data directory.
 type Acquaintance struct {
 	instance uint64
 	batch    uint64 // Journal batch that records the instance; 0 if it was recovered from the journal.
 }
 
-// Record encodes the identity as a journal record. Above level 1 it has a version that
-// release 4a60afa refuses, followed by the level.
+// Record encodes the identity as a journal record. Above feature level 1, the record also
+// holds the level, and has a format version that the old release 4a60afa refuses to read.
 func (id *Identity) Record() journal.Record {
 	payload := []byte{state.VersionOf(id.Level)}
 	if id.Level > state.Level1 {
@@ -92,9 +92,9 @@ func DecodeIdentity(in []byte) (Identity, error) {
 	return id, d.Err
 }
 
-// recordInstance records a peer's instance number on first contact. It reports whether
-// instance matches the durably recorded number. For a new peer, it returns false until the
-// record is durable.
+// recordInstance saves a peer's instance number (the random ID of its data directory) on
+// first contact. It reports whether instance matches the saved number. For a new peer, it
+// returns false until the number is durable.
 func (p *Peers) recordInstance(node, instance uint64, fx *step.Effects) bool {
 	known, met := p.Identity.Known[node]
 	if !met {
@@ -109,7 +109,8 @@ func (p *Peers) recordInstance(node, instance uint64, fx *step.Effects) bool {
 	return known.instance == instance && p.writer.IsDurable(known.batch)
 }
 
-// InstanceOf returns the durably recorded instance number of a node, or 0 if there is none.
+// InstanceOf returns a node's instance number (the random ID of its data directory) as this
+// node has durably recorded it, or 0 if there is none.
 func (p *Peers) InstanceOf(node uint64) uint64 {
 	if a, ok := p.Identity.Known[node]; ok && p.writer.IsDurable(a.batch) {
 		return a.instance
@@ -117,9 +118,10 @@ func (p *Peers) InstanceOf(node uint64) uint64 {
 	return 0
 }
 
-// electorate returns the nodes of which a majority must record this node before it is
-// bootstrapped: the cluster's voters if a member has reported them, or else the nodes in
-// the configuration. The list may include this node.
+// electorate returns the nodes that decide whether this new node may take part in Raft: a
+// majority of them must first record its identity. They are the cluster's voters if a
+// member has reported them, or else the nodes in the configuration. The list may include
+// this node.
 func (p *Peers) electorate() []step.Member {
 	if slices.ContainsFunc(p.reported, func(m step.Member) bool { return m.ID != p.Config.Node }) {
 		return p.reported
@@ -127,10 +129,12 @@ func (p *Peers) electorate() []step.Member {
 	return p.Config.Cluster
 }
 
-// waitingTicks is the interval at which a node that is not bootstrapped logs why.
+// waitingTicks is the interval at which a new node logs why it cannot take part in Raft
+// yet.
 const waitingTicks = 400
 
-// Introduce sends Hello to the other nodes while this node is not yet bootstrapped.
+// Introduce asks the other nodes to record this new node's identity, by sending them Hello.
+// It does nothing once enough of them have.
 func (p *Peers) Introduce(fx *step.Effects) {
 	if p.Identity.Born || p.bootstrapBatch != 0 {
 		return
@@ -154,8 +158,9 @@ func (p *Peers) Introduce(fx *step.Effects) {
 	fx.Warn("waiting for other nodes to accept this node", step.IDs("peers", silent), step.Advice(advice))
 }
 
-// addVoucher notes that a peer has recorded this node's instance number. Once a majority of
-// the peers have, it writes to the journal that this node is bootstrapped.
+// addVoucher notes that a peer has recorded this new node's identity. Once a majority of
+// the peers have, it writes to the journal that this node is bootstrapped and may take part
+// in Raft.
 func (p *Peers) addVoucher(node uint64, fx *step.Effects) {
 	if p.Identity.Born || p.bootstrapBatch != 0 {
 		return
@@ -192,10 +197,10 @@ func (p *Peers) Birth(fx *step.Effects) bool {
 	return true
 }
 
-// handleInstanceMismatch quarantines a node that is not yet bootstrapped when a peer knows
-// its ID under another instance number, which means that the node has lost its data. Before
-// the cluster has started, no real data is lost. The node is quarantined even then, because
-// the cluster cannot start and no node can be sure that all others are empty.
+// handleInstanceMismatch handles a peer that knows this node's ID from a different data
+// directory, which means that this node has lost its data. If this node is not yet
+// bootstrapped, it is quarantined (excluded from Raft). This happens even if the cluster
+// has never started, because no node can be sure that all others are empty.
 func (p *Peers) handleInstanceMismatch(f Frame, fx *step.Effects) {
 	if p.Identity.Born {
 		return

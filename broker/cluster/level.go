@@ -23,11 +23,12 @@ import (
 // There is no coordinator, so the upgrade continues by itself after any crash. A node that
 // was rolled back before it prepared keeps working, and holds up the second phase.
 
-// Levels holds the feature levels that a node announces in each of its frames. They are in
-// flag bits that release 4a60afa ignores and leaves zero, so zero counts as level 1.
+// Levels holds the feature levels (data format versions) that a node announces in each of
+// its frames. They are sent in flag bits that the old release 4a60afa leaves zero, so zero
+// means level 1.
 type Levels struct {
 	Supported state.Level // The highest level that the node's release supports.
-	Prepared  state.Level // The level that the node has durably prepared for.
+	Prepared  state.Level // The level whose formats the node has durably agreed to accept.
 	Active    state.Level // The cluster's level according to the node's metadata.
 }
 
@@ -40,9 +41,9 @@ func levelsOf(flags uint64) Levels {
 	return Levels{Supported: state.Level(flags >> 8), Prepared: state.Level(flags >> 16), Active: state.Level(flags >> 24)}
 }
 
-// version returns the version byte of a frame with these levels. Above level 1 it is one
-// that release 4a60afa drops, so that such a node never receives an entry that would
-// quarantine it. The layout of the frame is the same.
+// version returns the version byte of a frame with these levels. Above feature level 1, it
+// returns a version that the old release 4a60afa drops, so that such a node never receives
+// an entry that it cannot apply. Both versions have the same layout.
 func (l Levels) version() byte {
 	if l.Active > state.Level1 {
 		return frameVersion2
@@ -64,7 +65,7 @@ type release struct {
 type levelState struct {
 	releases      map[uint64]release // By node ID.
 	prepareBatch  uint64             // Journal batch that records Identity.Level; 0 if it was recovered.
-	preparedSoFar state.Level        // The prepared level until prepareBatch is durable.
+	preparedSoFar state.Level        // The level to report as prepared while prepareBatch is not yet durable.
 	announced     Levels             // This node's levels in its last announcement.
 	announcedAt   uint64             // Tick of the last announcement.
 }
@@ -112,17 +113,18 @@ func (p *Peers) Prepare(level state.Level, fx *step.Effects) bool {
 	return true
 }
 
-// startAlone sets the level of a new cluster of one node, which has nobody to wait for.
+// startAlone sets the feature level of a new single-node cluster at once, because there are
+// no peers to agree with.
 func (p *Peers) startAlone() {
 	if level := p.initialLevel(); level > state.Level1 {
 		p.Identity.Level, p.Meta.Level = level, level
 	}
 }
 
-// prepareFounder starts the upgrade of a new cluster to its initial level. It is called when
-// a node has met enough peers to be bootstrapped. The cluster stays at level 1 if one of
-// them runs an older release. Nothing happens if the cluster has started already: then its
-// level is for the operator to raise. It returns false if it must be called again.
+// prepareFounder starts to raise a new cluster's feature level to the configured initial
+// one. It is called when this node has met enough peers to be bootstrapped. It does nothing
+// if a peer runs an older release, or if the cluster has already started: then only the
+// operator raises the level. It returns false if it must be called again.
 func (p *Peers) prepareFounder(fx *step.Effects) bool {
 	level := p.initialLevel()
 	for _, m := range p.Config.Cluster {
@@ -137,8 +139,9 @@ func (p *Peers) prepareFounder(fx *step.Effects) bool {
 	return p.Prepare(level, fx)
 }
 
-// acceptLevels notes the levels in a peer's frame, and prepares this node for the level
-// that the peer has prepared for. It reports whether the frame may be processed.
+// acceptLevels records the feature levels in a peer's frame. If the peer has prepared for
+// an upgrade to a higher level, this node prepares too. It reports whether the frame may be
+// processed.
 func (p *Peers) acceptLevels(f Frame, fx *step.Effects) bool {
 	if known, met := p.Identity.Known[f.From]; met && known.instance != f.Instance {
 		return true // The sender is not the member that it claims to be, and recordInstance rejects it.
@@ -159,11 +162,12 @@ func (p *Peers) acceptLevels(f Frame, fx *step.Effects) bool {
 	p.releases[f.From] = r
 	if problem != "" {
 		if r.Supported > 0 && r.Supported < p.Meta.Level {
-			p.Send(f.From, Welcome, nil) // The frame's levels let the peer tell its operator, too.
+			p.Send(f.From, Welcome, nil) // The response carries this node's feature levels, so the peer can log the problem too.
 		}
 		return false
 	}
-	// A frame of a cluster that is above level 1 must not reach an unprepared journal.
+	// Above feature level 1, a frame may hold new formats. Process it only after this node
+	// has written to its journal that it accepts them.
 	return p.Prepare(min(r.Prepared, p.Supported()), fx) || r.Active <= max(p.Identity.Level, state.Level1)
 }
 
@@ -199,9 +203,10 @@ func (p *Peers) cannotRead(node uint64) bool {
 	return heard && r.Supported == 0 && p.Meta.Level > state.Level1
 }
 
-// announce sends a Hello to all members, periodically and whenever this node's levels have
-// changed. Followers exchange no other frames, and any node must be able to report the
-// versions of all. Release 4a60afa ignores the body and responds with a Welcome.
+// announce sends this node's version and feature levels to all members, periodically and
+// whenever the levels change. Any node must be able to report the versions of all, and
+// followers exchange no other frames. The old release 4a60afa ignores the version and
+// responds with a Welcome.
 func (p *Peers) announce() {
 	now := p.levels()
 	if !p.Recovered || !p.Identity.Born || now == p.announced && p.Ticks-p.announcedAt < announceTicks {
@@ -215,14 +220,16 @@ func (p *Peers) announce() {
 	}
 }
 
-// sendVersion sends a Hello with the body: ask, 1 byte · length and bytes of the version.
-// If ask is set, the receiver responds with its own version.
+// sendVersion sends this node's software version in a Hello. If ask is set, the receiver
+// responds with its own version. The body is the ask flag (1 byte) and the length-prefixed
+// version.
 func (p *Peers) sendVersion(to uint64, ask bool) {
 	version := p.Config.Release[:min(len(p.Config.Release), maxVersion)]
 	p.Send(to, Hello, codec.AppendWord([]byte{byte(codec.Bit(ask))}, version))
 }
 
-// ReadVersion handles the body of a Hello. It ignores trailing fields of later releases.
+// ReadVersion records the software version that a peer sent in the body of a Hello. It
+// ignores any further fields, which later releases may add.
 func (p *Peers) ReadVersion(from uint64, body []byte) {
 	d := codec.Decoder{In: body}
 	ask, version := d.Byte() != 0, d.Text(maxVersion)
@@ -242,7 +249,7 @@ func (p *Peers) ReadVersion(from uint64, body []byte) {
 }
 
 // Reachable reports whether a node is this node or has recently sent it a frame. Unlike
-// Active, it is meaningful between two followers.
+// Peers.Active, it also works between two followers, which exchange frames rarely.
 func (p *Peers) Reachable(node uint64) bool {
 	r, heard := p.releases[node]
 	return node == p.Config.Node || heard && p.Ticks-r.heard < reachableTicks
@@ -264,7 +271,8 @@ func (p *Peers) ReleaseOf(node uint64) step.Release {
 	}
 }
 
-// AllPrepared reports whether all of the nodes have durably prepared for a level.
+// AllPrepared reports whether all of the nodes have durably recorded that they accept the
+// formats of a feature level.
 func (p *Peers) AllPrepared(nodes []uint64, level state.Level) bool {
 	return !slices.ContainsFunc(nodes, func(node uint64) bool { return p.ReleaseOf(node).Prepared < level })
 }

@@ -127,7 +127,7 @@ func (d *Decoder) Take(n uint64) []byte {
 // Word reads the name of a topic or channel.
 func (d *Decoder) Word() string { return d.Text(maxWord) }
 
-// Text reads a length-prefixed string and fails if it is longer than most bytes.
+// Text reads a length-prefixed string. It fails if the length exceeds the given limit.
 func (d *Decoder) Text(most int) string {
 	b := d.Bytes()
 	if len(b) > most {

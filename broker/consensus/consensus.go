@@ -19,8 +19,8 @@ type Consensus struct {
 	Replicas []*Replica // Indexed by group ID.
 	queue    []unplaced
 	unsynced []unsynced
-	queued   int64 // Bytes of the entries in queue that are not in the journal yet.
-	handed   int64 // Bytes of the entries passed to Raft in this step that are not in queue yet.
+	queued   int64 // Bytes of the entries in c.queue that are not in the journal yet.
+	handed   int64 // Bytes of the entries just proposed to Raft that have not reached c.queue yet.
 
 	ticker       step.Deadline
 	resumedAt    int64        // Monotonic time at which the node last resumed after a long pause. Messages received just after it may be stale.
@@ -44,8 +44,8 @@ type Above interface {
 	// Refused is called when a proposal is in no log and never will be. Its waiters have
 	// already been notified.
 	Refused(kind uint8, why string, fx *step.Effects)
-	// StoodDown is called when the node enters quarantine and stops taking part in all
-	// groups.
+	// StoodDown is called when the node is quarantined, that is, permanently excluded from
+	// all Raft groups.
 	StoodDown(fx *step.Effects)
 }
 

@@ -61,7 +61,7 @@ func (c *Consensus) answerFetch(f *fetch) {
 		return // The requester will retry with another node.
 	}
 	s := c.Replicas[f.Group]
-	whole := max(s.Applied, s.whole) // Messages missing from the response were finished by this entry or an earlier one.
+	whole := max(s.Applied, s.whole) // Any message missing from the response was finished by consumers at or before this log index.
 	c.peers.Compose(f.to, cluster.Messages, size, func(body []byte) []byte {
 		body = codec.AppendUint(codec.AppendUint(body, uint64(f.Group)), f.From)
 		body = codec.AppendUint(codec.AppendUint(body, f.UpTo), whole)

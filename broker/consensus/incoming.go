@@ -16,31 +16,31 @@ import (
 	"pestle/broker/step"
 )
 
-// incoming is a snapshot that this node is fetching: first the state, then the messages
-// that the state needs and the node lacks.
+// incoming is a snapshot that this node is fetching: first the group's state, then the
+// queued messages that the node lacks.
 //
-// The node requests one piece at a time, and requests the next when the last is durable.
-// Pieces are small because publishes queue up after them. After a few pieces the node
-// pauses for as long as they took, which leaves most of the network, disk and CPU capacity
-// to clients.
+// The node requests one chunk ("piece") at a time, and requests the next when the last is
+// durable. Chunks are small because publishes queue up after them. After a few chunks the
+// node pauses for as long as they took, which leaves most of the network, disk and CPU
+// capacity to clients.
 type incoming struct {
 	needed *pb.Message // The MsgSnap that announced the snapshot.
 	source uint64      // ID of the node from which messages are requested.
 	waited int         // Ticks since the last request.
-	asked  int         // Number of message requests that got no response; see lossy.
+	asked  int         // Number of requests for messages that got no response.
 
-	index, term uint64 // Last entry that the state includes; 0 until a piece of the state arrives.
-	size        uint64 // Total size of the state in bytes. State holds the part received so far.
+	index, term uint64 // Last log entry that the snapshot includes; 0 until its first chunk arrives.
+	size        uint64 // Total size of the encoded state in bytes, including the part not yet received.
 	groupState
 	parts []*state.Partition // Partitions of the received state.
-	at    int                // Index into parts of the first partition that may still lack messages.
+	at    int                // Index into a.parts of the first partition that may still lack messages.
 
 	Fetched    map[uint32]*fetchedPart // Messages fetched so far, by partition ID.
-	piece      *piece                  // Received piece that is not in the journal yet, or nil.
-	batch      uint64                  // Journal batch that holds the last piece; 0 once it is durable.
-	sincePause int                     // Bytes of messages received since the last pause.
-	busy       int                     // Ticks spent fetching since the last pause.
-	pause      int                     // Ticks left in the current pause.
+	piece      *piece                  // Received snapshot chunk that is not in the journal yet, or nil.
+	batch      uint64                  // Journal batch that holds the last snapshot chunk; 0 once it is durable.
+	sincePause int                     // Bytes of messages received since the transfer last paused.
+	busy       int                     // Ticks spent fetching since the transfer last paused.
+	pause      int                     // Ticks left until the paused transfer resumes.
 	record     *journal.Record         // Journal record of the complete snapshot; nil until the snapshot is passed to Raft.
 }
 
@@ -50,10 +50,10 @@ type fetchedPart struct {
 	next uint64 // Next offset to request.
 }
 
-// piece is one response to a request for messages.
+// piece is one chunk of a snapshot's messages, as received from another node.
 type piece struct {
 	partition uint32
-	upTo      uint64 // The piece covers all requested offsets below this one.
+	upTo      uint64 // The chunk covers all requested offsets below this one.
 	payload   []byte // Messages encoded by state.AppendCopies; nil if there are none.
 }
 
@@ -70,7 +70,9 @@ func (c *Consensus) snapshotNeeded(s *Replica, m *pb.Message, fx *step.Effects) 
 	fx.Point(step.PointSnapshotReceived)
 	if a := s.Incoming; a != nil {
 		if a.record == nil && a.needed.GetTerm() != m.GetTerm() {
-			a.index, a.size, a.State = 0, 0, nil // Refetch the state: the leader of the new term may lack the old one, even if it is the same node after a restart.
+			// Fetch the snapshot's state again. The new term's leader may not have the
+			// partly fetched one, even if it is the same node after a restart.
+			a.index, a.size, a.State = 0, 0, nil
 		}
 		a.needed = m
 		return
@@ -106,9 +108,10 @@ func (c *Consensus) abandon(s *Replica) {
 // complete reports whether the whole state has been received.
 func (a *incoming) complete() bool { return a.index != 0 && uint64(len(a.State)) == a.size }
 
-// fetchNext requests the next piece, unless the fetch is paused or a piece is still being
-// written to the journal. When no messages are missing, it asks the leader for more state.
-// An empty response means that the leader's log continues where the state ends.
+// fetchNext requests the next snapshot chunk, unless the transfer is paused or the last
+// chunk is still being written to the journal. Once it has all messages, it asks the leader
+// whether a newer state is needed. An empty response means no: the leader's log continues
+// where the snapshot ends.
 func (c *Consensus) fetchNext(s *Replica) {
 	a := s.Incoming
 	a.waited = 0
@@ -128,13 +131,14 @@ func (c *Consensus) fetchNext(s *Replica) {
 	c.peers.Send(a.needed.GetFrom(), cluster.AskState, codec.AppendUint(codec.AppendUint(codec.AppendUint(nil, uint64(s.ID)), a.index), uint64(len(a.State))))
 }
 
-// lossy reports whether so many requests have failed that the node accepts messages without
-// their bodies, which no peer can read. Otherwise the node could never catch up. When such
-// a message is due for delivery, its body is requested from the other nodes again.
+// lossy reports whether the node should accept a snapshot's messages without their bodies.
+// It does so after many failed requests, which suggest that no peer can read the bodies;
+// otherwise it could never catch up. A missing body is requested again when its message is
+// due for delivery.
 func (a *incoming) lossy() bool { return a.asked >= fetchAsks }
 
-// missing returns the next range of offsets that the state needs and this node lacks. If
-// nothing is missing, from is not less than to.
+// missing returns the next range of message offsets that the incoming snapshot needs and
+// this node lacks. If nothing is missing, it returns an empty range.
 func (c *Consensus) missing(s *Replica) (partition uint32, from, to uint64) {
 	a := s.Incoming
 	for ; a.complete() && a.at < len(a.parts); a.at++ {
@@ -146,7 +150,7 @@ func (c *Consensus) missing(s *Replica) (partition uint32, from, to uint64) {
 	return 0, 0, 0
 }
 
-// nextMissing returns the first offset that partition p of the incoming state needs and
+// nextMissing returns the first offset in partition p that the incoming snapshot needs and
 // this node lacks.
 func (c *Consensus) nextMissing(s *Replica, p *state.Partition) (from uint64) {
 	if own := c.Group(s.ID).Partition(p.ID); own != nil {
@@ -158,9 +162,9 @@ func (c *Consensus) nextMissing(s *Replica, p *state.Partition) (from uint64) {
 	return p.NextNeeded(from)
 }
 
-// receiveState handles a piece of the state. It accepts pieces only from the leader that
-// announced the snapshot, because a former leader's state may refer to messages that no
-// other node has.
+// receiveState handles a chunk of a snapshot's state. It accepts chunks only from the
+// leader that announced the snapshot, because a former leader's state may refer to messages
+// that no other node has.
 func (c *Consensus) receiveState(from uint64, group uint32, d *codec.Decoder, fx *step.Effects) error {
 	index, term := d.Uint(), d.Uint()
 	g := groupState{conf: replica.DecodeConf(d), chain: d.Fixed64()}
@@ -262,7 +266,7 @@ func (c *Consensus) receiveMessages(group uint32, d *codec.Decoder, fx *step.Eff
 	return nil
 }
 
-// placePieces puts the received snapshot pieces into the journal.
+// placePieces writes the received snapshot chunks to the journal.
 func (c *Consensus) placePieces(fx *step.Effects) {
 	for _, s := range c.Replicas {
 		if s.Incoming == nil || s.Incoming.piece == nil {
@@ -303,7 +307,7 @@ func (c *Consensus) placePieces(fx *step.Effects) {
 	}
 }
 
-// piecesDurable continues each snapshot fetch whose last piece has become durable.
+// piecesDurable continues each snapshot transfer whose last chunk has become durable.
 func (c *Consensus) piecesDurable() {
 	for _, s := range c.Replicas {
 		if a := s.Incoming; a != nil && a.batch != 0 && c.writer.IsDurable(a.batch) {
@@ -315,16 +319,16 @@ func (c *Consensus) piecesDurable() {
 	}
 }
 
-// burstBytes is the amount of data fetched between two pauses. It amounts to three pieces,
-// because pieces are seldom full.
+// burstBytes is the amount of snapshot data that is fetched before the transfer pauses. In
+// practice it is three chunks, because chunks are seldom full.
 const burstBytes = 5 * pieceBytes / 2
 
 const (
-	pieceShare    = 8   // A piece is at most 1/pieceShare of a journal file, unless it is a single larger message.
+	pieceShare    = 8   // A snapshot chunk is at most 1/pieceShare of a journal file, unless it is a single larger message.
 	fetchTicks    = 12  // Ticks before an unanswered request is retried with another node.
-	roomTicks     = 400 // Ticks for which a piece may wait for room in the journal.
-	fetchAsks     = 200 // Unanswered requests to live nodes (one minute's worth) before unreadable bodies are given up.
-	fetchAsksNext = 10  // Like fetchAsks, for each later range of the same snapshot.
+	roomTicks     = 400 // Ticks for which a snapshot chunk may wait for room in the journal.
+	fetchAsks     = 200 // Unanswered requests (one minute's worth) after which a snapshot's messages are accepted without bodies.
+	fetchAsksNext = 10  // Replaces fetchAsks once some messages of the snapshot have arrived.
 )
 
 // fetchAgain retries a timed-out snapshot request with another node. It abandons the
@@ -344,7 +348,7 @@ func (c *Consensus) fetchAgain(s *Replica, fx *step.Effects) {
 		}
 		return
 	}
-	if a.piece != nil && a.waited >= roomTicks { // A newer state may not need this piece.
+	if a.piece != nil && a.waited >= roomTicks { // Start over: a newer snapshot may not need the chunk that does not fit.
 		a.piece, a.index, a.size, a.State = nil, 0, 0, nil
 		c.fetchNext(s)
 	}
@@ -359,8 +363,8 @@ func (c *Consensus) fetchAgain(s *Replica, fx *step.Effects) {
 	c.fetchNext(s)
 }
 
-// nextVoter returns the voter that follows after in round-robin order, skipping this node.
-// It returns 0 if there is no other voter.
+// nextVoter returns the next voter in round-robin order, starting after the given node ID
+// and skipping this node. It returns 0 if there is no other voter.
 func (c *Consensus) nextVoter(voters []uint64, after uint64) uint64 {
 	others := slices.DeleteFunc(slices.Sorted(slices.Values(voters)), func(id uint64) bool { return id == c.Config.Node })
 	if len(others) == 0 {

@@ -22,11 +22,12 @@ func (c *Consensus) Recipients() (nodes []uint64) {
 	return nodes
 }
 
-// raiseLevel proposes the feature level for which this node has prepared, if it leads group
-// 0 and all other nodes have prepared too. Package cluster describes the procedure.
+// raiseLevel proposes to raise the cluster's feature level (its data format version), if
+// this node leads the metadata group and all nodes have prepared for the new level. Package
+// cluster describes the procedure.
 //
-// It waits until group 0 has no entry in progress. Such an entry could add a member that
-// has not been checked.
+// It waits until the metadata group has no entry in progress. Such an entry could add a
+// member that has not been checked.
 func (c *Consensus) raiseLevel() {
 	level, s := c.peers.Identity.Level, c.Replicas[0]
 	if level <= c.Meta.Level || !s.Leads || c.Stopping != step.Serving {
@@ -45,27 +46,27 @@ func (c *Consensus) LevelFor(group uint32) state.Level {
 	return max(c.Meta.Level, c.Group(group).Level)
 }
 
-// checkForwarded validates an entry that another node has forwarded, as it will be once it
-// has its timestamp.
+// checkForwarded validates an entry that another node has forwarded. The check allows for
+// the timestamp that the leader will add.
 func (c *Consensus) checkForwarded(s *Replica, p *proposal.Proposal) error {
 	prepared := max(c.peers.Identity.Level, state.Level1)
 	if s.ID == 0 {
-		prepared = c.Meta.Level // The sender can know of no level that the leader has not applied.
+		prepared = c.Meta.Level // The sender cannot know of a higher feature level than the metadata leader does.
 	}
 	if level := state.LevelOf(p.Payload); level > prepared {
 		return fmt.Errorf("the entry needs feature level %d, and the cluster is at level %d", level, c.Meta.Level)
 	}
 	payload := p.Payload
-	if at := s.Clock.At(c.Now); at < 0 || at > math.MaxInt64-step.MaxDuration { // Any other timestamp is valid with every allowed delay.
+	if at := s.Clock.At(c.Now); at < 0 || at > math.MaxInt64-step.MaxDuration { // Only an extreme timestamp can make a valid entry invalid.
 		payload = slices.Clone(payload)
 		state.Stamp(p.Kind, payload, at)
 	}
 	return state.CheckForwarded(p.Group, p.Kind, payload, step.Nanos(c.Config.Limits.MaxDeferMS))
 }
 
-// refuseMalformed validates one of this node's own proposals after it has been stamped. If
-// the entry is malformed, it refuses the proposal and returns true. Committing such an entry
-// would quarantine every node.
+// refuseMalformed validates one of this node's own proposals after its timestamp has been
+// set. If the entry is malformed, it refuses the proposal and returns true. No node could
+// apply such an entry, so committing it would disable the whole cluster.
 func (c *Consensus) refuseMalformed(s *Replica, p *proposal.Proposal, fx *step.Effects) bool {
 	err := state.CheckEntry(p.Group, p.Kind, p.Payload, step.MaxDuration)
 	if err == nil {
@@ -82,7 +83,8 @@ func (c *Consensus) refuseMalformed(s *Replica, p *proposal.Proposal, fx *step.E
 }
 
 // exitIfNewer makes the node exit if err says that a committed entry needs a newer release,
-// and reports whether it did. A quarantine would be permanent, although the data is intact.
+// and reports whether it did. Other apply errors exclude the node from Raft permanently,
+// but here the data is intact and an upgrade fixes the problem.
 func (c *Consensus) exitIfNewer(why string, err error, fx *step.Effects) bool {
 	if !errors.Is(err, state.ErrNewer) {
 		return false

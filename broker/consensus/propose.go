@@ -36,8 +36,8 @@ type Outcome struct {
 	where   journal.Position  // Position of Payload in the journal.
 	Topic   string            // For a metadata entry, the topic that it concerns.
 	Done    state.Applied     // For a data group's entry, the result of applying it.
-	Ticket  uint64            // The proposal's ticket, if this incarnation of this node proposed the entry.
-	Waiting []proposal.Waiter // The proposal's waiters, if Ticket is set.
+	Ticket  uint64            // ID of the proposal, if this node proposed the entry since its last start; otherwise 0.
+	Waiting []proposal.Waiter // Requests that wait for the entry, if this node proposed it.
 }
 
 // Answer notifies the entry's waiters that it is committed.
@@ -64,8 +64,9 @@ func (c *Consensus) encode(p *proposal.Proposal) {
 	p.Hold(replica.EncodeEntry(p.Kind, replica.Origin{Node: c.Config.Node, Life: c.Config.Salt, Ticket: p.Ticket}, p.Payload), len(p.Payload))
 }
 
-// EntryFor returns a publish proposal to which size bytes of messages can be added. It
-// reuses the partition's open proposal if possible, and otherwise queues a new one.
+// EntryFor returns a publish proposal with room for size more bytes of messages. It reuses
+// the proposal that is still collecting the partition's publishes if possible, and
+// otherwise queues a new one.
 func (c *Consensus) EntryFor(t *state.Topic, delay int64, size int) *proposal.Proposal {
 	o := &c.Replica(t.Group).Proposed
 	p := o.Gathering[t.Partition]
@@ -88,8 +89,8 @@ const (
 )
 
 // Admits decides whether the journal has room for a proposal of the given size. It admits
-// everything if this node does not lead the group. Essential proposals, which free
-// messages, may use the reserved space and are always admitted.
+// everything if this node does not lead the group. It also admits every essential proposal
+// (one that frees messages), because those may use the reserved disk space.
 func (c *Consensus) Admits(group uint32, size int, essential bool) storage.Admission {
 	s := c.Replica(group)
 	switch {
@@ -98,13 +99,14 @@ func (c *Consensus) Admits(group uint32, size int, essential bool) storage.Admis
 	case c.quorumNeedsFullNode(s):
 		return storage.Full
 	case len(c.peers.Short) > 0 && 2*(1+c.peers.Others(s.Log.Conf.Voters, c.peers.Short)) <= len(s.Log.Conf.Voters):
-		return storage.Wait // Otherwise entries in transit would fill the space that those followers reserve for essential proposals.
+		return storage.Wait // Keep the nearly full followers' remaining space for entries that free messages.
 	}
 	return c.writer.Admits(c.queued + c.handed + journal.RecordSize(size))
 }
 
-// ReserveParts returns n such that an entry that uses the journal's reserved space must
-// settle at least 1/n of its source's remaining work; see storage.Writer.ReserveParts.
+// ReserveParts limits how often delivery progress is written while the disk is nearly full.
+// It returns n such that each entry must finish at least 1/n of its channel's backlog; see
+// storage.Writer.ReserveParts.
 func (c *Consensus) ReserveParts(sources int) int64 { return c.writer.ReserveParts(sources) }
 
 // quorumNeedsFullNode reports whether a majority requires a follower that cannot create its
@@ -115,7 +117,7 @@ func (c *Consensus) quorumNeedsFullNode(s *Replica) bool {
 	return len(c.peers.Full) > 0 && 2*(1+c.peers.Others(s.Log.Conf.Voters, c.peers.Full)) <= len(s.Log.Conf.Voters)
 }
 
-// FullText returns the reason why Admits returns storage.Full.
+// FullText explains to a client why a publish was refused for lack of disk space.
 func (c *Consensus) FullText() string {
 	if c.writer.Why == "" {
 		return "the journals of other nodes are full, and without them there is no majority"
@@ -211,7 +213,7 @@ const (
 
 // handleForward handles a proposal forwarded by another node. It accepts the proposal only
 // if this node leads in the proposal's term and the proposal is next in sequence. The
-// sender already knows the results of its proposals up to f.known.
+// sender already has the responses for all sequence numbers up to f.known.
 func (c *Consensus) handleForward(now step.Time, f forward, fx *step.Effects) {
 	from, seq, p := f.from, f.seq, f.Proposal
 	s := c.Replica(p.Group)
@@ -287,8 +289,8 @@ func (c *Consensus) FileCreated(now step.Time, fx *step.Effects) {
 	}
 }
 
-// handleForwardResponse handles the leader's response to a forwarded proposal. An empty why
-// means that the proposal was accepted; otherwise why is the reason for the refusal.
+// handleForwardResponse handles the leader's response to a forwarded proposal. The string
+// is the reason for a refusal, or empty if the proposal was accepted.
 func (c *Consensus) handleForwardResponse(s *Replica, term, seq uint64, why string, fx *step.Effects) {
 	o := &s.Proposed
 	if p := o.ForwardedAs(seq); s.Leads || term != s.lastServing || seq == 0 || p == nil {

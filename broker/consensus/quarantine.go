@@ -44,15 +44,16 @@ func (c *Consensus) EnterQuarantine(why string, fx *step.Effects) {
 	c.standDown(fx)
 }
 
-// leave quarantines this node because it was replaced or removed. If another node reported
-// that, who is a suffix for the log message that names the other node.
+// leave permanently excludes this node from Raft because it was replaced or removed. If
+// another node reported the removal, the string argument names that node in the log
+// message.
 func (c *Consensus) leave(who string, fx *step.Effects) {
 	c.peers.EnterQuarantine(fmt.Sprintf("node %d %s%s", c.Config.Node, removedText, who), "stop it and delete its data directory, which is no longer needed", fx)
 	c.standDown(fx)
 }
 
-// standDown gives up all leadership and fails all pending proposals after the node has
-// entered quarantine.
+// standDown gives up all leadership and fails all pending proposals. It is called when the
+// node has been quarantined (permanently excluded from Raft).
 func (c *Consensus) standDown(fx *step.Effects) {
 	for _, s := range c.Replicas {
 		if s.Leads {

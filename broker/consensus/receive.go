@@ -181,7 +181,7 @@ func (c *Consensus) receiveRaft(from uint64, group uint32, ns int64, body []byte
 		}
 	case pb.MsgTimeoutNow:
 		if c.Now.Mono < c.resumedAt+replica.ElectionTicks*c.Config.Tick && c.resumedAt != 0 {
-			return nil // This node just resumed from a pause, so the request is probably stale and would cause a needless election.
+			return nil // This node just resumed from a pause, so the leadership transfer is probably stale and would cause a needless election.
 		}
 		if c.Stopping != step.Serving {
 			return nil // The node would be elected just as it exits.
@@ -254,8 +254,8 @@ func (c *Consensus) receiveForward(now step.Time, from uint64, group uint32, d *
 	return nil
 }
 
-// sendTaken responds to the sender of a forwarded proposal. An empty why means that the
-// proposal was accepted; otherwise why is the reason for the refusal.
+// sendTaken responds to the sender of a forwarded proposal. The string is the reason for a
+// refusal, or empty if the proposal was accepted.
 func (c *Consensus) sendTaken(s *Replica, from stream, seq uint64, why string) {
 	body := codec.AppendUint(codec.AppendUint(codec.AppendUint(nil, uint64(s.ID)), s.Serving), seq)
 	c.peers.Send(from.node, cluster.Taken, append(binary.LittleEndian.AppendUint64(body, from.incarnation), why...))

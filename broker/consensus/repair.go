@@ -23,9 +23,10 @@ type repair struct {
 	waited    int // Ticks since the last request.
 }
 
-// StartRepair requests the body of m from another node. It returns false if there is no
-// other voter, or if all voters are reachable and long is set, meaning that the repair has
-// been tried for long enough.
+// StartRepair requests the body of the unreadable message m from another node. It returns
+// false if there is no other voter. If the flag long is set, earlier attempts have taken
+// long enough, and it also returns false unless a voter that might have the body is
+// unreachable.
 func (c *Consensus) StartRepair(group, partition uint32, m index.Message, long bool, fx *step.Effects) bool {
 	s := c.Replica(group)
 	away := func(node uint64) bool { return node != c.Config.Node && !c.peers.Active(node) }
@@ -85,7 +86,7 @@ func (c *Consensus) finishRepair(s *Replica, partition uint32, x state.Copy, fx 
 		if r.partition != partition || r.offset != x.Offset || !stored {
 			continue
 		}
-		if m.Unread != nil { // The message's index page is unreadable too.
+		if m.Unread != nil { // The message's metadata is unreadable too, so take it from the fetched copy.
 			m.LogTime, m.Size, m.Sum, m.Unread = x.LogTime, x.Size, x.Sum, nil
 		}
 		if !m.Matches(x.Content) {

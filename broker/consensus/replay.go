@@ -9,9 +9,9 @@ import (
 	"pestle/broker/step"
 )
 
-// Replay processes one journal record during recovery. The checkpoints of the oldest file,
-// for which first is true, provide the initial state. Later checkpoints only repeat the
-// result of the records before them.
+// Replay processes one journal record during recovery. The flag first is set for records of
+// the oldest file, whose checkpoints provide the initial state. Later checkpoints only
+// repeat the result of the records before them.
 func (c *Consensus) Replay(file uint64, record journal.Record, first bool) error {
 	s := c.Replica(record.Group)
 	switch record.Kind {
@@ -109,9 +109,9 @@ func (c *Consensus) restore(s *Replica, record journal.Record, st groupState) er
 	return nil
 }
 
-// SetClocks restores each group's log time after a restart. It takes the timestamp of the
-// group's last entry and adds the time since that entry was written: the time for which the
-// node kept running, plus the downtime according to the wall clock.
+// SetClocks restores each group's clock (its log time) after a restart. It takes the
+// timestamp of the group's last entry and adds the time since that entry was written: the
+// time for which the node kept running, plus the downtime according to the wall clock.
 func (c *Consensus) SetClocks() {
 	for _, s := range c.Replicas {
 		if s.ID == 0 {
@@ -137,7 +137,8 @@ func (c *Consensus) SetClocks() {
 }
 
 // Start starts the node's Raft groups after recovery, once the whole journal is durable.
-// The groups stay stopped if the node is quarantined or not yet bootstrapped.
+// The groups stay stopped if the node is quarantined (excluded from Raft) or still waits
+// for its peers to record its identity.
 func (c *Consensus) Start(now step.Time, fx *step.Effects) {
 	c.peers.NameSingleNode()
 	for _, s := range c.Replicas {
@@ -156,7 +157,7 @@ func (c *Consensus) Start(now step.Time, fx *step.Effects) {
 	c.SetTick(now)
 }
 
-// IsWhole reports whether the node has every message that its state needs. After a
-// snapshot, messages that later entries finish may be missing until those entries are
-// applied.
+// IsWhole reports whether the node stores every unfinished message of the group. This can
+// be false just after a snapshot: the snapshot omits messages that consumers finished
+// during the transfer, and the node learns of those finishes only from later entries.
 func (s *Replica) IsWhole() bool { return s.Applied >= s.whole }

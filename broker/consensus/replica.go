@@ -26,18 +26,18 @@ type Replica struct {
 	Applied     uint64 // Index of the last applied entry.
 	appliedTerm uint64 // Term of the last applied entry.
 	Chain       uint64 // Running hash of all applied entries. It is equal on nodes that applied the same entries.
-	whole       uint64 // Index up to which entries must be applied before no message is missing; see groupState.whole.
+	whole       uint64 // After a snapshot, some unfinished messages may be missing until this log index is applied.
 
 	Lead uint64 // ID of the leader; 0 if none is known.
 	// Serving is the leader's term once the first entry of that term is applied here, and 0
 	// otherwise. After that entry, no entry of an earlier term can be applied.
 	Serving     uint64
 	lastServing uint64 // Most recent non-zero value of Serving.
-	Leads       bool   // This node is the leader of term Serving.
+	Leads       bool   // This node is the leader and has applied the first entry of its term.
 
 	Clock           replica.Clock
 	Proposed        proposal.List
-	Streams         map[stream]*proposal.Taken // Forwarded proposals handled in term Serving, by sender.
+	Streams         map[stream]*proposal.Taken // Forwarded proposals that this leader has handled in its term, by sender.
 	Incoming        *incoming                  // Snapshot that is being fetched, or nil.
 	laggards        map[uint64]*laggard        // Followers that catch up from a snapshot, by node ID.
 	repairs         []*repair
@@ -45,20 +45,20 @@ type Replica struct {
 	probe           proposal.Probe
 	appendArrivedAt int64 // Monotonic time at which the oldest unacknowledged entries arrived; 0 if there are none.
 
-	declinedCommit uint64 // The leader's commit index when this node last declined entries; see hasRoomFor.
+	declinedCommit uint64 // The leader's commit index when this node last declined entries for lack of disk space.
 	declinedSince  uint64 // Tick at which declinedCommit last changed.
 
 	placed         uint64 // Journal batch that holds this group's last record.
 	recordedCommit uint64 // Commit index last recorded in the journal.
 	settled        int    // Consecutive ticks for which the preferred leader has been ready to take over.
-	past           uint64 // On the leader, the value of Applied between lagTicks and 2*lagTicks ago.
-	recent         uint64 // The latest sample of Applied. It becomes past after lagTicks.
+	past           uint64 // The applied index as sampled one to two seconds ago. A follower below it is lagging.
+	recent         uint64 // The latest sample of the applied index, taken every lagTicks.
 
 	confBatch      uint64 // Journal batch that records the last membership change as committed.
-	confUnrecorded bool   // That record did not fit in the journal file and must be retried.
+	confUnrecorded bool   // The last membership change is not recorded as committed yet, because the journal file was full.
 
 	GaveTerm uint64 // Term of the last vote granted to another node since this node started; 0 if none.
-	Gave     uint64 // ID of the node that received the vote of GaveTerm.
+	Gave     uint64 // ID of the node that this node voted for in GaveTerm.
 }
 
 // Replica returns the node's replica of a group, creating it if necessary.
@@ -219,7 +219,7 @@ func (c *Consensus) apply(now step.Time, s *Replica, o *Outcome) (err error) {
 		return nil
 	}
 	if log := state.StampOf(o.Kind, o.Payload); log != 0 {
-		s.Clock.Follow(now, max(log, c.Group(s.ID).LogTime), o.term) // A ledger entry may carry an old timestamp.
+		s.Clock.Follow(now, max(log, c.Group(s.ID).LogTime), o.term) // An entry that records delivery progress may carry an old timestamp.
 	}
 	return nil
 }
@@ -271,8 +271,9 @@ func (c *Consensus) placeOne(p *unplaced, fx *step.Effects, released *bool) (who
 	return true
 }
 
-// whenDurable holds h until its batch is durable. If the batch is durable already and
-// nothing earlier of the group is held, it releases h at once and returns true.
+// whenDurable postpones the actions in h until their journal batch is durable. If it is
+// durable already and no earlier action of the group is waiting, it performs them at once
+// and returns true.
 func (c *Consensus) whenDurable(h unsynced, fx *step.Effects) (released bool) {
 	if c.writer.IsDurable(h.batch) || c.writer.Memory() {
 		h.batch = 0
@@ -367,7 +368,8 @@ func (c *Consensus) release(h unsynced, fx *step.Effects) {
 	}
 }
 
-// Synced releases the actions whose journal batches have become durable.
+// Synced sends the Raft responses and installs the snapshots that were waiting for a
+// journal sync.
 func (c *Consensus) Synced(fx *step.Effects) {
 	n := 0
 	for n < len(c.unsynced) && c.writer.IsDurable(c.unsynced[n].batch) {
@@ -393,8 +395,8 @@ func (c *Consensus) Write(now step.Time, fx *step.Effects) (released bool) {
 	return released
 }
 
-// PlaceHead writes the records with which a journal file starts: the node's identity, the
-// directory of the previous file's messages, and each group's checkpoint, hard state and
+// PlaceHead writes the records with which every journal file starts: the node's identity,
+// the index of the previous file's messages, and each group's checkpoint, hard state and
 // unapplied entries.
 func (c *Consensus) PlaceHead() {
 	w := c.writer
@@ -464,8 +466,8 @@ func (c *Consensus) Unfinished() (n int) {
 }
 
 // cannotApply handles a committed entry that fails to apply, which means that this node's
-// state has diverged from the proposer's. The node enters quarantine, or exits if it has no
-// peers.
+// state has diverged from the proposer's. The node permanently stops taking part in Raft,
+// or exits if it has no peers.
 func (c *Consensus) cannotApply(o Outcome, err error, fx *step.Effects) {
 	why := fmt.Sprintf("entry %d of group %d is committed but cannot be applied: %v", o.index, o.Group, err)
 	if c.exitIfNewer(why, err, fx) {

@@ -47,7 +47,7 @@ const (
 type groupState struct {
 	conf  replica.Conf
 	chain uint64
-	whole uint64 // Until the entry with this index is applied, messages finished during the snapshot transfer may be missing.
+	whole uint64 // Messages finished during the snapshot transfer are omitted. The finishes are in the log up to this index.
 	State []byte // Encoded by state.Metadata.Checkpoint or state.Group.Checkpoint.
 }
 
@@ -85,8 +85,8 @@ type laggard struct {
 	groupState
 }
 
-// receiveAskState responds with the next piece of a group's state. If the log no longer
-// continues where that state ends, it takes a new state and responds with the first piece.
+// receiveAskState responds with the next chunk of a snapshot's state. If the log has been
+// trimmed past that snapshot, it takes a new one and responds with its first chunk.
 func (c *Consensus) receiveAskState(from uint64, group uint32, d *codec.Decoder, fx *step.Effects) error {
 	index, have := d.Uint(), d.Uint()
 	if d.Err != nil || group >= uint32(len(c.Replicas)) || c.Replicas[group].Lead != c.Config.Node || !c.Replicas[group].Log.Conf.Has(from) {
@@ -123,9 +123,9 @@ func (s *Replica) laggard(node uint64) *laggard {
 	return s.laggards[node]
 }
 
-// watchLaggards runs on every tick of a leader. It stops tracking followers that have
-// caught up or are unreachable, and reports a failed snapshot to Raft when a follower stops
-// requesting pieces.
+// watchLaggards checks the followers that need a snapshot, on every tick of a leader. It
+// stops tracking those that have caught up or are unreachable, and reports a failed
+// snapshot to Raft when a follower stops requesting chunks.
 func (c *Consensus) watchLaggards(s *Replica, fx *step.Effects) {
 	if s.Lead != c.Config.Node {
 		return

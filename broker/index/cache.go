@@ -21,11 +21,11 @@ type Cache struct {
 const (
 	bodyCost  = 96      // memory overhead of a cached body, in bytes
 	pageCost  = 4 << 10 // memory overhead of a loaded page, in bytes
-	pageShare = 4       // pages may use Limit/pageShare bytes on top of the limit
+	pageShare = 4       // cached index pages may use Limit/pageShare bytes on top of Cache.Limit
 )
 
-// Load caches data as the contents of page p, at least until the next Trim. It returns
-// false if data does not match the page's size and checksum.
+// Load caches data as the contents of index page p, at least until the next Trim. It
+// returns false if data does not match the page's size and checksum.
 func (c *Cache) Load(p *Page, data []byte) bool {
 	if p.loaded == nil {
 		if p.loaded = p.parse(data); p.loaded == nil {
@@ -36,8 +36,8 @@ func (c *Cache) Load(p *Page, data []byte) bool {
 	return true
 }
 
-// Trim evicts the oldest pages until the rest fit in their share of the limit. It always
-// keeps the newest page.
+// Trim evicts the oldest index pages until the rest fit in their share of the cache's
+// limit. It always keeps the newest page.
 func (c *Cache) Trim() {
 	for len(c.pages) > 1 && c.pageBytes > c.Limit/pageShare {
 		p := c.pages[0]
@@ -46,13 +46,13 @@ func (c *Cache) Trim() {
 	}
 }
 
-// cached identifies a cached body by its chunk and slot number.
+// cached identifies a cached message body by the position of its index entry.
 type cached struct {
 	*chunk
 	slot int
 }
 
-// evictable reports whether the slot has a body in memory that is not pinned.
+// evictable reports whether the message's body is in memory and not pinned.
 func (x cached) evictable() bool {
 	return x.bodies != nil && x.bodies[x.slot] != nil && x.chunk.slot[x.slot].flag&slotPinned == 0
 }
@@ -93,7 +93,7 @@ func (c *Cache) Add(l *Index, offset uint64, body []byte, durable journal.Positi
 }
 
 // Pin keeps a message's body in memory until the message is removed from the index. The
-// message must have a slot and no cached body.
+// message's index entry must be in memory, and its body must not be cached yet.
 func (c *Cache) Pin(l *Index, offset uint64, body []byte) {
 	in, s := l.slotAt(offset)
 	in.keep(offset, body)

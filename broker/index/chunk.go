@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 )
 
-const chunkSize = 64 // slots per chunk; an idle topic costs one chunk
+const chunkSize = 64 // index entries per chunk; an idle topic costs one chunk
 
 // slot is the index entry of one message.
 type slot struct {
@@ -18,48 +18,52 @@ type slot struct {
 	flag uint8
 }
 
-// The flags of a slot.
+// The flags of an index entry. In the packed (delta) encoding, each field is predicted from
+// the previous entry, and a flag says that the field differs from the prediction.
 const (
 	slotUsed    = 1 << iota
-	slotCorrupt // see Message.Corrupt
+	slotCorrupt // the body in the journal is damaged
 	slotPinned  // the body came from another node and stays in memory
-	slotFile    // packed form only: the file differs from the prediction
-	slotDue     // packed form only: the due time differs from the prediction
-	slotSize    // packed form only: the size differs from the prediction
-	slotLog     // packed form only: the log time differs from the prediction
-	slotAt      // packed form only: the file offset differs from the prediction
+	slotFile    // delta encoding only: the file differs from the predicted one
+	slotDue     // delta encoding only: the due time differs from the predicted one
+	slotSize    // delta encoding only: the size differs from the predicted one
+	slotLog     // delta encoding only: the timestamp differs from the predicted one
+	slotAt      // delta encoding only: the file offset differs from the predicted one
 )
 
-// chunk holds the slots of chunkSize consecutive offsets, and is freed as a whole. A chunk
-// that is not in use and has no cached body is packed. A message that resembles its
-// predecessor then takes 5 bytes, so a large backlog needs little memory.
+// chunk holds the index entries (slots) of chunkSize consecutive message offsets, and is
+// freed as a whole. A chunk that is not in use and has no cached body is packed with a
+// delta encoding. A message that resembles its predecessor then takes 5 bytes, so a large
+// backlog needs little memory.
 type chunk struct {
-	slot   *[chunkSize]slot // unpacked slots, or nil while the chunk is packed
+	slot   *[chunkSize]slot // the index entries, or nil while they are delta-encoded in packed
 	packed []byte
-	bodies *[chunkSize][]byte // cached bodies by slot, or nil if there are none
-	base   uint64             // message offset of the first slot, a multiple of chunkSize
+	bodies *[chunkSize][]byte // cached message bodies, or nil if there are none
+	base   uint64             // message offset of the first entry, a multiple of chunkSize
 	oldest uint64             // lower bound on the journal file numbers of the messages
 	newest uint64             // upper bound on the journal file numbers of the messages
-	used   uint64             // bitmap of the slots that hold a message
+	used   uint64             // bitmap of the offsets that have a message
 	kept   uint8              // number of cached bodies
 	defers bool               // the chunk may have messages that were published with a delay
-	listed bool               // some slots may also be stored in an on-disk page, so Index.Shed can free them
+	listed bool               // some entries may also be stored on disk, so Index.Shed can free them
 }
 
 func (c *chunk) has(offset uint64) bool { return c.used>>(offset%chunkSize)&1 != 0 }
 
-// usualPacked is a buffer size, in bytes, that is enough for most packed chunks.
+// usualPacked is a buffer size, in bytes, that is enough for the delta encoding of most
+// chunks.
 const usualPacked = 8 + 16*chunkSize
 
-// pack stores slots in the chunk in packed form, and frees the unpacked array.
+// pack delta-encodes the given index entries into the chunk, and frees its decoded array.
 func (c *chunk) pack(slots *[chunkSize]slot) {
 	c.packed, c.slot = bytes.Clone(packSlots(make([]byte, 0, usualPacked), slots)), nil
 }
 
-// packSlots appends the packed encoding of slots to dst. It starts with an 8-byte bitmap of
-// the used slots. Each used slot then has its flags, its checksum (4 bytes), and the
-// differences of its file, due time, size, log time and file offset from the values
-// predicted from the previous slot. A difference is present only if its flag is set.
+// packSlots appends the delta encoding of a chunk's index entries (slots) to dst. It starts
+// with an 8-byte bitmap of the used slots. Each used slot then has its flags and its
+// checksum (4 bytes). Its file, due time, size, timestamp and file offset are predicted
+// from the previous slot. For each wrong prediction, a flag is set and the difference
+// follows.
 func packSlots(dst []byte, slots *[chunkSize]slot) []byte {
 	var used uint64
 	for i := range slots {
@@ -90,8 +94,8 @@ func packSlots(dst []byte, slots *[chunkSize]slot) []byte {
 	return dst
 }
 
-// readSlots returns the chunk's slots for reading. A packed chunk stays packed and is
-// decoded into the caller's buffer.
+// readSlots returns the chunk's index entries for reading. A delta-encoded chunk stays
+// encoded, and its entries are decoded into the caller's buffer.
 func (c *chunk) readSlots(unpacked *[chunkSize]slot) *[chunkSize]slot {
 	if c.slot != nil {
 		return c.slot
@@ -139,8 +143,8 @@ func unpackSlots(in []byte, slots *[chunkSize]slot) (valid bool) {
 	return len(in) == 0
 }
 
-// expected predicts the next slot for the packed encoding. The prediction has the same
-// file, size and times as the previous slot, and the same gap between bodies.
+// expected predicts the next index entry for the delta encoding. The prediction has the
+// same file, size and times as the previous entry, and the same gap between message bodies.
 type expected struct {
 	slot
 	end, gap uint64 // file offset where the previous body ends, and the gap that preceded that body

@@ -11,15 +11,15 @@ import (
 // End is greater than every message offset.
 const End = 1 << 62
 
-// hotChunks is the number of recently used chunks that stay unpacked even though they have
-// no cached body.
+// hotChunks is the number of recently used chunks of index entries that stay decoded even
+// though they have no cached message body.
 const hotChunks = 4
 
 // Index looks up a partition's messages by offset. The zero value is an empty index.
 type Index struct {
 	segments segments
-	chunks   []*chunk // sorted by base; only the last may be empty
-	hot      []*chunk // unpacked chunks, oldest first; may include chunks removed from the index
+	chunks   []*chunk // in-memory index entries, sorted by offset; only the last chunk may be empty
+	hot      []*chunk // decoded chunks, oldest first; may include chunks removed from the index
 }
 
 // find returns the position in l.chunks at which the chunk for offset is, or would be
@@ -38,8 +38,9 @@ func (l *Index) find(offset uint64) (i int, found bool) {
 	return slices.BinarySearchFunc(l.chunks, base, func(c *chunk, base uint64) int { return cmp.Compare(c.base, base) })
 }
 
-// slotAt returns the chunk and slot of the message at offset, or nils if it has no slot.
-// The slot pointer is valid until the next call.
+// slotAt returns the in-memory index entry of the message at offset and the chunk that
+// holds it, or nils if there is no such entry. The entry pointer is valid until the next
+// call.
 func (l *Index) slotAt(offset uint64) (*chunk, *slot) {
 	i, found := l.find(offset)
 	if !found || !l.chunks[i].has(offset) {
@@ -50,7 +51,8 @@ func (l *Index) slotAt(offset uint64) (*chunk, *slot) {
 	return c, &c.slot[offset%chunkSize]
 }
 
-// open unpacks a chunk. If too many chunks are unpacked, it packs the oldest ones.
+// open decodes a delta-encoded chunk. If too many chunks are decoded, it encodes the oldest
+// ones again to save memory.
 func (l *Index) open(c *chunk) {
 	if c.slot != nil {
 		return
@@ -63,7 +65,7 @@ func (l *Index) open(c *chunk) {
 	l.hot = append(l.hot, c)
 	for range min(2, len(l.hot)-hotChunks) {
 		switch cold := l.hot[0]; {
-		case cold.bodies != nil: // the cache needs this chunk's slots unpacked
+		case cold.bodies != nil: // the cache needs this chunk decoded, because it has cached bodies
 			l.hot = append(l.hot[1:], cold)
 		default:
 			cold.pack(cold.slot)
@@ -159,8 +161,7 @@ func (l *Index) Spans(do func(lo, hi uint64)) {
 	}
 }
 
-// First returns the lowest stored offset. If the index is empty, it returns the argument
-// none.
+// First returns the lowest stored offset, or its argument if the index is empty.
 func (l *Index) First(none uint64) uint64 {
 	l.From(0, func(m Message) bool { none = m.Offset; return false })
 	return none
@@ -175,9 +176,9 @@ func (l *Index) Each(do func(Message)) {
 // they are unavailable.
 type Reader func(at journal.Position, size int64) []byte
 
-// Inspect is like Each, for code that examines a node from outside. It reads index pages on
-// demand and does not cache them. A message has Unread set if either copy of its page is
-// unreadable.
+// Inspect calls do for every stored message, for code that examines a node from outside. It
+// reads on-disk index pages on demand and does not cache them. A message has Unread set if
+// either copy of its index page is unreadable.
 func (l *Index) Inspect(read Reader, do func(Message)) {
 	var last *Page
 	var in *pageSlots
@@ -207,15 +208,15 @@ func (l *Index) From(offset uint64, do func(Message) bool) {
 	}
 }
 
-// Deferred is like From, but visits only messages that were published with a delay. These
-// always have slots, so Unread is never set.
+// Deferred is like From, but visits only messages that were published with a delay. Their
+// index entries always stay in memory, so Message.Unread is never set.
 func (l *Index) Deferred(offset uint64, do func(Message) bool) {
 	l.withSlots(offset, true, func(m Message) bool { return m.Due == 0 || do(m) })
 }
 
-// withSlots is like From, but visits only messages that have a slot. If deferred is true,
-// it skips chunks that have no deferred messages. It returns false if do stopped the
-// iteration.
+// withSlots is like From, but visits only messages whose index entry is in memory. If
+// deferred is true, it skips chunks that have no deferred messages. It returns false if the
+// callback stopped the iteration.
 func (l *Index) withSlots(offset uint64, deferred bool, do func(Message) bool) bool {
 	var unpacked [chunkSize]slot
 	first, _ := l.find(offset)

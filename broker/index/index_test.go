@@ -11,8 +11,8 @@ import (
 	"pestle/broker/journal"
 )
 
-// testIndex is an Index with a simulated journal: the listing of each file and its count of
-// live messages and bytes.
+// testIndex is an Index with a simulated journal. For each journal file, it keeps the
+// on-disk index (Listing) and the count of live messages and bytes.
 type testIndex struct {
 	Index
 	cache    Cache
@@ -41,7 +41,8 @@ func pagesOf(file int) [2]journal.Position {
 	return [2]journal.Position{{File: uint64(file + 1)}, {File: uint64(file + 1)}}
 }
 
-// rotate lists the current file's messages and switches to the next file.
+// rotate writes the on-disk index of the current journal file and switches to the next
+// file.
 func (s *testIndex) rotate() {
 	var x Listing
 	s.Shed(s.use)
@@ -94,8 +95,8 @@ func (s *testIndex) checkAgainst(t *rapid.T, model map[uint64]Message, end uint6
 	}
 }
 
-// While messages are added, moved and removed and files rotate, the index behaves like a
-// map. So does an index rebuilt from the listings' directories alone, as at startup.
+// While messages are added, moved and removed and journal files rotate, the index behaves
+// like a map. So does an index that is rebuilt from its on-disk form, as at startup.
 func TestIndexIsLikeAMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s, model := newTestIndex(), map[uint64]Message{}
@@ -173,8 +174,9 @@ func TestABacklogHasNoSlots(t *testing.T) {
 	}
 }
 
-// Every other message is finished, and then the rest in scattered order. Each removal must
-// shift only a few segments.
+// Every other message is finished, and then the rest in scattered order. This splits the
+// index into thousands of offset ranges (segments). Each removal must move only a few of
+// them in memory.
 func TestSegmentsFallApart(t *testing.T) {
 	const half, stride = 1 << 14, 10_007
 	s := newTestIndex()
@@ -210,8 +212,8 @@ func TestTinyBodiesFillTheCache(t *testing.T) {
 	}
 }
 
-// An arbitrary listing is either decoded or rejected, and never yields a message in the
-// wrong journal file.
+// An arbitrary on-disk index (Listing) is either decoded or rejected, and never yields a
+// message in the wrong journal file.
 func FuzzListing(f *testing.F) {
 	s := newTestIndex()
 	for o := range uint64(100) {

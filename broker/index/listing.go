@@ -30,14 +30,14 @@ type Listing struct {
 	pending []pendingSegment
 }
 
-// pendingSegment is a segment whose page has no position in the journal yet.
+// pendingSegment is a run of messages whose index page has no position in the journal yet.
 type pendingSegment struct {
 	segment
 	of *Index
 }
 
-// Add adds to the listing the messages of index l that are in the given journal file. key
-// identifies the index in the directory.
+// Add appends the entries of index l for the messages in the given journal file. They are
+// stored under key, which identifies the partition.
 func (x *Listing) Add(l *Index, key, file uint64) {
 	var found segments
 	before := len(x.pending)
@@ -90,9 +90,9 @@ func (x *Listing) Add(l *Index, key, file uint64) {
 	x.Directory = append(codec.AppendUint(dst, count), chunks...)
 }
 
-// chunksIn calls do for each chunk that may have messages in file, with a copy of the slots
-// of those messages. The copies have the corrupt flag cleared, because the read error may
-// have been transient.
+// chunksIn calls do for each chunk that may have messages in the given journal file, with a
+// copy of those messages' index entries. The copies have the corrupt flag cleared, because
+// the read error may have been transient.
 func (l *Index) chunksIn(file uint64, do func(*chunk, *[chunkSize]slot)) {
 	var slots [chunkSize]slot
 	for _, c := range l.chunks {
@@ -109,8 +109,9 @@ func (l *Index) chunksIn(file uint64, do func(*chunk, *[chunkSize]slot)) {
 	}
 }
 
-// addPage appends a page for a run of consecutive messages and returns its segment. It
-// returns false if fewer than minSegment of the messages could give up their slots.
+// addPage encodes an index page for a run of consecutive messages, and returns the segment
+// that represents the run in memory. It returns false if the page would free fewer than
+// minSegment in-memory index entries.
 func (x *Listing) addPage(row []Message) (segment, bool) {
 	count, bytes := uint64(0), uint64(0)
 	for i := range row {
@@ -144,8 +145,8 @@ func appendChunk(dst []byte, slots *[chunkSize]slot) []byte {
 	return append(codec.AppendUint(dst, uint64(len(packed))), packed...)
 }
 
-// Placed records the journal positions of the two copies of the pages, and adds the new
-// segments to their indexes.
+// Placed records where in the journal the two copies of the index pages were written, and
+// adds references to the pages to their indexes.
 func (x *Listing) Placed(at [2]journal.Position) {
 	for _, s := range x.pending {
 		s.place(&at)
@@ -160,8 +161,9 @@ func (p *Page) place(next *[2]journal.Position) {
 	next[1].Offset += p.Size
 }
 
-// ReadDirectory decodes a listing's directory and calls do for each index in it. at holds
-// the positions of the two copies of the pages, and pages is the size of one copy in bytes.
+// ReadDirectory decodes the directory of an on-disk index, and calls do for each
+// partition's Index in it. It needs the journal positions of the two copies of the index
+// pages, and the size of one copy in bytes.
 func ReadDirectory(in []byte, at [2]journal.Position, pages uint64, do func(key uint64, l *Index)) error {
 	d := &codec.Decoder{In: in}
 	for len(d.In) > 0 && d.Err == nil {
@@ -193,8 +195,8 @@ func ReadDirectory(in []byte, at [2]journal.Position, pages uint64, do func(key 
 	return d.Err
 }
 
-// readChunk builds a chunk from a copy of packed slots. It returns false unless they are
-// valid slots of messages in the given file.
+// readChunk builds a chunk from a copy of delta-encoded index entries. It returns false
+// unless the entries are valid and refer to the given journal file.
 func readChunk(packed []byte, file uint64) (*chunk, bool) {
 	var slots [chunkSize]slot
 	if !unpackSlots(packed, &slots) {

@@ -11,8 +11,8 @@ import (
 // in memory.
 type Message struct {
 	Offset  uint64
-	LogTime int64 // log time when the message was published, in ns; its timestamp
-	Due     int64 // earliest log time for delivery, or 0 if the message is not deferred
+	LogTime int64 // publish time on the Raft group's clock, in ns
+	Due     int64 // earliest delivery time on the group's clock, or 0 if the message is not deferred
 	Size    uint32
 	Sum     uint32           // CRC-32C of the body
 	Where   journal.Position // position of the body in the journal
@@ -52,16 +52,16 @@ func (c *chunk) message(offset uint64, s *slot) Message {
 	return m
 }
 
-// Page describes the on-disk slots of a segment. A page is stored in the journal file after
-// the one with the segment's bodies. It is stored twice, so that one damaged sector cannot
-// lose thousands of messages.
+// Page describes the on-disk index entries of a run of consecutive messages. A page is
+// stored in the journal file after the one with the messages' bodies. It is stored twice,
+// so that one damaged sector cannot lose thousands of messages.
 type Page struct {
 	At   [2]journal.Position
 	Size int64 // size of one copy, in bytes
 
 	sum    uint32 // CRC-32C of the page
-	mean   uint32 // mean size of the segment's bodies, in bytes
-	base   uint64 // message offset of the first slot, a multiple of chunkSize
+	mean   uint32 // mean body size of the page's messages, in bytes
+	base   uint64 // message offset of the first index entry, a multiple of chunkSize
 	loaded *pageSlots
 }
 
@@ -71,10 +71,10 @@ func (p *Page) file() uint64 { return p.At[0].File - 1 }
 // IsLoaded reports whether the page is in memory.
 func (p *Page) IsLoaded() bool { return p.loaded != nil }
 
-// pageSlots is a page in memory.
+// pageSlots holds the entries of an index page that has been read from disk.
 type pageSlots struct {
-	packed [][]byte // the page's chunks in packed form
-	open   int      // index of the chunk that is unpacked in slots, or -1
+	packed [][]byte // the page's index entries, delta-encoded in chunks
+	open   int      // which element of packed is decoded in slots, or -1
 	slots  [chunkSize]slot
 }
 
@@ -91,8 +91,8 @@ func (p *Page) parse(data []byte) *pageSlots {
 	return in
 }
 
-// message returns the message at offset from the page's loaded slots, in. If in is nil, the
-// result has Unread set and only its offset and file are known.
+// message returns the message at offset, given the page's loaded index entries. If they are
+// nil, the result has Unread set and only its offset and file are known.
 func (p *Page) message(in *pageSlots, offset uint64) Message {
 	m := Message{Offset: offset, Where: journal.Position{File: p.file()}}
 	if in == nil {
@@ -107,6 +107,6 @@ func (p *Page) message(in *pageSlots, offset uint64) Message {
 	if s := &in.slots[offset%chunkSize]; s.flag == slotUsed && s.file == p.file() {
 		return s.message(offset)
 	}
-	m.Corrupt = true // the slot is invalid, so the broker cannot have written this page
+	m.Corrupt = true // the index entry is invalid, so the broker cannot have written this page
 	return m
 }

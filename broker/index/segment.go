@@ -7,12 +7,13 @@ import (
 )
 
 const (
-	minSegment = 8    // fewest messages in a segment; shorter runs take less memory as slots
-	maxSegment = 4096 // most messages in a segment; their page takes 20 to 50 KiB
+	minSegment = 8    // fewest messages in a segment; shorter runs take less memory as individual index entries
+	maxSegment = 4096 // most messages in a segment; their on-disk index page takes 20 to 50 KiB
 )
 
 // segment represents the messages with offsets in [lo, hi), which are all stored in the
-// same journal file. A message may also have a slot, which then takes precedence.
+// same journal file. A message may also have its own in-memory index entry, which then
+// takes precedence.
 type segment struct {
 	lo, hi uint64
 	*Page
@@ -30,7 +31,7 @@ const blockSegments = 256 // maximum number of segments in a block
 func (ss segments) search(offset uint64) (b, i int) {
 	endsAfter := func(b int) bool { return ss[b][len(ss[b])-1].hi > offset }
 	if n := len(ss); n == 0 || !endsAfter(n-1) {
-		return n, 0 // fast path: most lookups are for recent messages, which are in no segment
+		return n, 0 // fast path: most lookups are for recent messages, which come after all segments
 	}
 	b = sort.Search(len(ss), endsAfter)
 	return b, sort.Search(len(ss[b]), func(i int) bool { return ss[b][i].hi > offset })
@@ -49,7 +50,7 @@ func (ss segments) from(offset uint64) iter.Seq[segment] {
 	}
 }
 
-// page returns the page of the segment that contains offset, or nil if there is none.
+// page returns the on-disk index page that covers offset, or nil if there is none.
 func (ss segments) page(offset uint64) *Page {
 	if b, i := ss.search(offset); b < len(ss) && ss[b][i].lo <= offset {
 		return ss[b][i].Page

@@ -3,8 +3,9 @@ package index
 import "slices"
 
 // Usage is a callback that receives changes in the number and total size of a journal
-// file's live messages. The values are negative when messages are removed. A message
-// without a slot counts with its segment's mean size. A nil Usage ignores all changes.
+// file's live messages. The values are negative when messages are removed. If a message's
+// index entry is only on disk, its size is estimated as the mean of its index page. A nil
+// Usage ignores all changes.
 type Usage func(file uint64, messages, bytes int64)
 
 // segment reports all messages of s as added (sign 1) or removed (sign -1).
@@ -14,8 +15,9 @@ func (u Usage) segment(sign int64, s segment) {
 	}
 }
 
-// slot reports a slot as added (sign 1) or removed (sign -1). If p is not nil, its segment
-// already counts the message, so only the difference from the mean size is reported.
+// slot reports one in-memory index entry as added (sign 1) or removed (sign -1). If p is
+// not nil, the message is already counted with the mean size of that index page, so only
+// the difference is reported.
 func (u Usage) slot(sign int64, s *slot, p *Page) {
 	switch {
 	case u == nil:
@@ -48,8 +50,8 @@ func (l *Index) Count() (n int) {
 	return n
 }
 
-// Forget removes the messages with offsets in [lo, hi). Removing a whole segment takes no
-// longer than removing one message. cache may be nil if no body is in memory.
+// Forget removes the messages with offsets in [lo, hi). Removing all messages of an index
+// page takes no longer than removing one. The cache may be nil if no body is in memory.
 func (l *Index) Forget(lo, hi uint64, cache *Cache, u Usage) {
 	if lo >= hi {
 		return
@@ -73,8 +75,8 @@ func (l *Index) Forget(lo, hi uint64, cache *Cache, u Usage) {
 	l.segments.cut(lo, hi, u)
 }
 
-// Shed frees the slots that are also stored in a page. The pages must be durable. Chunks
-// with a cached body are left for a later call.
+// Shed frees the in-memory index entries that are also stored in on-disk pages. The pages
+// must be durable. Entries in a chunk with a cached body are left for a later call.
 func (l *Index) Shed(u Usage) {
 	var unpacked [chunkSize]slot
 	for _, c := range l.chunks {

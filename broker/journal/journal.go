@@ -95,7 +95,7 @@ const (
 	FileHeaderSize   = 40
 	BatchHeaderSize  = 48
 	RecordHeaderSize = 32
-	MarkSize         = BatchHeaderSize // a mark is a batch without records; see the package comment
+	MarkSize         = BatchHeaderSize // size of a mark: an empty batch that declares the preceding batches durable
 
 	align  = 8
 	sector = 4 << 10 // largest unit in which a disk corrupts data, in bytes
@@ -139,7 +139,7 @@ type Record struct {
 // Batch is a list of records that are written together and made durable by one sync.
 type Batch struct {
 	Durable  Position // end of the journal's durable data when the batch was written
-	LogTime  int64    // the node's log time when the batch was written, in ns
+	LogTime  int64    // the node's own clock, which never goes backwards, when the batch was written; in ns
 	WallTime int64    // ns since the Unix epoch
 	Records  []Record
 
@@ -164,7 +164,7 @@ func AppendFileHeader(dst []byte, seq, salt uint64) []byte {
 }
 
 // AppendBatch appends the encoding of b to dst. The checksums cover the file's salt and the
-// batch's position at, whose offset must be a multiple of 8.
+// position at which the batch will be written, whose offset must be a multiple of 8.
 func AppendBatch(dst []byte, salt uint64, at Position, b Batch) []byte {
 	start := len(dst)
 	dst = append(dst, batchMagic...)
@@ -183,13 +183,13 @@ func AppendBatch(dst []byte, salt uint64, at Position, b Batch) []byte {
 	return dst
 }
 
-// WitnessAt returns the offset at which to write the witness for a journal that ends at
-// offset end. It is the next sector boundary, so the witness shares no sector with earlier
-// data.
+// WitnessAt returns the offset for a witness, which is a spare copy of the journal's
+// durable position, given that the journal ends at offset end. It is the next sector
+// boundary, so one damaged sector cannot destroy both the witness and earlier data.
 func WitnessAt(end int64) int64 { return (end + sector - 1) / sector * sector }
 
-// AppendWitness appends a witness to dst. The witness belongs at position at, and records
-// that the journal was durable up to the position durable.
+// AppendWitness appends a witness to dst: a header that is not part of any batch and only
+// records how far the journal was durable. It must be written at the given position.
 func AppendWitness(dst []byte, salt uint64, at, durable Position) []byte {
 	start := len(dst)
 	dst = AppendBatch(dst, salt, at, Batch{Durable: durable})

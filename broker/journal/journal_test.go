@@ -158,9 +158,9 @@ func TestTornAtEveryByte(t *testing.T) {
 	}
 }
 
-// The idle mark is not synced, so a crash can lose the mark and keep the batch after it. If
-// the first batch written after recovery is exactly as long as the mark, the stale batch
-// must not become part of the journal.
+// An idle writer appends an empty batch (a mark) without syncing it, so a crash can lose
+// the mark and keep the batch after it. If the first batch written after recovery is
+// exactly as long as the mark, that stale batch must not become part of the journal.
 func TestBatchAfterALostMark(t *testing.T) {
 	w := newFile(1, Position{})
 	w.batch(true, "one")
@@ -242,16 +242,16 @@ func equal(got []Batch, want []string) bool {
 }
 
 // Corruption of any durable byte must be detected and not mistaken for a torn write,
-// whether it is followed by records, a mark or the next file.
+// whether it is followed by records, an empty batch or the next file.
 func TestCorruptionAtEveryByte(t *testing.T) {
 	one := newFile(1, Position{})
 	one.batch(true, "one")
 	one.batch(true, "two", "three")
-	one.batch(true) // the file's final mark
+	one.batch(true) // the empty batch that ends a file
 	two := newFile(2, one.durable)
 	two.index = one.index
 	two.batch(true, "four")
-	two.batch(false) // the mark that is written when the journal is idle
+	two.batch(false) // the empty batch that an idle writer appends
 
 	for name, test := range map[string]struct {
 		files []*fileBuilder

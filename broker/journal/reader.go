@@ -10,11 +10,11 @@ type Reader struct {
 
 	first, last uint64 // sequence numbers of the first and last file fed, or 0
 	filled      uint64 // sequence number of the last file that has a batch, or 0
-	end         int64  // offset at which the valid batches of file filled end
-	torn        int64  // offset at which the torn tail of file filled ends
-	salt        uint64 // salt of file filled
-	spare       int64  // size of the file after filled if it has only a header, otherwise 0
-	data        []byte // contents of file filled
+	end         int64  // offset at which the valid batches end in the last file that has any
+	torn        int64  // offset at which the torn tail ends in the last file that has a batch
+	salt        uint64 // salt of the last file that has a batch
+	spare       int64  // size of the file after the last used one if it has only a header, otherwise 0
+	data        []byte // contents of the last file that has a batch
 	synced      Position
 	log, wall   int64
 }
@@ -25,7 +25,7 @@ type Tail struct {
 	End      Position // position for the next batch, or zero if the journal has no batch
 	Size     int64    // size in bytes of the file that contains End
 	Salt     uint64   // salt of the file that contains End
-	LogTime  int64    // log time of the last batch
+	LogTime  int64    // the node's own clock when it wrote the last batch
 	WallTime int64    // wall time of the last batch
 
 	// Rewrite is the data between the last position that the journal proves durable and
@@ -34,10 +34,10 @@ type Tail struct {
 	Rewrite   []byte
 	RewriteAt Position
 
-	// Torn is the number of bytes after End that must be overwritten with zeros. They
-	// extend to the end of the last batch there whose header is valid. Otherwise such a
-	// stale batch could later appear to follow a newly written batch. No other leftover
-	// bytes can be mistaken for a batch.
+	// Torn is the number of bytes after End that must be overwritten with zeros. The range
+	// covers every leftover batch that still has a valid header. If such a batch stayed, it
+	// could later appear to follow a newly written batch. No other leftover bytes can be
+	// mistaken for a batch.
 	Torn int64
 
 	// Empty lists the files after End that have no batch, in ascending order.

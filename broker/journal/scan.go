@@ -14,8 +14,8 @@ type content struct {
 	salt    uint64
 	end     int64    // offset at which the valid batches end, or 0 if there is no file header
 	used    bool     // nonzero bytes follow the file header, possibly stale data in a recycled file
-	torn    int64    // end of the last batch with a valid header, even past end; equals end if none follows
-	synced  Position // highest durable position in any valid batch header, including those past end
+	torn    int64    // where the last torn batch with a valid header ends; equal to c.end if there is none
+	synced  Position // highest durable position in any valid batch header, including those in the torn tail
 }
 
 // scan parses journal file seq. It returns an error if the file header is damaged, or is
@@ -191,8 +191,9 @@ func cutBatch(salt uint64, at Position, data []byte) (Batch, int64) {
 	return b, h.length
 }
 
-// cutRecord decodes the record at the start of in, whose position in the journal is at. It
-// returns the record and its encoded length, which is 0 if the record is invalid.
+// cutRecord decodes the record at the start of the input, given its position in the
+// journal. It returns the record and its encoded length, which is 0 if the record is
+// invalid.
 func cutRecord(salt uint64, at Position, in []byte) (Record, int64) {
 	if len(in) < RecordHeaderSize {
 		return Record{}, 0

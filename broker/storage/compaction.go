@@ -18,7 +18,7 @@ const (
 	moveShare = 4         // compaction runs only if less than 1/moveShare of the journal is live
 	moveMost  = 64        // most messages moved in one round
 	moveBytes = 256 << 10 // most bytes moved in one round, unless a single message is larger
-	indexCost = 64        // bytes that each message adds to Needed on top of its body
+	indexCost = 64        // estimated overhead of a message in bytes, counted in Writer.Needed
 
 	// Moving an unreadable message is retried once per new journal file. After moveTries
 	// attempts and moveTimeout, the message is moved in its damaged state. Otherwise it
@@ -35,15 +35,15 @@ func (w *Writer) needsCompaction() bool {
 
 // compaction moves messages out of the oldest journal file.
 type compaction struct {
-	file    uint64       // file that todo was built for, or 0 if todo must be rebuilt
+	file    uint64       // journal file that is being emptied, or 0 if the list of its messages must be rebuilt
 	todo    []messageKey // messages in the oldest file that remain to be moved
 	reads   int          // number of outstanding reads
 	written []relocated  // messages whose copy is written but not durable yet
 	stalled uint64       // file that was current when compaction stalled; it resumes in the next file
 
 	unread uint64              // file that has an unreadable message
-	since  int64               // monotonic time of the first failed read from that file
-	tries  int                 // number of failed attempts to move that file's messages
+	since  int64               // monotonic time at which a message of the oldest file first failed to read
+	tries  int                 // number of failed attempts to move the unreadable messages
 	lost   map[messageKey]bool // messages that were moved without an intact body
 }
 

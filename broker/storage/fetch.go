@@ -55,8 +55,8 @@ func (w *Writer) Release(f *Fetch) {
 }
 
 // LoadPage reads an index page into the cache, falling back to the page's second copy, and
-// calls then. If either copy was readable, the page stays in memory at least until the end
-// of the step in which then is called.
+// then runs the callback. If either copy was readable, the page stays in memory at least
+// until the end of the event loop step that runs the callback.
 func (w *Writer) LoadPage(p *index.Page, fx *step.Effects, then func(fx *step.Effects)) {
 	loads := func(ev step.Event) bool { return !ev.Failed && w.Cache.Load(p, ev.Data) }
 	fx.Point(step.PointPageRead)
@@ -69,7 +69,7 @@ func (w *Writer) LoadPage(p *index.Page, fx *step.Effects, then func(fx *step.Ef
 			if loads(ev) {
 				fx.Warn("an index page is unreadable; using its second copy",
 					step.Int("file", p.At[0].File), step.Int("offset", p.At[0].Offset), step.Int("bytes", p.Size), step.Advice("check the disk"))
-			} else if p.At[0].File > w.Files[0].Seq { // otherwise the page's file was retired, and the page is not needed
+			} else if p.At[0].File > w.Files[0].Seq { // otherwise the page's file has been removed, and the page is not needed
 				fx.Error("both copies of an index page are unreadable; its messages are not delivered, and their journal file and all later ones are kept",
 					step.Int("file", p.At[0].File), step.Int("offset", p.At[0].Offset), step.Int("second_offset", p.At[1].Offset),
 					step.Advice("if this persists, replace the node, or stop a standalone broker and run pestle broker salvage"))
@@ -83,9 +83,9 @@ func (w *Writer) LoadPage(p *index.Page, fx *step.Effects, then func(fx *step.Ef
 // the first message whose index page cannot be read.
 func (w *Writer) Fetch(f *Fetch, fx *step.Effects) { w.collect(f, f.From, nil, fx) }
 
-// collect adds the messages at or after offset from to f.Items, loading index pages as
-// needed, and then reads the bodies. tried is the page whose load was just attempted, or
-// nil.
+// collect adds the messages from the given offset on to f.Items, loading index pages as
+// needed, and then reads the bodies. The argument tried is the index page whose load was
+// just attempted, or nil.
 func (w *Writer) collect(f *Fetch, from uint64, tried *index.Page, fx *step.Effects) {
 	var unread index.Message
 	if p := w.Group(f.Group).Partition(f.Partition); p != nil {

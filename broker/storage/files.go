@@ -52,8 +52,8 @@ func (w *Writer) nextSize() int64 {
 	return (w.Config.FileSize + 2*w.checkpointLen + stride - 1) / stride * stride
 }
 
-// recycle reuses the retired file as the next file, which avoids filling a new file with
-// zeros.
+// recycle reuses an old journal file that is no longer needed as the next file, which
+// avoids filling a new file with zeros.
 func (w *Writer) recycle(fx *step.Effects) {
 	from := w.recyclable
 	w.creating, w.recyclable = w.Token(), nil
@@ -97,8 +97,8 @@ type createTimer struct{ w *Writer }
 
 func (t createTimer) Expire(_ step.Time, fx *step.Effects) { t.w.Create(fx) }
 
-// Close ends the journal with a mark and syncs it. All records must have been written
-// already.
+// Close ends the journal with an empty batch, which declares all earlier batches durable,
+// and syncs it. All records must have been written already.
 func (w *Writer) Close(now step.Time, fx *step.Effects) {
 	if w.IsEmpty() {
 		return // nothing was ever written to the journal
@@ -129,9 +129,9 @@ func (w *Writer) Retire(fx *step.Effects) {
 	}
 }
 
-// canRecycle reports whether a retired file has about the right size to become the next
-// file. On a full disk a smaller file is accepted, because another process might take the
-// space that removing it would free.
+// canRecycle reports whether an obsolete journal file has about the right size to be reused
+// as the next file. On a full disk a smaller file is accepted, because another process
+// might take the space that removing it would free.
 func (w *Writer) canRecycle(f *File) bool {
 	least := w.nextSize()
 	if w.Why != "" {
@@ -150,8 +150,8 @@ func (w *Writer) dropRecyclable(fx *step.Effects) {
 	w.recyclable = nil
 }
 
-// recycleNext recycles the retired file immediately if there is no next file and none is
-// being created.
+// recycleNext reuses the obsolete file that was kept for recycling, unless the next file
+// already exists or is being created.
 func (w *Writer) recycleNext(fx *step.Effects) {
 	if w.recyclable != nil && w.next == nil && w.creating == 0 {
 		w.Deadlines.Cancel(&w.retry) // recycling needs no free disk space, so do not wait for the retry

@@ -11,16 +11,19 @@ import (
 	"pestle/broker/state"
 )
 
-// Each journal file starts with a listing of the messages in the previous file: one
-// RecordListing, followed by two copies of a RecordPages if there are any pages. The
-// RecordListing holds the version, the number of data groups, each group's value in Stamps,
-// the size of the pages in bytes, and the directory (see index.Listing).
+// Each journal file starts with an index of the messages in the previous file, called its
+// listing. It consists of one RecordListing, followed by two copies of a RecordPages if
+// there are any index pages. The RecordListing holds the version, the number of data
+// groups, each group's value in Writer.Stamps, the size of the pages in bytes, and the
+// directory of the pages (see index.Listing).
 
-// listingQuarters is the maximum size of a listing, in quarters of the configured file
-// size. Without a limit, each file could be larger than the one before. A larger listing is
-// omitted: its messages keep their index slots in memory, and a restart reads the whole
-// journal. The listing of maxMessages messages can exceed two quarters. It exceeds three
-// only if the file is not much larger than a single publish of tiny messages.
+// listingQuarters is the maximum size of a journal file's on-disk message index (its
+// listing), in quarters of the configured file size. The listing is stored in the next
+// file, so without a limit the files could keep growing. A larger listing is omitted: its
+// entries stay in memory, and a restart reads the whole journal.
+//
+// A file with the maximum number of messages can need more than two quarters. It needs more
+// than three only if the file is not much larger than a single publish of tiny messages.
 const listingQuarters = 3
 
 const diskBlock = 4 << 10 // size in bytes of the unit in which a disk corrupts data
@@ -44,7 +47,7 @@ func (w *Writer) PutListing(indexes iter.Seq2[Key, *index.Index]) {
 		l.Shed(w.Use)
 		x.Add(l, uint64(key), w.Current().Seq-1)
 	}
-	if len(x.Pages) > 0 { // pad, so that the two copies of a page never share a disk block
+	if len(x.Pages) > 0 { // pad, so that the two copies of an index page never share a disk block
 		x.Pages = append(x.Pages, make([]byte, min(diskBlock, w.Config.FileSize/32))...)
 	}
 	if int64(len(x.Directory)+2*len(x.Pages)) > listingQuarters*w.Config.FileSize/4 {
@@ -61,8 +64,8 @@ func (w *Writer) PutListing(indexes iter.Seq2[Key, *index.Index]) {
 	}
 }
 
-// ReadListing decodes a RecordListing from the given file. It restores Stamps and, unless
-// do is nil, calls do for each index in the listing.
+// ReadListing decodes the record that indexes the previous journal file's messages. It
+// restores w.Stamps, and passes each partition's index to the callback, which may be nil.
 func (w *Writer) ReadListing(file uint64, r journal.Record, do func(Key, *index.Index)) error {
 	d := state.NewDecoder(r.Payload)
 	groups := d.Uint()

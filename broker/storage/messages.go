@@ -52,7 +52,7 @@ func (w *Writer) TakeOver(p *state.Partition, l *index.Index) {
 }
 
 // Pin counts a message as live in its journal file, which prevents the file from being
-// retired.
+// removed or recycled.
 func (w *Writer) Pin(m index.Message) { w.Use(m.Where.File, 1, int64(m.Size)) }
 
 // Use adjusts a file's count of live messages and the journal's live bytes. It is an

@@ -10,15 +10,15 @@ import (
 )
 
 const (
-	idleMark     = 50 * step.Millisecond   // idle time after a sync before a mark is written; see package journal
-	idleSync     = 1000 * step.Millisecond // idle time after a mark before the mark is synced
+	idleMark     = 50 * step.Millisecond   // idle time before an empty batch (a mark) is written to declare the last batch durable
+	idleSync     = 1000 * step.Millisecond // idle time before the empty batch that ends the journal is synced
 	clockStep    = 1000 * step.Millisecond // smallest wall clock jump that WatchClock records in the journal
 	memoryGather = 1 << 20                 // bytes buffered before a write with Memory durability
-	maxReserve   = 256 << 10               // most bytes reserved for ledger entries when no next file can be created
-	reserveShare = 8                       // the reserve is also at most 1/reserveShare of a file
-	smallEntry   = 192                     // size in bytes of a typical ledger (delivery progress) entry, with its batch header and a mark
-	logBacklog   = 16                      // natural logarithm of a backlog of 9 million messages; see ReserveParts
-	sealSize     = 2 * journal.MarkSize    // bytes reserved at the end of a file for an idle mark and the final mark
+	maxReserve   = 256 << 10               // most bytes of a file that are reserved for recording delivery progress when the disk is full
+	reserveShare = 8                       // the space reserved for a full disk is at most 1/reserveShare of a file
+	smallEntry   = 192                     // typical bytes written to record delivery progress once, including batch headers
+	logBacklog   = 16                      // natural logarithm of the largest backlog (9 million messages) that ReserveParts allows for
+	sealSize     = 2 * journal.MarkSize    // bytes reserved at the end of a file for two empty batches: one when idle, one to end the file
 )
 
 // File is one file of this node's journal.
@@ -28,7 +28,7 @@ type File struct {
 	Size  int64  // allocated size in bytes; writing past it grows the file
 	Live  int64  // number of stored messages whose body is in this file
 	noted bool   // the groups' commit indexes were written to the journal after Live last dropped to 0
-	freed uint64 // batch that must be durable before the file is retired; valid only if noted is true
+	freed uint64 // batch that must be durable before the file is removed; valid only if f.noted is set
 }
 
 // Writer appends batches to the journal and manages its files. It creates the next file in
@@ -40,8 +40,8 @@ type Writer struct {
 
 	Cache  index.Cache // message bodies and index pages held in memory
 	Files  []*File     // oldest first; the last file is being written
-	At     int64       // offset in the current file at which the open batch starts
-	Batch  uint64      // number of the open batch; batches are numbered from 1
+	At     int64       // offset in the current file at which the next batch will be written
+	Batch  uint64      // number of the batch that is collecting records; batches are numbered from 1
 	Needed int64       // approximate size of all live messages, in bytes
 	Why    string      // error text from the failed creation of the next file, or empty
 
@@ -50,19 +50,19 @@ type Writer struct {
 	WantsFile bool
 
 	open    []journal.Record
-	openLen int64 // bytes of the open batch, header included
-	urgent  bool  // the open batch has an identity record, which must be synced even with Memory durability
+	openLen int64 // size in bytes of the batch that is collecting records, header included
+	urgent  bool  // the unwritten batch has the node's identity, which must be synced even with Memory durability
 
-	recyclable   *File  // most recently retired file, kept for reuse as the next file, or nil
+	recyclable   *File  // obsolete file that is kept for reuse as the next file, or nil
 	next         *File  // file that has been created but not written to yet
-	creating     uint64 // token of the outstanding FxCreate or FxRecycle, or 0
+	creating     uint64 // ID of the outstanding request to create or recycle a file, or 0
 	pendingFile  *File  // file that is being created or recycled
 	retry        step.Deadline
 	blockedSince int64 // monotonic time since when records have been waiting for the next file, or 0
 
 	durable      journal.Position
 	durableBatch uint64 // number of the last batch that is durable
-	syncing      uint64 // token of the outstanding FxSync, or 0
+	syncing      uint64 // ID of the outstanding sync request, or 0
 	syncStarted  int64  // monotonic time when the outstanding sync was requested
 	syncUpTo     journal.Position
 	syncBatch    uint64 // number of the last batch that the outstanding sync covers
@@ -73,14 +73,15 @@ type Writer struct {
 
 	checkpointLen int64 // size in bytes of the checkpoint at the start of the current file
 
-	reads      map[uint64]func(step.Event, *step.Effects) // callbacks of the outstanding FxRead effects, by token
+	reads      map[uint64]func(step.Event, *step.Effects) // callbacks of the outstanding disk reads, by request ID
 	spare      *Fetch                                     // released Fetch whose buffers NewFetch reuses, or nil
 	compaction compaction
 
-	// Stamps holds, for each group, the node's log time when it last wrote a record that
-	// carries the group's log time, or 0 if it has written none.
+	// Stamps holds, for each group, the node's clock (see LogTime) when it last wrote a
+	// timestamped record of that group, or 0 if it has written none. Recovery uses it to
+	// restore the groups' clocks.
 	Stamps   [state.MaxGroups + 1]int64
-	logBase  int64 // the node's log time at monoBase
+	logBase  int64 // value of LogTime at the monotonic time monoBase
 	monoBase int64
 	wallBase int64 // wall clock minus monotonic clock when the last batch was written
 }
@@ -98,9 +99,9 @@ func New(loop *step.Loop, shared *state.Shared) *Writer {
 // not wait for the disk.
 func (w *Writer) Memory() bool { return w.Config.Durability == step.Memory }
 
-// LogTime returns the node's log time, with which journal batches are stamped. This clock
-// never goes backwards. Across a restart it advances by the elapsed wall time, if that is
-// positive. Each group has a separate log time of its own.
+// LogTime returns the node's own clock, which timestamps journal batches. It never goes
+// backwards. Across a restart it advances by the elapsed wall time, if that is positive.
+// Each Raft group has a separate clock of this kind.
 func (w *Writer) LogTime(now step.Time) int64 { return w.logBase + now.Mono - w.monoBase }
 
 // IsDurable reports whether the batch with the given number has been synced to disk.
@@ -119,7 +120,8 @@ func (w *Writer) Read(ev step.Event, fx *step.Effects) {
 	}
 }
 
-// read requests size bytes of the journal at a position, and calls then with the result.
+// read requests size bytes of the journal at a position, and passes the result to the
+// callback.
 func (w *Writer) read(at journal.Position, size int64, fx *step.Effects, then func(step.Event, *step.Effects)) {
 	token := w.Token()
 	w.reads[token] = then
@@ -146,26 +148,26 @@ func (w *Writer) Room() int64 {
 	return room - max(w.openLen, journal.BatchHeaderSize)
 }
 
-// maxMessages returns the approximate limit on messages per file. It applies however small
-// the messages are, because the next file needs room for their listing.
+// maxMessages returns the approximate limit on messages per journal file. It applies
+// however small the messages are, because the next file needs room for their index.
 func (w *Writer) maxMessages() int64 { return w.Config.FileSize / 48 }
 
 // reserve returns the number of bytes that are set aside, while there is no next file, for
 // records that free messages.
 func (w *Writer) reserve() int64 { return min(w.Config.FileSize/reserveShare, maxReserve) }
 
-// ReserveParts limits the use of the reserve when it is shared by the given number of
-// sources, such as channels. It returns n such that, if every entry finishes at least 1/n
-// of its source's remaining messages, all messages are finished before the reserve runs
-// out.
+// ReserveParts limits how often delivery progress is written while the disk is nearly full.
+// The reserved space is shared by the given number of writers, such as channels. It returns
+// n such that, if every entry finishes at least 1/n of its channel's remaining messages,
+// all messages are finished before the reserved space runs out.
 func (w *Writer) ReserveParts(sources int) int64 {
 	return max(2, w.reserve()/int64(smallEntry*logBacklog*sources))
 }
 
-// Put adds a record to the open batch and returns the position of its payload. It returns
-// false if the current file has no room. A fresh file grows to fit a record of any size. A
-// RecordMessages larger than half a file can arrive at any time, so it grows the current
-// file even if that is not fresh.
+// Put adds a record to the next batch and returns the position of its payload. It returns
+// false if the current file has no room. A file that holds only its checkpoint grows to fit
+// a record of any size. Any file grows for a RecordMessages larger than half a file,
+// because such a record can arrive at any time.
 func (w *Writer) Put(r journal.Record) (journal.Position, bool) {
 	size := journal.RecordSize(len(r.Payload))
 	grows := w.fresh() || r.Kind == state.RecordMessages && 2*size > w.Config.FileSize
@@ -189,7 +191,7 @@ func (w *Writer) fresh() bool {
 	return w.At == journal.FileHeaderSize && w.openLen <= max(w.checkpointLen, journal.BatchHeaderSize)
 }
 
-// write encodes the open batch and emits the effect that writes it to the current file.
+// write encodes the pending records as a batch and requests a write to the current file.
 func (w *Writer) write(now step.Time, fx *step.Effects) {
 	f, from := w.Current(), w.At
 	data := journal.AppendBatch(fx.Room(max(w.openLen, journal.MarkSize)), f.salt, w.end(), journal.Batch{
@@ -214,7 +216,7 @@ func (w *Writer) write(now step.Time, fx *step.Effects) {
 	fx.Add(step.Effect{Kind: step.FxWrite, File: f.Seq, Offset: from, Data: data})
 }
 
-// Writable reports whether the open batch has records and should be written now. With no
+// Writable reports whether there are pending records that should be written now. With no
 // sync in progress, no later event would trigger the write.
 func (w *Writer) Writable() bool { return len(w.open) > 0 && w.syncing == 0 && !w.Memory() }
 
@@ -259,7 +261,8 @@ func (w *Writer) Waits() int64 {
 
 // Gathers reports whether publishes should wait for the sync in progress, so that more of
 // them share the next sync. They wait at most gatherFor, because the other nodes can form a
-// majority without this node's slow disk. A timer steps the core when that time is up.
+// majority without this node's slow disk. A timer wakes the event loop when that time is
+// up.
 func (w *Writer) Gathers() bool {
 	left := gatherFor - w.Waits()
 	if w.syncing == 0 || left <= 0 {
@@ -274,7 +277,7 @@ func (w *Writer) Gathers() bool {
 const gatherFor = step.Millisecond
 
 // gatherTimer fires when publishes should stop waiting for a sync. Its Expire does nothing,
-// because the step of the core that it causes is enough.
+// because waking the event loop is enough.
 type gatherTimer struct{}
 
 func (gatherTimer) Expire(step.Time, *step.Effects) {}
@@ -297,11 +300,13 @@ func (w *Writer) Synced(now step.Time, ev step.Event, fx *step.Effects) {
 	}
 }
 
-// idleTimer fires when nothing was written for a while after a sync, and writes a mark.
+// idleTimer fires when nothing was written for a while after a sync. It writes a mark: an
+// empty batch that declares the last batch durable, so that corruption there is not
+// mistaken for a torn write. The next batch's sync covers the mark. If no batch follows,
+// the timer fires again and syncs the mark, so that it survives a power loss.
+//
 // There is always room for the mark: a file's last records either leave sealSize bytes free
-// or had to grow the file anyway. The next batch's sync covers the mark. If no batch
-// follows, the timer fires again and syncs it. Otherwise a power loss could drop the mark,
-// and corruption in the last batch would then look like a torn write.
+// or had to grow the file anyway.
 type idleTimer struct{ w *Writer }
 
 func (t idleTimer) Expire(now step.Time, fx *step.Effects) {
@@ -317,9 +322,10 @@ func (t idleTimer) Expire(now step.Time, fx *step.Effects) {
 	}
 }
 
-// WatchClock schedules a new mark if the wall clock has jumped since the last batch. After
-// a restart, the node computes its downtime from the wall time in the last batch. Without
-// the mark it would count the jump as downtime and deliver deferred messages early.
+// WatchClock schedules an empty batch with the current wall time if the wall clock has
+// jumped since the last batch. After a restart, the node computes its downtime from the
+// wall time in the last batch. It would otherwise count the jump as downtime and deliver
+// deferred messages early.
 func (w *Writer) WatchClock(now step.Time) {
 	off := now.Wall - now.Mono - w.wallBase
 	if max(off, -off) < clockStep || !w.marked || !w.Idle() || w.syncing != 0 || w.durable != w.end() || w.Room() < 0 || w.Memory() {
@@ -329,8 +335,8 @@ func (w *Writer) WatchClock(now step.Time) {
 	w.Deadlines.Set(&w.idle, now.Mono, idleTimer{w})
 }
 
-// seal writes and syncs the current file's final mark. If the next file does not exist yet,
-// seal requests it instead.
+// seal ends the current file with an empty batch and syncs it. If the next file does not
+// exist yet, seal requests it instead.
 func (w *Writer) seal(now step.Time, fx *step.Effects) {
 	if w.next == nil {
 		w.Await(fx)
@@ -344,13 +350,13 @@ func (w *Writer) seal(now step.Time, fx *step.Effects) {
 	w.sync(fx)
 }
 
-// Turn switches to the next file once the sealed file is durable, and reports whether it
-// did. The caller must then add the new file's initial records with PutHead.
+// Turn switches to the next journal file once the full one is durable, and reports whether
+// it did. The caller must then add the new file's initial records with PutHead.
 func (w *Writer) Turn(fx *step.Effects) (turned bool) {
 	if !w.sealing || w.durable != w.end() {
 		return false
 	}
-	w.finishMoves(fx) // first, so that the next file's listing has the messages' current positions
+	w.finishMoves(fx) // first, so that the index in the next file has the messages' current positions
 	w.enter(w.next, fx)
 	w.next, w.sealing, w.WantsFile = nil, false, false
 	fx.Point(step.PointFileRotated)
@@ -382,9 +388,9 @@ func (w *Writer) PutUrgent(r journal.Record) bool {
 	return ok
 }
 
-// Write writes and syncs the open batch if it can, or seals a full file. waits means that a
-// record did not fit in the current file. settled means that the caller has nothing left to
-// do before the file is sealed.
+// Write writes and syncs the pending records if it can, or ends a full file. The caller
+// sets waits if a record did not fit in the current file, and sets settled if it has
+// nothing more to add to that file.
 func (w *Writer) Write(now step.Time, waits, settled bool, fx *step.Effects) {
 	waits = waits || w.WantsFile
 	if w.Memory() {
@@ -392,7 +398,7 @@ func (w *Writer) Write(now step.Time, waits, settled bool, fx *step.Effects) {
 		return
 	}
 	switch {
-	case w.syncing != 0: // records accumulate in the open batch until the sync completes
+	case w.syncing != 0: // records accumulate for the next batch until the sync completes
 	case len(w.open) > 0:
 		w.write(now, fx)
 		w.sync(fx)
@@ -415,23 +421,23 @@ func (w *Writer) writeBuffered(now step.Time, waits, settled bool, fx *step.Effe
 	}
 }
 
-// Idle reports whether the open batch is empty.
+// Idle reports whether no records are waiting to be written.
 func (w *Writer) Idle() bool { return len(w.open) == 0 }
 
 // Syncing reports whether a sync is outstanding.
 func (w *Writer) Syncing() bool { return w.syncing != 0 }
 
-// Freeable reports whether the oldest file has no live messages and the current file has
-// room for size bytes, which the caller needs to record the groups' commit indexes. The
-// oldest file can be retired once those records are durable. The caller must then call
-// Freed with their batch.
+// Freeable reports whether the caller should now record the groups' commit indexes, so that
+// the oldest file can be removed. That is the case if the oldest file has no live messages
+// and the current file has room for those records, which take size bytes. The caller must
+// then call Freed with their batch.
 func (w *Writer) Freeable(size int64) bool {
 	return len(w.Files) > 1 && w.Files[0].Live == 0 && !w.Files[0].noted && !w.sealing && w.Room() >= size
 }
 
-// Freed records the batch that must be durable before the oldest file is retired. It does
-// the same for the following files that have no live messages, because on an idle node no
-// later step would check them.
+// Freed records the batch that must be durable before the oldest file is removed. It does
+// the same for the following files that have no live messages, because an idle node would
+// not check them again.
 func (w *Writer) Freed(batch uint64) {
 	for _, f := range w.Files[:len(w.Files)-1] {
 		if f.Live > 0 {
@@ -446,7 +452,9 @@ func (w *Writer) Freed(batch uint64) {
 func (w *Writer) Short() bool { return w.next == nil && w.Room() < 2*w.reserve() }
 
 // Fits reports whether size bytes received from another node may be written. While the next
-// file cannot be created, the write must leave halves × reserve/2 bytes free.
+// file cannot be created, the write must leave part of the reserved space free. The
+// argument halves gives that part: 1 for half of the reserved space, 2 for all of it, and
+// so on.
 func (w *Writer) Fits(size, halves int64) bool {
 	return w.next != nil || w.Why == "" || w.Room()-size >= halves*w.reserve()/2
 }
@@ -462,7 +470,8 @@ const (
 )
 
 // Admits returns whether the journal has room for size bytes of records without using the
-// reserve. Records that free messages may use the reserve, and need not call it.
+// space that is reserved for a full disk. Records that free messages may use that space,
+// and need no such check.
 func (w *Writer) Admits(size int64) Admission {
 	switch {
 	case w.next != nil || w.Room()-size >= w.reserve():

@@ -168,8 +168,8 @@ func commitRecord(version byte, group uint32, index uint64) journal.Record {
 	return journal.Record{Group: group, Kind: state.RecordHard, Term: 99, Payload: fields(version, 99, 0, index)}
 }
 
-// checkEveryCommitPoint converts a journal as if the node had known each possible commit
-// index of a group, and then commits the remaining entries. The results must be equal.
+// checkEveryCommitPoint converts a journal once for each possible commit index of a group,
+// and then commits the remaining entries. Every conversion must end in the same state.
 func checkEveryCommitPoint(t *testing.T, old files, group uint32) *core.Core {
 	t.Helper()
 	view := old.mustConvert(t).recover(t).View(group)
@@ -254,14 +254,15 @@ func TestEphemeralChannelsUseOneIDEach(t *testing.T) {
 	}
 }
 
-// Release 65b9c6a reopened a closed channel if the entry that opens it arrived late. That
-// decides which messages the next channel receives.
+// Release 65b9c6a reopened a closed channel if a delayed open entry followed the close
+// entry. The conversion must do the same, because it affects which messages a channel that
+// is created later receives.
 func TestClosedChannelCanBeReopened(t *testing.T) {
 	l := log{group: 1}
 	l.add(state.KindPartitionOpen, 1, "t")
 	l.add(state.KindChannelOpen, 1, 1, "a#ephemeral")
 	l.add(state.KindChannelClose, 1, 1)
-	l.add(state.KindLedger, 1, 1, 500, 1, 0, 0, 0) // for the closed channel
+	l.add(state.KindLedger, 1, 1, 500, 1, 0, 0, 0) // delivery progress of the closed channel
 	l.add(state.KindChannelOpen, 1, 1, "a#ephemeral")
 	l.publish(100, 0, "only for the ephemeral channel")
 	l.add(state.KindChannelOpen, 1, 2, "durable")
@@ -316,8 +317,9 @@ func TestMissingMessagesAreRefused(t *testing.T) {
 	}
 }
 
-// A founder that first starts with this release, and a node that missed a replacement, must
-// recognise the migrated nodes as their cluster.
+// Migrated nodes must get the cluster ID that is derived from the initial members.
+// Otherwise two kinds of node would not recognise them: an initial member that starts for
+// the first time, and a node that missed a member's replacement.
 func TestClusterIDIsThatOfTheFounders(t *testing.T) {
 	idOf := func(f files) uint64 {
 		records, _ := f.records(t)
@@ -339,8 +341,8 @@ func TestClusterIDIsThatOfTheFounders(t *testing.T) {
 	}
 }
 
-// The output has the format of feature level 1. It must not follow later changes of the
-// broker's formats.
+// The converted journal must stay byte for byte the same, even when the broker gains newer
+// formats.
 func TestOutputDoesNotChange(t *testing.T) {
 	hash := sha256.New()
 	converted := files(released.Load(t, "65b9c6a", 3).Nodes[0].Journal()).mustConvert(t)

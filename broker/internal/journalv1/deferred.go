@@ -9,15 +9,17 @@ import (
 	"pestle/broker/step"
 )
 
-// The two formats record the first delivery of a message that was published with a delay in
-// different ways. In version 1 it is implied: the message counts as delivered if its offset
-// is below the channel's watermark and it was due at the channel's last ledger entry. Today
-// it counts as delivered only if the channel has a due time for it (state.Channel.Due).
+// Journal version 1 and the current format record the first delivery of a deferred message
+// differently. In version 1 it is implied: the message counts as delivered if the channel's
+// delivery position (watermark) has passed it, and it was due when the channel last
+// recorded its progress. In the current format, it counts as delivered only if the channel
+// has a due time for it (state.Channel.Due).
 
-// deferredMessages finds a channel's deferred messages as they come to count as delivered.
+// deferredMessages tracks which of a channel's deferred messages version 1 regarded as
+// delivered, as the log is replayed.
 type deferredMessages struct {
 	scanned uint64              // all deferred messages below this offset were added to waiting
-	waiting step.Heap[*delayed] // messages below the watermark that were not due yet
+	waiting step.Heap[*delayed] // messages that delivery has skipped because they were not due yet
 }
 
 // delayed is a deferred message, as an element of a step.Heap.
@@ -32,8 +34,9 @@ func (d *delayed) Before(other *delayed) bool {
 
 func (d *delayed) Place() *int { return &d.place }
 
-// addDelivered extends a ledger entry with the due times of the messages that count as
-// delivered from that entry on. It must be called before the entry is applied to ch.
+// addDelivered extends a delivery progress entry e with the due times of the deferred
+// messages that count as delivered from that entry on. It must be called before e is
+// applied to ch.
 func (x *deferredMessages) addDelivered(p *state.Partition, ch *state.Channel, e *state.Ledger) {
 	p.Messages.From(max(x.scanned, ch.Start), func(m index.Message) bool {
 		if m.Offset < e.Watermark && m.Due != 0 {
@@ -48,8 +51,8 @@ func (x *deferredMessages) addDelivered(p *state.Partition, ch *state.Channel, e
 			e.Due = append(e.Due, m.DueTime)
 		}
 	}
-	// If the entry itself requeues one of these messages, its own due time comes first and
-	// is the one that stays.
+	// If the entry already has a due time for a message, because it requeues the message,
+	// keep that due time and drop the added one.
 	slices.SortStableFunc(e.Due, func(a, b state.DueTime) int { return cmp.Compare(a.Offset, b.Offset) })
 	e.Due = slices.CompactFunc(e.Due, func(a, b state.DueTime) bool { return a.Offset == b.Offset })
 }

@@ -38,9 +38,10 @@ func relabel(in []byte) ([]byte, error) {
 	return append([]byte{state.Version}, d.In...), d.Err
 }
 
-// convertPublish converts a publish entry, which is: log time (8 bytes), partition, delay,
-// number of messages, and the messages. Today's entry lacks the number, so the bodies start
-// shift bytes earlier.
+// convertPublish converts a version 1 publish entry, whose fields are: timestamp (8 bytes),
+// partition, delay, number of messages, and the messages. The current format omits the
+// number of messages. The result shift is how many bytes earlier the bodies therefore
+// start.
 func convertPublish(in []byte) (out []byte, shift int64, err error) {
 	d := newDecoder(in)
 	d.Fixed64()
@@ -153,7 +154,7 @@ const maxBody = 8 << 20
 // record returns today's checkpoint or snapshot record for the image.
 func (im image) record(kind uint8, group uint32, index, term uint64) journal.Record {
 	out := binary.LittleEndian.AppendUint64(replica.AppendConf([]byte{state.Version}, im.conf), im.chain)
-	out = codec.AppendUint(out, 0) // the state lacks no message
+	out = codec.AppendUint(out, 0) // the checkpoint omits no finished messages, so there is no log index to wait for
 	if group == 0 {
 		out = append(out, im.meta.Checkpoint()...)
 	} else {
@@ -176,7 +177,7 @@ func decodeGroup(in []byte) (*state.Group, error) {
 		}
 	}
 	pair := func() { number(); number() }
-	number() // log time
+	number() // the group's clock
 	list(func() {
 		number()                // partition ID
 		name()                  // topic
@@ -187,9 +188,9 @@ func decodeGroup(in []byte) (*state.Group, error) {
 			number()             // channel ID
 			name()               // channel name
 			out = append(out, 0) // not paused
-			pair()               // first offset, watermark
-			number()             // log time of the last ledger entry
-			list(pair)           // finished spans
+			pair()               // first offset, and offset up to which the channel has delivered
+			number()             // time at which delivery progress was last recorded
+			list(pair)           // ranges of finished offsets
 			list(pair)           // attempts
 			list(pair)           // due times
 		})

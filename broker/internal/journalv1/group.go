@@ -10,15 +10,15 @@ import (
 	"pestle/broker/state"
 )
 
-// group is the node's replica of one Raft group. Its state is in today's types, and its log
-// holds the original entries that are not applied yet.
+// group is the node's replica of one Raft group. Its state uses the current broker's types,
+// and its log holds the version 1 entries that are not applied yet.
 type group struct {
 	image
 	id          uint32
 	log         replica.Log
 	applied     uint64 // index of the last applied entry
 	appliedTerm uint64
-	stamp       int64 // the node's log time when it last wrote a record with the group's log time
+	stamp       int64 // the node's clock when it last wrote a timestamped record of this group
 
 	moved    map[uint32]*index.Index              // messages that compaction copied, by partition
 	deferred map[*state.Channel]*deferredMessages // nil until all files are read
@@ -49,8 +49,8 @@ func (g *group) applyUpTo(commit uint64) error {
 	return nil
 }
 
-// next advances the applied index, and returns today's equivalent of the entry there. The
-// caller must apply it.
+// next advances the applied index, and returns the entry at that index in the current
+// format. The caller must apply it.
 func (g *group) next() (replica.Entry, error) {
 	e, err := g.log.Entry(g.applied + 1)
 	if err != nil {
@@ -99,7 +99,7 @@ func (g *group) adapt(e *replica.Entry) error {
 		}
 		p := g.data.Partition(ledger.Partition)
 		if p == nil || p.Channel(ledger.Channel) == nil {
-			e.Kind, e.Payload = replica.KindEmpty, nil // the entry did not even advance the log time
+			e.Kind, e.Payload = replica.KindEmpty, nil // release 65b9c6a ignored such an entry, including its timestamp
 		} else if ch := p.Channel(ledger.Channel); g.deferred != nil {
 			g.deferredOf(ch).addDelivered(p, ch, &ledger)
 			e.Payload = ledger.Encode()
@@ -115,7 +115,7 @@ func (g *group) deferredOf(ch *state.Channel) *deferredMessages {
 	return g.deferred[ch]
 }
 
-// apply applies an entry that next returned.
+// apply applies an entry that has been converted to the current format.
 func (g *group) apply(e replica.Entry) (err error) {
 	switch {
 	case e.Kind == replica.KindEmpty:
@@ -168,8 +168,9 @@ func (g *group) locateMessages(oldest, newest uint64) error {
 	return nil
 }
 
-// recordDeliveries gives a due time to the deferred messages that count as delivered. From
-// then on, next adds such due times to the ledger entries.
+// recordDeliveries gives a due time to each deferred message that version 1 regarded as
+// delivered, because the current format marks deliveries that way. It also enables the same
+// conversion for the log entries that are not applied yet.
 func (g *group) recordDeliveries() {
 	g.deferred = map[*state.Channel]*deferredMessages{}
 	for _, p := range g.data.Partitions {

@@ -16,8 +16,8 @@ import (
 type metadata struct {
 	*state.Metadata
 	lastChannel uint32                 // highest channel ID assigned so far
-	ephemeral   map[uint32]channelName // ephemeral channels of the original state, by ID
-	inUse       map[channelName]bool   // names of the channels in ephemeral
+	ephemeral   map[uint32]channelName // ephemeral channels in the version 1 state, by ID
+	inUse       map[channelName]bool   // names of the ephemeral channels
 }
 
 type channelName struct{ topic, channel string }
@@ -114,10 +114,11 @@ func (m *metadata) addEphemeral(id uint32, name channelName) {
 	m.ephemeral[id], m.inUse[name] = name, true
 }
 
-// clusterID returns the cluster's ID, which version 1 did not store. Today's broker derives
-// it from the founding members. Replaced members stay in the list, and replacements usually
-// have higher node IDs, so the founders are taken to be the first members. If that is wrong,
-// the nodes may get different cluster IDs, which nodes that have met before accept.
+// clusterID returns the cluster's ID, which version 1 did not store. The current broker
+// derives it from the cluster's initial members. These are assumed to be the members with
+// the lowest node IDs, because replaced members stay in the list and replacements usually
+// have higher IDs. A wrong guess is harmless between nodes that have met before: they
+// accept each other's cluster IDs.
 //
 // The result is 0 on a joining node that does not know the members yet.
 func (m *metadata) clusterID() uint64 {

@@ -41,8 +41,9 @@ func (j *Journal) Feed(file uint64, data []byte) error {
 	return nil
 }
 
-// replay processes a record of the newest file, which the node wrote at the given log time.
-// The first batch of the oldest file has the initial state.
+// replay processes one record of the file that is being fed. logTime is the node's clock
+// when it wrote the record. The flag initial is set for the oldest file's first batch,
+// which has the initial state.
 func (j *Journal) replay(r journal.Record, logTime int64, initial bool) (err error) {
 	switch {
 	case r.Kind == state.RecordIdentity:

@@ -29,7 +29,7 @@ func Upgrade(file uint64, r journal.Record) iter.Seq2[uint64, journal.Record] {
 			return
 		}
 		switch r.Kind {
-		case recordBodies: // only a snapshot record says which messages they belong to
+		case recordBodies: // skipped: only a later snapshot record says which messages these bodies belong to
 		case recordMoved, state.RecordHard:
 			if r.Kind == recordMoved {
 				r.Kind = state.RecordMessages

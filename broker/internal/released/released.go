@@ -46,7 +46,7 @@ type Message struct {
 	Timestamp int64
 	Attempts  uint16
 	Body      string
-	Due       time.Time // earliest time of delivery; zero unless that is after Stopped
+	Due       time.Time // earliest time of delivery; zero if the message was due when the broker was killed
 }
 
 //go:embed testdata

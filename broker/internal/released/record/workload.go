@@ -17,7 +17,7 @@ type workload struct {
 
 func (w *workload) run() {
 	w.create("stuck", "old")
-	w.publish("stuck", 5, 0) // compaction moves these
+	w.publish("stuck", 5, 0) // never consumed, so that compaction has to move them
 	w.publish("nochannel", 5, 0)
 	w.channels = append(w.channels, released.Channel{Topic: "nochannel", Name: "first"})
 	w.create("idle", "empty")
@@ -47,13 +47,13 @@ func (w *workload) run() {
 	w.publish("fresh", 3, 0)
 	retries := w.subscribe("fresh", "after", 3)
 	for range 5 {
-		retries.send("REQ " + retries.next().ID + " 0") // these get two or three attempts
+		retries.send("REQ " + retries.next().ID + " 0") // requeue, so that some messages have two or three delivery attempts
 	}
 	w.finishWithHoles()
 	w.subscribe("orders", "tail#ephemeral", 0)
 	w.create("paused", "held")
 	w.publish("paused", 3, 0)
-	w.channels[len(w.channels)-1].Paused = w.tryPost("/channel/pause?topic=paused&channel=held") // 65b9c6a cannot pause
+	w.channels[len(w.channels)-1].Paused = w.tryPost("/channel/pause?topic=paused&channel=held") // release 65b9c6a cannot pause channels
 	sent := time.Now()
 	for _, body := range w.publish("later", 6, delay) {
 		w.due["timers "+body] = sent.Add(delay)
@@ -107,8 +107,8 @@ func (w *workload) visit(topic string) {
 	time.Sleep(500 * time.Millisecond)
 }
 
-// finishWithHoles takes 90 orders. It finishes a prefix and then every other one, requeues
-// some of the rest, and leaves the others in flight.
+// finishWithHoles receives 90 messages of the topic "orders". It finishes the first ones
+// and then every other one, requeues some of the rest, and leaves the others in flight.
 func (w *workload) finishWithHoles() {
 	c := w.subscribe("orders", "bill", 90)
 	var taken []released.Message
