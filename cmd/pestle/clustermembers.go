@@ -239,7 +239,7 @@ func describeSize(st *server.ClusterStatus) string {
 	n := int64(len(st.Members))
 	text := fmt.Sprintf("the cluster has %s and tolerates %s", page.Counted(n, "node"), page.Counted(max(0, n-1)/2, "failure"))
 	if n%2 == 0 {
-		text += "; an even number of nodes tolerates no more than one node fewer, so add or remove another"
+		text += "; an odd number of nodes is recommended, so add or remove one more"
 	}
 	return text
 }
