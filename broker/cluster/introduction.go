@@ -185,12 +185,25 @@ func (p *Peers) rejectFounder(f Frame, in introduction, fx *step.Effects, messag
 	if !p.shouldWarn(f.From) {
 		return
 	}
+	p.conflict = fmt.Sprintf("%s (node %d at %s)", (&step.Effect{Text: message, Attrs: attrs}).Line(), f.From, f.Address)
 	attrs = append([]step.Attr{step.Int("peer", f.From), step.String("address", f.Address)}, attrs...)
 	fx.Error(message, append(attrs, step.Advice("all nodes of a new cluster need the same --cluster and --data-groups: "+
 		"restart the wrong node with an empty data directory; to grow a running cluster, use --join and pestle cluster add"))...)
 	if _, met := p.Identity.Known[f.From]; in.isNew && !met && p.isListed(f.From) {
 		p.sendIntroduction(f.From)
 	}
+}
+
+// ConflictText starts the result of Conflict.
+const ConflictText = "cannot form a cluster: "
+
+// Conflict returns why this node is not bootstrapped if the reason is a peer with different
+// flags, and "" otherwise.
+func (p *Peers) Conflict() string {
+	if p.Identity.Born || p.conflict == "" {
+		return ""
+	}
+	return ConflictText + p.conflict
 }
 
 const (

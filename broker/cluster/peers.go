@@ -26,6 +26,7 @@ type Peers struct {
 	ownPending  uint64            // See ReportProgress.
 	pending     map[uint64]uint64 // See Pending.
 	warned      map[uint64]int64  // Monotonic time of the last warning about each rejected sender.
+	conflict    string            // The last difference found between this node's flags and a peer's.
 
 	advertised map[uint64]string // Address in each node's last frame.
 	reached    map[uint64]string // Address at which the driver last connected to each node.

@@ -73,7 +73,7 @@ func TestFoundersWithDifferentFlagsFormNoCluster(t *testing.T) {
 			c.boot(3, test.odd)
 			c.pass(5 * second)
 			for id, r := range c.nodes {
-				if r.core.TakesPart() || !r.logged(test.want) || len(r.logs) > 5 {
+				if r.core.TakesPart() || !r.logged(test.want) || !strings.Contains(r.core.Stats().Health, test.want) || len(r.logs) > 5 {
 					t.Errorf("node %d: takes part: %t; log: %q", id, r.core.TakesPart(), r.logs)
 				}
 			}

@@ -20,6 +20,9 @@ func (c *Core) health() string {
 	if c.Quarantine != "" {
 		return "quarantine: " + c.Quarantine
 	}
+	if why := c.peers.Conflict(); why != "" {
+		return why
+	}
 	if why := c.peers.Outdated(); why != "" {
 		return why
 	}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"pestle/broker/cluster"
 	"pestle/broker/step"
 )
 
@@ -86,6 +87,9 @@ func groupName(group uint32) string {
 func (c ClusterStatus) Troubles() (lines []string) {
 	if c.Quarantine != "" {
 		return []string{"quarantine: " + c.Quarantine}
+	}
+	if strings.HasPrefix(c.Health, cluster.ConflictText) { // this is why no group has a leader
+		return []string{c.Health}
 	}
 	for _, g := range c.Groups {
 		if g.State == step.Healthy.String() || g.State == step.Degraded.String() {
