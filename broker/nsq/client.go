@@ -13,7 +13,7 @@ import (
 type ClientConfig struct {
 	ClientID, Hostname, UserAgent string
 
-	HeartbeatMS  int64 // heartbeat interval; 0 uses the server's default; -1 disables heartbeats and so SUB
+	HeartbeatMS  int64 // heartbeat interval; 0 uses the server's default; -1 disables heartbeats, and the server then refuses SUB
 	MsgTimeoutMS int64 // message timeout (lease); 0 uses the server's default
 }
 
@@ -46,7 +46,7 @@ type Notice struct {
 	Timestamp int64 // ns since the Unix epoch
 	Attempts  uint16
 	Body      []byte
-	Held      int  // lower bound on the messages in flight to this client, after this delivery; see Client
+	Held      int  // how many messages are certainly in flight to this client, including this one
 	Overrun   bool // Held exceeds the highest RDY count sent, or the message came after CLOSE_WAIT
 }
 
@@ -73,14 +73,14 @@ type Client struct {
 	in      inbox
 	out     []byte
 	pending []expectation
-	ticket  uint64 // ticket of the most recent publish
+	ticket  uint64 // ID of the most recent publish, used to match its response
 	ready   bool   // SUB succeeded, so messages may arrive
 	closed  bool   // CLOSE_WAIT was received, so no more messages may arrive
 
 	allowed     int64                  // highest RDY count sent; a later, lower one may not have arrived yet
-	held        map[MessageID]struct{} // messages received since the last heartbeat and never answered
+	held        map[MessageID]struct{} // messages received since the last heartbeat and never finished or requeued
 	answeredIDs map[MessageID]struct{} // messages finished or requeued on this connection
-	counting    bool                   // counting is enabled, because leases last at least one heartbeat interval
+	counting    bool                   // in-flight messages can be counted, because the message timeout is at least one heartbeat interval
 
 	ended  bool // a fatal error frame arrived, so any further frame is a violation
 	broken bool
@@ -156,8 +156,8 @@ func (c *Client) Ready(count int64) {
 	c.line("RDY", decimal(count))
 }
 
-// Publish sends one message. The returned ticket identifies the matching NoticePublished or
-// NoticeRefused.
+// Publish sends one message. It returns an ID that reappears in the NoticePublished or
+// NoticeRefused for this publish.
 func (c *Client) Publish(topic string, body []byte) (ticket uint64) {
 	c.line("PUB", topic)
 	c.block(body)
@@ -250,8 +250,8 @@ func (c *Client) Next() (Notice, bool) {
 	return Notice{}, false
 }
 
-// cutFrame parses the frame at the start of in. It returns the frame's total length n, or 0
-// if the frame is incomplete. If the frame is invalid, reason says why.
+// cutFrame parses the frame at the start of the input. It returns the frame's total length
+// n, or 0 if the frame is incomplete. If the frame is invalid, reason says why.
 func cutFrame(in []byte) (t FrameType, data []byte, n int, reason string) {
 	if len(in) < 4 {
 		return 0, nil, 0, ""

@@ -11,7 +11,8 @@ import (
 
 const negotiated = `{"max_rdy_count":2500,"version":"v"}`
 
-// notices feeds in to the client and returns a description of each resulting notice.
+// notices feeds server bytes to the client and returns a description of each resulting
+// Notice.
 func notices(c *Client, in []byte) []string {
 	c.Feed(in)
 	var lines []string
@@ -174,7 +175,7 @@ func TestClientCountsWhatIsInFlight(t *testing.T) {
 		name        string
 		lease, beat int64
 		play        func(c *Client, receive func(string))
-		want        string // Held of each delivery, followed by "!" if Overrun is set
+		want        string // the client's in-flight count after each delivery, followed by "!" if it exceeds RDY
 	}{
 		{"within RDY", lease, beat, func(c *Client, receive func(string)) { receive(frame(1) + frame(2)) }, "1 2"},
 		{"one more", lease, beat, func(c *Client, receive func(string)) { receive(frame(1) + frame(2) + frame(3)) }, "1 2 3!"},

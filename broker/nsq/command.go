@@ -10,8 +10,8 @@ import (
 // CommandKind is the type of a Command. It determines which fields are set.
 type CommandKind uint8
 
-// The kinds of Command, each with the fields that it sets. If a command sets Slot, the
-// caller must respond to that slot exactly once.
+// The kinds of Command, each with the fields that it sets. If a command sets Slot (its
+// position in the response order), the caller must send exactly one response for it.
 const (
 	CmdIdentify CommandKind = iota + 1 // sets Identity; the session has already responded
 	CmdSub                             // sets Slot, Topic and Channel; respond with Subscribed or Fail
@@ -69,8 +69,8 @@ const (
 	maxEcho  = 64       // most bytes of an unknown command that are quoted in the error
 )
 
-// parse parses the command at the start of in. It returns the number of bytes consumed, or
-// 0 if the command is incomplete.
+// parse parses the command at the start of the input. It returns the number of bytes
+// consumed, or 0 if the command is incomplete.
 func (s *Session) parse(in []byte) (Command, int, *refusal) {
 	end := bytes.IndexByte(in[:min(len(in), maxLine)], '\n')
 	if end < 0 {
@@ -299,9 +299,9 @@ type batchProgress struct {
 	bytes    int
 }
 
-// unpack parses the MPUB body at the start of in. It returns the messages and the number of
-// bytes consumed, or 0 if the body is incomplete. Like nsqd, it only range-checks the
-// declared total size, which some clients miscalculate, and finds the end from the
+// unpack parses the MPUB body at the start of the input. It returns the messages and the
+// number of bytes consumed, or 0 if the body is incomplete. Like nsqd, it only range-checks
+// the declared total size, which some clients miscalculate, and finds the end from the
 // individual message sizes.
 func (s *Session) unpack(in []byte) ([][]byte, int, *refusal) {
 	const head = 4 + 4
@@ -363,9 +363,9 @@ func (s *Session) parseAuth(params [][]byte, rest []byte) (int, *refusal) {
 	return 0, refused
 }
 
-// block parses the size-prefixed block at the start of in. It returns the content and the
-// number of bytes consumed, or 0 if the block is incomplete. A size outside 1..most is
-// rejected without waiting for the content.
+// block parses the size-prefixed block at the start of the input. It returns the content
+// and the number of bytes consumed, or 0 if the block is incomplete. A size below 1 or
+// above the limit is rejected without waiting for the content.
 func block(what string, in []byte, code Code, most int64) ([]byte, int, *refusal) {
 	if len(in) < 4 {
 		return nil, 0, nil

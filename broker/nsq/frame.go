@@ -37,7 +37,7 @@ const (
 // MessageID identifies a message in FIN, REQ and TOUCH.
 type MessageID [16]byte
 
-// ID returns the id of the message at position: 16 lower-case hex digits.
+// ID formats a message's numeric position as an NSQ message ID: 16 lower-case hex digits.
 func ID(position uint64) MessageID {
 	const digits = "0123456789abcdef"
 	var id MessageID
@@ -61,7 +61,7 @@ func (id MessageID) Position() (uint64, bool) {
 // String returns the id as it appears on the wire.
 func (id MessageID) String() string { return string(id[:]) }
 
-// AppendFrame appends one frame whose data is the concatenation of data.
+// AppendFrame appends one frame whose payload is the concatenation of the given slices.
 func AppendFrame(dst []byte, t FrameType, data ...[]byte) []byte {
 	size := minFrameSize
 	for _, d := range data {

@@ -7,8 +7,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// chunks splits in into pieces and calls feed with each. Each byte of cuts gives the length
-// of one piece, and the last length repeats. If cuts is empty, in is fed in one piece.
+// chunks splits the input into pieces and calls feed with each. Each byte of cuts gives the
+// length of one piece, and the last length repeats. If cuts is empty, the input is not
+// split.
 func chunks(in, cuts []byte, feed func(p []byte)) {
 	n := len(in)
 	for len(in) > 0 {

@@ -38,8 +38,9 @@ func config() *gonsq.Config {
 	return cfg
 }
 
-// acceptScript runs call, which makes go-nsq connect to listener, and returns a script for
-// that connection. The call must block until go-nsq has received its IDENTIFY response.
+// acceptScript runs a function that makes go-nsq connect to listener, and returns the
+// test's server side of that connection. The function must block until go-nsq has received
+// its IDENTIFY response.
 func acceptScript(t *testing.T, listener net.Listener, call func() error) *script {
 	t.Helper()
 	returned := make(chan error, 1)
@@ -92,7 +93,8 @@ func (s *script) expectSameOutput(what string) {
 	}
 }
 
-// sendToBoth sends in to both go-nsq and the Client, and returns the Client's notices.
+// sendToBoth sends the same server bytes to go-nsq and to this package's Client, and
+// returns what the Client reports.
 func (s *script) sendToBoth(in string) []string {
 	s.Helper()
 	if _, err := io.WriteString(s.conn, in); err != nil {

@@ -105,8 +105,8 @@ func explain(err error) string {
 	return err.Error()
 }
 
-// negotiate validates the request and returns the resulting identity, with defaults filled
-// in. An empty client ID or hostname keeps its value from was.
+// negotiate validates an IDENTIFY request and returns the resulting identity, with defaults
+// filled in. An empty client ID or hostname keeps its previous value.
 func (r identifyRequest) negotiate(limits Limits, was Identity) (*Identity, *refusal) {
 	id := &Identity{ClientID: was.ClientID, Hostname: was.Hostname, UserAgent: r.UserAgent, negotiate: r.FeatureNegotiation}
 	if r.ClientID != "" {

@@ -7,8 +7,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// opened feeds Magic and then in to a new session, and returns the session and the commands
-// that it parsed.
+// opened feeds the protocol magic and the given input to a new session, and returns the
+// session and the commands that it parsed.
 func opened(t *testing.T, in string) (*Session, []Command) {
 	t.Helper()
 	s := NewSession(smallLimits(), "10.0.0.7:51234")

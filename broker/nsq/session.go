@@ -39,16 +39,16 @@ type Session struct {
 	in        inbox
 	magicRead bool // Magic was read
 	state     State
-	sub       Slot // slot of the SUB whose response has not been sent yet; 0 if none
+	sub       Slot // position in the response order of a SUB that is still unanswered; 0 if none
 	stopped   bool // parsing has stopped for good
 	batch     batchProgress
 	topic     string // topic of the last publish, cached to avoid validating it again
 
 	announced int // declared size of the incomplete command in the inbox; 0 if unknown
 
-	responses []answer // responses not yet sent, by slot
-	first     Slot     // slot of responses[0]
-	ended     bool     // the connection's final frame has been added to out
+	responses []answer // responses not yet sent, in command order
+	first     Slot     // sequence number of responses[0]
+	ended     bool     // the connection's final frame is in the output buffer
 	out       []byte
 }
 
@@ -135,8 +135,8 @@ func (s *Session) readMagic() bool {
 	return true
 }
 
-// apply updates the session's state for a valid command, and assigns the command a slot if
-// the caller must respond to it.
+// apply updates the session's state for a valid command. If the caller must respond to the
+// command, apply reserves the next position in the response order for it.
 func (s *Session) apply(c *Command) {
 	switch c.Kind {
 	case CmdIdentify:
@@ -153,7 +153,7 @@ func (s *Session) apply(c *Command) {
 	}
 }
 
-// reserveSlot adds a pending response to the queue and returns its slot.
+// reserveSlot adds a pending response to the queue and returns its sequence number.
 func (s *Session) reserveSlot() Slot {
 	s.responses = append(s.responses, answer{})
 	return s.first + Slot(len(s.responses)) - 1
@@ -183,13 +183,14 @@ func (s *Session) stop() {
 	s.in = inbox{}
 }
 
-// Reply answers slot with a response frame, such as OK or CloseWait.
+// Reply sends a response frame, such as OK or CloseWait, for the command that has the given
+// Command.Slot.
 func (s *Session) Reply(slot Slot, body string) {
 	s.setResponse(slot, answer{frame: AppendFrame(nil, FrameResponse, []byte(body))})
 }
 
-// Subscribed answers the SUB in slot with OK. Messages may then be sent, and parsing
-// resumes.
+// Subscribed answers the SUB that has the given Command.Slot with OK. Messages may then be
+// sent, and parsing resumes.
 func (s *Session) Subscribed(slot Slot) {
 	if slot != s.sub {
 		panic(fmt.Sprintf("nsq: slot %d is not the slot of the pending SUB (%d)", slot, s.sub))
@@ -198,11 +199,12 @@ func (s *Session) Subscribed(slot Slot) {
 	s.Reply(slot, OK)
 }
 
-// Fail answers slot with an error frame that holds code and a human-readable text. A fatal
-// code stops parsing immediately, and ends the connection once the frame is sent.
+// Fail sends an error frame, with a code and a human-readable text, for the command that
+// has the given Command.Slot. A fatal code stops parsing immediately, and ends the
+// connection once the frame is sent.
 //
 // For a failed FIN, REQ or TOUCH, pass slot 0 to send the frame immediately. A fatal error
-// needs a real slot, because clients attribute it to their oldest pending command.
+// must wait for its turn, because clients attribute it to their oldest pending command.
 func (s *Session) Fail(slot Slot, code Code, text string) {
 	body := string(code)
 	if text != "" {
@@ -219,8 +221,8 @@ func (s *Session) Fail(slot Slot, code Code, text string) {
 	s.setResponse(slot, a)
 }
 
-// setResponse stores the response for slot, and sends all responses that no longer wait for
-// an earlier one.
+// setResponse stores the response to one command, and sends all responses that no longer
+// wait for an earlier one.
 func (s *Session) setResponse(slot Slot, a answer) {
 	if s.ended {
 		return

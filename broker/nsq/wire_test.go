@@ -184,8 +184,8 @@ func (w *wire) push(t *rapid.T) {
 	}
 }
 
-// check verifies that each side has received a prefix of what the other sent. If all is
-// true, everything must have arrived.
+// check verifies that each side has received a prefix of what the other sent. With the flag
+// set, everything must have arrived.
 func (w *wire) check(t *rapid.T, all bool) {
 	for _, pair := range []struct {
 		what        string

@@ -15,24 +15,24 @@ import "pestle/broker/step"
 // hour without a leader. The clock therefore also saves the current log time whenever a
 // leader reports it, and when this node becomes leader or starts.
 type Clock struct {
-	Log  int64 // Log time at the monotonic time Mono, in ns.
+	Log  int64 // The group's clock at the monotonic time Mono, in ns.
 	Mono int64 // Monotonic time at which Log was set, in ns.
 
-	savedOffset int64  // Log time minus monotonic time, as last saved by Keep.
+	savedOffset int64  // The group's clock minus monotonic time, as last saved by Keep.
 	term        uint64 // Term in which savedOffset was saved.
 }
 
-// At returns the log time that corresponds to now.
+// At returns the reading of the group's clock (its log time) at the given local time.
 func (k Clock) At(now step.Time) int64 { return k.Log + now.Mono - k.Mono }
 
-// MonoAt converts a log time to monotonic time.
+// MonoAt converts a time on the group's clock to this node's monotonic time.
 func (k Clock) MonoAt(log int64) int64 { return k.Mono + log - k.Log }
 
-// Hear sets the clock to a log time received from the leader.
+// Hear sets the group's clock to a reading received from the leader.
 func (k *Clock) Hear(now step.Time, log int64) { k.Log, k.Mono = log, now.Mono }
 
-// Keep saves the clock's reading as the best known current time in the given term. Lead
-// never starts from an earlier time.
+// Keep saves the clock's reading as the best known current time in the given term. If this
+// node later becomes the leader, its clock never starts from an earlier time.
 func (k *Clock) Keep(term uint64) { k.savedOffset, k.term = k.Log-k.Mono, term }
 
 // Follow sets the clock to the timestamp of an applied entry. If the entry is from a newer

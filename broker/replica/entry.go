@@ -17,7 +17,7 @@ const (
 )
 
 // Origin identifies the proposal from which an entry came: the proposing node, that node's
-// incarnation (Life), and the ticket number that it gave the proposal.
+// incarnation (Life), and the node's own ID for the proposal (Ticket).
 type Origin struct {
 	Node   uint64
 	Life   uint64
@@ -84,8 +84,8 @@ func FromRecord(r journal.Record) *pb.Entry {
 	return e
 }
 
-// ReadRecord decodes the entry in a journal record. The record's payload is at position
-// where.
+// ReadRecord decodes the entry in a journal record, given the journal position of the
+// record's payload.
 func ReadRecord(r journal.Record, where journal.Position) (Entry, error) {
 	return decode(FromRecord(r), where)
 }

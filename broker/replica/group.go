@@ -30,7 +30,7 @@ const (
 const (
 	maxMessage     = 1 << 20 // Maximum bytes of entries in one message to a follower, unless a single entry is larger.
 	maxInflight    = 64      // Maximum number of unacknowledged messages per follower.
-	maxUnanswered  = 4 << 20 // Maximum bytes in those messages. The leader may encode this much at once, blocking all other work.
+	maxUnanswered  = 4 << 20 // Maximum unacknowledged bytes per follower. The leader may encode this much at once, blocking all other work.
 	maxUncommitted = 64 << 20
 )
 
@@ -96,8 +96,9 @@ func New(cfg Config) (*Group, error) {
 // stops when its log contradicts a message from another node.
 func (g *Group) Broken() string { return g.broken }
 
-// guard calls do unless the group is broken. If Raft panics over a violated invariant,
-// through its logger or with a plain string, guard recovers and marks the group as broken.
+// guard runs a call into Raft, unless the group has already failed. If Raft panics over a
+// violated invariant, through its logger or with a plain string, guard recovers and marks
+// the group as broken.
 func (g *Group) guard(do func()) {
 	defer func() {
 		switch p := recover().(type) {

@@ -81,7 +81,7 @@ func DecodeConf(in *codec.Decoder) Conf {
 }
 
 // DecodeMessage decodes a message from another node, or returns an error that describes why
-// it is malformed. The message's Context aliases in; its entries are copies.
+// it is malformed. The message's Context aliases the input; its entries are copies.
 func DecodeMessage(in []byte) (*pb.Message, error) {
 	d := decoder{codec.Decoder{In: in}}
 	kind, flags := pb.MessageType(d.Byte()), d.Byte()

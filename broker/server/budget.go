@@ -15,12 +15,12 @@ const (
 	// bodies, and for HTTP bodies whose publish is not yet answered.
 	maxInput = 64 << 20
 
-	// smallInput is the size, in bytes, up to which an input does not count against the
-	// budget, so that small messages never wait.
+	// smallInput is the size, in bytes, up to which a command or HTTP body does not count
+	// against the memory budget, so that small messages never wait.
 	smallInput = 16 << 10
 
-	// While other clients wait for memory, a client that sends fewer than slowInput bytes
-	// in slowAfter is dropped.
+	// While other clients wait for memory, a client is dropped if it sends fewer than
+	// slowInput bytes within the period slowAfter.
 	slowInput = 64 << 10
 	slowAfter = time.Second
 )
@@ -40,7 +40,7 @@ type budget struct {
 	changed        sync.Cond
 	limit          int64
 	used           int64
-	open           []*share // incomplete inputs, oldest first
+	open           []*share // partly received commands and HTTP bodies, oldest first
 	waiting        int
 	checkScheduled bool // a call of dropSlow is scheduled
 }
@@ -48,8 +48,8 @@ type budget struct {
 // share is one client's reservation in a budget.
 type share struct {
 	budget *budget
-	drop   func() // aborts the input; called at most once, and never after end
-	counts bool   // the input was larger than smallInput at the last call of reserve; used only by the reader goroutine
+	drop   func() // aborts the client's request; called at most once, and never after share.end
+	counts bool   // the request is large enough to count against the budget; used only by the reader goroutine
 
 	bytes    int64 // bytes counted against the budget
 	received int64 // bytes received since the last dropSlow
@@ -66,8 +66,8 @@ func newBudget(limit int64) *budget {
 
 func (b *budget) share(drop func()) *share { return &share{budget: b, drop: drop} }
 
-// reserve is called before each read, and blocks until the budget has room for the input.
-// The argument held is the number of bytes received so far, and announced is the input's
+// reserve is called before each read of a request, and blocks until the memory budget has
+// room for the request. It takes the number of bytes received so far, and the request's
 // declared size, or 0 if unknown.
 func (s *share) reserve(held, announced int64) {
 	counted := s.counts
@@ -112,8 +112,8 @@ func (s *share) recordRead(n int) bool {
 	return !s.dropped
 }
 
-// markComplete records that the input has been read in full. Its bytes still count against
-// the budget until end is called.
+// markComplete records that the request has been read in full. Its bytes still count
+// against the memory budget until s.end is called.
 func (s *share) markComplete() {
 	s.budget.mu.Lock()
 	defer s.budget.mu.Unlock()
@@ -192,8 +192,8 @@ type upload struct {
 	size  int64 // declared Content-Length; negative if unknown
 }
 
-// newUpload wraps the body of r. The caller must end the upload's share before the response
-// is complete.
+// newUpload wraps the body of r so that it counts against the memory budget. The caller
+// must release the reservation, with share.end, before the response is complete.
 func (b *budget) newUpload(w http.ResponseWriter, r *http.Request) *upload {
 	return &upload{ReadCloser: r.Body, size: min(r.ContentLength, maxInput), share: b.share(func() {
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now()) // may fail if the connection is already closed

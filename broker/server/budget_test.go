@@ -33,7 +33,7 @@ func TestIdleUploadsDoNotBlockPublishers(t *testing.T) {
 	}
 }
 
-// waitUntil polls the condition is, with the budget locked, until it is true.
+// waitUntil polls a condition, with the budget locked, until it is true.
 func (b *budget) waitUntil(t *testing.T, what string, is func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {

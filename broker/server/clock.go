@@ -6,7 +6,8 @@ import (
 	"pestle/broker/step"
 )
 
-// Clock is the core's source of time. Mono must never decrease; Wall may.
+// Clock is the broker's source of time. Its monotonic reading must never decrease; its wall
+// clock reading may.
 type Clock interface {
 	Now() step.Time
 }

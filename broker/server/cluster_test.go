@@ -11,8 +11,8 @@ import (
 	"pestle/broker/step"
 )
 
-// A batch's FxTell effects arrive in order as EvTold events in the other node's mailbox.
-// The receiving connection waits until the loop has processed them.
+// The frames that a node sends in one batch arrive in order in the other node's event
+// queue. The receiving connection waits until the event loop has processed them.
 func TestPeerMessagesArriveInOrder(t *testing.T) {
 	cfg := testConfig(openDir(t, t.TempDir()))
 	cfg.Core.Node, cfg.PeerAddress = 2, "127.0.0.1:0"

@@ -16,7 +16,8 @@ import (
 	"pestle/broker/step"
 )
 
-// fakeCore stands in for the core and answers a server's requests with a canned reply.
+// fakeCore stands in for the broker's state machine and answers a server's requests with a
+// canned reply.
 type fakeCore struct {
 	*Server
 	reply step.Reply
@@ -305,7 +306,7 @@ func TestMetricsMatchCoreStatistics(t *testing.T) {
 	}
 }
 
-// /metrics still responds when the core cannot provide statistics.
+// /metrics still responds when the broker is not ready and cannot provide statistics.
 func TestMetricsOfABrokerThatIsNotReady(t *testing.T) {
 	s, err := Open(testConfig(openDir(t, t.TempDir())))
 	if err != nil {

@@ -19,8 +19,8 @@ const (
 	minRead = 4 << 10
 	maxRead = 64 << 10
 
-	// maxWrite is the size limit of one socket write, in bytes. It lets the core see
-	// progress on a slow link well within a heartbeat interval.
+	// maxWrite is the size limit of one socket write, in bytes. Small writes let the broker
+	// see that a slow client is making progress, well within a heartbeat interval.
 	maxWrite = 64 << 10
 
 	// keepOut is the largest output buffer kept for the next batch.
@@ -41,23 +41,23 @@ type conn struct {
 
 	segments  *segmentTimes
 	input     *share
-	held      int64 // unparsed bytes held by the core; the loop sets it before Release
+	held      int64 // bytes received but not yet parsed; the event loop sets it before Release
 	announced int64 // declared size of the incomplete command; the loop sets it before Release
 
-	consumed  chan struct{} // receives a token for each EvData that the loop has processed
+	consumed  chan struct{} // signalled each time the event loop has processed a block of input
 	gone      chan struct{} // closed once the reader has exited and the socket is closed
 	lifecycle lifecycle
 
-	closing bool // the core sent FxClose; accessed only by the loop
+	closing bool // the broker has decided to close the connection; accessed only by the event loop
 
 	inline socket.Writer // non-blocking writer used by writeNow
 	wake   chan struct{}
 
 	mu      sync.Mutex
 	out     []byte    // output that the writer goroutine has not taken yet
-	since   time.Time // when the core produced the oldest byte in out
+	since   time.Time // when the oldest unsent byte was queued
 	writing bool      // the writer goroutine has unsent output
-	last    bool      // close the connection after sending out
+	last    bool      // close the connection after sending the queued output
 }
 
 // lifecycle signals the event loop's shutdown to the connection goroutines.
@@ -122,11 +122,11 @@ func (c *conn) forward(data []byte) {
 	}
 }
 
-// Release signals the reader goroutine that the loop has processed its block.
+// Release signals the reader goroutine that the event loop has processed the input it read.
 func (c *conn) Release() { c.consumed <- struct{}{} }
 
 // write is the writer goroutine. It sends the queued output in chunks of at most maxWrite
-// bytes, and reports each chunk to the core with EvSent.
+// bytes, and reports each chunk to the event loop.
 func (c *conn) write() {
 	var spare []byte
 	for {
@@ -187,7 +187,7 @@ func (c *conn) markWritten() {
 	c.writing = false
 }
 
-// send queues data, which the core produced at the given time. The data is sent by the next
+// send queues data, which was produced at the given time. The data is sent by the next
 // flush or writeNow.
 func (c *conn) send(data []byte, given time.Time) {
 	c.mu.Lock()

@@ -49,8 +49,9 @@ func TestOutputIsWholeAndInOrderThroughAFullSocket(t *testing.T) {
 	}
 }
 
-// After an inline write, the loop steps the core again without waiting for another event,
-// because the core may be waiting for that write to complete.
+// After the event loop has written to a socket itself, it runs the broker's state machine
+// again without waiting for another event, because the state machine may be waiting for
+// that write to complete.
 func TestInlineWritesAreReportedToTheCore(t *testing.T) {
 	sock, far := socketPair(t)
 	segments := newSegmentTimes()
@@ -92,7 +93,8 @@ func TestNothingOvertakesTheWriter(t *testing.T) {
 	}
 }
 
-// While the mailbox is not empty, the loop leaves all writes to the writer goroutine.
+// While events are waiting, the event loop leaves all socket writes to the writer
+// goroutine.
 func TestABusyLoopWritesNothingItself(t *testing.T) {
 	sock, _ := socketPair(t)
 	c := newConn(1, sock, queue.New[message](), newSegmentTimes(), lifecycle{}, newBudget(1))

@@ -97,8 +97,9 @@ func TestCreatedFilesAreWholeOrAbsent(t *testing.T) {
 	}
 }
 
-// Whichever step of recycling fails, the file has its old name and old header, its new name
-// and new header, or a temporary name that recovery ignores.
+// An old journal file is reused by giving it a new header and name. Whichever step of that
+// fails, the file has its old name and old header, its new name and new header, or a
+// temporary name that recovery ignores.
 func TestRecycledFileSurvivesAFailureAtAnyStep(t *testing.T) {
 	const size = 100
 	dir := t.TempDir()

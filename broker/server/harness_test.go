@@ -155,7 +155,7 @@ func dial(t testing.TB, addr string, cfg nsq.ClientConfig) *client {
 	return c
 }
 
-// subscribe connects a client, subscribes it, and sets its RDY count to ready.
+// subscribe connects a client, subscribes it, and sets its RDY count.
 func subscribe(t testing.TB, addr, topic, channel string, ready int64) *client {
 	t.Helper()
 	c := dial(t, addr, nsq.ClientConfig{ClientID: "test"})
@@ -178,8 +178,8 @@ func (c *client) push() {
 	}
 }
 
-// next returns the next notice, or an error such as io.EOF if the server closed the
-// connection.
+// next returns the server's next response or message, or an error such as io.EOF if the
+// server closed the connection.
 func (c *client) next() (nsq.Notice, error) {
 	c.t.Helper()
 	block := make([]byte, 64<<10)
@@ -361,7 +361,8 @@ func isExit(err error) bool {
 	return errors.As(err, &exit)
 }
 
-// newCore returns a core with an empty journal that is not ready yet.
+// newCore returns a broker state machine that has an empty journal and is not ready to
+// serve yet.
 func newCore(t testing.TB) *core.Core {
 	t.Helper()
 	c, err := core.NewRecovery(step.Config{}).Finish(step.Time{}, &step.Effects{})

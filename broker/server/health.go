@@ -10,7 +10,8 @@ import (
 	"pestle/broker/step"
 )
 
-// statsTimeout is how long /ping, /healthz and /metrics wait for the core.
+// statsTimeout is how long /ping, /healthz and /metrics wait for the event loop to provide
+// statistics.
 const statsTimeout = 2 * time.Second
 
 // healthy is the value of step.Stats.Health on a healthy node.

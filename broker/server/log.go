@@ -24,7 +24,7 @@ type logJSON struct {
 
 type logRecordJSON struct {
 	Offset    uint64 `json:"offset"`
-	Timestamp int64  `json:"timestamp"` // log time of the publish, in ns since the Unix epoch
+	Timestamp int64  `json:"timestamp"` // publish time, in ns since the Unix epoch
 	Body      []byte `json:"body"`      // base64-encoded in the JSON
 }
 
@@ -70,8 +70,8 @@ func (l *logJSON) text() string {
 	return b.String()
 }
 
-// numberParam parses a query parameter as a number from least to most. It returns other if
-// the parameter is absent.
+// numberParam parses a query parameter as a number within inclusive bounds. It returns the
+// given default if the parameter is absent.
 func numberParam(values url.Values, parameter string, other, least, most uint64) (uint64, error) {
 	if !values.Has(parameter) {
 		return other, nil

@@ -17,9 +17,9 @@ const (
 	// not critical: it must keep a disk busy (a few megabytes) and fit in memory.
 	maxUnsynced = 64 << 20
 
-	// maxInlineWrites is the largest number of connections that an idle loop writes to
-	// itself, which is cheaper than waking their writer goroutines. For more connections
-	// the writers are faster, since they run in parallel.
+	// maxInlineWrites is the largest number of connections that an idle event loop writes
+	// to directly, which is cheaper than waking their writer goroutines. For more
+	// connections the writer goroutines are faster, since they run in parallel.
 	maxInlineWrites = 4
 
 	// maxUnanswered limits the bytes of unanswered publishes that the core holds, for
@@ -39,12 +39,13 @@ const (
 	never = time.Duration(1<<63 - 1)
 )
 
-// message is an entry in the loop's mailbox: an event for the core, a disk result, or both.
+// message is an entry in the event loop's queue: an event for the broker's state machine, a
+// disk result, or both.
 type message struct {
 	event   step.Event  // Kind is 0 if the message carries no event
 	conn    *conn       // client connection that the event came from, if any
-	arrived time.Time   // for EvData: when the data was read from the socket
-	frame   *peer.Frame // for EvTold: the frame received from the peer
+	arrived time.Time   // for client input: when the data was read from the socket
+	frame   *peer.Frame // for input from a peer: the received frame
 	answer  chan<- step.Reply
 
 	written []byte // buffer of a completed disk write
@@ -71,8 +72,9 @@ type ExitError struct{ Reason string }
 
 func (e *ExitError) Error() string { return e.Reason }
 
-// loop is the event loop that feeds the core and executes its effects. Only the goroutine
-// that calls run may access its fields.
+// loop is the event loop. It feeds events to the broker's state machine (the core) and
+// performs the I/O that the core requests. Only the goroutine that calls run may access its
+// fields.
 type loop struct {
 	core     *core.Core
 	clock    Clock
@@ -89,15 +91,15 @@ type loop struct {
 	fx      step.Effects
 	conns   map[step.ConnID]*conn
 	toFlush []*conn // connections that have output from this batch
-	eager   bool    // the loop wrote to a socket itself, so the core must run again without waiting
+	eager   bool    // the loop wrote to a socket itself, and must report that to the state machine without waiting
 	replies map[step.RequestID]chan<- step.Reply
 
-	stopping bool // EvStop was received; new connections are closed
+	stopping bool // a graceful stop was requested; new connections are closed
 
-	syncing  bool     // an FxSync is outstanding
-	creating int      // number of outstanding FxCreate and FxRecycle effects
-	unsynced int      // bytes of input since the last FxSync was issued
-	queued   int      // bytes of FxWrite effects that the disk has not yet written
+	syncing  bool     // a journal sync is in progress
+	creating int      // number of journal files that are being created or recycled
+	unsynced int      // bytes of input since the last journal sync started
+	queued   int      // bytes queued for the disk and not yet written
 	held     []reader // readers paused until the disk catches up
 
 	flooded bool     // unanswered publishes exceed maxUnanswered
@@ -108,8 +110,8 @@ type loop struct {
 // connection or a peer's frame. Release lets it continue.
 type reader interface{ Release() }
 
-// run processes events until the core stops. It returns nil after FxStopped, and an
-// *ExitError after FxExit or a failed disk write.
+// run processes events until the broker stops. It returns nil after a graceful stop, and an
+// *ExitError after a fatal error such as a failed disk write.
 func (l *loop) run() error {
 	timer := time.NewTimer(never)
 	defer timer.Stop()
@@ -128,8 +130,8 @@ func (l *loop) run() error {
 	}
 }
 
-// turnLength returns how many messages from the start of batch are processed in one turn.
-// See maxTurnInput.
+// turnLength returns how many messages from the start of batch are processed before the
+// output is flushed: about maxTurnInput bytes' worth.
 func turnLength(batch []message) (n int) {
 	for size := 0; n < len(batch) && size < maxTurnInput; n++ {
 		size += batch[n].inputSize()
@@ -137,8 +139,8 @@ func turnLength(batch []message) (n int) {
 	return n
 }
 
-// turn feeds batch to the core and executes the resulting effects. The result done reports
-// whether the core has stopped.
+// turn feeds a batch of events to the broker's state machine and performs the I/O that it
+// requests. The first result reports whether the broker has stopped.
 func (l *loop) turn(batch []message) (done bool, err error) {
 	now := l.clock.Now()
 	l.batchStart = time.Now()
@@ -284,8 +286,8 @@ func releaseAll(list []reader) []reader {
 	return list[:0]
 }
 
-// applyEffects executes the effects that the core has produced. The result done reports
-// whether the core has stopped.
+// applyEffects performs the I/O that the broker's state machine has requested. The first
+// result reports whether the broker has stopped.
 func (l *loop) applyEffects(now step.Time) (done bool, err error) {
 	for i := range l.fx.List {
 		e := &l.fx.List[i]
@@ -333,8 +335,8 @@ func (l *loop) applyEffects(now step.Time) (done bool, err error) {
 	return done, nil
 }
 
-// flush sends this batch's output to the clients. If idle is true (the mailbox is empty),
-// the loop may write the output itself.
+// flush sends this batch's output to the clients. If idle is true (no events are waiting),
+// the event loop may write the output itself.
 func (l *loop) flush(now step.Time, idle bool) {
 	for _, c := range l.toFlush {
 		if !idle || len(l.toFlush) > maxInlineWrites {
@@ -394,7 +396,8 @@ func (l *loop) writeLog(level step.Level, text string, attrs ...step.Attr) {
 	}
 }
 
-// diskCallback returns a callback that puts disk results into the mailbox as one batch.
+// diskCallback returns a callback that puts disk results into the event loop's queue as one
+// batch.
 func diskCallback(mail *queue.Queue[message]) func(...datadir.Done) {
 	return func(list ...datadir.Done) {
 		news := make([]message, len(list))

@@ -27,7 +27,7 @@ const (
 // safe for concurrent use.
 type oldPeers struct {
 	mu    sync.Mutex
-	until map[uint64]int64 // monotonic time at which each peer's last log line expires
+	until map[uint64]int64 // by node ID: monotonic time until which the peer counts as outdated and is not logged again
 }
 
 // refuses reports whether f comes from release 65b9c6a, and logs that from time to time.

@@ -38,8 +38,8 @@ func TestHTTPPageListsEveryRoute(t *testing.T) {
 	}
 }
 
-// TestHTTPPageListsEveryMetric compares the page's table of metrics with scrapes of a
-// cluster. Some metrics exist only on a leader, so it scrapes every node.
+// TestHTTPPageListsEveryMetric compares the table of metrics in the documentation with
+// scrapes of a cluster. Some metrics exist only on a leader, so it scrapes every node.
 func TestHTTPPageListsEveryMetric(t *testing.T) {
 	testsize.Slow(t)
 	nodes := spawnThree(t)

@@ -45,7 +45,7 @@ func observed(t *testing.T, o prometheus.Observer) (count uint64, sum time.Durat
 func TestCoreLatenciesGoToTheirHistograms(t *testing.T) {
 	l := &loop{mail: queue.New[message](), peers: newPeers(t, 1), core: newCore(t), ready: make(chan struct{}), segments: newSegmentTimes()}
 	l.fx.Spans = []step.Span{{Segment: step.SegmentNetwork, NS: 2e9}, {Segment: step.SegmentNetwork, NS: 1e9}}
-	for range 2 { // the second call must not record the spans again
+	for range 2 { // the second call must not record the latencies again
 		if _, err := l.applyEffects(step.Time{}); err != nil {
 			t.Fatal(err)
 		}
@@ -58,8 +58,8 @@ func TestCoreLatenciesGoToTheirHistograms(t *testing.T) {
 	}
 }
 
-// Decode latency starts at the socket read, so it includes the time spent waiting for the
-// core.
+// The latency of a publish's "decode" stage starts at the socket read, so it includes the
+// time spent waiting for the event loop.
 func TestDecodeBeginsAtTheSocket(t *testing.T) {
 	sock, _ := socketPair(t)
 	segments := newSegmentTimes()
@@ -79,7 +79,7 @@ func TestDecodeBeginsAtTheSocket(t *testing.T) {
 	}
 }
 
-// Reply latency starts when the core produced the oldest unsent byte.
+// The latency of a publish's "reply" stage starts when the oldest unsent byte was queued.
 func TestReplyEndsAtTheSocket(t *testing.T) {
 	sock, far := socketPair(t)
 	segments := newSegmentTimes()

@@ -235,7 +235,7 @@ func (s *Server) recover(ctx context.Context) (*loop, error) {
 	return l, err
 }
 
-// deliverFrame puts a frame from another node into the loop's mailbox.
+// deliverFrame puts a frame from another node into the event loop's queue.
 func (s *Server) deliverFrame(f *peer.Frame) {
 	if s.oldPeers.refuses(f, s.cfg.Clock, s.cfg.Log) {
 		f.Release()
@@ -244,7 +244,7 @@ func (s *Server) deliverFrame(f *peer.Frame) {
 	s.mail.Put(message{event: step.Event{Kind: step.EvTold, Data: f.Data}, frame: f})
 }
 
-// reachedPeer tells the core at which address another node has responded.
+// reachedPeer reports to the event loop at which address another node has responded.
 func (s *Server) reachedPeer(node uint64, address string) {
 	s.mail.Put(message{event: step.Event{Kind: step.EvReached, Node: node, Text: address}})
 }

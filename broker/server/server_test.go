@@ -125,7 +125,8 @@ func TestRequeueCountsAttempts(t *testing.T) {
 }
 
 func TestDisconnectReturnsMessagesAtOnce(t *testing.T) {
-	// The lease is a minute: only the disconnect can return the message in time.
+	// The message timeout is a minute, so only the disconnect can cause a prompt
+	// redelivery.
 	b := startIn(t, t.TempDir())
 	b.mustPublish(t, "t", "held")
 	holder := subscribe(t, b.TCPAddr().String(), "t", "ch", 1)
@@ -156,7 +157,8 @@ func (c *manualClock) advance(d time.Duration) {
 	c.now.Wall += int64(d)
 }
 
-// startWithManualClock runs a server whose clock advances only when pass is called.
+// startWithManualClock runs a server whose clock advances only when the returned function
+// is called.
 func startWithManualClock(t *testing.T) (b *broker, pass func(time.Duration)) {
 	clock := &manualClock{now: step.Time{Mono: 1, Wall: time.Now().UnixNano()}}
 	cfg := testConfig(openDir(t, t.TempDir()))

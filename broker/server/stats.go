@@ -187,8 +187,8 @@ func readMemory() *memoryJSON {
 	}
 }
 
-// percentile returns the p-th percentile of sorted by the nearest-rank method, or 0 if
-// sorted is empty.
+// percentile returns the p-th percentile of a sorted list by the nearest-rank method, or 0
+// if the list is empty.
 func percentile(sorted []uint64, p int) uint64 {
 	if len(sorted) == 0 {
 		return 0

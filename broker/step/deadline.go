@@ -15,8 +15,8 @@ type Deadline struct {
 	index int
 	What  Timed
 
-	length     int64     // Duration of the deadline's queue (see Deadlines), in ns; 0 if it is in no queue.
-	next, prev *Deadline // Neighbours in that queue.
+	length     int64     // The timeout in ns, if the deadline is in a FIFO queue of equal timeouts; otherwise 0.
+	next, prev *Deadline // Adjacent deadlines in the queue of equal timeouts.
 }
 
 // Before reports whether d is due before o. Deadlines with equal times are ordered by when
@@ -40,8 +40,8 @@ type Deadlines struct {
 	seq  uint64
 }
 
-// After makes d due length ns after now. The value of now must never decrease between
-// calls.
+// After sets d to expire after the given duration in ns. The time now must never decrease
+// between calls.
 func (s *Deadlines) After(d *Deadline, now Time, length int64, what Timed) {
 	s.Cancel(d)
 	s.seq++

@@ -1,8 +1,8 @@
 package step
 
 // MaxDuration is the longest delay or timeout that the broker keeps track of: 100 years, in
-// ns. Twice this can be added to a monotonic time, and once to a timestamp before the year
-// 2162, without overflow.
+// ns. The limit prevents int64 overflow. It is safe to add it twice to a monotonic time, or
+// once to a timestamp before the year 2162.
 const MaxDuration = 100 * 365 * 24 * 3_600_000 * Millisecond
 
 // Nanos converts a duration from milliseconds to nanoseconds. A longer duration than

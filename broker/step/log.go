@@ -9,7 +9,7 @@ import (
 
 // Attr is one key and value of a log line. Keys are in snake_case. The usual ones are
 // group, term, node, peer, index, file, offset, bytes, message_id, conn, remote, error and
-// reason, and advice for what the operator should do.
+// reason. The key "advice" holds what the operator should do.
 type Attr struct {
 	Key   string
 	Value any // An int64, a uint64 or a string.
@@ -68,8 +68,8 @@ func (fx *Effects) LogLead(group uint32, term uint64) {
 	fx.List[len(fx.List)-1].Leads = group
 }
 
-// Line returns the effect's text followed by its attributes, as in
-// "became leader group=3 term=4". It is for drivers that have no structured log.
+// Line formats a log request as its message followed by its attributes, as in "became
+// leader group=3 term=4". It is for callers that have no structured logger.
 func (e *Effect) Line() string {
 	if len(e.Attrs) == 0 {
 		return e.Text

@@ -32,7 +32,7 @@ func (l *Loop) Token() uint64 {
 	return l.lastToken
 }
 
-// Exit tells the driver to terminate the node. The node ignores all later events.
+// Exit requests that the node's process terminate. The node ignores all later events.
 func (l *Loop) Exit(fx *Effects, reason string) {
 	l.Exited = true
 	fx.Add(Effect{Kind: FxExit, Text: reason})

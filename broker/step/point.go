@@ -1,10 +1,10 @@
 package step
 
-// Point is a named place in the core's code on which a fault can be triggered. A step
-// records each point that it passes in Effects.Points. Passing a point has no other effect.
+// Point is a named place in the broker's code, like a failpoint, at which the simulator can
+// trigger a fault. The broker only appends the points that it passes to Effects.Points.
 type Point uint8
 
-// The points. The comments in String say when each one is passed.
+// The fault trigger points. The comments in String say when the broker passes each one.
 const (
 	PointJournalWrite Point = iota
 	PointJournalSync
@@ -66,10 +66,10 @@ const (
 	PointLearnerAsked
 	PointVoterAsked
 	PointRemovalAsked
-	PointCount // Number of points.
+	PointCount // Number of fault trigger points.
 )
 
-// String returns the point's name, which is stable across releases.
+// String returns the name of the fault trigger point, which is stable across releases.
 func (p Point) String() string {
 	switch p {
 	case PointJournalWrite: // Bytes are written to the journal file but not yet synced.
@@ -90,7 +90,7 @@ func (p Point) String() string {
 		return "deferral-due"
 	case PointConsumerLost: // A consumer with messages in flight disconnected.
 		return "consumer-lost"
-	case PointLedgerWritten: // A ledger entry (the progress of a channel) is committed.
+	case PointLedgerWritten: // An entry with a channel's delivery progress is committed.
 		return "ledger-written"
 	case PointFileRotated: // The journal switches to a new file.
 		return "file-rotated"
@@ -160,11 +160,11 @@ func (p Point) String() string {
 		return "snapshot-installed"
 	case PointSnapshotLost: // A node that was sent a snapshot has stopped responding.
 		return "snapshot-lost"
-	case PointNodeMet: // The node records the instance number of a new peer.
+	case PointNodeMet: // The node records the identity of a new peer.
 		return "node-met"
-	case PointNodeBorn: // A new node is bootstrapped: enough peers have recorded its instance number.
+	case PointNodeBorn: // Enough peers have recorded a new node's identity for it to take part in Raft.
 		return "node-born"
-	case PointImpostor: // A node uses an ID that belongs to another instance.
+	case PointImpostor: // A known node ID is used with a different data directory.
 		return "impostor"
 	case PointQuarantined: // A node enters quarantine and stops taking part in Raft.
 		return "quarantined"
@@ -196,5 +196,5 @@ func (p Point) String() string {
 	panic("step: unknown point")
 }
 
-// Point records that the step passed p.
+// Point records that the broker passed the fault trigger point p.
 func (fx *Effects) Point(p Point) { fx.Points = append(fx.Points, p) }

@@ -14,11 +14,11 @@ import (
 type memFS struct {
 	files   map[string]*memFile
 	durable map[string]*memFile         // the directory as of its last sync
-	pending []func(map[string]*memFile) // directory changes since then
+	pending []func(map[string]*memFile) // directory changes since the last sync
 
-	changes int   // number of changing operations so far
-	failAt  int   // number of the first changing operation that fails, or 0
-	failure error // if it is errCrash, all later changing operations fail too
+	changes int   // number of mutating operations so far
+	failAt  int   // which mutating operation is the first to fail, counting from 1; 0 for none
+	failure error // the error to inject; after errCrash, all later mutating operations fail too
 }
 
 var errCrash = errors.New("the machine has crashed")
@@ -62,7 +62,7 @@ func (m *memFS) afterPowerLoss(keep func(change int) bool) map[string][]byte {
 	return out
 }
 
-// change counts a changing operation and returns its injected error.
+// change counts a mutating operation and returns the error to inject for it, if any.
 func (m *memFS) change() error {
 	if m.changes++; m.changes == m.failAt || m.failAt != 0 && m.changes > m.failAt && errors.Is(m.failure, errCrash) {
 		return m.failure
@@ -125,7 +125,7 @@ func (f *memFile) ReadAt(p []byte, at int64) (int, error) {
 	return bytes.NewReader(f.data).ReadAt(p, at)
 }
 
-// WriteAt writes only half of p if it fails.
+// WriteAt writes p, or only half of it if an error is injected.
 func (f *memFile) WriteAt(p []byte, at int64) (int, error) {
 	err := f.fs.change()
 	if err != nil {

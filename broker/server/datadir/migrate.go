@@ -53,7 +53,7 @@ func Migrate(ctx context.Context, fs FS, cfg step.Config, log *slog.Logger) erro
 	versions := make([]uint32, len(files))
 	for i, n := range files {
 		header, err := readHeader(fs, FileName(n))
-		if err != nil && len(m.staged) > 0 { // otherwise the file's reader reports the error
+		if err != nil && len(m.staged) > 0 { // without a migration to resume, leave the error to the code that reads the file later
 			return err
 		}
 		versions[i] = journal.FileVersion(header)
@@ -91,9 +91,9 @@ type migration struct {
 	reported time.Time // time of the last progress line
 }
 
-// isCommittedBy reports whether journal file n, the oldest of today's format, is part of
-// the same migration as the staged files. Otherwise those are leftovers next to an
-// unrelated journal.
+// isCommittedBy reports whether journal file n, the oldest of the current format, comes
+// from the same migration as the temporary files. If not, the temporary files are leftovers
+// next to an unrelated journal.
 func (m *migration) isCommittedBy(n uint64) (bool, error) {
 	first, err := readHeader(m.fs, stagedName(m.staged[0]))
 	if err != nil {
@@ -244,8 +244,10 @@ func (m *migration) commit() error {
 	return err
 }
 
-// discardStaged removes the files of a migration that was not committed. It starts with the
-// last one, and so stops if a rename that reported an error did commit the migration.
+// discardStaged removes the temporary files of a migration that was not committed. Renaming
+// the last file is the commit, and a rename can take effect although it reports an error.
+// The last file is therefore removed first: if it is gone, removal fails and the others are
+// kept.
 func (m *migration) discardStaged() error {
 	if m.output != nil {
 		_ = m.output.Close() // its content no longer matters
@@ -308,7 +310,8 @@ type oldFiles struct {
 	at     int64  // offset of window in the file
 }
 
-// readAhead is the minimum size of a read, in bytes. Neighbouring messages then share it.
+// readAhead is the minimum size of a read, in bytes, so that one read serves several
+// adjacent messages.
 const readAhead = 8 << 10
 
 func (o *oldFiles) open(n uint64) error {

@@ -30,7 +30,7 @@ func sameFiles(a, b map[string][]byte) bool { return maps.EqualFunc(a, b, bytes.
 type migrationCase struct {
 	t             *testing.T
 	before, after map[string][]byte
-	changes       int // number of changing operations that the migration takes
+	changes       int // number of mutating file operations in the migration
 }
 
 // newMigrationCase migrates the recording of a single broker, and checks that a broker
@@ -78,7 +78,8 @@ func (c *migrationCase) isUncommitted(files map[string][]byte, what string) bool
 	return true
 }
 
-// checkNextStart checks that migrating files gives exactly the undisturbed result.
+// checkNextStart checks that migrating the files gives the same result as a migration that
+// was never interrupted.
 func (c *migrationCase) checkNextStart(files map[string][]byte, what string) {
 	c.t.Helper()
 	fs := newMemFS(files)
@@ -90,7 +91,7 @@ func (c *migrationCase) checkNextStart(files map[string][]byte, what string) {
 	}
 }
 
-// crashAt runs a migration that crashes at its nth changing operation, and returns the
+// crashAt runs a migration that crashes at its nth mutating file operation, and returns the
 // directories that this can leave. It returns nil if the migration completes before that.
 func crashAt(files map[string][]byte, n int) (outcomes []map[string][]byte) {
 	fs := newMemFS(files)

@@ -51,11 +51,11 @@ type link struct {
 	working string                            // address of the last successful connection; used only by the writer goroutine
 
 	mu        sync.Mutex
-	others    []string      // addresses to try besides address
+	others    []string      // fallback addresses of the peer
 	out       []byte        // queued frames that the writer goroutine has not taken yet
-	frames    int           // number of frames in out
-	begun     int           // bytes at the start of out that writeNow has already sent
-	pending   int           // unsent bytes, in out or held by the writer goroutine
+	frames    int           // number of frames in l.out
+	begun     int           // bytes at the start of l.out that writeNow has already sent
+	pending   int           // unsent bytes, whether queued or held by the writer goroutine
 	suspended bool          // waiting to reconnect; new frames are dropped
 	writing   bool          // the writer goroutine has unsent frames
 	inline    socket.Writer // non-blocking writer for the current connection
@@ -256,8 +256,8 @@ func (l *link) setWriter(w socket.Writer) {
 	l.inline, l.writing = w, false
 }
 
-// take removes the queued frames for the writer goroutine. Their first begun bytes have
-// already been sent.
+// take removes the queued frames for the writer goroutine. It also returns how many of
+// their leading bytes have already been sent, and the number of frames.
 func (l *link) take(spare []byte) (out []byte, begun, frames int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -291,7 +291,7 @@ func (l *link) write(sock net.Conn, out []byte, begun, frames int) (err error) {
 	}
 	l.counts.sentBytes.Add(uint64(sent))
 	l.counts.sentFrames.Add(uint64(frames))
-	if err == nil { // after an error, writing stays set: the stream may have broken in mid-frame
+	if err == nil { // after an error, l.writing stays true, because the stream may have broken in mid-frame
 		l.mu.Lock()
 		l.writing = false
 		l.mu.Unlock()

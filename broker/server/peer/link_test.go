@@ -72,7 +72,7 @@ func TestFramesForAPeerThatTakesNoneAreDropped(t *testing.T) {
 	}
 }
 
-// A listener that does not answer the handshake with a welcome is not treated as a peer.
+// A listener that does not accept the handshake is not treated as a peer.
 func TestListenerWithoutWelcomeIsNotAPeer(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -73,7 +73,7 @@ func (t *Transport) receive(sock net.Conn) {
 		return
 	}
 	log.Info("peer connected", "peer", from)
-	defer t.supersede(from, sock)() // register first: after the welcome, the peer may open a newer connection
+	defer t.supersede(from, sock)() // register first: once the handshake is accepted, the peer may open a newer connection
 	if err = sendWelcome(sock); err == nil {
 		err = t.deliver(from, sock)
 	}

@@ -69,8 +69,8 @@ func (t *Transport) Tell(node uint64, address string, data []byte, others ...str
 	}
 }
 
-// Flush sends the frames queued by Tell, batched per node. Pass now as true if the caller
-// is otherwise idle: Flush then writes small batches itself, without blocking, which is
+// Flush sends the frames queued by Tell, batched per node. A caller that is otherwise idle
+// should pass true: Flush then writes small batches itself, without blocking, which is
 // cheaper than waking a writer goroutine.
 func (t *Transport) Flush(now bool) {
 	for _, l := range t.toFlush {

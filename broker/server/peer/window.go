@@ -15,7 +15,7 @@ type window struct {
 func newWindow(limit int) *window { return &window{limit: limit, freed: make(chan struct{}, 1)} }
 
 // acquire reserves n bytes, waiting until they fit or the window is empty. It returns false
-// if over is closed first.
+// if the given channel is closed first.
 func (w *window) acquire(n int, over <-chan struct{}) bool {
 	for !w.tryAcquire(n) {
 		select {
