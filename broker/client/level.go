@@ -8,14 +8,15 @@ import (
 	"pestle/broker/step"
 )
 
-// Error codes of requests that concern the cluster's feature level.
+// Error codes of requests that concern the cluster's feature level, the version of the data
+// formats that all nodes support.
 const (
-	CodeLevelTooLow    = "FEATURE_LEVEL_TOO_LOW" // the request needs a higher level
-	CodeUpgradeBlocked = "UPGRADE_BLOCKED"       // some member is not known to support the next level
+	CodeLevelTooLow    = "FEATURE_LEVEL_TOO_LOW" // the request needs a higher feature level
+	CodeUpgradeBlocked = "UPGRADE_BLOCKED"       // some member is not known to support the next feature level
 )
 
 // levelAdvice returns "" if the cluster has reached the given feature level. Otherwise it
-// says that feature needs the level, and how to get there.
+// returns a message that says which level the named feature needs, and how to upgrade.
 func (c *Clients) levelAdvice(level state.Level, feature string) string {
 	if c.Meta.Level >= level {
 		return ""
@@ -28,7 +29,8 @@ func (c *Clients) levelAdvice(level state.Level, feature string) string {
 }
 
 // requireLevel reports whether the cluster has reached the feature level that a request
-// needs. If not, it refuses the request. feature names it, as in "adding a node".
+// needs. If not, it refuses the request. The refusal quotes the string argument, such as
+// "adding a node".
 func (c *Clients) requireLevel(r *step.Request, level state.Level, feature string, fx *step.Effects) bool {
 	advice := c.levelAdvice(level, feature)
 	if advice != "" {
@@ -61,7 +63,8 @@ func (c *Clients) upgrade(r *step.Request, fx *step.Effects) {
 	fx.Reply(r.ID, "", "")
 }
 
-// upgradeBlockers returns one sentence for each node that prevents an upgrade to level.
+// upgradeBlockers returns one sentence for each node that prevents an upgrade to the given
+// feature level.
 func (c *Clients) upgradeBlockers(level state.Level) (list []string) {
 	if m := c.Meta.Member(c.Config.Node); m == nil || m.Retired {
 		return []string{fmt.Sprintf("node %d is not a member of the cluster: ask another node", c.Config.Node)}

@@ -23,7 +23,8 @@ type removal struct {
 	timer    step.Deadline
 }
 
-// proposeRemoval proposes p, which retires r.Node, unless that would cost the majority.
+// proposeRemoval proposes the entry p, which removes r.Node from the cluster. It refuses
+// the request unless a majority of the remaining voters responds.
 func (c *Clients) proposeRemoval(now step.Time, r *step.Request, p proposal.Proposal, fx *step.Effects) {
 	x := &removal{clients: c, request: r, proposal: p, tick: c.Ticks, deadline: now.Mono + rollCallTimeout}
 	x.Expire(now, fx)
@@ -42,7 +43,7 @@ func (x *removal) Expire(now step.Time, fx *step.Effects) {
 			silent = append(silent, id)
 		}
 	}
-	_, unavailable := c.consensus.Refusal(0) // startWithProposal reports this
+	_, unavailable := c.consensus.Refusal(0) // if the metadata group has no quorum, startWithProposal reports that
 	switch {
 	case len(remaining) == 0 && r.NewNode == 0:
 		fx.Reply(r.ID, codeLastNode, lastNodeText(r.Node))

@@ -95,7 +95,7 @@ func TestABacklogComesInOrderWithOnePageInMemory(t *testing.T) {
 	}
 	c.hangUp()
 	wantBodies(t, drained(r.consumer("t", "ch", 7)), want...)
-	pageOf(r, 0) // The other channel still needs message 0, but its index entry must not stay in memory.
+	pageOf(r, 0) // Assert that message 0, which the other channel still needs, is indexed only on disk.
 	r.restart()
 	wantBodies(t, drained(r.consumer("t", "slow", 7)), want...)
 }
@@ -199,7 +199,7 @@ func TestABacklogIsCopiedFromPagesToPages(t *testing.T) {
 	c.pass(3 * second)
 	publishBacklog(c.nodes[leader], func() { c.pass(ledgerDelay) }, 1500)
 	lost := pageOf(c.nodes[leader], 200)
-	flip(c.nodes[leader], lost, 0, 1) // The third node can supply these messages.
+	flip(c.nodes[leader], lost, 0, 1) // Corrupt both copies of the leader's index page. The third node still has the messages.
 	r := c.start(away)
 	c.pass(10 * second)
 	flip(c.nodes[leader], lost, 0, 1)
@@ -221,8 +221,9 @@ func TestTinyMessagesLeaveMemoryToo(t *testing.T) {
 	r.restart()
 }
 
-// Each journal file starts with a list of the messages in the previous file. An oversized
-// file must not hold more messages than that list has room for.
+// Each journal file starts with an index of the messages in the previous file. A file that
+// is larger than the configured size must not hold more messages than that index has room
+// for.
 func TestTheListingOfAFullFileFits(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 256 << 10, CacheBytes: 1})
 	r.cfg.FileSize = 16 << 10
@@ -243,9 +244,9 @@ func TestCopiesOfAPageShareNoBlockOfTheDisk(t *testing.T) {
 	}
 }
 
-// A message is fetched for a snapshot that is then abandoned, and arrives through the log
-// one file later. Recovery must use the later position, because the earlier copy is in no
-// file's message list.
+// A node can store a message twice: first for a snapshot that it then abandons, and again
+// from the Raft log, in the next journal file. Recovery must use the second copy, because
+// the first is in no on-disk index.
 func TestAPublishCountsBeforeAnEarlierCopy(t *testing.T) {
 	r := newRig(t, paged())
 	r.dial().publish("t", "first")

@@ -10,7 +10,7 @@ import (
 	"pestle/broker/storage"
 )
 
-// together passes the pending output of several clients to the core in one batch.
+// together passes the pending commands of several clients to the broker in one batch.
 func (r *rig) together(clients ...*connection) {
 	r.fx.Reset()
 	for _, c := range clients {
@@ -110,7 +110,8 @@ func TestEachPublishHasItsOwnDeadline(t *testing.T) {
 	wantBodies(t, c.finishAll(c.consumer(c.leader(1), 10)), "first", "late", "last")
 }
 
-// When a shared entry is refused, each publish in it gets the error for its own command.
+// When a log entry that batches several publishes is refused, each publish gets the error
+// code for its own command.
 func TestARefusedEntryRefusesEach(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 16 << 10})
 	r.noRoom = true
@@ -130,8 +131,8 @@ func TestARefusedEntryRefusesEach(t *testing.T) {
 	}
 }
 
-// A node that enters quarantine responds to all waiting publishes at once. Those that it
-// had forwarded get an unknown outcome, and the others are refused.
+// A node that is quarantined (excluded from Raft) responds to all waiting publishes at
+// once. Those that it had forwarded get an unknown outcome, and the others are refused.
 func TestQuarantineAnswersWhoWaits(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "first")

@@ -20,8 +20,8 @@ func (l *lagging) publishBurst(n, size int) {
 	p.hangUp()
 }
 
-// A large snapshot arrives in pieces that are small enough to leave room for publishes on
-// the network and in the journal, and in no more pieces than necessary.
+// A large snapshot arrives in chunks that are small enough to leave room for publishes on
+// the network and in the journal, and in no more chunks than necessary.
 func TestSnapshotComesInPieces(t *testing.T) {
 	testsize.Slow(t)
 	const messages = 200_000
@@ -59,8 +59,8 @@ func TestSnapshotComesInPieces(t *testing.T) {
 	}
 }
 
-// A disk that hangs during a snapshot transfer does not lengthen the pause between bursts
-// of pieces.
+// A snapshot transfer throttles itself by pausing for as long as its last chunks took. Time
+// for which the disk hung must not lengthen that pause.
 func TestCatchesUpWithADiskThatHung(t *testing.T) {
 	testsize.Slow(t)
 	l := newLagging(t, step.Config{FileSize: 16 << 20}, 100)
@@ -83,9 +83,9 @@ func TestCatchesUpWithADiskThatHung(t *testing.T) {
 	l.same()
 }
 
-// A returning node catches up even if the leader writes more than LogBytes while each frame
-// is in transit. If the leader writes more than it retains for catching up, it sends a
-// newer state.
+// A returning node catches up even if the leader writes more than its in-memory log holds
+// (LogBytes) during each round trip. If the leader also exceeds the extra log that it keeps
+// for such nodes, it sends a newer snapshot.
 func TestCatchesUpWithALeaderThatGoesOn(t *testing.T) {
 	testsize.Slow(t)
 	for name, beyond := range map[string]bool{"more than LogBytes": false, "more than is kept for such nodes": true} {
@@ -188,8 +188,8 @@ func TestCatchesUpWithALeaderThatHasAppliedLess(t *testing.T) {
 	l.same()
 }
 
-// A node catches up even if a dead leader's snapshot state arrives after the next leader
-// has announced its own snapshot.
+// A node catches up even if a dead leader's snapshot arrives after the next leader has
+// announced its own snapshot.
 func TestCatchesUpWithAStateThatComesLate(t *testing.T) {
 	l := newLagging(t, step.Config{FileSize: 64 << 10}, 1000)
 	l.pass(100 * step.Millisecond) // Wait until the next leader has applied everything.
@@ -227,8 +227,8 @@ func TestCatchesUpWithAStateThatComesLate(t *testing.T) {
 	l.same()
 }
 
-// A node catches up even if the leader restarts during the transfer and has then applied
-// less than the state that it sent.
+// A node catches up even if the leader restarts during the snapshot transfer, and its
+// applied index is then lower than that of the snapshot.
 func TestCatchesUpWithALeaderThatStartsAgain(t *testing.T) {
 	l := newLagging(t, step.Config{FileSize: 64 << 10}, 1000)
 	for range 8 {
@@ -251,8 +251,8 @@ func TestCatchesUpWithALeaderThatStartsAgain(t *testing.T) {
 	l.same()
 }
 
-// When one step produces too much data for one frame, it is split into several frames at
-// item boundaries.
+// When a node has too much data for one network frame, it splits the data into several
+// frames, without splitting any message.
 func TestMuchIsSentInSeveralFrames(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	core, sizes := c.nodes[1].core, []int{10, (4 << 20) / 2, (4 << 20) / 2, 2 * (4 << 20), 0, 10}
@@ -270,7 +270,7 @@ func TestMuchIsSentInSeveralFrames(t *testing.T) {
 	}
 }
 
-// Items for a node with no known address are dropped, so that they do not pile up.
+// Messages for a node with no known address are dropped, so that they do not pile up.
 func TestNothingIsKeptForANodeWithoutAddress(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	core := c.nodes[1].core

@@ -60,8 +60,9 @@ func TestVeryLongDurationsDoNotOverflow(t *testing.T) {
 	}
 }
 
-// With a wall clock in the year 2250, even a delay of 20 years overflows. The entry is valid
-// until it is stamped, so the leader must check it afterwards.
+// With a wall clock in the year 2250, even a delay of 20 years overflows. The entry looks
+// valid until it has its timestamp, so the leader must validate it after setting the
+// timestamp.
 func TestEntryIsCheckedWithItsTimestamp(t *testing.T) {
 	c := newCluster(t, 3, step.Config{Limits: unlimited()})
 	c.publish(1, "OK", "a")
@@ -77,7 +78,9 @@ func TestEntryIsCheckedWithItsTimestamp(t *testing.T) {
 	}
 	request := step.Request{ID: 1, Kind: step.ReqPublish, Topic: "t", DeferMS: delay, Bodies: [][]byte{[]byte("own")}}
 	var fx step.Effects
-	lead.core.Step(c.now, step.Event{Kind: step.EvRequest, Request: &request}, &fx) // The rig would fail the test on the anomaly.
+	// Call Step directly, because the test helper would fail the test when the broker
+	// reports the malformed entry.
+	lead.core.Step(c.now, step.Event{Kind: step.EvRequest, Request: &request}, &fx)
 	if last := fx.List[len(fx.List)-1]; last.Reply == nil || !strings.Contains(last.Reply.Text, "out of range") || lead.core.Anomaly() == "" {
 		t.Errorf("the leader's own publish: %+v, anomaly %q", fx.List, lead.core.Anomaly())
 	}
@@ -85,8 +88,8 @@ func TestEntryIsCheckedWithItsTimestamp(t *testing.T) {
 	c.wantNoQuarantine()
 }
 
-// A message with a key and headers is stored in an envelope, of which NSQ clients see only
-// the body, however the message reaches them.
+// A message's key and headers are stored together with its body. NSQ clients see only the
+// body, however the message reaches them.
 func TestEnvelopesStayInvisible(t *testing.T) {
 	c := newCluster(t, 3, step.Config{FileSize: 8 << 10, LogBytes: 1 << 10})
 	c.consumer(1, 0).hangUp()
@@ -98,7 +101,7 @@ func TestEnvelopesStayInvisible(t *testing.T) {
 	stored, sum := state.Content{Key: []byte("k"), Headers: []state.Header{{Name: []byte("h")}}, Body: []byte("body")}.Seal()
 	entry := state.AppendStored(state.Run{Count: 1}.Append(state.PublishHead(state.Level2, 1, 0)), stored, sum)
 	lead.core.consensus.Propose(proposal.Proposal{Group: 1, Kind: state.KindPublish, Payload: entry})
-	c.publish(lead.cfg.Node, "OK", string(stored)) // A plain body with the bytes of an envelope stays as it is.
+	c.publish(lead.cfg.Node, "OK", string(stored)) // A plain body that looks like an encoded message with headers is delivered unchanged.
 	want := []string{"body", string(stored)}
 
 	other := lead.consumer("other", "ch", 10)

@@ -6,9 +6,10 @@ import (
 	"pestle/broker/step"
 )
 
-// A restarted node's last entry may be overwritten by an entry of an older term whose
-// timestamp is ahead of the node's clock. If the node then leads, its clock must not be
-// earlier than that timestamp, or no node could apply its next ledger entry.
+// A restarted node's last log entry may be overwritten by an entry whose timestamp is ahead
+// of the node's clock. If the node then becomes leader, its clock must not be earlier than
+// that timestamp. Otherwise the timestamps of its delivery progress entries would go
+// backwards.
 func TestClockIsNotBehindTheLog(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a", "b")
@@ -17,7 +18,7 @@ func TestClockIsNotBehindTheLog(t *testing.T) {
 	y := c.other(old, x)
 	cl := c.consumer(old, 1)
 	c.kill(x)
-	c.pass(50 * second) // Less than a lease.
+	c.pass(50 * second) // Less than the message timeout.
 	c.now.Wall -= 50 * second
 	c.start(x)
 	c.pass(second)
@@ -38,7 +39,7 @@ func TestClockIsNotBehindTheLog(t *testing.T) {
 	c.cut = nil
 	c.start(x)
 	c.elect(old)
-	c.pass(c.cfg.WithDefaults().Tick) // Node x learns the commit index, but not yet the log time.
+	c.pass(c.cfg.WithDefaults().Tick) // Node x learns the commit index, but not yet the leader's clock.
 	if c.nodes[x].core.View(1).Applied != last+2 {
 		t.Fatalf("node %d has applied %d entries, want %d", x, c.nodes[x].core.View(1).Applied, last+2)
 	}
@@ -52,9 +53,9 @@ func TestClockIsNotBehindTheLog(t *testing.T) {
 	}
 }
 
-// Log time keeps running while a group has no leader. An old entry that commits when the
-// majority returns must not set the clock back, or deferred messages would be late by the
-// length of the outage.
+// A group's clock keeps running while the group has no leader. An old entry that commits
+// when the majority returns must not set the clock back, or deferred messages would be late
+// by the length of the outage.
 func TestClockGoesOnWhileNobodyLeads(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")

@@ -32,8 +32,8 @@ const (
 	resendBytes   = 1 << 20
 )
 
-// rigs is a test cluster of connected rigs. Frames arrive in the order in which they were
-// sent, unless cut or carry interferes.
+// rigs is an in-memory test cluster. Frames arrive in the order in which they were sent,
+// unless one of the hooks c.cut and c.carry interferes.
 type rigs struct {
 	t     testing.TB
 	nodes map[uint64]*rig // Running nodes, by ID.

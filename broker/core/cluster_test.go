@@ -206,7 +206,7 @@ func TestWipedAndReplaced(t *testing.T) {
 func TestOthersKeepTheirLead(t *testing.T) {
 	c := newCluster(t, 3, step.Config{DataGroups: 4})
 	c.pass(5 * second)
-	const gone, next = 1, 4 // Replace the first member, because that could shift the positions of all others.
+	const gone, next = 1, 4 // Replace node 1, the worst case: preferred leaders are assigned by position in the member list.
 	kept, terms := map[uint32]uint64{}, map[uint32]uint64{}
 	for g := range c.nodes[2].core.GroupCount() {
 		if lead := c.leader(uint32(g)); lead != gone {
@@ -277,7 +277,8 @@ func TestRollingRestart(t *testing.T) {
 	c.same()
 }
 
-// The latency segments of a publish are measured and are consistent with each other.
+// The latency of each stage of a publish is measured, and the measurements are consistent
+// with each other.
 func TestSpans(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	lead := c.leader(1)
@@ -359,7 +360,7 @@ func TestStatsWhileTheLeadIsLost(t *testing.T) {
 		due, _ := r.core.NextDeadline()
 		c.now.Mono = max(due, c.now.Mono)
 		r.now = c.now
-		s := r.request(step.Request{Kind: step.ReqStats}).Stats // The request shares its step with the expired deadlines.
+		s := r.request(step.Request{Kind: step.ReqStats}).Stats // The same call first fires the expired timers and then handles the request.
 		if s.Topics[0].Leads && s.Groups[s.Topics[0].Group].Role != step.Leader {
 			t.Fatalf("it leads a topic and is %s of its group", s.Groups[1].Role)
 		}

@@ -37,7 +37,7 @@ func (c *rigs) publishes(at uint64, count int) (x cost) {
 		if len(told) == 0 {
 			break
 		}
-		if len(p.notices) <= count { // The first notice is the response to IDENTIFY.
+		if len(p.notices) <= count { // The first response is for IDENTIFY, not for a publish.
 			x.hops++
 		}
 		for _, e := range told {

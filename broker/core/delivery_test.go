@@ -341,8 +341,8 @@ func TestMuchIsFinishedBehindAMessage(t *testing.T) {
 }
 
 // A channel may have millions of deferred messages. A new leader schedules them over
-// several steps, so that its followers do not time out. Until it is done, it cannot know
-// which message is next.
+// several event loop iterations, so that its followers do not time out. Until it is done,
+// it cannot know which message is next.
 func TestManyDeferredMessagesHoldUpNoLeader(t *testing.T) {
 	const count = 25_000
 	r := newRig(t, step.Config{FileSize: 1 << 20})
@@ -572,7 +572,8 @@ func TestStatsAreOneSnapshot(t *testing.T) {
 	r.pass(second)
 	s := r.stats("t", "ch")
 	s.Clients = nil
-	// a is finished, b deferred, c and d in flight, e waits.
+	// Message "a" is finished, "b" is deferred, "c" and "d" are in flight, and "e" is
+	// queued.
 	want := step.ChannelStats{Name: "ch", Depth: 1, InFlight: 2, Deferred: 1, MessageCount: 5, RequeueCount: 1, FinishedBelow: 1}
 	if fmt.Sprint(s) != fmt.Sprint(want) {
 		t.Errorf("got  %+v\nwant %+v", s, want)

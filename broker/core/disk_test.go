@@ -131,7 +131,7 @@ func TestDiskFull(t *testing.T) {
 	if n := len(finishAll(c)); n != acked {
 		t.Errorf("%d delivered, %d acknowledged", n, acked)
 	}
-	r.pass(2000 * step.Millisecond) // The entry with the channel's progress still fits.
+	r.pass(2000 * step.Millisecond) // The log entry that records the finished messages still fits on the disk.
 	if s := r.stats("t", "ch"); s.FinishedBelow != int64(acked) {
 		t.Errorf("finished below %d, want %d", s.FinishedBelow, acked)
 	}
@@ -150,8 +150,9 @@ func TestDiskFull(t *testing.T) {
 	r.consumer("t", "ch", 10).want("again/1") // The earlier delivery had not been recorded in the log yet.
 }
 
-// A consumer that finishes only one message at a time can still free a full disk. Its
-// progress entries must not use up the remaining space before the oldest file can be removed.
+// A consumer that finishes only one message at a time can still free a full disk. The log
+// entries that record its finishes must not use up the remaining space before the oldest
+// file can be removed.
 func TestSlowConsumerFreesAFullDisk(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 32 << 10})
 	c, p := r.consumer("t", "ch", 0), r.dial()
@@ -169,8 +170,9 @@ func TestSlowConsumerFreesAFullDisk(t *testing.T) {
 	r.dial().publish("t", "again")
 }
 
-// Once disk space is available again, the next progress entry records the messages that were
-// finished while the disk was full. A consumer that sees new messages relies on this.
+// Finishes that could not be recorded while the disk was full are included in the first
+// delivery progress entry after space is available again. A consumer that sees new messages
+// relies on this.
 func TestFinishesOfAFullDiskAreWrittenWithTheNext(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 8 << 10})
 	c, p := r.consumer("t", "ch", 0), r.dial()
@@ -178,7 +180,7 @@ func TestFinishesOfAFullDiskAreWrittenWithTheNext(t *testing.T) {
 		p.Publish("t", []byte(strings.Repeat("x", 100)))
 	}
 	r.noRoom = false
-	r.pass(500 * step.Millisecond) // Half of the interval between attempts to create the file.
+	r.pass(500 * step.Millisecond) // Half of the interval between attempts to create the next journal file.
 	c.Ready(1)
 	finished := int64(0)
 	for ; !r.logged("publishes are accepted again"); finished++ {

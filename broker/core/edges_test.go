@@ -52,8 +52,9 @@ func TestChannelOpensOnAPartitionThatLostItsOthers(t *testing.T) {
 	}
 }
 
-// The channel that was created first is also opened first on the partition, even if its
-// opening was refused and another channel was created in the meantime.
+// Creating a channel takes two log entries: one in the metadata, and one that opens it on
+// the partition. Channels are opened in the order of their creation, even if the first
+// one's open entry was refused and another channel was created in the meantime.
 func TestChannelsOpenInTheOrderOfTheirCreation(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	p := r.dial()
@@ -65,8 +66,8 @@ func TestChannelsOpenInTheOrderOfTheirCreation(t *testing.T) {
 	r.consumer("t", "first", 1).want("a/1")
 }
 
-// refuseChannelOpen runs a SUB until its channel is created, and then makes the
-// channel-open entry fail as it would on a full disk.
+// refuseChannelOpen runs a SUB until its channel exists in the metadata. It then makes the
+// entry that opens the channel on its partition fail, as on a full disk.
 func refuseChannelOpen(r *rig, name string) {
 	r.t.Helper()
 	w := r.core.writer

@@ -7,8 +7,9 @@ import (
 	"pestle/broker/step"
 )
 
-// A channel-open entry may arrive after its channel was deleted. It must not create a
-// hidden channel that takes the messages stored for the topic's next channel.
+// The entry that opens a channel on its partition may arrive after the channel was deleted.
+// It must not create a hidden channel that takes the messages stored for the topic's next
+// channel.
 func TestChannelIsOpenedAfterItsEnd(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -25,8 +26,8 @@ func TestChannelIsOpenedAfterItsEnd(t *testing.T) {
 	c.same()
 }
 
-// deleteManyTopics creates and deletes so many topics that a group forgets all earlier
-// deletions.
+// deleteManyTopics creates and deletes so many topics that a group, which remembers only
+// its last 256 deletions, forgets all earlier ones.
 func (c *rigs) deleteManyTopics(at uint64) {
 	c.t.Helper()
 	for i := range 257 {
@@ -35,8 +36,8 @@ func (c *rigs) deleteManyTopics(at uint64) {
 	}
 }
 
-// A late channel-open entry is harmless even if so many deletions followed that the group
-// has forgotten the channel's deletion.
+// A delayed entry that opens a deleted channel is harmless, even if so many deletions
+// followed that the group no longer remembers this one.
 func TestChannelIsOpenedLongAfterItsEnd(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")

@@ -132,8 +132,9 @@ func TestChannelGoesWhileBodiesAreRead(t *testing.T) {
 	}
 }
 
-// A channel-leave entry from before a node was killed does not cancel a subscription that
-// the node made after its restart, however late the entry arrives.
+// A node proposes an entry when its last client leaves an ephemeral channel. If the node is
+// then killed, that entry must not cancel a subscription made after the restart, however
+// late it arrives.
 func TestLateLeaveOfAnEarlierLife(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")

@@ -90,7 +90,8 @@ func TestFoundersWithDifferentFlagsFormNoCluster(t *testing.T) {
 	}
 }
 
-// Four of five founders start the cluster. The fifth has other flags and stays outside.
+// Four of the five initial members start the cluster. The fifth has different flags and is
+// not admitted.
 func TestLateFounderWithDifferentFlagsStaysOut(t *testing.T) {
 	c := newCluster(t, 0, step.Config{DataGroups: 2, Cluster: members(1, 2, 3, 4, 5)})
 	for id := uint64(1); id <= 4; id++ {
@@ -159,9 +160,9 @@ func TestWipedFirstNodeDoesNotRunAlone(t *testing.T) {
 	c.publish(2, "OK", "a")
 }
 
-// Earlier releases formed a cluster from founders whose lists spelled the addresses
-// differently, so that every node has its own cluster ID. Such a cluster keeps working and
-// can grow.
+// Earlier releases formed a cluster even if the nodes' member lists spelled the addresses
+// differently. Each node of such a cluster has derived a different cluster ID. The cluster
+// must keep working and be able to grow.
 func TestClusterWithSeveralIDsKeepsWorking(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	for id, r := range c.nodes {
@@ -177,7 +178,7 @@ func TestClusterWithSeveralIDsKeepsWorking(t *testing.T) {
 }
 
 // routeByAddress makes frames arrive only if the sender knows the address that the receiver
-// is configured with, and reports that address as the real driver does.
+// is configured with. Like the real server, it reports to the sender which address worked.
 func (c *rigs) routeByAddress() {
 	c.carry = func(from uint64, told []step.Effect) (arrive []step.Effect) {
 		for _, e := range told {
@@ -212,7 +213,7 @@ func TestAddressesChange(t *testing.T) {
 				}
 				c.same()
 			}
-			for id := uint64(1); id <= 3; id++ { // One at a time; the other nodes keep their flags.
+			for id := uint64(1); id <= 3; id++ { // Change the addresses one node at a time; the other nodes keep their flags.
 				c.kill(id)
 				list[id-1].Address = fmt.Sprint("moved-", id)
 				c.disks[id].cfg.Cluster = slices.Clone(list)
@@ -224,7 +225,7 @@ func TestAddressesChange(t *testing.T) {
 			if got := c.nodes[1].core.Meta.Member(3).Address; (got == "moved-3") != (level > 1) {
 				t.Errorf("the metadata has the address %q", got)
 			}
-			for i := range list { // All at once.
+			for i := range list { // Change all addresses at once.
 				c.kill(list[i].ID)
 				list[i].Address = fmt.Sprint("moved-again-", list[i].ID)
 			}

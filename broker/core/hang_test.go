@@ -184,7 +184,7 @@ func TestStoppingNodeIgnoresLeadershipTransfer(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "first")
 	c.pass(10 * second)
-	asked, lead := c.leader(0), c.nodes[c.leader(1)] // The asked node must first hand over group 0, which delays its stop.
+	asked, lead := c.leader(0), c.nodes[c.leader(1)] // The transfer's target leads group 0 and must hand that over first, which delays its stop.
 	term, before := lead.core.View(1).Term, lead.points[step.PointTimeoutNow]
 	c.nodes[asked].step(step.Event{Kind: step.EvStop})
 	lead.core.consensus.Replicas[1].Group.Transfer(asked)

@@ -25,7 +25,7 @@ type nodeModel struct {
 	producers   []*connection
 	consumers   []*connection
 	sent        map[string]*sent                   // Published messages, by body.
-	tickets     map[*connection]map[uint64][]*sent // Unanswered publishes, by connection and ticket.
+	tickets     map[*connection]map[uint64][]*sent // Unanswered publishes, by connection and publish ID.
 	at          map[nsq.MessageID]string           // Body seen for each message ID, which must never change.
 	views       map[string]*view                   // Client observations, by channel name.
 	subs        map[*connection]*subscription
@@ -70,7 +70,7 @@ type subscription struct {
 	view  *view
 	ready int64
 	held  []held
-	late  map[nsq.MessageID]bool // Messages that were finished after their lease expired.
+	late  map[nsq.MessageID]bool // Messages that were finished after their message timeout.
 }
 
 // held is a delivered message that the consumer has not finished or requeued. Its lease may
@@ -108,7 +108,7 @@ func newNodeModel(t testing.TB, cfg step.Config) *nodeModel {
 	return s
 }
 
-// observe checks a notice that a client received against the model.
+// observe checks a response or message that a client received against the model.
 func (s *nodeModel) observe(c *connection, n nsq.Notice) {
 	switch n.Kind {
 	case nsq.NoticePublished, nsq.NoticeRefused:
@@ -387,7 +387,7 @@ func (s *nodeModel) sweep() {
 	s.consumers = there
 }
 
-// ledgersAreFinal marks every FIN so far as recorded in the ledger, if enough time has
+// ledgersAreFinal marks every FIN so far as recorded in the Raft log, if enough time has
 // passed and the disk has room.
 func (s *nodeModel) ledgersAreFinal(passed int64) {
 	s.sweep()
@@ -397,8 +397,8 @@ func (s *nodeModel) ledgersAreFinal(passed int64) {
 	s.allIsRecorded(s.now.Mono - ledgerDelay)
 }
 
-// allIsRecorded marks all FINs, and the deliveries before the time until, as recorded in
-// the ledger.
+// allIsRecorded marks all FINs, and the deliveries before the given time, as recorded in
+// the Raft log.
 func (s *nodeModel) allIsRecorded(until int64) {
 	for _, name := range slices.Sorted(maps.Keys(s.views)) {
 		for _, x := range s.views[name].seen {
@@ -430,7 +430,7 @@ func (s *nodeModel) restartGracefully(a action) {
 		s.t.Fatalf("a graceful stop does not come to its end: stopped %v, %d disk effects left", s.stopped, len(s.changes))
 	}
 	s.allIsRecorded(s.now.Mono)
-	s.crashes++ // Count the restart as a crash for the model. Finished messages are already final.
+	s.crashes++ // The model treats the clean restart as a crash, after which finished messages must stay finished.
 	s.powerLoss(func(int) int { return 0 })
 	s.afterCrash(int64(a.b%50) * step.Millisecond)
 }
@@ -479,7 +479,9 @@ func (s *nodeModel) drain() {
 
 func play(t testing.TB, cfg step.Config, actions []action) (uint64, int) {
 	s := newNodeModel(t, cfg)
-	s.unlisted = cfg.FileSize < 8<<10 // In a smaller file, the list of the previous file's messages can take half of the space and is then omitted.
+	// Allow recovery to read the whole journal. Very small files may omit the on-disk
+	// message index, because it would take too much of their space.
+	s.unlisted = cfg.FileSize < 8<<10
 	for _, a := range actions {
 		s.act(a)
 	}

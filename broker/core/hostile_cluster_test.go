@@ -272,8 +272,8 @@ func (o *faultyCluster) check() {
 	}
 }
 
-// checkLogTime checks that the leader's log time has not run faster than real time since
-// any message was sent. Deferrals are measured in log time.
+// checkLogTime checks that the leader's clock for the group has not run faster than real
+// time since any message was sent. Deferrals are measured on that clock.
 func (o *faultyCluster) checkLogTime(r *rig) {
 	s := r.core.consensus.Replicas[1]
 	if !s.Leads {
@@ -394,7 +394,7 @@ func (o *faultyCluster) bodiesAt(id uint64) (bodies []string) {
 //   - an acknowledged publish is stored exactly once, a refused one never, and any other at
 //     most once;
 //   - the publishes of one connection are stored in order;
-//   - no leader's log time runs fast;
+//   - the clock that times deferrals never runs fast;
 //   - all nodes reach the same state.
 func TestRandomFaultsInACluster(t *testing.T) {
 	testsize.Slow(t)

@@ -18,7 +18,7 @@ func (c *rigs) isolate(node uint64) {
 	c.cut = func(from, to uint64) bool { return from == node || to == node }
 }
 
-// answers consumes a client's notices and counts those that start with prefix.
+// answers consumes a client's responses and counts those that start with prefix.
 func answers(cl *connection, prefix string) (n int) {
 	for _, line := range cl.got() {
 		if strings.HasPrefix(line, prefix) {
@@ -28,7 +28,7 @@ func answers(cl *connection, prefix string) (n int) {
 	return n
 }
 
-// itemKinds lists the kinds of the items of a frame.
+// itemKinds returns the type of each message in a peer frame.
 func itemKinds(data []byte) (kinds []byte) {
 	f, err := cluster.DecodeFrame(data)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 type capturedFrame struct {
 	to    uint64
 	frame []byte
-	items int // Offset of the items in frame.
+	items int // Byte offset at which the frame's header ends.
 }
 
 func captureFrame(e step.Effect) capturedFrame {
@@ -31,9 +31,9 @@ func captureFrame(e step.Effect) capturedFrame {
 	return capturedFrame{e.Node, frame, len(frame) - len(f.Items)}
 }
 
-// runAllItemKinds runs a cluster through a script that uses every kind of frame item:
+// runAllItemKinds runs a cluster through a script that uses every type of peer message:
 // forwarding, a snapshot with bodies, leader changes and a node replacement. Every frame
-// goes through the pass callback.
+// goes through the given callback.
 func runAllItemKinds(t testing.TB, pass func(step.Effect) step.Effect) *rigs {
 	c := newCluster(t, 3, step.Config{LogBytes: 1 << 10, FileSize: 16 << 10, CacheBytes: 1})
 	c.carry = func(_ uint64, told []step.Effect) []step.Effect {
@@ -68,8 +68,8 @@ func runAllItemKinds(t testing.TB, pass func(step.Effect) step.Effect) *rigs {
 	return c
 }
 
-// sampleFrames runs runAllItemKinds and returns up to three frames for each combination of
-// receiver and item kinds.
+// sampleFrames runs a cluster and returns up to three of its frames for each combination of
+// receiver and message types.
 func sampleFrames(t testing.TB) (*rigs, []capturedFrame) {
 	var heard []capturedFrame
 	seen := map[string]int{}
@@ -150,8 +150,9 @@ func (lenient) Fatal(...any)          { panic(gaveUp{}) }
 func (lenient) Fatalf(string, ...any) { panic(gaveUp{}) }
 func (lenient) Errorf(string, ...any) {}
 
-// tampered runs runAllItemKinds with the items of frame number at changed, and returns the
-// number of frames. The cluster may break, but no node may panic.
+// tampered runs a cluster through a fixed script, and alters the payload of the frame with
+// the given number. It returns the total number of frames. The cluster may break, but no
+// node may panic.
 func tampered(t testing.TB, at int, change func(items []byte) []byte) (frames int) {
 	var bad []byte
 	defer func() {
@@ -161,7 +162,7 @@ func tampered(t testing.TB, at int, change func(items []byte) []byte) (frames in
 	}()
 	runAllItemKinds(lenient{t}, func(e step.Effect) step.Effect {
 		if frames++; frames > 20_000 {
-			panic(gaveUp{}) // Two nodes are in an endless disagreement.
+			panic(gaveUp{}) // Give up: the altered frame has made two nodes exchange messages forever.
 		}
 		if frames-1 == at {
 			h := captureFrame(e)

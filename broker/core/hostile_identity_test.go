@@ -29,7 +29,8 @@ func sealFrame(data []byte) []byte {
 	return binary.LittleEndian.AppendUint32(data, crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)))
 }
 
-// A quarantined node sends no more frames, not even responses that were waiting for a sync.
+// A node that is quarantined (excluded from Raft) sends no more frames, not even responses
+// that were waiting for a sync.
 func TestQuarantineIsSilent(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -65,8 +66,8 @@ func TestQuarantineIsSilent(t *testing.T) {
 	}
 }
 
-// A node that knows nothing about a group yet does not tell another node that it is
-// retired.
+// A node that knows nothing about a group yet does not notify another node that it was
+// removed from the cluster.
 func TestNoGroupNeedsIt(t *testing.T) {
 	c := newCluster(t, 3, step.Config{DataGroups: 2})
 	c.publish(1, "OK", "a")
@@ -103,12 +104,13 @@ func TestNoGroupNeedsIt(t *testing.T) {
 	}
 }
 
-// Only the nodes in a new node's configuration count towards its bootstrap majority.
+// A new node takes part in Raft once a majority of its peers have recorded its identity.
+// Only the nodes in its configuration count towards that majority.
 func TestStrangersAttestNothing(t *testing.T) {
 	r := newRig(t, step.Config{Node: 1, Cluster: []step.Member{{ID: 1, Address: "a", Learner: false}, {ID: 2, Address: "b", Learner: false}, {ID: 3, Address: "c", Learner: false}}})
 	instance := r.core.peers.Identity.Instance
 	for node := uint64(7); node < 12; node++ {
-		for range 2 { // The first frame registers the sender, and the second vouches for the node.
+		for range 2 { // The first frame registers the sender. The second confirms that the sender has recorded node 1.
 			r.step(step.Event{Kind: step.EvTold, Data: frameFrom(node, node, 1, instance, []byte{cluster.Welcome})})
 			r.settle()
 		}
@@ -147,7 +149,7 @@ func TestTwoNodesWithOneID(t *testing.T) {
 		for _, e := range twin.outbox {
 			if to := c.nodes[e.Node]; to != nil && e.Node != 2 {
 				to.step(step.Event{Kind: step.EvTold, Data: e.Data})
-				// Node 2's address may lead to the twin.
+				// Frames for node 2 may reach the second node with that ID.
 				for _, back := range to.outbox {
 					if back.Node == 2 {
 						twin.step(step.Event{Kind: step.EvTold, Data: back.Data})
@@ -201,8 +203,8 @@ func TestFramesOfStrangers(t *testing.T) {
 	c.same()
 }
 
-// A new peer's instance number is recorded even if the current journal file is full and the
-// node is otherwise idle.
+// A new peer's identity is recorded even if the current journal file is full and the node
+// is otherwise idle.
 func TestNodeIsMetWhenTheFileIsFull(t *testing.T) {
 	r := newCluster(t, 3, step.Config{FileSize: 4 << 10}).nodes[1]
 	for node := uint64(4); node < 60; node++ {

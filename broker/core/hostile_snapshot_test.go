@@ -50,8 +50,8 @@ func (l *lagging) more(n, size int) {
 	}
 }
 
-// dropFrames drops every frame that contains an item of the given kind, until l.carry is
-// reset. If from is given, only frames from those nodes are dropped.
+// dropFrames drops every frame that contains a message of the given kind, until l.carry is
+// reset. If node IDs are given, only their frames are dropped.
 func (l *lagging) dropFrames(kind byte, from ...uint64) {
 	l.carry = func(by uint64, told []step.Effect) []step.Effect {
 		return slices.DeleteFunc(told, func(e step.Effect) bool {
@@ -258,8 +258,8 @@ func TestSnapshotThatIsNotNeededAnyMore(t *testing.T) {
 	l.checkCaughtUp()
 }
 
-// After a node installs a snapshot and restarts, its log time is not ahead of the leader's,
-// so no deferred message is delivered early.
+// After a node installs a snapshot and restarts, its clock for the group is not ahead of
+// the leader's, so no deferred message is delivered early.
 func TestClockBehindASnapshot(t *testing.T) {
 	testsize.Slow(t)
 	l := newLagging(t, step.Config{}, 100)
@@ -294,8 +294,8 @@ func TestClockOfWhoWasAway(t *testing.T) {
 	}
 }
 
-// A returning node has the correct log time even if it becomes leader before the next
-// heartbeat.
+// A returning node's clock for the group is correct even if the node becomes leader before
+// it gets a heartbeat.
 func TestClockOfWhoLeadsAtOnce(t *testing.T) {
 	for _, logBytes := range []int64{2 << 10, 1 << 20} { // With a snapshot, and without.
 		l := newLagging(t, step.Config{LogBytes: logBytes}, 100)

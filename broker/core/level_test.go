@@ -18,7 +18,8 @@ import (
 	"pestle/broker/step"
 )
 
-// level2Kinds returns the kinds of the records in a node's journal that need level 2.
+// level2Kinds returns the kinds of the records in a node's journal that need feature level
+// 2.
 func (r *rig) level2Kinds() (kinds []uint8) {
 	r.t.Helper()
 	var reader journal.Reader
@@ -39,7 +40,8 @@ func (r *rig) level2Kinds() (kinds []uint8) {
 	return kinds
 }
 
-// versionedPayload returns the part of a record whose version byte depends on the level.
+// versionedPayload returns the part of a record that starts with a format version byte,
+// which depends on the feature level.
 func versionedPayload(t testing.TB, record journal.Record) []byte {
 	switch record.Kind {
 	case replica.KindEmpty, replica.KindConf, state.RecordPages:
@@ -71,7 +73,7 @@ func (c *rigs) wantLevel(level uint8) {
 	}
 }
 
-// restartAs restarts a node as a release that supports up to the given level.
+// restartAs restarts a node as a release that supports up to the given feature level.
 func (c *rigs) restartAs(id uint64, level uint8) {
 	c.t.Helper()
 	c.kill(id)
@@ -159,7 +161,8 @@ func TestUpgradeNamesTheNodesThatPreventIt(t *testing.T) {
 	}
 }
 
-// A replacement node follows the cluster's level, and counts from the moment it is added.
+// A replacement node adopts the cluster's feature level. An upgrade must take it into
+// account from the moment it is added.
 func TestReplacementJoinsAtTheClustersLevel(t *testing.T) {
 	c := newCluster(t, 3, step.Config{InitialLevel: 1})
 	c.publish(1, "OK", "a")
@@ -199,7 +202,7 @@ func TestFoundersOfMixedReleasesStayAtLevel1(t *testing.T) {
 	c.publish(2, "OK", "a")
 	c.restartAs(2, 0)
 	c.pass(5 * second)
-	c.wantLevel(1) // Only the operator raises the level of a running cluster.
+	c.wantLevel(1) // Only the operator raises the feature level of a running cluster.
 	c.restartAs(1, 1)
 }
 
@@ -307,7 +310,8 @@ func TestEveryNodeKnowsTheVersionsOfAll(t *testing.T) {
 	c := newCluster(t, 3, step.Config{InitialLevel: 1, Release: "1.0"})
 	c.disks[3].cfg.Release = "2.0\x1b[2J"
 	c.restartAs(3, 0)
-	// Node 1 acts as release 4a60afa, which sends neither levels nor a version.
+	// Node 1 acts as the old release 4a60afa, which announces neither feature levels nor a
+	// version.
 	c.carry = func(from uint64, frames []step.Effect) []step.Effect {
 		for i := range frames {
 			if f, err := cluster.DecodeFrame(frames[i].Data); err == nil && from == 1 {
@@ -328,7 +332,8 @@ func TestEveryNodeKnowsTheVersionsOfAll(t *testing.T) {
 	}
 }
 
-// At level 1 the partition IDs run out after 20 bits, and the error names the remedy.
+// At feature level 1, partition IDs are limited to 20 bits. When they run out, the error
+// names the remedy.
 func TestLevel2HasMorePartitionIDs(t *testing.T) {
 	r := newRig(t, step.Config{InitialLevel: 1})
 	r.core.Meta.Partitions = state.MaxPartition

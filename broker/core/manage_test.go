@@ -135,7 +135,7 @@ func TestEmptyUnderDelivery(t *testing.T) {
 	r.hung = true
 	r.request(step.Request{Kind: step.ReqEmpty, Topic: "t", Channel: "ch"})
 	cl.Finish(held[0].ID)
-	r.pass(100 * step.Millisecond) // The entry that records the message's delivery is ordered after the emptying.
+	r.pass(100 * step.Millisecond) // The message's delivery is recorded in the log after the entry that empties the channel.
 	r.hung = false
 	r.settle()
 	if reply := r.replies[r.lastReq]; reply == nil || reply.Code != "" {
@@ -329,9 +329,9 @@ func TestPausedTopicKeepsWhatItHolds(t *testing.T) {
 	cl.want("d/1")
 }
 
-// After a node acknowledges the creation of a topic or channel, it exists, even if the node
-// had missed an earlier deletion. Otherwise later publishes would not be kept for the
-// channel.
+// Once a node acknowledges the creation of a topic or channel, that topic or channel really
+// exists. This holds even if the node had missed an earlier deletion and believed that it
+// still existed. Otherwise later publishes would not be kept for the channel.
 func TestCreateAtANodeThatMissedTheDeletion(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")

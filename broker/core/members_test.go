@@ -9,8 +9,8 @@ import (
 	"pestle/broker/step"
 )
 
-// replace replaces the stopped node old with the new node next, whose configuration lists
-// the running nodes up.
+// replace replaces a stopped node with a new one. The remaining arguments are the running
+// nodes that the new node's configuration lists.
 func (c *rigs) replace(old, next uint64, up ...uint64) {
 	c.t.Helper()
 	address := fmt.Sprint("node-", next)

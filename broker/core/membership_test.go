@@ -42,7 +42,7 @@ func (c *rigs) ask(at uint64, q step.Request) *step.Reply {
 	return r.replies[id]
 }
 
-// until lets up to a minute pass until done returns true.
+// until advances the simulated time, by at most a minute, until the condition is true.
 func (c *rigs) until(what string, done func() bool) {
 	c.t.Helper()
 	for i := 0; !done(); i++ {
@@ -162,7 +162,7 @@ func TestRemovalThatCostsTheMajorityIsRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 3, step.Config{})
-			c.kill(3) // The others have only just heard from it.
+			c.kill(3) // The other nodes heard from node 3 a moment ago, which must not count.
 			c.wantRefusal(1, q, "MAJORITY_AT_RISK", "no response from [3]")
 			c.wantRefusal(2, q, "MAJORITY_AT_RISK", "no response from [3]")
 			c.change(1, removeRequest(3))
@@ -254,8 +254,9 @@ func TestSurvivorLosesPowerAsItBecomesAlone(t *testing.T) {
 	c.publish(1, "OK", "b")
 }
 
-// The cluster goes from 1 to 5 nodes and back to 1 while nodes lose power and are cut off at
-// random moments. It loses no acknowledged message and quarantines no member.
+// The cluster goes from 1 to 5 nodes and back to 1 while nodes lose power and are cut off
+// at random moments. It loses no acknowledged message, and no member ends up excluded from
+// Raft.
 func TestMembershipChangesUnderFaults(t *testing.T) {
 	seeds := uint64(6)
 	if testing.Short() {
@@ -343,7 +344,7 @@ func TestJoiningNodeReportsProgress(t *testing.T) {
 	c.bootJoining(2, 1)
 	var pending []uint64
 	for i := 0; !completed(c.nodes[1], addRequest(2)); i++ {
-		if c.step(); i%10 == 0 { // Let time pass while the pieces are transferred.
+		if c.step(); i%10 == 0 { // Let time pass while the snapshot is transferred.
 			c.now.Mono += 25 * step.Millisecond
 			c.nodes[1].now, c.nodes[2].now = c.now, c.now
 		}

@@ -90,7 +90,7 @@ func TestNeededMessagesMove(t *testing.T) {
 			if got := r.bodies("kept", "slow"); !slices.Equal(got, want[1:]) {
 				t.Errorf("there are %q", got)
 			}
-			late := state.Copy{Content: []byte(want[0])} // A copy that was in progress when the message was finished.
+			late := state.Copy{Content: []byte(want[0])} // Simulate a copy that compaction was writing when the message was finished.
 			late.Size, late.Sum = uint32(len(want[0])), journal.Sum(late.Content)
 			r.core.writer.Put(journal.Record{Group: 1, Kind: state.RecordMessages, Payload: state.AppendCopies(nil, 1, []state.Copy{late})})
 			r.dial().publish("traffic", "x")
@@ -102,7 +102,8 @@ func TestNeededMessagesMove(t *testing.T) {
 	}
 }
 
-// Compaction lists the messages to move once per file, not once per round.
+// Compaction scans for the messages to move once per journal file, not once per batch of
+// moves.
 func TestManyMessagesMove(t *testing.T) {
 	testsize.Slow(t)
 	if testing.Short() {
@@ -127,7 +128,8 @@ func TestManyMessagesMove(t *testing.T) {
 	if got := r.points[step.PointBodyMoved]; got != messages {
 		t.Fatalf("%d messages were moved", got)
 	}
-	// The rig accounts for 74,000 of these bytes, because it copies a file on each write.
+	// The simulated disk accounts for 74,000 of these bytes, because it copies a file on
+	// each write.
 	if each := (after.TotalAlloc - before.TotalAlloc) / messages; each > 100_000 {
 		t.Errorf("to move a message takes %d bytes", each)
 	}

@@ -8,7 +8,7 @@ import (
 	"pestle/broker/step"
 )
 
-// Each case passes the listed points the given number of times.
+// Each case runs a script and checks how often the broker passed each fault trigger point.
 func TestPoints(t *testing.T) {
 	type count map[step.Point]int
 	for name, test := range map[string]struct {
@@ -30,7 +30,7 @@ func TestPoints(t *testing.T) {
 				r.request(step.Request{Kind: step.ReqCreateTopic, Topic: "t"})
 				r.request(step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: [][]byte{{1}, {2}}})
 			},
-			want: count{step.PointAck: 1, step.PointJournalWrite: 6, step.PointJournalSync: 7}, // The first one is for the file header.
+			want: count{step.PointAck: 1, step.PointJournalWrite: 6, step.PointJournalSync: 7}, // The extra sync is for the file header.
 		},
 		"requeues and deferrals": {
 			story: func(r *rig) {

@@ -47,8 +47,9 @@ func TestQuarantineOutlastsRestart(t *testing.T) {
 	wantBodies(t, c.finishAll(c.consumer(c.leader(1), 10)), "a", "b")
 }
 
-// A new node does not announce its instance number until the number is durable. Otherwise a
-// power loss would change it, and the cluster could not bootstrap.
+// A new node does not announce its instance number (the random ID of its data directory)
+// until the number is durable. Otherwise a power loss would change it, and the cluster
+// could not bootstrap.
 func TestNodeIsMetWhenItsInstanceIsDurable(t *testing.T) {
 	c := &rigs{t: t, nodes: map[uint64]*rig{}, disks: map[uint64]*rig{}, now: step.Time{Mono: 1e9, Wall: 1_700_000_000e9}}
 	for id := uint64(1); id <= 3; id++ {
@@ -81,7 +82,7 @@ func TestNodeKnowsThatItIsReplaced(t *testing.T) {
 	cfg.Join = true
 	cfg.Cluster = append(slices.Clone(cfg.Cluster), step.Member{ID: 4, Address: "node-4"})
 	c.boot(4, cfg)
-	c.cut = func(from, _ uint64) bool { // Drop node 3's last frames, or a peer would tell it that it is retired.
+	c.cut = func(from, _ uint64) bool { // Drop node 3's last frames, or a peer would reply that node 3 was removed.
 		return from == 3 && !slices.ContainsFunc(c.nodes[3].core.consensus.Replicas, func(s *consensus.Replica) bool { return s.Log.Conf.Has(3) })
 	}
 	c.manage(1, step.Request{Kind: step.ReqReplace, Node: 3, NewNode: 4, Address: "node-4"})
@@ -92,8 +93,8 @@ func TestNodeKnowsThatItIsReplaced(t *testing.T) {
 	c.publish(4, "OK", "b")
 }
 
-// A replaced node records its quarantine durably even if it was paused long enough that the
-// empty batch that an idle journal writes is due in the same step.
+// A replaced node durably records that it is excluded from Raft. This also works after a
+// long pause, when the journal's idle timer fires at the same moment.
 func TestNodeThatStoodStillKnowsThatItIsReplaced(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -121,9 +122,9 @@ func TestNodeThatStoodStillKnowsThatItIsReplaced(t *testing.T) {
 	}
 }
 
-// A node that is up to date in the metadata group but lags in a data group does not tell a
-// newer member of that data group that it is retired. That member may be the only node that
-// has the group's messages.
+// A node can be up to date in the metadata group but lag in a data group. It must not
+// notify a node that joined the data group later that it is no longer needed. That node may
+// be the only one that has the group's messages.
 func TestLaggingNodeRetiresNoMember(t *testing.T) {
 	l := newLagging(t, step.Config{}, 100)
 	cfg := l.cfg

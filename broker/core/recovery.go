@@ -36,7 +36,7 @@ type Recovery struct {
 	reader journal.Reader
 	tail   journal.Tail
 	failed error
-	found  map[storage.Key]*index.Index // Messages located through a file's message list or a later copy, rather than through their publish entry.
+	found  map[storage.Key]*index.Index // Messages found through an on-disk index or a later copy, rather than through their publish entry.
 
 	files    int    // Number of files read in full.
 	before   File   // Last file that was not read in full; zero if there is none.
@@ -167,12 +167,13 @@ func (r *Recovery) LoadWhole(files []File, read func(file uint64, size int64) ([
 	return r.failed
 }
 
-// headStart is the size of the first read of a file, in bytes. It is usually enough to
-// learn the length of the file's listing.
+// headStart is the size of the first read of a journal file, in bytes. It is usually enough
+// to learn the length of the message index at the file's start.
 const headStart = 1 << 10
 
-// loadListings reads the message listing at the start of each file. It skips the last file,
-// which is read in full later, and the first, whose listing describes a file that is gone.
+// loadListings reads the start of each journal file, which indexes the messages of the
+// previous file. It skips the last file, which is read in full later, and the first, whose
+// predecessor is gone.
 func (r *Recovery) loadListings(files []File, read func(file uint64, size int64) ([]byte, error)) error {
 	for i, f := range files[:len(files)-1] {
 		if i == 0 {
@@ -201,7 +202,7 @@ func (r *Recovery) passOver(f File) {
 	r.before = f
 }
 
-// keepListing records the listing at the start of a file, which describes the messages in
+// keepListing loads the index at the start of a journal file, which locates the messages of
 // the previous file.
 func (r *Recovery) keepListing(file uint64, head journal.Batch) error {
 	if b := r.before; file != b.Number+1 || head.Durable.File != b.Number || head.Durable.Offset > b.Size {
@@ -354,17 +355,18 @@ func (r *Recovery) foundOf(key storage.Key) *index.Index {
 	return r.found[key]
 }
 
-// findMessages merges the message positions from listings and copies into the partitions'
-// indexes. A message that is not yet known to be committed gets its position when its entry
-// is applied.
+// findMessages adds the message positions from on-disk indexes and from copied messages to
+// the partitions' in-memory indexes. A message that is not yet known to be committed gets
+// its position when its entry is applied.
 func (r *Recovery) findMessages() {
 	c := r.c
 	for _, key := range slices.Sorted(maps.Keys(r.found)) {
 		group, partition := key.Split()
 		if p, found := c.Group(group).Partition(partition), r.found[key]; p != nil {
 			p.Messages.Each(func(m index.Message) {
-				// Ignore an older copy. A copy from an abandoned snapshot is in no file's
-				// message list, so a later recovery would miss it.
+				// Ignore a copy that is older than the publish entry. It may come from an
+				// abandoned snapshot, and is then in no on-disk index, so a later recovery
+				// would miss it.
 				if x, there := found.At(m.Offset); there && x.Where.Before(m.Where) {
 					found.Forget(m.Offset, m.Offset+1, nil, nil)
 				}
@@ -376,8 +378,8 @@ func (r *Recovery) findMessages() {
 	}
 }
 
-// Finish returns the recovered Core, and appends to fx the effects that must complete
-// before it can serve clients. From then on, the driver must call Step.
+// Finish returns the recovered Core, and appends to fx the I/O that must complete before it
+// can serve clients. From then on, the caller must pass every event to Step.
 func (r *Recovery) Finish(now step.Time, fx *step.Effects) (*Core, error) {
 	if r.failed != nil {
 		return nil, r.failed
@@ -427,7 +429,7 @@ func (c *Core) startServing(now step.Time, fx *step.Effects) {
 func (c *Core) checkWhole() error {
 	for i, g := range c.Groups {
 		if !c.consensus.Replica(uint32(i + 1)).IsWhole() {
-			continue // Later entries will finish the missing messages.
+			continue // Messages may be missing after a snapshot, until later entries mark them as finished.
 		}
 		for _, p := range g.Partitions {
 			first := p.Messages.First(p.Next)

@@ -98,7 +98,7 @@ func TestDamageWhereNothingIsNeededStopsNobody(t *testing.T) {
 		p, cl := r.dial(), r.consumer("t", "ch", 100)
 		fill := func(until func() bool) {
 			for !until() {
-				p.publish("t", strings.Repeat("x", 2500)) // Too few messages for index pages, so all files are alike.
+				p.publish("t", strings.Repeat("x", 2500)) // Too few messages to need an on-disk index, so all files have the same size.
 			}
 		}
 		fill(func() bool { return r.core.writer.Current().Seq == 2 })
@@ -242,8 +242,9 @@ func TestGracefulStopOnAFullDisk(t *testing.T) {
 	}
 }
 
-// A file normally starts with a list of the previous file's messages. The list is omitted if
-// it would be as large as the messages, or each file would be larger than the one before.
+// A journal file normally starts with an index of the previous file's messages. The index
+// is omitted if it would be as large as the messages. Otherwise each file would be larger
+// than the one before.
 func TestFilesOfTinyMessagesDoNotGrow(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 16 << 10})
 	r.unlisted = true
@@ -305,7 +306,8 @@ func TestDamagedLists(t *testing.T) {
 	}
 }
 
-// Recovery detects a gap in a file's list of messages, and then reads every file in full.
+// Recovery detects that a file's on-disk index lacks a message, and then reads every file
+// in full.
 func TestListThatLacksAMessage(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 4 << 10})
 	r.consumer("t", "ch", 0)

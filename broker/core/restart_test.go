@@ -221,8 +221,8 @@ func TestRewritesWhatMayNotBeDurable(t *testing.T) {
 	}
 }
 
-// A FIN that arrives while a channel's progress entry is pending is recorded in the next one,
-// even if the node is otherwise idle.
+// A FIN that arrives while an entry with the channel's delivery progress is being committed
+// is recorded in the next such entry, even if the node is otherwise idle.
 func TestLedgerGoesOnAfterItsCommit(t *testing.T) {
 	r := newRig(t, step.Config{})
 	c := r.consumer("t", "ch", 1)
@@ -254,11 +254,11 @@ func TestGroupCommit(t *testing.T) {
 	if len(r.changes) != 2 || r.changes[0].Kind != step.FxWrite || r.changes[1].Kind != step.FxSync {
 		t.Fatalf("disk effects: %+v", r.changes)
 	}
-	r.work() // write
+	r.work() // Perform the write.
 	if len(p.notices) != 0 {
 		t.Fatal("acknowledged before the sync")
 	}
-	r.work() // sync
+	r.work() // Perform the sync.
 	if len(p.notices) != 1 {
 		t.Errorf("%d publishes are acknowledged with the first sync, want the one in its batch", len(p.notices))
 	}
@@ -378,7 +378,7 @@ func TestStopBeforeReady(t *testing.T) {
 	}
 }
 
-// The same events produce byte-identical effects.
+// The broker is deterministic: the same events produce byte-identical output.
 func TestSameInputSameBytes(t *testing.T) {
 	run := func() (uint64, int) {
 		r := newRig(t, step.Config{FileSize: 8 << 10, CacheBytes: 200})

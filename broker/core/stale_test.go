@@ -50,8 +50,8 @@ func TestStaleLeaderClosesNoNewChannel(t *testing.T) {
 	wantBodies(t, c.finishAll(c.consumer(c.leader(1), 10)), "a")
 }
 
-// replaceLeader makes node by the leader of the metadata group, while node old, which gets
-// no frames from it, still believes that it leads.
+// replaceLeader elects a new leader of the metadata group. The old leader gets no frames
+// from the new one, and so still believes that it leads.
 func (c *rigs) replaceLeader(old, by uint64) {
 	c.t.Helper()
 	for !c.nodes[by].core.View(0).Leads {

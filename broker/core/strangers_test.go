@@ -13,7 +13,8 @@ import (
 	"pestle/broker/step"
 )
 
-// A node that was never in the cluster can neither depose a leader nor retire a member.
+// A node that was never in the cluster can neither depose a leader nor make a member
+// believe that it was removed.
 func TestStrangerIsNotBelieved(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")

@@ -22,10 +22,10 @@ type GroupView struct {
 	LastTerm uint64 // Term of the entry at Last.
 	Held     uint64 // On a leader, the last entry that it had when elected or has written since; otherwise 0.
 	Chain    uint64 // Hash of all entries up to Applied. It is equal on nodes that applied the same entries.
-	Whole    bool   // The node has every message that its state needs. If false, entries after Applied finish the missing ones.
+	Whole    bool   // The node stores every unfinished message. This can be false just after a snapshot.
 	Vote     uint64 // ID of the node that this node voted for in Term; 0 if none.
 	GaveTerm uint64 // Term of the last vote granted to another node since this node started; 0 if none.
-	Gave     uint64 // ID of the node that received the vote of GaveTerm.
+	Gave     uint64 // ID of the node that this node voted for in GaveTerm.
 }
 
 // GroupCount returns the number of groups that the node knows, including the metadata
@@ -50,14 +50,14 @@ func (c *Core) View(group uint32) GroupView {
 // the slice.
 func (c *Core) Voters(group uint32) []uint64 { return c.consensus.Replicas[group].Log.Conf.Voters }
 
-// LogTime returns the current log time of a data group according to this node, and the
+// LogTime returns the current time on a data group's clock according to this node, and the
 // latest timestamp of any applied entry.
 func (c *Core) LogTime(group uint32) (now, applied int64) {
 	return c.consensus.Replicas[group].Clock.At(c.Now), c.Group(group).LogTime
 }
 
-// Stored calls each with the checksum of every message that a data group has stored since
-// the previous call. The next map holds the next offset of each partition, and Stored
+// Stored passes to the callback the checksum of every message that a data group has stored
+// since the previous call. The map holds the next offset of each partition, and Stored
 // updates it.
 func (c *Core) Stored(group uint32, next map[uint32]uint64, each func(sum uint32)) {
 	for _, p := range c.Group(group).Partitions {
@@ -89,7 +89,8 @@ type Body struct {
 }
 
 // Bodies returns the locations of a data group's message bodies that are not in memory. If
-// read cannot return a message's index page, the location of that page is listed instead.
+// a message's on-disk index page is unreadable, the location of that page is listed
+// instead.
 func (c *Core) Bodies(group uint32, read index.Reader) (list []Body) {
 	for _, p := range c.Group(group).Partitions {
 		p.Messages.Inspect(read, func(m index.Message) {
@@ -173,8 +174,9 @@ func (c *Core) Finished() (done, written map[uint32]int64) { return c.delivery.F
 // TakesPart reports whether the node votes and acknowledges.
 func (c *Core) TakesPart() bool { return c.peers.Identity.Born && c.Quarantine == "" }
 
-// Quarantined returns the reason why the node is quarantined, or "" if it is not.
+// Quarantined returns the reason why the node is permanently excluded from Raft, or "" if
+// it is not.
 func (c *Core) Quarantined() string { return c.Quarantine }
 
-// Stats returns one consistent snapshot, as ReqStats does.
+// Stats returns a consistent snapshot of the statistics of the node and all of its topics.
 func (c *Core) Stats() *step.Stats { return c.stats("", "") }

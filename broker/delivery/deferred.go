@@ -1,7 +1,7 @@
 package delivery
 
-// deferred is a message that becomes due at the log time at. There can be millions, so it
-// takes only 16 bytes and has no pointers.
+// deferred is a message that waits for its due time, on the Raft group's clock. There can
+// be millions, so it takes only 16 bytes and has no pointers.
 type deferred struct {
 	at     int64
 	packed uint64 // message offset in the high 48 bits, delivery count in the low 16 bits

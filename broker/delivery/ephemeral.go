@@ -20,16 +20,16 @@ import (
 const reconnectGrace = 120_000 * step.Millisecond
 
 // Joined returns the topic's channel with the given name, and whether this node's clients
-// can subscribe to it. The channel must exist and, if it is ephemeral, this incarnation of
-// the node must have joined it.
+// can subscribe to it. The channel must exist. If it is ephemeral, this node must also have
+// registered in the metadata, since its last start, as having clients on it.
 func (c *Delivery) Joined(t *state.Topic, name string) (info state.ChannelInfo, ok bool) {
 	info, exists := t.Channel(name)
 	j := info.JoinOf(c.Config.Node)
 	return info, exists && (!state.IsEphemeral(name) || j.Number != 0 && j.Life == c.Config.Salt)
 }
 
-// LeaveEmpty proposes that this node leave an ephemeral channel, if the channel has no
-// consumers here.
+// LeaveEmpty proposes to unregister this node from an ephemeral channel, if the channel has
+// no consumers here. The channel is deleted when no node is registered.
 func (c *Delivery) LeaveEmpty(ch *Channel) {
 	t := c.Meta.ByName[ch.part.Topic]
 	if t == nil || len(ch.consumers) > 0 {
@@ -45,16 +45,16 @@ func (c *Delivery) LeaveEmpty(ch *Channel) {
 	c.consensus.Propose(proposal.Proposal{Kind: state.KindChannelLeave, Payload: e.Encode(), Essential: true})
 }
 
-// awaitClients starts the grace period in which clients can connect or reconnect to an
-// ephemeral channel before this node leaves it.
+// awaitClients starts the grace period for which this node keeps an ephemeral channel alive
+// without clients, so that they can connect or reconnect.
 func (c *Delivery) awaitClients(ch *Channel) {
 	if state.IsEphemeral(ch.State.Name) {
 		c.Deadlines.Set(&ch.empty, c.Now.Mono+reconnectGrace, emptyTimer{c, ch})
 	}
 }
 
-// emptyTimer fires at the end of an ephemeral channel's grace period. The node then leaves
-// the channel if it has no consumers.
+// emptyTimer fires at the end of an ephemeral channel's grace period. If the channel still
+// has no consumers here, the node stops keeping it alive.
 type emptyTimer struct {
 	c  *Delivery
 	ch *Channel

@@ -41,8 +41,9 @@ func (ch *Channel) miscounted() string {
 	if inFlight != ch.inFlight {
 		return fmt.Sprintf("%d messages are in flight, but the counter says %d", inFlight, ch.inFlight)
 	}
-	// Every unfinished message must be in exactly one place: in Items, in the deferred
-	// heap, or in the log ahead of the cursor. A corrupt message is in none of them.
+	// Every unfinished message must be in exactly one place: in ch.Items, in the deferred
+	// heap, or in the part of the partition that the channel has not read yet. A corrupt
+	// message is in none of them.
 	places := int64(len(ch.Items) + len(ch.deferred))
 	for o := ch.State.Floor(); o < ch.part.End(); o = ch.State.Finished.Next(o + 1) {
 		m, stored := ch.part.Messages.At(o)

@@ -29,7 +29,7 @@ func (p *Probe) Follow(now step.Time, entries []*pb.Entry) {
 	}
 }
 
-// Synced tells the probe that the leader's journal is durable up to the index upTo.
+// Synced records that the leader's journal is durable up to the log index upTo.
 func (p *Probe) Synced(now step.Time, upTo uint64, fx *step.Effects) {
 	if p.index != 0 && p.durable == 0 && upTo >= p.index {
 		p.durable = now.Mono

@@ -31,7 +31,8 @@ func (t *Taken) WhyNot(seq uint64) string {
 	return ""
 }
 
-// Forget discards the refusals up to sequence number known, which the sender has confirmed.
+// Forget discards the refusals up to the given sequence number, because the sender has
+// confirmed that it received them.
 func (t *Taken) Forget(known uint64) {
 	t.refused = slices.DeleteFunc(t.refused, func(r refusal) bool { return r.seq <= known })
 }

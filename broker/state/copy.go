@@ -8,8 +8,9 @@ import (
 	"pestle/broker/journal"
 )
 
-// Copy is a message together with its body. Copies are sent between nodes, and are written
-// to a journal that lacks the original publish entry or is about to drop it.
+// Copy is a message together with its body. Copies are sent between nodes. They are also
+// written to the journal when the message's publish entry is not there, or is about to be
+// removed by compaction.
 type Copy struct {
 	index.Message
 	Content []byte
@@ -22,7 +23,7 @@ const maxPreallocated = 4096 // most copies that DecodeCopies preallocates
 
 // AppendCopies encodes messages of one partition, which must be sorted by offset, and
 // appends them to dst. The encoding is the version and the partition, and then for each
-// message: the gap from the previous offset, log time, due time, size, CRC-32C of the body
+// message: the gap from the previous offset, timestamp, due time, size, CRC-32C of the body
 // (4 bytes) and body.
 func AppendCopies(dst []byte, partition uint32, list []Copy) []byte {
 	dst = codec.AppendUint(append(dst, Version), uint64(partition))
@@ -37,7 +38,8 @@ func AppendCopies(dst []byte, partition uint32, list []Copy) []byte {
 }
 
 // DecodeCopies decodes the output of AppendCopies and appends the messages to list, which
-// may be nil. at is the position of the input in the journal.
+// may be nil. It computes the bodies' journal positions from the given position of the
+// input.
 func DecodeCopies(in []byte, at journal.Position, list []Copy) (partition uint32, copies []Copy, err error) {
 	d := NewDecoder(in)
 	partition = d.Uint32()

@@ -7,18 +7,22 @@ import (
 	"pestle/broker/journal"
 )
 
-// DeadLetter is the level 2 entry that gives up on a message: in one step, it finishes the
-// message on its channel and appends a copy to another partition of the same group. The
-// entry carries the copy, because applying an entry never reads the disk. It has no effect
-// if the message is no longer waiting, the epoch has changed, or the target is gone or full.
+// DeadLetter is the log entry that moves a message to a dead-letter partition of the same
+// group. It atomically finishes the message on its channel and appends a copy to that
+// partition. The entry carries the copy, because applying an entry never reads the disk. It
+// needs feature level 2.
+//
+// It has no effect if the message is already finished, the channel has been repositioned
+// (its epoch has changed), or the target partition is gone or full.
 type DeadLetter struct {
-	LogTime            int64 // set by Stamp
+	LogTime            int64 // timestamp, which the leader fills in
 	Partition, Channel uint32
 	Epoch              uint32
 	Offset             uint64
 	Target             uint32 // ID of the partition that receives the copy
-	// Stored and Sum are the result of Content.Seal. Headers of the copy hold its origin,
-	// the reason and the failure count.
+	// Stored is the encoded dead-letter message and Sum is its checksum; see Content.Seal.
+	// Its headers say where the message came from, why it was given up and how often it
+	// failed.
 	Stored []byte
 	Sum    uint32
 }
@@ -43,8 +47,9 @@ func decodeDeadLetter(in []byte) (DeadLetter, error) {
 	return e, d.End()
 }
 
-// deadLetter applies the entry, whose payload has size bytes and is at where in the journal.
-// The result's Partition is the target, or nil if the entry had no effect.
+// deadLetter applies a dead-letter entry, given the size and the journal position of its
+// payload. The result's Partition is the one that received the message, or nil if the entry
+// had no effect.
 func (g *Group) deadLetter(e DeadLetter, size int, where journal.Position) Applied {
 	g.LogTime = max(g.LogTime, e.LogTime)
 	p, target := g.Partition(e.Partition), g.Partition(e.Target)

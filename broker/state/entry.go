@@ -24,7 +24,7 @@ const (
 	KindDelete        = 11 // for the metadata group; the payload is a Deletion
 	KindControl       = 12 // the payload is a Control
 
-	// The remaining kinds need Level2. Kinds up to 30 are available.
+	// The remaining entry kinds need feature level 2. New kinds may use numbers up to 30.
 	KindLevel      = 13 // for the metadata group; the payload is a LevelRaise
 	KindSetting    = 14 // for any group
 	KindDeadLetter = 15
@@ -57,7 +57,7 @@ type MembersChange struct {
 const (
 	MemberReplace = 1
 	MemberDrain   = 2
-	MemberServe   = 3 // undoes MemberDrain
+	MemberServe   = 3 // undoes MemberDrain: the node may be a leader again
 )
 
 // Encode returns the payload of the entry.
@@ -76,9 +76,9 @@ func decodeMembersChange(in []byte) (MembersChange, error) {
 }
 
 // ChannelCreate is the entry that adds a channel to a topic, unless a channel of that name
-// exists. It assigns the channel's ID and its position among the topic's channels. If the
-// channel is ephemeral, Node also joins it, unless Node has already joined in the
-// incarnation that Life identifies.
+// exists. It assigns the channel's ID and its position among the topic's channels. For an
+// ephemeral channel, it also records that Node has clients on it, once per incarnation
+// (Life) of that node.
 type ChannelCreate struct {
 	Topic, Name string
 	Node, Life  uint64
@@ -97,8 +97,9 @@ func decodeChannelCreate(in []byte) (ChannelCreate, error) {
 }
 
 // ChannelLeave is the entry that records that a node no longer has clients on an ephemeral
-// channel. The channel is deleted if no other node has any. The entry has no effect if no
-// Join has the given number.
+// channel. The channel is deleted if no other node has any. Join is the number that the
+// node got when it registered its clients; the entry has no effect if that registration is
+// gone.
 type ChannelLeave struct {
 	Topic         string
 	Channel, Join uint32
@@ -178,7 +179,7 @@ type Attempts struct {
 	Count  uint16
 }
 
-// DueTime is when a requeued message is to be delivered, in log time.
+// DueTime is when a requeued message is to be delivered, on the Raft group's clock.
 type DueTime struct {
 	Offset uint64
 	At     int64
@@ -211,8 +212,8 @@ func decodeSpans(d *codec.Decoder) []Span {
 	return spans
 }
 
-// decodeOffset reads the next offset of an ascending, gap-encoded list. from is the
-// previous offset plus 1.
+// decodeOffset reads the next offset of an ascending list that is encoded as gaps. The
+// caller passes the previous offset plus 1.
 func decodeOffset(d *codec.Decoder, from uint64) uint64 {
 	o := from + d.Uint()
 	if d.Err == nil && (o < from || o >= MaxOffset) {
@@ -276,12 +277,12 @@ const (
 	RecordSnapshot   = 34 // a group's whole state, received from another node; replaces the local state
 	RecordMessages   = 35 // messages fetched from another node or moved by compaction; see AppendCopies
 	RecordIdentity   = 36 // this node's identity and the peers that it has met
-	RecordListing    = 37 // index of the messages in the previous journal file; see package storage
-	RecordPages      = 38 // pages with the exact file positions of the messages in a RecordListing; see package index
+	RecordListing    = 37 // directory of the on-disk index of the previous journal file's messages
+	RecordPages      = 38 // pages of the on-disk message index, with the exact position of each message
 )
 
-// Stamp writes into a publish or dead-letter entry the log time at which the leader
-// accepted it. Other kinds of entries are left unchanged.
+// Stamp sets the timestamp of an encoded publish or dead-letter entry to the time at which
+// the leader accepted it. Other kinds of entries are left unchanged.
 func Stamp(kind uint8, payload []byte, log int64) {
 	if StoresMessages(kind) && len(payload) >= publishBody {
 		binary.LittleEndian.PutUint64(payload[1:], uint64(log))
@@ -291,12 +292,13 @@ func Stamp(kind uint8, payload []byte, log int64) {
 // StoresMessages reports whether entries of the given kind add messages to a partition.
 func StoresMessages(kind uint8) bool { return kind == KindPublish || kind == KindDeadLetter }
 
-// IsStamped reports whether records of the given kind carry their group's log time.
+// IsStamped reports whether records of the given kind carry a timestamp from their Raft
+// group's clock.
 func IsStamped(kind uint8) bool {
 	return StoresMessages(kind) || kind == KindLedger || kind == RecordSnapshot
 }
 
-// StampOf returns the log time that an entry carries, or 0 if it carries none.
+// StampOf returns an entry's timestamp, or 0 if it has none.
 func StampOf(kind uint8, payload []byte) int64 {
 	switch kind {
 	case KindPublish, KindDeadLetter:
@@ -314,9 +316,9 @@ func StampOf(kind uint8, payload []byte) int64 {
 // MaxAddress is the maximum length of a node's address, in bytes.
 const MaxAddress = 255
 
-// CheckForwarded validates an entry that another node has forwarded. longest is the maximum
-// delay of a deferred publish, in ns. It refuses the kinds that only a group's leader
-// proposes.
+// CheckForwarded validates an entry that another node has forwarded. It refuses the kinds
+// that only a group's leader proposes. The last argument is the maximum delay of a deferred
+// publish, in ns.
 func CheckForwarded(group uint32, kind uint8, payload []byte, longest int64) error {
 	switch kind {
 	case KindLedger, KindLevel, KindDeadLetter, KindSeek:
@@ -326,8 +328,8 @@ func CheckForwarded(group uint32, kind uint8, payload []byte, longest int64) err
 }
 
 // CheckEntry validates an entry before a leader appends it to the log, so that a malformed
-// entry is never committed. The entry must already have its timestamp. longest is the
-// maximum delay of a deferred publish, in ns.
+// entry is never committed. The entry must already have its timestamp. The last argument is
+// the maximum delay of a deferred publish, in ns.
 //
 // It does not check that the entry's partition exists. The partition may be opened by an
 // earlier entry that a leader with a slow disk has not applied yet.

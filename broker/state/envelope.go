@@ -26,7 +26,8 @@ type Content struct {
 // Header is one header of a message. A name may occur more than once.
 type Header struct{ Name, Value []byte }
 
-// The flags of an envelope. Each but the last announces an optional field.
+// The flags of an envelope, the stored form of a message that has more than a body. Each
+// flag but the last says that an optional field is present.
 const (
 	hasKey = 1 << iota
 	hasHeaders
@@ -63,17 +64,19 @@ func (c Content) Seal() (stored []byte, sum uint32) {
 	return stored, index.EnvelopeSum(stored)
 }
 
-// Open is the inverse of Content.Seal. The result refers to stored.
+// Open decodes a stored message; it is the inverse of Content.Seal. The result aliases the
+// input.
 func Open(stored []byte, sum uint32) Content {
 	if index.IsEnvelope(stored, sum) {
-		if c, err := decodeEnvelope(stored); err == nil { // an entry with a malformed envelope is never applied
+		if c, err := decodeEnvelope(stored); err == nil { // cannot fail for a stored message, because entries are validated before they are applied
 			return c
 		}
 	}
 	return Content{Body: stored}
 }
 
-// BodyOf returns Open(stored, sum).Body. It is cheaper for a message that has no envelope.
+// BodyOf returns the body of a stored message. It is cheaper than Open for a message that
+// has only a body.
 func BodyOf(stored []byte, sum uint32) []byte {
 	if len(stored) == 0 || stored[0] != index.EnvelopeMagic {
 		return stored

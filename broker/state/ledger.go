@@ -11,15 +11,16 @@ import (
 type Ledger struct {
 	Partition uint32
 	Channel   uint32
-	AsOf      int64      // log time when the entry was proposed, in ns
+	AsOf      int64      // time on the Raft group's clock when the entry was proposed, in ns
 	Watermark uint64     // every message delivered so far has an offset below this
 	Finished  []Span     // newly finished offsets, ascending; encoded as gaps and lengths
 	Attempts  []Attempts // delivery counts of 2 or more, by ascending offset; offsets are encoded as gaps
 	Due       []DueTime  // due times of requeued messages, by ascending offset; offsets are encoded as gaps
 
-	// Level selects the entry's form. The fields after it are encoded only from Level2 on.
+	// Level is the feature level whose format the entry uses. The following fields are
+	// encoded only from level 2 on.
 	Level    Level
-	Epoch    uint32     // the entry has no effect unless this is the channel's current epoch
+	Epoch    uint32     // the entry is ignored unless this equals the channel's epoch, which changes with each Seek
 	Failures []Failures // by ascending offset
 	Expired  []Span     // offsets that are given up without having been finished by a consumer
 }
@@ -29,7 +30,7 @@ type Ledger struct {
 type Failures struct {
 	Offset uint64
 	Count  uint32
-	First  int64 // log time of the first failure, in ns
+	First  int64 // time of the first failure on the Raft group's clock, in ns
 }
 
 // Encode returns the payload of the entry.
@@ -45,7 +46,7 @@ func (e Ledger) Encode() []byte {
 	return appendSpans(appendFailures(codec.AppendUint(dst, uint64(e.Epoch)), e.Failures), e.Expired)
 }
 
-// DecodeLedger reads the payload of a KindLedger of either level.
+// DecodeLedger decodes a delivery progress entry in the format of any feature level.
 func DecodeLedger(in []byte) (Ledger, error) {
 	d, level := NewLevelDecoder(in)
 	e := Ledger{Level: level, Partition: d.Uint32(), Channel: d.Uint32(), AsOf: d.Int(), Watermark: d.Uint()}
@@ -171,7 +172,8 @@ func (g *Group) finish(p *Partition, ch *Channel, s Span) (n uint64) {
 	return n
 }
 
-// stale describes the first part of a ledger entry that is late or repeated, or returns "".
+// stale describes the first part of a delivery progress entry that is outdated or was
+// already applied to the channel, or returns "".
 func (ch *Channel) stale(e Ledger) string {
 	if e.Watermark < ch.Watermark || e.AsOf < ch.AsOf {
 		return fmt.Sprintf("watermark %d at time %d comes after watermark %d at time %d", e.Watermark, e.AsOf, ch.Watermark, ch.AsOf)

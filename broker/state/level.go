@@ -8,16 +8,17 @@ import (
 )
 
 // Level is a cluster feature level: the set of formats that every member is known to read.
-// Code that proposes an entry or sends a frame looks at the level. Code that applies an
-// entry looks only at the entry's own version byte, because a data group cannot read the
-// metadata, and an entry of an older form may be committed long after the level was raised.
+// Code that proposes an entry or sends a frame checks the level. Code that applies an entry
+// checks only the entry's own version byte. A data group cannot read the level from the
+// metadata, and an entry in an older format may be committed long after the level was
+// raised.
 type Level = uint8
 
 // The feature levels.
 const (
 	// Level1 is exactly what release 4a60afa reads and writes.
 	Level1 Level = 1
-	// Level2 adds the payloads that start with Version2.
+	// Level2 adds the entry and record formats whose first byte is the constant Version2.
 	Level2 Level = 2
 	// MaxLevel is the highest level that this release supports.
 	MaxLevel = Level2
@@ -26,8 +27,8 @@ const (
 // The values of the first byte of an entry or journal record. A number is never reused:
 // 1 belongs to release 65b9c6a, and unreleased builds wrote 2 and 4. The next free one is 6.
 const (
-	Version  = 3 // a payload that every level can read
-	Version2 = 5 // a payload that needs Level2
+	Version  = 3 // a payload that is valid at every feature level
+	Version2 = 5 // a payload that needs feature level 2
 )
 
 // ErrNewer is wrapped by the error for data that only a newer release can read.
@@ -41,21 +42,23 @@ func LevelOf(payload []byte) Level {
 	return Level1
 }
 
-// NewDecoder returns a decoder positioned after the version byte of a payload that has only
-// a level 1 form.
+// NewDecoder checks the version byte of a payload whose format has not changed since
+// feature level 1, and returns a decoder for the rest.
 func NewDecoder(in []byte) *codec.Decoder { return decoderOf(in, Version) }
 
-// newDecoder2 is like NewDecoder for a payload that has only a level 2 form.
+// newDecoder2 is like NewDecoder for a kind of payload that was introduced at feature level
+// 2.
 func newDecoder2(in []byte) *codec.Decoder { return decoderOf(in, Version2) }
 
-// NewLevelDecoder is like NewDecoder for a payload that has a form for each level. It also
-// returns the level of the form that it found.
+// NewLevelDecoder is like NewDecoder for a payload whose format differs between feature
+// levels. It also returns the level of the format that it found.
 func NewLevelDecoder(in []byte) (*codec.Decoder, Level) {
 	level := LevelOf(in)
 	return decoderOf(in, VersionOf(level)), level
 }
 
-// VersionOf returns the version byte of the payloads that a level introduced.
+// VersionOf returns the version byte of the payload formats that a feature level
+// introduced.
 func VersionOf(level Level) byte {
 	if level >= Level2 {
 		return Version2
@@ -75,7 +78,8 @@ func decoderOf(in []byte, version byte) *codec.Decoder {
 	return d
 }
 
-// DecodeLevel reads a feature level of 2 or more. A level above highest fails with ErrNewer.
+// DecodeLevel reads a feature level of 2 or more. A level above the given maximum fails
+// with ErrNewer.
 func DecodeLevel(d *codec.Decoder, highest Level) Level {
 	level := d.Byte()
 	switch {

@@ -16,13 +16,14 @@ import (
 
 type encoder interface{ Encode() []byte }
 
-// runOf is one run of a level 2 publish entry.
+// runOf is the messages of one publish command, with their header.
 type runOf struct {
 	Run
 	messages []Content
 }
 
-// runsOf encodes a level 2 publish entry for partition 1, with log time 5.
+// runsOf encodes publish commands as one entry for partition 1, with timestamp 5, in the
+// format of feature level 2.
 type runsOf []runOf
 
 func (runs runsOf) Encode() []byte {
@@ -48,8 +49,8 @@ func plain(bodies ...string) (list []Content) {
 
 func keyed(key, body string) Content { return Content{Key: []byte(key), Body: []byte(body)} }
 
-// level2Entries has an example of every level 2 entry, with its encoding, which must never
-// change.
+// level2Entries returns an example of every entry that feature level 2 introduced, with its
+// encoding, which must never change.
 func level2Entries() []struct {
 	kind  uint8
 	entry encoder
@@ -196,7 +197,7 @@ func TestDeadLetterMovesAMessageOnce(t *testing.T) {
 	e := DeadLetter{LogTime: 9, Partition: 1, Channel: 1, Offset: 2, Target: 3}
 	e.Stored, e.Sum = Content{Headers: []Header{{[]byte("origin"), []byte("t")}}, Body: []byte("2")}.Seal()
 	f.do(KindDeadLetter, e)
-	f.wantWaiting(1, "1234") // The target does not exist.
+	f.wantWaiting(1, "1234") // Nothing changed, because the dead-letter partition does not exist.
 	e.Target = 2
 	f.do(KindDeadLetter, e)
 	f.do(KindDeadLetter, e)
@@ -294,7 +295,7 @@ func TestMetadataAtLevel2(t *testing.T) {
 }
 
 func TestCheckpointSectionsThatAreRefused(t *testing.T) {
-	rest := []byte{0, 0} // log time and partition count
+	rest := []byte{0, 0} // the group's clock and its partition count
 	for want, head := range map[string][]byte{
 		"section 9: unknown tag":       {Version2, tagLevel, 1, 2, 9, 1, 0, 0},
 		"section 1 is out of order":    {Version2, tagLevel, 1, 2, tagLevel, 1, 2, 0},
@@ -309,7 +310,8 @@ func TestCheckpointSectionsThatAreRefused(t *testing.T) {
 	}
 }
 
-// Any content survives Seal and Open, including a plain body that looks like an envelope.
+// Any message survives encoding and decoding, including a plain body that looks like the
+// encoding of a message with a key or headers.
 func FuzzEnvelope(f *testing.F) {
 	f.Add([]byte("key"), []byte("body"), int64(-1), uint8(0xff))
 	f.Add([]byte{}, []byte{index.EnvelopeMagic, hasKey, 1, 'k', 'v'}, int64(0), uint8(0))
@@ -328,12 +330,13 @@ func FuzzEnvelope(f *testing.F) {
 		if diff := cmp.Diff(c, Open(stored, sum)); diff != "" || !index.Intact(stored, sum) || !bytes.Equal(BodyOf(stored, sum), c.Body) {
 			t.Errorf("(-sealed +opened):\n%s", diff)
 		}
-		Open(body, index.EnvelopeSum(body)) // A malformed envelope must not panic.
+		Open(body, index.EnvelopeSum(body)) // Malformed input with a valid checksum must not panic.
 	})
 }
 
-// An entry that passes the leader's check applies, unless it is a ledger entry about offsets
-// that do not exist, and the result survives a checkpoint.
+// An entry that passes the leader's validation can be applied, and the resulting state
+// survives a checkpoint. The only exception is a delivery progress entry about offsets that
+// do not exist.
 func FuzzCheckedEntriesApply(f *testing.F) {
 	for _, e := range level2Entries() {
 		f.Add(e.kind, e.entry.Encode())
@@ -363,7 +366,7 @@ func FuzzCheckpoints(f *testing.F) {
 	g, m := newFixture(f), NewMetadata()
 	m.Groups = 2
 	for _, e := range level2Entries() {
-		_, _ = g.Apply(e.kind, e.entry.Encode(), journal.Position{File: 1}) // each entry suits only one of the two
+		_, _ = g.Apply(e.kind, e.entry.Encode(), journal.Position{File: 1}) // each entry is valid for either the data group or the metadata, so one call fails
 		_, _ = m.Apply(e.kind, e.entry.Encode())
 		f.Add(g.Checkpoint())
 		f.Add(m.Checkpoint())
@@ -380,7 +383,8 @@ func FuzzCheckpoints(f *testing.F) {
 	})
 }
 
-// Release 4a60afa could commit a delay that overflows, and then never started again.
+// Release 4a60afa could commit a publish whose delay overflows the due time, and then never
+// started again. Such an entry must now be applied, with the due time capped.
 func TestCommittedOverflowIsSaturated(t *testing.T) {
 	e := publishOf{Partition: 1, LogTime: 1.8e18, delay: 9e18, bodies: []string{"x"}}
 	if err := CheckEntry(1, KindPublish, e.Encode(), math.MaxInt64); err == nil {

@@ -7,7 +7,7 @@ import (
 	"pestle/broker/codec"
 )
 
-// KindMembership is the kind of a Membership entry. It needs Level2.
+// KindMembership is the kind of a Membership entry. It needs feature level 2.
 const KindMembership = 17
 
 // Membership is the metadata entry that adds a node, removes one, or records a node's new
@@ -21,7 +21,7 @@ type Membership struct {
 // The values of Membership.Verb.
 const (
 	MembershipAdd    = 1 // has no effect if the ID is or was in use
-	MembershipRemove = 2 // has no effect on the last member, which two concurrent removals could otherwise remove
+	MembershipRemove = 2 // has no effect on the last member, so that concurrent removals cannot empty the cluster
 	MembershipMove   = 3
 )
 

@@ -119,8 +119,8 @@ func (s *Offsets) Next(o uint64) uint64 {
 	return o
 }
 
-// nextIn returns the first offset ≥ o that is in the set. If there is no such offset, it
-// returns the argument none.
+// nextIn returns the first offset ≥ o that is in the set, or the second argument if there
+// is no such offset.
 func (s *Offsets) nextIn(o, none uint64) uint64 {
 	if x := s.after(o); x != nil {
 		return max(o, x.Lo)

@@ -75,7 +75,8 @@ func TestOffsetsInAnyOrder(t *testing.T) {
 	}
 }
 
-// Unneeded, which works on spans, must agree with Needs, which checks single messages.
+// Partition.Unneeded, which lists the offset ranges that no channel needs, must agree with
+// Partition.Needs, which checks single messages.
 func TestUnneeded(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		offset := func(label string) uint64 { return rapid.Uint64Range(0, 40).Draw(rt, label) }

@@ -14,9 +14,10 @@ type Placement struct{ Partition, Group uint32 }
 // MaxTopicPartitions is the maximum number of partitions of one topic.
 const MaxTopicPartitions = 1024
 
-// PartitionedCreate is the level 2 form of TopicCreate. It creates a topic with one
-// partition in each of the listed data groups; a group may be listed more than once. It has
-// no effect if the topic exists, a group does not, or too few partition IDs are left.
+// PartitionedCreate is the entry that creates a topic with one partition in each of the
+// listed data groups; a group may be listed more than once. It needs feature level 2. It
+// has no effect if the topic exists, a listed group does not exist, or too few partition
+// IDs are left.
 type PartitionedCreate struct {
 	Name   string
 	Groups []uint32
@@ -59,9 +60,10 @@ func (m *Metadata) createPartitioned(e PartitionedCreate) {
 	m.add(t)
 }
 
-// partitionsLeft returns the number of partition IDs that are still unused. Level 1 needs
-// the whole ID to fit into a message ID. From level 2 on, a message ID holds only the low 20
-// bits, which is enough to tell apart the messages of one subscription.
+// partitionsLeft returns the number of partition IDs that are still unused. At feature
+// level 1, the whole partition ID must fit into a message ID. From level 2 on, a message ID
+// holds only its low 20 bits, which is enough to distinguish the messages of one
+// subscription.
 func (m *Metadata) partitionsLeft() uint32 {
 	if m.Level >= Level2 {
 		return math.MaxUint32 - m.Partitions

@@ -11,11 +11,11 @@ import (
 
 // Sequence identifies the messages of an idempotent publish, so that a retry is stored only
 // once. A producer numbers its messages from 0 in each partition and epoch. An idempotency
-// key is a producer that sends only number 0.
+// key can be represented as a producer name that only ever sends number 0.
 type Sequence struct {
 	Producer string // 1 to MaxProducerName bytes
 	Epoch    uint32 // a higher epoch supersedes the producer's earlier ones
-	First    uint64 // number of the run's first message
+	First    uint64 // sequence number of the publish's first message
 }
 
 const (
@@ -38,11 +38,12 @@ func decodeSequence(d *codec.Decoder) Sequence {
 	return s
 }
 
-// Skipped describes a run of a publish entry that was not stored.
+// Skipped describes an idempotent publish that was committed but whose messages were not
+// stored.
 type Skipped struct {
-	Run    int // position of the run in its entry, from 0
+	Run    int // position of the publish command within its log entry, from 0
 	Reason SkipReason
-	Offset uint64 // for a Duplicate, the offset at which the producer's latest run was stored
+	Offset uint64 // for a Duplicate, the offset at which the producer's latest publish was stored
 }
 
 // SkipReason says why an idempotent publish was not stored.
@@ -55,11 +56,11 @@ const (
 	OutOfOrder                       // earlier messages of the producer are missing
 )
 
-// latestRun is the last run of a producer that a partition has stored.
+// latestRun describes the last publish command of a producer that a partition has stored.
 type latestRun struct {
 	Sequence
 	count   uint64
-	offset  uint64 // offset of the run's first message
+	offset  uint64 // offset of the publish's first message
 	logTime int64
 }
 
@@ -67,7 +68,8 @@ type latestRun struct {
 // an entry is applied, so every node and every later leader decides in the same way.
 type producers map[string]latestRun
 
-// admit decides whether a run is new. If so, it records that the run is stored at offset.
+// admit decides whether an idempotent publish is new. If so, it records that the publish is
+// stored at offset.
 func (all *producers) admit(r Run, offset uint64, logTime int64) (skipped Skipped, isNew bool) {
 	s := r.Sequence
 	if s.Producer == "" {
@@ -99,7 +101,7 @@ func (all *producers) put(x latestRun) {
 	(*all)[x.Producer] = x
 }
 
-// sorted returns the producers' latest runs, oldest first.
+// sorted returns each producer's latest publish, oldest first.
 func (all producers) sorted() []latestRun {
 	list := make([]latestRun, 0, len(all))
 	for _, name := range slices.Sorted(maps.Keys(all)) {

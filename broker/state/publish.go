@@ -23,27 +23,28 @@ import (
 // entry is read as a single run.
 type publish struct {
 	Partition uint32
-	LogTime   int64 // log time when the leader accepted the entry, in ns; the messages' timestamp
+	LogTime   int64 // the messages' timestamp: the group's clock when the leader accepted the entry, in ns
 	level     Level
-	delay     int64  // at level 1, the delay of all messages, in ns
-	longest   int64  // longest delay of any run, in ns
-	count     uint64 // number of messages in all runs
+	delay     int64  // in the format of feature level 1, the delay of all messages, in ns
+	longest   int64  // longest delay of any message in the entry, in ns
+	count     uint64 // total number of messages in the entry
 	entry     []byte
-	first     int // byte offset in entry of the first message (level 1) or run (level 2)
+	first     int // byte offset in the encoded entry at which its header ends
 }
 
-// publishBody is the byte offset in a publish entry of the fields after the version and log
-// time.
+// publishBody is the byte offset in a publish entry of the fields after the version and the
+// timestamp.
 const publishBody = 1 + 8
 
 // Run is the header of the messages of one publish command.
 type Run struct {
-	Delay    int64 // time from the entry's log time until delivery, in ns; 0 means no delay
+	Delay    int64 // time from the entry's timestamp until delivery, in ns; 0 means no delay
 	Count    uint64
 	Sequence Sequence // zero unless the publish is idempotent
 }
 
-// The flags of a run. Each announces an optional field.
+// The flags in the header of a publish command (a Run). Each says that an optional field is
+// present.
 const (
 	hasDelay = 1 << iota
 	hasSequence
@@ -52,14 +53,14 @@ const (
 
 // published is one message of a publish entry.
 type published struct {
-	Body []byte // the stored bytes; see Open
+	Body []byte // the message as stored, including any key and headers; Open decodes it
 	Sum  uint32
 	At   int   // byte offset of Body in the entry
-	Due  int64 // earliest log time for delivery, or 0 if the message is not deferred
+	Due  int64 // earliest delivery time on the group's clock, or 0 if the message is not deferred
 }
 
-// due returns the earliest log time at which messages with the given delay may be
-// delivered, or 0 if they are not deferred.
+// due returns the earliest time, on the group's clock, at which messages with the given
+// delay may be delivered, or 0 if they are not deferred.
 func (e *publish) due(delay int64) int64 {
 	if delay == 0 {
 		return 0
@@ -71,8 +72,9 @@ func (e *publish) due(delay int64) int64 {
 // commit such an entry. The margin leaves room for the arithmetic of timers.
 const latestDue = math.MaxInt64 - 1e12
 
-// PublishHead returns the header of a publish entry in the form of the given level. At level
-// 2 the delay is not part of it: it goes into each Run.
+// PublishHead returns the header of a publish entry in the format of the given feature
+// level. Level 2 ignores the delay, because it stores a delay for each publish command
+// instead.
 func PublishHead(level Level, partition uint32, delay int64) []byte {
 	dst := append(make([]byte, 0, 256), VersionOf(level))
 	dst = codec.AppendUint(binary.LittleEndian.AppendUint64(dst, 0), uint64(partition))
@@ -86,11 +88,13 @@ const (
 	// MessageHead is the maximum size in bytes of the length and checksum that precede each
 	// body in a publish entry.
 	MessageHead = binary.MaxVarintLen32 + 4
-	// RunHead is the maximum size in bytes of a Run without a Sequence.
+	// RunHead is the maximum size in bytes of the header of a publish command (a Run) that
+	// is not idempotent.
 	RunHead = 1 + binary.MaxVarintLen64 + binary.MaxVarintLen32
 )
 
-// Append starts a run in a level 2 publish entry. Exactly r.Count messages must follow.
+// Append adds the header of one publish command to an entry in the format of feature level
+// 2. Exactly r.Count messages must follow.
 func (r Run) Append(dst []byte) []byte {
 	idempotent := r.Sequence.Producer != ""
 	dst = codec.AppendUint(dst, codec.Bit(r.Delay != 0)*hasDelay|codec.Bit(idempotent)*hasSequence)
@@ -106,14 +110,15 @@ func (r Run) Append(dst []byte) []byte {
 // AppendMessage adds a message that has only a body to a publish entry.
 func AppendMessage(dst, body []byte) []byte { return AppendStored(dst, body, journal.Sum(body)) }
 
-// AppendStored adds the result of Content.Seal to a publish entry. An envelope needs level 2.
+// AppendStored adds a message that Content.Seal has encoded to a publish entry. A message
+// with more than a body needs feature level 2.
 func AppendStored(dst, stored []byte, sum uint32) []byte {
 	dst = binary.LittleEndian.AppendUint32(codec.AppendUint(dst, uint64(len(stored))), sum)
 	return append(dst, stored...)
 }
 
-// DecodePublish decodes a publish entry of either level. It does not copy the bodies: the
-// result refers to the input.
+// DecodePublish decodes a publish entry in the format of any feature level. It does not
+// copy the bodies: the result refers to the input.
 func DecodePublish(in []byte) (publish, error) {
 	d, level := NewLevelDecoder(in)
 	e := publish{LogTime: int64(d.Fixed64()), Partition: d.Uint32(), level: level, entry: in}
@@ -138,15 +143,16 @@ func DecodePublish(in []byte) (publish, error) {
 	return e, d.End()
 }
 
-// checkTimestamp fails d if a log time is negative.
+// checkTimestamp records a decoding error in d if the timestamp is negative.
 func checkTimestamp(d *codec.Decoder, logTime int64) {
 	if d.Err == nil && logTime < 0 {
 		d.Fail(fmt.Errorf("timestamp %d is out of range", logTime))
 	}
 }
 
-// checkDelay returns an error if a delay of the entry exceeds longest, or overflows when it
-// is added to the timestamp. Release 4a60afa cannot apply an entry that overflows.
+// checkDelay returns an error if a delay in the entry exceeds the given limit, or overflows
+// when it is added to the timestamp. The old release 4a60afa cannot apply an entry that
+// overflows.
 func (e *publish) checkDelay(longest int64) error {
 	switch {
 	case e.longest > longest:
@@ -157,7 +163,9 @@ func (e *publish) checkDelay(longest int64) error {
 	return nil
 }
 
-// checkEnvelope fails d if m is an envelope that is malformed or in a level 1 entry.
+// checkEnvelope validates a message that has more than a body, such as a key or headers. It
+// records an error in d if the message is malformed, or if the entry has the format of
+// feature level 1, which allows only bodies.
 func (e *publish) checkEnvelope(d *codec.Decoder, m published) {
 	if !index.IsEnvelope(m.Body, m.Sum) {
 		return
@@ -183,10 +191,10 @@ func (e *publish) Messages(yield func(published) bool) {
 	}
 }
 
-// runs returns a decoder that is positioned at the first run.
+// runs returns a decoder that is positioned at the entry's first publish command.
 func (e *publish) runs() codec.Decoder { return codec.Decoder{In: e.entry[e.first:]} }
 
-// nextRun reads the header of a run from the rest of the entry.
+// nextRun reads the header of the entry's next publish command.
 func (e *publish) nextRun(rest *codec.Decoder) Run {
 	if e.level == Level1 {
 		return Run{Delay: e.delay, Count: e.count}
@@ -216,7 +224,7 @@ func (e *publish) next(rest *codec.Decoder) published {
 }
 
 func (g *Group) publish(e publish, where journal.Position) Applied {
-	g.LogTime = max(g.LogTime, e.LogTime) // even if the topic is deleted, because the group's clocks follow LogTime
+	g.LogTime = max(g.LogTime, e.LogTime) // even if the topic is deleted, because every node sets its clock for the group from this field
 	p := g.Partition(e.Partition)
 	if p == nil {
 		return Applied{}
@@ -242,7 +250,8 @@ func (g *Group) publish(e publish, where journal.Position) Applied {
 	return done
 }
 
-// store appends a message to a partition. where is the position of its entry in the journal.
+// store appends a message to a partition, given the journal position of the message's
+// entry.
 func (g *Group) store(p *Partition, x published, logTime int64, where journal.Position) {
 	m := index.Message{
 		Offset:  p.Next,

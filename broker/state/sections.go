@@ -8,16 +8,17 @@ import (
 	"pestle/broker/codec"
 )
 
-// A level 2 checkpoint is the version byte, a list of tagged sections that ends with tag 0,
-// and then the fields of a level 1 checkpoint. A section is its tag, its length and a list
-// of records. Tags ascend, and an empty section is left out. A later feature adds a tag and
-// changes nothing else. An unknown tag is an error: skipping it would lose state.
+// From feature level 2 on, a checkpoint is the version byte, a list of tagged sections that
+// ends with tag 0, and then the fields of a level 1 checkpoint. A section is its tag, its
+// length and a list of records. Tags ascend, and an empty section is left out. A later
+// feature adds a tag and changes nothing else. An unknown tag is an error: skipping it
+// would lose state.
 const (
-	tagLevel      = 1 // level
-	tagSettings   = 2 // each: the fields of a Setting
-	tagPartitions = 3 // metadata only; each: a topic's first partition · further partition · its group
-	tagChannels   = 4 // data groups only; each: partition · channel · epoch · expired · dead · failures
-	tagProducers  = 5 // data groups only; each: partition · sequence · count · offset · log time
+	tagLevel      = 1 // the feature level
+	tagSettings   = 2 // one record for each Setting
+	tagPartitions = 3 // metadata only; each record has a topic's first partition, another of its partitions, and that one's group
+	tagChannels   = 4 // data groups only; each record has a partition, a channel, its epoch, its expired and dead-lettered totals, and its failure counts
+	tagProducers  = 5 // data groups only; each record has a partition and a producer's last publish: sequence, count, offset, timestamp
 )
 
 // section is the encoded records of one tag.
@@ -26,7 +27,8 @@ type section struct {
 	data []byte
 }
 
-// checkpointHead returns the bytes that precede the level 1 fields of a checkpoint.
+// checkpointHead returns the start of a checkpoint: the version byte and, from feature
+// level 2 on, the tagged sections.
 func checkpointHead(level Level, settings Settings, others func() []section) []byte {
 	dst := []byte{VersionOf(level)}
 	if level < Level2 {
@@ -44,7 +46,8 @@ func checkpointHead(level Level, settings Settings, others func() []section) []b
 	return append(dst, 0)
 }
 
-// openCheckpoint returns a checkpoint's sections and a decoder for its level 1 fields.
+// openCheckpoint returns a checkpoint's tagged sections, and a decoder for the untagged
+// fields that follow them.
 func openCheckpoint(in []byte) (d *codec.Decoder, list []section) {
 	d, level := NewLevelDecoder(in)
 	if level == Level1 {
@@ -62,13 +65,14 @@ func openCheckpoint(in []byte) (d *codec.Decoder, list []section) {
 	}
 	first := codec.Decoder{In: list[0].data}
 	if DecodeLevel(&first, MaxLevel); first.Err != nil {
-		d.Fail(first.Err) // before the other fields, which a newer level may have changed
+		d.Fail(first.Err) // report an unsupported feature level first, because it may have changed the other fields
 	}
 	return d, list
 }
 
-// loadSections decodes the sections that all groups have. It calls other for each record of
-// the remaining sections; other returns false if it does not know the tag.
+// loadSections decodes the checkpoint sections that all groups have. It passes each record
+// of the remaining sections to the callback, which returns false if it does not know the
+// tag.
 func loadSections(d *codec.Decoder, list []section, level *Level, settings *Settings, other func(tag uint64, d *codec.Decoder) bool) {
 	for _, s := range list {
 		records := codec.Decoder{In: s.data}

@@ -2,10 +2,11 @@ package state
 
 import "pestle/broker/codec"
 
-// Seek is the level 2 entry that repositions a channel: every stored message from Offset on
-// is delivered to it, as if for the first time, and no earlier one. The entry starts a new
-// epoch of the channel, so that ledger entries proposed before it have no effect. It has no
-// effect itself unless Epoch is the current epoch, so repeating it is harmless.
+// Seek is the entry that repositions a channel: every stored message from Offset on is
+// delivered to it, as if for the first time, and no earlier one. It needs feature level 2.
+// It starts a new epoch of the channel, so that delivery progress entries proposed before
+// it have no effect. A Seek has no effect unless Epoch is the channel's current epoch, so
+// repeating it is harmless.
 type Seek struct {
 	Partition, Channel uint32
 	Epoch              uint32
