@@ -156,7 +156,7 @@ step_campaigns() {
 	expect 0 "$pestle" campaign scenarios/everything.yaml --seeds 100 --out "$tmp/everything"
 	for file in scenarios/*.yaml; do
 		name=$(basename "$file" .yaml)
-		case $name in first-light | swarm | everything | over-http | neighbours*) continue ;; esac
+		case $name in first-light | swarm | everything | over-http | neighbours* | upgrade) continue ;; esac
 		expect 0 "$pestle" campaign "$file" --world sim --seeds 10 --out "$tmp/cluster-$name"
 	done
 }

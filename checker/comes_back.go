@@ -73,7 +73,7 @@ func (p *comesBack) halfDown() bool {
 			away++
 		}
 	}
-	return away > 0 && 2*away >= len(p.run.brokers)
+	return away > 0 && 2*away >= p.clusterSize()
 }
 
 // due returns the deadline for a broker to be ready, and whether a disruption justifies

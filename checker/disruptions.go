@@ -85,6 +85,8 @@ type record struct {
 	active [disruptionKinds]int
 	over   [disruptionKinds]int64 // End time of the latest disruption of each kind, plus 1; 0 if none.
 	silent *fault                 // Active fault that should stop all activity; nil if none.
+
+	changing bool // Whether the broker is joining or leaving the cluster.
 }
 
 func (r *record) begin(t disruption) { r.active[bits.TrailingZeros8(uint8(t))]++ }

@@ -64,6 +64,8 @@ func (c *Checker) fault(e *history.Event) error {
 	switch {
 	case e.What == "" || e.Target == "":
 		return fmt.Errorf("a fault event must have a kind and a target")
+	case faults.IsOperation(faults.Kind(e.What)):
+		return c.operation(e)
 	case e.Edge == history.EdgeEnded:
 		c.faults.byRef[e.Ref] = nil
 		if allContradicted(list, c.now) {
@@ -197,7 +199,7 @@ func (c *Checker) mustBeAvailable() bool {
 			idle++
 		}
 	}
-	return c.cfg.Available && 2*idle < len(c.brokers)
+	return c.cfg.Available && 2*idle < c.clusterSize()
 }
 
 // silences reports whether the fault should stop all traffic from its process or link.

@@ -80,6 +80,8 @@ func (c *Checker) note(e *history.Event) error {
 			c.finality.wentDown(broker)
 			c.faultsChanged()
 		}
+	case history.NoteChanging, history.NoteAdded, history.NoteRemoved:
+		return c.membership(e)
 	case history.NoteStarved:
 		c.starved.add(e.T-e.Defer, e.T)
 	case history.NoteSettled:

@@ -27,6 +27,7 @@ type run struct {
 	consumerByName map[string]*consumer
 
 	brokers         brokerNumbers
+	voters          int     // Size of the cluster according to the latest membership note; 0 if there was none.
 	disruptions     records // Disruptions of each broker.
 	anywhere        record  // Disruptions of all brokers, consumers and their links.
 	faults          faultLog

@@ -33,6 +33,9 @@ func mockHost() *Host {
 func TestEveryDockerFaultHasAnInjector(t *testing.T) {
 	signals := []faults.Kind{faults.Kill, faults.Stop, faults.Pause, faults.Wipe, faults.Replace}
 	for _, spec := range faults.Kinds() {
+		if spec.Class == faults.OfOperation {
+			continue // it consists of signals and of requests to the cluster
+		}
 		by := mockHost().injectorOf(spec.Kind)
 		ours := by != nil
 		if theirs := slices.Contains(signals, spec.Kind); spec.In(scenarios.WorldDocker) != (ours || theirs) || ours && theirs {

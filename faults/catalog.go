@@ -44,6 +44,8 @@ const (
 	OfMedia   Class = "media" // corruption or loss of stored data; only replicated data survives
 	OfNetwork Class = "network"
 	OfClock   Class = "clock"
+
+	OfOperation Class = "operation" // an operator's procedure of several steps; see IsOperation
 )
 
 // Spec describes one kind of fault, for scenario validation and for documentation.
@@ -83,6 +85,7 @@ var kinds = []Spec{
 	partition(), cut(), clog(), jam(), latency(), loss(), reorder(), duplicate(), corrupt(),
 	refuse(), reset(), halfOpen(), silence(),
 	clockJump(), clockDrift(), clockFreeze(),
+	upgrade(), rollingRestart(), add(), remove(),
 }
 
 // Kinds returns the catalog.
@@ -106,6 +109,9 @@ func (s Spec) check(f Fault) error {
 	if err := s.checkParams(f); err != nil {
 		return err
 	}
+	if param, why := s.OptionProblem(f); param != "" {
+		return fmt.Errorf("%s %s", param, why)
+	}
 	role, ok := TargetRole(f.Target)
 	switch {
 	case !ok:
@@ -123,7 +129,9 @@ func (s Spec) In(world string) bool { return slices.Contains(s.Worlds, world) }
 
 // BySignal reports whether signals are enough to inject faults of kind k. Such faults
 // require no privileges.
-func BySignal(k Kind) bool { return slices.Contains([]Kind{Kill, Stop, Pause, Wipe, Replace}, k) }
+func BySignal(k Kind) bool {
+	return slices.Contains([]Kind{Kill, Stop, Pause, Wipe, Replace}, k) || IsOperation(k)
+}
 
 // ByProxy reports whether a proxy between clients and brokers can inject this kind of
 // fault. The proxy sees byte streams rather than packets, and sees no traffic between

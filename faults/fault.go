@@ -71,6 +71,11 @@ const (
 	ClockJump   Kind = "clock-jump"   // the wall clock is off by Offset
 	ClockDrift  Kind = "clock-drift"  // the clocks run Drift ppm fast
 	ClockFreeze Kind = "clock-freeze" // the broker's clocks stop
+
+	Upgrade        Kind = "upgrade"         // the brokers are restarted one at a time with Program
+	RollingRestart Kind = "rolling-restart" // the brokers are restarted one at a time
+	Add            Kind = "add"             // Count new brokers are added to the cluster
+	Remove         Kind = "remove"          // Count brokers are removed from the cluster
 )
 
 // Fault is one planned failure. Times are in nanoseconds. The Spec of a kind lists which of
@@ -92,7 +97,7 @@ type Fault struct {
 	Away int `json:"away,omitempty"`
 
 	Rate           int64 `json:"rate,omitempty"`             // share of operations or packets affected, in permille
-	Count          int64 `json:"count,omitempty"`            // number of operations to fail or bits to flip
+	Count          int64 `json:"count,omitempty"`            // number of operations to fail, bits to flip or brokers to change
 	Delay          int64 `json:"delay,omitempty"`            // delay added to each affected packet, in ns
 	Jitter         int64 `json:"jitter,omitempty"`           // maximum random extra delay per packet, in ns
 	Offset         int64 `json:"offset,omitempty"`           // wall clock offset in ns; may be negative
@@ -104,6 +109,10 @@ type Fault struct {
 	Among Role     `json:"among,omitempty"` // restricts a partition to traffic within this role; "" means all processes
 	Side  []string `json:"side,omitempty"`  // processes or selectors on one side of a partition; see Shape
 	Peer  string   `json:"peer,omitempty"`  // process or selector at the other end of the link; "" means all peers, if the kind allows
+
+	Program string `json:"program,omitempty"` // absolute path of the program that an upgrade starts; "" means the harness's own binary
+	First   string `json:"first,omitempty"`   // what an operation does before it stops or removes a broker: FirstDrain or ""
+	Then    string `json:"then,omitempty"`    // how an operation continues: ThenRollback, ThenFinalize, ThenReplace or ""
 }
 
 // Anchor specifies when a fault is due: at a fixed time, or after an event. At is used only

@@ -21,7 +21,7 @@ const (
 // Param is one parameter of a kind. Name is its key in plans and scenarios.
 type Param struct {
 	Name     string
-	Unit     Unit // NoNumber for shape, side and peer
+	Unit     Unit // NoNumber for a parameter that is not a number, such as shape
 	Is       string
 	Min, Max int64 // valid range of a numeric parameter
 	Optional bool

@@ -19,6 +19,7 @@ const (
 	ReasonContradicted      Reason = "target-kept-working"
 	ReasonUnsupported       Reason = "unsupported"
 	ReasonChaosNotStarted   Reason = "chaos-not-started"
+	ReasonClusterSize       Reason = "cluster-size"
 	ReasonUnknown           Reason = "unknown"
 )
 
@@ -45,6 +46,8 @@ func (r Reason) Sentence() string {
 		return "it was injected, but the history shows that its target kept working"
 	case ReasonUnsupported:
 		return "it cannot be injected in this world"
+	case ReasonClusterSize:
+		return "the cluster already had its smallest or largest size"
 	case ReasonChaosNotStarted:
 		return "the run ended before the chaos phase began"
 	}

@@ -41,6 +41,9 @@ const Seek = 20 * millisecond
 // true, the caller supplies the current leaders with Lead, and Due returns the fault with
 // the selector resolved. If there is no leader, or the process has another active fault,
 // the Scheduler retries after Seek.
+//
+// An operation (see IsOperation) waits only for earlier operations, and occupies no target.
+// While one of its steps needs a broker, the caller reserves that broker with Reserve.
 type Scheduler struct {
 	items    []item // one per fault, indexed by Ref-1
 	quiet    []Window
@@ -51,6 +54,9 @@ type Scheduler struct {
 	points   int // number of faults waiting for a code point
 	cluster  Cluster
 	away     []string // brokers that are still unavailable although their fault has ended
+	reserved string   // broker that no fault may hit, because an operation is stopping or starting it
+
+	initialSize, size int // number of brokers at the start and now; both 0 until Resize is called
 }
 
 // item tracks the progress of one fault. Its state only moves forward.
@@ -180,6 +186,15 @@ func (s *Scheduler) Lead(c Cluster) { s.cluster = c }
 // fault has ended.
 func (s *Scheduler) Away(brokers []string) { s.away = brokers }
 
+// Reserve keeps new faults off a broker and counts it as unavailable, until the next call.
+// "" reserves no broker.
+func (s *Scheduler) Reserve(broker string) { s.reserved = broker }
+
+// Resize records that a cluster that was planned with initial brokers now has size. The
+// limit on unavailable brokers then follows the new size, except for faults that are meant
+// to take down a majority.
+func (s *Scheduler) Resize(initial, size int) { s.initialSize, s.size = initial, size }
+
 // Room returns the time by which active faults must end: Margin before the next quiet
 // window or the end of the chaos phase.
 func (s *Scheduler) Room(now int64) int64 {
@@ -305,18 +320,38 @@ func (s *Scheduler) tick(now int64) {
 // busy reports whether f must wait because its target has another active fault or too many
 // brokers are unavailable.
 func (s *Scheduler) busy(f Fault) bool {
+	if IsOperation(f.Kind) {
+		return s.operationAhead(&s.items[f.Ref-1])
+	}
 	for i := range s.items {
 		o := &s.items[i]
-		if o.state == underway && o.fault.Target == f.Target && !Together(o.fault.Kind, f.Kind) {
+		if o.state == underway && o.fault.Target == f.Target && !Together(o.fault.Kind, f.Kind) && !IsOperation(o.fault.Kind) {
 			return true
 		}
 	}
-	return s.tooManyAway(f)
+	return f.Target == s.reserved || s.tooManyAway(f)
 }
 
-// tooManyAway reports whether starting f would make more than f.Away brokers unavailable.
+// operationAhead reports whether another operation is in progress or comes before it.
+func (s *Scheduler) operationAhead(it *item) bool {
+	return slices.ContainsFunc(s.items, func(o item) bool {
+		earlier := o.due < it.due || o.due == it.due && o.fault.Ref < it.fault.Ref
+		return IsOperation(o.fault.Kind) && (o.state == underway || o.state == armed && earlier)
+	})
+}
+
+// awayLimit returns how many brokers may be unavailable during f, or 0 for no limit.
+func (s *Scheduler) awayLimit(f Fault) int {
+	if s.size == s.initialSize || !takesAway(f) || f.Away > Expendable(s.initialSize) {
+		return f.Away
+	}
+	return max(1, Expendable(s.size))
+}
+
+// tooManyAway reports whether starting f would make too many brokers unavailable.
 func (s *Scheduler) tooManyAway(f Fault) bool {
-	if f.Away == 0 {
+	limit := s.awayLimit(f)
+	if limit == 0 {
 		return false
 	}
 	var away []string
@@ -333,7 +368,10 @@ func (s *Scheduler) tooManyAway(f Fault) bool {
 	for _, broker := range s.away {
 		add(broker)
 	}
-	return len(away) >= f.Away
+	if s.reserved != "" {
+		add(s.reserved)
+	}
+	return len(away) >= limit
 }
 
 // takesAway reports whether f makes a broker unavailable.

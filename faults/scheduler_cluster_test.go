@@ -23,6 +23,19 @@ func TestSchedulerOfACluster(t *testing.T) {
 			},
 		},
 		{
+			name:   "the limit on unavailable brokers follows the size of the cluster",
+			faults: []Fault{away(at(1000, Kill, "broker-1", 200), 1), away(at(1000, Kill, "broker-2", 200), 1), away(at(1000, Kill, "broker-3", 200), 1)},
+			steps:  []step{{1000, "due", "1"}, {1000, "resize 4", ""}, {1000, "due", ""}, {1000, "resize 5", ""}, {1000, "due", "2"}},
+		},
+		{
+			name:   "operations run one at a time, and occupy only the broker that they reserve",
+			faults: []Fault{at(1000, Add, "broker-1", 0), at(1000, Remove, "broker-2", 0), at(1000, Pause, "broker-1", 200), at(1100, Pause, "broker-3", 200)},
+			steps: []step{
+				{1000, "due", "1 3"}, {1100, "reserve 3", ""}, {1100, "due", ""},
+				{1200, "reserve 2", ""}, {1200, "ended 1", ""}, {1200, "due", "2 4"},
+			},
+		},
+		{
 			name:   "it looks again where nobody leads, and what was told counts once",
 			faults: []Fault{at(1000, Kill, Leader, 200)},
 			steps: []step{

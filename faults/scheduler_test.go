@@ -273,6 +273,10 @@ func perform(s *Scheduler, planned []Fault, st step) string {
 		if n > 0 {
 			s.Away([]string{fmt.Sprint("broker-", n)})
 		}
+	case "resize":
+		s.Resize(3, n)
+	case "reserve":
+		s.Reserve(fmt.Sprint("broker-", n))
 	case "without":
 		s.LeaveOut(n, "no tbf")
 	case "acks", "attempts":

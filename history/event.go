@@ -130,6 +130,9 @@ const (
 	NoteResumed      = "resumed"      // Topic, or its Channel, was unpaused
 	NoteRelieved     = "relieved"     // an operator barred Target from leadership
 	NoteServes       = "serves"       // an operator allowed Target to lead again
+	NoteChanging     = "changing"     // the broker Target is about to join or leave the cluster, which has at least Size voters meanwhile
+	NoteAdded        = "added"        // Target has joined the cluster, which now has Size voters
+	NoteRemoved      = "removed"      // Target has left the cluster and has stopped; Size voters remain
 	NoteTick         = "tick"         // a watermark: Src is idle and has no earlier events to write
 	NoteReplayed     = "replayed"     // the previous line was rebuilt from Src's state file after a kill
 	NoteMalformed    = "malformed"    // a consumed body was not a valid envelope or failed its checksum; Text has details

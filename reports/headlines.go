@@ -41,6 +41,7 @@ var headlines = map[string]string{
 // sentence.
 var nouns = map[faults.Kind]string{
 	faults.Replace: "replacement", faults.OutOfMemory: "out-of-memory kill", faults.CPUSlow: "CPU slowdown",
+	faults.RollingRestart: "rolling restart", faults.Add: "addition of a broker", faults.Remove: "removal of a broker",
 	faults.DiskFull: "full disk", faults.DiskSlow: "slow disk", faults.DiskStuck: "stuck disk", faults.DiskReadError: "disk read error",
 	faults.DiskWriteShort: "short write", faults.FsyncError: "fsync error",
 	faults.Latency: "network latency", faults.Loss: "packet loss", faults.Reorder: "packet reordering",

@@ -131,11 +131,14 @@ func (m *Machine) pollStatus() {
 // handleStatus processes the result of a status poll.
 func (m *Machine) handleStatus(s history.Survey) {
 	m.polling, m.survey = false, &s
+	if m.operation != nil {
+		m.operation.polls++
+	}
 	for _, p := range m.processes {
 		if why := s.Apart[p.Name]; why != "" {
 			m.quarantined(p, why)
 		}
-		if p.lagPolls++; !p.running || p.retired || s.Apart[p.Name] != "" || !slices.Contains(s.Behind, p.Name) {
+		if p.lagPolls++; !p.running || p.retired || p.joining || p.leaving || s.Apart[p.Name] != "" || !slices.Contains(s.Behind, p.Name) {
 			p.lagPolls = 0
 		}
 	}

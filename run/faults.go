@@ -58,20 +58,31 @@ func (m *Machine) advanceFaults() {
 	}
 	m.survey = nil
 	m.scheduler.Away(m.unavailableBrokers())
+	m.scheduler.Reserve(m.reservedBroker())
+	m.scheduler.Resize(m.plan.Target.Size(), m.countVoters())
 	for _, f := range m.scheduler.Due(t) {
-		m.inject(f)
+		if faults.IsOperation(f.Kind) {
+			m.beginOperation(f)
+		} else {
+			m.inject(f)
+		}
 	}
 	if at, ok := m.scheduler.Next(); ok {
 		m.reached(m.chaosBegan + at)
 	}
 }
 
-// members returns the names of the brokers that are members of the cluster.
+// members returns the names of the brokers that are members of the cluster or are being
+// added. A plan cannot name new brokers, so if it adds some, they are listed first, and the
+// faults on followers hit them.
 func (m *Machine) members() (names []string) {
 	for _, p := range m.processes {
-		if p.member {
+		if p.member || p.joining && !p.retired {
 			names = append(names, p.Name)
 		}
+	}
+	if m.resizes {
+		slices.Reverse(names)
 	}
 	return names
 }
@@ -94,6 +105,10 @@ func (m *Machine) inject(f faults.Fault) {
 	a.spec, _ = faults.Find(f.Kind) // a plan contains only known fault kinds
 	if p.incarnations == 0 || p.retired || !p.running && (a.spec.Ends || f.Kind == faults.Pause) {
 		m.scheduler.Missed(f.Ref, m.planTime(m.now), faults.ReasonTargetAbsent)
+		return
+	}
+	if a.spec.Loses() && !m.mayLoseData(p) {
+		m.scheduler.Missed(f.Ref, m.planTime(m.now), faults.ReasonTooManyAway)
 		return
 	}
 	if a.spec.Ends {
@@ -146,7 +161,9 @@ func (m *Machine) advanceFault(a *action) (over bool) {
 	if len(a.affected) > 0 {
 		m.recordFault(a, history.EdgeEnded, link{process: a.on.Name}, 0)
 	}
-	m.scheduler.Ended(a.fault.Ref, m.planTime(m.now), a.evidence)
+	if !m.isStep(a) {
+		m.scheduler.Ended(a.fault.Ref, m.planTime(m.now), a.evidence)
+	}
 	return true
 }
 
@@ -166,8 +183,7 @@ func (m *Machine) healDue(a *action) bool {
 func (m *Machine) startSuccessor(a *action) {
 	next := a.on
 	if a.fault.Kind == faults.Replace {
-		i := slices.IndexFunc(m.processes, func(p *process) bool { return p.Spare && p.incarnations == 0 }) // the plan has one spare for each Replace fault
-		next = m.processes[i]
+		next = m.nextSpare()
 		next.replaces, a.on.retired = a.on.Name, true
 	}
 	m.start(next)
@@ -201,7 +217,9 @@ func (m *Machine) handleFaultEvent(ev *Event) {
 func (m *Machine) giveUp(a *action, why faults.Reason) {
 	a.on.asked = false
 	m.actions = slices.DeleteFunc(m.actions, func(other *action) bool { return other == a })
-	m.scheduler.Missed(a.fault.Ref, m.planTime(m.now), why)
+	if !m.isStep(a) {
+		m.scheduler.Missed(a.fault.Ref, m.planTime(m.now), why)
+	}
 }
 
 // recordEffect records that a fault took effect, once for each process or link.
@@ -213,7 +231,7 @@ func (m *Machine) recordEffect(a *action, ev *Event) {
 	if slices.Contains(a.affected, at) {
 		return
 	}
-	if a.affected = append(a.affected, at); len(a.affected) == 1 {
+	if a.affected = append(a.affected, at); len(a.affected) == 1 && !m.isStep(a) {
 		m.effective++
 		m.scheduler.Effective(a.fault.Ref, m.planTime(m.now))
 		a.on.diskDamaged = a.on.diskDamaged || a.spec.Class == faults.OfMedia

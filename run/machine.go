@@ -58,6 +58,12 @@ type Machine struct {
 	quiet      quiet
 	operator   operator
 
+	operation    *operation // the operation in progress, or nil
+	stops        int        // number of stops that operations have made
+	resizes      bool       // the plan adds or removes brokers
+	finalized    bool       // an operation has raised the feature level
+	spareProgram string     // program with which new brokers start
+
 	far      int64 // number of publish attempts for messages deferred until long after the run
 	polling  bool  // a status poll is in flight
 	survey   *history.Survey
@@ -68,6 +74,7 @@ type Machine struct {
 // New returns the Machine for a run. The first call of Step starts the run.
 func New(c Config) *Machine {
 	m := &Machine{plan: c.Plan, rng: random.New(c.Seed, "supervisor"), processes: newProcesses(c.Plan), late: lateChannelsOf(c.Plan), quiet: quiet{faultFreeSince: never}}
+	m.resizes, m.spareProgram = faults.Resizes(c.Plan.Faults), c.Plan.Target.Program
 	m.adaptFaults(c)
 	m.stages = m.timetable()
 	m.stage = -1
@@ -103,7 +110,9 @@ func (m *Machine) timetable() []stage {
 		// A run that fails to warm up skips chaos and ends as inconclusive.
 		{phase: history.PhaseWarmUp, enter: func() { m.boot += m.activeTime() }, done: func() bool { return !cold() }, timeout: p.WarmUpWithin},
 		{phase: history.PhaseChaos, skip: cold, enter: m.beginChaos, done: func() bool { return m.reached(m.chaosBegan + p.Chaos) }},
-		{phase: history.PhaseHeal, skip: cold, done: func() bool { return len(m.actions) == 0 && m.operatorIdle() && served() && reading() && sending() }},
+		{phase: history.PhaseHeal, skip: cold, done: func() bool {
+			return len(m.actions) == 0 && m.operation == nil && m.operatorIdle() && served() && reading() && sending()
+		}},
 		{phase: history.PhaseDrain, skip: func() bool { return !late }, enter: consumers, done: reading},
 		{phase: history.PhaseDrain, enter: m.beginDrain, done: m.drained, timeout: p.DrainWithin, onTimeout: m.drainTimedOut},
 		{skip: func() bool { return p.Silence == 0 }, done: func() bool { return false }, timeout: p.Silence},
@@ -184,7 +193,8 @@ func (m *Machine) handleEvent(ev *Event) {
 		m.exited(m.process(ev.Process), ev.End, ev.Text)
 	case Joined:
 		if p := m.process(ev.Process); p.replaces != "" {
-			p.replaces, p.member = "", true
+			m.process(p.replaces).voter = false
+			p.replaces, p.member, p.voter = "", true, true
 		}
 	case Created:
 		m.boot -= ev.For
@@ -192,6 +202,8 @@ func (m *Machine) handleEvent(ev *Event) {
 			m.fail(ev.Text)
 		}
 		m.lateChannelCreated()
+	case Accepted, Reconfigured:
+		m.handleChangeEvent(ev)
 	case Operated:
 		m.operated()
 	case Surveyed:
@@ -310,8 +322,10 @@ func (m *Machine) advance() {
 		m.supervise(p)
 	}
 	m.startDueConsumers()
+	m.holdBackQuiet()
 	m.operate()
 	m.advanceFaults()
+	m.advanceOperation()
 	m.keepQuiet()
 }
 

@@ -28,7 +28,7 @@ func (m *Machine) operate() {
 		if m.timedOut(o.since, createWithin) {
 			m.operationTimedOut()
 		}
-	case len(m.actions) > 0 || m.scheduler == nil:
+	case len(m.actions) > 0 || m.stepping() || m.scheduler == nil:
 	case o.paused != nil:
 		if m.phase == history.PhaseHeal || m.mustResume() && m.reached(m.chaosBegan+m.plan.Phases.Quiet[o.next-1].From) {
 			d := o.paused.Undone()

@@ -28,7 +28,7 @@ func (q *quiet) wants(now int64) bool { return q.wanted > 0 || now < q.until }
 func (m *Machine) keepQuiet() {
 	q := &m.quiet
 	switch {
-	case len(m.actions) > 0:
+	case len(m.actions) > 0 || m.stepping():
 		q.faultFreeSince = never
 	case q.faultFreeSince == never:
 		q.faultFreeSince = m.now

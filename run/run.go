@@ -26,6 +26,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/scenarios"
+	"pestle/systems/target"
 )
 
 const (
@@ -88,6 +89,9 @@ const (
 	Operated                  // the last admin operation (Effect.Deed) has completed
 	Asked                     // the workload requested a fault-free period of length For
 	Stood                     // the host machine was stalled for the duration For
+
+	Accepted     // the cluster has accepted the change that operation Ref requested
+	Reconfigured // that change is complete; if Text is set, the target does not support it for that reason
 )
 
 // Event is an observation that a host passes to Machine.Step.
@@ -134,6 +138,10 @@ const (
 	Replace                       // replace Peer with Process in the cluster -> Joined
 	Grant                         // answer pending Asked requests: no fault starts before Until
 	Done                          // the run is over; Text is the error if the harness failed
+
+	// Reconfigure asks the cluster for Change as a step of the operation Fault. Process is the
+	// member concerned and Peer the new broker; either may be "". -> Accepted, then Reconfigured
+	Reconfigure
 )
 
 // Effect is a command that the machine gives to its host.
@@ -145,6 +153,8 @@ type Effect struct {
 	Channels []string
 	Deed     scenarios.Deed
 	Line     history.Event // history line to write; a zero T means now
+	Change   target.Change
+	Program  string // for Start of a broker, the program to run; "" means the harness's own
 	Until    int64
 	Text     string
 }

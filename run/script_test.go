@@ -17,7 +17,7 @@ import (
 //
 //	ready broker-1            exited broker-1 killed|stopped|ended|crashed
 //	touched 1 broker-1 [x]    imposed 1, missed 1, lifted 1
-//	created, operated, joined broker-4
+//	created, operated, joined broker-4, accepted 1, reconfigured 1
 //	survey broker-2 0 [x]     the leader, the backlog, a lagging broker
 //	acks 3, began consumer-1, sentinel, consumed     history lines
 //	asked 5, stood 9          in seconds
@@ -102,6 +102,8 @@ func eventOf(text string, now int64) (ev Event, lines []history.Event) {
 		ev = Event{Kind: Touched, Ref: n, Process: words[2], Peer: words[3]}
 	case "imposed", "missed", "lifted":
 		ev = Event{Kind: map[string]EventKind{"imposed": Imposed, "missed": Missed, "lifted": Lifted}[words[0]], Ref: n}
+	case "accepted", "reconfigured":
+		ev = Event{Kind: map[string]EventKind{"accepted": Accepted, "reconfigured": Reconfigured}[words[0]], Ref: n}
 	case "created", "operated":
 		ev = Event{Kind: map[string]EventKind{"created": Created, "operated": Operated}[words[0]]}
 	case "joined":
@@ -148,10 +150,14 @@ func words(e *Effect) string {
 		return strings.TrimSpace(e.Deed.Do + " " + e.Deed.Channel)
 	case Replace:
 		return "replace " + e.Peer + " by " + e.Process
+	case Reconfigure:
+		return string(e.Change) + " " + e.Process + e.Peer
+	case Start:
+		return strings.TrimSpace("start " + e.Process + " " + e.Program)
 	case Hush:
 		return fmt.Sprintf("hush %s until %d", e.Process, e.Until/millisecond)
 	case Grant:
 		return fmt.Sprintf("grant until %d", e.Until/millisecond)
 	}
-	return strings.TrimSpace(map[EffectKind]string{Start: "start", Stop: "stop", Kill: "kill", Drain: "drain", Look: "look", Done: "done"}[e.Kind] + " " + e.Process + e.Text)
+	return strings.TrimSpace(map[EffectKind]string{Stop: "stop", Kill: "kill", Drain: "drain", Look: "look", Done: "done"}[e.Kind] + " " + e.Process + e.Text)
 }

@@ -27,14 +27,20 @@ type process struct {
 	retired     bool   // the process will not be started again
 	lagPolls    int    // consecutive status polls in which the broker lagged behind the others
 	replaces    string // name of the broker that this spare is replacing; "" once it has joined
+	voter       bool   // counts towards the cluster's majority, even if it has lost its data
+	joining     bool   // an operation is adding the broker
+	leaving     bool   // an operation has asked the cluster to remove the broker
+	program     string // program of the broker's next incarnation; "" means the harness's own
+	runs        string // program of the broker's current incarnation
 }
 
 func newProcesses(plan scenarios.Plan) []*process {
 	var list []*process
 	for _, p := range scenarios.Cast(plan) {
+		initial := p.Role == faults.Broker && !p.Spare
 		list = append(list, &process{
 			Process: p, restartAt: never,
-			member: p.Role == faults.Broker && !p.Spare, diskDamaged: plan.Target.Disk == target.DiskLying,
+			member: initial, voter: initial, program: plan.Target.Program, diskDamaged: plan.Target.Disk == target.DiskLying,
 		})
 	}
 	return list
@@ -56,7 +62,8 @@ func (m *Machine) start(p *process) {
 	if p.incarnations > 1 && p.Role == faults.Broker {
 		m.note(history.NoteRestarted, p, "")
 	}
-	m.do(Effect{Kind: Start, Process: p.Name})
+	p.runs = p.program
+	m.do(Effect{Kind: Start, Process: p.Name, Program: p.program})
 }
 
 // externalBrokers reports whether the target is an existing cluster, which runs before and
@@ -144,7 +151,7 @@ func (m *Machine) ready(p *process, apart string) {
 // if its disk may have lost data. Otherwise the broker lost state through its own fault,
 // which violates an invariant.
 func (m *Machine) quarantined(p *process, why string) {
-	if p.member && !p.diskDamaged {
+	if p.member && !p.diskDamaged && !p.leaving {
 		m.note(history.NoteInvariant, p, "quarantine: "+p.Name+" quarantined itself although its disk lost no data: "+why)
 	}
 	p.member = false

@@ -25,6 +25,7 @@ func bind(v form.Values) Scenario {
 			Durability: v.Text("target.durability"),
 			Flags:      v.List("target.flags", nil),
 			Program:    v.Text("target.program"),
+			Level:      int(v.Number("target.level")),
 			Plant:      v.Text("target.plant"),
 			Address:    v.Text("target.address"),
 			HTTP:       v.Text("target.http"),
@@ -129,6 +130,13 @@ func bindFault(v form.Values, at string) faultLine {
 		shape:  v.Text(at + ".shape"),
 		peer:   v.Text(at + ".peer"),
 		last:   v.Text(at+".when") != "",
+
+		program: v.Text(at + ".program"),
+		first:   v.Text(at + ".first"),
+		then:    v.Text(at + ".then"),
+	}
+	if faults.IsOperation(faults.Kind(f.kind)) && f.target == allBrokers {
+		f.target = anyBroker // an operation takes the brokers one at a time, beginning with any
 	}
 	for _, name := range faults.Numbers() {
 		if v.Has(at + "." + name) {

@@ -295,7 +295,7 @@ func TestEverythingCoversAllFaults(t *testing.T) {
 		}
 	}
 	for _, spec := range faults.Kinds() {
-		if kinds[spec.Kind] < 20 {
+		if kinds[spec.Kind] < 20 && spec.In(WorldSim) {
 			t.Errorf("%s comes %d times in 500 seeds", spec.Kind, kinds[spec.Kind])
 		}
 	}

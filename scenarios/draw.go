@@ -77,6 +77,7 @@ func (s Scenario) draw(seed uint64) []*occurrence {
 		targets := s.targets(seed, s.faults[o.line])
 		for _, held := range o.cause.faults() {
 			switch {
+			case faults.IsOperation(held.Kind) || faults.IsOperation(o.fault.Kind): // an operation does not occupy its target
 			case !faults.Together(held.Kind, o.fault.Kind):
 				if others := without(targets, held.Target); len(others) > 0 { // if no other target exists, validation ensures that the triggering fault has ended by then
 					targets = others
@@ -145,6 +146,7 @@ func (f faultLine) drawParameters(seed uint64, o *occurrence) {
 		o.fault.Set(p.name, draw(stream(seed, o.key, p.name), p.span))
 	}
 	o.fault.Shape = faults.Shape(f.shape)
+	o.fault.Program, o.fault.First, o.fault.Then = f.program, f.first, f.then
 }
 
 // drawTarget draws the fault's target and the fields that depend on it.

@@ -65,6 +65,7 @@ features:
   slow-disks: 15%
   operators: 30%
   maintenance: 15%
+  runbooks: 50%
   near-limits: 15%
   no-heartbeats: 10%
   other-topics: 15%

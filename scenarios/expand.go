@@ -53,8 +53,8 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
-	p.Faults = assignRefs(occurrences)
-	for i := range p.Faults { // while producers are idle, a fault may have no effect
+	p.Faults = appendFaults(assignRefs(occurrences), p.Faults) // features may have added operations
+	for i := range p.Faults {                                  // while producers are idle, a fault may have no effect
 		p.Faults[i].Maybe = p.Faults[i].Maybe || p.Phases.Silence > 0
 	}
 	for _, f := range p.Faults {

@@ -42,6 +42,8 @@ func kindSections() []byte {
 		fmt.Fprintf(&b, "\n### `%s`\n\n%s.\n\n", k.Kind, sentence(k.Does))
 		fmt.Fprintf(&b, "- **Imitates:** %s.\n- **Expected behaviour:** %s.\n", k.Imitates, k.Survives)
 		switch {
+		case k.Class == faults.OfOperation:
+			b.WriteString("- **Fault model:** it is an [operation](#operations).\n")
 		case k.Cluster && !k.Loses():
 			b.WriteString("- **Fault model:** only for clusters, and affects only traffic between brokers.\n")
 		case k.Cluster:
@@ -86,6 +88,10 @@ func paramValue(p faults.Param) string {
 		return "only in plans, not a scenario key"
 	case p.Name == "shape":
 		value = "see the [shapes](#shapes-of-a-partition)"
+	case p.Name == "program":
+		value = "a path"
+	case p.Name == "first", p.Name == "then":
+		value = "a word"
 	case p.Name == "peer":
 		value = "written like `target`"
 	default:

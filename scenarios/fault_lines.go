@@ -49,6 +49,7 @@ func (s Scenario) checkFaultLine(i int, f faultLine) error {
 		s.lineSupported(f),
 		s.checkDuration(f, spec),
 		s.checkParameters(f, spec),
+		s.checkOperation(f, spec),
 		s.checkFaultTargets(f, spec),
 		s.checkShape(f),
 		s.checkDataLoss(f, spec),
@@ -75,7 +76,7 @@ func (s Scenario) checkDuration(f faultLine, spec faults.Spec) error {
 	switch {
 	case spec.MaxFor == 0 && given:
 		return s.contradiction(path, "does not apply to a %s fault, which has no duration", f.kind)
-	case spec.MaxFor == 0:
+	case spec.MaxFor == 0, spec.Class == faults.OfOperation && !given:
 		return nil
 	case !given:
 		return s.contradiction(path, "is missing; it is %s; allowed for a %s fault: %s", spec.ForIs, f.kind, forBounds(spec))
@@ -179,6 +180,9 @@ func (s Scenario) checkCause(f faultLine) error {
 			return s.contradiction(at, "is %s, which itself waits for %s; triggers cannot be chained, so make this line wait for the same fault with a longer delay", cause.name, cause.after.fault)
 		case f.times.Hi > cause.times.Lo:
 			return s.contradiction(f.path+".times", "is up to %d, but the line %s, which triggers it, may have times as low as %d", f.times.Hi, cause.name, cause.times.Lo)
+		}
+		if faults.IsOperation(faults.Kind(f.kind)) || faults.IsOperation(faults.Kind(cause.kind)) {
+			return nil // an operation does not occupy its target
 		}
 		return s.checkOverlap(f, cause)
 	}

@@ -84,7 +84,7 @@ func TestALogHoldsTheLargestMessages(t *testing.T) {
 // TestLast checks that a fault with when: last starts after all timed faults have ended,
 // and that chaos lasts until it has settled.
 func TestLast(t *testing.T) {
-	p := expand(t, load(t, "everything.yaml", "few={faults: 0}"), 5)
+	p := expand(t, load(t, "everything.yaml", "few={faults: 0}", "features.runbooks=0%"), 5)
 	last := p.Faults[len(p.Faults)-1]
 	for _, f := range p.Faults {
 		if f.Anchor.At < last.Anchor.At && f.Anchor.At+f.For > last.Anchor.At || last.For < 5*second || last.Anchor.At+f.For > p.Phases.Chaos {

@@ -72,6 +72,7 @@ func targetKeys() []form.Key {
 	return slices.Concat(all, settings, []form.Key{
 		{Path: "target.flags", Shape: form.Flags, Hi: maxFlags, About: "Extra command-line flags for the brokers."},
 		{Path: "target.program", Shape: form.Text, Hi: maxPath, About: "The absolute path of another pestle binary, such as an older release, whose broker is tested. Only for kind pestle, and not in the sim world. In the docker world, the binary must be statically linked and built with -tags chaos."},
+		{Path: "target.level", Shape: form.Number, Lo: 1, Hi: target.MaxLevel, About: "The feature level at which the cluster starts. The default is the highest. An operation with then: finalize raises it, and so does the fault add. Only for kind pestle."},
 		{Path: "target.running", Shape: form.List, Lo: 1, Hi: target.MaxRunning, About: "The brokers of an existing cluster that Pestle does not start, beginning with broker-1. Only in the process world."},
 		{Path: "target.running[].address", Shape: form.Address, Required: true, About: "The host:port that clients connect to, exactly as the cluster advertises it."},
 		{Path: "target.running[].http", Shape: form.Address, About: "The host:port of the broker's HTTP administration interface, for systems that have one."},
@@ -227,6 +228,9 @@ func faultKeys() []form.Key {
 		{Path: "faults[].when", Shape: form.Choice, Choices: []string{"last"}, About: "With last, the fault comes after all faults that have a fixed time, and extends the chaos phase. Use it for a fault that is too long to fit otherwise. The line does not count towards few.faults."},
 		{Path: "faults[].shape", Shape: form.Choice, Choices: shapes, About: "How a partition splits the processes."},
 		{Path: "faults[].peer", Shape: form.Text, Hi: 2 * maxName, About: "The process at the other end of the affected link, written like target."},
+		{Path: "faults[].program", Shape: form.Text, Hi: faults.MaxProgram, About: "For upgrade, the absolute path of the program that the brokers are restarted with. The default is the binary that runs the scenario. The brokers start with target.program."},
+		{Path: "faults[].first", Shape: form.Choice, Choices: []string{faults.FirstDrain}, About: "For upgrade, rolling-restart and remove. With drain, leadership is moved away from each broker before it is stopped or removed."},
+		{Path: "faults[].then", Shape: form.Choice, Choices: []string{faults.ThenRollback, faults.ThenFinalize, faults.ThenReplace}, About: "How an operation continues. With rollback, an upgrade returns to the previous program. With finalize, an upgrade or rolling-restart raises the cluster's feature level. With replace, a new broker takes the place of each one that remove takes out."},
 		{Path: "faults[].after", Shape: form.Map, About: "A trigger that the fault waits for, instead of starting at a random time. Set exactly one of acks, attempts, fault and point."},
 		{Path: "faults[].after.acks", Shape: form.Numbers, Lo: 1, Hi: maxAfterCount, About: "The fault waits until this many messages have been acknowledged since the start of the chaos phase."},
 		{Path: "faults[].after.attempts", Shape: form.Numbers, Lo: 1, Hi: maxAfterCount, About: "The fault waits until this many sends have begun since the start of the chaos phase."},

@@ -68,6 +68,9 @@ func (s Scenario) lineNotes(f faultLine) (notes []string) {
 		note("", "is left out of every plan: it is a %s fault, %s", f.kind, why)
 		return notes
 	}
+	if s.upgradesToItself(f) {
+		note(".kind", "is upgrade, but the brokers already start with the new program, so the run will be inconclusive; start them with an older release: --set target.program=/path/to/older/pestle")
+	}
 	for _, need := range f.needs(s.Target) {
 		if r, refused := s.refuses(need.capability); refused {
 			note("."+need.key, "is %s, so the line has no effect in runs with %s: %s", need.value, r.With, r.Why)

@@ -191,6 +191,9 @@ func (h hold) overlaps(o hold) bool {
 // clashes reports whether two faults must not overlap, because they may hit the same
 // process and their kinds cannot be combined.
 func (h hold) clashes(o hold) bool {
+	if faults.IsOperation(h.kind) || faults.IsOperation(o.kind) {
+		return false // an operation waits for a busy broker at run time
+	}
 	return faults.MayMeet(h.target, o.target) && !faults.Together(h.kind, o.kind)
 }
 

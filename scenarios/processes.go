@@ -13,7 +13,7 @@ type Process struct {
 	Name   string
 	Role   faults.Role
 	Number int  // Node ID of a broker, from 1; 0 for clients.
-	Spare  bool // Whether this is a spare broker, which replaces another one.
+	Spare  bool // Whether this is a spare broker, which joins the cluster during the run.
 }
 
 // Cast lists the processes of a plan: the brokers by number, with the spares last, then the
@@ -21,13 +21,7 @@ type Process struct {
 func Cast(plan Plan) []Process {
 	var list []Process
 	size := plan.Target.Size()
-	all := size
-	for _, f := range plan.Faults {
-		if f.Kind == faults.Replace {
-			all++
-		}
-	}
-	for n := 1; n <= all; n++ {
+	for n := 1; n <= size+plan.spares(); n++ {
 		list = append(list, Process{Name: BrokerName(n), Role: faults.Broker, Number: n, Spare: n > size})
 	}
 	for _, c := range plan.Workload.Consumers {

@@ -23,12 +23,14 @@ func brokenRules(s Scenario, p Plan) []string {
 	for _, f := range p.Faults {
 		from := f.Anchor.At
 		if e := f.Anchor.After; e != nil {
-			if e.Fault == 0 {
+			if e.Fault == 0 || p.Faults[e.Fault-1].Anchor.After != nil {
 				continue // the plan has no start time for this fault
 			}
 			from = p.Faults[e.Fault-1].Anchor.At + e.Delay
 		}
-		known = append(known, stretch{f, from, from + f.For + faults.Settle})
+		if !faults.IsOperation(f.Kind) { // an operation finds its own times
+			known = append(known, stretch{f, from, from + f.For + faults.Settle})
+		}
 	}
 	most := faults.Expendable(p.Target.Size())
 	related := func(a, b faults.Fault) bool {
@@ -102,7 +104,8 @@ func brokenRules(s Scenario, p Plan) []string {
 		}
 	}
 	for _, f := range p.Faults {
-		if !slices.ContainsFunc(s.faults, func(l faultLine) bool { return fits(s, f, l) }) {
+		ofRunbook := faults.IsOperation(f.Kind) && slices.Contains(p.Features, runbooks)
+		if !ofRunbook && !slices.ContainsFunc(s.faults, func(l faultLine) bool { return fits(s, f, l) }) {
 			bad("fault %d is of no line", f.Ref)
 		}
 	}

@@ -43,6 +43,8 @@ type faultLine struct {
 	peer   string      // Other end of the affected link, or "".
 	last   bool        // Whether the line runs after all timed faults (when: last).
 	after  *afterLine
+
+	program, first, then string // The keys that only operations have.
 }
 
 // parameter is a numeric parameter of a fault line.

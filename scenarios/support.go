@@ -129,6 +129,7 @@ func faultNeeds(t Target, f faults.Fault) (needs []faultNeed) {
 	case faults.Replace:
 		needs = append(needs, faultNeed{"kind", string(f.Kind), target.Replace})
 	}
+	needs = append(needs, operationNeeds(f)...)
 	for _, end := range [][2]string{{"target", f.Target}, {"peer", f.Peer}} {
 		if c, selects := selectorNeed(end[1]); selects {
 			needs = append(needs, faultNeed{end[0], end[1], c})
@@ -168,7 +169,7 @@ func isBroker(word string) bool {
 
 // needs lists the capabilities that the fault line requires of target t.
 func (f faultLine) needs(t Target) []faultNeed {
-	return faultNeeds(t, faults.Fault{Kind: faults.Kind(f.kind), Target: f.target, Peer: f.peer, Shape: faults.Shape(f.shape)})
+	return faultNeeds(t, faults.Fault{Kind: faults.Kind(f.kind), Target: f.target, Peer: f.peer, Shape: faults.Shape(f.shape), First: f.first, Then: f.then})
 }
 
 // lineSupported returns an error if the target does not support an item of the faults list
@@ -256,6 +257,7 @@ func (p Plan) workloadNeeds() (needs []planNeed) {
 	w := p.Workload
 	need("target.knobs", p.Target.Knobs != nil, target.Tuning)
 	need("target.disk", p.Target.Disk != "", target.Tuning)
+	need("target.level", p.Target.Level != 0, target.FeatureLevels)
 	need("workload.tenants", w.Tenants > 0, target.Tuning)
 	need("workload.neighbours", w.Neighbours != target.Neighbours{}, target.OtherUsers)
 	need("workload.consume_after_chaos", w.ConsumeAfterChaos, target.LateSubscriber)

@@ -60,6 +60,9 @@ func (p Plan) writeParts(b *strings.Builder) {
 	if t.Program != "" {
 		what += ", binary " + t.Program
 	}
+	if t.Level > 0 {
+		what += fmt.Sprintf(", feature level %d", t.Level)
+	}
 	if t.Plant != "" {
 		what += ", planted bug " + t.Plant
 	}
@@ -165,6 +168,11 @@ func details(f faults.Fault) string {
 			continue
 		}
 		parts = append(parts, param.Name+" "+shapeOf(param).Format()(f.Value(param.Name)))
+	}
+	for _, option := range [][2]string{{"program", f.Program}, {"first", f.First}, {"then", f.Then}} {
+		if option[1] != "" {
+			parts = append(parts, option[0]+" "+option[1])
+		}
 	}
 	if f.Anchor.After != nil {
 		parts = append(parts, trigger(f.Anchor.After))

@@ -10,6 +10,7 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/scenarios/form"
+	"pestle/systems/target"
 	"pestle/workload"
 )
 
@@ -51,6 +52,9 @@ func (p Plan) Validate() error {
 		if err := p.checkFault(f); err != nil {
 			return fmt.Errorf("fault %d: %w", f.Ref, err)
 		}
+	}
+	if err := p.checkSpares(); err != nil {
+		return err
 	}
 	brokers := p.Target.Size()
 	if lost := faults.Lost(p.Faults); lost > faults.Expendable(brokers) && !onlyCorruption(p.Properties) {
@@ -136,6 +140,9 @@ func validTarget(t Target, bounds form.Table) error {
 	}
 	if t.Plant != "" && !form.ValidSlug(t.Plant) {
 		return fmt.Errorf("plant %q must be 1 to %d characters from a-z, 0-9 and -", t.Plant, maxName)
+	}
+	if err := inRange("level", int64(t.Level), 0, target.MaxLevel); err != nil {
+		return err
 	}
 	if t.Knobs != nil {
 		if err := firstError(inBounds(bounds, "knobs", t.Knobs), inRange("groups", t.Knobs.Groups, 0, maxGroups)); err != nil {

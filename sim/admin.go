@@ -55,6 +55,8 @@ type adminTask struct {
 	doneEvent run.Event   // sent to the run's state machine when the task is complete
 	exclude   *broker     // broker that must not receive the requests; may be nil
 
+	acceptedEvent *run.Event // sent to the run's state machine when the last request has succeeded; may be nil
+
 	turn      int
 	requestID int // ID of the outstanding request, or -1
 	since     int64
@@ -79,7 +81,9 @@ func (w *world) pollTask(now int64, number uint64) {
 			if e.todo[0].Kind == step.ReqDelete {
 				e.turn-- // stay with this broker: others may not have seen the deletion and would skip the re-creation
 			}
-			e.todo, e.requestID = e.todo[1:], -1
+			if e.todo, e.requestID = e.todo[1:], -1; len(e.todo) == 0 && e.acceptedEvent != nil {
+				w.notifyMachine(*e.acceptedEvent)
+			}
 		case reply != nil || now >= e.since+requestTimeout:
 			e.requestID = -1
 		}

@@ -35,6 +35,8 @@ type broker struct {
 	disk         *disk.Disk
 	mediaFaulted bool // a media fault has been injected into the broker's disk
 	wiped        bool // the broker's disk has been wiped
+	leaving      bool // the cluster has been asked to remove the broker
+	removed      bool // the removal is complete
 
 	// staleLeaderSince is when, by its own clock, the broker was first seen leading
 	// although a newer leader had been elected. It is 0 otherwise.
@@ -90,6 +92,7 @@ func (b *broker) config() step.Config {
 	cfg := step.Config{
 		FileSize: defaultFileSize, CacheBytes: defaultCache,
 		DataGroups: b.groups() - 1, Node: b.number, Cluster: b.members(), Join: b.joins(),
+		InitialLevel: uint8(b.plan.Target.Level),
 	}
 	cfg.Limits = nsq.DefaultLimits()
 	cfg.Limits.HeartbeatMS = defaultHeartbeatMS[b.plan.Seed%2]

@@ -13,11 +13,11 @@ import (
 // member.
 func (b *broker) joins() bool { return b.number > uint64(max(1, b.plan.Target.Nodes)) }
 
-// members returns the nodes that the broker knows at startup: the initial cluster members
-// and itself. A broker's address is its name.
+// members returns the nodes that the broker knows at startup: the initial cluster members,
+// the earlier spares and itself. A broker's address is its name.
 func (b *broker) members() (list []step.Member) {
 	for _, m := range b.brokers {
-		if m == b || !m.joins() {
+		if m.number <= b.number || !m.joins() {
 			list = append(list, step.Member{ID: m.number, Address: m.name})
 		}
 	}

@@ -83,6 +83,9 @@ func TestEveryKindInACluster(t *testing.T) {
 		t.Run(string(spec.Kind), func(t *testing.T) {
 			for seed, target := range []string{"leader", "follower-1"} {
 				p := cluster(t, uint64(seed)+1, 3, func(int) faults.Fault { return on(target, spec.Kind) })
+				if spec.Kind == faults.RollingRestart || spec.Kind == faults.Add { // one is enough, and more are slow
+					p.Faults = p.Faults[:1]
+				}
 				if spec.Class == faults.OfMedia { // media faults may only affect a minority of brokers
 					p.Faults = p.Faults[:1]
 					p.Faults[0].Target = "broker-2"

@@ -30,6 +30,10 @@ type host struct {
 	active        []faults.Fault // faults with a duration that are currently injected
 	lastAdminOp   int64          // time of the last admin operation; 0 if none
 
+	// drainsUnderFaults is true once an operation has drained a broker. Its requests may be
+	// executed late, so it is no longer known which brokers are draining.
+	drainsUnderFaults bool
+
 	injections func(faults.Kind) (injection, bool) // looks up how to inject a kind of fault; normally injectionOf
 }
 
@@ -119,6 +123,8 @@ func (w *world) execute(now int64, e *run.Effect) {
 		w.notifyMachine(run.Event{Kind: run.Surveyed, Survey: w.pollStatus()})
 	case run.Replace:
 		w.replace(now, w.brokerOf(w.process(e.Peer)), w.brokerOf(p))
+	case run.Reconfigure:
+		w.reconfigure(now, e)
 	case run.Done:
 		if e.Text != "" {
 			w.fail(errors.New(e.Text))

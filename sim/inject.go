@@ -6,6 +6,7 @@ import (
 
 	"pestle/faults"
 	"pestle/run"
+	"pestle/scenarios"
 )
 
 // injection holds the functions that inject and heal one kind of fault. Injecting does not
@@ -36,13 +37,14 @@ func injectionOf(k faults.Kind) (injection, bool) {
 // checkFaults returns an error if the plan has a fault that the simulator cannot inject.
 func (w *world) checkFaults() error {
 	for _, f := range w.plan.Faults {
-		if _, ok := injectionOf(f.Kind); !ok {
+		spec, _ := faults.Find(f.Kind)
+		if _, ok := injectionOf(f.Kind); !ok && !(spec.Class == faults.OfOperation && spec.In(scenarios.WorldSim)) {
 			return fmt.Errorf("fault %d (%s) is not supported in simulation", f.Ref, f.Kind)
 		}
 		if w.process(f.Target) == nil && !faults.IsSelector(f.Target) {
 			return fmt.Errorf("fault %d (%s) targets %s, but this run has no such process", f.Ref, f.Kind, f.Target)
 		}
-		if spec, ok := faults.Find(f.Kind); ok && spec.Cluster && w.plan.Target.Nodes < 2 {
+		if spec.Cluster && w.plan.Target.Nodes < 2 {
 			return fmt.Errorf("fault %d (%s) requires a cluster, but the target has only one broker; increase target.nodes", f.Ref, f.Kind)
 		}
 	}

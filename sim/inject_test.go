@@ -165,6 +165,9 @@ func TestNoEvidenceWithoutEffect(t *testing.T) {
 	p.Phases.WarmUpAcks = 1
 	ending := 0
 	for n, spec := range faults.Kinds() {
+		if spec.Class == faults.OfOperation {
+			continue // it has no injection, and comes last in the catalog
+		}
 		f := faults.Fault{Ref: n + 1, Kind: spec.Kind, Target: "broker-9", For: min(spec.MaxFor, gap), Anchor: faults.Anchor{At: int64(n) * gap}}
 		if spec.Ends { // the harness waits a long time for the target to exit, so use a fresh broker
 			ending++

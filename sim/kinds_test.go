@@ -43,7 +43,7 @@ func example(k faults.Kind) faults.Fault {
 		f.Factor = 100
 	case faults.Latency:
 		f.Delay, f.Jitter = 100*millisecond, 100*millisecond
-	case faults.Reset:
+	case faults.Reset, faults.Add, faults.Remove:
 		f.For = 0
 	case faults.ClockJump:
 		f.Offset = -3600 * second
@@ -78,7 +78,7 @@ func withFaults(t testing.TB, seed uint64, make func(i int) faults.Fault) scenar
 func TestEveryKind(t *testing.T) {
 	testsize.Slow(t)
 	for _, spec := range faults.Kinds() {
-		if !spec.In("sim") || spec.Cluster {
+		if !spec.In("sim") || spec.Cluster || spec.Kind == faults.Remove {
 			continue
 		}
 		t.Run(string(spec.Kind), func(t *testing.T) {

@@ -180,7 +180,7 @@ func (b *broker) checkStatistics(now int64, s *step.Stats) {
 	if b.watch.over() {
 		return
 	}
-	if s.Quarantine != "" && b.diskReliable() {
+	if s.Quarantine != "" && b.diskReliable() && !b.leaving {
 		b.reportViolation(now, &invariant.Breach{Name: invariant.Quarantine, Detail: b.name + " quarantined itself although its disk has lost no data: " + strings.TrimSpace(s.Quarantine)})
 		return
 	}
@@ -206,12 +206,12 @@ const peerProgressDelay = 1_000_000_000
 func (b *broker) checkGracefulStop(now int64) {
 	if b.watch.over() || slices.ContainsFunc(b.world.active, func(f faults.Fault) bool { return f.Kind != faults.Stop }) ||
 		slices.ContainsFunc(b.brokers, func(o *broker) bool {
-			return o != b && (!o.ready || o.stopping || now < o.readySince+peerProgressDelay)
+			return o != b && o.inCluster() && (!o.ready || o.stopping || now < o.readySince+peerProgressDelay)
 		}) {
 		return
 	}
-	for group := uint32(0); len(b.brokers) > 1 && group < groupsOf(b.core); group++ {
-		if b.core.View(group).Leads {
+	for group := uint32(0); group < groupsOf(b.core); group++ {
+		if b.core.View(group).Leads && b.hasPeers(group) {
 			b.reportViolation(now, &invariant.Breach{Name: invariant.OrderlyStop, Detail: fmt.Sprintf(
 				"%s shut down gracefully without transferring leadership of group %d, although its peers are healthy", b.name, group)})
 			return
@@ -387,7 +387,7 @@ func (b *broker) durationOf(now int64, is bool, since *int64) int64 {
 // sync stuck on its disk, and the rest of the cluster is healthy.
 func (b *broker) isUnfit() bool {
 	hangs := b.stuck && slices.ContainsFunc(b.changes, func(e step.Effect) bool { return e.Kind == step.FxSync })
-	return len(b.brokers) > 1 && (hangs || b.draining) &&
+	return (hangs || b.draining) && !b.drainsUnderFaults && b.ready && b.hasPeers(0) &&
 		!slices.ContainsFunc(b.active, func(f faults.Fault) bool { return f.Kind != faults.DiskStuck || f.Target != b.name }) &&
-		!slices.ContainsFunc(b.brokers, func(o *broker) bool { return !o.ready || !o.core.TakesPart() })
+		!slices.ContainsFunc(b.brokers, func(o *broker) bool { return o.inCluster() && (!o.ready || !o.core.TakesPart()) })
 }

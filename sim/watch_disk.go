@@ -34,7 +34,7 @@ func (w *world) checkDurableMajority(group uint32) *invariant.Breach {
 			views = append(views, viewOf(image, group))
 		}
 	}
-	return w.watch.Majority(group, views, max(1, w.plan.Target.Nodes))
+	return w.watch.Majority(group, views, w.watch.FewestVoters(group, w.plan.Target.Size()))
 }
 
 // storedBytes returns the total size of the broker's files.

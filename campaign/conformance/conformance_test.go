@@ -27,6 +27,9 @@ func TestEveryKindOfBothWorldsHasARow(t *testing.T) {
 		}
 	}
 	for _, spec := range faults.Kinds() {
+		if spec.Class == faults.OfOperation {
+			continue // package run carries it out, in the same way in every world
+		}
 		if both := spec.In(scenarios.WorldSim) && spec.In(scenarios.WorldDocker); both != has[spec.Kind] {
 			t.Errorf("%s is in both worlds: %v; it has a row: %v", spec.Kind, both, has[spec.Kind])
 		}

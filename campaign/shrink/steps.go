@@ -218,7 +218,7 @@ func (s *search) dropClasses(ctx context.Context) {
 		return
 	}
 	class := func(f faults.Fault) faults.Class { spec, _ := faults.Find(f.Kind); return spec.Class }
-	for _, c := range []faults.Class{faults.OfClock, faults.OfNetwork, faults.OfDisk, faults.OfMedia, faults.OfProcess} {
+	for _, c := range []faults.Class{faults.OfClock, faults.OfNetwork, faults.OfDisk, faults.OfMedia, faults.OfProcess, faults.OfOperation} {
 		s.dropFaults(ctx, func(f faults.Fault) bool { return class(f) == c })
 	}
 	for _, spec := range faults.Kinds() {

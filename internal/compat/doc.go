@@ -5,7 +5,8 @@
 //	go run ./internal/compat/record COMMIT   # add a release
 //
 // The recorder builds a release once and saves what it observes under
-// testdata/releases/COMMIT. The tests need neither that build nor the git history.
+// testdata/releases/COMMIT. The tests need neither that build nor the git history, except
+// TestRollingUpgrade, which runs a release's brokers.
 //
 //	facts.txt     what a program can rely on: commands, flags, keys, defaults, plan
 //	              hashes, exit codes, JSON fields, routes and metrics, one per line

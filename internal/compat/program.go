@@ -35,6 +35,21 @@ func Build(source, testdata, dir string) (Program, error) {
 	return p, goWithOverlay(source, dir, files, nil, "build", "-buildvcs=false", "-o", p.Path, "./cmd/pestle")
 }
 
+// Extract writes the source tree of a commit into scratch, and returns its root. repository
+// is the root of the git checkout.
+func Extract(repository, commit, scratch string) (source string, err error) {
+	tar := filepath.Join(scratch, "source.tar")
+	for _, line := range [][]string{
+		{"git", "-C", repository, "archive", "--prefix=source/", "--output", tar, commit},
+		{"tar", "-xf", tar, "-C", scratch},
+	} {
+		if out, err := exec.Command(line[0], line[1:]...).CombinedOutput(); err != nil {
+			return "", fmt.Errorf("extract %s: %w: %s", commit, err, out)
+		}
+	}
+	return filepath.Join(scratch, "source"), nil
+}
+
 // goWithOverlay runs a go command in source as if some of its files were replaced or added.
 func goWithOverlay(source, scratch string, files map[string]string, env []string, verb string, args ...string) error {
 	replace := map[string]string{}

@@ -151,6 +151,9 @@ func (l *runner) prepare(ctx context.Context) error {
 	if err := systems.CheckVersion(system, l.Plan.Target.Version); err != nil {
 		return fmt.Errorf("target.version: %w", err)
 	}
+	if err := l.checkPrograms(); err != nil {
+		return err
+	}
 	l.use(system)
 	if l.desk, err = quiet.Open(filepath.Join(l.Dir, quiet.Dir)); err != nil {
 		return err

@@ -36,6 +36,9 @@ func (l *runner) execute(e *run.Effect) {
 			l.noteVanished()
 		}
 	case run.Start:
+		if l.node(e.Process).Name != "" {
+			l.check(l.useProgram(e.Process, e.Program))
+		}
 		l.start(e.Process)
 	case run.Stop:
 		l.signal(e.Process, syscall.SIGTERM)
@@ -61,6 +64,8 @@ func (l *runner) execute(e *run.Effect) {
 		go l.pollStatus(l.members(""), surveyWithin<<l.timeouts)
 	case run.Replace:
 		go l.replace(l.members(e.Process), l.node(e.Peer), l.node(e.Process))
+	case run.Reconfigure:
+		go l.reconfigure(l.members(""), e.Fault.Ref, systems.Change{Kind: e.Change, Node: l.node(e.Process), New: l.node(e.Peer)})
 	case run.Grant:
 		l.grant(e.Until)
 	case run.Done:
@@ -143,6 +148,9 @@ func signalOf(k faults.Kind) (s syscall.Signal, known bool) {
 func (l *runner) cannot(f faults.Fault) string {
 	if _, own := signalOf(f.Kind); own {
 		return ""
+	}
+	if faults.IsOperation(f.Kind) {
+		return l.cannotOperate(f)
 	}
 	return l.Host.Can(f)
 }

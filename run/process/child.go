@@ -15,7 +15,7 @@ import (
 
 // child is one process of the run, across all its incarnations.
 type child struct {
-	systems.Command // the same for every incarnation
+	systems.Command // changes only in an upgrade
 	name            string
 	pod             string // name of the process whose network namespace this one uses
 	log             string // path of the log file

@@ -32,6 +32,7 @@ const goneWithin = 5 * time.Second
 type Host struct {
 	program string // path of the Pestle binary
 	layout  driver.Layout
+	site    driver.Site
 	spawner *spawner // nil before Prepare and after Close
 	exits   chan driver.Exit
 
@@ -77,6 +78,7 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 	h.layout = l
 	site := driver.Site{Program: h.program, Dir: l.Dir, Address: h.Address, Flags: []string{"--die-with-stdin"},
 		Quiet: filepath.Join(l.Dir, quiet.Dir, quiet.LinkName)}
+	h.site = site
 	reach, err := h.proxyExternal()
 	if err != nil {
 		return err

@@ -120,9 +120,10 @@ type group struct {
 	commit  uint64            // highest commit index on any broker
 	term    uint64            // highest term on any broker
 	stable  stableLeader
-	voters  []uint64 // most recent set of voters reported
-	votedAt uint64   // applied index of the broker that reported voters; 0 if none has
-	brokers []broker // indexed by node ID - 1
+	voters  []uint64    // most recent set of voters reported
+	votedAt uint64      // applied index of the broker that reported voters; 0 if none has
+	sizes   []groupSize // the sizes that the group has had, oldest first
+	brokers []broker    // indexed by node ID - 1
 }
 
 // state is the hash of a replicated state and the broker that reported it.

@@ -95,6 +95,9 @@ func (w *Watch) Votes(number uint32, applied uint64, voters []uint64) *Breach {
 	}
 	known, first := g.voters, g.votedAt == 0
 	g.voters, g.votedAt = slices.Clone(voters), applied
+	if len(voters) > 0 && (len(g.sizes) == 0 || g.sizes[len(g.sizes)-1].voters != len(voters)) {
+		g.sizes = append(g.sizes, groupSize{applied, len(voters)})
+	}
 	for _, node := range voters {
 		b := g.broker(node)
 		if !first && !slices.Contains(known, node) && b.alive && b.last.Last+maxVoterLag < applied {
@@ -103,4 +106,24 @@ func (w *Watch) Votes(number uint32, applied uint64, voters []uint64) *Breach {
 		}
 	}
 	return nil
+}
+
+// groupSize is the number of a group's voters from an applied index on.
+type groupSize struct {
+	from   uint64
+	voters int
+}
+
+// FewestVoters returns the smallest number of voters that the group can have had when it
+// committed its latest applied entry. A membership change takes effect when it is applied,
+// so the previous voters may have committed the entries that follow it. initial is the
+// group's first size.
+func (w *Watch) FewestVoters(number uint32, initial int) int {
+	g, fewest := w.group(number), initial
+	for _, s := range g.sizes {
+		if s.voters < fewest || s.from+maxVoterLag < g.applied {
+			fewest = s.voters
+		}
+	}
+	return fewest
 }

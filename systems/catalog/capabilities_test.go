@@ -110,6 +110,7 @@ var featureProbes = map[string]probe{
 	"neighbours": implements[systems.Shared], "stalled-uploads": implements[systems.Shared], "unread-backlog": implements[systems.Shared],
 	"operators":   implements[systems.Operated],
 	"maintenance": drains,
+	"runbooks":    implements[systems.Reconfigurable],
 
 	// These results are hard-coded, because only a real broker could confirm them.
 	"ephemeral":     only("pestle"),
@@ -134,6 +135,9 @@ var faultProbes = map[faults.Kind]struct {
 	faults.ClockJump: {"for: 1s, offset: 1s", always}, faults.ClockDrift: {"for: 1s, drift: 100ppm", always}, faults.ClockFreeze: {"for: 1s", always},
 
 	faults.Replace: {"for: 1s", replaces},
+
+	faults.RollingRestart: {"for: 1s", always}, faults.Upgrade: {"for: 1s", only("pestle")},
+	faults.Add: {"count: 1", implements[systems.Reconfigurable]}, faults.Remove: {"count: 1", implements[systems.Reconfigurable]},
 
 	// These results are hard-coded, because only real brokers could confirm them. NSQ
 	// brokers do not talk to each other, and Kafka does not start on an unformatted

@@ -48,9 +48,10 @@ func (s System) Survey(ctx context.Context, nodes []systems.Node, topic string) 
 			list = append(list, a)
 		}
 	}
-	found := summary(list, s.Size(), topic)
+	size := s.resized.size(s.Size())
+	found := summary(list, size, topic)
 	found.Apart = apart
-	caughtUp := s.applied.reached(list, s.Size())
+	caughtUp := s.applied.reached(list, size)
 	for _, n := range nodes {
 		if apart[n.Name] == "" && !slices.Contains(caughtUp, n.Name) {
 			found.Behind = append(found.Behind, n.Name)

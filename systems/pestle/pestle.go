@@ -22,6 +22,7 @@ import (
 type System struct {
 	nsq.System
 	applied *watermark
+	resized *resized
 }
 
 var (
@@ -30,7 +31,7 @@ var (
 )
 
 // New returns the system for Pestle's broker, configured by t.
-func New(t target.Target) System { return System{nsq.System{Target: t}, new(watermark)} }
+func New(t target.Target) System { return System{nsq.System{Target: t}, new(watermark), new(resized)} }
 
 // Promises implements systems.System.
 func (s System) Promises() systems.Promises {
@@ -47,11 +48,14 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 		"--tcp-address=" + n.TCP, "--http-address=" + n.HTTP,
 		"--data-path=" + at.Data(n), "--durability=" + t.Durability,
 	}
-	if t.Nodes > 1 {
-		args = append(args, "--node-id="+strconv.Itoa(n.Number), "--peer-address="+n.Peer, "--cluster="+cluster(at))
+	if grows := len(at.Nodes) > 1 && at.Nodes[1].Spare; t.Nodes > 1 || grows {
+		args = append(args, "--node-id="+strconv.Itoa(n.Number), "--peer-address="+n.Peer, "--cluster="+cluster(n, at))
 	}
 	if n.Spare {
 		args = append(args, "--join")
+	}
+	if t.Level > 0 {
+		args = append(args, "--initial-feature-level="+strconv.Itoa(t.Level))
 	}
 	if t.Knobs != nil {
 		k := t.Knobs.Of(n.Number, 0)
@@ -79,11 +83,12 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 	return systems.Command{Args: args}, nil
 }
 
-// cluster returns the value of the --cluster flag: the initial members, without spares.
-func cluster(at systems.Site) string {
+// cluster returns the value of the --cluster flag of a node: the initial members and, for a
+// spare, the earlier spares, which may be the only members left.
+func cluster(of systems.Node, at systems.Site) string {
 	var members []string
 	for _, n := range at.Nodes {
-		if !n.Spare {
+		if !n.Spare || n.Number < of.Number {
 			members = append(members, fmt.Sprintf("%d=%s", n.Number, n.Peer))
 		}
 	}

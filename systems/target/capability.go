@@ -42,6 +42,9 @@ const (
 	PeerLinks      Capability = "peer-links"
 	Wipe           Capability = "wipe"
 	Replace        Capability = "replace"
+	Resize         Capability = "resize"
+	Upgrade        Capability = "upgrade"
+	FeatureLevels  Capability = "feature-levels"
 )
 
 // CapabilitySpec describes a capability.
@@ -85,6 +88,9 @@ func Capabilities() []CapabilitySpec {
 		{PeerLinks, "inject network faults between brokers: corrupt, partitions of the brokers, and any fault whose target and peer are both brokers", nil},
 		{Wipe, "restart a broker with an empty data directory: the fault wipe", nil},
 		{Replace, "replace a lost broker with a new one: the fault replace", nil},
+		{Resize, "add brokers to a running cluster and remove them: the faults add and remove", []string{"features.runbooks"}},
+		{Upgrade, "restart brokers with another program: the fault upgrade", nil},
+		{FeatureLevels, "start a cluster at an older feature level, and raise the level: then: finalize", []string{"target.level", "features.runbooks"}},
 	}
 }
 
@@ -127,10 +133,13 @@ func (r Reasons) byKey() map[string]string {
 // thirdPartyLimits returns the capabilities that only Pestle's own broker supports.
 func thirdPartyLimits() Reasons {
 	return Reasons{
-		Ephemeral:   "Pestle tests ephemeral channels on its own broker only",
-		Maintenance: "only Pestle's own broker can be asked to stop leading",
-		Tuning:      "it changes settings that only Pestle's own broker has",
-		OtherUsers:  "the background clients work only with Pestle's own broker",
+		Ephemeral:     "Pestle tests ephemeral channels on its own broker only",
+		Maintenance:   "only Pestle's own broker can be asked to stop leading",
+		Tuning:        "it changes settings that only Pestle's own broker has",
+		OtherUsers:    "the background clients work only with Pestle's own broker",
+		Resize:        "Pestle adds and removes nodes only of its own broker",
+		Upgrade:       "Pestle upgrades only its own broker",
+		FeatureLevels: "Pestle raises the feature level only of its own broker",
 	}
 }
 
@@ -189,7 +198,7 @@ func (t Target) Refuses(client string, needs ...Capability) (Refusal, bool) {
 // runningCannot returns the capabilities that every external cluster lacks.
 func runningCannot() Reasons {
 	return Reasons{}.
-		and("it needs brokers that Pestle starts itself", Tuning, OtherUsers, Wipe, Replace).
+		and("it needs brokers that Pestle starts itself", Tuning, OtherUsers, Wipe, Replace, Resize, Upgrade, FeatureLevels).
 		and("traffic between these brokers does not pass through Pestle's proxy", PeerLinks)
 }
 

@@ -11,6 +11,6 @@ func pestle() Kind {
 		HTTP:         true,
 		Durability:   []string{"fsync", "memory"},
 		Clients:      []string{goNSQ, OverHTTP},
-		Can:          append(nsqProtocol(), Ephemeral, Maintenance, Tuning, OtherUsers, Leader, MetadataLeader, PeerLinks, Wipe, Replace),
+		Can:          append(nsqProtocol(), Ephemeral, Maintenance, Tuning, OtherUsers, Leader, MetadataLeader, PeerLinks, Wipe, Replace, Resize, Upgrade, FeatureLevels),
 	}
 }

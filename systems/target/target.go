@@ -33,6 +33,7 @@ type Target struct {
 
 	// The remaining fields apply only to Pestle's own broker.
 	Program string `json:"program,omitempty"` // Path of another pestle binary to test; "" means this one.
+	Level   int    `json:"level,omitempty"`   // Feature level at which the cluster starts; 0 means the highest.
 	Disk    string `json:"disk,omitempty"`    // DiskSlow, DiskLying, or "" for a normal disk.
 	Plant   string `json:"plant,omitempty"`   // ID of the planted bug, or "" for none.
 	Knobs   *Knobs `json:"knobs,omitempty"`   // Tunable sizes; nil means the broker's defaults.

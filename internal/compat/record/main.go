@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 
@@ -39,14 +38,9 @@ func record(commit string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
-	source, tar := filepath.Join(scratch, "source"), filepath.Join(scratch, "source.tar")
-	for _, line := range [][]string{
-		{"git", "archive", "--prefix=source/", "--output", tar, commit},
-		{"tar", "-xf", tar, "-C", scratch},
-	} {
-		if out, err := exec.Command(line[0], line[1:]...).CombinedOutput(); err != nil {
-			return fmt.Errorf("extract %s: %w: %s", commit, err, out)
-		}
+	source, err := compat.Extract(".", commit, scratch)
+	if err != nil {
+		return err
 	}
 	return compat.Record(source, testdata, commit, scratch, func(step string) { fmt.Fprintf(os.Stderr, "%s: %s\n", commit, step) })
 }

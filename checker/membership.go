@@ -1,0 +1,61 @@
+package checker
+
+import (
+	"fmt"
+
+	"pestle/history"
+)
+
+// operation records that an operation, such as a rolling upgrade, took effect or ended. The
+// operation itself excuses nothing. The history records each of its steps that can: a
+// restart as a stop fault, and a membership change as notes.
+func (c *Checker) operation(e *history.Event) error {
+	switch kind := c.faults.kind(e.What); e.Edge {
+	case history.EdgeEffective:
+		c.faults.effective++
+		c.faults.lastEffective = e.T
+		kind.effective++
+		kind.active++
+		kind.acked = c.loss.acked
+	case history.EdgeEnded:
+		kind.active--
+		kind.lastEnded = c.now + 1
+	default:
+		return fmt.Errorf("a fault event's edge must be effective or ended, not %q", e.Edge)
+	}
+	return nil
+}
+
+// membership records that a broker is about to join or leave the cluster, or has done so.
+// Meanwhile it may close connections and refuse requests.
+func (c *Checker) membership(e *history.Event) error {
+	if e.Target == "" || e.Size < 1 {
+		return fmt.Errorf("a membership note must have a target and a size")
+	}
+	c.voters = e.Size
+	broker := c.brokers.of(e.Target)
+	r := c.disruptions.of(broker)
+	switch changing := e.What == history.NoteChanging; {
+	case changing == r.changing:
+	case changing:
+		r.begin(lost)
+		c.anywhere.begin(lost)
+	default:
+		r.end(lost, c.now, false)
+		c.anywhere.end(lost, c.now, false)
+	}
+	r.changing = e.What == history.NoteChanging
+	if e.What == history.NoteRemoved {
+		c.finality.wentDown(broker)
+		c.recoveries.started(broker, true) // it is not expected back
+	}
+	return nil
+}
+
+// clusterSize returns the number of brokers of which a majority is needed.
+func (r *run) clusterSize() int {
+	if r.voters > 0 {
+		return r.voters
+	}
+	return len(r.brokers)
+}

@@ -1,0 +1,22 @@
+package faults
+
+// remove describes the operation that shrinks the cluster by one broker at a time,
+// beginning with the target. A broker keeps running until its removal is complete. The
+// operation takes effect when the cluster accepts the first removal.
+func remove() Spec {
+	return Spec{
+		Kind:     Remove,
+		Class:    OfOperation,
+		Does:     "the broker is removed from the cluster, and then stopped permanently",
+		Imitates: "an operator shrinking a cluster or retiring a machine",
+		Survives: "no acknowledged message is lost; the cluster may refuse while a majority is at risk, but completes the removal once it is healthy",
+		ForIs:    "not used, because the operation lasts until the change is complete",
+		Worlds:   everyWorld(),
+		Roles:    brokersOnly(),
+		Params: []Param{
+			{Name: "count", Is: "the number of brokers, which are added or removed one at a time; the default is 1", Min: 1, Max: maxPerOperation, Optional: true},
+			drainFirst(),
+			{Name: "then", Unit: NoNumber, Is: "replace, to put a new broker in the place of each removed one", Optional: true},
+		},
+	}
+}

@@ -1,0 +1,22 @@
+package faults
+
+// rollingRestart describes the operation that restarts the brokers one at a time, beginning
+// with the target. It takes effect when the first broker is ready again.
+func rollingRestart() Spec {
+	return Spec{
+		Kind:     RollingRestart,
+		Class:    OfOperation,
+		Does:     "the brokers are stopped gracefully and restarted, one at a time, each after all brokers have caught up",
+		Imitates: "a configuration change, or patching every machine",
+		Survives: "no acknowledged message is lost, and each broker comes back and catches up",
+		ForIs:    "the time between each broker's exit and its restart",
+		MaxFor:   10 * minute,
+		Worlds:   everyWorld(),
+		Roles:    brokersOnly(),
+		Params: []Param{
+			{Name: "count", Is: "the number of brokers to restart; the default is all", Min: 1, Max: maxPerOperation, Optional: true},
+			drainFirst(),
+			{Name: "then", Unit: NoNumber, Is: "finalize, to raise the cluster's feature level", Optional: true},
+		},
+	}
+}

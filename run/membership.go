@@ -1,0 +1,105 @@
+package run
+
+import (
+	"slices"
+
+	"pestle/faults"
+	"pestle/history"
+)
+
+// This file tracks the cluster's membership, and keeps faults and operations within what a
+// cluster of its current size must survive.
+
+// name returns the process's name, or "" if p is nil.
+func (p *process) name() string {
+	if p == nil {
+		return ""
+	}
+	return p.Name
+}
+
+// lost reports whether a broker may have lost its data or will not come back.
+func (p *process) lost() bool { return p.diskDamaged || !p.member }
+
+// countVoters returns the number of voters that are not being removed.
+func (m *Machine) countVoters() (n int) {
+	for _, p := range m.processes {
+		if p.voter && !p.leaving {
+			n++
+		}
+	}
+	return n
+}
+
+// countLost returns the number of voters, apart from except, that are lost or under a fault
+// that may destroy their data.
+func (m *Machine) countLost(except *process) (n int) {
+	for _, p := range m.processes {
+		losing := slices.ContainsFunc(m.actions, func(a *action) bool { return a.on == p && a.spec.Loses() })
+		if p.voter && p != except && (losing || p.lost() && !p.leaving || p.diskDamaged) {
+			n++
+		}
+	}
+	return n
+}
+
+// mayLoseData reports whether the cluster, at its current size, must survive that p loses
+// its data. For a cluster of a fixed size, the plan has already ensured that.
+func (m *Machine) mayLoseData(p *process) bool {
+	return !m.resizes || p.voter && !p.leaving && m.countLost(p) < faults.Expendable(m.countVoters())
+}
+
+// mayRemove returns why p must not be removed, or "" if it may. then is the fault's Then.
+func (m *Machine) mayRemove(p *process, then string) faults.Reason {
+	remaining := m.countVoters() - 1
+	switch {
+	case !p.voter || p.retired:
+		return faults.ReasonTargetAbsent
+	case remaining == 0 && then != faults.ThenReplace:
+		return faults.ReasonClusterSize
+	case m.countLost(p) > max(0, faults.Expendable(remaining)):
+		return faults.ReasonTooManyAway
+	}
+	return ""
+}
+
+// mayStop reports whether an operator would stop p now: p is healthy, and the cluster can
+// spare it.
+func (m *Machine) mayStop(p *process) bool {
+	away := 0
+	for _, other := range m.processes {
+		faulted := slices.ContainsFunc(m.actions, func(a *action) bool { return a.on == other && a.spec.TakesAway })
+		if other.voter && (faulted || !other.ready || other.lost()) {
+			away++
+		}
+	}
+	return p.ready && !m.underFault(p) && away < max(1, faults.Expendable(m.countVoters()))
+}
+
+// mixesPrograms reports whether the voters run different programs.
+func (m *Machine) mixesPrograms() bool {
+	first := slices.IndexFunc(m.processes, func(p *process) bool { return p.voter })
+	return slices.ContainsFunc(m.processes, func(p *process) bool { return p.voter && p.program != m.processes[first].program })
+}
+
+// endsPermanently reports whether the fault replace is active on p.
+func (m *Machine) endsPermanently(p *process) bool {
+	a := m.terminatingFault(p)
+	return a != nil && a.fault.Kind == faults.Replace
+}
+
+// nextSpare returns a spare broker that has not been started. The plan has one for every
+// broker that its faults can add.
+func (m *Machine) nextSpare() *process {
+	p := m.processes[slices.IndexFunc(m.processes, func(p *process) bool { return p.Spare && p.incarnations == 0 })]
+	p.program = m.spareProgram
+	return p
+}
+
+// noteChanging records that p is about to join or leave the cluster.
+func (m *Machine) noteChanging(p *process) { m.noteChanged(history.NoteChanging, p) }
+
+// noteChanged records a note about p's membership, with the size of the cluster.
+func (m *Machine) noteChanged(what string, p *process) {
+	m.record(history.Event{Ev: history.Note, What: what, Target: p.Name, Size: max(1, m.countVoters())})
+}

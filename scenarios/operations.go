@@ -1,0 +1,146 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"fmt"
+	"slices"
+
+	"pestle/faults"
+	"pestle/history/random"
+	"pestle/systems/target"
+)
+
+// This file has what is specific to operations (faults.OfOperation): their validation, and
+// the feature that draws them as runbooks.
+
+// maxSpares is the largest number of brokers that a run may start in addition to the
+// initial ones.
+const maxSpares = 16
+
+// runbooks is the name of the feature that draws a sequence of operations.
+const runbooks = "runbooks"
+
+// largest returns the fault of the line that involves the most brokers, without its target.
+func (f faultLine) largest() faults.Fault {
+	one := faults.Fault{Kind: faults.Kind(f.kind), Program: f.program, First: f.first, Then: f.then}
+	for _, p := range f.params {
+		one.Set(p.name, p.span.Hi)
+	}
+	return one
+}
+
+// checkOperation checks the keys of a fault line that only operations have, and the rules
+// that are specific to operations.
+func (s Scenario) checkOperation(f faultLine, spec faults.Spec) error {
+	if key, why := spec.OptionProblem(f.largest()); key != "" {
+		return s.contradiction(f.path+"."+key, "%s", why)
+	}
+	spares, grows := 0, false
+	for _, line := range s.faults {
+		spares += line.largest().Spares() * int(line.times.Hi)
+		grows = grows || faults.Kind(line.kind) == faults.Add
+	}
+	switch {
+	case spec.Class != faults.OfOperation:
+	case several(f.target):
+		return s.contradiction(f.path+".target", "is %s, but the fault %s takes one broker at a time; name the first one, such as broker or leader, and set count", f.target, f.kind)
+	case f.last:
+		return s.contradiction(f.path+".when", "does not apply to the fault %s, which continues after the chaos phase if necessary", f.kind)
+	case spec.Kind == faults.Remove && f.then == "" && !clustered(s.Target) && !grows:
+		return s.contradiction(f.path+".kind", "is remove, but the last broker cannot be removed: %s, or add brokers first", s.moreBrokers())
+	case spares > maxSpares && f.largest().Spares() > 0:
+		return s.contradiction(f.path, "and the other lines start up to %d new brokers; a run can start at most %d", spares, maxSpares)
+	}
+	return nil
+}
+
+// checkSpares returns an error if the plan starts too many new brokers.
+func (p Plan) checkSpares() error {
+	if n := p.spares(); n > maxSpares && faults.Resizes(p.Faults) {
+		return fmt.Errorf("faults: they start %d new brokers; a run can start at most %d", n, maxSpares)
+	}
+	return nil
+}
+
+// spares returns the number of brokers that the plan may start after the initial ones.
+func (p Plan) spares() (n int) {
+	for _, f := range p.Faults {
+		n += f.Spares()
+	}
+	return n
+}
+
+// operationNeeds lists the capabilities that an operation requires of the target.
+func operationNeeds(f faults.Fault) (needs []faultNeed) {
+	switch f.Kind {
+	case faults.Upgrade:
+		needs = append(needs, faultNeed{"kind", string(f.Kind), target.Upgrade})
+	case faults.Add, faults.Remove:
+		needs = append(needs, faultNeed{"kind", string(f.Kind), target.Resize})
+	}
+	if f.First == faults.FirstDrain {
+		needs = append(needs, faultNeed{"first", f.First, target.Maintenance})
+	}
+	switch f.Then {
+	case faults.ThenFinalize:
+		needs = append(needs, faultNeed{"then", f.Then, target.FeatureLevels})
+	case faults.ThenReplace:
+		needs = append(needs, faultNeed{"then", f.Then, target.Replace})
+	}
+	return needs
+}
+
+// upgradesToItself reports whether f is an upgrade line in a scenario that names only one
+// program.
+func (s Scenario) upgradesToItself(f faultLine) bool {
+	return faults.Kind(f.kind) == faults.Upgrade && !slices.ContainsFunc(s.faults, func(o faultLine) bool {
+		return faults.Kind(o.kind) == faults.Upgrade && o.program != s.Target.Program
+	})
+}
+
+// drawRunbook adds a sequence of operations to the plan. They are all due at the same time,
+// so each starts when the previous one has ended.
+func drawRunbook(r *random.Stream, p *Plan) {
+	const oldestLevel, mostBrokers = 1, 5
+	size := int64(p.Target.Size())
+	at := r.Below(p.Phases.Chaos/4/millisecond+1) * millisecond
+	steps, finalizeAt := r.Between(2, 4), int64(-1)
+	if r.Permille(400) && p.Target.Program == "" { // another program may not have levels
+		p.Target.Level, finalizeAt = oldestLevel, r.Below(2)
+	}
+	for n := range steps {
+		f := faults.Fault{Target: BrokerName(1), Anchor: faults.Anchor{At: at}, Maybe: true}
+		if clustered(p.Target) {
+			f.Target = pick(r, append(brokersOf(p.Target), faults.Leader, faults.Leader, faults.MetadataLeader))
+		}
+		if r.Permille(500) {
+			f.First = faults.FirstDrain
+		}
+		switch choice := r.Below(6); {
+		case n == finalizeAt || choice == 0:
+			f.Kind, f.For, f.Count = faults.RollingRestart, r.Between(0, 300)*millisecond, r.Between(1, size)
+			if n == finalizeAt {
+				f.Then = faults.ThenFinalize
+			}
+		case choice == 1:
+			f.Kind, f.Then = faults.Remove, faults.ThenReplace
+		case size == 1 || size < mostBrokers && choice < 4:
+			f.Kind, f.First, f.Count = faults.Add, "", min(2, mostBrokers-size)
+			size += f.Count
+		default:
+			f.Kind, f.Count = faults.Remove, min(2, size-1)
+			size -= f.Count
+		}
+		p.Faults = append(p.Faults, f)
+	}
+}
+
+// appendFaults appends faults that have no trigger to a list, and numbers them.
+func appendFaults(list, more []faults.Fault) []faults.Fault {
+	for _, f := range more {
+		f.Ref = len(list) + 1
+		list = append(list, f)
+	}
+	return list
+}

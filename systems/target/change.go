@@ -1,0 +1,19 @@
+//det:ring0
+
+package target
+
+// Change is a request that an operator makes to a running cluster.
+type Change string
+
+// The changes, with the capability that each needs.
+const (
+	AddNode     Change = "add"      // Make a new, running node a voter (Resize).
+	RemoveNode  Change = "remove"   // Take a node out of the cluster (Resize).
+	ReplaceNode Change = "replace"  // Put a new, running node in the place of another (Replace).
+	DrainNode   Change = "drain"    // Move all leadership away from a node (Maintenance).
+	UndrainNode Change = "undrain"  // Let a drained node lead again (Maintenance).
+	Finalize    Change = "finalize" // Raise the cluster to the highest feature level (FeatureLevels).
+)
+
+// MaxLevel is the highest feature level of Pestle's own broker.
+const MaxLevel = 2
