@@ -160,7 +160,7 @@ func (c *Consensus) reconcile(s *Replica, peers []replica.Peer, fx *step.Effects
 			continue
 		}
 		if m.ID != c.Config.Node {
-			if !c.survivesRemoval(s, m.ID) {
+			if !c.survivesRemoval(s, m.ID) || s.ID == 0 && c.inDataGroup(m.ID) {
 				continue
 			}
 			fx.Point(step.PointRemovalAsked)

@@ -91,6 +91,13 @@ func (c *Consensus) survivesRemoval(s *Replica, node uint64) bool {
 	return 2*(1+c.peers.Others(voters, map[uint64]bool{node: true})) > len(voters)-1
 }
 
+// inDataGroup reports whether a node is a member of a data group. Such a node stays in the
+// metadata group: it may lead the data group, and hands that over only after the metadata
+// has told it that it is retired.
+func (c *Consensus) inDataGroup(node uint64) bool {
+	return slices.ContainsFunc(c.Replicas[1:], func(s *Replica) bool { return s.Log.Conf.Has(node) })
+}
+
 // heir returns the node to which a removed leader transfers leadership, or 0 if there is
 // none. Unlike successor, it accepts a drained node if no other is left.
 func (c *Consensus) heir(s *Replica, peers []replica.Peer) uint64 {
