@@ -2,15 +2,14 @@ package journalv1
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"pestle/broker/codec"
 	"pestle/broker/index"
+	"pestle/broker/internal/newjournal"
 	"pestle/broker/journal"
 	"pestle/broker/replica"
 	"pestle/broker/state"
-	"pestle/broker/storage"
 )
 
 // Target describes the journal that Convert writes.
@@ -29,26 +28,15 @@ type Target struct {
 	Copied func(messages int)
 }
 
-const (
-	batchBytes   = 1 << 20 // bytes of messages that are written at a time
-	messageCost  = 64      // bytes that a message usually takes beyond its body, at most
-	messageRatio = 48      // bytes of a file per message at least, so that its index stays small
-	diskBlock    = 4 << 10 // bytes between the two copies of an index page
-)
-
 // Size returns the number of messages that Convert copies, and about how many bytes the new
 // journal takes with files of the given size.
 func (j *Journal) Size(fileSize int64) (messages, bytes int64) {
 	for _, g := range j.groups[1:] {
 		for _, p := range g.data.Partitions {
-			p.Messages.Tally(func(_ uint64, n, size int64) { messages, bytes = messages+n, bytes+size+n*messageCost })
+			p.Messages.Tally(func(_ uint64, n, size int64) { messages, bytes = messages+n, bytes+size })
 		}
 	}
-	head := int64(2 * diskBlock)
-	for _, r := range j.checkpoints() {
-		head += journal.RecordSize(len(r.Payload))
-	}
-	bytes += (bytes/fileSize+2)*head + fileSize
+	bytes = newjournal.Size(j.checkpoints(), messages, bytes, fileSize)
 	for _, g := range j.groups {
 		bytes += g.log.Size()
 	}
@@ -58,13 +46,17 @@ func (j *Journal) Size(fileSize int64) (messages, bytes int64) {
 // Convert writes the content of a journal that is not empty in today's format. It can be
 // called only once, after Finish.
 //
-// The result looks like a journal in which compaction has just moved every unfinished
-// message. Each file starts with the node's state and the index of the previous file's
-// messages. The last file has the log entries that are not known to be committed, and free
-// space for the node to continue in.
+// The last file has the log entries that are not known to be committed.
 func (j *Journal) Convert(t Target) error {
-	w := &writer{Target: t, source: j, checkpoints: j.checkpoints()}
-	if err := w.startFile(); err != nil {
+	w := &writer{read: t.Read, Writer: newjournal.Writer{
+		FirstFile: t.FirstFile, FileSize: t.FileSize, Salt: t.Salt, Write: t.Write, Copied: t.Copied,
+		Identity: j.identity.record(j.groups[0].meta.clusterID()), Checkpoints: j.checkpoints(),
+		LogTime: j.tail.LogTime, WallTime: j.tail.WallTime,
+	}}
+	for _, g := range j.groups[1:] {
+		w.Stamps = append(w.Stamps, g.stamp)
+	}
+	if err := w.StartFile(); err != nil {
 		return err
 	}
 	for _, g := range j.groups[1:] {
@@ -74,7 +66,7 @@ func (j *Journal) Convert(t Target) error {
 			}
 		}
 	}
-	if err := w.startFile(); err != nil {
+	if err := w.StartFile(); err != nil {
 		return err
 	}
 	for _, g := range j.groups {
@@ -82,7 +74,7 @@ func (j *Journal) Convert(t Target) error {
 			return err
 		}
 	}
-	return w.finish()
+	return w.Finish()
 }
 
 // checkpoints returns each group's checkpoint and Raft hard state.
@@ -99,96 +91,20 @@ func (j *Journal) checkpoints() (list []journal.Record) {
 
 // writer writes the files of the new journal.
 type writer struct {
-	Target
-	source      *Journal
-	checkpoints []journal.Record
-
-	end      journal.Position             // where the next batch goes
-	bytes    int64                        // size of the messages in the current file
-	messages int64                        // number of the messages in the current file
-	indexes  map[storage.Key]*index.Index // messages in the current file
-	buffer   []byte
-}
-
-// write appends bytes to the current file.
-func (w *writer) write(data []byte) error {
-	at := w.end
-	w.end.Offset += int64(len(data))
-	return w.Write(at, data)
-}
-
-// writeBatch appends a batch that declares everything before it durable. That is true by
-// the time a broker reads the file.
-func (w *writer) writeBatch(logTime int64, records ...journal.Record) error {
-	b := journal.Batch{Durable: w.end, LogTime: logTime, WallTime: w.source.tail.WallTime, Records: records}
-	w.buffer = journal.AppendBatch(w.buffer[:0], w.Salt, w.end, b)
-	return w.write(w.buffer)
-}
-
-// startFile starts the next file with the records that recovery expects there.
-func (w *writer) startFile() error {
-	j, previous := w.source, w.end
-	records := []journal.Record{j.identity.record(j.groups[0].meta.clusterID())}
-	records = append(append(records, w.listing()...), w.checkpoints...)
-	w.end = journal.Position{File: max(w.FirstFile, previous.File+1)}
-	w.bytes, w.messages, w.indexes = 0, 0, map[storage.Key]*index.Index{}
-	head := journal.AppendFileHeader(nil, w.end.File, w.Salt)
-	return w.write(journal.AppendBatch(head, w.Salt, journal.Position{File: w.end.File, Offset: int64(len(head))},
-		journal.Batch{Durable: previous, LogTime: j.tail.LogTime, WallTime: j.tail.WallTime, Records: records}))
-}
-
-// listing returns the records that index the current file's messages, in the format of
-// storage.Writer.PutListing.
-func (w *writer) listing() []journal.Record {
-	var x index.Listing
-	for _, key := range slices.Sorted(maps.Keys(w.indexes)) {
-		x.Add(w.indexes[key], uint64(key), w.end.File)
-	}
-	if len(x.Pages) > 0 {
-		x.Pages = append(x.Pages, make([]byte, diskBlock)...)
-	}
-	groups := w.source.groups[1:]
-	payload := codec.AppendUint([]byte{state.Version}, uint64(len(groups)))
-	for _, g := range groups {
-		payload = codec.AppendInt(payload, g.stamp)
-	}
-	payload = append(codec.AppendUint(payload, uint64(len(x.Pages))), x.Directory...)
-	records := []journal.Record{{Kind: state.RecordListing, Payload: payload}}
-	if pages := (journal.Record{Kind: state.RecordPages, Payload: x.Pages}); len(x.Pages) > 0 {
-		records = append(records, pages, pages)
-	}
-	return records
+	newjournal.Writer
+	read func(at journal.Position, size int64) ([]byte, error) // see Target.Read
 }
 
 // copyMessages copies the unfinished messages of a partition.
 func (w *writer) copyMessages(group uint32, p *state.Partition) (err error) {
-	var list []state.Copy
-	pending := int64(0) // size of the messages in list
-	flush := func() error {
-		defer func() { list, pending = list[:0], 0 }()
-		return w.writeMessages(group, p.ID, list)
-	}
 	p.Messages.From(0, func(m index.Message) bool {
-		if w.bytes >= w.FileSize || w.messages >= w.FileSize/messageRatio {
-			if err = flush(); err == nil {
-				err = w.startFile()
-			}
-		} else if pending >= batchBytes {
-			err = flush()
-		}
-		if err != nil {
-			return false
-		}
 		x := state.Copy{Message: m}
-		x.Content, err = w.body(m)
-		size := int64(m.Size) + state.CopyOverhead
-		list, pending, w.bytes, w.messages = append(list, x), pending+size, w.bytes+size, w.messages+1
+		if x.Content, err = w.body(m); err == nil {
+			err = w.Add(group, p.ID, x)
+		}
 		return err == nil
 	})
-	if err != nil {
-		return err
-	}
-	return flush()
+	return err
 }
 
 // body returns a copy of a message's body.
@@ -200,37 +116,11 @@ func (w *writer) body(m index.Message) ([]byte, error) {
 	if m.Where.File == 0 {
 		return make([]byte, m.Size), nil
 	}
-	body, err := w.Read(m.Where, int64(m.Size))
+	body, err := w.read(m.Where, int64(m.Size))
 	if err == nil && (len(body) != int(m.Size) || journal.Sum(body) != m.Sum) {
 		err = fmt.Errorf("journal file %d is damaged at offset %d: a message does not match its checksum; nothing was changed: check the disk, and recover the intact messages with pestle broker salvage", m.Where.File, m.Where.Offset)
 	}
 	return slices.Clone(body), err
-}
-
-// writeMessages writes messages of one partition as a batch, and adds them to the index of
-// the current file.
-func (w *writer) writeMessages(group, partition uint32, list []state.Copy) error {
-	if len(list) == 0 {
-		return nil
-	}
-	payload := state.AppendCopies(nil, partition, list)
-	at := journal.Position{File: w.end.File, Offset: w.end.Offset + journal.BatchHeaderSize + journal.RecordHeaderSize}
-	_, placed, err := state.DecodeCopies(payload, at, list[:0])
-	if err != nil {
-		return err
-	}
-	key := storage.KeyOf(group, partition)
-	if w.indexes[key] == nil {
-		w.indexes[key] = &index.Index{}
-	}
-	for _, x := range placed {
-		w.indexes[key].Put(x.Message)
-	}
-	if err := w.writeBatch(w.source.tail.LogTime, journal.Record{Group: group, Kind: state.RecordMessages, Payload: payload}); err != nil {
-		return err
-	}
-	w.Copied(len(list))
-	return nil
 }
 
 // copyLog translates and writes a group's entries that are not known to be committed. The
@@ -257,22 +147,5 @@ func (w *writer) copyLog(g *group) error {
 	if len(records) == 0 {
 		return nil
 	}
-	return w.writeBatch(g.stamp, records...)
-}
-
-// finish ends the last file with an empty batch that has the original journal's last clock
-// readings, and fills the file's free space with zeros.
-func (w *writer) finish() error {
-	durable := w.end
-	if err := w.writeBatch(w.source.tail.LogTime); err != nil {
-		return err
-	}
-	size := w.end.Offset + w.FileSize
-	witness := journal.Position{File: w.end.File, Offset: journal.WitnessAt(w.end.Offset)}
-	err := w.write(journal.AppendWitness(make([]byte, witness.Offset-w.end.Offset), w.Salt, witness, durable))
-	zeros := make([]byte, min(batchBytes, w.FileSize))
-	for err == nil && w.end.Offset < size {
-		err = w.write(zeros[:min(int64(len(zeros)), size-w.end.Offset)])
-	}
-	return err
+	return w.WriteBatch(g.stamp, records...)
 }
