@@ -187,7 +187,7 @@ func (p *Peers) rejectFounder(f Frame, in introduction, fx *step.Effects, messag
 	}
 	p.conflict = fmt.Sprintf("%s (node %d at %s)", (&step.Effect{Text: message, Attrs: attrs}).Line(), f.From, f.Address)
 	attrs = append([]step.Attr{step.Int("peer", f.From), step.String("address", f.Address)}, attrs...)
-	fx.Error(message, append(attrs, step.Advice("all nodes of a new cluster need the same --cluster and --data-groups: "+
+	fx.Error(message, append(attrs, step.Advice("all nodes of a new cluster need the same --cluster and --data-groups, and the same backup if they were restored: "+
 		"restart the wrong node with an empty data directory; to grow a running cluster, use --join and pestle cluster add"))...)
 	if _, met := p.Identity.Known[f.From]; in.isNew && !met && p.isListed(f.From) {
 		p.sendIntroduction(f.From)

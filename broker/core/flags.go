@@ -24,7 +24,7 @@ func (c *Core) checkFlags() error {
 		return nil
 	}
 	if !c.peers.Identity.Born {
-		remedy = "This node has not been part of a running cluster and holds no messages: to use the new flags, empty its data directory"
+		remedy = "This node has not been part of a running cluster: to use the new flags, empty its data directory, and repeat the restore if it came from a backup"
 	}
 	return fmt.Errorf("%s. %s", problem, remedy)
 }

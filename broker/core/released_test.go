@@ -176,10 +176,16 @@ func TestSalvageReadsReleasedData(t *testing.T) {
 		files := rec.Nodes[0].Journal()
 		var s Salvage
 		for _, n := range slices.Sorted(maps.Keys(files)) {
-			s.Feed(n, nil, files[n])
+			if err := s.Feed(n, nil, files[n]); err != nil {
+				t.Fatal(err)
+			}
+		}
+		salvaged := s.Finish()
+		if isIncomplete(salvaged) {
+			t.Errorf("%s: the salvage of an intact journal is incomplete: %q", release, salvaged.Damages)
 		}
 		found := map[string]bool{}
-		for _, topic := range s.Topics() {
+		for _, topic := range salvaged.Topics {
 			for _, m := range topic.Messages {
 				found[topic.Name+" "+string(files[m.Where.File][m.Where.Offset:][:m.Size])] = true
 			}

@@ -1,11 +1,13 @@
 package core
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 
-	"pestle/broker/consensus"
+	"pestle/broker/cluster"
 	"pestle/broker/index"
 	"pestle/broker/internal/journalv1"
 	"pestle/broker/journal"
@@ -14,204 +16,194 @@ import (
 )
 
 // Salvage extracts the surviving messages from a journal that is too damaged for a node to
-// start. The damaged records are lost, and some finished messages in the same file may be
-// reported as unfinished.
+// start. Where the damage hides whether a message was finished, it counts as unfinished.
 //
 //	var s core.Salvage
-//	for each journal file, in ascending order { s.Feed(number, salts, content) }
-//	for _, t := range s.Topics() { … } // the message bodies are still in the files
+//	for each journal file, in ascending order { err := s.Feed(number, salts, content) }
+//	found := s.Finish() // the message bodies are still in the files
 type Salvage struct {
-	groups  map[uint32]*salvagedGroup
-	damages []string
-	logTime int64
+	groups    map[uint32]*salvagedGroup
+	anonymous []index.Message // Intact messages in damaged records that do not say where they belong.
+	damages   []string
+	doubts    int              // Number of damaged ranges so far that may have held any record.
+	end       journal.Position // End of the last file that has data.
+	newer     error            // Set if a record was written by a newer release.
 }
 
-// salvagedGroup is the part of a data group's state that can be reconstructed.
-type salvagedGroup struct {
-	state *state.Group // Current state; nil from a gap in the journal until the next checkpoint.
-	index uint64       // Index of the last entry seen.
-	last  *state.Group // Most recent non-nil value of state.
-	loose []SalvagedMessage
-	ahead map[uint32][]state.Copy // Messages fetched for a snapshot that comes later in the journal, by partition.
+// Salvaged is the result of a Salvage.
+type Salvaged struct {
+	Topics  []SalvagedTopic
+	Unknown []SalvagedMessage // Intact messages whose topic is not known. Some may be finished.
+	Damages []string          // One line of description for each damaged range.
+	// Uncertain means that the damage may have destroyed messages that nothing else in the
+	// journal refers to, so that they cannot be counted.
+	Uncertain bool
 }
 
 // SalvagedTopic is the surviving data of a topic.
 type SalvagedTopic struct {
-	Name     string
-	Channels []string          // Names of the channels, excluding ephemeral ones.
-	Messages []SalvagedMessage // Messages that are not known to be finished by every channel, in order.
+	Name           string
+	Channels       []string // Names of the channels, excluding ephemeral ones.
+	Paused         bool
+	PausedChannels []string
+	Messages       []SalvagedMessage // Messages that are not known to be finished by every channel, in order.
+	Missing        int64             // Number of further unfinished messages that were not found, at least.
 }
 
-// SalvagedMessage locates a message in the journal files.
+// SalvagedMessage locates a message in the journal files. Its body may be damaged.
 type SalvagedMessage struct {
 	Delay int64 // Deferral remaining at the end of the journal, in ns; 0 for none.
 	Where journal.Position
 	Size  int64
-	Sum   uint32 // Checksum of the body (journal.Sum).
-
-	partition uint32
-	due       int64
+	Sum   uint32 // Checksum of the stored bytes; see index.Intact.
 }
 
 // Feed processes the whole content of one journal file. The salts argument holds the salts
-// of the other files.
-func (s *Salvage) Feed(file uint64, salts []uint64, data []byte) {
+// of the other files. It returns an error if the file was written by a newer release.
+func (s *Salvage) Feed(file uint64, salts []uint64, data []byte) error {
+	remains := journal.Salvage(file, salts, data)
+	if remains.End == 0 {
+		s.end.File = cmp.Or(s.end.File, file) // A blank file is damage if a used one follows.
+		return nil
+	}
+	s.checkContinuity(file, remains.Follows)
+	s.end = journal.Position{File: file, Offset: remains.End}
+	if remains.BadHeader {
+		s.damages = append(s.damages, fmt.Sprintf("journal file %d has a damaged header", file))
+	}
+	from := int64(-1) // Start of the damaged range that is not reported yet.
+	for i, part := range remains.Parts {
+		s.part(file, part)
+		if part.Condition == journal.Intact {
+			continue
+		}
+		if from < 0 {
+			from = part.From
+		}
+		if next := remains.Parts[i+1:]; len(next) == 0 || next[0].Condition == journal.Intact {
+			s.damages = append(s.damages, fmt.Sprintf("journal file %d is damaged between offsets %d and %d", file, from, part.To))
+			from = -1
+		}
+	}
+	if s.newer != nil {
+		return fmt.Errorf("cannot read journal file %d: %w; run the salvage command of that release", file, s.newer)
+	}
+	return nil
+}
+
+// checkContinuity reports damage if data is missing between the previous file and this one,
+// which says that the previous file ended at the position follows.
+func (s *Salvage) checkContinuity(file uint64, follows journal.Position) {
+	switch {
+	case s.end.File != 0 && file > s.end.File+1:
+		s.damages = append(s.damages, fmt.Sprintf("journal files %d to %d are missing or empty", s.end.File+1, file-1))
+	case s.end.File != 0 && s.end.Before(follows):
+		s.damages = append(s.damages, fmt.Sprintf("journal file %d is damaged between offsets %d and %d", s.end.File, s.end.Offset, follows.Offset))
+	default:
+		return
+	}
+	s.doubts++
+}
+
+func (s *Salvage) part(file uint64, part journal.Part) {
+	at := journal.Position{File: file, Offset: part.At}
+	switch part.Condition {
+	case journal.Intact, journal.Repaired:
+		for file, r := range journalv1.Upgrade(file, part.Record) {
+			s.record(file, r, part.Stray)
+		}
+	case journal.Fragment:
+		s.fragment(part.Record, at)
+	case journal.Unreadable:
+		s.doubts++
+		s.anonymous = append(s.anonymous, state.FindMessages(part.Payload, at)...)
+	case journal.LostHeader:
+	}
+}
+
+func (s *Salvage) group(id uint32, file uint64) *salvagedGroup {
 	if s.groups == nil {
 		s.groups = map[uint32]*salvagedGroup{}
 	}
-	for _, run := range journal.Salvage(file, salts, data) {
-		const first = journal.FileHeaderSize + journal.BatchHeaderSize + journal.RecordHeaderSize
-		if len(run) == 0 {
-			s.damages = append(s.damages, fmt.Sprintf("journal file %d is damaged at its end", file))
-		} else if run[0].At != first {
-			s.damages = append(s.damages, fmt.Sprintf("journal file %d is damaged before offset %d", file, run[0].At-journal.RecordHeaderSize))
+	if s.groups[id] == nil {
+		s.groups[id] = newSalvagedGroup(id, file)
+	}
+	return s.groups[id]
+}
+
+// record processes an intact record.
+func (s *Salvage) record(file uint64, r journal.Record, stray bool) {
+	g, at := s.group(r.Group, file), journal.Position{File: file, Offset: r.At}
+	var err error
+	switch {
+	case r.Kind == state.RecordIdentity:
+		_, err = cluster.DecodeIdentity(r.Payload)
+	case r.Kind == state.RecordCheckpoint, r.Kind == state.RecordSnapshot:
+		if err = g.loadCheckpoint(r); err == nil {
+			g.settled = s.doubts
 		}
-		s.markGap()
-		for _, r := range run {
-			for file, r := range journalv1.Upgrade(file, r) {
-				s.record(file, r)
-			}
+	case r.Kind == state.RecordMessages:
+		err = g.addCopies(r.Payload, at)
+	case r.Kind < state.RecordCheckpoint:
+		var e replica.Entry
+		if e, err = replica.ReadRecord(r, at); err == nil {
+			g.append(e, stray)
 		}
+	}
+	if errors.Is(err, state.ErrNewer) {
+		s.newer = err
 	}
 }
 
-// markGap marks the state of every group as unknown, because entries may be missing.
-func (s *Salvage) markGap() {
-	for _, id := range slices.Sorted(maps.Keys(s.groups)) {
-		s.groups[id].state = nil
-	}
-}
-
-func (s *Salvage) record(file uint64, r journal.Record) {
-	if r.Group == 0 || r.Group > state.MaxGroups {
-		return
-	}
+// fragment recovers the intact messages of a damaged record, whose payload is at the given
+// position.
+func (s *Salvage) fragment(r journal.Record, at journal.Position) {
+	found := state.FindMessages(r.Payload, at)
 	g := s.groups[r.Group]
-	if g == nil {
-		g = &salvagedGroup{}
-		s.groups[r.Group] = g
-	}
-	at := journal.Position{File: file, Offset: r.At}
-	switch r.Kind {
-	case state.RecordCheckpoint, state.RecordSnapshot:
-		s.loadCheckpoint(g, r)
-	case state.RecordMessages:
-		if partition, list, err := state.DecodeCopies(r.Payload, at, nil); err == nil {
-			g.addCopies(partition, list)
-		}
-	case state.KindPublish, state.KindLedger, state.KindPartitionOpen, state.KindChannelOpen, state.KindChannelClose, state.KindControl:
-		if e, err := replica.ReadRecord(r, at); err == nil {
-			s.entry(g, e)
-		}
-	}
-}
-
-// loadCheckpoint continues from the state in a checkpoint or snapshot record. The record
-// holds no messages, so they are carried over from the previous state.
-func (s *Salvage) loadCheckpoint(g *salvagedGroup, r journal.Record) {
-	st, err := consensus.DecodeGroupState(r.Payload)
-	if err != nil {
+	if g != nil && r.Group != 0 && g.absorb(r, at, len(found)) {
 		return
 	}
-	shared, err := state.LoadGroup(st.State, state.Nowhere{})
-	if err != nil {
-		return
-	}
-	if old := g.last; old != nil {
-		for _, p := range shared.Partitions {
-			if before := old.Partition(p.ID); before != nil {
-				before.Messages.Each(func(m index.Message) {
-					if m.Offset < p.Next && p.Needs(m.Offset) {
-						p.Messages.Put(m)
-					}
-				})
-			}
-		}
-	}
-	g.state, g.last, g.index = shared, shared, r.Index
-	ahead := g.ahead
-	g.ahead = nil
-	for _, id := range slices.Sorted(maps.Keys(ahead)) {
-		g.addCopies(id, ahead[id])
+	s.doubts++
+	if g == nil || r.Group == 0 || !g.addFragment(r, at, found) {
+		s.anonymous = append(s.anonymous, found...)
 	}
 }
 
-func (s *Salvage) entry(g *salvagedGroup, e replica.Entry) {
-	if e.Index <= g.index {
-		return // A new file repeats the entries that were not applied yet.
-	}
-	g.index = e.Index
-	s.logTime = max(s.logTime, state.StampOf(e.Kind, e.Payload))
-	if g.state != nil {
-		if _, err := g.state.Apply(e.Kind, e.Payload, e.Where); err == nil {
-			return
-		}
-		g.state = nil
-	}
-	if x, err := state.DecodePublish(e.Payload); e.Kind == state.KindPublish && err == nil {
-		for m := range x.Messages {
-			where := journal.Position{File: e.Where.File, Offset: e.Where.Offset + int64(m.At)}
-			g.loose = append(g.loose, SalvagedMessage{partition: x.Partition, due: m.Due, Where: where, Size: int64(len(m.Body)), Sum: m.Sum})
+// Finish returns what was found. Entries that are not known to be committed count too.
+func (s *Salvage) Finish() Salvaged {
+	found := Salvaged{Damages: s.damages, Uncertain: s.doubts > 0 && len(s.groups) < 2}
+	meta := s.group(0, 0)
+	meta.applyUpTo(index.End)
+	for _, t := range meta.meta.Topics {
+		for _, x := range t.Placements() {
+			s.group(x.Group, 0)
 		}
 	}
-}
-
-// addCopies adds messages that were copied into the journal outside their publish entry, by
-// a snapshot or by compaction.
-func (g *salvagedGroup) addCopies(id uint32, list []state.Copy) {
-	var p *state.Partition
-	if g.last != nil {
-		p = g.last.Partition(id)
-	}
-	for _, x := range list {
-		switch {
-		case p == nil || x.Offset >= p.Next:
-			if g.ahead == nil {
-				g.ahead = map[uint32][]state.Copy{}
-			}
-			g.ahead[id] = append(g.ahead[id], x)
-		case p.Needs(x.Offset):
-			p.Messages.Put(x.Message)
-		}
-	}
-}
-
-// Damages returns one line of description for each damaged region.
-func (s *Salvage) Damages() []string { return s.damages }
-
-// Topics returns the salvaged topics. It omits a topic if no surviving record gives its
-// name, or if a record shows that it was deleted.
-func (s *Salvage) Topics() (list []SalvagedTopic) {
-	for _, id := range slices.Sorted(maps.Keys(s.groups)) {
+	missing := false
+	for _, id := range slices.Sorted(maps.Keys(s.groups))[1:] {
 		g := s.groups[id]
-		if g.last == nil {
-			continue
-		}
-		for _, p := range g.last.Partitions {
-			t := SalvagedTopic{Name: p.Topic}
-			waits := g.state == nil || len(p.Channels) == 0
-			for _, ch := range p.Channels {
-				if !state.IsEphemeral(ch.Name) {
-					t.Channels = append(t.Channels, ch.Name)
-				}
-				waits = waits || ch.Floor() < p.Next
+		g.finish(id, meta.meta)
+		found.Uncertain = found.Uncertain || g.gap || g.settled < s.doubts
+		for _, p := range g.state.Partitions {
+			t, uncertain := g.topic(p, meta.meta)
+			missing, found.Uncertain = missing || t.Missing > 0, found.Uncertain || uncertain
+			if t.Name != unknownTopic {
+				found.Topics = append(found.Topics, t)
+			} else {
+				found.Unknown = append(found.Unknown, t.Messages...)
 			}
-			add := func(x SalvagedMessage) {
-				x.Delay = max(0, x.due-s.logTime)
-				t.Messages = append(t.Messages, x)
-			}
-			p.Messages.Each(func(m index.Message) {
-				if p.Needs(m.Offset) {
-					add(SalvagedMessage{due: m.Due, Where: m.Where, Size: int64(m.Size), Sum: m.Sum})
-				}
-			})
-			for _, x := range g.loose {
-				if waits && x.partition == p.ID {
-					add(x)
-				}
-			}
-			list = append(list, t)
 		}
 	}
-	return list
+	if found.Uncertain || missing { // Otherwise these messages are all finished or have another copy.
+		for _, m := range s.anonymous {
+			found.Unknown = append(found.Unknown, salvagedMessage(m, 0))
+		}
+	}
+	slices.SortStableFunc(found.Topics, func(a, b SalvagedTopic) int { return cmp.Compare(a.Name, b.Name) })
+	return found
+}
+
+// salvagedMessage describes m at the log time now.
+func salvagedMessage(m index.Message, now int64) SalvagedMessage {
+	return SalvagedMessage{Delay: max(0, m.Due-now), Where: m.Where, Size: int64(m.Size), Sum: m.Sum}
 }

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -8,12 +9,13 @@ import (
 	"testing"
 
 	"pestle/broker/journal"
+	"pestle/broker/state"
 	"pestle/broker/step"
 )
 
-// salvage runs Salvage on the rig's disk and returns the surviving bodies of each topic,
-// and the damage found.
-func (r *rig) salvage() (left map[string][]string, damaged int, damages []string) {
+// salvage runs Salvage on the rig's disk. It returns the intact bodies of each topic, with
+// those of no known topic under unknownTopic, and whether the user is told of a loss.
+func (r *rig) salvage() (left map[string][]string, found Salvaged, warned bool) {
 	var s Salvage
 	var salts []uint64
 	for _, seq := range slices.Sorted(maps.Keys(r.disk)) {
@@ -22,72 +24,196 @@ func (r *rig) salvage() (left map[string][]string, damaged int, damages []string
 		}
 	}
 	for _, seq := range slices.Sorted(maps.Keys(r.disk)) {
-		s.Feed(seq, salts, r.disk[seq].cached)
-	}
-	left = map[string][]string{}
-	for _, t := range s.Topics() {
-		left[t.Name] = []string{}
-		for _, m := range t.Messages {
-			body := r.disk[m.Where.File].cached[m.Where.Offset : m.Where.Offset+m.Size]
-			if journal.Sum(body) != m.Sum {
-				damaged++
-				continue
-			}
-			left[t.Name] = append(left[t.Name], string(body))
+		if err := s.Feed(seq, salts, r.disk[seq].cached); err != nil {
+			r.t.Fatal(err)
 		}
 	}
-	return left, damaged, s.Damages()
+	found = s.Finish()
+	left, warned = map[string][]string{}, isIncomplete(found)
+	for _, t := range append(found.Topics, SalvagedTopic{Name: unknownTopic, Messages: found.Unknown}) {
+		for _, m := range t.Messages {
+			if body := r.disk[m.Where.File].cached[m.Where.Offset : m.Where.Offset+m.Size]; journal.Sum(body) == m.Sum {
+				left[t.Name] = append(left[t.Name], string(body))
+			} else {
+				warned = true
+			}
+		}
+	}
+	return left, found, warned
 }
 
-// Wherever a journal is damaged, its intact messages can be salvaged.
-func TestSalvage(t *testing.T) {
-	r := newRig(t, step.Config{FileSize: 16 << 10})
-	cl, p := r.consumer("t", "ch", 1), r.dial()
-	r.consumer("t", "slow", 0).hangUp()
-	var want []string
-	for i := range 60 {
-		body := fmt.Sprintf("%d %s", i, strings.Repeat("x", 500))
-		p.publish("t", body)
-		want = append(want, body)
+func isIncomplete(found Salvaged) bool {
+	return found.Uncertain || len(found.Unknown) > 0 || slices.ContainsFunc(found.Topics, func(t SalvagedTopic) bool { return t.Missing > 0 })
+}
+
+// salvageCase returns a stopped node whose journal has several files, topics and batch sizes,
+// and the unfinished messages of each topic.
+func salvageCase(t *testing.T, level uint8) (*rig, map[string][]string) {
+	r := newRig(t, step.Config{FileSize: 16 << 10, DataGroups: 2, InitialLevel: level})
+	want := map[string][]string{}
+	for round := range 12 {
+		topic := fmt.Sprint("t", round/3)
+		r.consumer(topic, "ch", 0).hangUp()
+		q := step.Request{Kind: step.ReqPublish, Topic: topic}
+		for i := range 1 + round%3*20 {
+			body := fmt.Sprintf("<%d %d %s>", round, i, strings.Repeat("x", 90))
+			q.Bodies, want[topic] = append(q.Bodies, []byte(body)), append(want[topic], body)
+		}
+		r.request(q)
+		r.dial().publish("done", "a")
+		cl := r.consumer("done", "ch", 1)
+		wantBodies(t, finishAll(cl), "a")
+		cl.hangUp()
+		r.pass(2 * second)
 	}
-	for _, n := range cl.deliveries() {
-		cl.Finish(n.ID) // Finish the message on only one channel.
-	}
-	p.publish("done", "a")
-	wantBodies(t, finishAll(r.consumer("done", "ch", 1)), "a")
-	r.pass(second)
 	r.kill()
-	left, damaged, damages := r.salvage()
-	wantBodies(t, left["t"], want...)
-	if len(left["done"]) > 0 || damaged > 0 || len(damages) > 0 {
-		t.Errorf("of an intact journal: %v of a topic without messages, %d damaged, %v", left["done"], damaged, damages)
-	}
-	refused := 0
-	for _, seq := range slices.Sorted(maps.Keys(r.disk)) {
-		f := r.disk[seq]
-		for at := 4; at < len(f.cached); at += 1021 {
-			f.cached[at] ^= 1
-			if r.tryStart() == nil {
-				f.cached[at] ^= 1
-				continue // The damage hit unused space or looks like a torn write.
+	return r, want
+}
+
+// Wherever a journal is damaged, every intact message is salvaged in order, and no loss goes
+// unreported.
+func TestSalvage(t *testing.T) {
+	for name, test := range map[string]struct {
+		stride  int
+		damage  func(data []byte)
+		unknown bool // The damage can make the topic of a message unknown.
+	}{
+		"one bit":       {113, func(data []byte) { data[0] ^= 4 }, false},
+		"one byte":      {61, func(data []byte) { data[0] ^= 0xff }, true},
+		"zeros":         {512, func(data []byte) { clear(data[:min(512, len(data))]) }, true},
+		"noise":         {512, func(data []byte) { copy(data, bytes.Repeat([]byte{0xa5, 3, 0}, 1365)) }, true},
+		"up to the end": {2048, func(data []byte) { clear(data) }, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, want := salvageCase(t, uint8(1+test.stride%2))
+			if left, found, warned := r.salvage(); !maps.EqualFunc(left, want, slices.Equal) || warned || len(found.Damages) > 0 {
+				t.Fatalf("an intact journal yields %+v", found)
 			}
-			refused++
-			left, _, damages := r.salvage()
-			missing := 0
-			for _, body := range want {
-				if !slices.Contains(left["t"], body) {
-					missing++
+			files := slices.Sorted(maps.Keys(r.disk))
+			for _, seq := range files {
+				f := r.disk[seq]
+				original := f.cached
+				if name == "up to the end" && seq >= files[len(files)-2] {
+					continue // Nothing says how long the journal was.
 				}
+				for at := 0; at < len(bytes.TrimRight(original, "\x00")); at += test.stride {
+					f.cached = bytes.Clone(original)
+					test.damage(f.cached[at:])
+					checkSalvage(t, r, want, test.unknown, fmt.Sprintf("with damage at offset %d of file %d", at, seq))
+				}
+				f.cached = original
 			}
-			if missing > 1 || len(damages) == 0 && at > journal.FileHeaderSize {
-				t.Errorf("one bit at %d of file %d costs %d messages, and it says %q", at, seq, missing, damages)
+		})
+	}
+}
+
+func checkSalvage(t *testing.T, r *rig, want map[string][]string, unknown bool, where string) {
+	t.Helper()
+	left, found, warned := r.salvage()
+	for topic, bodies := range want {
+		var kept []string
+		for _, body := range bodies {
+			if slices.Contains(left[topic], body) {
+				kept = append(kept, body)
+				continue
 			}
-			f.cached[at] ^= 1
+			if !warned || len(found.Damages) == 0 {
+				t.Fatalf("%s, topic %s silently lacks %.8s", where, topic, body)
+			}
+			if r.holds(body) && !(unknown && slices.Contains(left[unknownTopic], body)) {
+				t.Fatalf("%s, the intact message %.8s is lost: %q", where, body, found.Damages)
+			}
+		}
+		if !slices.Equal(kept, left[topic]) {
+			t.Fatalf("%s, topic %s has %.8q, want %.8q", where, topic, left[topic], kept)
 		}
 	}
-	if refused < 20 {
-		t.Errorf("%d damages were refused: too little was tried", refused)
+	for _, topic := range found.Topics {
+		if !unknown && !slices.Equal(topic.Channels, []string{"ch"}) {
+			t.Fatalf("%s, topic %s has the channels %q", where, topic.Name, topic.Channels)
+		}
 	}
+}
+
+// holds reports whether the journal has a message with its size and checksum.
+func (r *rig) holds(body string) bool {
+	stored := state.AppendMessage(nil, []byte(body))
+	return slices.ContainsFunc(slices.Collect(maps.Values(r.disk)), func(f *diskFile) bool { return bytes.Contains(f.cached, stored) })
+}
+
+// A damaged body costs only its message, and finished messages stay finished.
+func TestSalvageOfOneDamagedBody(t *testing.T) {
+	r := newRig(t, step.Config{})
+	r.request(step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: bytes.Fields([]byte("first second-message-of-the-batch third-message-of-the-batch rotten last"))})
+	cl := r.consumer("t", "ch", 1)
+	cl.Finish(cl.deliveries()[0].ID)
+	r.dial().publish("later", "a")
+	r.pass(second)
+	r.kill()
+	file := r.disk[1].cached
+	file[bytes.Index(file, []byte("rotten"))] ^= 1
+	left, found, warned := r.salvage()
+	wantBodies(t, left["t"], "second-message-of-the-batch", "third-message-of-the-batch", "last")
+	wantBodies(t, left["later"], "a")
+	if !warned || found.Uncertain {
+		t.Errorf("the loss is not reported exactly: %+v", found)
+	}
+}
+
+// The entries of a deposed leader give way to those that replaced them.
+func TestSalvageOfAReplacedLog(t *testing.T) {
+	c := newCluster(t, 3, step.Config{})
+	c.publish(1, "OK", "a")
+	old := c.leader(1)
+	c.cut = func(from, to uint64) bool { return from == old || to == old }
+	c.publish(old, "", "never committed", "neither")
+	c.pass(10 * second)
+	c.publish(c.other(old), "OK", "b", "c")
+	c.cut = nil
+	c.pass(second)
+	left, _, warned := c.nodes[old].salvage()
+	if wantBodies(t, left["t"], "a", "b", "c"); warned {
+		t.Error("an intact journal is reported as incomplete")
+	}
+}
+
+// A node that caught up from snapshots has its messages as copies.
+func TestSalvageAfterASnapshot(t *testing.T) {
+	c := newCluster(t, 3, step.Config{LogBytes: 1 << 10})
+	want := c.fill(1, "t", 10, 0)
+	c.kill(3)
+	want = append(want, c.fill(1, "t", 200, 1000)...)
+	c.start(3)
+	c.pass(5 * second)
+	left, _, warned := c.nodes[3].salvage()
+	if wantBodies(t, left["t"], want...); warned {
+		t.Error("an intact journal is reported as incomplete")
+	}
+}
+
+func TestSalvageCountsTheMessagesOfAMissingFile(t *testing.T) {
+	r, want := salvageCase(t, 2)
+	delete(r.disk, 1)
+	left, found, _ := r.salvage()
+	for _, topic := range found.Topics {
+		if lacks := len(want[topic.Name]) - len(left[topic.Name]); int(topic.Missing) != lacks || topic.Name == "t0" && lacks == 0 {
+			t.Errorf("topic %s lacks %d messages, and %d are reported", topic.Name, lacks, topic.Missing)
+		}
+	}
+}
+
+// FuzzSalvage overwrites a part of a journal file.
+func FuzzSalvage(f *testing.F) {
+	r := newRig(f, step.Config{FileSize: 4 << 10})
+	r.consumer("t", "ch", 0)
+	r.dial().publish("t", "a", "b", "c")
+	original := r.disk[1].cached
+	f.Add(uint16(600), []byte{1, 2, 3})
+	f.Fuzz(func(t *testing.T, at uint16, noise []byte) {
+		r.t, r.disk[1].cached = t, bytes.Clone(original)
+		copy(r.disk[1].cached[int(at)%len(original):], noise)
+		r.salvage()
+	})
 }
 
 // Salvage works when the journal's only file has a damaged header, so that no other file
@@ -115,7 +241,7 @@ func TestSalvageOfTheOnlyFileWithoutItsHeader(t *testing.T) {
 	for at := 4 << 10; at < len(file); at++ {
 		file[at] ^= 0x5a
 	}
-	if _, _, damages := r.salvage(); len(damages) == 0 {
+	if _, found, warned := r.salvage(); len(found.Damages) == 0 || !warned {
 		t.Error("nothing can be read, and nobody is told")
 	}
 }

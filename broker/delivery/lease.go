@@ -171,7 +171,7 @@ func (c *Delivery) BodyRead(now step.Time, ev step.Event, fx *step.Effects) {
 		c.TakeBackUnsent(cn, 0)
 		c.Deadlines.Set(&it.ch.retry, now.Mono+readRetry, retryTimer{c, it.ch})
 	case ev.Failed || !m.Matches(ev.Data):
-		fx.Error("a message is damaged in the journal and will not be delivered", it.logAttrs(m, step.Advice("it still counts toward the channel's depth; restore the data directory from a backup, or continue without the message"))...)
+		fx.Error("a message is damaged in the journal and will not be delivered", it.logAttrs(m, step.Advice("it still counts toward the channel's depth; continue without the message, or start a new broker from a backup with pestle broker restore"))...)
 		m.Corrupt = true
 		c.writer.Replace(&it.ch.part.Messages, m)
 		c.undeliver(it)

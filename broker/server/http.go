@@ -81,6 +81,7 @@ func (s *Server) newHTTP() *http.Server {
 			s.serve(w, r, e.handle)
 		})
 	}
+	mux.Handle("/backup", s.backupHandler())
 	mux.Handle("/metrics", s.metricsHandler())
 	mux.HandleFunc("/debug/pprof/", pprof.Index)
 	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)

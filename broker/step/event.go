@@ -199,6 +199,8 @@ type Request struct {
 	NewNode uint64
 	Address string
 	Undo    bool
+	Range   Range // The subject of a backup request. ReqBarrier and ReqCheckpoint use only its Group.
+	Lossy   bool  // ReqCopy returns zeros for an unreadable body instead of failing.
 }
 
 // Reply is the response to a Request.
@@ -207,6 +209,9 @@ type Reply struct {
 	Text  string // Human-readable explanation of Code.
 	Stats *Stats
 	Read  []StoredMessage // Result of ReqRead, in offset order, without messages that every channel has finished.
+
+	Checkpoint *Checkpoint
+	Copies     *Copies
 }
 
 // StoredMessage is one message returned by ReqRead.

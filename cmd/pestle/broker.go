@@ -98,7 +98,7 @@ after a failed sync; 2 could not start; 64 usage error.`,
 		DisableFlagParsing: true, // pflag cannot parse nsqd's single-dash flags, so RunE parses them
 	}
 	f.define(cmd.Flags())
-	cmd.AddCommand(salvageCommand())
+	cmd.AddCommand(backupCommand(), verifyBackupCommand(), restoreCommand(), salvageCommand())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := cmd.Flags().Parse(normalizeDashes(cmd.Flags(), args)); err != nil {
 			if errors.Is(err, pflag.ErrHelp) {

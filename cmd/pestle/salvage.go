@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -9,158 +10,263 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"pestle/broker/core"
+	"pestle/broker/nsq"
 	"pestle/broker/server/datadir"
 	"pestle/internal/direct"
+	"pestle/reports/page"
 )
 
-// salvageBatch is the approximate size, in bytes, of each batch of salvaged messages that
-// is published.
-const salvageBatch = 256 << 10
+const (
+	// salvageBatch is the approximate size, in bytes, of each batch of salvaged messages that
+	// is published.
+	salvageBatch = 256 << 10
+	// salvageTimeout limits each request to the broker that receives the messages.
+	salvageTimeout = time.Minute
+	// maxDamagedLines is the number of damaged messages that are listed one by one.
+	maxDamagedLines = 20
+)
 
 // salvageReport is the result that `pestle broker salvage --json` prints.
 type salvageReport struct {
 	Damage    []string        `json:"damage"` // one description for each damaged part of the journal
 	Topics    []salvagedTopic `json:"topics"`
 	Published bool            `json:"published"` // whether the recovered messages were published with --to
+
+	UnknownTopic int      `json:"unknown_topic"` // intact messages whose topic is not known
+	Complete     bool     `json:"complete"`      // nothing was left behind
+	LeftBehind   []string `json:"left_behind"`   // one description for each reason why Complete is false
 }
 
 // salvagedTopic counts the unfinished messages of one topic.
 type salvagedTopic struct {
 	Name      string   `json:"name"`
 	Channels  []string `json:"channels"`
-	Messages  int      `json:"messages"`  // messages found in the journal
-	Recovered int      `json:"recovered"` // those whose body could be read
+	Messages  int      `json:"messages"`        // messages that the journal has or refers to
+	Recovered int      `json:"recovered"`       // those whose body could be read and, with --to, was published
+	Error     string   `json:"error,omitempty"` // why publishing stopped
+}
+
+// salvageRun is one run of `pestle broker salvage`.
+type salvageRun struct {
+	to, unknownTopic string
+	json             bool
+
+	ctx         context.Context
+	source      *datadir.Salvage
+	out         io.Writer // for lines of text
+	shown       *display
+	progress    func(done, total int64)
+	done, total int64 // messages of all topics
+	damaged     int   // messages whose body could not be read
 }
 
 func salvageCommand() *cobra.Command {
-	var to string
-	var asJSON bool
+	var r salvageRun
 	cmd := &cobra.Command{
 		Use:   "salvage DIRECTORY",
 		Short: "Recover the intact messages from a damaged data directory",
 		Long: `Read the journal of a broker that refuses to start, and report the intact messages
 that at least one channel has not finished. With --to, create the topics and
-channels on a running broker and publish those messages to it. The journal is
-not modified.
+channels on a running broker and publish those messages to it. The directory is
+not modified, and may be read-only.
 
-Messages in the damaged parts of the journal are lost. Finished messages in a
-damaged file may be published again. For a node of a cluster, replace the node
-instead: the other nodes have all the data.
+Damaged messages are lost. Recovered messages get new IDs and go to every channel
+of their topic, and some finished messages may be among them. For a node of a
+cluster that still works, replace the node instead: the others have all the data.
 
-Exit codes: 0 the intact messages were read (and published, with --to); 2 reading
-or publishing failed; 64 usage error.`,
+Exit codes: 0 every unfinished message was read (and published, with --to);
+2 something was or may have been left behind, or the directory cannot be read;
+64 usage error.`,
 		Example: `  pestle broker salvage /var/lib/pestle
   mv /var/lib/pestle /var/lib/pestle.damaged && mkdir /var/lib/pestle
   pestle broker --data-path /var/lib/pestle &
-  pestle broker salvage /var/lib/pestle.damaged --to 127.0.0.1:4151`,
+  pestle broker salvage /var/lib/pestle.damaged --to 127.0.0.1:4151 --unknown-topic salvaged`,
 		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			dir, err := datadir.OpenDir(args[0])
-			if err != nil {
-				return &exitError{exitHarness, err}
-			}
-			s, err := datadir.OpenSalvage(dir)
-			if err != nil {
-				return &exitError{exitHarness, err}
-			}
-			out := cmd.OutOrStdout()
-			if asJSON {
-				out = cmd.ErrOrStderr()
-			}
-			report := salvageReport{Damage: append([]string{}, s.Damages...), Topics: []salvagedTopic{}, Published: to != ""}
-			for _, line := range s.Damages {
-				fmt.Fprintln(out, line)
-			}
-			for _, t := range s.Topics {
-				topic := salvagedTopic{Name: t.Name, Channels: append([]string{}, t.Channels...), Messages: len(t.Messages)}
-				if topic.Recovered, err = salvageTopic(s, t, to, out); err != nil {
-					break
-				}
-				report.Topics = append(report.Topics, topic)
-			}
-			if err = errors.Join(err, s.Close()); err != nil {
-				return &exitError{exitHarness, err}
-			}
-			if asJSON {
-				return json.NewEncoder(cmd.OutOrStdout()).Encode(report)
-			}
-			return nil
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return r.run(cmd, args[0]) },
 	}
-	cmd.Flags().StringVar(&to, "to", "", "HTTP address (`host:port`) of the broker to publish the messages to")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print the damage and the message counts as one JSON object")
+	cmd.Flags().StringVar(&r.to, "to", "", "HTTP address (`host:port`) of the broker to publish the messages to")
+	cmd.Flags().StringVar(&r.unknownTopic, "unknown-topic", "", "`topic` for the intact messages whose own topic the damage has made unknown")
+	cmd.Flags().BoolVar(&r.json, "json", false, "print the damage and the message counts as one JSON object")
 	return cmd
 }
 
-// salvageTopic prints and returns how many of a topic's messages are still readable. If the address to
-// is set, it also publishes them to that broker.
-func salvageTopic(s *datadir.Salvage, t core.SalvagedTopic, to string, out io.Writer) (int, error) {
-	query := url.Values{"topic": {t.Name}}
-	if to != "" {
-		if err := salvagePost(to, "/topic/create", query, nil); err != nil {
-			return 0, err
-		}
-		for _, channel := range t.Channels {
-			if err := salvagePost(to, "/channel/create", url.Values{"topic": {t.Name}, "channel": {channel}}, nil); err != nil {
-				return 0, err
-			}
+func (r *salvageRun) run(cmd *cobra.Command, path string) error {
+	if r.unknownTopic != "" && !nsq.ValidName(r.unknownTopic) {
+		return fmt.Errorf("--unknown-topic %q is not a valid topic name", r.unknownTopic)
+	}
+	r.ctx, r.out, r.shown = cmd.Context(), cmd.OutOrStdout(), newDisplay(cmd.ErrOrStderr())
+	if r.json {
+		r.out = cmd.ErrOrStderr()
+	}
+	defer r.shown.done()
+	dir, err := datadir.OpenReadOnly(path)
+	if err == nil {
+		progress := r.shown.counting("reading the journal", "files")
+		r.source, err = datadir.OpenSalvage(dir, func(done, total int64) error {
+			progress(done, total)
+			return context.Cause(r.ctx)
+		})
+	}
+	if err != nil {
+		return harness(fmt.Errorf("cannot salvage %s: %w", path, err))
+	}
+	defer r.source.Close()
+	report := r.recover()
+	if r.json {
+		if err := json.NewEncoder(cmd.OutOrStdout()).Encode(report); err != nil {
+			return harness(err)
 		}
 	}
-	left, batch, count, delay := 0, []byte(nil), 0, int64(0)
+	if !report.Complete {
+		return harness(fmt.Errorf("the salvage is incomplete, so keep %s: %s", path, strings.Join(report.LeftBehind, "; ")))
+	}
+	return nil
+}
+
+// line prints a line of text.
+func (r *salvageRun) line(format string, args ...any) {
+	r.shown.done()
+	fmt.Fprintf(r.out, format+"\n", args...)
+}
+
+// recover reads, and publishes if requested, the messages of all topics.
+func (r *salvageRun) recover() salvageReport {
+	s := r.source
+	report := salvageReport{
+		Damage: append([]string{}, s.Damages...), Topics: []salvagedTopic{}, Published: r.to != "", UnknownTopic: len(s.Unknown), LeftBehind: []string{},
+	}
+	for _, damage := range s.Damages {
+		r.line("%s", damage)
+	}
+	topics := s.Topics
+	if r.unknownTopic != "" && len(s.Unknown) > 0 {
+		topics = append(slices.Clip(topics), core.SalvagedTopic{Name: r.unknownTopic, Messages: s.Unknown})
+	}
+	for _, t := range topics {
+		r.total += int64(len(t.Messages))
+	}
+	r.progress = r.shown.counting("recovering", "messages")
+	missing, failed := int64(0), 0
+	var failure error
+	for _, t := range topics {
+		topic := salvagedTopic{Name: t.Name, Channels: append([]string{}, t.Channels...), Messages: len(t.Messages) + int(t.Missing)}
+		err := failure
+		if refused := (*refusal)(nil); failure == nil || errors.As(failure, &refused) { // a refusal may concern only one topic
+			topic.Recovered, err = r.recoverTopic(t)
+		}
+		outcome := "can be read"
+		if r.to != "" {
+			outcome = "were published"
+		}
+		if err != nil {
+			failure, failed, topic.Error = err, failed+1, err.Error()
+			outcome += "; then: " + topic.Error
+		}
+		r.line("topic %s, channels %v: %d of %d messages %s", t.Name, t.Channels, topic.Recovered, topic.Messages, outcome)
+		report.Topics, missing = append(report.Topics, topic), missing+t.Missing
+	}
+	leftBehind := func(is bool, format string, args ...any) {
+		if is {
+			report.LeftBehind = append(report.LeftBehind, fmt.Sprintf(format, args...))
+		}
+	}
+	lost := missing + int64(r.damaged)
+	leftBehind(failed > 0, "%s could not be recovered in full (%v)", page.Counted(int64(failed), "topic"), failure)
+	leftBehind(lost > 0, "the topics lack %s", page.Counted(lost, "unfinished message"))
+	leftBehind(len(s.Unknown) > 0 && r.unknownTopic == "", "the topic of %s is unknown (recover them with --unknown-topic)", page.Counted(int64(len(s.Unknown)), "intact message"))
+	leftBehind(s.Uncertain, "the damaged parts may have held messages that cannot be counted")
+	report.Complete = len(report.LeftBehind) == 0
+	return report
+}
+
+// recoverTopic returns how many of a topic's messages are still readable. With --to, it
+// publishes them and counts only those that were acknowledged.
+func (r *salvageRun) recoverTopic(t core.SalvagedTopic) (recovered int, err error) {
+	if err := r.createTopic(t); err != nil {
+		return 0, err
+	}
+	batch, count, delayMS := make([]byte, 4), 0, int64(0) // the first 4 bytes are for the count
 	flush := func() error {
 		if count == 0 {
 			return nil
 		}
-		query.Set("binary", "true")
-		query.Set("defer", fmt.Sprint(delay/int64(time.Millisecond)))
-		body := append(binary.BigEndian.AppendUint32(nil, uint32(count)), batch...)
-		batch, count = nil, 0
-		return salvagePost(to, "/mpub", query, body)
+		binary.BigEndian.PutUint32(batch, uint32(count))
+		err := r.post("/mpub", url.Values{"topic": {t.Name}, "binary": {"true"}, "defer": {fmt.Sprint(delayMS)}}, batch)
+		if err == nil {
+			recovered += count
+		}
+		batch, count = make([]byte, 4), 0
+		return err
 	}
 	for _, m := range t.Messages {
-		body, err := s.Body(m)
+		r.done++
+		r.progress(r.done, r.total)
+		body, err := r.source.Body(m)
 		if err != nil {
-			fmt.Fprintln(out, err)
+			if r.damaged++; r.damaged <= maxDamagedLines {
+				r.line("%v", err)
+			}
 			continue
 		}
-		left++
-		if to == "" {
-			continue
-		}
-		if m.Delay != delay || len(batch)+len(body) > salvageBatch {
+		ms := (time.Duration(m.Delay) + time.Millisecond - 1).Milliseconds() // rounded up, so that no message is early
+		if ms != delayMS || len(batch)+len(body) > salvageBatch {
 			if err := flush(); err != nil {
-				return 0, err
+				return recovered, err
 			}
 		}
-		delay = m.Delay
-		batch = append(binary.BigEndian.AppendUint32(batch, uint32(len(body))), body...)
-		count++
+		batch, count, delayMS = append(binary.BigEndian.AppendUint32(batch, uint32(len(body))), body...), count+1, ms
 	}
-	if err := flush(); err != nil {
-		return 0, err
-	}
-	done := "can be read"
-	if to != "" {
-		done = "were published"
-	}
-	fmt.Fprintf(out, "topic %s, channels %v: %d of %d messages %s\n", t.Name, t.Channels, left, len(t.Messages), done)
-	return left, nil
+	err = flush()
+	return recovered, err
 }
 
-func salvagePost(to, path string, query url.Values, body []byte) error {
-	resp, err := direct.Client(0).Post("http://"+to+path+"?"+query.Encode(), "application/octet-stream", bytes.NewReader(body))
+// createTopic creates a topic and its channels, and pauses those that were paused.
+func (r *salvageRun) createTopic(t core.SalvagedTopic) error {
+	err := r.post("/topic/create", url.Values{"topic": {t.Name}}, nil)
+	for _, channel := range t.Channels {
+		query := url.Values{"topic": {t.Name}, "channel": {channel}}
+		if err == nil {
+			err = r.post("/channel/create", query, nil)
+		}
+		if err == nil && slices.Contains(t.PausedChannels, channel) {
+			err = r.post("/channel/pause", query, nil)
+		}
+	}
+	if err == nil && t.Paused {
+		err = r.post("/topic/pause", url.Values{"topic": {t.Name}}, nil)
+	}
+	return err
+}
+
+// post sends a request to the broker that --to names, if there is one.
+func (r *salvageRun) post(path string, query url.Values, body []byte) error {
+	if r.to == "" {
+		return context.Cause(r.ctx)
+	}
+	return salvagePost(r.ctx, r.to, path, query, body)
+}
+
+// salvagePost sends a request to a broker. If the broker rejects it, the error is a *refusal.
+func salvagePost(ctx context.Context, to, path string, query url.Values, body []byte) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+to+path+"?"+query.Encode(), bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	resp, err := direct.Client(salvageTimeout).Do(req)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
+	answer, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<10)) // a partial body is enough for the error message
 	if resp.StatusCode != http.StatusOK {
-		answer, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<10)) // a partial body is enough for the error message
-		return fmt.Errorf("POST %s: %s: %s", path, resp.Status, answer)
+		return &refusal{to, resp.StatusCode, "POST " + path + ": " + rejectionMessage(answer)}
 	}
 	return nil
 }

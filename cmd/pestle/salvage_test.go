@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"fmt"
 	"io"
 	"log/slog"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/broker/journal"
 	"pestle/broker/server"
 	"pestle/broker/server/datadir"
 	"pestle/broker/step"
@@ -47,16 +49,14 @@ func serveIn(t *testing.T, path string) (address string, stop func(), err error)
 	}, nil
 }
 
-func run(t *testing.T, args ...string) string {
+// wantCommand runs pestle and checks its exit code and a part of its output, which it returns.
+func wantCommand(t *testing.T, code int, text string, args ...string) string {
 	t.Helper()
-	var out bytes.Buffer
-	cmd := brokerCommand()
-	cmd.SetArgs(args)
-	cmd.SetOut(&out)
-	if err := cmd.Execute(); err != nil {
-		t.Fatalf("pestle broker %v: %v", args, err)
+	got, out := executeLine(t, args...)
+	if got != code || !strings.Contains(out, text) {
+		t.Fatalf("pestle %q: exit code %d, want %d and %q; the output is:\n%s", args, got, code, text, out)
 	}
-	return out.String()
+	return out
 }
 
 // A broker that refuses to start on a damaged journal suggests `pestle broker salvage`,
@@ -67,14 +67,14 @@ func TestSalvageBringsBackWhatIsLeft(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := salvagePost(to, "/topic/create", map[string][]string{"topic": {"orders"}}, nil); err != nil {
+	if err := salvagePost(t.Context(), to, "/topic/create", map[string][]string{"topic": {"orders"}}, nil); err != nil {
 		t.Fatal(err)
 	}
-	if err := salvagePost(to, "/channel/create", map[string][]string{"topic": {"orders"}, "channel": {"bill"}}, nil); err != nil {
+	if err := salvagePost(t.Context(), to, "/channel/create", map[string][]string{"topic": {"orders"}, "channel": {"bill"}}, nil); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 20 {
-		if err := salvagePost(to, "/pub", map[string][]string{"topic": {"orders"}}, fmt.Appendf(nil, "order %d.", i)); err != nil {
+		if err := salvagePost(t.Context(), to, "/pub", map[string][]string{"topic": {"orders"}}, fmt.Appendf(nil, "order %d.", i)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -91,13 +91,12 @@ func TestSalvageBringsBackWhatIsLeft(t *testing.T) {
 	if _, _, err := serveIn(t, old); err == nil || !strings.Contains(err.Error(), "pestle broker salvage") {
 		t.Fatalf("the start on a damaged journal: %v", err)
 	}
-	if out := run(t, "salvage", old); !strings.Contains(out, "topic orders, channels [bill]: 19 of 19 messages can be read") {
-		t.Errorf("salvage says:\n%s", out)
+	if err := os.Remove(filepath.Join(old, "pestle.lock")); err != nil {
+		t.Fatal(err)
 	}
-
-	const counts = `"topics":[{"name":"orders","channels":["bill"],"messages":19,"recovered":19}],"published":false}`
-	if _, out := executeLine(t, "broker", "salvage", old, "--json"); !strings.HasSuffix(out, counts+"\n") {
-		t.Errorf("salvage --json prints:\n%s", out)
+	wantCommand(t, exitHarness, "topic orders, channels [bill]: 19 of 20 messages can be read", "broker", "salvage", old)
+	if entries, _ := os.ReadDir(old); len(entries) != 1 {
+		t.Errorf("salvage has changed the directory to %v", entries)
 	}
 
 	to, stop, err = serveIn(t, fresh)
@@ -105,9 +104,8 @@ func TestSalvageBringsBackWhatIsLeft(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer stop()
-	if out := run(t, "salvage", old, "--to", to); !strings.Contains(out, "19 of 19 messages were published") {
-		t.Errorf("salvage says:\n%s", out)
-	}
+	wantCommand(t, exitHarness, "19 of 20 messages were published", "broker", "salvage", old, "--to", to)
+	wantCommand(t, exitHarness, "another broker uses this data directory", "broker", "salvage", fresh)
 	resp, err := http.Get("http://" + to + "/log?topic=orders&count=64&format=text")
 	if err != nil {
 		t.Fatal(err)
@@ -119,4 +117,16 @@ func TestSalvageBringsBackWhatIsLeft(t *testing.T) {
 			t.Errorf("order %d is there: %t", i, is)
 		}
 	}
+}
+
+func TestSalvageFailsOnADirectoryThatItCannotRead(t *testing.T) {
+	dir := t.TempDir()
+	wantCommand(t, exitHarness, "no journal files", "broker", "salvage", dir)
+	header := journal.AppendFileHeader(nil, 1, 0)
+	header[8] = 9
+	binary.LittleEndian.PutUint32(header[32:], journal.Sum(header[:32]))
+	if err := os.WriteFile(filepath.Join(dir, datadir.FileName(1)), header, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	wantCommand(t, exitHarness, "format version 9", "broker", "salvage", dir)
 }

@@ -360,6 +360,9 @@ func (d *Disk) Load(r *core.Recovery) error {
 	if err != nil {
 		return fmt.Errorf("list data directory: %w", err)
 	}
+	if err := checkRestored(names); err != nil {
+		return err
+	}
 	var files []core.File
 	for _, n := range journalFiles(names) {
 		size, err := d.Open(n)

@@ -1,0 +1,106 @@
+package client
+
+import (
+	"fmt"
+
+	"pestle/broker/proposal"
+	"pestle/broker/state"
+	"pestle/broker/step"
+	"pestle/broker/storage"
+)
+
+// Limits of one ReqCopy, which bound the work of a step. A single message may be larger.
+const (
+	maxCopyMessages = 2048
+	maxCopyBytes    = 256 << 10
+)
+
+// codeBehind means that the node cannot serve a backup request yet.
+const codeBehind = "NOT_READY"
+
+// backupRequest handles one of the requests with which a driver takes a backup.
+func (c *Clients) backupRequest(now step.Time, r *step.Request, fx *step.Effects) {
+	group := r.Range.Group
+	switch {
+	case !c.Recovered:
+		c.early = append(c.early, r)
+	case c.Quarantine != "":
+		fx.Reply(r.ID, step.CodeQuarantined, "this node is quarantined, so its data may be outdated; back up another node")
+	case c.Meta.Groups == 0 || group >= uint32(len(c.consensus.Replicas)):
+		fx.Reply(r.ID, codeBehind, "this node has not joined its cluster yet")
+	case r.Kind == step.ReqBarrier:
+		c.startWithProposal(now, &operation{kind: opManage, http: true, request: r.ID}, barrier(group), fx)
+	case r.Kind == step.ReqCheckpoint:
+		fx.Add(step.Effect{Kind: step.FxReply, Request: r.ID, Reply: &step.Reply{Checkpoint: c.checkpoint(now, group)}})
+	default:
+		f := &storage.Fetch{
+			Group: group, Partition: r.Range.Partition, From: r.Range.From, UpTo: r.Range.UpTo,
+			Most: maxCopyMessages, Bytes: maxCopyBytes,
+		}
+		f.Done = func(fx *step.Effects) {
+			fx.Add(step.Effect{Kind: step.FxReply, Request: r.ID, Reply: c.copied(f, r.Lossy)})
+		}
+		c.writer.Fetch(f, fx)
+	}
+}
+
+// barrier returns a proposal that has no effect, because no topic has an empty name and no
+// partition has the ID 0. Every feature level can apply it, and a full disk admits it.
+func barrier(group uint32) proposal.Proposal {
+	if group == 0 {
+		return proposal.Proposal{Kind: state.KindChannelLeave, Payload: state.ChannelLeave{}.Encode(), Essential: true}
+	}
+	return proposal.Proposal{Group: group, Kind: state.KindControl, Payload: state.Control{Verb: state.ControlResume}.Encode(), Essential: true}
+}
+
+// checkpoint returns the current state of a group.
+func (c *Clients) checkpoint(now step.Time, group uint32) *step.Checkpoint {
+	if group == 0 {
+		return &step.Checkpoint{State: c.Meta.Checkpoint(), Wall: now.Wall, Groups: c.Meta.Groups, Node: c.Config.Node}
+	}
+	g := c.Group(group)
+	x := &step.Checkpoint{State: g.Checkpoint(), Wall: now.Wall, LogTime: max(g.LogTime, c.consensus.Replica(group).Clock.At(now))}
+	for _, p := range g.Partitions {
+		if from := p.NextNeeded(0); from < p.Next {
+			x.Ranges = append(x.Ranges, step.Range{Group: group, Partition: p.ID, From: from, UpTo: p.Next})
+		}
+	}
+	return x
+}
+
+// copied returns the response to a ReqCopy whose reads have completed. It fails rather than
+// leave out a message that a channel still needs.
+func (c *Clients) copied(f *storage.Fetch, lossy bool) *step.Reply {
+	p := c.Group(f.Group).Partition(f.Partition)
+	if p == nil { // the topic was deleted
+		return &step.Reply{Copies: &step.Copies{UpTo: state.MaxOffset}}
+	}
+	items, size, next := f.Items[:0], 0, f.From
+	for _, x := range f.Items {
+		if x.Content == nil && lossy && p.Needs(x.Offset) {
+			x.Content = make([]byte, x.Size)
+		}
+		if x.Content == nil {
+			continue
+		}
+		if next < x.Offset && p.NextNeeded(next) < x.Offset {
+			break
+		}
+		items, size, next = append(items, x), size+len(x.Content)+state.CopyOverhead, x.Offset+1
+	}
+	upTo := p.NextNeeded(next)
+	switch {
+	case upTo > f.From:
+		encoded := state.AppendCopies(make([]byte, 0, size+state.CopyOverhead), f.Partition, items)
+		return &step.Reply{Copies: &step.Copies{Encoded: encoded, Count: len(items), UpTo: upTo}}
+	case !c.consensus.Replica(f.Group).IsWhole():
+		return &step.Reply{Code: codeBehind, Text: "this node is still catching up with its cluster"}
+	}
+	advice := "back up another node, and replace this one"
+	if lossy {
+		advice = "its index is unreadable too: back up another node, or stop the broker and run pestle broker salvage"
+	} else if !c.peers.Exist() {
+		advice = "to back up all other messages, use --allow-unreadable"
+	}
+	return &step.Reply{Code: step.CodeUnreadable, Text: fmt.Sprintf("node %d cannot read the message at offset %d of topic %s from its disk; %s", c.Config.Node, f.From, p.Topic, advice)}
+}

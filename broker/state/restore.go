@@ -1,0 +1,120 @@
+package state
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// Reconcile turns the checkpoints of a backup into the state of a new cluster that has no
+// members yet. The metadata must be at least as recent as every data group.
+//
+// It removes the ephemeral channels, whose clients are gone, and completes the creations
+// and deletions that the data groups have not seen. It returns an error if the checkpoints
+// cannot have come from one cluster.
+func (s *Shared) Reconcile() error {
+	m := s.Meta
+	m.Members = nil
+	for _, t := range slices.Clone(m.Topics) {
+		m.leave(t, func(Join) bool { return true })
+	}
+	m.Settings.prune(m.hasOwner)
+	homes := map[uint32]uint32{} // data group by partition
+	for _, t := range m.Topics {
+		for _, x := range t.Placements() {
+			if x.Group == 0 || x.Group > uint32(len(s.Groups)) || x.Partition == 0 || x.Partition > m.Partitions || homes[x.Partition] != 0 {
+				return fmt.Errorf("topic %q has the invalid partition %d in data group %d", t.Name, x.Partition, x.Group)
+			}
+			homes[x.Partition] = x.Group
+		}
+	}
+	for i, g := range s.Groups {
+		g.Partitions = slices.DeleteFunc(g.Partitions, func(p *Partition) bool { return homes[p.ID] != uint32(i+1) })
+	}
+	for _, t := range m.Topics {
+		for _, x := range t.Placements() {
+			if err := s.Group(x.Group).reconcile(x.Partition, t); err != nil {
+				return err
+			}
+		}
+	}
+	for _, g := range s.Groups {
+		g.Settings.prune(g.hasOwner)
+	}
+	return nil
+}
+
+// Placements returns all partitions of the topic.
+func (t *Topic) Placements() []Placement {
+	return append([]Placement{{t.Partition, t.Group}}, t.Others...)
+}
+
+// reconcile gives a partition of topic t the channels that the metadata lists.
+func (g *Group) reconcile(partition uint32, t *Topic) error {
+	p := g.openPartition(PartitionOpen{partition, t.Name})
+	if p == nil {
+		return fmt.Errorf("topic %q exists, but its partition %d was deleted", t.Name, partition)
+	}
+	if err := p.Check(); err != nil {
+		return err
+	}
+	for _, ch := range slices.Clone(p.Channels) {
+		if !t.Has(ch.ID) {
+			g.closeChannel(ChannelClose{p.ID, ch.ID})
+		}
+	}
+	for _, info := range t.Channels {
+		g.openChannel(ChannelOpen{p.ID, info.ID, info.Name})
+	}
+	return nil
+}
+
+// Check returns an error if the partition refers to offsets that it does not have.
+func (p *Partition) Check() error {
+	end := max(p.KeepFrom, p.pausedAt)
+	for _, ch := range p.Channels {
+		end = max(end, ch.Start, ch.Watermark)
+		if spans := ch.Finished.Spans(); len(spans) > 0 {
+			end = max(end, spans[len(spans)-1].Hi)
+		}
+	}
+	if end > p.Next || p.Next > MaxOffset {
+		return fmt.Errorf("topic %q refers to offset %d, but ends at offset %d", p.Topic, end, p.Next)
+	}
+	return nil
+}
+
+// Discard records that no channel needs the offsets in the ascending spans. They belong to
+// messages that were finished or discarded after the partition's checkpoint was taken for a
+// backup, and before they could be copied.
+func (p *Partition) Discard(spans []Span) {
+	if len(spans) == 0 {
+		return
+	}
+	end := spans[len(spans)-1].Hi
+	if p.Paused {
+		p.pausedAt = max(p.pausedAt, end) // the topic was resumed or emptied meanwhile
+	}
+	if len(p.Channels) == 0 {
+		p.KeepFrom = max(p.KeepFrom, end) // without a channel, older messages are always discarded too
+	}
+	for _, ch := range p.Channels {
+		for _, s := range spans {
+			for lo := ch.Finished.Next(max(s.Lo, ch.Start)); lo < s.Hi; lo = ch.Finished.Next(lo) {
+				ch.Finished.Add(Span{lo, min(s.Hi, ch.Finished.nextIn(lo, s.Hi))})
+			}
+		}
+		dropFinished(ch, ch.Attempts)
+		dropFinished(ch, ch.Due)
+		dropFinished(ch, ch.Failures)
+	}
+}
+
+// dropFinished deletes the values of the offsets that ch has finished.
+func dropFinished[V any](ch *Channel, values map[uint64]V) {
+	for _, offset := range slices.Sorted(maps.Keys(values)) {
+		if !ch.Unfinished(offset) {
+			delete(values, offset)
+		}
+	}
+}

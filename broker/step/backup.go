@@ -1,0 +1,45 @@
+package step
+
+// The requests with which a driver takes a backup. They write only entries that have no
+// effect, and the node keeps no state between them.
+const (
+	// ReqBarrier succeeds once this node has applied every entry that a group had committed
+	// when the request arrived. It needs a majority.
+	ReqBarrier RequestKind = iota + 64
+	// ReqCheckpoint returns the state of a group in Reply.Checkpoint.
+	ReqCheckpoint
+	// ReqCopy returns the first of the stored messages in Range, in Reply.Copies.
+	ReqCopy
+)
+
+// The error codes of the backup requests that are not worth a retry.
+const (
+	CodeQuarantined = "QUARANTINED"
+	CodeUnreadable  = "MESSAGE_UNREADABLE"
+)
+
+// Range is the offsets From ≤ x < UpTo of a partition.
+type Range struct {
+	Group, Partition uint32
+	From, UpTo       uint64
+}
+
+// Checkpoint is the state of one group, without its messages.
+type Checkpoint struct {
+	State   []byte  // Encoded by package state.
+	LogTime int64   // The group's log time when the checkpoint was taken, in ns.
+	Wall    int64   // The wall time at that moment, in ns since the Unix epoch.
+	Ranges  []Range // The offsets that contain the group's unfinished messages.
+
+	// The remaining fields are set only for the metadata group.
+	Groups uint32 // Number of data groups.
+	Node   uint64 // ID of the node that responded.
+}
+
+// Copies is the result of ReqCopy. It has every message below UpTo in the requested range
+// that a channel still needs.
+type Copies struct {
+	Encoded []byte // See state.AppendCopies.
+	Count   int
+	UpTo    uint64
+}
