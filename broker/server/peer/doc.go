@@ -30,5 +30,7 @@
 // cannot be found.
 //
 // Sending never blocks. If a peer is unreachable or stalled, or its queue is full, frames
-// for it are dropped and counted.
+// for it are dropped and counted. A connection on which the other machine acknowledges
+// nothing for four seconds is closed, so that a healed partition ends without waiting for
+// the kernel's retransmissions.
 package peer

@@ -50,6 +50,10 @@ type link struct {
 	reached func(node uint64, address string) // see Config.Reached
 	working string                            // address of the last successful connection; used only by the writer goroutine
 
+	lookup    func(ctx context.Context, host string) ([]string, error)
+	names     map[string]*hostName
+	reachable chan struct{} // receives a token when the peer connects to this node
+
 	mu        sync.Mutex
 	others    []string      // fallback addresses of the peer
 	out       []byte        // queued frames that the writer goroutine has not taken yet
@@ -69,6 +73,7 @@ func newLink(t *Transport, node uint64, address string) *link {
 		node: node, address: address, self: t.cfg.Node, limits: t.limits, reached: t.cfg.Reached,
 		log: t.cfg.Log.With("peer", node, "address", address), counts: t.count(node),
 		ctx: ctx, cancel: cancel, wake: make(chan struct{}, 1),
+		lookup: net.DefaultResolver.LookupHost, names: map[string]*hostName{}, reachable: make(chan struct{}, 1),
 	}
 }
 
@@ -128,6 +133,7 @@ func (l *link) run() {
 		l.suspend()
 		select {
 		case <-time.After(pause):
+		case <-l.reachable:
 		case <-l.ctx.Done():
 			return
 		}
@@ -161,8 +167,7 @@ func (l *link) open() (net.Conn, error) {
 
 // dial connects to the peer at one address and completes the handshake.
 func (l *link) dial(address string) (net.Conn, error) {
-	dialer := net.Dialer{Timeout: l.limits.open}
-	sock, err := dialer.DialContext(l.ctx, "tcp", address)
+	sock, err := l.connect(address)
 	if err != nil {
 		return nil, err
 	}
@@ -201,11 +206,14 @@ func (l *link) sendFrames(sock net.Conn) error {
 	var watch sync.WaitGroup
 	defer watch.Wait()
 	defer sock.Close()
-	gone := make(chan struct{})
+	gone := make(chan error, 1)
 	watch.Go(func() { // the peer sends nothing, so the read returns only when the connection ends
-		_, _ = sock.Read(make([]byte, 1))
+		_, err := sock.Read(make([]byte, 1))
+		if err == nil || errors.Is(err, io.EOF) {
+			err = errors.New("the peer closed the connection")
+		}
 		sock.Close()
-		close(gone)
+		gone <- err
 	})
 	l.setWriter(socket.NewWriter(sock))
 	defer l.setWriter(socket.Writer{})
@@ -214,8 +222,12 @@ func (l *link) sendFrames(sock net.Conn) error {
 		closing := false
 		select {
 		case <-l.wake:
-		case <-gone:
-			return errors.New("the peer closed the connection")
+		case err := <-gone:
+			return err
+		case <-l.reachable:
+			if abandon(sock) {
+				return errors.New("the connection has stalled, although the peer has reconnected")
+			}
 		case <-l.ctx.Done():
 			closing = true
 		}

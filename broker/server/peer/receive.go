@@ -8,6 +8,8 @@ import (
 	"io"
 	"net"
 	"time"
+
+	"pestle/broker/server/socket"
 )
 
 const (
@@ -74,6 +76,10 @@ func (t *Transport) receive(sock net.Conn) {
 	}
 	log.Info("peer connected", "peer", from)
 	defer t.supersede(from, sock)() // register first: once the handshake is accepted, the peer may open a newer connection
+	t.peerConnected(from)
+	if err := socket.DetectDeadPeer(sock, t.limits.dead); err != nil {
+		log.Warn("cannot set the timeout of a peer connection", "error", err)
+	}
 	if err = sendWelcome(sock); err == nil {
 		err = t.deliver(from, sock)
 	}

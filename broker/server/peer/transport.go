@@ -27,10 +27,11 @@ type limits struct {
 	queue  int           // maximum unsent bytes per peer; a larger frame is always dropped
 	window int           // maximum bytes per connection that are delivered but not yet released
 	open   time.Duration // timeout for dialling, and again for the handshake
+	dead   time.Duration // time without a TCP acknowledgement after which a connection is closed
 }
 
 func defaultLimits() limits {
-	return limits{frame: MaxFrame, queue: MaxFrame + headerSize, window: 16 << 20, open: 500 * time.Millisecond}
+	return limits{frame: MaxFrame, queue: MaxFrame + headerSize, window: 16 << 20, open: 500 * time.Millisecond, dead: 4 * time.Second}
 }
 
 // Transport manages all of one node's connections to and from its peers.
