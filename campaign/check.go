@@ -109,7 +109,8 @@ func requireAllStreams(dir string, plan scenarios.Plan, run reports.Run) error {
 }
 
 // loadRun reads a run's metadata from verdict.json. If the run never started because the
-// system under test was missing, it has no history and untested holds the reason.
+// system under test was not installed, there is no history, and the result named untested
+// holds the reason.
 func loadRun(dir string, plan scenarios.Plan) (run reports.Run, untested string, err error) {
 	run = reports.Run{
 		ID: filepath.Base(dir), Scenario: plan.Scenario, Seed: plan.Seed, PlanHash: plan.Hash(),
@@ -133,8 +134,8 @@ func loadRun(dir string, plan scenarios.Plan) (run reports.Run, untested string,
 	run.World, run.Noise, run.TraceHash = old.World, old.Noise, old.TraceHash
 	run.Environment, run.Partial, run.HarnessError = old.Environment, old.Partial, old.HarnessError
 	run.LeftOut, run.Timeline = old.LeftOut, old.Timeline
-	// Origin 0 means that the run never started, except in simulation, where the clock
-	// starts at 0 and runs always start.
+	// Origin is the time of the first event, so 0 means that the run never started.
+	// Simulated runs are the exception: they always start, and their clock begins at 0.
 	if old.Status == reports.Inconclusive && old.Origin == 0 && old.World != WorldSim {
 		untested = old.Reason
 	}
@@ -155,9 +156,9 @@ func checkFile(path string) (Inspection, error) {
 	return checkHistory("", run, scenarios.Plan{}, config, saved)
 }
 
-// inferConfig derives a checker configuration from a history alone. It uses the streams,
-// consumers and producers in the history, and assumes at-least-once delivery and publish
-// order per partition.
+// inferConfig derives a checker configuration from a history alone. It uses the channels,
+// consumers and producers named in the history, and assumes at-least-once delivery and
+// publish order per partition.
 func inferConfig(walk func(func(*history.Event) error) error) (checker.Config, error) {
 	g := configInference{firstStart: map[string]int64{}, away: map[string]int64{}, config: checker.Config{
 		AtomicBatches: true, BatchesByTime: true, UniquePositions: true,
@@ -192,10 +193,10 @@ type configInference struct {
 	config     checker.Config
 	topic      string           // first topic that a message was sent to
 	firstStart map[string]int64 // time of each consumer's first start
-	silent     []string         // started consumers not yet associated with a stream
+	silent     []string         // consumers that have started but whose channel is not yet known
 	away       map[string]int64 // longest deliberate pause of each consumer, in ns
 
-	mentioned []checker.Stream // streams that are named in note events
+	mentioned []checker.Stream // topics and channels that are named in the history's note events
 }
 
 func (g *configInference) observe(e *history.Event) {
@@ -234,7 +235,8 @@ func (g *configInference) observe(e *history.Event) {
 	}
 }
 
-// unpromisedByLogs maps the properties that no log-based broker guarantees to the reason.
+// unpromisedByLogs lists the properties that no log-based broker (such as Kafka)
+// guarantees, each with the reason.
 var unpromisedByLogs = map[string]string{
 	checker.AckFinality:      "a log redelivers messages that were finished but whose offset was not committed",
 	checker.AttemptsTruthful: "a log does not count deliveries",
@@ -311,8 +313,9 @@ func checkHistory(dir string, run reports.Run, plan scenarios.Plan, config check
 	for _, place := range saved.Torn() {
 		warning := fmt.Sprintf("%s: the last line is cut off and was not checked", place)
 		found.Warnings = append(found.Warnings, warning)
-		// Pestle's processes record an event before acting on it, so a torn line in a run
-		// directory hides nothing. A standalone file has no such guarantee.
+		// A torn last line in a run directory hides nothing, because Pestle's processes
+		// record an event before acting on it. A standalone history file (dir == "") has no
+		// such guarantee.
 		if dir == "" && verdict.Status != checker.Fail {
 			verdict.Status, verdict.Reason = checker.Inconclusive, warning+"; complete or delete it"
 		}

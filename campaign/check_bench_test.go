@@ -17,8 +17,8 @@ import (
 	"pestle/scenarios"
 )
 
-// BenchmarkCheck judges a healthy run of first-light that is long enough for b.N
-// events, and BenchmarkReport writes its reports:
+// BenchmarkCheck checks a healthy run of the scenario "first-light" with b.N events.
+// BenchmarkReport writes that run's reports.
 //
 //	go test -run '^$' -bench 'Check|Report' -benchtime 10000000x ./campaign
 func BenchmarkCheck(b *testing.B) {
@@ -72,8 +72,9 @@ func (r *recorder) add(src string, t int64, e history.Event) {
 	}
 }
 
-// longRun saves a synthetic first-light run with the given number of events. The broker is
-// killed once, near the start, and quiet windows follow. Each message produces six events.
+// longRun saves a synthetic run of the scenario "first-light" with the given number of
+// events. The broker is killed once, near the start, and fault-free periods follow. Each
+// message produces six events.
 func longRun(tb testing.TB, dir string, events int) scenarios.Plan {
 	const ms = int64(1e6)
 	scenario, err := scenarios.Load("first-light", nil)

@@ -23,9 +23,9 @@ func TestCheckOfAHistoryWithoutAPlan(t *testing.T) {
 	}
 	judged := slices.DeleteFunc(clean.Verdict.Properties, func(p checker.Property) bool {
 		if p.Slug == checker.PositionConsistency {
-			return true // its history is histories/two-messages-at-one-position.ndjson
+			return true // this property has its own test history: histories/two-messages-at-one-position.ndjson
 		}
-		return p.Status == checker.NotApplicable && p.Slug != checker.Administration // the clean history has no pause operations
+		return p.Status == checker.NotApplicable && p.Slug != checker.Administration // the clean history never pauses a topic or channel
 	})
 	saved, err := filepath.Glob("../checker/testdata/*.ndjson")
 	if err != nil || len(saved) != 1+len(judged) {
@@ -257,8 +257,8 @@ func TestCheckReadsAnInconclusiveSimulatedRun(t *testing.T) {
 	}
 }
 
-// Rechecking a run preserves its list of skipped faults, so the run cannot turn into a
-// pass.
+// Rechecking a saved run must keep its list of skipped faults. Without that list, an
+// inconclusive run would turn into a pass.
 func TestCheckKeepsTheSkippedFaults(t *testing.T) {
 	dir := t.TempDir()
 	plan := savedRun(t, dir, "first-light")

@@ -14,10 +14,10 @@ import (
 	"pestle/systems/target"
 )
 
-// moreMemory returns the allowed growth, in bytes, of a broker's memory between its first
-// quiet point and a later one. The in-memory log and the cache fill up once, and each
-// connection adds a little. With durability "memory", unwritten data may fill one journal
-// file and keep growing until the next file exists.
+// moreMemory returns by how many bytes an idle broker's memory may grow between two
+// measurements. The in-memory log and the cache fill up once, and each connection adds a
+// little. A broker that acknowledges from memory may also buffer up to two journal files of
+// unwritten data.
 func moreMemory(plan scenarios.Plan) int64 {
 	const usual, connections, perTenant = 64 << 20, 96 << 10, 32 << 10
 	if plan.Target.Knobs == nil || plan.Target.Knobs.Log == 0 {
@@ -31,8 +31,9 @@ func moreMemory(plan scenarios.Plan) int64 {
 	return more
 }
 
-// moreResident is the extra memory allowance of a real process, in bytes. It covers partly
-// received input and garbage as large as the live heap.
+// moreResident is the extra memory, in bytes, that a broker may use when it runs as a real
+// process. It covers partly received input, and uncollected garbage as large as the live
+// heap.
 const moreResident = 320 << 20
 
 // mostEntries returns the maximum number of entries (topics, channels, clients and peers)
@@ -60,8 +61,9 @@ func moreStorage(plan scenarios.Plan) int64 {
 	return files * (plan.Target.Knobs.Widest().FileSize + 2*largest + int64(plan.Workload.Tenants)*tenant.MostMessages*tenant.LargestBody)
 }
 
-// Config returns the checker configuration for a plan: the target's guarantees, the
-// workload's behaviour, and the properties that the world cannot provide evidence for.
+// Config returns the checker configuration for a plan. It holds the guarantees of the
+// system under test, the workload's behaviour, and the properties that cannot be checked in
+// the given world (simulator, processes or Docker).
 func Config(plan scenarios.Plan, world string) checker.Config {
 	load := plan.Workload
 	c := checker.Config{
@@ -91,8 +93,9 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		c.Memory += moreResident
 	}
 	if world == WorldDocker && load.Neighbours == (target.Neighbours{}) {
-		// Brokers in containers are not inspected, so invariants are not required.
-		// Violations that the brokers report themselves still count.
+		// The harness cannot inspect the internal state of a broker in a container, so it
+		// does not require the invariants to be checked. Violations that the brokers report
+		// themselves still count.
 		c.Required = slices.DeleteFunc(slices.Clone(c.Required), func(slug string) bool { return slug == checker.Invariants })
 	}
 	if load.Client != "" {
@@ -120,7 +123,7 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		c.Streams[i].Consumers = append(c.Streams[i].Consumers, consumer.Name)
 		c.Streams[i].Late = consumer.Late > 0
 		away := consumer.Reconnect + consumer.BreakFor
-		if consumer.LatePermille > 0 { // the consumer may hold its only in-flight message that long
+		if consumer.LatePermille > 0 { // the consumer may block its only in-flight slot until its RDY count next changes
 			away += consumer.ReadyEvery
 		}
 		c.Streams[i].Away = max(c.Streams[i].Away, away)

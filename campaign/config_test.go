@@ -8,8 +8,8 @@ import (
 	"pestle/scenarios"
 )
 
-// Properties that a world's clients or brokers cannot provide evidence for are not
-// required, even if the plan lists them. All other properties stay required.
+// A property is not required if the clients or brokers of the chosen environment cannot
+// provide evidence for it, even if the plan lists it. All other properties stay required.
 func TestConfigOfAWorld(t *testing.T) {
 	plan := scenarios.Plan{
 		Target:     scenarios.Target{Kind: "pestle"},

@@ -16,9 +16,8 @@ import (
 )
 
 // savedFaultSummary summarizes which planned faults of a saved run took effect. It returns
-// nil for a standalone history, which has no plan. If the fault journal is missing (the
-// harness was killed) or damaged, the counts come from the history; damage also produces a
-// warning.
+// nil for a standalone history, which has no plan. If faults.ndjson is missing (the harness
+// was killed) or damaged, the counts come from the history. Damage also produces a warning.
 func savedFaultSummary(dir string, plan scenarios.Plan, tally *reports.Tally, check *checker.Checker) (summary *reports.FaultSummary, warnings []string) {
 	if dir == "" {
 		return nil, nil
@@ -39,7 +38,8 @@ func savedFaultSummary(dir string, plan scenarios.Plan, tally *reports.Tally, ch
 	return reports.NewFaultSummary(plan.Faults, journal, check.ContradictedFaults()), warnings
 }
 
-// readFaults reads the fault journal of a run directory. Errors name the file and line.
+// readFaults reads faults.ndjson, the outcome of each planned fault, from a run directory.
+// Errors name the file and line.
 func readFaults(dir string) (entries []faults.Entry, err error) {
 	path := filepath.Join(dir, FaultsName)
 	text, err := os.ReadFile(path)

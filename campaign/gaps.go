@@ -12,7 +12,7 @@ import (
 type Gap struct {
 	Property string
 	Why      string // why the evidence will be missing, as a clause
-	Add      string // scenario line that would provide the evidence
+	Add      string // YAML line to add to the scenario to get the evidence
 }
 
 // Gaps predicts which required properties of a plan are likely to be inconclusive.
@@ -37,13 +37,14 @@ func Gaps(plan scenarios.Plan, world string) (gaps []Gap) {
 	return gaps
 }
 
-// someFaults returns a suggested scenario line with faults that the target supports.
+// someFaults returns a YAML line to suggest for the scenario, with faults that the system
+// under test supports.
 func someFaults(t scenarios.Target) string {
 	const byProxy = "faults: [{kind: silence, target: broker, times: 3, for: 1500ms}]"
 	switch {
 	case t.Address != "":
 		return byProxy + ", and list the broker under target.running instead of target.address"
-	case len(t.Running) > 0: // an existing cluster may have no kill commands
+	case len(t.Running) > 0: // the user may have given no command to kill a broker of an already running cluster
 		return byProxy
 	}
 	return "faults: [{kind: kill, target: broker, times: 3, for: 500ms}]"

@@ -9,8 +9,8 @@ import (
 	"pestle/reports"
 )
 
-// Lineage records how a run's plan was derived from its scenario. A replay or a shrunk run
-// inherits it from the original run.
+// Lineage records how a run's plan was derived from its scenario. A run made by replaying
+// or shrinking another run inherits that run's Lineage.
 type Lineage struct {
 	// Settings are the --set arguments with which the scenario was loaded, as
 	// path=value. They are empty if there were none, and nil if they are not known.
@@ -20,14 +20,16 @@ type Lineage struct {
 	Shrunk bool
 }
 
-// maxDerivations bounds how many replays and shrinks are followed back to a run.
+// maxDerivations limits how far a chain of runs, each replayed or shrunk from the previous
+// one, is followed back.
 const maxDerivations = 16
 
-// LineageOf returns the lineage of the run in dir, whose verdict is v.
+// LineageOf returns how the plan of the run in dir was derived from its scenario. v is the
+// run's verdict.
 //
-// Older releases did not record it. For their runs it is recovered from the command
-// in the verdict and, for a replay or a shrunk run, from the run that it was made
-// from, as long as that directory can be found.
+// Older releases did not record this. For their runs it is recovered from the command in
+// the verdict and, for a replay or a shrunk run, from the run that it was made from, as
+// long as that directory can be found.
 func LineageOf(dir string, v reports.VerdictFile) Lineage {
 	var l Lineage
 	for range maxDerivations {
@@ -69,9 +71,9 @@ func shrunkFrom(dir string) (source string, shrunk bool) {
 	return report.Run, true
 }
 
-// findSource locates the original of the replayed or shrunk run in dir. The recorded path
-// is relative to an unknown working directory, and the runs may have been moved together,
-// so each suffix of the path is tried under each parent of dir.
+// findSource locates the run from which the run in dir was replayed or shrunk. The recorded
+// path is relative to an unknown working directory, and the runs may have been moved
+// together. It therefore tries each suffix of the path under each parent of dir.
 func findSource(dir string, v reports.VerdictFile, path string, shrunk bool) (string, reports.VerdictFile, bool) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {

@@ -30,7 +30,7 @@ import (
 // planned fault.
 const FaultsName = rundir.FaultsName
 
-// The worlds a plan can run in.
+// The environments ("worlds") in which a plan can run.
 const (
 	WorldSim     = scenarios.WorldSim
 	WorldProcess = scenarios.WorldProcess
@@ -43,15 +43,15 @@ type Options struct {
 	Noise    uint64  // scheduler seed; simulation only
 	Dir      string  // run directory; must not exist, or be empty
 	Command  string  // command that reproduces the run, shown in the reports
-	Lineage  Lineage // recorded in the verdict; a replay or a shrunk run passes that of its original
-	Program  string  // path of the pestle binary; process and Docker worlds only
+	Lineage  Lineage // how the plan was derived from its scenario; recorded in verdict.json
+	Program  string  // path of the pestle binary; not needed for simulation
 	Progress func(driver.Progress)
 	Line     func(string) // receives progress messages during slow Docker steps; may be nil
 
 	Until sim.Limit    // where to stop the simulation; zero runs it to the end
-	Log   func(string) // receives each simulated event and effect as text; may be nil
+	Log   func(string) // receives each event of the simulation trace as text; may be nil
 
-	Observe func(sim.Moment) // receives each simulated event and effect as a typed value; may be nil
+	Observe func(sim.Moment) // receives each event of the simulation trace as a struct; may be nil
 }
 
 // Result holds the verdict and metadata of one run.
@@ -63,7 +63,8 @@ type Result struct {
 	File    reports.VerdictFile
 }
 
-// worldResult holds the facts that a world reports about a run, apart from the history.
+// worldResult holds what the simulator or the real-process driver reports about a run,
+// apart from the history.
 type worldResult struct {
 	target      string // version of the system under test
 	faults      []faults.Entry
@@ -73,10 +74,12 @@ type worldResult struct {
 }
 
 // Run executes one plan, checks it while it runs, and writes the reports. A harness failure
-// is part of the result; an error is returned only if no verdict could be written. The
-// error is ErrWorld if the plan needs another world, ErrProgram if it needs another build,
-// ErrInUse if the directory is not empty, and scenarios.ErrUnsupported if the system under
-// test does not support the plan.
+// is part of the result; an error is returned only if no verdict could be written:
+//
+//   - ErrWorld if the plan cannot run in the environment that o.World selects
+//   - ErrProgram if the plan needs another build
+//   - ErrInUse if the directory is not empty
+//   - scenarios.ErrUnsupported if the system under test does not support the plan
 func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	if err := plan.RunsIn(o.World); errors.Is(err, scenarios.ErrUnsupported) {
 		return Result{}, err
@@ -213,10 +216,12 @@ func environment(target string) reports.Environment {
 	}
 }
 
-// ErrWorld means that the selected world cannot run the plan.
+// ErrWorld means that the plan cannot run in the selected environment (simulator, processes
+// or Docker).
 var ErrWorld = errors.New("the plan cannot run in this world")
 
-// ErrProgram means that the plan needs a planted bug that this binary lacks.
+// ErrProgram means that the plan tests a deliberately planted bug that was not compiled
+// into this binary.
 var ErrProgram = errors.New("the plan needs a different binary")
 
 // ErrInUse means that a run directory holds another run.

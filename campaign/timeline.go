@@ -13,9 +13,9 @@ import (
 	"pestle/sim"
 )
 
-// moments reruns a failed simulation to trace the messages named in its report. It returns
-// nil if the run did not fail. Tracing needs a second run because it would make every run
-// many times slower.
+// moments reruns a failed simulation and returns the simulator events that involve the
+// messages named in its report. It returns nil if the run did not fail. Collecting these
+// events during every run would make runs many times slower.
 func moments(plan scenarios.Plan, o Options, verdict checker.Verdict, events []history.Event, trace string) ([]sim.Moment, error) {
 	if _, _, failed := reports.Subject(verdict); !failed {
 		return nil, nil
@@ -44,14 +44,14 @@ func moments(plan scenarios.Plan, o Options, verdict checker.Verdict, events []h
 // formatTraceHash formats a trace hash as in verdict.json.
 func formatTraceHash(trace uint64) string { return fmt.Sprintf("%016x", trace) }
 
-// mergeStories merges the moments of several timelines in event order, without duplicates.
+// mergeStories merges several lists of simulator events in trace order, without duplicates.
 func mergeStories(stories []*sim.Story) []sim.Moment {
 	var list []sim.Moment
 	for _, s := range stories {
 		list = append(list, s.Moments...)
 	}
 	slices.SortStableFunc(list, func(a, b sim.Moment) int {
-		return cmp.Or(cmp.Compare(a.Event, b.Event), cmp.Compare(b.From, a.From)) // among duplicates, keep the more detailed moment
+		return cmp.Or(cmp.Compare(a.Event, b.Event), cmp.Compare(b.From, a.From)) // among duplicates, keep the one that names the event that sent its data
 	})
 	return slices.CompactFunc(list, func(a, b sim.Moment) bool { return a.Event == b.Event })
 }

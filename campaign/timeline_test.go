@@ -13,8 +13,9 @@ import (
 	"pestle/sim"
 )
 
-// The timelines of two reordered messages share process events and may share a batch.
-// Merging keeps each shared event once, with its origin.
+// The timelines of two messages can have simulator events in common, such as a process
+// start or the arrival of a batch. Merging keeps one copy of each, preferring the copy that
+// names the sending event (From).
 func TestMerged(t *testing.T) {
 	turn := sim.Moment{Event: 1, Who: "broker-1", What: "start 1"}
 	batch := sim.Moment{Event: 7, Who: "broker-1", What: "network connection 5 brings producer-1-1 producer-1-2"}

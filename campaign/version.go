@@ -27,7 +27,7 @@ type Build struct {
 	Version  string `json:"version"`
 	Commit   string `json:"commit"`        // empty if the build did not record it
 	Modified bool   `json:"modified"`      // the checkout had uncommitted changes
-	Bug      string `json:"bug,omitempty"` // the bug that `pestle selftest build` planted
+	Bug      string `json:"bug,omitempty"` // name of the bug deliberately planted by `pestle selftest build`, if any
 	Go       string `json:"go"`
 	OS       string `json:"os"`
 	Arch     string `json:"arch"`

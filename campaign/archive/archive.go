@@ -141,9 +141,9 @@ func (a *Archive) Take(folder string) error {
 	return errors.Join(wrong...)
 }
 
-// stampOf identifies the version of an imported file by size and modification time. The
-// prefix for verdict files forces a re-import of single runs imported by earlier releases,
-// which recorded no settings for replays and shrunk runs.
+// stampOf returns a string that changes whenever an imported file does: its size and
+// modification time. For a verdict file it adds a prefix that earlier releases lacked. That
+// forces a re-import of the runs they imported, some of which have no recorded settings.
 func stampOf(info fs.FileInfo) string {
 	stamp := fmt.Sprint(info.Size(), " ", info.ModTime().UnixNano())
 	if info.Name() == reports.VerdictName {

@@ -38,7 +38,8 @@ func history(picture string) []run {
 	return runs
 }
 
-// TestStates checks the state of a finding after various sequences of runs.
+// A distinct failure is classified as new, ongoing, rare or resolved, depending on the runs
+// in which it occurred.
 func TestStates(t *testing.T) {
 	clean := func(n int) string { return strings.Repeat(".", n) }
 	for _, c := range []struct{ name, runs, want string }{
@@ -106,7 +107,8 @@ func TestDifference(t *testing.T) {
 	}
 }
 
-// writeCampaign writes a results.ndjson with the given records of the swarm scenario.
+// writeCampaign writes a results.ndjson with the given run records, for a scenario named
+// "swarm".
 func writeCampaign(t *testing.T, dir string, at int64, records ...result.Record) {
 	t.Helper()
 	text := []byte(`{"schema":1,"pestle":"1.0","binary":"aa","settings":["a=b"],"scenarios":[{"name":"swarm","world":"sim","text":"bb"}]}` + "\n")
@@ -184,8 +186,8 @@ func TestTake(t *testing.T) {
 	expect("a campaign without a run", "swarm --set a=b sim: 3 in 2, newest 1 of night; ongoing no-data-loss lost")
 }
 
-// Importing more runs regroups findings, since one finding may turn out to be a side effect
-// of another.
+// Importing more runs regroups the failures, since one failure may turn out to be a side
+// effect of another.
 func TestImportRegroupsFindings(t *testing.T) {
 	folder := t.TempDir()
 	both := result.Record{Outcome: reports.Failed, Violations: []result.Violation{{Property: "no-data-corruption", Cause: "torn"}, {Property: "no-data-loss", Cause: "lost"}}}

@@ -19,10 +19,10 @@ type Change struct {
 	World    string      `json:"world"`
 	A        Part        `json:"a"`
 	B        Part        `json:"b"`
-	Findings []Different `json:"findings"` // findings of either campaign
+	Findings []Different `json:"findings"` // distinct failures seen in either campaign
 }
 
-// Different compares the rate of one finding in campaigns A and B.
+// Different compares how often one failure occurred in two campaigns, A and B.
 type Different struct {
 	Fingerprint string    `json:"fingerprint"`
 	Property    string    `json:"property"`
@@ -52,8 +52,8 @@ func (a *Archive) campaignIn(dir string) (id int64, err error) {
 	return id, nil
 }
 
-// Compare compares two campaigns, named by their directories, in the scenarios that
-// both ran. Their settings may differ.
+// Compare compares two campaigns, given as directories, on the scenarios that both ran. The
+// campaigns may have used different --set overrides.
 func (a *Archive) Compare(first, second string) ([]Change, error) {
 	var sides [2][]Line
 	var ids [2]int64

@@ -70,7 +70,7 @@ func TestCopiedAndShrunkRunsAreNotCounted(t *testing.T) {
 	for i := range runs {
 		runs[i].simulated = false
 	}
-	for i := 5; i < 7; i++ { // the third campaign is a merge of the second
+	for i := 5; i < 7; i++ { // the third campaign holds copies of the second one's runs, as after pestle merge
 		runs[i].inputs, runs[i].part.At = runs[i-2].inputs, runs[i-2].part.At
 	}
 	runs[7].shrunk = true

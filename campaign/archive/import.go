@@ -21,17 +21,19 @@ import (
 // errNotYet means that a campaign has no finished run yet.
 var errNotYet = errors.New("no run has finished yet")
 
-// unknownSettings is the placeholder for the settings of a replay or shrunk run from an
-// older release, when the original run is gone.
+// unknownSettings is stored in place of a run's --set overrides when they cannot be
+// recovered. That happens if an older release replayed or shrank a run that has since been
+// deleted.
 const unknownSettings = "(settings unknown)"
 
-// shrunkSuffix is appended to the plan column of a run whose plan was shrunk.
+// shrunkSuffix is appended to the "plan" column in the database to flag a run that was
+// minimized by shrinking.
 const shrunkSuffix = "/shrunk"
 
 // importedDir holds the data read from one campaign or run directory.
 type importedDir struct {
 	key, pestle, build, settings string
-	world                        map[string]string // world of each scenario, by scenario name
+	world                        map[string]string // where each scenario ran (sim, process or docker), by scenario name
 	records                      []result.Record
 }
 
@@ -60,8 +62,9 @@ func readCampaign(dir string) (importedDir, error) {
 	return t, nil
 }
 
-// identityText formats a campaign's identity for hashing into its unique key (mark). The
-// format must not change, or campaigns in existing archives would be counted twice.
+// identityText formats a campaign's identity as the text that is hashed into its unique
+// database key. The format must not change, or campaigns in existing archives would be
+// counted twice.
 func identityText(id *fleet.Identity) string {
 	var scenarios []string
 	for _, s := range id.Scenarios {
@@ -107,7 +110,8 @@ func readRun(dir string) (importedDir, error) {
 	if t.settings = asFlags(lineage.Settings); lineage.Settings == nil {
 		t.settings = unknownSettings
 	}
-	// The plan column identifies what was run, so that repetitions are recognized.
+	// The plan hash is used to recognize repeated runs, so it must include the scheduler
+	// seed.
 	if v.Noise != 0 {
 		t.records[0].PlanHash += fmt.Sprint("/", v.Noise)
 	}

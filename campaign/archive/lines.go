@@ -14,7 +14,8 @@ import (
 	"pestle/scenarios"
 )
 
-// State classifies a finding by its history.
+// State says whether a distinct failure is new, ongoing, rare or resolved, given the runs
+// so far.
 type State string
 
 // The states of a finding, as defined in the package comment.
@@ -25,7 +26,8 @@ const (
 	Resolved State = "resolved"
 )
 
-// Line is all runs of one scenario with the same settings in the same world.
+// Line is the series of all runs, across campaigns, that share a scenario, its overrides
+// and a world (simulator, processes or Docker).
 type Line struct {
 	Scenario  string    `json:"scenario"`
 	Settings  string    `json:"settings"` // scenario overrides as "--set path=value …"; "" for none
@@ -37,11 +39,11 @@ type Line struct {
 	Parts     []Part    `json:"parts"`    // one entry per campaign, oldest first
 	Findings  []Finding `json:"findings"` // sorted by state: new, ongoing, rare, resolved
 
-	Repeats  int64 `json:"repeats"`         // runs that repeat or were shrunk from another one, and add no evidence
+	Repeats  int64 `json:"repeats"`         // runs that add no evidence: duplicates and minimized versions of other runs
 	Distinct int64 `json:"distinct_passed"` // passing runs, excluding repeats
 }
 
-// Part summarizes one campaign's runs within a Line.
+// Part summarizes one campaign's runs of a scenario.
 type Part struct {
 	Dir      string `json:"dir"` // base name of the campaign's directory
 	At       int64  `json:"at"`  // time of the newest run, in Unix seconds; 0 if unknown
@@ -53,7 +55,7 @@ type Part struct {
 	Latency  int64  `json:"latency"`  // highest p99 latency under faults, in ns; 0 if not measured
 }
 
-// Finding is the history of one finding across the campaigns of a Line.
+// Finding tracks one distinct failure across the campaigns that ran a scenario.
 type Finding struct {
 	Fingerprint string `json:"fingerprint"`
 	Property    string `json:"property"`
@@ -90,9 +92,9 @@ type run struct {
 	notPassed map[string]checker.Status
 }
 
-// markRepeats marks the runs that add no evidence to those before them: a simulated
-// run that repeats one of the same binary and plan with the same result, and a copy
-// of a real run, such as a shard's run in a merged campaign.
+// markRepeats flags the runs that duplicate an earlier run and so add no evidence. A
+// simulated run is a duplicate if it has the same binary, plan and result. A real run is
+// one only if it is a copy, such as a shard's run in a merged campaign.
 func markRepeats(runs []run) {
 	known := map[string]bool{}
 	for i := range runs {
@@ -106,8 +108,9 @@ func markRepeats(runs []run) {
 	}
 }
 
-// isSample reports whether the run is an independent sample: it has a verdict, is not a
-// repeat, and was not shrunk (a shrunk run is selected because it fails).
+// isSample reports whether the run counts towards failure rates. It must have a verdict and
+// must not duplicate another run. A run minimized by shrinking does not count, because it
+// was selected for failing.
 func (r run) isSample() bool { return !r.repeat && !r.shrunk && r.outcome != reports.HarnessError }
 
 // clears reports whether the run is evidence that a violation of the property is gone.
@@ -116,9 +119,9 @@ func (r run) clears(property string) bool {
 	return r.isSample() && r.outcome != reports.Inconclusive && status != checker.Fail && status != checker.Inconclusive
 }
 
-// trackFindings computes the per-campaign totals and the state of each finding from a
-// line's runs, which must be in chronological order. causes maps each fingerprint to its
-// cause.
+// trackFindings computes each campaign's totals and classifies each distinct failure as
+// new, ongoing, rare or resolved. The runs must be of one scenario, in chronological order.
+// The causes map is keyed by failure fingerprint.
 func trackFindings(runs []run, causes map[string]checker.Cause) (parts []Part, findings []Finding) {
 	markRepeats(runs)
 	last := runs[len(runs)-1].campaign
@@ -203,8 +206,9 @@ func (l *Line) count(r run) {
 	}
 }
 
-// Lines returns one Line for each combination of scenario, settings and world, starting
-// with the one that has the newest run.
+// Lines returns the archived runs as series, one for each combination of scenario,
+// overrides and world (simulator, processes or Docker). The series with the newest run
+// comes first.
 func (a *Archive) Lines() ([]Line, error) {
 	rows, err := a.db.Query(`SELECT DISTINCT scenario, settings, world FROM run JOIN campaign ON campaign.id = run.campaign`)
 	if err != nil {
@@ -274,8 +278,9 @@ func (a *Archive) runs(l Line, campaign int64) ([]run, error) {
 	return runs, err
 }
 
-// currentFingerprints splits a stored list of fingerprints and replaces those of
-// earlier releases. The rows stay as they are, so those releases can still use the file.
+// currentFingerprints splits a stored list of failure fingerprints, and translates those
+// written by earlier releases to their current values. The database is not updated, so that
+// those releases can still use it.
 func currentFingerprints(stored string) []string {
 	var list []string
 	for name := range strings.SplitSeq(stored, ",") {

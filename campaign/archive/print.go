@@ -11,7 +11,8 @@ import (
 	"pestle/reports/page"
 )
 
-// Summary prints each Line and its findings as human-readable text.
+// Summary prints each scenario's series of runs and its distinct failures as human-readable
+// text.
 func Summary(w io.Writer, lines []Line) error {
 	var b strings.Builder
 	if len(lines) == 0 {
@@ -36,7 +37,7 @@ func Summary(w io.Writer, lines []Line) error {
 	return printed(w, b.String())
 }
 
-// withoutFindings describes the evidence of a Line that has no findings: an upper bound on
+// withoutFindings returns the text for a series of runs with no failures: an upper bound on
 // its failure rate.
 func (l Line) withoutFindings() string {
 	if l.Distinct == 0 {

@@ -14,8 +14,8 @@ func failing(cause, code string) result.Record {
 	return result.Record{Outcome: reports.Failed, Violations: []result.Violation{{Property: checker.NoDataLoss, Cause: cause, Code: code}}}
 }
 
-// A cause that was reworded stays one finding, whether the old runs are still
-// in their directory or only in rows that an earlier release wrote.
+// A failure must still count as one finding after a release rewords the description of its
+// cause. This holds whether the old runs are still on disk or only in the database.
 func TestARewordedCauseIsOneFinding(t *testing.T) {
 	const formerSentence = "acked but neither consumed nor stored after a proven drain"
 	for _, onlyRows := range []bool{false, true} {

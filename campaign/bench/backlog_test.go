@@ -351,8 +351,8 @@ func (f *fixture) awaitCatchUp(leader, node int) {
 	}
 }
 
-// caughtUp asks a group's leader whether node has caught up. reached holds each group's commit
-// index at the previous poll.
+// caughtUp asks a Raft group's leader whether the node has caught up. The reached map holds
+// each group's commit index at the previous poll.
 func (f *fixture) caughtUp(node uint64, group uint32, reached map[uint32]uint64) bool {
 	for i, n := range f.nodes {
 		select {
@@ -378,7 +378,8 @@ func (f *fixture) caughtUp(node uint64, group uint32, reached map[uint32]uint64)
 	return false
 }
 
-// settle waits until every group has the same leader as in before.
+// settle waits until every Raft group again has the leader that it had in the earlier
+// status.
 func (f *fixture) settle(before server.ClusterStatus, broker int) {
 	lead := func(a, b server.GroupStatus) bool { return a.Lead == b.Lead }
 	for !slices.EqualFunc(before.Groups, f.status(broker).Groups, lead) {
@@ -386,8 +387,8 @@ func (f *fixture) settle(before server.ClusterStatus, broker int) {
 	}
 }
 
-// elections fails the benchmark if there was an election in a group that the lost node did
-// not lead.
+// elections fails the benchmark if a Raft group held an election although the killed node
+// was not its leader.
 func (f *fixture) elections(before, after server.ClusterStatus, lost int) {
 	for i, g := range before.Groups {
 		if now := after.Groups[i]; now.Term != g.Term {
@@ -414,8 +415,8 @@ func (f *fixture) connect(broker int) *syncClient {
 	return &syncClient{f.B, sock, nsq.NewClient(nsq.ClientConfig{ClientID: "bench", HeartbeatMS: 30_000}), make([]byte, 256<<10)}
 }
 
-// await reads until count notices of the given kind have arrived, and returns the last one.
-// It flushes pending output before each read.
+// await reads until the NSQ client has reported count events of the given kind, and returns
+// the last one. It flushes pending output before each read.
 func (t *syncClient) await(kind nsq.NoticeKind, count int) (notice nsq.Notice) {
 	for count > 0 {
 		next, more := t.session.Next()

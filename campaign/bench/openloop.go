@@ -87,7 +87,7 @@ type connection struct {
 
 	mu       sync.Mutex
 	session  *nsq.Client
-	due      map[uint64]time.Time // scheduled send time of each pending publish, by ticket
+	due      map[uint64]time.Time // scheduled send time of each pending publish, by request number
 	took     []time.Duration
 	failed   int64
 	why      string
@@ -175,7 +175,7 @@ func (l *connection) note(now time.Time, notice nsq.Notice) {
 	}
 }
 
-// recordFailure saves why, unless an earlier failure was already recorded.
+// recordFailure saves the reason for a failure, unless an earlier one was already recorded.
 func (l *connection) recordFailure(why string) {
 	if l.why == "" {
 		l.why = why

@@ -15,8 +15,9 @@ import (
 const (
 	publishTopic = "bench"
 
-	// Thresholds above which the machine is considered too busy for reliable results: the
-	// relative spread of the rounds' medians, and the p99 send delay.
+	// The machine is considered too busy for reliable results if the median latency varies
+	// between rounds by more than the fraction noisyRounds, or if the p99 send delay
+	// exceeds noisyLate.
 	noisyRounds = 0.25
 	noisyLate   = time.Millisecond
 )
@@ -56,7 +57,7 @@ type Place struct {
 	Leads    bool      `json:"leads"` // the broker leads the topic's group; a follower forwards publishes
 	Rounds   []Round   `json:"rounds"`
 	All      Latency   `json:"all"`
-	Segments []Segment `json:"segments"` // latency breakdown; append to commit are measured at the leader
+	Segments []Segment `json:"segments"` // latency by stage; all stages but decode and reply are measured at the leader
 
 	answers  *hdrhistogram.Histogram
 	segments map[string]*histogram
@@ -165,8 +166,9 @@ func (p *publishing) round(ctx context.Context, at *Place) (round Round, err err
 	return round, nil
 }
 
-// scrape reads the latency histograms for publishes sent to at. Decode and reply come from
-// that broker, and the other segments from the leader.
+// scrape reads the latency histogram of each stage of a publish. The decode and reply
+// stages come from the broker that received the publishes, and the other stages from the
+// leader.
 func (p *publishing) scrape(ctx context.Context, at *Place) (map[string]histogram, error) {
 	segments, err := segmentsOf(ctx, p.leader)
 	if err != nil || at.Leads {

@@ -47,7 +47,7 @@ type histogram struct {
 	sum    float64 // seconds
 }
 
-// segmentsOf reads a broker's histograms, by segment.
+// segmentsOf reads a broker's latency histograms, keyed by the stage of a publish.
 func segmentsOf(ctx context.Context, b Broker) (map[string]histogram, error) {
 	text, err := call(ctx, http.MethodGet, b.HTTP, "metrics")
 	if err != nil {
@@ -78,7 +78,7 @@ func histogramOf(h *dto.Histogram) histogram {
 	return out
 }
 
-// add adds the difference between two snapshots, now minus before, to h.
+// add adds to h the values recorded between two snapshots of a histogram.
 func (h *histogram) add(now, before histogram) {
 	if h.bounds == nil {
 		h.bounds, h.counts = now.bounds, make([]uint64, len(now.counts))
@@ -113,7 +113,8 @@ func (h *histogram) quantile(q float64) time.Duration {
 	return time.Duration(from * float64(time.Second))
 }
 
-// describe summarizes the segments in publish order, each with its budget.
+// describe summarizes the latency of each stage of a publish, in order, with the stage's
+// latency budget.
 func describe(segments map[string]*histogram) []Segment {
 	var out []Segment
 	for _, s := range budgets {

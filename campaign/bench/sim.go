@@ -51,13 +51,14 @@ properties: [no-data-corruption, no-phantom-messages, no-data-loss]
 type SimCount struct {
 	Seeds   int64         `json:"seeds"`
 	Steps   uint64        `json:"steps"`  // steps of the broker's and the clients' state machines
-	Events  uint64        `json:"events"` // trace events: steps, effects, network and disk operations
+	Events  uint64        `json:"events"` // trace events: state machine inputs and outputs, network and disk operations
 	Virtual int64         `json:"virtual"`
 	Took    time.Duration `json:"took"`
 }
 
-// CountSim runs and checks consecutive seeds, starting at first, for the given duration. It
-// returns an error if a seed fails, because timing a broken broker would be meaningless.
+// CountSim simulates and checks consecutive seeds, starting at the given one, until the
+// duration has passed. It returns an error if a seed fails, because timing a broken broker
+// would be meaningless.
 func CountSim(first uint64, while time.Duration) (SimCount, error) {
 	scenario, err := scenarios.Parse("bench-sim.yaml", []byte(simScenario), nil)
 	if err != nil {

@@ -57,8 +57,8 @@ func brokersOf(p scenarios.Plan) int {
 	return n
 }
 
-// readNotes extracts packet counts and process exit statuses from the notes in the fault
-// log.
+// readNotes extracts packet counts and process exit statuses from the free-text notes of
+// the run's fault log.
 func (r *Run) readNotes() {
 	r.Orderly = map[int]bool{}
 	for _, f := range r.Faults {
@@ -70,7 +70,8 @@ func (r *Run) readNotes() {
 
 var counters = regexp.MustCompile(`(\d+) (doubled|damaged)`)
 
-// counted returns the number that precedes word in evidence, or 0 if word does not occur.
+// counted returns the number in front of the given word in a fault log note, or 0 if the
+// word does not occur.
 func counted(evidence, word string) int64 {
 	for _, found := range counters.FindAllStringSubmatch(evidence, -1) {
 		if found[2] == word {

@@ -25,8 +25,8 @@ func (h *idleHost) Signal(process string, s syscall.Signal) error {
 	return h.Host.Signal(process, s)
 }
 
-// A fault of any kind that has no effect must not count as coverage, and the verdict must
-// say so.
+// An injected fault that has no effect must not count as tested, and the verdict must say
+// so. This holds for every kind of fault.
 func TestIneffectiveFaultsAreNotCoverageInContainers(t *testing.T) {
 	t.Parallel()
 	requireDocker(t)
@@ -39,7 +39,7 @@ func TestIneffectiveFaultsAreNotCoverageInContainers(t *testing.T) {
 	}
 	g := group{name: "idle", cast: clusterSetup()}
 	g.cast.target.Nodes = 5
-	g.cast.properties = []string{checker.NoDataCorruption} // the plan includes media faults, which may lose data
+	g.cast.properties = []string{checker.NoDataCorruption} // the plan corrupts the disk, so data loss is allowed
 	var kinds []faults.Kind
 	had := map[faults.Kind]bool{}
 	for _, row := range Table() {

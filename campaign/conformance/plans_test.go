@@ -19,8 +19,8 @@ type Plan struct {
 	chaos  int64
 }
 
-// Stage is a test case (Row) that has been given a start time in a Plan: Fault.Anchor is
-// set, but Fault.Ref is not.
+// Stage is a test case that has been scheduled in a Plan. Its fault has a start time
+// (Fault.Anchor) but no number (Fault.Ref) yet.
 type Stage struct{ Row }
 
 const (
@@ -158,19 +158,19 @@ func clusterSetup() setup {
 	return c
 }
 
-// mediaFaultSetup returns the setup for media faults. Data loss is expected, so only the delivery of
-// corrupt data is a violation.
+// mediaFaultSetup returns the setup for faults that damage stored data. Data loss is
+// expected, so only the delivery of corrupt data is a violation.
 func mediaFaultSetup() setup {
 	c := singleBrokerSetup()
 	c.target.Knobs.FileSize = 1 << 20
 	c.workload.Tries, c.workload.Timeout = 2, 2*second
-	c.drain = 8 * second // a corrupt message is never drained
+	c.drain = 8 * second // a short timeout, because a corrupt message can never be consumed
 	c.properties = []string{checker.NoDataCorruption}
 	return c
 }
 
-// lateConsumerSetup returns a setup in which consumers start only after the chaos phase, so that every
-// message is exposed to the disk faults before its delivery.
+// lateConsumerSetup returns a setup in which consumers start only after all faults have
+// ended, so that every message is exposed to the disk faults before its delivery.
 func lateConsumerSetup() setup {
 	c := singleBrokerSetup()
 	c.target.Knobs = nil

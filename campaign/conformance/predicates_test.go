@@ -15,9 +15,9 @@ const minActivity = 5
 // both returns the names of both producers.
 func both() []string { return []string{producer, other} }
 
-// halted checks that the producers kept sending between from and to, and that at least the
-// second half of those sends got no ack by then. Early acks are tolerated, because some are
-// already in flight and stopping a process takes time.
+// halted checks that the producers kept sending during the interval but stopped getting
+// acks: at least the later half of their sends must be unacknowledged at its end. Early
+// acks are tolerated, because some are already in flight and stopping a process takes time.
 func halted(r *Run, from, to int64, producers ...string) error {
 	var errs []error
 	for _, p := range producers {
@@ -35,7 +35,7 @@ func halted(r *Run, from, to int64, producers ...string) error {
 	return errors.Join(errs...)
 }
 
-// works checks that each producer received acks between from and to.
+// works checks that each producer received acks during the interval.
 func works(r *Run, from, to int64, producers ...string) error {
 	var errs []error
 	for _, p := range producers {
@@ -51,7 +51,7 @@ func resumes(r *Run, w Window, producers ...string) error {
 	return works(r, w.Ended, w.Next, producers...)
 }
 
-// disconnected checks that each producer lost its connection between from and to.
+// disconnected checks that each producer lost its connection during the interval.
 func disconnected(r *Run, from, to int64, producers ...string) error {
 	var errs []error
 	for _, p := range producers {
@@ -62,7 +62,7 @@ func disconnected(r *Run, from, to int64, producers ...string) error {
 	return errors.Join(errs...)
 }
 
-// stayedConnected checks that no producer lost its connection between from and to.
+// stayedConnected checks that no producer lost its connection during the interval.
 func stayedConnected(r *Run, from, to int64, producers ...string) error {
 	var errs []error
 	for _, p := range producers {
@@ -127,9 +127,9 @@ func refusedOrLost(r *Run, w Window) error {
 	return nil
 }
 
-// slower checks that the fastest send during the fault was at least times slower than the
-// fastest send before it. It compares minimums because other load on the machine can only
-// slow sends down.
+// slower checks that the fault slowed sends down by at least the given factor. It compares
+// the fastest send during the fault with the fastest before it, because other load on the
+// machine can only slow sends down.
 func slower(r *Run, w Window, times int64, producers ...string) error {
 	var errs []error
 	for _, p := range producers {
@@ -144,7 +144,8 @@ func slower(r *Run, w Window, times int64, producers ...string) error {
 	return errors.Join(errs...)
 }
 
-// late checks that the 90th percentile of send latency during the fault is at least wait.
+// late checks that the 90th percentile of send latency during the fault is at least the
+// given duration.
 func late(r *Run, w Window, wait int64, producers ...string) error {
 	var errs []error
 	for _, p := range producers {
@@ -173,8 +174,8 @@ type redelivery struct {
 	came                bool
 }
 
-// comebacks returns a redelivery for each message that the consumer requeued with a delay
-// between from and to.
+// comebacks returns the requested and actual delay of each message that the consumer
+// requeued with a delay during the interval.
 func (r *Run) comebacks(consumer string, from, to int64) []redelivery {
 	var list []redelivery
 	open := map[string]int{}
@@ -194,9 +195,9 @@ func (r *Run) comebacks(consumer string, from, to int64) []redelivery {
 	return list
 }
 
-// connectedBy returns the time at which, by the broker's clock, the named client connected.
-// It reads the last /stats sample before moment if before is true, and otherwise the first
-// sample after it.
+// connectedBy returns when a client connected, according to the broker's wall clock. It
+// reads the /stats sample closest to the given time: the preceding one if the last argument
+// is true, and otherwise the following one.
 func (r *Run) connectedBy(broker, of string, moment int64, before bool) (wall int64, ok bool) {
 	samples := slices.Clone(r.Samples)
 	slices.SortStableFunc(samples, func(a, b Sample) int { return int(a.T - b.T) })

@@ -97,7 +97,8 @@ func exitedAndRecovered(r *Run, w Window) error {
 	return works(r, back.T, w.Next, both()...)
 }
 
-// bitRotRow corrupts stored data and restarts the broker so that it reads that data.
+// bitRotRow returns the test case that corrupts stored data and restarts the broker so that
+// it reads that data.
 func bitRotRow() Row {
 	return Row{
 		Fault:  faults.Fault{Kind: faults.BitRot, Target: one, For: 4 * second, Count: 1000},
@@ -107,8 +108,9 @@ func bitRotRow() Row {
 	}
 }
 
-// misdirectedRow and lostRow corrupt all writes for a while and make the broker read them
-// during the fault, because healing restores the data.
+// misdirectedRow and lostRow return the test cases for misdirected and lost disk writes.
+// Both make the broker read the affected data while the fault is active, because healing
+// the fault restores the data.
 func misdirectedRow() Row { return spoiltRow(faults.MisdirectedWrite) }
 
 func lostRow() Row { return spoiltRow(faults.LostWrite) }
@@ -123,8 +125,9 @@ func spoiltRow(kind faults.Kind) Row {
 	}
 }
 
-// damagedWritesUndelivered checks that the consumer received no message that was written to disk while the
-// consumer was down, until the fault ended.
+// damagedWritesUndelivered checks that messages whose disk writes were damaged are not
+// delivered while the fault lasts. It considers the messages written while the consumer was
+// down.
 func damagedWritesUndelivered(r *Run, w Window) error {
 	if _, ended := r.noted(history.NoteExited, "", w.Fault.Target, w.Asked, w.Ended); ended {
 		return intact(r)
@@ -150,8 +153,8 @@ func damagedWritesUndelivered(r *Run, w Window) error {
 	return intact(r)
 }
 
-// unsyncedRow tests power loss on a disk that ignores syncs. A kill comes first, to show
-// that a kill alone loses nothing on that disk.
+// unsyncedRow returns the test case for power loss on a disk that ignores syncs. The broker
+// is killed first, to show that a kill alone loses nothing on that disk.
 func unsyncedRow() Row {
 	return Row{
 		Fault:  faults.Fault{Kind: faults.PowerLoss, Target: one, For: 200 * millisecond},

@@ -16,15 +16,15 @@ const (
 	second      = 1000 * millisecond
 )
 
-// Run is the result of running a plan in one world. All times are ns since the start of the
-// chaos phase; earlier times are negative.
+// Run is the result of running a plan in the simulator or in containers. All times are ns
+// since fault injection began; earlier times are negative.
 type Run struct {
 	World   string
 	Plan    scenarios.Plan
 	Events  []history.Event // merged history of all processes
-	Faults  []faults.Entry  // fault log, ordered by Ref
+	Faults  []faults.Entry  // the outcome of each planned fault, ordered by fault number
 	LeftOut []string        // reasons why planned faults were skipped
-	Orderly map[int]bool    // by fault Ref: whether the fault's target exited gracefully
+	Orderly map[int]bool    // whether the fault's target exited gracefully, by fault number
 	Samples []Sample        // the brokers' statistics, in time order
 	Met     Met
 	Verdict checker.Verdict
@@ -34,7 +34,7 @@ type Run struct {
 type Sample struct {
 	T          int64 // time of the request; the statistics are no older than this
 	Broker     string
-	Quarantine string           // why the broker is quarantined; "" if it is not
+	Quarantine string           // why the broker has stopped participating in Raft; "" if it has not
 	Connected  map[string]int64 // connection time by client, in Unix ns on the broker's wall clock
 	Votes      map[uint64]bool  // by node ID: whether the peer is a voter in the groups that this broker leads
 }
@@ -49,11 +49,11 @@ type Window struct {
 	Asked, From, To, Ended, Next int64
 }
 
-// errNoChaos means that a run ended before its chaos phase.
+// errNoChaos means that a run ended before fault injection began.
 var errNoChaos = errors.New("the run has not come to its chaos")
 
-// setHistory checks the events and stores them, with times relative to the start of the
-// chaos phase.
+// setHistory runs the checker over the events and stores them, with times relative to the
+// start of fault injection.
 func (r *Run) setHistory(events []history.Event) error {
 	check := checker.New(campaign.Config(r.Plan, r.World))
 	for _, e := range events {

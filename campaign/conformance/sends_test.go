@@ -16,7 +16,7 @@ type send struct {
 	text   string       // text of the response
 }
 
-// sends returns the sends that a producer started between from and to.
+// sends returns the sends that a producer started during the interval.
 func (r *Run) sends(producer string, from, to int64) []send {
 	type key struct {
 		id  string
@@ -44,7 +44,7 @@ func (r *Run) sends(producer string, from, to int64) []send {
 	return list
 }
 
-// count returns the number of events of a kind that a process recorded between from and to.
+// count returns the number of events of a kind that a process recorded during the interval.
 func (r *Run) count(process string, kind history.Kind, from, to int64) int {
 	n := 0
 	for _, e := range r.Events {
@@ -56,7 +56,7 @@ func (r *Run) count(process string, kind history.Kind, from, to int64) int {
 }
 
 // waits returns, in ascending order, the latencies of the sends that both started and were
-// acked between from and to.
+// acked during the interval.
 func (r *Run) waits(producer string, from, to int64) []int64 {
 	var list []int64
 	for _, s := range r.sends(producer, from, to) {
@@ -77,8 +77,8 @@ func quantile(list []int64, percent int) (int64, error) {
 	return list[min(len(list)*percent/100, len(list)-1)], nil
 }
 
-// noted returns the first note of type what between from and to. An empty src or target
-// matches any process.
+// noted returns the first note event of the given type in the interval. An empty src or
+// target matches any process.
 func (r *Run) noted(what, src, target string, from, to int64) (history.Event, bool) {
 	i := slices.IndexFunc(r.Events, func(e history.Event) bool {
 		return e.Ev == history.Note && e.What == what && (src == "" || e.Src == src) && (target == "" || e.Target == target) &&
@@ -90,7 +90,7 @@ func (r *Run) noted(what, src, target string, from, to int64) (history.Event, bo
 	return r.Events[i], true
 }
 
-// answered counts the sends whose response text contains says.
+// answered counts the sends whose response contains the given text.
 func answered(list []send, says string) int {
 	n := 0
 	for _, s := range list {
@@ -102,8 +102,8 @@ func answered(list []send, says string) int {
 }
 
 // lost counts the acknowledged messages that were never delivered although later messages
-// of the same producer were. This excludes the final messages, which a short drain phase
-// may leave undelivered.
+// of the same producer were. A producer's final messages are not counted, because the run
+// may end before they are delivered.
 func (r *Run) lost() int {
 	const later = second // exceeds any reordering among concurrent sends
 	acked, last := map[string]history.Event{}, map[string]int64{}

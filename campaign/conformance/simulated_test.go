@@ -90,7 +90,8 @@ func (n *endings) read(line string) {
 	}
 }
 
-// orderly returns, by fault Ref, whether the exit that the fault caused was graceful.
+// orderly returns, for each fault that made a process exit, whether the exit was graceful.
+// The key is the fault's number.
 func (n *endings) orderly(entries []faults.Entry, chaosBegan int64) map[int]bool {
 	of := map[int]bool{}
 	for _, e := range entries {

@@ -12,7 +12,8 @@ import (
 	"pestle/campaign/result"
 )
 
-// Expected is a shard that another process is running, or will run.
+// Expected is a shard of a campaign (a part of its seed range) that another process is
+// running, or will run.
 type Expected struct {
 	Dir   string
 	Shard result.Shard
@@ -22,8 +23,8 @@ type Expected struct {
 var ErrStalled = errors.New("no shard has made progress")
 
 // Await waits until each shard has run all its seeds, whatever their verdicts, and then
-// reads the shards. It returns ErrStalled if no shard records a run for the duration idle.
-// The waiting callback is called whenever the number of unfinished shards changes.
+// reads the shards. It returns ErrStalled if no shard records a run within the idle
+// timeout. It calls the callback whenever the number of unfinished shards changes.
 func Await(ctx context.Context, shards []Expected, idle time.Duration, waiting func(pending int)) (*Parts, error) {
 	pending := slices.Clone(shards)
 	count, size, changed := 0, int64(0), time.Now()

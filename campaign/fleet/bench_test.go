@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// BenchmarkWorkers measures the speedup of two workers over one on the same swarm seeds,
-// and the runs per second with two workers:
+// BenchmarkWorkers runs the same seeds of the scenario "swarm" with one worker and with
+// two. It reports the speedup, and the runs per second with two workers:
 //
 //	go test ./campaign/fleet -run '^$' -bench Workers -benchtime 3x
 //

@@ -33,15 +33,15 @@ type Options struct {
 	Budget       time.Duration                      // time limit, after which unfinished runs are abandoned; 0 means none
 	UntilFinding bool                               // stop at the first failing run
 	Merged       bool                               // run no seeds; only summarize the records that Merge copied into Dir
-	Shrink       time.Duration                      // CPU time for shrinking each finding; 0 disables shrinking
+	Shrink       time.Duration                      // CPU time for minimizing each distinct failure; 0 disables it
 	Dir          string                             // campaign directory
 	Worker       []string                           // binary and arguments of a process that calls Work
 	Command      string                             // command that resumes the campaign, shown in the reports
 	Reproduce    func(s Source, seed uint64) string // returns the command that reproduces a run
 
 	Progress func(Progress) // called after each run and every second; may be nil
-	// Failed, if not nil, is called for the first violation of each fingerprint, with the
-	// command that reproduces the run.
+	// Failed, if not nil, is called once per distinct failure (property and cause), with
+	// its first violation and the command that reproduces the run.
 	Failed func(v result.Violation, how string)
 
 	within time.Duration // timeout per run, for tests; 0 derives it from the plan's phases
@@ -53,8 +53,8 @@ type Progress struct {
 	Now          int64         // runs finished since the campaign was started or resumed
 	Elapsed      time.Duration // time since the campaign was started or resumed
 	Failed       int64
-	Fingerprints int    // distinct fingerprints seen in failing runs
-	Doing        string // current step after the last seed, such as shrinking; "" until then
+	Fingerprints int    // distinct failures (property and cause) seen so far
+	Doing        string // current post-processing step, such as shrinking; "" while seeds are running
 	Detail       string // progress of the step in Doing
 }
 
@@ -96,8 +96,8 @@ type fleet struct {
 	bounds  []time.Duration // timeout of one run, indexed by scenario
 	results *resultsFile
 
-	// recordsOnly is set in a merge that lacks the build or the scenario files of its
-	// parts, and therefore cannot repeat their runs.
+	// recordsOnly means that no run can be repeated. It is set when merging campaigns
+	// without the binary or the scenario files that produced them.
 	recordsOnly bool
 
 	records  []result.Record
@@ -105,7 +105,7 @@ type fleet struct {
 	began    time.Time
 	elapsed  time.Duration // time spent running seeds
 	progress Progress
-	shown    map[[2]string]bool       // fingerprints seen so far, as property and cause
+	shown    map[[2]string]bool       // failures seen so far, each as property and cause
 	smallest map[string]*result.Story // minimal reproductions, keyed by Finding.Fingerprint
 	ended    result.Ended
 }
@@ -146,7 +146,8 @@ func newFleet(o Options) (*fleet, error) {
 	return f, nil
 }
 
-// identity returns the identity of the campaign that the options ask for.
+// identity returns the build, scenarios and overrides that identify the campaign described
+// by o.
 func (o Options) identity() (Identity, error) {
 	id := Identity{Schema: recordSchema, Pestle: campaign.Version(), Settings: append([]string{}, o.Settings...)}
 	for _, s := range o.Scenarios {
@@ -160,8 +161,8 @@ func (o Options) identity() (Identity, error) {
 	return id, nil
 }
 
-// Check returns the ErrScenarios that Run would return for the scenarios, settings and
-// first seed of these options. It runs and writes nothing.
+// Check validates the scenarios, overrides and first seed in o, and returns ErrScenarios if
+// Run would. It runs and writes nothing.
 func Check(o Options) error { return (&fleet{Options: o}).addScenarios() }
 
 // Describe validates the options like Check, and returns the target and the required
@@ -186,8 +187,8 @@ func (f *fleet) addScenarios() error {
 	return nil
 }
 
-// addScenario validates a scenario by expanding its first plan, and records the target,
-// required properties and timeout that all its plans share.
+// addScenario validates a scenario by generating the plan for its first seed. It records
+// what all seeds share: the system under test, the required properties and the timeout.
 func (f *fleet) addScenario(s Source) error {
 	scenario, err := scenarios.Parse(s.File, []byte(s.Text), f.Settings)
 	if err != nil {
@@ -267,8 +268,9 @@ func (f *fleet) runSeeds(ctx context.Context) error {
 	return nil
 }
 
-// removeSummary removes a campaign's earlier result before runs are added. Otherwise, if the
-// campaign were killed, a gate would pass the old runs and never see the new ones.
+// removeSummary deletes campaign.json before more runs are added. If the campaign were then
+// killed, the release gate would otherwise accept the stale summary and never see the new
+// runs.
 func removeSummary(dir string) error {
 	if err := os.Remove(filepath.Join(dir, result.Name)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("remove the campaign's earlier result: %w", err)

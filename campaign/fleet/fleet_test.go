@@ -149,8 +149,8 @@ func sameFindings(t *testing.T, what string, want, got result.Campaign) {
 	}
 }
 
-// Every seed runs once. The failures form one finding, whose first and shortest runs are
-// saved in run directories.
+// Every seed runs exactly once. The failing runs are grouped as one distinct failure, and
+// the first and the shortest of them are saved in run directories.
 func TestCampaign(t *testing.T) {
 	o := options(t, losing, 30)
 	c := carryOut(t, o)
@@ -239,8 +239,8 @@ func TestResume(t *testing.T) {
 	sameFindings(t, "with a line twice", c, carryOut(t, o))
 }
 
-// A resumed campaign that does not finish must not leave its earlier summary behind,
-// because a gate would treat that as the full result.
+// A resumed campaign that does not finish must delete its earlier summary, because the
+// release gate would treat that as the full result.
 func TestNoOldResult(t *testing.T) {
 	o := options(t, tiny, 2)
 	carryOut(t, o)
@@ -351,7 +351,7 @@ func names(t *testing.T, dir string) string {
 	return strings.Join(list, " ")
 }
 
-// Each finding's shortest run is shrunk exactly once.
+// The shortest run of each distinct failure is minimized exactly once.
 func TestShrink(t *testing.T) {
 	testsize.Slow(t)
 	o := options(t, losing, 30)

@@ -22,9 +22,9 @@ func Merge(dirs []string, out string) error {
 	return p.CopyTo(out)
 }
 
-// CopyTo copies the parts' records and run directories into out, as if one machine had run
-// them all. Run with Options.Parts then summarizes them. The directory must be new, empty,
-// or an earlier merge of the same parts.
+// CopyTo copies the records and run directories of all the campaigns into the directory
+// out, as if one machine had run them. Call Run with Options.Parts afterwards to summarize
+// them. The directory must be new, empty, or an earlier merge of the same campaigns.
 func (p *Parts) CopyTo(out string) (err error) {
 	for _, part := range p.List {
 		if sameDir(part.Dir, out) {
@@ -65,15 +65,16 @@ func sameDir(a, b string) bool {
 	return err == nil && os.SameFile(first, second)
 }
 
-// recordsBeyond returns the records of the merged campaigns that are missing from had,
-// sorted by seed. It returns false if had contains a record that none of them has.
+// recordsBeyond returns the records that still have to be copied, sorted by seed, given
+// those that the output directory already has. It returns false if the directory has a
+// record that is in none of the campaigns being merged.
 func (p *Parts) recordsBeyond(had []result.Record) ([]result.Record, bool) {
 	type execution struct {
 		run
 		at, worked int64
 	}
 	key := func(r result.Record) execution { return execution{run{r.Scenario, r.Seed}, r.At, r.Worked} }
-	inParts := map[execution]bool{} // for each record in had, whether a part contains it
+	inParts := map[execution]bool{} // whether each existing record is in one of the campaigns being merged
 	for _, r := range had {
 		inParts[key(r)] = false
 	}
@@ -109,8 +110,8 @@ func Records(dir string) (*Identity, []result.Record, error) {
 	return id, records, nil
 }
 
-// copyRuns copies the run directories that a campaign kept, except the shrunk ones:
-// the merged campaign chooses which runs to shrink.
+// copyRuns copies the run directories that a campaign kept. It skips minimized runs,
+// because the merged campaign chooses its own runs to minimize.
 func (p *Parts) copyRuns(from, to string) error {
 	entries, err := os.ReadDir(filepath.Join(from, "runs"))
 	if errors.Is(err, fs.ErrNotExist) {

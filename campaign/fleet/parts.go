@@ -25,7 +25,7 @@ type Parts struct {
 
 	id      Identity
 	records []result.Record
-	leftOut map[string]bool // paths of runs whose seeds are outside their part's range
+	leftOut map[string]bool // run directories to skip, because their seeds are outside their campaign's range
 }
 
 // ReadParts reads campaigns and checks that they can be merged into one.
@@ -52,8 +52,8 @@ func ReadParts(dirs []string) (*Parts, error) {
 			return nil, err
 		}
 		for _, r := range records {
-			// Skip seeds from an earlier use of the directory; they now belong to another
-			// part.
+			// Skip seeds left over from an earlier use of the directory. Another campaign
+			// of the merge now covers them.
 			if r.Seed < c.From || r.Seed-c.From >= c.Seeds {
 				p.leftOut[filepath.Join(dir, runDir(r.Scenario, r.Seed))] = true
 				continue
@@ -85,8 +85,8 @@ func (p *Parts) add(part Part) error {
 	return nil
 }
 
-// checkCovered returns an error that lists the seeds of the full range that no part
-// contains.
+// checkCovered returns an error that lists the seeds of the full range that none of the
+// campaigns ran.
 func (p *Parts) checkCovered() error {
 	var have []result.Range
 	for _, part := range p.List {
@@ -125,15 +125,15 @@ func (p *Parts) shardsOf(gap result.Range) string {
 	return fmt.Sprintf(" (--shard %s to %s)", missing[0], missing[len(missing)-1])
 }
 
-// Differs describes how the parts' build, scenarios or settings differ from those of the
-// campaign that o would run. It returns "" if they match.
+// Differs describes how the build, scenarios or overrides of the campaigns being merged
+// differ from those in o. It returns "" if they match.
 func (p *Parts) Differs(o Options) (string, error) {
 	id, err := o.identity()
 	return id.differs(p.id), err
 }
 
-// describe overrides fields of the merged summary with values from the parts, because the
-// merging build may be newer than the build that ran them.
+// describe overwrites fields of the merged summary with values from the input campaigns,
+// because the binary that merges them may be newer than the one that ran them.
 func (p *Parts) describe(c *result.Campaign) {
 	first := p.List[0]
 	c.Environment = first.Environment
@@ -143,8 +143,9 @@ func (p *Parts) describe(c *result.Campaign) {
 	for i := range c.Scenarios {
 		s, ran := &c.Scenarios[i], first.Scenarios[i]
 		s.Unrecorded = ran.Unrecorded
-		// Drop the properties that the original build did not check. A record lists only
-		// the properties that did not pass, so they would otherwise count as passed.
+		// Drop the properties that the release which ran the campaigns did not check. A
+		// record lists only the properties that did not pass, so they would otherwise count
+		// as passed.
 		s.Properties = slices.DeleteFunc(s.Properties, func(now result.Property) bool {
 			return !slices.ContainsFunc(ran.Properties, func(then result.Property) bool { return then.Slug == now.Slug })
 		})

@@ -20,8 +20,9 @@ type jobResult struct {
 	err    error
 }
 
-// runJobs runs jobs on a pool of workers until none are left, the took callback returns
-// false, or ctx is done. Jobs are dispatched in order; took is called in completion order.
+// runJobs runs jobs on a pool of workers until none are left, the result callback returns
+// false, or ctx is done. Jobs are dispatched in order, and the callback gets their results
+// in completion order.
 func (f *fleet) runJobs(ctx context.Context, workers int, jobs func(give func(job) bool), took func(job, result.Record) (more bool, err error)) error {
 	if f.recordsOnly {
 		return nil
@@ -49,7 +50,7 @@ func (f *fleet) runJobs(ctx context.Context, workers int, jobs func(give func(jo
 }
 
 // collect receives job results until all workers have exited. It cancels the workers on the
-// first error, or when took returns false.
+// first error, or when the result callback returns false.
 func (f *fleet) collect(cancel context.CancelFunc, done <-chan jobResult, took func(job, result.Record) (bool, error)) error {
 	var failed error
 	over := false // set after cancelling; later results are discarded

@@ -33,8 +33,8 @@ func (s setup) hasProcesses() bool {
 	return slices.ContainsFunc(s.Scenarios, func(s Source) bool { return s.World != campaign.WorldSim })
 }
 
-// job asks a worker for one run. A simulated job runs in memory unless Keep is set; then it
-// writes a run directory and must reproduce Trace.
+// job asks a worker for one run. A simulated job normally writes no files. If the Keep
+// field is set, it writes a run directory, and its trace hash must equal the Trace field.
 type job struct {
 	Scenario int    `json:"scenario"` // index into setup.Scenarios
 	Seed     uint64 `json:"seed"`

@@ -17,10 +17,12 @@ import (
 	"pestle/reports/page"
 )
 
-// Read reads the result of a finished campaign. A campaign.json from the first release
-// lacks the target, the faults, the slowest recovery and the time of the newest run; Read
-// derives them from the other files in the directory. The returned Command resumes the
-// campaign in dir, even if the directory was moved.
+// Read reads the result of a finished campaign. The returned Command resumes the campaign
+// in dir, even if the directory was moved.
+//
+// Pestle's first release wrote fewer fields to campaign.json. Read derives the missing ones
+// from the other files in the directory: the target, the faults, the slowest recovery and
+// the time of the newest run.
 func Read(dir string) (result.Campaign, error) {
 	if err := checkEnded(dir); err != nil {
 		return result.Campaign{}, err
@@ -42,7 +44,7 @@ func Read(dir string) (result.Campaign, error) {
 		s.Target, s.Faults, s.Recovery = targetOf(dir, *s, records), derived.Scenarios[i].Faults, derived.Scenarios[i].Recovery
 		s.Unrecorded = []string{result.MeasureAcks, result.MeasureLatency}
 		if j := slices.IndexFunc(c.Recoveries, func(r result.Recovery) bool { return r.Scenario == s.Name }); j >= 0 {
-			s.Recovery = &c.Recoveries[j] // the same recovery, but including its command
+			s.Recovery = &c.Recoveries[j] // use the copy of this recovery that includes the command to reproduce it
 		}
 	}
 	// Estimate the time of the newest run from the start time. That is valid only if some
@@ -53,7 +55,8 @@ func Read(dir string) (result.Campaign, error) {
 	return c, nil
 }
 
-// withOut replaces the directory in a campaign's command, which ends with its --out.
+// withOut replaces the value of the --out flag, which is the last argument of a campaign's
+// command line.
 func withOut(command, dir string) string {
 	const flag = " --out "
 	quoted := false

@@ -71,8 +71,8 @@ func repeat(plan scenarios.Plan, first sim.Result, r *result.Record) {
 
 // firstDifference describes the first event at which two runs of a plan diverge.
 func firstDifference(plan scenarios.Plan) string {
-	// Search several times: nondeterministic runs may agree by chance, or diverge at a
-	// different event in each of the four runs of a search.
+	// Search several times. Nondeterministic runs may agree by chance, and the four runs of
+	// one search may each diverge at a different event.
 	const searches = 5
 	words := "the difference could not be reproduced"
 	for range searches {
@@ -122,7 +122,8 @@ func newRecord(v checker.Verdict, run reports.Run, w *runMetrics) result.Record 
 	return r
 }
 
-// missing returns the reasons why a run is inconclusive, one clause per property or claim.
+// missing returns the reasons why a run is inconclusive: one clause for each property or
+// reachability claim that lacks evidence.
 func missing(v checker.Verdict, run reports.Run) []string {
 	list := v.Missing()
 	if len(list) == 0 {
@@ -136,7 +137,7 @@ func missing(v checker.Verdict, run reports.Run) []string {
 type runMetrics struct {
 	any      bool
 	origin   int64        // time of the first event
-	active   map[int]bool // currently active faults, keyed by Ref
+	active   map[int]bool // currently active faults, by fault number
 	waiting  bool         // true from the end of the last active fault until the next ack
 	kind     string
 	since    int64

@@ -15,8 +15,8 @@ import (
 	"pestle/reports/page"
 )
 
-// reproduceFindings saves run directories for each finding: its first run, its shortest run
-// and, if shrinking is enabled, a minimal reproduction.
+// reproduceFindings saves run directories for each distinct failure: its first run, its
+// shortest run and, if shrinking is enabled, a minimal reproduction.
 func (f *fleet) reproduceFindings(ctx context.Context) error {
 	if err := f.saveExamples(ctx); err != nil {
 		return err
@@ -42,8 +42,8 @@ func (f *fleet) reproduceFindings(ctx context.Context) error {
 	return nil
 }
 
-// saveExamples reruns the first and the shortest simulated run of each finding to write
-// their run directories.
+// saveExamples reruns the first and the shortest simulated run of each distinct failure to
+// write their run directories.
 func (f *fleet) saveExamples(ctx context.Context) error {
 	var wanted []job
 	for _, finding := range f.summarize().Findings {
@@ -98,8 +98,8 @@ func (f *fleet) alreadySaved(e result.Example, dir string) bool {
 // shrunkSuffix is appended to a run directory's name to name its shrunk copy.
 const shrunkSuffix = "-shrunk"
 
-// shrinkOne shrinks the shortest run of a finding. A failure to shrink is stored in the
-// returned Story and does not fail the campaign.
+// shrinkOne minimizes the shortest run that shows a failure. If that goes wrong, the error
+// is stored in the result and does not fail the campaign.
 func (f *fleet) shrinkOne(ctx context.Context, finding result.Finding, doing string) *result.Story {
 	from := finding.Shortest.Dir
 	to := from + shrunkSuffix
@@ -131,8 +131,8 @@ func (f *fleet) shrinkOne(ctx context.Context, finding result.Finding, doing str
 	}
 }
 
-// readShrinkReport reads the shrink report in dir. done is true if an earlier shrink of
-// this failure finished there.
+// readShrinkReport reads shrink.json in dir. It returns true if the report shows that the
+// wanted failure was already minimized there.
 func readShrinkReport(dir string, want shrink.Fingerprint) (r shrink.Report, done bool) {
 	text, err := os.ReadFile(filepath.Join(dir, shrink.ReportName))
 	if err != nil || json.Unmarshal(text, &r) != nil {

@@ -141,9 +141,9 @@ func (l *resultsFile) load(dir string, id Identity) ([]result.Record, error) {
 	return records, nil
 }
 
-// prepareToAppend truncates the file's decoded text to the given length, and stores it as
-// UTF-8 with a final newline. This removes the torn last line of a killed campaign, whose
-// seed then runs again, and undoes an editor's change of encoding.
+// prepareToAppend truncates the file's text to the given length, which removes the torn
+// last line of a killed campaign. It also rewrites the file as UTF-8 with a final newline,
+// in case an editor changed the encoding.
 func (l *resultsFile) prepareToAppend(whole int64) error {
 	saved, err := os.ReadFile(l.file.Name())
 	if err != nil {
@@ -168,9 +168,10 @@ func (l *resultsFile) prepareToAppend(whole int64) error {
 	return err
 }
 
-// readResults reads the identity and the records. It skips blank lines and a torn last
-// line; a complete last line needs no newline. whole is the length of the decoded text
-// without the torn line. The identity is nil when the file has no complete line.
+// readResults reads the header line (the campaign's identity) and the records. It skips
+// blank lines and a torn last line; a complete last line needs no newline. It also returns
+// the length of the decoded text without the torn line. The identity is nil if the file has
+// no complete line.
 func readResults(file io.Reader) (id *Identity, records []result.Record, whole int64, err error) {
 	in := bufio.NewReaderSize(textfile.NewReader(file), result.MaxRecord+1)
 	for number := 1; ; number++ {

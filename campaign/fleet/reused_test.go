@@ -9,8 +9,8 @@ import (
 	"pestle/reports/page"
 )
 
-// A directory that ran other seeds earlier still holds their results. They must not
-// replace those of the part that has these seeds now.
+// A reused campaign directory still holds results for seeds that it ran earlier. In a
+// merge, they must not replace the results of the campaign that now covers those seeds.
 func TestMergeIgnoresEarlierSeedsOfAPart(t *testing.T) {
 	first, second := options(t, tiny, 2), options(t, tiny, 1)
 	carryOut(t, first)

@@ -18,8 +18,8 @@ import (
 	"pestle/scenarios"
 )
 
-// Work is a worker's main loop. It reads jobs from in and writes responses to out until
-// EOF. program is the path of the pestle binary, which the process world uses to start its
+// Work is a worker's main loop. It reads jobs and writes responses until EOF. The program
+// argument is the path of the pestle binary, which non-simulated runs use to start their
 // child processes.
 func Work(ctx context.Context, in io.Reader, out io.Writer, program string) error {
 	platform.ExitWithParent()

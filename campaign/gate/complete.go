@@ -9,9 +9,10 @@ import (
 	"pestle/reports/page"
 )
 
-// checkComplete reports missing runs, any of which might have failed: those of an
-// interrupted campaign, and those of a shard that is absent or stopped early. Controls are
-// exempt, because they need only one failing run.
+// checkComplete reports runs that are missing, since any of them might have failed. Runs
+// are missing if a campaign was interrupted, or if a shard is absent or stopped early.
+// Scenarios that are meant to fail (controls) are exempt, because they need only one
+// failing run.
 func (g *evaluator) checkComplete() {
 	for i, s := range g.counted {
 		c := s.in
@@ -29,8 +30,8 @@ func (g *evaluator) checkComplete() {
 	}
 }
 
-// checkAllShards reports the seeds of a sharded campaign that none of the given shards ran. As in
-// a merge, runs with a different binary or scenario file do not count.
+// checkAllShards reports the seeds of a sharded campaign that none of the given shards ran.
+// Shards run with a different binary or scenario file do not count.
 func (g *evaluator) checkAllShards(s part) {
 	var have []result.Range
 	unfit := ""

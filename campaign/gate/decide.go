@@ -70,7 +70,8 @@ func (g *evaluator) newJudged(c *Campaign) Judged {
 	return j
 }
 
-// Result is the outcome of one check: one rule applied to one subject.
+// Result is the outcome of one check: a gate rule applied to one item, such as a property
+// or a campaign.
 type Result struct {
 	Rule    string          `json:"rule"` // name of a Rule
 	Status  reports.Outcome `json:"status"`
@@ -78,7 +79,7 @@ type Result struct {
 	Text    string          `json:"text"`    // one sentence that describes the outcome
 	Next    string          `json:"next"`    // suggested command or edit; "" if no action is needed
 	At      string          `json:"at"`      // position in the policy as file:line:column; "" if none applies
-	File    string          `json:"file"`    // for a finding, the scenario file in which it occurred; otherwise ""
+	File    string          `json:"file"`    // for a violation, the scenario file in which it occurred; otherwise ""
 }
 
 // withNext returns the result's text and, on a second line, the suggested action.
@@ -109,7 +110,7 @@ func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
 	g.checkFindings()
 	g.checkExceptions()
 	slices.SortStableFunc(g.results, func(a, b Result) int { return cmp.Compare(rank(a.Status), rank(b.Status)) })
-	worst := g.results[0] // never empty: every policy has a target, and every target yields a result
+	worst := g.results[0] // never empty: a policy names at least one system, and each yields a result
 	decision.Results, decision.Status, decision.ExitCode = g.results, worst.Status, worst.Status.ExitCode()
 	decision.Reason = worst.Subject + ": " + worst.Text
 	if worst.Status == reports.Passed {
@@ -129,8 +130,8 @@ type evaluator struct {
 	Policy
 	campaigns   []Campaign
 	day         time.Time
-	counted     []part            // scenarios that are not controls
-	controlRuns []part            // scenarios that ran as controls, which must fail
+	counted     []part            // ordinary scenarios, which must pass
+	controlRuns []part            // scenarios with a known bug, which must fail
 	observed    map[int]rate.Rate // observed rate of each allowed finding, by index in Allowed
 	observedIn  map[int][]part    // scenarios in which each allowed finding occurred, by index in Allowed
 	warnings    map[*Campaign]string
@@ -143,15 +144,15 @@ type part struct {
 	*result.Scenario
 }
 
-// checked returns the number of the scenario's runs that have a verdict.
+// checked returns how many of the scenario's runs have a verdict.
 func (p part) checked() int64 { return p.Runs.Done - p.Runs.HarnessError }
 
 func (g *evaluator) addResult(rule string, status reports.Outcome, at, subject, next, format string, args ...any) {
 	g.results = append(g.results, Result{Rule: rule, Status: status, Subject: subject, Text: fmt.Sprintf(format, args...), Next: next, At: at})
 }
 
-// check records a pass if holds is true. Otherwise it records the given status with the
-// suggested next step.
+// check records a pass if the condition is true. If not, it records the given status with
+// the suggested next step.
 func (g *evaluator) check(holds bool, rule string, otherwise reports.Outcome, at, subject, next, format string, args ...any) {
 	if holds {
 		otherwise, next = reports.Passed, ""
@@ -186,8 +187,8 @@ func ago(days int) string {
 	return fmt.Sprintf("%d days ago", days)
 }
 
-// classifyScenarios separates controls from ordinary scenarios, and checks the latter for
-// duplicate seeds and mixed builds.
+// classifyScenarios separates the scenarios that must fail (controls) from the ordinary
+// ones, and checks the latter for duplicate seeds and mixed builds.
 func (g *evaluator) classifyScenarios() {
 	for i := range g.campaigns {
 		c := &g.campaigns[i]
@@ -207,7 +208,8 @@ func (g *evaluator) classifyScenarios() {
 	}
 }
 
-// matches reports whether a scenario was run as this control.
+// matches reports whether a campaign's scenario has the name and overrides of this
+// must-fail entry of the policy.
 func (k Control) matches(s part) bool {
 	return k.Scenario == s.Name && (slices.Equal(s.in.Settings, k.Settings()) || strings.Join(s.in.Settings, "\n") == k.Set)
 }

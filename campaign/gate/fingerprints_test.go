@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// An exception matches its finding even if the policy and the campaign use fingerprints from
-// different releases of Pestle.
+// A failure's fingerprint can change between releases of Pestle. An exception in the policy
+// must match the failure whether either side uses the old or the new fingerprint.
 func TestAWaiverMatchesTheFingerprintOfAnyRelease(t *testing.T) {
 	const former, current = "139fe18d", "2347772a"
 	for _, found := range []string{former, current} {

@@ -95,8 +95,8 @@ func broken(c *Campaign) {
 	c.HarnessErrors = []result.Reason{{Scenario: "swarm", Example: "no disk", Command: "pestle run swarm --seed 7"}}
 }
 
-// processes returns a change that sets a campaign's world to "process" and sets its start
-// time.
+// processes returns a change that marks a campaign as run with real processes and sets its
+// start time.
 func processes(started string) func(*Campaign) {
 	return func(c *Campaign) { c.Scenarios[0].World, c.Started = "process", started }
 }
@@ -245,8 +245,8 @@ func wellFormed(t *testing.T, d Decision) {
 	}
 }
 
-// An exception for a violation that accompanies a known finding applies only to the
-// scenario that it names.
+// A policy exception covers only the scenario that it names. That also holds if the allowed
+// violation occurs only alongside another known failure.
 func TestAllowedInAnotherScenario(t *testing.T) {
 	two := swarm(loses(3))
 	other := two.Scenarios[0]

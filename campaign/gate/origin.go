@@ -19,8 +19,8 @@ type origin struct {
 // commitInVersion finds the commit in the line that campaign.Version returns.
 var commitInVersion = regexp.MustCompile(`\(commit ([0-9a-f]+)`)
 
-// originOf reads the origin from a campaign's records. The gate needs only
-// campaign.json, so the records may be missing.
+// originOf reads which build and scenario files a campaign used from its results.ndjson.
+// That file may be missing, because the gate requires only campaign.json.
 func originOf(c Campaign) origin {
 	id, err := fleet.ReadIdentity(c.Dir)
 	if err != nil {
@@ -51,9 +51,9 @@ func (p part) originDiffers(o part) string {
 	return ""
 }
 
-// checkSameBuild checks that a campaign was run by the same version and commit of Pestle as the
-// first non-control campaign, since results do not carry over between builds. Different
-// binaries may come from the same source, so that alone is only a warning.
+// checkSameBuild checks that two campaigns were run by the same version and commit of
+// Pestle, since results do not carry over between builds. If only the binaries' hashes
+// differ, it merely warns, because both may come from the same source.
 func (g *evaluator) checkSameBuild(c, first *Campaign) {
 	const next = "run both campaigns with the build that you want to release"
 	switch {

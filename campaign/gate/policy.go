@@ -41,21 +41,22 @@ type Fault struct {
 	Times int64
 }
 
-// Control is a scenario that must fail.
+// Control is a scenario with a known bug. It must fail, to prove that the harness can
+// detect violations.
 type Control struct {
 	At       string
 	Scenario string
-	Set      string // the campaign's arguments after its first --set; "" for none
+	Set      string // scenario overrides, as "a=1 --set b=2"; "" for none
 	Property string // slug of the property that the control must violate
 }
 
-// Settings returns the control's settings, each as path=value. In Set they are
-// separated by " --set " or by line breaks.
+// Settings splits the Set field into scenario overrides, each as path=value. The separator
+// is " --set " or a line break.
 func (k Control) Settings() []string {
 	return strings.FieldsFunc(strings.ReplaceAll(k.Set, " --set ", "\n"), func(r rune) bool { return r == '\n' })
 }
 
-// Exception temporarily allows a known finding.
+// Exception temporarily allows a known failure to pass the gate.
 type Exception struct {
 	At            string
 	Lines         string // location in the policy file, such as "lines 12 to 17"
@@ -66,7 +67,8 @@ type Exception struct {
 	OneIn         int64     // the finding is expected in one of this many runs
 }
 
-// untilFixed is the value of "until" for an exception without an expiry date.
+// untilFixed is the value of the policy key "until" for an exception without an expiry
+// date.
 const untilFixed = "fixed"
 
 // maxPolicy is the largest policy file that is read, in bytes.

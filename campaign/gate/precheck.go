@@ -7,9 +7,10 @@ import (
 	"pestle/campaign/result"
 )
 
-// CheckScenarios returns an error if a gate over a single campaign of these scenarios, run
-// with these --set settings, would be red regardless of the results. That is the case if a
-// scenario has no target in the policy, or if a target or an exception has no scenario.
+// CheckScenarios returns an error if a campaign of these scenarios and overrides could
+// never pass the gate, whatever its results. That is the case if a scenario tests a system
+// that the policy does not list, or if a system or exception in the policy matches no
+// scenario.
 func (p Policy) CheckScenarios(scenarios []result.Asked, settings []string) error {
 	campaign := &Campaign{Campaign: result.Campaign{Settings: settings}}
 	counted := slices.DeleteFunc(slices.Clone(scenarios), func(s result.Asked) bool {

@@ -89,8 +89,9 @@ func (g *evaluator) checkControls() {
 }
 
 // controlCommand returns the command that runs a control (a scenario that must fail). The
-// policy has only the scenario's name, so its file and world are taken from a campaign that
-// ran it, if any. The output goes next to the other campaigns, so the same glob matches it.
+// policy has only the scenario's name, so its file and --world flag come from a campaign
+// that ran it, if any. The output goes next to the other campaigns, so the same glob
+// matches it.
 func (g *evaluator) controlCommand(k Control) string {
 	file, world, folder := k.Scenario, "", "."
 	for _, s := range slices.Concat(g.controlRuns, g.counted) {
@@ -159,7 +160,7 @@ func (g *evaluator) checkTargets() {
 	}
 }
 
-// checkProperty requires that at least wanted runs reached a verdict on a property.
+// checkProperty requires a minimum number of runs that reached a verdict on a property.
 // Violations are reported separately, by checkFindings.
 func (g *evaluator) checkProperty(t Target, slug string, of []part, wanted int64) {
 	subject := t.Kind + " " + slug
@@ -240,8 +241,8 @@ func (g *evaluator) checkTimeLimits(t Target, of []part) {
 	}
 }
 
-// checkFindings fails each finding that no exception allows, and records how often the
-// allowed findings occurred.
+// checkFindings fails the gate for each distinct failure that the policy has no exception
+// for, and records how often the allowed failures occurred.
 func (g *evaluator) checkFindings() {
 	for i := range g.campaigns {
 		c := &g.campaigns[i]
@@ -251,9 +252,9 @@ func (g *evaluator) checkFindings() {
 					continue
 				}
 				known := g.recordFinding(c, w.Scenario, checker.CurrentFingerprint(f.Fingerprint), f.Property, f.Cause, w.Rate, example(f, w.Scenario).Command)
-				// Symptoms that accompany an allowed finding are usually its side effects.
-				// A different safety violation may be another bug, so it needs its own
-				// exception.
+				// Violations that accompany an allowed failure are usually its side
+				// effects. A different safety violation may be another bug, though, so it
+				// needs its own exception in the policy.
 				for _, s := range f.AlsoSeen {
 					here := s.Scenario == w.Scenario || slices.Contains(s.Scenarios, w.Scenario)
 					if known && here && safety(s.Property) {
@@ -274,7 +275,8 @@ func example(f result.Finding, scenario string) result.Example {
 	return f.First
 }
 
-// partsOf returns the scenario of that name in a campaign, unless it is a control.
+// partsOf returns the results of the named scenario in a campaign, unless the policy
+// expects that scenario to fail.
 func (g *evaluator) partsOf(c *Campaign, scenario string) []part {
 	return slices.DeleteFunc(slices.Clone(g.counted), func(s part) bool { return s.in != c || s.Name != scenario })
 }
@@ -283,8 +285,9 @@ func safety(slug string) bool {
 	return slices.ContainsFunc(checker.Catalog(), func(e checker.Entry) bool { return e.Slug == slug && e.Class == checker.Safety })
 }
 
-// recordFinding records a finding and reports whether an exception allows it. An
-// exception may name it by the fingerprint of any release.
+// recordFinding records a distinct failure and reports whether an exception in the policy
+// allows it. The exception may use the fingerprint that any release of Pestle gave the
+// failure.
 func (g *evaluator) recordFinding(c *Campaign, scenario, fingerprint, property, cause string, met rate.Rate, next string) bool {
 	allowed := false
 	for i, e := range g.Allowed {

@@ -17,8 +17,8 @@ const (
 	curveHeight = 1000
 )
 
-// curve is the chart of distinct states by number of runs. The run axis is logarithmic,
-// because early runs add most of the coverage.
+// curve is the coverage chart: the number of distinct coverage states reached, by number of
+// runs. The run axis is logarithmic, because early runs add most of the coverage.
 type curve struct {
 	Path   string
 	Dots   []dot
@@ -58,8 +58,8 @@ func newCurve(steps []result.Step) *curve {
 	return c
 }
 
-// place returns a step's position as fractions of the chart's size, measured from the top
-// left corner.
+// place returns the position of a data point as fractions of the chart's size, measured
+// from the top left corner.
 func place(s, last result.Step) (x, y float64) {
 	x = 1
 	if last.Runs > 1 {
@@ -77,8 +77,9 @@ func isPowerOfTen(n int64) bool {
 	return n == 1
 }
 
-// rise describes the share of states first reached in the later half of the runs. A rising
-// curve calls for more seeds, a flat one for a richer scenario.
+// rise returns a sentence on how much of the coverage was added by the later half of the
+// runs. If coverage is still rising, more seeds will help; if not, the scenario needs more
+// variety.
 func rise(steps []result.Step) string {
 	last := steps[len(steps)-1]
 	for i := len(steps) - 1; i >= 0; i-- {

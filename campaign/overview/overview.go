@@ -16,7 +16,7 @@ import (
 const (
 	maxFindings = 100
 	maxReasons  = 50
-	maxSymptoms = 10 // additional symptoms shown per finding
+	maxSymptoms = 10 // accompanying violations shown per distinct failure
 )
 
 //go:embed campaign.html.tmpl
@@ -46,8 +46,8 @@ type view struct {
 	Shown                               []finding
 	MoreFindings                        int
 	InconclusiveReasons, HarnessReasons reasons
-	Curve                               *curve // nil if no state was reached
-	ReachedShare                        int64  // share of the broker's named points reached, in parts per million
+	Curve                               *curve // coverage chart; nil if there is no coverage data
+	ReachedShare                        int64  // share of the broker's coverage points reached, in parts per million
 	Facts                               []fact
 }
 
@@ -62,7 +62,7 @@ type finding struct {
 	Rate   string
 	Where  []string // the rate in each scenario; empty when there is only one
 	Also   []result.Symptom
-	More   int // number of symptoms omitted from the page
+	More   int // number of accompanying violations omitted from the page
 	Shrunk string
 	Runs   []example
 }

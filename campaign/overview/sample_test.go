@@ -87,7 +87,7 @@ func clean() result.Campaign {
 	return c
 }
 
-// unseen returns a campaign of real processes, which has no point coverage or event counts.
+// unseen returns a campaign of real processes, which has no code coverage or event counts.
 func unseen() result.Campaign {
 	c := clean()
 	c.Cover, c.Determinism, c.Throughput.Events = result.Cover{}, result.Determinism{}, 0

@@ -1,8 +1,8 @@
 package rate
 
-// Still returns the probability, in parts per million, that a bug is still present after it
-// appeared in k of n runs and then in none of the next clean runs. With no clean runs it
-// returns Million.
+// Still returns the probability, in parts per million, that a bug is still present. The bug
+// appeared in k of n runs, and the given number of clean runs has followed. With no clean
+// runs it returns Million.
 //
 // The bug's failure rate is modelled as Beta(k+1, n-k+1), and the prior probability that it
 // was fixed is 50 %.
@@ -17,8 +17,8 @@ func Still(k, n, clean int64) int64 {
 	return odds(unseen)
 }
 
-// Clean returns the number of clean runs needed to bring Still down to ppm parts per
-// million. A ppm below 1 is treated as 1.
+// Clean returns how many passing runs it takes until a bug seen in k of n runs is at most
+// ppm parts per million likely to remain. A ppm below 1 is treated as 1.
 func Clean(k, n, ppm int64) int64 {
 	unseen := 1.0
 	for i := int64(0); ; i++ {

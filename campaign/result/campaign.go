@@ -159,7 +159,7 @@ type Property struct {
 
 // Finding is one distinct failure.
 type Finding struct {
-	Fingerprint string        `json:"fingerprint"` // 8 hex digits, see checker.Cause
+	Fingerprint string        `json:"fingerprint"` // identifies the property and cause, as 8 hex digits; see checker.Cause
 	Property    string        `json:"property"`    // slug of the violated property
 	Class       checker.Class `json:"class"`
 	Cause       string        `json:"cause"`
@@ -171,15 +171,16 @@ type Finding struct {
 
 	// First is the run with the lowest seed in the first scenario that has the finding.
 	First Example `json:"first"`
-	// Shortest is the run with the fewest events (outside simulation, the shortest
-	// duration) among those that show the violation returned by Worst. It may equal First.
+	// Shortest is the shortest run that shows the finding's most severe violation (see
+	// Worst). Simulated runs are compared by event count, others by duration. It may be the
+	// same run as First.
 	Shortest Example `json:"shortest"`
 	Story    *Story  `json:"story,omitempty"` // minimal reproduction; nil if there is none
 }
 
-// Worst returns the violation that the finding's minimal reproduction must show. That is
-// data loss, the most convincing symptom, if data loss accompanies the finding; otherwise
-// it is the finding's own violation.
+// Worst returns the violation that a minimal reproduction of this failure must show. If
+// data loss accompanies the failure, it returns the data loss, which is the most convincing
+// symptom. Otherwise it returns the failure's own violation.
 func (f Finding) Worst() (property, cause string) {
 	worst := f.worst()
 	return worst.property, worst.cause
@@ -206,7 +207,7 @@ type Symptom struct {
 	Cause    string `json:"cause"`
 	Code     string `json:"code,omitempty"` // identifier of the cause; missing in older files
 	Runs     int64  `json:"runs"`
-	Alone    int64  `json:"alone"`    // runs that show this symptom without the finding's own violation
+	Alone    int64  `json:"alone"`    // runs that show this violation but not the main one that it is grouped under
 	Scenario string `json:"scenario"` // scenario of the first run with this symptom
 	Seed     uint64 `json:"seed"`     // seed of the first run with this symptom
 	Command  string `json:"command"`  // command that reproduces the first run with this symptom
@@ -220,7 +221,7 @@ type Example struct {
 	Seed      uint64 `json:"seed"`
 	PlanHash  string `json:"plan_hash"`
 	TraceHash string `json:"trace_hash"` // hash of the simulation trace; "" outside simulation
-	Events    uint64 `json:"events"`     // number of simulated events and effects; 0 outside simulation
+	Events    uint64 `json:"events"`     // number of events in the simulation trace; 0 outside simulation
 	Elapsed   int64  `json:"elapsed"`    // duration of the run in ns; virtual time in simulation
 	At        int64  `json:"at"`         // when the violation was detected, in ns since the run started
 	Detail    string `json:"detail"`     // the violation in one sentence
@@ -256,12 +257,12 @@ type Reason struct {
 	Command  string `json:"command"`  // command that reproduces the first run with this reason
 }
 
-// Cover is a campaign's coverage: the named points in the broker's code that the runs
-// reached, and the number of distinct states.
+// Cover is a campaign's coverage: the instrumented points in the broker's code that the
+// runs reached, and how coverage grew with the number of runs.
 type Cover struct {
-	Points  []Point `json:"points"`  // all declared points; empty if no scenario was simulated
-	Reached int64   `json:"reached"` // number of points reached at least once
-	Curve   []Step  `json:"curve"`   // distinct states by number of runs; see the package comment
+	Points  []Point `json:"points"`  // all instrumented code locations; empty if no scenario was simulated
+	Reached int64   `json:"reached"` // number of instrumented code locations reached at least once
+	Curve   []Step  `json:"curve"`   // coverage by number of runs; see the package comment
 }
 
 // Point holds the hit counts of one named point in the broker's code.
@@ -272,7 +273,8 @@ type Point struct {
 	Runs  int64  `json:"runs"`  // number of runs that reached the point
 }
 
-// Step is one point of the coverage curve: the distinct states after a number of runs.
+// Step is one sample of the coverage curve: the number of distinct coverage states seen
+// after a number of runs.
 type Step struct {
 	Runs   int64 `json:"runs"`
 	States int64 `json:"states"`
@@ -291,10 +293,10 @@ type Recovery struct {
 	Command  string `json:"command"`
 }
 
-// NotExercised lists the faults, claims and code points that no run covered. A passing
-// campaign proves nothing about them.
+// NotExercised lists the fault kinds, reachability claims and instrumented code locations
+// that no run covered. A passing campaign proves nothing about them.
 type NotExercised struct {
-	FaultKinds []string `json:"fault_kinds"` // fault kinds available in the campaign's worlds that never took effect
+	FaultKinds []string `json:"fault_kinds"` // fault kinds that could have been injected but never took effect
 	Planned    []string `json:"planned"`     // the subset of FaultKinds that appeared in a plan
 	Claims     []string `json:"claims"`      // reachability claims ("sometimes" assertions) that no run reached
 	Points     []string `json:"points"`      // named points in the broker's code that no run reached
@@ -320,7 +322,7 @@ type Throughput struct {
 	Runs      int64 `json:"runs"`    // runs finished since the last start
 	Elapsed   int64 `json:"elapsed"` // ns since the last start, excluding saving and shrinking failed runs
 	PerMinute int64 `json:"runs_per_minute"`
-	Events    int64 `json:"events"`    // total events and effects of all simulated runs
+	Events    int64 `json:"events"`    // total trace events of all simulated runs
 	Simulated int64 `json:"simulated"` // total virtual time of all simulated runs, in ns
 	Worked    int64 `json:"worked"`    // ns that workers spent on all runs
 }

@@ -6,7 +6,8 @@ import (
 	"pestle/faults"
 )
 
-// state is one abstract coverage state of a run; see the package comment.
+// state is the unit of coverage: a fault kind, an instrumented point in the broker's code,
+// and roughly how often the run reached that point.
 type state struct {
 	fault string // fault kind that took effect, or "" for none
 	point string

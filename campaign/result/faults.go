@@ -5,8 +5,8 @@ import (
 	"pestle/reports"
 )
 
-// faultSummary sums the planned faults of runs with a verdict. Records of older releases
-// have the counts but no reasons.
+// faultSummary adds up the planned and effective faults of all runs that have a verdict.
+// Records from older releases have the counts, but not the reasons why faults were missed.
 func faultSummary(records []*Record) reports.FaultSummary {
 	var sum reports.FaultSummary
 	sum.Add(nil, nil)
@@ -53,7 +53,8 @@ func (r *Record) SetFaults(s *reports.FaultSummary) {
 	}
 }
 
-// FaultTotals sums the planned faults of the scenario's runs, without the reasons.
+// FaultTotals adds up the planned and effective faults of the scenario's runs. It omits the
+// reasons why faults were missed.
 func (s Scenario) FaultTotals() *reports.FaultSummary {
 	var sum reports.FaultSummary
 	sum.Add(faultKinds(s.Faults), nil)

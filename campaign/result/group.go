@@ -24,10 +24,9 @@ func (f fingerprint) name() string {
 	return checker.IdentifyCause(f.property, f.code, f.cause).Fingerprint
 }
 
-// Fingerprint returns the 8 hex digits that name a violation with this property
-// and this sentence as its cause. For the sentence of an earlier release it
-// returns that release's fingerprint; checker.IdentifyCause always returns the
-// current one.
+// Fingerprint returns the 8 hex digits that identify a failure, given the violated property
+// and the description of the cause. A description from an earlier release yields that
+// release's fingerprint; use checker.IdentifyCause to always get the current one.
 func Fingerprint(property, cause string) string {
 	if c := checker.IdentifyCause(property, "", cause); c.Text == cause {
 		return c.Fingerprint
@@ -46,15 +45,15 @@ func fingerprints(r *Record) []fingerprint {
 	return list
 }
 
-// Filed is a finding together with the runs assigned to it.
+// Filed is a distinct failure together with the runs assigned to it.
 type Filed struct {
 	Property, Cause string
 	Code            string // identifier of the cause
 	Runs            []*Record
 }
 
-// File groups failing runs into the fewest findings that explain them, as described in the
-// package comment.
+// File groups failing runs under the fewest distinct failures that explain them, as
+// described in the package comment.
 func File(records []Record) []Filed {
 	var all []*Record
 	for i := range records {
@@ -100,8 +99,8 @@ func groupFailures(records []*Record) []group {
 	return groups
 }
 
-// sideEffects returns the fingerprints that usually accompany main and are treated as its side
-// effects, even in runs that do not show main.
+// sideEffects returns the kinds of violation that usually accompany the main one. They
+// count as its side effects even in runs where they appear without it.
 func sideEffects(main fingerprint, failing []*Record) []fingerprint {
 	total, beside := countFingerprints(failing), map[fingerprint]int64{}
 	for _, r := range failing {
@@ -123,7 +122,7 @@ func sideEffects(main fingerprint, failing []*Record) []fingerprint {
 
 func shows(r *Record, f fingerprint) bool { return slices.Contains(fingerprints(r), f) }
 
-// showsOnly reports whether all of a run's fingerprints are in family.
+// showsOnly reports whether every violation in the run is of one of the given kinds.
 func showsOnly(r *Record, family []fingerprint) bool {
 	return !slices.ContainsFunc(fingerprints(r), func(f fingerprint) bool { return !slices.Contains(family, f) })
 }
@@ -204,8 +203,8 @@ func (g group) alsoSeen() []Symptom {
 	return list
 }
 
-// directRuns returns the runs that show the group's own fingerprint, not just its side
-// effects.
+// directRuns returns the group's runs that show its main violation, not just a side effect
+// of it.
 func (g group) directRuns() []*Record { return showing(g.runs, g.fingerprint) }
 
 func showing(runs []*Record, f fingerprint) []*Record {

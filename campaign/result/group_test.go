@@ -20,7 +20,7 @@ const (
 	corrupt  = checker.NoDataCorruption + "/other bytes"
 	late     = checker.ConsumerProgress + "/late"
 	unacked  = checker.ProducerProgress + "/no ack"
-	again    = checker.DeliveryGuarantee + "/again" // a safety property that comes late in the catalog
+	again    = checker.DeliveryGuarantee + "/again" // a safety property that checker.Catalog lists near its end
 )
 
 // One bug yields one finding, even if it violates several properties.
@@ -28,7 +28,7 @@ func TestFindings(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		runs []string // symptoms of each run, comma-separated; "" is a passing run
-		want []string // each finding as "fingerprint runs [+ symptom runs (alone) …]"
+		want []string // each distinct failure, as formatted by the function described
 	}{
 		{"nothing failed", repeat(3, ""), nil},
 		{"one bug in every run", repeat(500, loss), []string{loss + " 500"}},
@@ -85,7 +85,8 @@ func TestFindingsDoNotDependOnOrder(t *testing.T) {
 	}
 }
 
-// A finding's first run has the lowest seed, and its shortest run has the fewest events.
+// Each distinct failure has two example runs: the one with the lowest seed and the one with
+// the fewest events.
 func TestExamples(t *testing.T) {
 	records := failing([]string{late, loss, loss, late + "," + loss, loss})
 	for i, n := range []uint64{50, 300, 100, 400, 200} {
@@ -100,7 +101,8 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-// If any run of a finding loses data, the shortest example is chosen among those runs.
+// If some runs of a distinct failure also lose data, its shortest example run is chosen
+// among those.
 func TestShortestLosesData(t *testing.T) {
 	records := failing([]string{order, order, order + "," + loss, order + "," + loss, order})
 	for i, n := range []uint64{50, 300, 400, 350, 20} {

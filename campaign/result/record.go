@@ -23,7 +23,7 @@ type Record struct {
 
 	PlanHash  string `json:"plan_hash,omitempty"`
 	TraceHash string `json:"trace_hash,omitempty"` // hash of the trace; simulation only
-	Events    uint64 `json:"events,omitempty"`     // number of events and effects; simulation only
+	Events    uint64 `json:"events,omitempty"`     // number of trace events; simulation only
 	Elapsed   int64  `json:"elapsed,omitempty"`    // duration of the run in ns; virtual time in simulation
 	Worked    int64  `json:"worked"`               // wall-clock time that the worker spent on the run, in ns
 	Version   string `json:"version,omitempty"`    // version reported by the system under test; "" in simulation
@@ -33,8 +33,8 @@ type Record struct {
 	// property that did not pass, and is nil without a verdict.
 	Judged    bool                      `json:"judged"`
 	NotPassed map[string]checker.Status `json:"not_passed,omitempty"`
-	// Violations holds the first violation of each fingerprint, earliest first. Only
-	// required properties are included.
+	// Violations holds the first violation for each combination of property and cause,
+	// earliest first. Only required properties are included.
 	Violations []Violation `json:"violations,omitempty"`
 
 	Faults   []FaultCount `json:"faults,omitempty"` // counts of the planned faults, by kind
@@ -58,8 +58,8 @@ type Violation struct {
 	Detail   string `json:"detail"`
 }
 
-// Identified returns the violation with the code and the current sentence of its
-// cause, whichever release recorded it.
+// Identified returns the violation with its cause's code and description as this release
+// defines them, even if an older release recorded it.
 func (v Violation) Identified() Violation {
 	c := checker.IdentifyCause(v.Property, v.Code, v.Cause)
 	v.Code, v.Cause = c.Code, c.Text

@@ -36,8 +36,8 @@ type Asked struct {
 	Required          []string // slugs of the required properties; empty means all applicable ones
 }
 
-// Summarize computes the campaign of these records, which may be in any order.
-// Records of scenarios or seeds that were not asked for are left out.
+// Summarize computes a campaign's summary from its run records, which may be in any order.
+// Records of scenarios or seeds that were not requested are ignored.
 func Summarize(about About, records []Record) Campaign {
 	s := summary{About: about, index: map[string]int{}}
 	for i, asked := range about.Scenarios {
@@ -393,8 +393,9 @@ func status(c *Campaign) (reports.Outcome, string) {
 	return reports.Passed, ""
 }
 
-// runsByProperty lists each property that has a finding, with the runs of all its findings.
-// A failed run belongs to exactly one finding, so the runs can be added up.
+// runsByProperty lists each violated property with its number of failed runs. Each failed
+// run is assigned to exactly one finding, so adding up a property's findings counts no run
+// twice.
 func runsByProperty(findings []Finding) string {
 	var properties []string
 	runs := map[string]int64{}

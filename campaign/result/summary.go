@@ -14,9 +14,9 @@ import (
 // campaign.json has the full lists.
 const SummaryLines = 10
 
-// Summary prints a campaign's results for a terminal: the outcome, the results of the
-// required and the violated properties, and the findings. If the campaign did not pass, it
-// ends with the main cause and the next command. dir is the campaign's directory. If color
+// Summary prints a campaign's results for a terminal: the outcome, the required and the
+// violated properties, and the distinct failures. If the campaign did not pass, it ends
+// with the main cause and a command to run next. dir is the campaign's directory. If color
 // is true the outcome is coloured; colour carries no extra information.
 func Summary(w io.Writer, dir string, c Campaign, color bool) error {
 	return printSummary(w, dir, c, color, false)
@@ -96,7 +96,7 @@ func headline(b *strings.Builder, c Campaign, color bool) {
 		EndedBudget: " (the time budget ran out)", EndedFinding: " (stopped at the first failure)", EndedInterrupted: " (interrupted)",
 	}[c.Ended]
 	fmt.Fprintf(b, "%s of %s finished%s", page.Number(c.Runs.Done), page.Counted(c.Planned(), "run"), ended)
-	if c.Throughput.PerMinute > 0 { // a merge runs nothing, so it has no rate
+	if c.Throughput.PerMinute > 0 { // pestle merge runs no seeds, so it has no rate
 		fmt.Fprintf(b, ", %s per minute with %s", page.Number(c.Throughput.PerMinute), page.Counted(int64(c.Throughput.Workers), "worker"))
 	}
 	b.WriteString("\n")

@@ -55,8 +55,8 @@ The bugs on this page were known while the checks were written, so the first fig
 `, found, len(harmful), 100*float64(found)/float64(max(1, len(harmful))), r.Date, r.Machine, r.Command)
 }
 
-// classTable counts the harmful bugs of each class. It has a column for the broker's unit
-// tests only if they were run.
+// classTable returns a Markdown table that counts the harmful planted bugs by class, such
+// as durability. It has a column for the broker's unit tests only if they were run.
 func classTable(harmful []measured) string {
 	tested := func(m measured) bool { return m.UnitTests != "" }
 	withTests := slices.ContainsFunc(harmful, tested)

@@ -20,7 +20,7 @@ import (
 
 const (
 	step        = 25 // seeds per scenario between checks of the CPU budget
-	nearby      = 10 // seeds tried, starting at one known to find the bug
+	nearby      = 10 // consecutive seeds to try, starting at the one that found the bug last time
 	processRuns = 2  // seeds per scenario with real processes, which take a minute each
 )
 
@@ -116,7 +116,7 @@ func (o Options) control(ctx context.Context, sources []fleet.Source, r *Result)
 	return nil
 }
 
-// note copies a campaign's counts and first finding into r.
+// note copies a campaign's run counts and its first failure into r.
 func (r *Result) note(c result.Campaign, bug bugs.Bug) {
 	r.Runs, r.Broken = c.Runs.Done, c.Runs.HarnessError
 	if len(c.HarnessErrors) > 0 {

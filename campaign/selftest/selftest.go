@@ -113,8 +113,8 @@ func (r Result) summary() string {
 	return text
 }
 
-// Worse lists the regressions in results compared with kept: bugs that were found before
-// and are now missed, and harmless changes that cause a false positive.
+// Worse compares new results with the recorded ones and lists the regressions: bugs that
+// were found before and are now missed, and harmless changes that cause a false positive.
 func Worse(results, kept []Result) (list []string, err error) {
 	for _, r := range results {
 		bug, err := bugs.Find(r.Bug)

@@ -1,9 +1,9 @@
 package shrink
 
 // minimize implements delta debugging (Zeller and Hildebrandt). It returns an ascending
-// subset of 0…n-1 for which fails is true and from which no single element can be removed.
-// The full set is assumed to fail. If fails is nondeterministic or gives up, the result is
-// the smallest subset for which it returned true.
+// subset of 0…n-1 that satisfies the predicate and from which no single element can be
+// removed. The full set is assumed to satisfy it. If the predicate is nondeterministic or
+// gives up, the result is the smallest subset that it accepted.
 func minimize(n int, fails func(keep []int) bool) []int {
 	all := make([]int, n)
 	for i := range all {
@@ -29,8 +29,9 @@ func minimize(n int, fails func(keep []int) bool) []int {
 	return all
 }
 
-// reduce splits all into parts and tries each part alone, then each part's complement. It
-// returns the first failing subset, or nil. alone is true if that subset is a single part.
+// reduce splits the set into parts and tries each part by itself, then each part's
+// complement. It returns the first failing subset, or nil, and whether that subset is a
+// single part.
 func reduce(all []int, parts int, fails func([]int) bool) (smaller []int, alone bool) {
 	bound := func(i int) int { return len(all) * i / parts }
 	for i := range parts {

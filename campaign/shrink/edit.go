@@ -43,12 +43,12 @@ func clonePlan(p scenarios.Plan) scenarios.Plan {
 	return p
 }
 
-// keepFaults removes the faults for which keep returns false. A fault triggered by a
-// removed fault is anchored to the time at which it took effect in the trial, or is removed
-// too if it never took effect.
+// keepFaults removes the faults for which keep returns false. A fault that was triggered by
+// a removed one gets a fixed start time instead: the time at which it took effect in run t.
+// If it never took effect, it is removed too.
 func keepFaults(p scenarios.Plan, t Trial, keep func(faults.Fault) bool) scenarios.Plan {
 	p = clonePlan(p)
-	number := map[int]int{} // maps old Ref to new Ref
+	number := map[int]int{} // maps each fault's old number to its new one
 	var kept []faults.Fault
 	for _, f := range p.Faults {
 		if keep(f) {
@@ -78,8 +78,8 @@ func keepFaults(p scenarios.Plan, t Trial, keep func(faults.Fault) bool) scenari
 	return p
 }
 
-// anchorToTime anchors a fault to the time at which it took effect in the trial. It returns
-// false if the fault never took effect.
+// anchorToTime gives a fault a fixed start time: the time at which it took effect in run t.
+// It returns false if the fault never took effect.
 func anchorToTime(f *faults.Fault, t Trial) bool {
 	at, ok := t.effective(f.Ref)
 	if ok {
@@ -156,8 +156,8 @@ func keepMessages(p scenarios.Plan, ids []workload.ID) scenarios.Plan {
 	return p
 }
 
-// cut ends the chaos phase at the given time. It removes the faults that had not taken
-// effect by then in the trial, and the quiet windows that had not ended.
+// cut ends fault injection at the given time. It removes the faults that had not taken
+// effect by then in run t, and the planned fault-free periods that had not ended.
 func cut(p scenarios.Plan, t Trial, at int64) scenarios.Plan {
 	p = keepFaults(p, t, func(f faults.Fault) bool {
 		began, ok := t.effective(f.Ref)
@@ -168,10 +168,10 @@ func cut(p scenarios.Plan, t Trial, at int64) scenarios.Plan {
 	return p
 }
 
-// shiftEarlier moves the faults, the quiet windows and the end of the chaos phase earlier
-// by the given number of ns. Messages move by the number of whole send intervals that fit
-// in that time. A fault that would start before the chaos phase is shortened. A negative
-// value moves everything except the messages later.
+// shiftEarlier moves the plan's schedule earlier by the given number of ns: the faults, the
+// fault-free periods and the end of the chaos phase. Messages move too, rounded down to
+// whole send intervals. A fault that would start before the chaos phase is shortened. A
+// negative value moves everything except the messages later.
 func shiftEarlier(p scenarios.Plan, by int64) scenarios.Plan {
 	p = clonePlan(p)
 	p.Phases.Chaos -= by

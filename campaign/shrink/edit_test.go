@@ -116,7 +116,7 @@ func TestKeepMessages(t *testing.T) {
 	}
 }
 
-// Faults, quiet windows and messages shift together, but no message moves before its
+// Faults, fault-free periods and messages shift together, but no message moves before its
 // producer's first send.
 func TestEarlier(t *testing.T) {
 	p := example(t) // producers send every 50 ms

@@ -32,8 +32,9 @@ func failing(shown ...Fingerprint) checker.Verdict {
 	return v
 }
 
-// fake is an Oracle whose verdict the test supplies. Every fault takes effect on schedule,
-// and each producer sends its first three messages unless the plan excludes them.
+// fake stands in for the simulator and returns the verdict that the test supplies. Every
+// fault takes effect on schedule, and each producer sends its first three messages unless
+// the plan excludes them.
 type fake struct {
 	t       testing.TB
 	verdict func(p scenarios.Plan, noise uint64) checker.Verdict

@@ -17,23 +17,23 @@ type Fingerprint struct {
 	Cause    string `json:"cause"`    // the cause, in this release's wording
 }
 
-// NewFingerprint returns the fingerprint of a violation that any release may
-// have recorded. The code may be empty.
+// NewFingerprint returns the fingerprint of a stored violation. It updates the cause to the
+// current wording, in case an older release recorded it. The code may be empty.
 func NewFingerprint(property, code, cause string) Fingerprint {
 	return Fingerprint{property, checker.IdentifyCause(property, code, cause).Text}
 }
 
 func (f Fingerprint) String() string { return fmt.Sprintf("%s: %s", f.Property, f.Cause) }
 
-// Symptom is the first violation of a fingerprint in a run.
+// Symptom is a run's first violation with a given property and cause.
 type Symptom struct {
 	Fingerprint
 	Violation checker.Violation
 }
 
-// Symptoms returns the first violation of each fingerprint among a verdict's required
-// properties. Data loss comes first, because it is the worst failure and causes others. The
-// rest are ordered by time, with ties in catalog order.
+// Symptoms returns the first violation for each cause of each required property. Data loss
+// comes first, because it is the worst failure and causes others. The rest are ordered by
+// time, with ties in the order of checker.Catalog.
 func Symptoms(v checker.Verdict) []Symptom {
 	var list []Symptom
 	for _, p := range v.Properties {

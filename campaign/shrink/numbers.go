@@ -10,12 +10,12 @@ import (
 
 // simplifyNumbers makes the plan's numbers small and round.
 func (s *search) simplifyNumbers(ctx context.Context) {
-	s.edit(ctx, func(p *scenarios.Plan) { p.Features = nil }) // feature names are only labels; other plan fields hold their effects
+	s.edit(ctx, func(p *scenarios.Plan) { p.Features = nil }) // these names of optional scenario features are only labels; their settings are in other fields
 	s.flatNetwork(ctx)
 	s.edit(ctx, func(p *scenarios.Plan) {
 		p.Target.Knobs = nil
 		for i := range p.Workload.Producers {
-			p.Workload.Producers[i].Largest = 0 // the broker would now accept the oversized messages
+			p.Workload.Producers[i].Largest = 0 // with its size limit back at the default, the broker would accept messages meant to be too large
 		}
 	})
 	s.simplifyWorkload(ctx)
@@ -175,9 +175,9 @@ func rounder(v int64) []int64 {
 	return except(list, v)
 }
 
-// smaller returns a function that lists replacements for v: least, then the powers of ten
-// between least and v, then v truncated to one significant digit. A negative v is treated
-// by its magnitude.
+// smaller returns a function that lists simpler replacements for a number v: the given
+// minimum, then the powers of ten between the minimum and v, then v truncated to one
+// significant digit. A negative v is treated by its magnitude.
 func smaller(least int64) func(v int64) []int64 {
 	return func(v int64) []int64 {
 		size, sign := v, int64(1)

@@ -8,10 +8,10 @@ import (
 	"pestle/scenarios"
 )
 
-// crashAtPoint tries the minimal plans that reproduce most broker failures: the violation's
-// message plus one broker crash at a critical point in its code, with the consumer either
-// running or down. This reproduces failures that depended on a fault's exact timing, which
-// no scheduler seed restores once other parts of the plan are removed.
+// crashAtPoint tries ready-made minimal plans: send the message named in the violation, and
+// crash the broker once at a critical point in its code, with the consumer either running
+// or down. This helps if the failure depends on a fault's exact timing, which is lost when
+// other parts of the plan are removed.
 func (s *search) crashAtPoint(ctx context.Context) {
 	ids := s.best.symptom.messages()
 	kind, ok := s.brokerCrashKind()

@@ -106,10 +106,10 @@ func ReadRegression(path string) (Regression, error) {
 	return r, nil
 }
 
-// Check runs the plan with its recorded scheduler seed and with others, up to
-// Simulated().Runs in total, because code changes alter the schedule that a seed produces.
-// An unfixed regression must show its failure with at least one seed. A fixed regression
-// must show no failure with any seed.
+// Check replays the saved plan with its recorded scheduler seed and then with others,
+// because code changes alter the schedule that a seed produces. It tries up to
+// Simulated().Runs seeds. If the bug is not marked as fixed, at least one seed must show
+// the failure. If it is, no seed may show any failure.
 func (r Regression) Check(ctx context.Context, oracle Oracle) error {
 	order := schedulerSeeds{first: r.Noise}
 	for range Simulated().Runs {

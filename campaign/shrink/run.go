@@ -23,14 +23,14 @@ import (
 type RunOptions struct {
 	Run     string // directory of the failing run
 	Out     string // output run directory; must be empty or not exist
-	Program string // path of the pestle binary, for the process world
-	// World is where candidates run; "" means the original run's world. In a different
-	// world, the plan may need several scheduler seeds to fail, or may fail for a different
-	// reason.
+	Program string // path of the pestle binary; not needed for simulation
+	// World is where the reduced plans run: sim, process or docker. If it is "", they run
+	// where the failing run did. Elsewhere, the plan may need several scheduler seeds to
+	// fail, or may fail for a different reason.
 	World string
 
-	Want   Fingerprint // failure to shrink; zero selects the first of Symptoms
-	Accept Acceptance  // zero means Simulated in sim, and 2 of 3 runs elsewhere
+	Want   Fingerprint // failure to shrink; zero selects data loss, or else the earliest violation
+	Accept Acceptance  // how reliably a reduced plan must fail; zero means 1 of 20 simulated runs or 2 of 3 real ones
 	CPU    time.Duration
 
 	// Command returns the command line that replays the run in dir, for use in reports. If
@@ -47,11 +47,11 @@ type Shrunk struct {
 	Smallest reports.Smallest // summary of the minimal reproduction, added to the original run's report
 }
 
-// Run shrinks a saved run and adds the smallest run to the top of the original's report. It
-// writes an ordinary run directory to Out, plus shrink.json and run directories for any
-// other failures found. The saved run is always a failing one, which may take several tries
-// outside the simulation. Run returns ErrNoFailure if the original plan does not fail with
-// this build.
+// Run minimizes a saved failing run and writes the result to o.Out as an ordinary run
+// directory, with shrink.json and a run directory for each other failure found. It also
+// adds the result to the top of the failing run's report. Outside the simulation, it may
+// take several tries to save a run that fails. Run returns ErrNoFailure if the saved plan
+// does not fail with this build.
 func Run(ctx context.Context, o RunOptions) (Shrunk, error) {
 	if o.Command == nil {
 		o.Command = page.ReplayCommand
@@ -145,8 +145,8 @@ func (o RunOptions) write(ctx context.Context, r Result, search Options, lineage
 	return done, done.Report.write(o.Out)
 }
 
-// updateReports adds the smallest run's failure timeline to the top of the original and the
-// shrunk report.
+// updateReports adds the minimal reproduction's timeline to the top of two reports: its
+// own, and that of the run it was shrunk from.
 func (o RunOptions) updateReports(done *Shrunk, want Fingerprint) error {
 	events, err := stream.ReadDir(o.Out)
 	if err != nil {
@@ -183,7 +183,8 @@ func (o RunOptions) updateReports(done *Shrunk, want Fingerprint) error {
 	return campaign.Retell(o.Run, s)
 }
 
-// Processes provides the Oracle for the worlds that run real processes.
+// Processes runs the shrinker's candidate plans with real processes or containers. Its Try
+// method is an Oracle.
 type Processes struct {
 	World   string // campaign.WorldProcess or campaign.WorldDocker
 	Program string // path of the pestle binary

@@ -91,8 +91,8 @@ func TestShrinkARunDirectory(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	// Both reports start with the failure timeline, and the original's report links to the
-	// shrunk one.
+	// The reports of the failing run and of its shrunk version both start with the failure
+	// timeline, and the former links to the latter.
 	for _, row := range []struct{ dir, link string }{{out, ""}, {run, `href="../small/report.html"`}} {
 		text, err := os.ReadFile(filepath.Join(row.dir, reports.ReportName))
 		if err != nil {

@@ -10,8 +10,8 @@ import (
 	"pestle/workload"
 )
 
-// Acceptance sets how many times a candidate may run and how many of those runs must show
-// the failure. The zero value accepts nothing.
+// Acceptance sets how many times a reduced plan may be run, and how many of those runs must
+// show the failure for it to be kept. The zero value accepts nothing.
 type Acceptance struct {
 	Runs int // maximum number of runs per candidate
 	Hits int // runs that must show the failure, from 1 to Runs
@@ -25,17 +25,17 @@ func Simulated() Acceptance { return Acceptance{Runs: 20, Hits: 1} }
 type Options struct {
 	Plan  scenarios.Plan // the failing plan
 	Noise uint64         // scheduler seed with which Plan fails
-	World string         // where candidates run; plans it does not support are skipped
+	World string         // sim, process or docker; reduced plans that cannot run there are skipped
 
-	Want   Fingerprint // failure to shrink; zero selects the first of Symptoms
+	Want   Fingerprint // failure to shrink; zero selects data loss, or else the earliest violation
 	Oracle Oracle
 	Accept Acceptance
 	// Coarse skips the steps that need hundreds of runs (removing single messages and
-	// simplifying single numbers). Use it in worlds where runs are slow.
+	// simplifying single numbers). Use it with real processes, where runs are slow.
 	Coarse bool
-	// Elsewhere means that the plan failed in a different world. The plan is then tried
-	// with as many scheduler seeds as a candidate, and a failure other than Want is
-	// accepted.
+	// Elsewhere means that the plan failed in a different environment, such as Docker when
+	// shrinking in the simulator. The search then tries several scheduler seeds to
+	// reproduce the failure, and accepts a failure other than Want.
 	Elsewhere bool
 
 	CPU      time.Duration        // CPU time budget, including child processes; 0 means no limit
@@ -134,7 +134,7 @@ func Shrink(ctx context.Context, o Options) (Result, error) {
 // runOriginal runs the unmodified plan and selects the failure to shrink.
 func (s *search) runOriginal(ctx context.Context) error {
 	s.step = "reproducing the original failure"
-	const more = 5 // runs spent looking for Want if a different failure appears
+	const more = 5 // runs spent looking for the requested failure after a different one appears
 	order := schedulerSeeds{first: s.Noise}
 	var other *best
 	for i := range s.Accept.Runs {
@@ -177,7 +177,8 @@ func (s *search) runOriginal(ctx context.Context) error {
 	return fmt.Errorf("shrink: %w", ErrNoFailure)
 }
 
-// canRun reports whether p is valid and supported by the search's world.
+// canRun reports whether p is valid and can run in the search's environment (simulator,
+// processes or Docker).
 func (s *search) canRun(p scenarios.Plan) bool {
 	return p.Validate() == nil && (s.World == "" || p.RunsIn(s.World) == nil)
 }
@@ -236,8 +237,8 @@ func (s *search) repeat(ctx context.Context, p scenarios.Plan) (found best, ok b
 	return best{}, false
 }
 
-// schedulerSeeds generates the scheduler seeds to try: first, then 0, 1, 2, … without repeating
-// first.
+// schedulerSeeds generates the scheduler seeds to try: a preferred seed, then 0, 1, 2, …
+// without the preferred one.
 type schedulerSeeds struct {
 	first uint64
 	given uint64 // next value of the sequence 0, 1, 2, …

@@ -17,7 +17,7 @@ import (
 	"pestle/workload"
 )
 
-// Watch builds a Trial from the events of a history.
+// Watch extracts the facts about a run that shrinking needs from the events of its history.
 func TestWatch(t *testing.T) {
 	var w Watch
 	for i, e := range []history.Event{
@@ -68,8 +68,8 @@ func TestShrinkTriesOtherSchedulerSeeds(t *testing.T) {
 	}
 }
 
-// A plan that failed in another world may need several scheduler seeds to fail here. If
-// only a different failure appears, that failure is shrunk instead.
+// A plan that failed with real processes may need several scheduler seeds to fail in the
+// simulator. If only a different failure appears, that failure is shrunk instead.
 func TestShrinkWhatFailedElsewhere(t *testing.T) {
 	elsewhere := func(o *Options) { o.Want, o.Elsewhere = wanted, true }
 	for _, row := range []struct {
@@ -182,8 +182,8 @@ func TestShrinkTriesNoPlanTwice(t *testing.T) {
 	}
 }
 
-// With nondeterministic runs, a candidate must fail in Hits of Runs runs. It is rejected as
-// soon as that becomes impossible.
+// If runs are nondeterministic, a reduced plan is kept only if enough of its runs fail. It
+// is rejected as soon as too few runs remain for that.
 func TestShrinkWithNondeterministicRuns(t *testing.T) {
 	counted := map[string]int{}
 	f := &fake{verdict: func(p scenarios.Plan, _ uint64) checker.Verdict {

@@ -17,7 +17,7 @@ type Oracle func(ctx context.Context, plan scenarios.Plan, noise uint64) (Trial,
 // Trial holds the results of one candidate run that the search needs.
 type Trial struct {
 	Verdict    checker.Verdict
-	Faults     []faults.Entry // ordered by Ref; times are relative to the start of the chaos phase
+	Faults     []faults.Entry // outcome of each fault, by ascending number; times are relative to the start of the chaos phase
 	Sent       []workload.ID  // messages attempted before the drain phase, in order of first attempt
 	Sentinels  int            // number of messages attempted during or after the drain phase
 	WarmUp     int64          // duration of the warm-up, in ns
@@ -25,7 +25,8 @@ type Trial struct {
 	TraceHash  string         // set only in the simulation
 }
 
-// Watch builds a Trial from a run's history. The zero value is ready to use.
+// Watch extracts from a run's history the facts that shrinking needs (a Trial). The zero
+// value is ready to use.
 type Watch struct {
 	trial    Trial
 	warmUp   int64 // start time of the warm-up

@@ -24,7 +24,7 @@ import (
 const (
 	maxRuns      = 50
 	maxCampaigns = 50
-	maxFindings  = 20 // findings shown per campaign and per trend
+	maxFindings  = 20 // distinct failures shown per campaign and per scenario
 	maxParts     = 30 // most recent campaigns shown in a trend chart
 )
 
@@ -86,8 +86,9 @@ type line struct {
 	Findings []trendFinding
 }
 
-// trendFinding is a finding in a scenario's trend. Page links to the report of the latest
-// campaign with the finding, or is "" if that report does not exist.
+// trendFinding is the page's entry for a failure that is tracked across campaigns. The Page
+// field links to the report of the latest campaign with the failure, or is "" if that
+// report does not exist.
 type trendFinding struct {
 	archive.Finding
 	Page string

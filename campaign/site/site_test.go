@@ -65,7 +65,7 @@ func open(t *testing.T, folder, token string) *httptest.Server {
 }
 
 // The page shows a running campaign as it grows. Once its report exists, the campaign is
-// listed as finished and its finding appears in the history.
+// listed as finished, and its failure appears in the trend across campaigns.
 func TestACampaignInABrowser(t *testing.T) {
 	folder := t.TempDir()
 	records := filepath.Join(folder, "tonight", fleet.ResultsName)

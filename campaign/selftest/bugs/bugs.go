@@ -34,10 +34,10 @@ type Bug struct {
 	Name   string `yaml:"name"`
 	Class  string `yaml:"class"` // durability, replication, delivery, protocol, clock, liveness, memory; determinism
 	Effect Effect `yaml:"effect"`
-	World  string `yaml:"world"`  // world in which the bug can be detected
+	World  string `yaml:"world"`  // where the bug can be detected, such as sim or process
 	Sample bool   `yaml:"sample"` // part of the representative subset for selftest --quick
 	Does   string `yaml:"does"`   // what goes wrong, and when
-	Missed string `yaml:"missed"` // why campaigns miss the bug; "" if no reason is recorded
+	Missed string `yaml:"missed"` // why the selftest fails to find the bug; "" if no reason is recorded
 }
 
 // All returns the bugs in the order of list.yaml.

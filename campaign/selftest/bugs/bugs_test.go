@@ -59,7 +59,7 @@ func load(t *testing.T) []*packages.Package {
 	return list
 }
 
-// check type-checks pkg with the files in changed replacing the originals.
+// check type-checks pkg, using the given patched files in place of those on disk.
 func check(pkg *packages.Package, changed map[string]string) error {
 	syntax := slices.Clone(pkg.Syntax)
 	touched := false

@@ -32,8 +32,8 @@ func (b Bug) Overlay(source, dir string) (string, error) {
 	return path, errors.Join(err, os.WriteFile(path, list, 0o600))
 }
 
-// Build compiles a pestle binary with the bug from the source tree at source, and writes it
-// to out. The binary works in every world, including containers.
+// Build compiles a pestle binary that contains the bug, and writes it to the path out. The
+// binary also works in containers.
 func (b Bug) Build(ctx context.Context, source, out string) error {
 	out, err := filepath.Abs(out)
 	if err != nil {
@@ -66,7 +66,7 @@ func (b Bug) run(ctx context.Context, source, verb string, args ...string) (stri
 	}
 	cmd := exec.CommandContext(ctx, "go", append([]string{verb, "-overlay=" + overlay}, args...)...)
 	cmd.Dir = source
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=", "GOGC=400") // less GC: builds take half of a selftest's time
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=", "GOGC=400") // collect garbage less often: builds take half of a selftest's time
 	output, err := cmd.CombinedOutput()
 	return string(output), err
 }
