@@ -36,8 +36,8 @@ const (
 	onDisk
 )
 
-// addBrokerSteps adds the steps that only a simulation can see: which disks hold a message,
-// where its replication failed, and which broker was leader.
+// addBrokerSteps adds the steps of the failure timeline that only a simulation can see:
+// which disks hold a message, where its replication failed, and which broker was leader.
 func (t *storyBuilder) addBrokerSteps(moments []sim.Moment, effective []effectiveFault) {
 	type way struct{ from, to string }
 	transfers, arrived := map[uint64]way{}, map[way]bool{}
@@ -127,7 +127,8 @@ func (t *storyBuilder) sync(m sim.Moment) {
 	}
 }
 
-// addLostMessages adds a step for each message that a broker lost when its process exited.
+// addLostMessages adds a timeline step for each message that a broker lost when its process
+// exited.
 func (t *storyBuilder) addLostMessages(m sim.Moment, power bool) {
 	for _, id := range t.ids {
 		h := holder{m.Who, id}
@@ -143,8 +144,9 @@ func (t *storyBuilder) addLostMessages(m sim.Moment, power bool) {
 	}
 }
 
-// addElections adds the leader elections: every one if all is true, otherwise only those of
-// leaders in office while a message was in flight. It adds none for a single broker.
+// addElections adds leader elections to the failure timeline. Unless the all flag is set,
+// it adds only those whose winner led while a message was in flight. It adds nothing for a
+// single broker.
 func (t *storyBuilder) addElections(led []Step, all bool) {
 	alone := !slices.ContainsFunc(led, func(s Step) bool { return s.At[0] != led[0].At[0] })
 	if alone && !slices.ContainsFunc(t.steps, func(s Step) bool { return side(s.To) == 1 && s.To != "" && s.Code == StepStored }) {

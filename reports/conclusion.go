@@ -8,9 +8,9 @@ import (
 	"pestle/scenarios"
 )
 
-// Conclusion returns the last lines of the summary of a run that did not pass: the cause
-// and the command to run next. It returns "" for a run that passed. Of the options, it
-// uses Hint and Next.
+// Conclusion returns the last lines of the terminal summary of a run that did not pass: the
+// cause and the command to run next. It returns "" for a run that passed. It uses only the
+// options o.Hint and o.Next.
 func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) string {
 	var text, next string
 	switch run.Outcome(verdict) {
@@ -19,7 +19,7 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 	case Failed:
 		text, next = failureCause(run, verdict), nextAfterFailure(dir, run, verdict)
 	case HarnessError:
-		// The error is not wrapped, because it may contain a path or a command.
+		// The error text is not line-wrapped, because it may contain a path or a command.
 		text, next = verbatim("cause", run.HarnessError), "pestle doctor"
 	case Inconclusive:
 		label := "cause"

@@ -17,8 +17,8 @@ const (
 	minute      = 60 * second
 )
 
-// describeCount formats a coverage counter as its value, such as "1,204" or "1.1 MB", and
-// the label that agrees with it.
+// describeCount formats a coverage counter as a value, such as "1,204" or "1.1 MB", and a
+// label in the matching singular or plural form.
 func describeCount(c checker.Count) (value, label string) {
 	switch {
 	case c.InBytes():
@@ -53,7 +53,7 @@ func describeFailures(v checker.Verdict) string {
 	return "violated: " + strings.Join(parts, "; ")
 }
 
-// Beginnings of the headlines that continue with a reason.
+// Headlines of a run's report. The reason for the outcome is appended to each.
 const (
 	harnessErrorHeadline = "Pestle itself failed, so the run says nothing about the target"
 	inconclusiveHeadline = "No violation was found, but too little was tested"

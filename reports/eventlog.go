@@ -11,15 +11,15 @@ import (
 )
 
 const (
-	maxMoments = 40 // maximum lines in a finding's event log
-	// around is the margin before and after a message's events within which faults are
-	// shown.
+	maxMoments = 40 // maximum lines in the event log shown for a violation
+	// around is how far before and after a message's events the event log looks for faults
+	// to show.
 	around = second
 	// before is how much of the run is shown before a violation that names no message.
 	before = 10 * second
 )
 
-// moment is one line of a finding's event log.
+// moment is one line of the event log that the report shows for a violation.
 type moment struct {
 	At    string // time since the start of the run
 	Since string // signed time since the message's first event
@@ -29,10 +29,10 @@ type moment struct {
 	Text  string
 
 	t    int64
-	rank int // orders moments that have the same time
+	rank int // orders lines that have the same time
 }
 
-// Sort order of moments that have the same time.
+// Sort order of event log lines that have the same time.
 const (
 	rankPhase = iota
 	rankFault
@@ -41,8 +41,9 @@ const (
 	rankProof
 )
 
-// fillEventLog sets f.Events to the events of the finding's messages, the expected events
-// that are missing, the surrounding phases and faults, and the detection of the violation.
+// fillEventLog builds the event log of a violation in f.Events. It lists the events of the
+// messages involved, the expected events that are missing, nearby phases and faults, and
+// the detection of the violation.
 func (f *finding) fillEventLog(plan scenarios.Plan, events []history.Event, list []fault, lines map[string][]int) {
 	if len(events) == 0 {
 		return
@@ -155,8 +156,8 @@ func describeNote(e *history.Event) string {
 	return string(e.Ev) + " " + e.What + " " + e.Src
 }
 
-// readBack returns the time at which the topic was read back to its end, or 0 if it never
-// was.
+// readBack returns the time at which the harness finished reading the whole topic again at
+// the end of the run, or 0 if it never did.
 func readBack(events []history.Event) int64 {
 	for _, e := range slices.Backward(events) {
 		if e.What == history.NoteReadBack {
@@ -166,8 +167,9 @@ func readBack(events []history.Event) int64 {
 	return 0
 }
 
-// missing returns a line for each expected event that a message lacks: its send attempt or,
-// for an acked message, its presence in the read-back and its delivery on each channel.
+// missing returns an event log line for each expected event that a message lacks. Every
+// message should have a send attempt. An acked message should also be delivered on each
+// channel, and be found when the topic is reread at the end of the run.
 func missing(plan scenarios.Plan, events []history.Event, lines []int, proven, end int64) []moment {
 	if len(lines) == 0 {
 		return []moment{{t: proven, rank: rankMissing, Class: "missing", Glyph: "✕", Text: "the history has no event for this message"}}
@@ -230,8 +232,8 @@ func widenToFaults(list []fault, from, to int64) (int64, int64) {
 	return from, to
 }
 
-// faultMoments returns lines for the start and end of every fault that was active between
-// from and to.
+// faultMoments returns event log lines for the start and end of every fault that was active
+// during the interval.
 func faultMoments(list []fault, from, to int64) []moment {
 	var log []moment
 	for _, f := range list {
@@ -252,8 +254,8 @@ func faultMoments(list []fault, from, to int64) []moment {
 	return log
 }
 
-// worldMoments returns lines for the phase changes and unexpected process exits between
-// from and to.
+// worldMoments returns event log lines for the phase changes and unexpected process exits
+// during the interval.
 func worldMoments(events []history.Event, from, to int64) []moment {
 	var log []moment
 	for i := range events {

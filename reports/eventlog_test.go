@@ -17,7 +17,7 @@ func lives(s *synthetic) []group {
 	return newFindings(s.plan, s.verdict, s.events, faultRows(s.plan, s.run, s.events))
 }
 
-// transcript formats a finding's event log as text.
+// transcript formats a violation's event log as text.
 func transcript(f finding) string {
 	var b strings.Builder
 	for _, m := range f.Events {
@@ -100,7 +100,8 @@ func TestEventLogs(t *testing.T) {
 	}
 }
 
-// If the topic was read back, the event log says whether the message was still stored.
+// If the harness reread the topic at the end of the run, the event log says whether the
+// message was still stored.
 func TestEventLogShowsTheReadBack(t *testing.T) {
 	gone := "the topic was read back to its end, and the message was not in it"
 	for _, there := range []bool{false, true} {
@@ -138,8 +139,8 @@ func TestLongEventLogOmitsItsMiddle(t *testing.T) {
 	}
 }
 
-// Every property gets its share of the page, however many violations another
-// one has.
+// The page shows a limited number of violations. Each property gets a share of them,
+// however many another property has.
 func TestFindingsAreShared(t *testing.T) {
 	for _, row := range []struct {
 		kept []int
@@ -173,8 +174,8 @@ func TestFindingsAreShared(t *testing.T) {
 	}
 }
 
-// A fault that targets the leader is listed with the actual process and the plan's
-// selector. A fault whose selector matched no process is listed too.
+// A fault planned against a role such as "leader" is listed with both the role and the
+// process that it hit. It is also listed if no process had that role.
 func TestFaultRowsOfSelectors(t *testing.T) {
 	plan := scenarios.Plan{Faults: []faults.Fault{
 		{Ref: 1, Kind: faults.Kill, Target: faults.Leader, Anchor: faults.Anchor{At: 2 * second}},

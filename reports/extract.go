@@ -18,12 +18,13 @@ type Extract struct {
 
 	keptIDs  map[string]bool // IDs of the messages whose events are kept
 	messages int             // number of messages kept only because they were among the first sent
-	spare    bool            // the last entry of Lines is kept only until the next event arrives
+	spare    bool            // the last entry of Lines is there only as the latest event, and the next event replaces it
 	channels []string
 	rates    []rate
 }
 
-// rate counts the sends and deliveries in one timeline bucket of the smallest width.
+// rate counts the sends and deliveries in one time bucket of the report's charts, at the
+// finest resolution.
 type rate struct {
 	t                    int64 // time of the bucket's first event
 	attempts, acks, lost int64

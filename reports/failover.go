@@ -27,7 +27,7 @@ type failovers struct {
 	kills   map[int]bool // numbers of the planned faults that kill the leader
 	list    []Failover
 	since   []int64        // time at which each kill in list took effect
-	waiting int            // index in list of the first kill with no ack yet; one ack can complete several
+	waiting int            // index of the first kill that no ack has followed yet; one ack can end the wait for several kills
 	started map[send]int64 // start time of each outstanding send
 }
 

@@ -25,24 +25,24 @@ type fault struct {
 	Happened string // time at which the fault took effect, as text
 	Length   string // duration of the fault, as text
 	Late     string // delay relative to the planned time, as text
-	Note     string // note from the fault log
+	Note     string // free-text note from faults.ndjson
 
-	missed           bool // the run's FaultSummary lists the fault as missed or contradicted
+	missed           bool // the run's FaultSummary says that the fault did not take effect
 	effective, ended bool
-	from, to         int64 // CLOCK_MONOTONIC ns; valid if effective and ended, respectively
+	from, to         int64 // start and end in CLOCK_MONOTONIC ns; each is valid only if the fault has started or ended
 }
 
 // Never reports whether the fault failed to take effect.
 func (f fault) Never() bool { return !f.effective || f.missed }
 
-// activeBetween reports whether the fault was active at any time between from and to.
+// activeBetween reports whether the fault was active at any time during the interval.
 func (f *fault) activeBetween(from, to int64) bool {
 	return f.effective && f.from <= to && (!f.ended || f.to >= from)
 }
 
-// faultRows joins the planned faults with the history and the fault log. Start and end
-// times come from the history, because the checker uses those; the fault log adds delays
-// and notes. Faults that are not in the plan are listed too.
+// faultRows builds the report's fault table from the plan, the history and faults.ndjson.
+// Start and end times come from the history, because the checker uses those; faults.ndjson
+// adds delays and notes. Faults that are not in the plan are listed too.
 func faultRows(plan scenarios.Plan, run Run, events []history.Event) []fault {
 	byRef := map[int]*fault{}
 	var list []*fault
@@ -64,7 +64,7 @@ func faultRows(plan scenarios.Plan, run Run, events []history.Event) []fault {
 			continue
 		}
 		f := row(e.Ref, e.What, e.Target)
-		f.Target = page.Clip(e.Target) // the plan may have only a selector, such as "leader"
+		f.Target = page.Clip(e.Target) // the plan may name only a role, such as "leader"
 		switch e.Edge {
 		case history.EdgeEffective:
 			f.from, f.effective = e.T, true
@@ -101,8 +101,8 @@ func faultRows(plan scenarios.Plan, run Run, events []history.Event) []fault {
 	return rows
 }
 
-// describeSchedule describes a fault's planned time or trigger, and its target if the plan
-// gives a selector instead of a process name.
+// describeSchedule describes a fault's planned time or trigger. If the plan targets a role,
+// such as "leader", it also names that role.
 func describeSchedule(f faults.Fault) string {
 	if faults.IsSelector(f.Target) {
 		return describeAnchor(f) + ", on the " + page.Clip(f.Target)

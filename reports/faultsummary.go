@@ -43,8 +43,9 @@ type MissedFault struct {
 	Detail string        `json:"detail"` // the reason as a sentence
 }
 
-// NewFaultSummary compares a plan's faults with the run's fault journal, which is empty
-// if the chaos phase never began. contradicted is the checker's ContradictedFaults.
+// NewFaultSummary compares a plan's faults with their recorded outcomes (faults.ndjson),
+// which are empty if fault injection never began. The last argument lists the faults that
+// the history shows had no effect; see the checker's ContradictedFaults.
 func NewFaultSummary(planned []faults.Fault, journal []faults.Entry, contradicted []int) *FaultSummary {
 	entries := make(map[int]faults.Entry, len(journal))
 	for _, e := range journal {
@@ -78,7 +79,7 @@ func NewFaultSummary(planned []faults.Fault, journal []faults.Entry, contradicte
 	return s
 }
 
-// missedDetail returns the sentence for reason, with any details specific to this fault.
+// missedDetail returns a sentence that explains why this fault did not take effect.
 func missedDetail(f faults.Fault, e faults.Entry, reason faults.Reason) string {
 	switch {
 	case reason == faults.ReasonTriggerNotReached && f.Anchor.After != nil:
@@ -149,8 +150,8 @@ const maxMissedLines = 5
 // were missed. Each line ends with a newline.
 func (s *FaultSummary) Text() string { return s.text(false) }
 
-// text implements Text. If short is true, one paragraph lists the missed faults by reason
-// code.
+// text implements Text. In the short form, the faults that did not take effect are listed
+// in one paragraph, by reason code.
 func (s *FaultSummary) text(short bool) string {
 	var kinds, reasons []string
 	for _, k := range s.Kinds {

@@ -35,7 +35,7 @@ type finding struct {
 	ids []string // IDs of the messages involved, the violating one first
 }
 
-// group holds the findings of one property.
+// group holds the violations of one property that the page shows.
 type group struct {
 	Slug     string
 	Total    int64
@@ -100,7 +100,8 @@ func messagesOf(v checker.Violation) []string {
 	return ids
 }
 
-// fillEventLogs builds the event logs of all findings, indexing the history once.
+// fillEventLogs builds the event log of every violation shown, indexing the history only
+// once.
 func fillEventLogs(groups []group, plan scenarios.Plan, events []history.Event, list []fault) {
 	wanted := map[string][]int{} // message ID → indexes in events
 	for _, g := range groups {

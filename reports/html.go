@@ -45,8 +45,8 @@ type view struct {
 	Word     string
 	Glyph    string
 	Headline string
-	Caveat   string // coverage gaps of a failed run
-	Warning  string // set if the run passed but most planned faults were missed
+	Caveat   string // what a failed run did not test well
+	Warning  string // set if the run passed but most planned faults did not take effect
 	Commands []fact // suggested next commands
 	Tiles    []tile
 

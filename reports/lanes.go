@@ -11,7 +11,8 @@ import (
 	"pestle/reports/page"
 )
 
-// lanes adds a lane for each process that was hit by a fault or exited unexpectedly.
+// lanes adds a row to the timeline chart for each process that was hit by a fault or exited
+// unexpectedly.
 func (t *timeline) lanes(s scale, events []history.Event, list []fault) {
 	byTarget := map[string][]mark{}
 	t.Kinds = kindsOf(events, list)
@@ -69,7 +70,7 @@ func (t *timeline) lanes(s scale, events []history.Event, list []fault) {
 	}
 }
 
-// exit is the kind of mark for a broker that exited without an injected fault.
+// exit is the legend entry for a broker that exited without an injected fault.
 const exit = "unexpected exit"
 
 // kindsOf returns a legend entry for each kind of fault in the history, sorted by name.
@@ -115,7 +116,8 @@ func letters(kind string, taken []key) string {
 	return first
 }
 
-// legible sorts marks by time and removes each label that would overlap the previous label.
+// legible sorts the chart's markers by time and removes each label that would overlap the
+// previous label.
 func (s scale) legible(marks []mark) []mark {
 	slices.SortStableFunc(marks, func(a, b mark) int { return cmp.Compare(a.at, b.at) })
 	const labels = 24 // labels that fit side by side on a narrow page

@@ -50,8 +50,8 @@ func TestPageIsWellFormedAndSelfContained(t *testing.T) {
 	}
 }
 
-// The browser runs the script and applies the style only when their bytes in
-// the page have the hashes of the policy.
+// The hashes in the content security policy must match the page's script and style sheet,
+// or the browser ignores them.
 func TestPolicyNamesThePagesOwnCode(t *testing.T) {
 	text := renderPage(t, small())
 	var policy string

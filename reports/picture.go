@@ -10,20 +10,22 @@ import (
 
 const (
 	maxColumns = 8
-	// maxHead is the maximum number of characters in one line of a lane's heading.
+	// maxHead is the maximum number of characters per line in a column heading of the
+	// sequence diagram.
 	maxHead = 11
 )
 
-// picture is a Story drawn as a sequence diagram: one lane per process, with time running
-// downwards. Horizontal positions are percentages, so the page can have any width.
+// picture is a failure timeline drawn as a sequence diagram: one lane per process, with
+// time running downwards. Horizontal positions are percentages, so the page can have any
+// width.
 type picture struct {
 	Story
-	Small *Smallest // the minimal reproduction; nil if the diagram shows the original run
+	Small *Smallest // the minimal reproduction; nil if the diagram shows the full run
 	Heads []head
 	Rows  []row
 }
 
-// head is the heading of a lane.
+// head is the heading of one process's column in the sequence diagram.
 type head struct {
 	X, First, Rest, Title string
 }

@@ -22,16 +22,16 @@ type Run struct {
 	Started  string // start time in UTC, such as 2026-05-04T03:02:01Z
 	Elapsed  int64  // duration of the run, in ns
 
-	TraceHash string // hash of every event and effect, 16 hex digits; simulation only
+	TraceHash string // hash of the simulation's event trace, 16 hex digits; "" outside simulation
 
-	Settings []string // the --set arguments of the run or of its original, as path=value; nil: not recorded
+	Settings []string // scenario overrides (--set) behind the plan, as path=value; nil if not recorded
 	Shrunk   bool     // the plan was changed by shrinking
 
 	Environment Environment
 	FaultLog    []faults.Entry  // entries of faults.ndjson, in any order; the source of delays and notes
 	Faults      *FaultSummary   // outcome of the planned faults; nil for a history without a plan
 	Failovers   []Failover      // see Tally.Failovers
-	Moments     []sim.Moment    // simulator events, in order, for the messages that Told returns; may be empty
+	Moments     []sim.Moment    // simulator events, in order, for the messages in the failure timeline; may be empty
 	Timeline    []TimelineEvent // steps that led to this run's violation; empty if there was none
 	Smallest    *Smallest       // minimal reproduction of the failure; nil if none is known
 
@@ -73,9 +73,9 @@ const (
 	HarnessError Outcome = "harness-error"
 )
 
-// Outcome combines the verdict with what happened to the run. A violation that
-// the history proves stands, whatever broke in the harness later; an interrupted
-// run can fail but not pass.
+// Outcome combines the checker's verdict with what happened to the run. A proven violation
+// fails the run even if the harness broke afterwards. An interrupted run can fail but
+// cannot pass.
 func (r Run) Outcome(v checker.Verdict) Outcome {
 	switch {
 	case v.Status == checker.Fail:

@@ -1,6 +1,6 @@
 package reports
 
-// StepCode is the stable code of a kind of Step.
+// StepCode identifies a kind of step in a failure timeline.
 type StepCode string
 
 // The kinds of steps. Programs read them from JSON files, so a value never changes.
@@ -60,7 +60,7 @@ type TimelineEvent struct {
 	Text      string   `json:"text"`         // human-readable description; its wording may change
 }
 
-// Timeline returns the story's steps for a JSON file.
+// Timeline returns the steps of the failure timeline in their JSON form.
 func (s Story) Timeline() (events []TimelineEvent) {
 	for _, step := range s.Steps {
 		events = append(events, TimelineEvent{

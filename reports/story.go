@@ -12,11 +12,11 @@ import (
 	"pestle/reports/page"
 )
 
-// Size limits of a Story.
+// Size limits of a failure timeline.
 const (
 	maxSteps = 40
-	// few is the largest number of messages, and of faults, for which a Story shows all of
-	// them.
+	// A failure timeline shows all messages of a run if there are at most this many, and
+	// likewise all faults.
 	few = 3
 )
 
@@ -31,7 +31,7 @@ type Story struct {
 	Left   int      // number of earlier steps omitted from Steps
 }
 
-// Step is one event in a Story.
+// Step is one event in a failure timeline.
 type Step struct {
 	T    int64    // ns since the run's first event
 	At   []string // processes in which the step happened
@@ -50,9 +50,9 @@ type Smallest struct {
 	Story   Story
 	Dir     string // the shrunk run's directory, relative to the report's; "" if they are the same
 	Command string // command line that replays the shrunk run
-	Other   string // the shrunk run's failure if it differs from the original's; otherwise ""
+	Other   string // the failure that the shrunk run shows, if it differs from the full run's; otherwise ""
 
-	Worth bool // faults were added to turn a premature ack into data loss
+	Worth bool // shrinking added faults to turn a premature ack into data loss
 
 	Faults, Messages       int // faults planned and messages sent in the shrunk run
 	WasFaults, WasMessages int // faults planned and messages sent in the original run
@@ -75,8 +75,9 @@ func (s Smallest) Text() string {
 	return paragraph(s.Story.What) + paragraph(s.Takes()) + "\n" + s.Story.wrappedLines() + "\n"
 }
 
-// Subject returns the violation that a report is about, with its property's slug: a vanished
-// topic or channel, else a lost message, else the one proven first. ok is false if there is none.
+// Subject returns the main violation of a report and the name of its property. It prefers a
+// topic or channel that disappeared, then a lost message, then the violation detected
+// first. ok is false if there is no violation.
 func Subject(verdict checker.Verdict) (slug string, first checker.Violation, ok bool) {
 	if v, ok := vanishedIn(verdict); ok {
 		return checker.NoDataLoss, v, true
@@ -118,8 +119,8 @@ func Told(verdict checker.Verdict, events []history.Event) []string {
 	return all
 }
 
-// NewStory builds the failure timeline for the violation that Subject returns. ok is false
-// if there is no violation. events is the merged history, in order.
+// NewStory builds the failure timeline for the run's main violation (see Subject). ok is
+// false if there is no violation. The events must be the merged history, in order.
 func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story, ok bool) {
 	slug, v, ok := Subject(verdict)
 	if !ok || len(events) == 0 {
@@ -171,7 +172,7 @@ func side(process string) int {
 	return 1
 }
 
-// storyBuilder collects the steps of a Story. Its times are history timestamps.
+// storyBuilder collects the steps of a failure timeline. Its times are history timestamps.
 type storyBuilder struct {
 	ids      []string
 	origin   int64 // time of the run's first event
@@ -182,7 +183,7 @@ type storyBuilder struct {
 	culprits []string          // brokers that violated an invariant
 	got      map[string]string // position of the latest delivery, keyed by channel and by "channel ID"
 	holds    map[holder]holding
-	twice    bool // a StepStoredTwice step was already added
+	twice    bool // the timeline already shows a message being stored twice
 }
 
 func (t *storyBuilder) add(at int64, code StepCode, in, to, format string, args ...any) {
@@ -196,7 +197,8 @@ func (t *storyBuilder) add(at int64, code StepCode, in, to, format string, args 
 	t.steps = append(t.steps, s)
 }
 
-// name returns "the message" if the Story follows only one message, and otherwise id.
+// name returns "the message" if the timeline follows only one message, and otherwise the
+// message's ID.
 func (t *storyBuilder) name(id string) string {
 	if len(t.ids) == 1 {
 		return "the message"
@@ -265,8 +267,8 @@ func (t *storyBuilder) addClientSteps(events []history.Event) {
 	}
 }
 
-// resolvePendingSends sets the destination of the sends that were waiting for the
-// connection announced by e.
+// resolvePendingSends handles a client's "connected" event e. It fills in the broker for
+// that client's earlier sends, whose destination was not yet known.
 func (t *storyBuilder) resolvePendingSends(e *history.Event) {
 	for i := range t.steps {
 		if s := &t.steps[i]; s.Code == StepSent && s.To == "" && s.At[0] == e.Src {
@@ -294,8 +296,8 @@ func (t *storyBuilder) fromAck(at int64) string {
 	return ", " + page.Span(at-t.acked) + " after the ack"
 }
 
-// addFault adds steps for the start and end of a fault. Unless all is true, it skips faults
-// that were not active while a message was in flight.
+// addFault adds timeline steps for the start and end of a fault. Unless the all flag is
+// set, it skips a fault that was not active while a message was in flight.
 func (t *storyBuilder) addFault(f *effectiveFault, all bool) {
 	if !all && !t.overlapsMessages(f) {
 		return
@@ -308,9 +310,9 @@ func (t *storyBuilder) addFault(f *effectiveFault, all bool) {
 	}
 }
 
-// overlapsMessages reports whether a fault was active between the messages' first and last
-// events, or soon after. If the Story has no messages, it reports whether the fault was
-// active shortly before the violation.
+// overlapsMessages reports whether a fault was active between the first and last events of
+// the timeline's messages, or soon after. If the timeline has no messages, it reports
+// whether the fault was active shortly before the violation.
 func (t *storyBuilder) overlapsMessages(f *effectiveFault) bool {
 	if len(t.ids) == 0 {
 		return f.from <= t.proven && (f.to == 0 || f.to >= t.proven-2*around)

@@ -146,7 +146,8 @@ func TestStoryOfAMessageWrittenTwice(t *testing.T) {
 	}
 }
 
-// Each kind of consumer note has its own description.
+// The failure timeline has a distinct description for each unusual consumer action, such as
+// never answering a delivery.
 func TestConsumerNoteDescriptions(t *testing.T) {
 	for what, want := range map[string]string{
 		history.NoteForgot:  "consumer-a-1 holds the message and never responds",

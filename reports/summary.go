@@ -66,8 +66,8 @@ type summary struct {
 	verdict checker.Verdict
 
 	dense       bool // omit blank lines and the count of the properties that are not shown
-	shortMissed bool // list the missed faults by reason code only
-	grouped     int  // number of properties at the end that share a list instead of a row each
+	shortMissed bool // list the faults that did not take effect by reason code only
+	grouped     int  // number of trailing properties that are printed as one list instead of one row each
 }
 
 // shorten selects the next shorter layout. It returns false if there is none.
@@ -115,7 +115,7 @@ func (s *summary) header() string {
 	word := strings.ToUpper(page.StatusWord(outcome))
 	sentence := headline(run, s.verdict)
 	if short, ok := map[Outcome]string{Inconclusive: inconclusiveHeadline, HarnessError: harnessErrorHeadline}[Outcome(outcome)]; ok {
-		sentence = short + "." // the reason can be long, and the conclusion has it
+		sentence = short + "." // omit the reason, which can be long and is printed at the end of the summary
 	}
 	fmt.Fprintf(&b, "%s  %s\n", s.paint(outcome, word), Wrap(page.Printable(sentence), len(word)+2))
 	identity := run.ID + ", a history without a plan"
@@ -147,7 +147,8 @@ func (s *summary) shownProperties() (shown []checker.Property) {
 	return shown
 }
 
-// properties returns the table of properties and the claims that were not reached.
+// properties returns the table of properties, followed by the situations that the run was
+// expected to reach (claims) but did not.
 func (s *summary) properties() string {
 	var b strings.Builder
 	shown := s.shownProperties()
@@ -189,8 +190,8 @@ func (s *summary) properties() string {
 	return b.String()
 }
 
-// describeProperty returns the text after a property's status. The default summary has
-// the counters that are not zero, as many as fit in width columns.
+// describeProperty returns the text printed after a property's status. Unless the summary
+// is verbose, it shows only non-zero counters, as many as fit in the given width.
 func (s *summary) describeProperty(p checker.Property, width int) string {
 	const separator = " · "
 	if p.Status == checker.NotApplicable || p.Reason != "" && !s.Verbose {

@@ -8,8 +8,8 @@ import (
 	"pestle/faults"
 )
 
-// everyPropertyPasses returns a passing run that requires the whole catalog and misses
-// faults for several reasons.
+// everyPropertyPasses returns a passing run that requires every property. Some of its
+// planned faults did not take effect, for various reasons.
 func everyPropertyPasses() (Run, checker.Verdict) {
 	verdict := checker.Verdict{Status: checker.Pass}
 	for _, entry := range checker.Catalog() {

@@ -103,7 +103,8 @@ func (s *synthetic) phases() {
 	}
 }
 
-// outages are the faults that took effect: chaos begins 3 s into the run.
+// outages are the faults that take effect in the synthetic run. Fault injection begins 3 s
+// into the run.
 var outages = []struct {
 	ref      int
 	kind     string
@@ -220,7 +221,7 @@ func passing() checker.Verdict {
 }
 
 // failing returns a run that lost messages acked just before a kill, delivered a message
-// that was never sent, and stalled in a quiet window.
+// that was never sent, and stalled during a fault-free period.
 func failing() *synthetic {
 	s := newSynthetic()
 	lost := &s.verdict.Properties[3]

@@ -39,7 +39,7 @@ type timeline struct {
 	Ticks  []mark
 	Kinds  []key // legend of the fault kinds drawn
 
-	Left string // note about omitted marks; empty if all are drawn
+	Left string // note about markers that were omitted; empty if all are drawn
 }
 
 // band is a named time interval.
@@ -78,7 +78,7 @@ type key struct{ kind, Name, Letter, Class string }
 
 // mark is a point in time or an interval drawn on the timeline.
 type mark struct {
-	at    int64 // start time; set only for marks in a lane
+	at    int64 // start time; set only for markers in a process's row
 	X, W  string
 	Class string
 	Label string
@@ -86,7 +86,8 @@ type mark struct {
 	Href  string // fragment within the page; empty for none
 }
 
-// scale maps CLOCK_MONOTONIC to percents and buckets.
+// scale converts history timestamps to horizontal chart positions (in percent) and to time
+// buckets.
 type scale struct {
 	origin int64 // time of the first event, in ns
 	width  int64 // bucket width, in ns
@@ -167,7 +168,8 @@ func tickLabel(ns int64) string {
 	return fmt.Sprintf("%d min", ns/minute)
 }
 
-// phases returns the bands of the phases and of the quiet windows.
+// phases returns the chart's time intervals for the run's phases and for its fault-free
+// periods.
 func phases(s scale, events []history.Event) (bands, quiet []band) {
 	var phase, window string
 	var phaseFrom, windowFrom, end int64
@@ -308,7 +310,7 @@ func stairs(counts []int64, rate func(int64) int64, top int64, closed bool) stri
 	return b.String()
 }
 
-// quietWindows counts the quiet windows a history entered.
+// quietWindows counts the planned fault-free periods that began during the run.
 func quietWindows(events []history.Event) int64 {
 	var n int64
 	for i := range events {

@@ -46,8 +46,8 @@ func TestTimelineOfASmallRun(t *testing.T) {
 	golden(t, "small-timeline.txt", []byte(b.String()))
 }
 
-// A fault that is never healed extends to the end of the timeline. A lane with too many
-// faults reports how many it omits.
+// A fault that is never healed extends to the end of the timeline chart. If a process has
+// too many faults to draw, the chart says how many it omits.
 func TestLanes(t *testing.T) {
 	events := (&synthetic{events: []history.Event{{T: boot}, {T: boot + 10*second - 1}}}).extract()
 	unhealed := []fault{{Ref: 1, Kind: "kill", Target: "broker-1", effective: true, from: boot + 4*second}}

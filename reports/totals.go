@@ -84,7 +84,8 @@ func (t *Tally) Observe(e *history.Event) {
 	}
 }
 
-// ids holds the counters of the sent and the acked messages, by producer number.
+// ids records which messages were sent and acked, as sets of sequence numbers for each
+// producer.
 type ids map[int]*struct{ sent, acked workload.Ranges }
 
 // add counts a message once, however often it is sent. An ID that is not in Pestle's format

@@ -19,8 +19,8 @@ func vanishedIn(verdict checker.Verdict) (v checker.Violation, ok bool) {
 	return v, false
 }
 
-// vanished adds the brokers' log lines that may explain a vanished topic or channel to the
-// story, and returns the story's headline.
+// vanished handles a topic or channel that disappeared. It adds the brokers' log lines that
+// may explain this to the failure timeline, and returns the timeline's headline.
 func (t *storyBuilder) vanished(v checker.Violation, events []history.Event) (headline string) {
 	name := "The topic"
 	for i := range events {

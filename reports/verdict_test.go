@@ -62,7 +62,7 @@ func TestTotals(t *testing.T) {
 	retried := []history.Event{
 		{Ev: history.Attempt, ID: "producer-1-1"}, {Ev: history.Unknown, ID: "producer-1-1"},
 		{Ev: history.Attempt, ID: "producer-1-1"}, {Ev: history.Ack, ID: "producer-1-1"},
-		{Ev: history.Attempt, ID: "producer-1-1"}, // rebuilt from a state file, after the ack
+		{Ev: history.Attempt, ID: "producer-1-1"}, // an event restored after a client crash can appear after its ack
 		{Ev: history.Consume, ID: "producer-1-1"}, {Ev: history.Requeue, ID: "producer-1-1"}, {Ev: history.Consume, ID: "producer-1-1"},
 	}
 	want = Totals{Attempts: 3, Acks: 1, Unknowns: 1, Messages: 1, Acked: 1, Consumes: 2, Requeues: 1}

@@ -25,8 +25,8 @@ func verbatim(label, text string) string {
 // paragraph returns text wrapped with its later lines indented, with a final newline.
 func paragraph(text string) string { return wrapFrom(page.Printable(text), 0, 2) + "\n" }
 
-// Wrap wraps text that starts at column indent to SummaryWidth columns, and aligns its later
-// lines with the first.
+// Wrap wraps text to SummaryWidth columns. It assumes that the first line already starts at
+// the given indent, and aligns the later lines with it.
 func Wrap(text string, indent int) string { return wrapFrom(text, indent, indent) }
 
 // wrapFrom wraps text at SummaryWidth columns. The first line starts at the given column, and

@@ -27,8 +27,8 @@ func Platform() string {
 // so the log survives a kill and restart, and several processes can share a file.
 type Log struct{ files []*os.File }
 
-// Open opens or creates the files and declares the catalog in each. It skips empty paths,
-// and succeeds even if no path remains.
+// Open opens or creates the log files and declares the given assertions in each. It skips
+// empty paths, and succeeds even if no path remains.
 func Open(v Version, catalog []Assertion, paths ...string) (*Log, error) {
 	head, err := v.line()
 	if err != nil {
@@ -57,8 +57,8 @@ func Open(v Version, catalog []Assertion, paths ...string) (*Log, error) {
 // Declare declares an assertion that was not in the catalog passed to Open.
 func (l *Log) Declare(a Assertion) error { return l.write(a.declaration()) }
 
-// Hit records an evaluation of a. If details cannot be encoded, Hit writes nothing and
-// returns an error, so that the missing line is not mistaken for success.
+// Hit records one evaluation of an assertion. If the details cannot be encoded, it writes
+// nothing and returns an error, so that the missing line is not mistaken for success.
 func (l *Log) Hit(a Assertion, condition bool, details any) error {
 	line, err := a.line(true, condition, details)
 	if err != nil {

@@ -63,8 +63,9 @@ func collectAssertions(plan scenarios.Plan, f reports.VerdictFile, events []hist
 	return t
 }
 
-// Judged converts properties and claims to assertions. It calls declare for each assertion
-// and hit for each evaluation.
+// Judged converts the checker's properties and reachability claims to Antithesis
+// assertions. It calls the first callback once per assertion and the second once per
+// evaluation.
 func Judged(declare func(Assertion), hit func(Assertion, bool, any), properties []checker.Property, claims []checker.Claim) {
 	for _, p := range properties {
 		if p.Status == checker.NotApplicable {
@@ -99,8 +100,8 @@ func property(declare func(Assertion), hit func(Assertion, bool, any), p checker
 	hit(enough, p.Status != checker.Inconclusive, map[string]any{"exposure": p.Exposure, "missing": p.Reason})
 }
 
-// faults adds an assertion for each planned fault kind (did it take effect?) and for each
-// trigger point (was it reached?).
+// faults adds two kinds of assertions: that each planned fault kind took effect, and that
+// the broker reached each code location at which a fault was to be triggered.
 func (t *runAssertions) faults(plan scenarios.Plan, f reports.VerdictFile, events []history.Event) {
 	happened := map[int]bool{}
 	for _, e := range events {
@@ -114,7 +115,7 @@ func (t *runAssertions) faults(plan scenarios.Plan, f reports.VerdictFile, event
 			kinds = append(kinds, kind)
 		}
 		after := fault.Anchor.After
-		if f.World != "sim" || after == nil || after.Point == "" { // only the simulation observes points
+		if f.World != "sim" || after == nil || after.Point == "" { // only the simulator can trigger faults at code locations
 			continue
 		}
 		if !slices.Contains(points, after.Point) {

@@ -72,8 +72,8 @@ func Parse(t *testing.T, content []byte) []Element {
 }
 
 // Alone checks that a page is self-contained, and returns its elements. IDs must be unique,
-// internal links must resolve, allowed must accept every external link, and no element or
-// attribute may load or run anything.
+// internal links must resolve, the callback must accept every external link, and no element
+// or attribute may load or run anything.
 func Alone(t *testing.T, content []byte, allowed func(link string) bool) []Element {
 	t.Helper()
 	elements := Parse(t, content)
