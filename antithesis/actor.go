@@ -41,14 +41,14 @@ type actor struct {
 	file *os.File       // the actor's file, locked while this process uses the actor
 }
 
-// release unlocks the actor for other commands.
+// release unlocks this producer or consumer, so that other test commands can run it.
 func (a *actor) release() { a.file.Close() }
 
-// errLocked means that another process holds the actor's lock.
+// errLocked means that another process is already running the producer or consumer.
 var errLocked = errors.New("another command is running this client")
 
-// workload returns the settings that all actors share. The timeouts suit a persistent
-// client whose target is on the same machine.
+// workload returns the settings that all producers and consumers share. The timeouts assume
+// a broker on the same machine.
 func workload() scenarios.Workload {
 	return scenarios.Workload{
 		Topic: topic, Tries: 4, Backoff: int64(100 * time.Millisecond), Timeout: int64(time.Second),
@@ -57,7 +57,7 @@ func workload() scenarios.Workload {
 }
 
 // newProducer creates a producer with random rate, concurrency and message sizes. Its
-// payloads are derived from its name, so a later incarnation can reproduce them.
+// payloads are derived from its name, so it can reproduce them after a restart.
 func (g *commandEnv) newProducer() (*actor, error) {
 	largest := oneOf(1, 100, 1<<10, 1<<12, 1<<16)
 	interval, pending := between(time.Millisecond, 20*time.Millisecond), oneOf(1, 2, 8)
@@ -86,8 +86,8 @@ func consumer(name, channel string, ready int, requeue int64, seed uint64) scena
 	return w
 }
 
-// orderedConsumer locks and returns the only consumer of the ordered channel. It fails with
-// errLocked while another process runs that consumer.
+// orderedConsumer locks and returns the only consumer of the channel named "ordered". It
+// fails with errLocked while another process runs that consumer.
 func (g *commandEnv) orderedConsumer() (*actor, error) {
 	const name = "consumer-" + ordered + "-1"
 	if err := g.write(name, consumer(name, ordered, maxReady, 100, 1)); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -96,7 +96,8 @@ func (g *commandEnv) orderedConsumer() (*actor, error) {
 	return g.take(name)
 }
 
-// newActor creates and locks an actor whose name is prefix plus the next unused number.
+// newActor creates and locks a producer or consumer. Its name is the prefix plus the next
+// unused number.
 func (g *commandEnv) newActor(prefix string, of func(name string, n uint64) scenarios.Workload) (*actor, error) {
 	names, err := g.names()
 	if err != nil {
@@ -120,7 +121,7 @@ func (g *commandEnv) newActor(prefix string, of func(name string, n uint64) scen
 		}
 		a, err := g.take(name)
 		if errors.Is(err, errLocked) {
-			continue // the drain's reconcile step locked the new actor first
+			continue // the final check, which repairs every client's history, locked this client first
 		}
 		return a, err
 	}
@@ -128,7 +129,8 @@ func (g *commandEnv) newActor(prefix string, of func(name string, n uint64) scen
 
 func (g *commandEnv) path(name string) string { return filepath.Join(g.State, "actors", name+".json") }
 
-// write atomically creates an actor's file. It fails with fs.ErrExist if the file exists.
+// write atomically creates the file that describes a producer or consumer. It fails with
+// fs.ErrExist if the file exists.
 func (g *commandEnv) write(name string, w scenarios.Workload) error {
 	content, err := json.Marshal(w)
 	if err != nil {
@@ -149,8 +151,8 @@ func (g *commandEnv) write(name string, w scenarios.Workload) error {
 	return nil
 }
 
-// take locks an actor and reads its plan. It fails with errLocked if the actor is already
-// locked.
+// take locks the named producer or consumer and reads its plan. It fails with errLocked if
+// another process holds the lock.
 func (g *commandEnv) take(name string) (*actor, error) {
 	file, err := os.Open(g.path(name))
 	if err != nil {
@@ -171,7 +173,7 @@ func (g *commandEnv) take(name string) (*actor, error) {
 	return a, nil
 }
 
-// read reads and validates an actor's file.
+// read reads and validates the file that describes a producer or consumer.
 func (g *commandEnv) read(name string) (scenarios.Workload, error) {
 	var w scenarios.Workload
 	info, err := os.Stat(g.path(name))
@@ -196,7 +198,7 @@ func (g *commandEnv) read(name string) (scenarios.Workload, error) {
 	return w, nil
 }
 
-// names returns the sorted names of all actors created so far.
+// names returns the sorted names of all producers and consumers created so far.
 func (g *commandEnv) names() ([]string, error) {
 	entries, err := os.ReadDir(filepath.Join(g.State, "actors"))
 	if err != nil {

@@ -76,7 +76,8 @@ func TestCommandNames(t *testing.T) {
 	}
 }
 
-// Concurrent commands get distinct actors, and the ordered channel has only one consumer.
+// Test commands that run concurrently never share a producer or consumer, and the channel
+// "ordered" has only one consumer.
 func TestActors(t *testing.T) {
 	g := newStage(t, Settings{})
 	var mu sync.Mutex
@@ -122,7 +123,8 @@ func TestActors(t *testing.T) {
 	}
 }
 
-// A malformed actor file causes an error that names the file.
+// A malformed description file of a producer or consumer causes an error that names the
+// file.
 func TestADamagedActor(t *testing.T) {
 	for _, c := range []struct{ content, want string }{
 		{"", "EOF"},
@@ -187,8 +189,8 @@ func TestHealth(t *testing.T) {
 	}
 }
 
-// A killed consumer gets an exit note just after its last line. A consumer that stopped
-// gracefully or never started gets none.
+// For a killed consumer, an exit event is added just after the last line of its history. No
+// event is added for a consumer that stopped gracefully or never started.
 func TestKilled(t *testing.T) {
 	g := newStage(t, Settings{})
 	for name, notes := range map[string][]string{
@@ -260,8 +262,8 @@ func TestSetupWithoutABroker(t *testing.T) {
 	}
 }
 
-// The checker's configuration covers every actor and, since the faults are unknown,
-// requires no quiet window.
+// The checker's configuration covers every producer and consumer. It requires no fault-free
+// period, because Antithesis does not reveal its faults.
 func TestTheCheckersConfig(t *testing.T) {
 	g := newStage(t, Settings{})
 	for _, recruit := range []func() (*actor, error){g.newProducer, g.newProducer, g.orderedConsumer, func() (*actor, error) { return g.newSharedConsumer(0) }} {

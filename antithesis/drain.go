@@ -14,14 +14,15 @@ import (
 	"pestle/run/client"
 )
 
-// maxSentinelSenders limits how many producers send their last message concurrently.
+// maxSentinelSenders limits how many producers send their end-of-run marker message
+// concurrently.
 const maxSentinelSenders = 8
 
 // drainer runs the final phase of a test: with faults stopped, every producer sends a last
 // message, and the consumers empty the channels.
 type drainer struct {
 	*commandEnv
-	notes   *stream.Writer             // history stream for the lines that the harness writes in other runs
+	notes   *stream.Writer             // history file for harness events, such as process exits
 	lastIDs map[string]string          // id of each producer's last message; "" if none was acknowledged yet
 	seen    map[string]map[string]bool // for each channel, the ids of last messages that it has delivered
 	follow  []*stream.Tail             // history streams of the running consumers
@@ -60,9 +61,9 @@ func (g *commandEnv) drain(ctx context.Context) (done bool, err error) {
 	return len(left) == 0, err
 }
 
-// reconcile completes every actor's history from its state file. It returns an exit note
-// for each actor that was killed, in time order. No actor may still be running; the
-// composer stops them before the final command.
+// reconcile restores the history lines that killed producers and consumers failed to write,
+// using their state files. It returns an exit event for each killed client, in time order.
+// No client may still be running; Antithesis stops them before the final command.
 func (g *commandEnv) reconcile(ctx context.Context) (dead []history.Event, err error) {
 	names, err := g.names()
 	if err != nil {
@@ -92,8 +93,8 @@ func (g *commandEnv) reconcile(ctx context.Context) (dead []history.Event, err e
 	return dead, nil
 }
 
-// killed returns an exit note if the actor's history shows no graceful stop. The note is
-// dated 1 ns after the actor's last line, so it precedes every consequence of the kill.
+// killed returns an exit event if the client's history shows no graceful stop. The event is
+// dated 1 ns after the client's last line, so it precedes every consequence of the kill.
 func (g *commandEnv) killed(name string) ([]history.Event, error) {
 	events, err := stream.ReadFile(g.history(name))
 	if err != nil {
@@ -112,8 +113,9 @@ func (g *commandEnv) killed(name string) ([]history.Event, error) {
 	return []history.Event{{T: last.T + 1, Ev: history.Note, What: history.NoteExited, Target: name, Text: "killed before it could stop gracefully"}}, nil
 }
 
-// newHarnessHistory creates a new history stream for this drain. Each drain needs its own,
-// because it writes backdated lines and timestamps within a stream must not decrease.
+// newHarnessHistory creates a new history file for harness events. Each call of drain needs
+// its own file, because it writes backdated events and timestamps within a file must not
+// decrease.
 func (g *commandEnv) newHarnessHistory() (*stream.Writer, error) {
 	for n := 1; ; n++ {
 		name := fmt.Sprintf("composer-%d", n)
@@ -162,7 +164,8 @@ func (d *drainer) loadLastMessages() error {
 	return nil
 }
 
-// lastOf reads the id of a producer's last acknowledged sentinel message into lastIDs.
+// lastOf stores in lastIDs the id of a producer's latest acknowledged end-of-run marker
+// message.
 func (d *drainer) lastOf(producer string) error {
 	tail, last := stream.NewTail(d.history(producer)), ""
 	_, err := d.drainTail(tail, func(e history.Event) {
@@ -225,9 +228,9 @@ func (d *drainer) whileConsuming(ctx context.Context) (left []string, err error)
 	return left, err
 }
 
-// sendSentinels makes a producer send a new last message if it has no acknowledged one, or if some
-// channel has not delivered it. The old one may be lost, and only a delivered last message
-// proves that nothing more will arrive.
+// sendSentinels makes a producer send a new end-of-run marker message if it has no
+// acknowledged one, or if some channel has not delivered it. The old marker may be lost,
+// and only a delivered marker proves that nothing more will arrive.
 func (d *drainer) sendSentinels(ctx context.Context) error {
 	var names []string
 	for name, last := range d.lastIDs {

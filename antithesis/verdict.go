@@ -14,8 +14,9 @@ import (
 	"pestle/scenarios"
 )
 
-// conclude drains the channels and checks the history. Both final commands call it, because
-// the composer runs only one of them in a timeline.
+// conclude consumes all remaining messages and checks the history. The eventually_ and
+// finally_ commands both call it, because Antithesis runs only one of them in a test
+// timeline.
 func (g *commandEnv) conclude(ctx context.Context) error {
 	done, err := g.drain(ctx)
 	if err != nil {
@@ -71,7 +72,8 @@ func (g *commandEnv) checkHistories() (checker.Verdict, error) {
 	return verdict, g.assert(verdict)
 }
 
-// assert writes the verdict's properties and claims to the assertion log.
+// assert writes the verdict's properties and reachability claims to the Antithesis
+// assertion log.
 func (g *commandEnv) assert(v checker.Verdict) error {
 	var errs []error
 	sdk.Judged(
@@ -82,8 +84,8 @@ func (g *commandEnv) assert(v checker.Verdict) error {
 	return errors.Join(errs...)
 }
 
-// config returns the checker's configuration. The composer does not reveal its faults, so
-// progress is not checked, and a property that requires exposure to a fault stays
+// config returns the checker's configuration. Antithesis does not reveal its faults, so
+// liveness is not checked, and a property that can pass only after a known fault stays
 // inconclusive. The checked properties must hold under any fault except clock faults.
 func (g *commandEnv) config() (checker.Config, error) {
 	names, err := g.names()

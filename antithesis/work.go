@@ -17,8 +17,9 @@ import (
 const (
 	pollEvery = 20 * time.Millisecond // interval between polls of a history file
 
-	// sentinelWithin is how long a producer tries to send its last message. After that the
-	// final drain sends it, because under faults no broker may respond.
+	// sentinelWithin is how long a producer tries to send its end-of-run marker message.
+	// Under faults no broker may respond; the final test command then sends the marker
+	// instead.
 	sentinelWithin = 10 * time.Second
 )
 
@@ -37,12 +38,12 @@ func (g *commandEnv) produce(ctx context.Context) error {
 	return g.assertions.Hit(produced, acked, map[string]any{"producer": a.name})
 }
 
-// publish runs a producer for the duration work, then waits up to bound for its last
+// publish runs a producer for the first duration, then waits up to the second for its final
 // message to be acknowledged. It reports whether that happened.
 func (g *commandEnv) publish(ctx context.Context, a *actor, work, bound time.Duration) (acked bool, err error) {
 	tail := stream.NewTail(g.history(a.name))
 	defer func() { err = errors.Join(err, tail.Close()) }()
-	if _, err := g.drainTail(tail, nil); err != nil { // skip the lines of earlier incarnations
+	if _, err := g.drainTail(tail, nil); err != nil { // skip the lines written before this producer's latest restart
 		return false, err
 	}
 	err = g.runActor(ctx, a, func(ctx context.Context, send func(string)) error {
@@ -91,8 +92,8 @@ func (g *commandEnv) consume(ctx context.Context) error {
 	return g.assertions.Hit(consumed, count > 0, map[string]any{"consumer": a.name, "messages": count})
 }
 
-// anyConsumer returns a consumer of a randomly chosen channel. It falls back to the shared
-// channel if the ordered channel's only consumer is in use.
+// anyConsumer returns a consumer of a randomly chosen channel. The channel "ordered" has
+// only one consumer; if that is in use, it falls back to the channel "shared".
 func (g *commandEnv) anyConsumer() (*actor, error) {
 	if oneOf(true, false) {
 		a, err := g.orderedConsumer()
@@ -103,8 +104,9 @@ func (g *commandEnv) anyConsumer() (*actor, error) {
 	return g.newSharedConsumer(oneOf[int64](0, 50, 200))
 }
 
-// runActor runs an actor's client until script returns, then stops it gracefully. The
-// script sends the control commands that the harness sends in other runs.
+// runActor runs a producer or consumer until the script returns, then stops it gracefully.
+// The script controls the client with the text commands that the harness sends outside
+// Antithesis.
 func (g *commandEnv) runActor(ctx context.Context, a *actor, script func(context.Context, func(string)) error) error {
 	system, err := catalog.Open(target.Target{Kind: target.Kinds()[0].Name})
 	if err != nil {
@@ -128,8 +130,8 @@ func (g *commandEnv) history(name string) string {
 	return filepath.Join(g.State, "history", name+".ndjson")
 }
 
-// drainTail passes the new events of a history to take, which may be nil, and returns their
-// number.
+// drainTail passes the new events of a history file to the callback, which may be nil, and
+// returns their number.
 func (g *commandEnv) drainTail(tail *stream.Tail, take func(history.Event)) (n int, err error) {
 	for {
 		events, err := tail.Read()
