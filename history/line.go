@@ -132,8 +132,8 @@ const keys = "seq t src ev id try topic channel consumer pos attempts size sum d
 // kinds lists the values of "ev" for error messages.
 const kinds = "attempt, ack, fail, unknown, consume, finish, requeue, touch, phase, fault, note"
 
-// One bit per key. The order matters: first the numbers that vary between lines, then the
-// strings that vary, then all other keys.
+// One bit per JSON key of a history line. The order matters: first the numbers that vary
+// between lines, then the strings that vary, then all other keys.
 const (
 	bitSeq = 1 << iota
 	bitT

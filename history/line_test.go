@@ -53,7 +53,7 @@ func TestParseLineTakesEquivalentJSON(t *testing.T) {
 func TestParseLineTakesNullsWholeFloatsAndOwnKeys(t *testing.T) {
 	const line = `{"seq":1.0,"t":1.700000000123456789e18,"src":"p","ev":"ack","id":null,"try":null,"size":0.0,"ref":300E-2,"x-host":"a","x-n":-1.5,"x-ok":true}`
 	var p Parser
-	for range 2 { // the second time, the parser knows the shape of the line
+	for range 2 { // the second pass takes the fast path, with the line's template cached
 		var got Event
 		if err := p.Parse([]byte(line), &got); err != nil || got != (Event{Seq: 1, T: 1700000000123456789, Src: "p", Ev: Ack, Ref: 3}) {
 			t.Errorf("got %+v, %v", got, err)

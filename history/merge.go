@@ -12,7 +12,7 @@ import (
 type Sequence struct {
 	last Event // Previous event; only T, Src and Seq are set.
 	any  bool
-	seqs map[string]uint64 // last Seq of the other sources
+	seqs map[string]uint64 // last Seq of each source other than the previous event's
 }
 
 // Check accepts e as the next event of the stream, or returns an error if it is out of
@@ -51,7 +51,7 @@ type mergeStream struct {
 	name  string
 	open  bool
 	order Sequence
-	queue []Event // Buffered events; those before head were already returned.
+	queue []Event // Buffered events; those before index head were already returned.
 	head  int
 }
 

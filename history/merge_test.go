@@ -10,11 +10,11 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The scripts are lines of
+// Each test case is a script with one command per line:
 //
-//	push a 10    stream a gets an event at time 10 (its lines count from 1)
+//	push a 10    add an event at time 10 to stream a (its Seq counts from 1)
 //	close a, reopen a
-//	pop          prints every event that may go, as a10, or nothing
+//	pop          list the events that the Merger releases, such as a10, if any
 func TestMerger(t *testing.T) {
 	for name, script := range map[string]string{
 		"an event waits for every open stream": `

@@ -29,7 +29,7 @@ const (
 	MomentDiskSynced     MomentCode = "disk-synced"
 	MomentSyncFinished   MomentCode = "sync-finished" // sets Moment.Token and Moment.Failed
 
-	// Fallback codes for moments that have no more specific code.
+	// Fallback codes for simulator events that have no more specific code.
 	MomentBrokerEvent  MomentCode = "broker-event"
 	MomentBrokerEffect MomentCode = "broker-effect"
 	MomentClientEvent  MomentCode = "client-event"

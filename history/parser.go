@@ -16,7 +16,7 @@ type Parser struct {
 	known     int     // Number of templates ever added.
 	lastMatch int     // Index of the template that matched last.
 
-	id, pos string          // Last parsed ID and position, reused because a finish repeats those of its consume.
+	id, pos string          // Last parsed message ID and position, cached because a finish event repeats those of the consume event.
 	block   strings.Builder // Shared backing memory of recently parsed strings.
 }
 
@@ -27,8 +27,8 @@ const (
 	blockSize = 1 << 10
 )
 
-// shape is a line template: the fixed text and the variable values that follow the leading
-// seq and t.
+// shape is a template for history lines that differ in only a few values. It describes the
+// rest of the line after the leading "seq" and "t" keys.
 type shape struct {
 	start  string // Fixed text before the first variable value.
 	values []value
@@ -67,8 +67,8 @@ func (p *Parser) Parse(line []byte, e *Event) error {
 	return nil
 }
 
-// shape returns the template of a parsed line. ok is false unless the line starts with seq
-// and t in the standard form.
+// shape returns the template of a parsed line. ok is false unless the line starts with the
+// keys "seq" and "t", spelled as AppendLine writes them.
 func (o *object) shape() (s shape, ok bool) {
 	if v := o.values; v[0].key != bitSeq || v[0].from != len(startSeq) || v[1].key != bitT || v[1].from-v[0].to != len(startT) {
 		return shape{}, false

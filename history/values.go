@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// number reads an integer in the range [0, most].
+// number reads an integer from 0 up to the given maximum.
 func (o *object) number(most uint64) (uint64, error) {
 	start := o.rest
 	token := o.numberToken()

@@ -66,7 +66,7 @@ type lineReader struct {
 	parser history.Parser
 }
 
-// read returns the next batch, reusing the memory of old.
+// read returns the next batch of events, reusing the memory of the given batch.
 func (r *lineReader) read(old batch) batch {
 	b := batch{events: old.events[:0], lines: old.lines[:0]}
 	for !r.ended && len(b.events) < batchSize {

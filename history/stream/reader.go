@@ -33,9 +33,9 @@ type Tail struct {
 func NewTail(path string) *Tail { return &Tail{path: path} }
 
 // Read returns the events of complete lines added since the last call. It may return only
-// some of them, so call it until it returns none. The events stay valid until the second
-// following call. A damaged or out-of-order line causes an error with the file and line
-// number, in this and every later call.
+// some of them, so call it until it returns none. The returned slice survives one more call
+// of Read and is overwritten by the call after that. A damaged or out-of-order line causes
+// an error with the file and line number, in this and every later call.
 func (t *Tail) Read() ([]history.Event, error) {
 	if t.file == nil {
 		file, err := os.Open(t.path)

@@ -96,9 +96,9 @@ func (s *Saved) Place() Place { return s.at }
 // Torn returns the locations of the truncated final lines that the latest Walk skipped.
 func (s *Saved) Torn() []Place { return s.torn }
 
-// Walk passes every event to do, in the order of history.Event.Before, and holds only
-// the next few events of each file in memory. It stops at the first error of do. A
-// damaged line is an error that names the file and line, unless it is a torn last line:
+// Walk passes every event to the callback, in the order of history.Event.Before, and stops
+// at the callback's first error. It holds only the next few events of each file in memory.
+// A damaged line is an error that names the file and line, unless it is a torn last line:
 // see Torn.
 func (s *Saved) Walk(do func(*history.Event) error) error {
 	s.torn = nil
@@ -142,11 +142,11 @@ type source struct {
 	path    string
 	batches <-chan batch
 	batch
-	t int64 // Time of the first event, copied because the events are in another CPU's cache.
+	t int64 // Time of the first event, copied here because reading the events parsed on another CPU misses the cache.
 }
 
-// refill takes the next batch of a source whose events are used up. The source stays
-// empty only at the end of its file.
+// refill fetches a file's next batch of events if the current one is used up. No events
+// remain only at the end of the file.
 func (s *Saved) refill(from *source) error {
 	if len(from.events) == 0 {
 		from.batch = <-from.batches

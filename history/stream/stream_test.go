@@ -252,7 +252,7 @@ func TestWalkEndsWithTheFirstError(t *testing.T) {
 	}
 	for _, src := range []string{"producer-1", "producer-2"} {
 		var lines []byte
-		for i := range int64(20_000) { // several chunks
+		for i := range int64(20_000) { // enough lines to need several reads
 			lines = history.AppendLine(lines, history.Event{Seq: uint64(i + 1), T: i, Src: src, Ev: history.Note, What: history.NoteTick})
 		}
 		if err := os.WriteFile(filepath.Join(run, "history", src+".ndjson"), lines, 0o600); err != nil {
