@@ -1,10 +1,10 @@
 package workload
 
-// Client speaks one system's protocol on behalf of a producer or consumer. It executes the
-// effects that involve the target, and reports the results as Events to the callback that
-// it was created with.
+// Client speaks one system's protocol on behalf of a producer or consumer. It performs the
+// actions that they request, such as a publish or a finish, and reports the results as
+// Events to the callback that it was created with.
 type Client interface {
-	// Carry starts executing an effect. It never blocks on the target.
+	// Carry starts performing a requested action. It never waits for the system under test.
 	Carry(e Effect)
 
 	// Stop asks the target to stop delivering. Deliveries already received can still be
@@ -12,9 +12,9 @@ type Client interface {
 	Stop()
 }
 
-// Limited is implemented by a Client that supports only some effects. A driver checks every
-// effect of a step before it writes the step's history, so that the history never records
-// an action that the client cannot perform.
+// Limited is implemented by a Client that cannot perform every kind of action. The caller
+// checks each action before recording it, so that the history never shows one that the
+// client cannot perform.
 type Limited interface {
 	// Check returns an error that wraps errors.ErrUnsupported if the client does not
 	// support e.
@@ -33,12 +33,12 @@ type ClientConfig struct {
 	Largest  int64    // the target's message size limit, in bytes; 0 means NSQ's default
 	Mute     bool     // disable heartbeats
 
-	MsgTimeout int64 // lease of a delivery; set by the consumer, or by the producer where leases are per message
+	MsgTimeout int64 // message timeout; set by the consumer, or by the producer in systems where each message carries its own
 
 	// The remaining fields apply only to consumers. Channel is empty for a producer.
 	Topic, Channel string
 	InFlight       int      // maximum unanswered deliveries per broker
-	Consumed       []string // positions received by earlier incarnations, in state file order
+	Consumed       []string // positions of the messages received before the last restart, in the order received
 	Once           bool     // at-most-once: finish each message before processing it, if the target supports that
 }
 

@@ -43,7 +43,8 @@ func TestProducerNumber(t *testing.T) {
 	}
 }
 
-// Other programs depend on the envelope's exact bytes. The expected checksum comes from:
+// Other programs depend on the exact bytes of an encoded message. The expected checksum
+// comes from:
 //
 //	printf '\0\0\0\14producer-1-7\0\0\0\6orders\0\0\0\0\0\0\0\5hello' | sha256sum
 func TestEnvelopeBytes(t *testing.T) {
@@ -181,8 +182,8 @@ func TestProducerState(t *testing.T) {
 	}
 }
 
-// A producer with Only set must attempt each listed counter in order. After the last one,
-// only a sentinel may follow.
+// A producer that is restricted to a list of message numbers (the Only field) must attempt
+// them in order. The only other message it may send is its end-of-run marker.
 func TestProducerStateWithCountersLeftOut(t *testing.T) {
 	only := Ranges{{2, 3}, {7, 7}}
 	for _, c := range []struct {
@@ -190,8 +191,8 @@ func TestProducerStateWithCountersLeftOut(t *testing.T) {
 		err      string
 	}{
 		{[]uint64{2, 3, 7, 8, 9}, ""},
-		{[]uint64{2, 3, 4}, ""}, // 4 is a sentinel, sent before 7 was due
-		{[]uint64{1}, ""},       // 1 is a sentinel, sent before any listed counter
+		{[]uint64{2, 3, 4}, ""}, // 4 is the end-of-run marker, sent before 7 was due
+		{[]uint64{1}, ""},       // 1 is the end-of-run marker, sent before any listed message
 		{[]uint64{3}, "line 1: attempt of producer-1-3, but the counter before it was 0"},
 		{[]uint64{2, 7}, "line 2: attempt of producer-1-7, but the counter before it was 2"},
 		{[]uint64{2, 3, 7, 9}, "line 4: attempt of producer-1-9, but the counter before it was 7"},

@@ -14,7 +14,7 @@ import (
 type ConsumerConfig struct {
 	ConsumerPlan
 	Topic      string
-	MsgTimeout int64 // lease of a delivery, in ns; required to forget, touch or answer late
+	MsgTimeout int64 // in-flight timeout of a delivery, in ns; required if the plan lets deliveries time out or touches them
 	Once       bool  // request at-most-once delivery, if the target supports it
 }
 
@@ -46,7 +46,7 @@ type Consumer struct {
 	recorder recorder
 	done     bool
 
-	forgetAgain int64 // earliest time to forget another delivery; the previous one has expired by then
+	forgetAgain int64 // earliest time to leave another delivery unanswered; the previous one has timed out by then
 	work
 }
 
@@ -70,8 +70,8 @@ func NewConsumer(cfg ConsumerConfig, resume Resume) (*Consumer, error) {
 	return &Consumer{cfg: cfg, resume: resume, work: newWork(cfg.ConsumerPlan, resume)}, nil
 }
 
-// Step handles one event and appends the resulting effects to fx. The time now is in
-// nanoseconds on the history's clock.
+// Step handles one event and appends the actions to perform to fx. The current time is in
+// nanoseconds, on the clock that the history uses.
 func (c *Consumer) Step(now int64, e Event, fx *Effects) {
 	if c.done {
 		return
@@ -159,9 +159,9 @@ func (c *Consumer) deliver(now int64, d Delivery, fx *Effects) {
 	}
 }
 
-// chosen reports whether a delivery is selected for the behaviour named by purpose, with a
-// probability of permille/1000. The choice depends only on the seed, the purpose, the
-// message id and, for redeliveries, the attempt number.
+// chosen decides, with a probability of permille/1000, whether a delivery gets a special
+// treatment such as a requeue. The choice depends only on the seed, the treatment's name
+// (purpose), the message id and, for redeliveries, the attempt number.
 func (c *Consumer) chosen(purpose, id string, attempts int, permille int64) bool {
 	if permille == 0 {
 		return false
@@ -179,7 +179,7 @@ func (c *Consumer) requeue(now, delay int64, line history.Event, token uint64, f
 }
 
 func (c *Consumer) forget(now int64, line history.Event, token uint64, fx *Effects) {
-	c.forgetAgain = now + 2*c.cfg.MsgTimeout // two leases, since the target needs time to handle the expiry
+	c.forgetAgain = now + 2*c.cfg.MsgTimeout // twice the timeout, since the broker needs time to handle the expiry
 	c.recorder.note(now, history.NoteForgot, line, fx)
 	fx.add(Effect{Kind: FxForget, Token: token})
 }

@@ -17,15 +17,14 @@ const (
 const longestName = 64
 
 const (
-	// Far is the minimum delay, in nanoseconds, of a far-deferred message. No run waits for
-	// such a message to become due.
+	// Far is the minimum delay, in nanoseconds, of a message that is deferred beyond the
+	// end of the run. No run waits for such a message to become due.
 	Far = 20 * 60 * 1_000_000_000
 
 	maxDeferral = 3 * Far // NSQ's default limit on deferral
 )
 
-// message generates the message with the given id. The result is the same in every
-// incarnation.
+// message generates the message with the given id. The result is the same after a restart.
 func (cfg ProducerConfig) message(id ID) Message {
 	lo, hi := cfg.MinSize, cfg.MaxSize
 	if cfg.EdgePermille > 0 {
@@ -41,9 +40,9 @@ func (cfg ProducerConfig) message(id ID) Message {
 	return Message{ID: id, Topic: cfg.Topic, Payload: Payload(cfg.Seed, id, lo, hi)}
 }
 
-// batchFillSize returns the payload size that brings id's batch exactly to the target's
-// size limit. It applies to the last message of some batches; for all other messages it
-// returns 0.
+// batchFillSize returns the payload size that makes the batch ending with this message
+// exactly as large as the broker allows. Only some batches are filled like this. It returns
+// 0 for all other messages.
 func (cfg ProducerConfig) batchFillSize(id ID) int {
 	if cfg.Largest == 0 || cfg.BatchPermille == 0 {
 		return 0
@@ -64,8 +63,8 @@ func (cfg ProducerConfig) batchFillSize(id ID) int {
 // size prefixes.
 func (cfg ProducerConfig) largestBatch() int { return int(cmp.Or(cfg.Largest, maxBatch)) - 4 }
 
-// envelopeOverhead returns the number of bytes that the envelope adds to the payload of
-// message id.
+// envelopeOverhead returns the size in bytes of the header (id, checksum and lengths) in
+// front of a message's payload.
 func envelopeOverhead(id ID) int { return envelopeFixed + len(id.String()) }
 
 // deferral returns the delivery delay for message id if it is sent at time now, or 0 if the
@@ -86,9 +85,10 @@ func (cfg ProducerConfig) deferral(id ID, now int64) int64 {
 	return delay
 }
 
-// lastOfBatch returns the last counter of the batch that contains first, or first itself if
-// that message is sent alone. Counters are divided into blocks of BatchMax, and a batch
-// always starts a block, so batch boundaries do not change when messages are left out.
+// lastOfBatch returns the number of the last message in the given message's batch, or the
+// same number if the message is sent alone. Message numbers are divided into blocks of
+// BatchMax, and a batch always starts a block. Leaving messages out therefore does not move
+// batch boundaries.
 func (cfg ProducerConfig) lastOfBatch(first uint64) uint64 {
 	if cfg.BatchPermille == 0 {
 		return first
@@ -101,8 +101,8 @@ func (cfg ProducerConfig) lastOfBatch(first uint64) uint64 {
 	return max(first, from-1+uint64(s.Between(2, cfg.BatchMax)))
 }
 
-// blockStart returns the first counter of the block of BatchMax counters that contains
-// counter.
+// blockStart divides message numbers into blocks of BatchMax, and returns the first number
+// of the block that contains the given one.
 func (cfg ProducerConfig) blockStart(counter uint64) uint64 {
 	length := uint64(cfg.BatchMax)
 	return (counter-1)/length*length + 1

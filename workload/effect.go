@@ -5,8 +5,8 @@ import "pestle/history"
 // EventKind is the type of an Event. It determines which fields are set.
 type EventKind uint8
 
-// The events that a driver passes to a machine. Each Send gets exactly one EvAck, EvFail or
-// EvUnknown. After an EvUnknown, the target's late response may still arrive as one more
+// The inputs of a Producer or Consumer. Each Send gets exactly one EvAck, EvFail or
+// EvUnknown. After an EvUnknown, the broker's late response may still arrive as one more
 // EvAck or EvFail.
 const (
 	EvStart        EventKind = iota + 1 // the process has started
@@ -19,8 +19,8 @@ const (
 	EvCommitted                         // consumer: the target committed Position, so all earlier messages of that partition are finished
 	EvConnected                         // connected to the broker named Target
 	EvDisconnected                      // the connection to the broker named Target was lost; Text says why
-	EvSilence                           // producer: start no messages before Until, except one at the midpoint
-	EvDrain                             // start no more regular messages; a producer then sends its final sentinel message
+	EvSilence                           // producer: send no new messages before Event.Until, except one halfway through
+	EvDrain                             // the run is ending: send no more regular messages; a producer then sends its end-of-run marker
 	EvStop                              // stop gracefully
 )
 
@@ -55,9 +55,9 @@ type Delivery struct {
 // EffectKind is the type of an Effect. It determines which fields are set.
 type EffectKind uint8
 
-// The effects that a machine requests. A driver must execute them in order, completing each
-// before it starts the next. If one fails, the process must exit without executing the
-// rest.
+// The actions that a Producer or Consumer requests. The caller must perform them in order,
+// completing each before it starts the next. If one fails, the process must exit without
+// performing the rest.
 const (
 	FxState   EffectKind = iota + 1 // append Line to the state file
 	FxHistory                       // append History to the history file
@@ -66,13 +66,13 @@ const (
 	FxAside                         // publish a small, untracked message to Topic
 	FxFinish                        // finish (acknowledge) the delivery identified by Token
 	FxRequeue                       // requeue the delivery identified by Token, for redelivery after Delay
-	FxTouch                         // extend the lease of the delivery identified by Token
-	FxForget                        // never answer the delivery identified by Token, so that its lease expires
+	FxTouch                         // reset the timeout of the delivery identified by Token (NSQ's TOUCH)
+	FxForget                        // never answer the delivery identified by Token, so that it times out
 	FxHangUp                        // close the connection of delivery Token without answering its deliveries, then reconnect
 	FxReady                         // allow Count deliveries in flight from each broker (NSQ's RDY)
 	FxPause                         // stop reading from the target until Deadline
-	FxLeave                         // unsubscribe but keep reading; resubscribe at Deadline, with the Count of the next FxReady
-	FxDone                          // the machine has stopped
+	FxLeave                         // unsubscribe but keep reading; resubscribe at Deadline, with the next RDY count requested
+	FxDone                          // the producer or consumer has stopped
 )
 
 // Mistakes is the number of kinds of invalid publish that FxMistake can request: an invalid
@@ -100,7 +100,8 @@ type Send struct {
 	Body []byte
 }
 
-// Effects collects the effects of one or more Step calls. Drivers reuse it between steps.
+// Effects collects the actions that a Producer or Consumer requests in one or more Step
+// calls. The caller reuses it between calls.
 type Effects struct{ List []Effect }
 
 // Reset empties the list and keeps its memory.
@@ -108,12 +109,12 @@ func (fx *Effects) Reset() { fx.List = fx.List[:0] }
 
 func (fx *Effects) add(e Effect) { fx.List = append(fx.List, e) }
 
-// tickAfter is the longest time, in ns, that a machine goes without writing a history line.
-// Merging the histories waits for the slowest client, so an idle client must write a tick
-// well within 250 ms.
+// tickAfter is the longest time, in ns, that a client goes without writing a history line.
+// Merging the histories waits for the slowest client, so an idle client must write a
+// heartbeat line well within 250 ms.
 const tickAfter = 200_000_000
 
-// recorder emits a machine's history events and tracks when the next tick is due.
+// recorder emits a client's history events and tracks when its next idle heartbeat is due.
 type recorder struct{ last int64 }
 
 func (p *recorder) write(now int64, e history.Event, fx *Effects) {

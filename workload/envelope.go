@@ -10,7 +10,7 @@ import (
 const (
 	envelopeMagic   = "PSTL"
 	envelopeVersion = 1
-	envelopeFixed   = len(envelopeMagic) + 1 + 1 + sha256.Size + 4 // envelope size, excluding the id and the payload
+	envelopeFixed   = len(envelopeMagic) + 1 + 1 + sha256.Size + 4 // size of an encoded message without its id and payload
 )
 
 // MaxPayload is the largest payload in bytes that an envelope may carry.
@@ -42,8 +42,9 @@ func (m Message) Sum() Sum {
 	return Sum(h.Sum(nil))
 }
 
-// Encode returns m's envelope and checksum. It panics if the payload is longer than
-// MaxPayload, which cannot happen with a valid ProducerConfig.
+// Encode returns the message body to publish (a header and the payload) and m's checksum.
+// It panics if the payload is longer than MaxPayload, which cannot happen with a valid
+// ProducerConfig.
 func (m Message) Encode() ([]byte, Sum) {
 	if len(m.Payload) > MaxPayload {
 		panic(fmt.Sprintf("workload: payload of %d bytes is longer than %d", len(m.Payload), MaxPayload))
@@ -58,9 +59,9 @@ func (m Message) Encode() ([]byte, Sum) {
 	return append(body, m.Payload...), sum
 }
 
-// Decode parses the envelope of a message that was received from topic with key. The
-// returned payload aliases body. If the id is readable but the rest is damaged, Decode
-// returns both an error and a message with that unverified id.
+// Decode parses a message body that was received with the given topic and key. The returned
+// payload aliases body. If the id is readable but the rest is damaged, Decode returns both
+// an error and a message with that unverified id.
 func Decode(topic, key string, body []byte) (Message, Sum, error) {
 	m := Message{Topic: topic, Key: key}
 	if len(body) < envelopeFixed || string(body[:4]) != envelopeMagic {

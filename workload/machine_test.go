@@ -17,9 +17,9 @@ type stepper interface {
 
 const ms = 1_000_000
 
-// transcript runs a script against a machine and returns a record of its effects. Each step
-// of a script is one line, "<ms> <event> [arguments]". Lines that start with a space are
-// the expected effects:
+// transcript runs a script against a producer or consumer and returns the actions that it
+// requested, as text. Each step of a script is one line, "<ms> <event> [arguments]". Lines
+// that start with a space are the expected actions:
 //
 //	state <line>      history <ev or note> …      send <id> try <n> by <ms>
 //	finish <token>    requeue <token> after <ms>  forget <token>    done

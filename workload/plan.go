@@ -19,8 +19,9 @@ type ProducerPlan struct {
 	DeferTogether int64 `json:"defer_together,omitempty"`
 	// FarPermille is how many messages per thousand are deferred beyond the end of the run.
 	FarPermille int64 `json:"far_permille,omitempty"`
-	// BatchPermille is the chance, per thousand, that a block of BatchMax messages starts
-	// with a batch of 2 to BatchMax messages. Batches are never deferred.
+	// BatchPermille controls how often messages are batched. Of every thousand groups of
+	// BatchMax consecutive messages, this many start with a batch of 2 to BatchMax
+	// messages. Batches are never deferred.
 	BatchPermille int64 `json:"batch_permille,omitempty"`
 	BatchMax      int64 `json:"batch_max,omitempty"`
 	// EdgePermille is how many payloads per thousand have an edge-case size: 0 bytes, 1
@@ -37,10 +38,9 @@ type ProducerPlan struct {
 	// MistakePermille is how many publishes per thousand are immediately followed, on the
 	// same connection, by an invalid publish that the target must reject.
 	MistakePermille int64 `json:"mistake_permille,omitempty"`
-	// Only, if set, lists the message counters to send, in ascending order. Other counters
-	// are skipped but keep their time slots, so each remaining message keeps its counter
-	// and start time. Nil sends all messages; an empty list sends only the final sentinel
-	// message.
+	// Only, if set, restricts the producer to the listed message numbers, in ascending
+	// order. The remaining messages keep their numbers and send times. Nil sends all
+	// messages; an empty list sends only the end-of-run marker message.
 	Only Ranges `json:"only,omitzero"`
 }
 
@@ -61,8 +61,8 @@ type ConsumerPlan struct {
 	RequeueDelay int64 `json:"requeue_delay"`
 	// ForgetPermille is how many deliveries per thousand are never answered.
 	ForgetPermille int64 `json:"forget_permille,omitempty"`
-	// Again is how many deliveries of the same message may be requeued or forgotten. If 0,
-	// only the first may.
+	// Again is how many deliveries of the same message may be requeued or left to time out.
+	// If it is 0, only the first delivery may.
 	Again int `json:"again,omitempty"`
 	// Seed seeds every random choice, combined with the message id where there is one.
 	Seed uint64 `json:"seed"`
@@ -75,11 +75,11 @@ type ConsumerPlan struct {
 	WorkPermille int64 `json:"work_permille,omitempty"`
 	// WorkMax is the longest delay of a delivery selected by WorkPermille.
 	WorkMax int64 `json:"work_max,omitempty"`
-	// TouchPermille is how many deliveries per thousand are held for longer than one lease,
-	// which the consumer extends in time. Only one is held at a time.
+	// TouchPermille is how many deliveries per thousand are held for longer than the
+	// message timeout and kept alive with TOUCH. Only one is held at a time.
 	TouchPermille int64 `json:"touch_permille,omitempty"`
-	// LatePermille is how many deliveries per thousand are answered around or after the
-	// expiry of their lease. Half are finished and half are requeued.
+	// LatePermille is how many deliveries per thousand are answered around the time that
+	// they time out, or later. Half are finished and half are requeued.
 	LatePermille int64 `json:"late_permille,omitempty"`
 
 	// ReadyEvery is the longest time between random changes of the RDY count, which ranges

@@ -10,7 +10,7 @@ import (
 
 const (
 	maxRetryPause    = 60_000_000_000 // upper limit of the retry backoff, in ns
-	maxSentinelPause = 500_000_000    // upper limit of the backoff between sentinel messages, in ns
+	maxSentinelPause = 500_000_000    // upper limit of the backoff between attempts to send the end-of-run marker, in ns
 
 	millisecond = 1_000_000 // in ns; NSQ's deferrals have millisecond resolution
 )
@@ -21,16 +21,16 @@ type ProducerConfig struct {
 	ProducerPlan
 	Topic      string
 	Channels   []string // the topic's channels; only passed on to the protocol client
-	MsgTimeout int64    // lease of a delivery; only passed on to the protocol client
+	MsgTimeout int64    // message timeout; only passed on to the protocol client
 	Tries      int      // maximum attempts per message, ≥ 1; 1 gives at-most-once publishing
 	Backoff    int64    // delay before the first retry, ≥ 1; doubles with each retry, up to a minute
 	Timeout    int64    // time limit of one attempt, ≥ 1; after it the outcome is unknown
 }
 
-// Resume is the state that a restarted process inherits from its earlier incarnations.
+// Resume is the state that a restarted client process recovers from its files.
 type Resume struct {
-	Incarnation int    // number of this incarnation, starting at 1
-	Highest     uint64 // producer: the highest counter in the state file
+	Incarnation int    // how many times the process has started, including this time
+	Highest     uint64 // for a producer, the highest message number in its state file
 }
 
 // Producer is the state machine of a producer. It starts a numbered message every Interval,
@@ -62,11 +62,11 @@ type Producer struct {
 
 	highest   uint64
 	open      []*outgoing // unresolved messages, sorted by counter
-	acked     Ranges      // counters acked during this incarnation
+	acked     Ranges      // numbers of the messages acked since the process started
 	nextStart int64
 	silent    silence
 	phase     producerPhase
-	pause     int64 // current backoff between sentinel messages
+	pause     int64 // current backoff between attempts to send the end-of-run marker
 	sentinel  int64 // earliest time to send the next sentinel (end-of-run marker) message
 }
 
@@ -76,8 +76,8 @@ const (
 	producing   producerPhase = iota
 	draining                  // waiting for the pending messages to be resolved
 	duplicating               // waiting for the deliberately duplicated message to be resolved
-	sealing                   // sending sentinel messages until one is acked
-	sealed                    // a sentinel was acked; waiting for EvStop
+	sealing                   // sending end-of-run marker messages until one is acked
+	sealed                    // an end-of-run marker was acked; waiting for EvStop
 	stopping                  // waiting for the attempts in flight before stopping
 	stopped
 )
@@ -92,7 +92,7 @@ type outgoing struct {
 	sum     string
 	size    int
 	delay   int64  // delivery delay of a deferred message; 0 if not deferred
-	batch   uint64 // first counter of the message's batch
+	batch   uint64 // number of the first message in this message's batch
 }
 
 // NewProducer returns a Producer whose first event must be EvStart. If cfg is invalid, the
@@ -134,8 +134,8 @@ func NewProducer(cfg ProducerConfig, resume Resume) (*Producer, error) {
 	return &Producer{cfg: cfg, number: number, resume: resume, highest: resume.Highest}, nil
 }
 
-// Step handles one event and appends the resulting effects to fx. The time now is in
-// nanoseconds on the history's clock.
+// Step handles one event and appends the actions to perform to fx. The current time is in
+// nanoseconds, on the clock that the history uses.
 func (p *Producer) Step(now int64, e Event, fx *Effects) {
 	if p.phase == stopped {
 		return
@@ -257,7 +257,7 @@ func (p *Producer) startNext(now int64, fx *Effects) {
 	if s := random.New(p.cfg.Seed, "mistake", batch[0].id.String()); p.phase == producing && s.Permille(p.cfg.MistakePermille) {
 		kinds := int64(Mistakes)
 		if p.cfg.Largest == 0 {
-			kinds-- // skip the oversized message: at NSQ's default limit it is slow to send
+			kinds-- // never test an oversized publish at NSQ's default limit, where it is slow to send
 		}
 		p.recorder.note(now, history.NoteMistake, history.Event{}, fx)
 		fx.add(Effect{Kind: FxMistake, Topic: p.cfg.Topic, Count: int(s.Below(kinds))})
@@ -299,7 +299,7 @@ func (p *Producer) send(now int64, batch []*outgoing, fx *Effects) {
 	var sends []Send
 	number := 0
 	if len(batch) > 1 {
-		number = int(batch[0].id.Counter)<<8 | (batch[0].try+1)&0xff // batch number, distinct for each request, even across incarnations
+		number = int(batch[0].id.Counter)<<8 | (batch[0].try+1)&0xff // batch number, distinct for each request, even across restarts
 	}
 	for _, m := range batch {
 		m.try++
@@ -352,7 +352,8 @@ func (p *Producer) handleOutcome(now int64, e Event, fx *Effects) {
 	}
 }
 
-// wasSent reports whether this incarnation sent the attempt that e refers to.
+// wasSent reports whether the attempt that e refers to was sent since the process last
+// started.
 func (p *Producer) wasSent(e Event, m *outgoing) bool {
 	return e.ID.Producer == p.number && e.ID.Counter > p.resume.Highest && e.ID.Counter <= p.highest &&
 		(m == nil || e.Try <= m.try)

@@ -541,7 +541,7 @@ func TestRetryPauseDoublesUpToAMinute(t *testing.T) {
 	}
 }
 
-// The attempt event in the history describes the same message as the envelope that is sent.
+// The attempt event in the history describes the same message as the bytes that are sent.
 func TestProducerAttemptDescribesWhatIsSent(t *testing.T) {
 	p, err := NewProducer(producerConfig(), Resume{Incarnation: 1})
 	if err != nil {
@@ -667,7 +667,7 @@ func TestNewProducerNamesTheField(t *testing.T) {
 }
 
 // simulate drives a producer through n deadlines, with random responses derived from seed,
-// and returns a hash of all its effects.
+// and returns a hash of all the actions that it requested.
 func simulate(t *testing.T, seed uint64, n int) uint64 {
 	t.Helper()
 	p, err := NewProducer(producerConfig(), Resume{Incarnation: 1})
@@ -768,7 +768,7 @@ func TestMistakes(t *testing.T) {
 			case FxSend:
 				sends++
 			case FxMistake:
-				if fx.List[i-2].Kind != FxSend { // fx.List[i-1] is the mistake's own history note
+				if fx.List[i-2].Kind != FxSend { // fx.List[i-1] records the invalid publish in the history
 					t.Fatalf("at %d a mistake follows nothing that was sent", now)
 				}
 				ways[e.Count]++

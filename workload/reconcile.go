@@ -21,10 +21,10 @@ func (c *Contradiction) Error() string {
 	return fmt.Sprintf("state line %d and history line %d: %s", c.StateLine, c.HistoryLine, c.Text)
 }
 
-// MissingFromProducer compares a producer's state file with its history. It returns the
-// events that are missing from the history because the process was killed between the two
-// writes. The history writer fills in Seq, Src and T, so a rebuilt event can only appear
-// later than it really happened. A *Contradiction error indicates a bug in the harness.
+// MissingFromProducer returns the events that a producer wrote to its state file but,
+// because it was killed, not to its history. The history writer fills in Seq, Src and T, so
+// a restored event can only appear later than it really happened. A *Contradiction error
+// indicates a bug in the harness.
 func MissingFromProducer(cfg ProducerConfig, state []ProducerLine, events []history.Event) ([]history.Event, error) {
 	tries := make(map[ID]int)
 	rebuild := func(l ProducerLine) history.Event {
@@ -39,7 +39,7 @@ func MissingFromProducer(cfg ProducerConfig, state []ProducerLine, events []hist
 	acked := make(map[string]bool)
 	lacking, err := missing(state, events, rebuild,
 		func(e history.Event) bool {
-			first := e.Ev == history.Ack && !acked[e.ID] // only the first ack of an id has a state line
+			first := e.Ev == history.Ack && !acked[e.ID] // the state file records only the first ack of a message
 			acked[e.ID] = acked[e.ID] || first
 			return first || e.Ev == history.Attempt
 		},
@@ -54,9 +54,9 @@ func MissingFromProducer(cfg ProducerConfig, state []ProducerLine, events []hist
 	return lacking, err
 }
 
-// lastUnanswered returns the latest attempt of id that did not definitely fail. A rebuilt
-// ack is attributed to that attempt, since an ack can arrive late, after a later attempt
-// has failed.
+// lastUnanswered returns the latest attempt to send a message that did not definitely fail.
+// An ack restored from the state file is attributed to that attempt, since an ack can
+// arrive after a later attempt has failed.
 func lastUnanswered(events []history.Event, id string, tries int) int {
 	for try := tries; try > 1; try-- {
 		if !slices.ContainsFunc(events, func(e history.Event) bool { return e.ID == id && e.Try == try && e.Ev == history.Fail }) {
@@ -78,8 +78,8 @@ func MissingFromConsumer(cfg ConsumerConfig, state []ConsumerLine, events []hist
 		func(want, have history.Event) bool { return want.ID == have.ID && want.Pos == have.Pos })
 }
 
-// missing matches the recorded events to the state lines, in order. Every event must have a
-// state line. It returns events rebuilt from the state lines that are left over.
+// missing pairs a client's history events with the lines of its state file, in order. Every
+// event must have a line. It returns events rebuilt from the lines that are left over.
 func missing[Line any](state []Line, events []history.Event, rebuild func(Line) history.Event,
 	recorded func(history.Event) bool, same func(want, have history.Event) bool) ([]history.Event, error) {
 	next := 0

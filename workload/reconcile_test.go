@@ -44,8 +44,8 @@ func (d *disk) append(e history.Event) {
 	d.history = history.AppendLine(d.history, e)
 }
 
-// killer simulates a kill. It allows a number of effects and interrupts the next one, so
-// that a line is torn or a message is never sent.
+// killer simulates a kill. It lets a client perform a number of actions and interrupts the
+// next one, so that a line is torn or a message is never sent.
 type killer struct{ left int }
 
 var errKilled = errors.New("killed")
@@ -102,9 +102,9 @@ func reconcileProducer(t *testing.T, d *disk) Resume {
 	return Resume{Incarnation: Incarnations(events) + 1, Highest: state.Highest}
 }
 
-// A producer is killed at each possible effect, over several incarnations. Afterwards the
-// state file and the history agree, no counter was used for two messages, and every message
-// sent appears in both files.
+// A producer is killed during each of its writes and sends in turn, and restarted several
+// times. Afterwards its state file and its history agree, no id was used for two messages,
+// and every message sent appears in both files.
 func TestProducerKilledAtEveryEffect(t *testing.T) {
 	for after := range 60 {
 		d := &disk{name: "producer-1"}
@@ -138,7 +138,7 @@ func TestProducerKilledAtEveryEffect(t *testing.T) {
 	}
 }
 
-// runProducer runs one incarnation until it is killed or reaches its step limit.
+// runProducer runs a producer until it is killed or reaches its step limit.
 func runProducer(t *testing.T, d *disk, resume Resume, k *killer, sent func(Send)) {
 	t.Helper()
 	p, err := NewProducer(producerConfig(), resume)
@@ -176,8 +176,8 @@ func runProducer(t *testing.T, d *disk, resume Resume, k *killer, sent func(Send
 	}
 }
 
-// checkProducerFiles checks that every attempt and ack appears in both files in the same
-// order, with attempts numbered from 1.
+// checkProducerFiles checks that the state file and the history have the same attempts and
+// acks in the same order, with attempts numbered from 1.
 func checkProducerFiles(t *testing.T, d *disk) {
 	t.Helper()
 	lines, err := ParseProducerLines(d.state)
@@ -207,8 +207,8 @@ func checkProducerFiles(t *testing.T, d *disk) {
 	}
 }
 
-// A consumer is killed at each possible effect. Afterwards the state file and the history
-// agree, and every finished message appears in both.
+// A consumer is killed during each of its writes and responses in turn. Afterwards its
+// state file and its history agree, and every finished message appears in both.
 func TestConsumerKilledAtEveryEffect(t *testing.T) {
 	for after := range 30 {
 		d := &disk{name: "consumer-shared-1"}
@@ -271,8 +271,8 @@ func reconcileConsumer(t *testing.T, d *disk) []ConsumerLine {
 	return lines
 }
 
-// Rebuilt events equal the lost ones, except for fields that the state file does not
-// record.
+// History events that are restored from a client's state file equal the ones lost in the
+// kill, except for fields that the state file does not record.
 func TestMissing(t *testing.T) {
 	m := producerConfig().message(ID{1, 1})
 	attempt := history.Event{Ev: history.Attempt, ID: "producer-1-1", Try: 1, Topic: "orders", Size: len(m.Payload), Sum: m.Sum().String()}

@@ -4,8 +4,8 @@ import "pestle/history"
 
 // Machine is a Producer or a Consumer.
 type Machine interface {
-	// Step handles one event and appends the resulting effects to fx. The time now is in
-	// nanoseconds on the history's clock.
+	// Step handles one event and appends the actions to perform to fx. The current time is
+	// in nanoseconds, on the clock that the history uses.
 	Step(now int64, e Event, fx *Effects)
 
 	// NextDeadline returns when the next EvTimer is due, or false once the machine has
@@ -15,8 +15,8 @@ type Machine interface {
 
 // Config is a ProducerConfig or a ConsumerConfig.
 type Config interface {
-	// Resume takes the state file's contents and the past history of a process. It returns
-	// the machine for the next incarnation, and the events that are missing from the
+	// Resume recovers a restarted client from its state file and its history so far. It
+	// returns the client's state machine, and the events that a kill kept out of the
 	// history.
 	Resume(state []byte, past []history.Event) (Machine, []history.Event, error)
 
@@ -47,7 +47,7 @@ func (cfg ProducerConfig) Resume(state []byte, past []history.Event) (Machine, [
 	return p, lacking, err
 }
 
-// Resume implements [Config]. It returns the Consumer for the next incarnation.
+// Resume implements [Config]. It returns the Consumer for a restarted process.
 func (cfg ConsumerConfig) Resume(state []byte, past []history.Event) (Machine, []history.Event, error) {
 	lines, err := ParseConsumerLines(state)
 	if err != nil {

@@ -20,8 +20,8 @@ func (r Ranges) following(counter uint64) (uint64, bool) {
 	return 0, false
 }
 
-// scheduleNext adjusts the next message's counter and start time. It skips the counters
-// that Only excludes, and postpones a start that falls within a silence.
+// scheduleNext adjusts the next message's number and send time. It skips the messages that
+// the plan excludes, and postpones a send that falls within a requested pause.
 func (p *Producer) scheduleNext() {
 	p.skipExcluded()
 	if p.nextStart != forever {
@@ -33,9 +33,9 @@ func (p *Producer) scheduleNext() {
 // midpoint. It exposes targets that leave work undone until later traffic triggers it.
 type silence struct{ from, until int64 }
 
-// adjustStart returns the start time for a message due at t. A start within the silence
-// moves to its end, or to its midpoint if alone is true, which it is for exactly one
-// producer.
+// adjustStart returns the send time for a message due at t. A send that falls within the
+// pause moves to its end. One producer, for which the bool argument is true, sends at the
+// pause's midpoint instead.
 func (s silence) adjustStart(t int64, alone bool) int64 {
 	middle := s.from + (s.until-s.from)/2
 	switch {
@@ -47,8 +47,9 @@ func (s silence) adjustStart(t int64, alone bool) int64 {
 	return s.until
 }
 
-// skipExcluded skips the counters that Only excludes. Each skipped counter still takes up
-// one Interval, so the remaining messages keep their counters and start times.
+// skipExcluded skips the messages that are not in the plan's Only list. Each skipped
+// message still takes up one send interval, so the others keep their numbers and send
+// times.
 func (p *Producer) skipExcluded() {
 	next, ok := p.cfg.Only.following(p.highest)
 	if !ok {

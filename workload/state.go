@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// MaxStateLine is the longest state line in bytes, its newline included.
+// MaxStateLine is the maximum length in bytes of a line in a client's state file, including
+// the newline.
 const MaxStateLine = 256
 
 const (
@@ -119,9 +120,9 @@ type ProducerState struct {
 	Open    []ID   // messages attempted but not acked, in ascending order
 }
 
-// ReplayProducer summarises the state lines of producer n, which sends the counters in
-// only, or all counters if only is nil. If such a producer cannot have written a line, it
-// returns an error with the line number.
+// ReplayProducer summarises the state file of producer n. The second argument lists the
+// message numbers that the producer may send; nil means all. If such a producer cannot have
+// written a line, the error has the line number.
 func ReplayProducer(n int, only Ranges, lines []ProducerLine) (ProducerState, error) {
 	var s ProducerState
 	for i, l := range lines {
@@ -136,7 +137,7 @@ func (s *ProducerState) add(n int, only Ranges, l ProducerLine) error {
 	c := l.ID.Counter
 	next, some := only.following(s.Highest)
 	if !some {
-		next = s.Highest + 1 // only is exhausted, so the next message can only be a sentinel
+		next = s.Highest + 1 // all listed messages were sent, so the next one must be the end-of-run marker
 	}
 	at, open := slices.BinarySearchFunc(s.Open, l.ID, ID.Compare)
 	switch {

@@ -8,17 +8,17 @@ import (
 )
 
 // LongestWork is the longest time that a consumer holds a delivery, as a multiple of the
-// lease (the message timeout).
+// message timeout.
 const LongestWork = 3
 
 // work holds a consumer's scheduled actions: deliveries to answer later, changes of its RDY
 // count (NSQ's in-flight limit), and pauses in reading.
 type work struct {
 	plan ConsumerPlan
-	rng  *random.Stream // PRNG, seeded separately for each incarnation
+	rng  *random.Stream // PRNG, seeded differently after each restart
 	held []heldDelivery
 
-	touchAgain int64 // earliest time to hold another delivery past its lease
+	touchAgain int64 // earliest time to hold another delivery for longer than the message timeout
 	readyAt    int64 // time of the next change of the RDY count
 	ready      int64 // current RDY count
 	breakAt    int64 // start of the next break, in which the consumer accepts no deliveries
@@ -30,7 +30,7 @@ type heldDelivery struct {
 	token   uint64
 	line    history.Event
 	until   int64 // when to answer the delivery
-	every   int64 // interval between touches (lease extensions); 0 for none
+	every   int64 // interval between TOUCH commands; 0 for none
 	touch   int64 // when the next touch is due
 	requeue bool  // requeue the delivery instead of finishing it
 	abandon bool  // never answer the delivery
@@ -56,28 +56,29 @@ func (w *work) begin(now int64) {
 	}
 }
 
-// hold schedules a delivery to be finished after a random delay of up to most nanoseconds.
+// hold schedules a delivery to be finished after a random delay, up to the given maximum in
+// ns.
 func (w *work) hold(now, most int64, line history.Event, token uint64) {
 	w.held = append(w.held, heldDelivery{token: token, line: line, until: now + w.rng.Below(most+1)})
 }
 
-// holdWithTouches holds a delivery for 1.5 to LongestWork leases, and touches it at a
-// random interval shorter than the lease. A quarter of first deliveries are then abandoned
-// instead of finished, to simulate a stuck worker. It returns the time at which the
-// delivery is no longer in flight.
+// holdWithTouches simulates slow processing. It holds a delivery for 1.5 to LongestWork
+// times the message timeout (lease), and touches it often enough to keep it alive. A
+// quarter of first deliveries are then never answered, as if the worker were stuck. It
+// returns the time at which the delivery is no longer in flight.
 func (w *work) holdWithTouches(now, lease int64, first bool, line history.Event, token uint64) (until int64) {
 	k := heldDelivery{token: token, line: line, until: now + w.rng.Between(lease*3/2, LongestWork*lease), every: w.rng.Between(lease/4, lease*3/4)}
 	k.touch, k.abandon = now+k.every, w.rng.Below(4) == 0 && first
 	w.held = append(w.held, k)
 	if k.abandon {
-		return k.until + 2*lease // allow time for the lease to expire, as Consumer.forget does
+		return k.until + 2*lease // allow time for the broker to time the delivery out
 	}
 	return k.until
 }
 
-// holdPastLease schedules a delivery to be finished or requeued around the time its lease
-// expires, or later. It touches the delivery only shortly before that, which is usually too
-// late. It returns the time of the answer.
+// holdPastLease schedules a delivery to be finished or requeued around the time that it
+// times out, or later. It touches the delivery only shortly before answering, which is
+// usually too late. It returns the time of the answer.
 func (w *work) holdPastLease(now, lease int64, line history.Event, token uint64) (until int64) {
 	until = now + w.rng.Between(lease*9/10, lease*3/2)
 	k := heldDelivery{token: token, line: line, until: until, requeue: w.rng.Below(2) == 0, every: lease}
@@ -86,8 +87,8 @@ func (w *work) holdPastLease(now, lease int64, line history.Event, token uint64)
 	return until
 }
 
-// dropHeld discards the held deliveries from the broker target after its connection was
-// lost. The broker will redeliver them.
+// dropHeld discards the unanswered deliveries from the named broker after the connection to
+// it was lost. The broker will redeliver them.
 func (w *work) dropHeld(target string) {
 	left := w.held[:0]
 	for _, k := range w.held {

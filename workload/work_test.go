@@ -8,7 +8,8 @@ import (
 )
 
 // runConsumer runs a consumer until the given time and delivers a message every 10 ms, each
-// with the given attempt count. It returns the consumer's effects and their times.
+// with the given attempt count. It returns the actions that the consumer requested, and
+// their times.
 func runConsumer(t *testing.T, attempts int, change func(*ConsumerConfig), until int64) (all []Effect, times []int64) {
 	t.Helper()
 	cfg := consumerConfig()
@@ -44,8 +45,8 @@ func runConsumer(t *testing.T, attempts int, change func(*ConsumerConfig), until
 	return all, times
 }
 
-// A delivery held for longer than its lease is touched repeatedly before the lease expires,
-// and then finished or abandoned. Only one such delivery is held at a time.
+// A delivery held for longer than the message timeout is kept alive with repeated touches,
+// and then finished or left to time out. Only one such delivery is held at a time.
 func TestTouches(t *testing.T) {
 	all, times := runConsumer(t, 1, func(c *ConsumerConfig) { c.TouchPermille = 1000 }, 60_000*ms)
 	last := map[uint64]int64{}
@@ -74,8 +75,8 @@ func TestTouches(t *testing.T) {
 	}
 }
 
-// A consumer abandons a held message only on its first delivery, so that a drain can
-// complete.
+// A consumer lets a touched message time out only on its first delivery, so that every
+// message is eventually finished.
 func TestOnlyTheFirstDeliveryIsAbandoned(t *testing.T) {
 	all, _ := runConsumer(t, 2, func(c *ConsumerConfig) { c.TouchPermille = 1000 }, 60_000*ms)
 	if i := slices.IndexFunc(all, func(e Effect) bool { return e.Kind == FxForget }); i >= 0 {
