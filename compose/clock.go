@@ -12,13 +12,14 @@ import (
 )
 
 // clockInjector injects clock faults into a third-party broker from outside its container.
-// The engine must run on this machine.
+// The Docker engine must run on this machine.
 type clockInjector struct {
 	inject.Clock
 	host *Host
 }
 
-// unavailable inspects an agent's container to check that the engine runs on this machine.
+// unavailable returns why clock faults cannot be injected, or "". It inspects a container
+// to check that the Docker engine runs on this machine.
 func (c clockInjector) unavailable(faults.Fault) string {
 	ctx, cancel := context.WithTimeout(c.host.ctx, callWithin)
 	defer cancel()

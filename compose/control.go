@@ -22,8 +22,8 @@ import (
 	"pestle/run/driver"
 )
 
-// retryEvery is the retry interval for a control port that does not respond because its
-// broker is still starting.
+// retryEvery is the retry interval for a broker's fault injection port while the broker is
+// still starting.
 const retryEvery = 10 * time.Millisecond
 
 // activeFaults tracks a broker's active disk and clock faults. They are implemented inside
@@ -60,8 +60,8 @@ func (t *activeFaults) setLive(live bool) {
 	t.live, t.dying = live, false
 }
 
-// losePower records that a power loss is about to hit the process. From then on its control
-// port must not be called.
+// losePower records that a power loss is about to hit the broker. From then on its fault
+// injection port must not be called.
 func (t *activeFaults) losePower() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -83,8 +83,8 @@ func (t *activeFaults) withProcess(ifUp, ifDown func() error) error {
 	return ifUp()
 }
 
-// ifActive calls do if fault ref is still active. The fault cannot be healed during the
-// call.
+// ifActive calls the callback if the fault with this number is still active. The fault
+// cannot be healed during the call.
 func (t *activeFaults) ifActive(ref int, do func() error) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -103,8 +103,8 @@ func controlAddress() netip.AddrPort {
 	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), controlPort)
 }
 
-// control returns a client for a broker's control port. The port is reachable only inside
-// the pod, so the pod's agent relays the requests.
+// control returns a client for a broker's fault injection port. The port is reachable only
+// inside the broker's network namespace, so its sidecar agent relays the requests.
 func (p *pod) control() *control.Client {
 	return control.NewClientOver(func(ctx context.Context, method, path string, request []byte) (int, []byte, error) {
 		a, err := p.agent.Call(ctx, agent.Request{Op: agent.Control, Relay: &agent.Relay{
@@ -123,15 +123,15 @@ func (p *pod) control() *control.Client {
 // errDown means that the broker process is not running.
 var errDown = errors.New("the broker process is not running")
 
-// isUnreachable reports whether err means that the broker's control port cannot be reached
-// at the moment.
+// isUnreachable reports whether err means that the broker's fault injection port cannot be
+// reached at the moment.
 func isUnreachable(err error) bool {
-	var unreached *agent.RemoteError // the agent could not reach the port
+	var unreached *agent.RemoteError // the broker's sidecar agent could not reach the port
 	return errors.Is(err, errDown) || errors.As(err, &unreached)
 }
 
-// reach calls a control port, retrying while the port is unreachable. It returns errDown
-// once down reports that the process is not running.
+// reach calls a broker's fault injection port, retrying while the port is unreachable. It
+// returns errDown once the first callback reports that the process is not running.
 func reach(ctx context.Context, down func() bool, call func() error) error {
 	for {
 		err := call()
@@ -185,8 +185,8 @@ func (c controlInjector) Sample(ctx context.Context, f faults.Fault) (inject.Eff
 	return inject.Effect{}, err
 }
 
-// reportLoggedEffects reports the faults that took effect on an exited broker. It reads the
-// broker's log, because the control port is gone.
+// reportLoggedEffects reports which faults took effect on a broker that has exited. It
+// reads the broker's log, because the broker can no longer be asked.
 func (h *Host) reportLoggedEffects(p *pod) {
 	p.activeFaults.mu.Lock()
 	list := slices.Clone(p.activeFaults.list)
@@ -198,8 +198,8 @@ func (h *Host) reportLoggedEffects(p *pod) {
 	}
 }
 
-// loggedEffect returns the pod's process as a link if its log shows that fault ref took
-// effect, and otherwise nil.
+// loggedEffect searches a broker's log for evidence that the fault with this number took
+// effect. It returns the broker as the only affected party, or nil if there is no evidence.
 func (h *Host) loggedEffect(p *pod, ref int) []driver.Link {
 	log, err := os.ReadFile(h.project.logPath(p.Name))
 	if err != nil || !bytes.Contains(log, fmt.Appendf(nil, control.Felt, ref)) {
@@ -208,9 +208,8 @@ func (h *Host) loggedEffect(p *pod, ref int) []driver.Link {
 	return []driver.Link{{Process: p.Name}}
 }
 
-// Heal heals a disk or clock fault through the broker's control port. If the
-// broker is down, its faults have ended with it, and only those stored in its files need
-// healing.
+// Heal heals a disk or clock fault through the broker's fault injection port. If the broker
+// is down, the fault has already ended, and only damage to its files is left to repair.
 func (c controlInjector) Heal(ctx context.Context, f faults.Fault) (inject.Effect, error) {
 	pod, err := c.host.pod(f.Target)
 	if err != nil {
@@ -241,7 +240,8 @@ func (c controlInjector) Heal(ctx context.Context, f faults.Fault) (inject.Effec
 	}
 }
 
-// healAtRest heals a media fault in the files of a stopped broker, before it restarts.
+// healAtRest repairs the files of a stopped broker that a fault damaged, before the broker
+// restarts.
 func (h *Host) healAtRest(f faults.Fault) error {
 	if spec, _ := faults.Find(f.Kind); spec.Class != faults.OfMedia {
 		return nil
@@ -250,7 +250,7 @@ func (h *Host) healAtRest(f faults.Fault) error {
 }
 
 // reinject injects the still active faults into a restarting broker. It skips fsync errors
-// and short writes, because those are what ended the previous incarnation.
+// and short writes, because those are what made the broker exit.
 func (h *Host) reinject(ctx context.Context, p *pod) error {
 	p.activeFaults.mu.Lock()
 	list := slices.Clone(p.activeFaults.list)
@@ -263,7 +263,7 @@ func (h *Host) reinject(ctx context.Context, p *pod) error {
 			return p.activeFaults.ifActive(f.Ref, func() error { return p.control().Impose(ctx, f, h.layout.Plan.SeedOf(f)) })
 		})
 		if errors.Is(err, errDown) {
-			return nil // the next incarnation will get the faults
+			return nil // the broker exited again; it gets the faults at its next start
 		}
 		if err != nil {
 			return fmt.Errorf("inject fault %d (%s) into the restarted %s: %w", f.Ref, f.Kind, p.Name, err)

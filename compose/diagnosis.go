@@ -16,12 +16,13 @@ import (
 	"pestle/systems/target"
 )
 
-// Diagnosis describes which features of the Docker world work on an engine.
+// Diagnosis describes whether a Docker engine can host Pestle's runs, and which faults it
+// supports.
 type Diagnosis struct {
 	Engine    Facts           `json:"engine"`
 	Program   string          `json:"program"`   // path of the binary used in the containers
 	Abilities []agent.Ability `json:"abilities"` // kernel features available to containers
-	Kinds     []KindHere      `json:"kinds"`     // support for each kind of fault in the Docker world
+	Kinds     []KindHere      `json:"kinds"`     // whether each kind of fault can be injected
 }
 
 // KindHere states whether a kind of fault can be injected on this engine.
@@ -31,9 +32,10 @@ type KindHere struct {
 	Why  string      `json:"why,omitempty"` // the reason, if OK is false
 }
 
-// Diagnose tests the prerequisites of a run: the engine, the binary, the image, a network
-// and one agent. It removes everything it created before returning. An error means that the
-// Docker world cannot run here; the Diagnosis then holds the results so far.
+// Diagnose tests the prerequisites of a run in Docker: the engine, the binary, the image, a
+// network and one sidecar container for network faults. It removes everything it created
+// before returning. An error means that runs in Docker are not possible here; the Diagnosis
+// then holds the results so far.
 func Diagnose(ctx context.Context, o Options) (d Diagnosis, err error) {
 	if err := platform.RequireWorld(scenarios.WorldDocker); err != nil {
 		return d, err
@@ -58,7 +60,8 @@ func Diagnose(ctx context.Context, o Options) (d Diagnosis, err error) {
 	return d, h.examine(ctx, &d)
 }
 
-// examine sets up a run with a single agent and fills d from the agent's report.
+// examine starts a single sidecar agent container and fills d with the kernel features that
+// it reports.
 func (h *Host) examine(ctx context.Context, d *Diagnosis) error {
 	var err error
 	if h.owner, err = self(); err != nil {

@@ -269,8 +269,8 @@ func TestAPausedProcessDoesNothing(t *testing.T) {
 	eventually(t, "it goes on", func() bool { return answers(call) })
 }
 
-// The run fails as soon as a network agent dies. Otherwise nobody would notice until the
-// next network fault.
+// The run fails as soon as a sidecar agent that injects network faults dies. Otherwise
+// nobody would notice until the next network fault.
 func TestDeadAgentFailsTheRun(t *testing.T) {
 	h, _ := prepared(t, 1)
 	if err := h.engine.api.ContainerKill(t.Context(), h.byName["broker-1"].owner, "KILL"); err != nil {
@@ -372,7 +372,8 @@ func TestSweepRemovesOnlyDeadRuns(t *testing.T) {
 			t.Errorf("after the sweep the run %s is %q, want %q", run, state, want)
 		}
 	}
-	// Test Clear on the run without an owner label, which no other harness would sweep.
+	// Test Clear on the run without an owner label, because a concurrent Pestle process
+	// would not remove that one.
 	cleared, err := e.Clear(t.Context(), func(r Run) bool { return r.ID == ours+"unsigned" })
 	if got := wordsOf(cleared); err != nil || got != ours+"unsigned: 1 network, 1 image" {
 		t.Errorf("cleared: %s, %v", got, err)

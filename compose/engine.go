@@ -11,7 +11,7 @@ import (
 	"github.com/docker/docker/client"
 )
 
-// ErrNoEngine means that no Docker engine responds, so the Docker world cannot run here.
+// ErrNoEngine means that no Docker engine responds, so nothing can run in containers.
 var ErrNoEngine = errors.New("no Docker engine answers")
 
 // Engine is a connection to a Docker engine. It is safe for concurrent use.

@@ -26,8 +26,9 @@ import (
 	"pestle/systems"
 )
 
-// The ports of every broker, each on its own address: NSQ's default ports, one for traffic
-// between brokers, and a control port reachable only from the broker's own pod.
+// The ports on which every broker listens: NSQ's default ports, one for traffic between
+// brokers, and one for fault injection that is reachable only from the broker's own network
+// namespace.
 const (
 	tcpPort     = 4150
 	httpPort    = 4151
@@ -44,7 +45,7 @@ const ordinaryUser = 65532
 type Options struct {
 	Program  string       // path of the static binary for the containers; if "", it is found or built
 	Progress func(string) // receives a line before each slow step and about leftovers of dead runs; may be nil
-	Idle     bool         // sample the faults' effects without injecting the faults, so that tests can check that none is reported
+	Idle     bool         // for tests: inject nothing but still look for each fault's effects, to check that none is reported
 }
 
 // Host runs the processes of one run in Docker containers. It implements driver.Host.
@@ -62,7 +63,7 @@ type Host struct {
 	background sync.WaitGroup
 	exits      chan driver.Exit
 	dispatcher *inject.Dispatcher
-	powerless  map[string]int // Ref of the power-loss fault that has cut each process off the network, by process name
+	powerless  map[string]int // by process name, the number of the power-loss fault that has cut it off the network
 	evidence   *evidence
 }
 
@@ -82,8 +83,9 @@ func New(o Options) *Host {
 	return h
 }
 
-// Prepare connects to the engine, removes leftovers of dead runs, creates this run's image,
-// network, volumes and pods, and starts the pods' agents.
+// Prepare connects to the Docker engine and removes what killed runs left behind. It then
+// creates this run's image, network, volumes and containers, and starts each process's
+// sidecar agent.
 func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 	h.layout = l
 	var err error
@@ -117,11 +119,11 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 	return nil
 }
 
-// tidyWithin is the timeout for removing the leftovers of dead runs.
+// tidyWithin is the timeout for removing the Docker objects that killed runs left behind.
 const tidyWithin = 15 * time.Second
 
-// tidy removes the leftovers of dead runs. A failure is only reported, because leftovers do
-// not interfere with this run.
+// tidy removes the Docker objects that killed runs left behind. A failure is only reported,
+// because those objects do not interfere with this run.
 func (h *Host) tidy(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, tidyWithin)
 	defer cancel()
@@ -134,8 +136,9 @@ func (h *Host) tidy(ctx context.Context) {
 	}
 }
 
-// watchAgent fails the run if a pod's agent exits unexpectedly. The pod's network would
-// keep working, so the run would otherwise reach a verdict without its network faults.
+// watchAgent fails the run if a process's sidecar agent, which injects network faults,
+// exits unexpectedly. The network would keep working, so the run would otherwise reach a
+// verdict without those faults.
 func (h *Host) watchAgent(p *pod) {
 	select {
 	case <-p.agent.Done():
@@ -155,8 +158,8 @@ func (h *Host) watchAgent(p *pod) {
 const stepWithin = 3 * time.Minute
 
 // uncancelable returns a context for a step that must finish even if the run is canceled.
-// The engine would complete an abandoned request anyway, and create its object after the
-// cleanup.
+// Docker completes abandoned requests anyway, so it could create an object after the
+// cleanup has run.
 func uncancelable(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), stepWithin)
 }
@@ -299,7 +302,7 @@ func (h *Host) pod(process string) (*pod, error) {
 	return p, nil
 }
 
-// Start starts a new incarnation of a process.
+// Start starts or restarts a process.
 func (h *Host) Start(process string) error {
 	p, err := h.pod(process)
 	if err != nil {
@@ -358,7 +361,7 @@ func (h *Host) Signal(process string, s syscall.Signal) error {
 	return p.process.signal(h.ctx, s)
 }
 
-// Tell sends one control command to a workload process.
+// Tell sends one text command to a producer or consumer process.
 func (h *Host) Tell(process, line string) error {
 	p, err := h.pod(process)
 	if err != nil {
@@ -367,10 +370,10 @@ func (h *Host) Tell(process, line string) error {
 	return p.process.sendCommand(h.ctx, line)
 }
 
-// Exits delivers one value for each incarnation that exits.
+// Exits delivers a value each time a process exits.
 func (h *Host) Exits() <-chan driver.Exit { return h.exits }
 
-// Actuations delivers the results of Impose and Lift.
+// Actuations delivers the results of injecting and healing faults.
 func (h *Host) Actuations() <-chan driver.Actuation { return h.dispatcher.Actuations() }
 
 // LoseData empties the data directory of a broker. The directory itself stays:

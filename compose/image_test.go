@@ -18,7 +18,8 @@ import (
 	"pestle/antithesis"
 )
 
-// Brokers share the image of a run, so its only link is the stop-faults command.
+// The image of a run is also used for the brokers, so its only symlink is the command that
+// stops faults.
 func TestRunImageLinks(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "pestle")
 	if err := os.WriteFile(program, []byte("a program"), 0o700); err != nil {
@@ -46,7 +47,8 @@ func TestRunImageLinks(t *testing.T) {
 	}
 }
 
-// The directory that the Dockerfile copies has one link for each test command.
+// The Antithesis test template, a directory that the Dockerfile copies, has one symlink for
+// each test command.
 func TestTemplateHasEveryCommand(t *testing.T) {
 	const dir = "image/opt/antithesis/test/v1/pestle"
 	want, found := map[string]string{}, map[string]string{}
@@ -108,7 +110,8 @@ func TestTemplateIsOnlyInWorkloadImages(t *testing.T) {
 	}
 }
 
-// In the documented compose file, only the workload's image has the template.
+// In the compose file of the Antithesis guide, only the workload's image contains the test
+// template.
 func TestDocumentedAntithesisImages(t *testing.T) {
 	stages, _ := dockerfileStages(t)
 	guide := readRepositoryFile(t, "docs/guides/antithesis.md")
@@ -132,7 +135,8 @@ func TestDocumentedAntithesisImages(t *testing.T) {
 	}
 }
 
-// A default value would override the one that BuildKit takes from --platform.
+// The Dockerfile must declare TARGETARCH without a default, which would override the value
+// that BuildKit takes from --platform.
 func TestDockerfileTakesTheTargetArchitecture(t *testing.T) {
 	stages, _ := dockerfileStages(t)
 	for _, want := range []string{"ARG TARGETARCH", "COPY bin/pestle-linux-${TARGETARCH:-amd64} /pestle"} {

@@ -19,7 +19,8 @@ type injector interface {
 	unavailable(f faults.Fault) string
 }
 
-// injectorOf returns the injector for a kind of fault, or nil if the Docker world has none.
+// injectorOf returns the injector for a kind of fault, or nil if there is none for
+// containers.
 func (h *Host) injectorOf(k faults.Kind) injector {
 	switch spec, _ := faults.Find(k); {
 	case !spec.In(scenarios.WorldDocker):
@@ -66,8 +67,8 @@ func (h *Host) Lift(f faults.Fault) {
 	h.dispatch(f, driver.Lifted, func(by inject.Injector) { h.dispatcher.Heal(by, f) })
 }
 
-// dispatch calls do in the background with the injector for f. If there is none, it reports
-// an error for edge instead.
+// dispatch calls the callback in the background with the injector for f. If there is no
+// injector, it reports that injecting or healing the fault (as edge says) has failed.
 func (h *Host) dispatch(f faults.Fault, edge driver.Edge, do func(inject.Injector)) {
 	by := h.injectorOf(f.Kind)
 	h.background.Go(func() {

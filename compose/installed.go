@@ -20,9 +20,9 @@ import (
 
 // A third-party system under test runs from its installation on this machine: its
 // containers mount the host's binaries and libraries read-only. Nothing has to be
-// downloaded for a run, and the process and Docker worlds test the same version. The run
-// directory has the same path inside the containers, because the system's configuration
-// refers to files in it.
+// downloaded, and runs with and without Docker test the same version. The run directory has
+// the same path inside the containers, because the system's configuration refers to files
+// in it.
 
 // installedDirs are the directories in which Linux keeps binaries, libraries and their
 // configuration.
@@ -53,8 +53,8 @@ func (h *Host) installedMounts(command systems.Command) ([]mount.Mount, error) {
 	return list, nil
 }
 
-// prepareInstalled lets an installed system create the files its nodes need, and makes the
-// containers' user their owner.
+// prepareInstalled lets a third-party system under test create the files its nodes need,
+// and makes the containers' user their owner.
 func (h *Host) prepareInstalled(ctx context.Context, site driver.Site) error {
 	companions, err := h.layout.Prepare(ctx, site)
 	if err != nil {

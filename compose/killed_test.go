@@ -47,7 +47,8 @@ func TestSweepRemovesObjectsOfKilledHarness(t *testing.T) {
 	if state := runIn(t, e, run).State; state == Alive {
 		t.Error("after the kill the run passes for alive")
 	}
-	// Every harness on this machine sweeps when it starts, so the run may be gone already.
+	// Every Pestle process on this machine cleans up after killed runs when it starts, so
+	// the run may be gone already.
 	if _, err := e.Sweep(t.Context()); err != nil {
 		t.Fatal(err)
 	}

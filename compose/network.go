@@ -33,7 +33,7 @@ func (e *Engine) makeNetwork(ctx context.Context, name, run string, labels map[s
 	return agent.Subnet{}, fmt.Errorf("create network %s: no subnet of %s is free; run `pestle down` to remove the leftovers of earlier runs", name, agent.Range)
 }
 
-// networkInjector injects network faults through the agents of the run's pods.
+// networkInjector injects network faults through the sidecar agent of each process.
 type networkInjector struct{ inject.Network }
 
 // network returns the injector for the run's network faults.

@@ -20,8 +20,9 @@ import (
 
 // These tests run the real Pestle binary, built from this source tree, in their containers.
 
-// pestles returns a Host with the given number of real brokers, once they accept messages.
-// disk is "" for a normal disk, or target.DiskLying for one that ignores fsync.
+// pestles starts the given number of real brokers and returns their Host once they accept
+// messages. The disk argument is "" for a normal disk, or target.DiskLying for one that
+// ignores fsync.
 func pestles(t *testing.T, brokers int, disk string) *Host {
 	t.Helper()
 	e := engineFor(t)
@@ -112,8 +113,8 @@ func call(ctx context.Context, h *Host, broker int, method, path, body string, i
 	return nil
 }
 
-// inflict calls do, which is Host.Impose or Host.Lift, waits for the host's report and
-// returns the evidence in it.
+// inflict injects or heals a fault with the given Host method, waits for the result, and
+// returns its description of the fault's effect.
 func inflict(t *testing.T, h *Host, do func(faults.Fault), f faults.Fault) string {
 	t.Helper()
 	if why := h.Can(f); why != "" {

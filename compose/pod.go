@@ -24,7 +24,8 @@ import (
 	"pestle/systems"
 )
 
-// pod is one process of the run together with its network namespace and agent.
+// pod is one process of the run together with its sidecar agent, which owns the network
+// namespace and injects network faults.
 type pod struct {
 	scenarios.Process
 	address netip.Addr
@@ -138,9 +139,9 @@ func (p *project) startAgent(ctx context.Context, pod *pod) error {
 	return sameClock(started, pod.report.At, stream.Now())
 }
 
-// sameClock checks that a time read in a container lies between two times read
-// here. Histories are merged by the monotonic clock, so a run on an engine with
-// another kernel would be checked in the wrong order.
+// sameClock checks that a container shares this machine's monotonic clock: a time read in
+// the container must lie between two times read here. Histories are merged by that clock,
+// so containers on another kernel would be checked in the wrong order.
 func sameClock(before, inContainer, after int64) error {
 	if before <= inContainer && inContainer <= after {
 		return nil

@@ -14,8 +14,8 @@ type powerInjector struct {
 	host *Host
 }
 
-// Inject simulates a power loss. It freezes the broker's disk at its synced state, cuts
-// the pod off the network, and kills the process, so that peers see no connection close.
+// Inject simulates a power loss. It freezes the broker's disk at its synced state, cuts its
+// container off the network, and kills the process, so that peers see no connection close.
 //
 // Disk and network are cut as close to simultaneously as possible. If the network went
 // first, a broker that acknowledges too early would have time to persist the messages it

@@ -21,11 +21,11 @@ import (
 
 const (
 	callWithin    = time.Minute // timeout for one call to the engine
-	commandWithin = time.Second // timeout for writing a control command
+	commandWithin = time.Second // timeout for writing a command to a client's standard input
 )
 
-// process is the container of one process of the run. It is created once and restarted for
-// each incarnation.
+// process is the container of one process of the run. The container is created once and
+// reused each time the process restarts.
 type process struct {
 	engine *Engine
 	name   string // process name, as in the plan
@@ -33,16 +33,16 @@ type process struct {
 	log    string // path of the log file
 
 	mu          sync.Mutex
-	incarnation int           // number of incarnations started
-	up          chan struct{} // closed once the current incarnation has started or failed to start
-	over        bool          // the current incarnation has exited
-	starved     bool          // an out-of-memory fault is being injected into the current incarnation
-	stdin       net.Conn      // standard input of the current incarnation; nil while it is down
+	incarnation int           // number of times the process has been started
+	up          chan struct{} // closed once the latest start has succeeded or failed
+	over        bool          // the process has exited since its latest start
+	starved     bool          // an out-of-memory fault is being injected into the running process
+	stdin       net.Conn      // standard input of the process; nil while it is down
 }
 
-// start calls first and then starts an incarnation, both in the background. exit is called
-// when the incarnation ends. The returned channel is closed once the incarnation has
-// started or failed to start.
+// start runs a preparation callback and then starts the process, both in the background. It
+// calls the exit callback when the process ends. The returned channel is closed once the
+// process has started or failed to start.
 func (p *process) start(ctx context.Context, first func(context.Context) error, exit func(driver.Exit)) <-chan struct{} {
 	p.mu.Lock()
 	p.incarnation++
@@ -60,7 +60,7 @@ func (p *process) start(ctx context.Context, first func(context.Context) error, 
 	return up
 }
 
-// isDown reports whether no incarnation is running or starting.
+// isDown reports whether the process is neither running nor starting.
 func (p *process) isDown() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -116,7 +116,7 @@ func (p *process) runIncarnation(ctx context.Context, first func(context.Context
 	}
 }
 
-// exit builds an incarnation's Exit from its exit code and the engine's out-of-memory flag.
+// exit describes how the process ended, from its exit code and Docker's out-of-memory flag.
 func (p *process) exit(ctx context.Context, code int) driver.Exit {
 	ctx, cancel := context.WithTimeout(ctx, callWithin)
 	defer cancel()
@@ -130,7 +130,7 @@ func (p *process) exit(ctx context.Context, code int) driver.Exit {
 }
 
 // expectOOM records that a SIGKILL from now on means out of memory. It returns false if the
-// incarnation has already exited.
+// process has already exited.
 func (p *process) expectOOM() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -151,7 +151,7 @@ func exitOf(code int, outOfMemory bool) driver.Exit {
 	return end
 }
 
-// signal waits until the current incarnation has started and sends it a signal.
+// signal waits until the process has started and sends it a signal.
 func (p *process) signal(ctx context.Context, s syscall.Signal) error {
 	if err := p.await(ctx); err != nil {
 		return fmt.Errorf("send %v to %s: %w", s, p.name, err)
@@ -168,7 +168,7 @@ func (p *process) signal(ctx context.Context, s syscall.Signal) error {
 	return nil
 }
 
-// await waits until the current incarnation has started or failed to start.
+// await waits until the latest start of the process has succeeded or failed.
 func (p *process) await(ctx context.Context) error {
 	p.mu.Lock()
 	up := p.up

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// programDirs returns the additional paths, outside those in mounted, that a command needs
-// in its container: its binary's installation, its Java class path, and the Java
-// installation that a start script would find. These are often below the user's home
+// programDirs returns the paths that must be mounted, beyond those already mounted, for a
+// command to run in a container: its binary's installation, its Java class path, and the
+// Java installation that a start script would find. These are often below the user's home
 // directory (SDKMAN, conda, ~/go/bin).
 func programDirs(args, mounted []string) []string {
 	paths := installations(args[0])
@@ -37,9 +37,9 @@ func programDirs(args, mounted []string) []string {
 	return covered[len(mounted):]
 }
 
-// installations returns the installation path of a binary and of each symlink leading to
-// it: the parent of its bin directory or, if that is shared, its own directory, or else
-// just the file.
+// installations returns what to mount for a binary and for each symlink that leads to it.
+// It prefers the parent of the bin directory. If that holds too much else, as the home
+// directory does, it falls back to the file's own directory, and then to the file alone.
 func installations(program string) (paths []string) {
 	for _, path := range linkChain(program) {
 		dir := filepath.Dir(path)

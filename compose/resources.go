@@ -75,8 +75,8 @@ const (
 	pollEvery  = 5 * time.Millisecond
 )
 
-// hogCommand is the Pestle subcommand that runs package hog against the main process of its
-// container.
+// hogCommand is the Pestle subcommand that uses up a container's memory until the kernel
+// kills the container's main process.
 const hogCommand = "hog"
 
 // memoryInjector injects out-of-memory faults through a container's memory limit.
@@ -99,7 +99,7 @@ func (m memoryInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (o
 	}
 	defer func() {
 		free := m.host.engine.info.MemTotal
-		ctx, cancel := uncancelable(ctx) // remove the limit even after a failure: the next incarnation needs memory
+		ctx, cancel := uncancelable(ctx) // remove the limit even after a failure: the restarted process needs memory
 		defer cancel()
 		err = errors.Join(err, m.host.update(ctx, f.Target, container.Resources{Memory: free, MemorySwap: -1}))
 	}()

@@ -10,14 +10,15 @@ import (
 	"path/filepath"
 )
 
-// companionName is the name of the chaos-tagged binary in Linux releases. It ships beside
-// the ordinary binary, whose broker cannot inject faults.
+// companionName is the name of the binary built with the "chaos" tag in Linux releases. It
+// ships beside the ordinary binary, whose broker cannot inject faults.
 const companionName = "pestle-chaos"
 
 var errNoCompanion = errors.New("no " + companionName + " binary is installed next to this binary")
 
-// companion returns the path of the chaos binary installed with the binary at own: in the
-// same directory (release archive) or in ../libexec/pestle (Debian package).
+// companion returns the path of the pestle-chaos binary that was installed together with
+// the given binary. It is in the same directory (release archive) or in ../libexec/pestle
+// (Debian package).
 func companion(ctx context.Context, own, arch string) (string, error) {
 	dir := filepath.Dir(own)
 	for _, path := range []string{filepath.Join(dir, companionName), filepath.Join(dir, "..", "libexec", module, companionName)} {
