@@ -22,8 +22,8 @@ func TestRing0IsPure(t *testing.T) {
 	run(t, "vet", "-vettool="+tool, "pestle/...")
 }
 
-// TestTableMatchesTree checks that every package and driver file in the ring-0 table
-// exists, so that a rename cannot disable the checks.
+// Every package and file named in the list of deterministic packages must exist, so that a
+// rename cannot disable the checks.
 func TestTableMatchesTree(t *testing.T) {
 	dependOnTree(t)
 	for _, p := range purity.Pestle {
@@ -36,9 +36,9 @@ func TestTableMatchesTree(t *testing.T) {
 	}
 }
 
-// closure lists the standard packages that ring 0 imports directly or indirectly, except
-// Go's internal ones. Those that are not on the allow-list are dependencies of fmt,
-// encoding/json or crypto/sha256.
+// closure lists the standard packages that the deterministic packages import directly or
+// indirectly, except Go's internal ones. Those that may not be imported directly are
+// dependencies of fmt, encoding/json or crypto/sha256.
 var closure = []string{
 	"bytes", "cmp", "container/heap", "crypto", "crypto/cipher", "crypto/fips140", "crypto/sha256",
 	"crypto/subtle", "encoding", "encoding/base64", "encoding/binary", "encoding/hex", "encoding/json",
@@ -47,9 +47,9 @@ var closure = []string{
 	"syscall", "time", "unicode", "unicode/utf16", "unicode/utf8", "unsafe",
 }
 
-// TestImportClosure checks that ring 0 transitively imports only ring-0 packages and those
-// in closure. Packages with driver files, and their importers, may import more; for them
-// the analyzer checks each file's imports instead.
+// A deterministic package may depend, even indirectly, only on other deterministic packages
+// and on the standard packages listed in closure. Packages that also contain I/O files, and
+// their importers, are exempt; for them the analyzer checks each file's imports instead.
 func TestImportClosure(t *testing.T) {
 	dependOnTree(t)
 	var pure, mixed []string

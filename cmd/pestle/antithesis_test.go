@@ -110,8 +110,8 @@ func (l *timeline) until(what, text string) {
 	})
 }
 
-// The broker keeps its guarantees while it and the driver commands are killed: every
-// command that is not killed exits with 0, and the verdict is a pass.
+// The broker and the Antithesis workload commands are killed repeatedly. Every command that
+// is not killed must exit with 0, and the verdict must be a pass.
 func TestTheTestTemplate(t *testing.T) {
 	testsize.Slow(t)
 	l := newTimeline(t, "fsync")
@@ -158,7 +158,7 @@ func TestTheTestTemplateFindsALoss(t *testing.T) {
 	l.finish(producing, exitPass)
 	l.end(l.broker)
 	l.startBroker()
-	l.run("first_topic") // recreate the topic: if the crash lost it, there would be nothing to drain
+	l.run("first_topic") // recreate the topic in case the crash lost it, so that the final command can consume from it
 	said := l.finish(l.start("finally_verdict"), exitViolation)
 	if !strings.Contains(said, "violation of "+checker.NoDataLoss) {
 		t.Errorf("it says %q, want a violation of %s", said, checker.NoDataLoss)
@@ -169,8 +169,8 @@ func TestTheTestTemplateFindsALoss(t *testing.T) {
 	}
 }
 
-// Without a reachable broker the driver commands report no failure. Only the end of the
-// test requires a broker.
+// The Antithesis workload commands succeed even if no broker is reachable. Only the final
+// command requires a broker.
 func TestTheTestTemplateWithoutABroker(t *testing.T) {
 	testsize.Slow(t)
 	l := newTimeline(t, "fsync")
@@ -183,8 +183,8 @@ func TestTheTestTemplateWithoutABroker(t *testing.T) {
 	l.run("eventually_drained")
 }
 
-// The stop-faults command can be invoked through its link, and reports each error in one
-// line.
+// The stop-faults command can be invoked through a symlink to the pestle binary, and
+// reports each error in one line.
 func TestStopFaultsByItsName(t *testing.T) {
 	for _, c := range []struct {
 		args []string

@@ -64,9 +64,8 @@ func (f *chaosFlags) machine(path string, log *slog.Logger) (datadir.FS, server.
 	return chaosDir{d, lock}, chaosClock{c}, nil
 }
 
-// logFaultEffect logs to standard error that fault ref took effect for the first time.
-// In-memory hit counts are lost if the process dies, but this line is already written by
-// then.
+// logFaultEffect logs to standard error that the fault with this number has taken effect.
+// Unlike an in-memory counter, the log line survives if the process dies.
 func logFaultEffect(ref int) { fmt.Fprintf(os.Stderr, control.Felt, ref) }
 
 // chaosDir adapts a fault-injecting disk to the broker's datadir.FS interface.

@@ -39,13 +39,13 @@ type campaignFlags struct {
 	verbose         bool
 	kubernetes      kubernetesFlags
 
-	// part is the parsed --shard flag. When it is set, from and seeds cover only that
-	// shard.
+	// part is the parsed --shard flag. When it is set, the seed range has been narrowed to
+	// that shard.
 	part *result.Shard
 	// parts holds the campaigns that `pestle merge` combines. When it is set, their results
-	// are already in the out directory and no seed is run.
+	// are already in the output directory and no seed is run.
 	parts *fleet.Parts
-	// control marks a campaign that is expected to fail. Its findings are not shrunk.
+	// control marks a campaign that is expected to fail, so its failures are not minimized.
 	control bool
 }
 
@@ -98,8 +98,8 @@ A usage error exits with 64.`,
 	return cmd
 }
 
-// defineRuns defines the flags that select the campaign's runs: seeds, world and scenario
-// overrides.
+// defineRuns defines the flags that select the campaign's runs: the seeds, where to run
+// them, and scenario overrides.
 func (f *campaignFlags) defineRuns(flags *pflag.FlagSet) {
 	flags.Uint64Var(&f.seeds, "seeds", 0, "number of seeds to run for each scenario, at most "+page.Number(fleet.MaxSeeds))
 	flags.Uint64Var(&f.from, "from", 1, "first seed to run")
@@ -148,7 +148,8 @@ func workerCommand() ([]string, error) {
 	return []string{binary, workerName}, nil
 }
 
-// execute runs the campaign or, for a merge, evaluates the results copied from the parts.
+// execute runs the campaign or, for `pestle merge`, evaluates the results copied from the
+// merged campaigns.
 func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []fleet.Source) (result.Campaign, error) {
 	worker, err := workerCommand()
 	if err != nil {
@@ -231,8 +232,8 @@ func (f *campaignFlags) applyShard() error {
 	return nil
 }
 
-// shardNumber converts a scheduler's index to a 1-based shard number. Index 0 maps to the
-// last shard, so schedulers may count from either 0 or 1.
+// shardNumber converts a CI job's index to a 1-based shard number. Index 0 maps to the last
+// shard, so that CI systems may count from either 0 or 1.
 func shardNumber(index, count uint64) uint64 {
 	if index == 0 {
 		return count
@@ -240,7 +241,8 @@ func shardNumber(index, count uint64) uint64 {
 	return index
 }
 
-// sources reads the scenarios, chooses where each runs, and prints their notes.
+// sources reads the scenarios, chooses where each runs, and prints any hints about them for
+// the user.
 func (f campaignFlags) sources(notes io.Writer, args []string) ([]fleet.Source, error) {
 	var list []fleet.Source
 	for _, arg := range args {
@@ -324,7 +326,7 @@ func printCampaign(cmd *cobra.Command, f campaignFlags, c result.Campaign) error
 	return outcomeError(c.Status)
 }
 
-// shrinkCPU is the CPU time budget for shrinking each finding.
+// shrinkCPU is the CPU time budget for minimizing each distinct failure.
 const shrinkCPU = time.Minute
 
 // workerName is the hidden subcommand that a campaign's worker processes run.

@@ -31,9 +31,9 @@ func campaignDirs(args []string) ([]string, error) {
 	return dirs, nil
 }
 
-// isDecisionDir reports whether dir is a gate output directory and not a campaign: it is
-// out or holds an earlier gate.json, and it has no campaign files. A glob can match such a
-// directory when the gate runs a second time.
+// isDecisionDir reports whether dir holds the output of `pestle gate` rather than a
+// campaign. Such a directory has no campaign files, and either is the --out directory or
+// contains a gate.json. A glob can match it when the gate runs a second time.
 func isDecisionDir(dir, out string) bool {
 	return (isSameFile(dir, out) || hasFile(dir, decisionName)) && !hasFile(dir, result.Name) && !hasFile(dir, fleet.ResultsName)
 }
@@ -48,9 +48,10 @@ func isSameFile(a, b string) bool {
 	return err == nil && os.SameFile(first, second)
 }
 
-// historyArgs lets `pestle history` and `pestle serve` accept a glob such as campaigns/*.
-// If args include the history database, it returns their common parent directory or, with
-// --compare or differing parents, args without the database files.
+// historyArgs lets `pestle history` and `pestle serve` accept a glob such as campaigns/*,
+// which also matches history.db. If args include that file, it returns their common parent
+// directory. With --compare, or if the parents differ, it only removes the database files
+// from args.
 func historyArgs(args []string, compare bool) []string {
 	if !slices.ContainsFunc(args, isHistoryFile) {
 		return args

@@ -129,8 +129,9 @@ func (b *failing) publish(ctx context.Context, query, body string) error {
 	return err
 }
 
-// publishing publishes continuously on several connections until ctx is done. acked then
-// returns the acknowledged messages. enough is closed after 300 acknowledgements.
+// publishing publishes continuously on several connections until ctx is done. It returns a
+// function that then lists the acknowledged messages, and a channel that is closed after
+// 300 acknowledgements.
 func (b *failing) publishing(ctx context.Context, round int) (acked func() []string, enough <-chan struct{}) {
 	const want, lanes = 300, 8
 	reached := make(chan struct{})
@@ -156,7 +157,7 @@ func (b *failing) publishing(ctx context.Context, round int) (acked func() []str
 	return func() []string { all.Wait(); return bodies }, reached
 }
 
-// wait blocks until the channel enough is closed, which signals that enough messages were
+// wait blocks until the channel is closed, which signals that enough messages were
 // acknowledged.
 func wait(ctx context.Context, t *testing.T, enough <-chan struct{}) {
 	t.Helper()

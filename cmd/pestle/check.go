@@ -74,7 +74,7 @@ func checkPath(cmd *cobra.Command, path string, f outputFlags) error {
 		case found.Dir == "" && !f.verbose:
 			o.Next = "pestle check " + page.QuotedPath(path) + " --verbose"
 		case found.Dir != "" && f.verbose && found.Outcome == reports.Inconclusive:
-			o.Next = found.Run.Command // the usual suggestion is the command just run
+			o.Next = found.Run.Command // otherwise the summary would suggest `pestle check`, which the user just ran
 		}
 		if err := reports.WriteSummary(summaryOut(cmd, f.json), found.Dir, found.Run, found.Verdict, o); err != nil {
 			return harness(err)

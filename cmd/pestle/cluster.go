@@ -151,8 +151,8 @@ type replacement struct {
 	remove  bool // remove the old node without adding a new one
 }
 
-// values validates r and returns the query parameters of the request that replaces node
-// old.
+// values validates r and returns the query parameters of the request that replaces the node
+// with the given ID.
 func (r replacement) values(old uint64) (url.Values, error) {
 	values := url.Values{"node": {strconv.FormatUint(old, 10)}}
 	if r.remove {

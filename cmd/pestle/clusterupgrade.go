@@ -80,7 +80,7 @@ within --timeout; 2 the node cannot be reached; 64 usage error.`,
 	return cmd
 }
 
-// run starts the upgrade and waits until the node reports the new level.
+// run starts the upgrade and waits until the node reports the cluster's new feature level.
 func (r *upgradeResult) run(ctx context.Context, node *clusterNode, timeout time.Duration, progress io.Writer) error {
 	if err := r.refresh(ctx, node); err != nil {
 		return err
@@ -91,7 +91,8 @@ func (r *upgradeResult) run(ctx context.Context, node *clusterNode, timeout time
 	}
 	deadline := time.Now().Add(timeout)
 	for reported := ""; !r.Done; {
-		// Asking again is harmless. It restarts an upgrade that a crash of the node has lost.
+		// Repeating the request is harmless, and restarts the upgrade if the node has
+		// crashed and forgotten it.
 		if err := node.post(ctx, "upgrade", nil); err != nil {
 			return err
 		}

@@ -10,8 +10,9 @@ import (
 	"pestle/broker/server"
 )
 
-// statusAt returns the status of node 1 in a cluster at the given level. Each member is a
-// pair of its supported and prepared levels.
+// statusAt returns the status of node 1 in a cluster at the given feature level. Each
+// member is a pair: the highest level that it supports, and the level that it has prepared
+// for.
 func statusAt(level int, members ...[2]int) server.ClusterStatus {
 	st := server.ClusterStatus{Node: 1, Level: level}
 	for i, m := range members {
@@ -20,8 +21,8 @@ func statusAt(level int, members ...[2]int) server.ClusterStatus {
 	return st
 }
 
-// upgradingNode reports the status before until it gets an upgrade request, and the status
-// after from then on. If refusal is set, it refuses the request with that text.
+// upgradingNode is a fake node whose status changes once it gets an upgrade request. If the
+// refusal field is set, it rejects the request with that text.
 type upgradingNode struct {
 	before, after server.ClusterStatus
 	refusal       string

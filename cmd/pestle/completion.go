@@ -59,9 +59,9 @@ func registerCompletions(root *cobra.Command) {
 // placeholder in its usage line.
 func argumentCompletion(cmd *cobra.Command) cobra.CompletionFunc {
 	switch cmd.Name() {
-	case "down": // its RUN is the ID of a run in Docker, not a directory
+	case "down": // here the RUN argument is the ID of a run in Docker, not a directory
 		return cobra.NoFileCompletions
-	case "track-record": // its BUG is a bug of another system, not a planted bug
+	case "track-record": // here the BUG argument is a known bug of another system, not one planted by selftest
 		return completeFrom(knownBugNames)
 	}
 	switch name := argumentName(cmd); name {

@@ -54,7 +54,7 @@ faults are unsupported; 3 they cannot; 64 usage error.`,
 
 func printDiagnosisJSON(out io.Writer, d compose.Diagnosis, failed error) error {
 	report := struct {
-		Runs bool   `json:"runs"` // whether the Docker world can run on this machine
+		Runs bool   `json:"runs"` // whether runs in Docker are possible on this machine
 		Why  string `json:"why,omitempty"`
 		compose.Diagnosis
 	}{Runs: failed == nil, Diagnosis: d}
@@ -66,8 +66,8 @@ func printDiagnosisJSON(out io.Writer, d compose.Diagnosis, failed error) error 
 	return lines.Encode(report)
 }
 
-// printDiagnosis prints the diagnosis as human-readable tables, followed by whether the
-// Docker world can run.
+// printDiagnosis prints the diagnosis as human-readable tables, followed by whether runs in
+// Docker are possible.
 func printDiagnosis(out io.Writer, d compose.Diagnosis, failed error) {
 	if e := d.Engine; e.Version != "" {
 		fmt.Fprintf(out, "engine   Docker %s, API %s, on %s\n", e.Version, e.API, e.System)

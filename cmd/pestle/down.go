@@ -48,8 +48,8 @@ Exit codes: 0 done; 2 an object could not be removed, or Docker is unreachable;
 	return cmd
 }
 
-// takeDown removes the Docker objects of the named runs. Without names it removes runs
-// whose harness has died and, if all is set, active runs too.
+// takeDown removes the Docker objects of the named runs. Without names, it removes those of
+// runs whose pestle process has died; with --all, those of active runs too.
 func takeDown(cmd *cobra.Command, engine *compose.Engine, names []string, all, asJSON bool) error {
 	runs, err := engine.Runs(cmd.Context())
 	if err != nil {

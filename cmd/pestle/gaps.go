@@ -17,7 +17,7 @@ func printCoverageGaps(out io.Writer, plan scenarios.Plan, world string) error {
 	for i, g := range gaps {
 		properties = append(properties, g.Property)
 		if i+1 < len(gaps) && gaps[i+1].Why == g.Why && gaps[i+1].Add == g.Add {
-			continue // properties with the same gap share a note
+			continue // properties that lack the same evidence share one warning
 		}
 		note := fmt.Sprintf("the run is likely to be inconclusive for %s: %s.\nAdd %s", strings.Join(properties, ", "), g.Why, g.Add)
 		if err := writeNote(out, note); err != nil {
@@ -28,7 +28,8 @@ func printCoverageGaps(out io.Writer, plan scenarios.Plan, world string) error {
 	return nil
 }
 
-// coverageHint returns advice for an inconclusive run whose plan has a known gap, or "".
+// coverageHint returns advice for an inconclusive run if its plan is known to leave a
+// property untested, or "".
 func coverageHint(plan scenarios.Plan, world string) string {
 	gaps := campaign.Gaps(plan, world)
 	if len(gaps) == 0 {

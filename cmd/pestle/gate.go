@@ -70,8 +70,8 @@ Exit codes: 0 green, 1 red, 2 a run had a harness error, 3 not enough evidence,
 	return cmd
 }
 
-// decide checks campaigns against a policy, prints the decision, and writes it into
-// the directory out unless that is "".
+// decide checks campaigns against a release policy and prints the decision. It also writes
+// the decision's report files, unless the output directory is "".
 func decide(cmd *cobra.Command, p gate.Policy, dirs []string, out string, asJSON bool) error {
 	var campaigns []gate.Campaign
 	for _, dir := range dirs {

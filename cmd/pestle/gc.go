@@ -19,8 +19,9 @@ func tuneBrokerGC(ctx context.Context) {
 	const (
 		most, small         = 24 << 20, 80 << 20 // garbage allowance, and heap size that is always allowed, in bytes
 		least, begin, usual = 10, 25, 400        // minimum, initial and maximum GC percentage
-		// Memory is returned to the OS once burst bytes have been allocated since the last
-		// release and a tick allocates fewer than calm bytes.
+		// Memory is returned to the OS when allocation calms down after a burst: 16 MiB
+		// were allocated since memory was last returned, but under 256 KiB in the latest
+		// tick.
 		burst, calm = 16 << 20, 256 << 10
 	)
 	if os.Getenv("GOGC") != "" {

@@ -58,7 +58,7 @@ func addHelpCommand(root *cobra.Command) {
 // exist. It runs before the flags are parsed, so that a mistyped subcommand is not
 // reported as an unknown flag, or hidden by --help.
 func checkSubcommand(root *cobra.Command, args []string) error {
-	cmd, rest, _ := root.Find(args) // its only error is the one reported here
+	cmd, rest, _ := root.Find(args) // Find fails only for an unknown command, which is reported below
 	if !cmd.HasSubCommands() || len(rest) == 0 || strings.HasPrefix(rest[0], "-") {
 		return nil
 	}

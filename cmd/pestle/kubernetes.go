@@ -160,8 +160,8 @@ func (f campaignFlags) shipPolicy(m *kubernetes.Campaign, sources []fleet.Source
 	return args, nil
 }
 
-// checkPolicyMatches returns an error if the policy does not match the scenarios, so that
-// the gate would be red whatever the results.
+// checkPolicyMatches returns an error if the release policy does not match the scenarios,
+// so that the gate would fail whatever the results.
 func (f campaignFlags) checkPolicyMatches(policy gate.Policy, sources []fleet.Source) error {
 	asked, err := fleet.Describe(fleet.Options{Scenarios: sources, Settings: f.set, From: f.from})
 	if err != nil {

@@ -23,7 +23,8 @@ import (
 // awkwardFile has a name that Kubernetes would expand and YAML would misread.
 const awkwardFile = "my scenarios/$(JOB_COMPLETION_INDEX) $$: #'\".yaml"
 
-// userFolder returns a folder with a scenario and a policy that has a control.
+// userFolder returns a folder with a scenario and a release policy. The policy includes a
+// control, a scenario that must fail.
 func userFolder(t *testing.T) string {
 	dir := t.TempDir()
 	mustWrite(t, filepath.Join(dir, awkwardFile), tinyScenario)
@@ -56,8 +57,8 @@ func manifestArgs(name string, more ...string) []string {
 	return append([]string{"campaign", awkwardFile, "--kubernetes=3", "--image=pestle:dev", "--claim=campaigns", "--policy=gate.yaml", "--name=" + name}, more...)
 }
 
-// TestKubernetesCluster runs two campaigns on a real API server and Job controller:
-// one with findings, of which one pod is evicted and one deleted, and one that passes.
+// TestKubernetesCluster runs a failing and a passing campaign on a real API server and Job
+// controller. In the failing campaign, one pod is evicted and another is deleted.
 func TestKubernetesCluster(t *testing.T) {
 	dir := userFolder(t)
 	node := &kubelet{controlPlane: startControlPlane(t), volume: t.TempDir(), seen: map[string]bool{}, exits: make(chan podExit, 100)}
@@ -105,8 +106,8 @@ func TestKubernetesCluster(t *testing.T) {
 	if err := waiting.Wait(); err != nil {
 		t.Errorf("the documented kubectl wait: %v", err)
 	}
-	// Every shard fails because of the finding. The deleted pod counts as a fourth failure;
-	// the evicted pod does not count.
+	// All three shards fail because they find a violation. The deleted pod counts as a
+	// fourth failure; the evicted pod does not count.
 	if job, _ := node.await("red-shards"); job.Status.FailedIndexes != "0-2" || job.Status.Failed != 4 {
 		t.Errorf("%d failed pods and the failed indexes %q, want 4 and 0-2", job.Status.Failed, job.Status.FailedIndexes)
 	}

@@ -57,9 +57,9 @@ The exit codes are the same as for pestle campaign.`,
 	return cmd
 }
 
-// readParts reads the campaigns to merge into out. When a merge is repeated, the user's
-// glob may also match out; out is then skipped if the other directories form a complete set
-// of shards.
+// readParts reads the campaigns to merge. When a merge is repeated, the user's glob may
+// also match the output directory. That directory is skipped if the others form a complete
+// set of shards.
 func readParts(dirs []string, out string) (*fleet.Parts, error) {
 	others := slices.DeleteFunc(slices.Clone(dirs), func(dir string) bool { return isSameFile(dir, out) })
 	if len(others) < len(dirs) {
@@ -70,7 +70,7 @@ func readParts(dirs []string, out string) (*fleet.Parts, error) {
 	return fleet.ReadParts(dirs)
 }
 
-// merge combines the parts into one campaign and writes it to f.out.
+// merge combines several campaigns into one and writes it to the output directory.
 func (f campaignFlags) merge(cmd *cobra.Command, parts *fleet.Parts) (result.Campaign, error) {
 	if err := parts.CopyTo(f.out); err != nil {
 		return result.Campaign{}, err
@@ -81,8 +81,8 @@ func (f campaignFlags) merge(cmd *cobra.Command, parts *fleet.Parts) (result.Cam
 	var sources []fleet.Source
 	var files []string
 	for _, s := range first.Scenarios {
-		// The scenario text is needed only to rerun a finding whose run no part has kept.
-		// The merge still works if the file is missing or has changed.
+		// The scenario text is needed only to rerun a failing seed whose run directory was
+		// not kept. The merge still works if the file is missing or has changed.
 		_, text, _ := scenarios.Read(s.File)
 		sources, files = append(sources, fleet.Source{Name: s.Name, File: s.File, Text: string(text), World: s.World}), append(files, s.File)
 		if strings.Contains(first.Command, " --world "+s.World) {
@@ -92,8 +92,9 @@ func (f campaignFlags) merge(cmd *cobra.Command, parts *fleet.Parts) (result.Cam
 	return f.execute(cmd, files, sources)
 }
 
-// warnIncomplete warns about each incomplete part. It also warns if the parts do not record
-// the full seed range, since a missing part could then go unnoticed.
+// warnIncomplete warns about each merged campaign that did not run all its seeds. It also
+// warns if the campaigns do not record the full seed range, since a missing shard could
+// then go unnoticed.
 func warnIncomplete(show *display, parts *fleet.Parts) {
 	for _, p := range parts.List {
 		if p.Runs.Done < p.Planned() {

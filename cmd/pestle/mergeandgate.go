@@ -26,9 +26,9 @@ const mergeAndGateName = "merge-and-gate"
 // runs to produce its violation.
 const controlSeeds = 50
 
-// mergeAndGateCommand returns the command that merges the shards and then runs the gate.
-// Both steps share one process because the image has no shell, and the gate must run even
-// if the merge reports findings.
+// mergeAndGateCommand returns the command that merges a campaign's shards and then runs the
+// release gate. Both steps share one process because the container image has no shell, and
+// the gate must run even if the merged campaign has failures.
 func mergeAndGateCommand() *cobra.Command {
 	var (
 		f        campaignFlags

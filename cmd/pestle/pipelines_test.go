@@ -16,8 +16,9 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// installVariable, set to 1, makes the pipelines clone and build this repository's
-// last commit. Otherwise they clone an empty one, and "go build" yields the test binary.
+// installVariable names an environment variable. If it is 1, the CI pipelines under test
+// clone and build this repository's last commit. Otherwise they clone an empty repository,
+// and a fake "go build" yields the test binary.
 const installVariable = "PESTLE_TEST_INSTALL"
 
 // TestDocumentedPipelines executes the CI examples of the docs in a repository that
@@ -161,8 +162,8 @@ func (r *ciRunner) shell(script string, variables map[string]string) bool {
 	return err == nil
 }
 
-// copy copies a file or a tree, keeping only the permissions in mask. A missing
-// source is no error, as for an artifact.
+// copy copies a file or a tree, keeping only the permissions in mask. Like a CI service
+// collecting artifacts, it ignores a missing source.
 func (r *ciRunner) copy(from, to string, mask fs.FileMode) {
 	if _, err := os.Stat(from); err != nil {
 		return

@@ -23,8 +23,9 @@ func TestReleaseHasNoChaos(t *testing.T) {
 			}
 		}
 		for _, p := range []string{"pestle/faults/disk", "pestle/faults/clock", "pestle/faults/control/port"} {
-			// Ignore two kinds of importer: the control port, which is itself chaos-only,
-			// and the harness packages that inject disk faults into other processes.
+			// Ignore two kinds of importer: the broker's fault injection port, which is
+			// itself built only with the chaos tag, and the harness packages that inject
+			// disk faults into other processes.
 			by := slices.DeleteFunc(importers[p], func(p string) bool {
 				return slices.Contains([]string{"pestle/faults/control/port", "pestle/faults/disk/mount", "pestle/run/process"}, p)
 			})

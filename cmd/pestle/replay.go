@@ -98,7 +98,7 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	o := campaign.Options{
 		World: recorded.World, Noise: recorded.Noise, Dir: f.out, Command: page.ReplayCommand(run), Until: until,
 	}
-	if recorded.Command != "" { // without a verdict the settings are not known
+	if recorded.Command != "" { // a run without a verdict has no record of its --set overrides
 		o.Lineage = campaign.LineageOf(run, recorded)
 	}
 	o.Observe = eventPrinter(cmd.OutOrStdout(), f)
@@ -117,7 +117,7 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 		}
 		options := f.summaryOptions(cmd, show.lines)
 		if result.Outcome == reports.Failed && result.Run.Shrunk && f.message != "" {
-			options.Next = page.ReplayCommand(run) + " --log debug" // the usual suggestion is the command just run
+			options.Next = page.ReplayCommand(run) + " --log debug" // otherwise the summary would suggest the replay command that the user just ran
 		}
 		notes, mismatch := compareTraces(recorded, result.Run)
 		options.Notes = notes

@@ -165,8 +165,8 @@ func seedRange(text string) (first, last uint64, err error) {
 	return first, last, nil
 }
 
-// chooseWorld returns the requested world, or the scenario's first world if none was
-// requested. It fails if the scenario does not support the requested world.
+// chooseWorld returns where to run a scenario: sim, process or docker. It defaults to the
+// first of these that the scenario lists, and fails if the requested one is not listed.
 func chooseWorld(asked string, offered []string) (string, error) {
 	if asked == "" {
 		return offered[0], nil
@@ -219,7 +219,8 @@ func executePlan(ctx context.Context, show *display, plan scenarios.Plan, o camp
 	if o.Dir, err = filepath.Abs(dir); err != nil {
 		return campaign.Result{}, harness(fmt.Errorf("resolve %s: %w", dir, err))
 	}
-	// A simulated run is usually over too soon for the announcement to be useful in a log.
+	// Announce the run, except for a simulation whose output goes to a log: it ends too
+	// soon for that to be useful.
 	if o.World != campaign.WorldSim || show.terminal || !show.brief {
 		show.status(fmt.Sprintf("running %s, seed %d, plan %s, world %s", plan.Scenario, plan.Seed, plan.ShortHash(), o.World))
 	}

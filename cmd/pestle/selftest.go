@@ -131,7 +131,7 @@ func runSelftest(cmd *cobra.Command, f selftestFlags) error {
 	return nil
 }
 
-// ablate runs the ablation study: it searches for the sample of planted bugs repeatedly,
+// ablate runs the ablation study: it repeats the search for a sample of the planted bugs,
 // each time with one part of the harness disabled.
 func ablate(cmd *cobra.Command, o selftest.Options) ([]selftest.Ablation, error) {
 	list, err := selftest.Ablations(o.Source)

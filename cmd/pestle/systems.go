@@ -113,7 +113,7 @@ Exit codes: 0 installed, 2 the installation failed, 64 usage error.`,
   pestle run targets/nats-safe --set target.version=2.10.0`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			installed := map[string]string{} // directory of each argument
+			installed := map[string]string{} // installation directory, by command-line argument
 			for _, arg := range args {
 				name, version, _ := strings.Cut(arg, "@")
 				system, err := catalog.Open(target.Target{Kind: name}.Complete())
@@ -122,7 +122,7 @@ Exit codes: 0 installed, 2 the installation failed, 64 usage error.`,
 				}
 				kind, _ := target.Find(name) // cannot fail: catalog.Open accepted the name
 				installer, ok := system.(systems.Installer)
-				if !ok || !kind.Versions { // Pestle's broker shares NSQ's methods but has no releases to install
+				if !ok || !kind.Versions { // Pestle's own broker implements Installer through its NSQ adapter, but has no releases to install
 					return fmt.Errorf("%s is built into this binary and needs no installation", name)
 				}
 				dir, err := systems.Install(cmd.Context(), name, installer, version, cmd.ErrOrStderr())

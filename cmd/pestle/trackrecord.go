@@ -126,7 +126,7 @@ type bugResult struct {
 	Reproduced    int    `json:"reproduced"`        // number of seeds that violated Property
 	Fix           string `json:"fix"`               // the setting that fixes the bug, as path=value
 	PassedWithFix int    `json:"passed_with_fix"`   // number of seeds that passed with Fix
-	General       string `json:"general,omitempty"` // how a general scenario found the bug, as Markdown
+	General       string `json:"general,omitempty"` // Markdown that says how a scenario not written for this bug found it
 }
 
 // row returns the result as a row of the Markdown table.
@@ -174,10 +174,10 @@ func reproduceBug(cmd *cobra.Command, name string, first, last uint64) (bugResul
 	return out, err
 }
 
-// findWithGeneralScenario runs a general scenario, one not written for the bug, and returns a table
-// cell with the first seed that finds the bug and the violated properties. A seed counts
-// only if, with the bug fixed, it does not fail and one of those properties passes;
-// otherwise it may have found a different bug.
+// findWithGeneralScenario tries to find a known bug with a scenario that was not written
+// for it. It returns a table cell with the first seed that finds the bug and the violated
+// properties. To rule out a different bug, it reruns the seed with the bug fixed: that run
+// must not fail, and must pass one of those properties.
 func findWithGeneralScenario(cmd *cobra.Command, bug scenarios.Scenario, first, last uint64) (string, error) {
 	if bug.General == "" {
 		return "", nil

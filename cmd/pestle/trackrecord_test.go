@@ -26,9 +26,9 @@ func TestTrackRecordKeepsTheOtherLines(t *testing.T) {
 	}
 }
 
-// The general scenario must keep its own flags. Without them the broker of
-// targets/kafka-alone does not sync, so every release would lose messages in a power loss,
-// regardless of the bug.
+// A general-purpose scenario that is used to look for a known bug must keep its own broker
+// flags. Without them, the broker in the scenario targets/kafka-alone does not sync, so a
+// power loss would lose messages with or without the bug.
 func TestAGeneralScenarioKeepsItsFlags(t *testing.T) {
 	bug, err := scenarios.Load(knownBugs+"kafka-17754", nil)
 	if err != nil {

@@ -15,7 +15,7 @@ const (
 	floatingOK = "float"     // floating point that affects no decision
 )
 
-// ring0 is the directive that marks a file as part of ring 0.
+// ring0 is the directive that marks a file as one that must be deterministic ("ring 0").
 const ring0 = "ring0"
 
 // directive is one //det: comment.

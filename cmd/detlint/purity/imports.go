@@ -11,9 +11,9 @@ import (
 	"golang.org/x/tools/go/ast/inspector"
 )
 
-// allowedImports are the standard packages ring 0 may import: pure functions
-// and plain data. Package time is not among them, not even for Duration: ring 0
-// counts nanoseconds in int64, so that no clock is within reach.
+// allowedImports are the standard packages that deterministic code may import: pure
+// functions and plain data. Package time is not among them, not even for Duration.
+// Deterministic code counts nanoseconds in int64, so that it cannot reach a clock.
 var allowedImports = []string{
 	"bytes",
 	"cmp",
@@ -38,10 +38,10 @@ var allowedImports = []string{
 	"unicode/utf8",
 }
 
-// raftImports are the only third-party packages that ring 0 may import. etcd's raft is a
-// stepped state machine with no clock, goroutines, files or visible map order. Its only
-// randomness, the election timeout, comes from crypto/rand.Reader, which package sim
-// replaces for one run at a time.
+// raftImports are the only third-party packages that deterministic code may import. etcd's
+// raft is a state machine with no clock, goroutines, files or visible map order. Its only
+// randomness, the election timeout, comes from crypto/rand.Reader, which the simulator
+// replaces during a run.
 var raftImports = []string{
 	"go.etcd.io/raft/v3",
 	"go.etcd.io/raft/v3/raftpb",
@@ -96,8 +96,8 @@ func insteadOf(path string) string {
 	}
 }
 
-// checkUses reports names that ring 0 may not use although it may import their
-// package.
+// checkUses reports uses of forbidden names from otherwise allowed packages, such as
+// fmt.Print.
 func (f *file) checkUses() {
 	for cursor := range f.root.Preorder((*ast.Ident)(nil)) {
 		ident := cursor.Node().(*ast.Ident)

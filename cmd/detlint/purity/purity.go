@@ -68,7 +68,7 @@ import (
 	"golang.org/x/tools/go/ast/inspector"
 )
 
-// New returns the analyzer for the packages of rings.
+// New returns an analyzer that checks that the listed packages are deterministic.
 func New(rings Rings) *analysis.Analyzer {
 	return &analysis.Analyzer{
 		Name: "purity",
@@ -114,7 +114,7 @@ func checkPackage(pass *analysis.Pass, rings Rings) {
 type file struct {
 	pass       *analysis.Pass
 	rings      Rings
-	pure       bool // the file is ring 0
+	pure       bool // the file must be deterministic
 	root       inspector.Cursor
 	directives []*directive
 }

@@ -61,8 +61,8 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-// TestAssembly checks that non-Go files in ring 0, which the analyzer cannot inspect, are
-// reported.
+// Non-Go files in a deterministic package are reported, because the analyzer cannot inspect
+// them.
 func TestAssembly(t *testing.T) {
 	load := &loader{fset: token.NewFileSet(), std: importer.Default(), done: map[string]*analysis.Pass{}}
 	pass, err := load.pass("mixed")

@@ -6,8 +6,8 @@ import (
 	"go/types"
 )
 
-// checkVariables reports package-level variables that are neither error
-// sentinels, nor interface assertions, nor declared a table.
+// checkVariables reports package-level variables, except error sentinels, interface
+// assertions and those marked read-only with a det:table directive.
 func (f *file) checkVariables(parsed *ast.File) {
 	for _, decl := range parsed.Decls {
 		group, ok := decl.(*ast.GenDecl)
@@ -46,9 +46,9 @@ func (f *file) allSentinels(spec *ast.ValueSpec) bool {
 	return len(spec.Values) == len(spec.Names)
 }
 
-// checkWrites reports code that modifies a package-level variable or takes its address. In
-// a ring-0 file this applies to the variables of any package; in other files, only to
-// ring-0 variables.
+// checkWrites reports code that modifies a package-level variable or takes its address. A
+// file that must be deterministic may not do this to any package's variables. Other files
+// may not do it to the variables of deterministic packages.
 func (f *file) checkWrites() {
 	for cursor := range f.root.Preorder() {
 		switch node := cursor.Node().(type) {
