@@ -2,11 +2,12 @@ package systems
 
 import "context"
 
-// Inventory is a System that can report that a topic or channel does not exist. After the
-// drain phase, the harness uses it to report topics and channels that vanished.
+// Inventory is a System that can report that a topic or channel does not exist. At the end
+// of a run, the harness uses it to report topics and channels that vanished.
 //
-// A system that auto-creates any object that a client names can implement Inventory only if
-// it can distinguish the object from Create from a new object of the same name.
+// Some systems auto-create any topic or channel that a client names. Such a system can
+// implement Inventory only if it can distinguish the one that Create made from a new one of
+// the same name.
 type Inventory interface {
 	// Missing asks one node whether a topic or, if channel is not "", a channel of the
 	// topic is missing. It returns "" if the object from Create still exists, and otherwise

@@ -63,8 +63,8 @@ func (p *pestlePeer) take() (int, error) {
 	return n, p.write()
 }
 
-// count reads until at least one notice of the given kind arrives, and returns how many
-// arrived.
+// count reads until the broker has sent at least one frame of the given kind, and returns
+// how many arrived.
 func (p *pestlePeer) count(kind nsq.NoticeKind) (n int, err error) {
 	for n == 0 {
 		read, err := p.sock.Read(p.block)
@@ -202,7 +202,7 @@ func (p *redisPeer) acked() (n int, err error) {
 	return n, nil
 }
 
-// answer reads one Redis reply and calls each for every string in it.
+// answer reads one Redis reply and passes every string in it to the callback.
 func (p *redisPeer) answer(each func([]byte)) error {
 	line, err := p.in.ReadSlice('\n')
 	if err != nil {

@@ -42,8 +42,8 @@ type System interface {
 	// The error is ErrMissing if the system is not installed.
 	Command(n Node, at Site) (Command, error)
 
-	// Ready reports whether a node has finished starting. If the node responds but has
-	// quarantined itself from the cluster, apart gives the reason.
+	// Ready reports whether a node has finished starting. If the node responds but refuses
+	// to take part in its cluster, the second result gives the reason.
 	Ready(ctx context.Context, n Node) (ready bool, apart string)
 
 	// Version returns the version that a node reports, as text for display.
@@ -62,13 +62,13 @@ type System interface {
 	// messages in each channel of a topic.
 	Survey(ctx context.Context, nodes []Node, topic string) history.Survey
 
-	// Replace asks the other nodes to replace the node old with the node spare, and returns
+	// Replace asks the other nodes to replace the old node with the spare one, and returns
 	// when the membership change is complete.
 	Replace(ctx context.Context, others []Node, old, spare Node) error
 }
 
 // Operated is a System whose topics and channels can be paused, emptied and deleted while
-// in use. Scenarios cannot use features.operators with other systems.
+// in use. A scenario's admin operations (the key features.operators) need such a system.
 type Operated interface {
 	// Operate asks a node to pause, unpause, empty or delete a topic or, if channel is not
 	// "", a channel of the topic. The error is ErrRefused if the object does not exist.
@@ -97,9 +97,9 @@ func (Alone) Companions(Site) ([]Companion, error) { return nil, nil }
 // checker enforces.
 type Promises struct {
 	Order checker.Order
-	// Available is true if the system serves clients again within the recovery bound even
-	// while a minority of its nodes is still down. Otherwise the bound starts when the
-	// fault is healed.
+	// Available is true if the system must serve clients again soon after a minority of its
+	// nodes goes down, without waiting for them. If it is false, the time allowed for
+	// recovery starts only when the fault is healed.
 	Available bool
 	// Not maps each property that the system does not guarantee to the reason, written as a
 	// clause for reports.
@@ -107,8 +107,9 @@ type Promises struct {
 
 	// AtomicBatches says that a channel receives all messages of one request or none.
 	AtomicBatches bool
-	// UniquePositions says that a topic never gives one position to two messages, even
-	// after a crash. Positions in a log ("<partition>/<offset>") are always checked.
+	// UniquePositions says that a topic never gives one position (the system's ID of a
+	// stored message) to two messages, even after a crash. Kafka-style positions
+	// ("<partition>/<offset>") are checked for this regardless.
 	UniquePositions bool
 }
 
@@ -127,8 +128,9 @@ type Companion struct {
 	Command
 }
 
-// Beside returns the nth address, for n from 0 to 4, that is reserved for companions in the
-// harness's network. tcp is the client address of the first node.
+// Beside returns one of five addresses (n from 0 to 4) that are reserved for auxiliary
+// processes, such as nsqlookupd, in the harness's network. tcp is the client address of the
+// first node.
 func Beside(tcp string, n int) string {
 	at, _ := netip.ParseAddrPort(tcp) // the harness generated the address, so it parses
 	host := at.Addr()

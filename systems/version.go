@@ -12,11 +12,11 @@ import (
 )
 
 // VersionChecker is a System that does not support some releases. The harness checks the
-// version before it installs a release. Before a run it checks target.version and the
-// version that each broker in target.running reports.
+// version before it installs a release. Before a run it checks the version that the
+// scenario names and the version that each external broker reports.
 type VersionChecker interface {
 	// CheckVersion returns an error that names the version if the release cannot work. It
-	// accepts text that is not a version.
+	// returns nil for text that cannot be parsed as a version.
 	CheckVersion(version string) error
 }
 

@@ -1,10 +1,10 @@
 // Package adapter turns a blocking client library into a workload.Client.
 //
 // It implements the logic that all such libraries need. Each send gets a result by its
-// deadline, and at most one more if the library learns the outcome later. Each delivery has
-// a token until the workload responds to it. A lost connection is reopened to the next
-// broker, and shutdown is graceful. The package is independent of any system, and never
-// retries a send that may have arrived.
+// deadline, and at most one more if the library learns the outcome later. Each delivery
+// gets a number (its token) that the workload quotes in its response. After a lost
+// connection the client connects to the next broker, and shutdown is graceful. The package
+// is independent of any system, and never retries a send that may have arrived.
 //
 //	func Open(config workload.ClientConfig, report func(workload.Event)) workload.Client {
 //		if config.Channel == "" {

@@ -91,7 +91,8 @@ func TestDeadline(t *testing.T) {
 	r.expect("ack")
 }
 
-// After its deadline, a send gets a second outcome only if that outcome is definite.
+// A send that timed out is reported as unknown. It is reported again only if the library
+// later learns that it definitely succeeded or failed.
 func TestLateAnswers(t *testing.T) {
 	for name, c := range map[string]struct {
 		do   func(*send)
@@ -110,7 +111,8 @@ func TestLateAnswers(t *testing.T) {
 	}
 }
 
-// two configures a consumer with two brokers and two in-flight slots.
+// two is the configuration of a consumer with two brokers and at most two messages in
+// flight.
 var two = workload.ClientConfig{Brokers: []workload.Broker{{Name: "broker-1"}, {Name: "broker-2"}}, InFlight: 2}
 
 // A consumer respects its in-flight limit, forwards each response to the system, and stops
@@ -176,7 +178,8 @@ func TestConsumer(t *testing.T) {
 	r.expect("stopped")
 }
 
-// An abandoned delivery occupies its in-flight slot until its lease expires.
+// A delivery that the consumer never answers counts against its in-flight limit until the
+// message timeout expires.
 func TestLeases(t *testing.T) {
 	r := listen(t)
 	config := two
@@ -225,8 +228,8 @@ type conn struct{ closed chan string }
 
 func (c conn) Close() error { c.closed <- "closed"; return nil }
 
-// A Line connects to the first reachable broker, and to the next one after the connection
-// is lost.
+// A Line (a producer's managed connection) connects to the first reachable broker, and to
+// the next broker after the connection is lost.
 func TestLine(t *testing.T) {
 	r := listen(t)
 	down := map[string]bool{"broker-1": true}

@@ -28,8 +28,8 @@ const (
 // before it closes the connection, so that outstanding deliveries can still be finished.
 type Read func(ctx context.Context, c *Consumer, to workload.Broker) error
 
-// Answer sends the workload's response to a delivery (FxFinish, FxRequeue or FxTouch) to
-// the system. A failed call is not retried: redelivery is left to the system.
+// Answer sends the workload's response to a delivery (finish, requeue or touch) to the
+// system under test. A failed call is not retried: redelivery is left to the system.
 type Answer func(ctx context.Context, e workload.Effect) error
 
 // Consumer is the workload.Client of a consumer.
@@ -44,10 +44,10 @@ type Consumer struct {
 
 	mu        sync.Mutex
 	changed   *sync.Cond // signals changes to the fields below
-	token     uint64     // token of the latest delivery
+	token     uint64     // sequence number given to the latest delivery
 	open      map[uint64]Answer
 	answering int // number of Answer calls in progress
-	leased    int // number of abandoned deliveries whose lease has not expired
+	leased    int // number of deliveries left unanswered whose message timeout has not expired
 	ready     int // maximum number of deliveries in flight
 	stopped   bool
 }
@@ -55,8 +55,8 @@ type Consumer struct {
 // NewConsumer returns the client of a consumer.
 func NewConsumer(config workload.ClientConfig, report func(workload.Event), read Read) *Consumer {
 	links := NewLinks(func(e workload.Event) {
-		// Deliveries can still be answered after a disconnect. A dropped delivery would
-		// hold its in-flight slot forever and block offset commits.
+		// Deliveries can still be answered after a disconnect. If the workload dropped one,
+		// it would count as in flight forever and block offset commits.
 		e.Answerable = true
 		report(e)
 	})
@@ -91,9 +91,9 @@ func (c *Consumer) readLoop(read Read) {
 	c.report(workload.Event{Kind: workload.EvStop})
 }
 
-// Room blocks until an in-flight slot is free and returns the number of free slots, or 0
-// once the consumer is stopping. A delivery holds its slot until the response to it is sent
-// or its lease expires.
+// Room blocks until the consumer is below its in-flight limit, and returns how many more
+// messages it may take, or 0 once it is stopping. A delivery is in flight until the
+// response to it is sent or its message timeout expires.
 func (c *Consumer) Room() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -106,9 +106,8 @@ func (c *Consumer) Room() int {
 	return 0
 }
 
-// Deliver assigns a token to a delivery and reports it to the workload. The workload's
-// responses are passed to the answer callback. Callbacks for different deliveries run
-// concurrently.
+// Deliver numbers a delivery and reports it to the workload. The workload's responses to it
+// are passed to the answer callback. Callbacks for different deliveries run concurrently.
 func (c *Consumer) Deliver(d workload.Delivery, answer Answer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -128,14 +127,14 @@ func (c *Consumer) Deliver(d workload.Delivery, answer Answer) {
 // responded to or the stop timeout has expired.
 func (c *Consumer) Settled() <-chan struct{} { return c.settled }
 
-// Check implements workload.Limited. It rejects the effects that act on the connection,
-// which Read owns: hanging up, unsubscribing and pausing reads. Use Implementing to declare
-// which of the other effects a system supports.
+// Check implements workload.Limited. It rejects requests to hang up, unsubscribe or pause
+// reading, because the Read callback owns the connection. Use Implementing to declare which
+// of the workload's other requests a system supports.
 func (c *Consumer) Check(e workload.Effect) error {
 	return check(e, target.Requeue, target.RequeueDelay, target.Forget, target.Touch, target.Credit)
 }
 
-// Carry implements workload.Client. It panics on an effect that Check refuses.
+// Carry implements workload.Client. It panics on a request that Check refuses.
 func (c *Consumer) Carry(e workload.Effect) {
 	mustSupport(c, e)
 	c.mu.Lock()
@@ -173,8 +172,8 @@ func (c *Consumer) sendAnswer(answer Answer, e workload.Effect) {
 	c.changed.Broadcast()
 }
 
-// abandon gives up on a delivery. Its in-flight slot stays occupied until its lease
-// expires.
+// abandon gives up on answering a delivery. The delivery counts as in flight until its
+// message timeout expires.
 func (c *Consumer) abandon() {
 	c.leased++
 	time.AfterFunc(time.Duration(c.MsgTimeout), func() {

@@ -63,9 +63,9 @@ func (f *Finished) Position() int64 {
 	return f.next
 }
 
-// Commit calls write with the current Position whenever messages finish, and sleeps for
-// pause between calls. It returns when write fails, or after a final write when ctx is
-// done.
+// Commit runs the write callback with the current Position whenever messages finish, and
+// sleeps for the given pause between calls. It returns when the callback fails, or after a
+// final call when ctx is done.
 func (f *Finished) Commit(ctx context.Context, pause time.Duration, write func(position int64) error) {
 	for last := false; !last; {
 		select {

@@ -25,10 +25,11 @@ const (
 	gracePeriod = 5 * time.Second
 )
 
-// Publish sends the messages of an FxSend, all or none, and waits until the system
-// acknowledges them or ctx is done, which is some time after the send's deadline. It
-// returns the messages' positions if the system reports them. An error marked with Refused
-// means that nothing was or will be stored. After any other error the outcome is unknown.
+// Publish sends the messages of one publish request, all or none, and waits until the
+// system acknowledges them or ctx is done, which is some time after the send's deadline. It
+// returns the messages' positions (such as offsets) if the system reports them. An error
+// marked with Refused means that nothing was or will be stored. After any other error the
+// outcome is unknown.
 type Publish func(ctx context.Context, e workload.Effect) (positions []string, err error)
 
 // refusal wraps the error of a send that definitely had no effect.
@@ -63,7 +64,7 @@ func (p *producer) Check(e workload.Effect) error {
 	return fmt.Errorf("%w: a producer was given an effect of kind %d", errors.ErrUnsupported, e.Kind)
 }
 
-// Carry implements workload.Client. It panics on an effect that Check refuses.
+// Carry implements workload.Client. It panics on a request that Check refuses.
 func (p *producer) Carry(e workload.Effect) {
 	mustSupport(p, e)
 	s := &send{Effect: e, report: p.report}
@@ -73,8 +74,8 @@ func (p *producer) Carry(e workload.Effect) {
 	p.sends <- s
 }
 
-// Stop implements workload.Client. It reports EvStop immediately, because the workload
-// itself waits for pending sends.
+// Stop implements workload.Client. It reports the client as stopped at once, because the
+// workload itself waits for pending sends.
 func (p *producer) Stop() { p.report(workload.Event{Kind: workload.EvStop}) }
 
 func (p *producer) run() {

@@ -9,9 +9,9 @@ import (
 	"pestle/workload"
 )
 
-// Needs returns the capabilities that a client needs to execute an effect. The list is
-// empty for the effects that every client supports: publishing one message and finishing a
-// delivery.
+// Needs returns the capabilities that a client must have to execute the workload's request
+// e. The list is empty for what every client supports: publishing one message and finishing
+// a delivery.
 func Needs(e workload.Effect) (needs []target.Capability) {
 	need := func(c target.Capability, when bool) {
 		if when {
@@ -33,7 +33,7 @@ func Needs(e workload.Effect) (needs []target.Capability) {
 	return needs
 }
 
-// check returns an error if the effect needs a capability that is not implemented.
+// check returns an error if the request e needs a capability that is not implemented.
 func check(e workload.Effect, implemented ...target.Capability) error {
 	for _, c := range Needs(e) {
 		if !slices.Contains(implemented, c) {
@@ -43,7 +43,7 @@ func check(e workload.Effect, implemented ...target.Capability) error {
 	return nil
 }
 
-// mustSupport panics if the client does not support the effect. Ignoring the effect, or
+// mustSupport panics if the client does not support the request e. Ignoring the request, or
 // treating it as an acknowledgement, would falsify the history and blame the system under
 // test.
 func mustSupport(c workload.Limited, e workload.Effect) {
@@ -53,8 +53,8 @@ func mustSupport(c workload.Limited, e workload.Effect) {
 }
 
 // Implementing limits a client to publishing single messages, finishing deliveries and the
-// listed capabilities. The result is a workload.Limited that refuses every other effect.
-// List what the client's Publish, Read and Answer really do.
+// listed capabilities. The result is a workload.Limited that refuses every other request.
+// List only what the client's Publish, Read and Answer callbacks really do.
 func Implementing(c workload.Client, implemented ...target.Capability) workload.Client {
 	return limited{c, implemented}
 }

@@ -9,7 +9,8 @@ import (
 	"pestle/workload"
 )
 
-// refuses checks that a client's Check rejects an effect and that its Carry panics on it.
+// refuses checks that a client treats the request e as unsupported: Check returns an error,
+// and Carry, which executes requests, panics.
 func refuses(t *testing.T, c workload.Client, e workload.Effect) {
 	t.Helper()
 	if err := c.(workload.Limited).Check(e); !errors.Is(err, errors.ErrUnsupported) {
@@ -23,7 +24,7 @@ func refuses(t *testing.T, c workload.Client, e workload.Effect) {
 	c.Carry(e)
 }
 
-// A consumer never forwards an unsupported effect to the system.
+// A consumer never forwards a request that it does not support to the system under test.
 func TestConsumerRefusesWhatItCannotDo(t *testing.T) {
 	r, answers := listen(t), make(chan workload.EffectKind, 10)
 	config := workload.ClientConfig{Channel: "a", InFlight: 1, Brokers: []workload.Broker{{Name: "broker-1"}}}

@@ -142,5 +142,5 @@ func answer(ctx context.Context, from *amqp.Receiver, m *amqp.Message, e workloa
 	case workload.FxRequeue:
 		return from.ModifyMessage(ctx, m, &amqp.ModifyMessageOptions{DeliveryFailed: true}) // DeliveryFailed increments the delivery count
 	}
-	return nil // there are no leases to extend
+	return nil // a touch does nothing: Artemis has no message timeout to extend
 }

@@ -28,7 +28,7 @@ import (
 )
 
 // maxJobSize is the server's job size limit in bytes. It fits the workload's largest
-// message plus the name line.
+// message plus the line that the producer prepends to identify the send.
 const maxJobSize = 2 << 20
 
 // System is beanstalkd.
@@ -107,7 +107,7 @@ func stats(ctx context.Context, n systems.Node) (about map[string]string, err er
 	return about, err
 }
 
-// withConn calls do with a new connection to the node, and closes the connection
+// withConn runs the callback with a new connection to the node, and closes the connection
 // afterwards.
 func withConn(ctx context.Context, n systems.Node, do func(*beanstalk.Conn) error) error {
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout)

@@ -44,8 +44,8 @@ func dial(ctx context.Context, address string) (*link, error) {
 	return &link{Conn: conn, client: beanstalk.NewConn(conn)}, nil
 }
 
-// do runs call on the connection with ctx's deadline. If nothing was sent, the error is
-// marked with adapter.Refused.
+// do runs the callback on the connection, with ctx's deadline. If nothing was sent, the
+// error is marked with adapter.Refused.
 func (l *link) do(ctx context.Context, call func(*beanstalk.Conn) error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -116,7 +116,7 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, er
 			err = adapter.Refused(err)
 		}
 		if i > 0 {
-			err = fmt.Errorf("stored in only %d of %d tubes: %s", i, len(p.Channels), err.Error()) // drops the Refused mark: some tubes have the job
+			err = fmt.Errorf("stored in only %d of %d tubes: %s", i, len(p.Channels), err.Error()) // not %w: some tubes have the job, so the error must not count as a refusal
 		}
 		return nil, err
 	}
@@ -150,7 +150,7 @@ func read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 // reserve reserves the next job and delivers it to the workload.
 func (l *link) reserve(c *adapter.Consumer) error {
 	// Do not cancel this call when the consumer stops: a job reserved by an abandoned call
-	// would be unavailable until its lease expired.
+	// would be unavailable until its reservation timed out.
 	ctx, cancel := context.WithTimeout(context.Background(), responseTimeout)
 	defer cancel()
 	return l.do(ctx, func(server *beanstalk.Conn) error {

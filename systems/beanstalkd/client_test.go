@@ -67,7 +67,7 @@ func serve(t *testing.T, answers string) (address string) {
 			case use:
 				err = c.PrintfLine("USING %s", tube)
 			default:
-				_, _ = c.ReadLine() // skip the job's name line
+				_, _ = c.ReadLine() // skip the job's first line, which identifies the send
 				_, _ = c.ReadLine()
 				err = c.PrintfLine("%s", left[0])
 				left = left[1:]

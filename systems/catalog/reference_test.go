@@ -102,8 +102,9 @@ func writeSettings(page *strings.Builder, k target.Kind) {
 	}
 }
 
-// writeGuarantees lists a system's guarantees with its default configuration, and then the
-// differences for each other cluster size, durability mode and value of a setting.
+// writeGuarantees writes the table of a system's guarantees. It lists those of the default
+// configuration first. Then it lists what changes with another cluster size, durability
+// mode or setting.
 func writeGuarantees(t *testing.T, page *strings.Builder, k target.Kind) {
 	defaults := guaranteesOf(t, target.Target{Kind: k.Name})
 	page.WriteString("\n| guarantee | configuration | what is promised |\n|---|---|---|\n")

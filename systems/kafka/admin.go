@@ -147,9 +147,9 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 		self[a.leader] = self[a.leader] || a.leader == a.by
 	}
 	for _, n := range nodes {
-		// A partitioned or paused node may report a stale leader, so require a majority.
-		// Count only nodes that named a leader, because the leader may be the only node
-		// that responds.
+		// A partitioned or paused node may report a stale leader, so a majority must agree
+		// on the leader. Take the majority among the nodes that named a leader, because the
+		// leader may be the only node that responds.
 		if self[n.TCP] && leads[n.TCP] > (len(nodes)-leads[""])/2 {
 			survey.Leader = n.Name
 		}

@@ -86,8 +86,8 @@ func (c consumer) read(ctx context.Context, to workload.Broker) error {
 	}
 }
 
-// addressesFrom returns the brokers' addresses, rotated to start with first. Rotation keeps
-// the consumer from always waiting on the same paused broker.
+// addressesFrom returns the brokers' addresses, rotated to start with the given broker.
+// Rotation keeps the consumer from always waiting on the same paused broker.
 func (c consumer) addressesFrom(first workload.Broker) []string {
 	i := slices.Index(c.Brokers, first)
 	return addresses(slices.Concat(c.Brokers[i:], c.Brokers[:i]))
@@ -99,7 +99,7 @@ type partition struct {
 	generation         *kafka.Generation
 	number             int
 	brokers            []string
-	assignmentReported bool // the starting offset was reported to the workload (EvAssigned)
+	assignmentReported bool // the starting offset was reported to the workload
 	*adapter.Finished
 	committed int64
 }
@@ -149,8 +149,8 @@ func (r route) dialLeader(ctx context.Context, brokers []string, topic string, p
 	return nil, err
 }
 
-// readFrom delivers the partition's messages from offset at until an error occurs. It
-// returns the offset at which to resume.
+// readFrom delivers the partition's messages, starting at the given offset, until an error
+// occurs. It returns the offset at which to resume.
 func (p *partition) readFrom(ctx context.Context, conn *kafka.Conn, leader string, at int64) (next int64, err error) {
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	if at < 0 { // kafka.FirstOffset: nothing was committed
@@ -194,8 +194,8 @@ func (p *partition) readFrom(ctx context.Context, conn *kafka.Conn, leader strin
 	}
 }
 
-// fetcher returns the next messages of a partition, starting at offset at, and the offset
-// that follows them. The list is empty if no message arrives within fetchWait.
+// fetcher returns the next messages of a partition, starting at the given offset, and the
+// offset that follows them. The list is empty if no message arrives within fetchWait.
 type fetcher func(ctx context.Context, conn *kafka.Conn, topic string, partition int, at int64) (list []kafka.Message, next int64, err error)
 
 // fetchAll is the fetcher for topics without transactions.

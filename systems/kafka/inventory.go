@@ -12,9 +12,9 @@ import (
 
 var _ systems.Inventory = (*System)(nil)
 
-// Missing implements systems.Inventory. It lists all topics, because a broker may create the
-// one that it is asked about. A missing group proves nothing: a group exists only while it has
-// members or committed offsets.
+// Missing implements systems.Inventory. It lists all topics, because asking a broker about
+// one topic may auto-create it. It cannot check a channel: a consumer group exists only
+// while it has members or committed offsets, so its absence proves nothing.
 func (*System) Missing(ctx context.Context, n systems.Node, topic, channel string) (evidence string, err error) {
 	if channel != "" {
 		return "", errors.ErrUnsupported

@@ -13,7 +13,8 @@ type offsetTracker struct {
 	next map[int]int64 // next offset to read, by partition
 }
 
-// newOffsetTracker returns a tracker that resumes after the given consumed positions.
+// newOffsetTracker returns a tracker that resumes after the given positions, each of the
+// form "<partition>/<offset>".
 func newOffsetTracker(consumed []string) *offsetTracker {
 	r := &offsetTracker{next: map[int]int64{}}
 	for _, p := range consumed {

@@ -56,7 +56,8 @@ func TestSendOutcomeByErrorCode(t *testing.T) {
 	}
 }
 
-// A send without a response has failed if it was never sent, and is otherwise unknown.
+// A send that gets no response counts as failed if it never left the client. Otherwise its
+// outcome is unknown.
 func TestSendWithoutAnAnswer(t *testing.T) {
 	cluster, nodes := fake(t)
 	cluster.ControlKey(int16(kmsg.Produce), func(kmsg.Request) (kmsg.Response, error, bool) {

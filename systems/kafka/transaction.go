@@ -18,9 +18,9 @@ import (
 	"pestle/workload"
 )
 
-// Values of the "transactions" setting, besides "no" and "yes", that delay part of an
-// aborted transaction: its messages, its EndTxn request, or (late) each of the two
-// alternately.
+// Values of the "transactions" setting that simulate a slow network in aborted
+// transactions. lateMessages delays the messages, lateEnds delays the EndTxn request, and
+// late alternates between the two. The setting's other values are "no" and "yes".
 const (
 	late         = "late"
 	lateMessages = "late-messages"
@@ -38,7 +38,8 @@ const (
 	// transactionTimeout is how long brokers let a transaction stay open.
 	transactionTimeout = 10 * time.Second
 
-	// The EndTxn and Produce request versions with which brokers bump the epoch for every
+	// newEnd and newProduce are the versions of the EndTxn and Produce requests that enable
+	// Kafka's newer transaction protocol. In it, brokers bump the producer epoch for every
 	// transaction, and add a partition to the transaction on its first message.
 	newEnd, newProduce = 5, 12
 )
@@ -128,8 +129,8 @@ func (t *transactor) partsOf(sends []workload.Send) (parts []part) {
 	return parts
 }
 
-// abort runs a transaction with the publish's messages for its first partition, and aborts
-// it. It always returns an error.
+// abort starts a transaction, writes the messages that go to the request's first partition,
+// and aborts the transaction. It always returns an error.
 func (t *transactor) abort(ctx context.Context, e workload.Effect) error {
 	first, epoch := t.partsOf(e.Sends)[0], t.epoch
 	err := t.join(ctx, e.Topic, first.partition)
@@ -153,8 +154,8 @@ func (t *transactor) abort(ctx context.Context, e workload.Effect) error {
 	return errors.New("aborted")
 }
 
-// delays reports whether the transaction being aborted should delay the given requests
-// (lateMessages or lateEnds).
+// delays reports whether the transaction being aborted should send one kind of request
+// late: its messages (lateMessages) or its EndTxn request (lateEnds).
 func (t *transactor) delays(what string) bool {
 	turn := lateMessages
 	if t.began/abortEvery%2 == 0 {

@@ -24,10 +24,11 @@ const (
 	retryDelay = 100 * time.Millisecond
 )
 
-// notStored lists the API errors after which no server has the message: a leader sends them
-// before it proposes the message, and they depend only on the message and the stream's
-// configuration. Others, such as 10002, 10023, 10063 and 10077, can come from a leader that
-// fails to apply an entry which its followers have stored.
+// notStored lists the API errors that prove that no server has the message. A leader
+// returns them before it proposes the message to Raft, and they depend only on the message
+// and the stream's configuration. Other codes, such as 10002, 10023, 10063 and 10077, prove
+// nothing: a leader can return them when it fails to apply an entry that its followers have
+// stored.
 var notStored = []jetstream.ErrorCode{
 	10054, // the message exceeds the maximum size
 	10060, // the expected stream does not match
@@ -102,7 +103,7 @@ func publish(ctx context.Context, js jetstream.JetStream, e workload.Effect) ([]
 func outcome(err error) error {
 	answer, answered := errors.AsType[*jetstream.APIError](err)
 	switch {
-	case errors.Is(err, jetstream.ErrNoStreamResponse), // no server was listening for the subject
+	case errors.Is(err, jetstream.ErrNoStreamResponse), // no server was subscribed to the NATS subject
 		errors.Is(err, nats.ErrReconnectBufExceeded), // there was no connection
 		answered && slices.Contains(notStored, answer.ErrorCode):
 		return adapter.Refused(err)
@@ -116,8 +117,8 @@ func consumerConfig(channel string, lease time.Duration) jetstream.ConsumerConfi
 	return jetstream.ConsumerConfig{Durable: channel, AckPolicy: jetstream.AckExplicitPolicy, AckWait: lease}
 }
 
-// read implements adapter.Read. Each fetch asks for as many messages as there are free
-// in-flight slots.
+// read implements adapter.Read. Each fetch asks for as many messages as the consumer's
+// in-flight limit still allows.
 func read(ctx context.Context, c *adapter.Consumer, _ workload.Broker) error {
 	conn, err := connect(c.Name, c.Brokers, c.Links)
 	if err != nil {
@@ -161,9 +162,10 @@ func fetch(c *adapter.Consumer, from jetstream.Consumer, most int) error {
 	return batch.Error()
 }
 
-// answer sends the workload's response to a delivery. For a finish it waits for the
-// server's confirmation: a server that syncs every write processes acks more slowly than it
-// delivers, so unconfirmed acks would queue up until their leases expired.
+// answer sends the workload's response to a delivery. For a finish (an ack in NATS) it
+// waits for the server's confirmation. A server that syncs every write processes acks more
+// slowly than it delivers, so unconfirmed acks would queue up until their messages timed
+// out.
 func answer(ctx context.Context, m jetstream.Msg, e workload.Effect) error {
 	switch {
 	case e.Kind == workload.FxTouch:

@@ -41,7 +41,8 @@ var (
 	_ systems.GracefulStopper = System{}
 )
 
-// New returns the NATS system for t: a System with interest retention, and otherwise a Log.
+// New returns the NATS system for t. That is a System if streams drop acknowledged messages
+// (NATS's interest retention), and otherwise a Log.
 func New(t target.Target) systems.System {
 	if s := (System{Target: t}); s.queue() {
 		return s

@@ -12,8 +12,8 @@ import (
 	"pestle/systems/target"
 )
 
-// provide sets up a fake release that is named in the target, installed, or on PATH,
-// depending on how.
+// provide sets up a fake nats-server of the given version. The how argument selects where
+// it is found: named in the target, installed by Pestle, or on PATH.
 func provide(t *testing.T, how, version string) System {
 	cache, bin := t.TempDir(), t.TempDir()
 	t.Setenv("XDG_CACHE_HOME", cache)

@@ -28,9 +28,9 @@ func (p httpProducer) Carry(e workload.Effect) {
 	go p.publisher.extra(e)
 }
 
-// extra sends an FxMistake or FxAside and ignores the response. If the broker wrongly
-// stores an invalid publish, the checker reports its delivery as a message that was never
-// published.
+// extra sends a deliberately invalid publish, or a publish to a topic outside the test, and
+// ignores the response. If the broker wrongly stores an invalid publish, the checker
+// reports its delivery as a message that was never published.
 func (p *publisher) extra(e workload.Effect) {
 	query, body := url.Values{"topic": {e.Topic}}, []byte("aside")
 	switch {

@@ -13,7 +13,8 @@ import (
 	"pestle/workload"
 )
 
-// The HTTP producer sends the plan's invalid publishes and its publishes to other topics.
+// The HTTP producer also sends the publishes that the history does not record: deliberately
+// invalid ones, and ones to other topics.
 func TestMistakesOverHTTP(t *testing.T) {
 	calls := make(chan string)
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

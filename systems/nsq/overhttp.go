@@ -88,7 +88,8 @@ func (p *publisher) sendOversized(ctx context.Context, address, topic string) {
 }
 
 // httpOf returns a broker's HTTP address, which is always the port after its TCP address.
-// With target.running, that port belongs to the harness's proxy.
+// For external brokers, which Pestle did not start, that port belongs to the harness's
+// proxy.
 func httpOf(address string) (string, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 // Stats is the part of the /stats response that the harness uses: NSQ's fields, plus the
 // cluster fields that Pestle's broker adds.
 type Stats struct {
-	Quarantine string `json:"quarantine"` // why the node is quarantined from the cluster; "" if it is not
+	Quarantine string `json:"quarantine"` // why the node has stopped taking part in its cluster; "" if it has not
 	Groups     []struct {
 		Group   uint32 `json:"group"` // Raft group ID; 0 is the metadata group
 		Role    string `json:"role"`

@@ -10,8 +10,8 @@ import (
 	"pestle/systems"
 )
 
-// heartbeatMS is the neighbours' heartbeat interval. It is longer than any fault, so that
-// brokers never time a neighbour out.
+// heartbeatMS is the background clients' heartbeat interval. It is longer than any fault,
+// so that brokers never time these clients out.
 const heartbeatMS = 60_000
 
 // dialer uses frequent TCP keepalives to detect within seconds that a broker's machine has
@@ -21,15 +21,15 @@ var dialer = net.Dialer{
 	KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: time.Second, Interval: time.Second, Count: heartbeatMS / 1000},
 }
 
-// syncConn is a neighbour's NSQ connection. It is synchronous: the caller waits for each
-// response.
+// syncConn is a background client's NSQ connection. It is synchronous: the caller waits for
+// each response.
 type syncConn struct {
 	*wire.Client
 	socket net.Conn
 }
 
-// withSocket dials a node and calls use with the connection, or does nothing if the dial
-// fails. The connection closes when use returns or ctx is done.
+// withSocket dials a node and runs the callback with the connection, or does nothing if the
+// dial fails. The connection closes when the callback returns or ctx is done.
 func withSocket(ctx context.Context, node systems.Node, use func(net.Conn)) {
 	socket, err := dialer.DialContext(ctx, "tcp", node.TCP)
 	if err != nil {
@@ -47,7 +47,7 @@ func withNSQConn(ctx context.Context, node systems.Node, use func(*syncConn)) {
 	})
 }
 
-// await flushes the buffered commands and reads until a notice of the given kind arrives.
+// await flushes the buffered commands and reads until a response of the given kind arrives.
 // It returns false if the broker sends an error or the connection closes first.
 func (c *syncConn) await(kind wire.NoticeKind) bool {
 	block := make([]byte, 1<<10)

@@ -12,7 +12,8 @@ import (
 	"pestle/systems/target"
 )
 
-// The topics that the neighbours (background clients) use, and the unread channel that holds the backlog.
+// The topics that the background clients use, and the channel without consumers that holds
+// their backlog.
 const (
 	backlogTopic  = "neighbours.backlog"
 	listenerTopic = "neighbours.listeners"
@@ -29,8 +30,8 @@ const (
 	retryDelay   = 100 * time.Millisecond
 	ackTimeout   = 3 * time.Second
 
-	// maxAbsence is how long a listener may be disconnected and still expect its ephemeral
-	// channel to exist. It is half of what the broker guarantees.
+	// maxAbsence is how long a background subscriber may be disconnected and still expect
+	// its ephemeral channel to exist. It is half of what the broker guarantees.
 	maxAbsence = time.Minute
 )
 
@@ -71,7 +72,7 @@ func (s System) Settle(ctx context.Context, nodes []systems.Node, who target.Nei
 	return n, ctx.Err()
 }
 
-// fill publishes the backlog.
+// fill publishes the background clients' backlog: messages that nobody consumes.
 func (n *neighbours) fill(ctx context.Context) {
 	for n.Create(ctx, n.nodes[0], backlogTopic, "") != nil || n.Create(ctx, n.nodes[0], backlogTopic, unread) != nil {
 		if !sleep(ctx, retryDelay) {
@@ -81,8 +82,8 @@ func (n *neighbours) fill(ctx context.Context) {
 	n.publish(ctx, backlogTopic, n.Backlog)
 }
 
-// publish publishes small messages until left of them are acknowledged, trying the nodes in
-// turn.
+// publish publishes small messages until the given number are acknowledged, trying the
+// nodes in turn.
 func (n *neighbours) publish(ctx context.Context, topic string, left int64) {
 	batch := slices.Repeat([][]byte{[]byte("wait")}, int(min(backlogBatch, n.largestBatch()/batchCost-1)))
 	for turn := 0; left > 0 && sleep(ctx, retryDelay); turn++ {
@@ -147,8 +148,8 @@ func publishDeferred(ctx context.Context, node systems.Node) {
 	}
 }
 
-// truncatedUpload returns the bytes that a client with heartbeats disabled sends for the
-// largest allowed MPUB, minus the last byte.
+// truncatedUpload returns the bytes of an upload that never completes. They disable
+// heartbeats and then send the largest allowed MPUB without its last byte.
 func (n *neighbours) truncatedUpload() []byte {
 	const messages = 8
 	c := wire.NewClient(wire.ClientConfig{HeartbeatMS: -1})
@@ -189,8 +190,8 @@ func acceptsPublish(ctx context.Context, node systems.Node) (acked bool) {
 	return acked
 }
 
-// complaints checks the backlog's depth and the listeners' channels, and returns a
-// description of each violation.
+// complaints checks that the background clients' backlog and ephemeral channels still
+// exist, and returns a description of each violation.
 func (n *neighbours) complaints(backlog int64, channels map[string]int64, replaced []systems.Node) (list []string) {
 	if backlog < n.Backlog {
 		list = append(list, fmt.Sprintf("topic %s holds %d of its %d acknowledged messages, although none was consumed", backlogTopic, backlog, n.Backlog))

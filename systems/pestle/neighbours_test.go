@@ -38,8 +38,8 @@ func running(t *testing.T) (node systems.Node, stop func()) {
 	return systems.Node{Name: "broker-1", Endpoints: systems.Endpoints{TCP: s.TCPAddr().String(), Call: s.HTTPAddr().String()}}, stop
 }
 
-// Complaints returns nothing for a healthy broker, and one complaint for each violated
-// guarantee.
+// The background clients report nothing about a healthy broker, and one complaint for each
+// guarantee that a broker violates.
 func TestNeighbourComplaints(t *testing.T) {
 	node, stop := running(t)
 	nodes, system := []systems.Node{node}, New(target.Target{})

@@ -96,8 +96,8 @@ func TestReplacementNeedsEveryGroup(t *testing.T) {
 	}
 }
 
-// A broker's command line combines the target's options with the site's addresses and
-// paths.
+// A broker's command line combines the scenario's target options with the run's addresses
+// and paths.
 func TestCommand(t *testing.T) {
 	one := target.Target{Durability: "fsync"}
 	three := one
@@ -139,8 +139,8 @@ func TestCommand(t *testing.T) {
 	}
 }
 
-// A node has caught up when it has reached, in every group, the highest applied index of
-// the previous poll.
+// A node has caught up when, in every Raft group, it has applied as much as the most
+// advanced node had at the previous poll.
 func TestWatermarkFindsCaughtUpNodes(t *testing.T) {
 	at := func(name string, applied ...int) *nodeStats {
 		var groups []string

@@ -48,8 +48,8 @@ func (l *link) wasReturned(message string) bool {
 // Close implements io.Closer.
 func (l *link) Close() error { return l.conn.CloseDeadline(time.Now().Add(dialTimeout)) }
 
-// call makes requests that wait for the node's answer. The library's requests take no
-// context, so call closes the connection when ctx ends first.
+// call runs a callback that makes blocking AMQP requests. The library's requests take no
+// context, so the connection is closed if ctx ends before they return.
 func (l *link) call(ctx context.Context, requests func(*amqp091.Channel) error) error {
 	defer context.AfterFunc(ctx, func() { _ = l.Close() })() // the pending request reports the error
 	return requests(l.Channel)
@@ -80,7 +80,7 @@ func (s *System) open(config workload.ClientConfig, report func(workload.Event))
 			return nil, err
 		}
 		if err := l.call(ctx, func(c *amqp091.Channel) error { return c.Confirm(false) }); err != nil {
-			_ = l.Close() // err is the cause
+			_ = l.Close() // return the earlier error, not that of Close
 			return nil, err
 		}
 		return l, nil
@@ -166,8 +166,8 @@ func (s *System) read(ctx context.Context, c *adapter.Consumer, to workload.Brok
 }
 
 // whyEnded returns the reason that a subscription's delivery channel closed. If the AMQP
-// channel was lost, the library has already put the error in lost. Otherwise the node sent
-// basic.cancel, because the queue is down or deleted.
+// channel failed, the library has already sent the error on the given Go channel. Otherwise
+// the node sent basic.cancel, because the queue is down or deleted.
 func whyEnded(lost <-chan *amqp091.Error) error {
 	select {
 	case why := <-lost:
@@ -201,5 +201,5 @@ func answer(d amqp091.Delivery, e workload.Effect) error {
 	case workload.FxRequeue:
 		return d.Nack(false, true)
 	}
-	return nil // there are no leases to extend
+	return nil // a touch does nothing: RabbitMQ has no message timeout to extend
 }

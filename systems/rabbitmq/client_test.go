@@ -139,8 +139,8 @@ func TestConsumerResubscribesAfterCancel(t *testing.T) {
 	await(workload.EvStop)
 }
 
-// stalledNode never answers queue.declare, like a node that waits for a quorum. It calls
-// asked for each such request.
+// stalledNode starts a mock node that never answers queue.declare, as if it waited for a
+// quorum. It runs the callback for each such request.
 func stalledNode(t *testing.T, asked func()) (address string) {
 	return mockNode(t, func(request method, usual []reply) []reply {
 		if request == queueDeclare {

@@ -13,9 +13,10 @@ var (
 	_ systems.Inventory = (*Streams)(nil)
 )
 
-// marker is an argument that only Create sets when it declares an exchange or queue.
-// Consumers also declare them, so an object without the marker has replaced the original.
-// RabbitMQ stores unknown arguments but ignores them when it compares declarations.
+// marker is the name of an AMQP argument that only Create sets when it declares an exchange
+// or queue. Consumers declare them too, without it. An exchange or queue that lacks the
+// argument was therefore lost and recreated. RabbitMQ stores unknown arguments but ignores
+// them when it compares declarations.
 const marker = "pestle-original"
 
 // Missing implements systems.Inventory. The management API also lists queues whose nodes
@@ -52,8 +53,9 @@ func (*System) LossKeywords() []string {
 	return []string{"is empty. assuming we need to", "deleting queue", "deleting stream", "failed to recover", "inconsistent_database"}
 }
 
-// Missing implements systems.Inventory. A stream without a leader is "not available", which is
-// an error here. RabbitMQ does not list the groups of a stream.
+// Missing implements systems.Inventory. For a stream without a leader, RabbitMQ answers
+// "not available" and Missing returns an error. It cannot check a channel, because RabbitMQ
+// does not list the consumer groups of a stream.
 func (*Streams) Missing(ctx context.Context, n systems.Node, topic, channel string) (evidence string, err error) {
 	if channel != "" {
 		return "", errors.ErrUnsupported

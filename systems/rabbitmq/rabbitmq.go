@@ -175,7 +175,7 @@ func hostOf(n systems.Node) string {
 // distribution returns the port on which a node listens for other Erlang nodes.
 func distribution(n systems.Node) string { return portFor(n.Peer) }
 
-// portFor hashes purpose to one of 20,000 ports below the ephemeral range. Erlang needs a
+// portFor hashes a string to one of 20,000 ports below the ephemeral range. Erlang needs a
 // port to be free on every local address, so concurrent runs must use different ports.
 func portFor(purpose string) string {
 	sum := fnv.New32a()
@@ -260,9 +260,9 @@ func (s *System) Command(n systems.Node, at systems.Site) (c systems.Command, er
 // incompatible_feature_flags if they join a node that is still starting.
 var joinsOneByOne = regexp.MustCompile(`[-/]3\.(\d|10)\.\d`)
 
-// startAfter wraps a command so that its first start waits until the other node accepts
-// connections. Restarts find the marker file begun and do not wait, because restarting
-// nodes may depend on each other.
+// startAfter wraps a node's command so that its first start waits until another node
+// accepts connections. The first start creates the file at path begun. Restarts find that
+// file and do not wait, because restarting nodes may depend on each other.
 func startAfter(other systems.Node, begun string, args []string) []string {
 	const wait = `until [[ -e $1 ]] || (: <"$2") 2>/dev/null; do sleep 0.2; done; : >"$1"; exec "${@:3}"`
 	return append([]string{"/bin/bash", "-c", wait, "rabbitmq", begun, "/dev/tcp/" + strings.Replace(other.TCP, ":", "/", 1)}, args...)
@@ -295,7 +295,7 @@ func getAPI(ctx context.Context, n systems.Node, path string, out any) error {
 	return web.Get(ctx, n, path, nil, out)
 }
 
-// withChannel calls do with an AMQP channel on a new connection to the node.
+// withChannel runs the callback with an AMQP channel on a new connection to the node.
 func (s *System) withChannel(ctx context.Context, n systems.Node, do func(*amqp091.Channel) error) error {
 	l, err := dial("harness", n.TCP)
 	if err != nil {
@@ -321,8 +321,9 @@ func (s *System) Create(ctx context.Context, n systems.Node, topic, channel stri
 	return s.withChannel(ctx, n, func(c *amqp091.Channel) error { return s.declare(c, topic, channel, true) })
 }
 
-// declare creates a topic's exchange and, if channel is not "", a queue bound to it. If
-// original is true, both get the marker argument.
+// declare creates a topic's exchange and, if channel is not "", a queue bound to it. With
+// original set, it tags both with an AMQP argument, so that Missing can distinguish them
+// from ones that a consumer recreated after a loss.
 func (s *System) declare(c *amqp091.Channel, topic, channel string, original bool) error {
 	how := amqp091.Table{}
 	if original {

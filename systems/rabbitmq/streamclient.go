@@ -121,7 +121,7 @@ func (m member) read(ctx context.Context, address string) error {
 	return err
 }
 
-// follow delivers the stream's messages to the workload, starting at offset from.
+// follow delivers the stream's messages to the workload, starting at the given offset.
 func (m member) follow(ctx context.Context, conn *stream.Conn, group *stream.Subscription, from uint64, finished *adapter.Finished) error {
 	for {
 		chunk, err := group.Next(ctx)

@@ -173,8 +173,8 @@ func groupLag(ctx context.Context, leader systems.Node, topic string, groups []s
 			return nil, err
 		}
 	}
-	// Stored offsets also occupy offsets in the stream, so count the messages instead of
-	// subtracting offsets.
+	// RabbitMQ appends each offset commit to the stream, where it takes up an offset. So
+	// count the messages instead of subtracting offsets.
 	err = read(ctx, c, topic, slices.Min(slices.Collect(maps.Values(stored))), func(m stream.Message) {
 		for g, offset := range stored {
 			if m.Offset >= offset {
@@ -185,8 +185,8 @@ func groupLag(ctx context.Context, leader systems.Node, topic string, groups []s
 	return left, err
 }
 
-// storedOf returns the first offset that a group has not finished, or 0 if it has stored
-// none.
+// storedOf returns the first offset that a consumer group has not finished, or 0 if the
+// group has never committed an offset.
 func storedOf(ctx context.Context, c *stream.Conn, topic, group string) (uint64, error) {
 	offset, err := c.Stored(ctx, topic, group)
 	if errors.Is(err, stream.NoOffset) {

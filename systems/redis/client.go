@@ -127,8 +127,8 @@ func refused(err error) bool {
 	return answered || ok && broken.Op == "dial"
 }
 
-// read implements adapter.Read. It reads new entries, and periodically claims the group's
-// pending entries whose lease has expired.
+// read implements adapter.Read. It reads new entries, and periodically takes over the
+// group's pending entries whose message timeout has expired.
 func read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 	s := server{connect(c.Name, to.Address), c.Links, to}
 	defer s.Close()
@@ -146,7 +146,7 @@ func read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 			continue
 		}
 		// Do not cancel this call with ctx: entries in an abandoned response would be
-		// unavailable until their lease expired.
+		// unavailable until their message timeout expired.
 		streams, err := s.XReadGroup(context.Background(), &redis.XReadGroupArgs{
 			Group: c.Channel, Consumer: c.Name, Streams: []string{c.Topic, ">"}, Count: int64(room), Block: blockFor,
 		}).Result()
@@ -185,8 +185,8 @@ func (s server) claim(c *adapter.Consumer, most int, lease time.Duration) error 
 	return nil
 }
 
-// bodyOf returns the message in an entry. It is empty if the entry is corrupt and lacks the
-// field.
+// bodyOf returns the message in a stream entry, or nothing if the entry is corrupt and has
+// no message field.
 func bodyOf(entry redis.XMessage) []byte {
 	body, _ := entry.Values[field].(string)
 	return []byte(body)
@@ -194,7 +194,7 @@ func bodyOf(entry redis.XMessage) []byte {
 
 func (s server) deliver(c *adapter.Consumer, entry redis.XMessage, attempts int) {
 	c.Deliver(workload.Delivery{Position: entry.ID, Attempts: attempts, Body: bodyOf(entry)}, func(ctx context.Context, e workload.Effect) error {
-		if e.Kind == workload.FxTouch { // claiming an entry again restarts its lease
+		if e.Kind == workload.FxTouch { // XCLAIM resets the entry's idle time, which restarts its message timeout
 			return s.XClaimJustID(ctx, &redis.XClaimArgs{Stream: c.Topic, Group: c.Channel, Consumer: c.Name, Messages: []string{entry.ID}}).Err()
 		}
 		return s.XAck(ctx, c.Topic, c.Channel, entry.ID).Err()

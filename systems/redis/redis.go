@@ -139,7 +139,8 @@ func (System) Version(ctx context.Context, n systems.Node) (version string) {
 	return version
 }
 
-// withClient calls do with a new client for the node, and closes the client afterwards.
+// withClient runs the callback with a new client for the node, and closes the client
+// afterwards.
 func withClient(n systems.Node, do func(*redis.Client) error) error {
 	c := connect("harness", n.TCP)
 	defer c.Close()
@@ -169,7 +170,7 @@ func (s System) Connect(_ string, config workload.ClientConfig, report func(work
 }
 
 // Create implements systems.System. Redis creates a stream only together with a group or an
-// entry, so a topic is created with the unused markerGroup.
+// entry, so a topic is created with a consumer group that nobody reads (markerGroup).
 func (System) Create(ctx context.Context, n systems.Node, topic, channel string) error {
 	if channel == "" {
 		channel = markerGroup

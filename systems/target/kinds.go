@@ -31,7 +31,8 @@ func allKinds() []Kind {
 	return all
 }
 
-// deriveLacks fills in the Lacks of the kind and of its settings from their Cannot.
+// deriveLacks translates the unsupported capabilities (Cannot) into the scenario keys that
+// they rule out (Lacks), for the system and for each of its settings.
 func (k *Kind) deriveLacks() {
 	k.Lacks = k.Cannot.byKey()
 	for i := range k.Settings {

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// Every kind has its required fields, and its defaults are valid.
+// The description of every kind of system has its required fields, and its defaults are
+// valid.
 func TestKinds(t *testing.T) {
 	for _, k := range Kinds() {
 		if k.Name == "" || k.About == "" || len(k.Nodes) == 0 {
@@ -47,7 +48,8 @@ func TestEveryCapabilityIsDeclared(t *testing.T) {
 	}
 }
 
-// Go callers read the scenario keys that a kind or a setting rules out from Lacks.
+// Lacks, the map of scenario keys that a system or setting rules out, is derived from the
+// unsupported capabilities in Cannot.
 func TestLacksFollowsTheDeclaration(t *testing.T) {
 	k, _ := Find("nats")
 	if k.Lacks["workload.defer"] != k.Cannot[Defer] || k.Lacks["features.hang-ups"] == "" || k.Lacks["features.touches"] != "" {

@@ -87,7 +87,8 @@ func Unpack(ctx context.Context, dir, version string, progress io.Writer, name s
 		return fmt.Errorf("apt has no %s %s; it has %s", name, version, strings.Join(slices.Compact(all), ", "))
 	}
 	packages := []string{name + "=" + offers[at].full}
-	// With an empty package database, apt lists every dependency. Its cache must not keep that view.
+	// Give apt an empty package database, so that it lists every dependency, installed or
+	// not. Disable apt's cache, so that it does not remember the empty database.
 	all, err := toInstall(ctx, "-o", "Dir::State::status=/dev/null", "-o", "Dir::Cache::pkgcache=", packages[0])
 	if err != nil {
 		return err

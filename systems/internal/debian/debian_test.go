@@ -22,8 +22,8 @@ func TestUpstream(t *testing.T) {
 	}
 }
 
-// On a machine that has Erlang, apt would install none of its packages. The unpacked
-// runtime still needs all of them in its own tree.
+// Unpack must extract the Erlang packages even if the machine already has them installed,
+// because the unpacked runtime needs all of them in its own directory.
 func TestUnpackBundlesInstalledPackages(t *testing.T) {
 	bin, dir := t.TempDir(), t.TempDir()
 	for name, script := range map[string]string{

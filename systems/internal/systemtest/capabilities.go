@@ -21,11 +21,11 @@ const (
 // trial holds the producer and consumer that test a running system's capabilities.
 type trial struct {
 	producer, consumer client
-	counter            uint64 // counter of the last published message
+	counter            uint64 // sequence number in the ID of the last published message
 }
 
-// capabilities checks against the real system that every effect its clients accept behaves
-// as the history would record it.
+// capabilities runs each optional operation that the clients accept, such as a deferred
+// publish or a requeue, and checks that the real system performs it.
 func (s *site) capabilities(producer client) {
 	t := &trial{producer: producer, counter: 100}
 	t.consumer = s.connect(workload.ClientConfig{Name: "consumer-1", Topic: "orders", Channel: "shared", InFlight: 10, MsgTimeout: int64(2 * time.Second)})
@@ -50,9 +50,9 @@ func (s *site) capabilities(producer client) {
 	t.checkRedelivery(0, workload.Effect{Kind: workload.FxTouch}, workload.Effect{Kind: workload.FxForget})
 }
 
-// checkRedelivery responds to a delivery with the given effects, and checks that the
-// message is redelivered, no sooner than least. It does nothing if the consumer does not
-// support the effects.
+// checkRedelivery sends the given responses to a delivery, and checks that the message is
+// redelivered, but not before the given minimum delay. It does nothing if the consumer does
+// not support those responses.
 func (t *trial) checkRedelivery(least time.Duration, answers ...workload.Effect) {
 	for _, e := range answers {
 		if !t.consumer.accepts(e) {
@@ -76,7 +76,8 @@ func (c client) accepts(e workload.Effect) bool {
 	return !ok || limited.Check(e) == nil
 }
 
-// publish returns the effect that publishes new messages, each padded to a size.
+// publish returns a request to publish the given number of new messages, each padded to the
+// given size.
 func (t *trial) publish(messages, size int) workload.Effect {
 	e := workload.Effect{Kind: workload.FxSend, Topic: "orders"}
 	for range messages {

@@ -39,8 +39,11 @@ type site struct {
 
 // Run starts a system with the given number of nodes. It checks that the system accepts,
 // delivers and redelivers messages, and that unfinished messages survive a kill of all
-// nodes. back is the effect that triggers the redelivery: FxRequeue, FxForget for a system
-// that has only leases, or FxFinish for a log, which does not redeliver.
+// nodes.
+//
+// The last argument is the consumer's response that triggers the redelivery. It is
+// FxRequeue, or FxForget (never respond) for a system that redelivers only after a timeout.
+// Pass FxFinish for a Kafka-style log, which does not redeliver.
 func Run(t *testing.T, system systems.System, nodes int, back workload.EffectKind) {
 	testsize.Integration(t)
 	s := &site{T: t, System: system, running: map[string]*exec.Cmd{}}
@@ -110,7 +113,7 @@ func Run(t *testing.T, system systems.System, nodes int, back workload.EffectKin
 	producer.publish(6)
 	s.readBack(6)
 	s.inventory()
-	if !testing.Short() { // the capability checks are slow: they wait for delays and a lease
+	if !testing.Short() { // the capability checks are slow: they wait for delayed messages and a message timeout
 		s.capabilities(producer)
 	}
 }
@@ -142,8 +145,8 @@ func (s *site) inventory() {
 	}
 }
 
-// readBack checks that a systems.Keeper returns at least want messages. It skips other
-// systems.
+// readBack reads the topic from the start and checks that it holds at least the wanted
+// number of messages. It skips systems that do not retain finished messages.
 func (s *site) readBack(want int) {
 	s.Helper()
 	keeper, keeps := s.System.(systems.Keeper)

@@ -29,18 +29,18 @@ import "pestle/workload"
 // EventKind says which fields of an Event are set.
 type EventKind uint8
 
-// The events that a host passes to a Client. The host passes no more events for a
-// connection after FxClose.
+// The events that a host (the simulator or Sockets) passes to a Client. Once the client has
+// asked to close a connection, the host passes no more events for it.
 const (
 	EvStart     EventKind = iota + 1 // the process has started
 	EvTimer                          // the time returned by NextDeadline has passed
 	EvConnected                      // the connection for Link is established
 	EvData                           // Data was read from Link; the client does not retain the slice
 	EvClosed                         // Link failed to connect or was closed; Text gives the reason
-	EvStop                           // stop gracefully, and report workload.EvStop when no deliveries are outstanding
+	EvStop                           // stop gracefully, and report the stop to the workload once no deliveries are outstanding
 )
 
-// Event is an input from the host to a Client.
+// Event is an input to a Client, such as received data or an expired timer.
 type Event struct {
 	Kind EventKind
 	Link int // identifies the connection by its broker's index in ClientConfig.Brokers
@@ -48,10 +48,10 @@ type Event struct {
 	Text string
 }
 
-// EffectKind says which fields of an Effect are set.
+// EffectKind is the type of I/O that an Effect asks for. It decides which fields are set.
 type EffectKind uint8
 
-// The actions that a Client asks its host to perform.
+// The I/O actions that a Client asks its caller to perform.
 const (
 	FxDial   EffectKind = iota + 1 // open the connection for Link
 	FxWrite                        // write Data to Link, and call Sent when the network accepts the bytes
@@ -61,16 +61,16 @@ const (
 	FxReport                       // pass Event to the workload
 )
 
-// Effect is an action that a Client asks its host to perform.
+// Effect is an I/O action that a Client asks its caller to perform.
 type Effect struct {
 	Kind  EffectKind
 	Link  int
-	Data  []byte // bytes for FxWrite; the host takes ownership
+	Data  []byte // bytes to write; the caller takes ownership
 	Event workload.Event
 }
 
-// Effects collects the effects of one or more Client calls, in order. A host can reuse it
-// between calls.
+// Effects collects, in order, the I/O actions that one or more Client calls ask for. It can
+// be reused between calls.
 type Effects struct{ List []Effect }
 
 func (fx *Effects) add(e Effect) { fx.List = append(fx.List, e) }
@@ -82,13 +82,13 @@ type Client struct {
 	cfg   workload.ClientConfig
 	links []*link // one per broker, in the order of cfg.Brokers
 	ready int     // RDY count to request from each broker
-	token uint64  // token of the latest delivery
+	token uint64  // sequence number given to the latest delivery
 
 	current *link   // link that a producer currently publishes over; nil for a consumer
 	sends   []*send // sends that await the broker's response, oldest first
 
 	stopping bool
-	stopAt   int64 // deadline of the graceful stop in progress; never if there is none
+	stopAt   int64 // deadline of the graceful stop in progress; the constant never if the client is not stopping
 }
 
 // stopped is the disconnect reason reported during a graceful stop.
@@ -110,7 +110,7 @@ func New(cfg workload.ClientConfig) *Client {
 	return c
 }
 
-// Step handles one event at time now and appends the resulting effects to fx.
+// Step handles one event at time now and appends the resulting I/O actions to fx.
 func (c *Client) Step(now int64, e Event, fx *Effects) {
 	l := c.links[e.Link]
 	switch e.Kind {
@@ -130,8 +130,8 @@ func (c *Client) Step(now int64, e Event, fx *Effects) {
 	c.endWhenAnswered(now, fx)
 }
 
-// Carry executes an effect from the workload, such as a send or a finish, and appends the
-// resulting I/O to fx.
+// Carry executes a request from the workload, such as a send or a finish, and appends the
+// resulting I/O actions to fx.
 func (c *Client) Carry(now int64, e *workload.Effect, fx *Effects) {
 	switch e.Kind {
 	case workload.FxSend:
@@ -243,8 +243,8 @@ func (c *Client) connect(now int64, fx *Effects) {
 	}
 }
 
-// stop starts a graceful stop. A consumer unsubscribes. A producer reports EvStop
-// immediately, because the workload itself waits for pending sends.
+// stop starts a graceful stop. A consumer unsubscribes. A producer reports itself stopped
+// at once, because the workload itself waits for pending sends.
 func (c *Client) stop(now int64, fx *Effects) {
 	if c.stopping {
 		return

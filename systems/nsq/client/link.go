@@ -39,13 +39,13 @@ type link struct {
 	since  int64 // time of the last state transition
 
 	nsq           *nsq.Client              // protocol state of the current connection; nil until it is established
-	delivered     map[uint64]nsq.MessageID // outstanding deliveries on this connection, by token
+	delivered     map[uint64]nsq.MessageID // unanswered deliveries on this connection, by the number that the workload knows them by
 	lastRead      int64                    // time of the last read from the broker
 	unsent        int                      // bytes written but not yet accepted by the network
 	lastWrite     int64                    // time at which writing last made progress
 	pausedUntil   int64                    // time until which reads are paused; 0 if they are not paused
-	resubscribeAt int64                    // time at which to resubscribe after an FxLeave; 0 if there was none
-	connected     bool                     // EvConnected was reported to the workload for this connection
+	resubscribeAt int64                    // time at which to resubscribe after the workload asked to unsubscribe; 0 if it did not
+	connected     bool                     // this connection was reported to the workload as established
 
 	failures int    // number of consecutive failed connections
 	denials  int    // number of consecutive rejections of IDENTIFY or SUB
@@ -53,7 +53,7 @@ type link struct {
 	reason   string // reason for the last failure
 }
 
-// advance applies a signal to the link's state machine and performs the transition's
+// advance passes an input to the connection's state machine and performs the transition's
 // action.
 func (l *link) advance(now int64, s signal, fx *Effects) {
 	t := machine[l.state][s]
@@ -111,7 +111,7 @@ func (l *link) hangUp(fx *Effects) {
 
 func (l *link) name() string { return l.cfg.Brokers[l.number].Name }
 
-// due returns the link's next deadline, or never if it has none.
+// due returns the connection's next deadline, or the constant never if it has no deadline.
 func (l *link) due() int64 {
 	switch l.state {
 	case Disconnected:
@@ -141,7 +141,7 @@ func (l *link) due() int64 {
 	return at
 }
 
-// flush emits an FxWrite with the connection's buffered output, if there is any.
+// flush asks the caller to write the connection's buffered output, if there is any.
 func (l *link) flush(now int64, fx *Effects) {
 	if l.nsq == nil {
 		return

@@ -20,7 +20,8 @@ func TestEveryPairIsDefined(t *testing.T) {
 	}
 }
 
-// From every state, a link can reach both a working state and Disconnected.
+// The connection state machine has no dead end: from every state, it can reach both a
+// working state and Disconnected.
 func TestNoStateIsASink(t *testing.T) {
 	for _, from := range states() {
 		reached := map[State]bool{}

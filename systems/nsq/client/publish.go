@@ -10,7 +10,7 @@ import (
 type send struct {
 	workload.Effect
 	link   *link  // link that the send was written to; nil while it waits for a connection
-	ticket uint64 // matches the broker's response to this send on that link
+	ticket uint64 // request number on that connection, used to match the broker's response
 	late   bool   // the deadline passed, and the outcome was reported as unknown
 }
 
@@ -45,9 +45,9 @@ func (l *link) publish(s *send) {
 	}
 }
 
-// sendUntracked pipelines a publish whose outcome is not recorded: a message to another
-// topic (FxAside) or an invalid one (FxMistake). The broker must reject an invalid publish
-// and close the connection.
+// sendUntracked pipelines a publish whose outcome is not recorded in the history. That is
+// either a message to a topic outside the test (FxAside) or a deliberately invalid publish
+// (FxMistake). The broker must reject an invalid publish and close the connection.
 func (c *Client) sendUntracked(now int64, e *workload.Effect, fx *Effects) {
 	l := c.current
 	if l.state != Ready {
@@ -89,8 +89,8 @@ func (s *send) report(kind workload.EventKind, text string, fx *Effects) {
 	}
 }
 
-// handleResponse reports the broker's response to the publish with the given ticket. After
-// the send's deadline, it reports only a definite outcome.
+// handleResponse reports the broker's response to a publish, which is identified by its
+// request number (ticket). After the send's deadline, it reports only a definite outcome.
 func (l *link) handleResponse(ticket uint64, kind workload.EventKind, text string, fx *Effects) {
 	for i, s := range l.sends {
 		if s.link == l && s.ticket == ticket {
@@ -158,7 +158,7 @@ func (c *Client) rotateFrom(now int64, l *link, fx *Effects) {
 	}
 	c.current.close(now, "an answer is overdue", fx)
 	c.sends = slices.DeleteFunc(c.sends, func(s *send) bool {
-		if s.link == c.current && !s.late { // resolve it now: tickets restart on the next connection
+		if s.link == c.current && !s.late { // report it now: request numbers restart on the next connection
 			s.report(workload.EvUnknown, "connection lost: an answer is overdue", fx)
 		}
 		return s.link == c.current

@@ -39,7 +39,7 @@ func (l *link) read(now int64, data []byte, fx *Effects) {
 	}
 }
 
-// deliver assigns a token to a message and reports the delivery to the workload.
+// deliver numbers a received message and reports the delivery to the workload.
 func (l *link) deliver(n *nsq.Notice, fx *Effects) {
 	l.token++
 	l.delivered[l.token] = n.ID

@@ -31,9 +31,9 @@ type Sockets struct {
 	fx       Effects
 	conns    []*conn // indexed by link; nil if the link has no connection
 	timer    *time.Timer
-	timerFor int64           // deadline for which timer is set; never if it is not set
+	timerFor int64           // deadline for which timer is set; the constant never if it is not set
 	ending   int             // number of connections that are still closing
-	last     *workload.Event // EvStop event, held back until all connections have closed
+	last     *workload.Event // the "client stopped" event, held back until all connections have closed
 }
 
 // conn is a TCP connection, served by one goroutine that dials and reads and one that
@@ -45,8 +45,8 @@ type conn struct {
 	sock    *net.TCPConn       // nil while dialing
 	changed *sync.Cond         // signals changes to the fields below
 	out     []byte             // output that waits for the writer goroutine
-	held    bool               // reads are paused by FxHold
-	closed  bool               // the client has closed the connection with FxClose
+	held    bool               // the client has paused reading
+	closed  bool               // the client has asked to close the connection
 }
 
 // Open starts a client that passes its events to the report callback, which must not block.
@@ -82,8 +82,8 @@ func (s *Sockets) stepLocked(e Event) {
 	s.applyEffects()
 }
 
-// applyEffects performs the client's pending effects and sets the timer for its next
-// deadline.
+// applyEffects performs the I/O that the client has asked for and sets the timer for the
+// client's next deadline.
 func (s *Sockets) applyEffects() {
 	for _, e := range s.fx.List {
 		if e.Kind == FxReport {
@@ -176,8 +176,8 @@ func (s *Sockets) dispatch(c *conn, e Event) {
 	}
 }
 
-// ended records that a connection has fully closed. After the last one, it reports the
-// held-back EvStop.
+// ended records that a connection has fully closed. If the client is stopping and this was
+// its last connection, it reports the stop to the workload.
 func (s *Sockets) ended(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -33,7 +33,8 @@ func open(t *testing.T, cfg workload.ClientConfig, addresses ...string) (*Socket
 	return s, box
 }
 
-// expect waits for the next event and compares it with want, in transcript notation.
+// expect waits for the client's next event and compares its text form, such as "connected
+// broker-1", with want.
 func (b *inbox) expect(want string) workload.Event {
 	b.t.Helper()
 	e := await(b.t, b.events)
@@ -108,7 +109,7 @@ func TestSocketsRefused(t *testing.T) {
 }
 
 // On a graceful stop, the client's last responses reach the broker even while the broker
-// keeps sending. EvStop is reported only afterwards.
+// keeps sending. The client reports itself stopped only afterwards.
 func TestSocketsStop(t *testing.T) {
 	read := make(chan string, 100)
 	server := nsqscript.Listen(t, "127.0.0.1:0", func(c *nsqscript.Conn) {

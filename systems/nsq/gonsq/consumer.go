@@ -32,8 +32,8 @@ type consumer struct {
 	nsq *nsq.Consumer
 
 	mu      sync.Mutex
-	token   uint64                          // token of the latest delivery
-	answers map[uint64]chan workload.Effect // passes responses to the waiting handler, by delivery token
+	token   uint64                          // sequence number given to the latest delivery
+	answers map[uint64]chan workload.Effect // passes responses to the waiting handler, by delivery number
 	quit    chan struct{}
 	once    sync.Once // makes Stop idempotent
 }
@@ -123,7 +123,8 @@ func (c *consumer) Carry(e workload.Effect) {
 	answers <- e
 }
 
-// Stop unsubscribes, and reports EvStop when go-nsq has stopped or stopTimeout has passed.
+// Stop unsubscribes, and reports the client as stopped when go-nsq has stopped or
+// stopTimeout has passed.
 func (c *consumer) Stop() {
 	c.once.Do(func() {
 		close(c.quit)

@@ -3,7 +3,7 @@
 //
 // It sets only the client's name and the scenario's consumer options: the in-flight limit
 // across all brokers, and the message timeout. It cannot report how many deliveries it
-// holds, and does not support FxForget.
+// holds, and cannot leave a delivery unanswered (FxForget).
 //
 //	c, err := gonsq.Open(config, "", report)
 //	c.Carry(effect)

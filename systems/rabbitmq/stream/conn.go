@@ -178,8 +178,8 @@ func (c *Conn) request(ctx context.Context, command uint16, with func(frame) fra
 	return f, f.err()
 }
 
-// await sends the frame that numbered builds from a new correlation ID, and waits for the
-// response with that ID.
+// await allocates a correlation ID, sends the frame that the callback builds for it, and
+// waits for the response with that ID.
 func (c *Conn) await(ctx context.Context, command uint16, numbered func(number uint64) frame) (fields, error) {
 	answered := make(chan fields, 1)
 	c.mu.Lock()
@@ -261,8 +261,9 @@ func (c *Conn) handleFrame(f fields) error {
 		return errMoved
 	case closing:
 		f.u32()
-		// Do not wrap the Code: it says nothing about whether pending publishes were
-		// stored.
+		// Format the response code as text instead of wrapping it. Callers would take a
+		// wrapped Code as the result of their publish, but it does not show whether pending
+		// publishes were stored.
 		return fmt.Errorf("the node closed the connection: %s: %s", Code(f.u16()).Error(), f.text())
 	default:
 		if command&responseBit != 0 {

@@ -11,7 +11,7 @@ import (
 )
 
 // node starts a mock node that completes every handshake and passes all other commands to
-// then. If then returns nil, the node closes the connection.
+// the callback. If the callback returns nil, the node closes the connection.
 func node(t *testing.T, then func(command uint16, f fields) []frame) (address string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -105,7 +105,7 @@ func offer[T any](to chan T, what T, err error) error {
 }
 
 // Turn waits until this member becomes the group's active consumer, and then starts reading
-// at the position that the at callback returns.
+// at the position that the callback returns.
 func (s *Subscription) Turn(ctx context.Context, at func() (From, error)) error {
 	number, err := receive(ctx, s.conn, s.turns)
 	if err != nil {
