@@ -2,8 +2,8 @@ package checker
 
 import "pestle/history"
 
-// finishFlushBound is the longest time that a target may wait before it starts to persist a
-// finish, in nanoseconds of its own clock.
+// finishFlushBound is the longest time that a broker may buffer a consumer's FIN before it
+// starts to persist it, in nanoseconds of the broker's clock.
 const finishFlushBound = 20_000_000
 
 // ackFinality checks that a message is not redelivered on a channel once its finish must be
@@ -56,27 +56,29 @@ type ackFinality struct {
 	delivers []bool
 
 	proven int64
-	// Finishes that were proven durable before the latest failover or exit of a delivering
-	// broker.
+	// Number of FINs that were proven durable before the latest failover or exit of a
+	// delivering broker.
 	beforeFailover int64
 	// Number of exits of brokers that had delivered messages.
 	downs int64
 }
 
-// finishTracker tracks the finishes on one connection until they are proven durable.
+// finishTracker tracks the FINs sent on one connection until later deliveries prove that
+// the broker has persisted them.
 type finishTracker struct {
 	consumes     int64    // Number of deliveries so far.
 	lastDelivery finish   // Latest delivery. It is ignored if its channel is nil.
 	id, pos      string   // Message ID and position of the latest delivery.
-	sent         []finish // Finishes sent but not yet known to be processed, in order.
-	served       []finish // Finishes processed but not yet known to be committed, in order.
+	sent         []finish // FINs sent but not yet known to be processed by the broker, in order.
+	served       []finish // FINs processed by the broker but not yet known to be committed, in order.
 
-	// Latest first-attempt time of any delivered message.
+	// When the newest message delivered on this connection was first sent by its producer.
 	latest int64
-	// Finishes are proven durable in rounds. The current round covers the finishes processed at least finishFlushBound
-	// before this time.
+	// FINs are proven durable in batches, called rounds. The current round covers the FINs
+	// that the broker processed at least finishFlushBound before this time.
 	round int64
-	// The round completes when a message attempted at or after this time is delivered.
+	// The current round of FINs is proven durable once a message published at or after this
+	// time is delivered.
 	roundAt int64
 
 	suspects []suspectRedelivery
@@ -86,19 +88,20 @@ type finishTracker struct {
 type finish struct {
 	id        messageID
 	stream    *stream
-	attempted int64 // Time of the message's first attempt.
-	proof     int64 // Number of the delivery that proves the FIN was processed.
-	servedAt  int64 // Time of that delivery.
+	attempted int64 // When the producer first sent the message.
+	proof     int64 // Number of deliveries on the connection after which the broker must have processed the FIN.
+	servedAt  int64 // Time of the delivery that proved the FIN was processed.
 }
 
-// suspectRedelivery is a redelivery that may predate the finish. It becomes a violation if its connection delivers a
-// message attempted after the finish was proven durable.
+// suspectRedelivery is a redelivery of a finished message that the broker may have sent
+// before the FIN was durable. It becomes a violation if its connection later delivers a
+// message published after the FIN was proven durable.
 type suspectRedelivery struct {
 	since     int64
 	violation Violation
 }
 
-// consumed checks and records a delivery on conn. d must still describe the previous
+// consumed checks and records a delivery on conn. Call it before d is updated with this
 // delivery.
 func (p *ackFinality) consumed(m *message, d *delivery, s *stream, conn *connection, e *history.Event) {
 	if !conn.hasDelivered && p.anyDelivered(func(i int) bool { return !maybeSameBroker(i, conn.broker) }) {
@@ -146,17 +149,19 @@ func (p *ackFinality) checkRedelivery(m *message, d *delivery, s *stream, conn *
 	}
 }
 
-// prove records that the broker's deliveries prove the finish of m on s durable.
+// prove records that the FIN of message m on channel s is durable, as shown by later
+// deliveries from the given broker.
 func (p *ackFinality) prove(m *message, s *stream, broker int) {
 	if m == nil || m.arrivals[s.slot].final > 0 {
-		return // The finish is already proven, or the message is compacted.
+		return // The FIN is already proven durable, or the checker has dropped the message's full state.
 	}
 	m.arrivals[s.slot].final, m.arrivals[s.slot].finalBy = p.now, broker
 	p.proven++
 }
 
-// confirmSuspects reports the suspect redeliveries on conn that are confirmed by the delivery
-// of a message first attempted at time sent.
+// confirmSuspects runs when conn delivers a message that was published at the given time.
+// It reports as violations the earlier redeliveries on conn whose FIN was proven durable
+// before that time.
 func (p *ackFinality) confirmSuspects(conn *connection, sent int64) {
 	kept := conn.suspects[:0]
 	for _, d := range conn.suspects {
@@ -180,8 +185,9 @@ func (p *ackFinality) finished(s *stream, by *consumer, conn *connection, e *his
 	a.lastDelivery = finish{}
 }
 
-// proveEarlierFinishes handles the delivery on conn of a message first attempted at time
-// sent. The finishes that precede the message in the log are thereby proven committed.
+// proveEarlierFinishes runs when conn delivers a message that was published at the given
+// time. The message is committed, so the FINs that precede it in the broker's Raft log are
+// committed too.
 func (p *ackFinality) proveEarlierFinishes(conn *connection, sent int64) {
 	a := &conn.finishTracker
 	if p.disruptions.since(conn.broker, sent-finishFlushBound, badClock) {

@@ -2,13 +2,14 @@ package checker
 
 import "testing"
 
-// The passing baseline run finishes p1-1 on channel ordered at 103. It is proven processed at
-// 153, by the second message consumed after it, and durable at 258: a message sent at 250
-// came at 252, and then one that was sent at 256. The broker is killed at 300, and the
-// consumers are connected again at 602.
+// These tests edit a passing history with the following timeline, in ms. At 103 a consumer
+// sends FIN for message p1-1 on the channel "ordered". Two more deliveries, the second at
+// 153, prove that the broker processed the FIN. Deliveries at 252 and 258, of messages
+// published at 250 and 256, prove that it is durable. The broker is killed at 300, and the
+// consumers reconnect by 602.
 
-// TestWhatProvesAFinish removes single steps from the proof that a finish is durable. A
-// redelivery after the crash is then not a violation.
+// TestWhatProvesAFinish removes, one at a time, the deliveries that prove a FIN durable.
+// Without the proof, redelivering the message after a crash is not a violation.
 func TestWhatProvesAFinish(t *testing.T) {
 	const again = "+ 604 o1 consume p1-1 @1 attempts=2"
 	for _, test := range []struct {
@@ -86,8 +87,9 @@ func TestWhatBreaksFinality(t *testing.T) {
 	}
 }
 
-// The proof that a finish is durable must complete within the message timeout, unless
-// leases never expire.
+// A FIN counts as processed only if the deliveries that prove it arrive within the message
+// timeout. Later, an expired message could explain them instead. A timeout of 0 means that
+// there is no limit.
 func TestFinalityWithoutLeases(t *testing.T) {
 	for timeout, total := range map[int64]int64{0: 1, 53e6: 0, 54e6: 1} {
 		cfg := testConfig()

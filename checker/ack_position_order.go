@@ -27,7 +27,8 @@ type ackedPlace struct {
 
 const rememberedAcks = 1024
 
-// acked checks the offset in an ack. sent is the earliest time at which the message can
+// acked checks that an ack's offset is above those that the producer had already received
+// when it sent the message. The sent argument is the earliest time at which the message can
 // have been stored.
 func (p *ackPositionOrder) acked(by *producer, place place, sent int64, e *history.Event) {
 	for len(p.producers) <= by.index {

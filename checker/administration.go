@@ -66,16 +66,16 @@ func (p *administration) consumed(m *message, s *stream, by *consumer, conn *con
 	}
 }
 
-// sentAfter reports whether the delivery must have been sent after time since, that is, no
-// fault can have delayed it that long.
+// sentAfter reports whether the broker must have sent the delivery after the given time,
+// because no fault can have delayed it in transit for that long.
 func (p *administration) sentAfter(since int64, by *consumer, conn *connection, e *history.Event) bool {
 	before := since - failoverLag
 	return e.T > since+noticeLag && !by.since(before, networkFault|stalled) && !by.links.since(conn.broker, before, networkFault) &&
 		!p.disruptions.since(conn.broker, before, networkFault|stalled) && !p.disruptions.since(anyBroker, p.origin, dataDamaged)
 }
 
-// checkExpired checks the pending deliveries whose grace period for a late resume event has
-// expired.
+// checkExpired checks the deliveries on paused channels that have waited long enough for a
+// late record of a resume.
 func (p *administration) checkExpired() {
 	n := 0
 	for ; n < len(p.pending) && p.now > p.pending[n].until; n++ {

@@ -4,8 +4,8 @@ import (
 	"testing"
 )
 
-// In at-most-once mode, a run passes without a retry or a duplicate, and each message ID
-// may have only one position.
+// In at-most-once mode, a run needs no retry or duplicate to pass, and a message may be
+// stored only once.
 func TestAtMostOnce(t *testing.T) {
 	cfg := testConfig()
 	cfg.AtMostOnce, cfg.MaxTries = true, 1

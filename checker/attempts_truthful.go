@@ -22,7 +22,7 @@ type attemptsTruthful struct {
 	first, again, exempt int64
 }
 
-// consumed checks the attempts field of a delivery. d must still describe the previous
+// consumed checks the attempts field of a delivery. Call it before d is updated with this
 // delivery.
 func (p *attemptsTruthful) consumed(m *message, d *delivery, s *stream, conn *connection, e *history.Event) {
 	least, since := int(d.attempts)+1, d.deliveredAt
@@ -57,8 +57,8 @@ func (p *attemptsTruthful) consumed(m *message, d *delivery, s *stream, conn *co
 	p.pending.add(e.T+noticeLag, ways, lost, violation)
 }
 
-// checkExpired checks the pending deliveries whose grace period for a late disconnect event has
-// expired.
+// checkExpired checks the suspicious deliveries that have waited long enough for a late
+// record of a disconnect.
 func (p *attemptsTruthful) checkExpired() { p.exempt += p.pending.settle(p.run, &p.findings) }
 
 func (p *attemptsTruthful) result() rawResult {

@@ -10,26 +10,26 @@ import (
 	"pestle/history"
 )
 
-// A target with Config.AtomicBatches gives a channel all messages of one request or none of
-// them. That also holds where the channel need not receive the messages: when it was
-// created while the request was in progress, or when the request was never acked.
+// A target with Config.AtomicBatches gives a channel all messages of one publish request or
+// none of them. That also holds where the channel need not receive the messages: when it
+// was created while the request was in progress, or when the request was never acked.
 //
-// A message only records its place in its batch, which survives compaction. The batches are
-// put together again when the verdict is computed, so they take no memory of their own.
+// The checker keeps no list of batches. Each message records its index in its batch, even
+// in its compact form, and the batches are rebuilt from those indexes for the verdict.
 
 // request is a send of one or more messages by one producer.
 type request struct {
 	number int // Batch number, from history.Event.Batch.
 	at     int64
 	topic  *topic
-	first  uint64 // Counter of the request's first message; last is that of its latest.
+	first  uint64 // Sequence number of the request's first message; last is that of its latest.
 	last   uint64
 
 	ackedAt int64 // Time of this producer's latest ack.
 }
 
-// joinBatch records in which batch a try of m is sent. A message that is retried
-// in a different batch is not checked.
+// joinBatch records the batch in which m is being sent. A message that is retried in a
+// different batch is left out of the atomicity check.
 func (r *run) joinBatch(m *message, e *history.Event) {
 	if !r.cfg.AtomicBatches {
 		return
@@ -44,8 +44,8 @@ func (r *run) joinBatch(m *message, e *history.Event) {
 	}
 	q.last = m.counter
 	place := uint32(m.counter-q.first) + 1
-	// An event recovered from a killed client's state file has neither a checksum nor its
-	// original time.
+	// A send that was recovered from a killed client's state file has no checksum and no
+	// true time, so it cannot be grouped into a batch by time.
 	byTime := r.cfg.BatchesByTime && len(m.tries) == 0 && e.Sum != "" && e.Defer == 0
 	if e.Batch == 0 && !byTime || len(m.tries) > 0 && m.inBatch != place {
 		place = 0
@@ -54,8 +54,9 @@ func (r *run) joinBatch(m *message, e *history.Event) {
 	r.batched = r.batched || place > 1
 }
 
-// answerBatch takes m out of a batch that was inferred from times, unless m is acked
-// at the same instant as the message before it.
+// answerBatch handles the outcome of a send in a history without batch numbers, where
+// messages sent at the same instant are assumed to be one batch. It takes m out of its
+// batch unless m is acked at the same instant as the message before it.
 func (r *run) answerBatch(m *message, how outcome, e *history.Event) {
 	if !r.cfg.BatchesByTime {
 		return
@@ -69,17 +70,18 @@ func (r *run) answerBatch(m *message, how outcome, e *history.Event) {
 	}
 }
 
-// member is a message of a batch, in either its full or its compact form.
+// member is one message of a batch. It is built from the message's full state or from the
+// compact summary that replaces it.
 type member struct {
 	messageID
-	first uint64 // Counter of the first message of the batch.
+	first uint64 // Sequence number of the first message of the batch.
 	topic *topic
 	sent  int64
 	tries int
 	acked bool
 
-	open   *message // The full message, or nil if it is compacted.
-	missed uint16   // For a compacted message, a copy of compactMessage.missed.
+	open   *message // The message's full state, or nil if only its compact summary is left.
+	missed uint16   // Bit set of the channels that did not get the message; used if open is nil.
 }
 
 // reached reports whether the channel consumed the message or still stores it.
@@ -91,8 +93,8 @@ func (m member) reached(s *stream) bool {
 	return a.consumed || a.stored > 0
 }
 
-// eachMember calls do for the producer's messages that were sent in a batch, in the
-// order of their counters.
+// eachMember runs the callback for each of the producer's messages that was sent in a
+// batch, in order of sequence number.
 func (r *run) eachMember(p *producer, do func(member)) {
 	open := slices.Sorted(maps.Keys(p.open))
 	openUpTo := func(counter uint64) {

@@ -15,15 +15,15 @@ type boundedMemory struct {
 	*run
 	findings
 	first   []int        // Each broker's first sample in bytes, plus 1; 0 if there is none.
-	above   []*Violation // Each broker's excess at its latest sample; nil if within the limits.
+	above   []*Violation // Each broker's possible violation at its latest sample; nil if that sample was within the limits.
 	latest  int64        // Time of the latest sample of any broker.
 	points  int64
 	most    int64
 	entries int64
 }
 
-// samePoint is the maximum time between two brokers' samples of the same idle moment, in
-// ns.
+// samePoint is how far apart, in ns, the memory samples of two brokers may be and still
+// count as one measurement of the idle cluster.
 const samePoint = 1e9
 
 func (p *boundedMemory) checkSample(broker int, e *history.Event) {

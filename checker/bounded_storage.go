@@ -11,8 +11,9 @@ const (
 	// Finished and unfinished messages share files.
 	liveAmplification = 16
 
-	// finishedAmplification is the number of bytes on disk allowed per byte of messages finished less
-	// than settleTime ago. Space is reclaimed one file at a time.
+	// finishedAmplification is the number of bytes on disk allowed per byte of recently
+	// finished messages (within settleTime). A broker reclaims their space only one file at
+	// a time.
 	finishedAmplification = 2
 
 	// messageOverhead is the storage overhead allowed per message, in bytes.

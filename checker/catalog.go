@@ -1,7 +1,7 @@
 package checker
 
-// Slugs of the properties in catalog order, starting with the seven core properties. Each
-// property is checked in the file named after it.
+// Names (slugs) of the properties, in the order in which a verdict lists them. The first
+// seven are the core properties. Each property is checked in the file named after it.
 const (
 	NoDataCorruption  = "no-data-corruption"
 	NoPhantomMessages = "no-phantom-messages"
@@ -67,8 +67,9 @@ type propertyRow struct {
 	Entry
 }
 
-// properties returns the table of all properties, in catalog order. A table is valid for
-// one verdict, because it caches the result of no-data-loss, which two properties use.
+// properties returns the table of all properties, in the order of a verdict. Build a new
+// table for each verdict, because it caches the result of the no-data-loss check, which two
+// properties use.
 func (c *Checker) properties() []propertyRow {
 	var cached *rawResult
 	loss := func() rawResult {

@@ -60,8 +60,8 @@ const (
 	causeBrokerNotReady            = "broker-not-ready"
 )
 
-// CauseBatchTorn is the code of the one violation of no-data-loss whose message need
-// not have been acked.
+// CauseBatchTorn is the code for a batch of which a channel got only a part. It is the only
+// violation of no-data-loss that can concern a message that was never acked.
 const CauseBatchTorn = "batch-torn"
 
 // Cause is one way in which a property can be violated. Only Text may change
@@ -70,17 +70,17 @@ type Cause struct {
 	Property    string   // Slug of the violated property.
 	Code        string   // stable name of the cause
 	Fingerprint string   // Eight hex digits that identify the finding in policies and trend reports.
-	Aliases     []string // fingerprints that earlier releases gave to the same cause
+	Aliases     []string // Fingerprints that earlier releases gave to the same cause.
 	Text        string   // Short human-readable description, without IDs or numbers.
 }
 
-// Causes returns every cause that the checker and the simulator report, in the
-// order of the catalog. The order within a property is fixed too, because it
-// decides which of two equally frequent causes names a campaign's finding.
+// Causes returns every cause that the checker and the simulator report, in the order of the
+// catalog. The order within a property is fixed too: if two causes are equally frequent in
+// a campaign, it decides which one names the finding.
 //
-// Releases without codes derived a fingerprint from the sentence, which is why
-// the fingerprints are written out. To add a cause, append it to those of its
-// property with the fingerprint HashCause(property, code).
+// The fingerprints are written out because older releases derived them from the cause's
+// description, not its code. To add a cause, append it to those of its property with the
+// fingerprint HashCause(property, code).
 func Causes() []Cause {
 	return []Cause{
 		{NoDataCorruption, causeBodyDamaged, "40139a84", nil, "message body does not match its own checksum"},
@@ -169,20 +169,20 @@ func HashCause(property, name string) string {
 	return hex.EncodeToString(sum[:4])
 }
 
-// IdentifyCause returns the cause of a violation, given its property, its code
-// and its sentence. The code decides. Data that was stored without a code is
-// recognized by the sentence of any release.
+// IdentifyCause returns the cause of a violation, given its property, its code and its
+// description. It looks the cause up by code. Older files have no codes, so for them it
+// matches the description against the wording of every release.
 //
-// A cause that Causes does not list, such as an invariant named in a history
-// of another program, gets a fingerprint derived from its code or, if it has
-// none, from its sentence.
+// A cause that Causes does not list, such as an invariant named in a history of another
+// program, gets a fingerprint derived from its code or, if it has no code, from its
+// description.
 func IdentifyCause(property, code, sentence string) Cause {
 	return identifyIn(Causes(), property, code, sentence)
 }
 
 func identifyIn(causes []Cause, property, code, sentence string) Cause {
 	if code == "" && property == Invariants {
-		code = sentence // without a code, the sentence was the invariant's name
+		code = sentence // older files have no code, and hold the invariant's name as the description
 	}
 	hash := HashCause(property, cmp.Or(code, sentence))
 	for _, c := range causes {
@@ -204,8 +204,8 @@ func CauseByFingerprint(fingerprint string) (Cause, bool) {
 	return Cause{}, false
 }
 
-// CurrentFingerprint replaces the fingerprint of an earlier release by the
-// current one. It returns any other fingerprint unchanged.
+// CurrentFingerprint translates the fingerprint that an earlier release gave a cause into
+// the cause's current fingerprint. It returns any other fingerprint unchanged.
 func CurrentFingerprint(fingerprint string) string {
 	if c, ok := CauseByFingerprint(fingerprint); ok {
 		return c.Fingerprint
@@ -217,7 +217,8 @@ func (c Cause) hasFingerprint(fingerprint string) bool {
 	return c.Fingerprint == fingerprint || slices.Contains(c.Aliases, fingerprint)
 }
 
-// describe returns the sentence of a cause that the checker itself detects.
+// describe returns the description of the cause with the given code. The cause must be one
+// that the checker itself detects.
 func describe(code string) string {
 	for _, c := range Causes() {
 		if c.Code == code {

@@ -29,8 +29,8 @@ func releasedRows(t *testing.T, name string, fields int) [][]string {
 	return rows
 }
 
-// Each released cause keeps its code and fingerprint, both with the current descriptions
-// and after all of them are reworded.
+// The code and fingerprint that identify a violation cause never change once released, even
+// if all descriptions are reworded.
 func TestReleasedCausesKeepTheirCodesAndFingerprints(t *testing.T) {
 	reworded := Causes()
 	for i := range reworded {
@@ -40,7 +40,7 @@ func TestReleasedCausesKeepTheirCodesAndFingerprints(t *testing.T) {
 		property, code, fingerprint, released, sentence := row[0], row[1], row[2], row[3], row[4]
 		for _, causes := range [][]Cause{Causes(), reworded} {
 			byCode := identifyIn(causes, property, code, "any sentence")
-			bySentence := byCode // A cause added after codes were introduced was always stored with its code.
+			bySentence := byCode // Only older causes were ever stored without a code, so only they are looked up by description.
 			if sentence == code || released != HashCause(property, code) {
 				bySentence = identifyIn(causes, property, "", sentence)
 			}

@@ -13,7 +13,7 @@ func (c *Checker) administer(e *history.Event) {
 	if e.Channel == "" {
 		c.admin.recordPause(&t.pausedAt, e)
 		if e.What == history.NoteDeleted {
-			t.logs = nil // A recreated topic restarts its positions.
+			t.logs = nil // A recreated topic restarts its offsets.
 			c.positions.deleted(t)
 		}
 	}
@@ -64,10 +64,10 @@ func (c *Checker) recordDiscard(s *stream, e *history.Event) {
 	}
 }
 
-// exempt releases a channel from delivering the messages attempted so far. If held is not
-// 0, it is the time when the topic was paused; later messages are still in the topic and
-// must be delivered. The scan of all open messages is acceptable because admin operations
-// are rare.
+// exempt records that a channel need not deliver the messages published so far. If the
+// topic is paused, held is the time of the pause, and otherwise 0. Messages published after
+// the pause are still in the topic and must be delivered. Scanning all tracked messages is
+// acceptable because admin operations are rare.
 func (c *Checker) exempt(s *stream, held int64) {
 	s.since = c.now
 	for _, p := range c.producers {

@@ -1,11 +1,12 @@
 // Package checker checks the history of a run. It reads client and fault events in order
-// and reports pass, fail or inconclusive for each property in the catalog, together with
-// the exposure (coverage counters) behind the result.
+// and reports pass, fail or inconclusive for each property, such as no-data-loss, together
+// with counters of how much evidence the property saw (its exposure).
 //
-// The package defines the property catalog, the reachability claims and the rules that
-// combine results into a verdict. It never reads a file, a clock or the system under test.
-// The history is its only input, so live and saved runs use the same code, and equal
-// histories give equal verdicts. Each property has its own file, such as no_data_loss.go.
+// The package defines the property catalog, the reachability claims ("sometimes"
+// assertions) and the rules that combine results into a verdict. It never reads a file, a
+// clock or the system under test. The history is its only input, so live and saved runs use
+// the same code, and equal histories give equal verdicts. Each property has its own file,
+// such as no_data_loss.go.
 //
 //	c := checker.New(cfg)
 //	for e := range events { // in the order of history.Event.Before
@@ -22,9 +23,10 @@
 // no disruption has occurred for a while, the message is compacted to 24 bytes.
 //
 // Terms: a try is one send of a message ID. Its outcome is acked, failed (definitely
-// refused) or unknown, and it has none if the producer was killed. A copy is one position
-// that holds the ID. A stream is one channel of one topic. A disruption is a fault or an
-// incident, such as a lost connection, that can justify an anomaly.
+// refused) or unknown, and it has none if the producer was killed. A position is the
+// target's ID of a stored message, such as an offset, and a copy is one position that holds
+// the ID. A stream is one channel of one topic. A disruption is a fault or an incident,
+// such as a lost connection, that can justify an anomaly.
 package checker
 
 import (
@@ -45,7 +47,7 @@ type Checker struct {
 	early earlyConsumes
 
 	acksBeforeChaos int64
-	chaos           bool // Whether the chaos phase has started.
+	chaos           bool // Whether the chaos phase, in which faults are injected, has started.
 
 	corruption  noDataCorruption
 	phantoms    noPhantomMessages

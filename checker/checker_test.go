@@ -33,8 +33,8 @@ func TestCleanRunPasses(t *testing.T) {
 	}
 }
 
-// violations are edits of the passing baseline run that each violate one property. The
-// first case of each property is also saved in testdata.
+// violations lists edits of a passing history that each make one property fail. The first
+// case of each property is also saved in testdata.
 var violations = []struct {
 	name  string
 	slug  string // the property that fails; no other does
@@ -196,8 +196,8 @@ func TestOneViolationFailsItsPropertyAlone(t *testing.T) {
 	}
 }
 
-// wanted returns the expected status of p in a run against a queue in which only the
-// property slug fails.
+// wanted returns the expected status of p when only the property named by slug is violated.
+// The target is a queue, so properties about partition offsets do not apply.
 func wanted(p Property, slug string) Status {
 	switch {
 	case p.Slug == slug:
@@ -208,7 +208,7 @@ func wanted(p Property, slug string) Status {
 	return Pass
 }
 
-// wantOnly checks that the run and the property of slug fail and that every
+// wantOnly checks that the run fails, that the property named by slug fails, and that every
 // other property passes.
 func wantOnly(t *testing.T, v Verdict, slug string) {
 	t.Helper()
@@ -223,8 +223,8 @@ func wantOnly(t *testing.T, v Verdict, slug string) {
 }
 
 // TestSavedHistories checks the histories in testdata. Each is named after the property
-// that fails, and clean.ndjson passes. They run ten times slower than the scripts, so that
-// they also fail under the generous bounds used without a plan.
+// that fails, and clean.ndjson passes. Their times are stretched tenfold, so that they also
+// miss the generous deadlines that apply when a history is checked without a plan.
 func TestSavedHistories(t *testing.T) {
 	slow := func(s script) []history.Event {
 		events := s.events(t)

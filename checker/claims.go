@@ -18,7 +18,8 @@ const (
 	ClaimProducerKilledBetween = "producer-killed-between-attempt-and-ack" // a producer was killed while waiting for the response to a send
 )
 
-// ClaimNames returns every claim, in the order of a verdict.
+// ClaimNames returns the name of every reachability claim ("sometimes" assertion), in the
+// order in which a verdict lists them.
 func ClaimNames() (names []string) {
 	for _, claim := range new(claims).counts() {
 		names = append(names, claim.Name)
@@ -26,7 +27,7 @@ func ClaimNames() (names []string) {
 	return names
 }
 
-// claims counts how often the situation of each reachability claim occurred.
+// claims counts how often each "sometimes" assertion was satisfied.
 type claims struct {
 	retried, gaveUp, duplicates, unknownSeen, resumed, killedBetween int64
 }
@@ -37,8 +38,8 @@ func (c *claims) gaveUpAfter(tries, allowed int) {
 	}
 }
 
-// newPosition counts a new copy of m if only a try with an unknown outcome can have stored
-// it.
+// newPosition runs when m is seen at a new position, so the target has stored another copy
+// of it. It counts the copy if only a send with an unknown outcome can explain it.
 func (c *claims) newPosition(m *message) {
 	open := len(m.tries) - m.acked - m.failed - m.unknown
 	if m.unknown > 0 && len(m.positions) > m.acked+open {
@@ -64,14 +65,15 @@ func (c *claims) faulted(kind string, p *producer, by *consumer) {
 		if p.openTries > 0 {
 			c.killedBetween++
 		}
-		p.openTries = 0 // The open tries never get an outcome, and the next incarnation does not inherit them.
+		p.openTries = 0 // The pending sends never get an outcome, and the restarted process does not inherit them.
 	}
 	if by != nil {
 		by.killed = true
 	}
 }
 
-// counts returns every claim with the number of times that it was reached.
+// counts returns every "sometimes" assertion with the number of times that it was
+// satisfied.
 func (c *claims) counts() []Claim {
 	return []Claim{
 		{Name: ClaimRetriedFailedSend, Count: c.retried},

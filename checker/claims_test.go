@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// Each edit removes the situation behind one reachability claim, and only that claim
-// becomes unreached.
+// Each case removes from a passing history the events that satisfy one claim (a "sometimes"
+// assertion). Only that claim must become unreached.
 func TestClaims(t *testing.T) {
 	for claim, edits := range map[string][]string{
 		ClaimRetriedFailedSend: {"- 450 p2 attempt 3", "- 451 p2 fail 3", "- 500 p2 attempt 3", "- 501 p2 fail 3", "- 502 p2 gave-up 3",
@@ -18,8 +18,8 @@ func TestClaims(t *testing.T) {
 		ClaimConsumerResumed: {"- 1100 h fault kill consumer-ordered-1 effective 4", "- 1200 h fault kill consumer-ordered-1 ended 4",
 			"+ 1100 h fault stop consumer-ordered-1 effective 4", "+ 1200 h fault stop consumer-ordered-1 ended 4"},
 		ClaimProducerKilledBetween: {"- 800 h fault kill producer-1 effective 3", "- 900 h fault kill producer-1 ended 3",
-			"+ 800 h fault stop producer-1 effective 3", "+ 900 h fault stop producer-1 ended 3", // The stop leaves a try open.
-			"+ 7200 h fault kill producer-1 effective 9", "+ 7300 h fault kill producer-1 ended 9"}, // The killed incarnation has no open try.
+			"+ 800 h fault stop producer-1 effective 3", "+ 900 h fault stop producer-1 ended 3", // The stop leaves a send without an outcome.
+			"+ 7200 h fault kill producer-1 effective 9", "+ 7300 h fault kill producer-1 ended 9"}, // The restarted producer has no pending send when it is killed.
 	} {
 		v := verdictOf(t, testConfig(), clean.edit(t, edits...).events(t))
 		for _, c := range v.Claims {
@@ -34,7 +34,8 @@ func TestClaims(t *testing.T) {
 	}
 }
 
-// Situations that only resemble a reachability claim do not increase its count.
+// A claim (a "sometimes" assertion) does not count events that only resemble the situation
+// it asks for.
 func TestSimilarSituationsDoNotReachClaims(t *testing.T) {
 	for _, test := range []struct {
 		name  string

@@ -14,7 +14,7 @@ type commitMonotonic struct {
 	findings
 	groups    map[groupLog]*groupProgress
 	committed int64
-	resumed   int64 // Number of assignments that start at an offset above 0.
+	resumed   int64 // Number of times that a consumer was assigned a partition at an offset above 0.
 }
 
 // groupLog identifies a channel and a partition that it reads, by their indexes.

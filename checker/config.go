@@ -40,14 +40,14 @@ type Config struct {
 	Recovery    int64          // Time allowed for recovery after a fault, and for progress without faults; 0 disables liveness checks.
 	Exact       bool           // Time is simulated, so a busy machine cannot cause delays.
 	Available   bool           // The target promises to serve clients while a minority of its brokers is down.
-	Memory      int64          // Allowed growth of a broker's memory since its first idle moment, in bytes; 0 disables the check.
-	Entries     int            // Allowed table entries (topics, channels, clients, peers) per broker at an idle moment; 0 disables the check.
+	Memory      int64          // Allowed growth of a broker's memory since it was first sampled while idle, in bytes; 0 disables the check.
+	Entries     int            // Most topics, channels, clients and peers, in total, that an idle broker may track; 0 disables the check.
 	Storage     int64          // Allowed disk usage per broker beyond what unfinished messages explain, in bytes; 0 disables the check.
 	FaultKinds  []string       // Kinds of fault in the plan, without duplicates.
 	Ready       map[string]int // RDY count of each consumer process, by name; 0 if unknown.
 	Required    []string       // Slugs of the properties that must pass; empty means the applicable core ones. Any violation fails the run.
-	Claims      []string       // Reachability claims that must be reached; see ClaimNames.
-	WarmUpFloor int64          // acks needed before the chaos phase
+	Claims      []string       // Names of the "sometimes" assertions that the run must satisfy; see ClaimNames.
+	WarmUpFloor int64          // Number of acks needed before fault injection starts.
 	// Unpromised maps each property that the target does not promise to a human-readable
 	// reason. These properties are reported as not applicable.
 	Unpromised map[string]string
@@ -58,7 +58,8 @@ type Config struct {
 	// producer attempted at the same instant, and that were acked at the same instant,
 	// count as one request.
 	BatchesByTime bool
-	// UniquePositions says that a topic never gives one position to two messages. Positions
-	// in a log ("<partition>/<offset>") are always checked.
+	// UniquePositions says that a topic never gives one position (the target's ID of a
+	// stored message) to two messages. Kafka-style positions ("<partition>/<offset>") are
+	// checked for this regardless.
 	UniquePositions bool
 }

@@ -7,12 +7,12 @@ type connection struct {
 	broker   int   // Number of the broker.
 	openedAt int64 // Time when the connection was established; 0 if unknown.
 
-	// newest is the latest first-attempt time of any message delivered on the connection.
-	// Connections preserve order, so the next delivery was sent after this time.
+	// newest is when the newest message delivered on the connection was first published.
+	// Connections preserve order, so the broker sent the next delivery after this time.
 	newest int64
 
 	hasDelivered    bool  // Whether the connection has delivered a message.
-	firstDeliveryAt int64 // Time of the first delivery. The broker was leader from then until the last.
+	firstDeliveryAt int64 // Time of the first delivery. The broker was leader from then until its last delivery.
 
 	finishTracker
 }

@@ -35,34 +35,35 @@ type consumerProgress struct {
 	each    []windowStream // State of each channel, by channel index.
 }
 
-// windowStream holds one channel's state in the open quiet (fault-free) window and its
-// totals over all windows.
+// windowStream holds one channel's progress in the current fault-free window, and its
+// totals over all such windows.
 type windowStream struct {
 	partitions     []windowPartition
 	late           []lateArrival // Late deliveries, checked once the end of the backlog is known.
-	inTime         int64         // Messages consumed in time in the open window.
-	messages       int64         // Messages consumed in time in all windows.
-	checkedWindows int64         // Number of windows that count as coverage.
-	backlogs       int64         // Number of checked windows that ended with a backlog.
-	paused         bool          // The channel was paused or had no consumer during the open window.
-	work           int64         // Total processing time of the messages finished in the open window.
-	existed        bool          // The channel existed during at least one window.
+	inTime         int64         // Messages consumed in time in the current fault-free window.
+	messages       int64         // Messages consumed in time in all fault-free windows.
+	checkedWindows int64         // Number of fault-free windows that count as coverage.
+	backlogs       int64         // Number of checked fault-free windows that ended with a backlog.
+	paused         bool          // The channel was paused or had no consumer during the current fault-free window.
+	work           int64         // Total processing time of the messages finished in the current fault-free window.
+	existed        bool          // The channel existed during at least one fault-free window.
 
-	waitingSince int64 // Time of the first ack since the latest delivery, in or outside a window; 0 if none.
-	stallBefore  int64 // Total machine stall time before that ack.
+	waitingSince int64 // Time of the first publish ack since the channel's latest delivery; 0 if there was no such ack.
+	stallBefore  int64 // Total time that the test machine had been frozen before waitingSince.
 }
 
-// windowPartition tracks the deliveries of one partition of a channel in the open quiet
-// (fault-free) window.
+// windowPartition tracks the deliveries of one partition of a channel in the current
+// fault-free window.
 type windowPartition struct {
-	lastOld    int64 // Time of the latest delivery of a message sent before the window; 0 if none.
-	lastWaited int64 // Time of the latest first delivery of such a message, which is when the backlog ended.
+	lastOld    int64 // Time of the latest delivery of a message published before the fault-free window; 0 if there was none.
+	lastWaited int64 // When the backlog ended: the latest first delivery of a message published before the window.
 	last       int64 // Time of the latest delivery that made progress; initially the window's start.
 	gaps       [4]gap
 }
 
-// gap is the interval between two deliveries. At most four gaps can each span a quarter of
-// a window, so only the four longest are kept.
+// gap is the interval between two deliveries. Only a gap of at least a quarter of the
+// fault-free window can be a violation. At most four of those fit, so only the four longest
+// gaps are kept.
 type gap struct{ from, to int64 }
 
 type lateArrival struct {
@@ -71,11 +72,11 @@ type lateArrival struct {
 	partition int
 	ackedAt   int64
 	consumed  int64
-	work      int64 // The consumers' total processing time in the window before this delivery.
+	work      int64 // The consumers' total processing time in the fault-free window before this delivery.
 }
 
-// consumed records a delivery. old means that the message was sent before the window, and
-// first that this is its first delivery on the channel.
+// consumed records a delivery. The flag old says that the message was published before the
+// fault-free window, and the flag first that the channel has not delivered it before.
 func (w *windowPartition) consumed(now int64, old, first bool) {
 	if old {
 		w.lastOld = now
@@ -97,8 +98,8 @@ func (w *windowPartition) due(ackedAt, recovery int64) int64 {
 	return max(w.lastOld, ackedAt) + recovery
 }
 
-// within returns the recovery bound for s, extended by the time that its consumers may
-// deliberately accept no messages.
+// within returns the time allowed for a delivery on channel s: the recovery time limit,
+// plus the time that its consumers may deliberately accept no messages.
 func (p *consumerProgress) within(s *stream) int64 { return p.bound() + s.away }
 
 func (p *consumerProgress) opened() {
@@ -110,15 +111,17 @@ func (p *consumerProgress) opened() {
 	}
 }
 
-// worked adds the processing time of a finished message to the open window's total.
+// worked adds the processing time of a finished message to the total of the current
+// fault-free window.
 func (p *consumerProgress) worked(s *stream, came, finished int64) {
 	if p.quiet.open {
 		p.each[s.index].work += finished - max(came, p.quiet.start)
 	}
 }
 
-// recordBreak records a consumer's deliberate break. It adds just enough processing time for the
-// consumer to count as busy during the break.
+// recordBreak records that a consumer deliberately accepts no messages for a while. It
+// credits the consumer with just enough processing time to count as busy, so that late
+// deliveries are not blamed on the target.
 func (p *consumerProgress) recordBreak(by *consumer, length int64) {
 	if p.quiet.open {
 		for _, s := range by.streams {
@@ -135,8 +138,8 @@ func (p *consumerProgress) window(s *stream, index int) *windowPartition {
 	return &w.partitions[index]
 }
 
-// consumed records a delivery of m; first means that it is the first on s. Repeating a
-// delivery from the same window does not count as progress.
+// consumed records a delivery of message m on channel s. Delivering a message again within
+// the same fault-free window does not count as progress.
 func (p *consumerProgress) consumed(m *message, s *stream, e *history.Event, first bool) {
 	p.each[s.index].waitingSince = 0
 	if !p.quiet.open {
@@ -161,8 +164,8 @@ func (p *consumerProgress) consumed(m *message, s *stream, e *history.Event, fir
 }
 
 // acked runs at the first ack of m and reports channels that have received no deliveries
-// for too long. calm is the time since which the target must be available, or 0 if it need
-// not be.
+// for too long. The calm argument is the time since which the target must be available, or
+// 0 if a fault still justifies an outage.
 func (p *consumerProgress) acked(m *message, calm int64) {
 	if !p.cfg.Available || calm == 0 || p.faults.active == 0 || m.deferral > 0 {
 		return
@@ -237,8 +240,8 @@ func (p *consumerProgress) closed() {
 	}
 }
 
-// closeLate rechecks the deliveries that seemed late on arrival, now that the end of the
-// backlog is known.
+// closeLate rechecks, at the end of a fault-free window, the deliveries that seemed late on
+// arrival. Their deadline depends on when the backlog ended, which is known only now.
 func (p *consumerProgress) closeLate(s *stream) {
 	w := &p.each[s.index]
 	for _, l := range w.late {
@@ -249,8 +252,9 @@ func (p *consumerProgress) closeLate(s *stream) {
 	}
 }
 
-// closeWaiting checks the messages acked in the window that s never consumed. Their
-// partition is unknown, so the deadline follows from the longest backlog.
+// closeWaiting checks the messages that were acked in the fault-free window but that
+// channel s never consumed. Their partition is unknown, so their deadline counts from the
+// end of the longest backlog of any partition.
 func (p *consumerProgress) closeWaiting(s *stream) {
 	var backlog windowPartition
 	for i := range p.each[s.index].partitions {
@@ -280,8 +284,8 @@ func (p *consumerProgress) overdue(id messageID, s *stream, pos string, ackedAt,
 	}
 }
 
-// closeBacklog checks the partitions whose backlog outlasted the window, and reports
-// whether there were any.
+// closeBacklog checks for steady progress in the partitions that still had a backlog when
+// the fault-free window ended. It reports whether there were any.
 func (p *consumerProgress) closeBacklog(s *stream) bool {
 	outlasted := false
 	w := &p.each[s.index]

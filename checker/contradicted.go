@@ -2,9 +2,9 @@ package checker
 
 import "slices"
 
-// ContradictedFaults lists, by their numbers in the plan, the faults that were reported
-// as effective although the history shows that their targets kept working. They do not
-// count as exposure.
+// ContradictedFaults lists, by their numbers in the plan, the faults that were reported as
+// effective although the history shows that their targets kept working. They do not count
+// as coverage.
 func (c *Checker) ContradictedFaults() []int {
 	refs := slices.Clone(c.faults.contradicted)
 	//det:orderfree the list is sorted
@@ -17,7 +17,8 @@ func (c *Checker) ContradictedFaults() []int {
 	return refs
 }
 
-// allContradicted reports whether a fault is contradicted on every process and link it is on.
+// allContradicted reports whether every process and link that a fault hit kept working
+// despite it.
 func allContradicted(list []*fault, now int64) bool {
 	return len(list) > 0 && !slices.ContainsFunc(list, func(f *fault) bool { return !f.contradicted(now) })
 }

@@ -7,18 +7,18 @@ import (
 	"strings"
 )
 
-// counts are the exposure counters of one property, by code.
+// counts holds the coverage counters of one property, keyed by Counter.Code.
 type counts map[string]int64
 
-// Counter describes one exposure counter. Only Label and Singular may change from
-// one release to the next.
+// Counter describes one coverage counter, which measures how much evidence a property saw.
+// Only Label and Singular may change from one release to the next.
 //
-// A Code that ends with a hyphen stands for one counter per fault kind. The name
-// of the kind completes its Code, LegacyKey, Label and Singular.
+// A Code that ends with a hyphen stands for one counter per fault kind. The name of the
+// kind completes its Code, LegacyKey, Label and Singular.
 type Counter struct {
 	Property  string // Slug of the property that the counter belongs to.
 	Code      string // key in Property.Counters; unique within the property
-	LegacyKey string // key in Property.Exposure; empty for a counter that is newer than the codes
+	LegacyKey string // key in Property.Exposure, the older format; empty for counters added since
 	Label     string // Human-readable text, printed after the number.
 	Singular  string // Replaces Label if the number is 1.
 }
@@ -26,7 +26,7 @@ type Counter struct {
 // InBytes reports whether the counter's value is a size in bytes.
 func (c Counter) InBytes() bool { return strings.HasSuffix(c.Code, "-bytes") }
 
-// Counters returns every exposure counter, in the order of the catalog. Within a property,
+// Counters returns every coverage counter, in the order of the catalog. Within a property,
 // the most informative counter comes first.
 func Counters() []Counter {
 	return []Counter{
@@ -100,9 +100,9 @@ type Count struct {
 	Value int64
 }
 
-// Counts returns the property's exposure counters, in the order of Counters. It also reads
-// a verdict that was stored without codes. A counter that Counters does not list
-// has its stored name as code and label.
+// Counts returns the property's coverage counters, in the order of Counters. It also works
+// on verdicts of older releases, which have only the Exposure field. A counter that
+// Counters does not list has its stored name as code and label.
 func (p Property) Counts() []Count { return p.countsIn(Counters()) }
 
 // Count returns the value of the counter with this code, or 0 if there is none.
@@ -139,7 +139,7 @@ func (p Property) countsIn(counters []Counter) []Count {
 	return list
 }
 
-// legacyExposure returns the counters under the keys that they had before codes.
+// legacyExposure returns the counters in the older format, keyed by LegacyKey.
 func legacyExposure(list []Count) Exposure {
 	exposure := Exposure{}
 	for _, c := range list {

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// Each released counter keeps its code and its legacy key, also after all labels
-// are reworded, and is found in a verdict that was stored without codes.
+// The code and legacy key of a released counter never change, even if all labels are
+// reworded. The counter is also found in an old verdict that has only legacy keys.
 func TestReleasedCountersKeepTheirCodesAndKeys(t *testing.T) {
 	reworded := Counters()
 	for i := range reworded {

@@ -10,10 +10,10 @@ import (
 	"pestle/history"
 )
 
-// TestMissingExposureIsInconclusive removes from the passing baseline run exactly the
-// coverage that one property, or the run as a whole, needs.
+// A passing history becomes inconclusive without the events that give one property, or the
+// run as a whole, its coverage.
 func TestMissingExposureIsInconclusive(t *testing.T) {
-	const run = "" // In place of a slug: every property passes, but the run is inconclusive.
+	const run = "" // Used instead of a property name: every property passes, but the run is inconclusive.
 	for _, test := range []struct {
 		name   string
 		slug   string
@@ -146,7 +146,8 @@ func TestExposureOfCleanRun(t *testing.T) {
 	}
 }
 
-// TestExposureOfOneMessage adds a message to the passing baseline run, after its faults.
+// TestExposureOfOneMessage adds one message to a passing history, and checks how that
+// changes the coverage counters.
 func TestExposureOfOneMessage(t *testing.T) {
 	const during = "acked messages in flight or stored during pause"
 	pause := []string{"+ 7200 h fault pause broker-1 effective 9", "+ 7300 h fault pause broker-1 ended 9"}

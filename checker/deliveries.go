@@ -114,7 +114,8 @@ func (c *Checker) arrive(m *message, s *stream, by *consumer, e *history.Event) 
 	}
 }
 
-// markFinished marks m as finished on the channel whose arrival record is a.
+// markFinished marks m as finished on one channel, given the message's state on that
+// channel.
 func (c *Checker) markFinished(m *message, a *arrival) {
 	if a.finished {
 		return
@@ -126,9 +127,9 @@ func (c *Checker) markFinished(m *message, a *arrival) {
 	c.complete(m)
 }
 
-// recordDelivery updates d with a new delivery. A delivery recovered from a killed client's
-// state file happened at an unknown time after m was sent, so it sets the holder only if no
-// other delivery is known.
+// recordDelivery updates d with a new delivery. A delivery that was recovered from a killed
+// client's state file has no known time. It therefore counts as the latest delivery only if
+// no other is known.
 func (c *Checker) recordDelivery(m *message, d *delivery, by *consumer, broker int, e *history.Event) {
 	d.consumes++
 	if by.index < maxConsumers {
@@ -143,13 +144,14 @@ func (c *Checker) recordDelivery(m *message, d *delivery, by *consumer, broker i
 			return
 		}
 	}
-	// One more redelivery is legitimate if the previous requeue may have applied to this
-	// delivery. That happens when the lease expired before the requeue, or when the requeue
-	// was sent before the client read this or an earlier delivery.
+	// An earlier requeue may have reached the broker so late that it applied to this
+	// delivery, which justifies one more redelivery. That can happen if the message timed
+	// out before the requeue, or if the client sent the requeue before it read this or an
+	// older delivery.
 	d.requeuedLate = d.staleRequeueBy == by || d.requeuedAt > 0 && (c.leaseOver(d.leased, d.requeuedAt) || int32(e.Attempts) < d.attempts)
 	d.late = broker != d.broker || int32(e.Attempts) < d.attempts
 	d.leased = came
-	if c.pathDisrupted([]deliveryPath{{by, broker, came - noticeLag}}, causesRedelivery) { // A disruption may have delayed the delivery, so the lease may have started earlier.
+	if c.pathDisrupted([]deliveryPath{{by, broker, came - noticeLag}}, causesRedelivery) { // A fault or lost connection may have delayed the delivery, so its message timeout may have started earlier.
 		d.leased = sent
 	}
 	d.by, d.broker, d.deliveredAt, d.attempts = by, broker, came, int32(e.Attempts)
@@ -190,7 +192,7 @@ func (c *Checker) recordResponse(e *history.Event) error {
 	switch {
 	case e.Ev == history.Requeue && (d.by != by || d.requeuedAt > 0): // The requeue is for an earlier delivery.
 		d.staleRequeueBy = by
-	case d.by == by && d.requeuedAt > 0: // The response is for a delivery before the requeued one.
+	case d.by == by && d.requeuedAt > 0: // This consumer already requeued its latest delivery, so the response is for an older one.
 		if e.Ev == history.Finish && c.brokers.of(e.Target) != d.broker {
 			c.markFinished(m, &m.arrivals[s.slot]) // The finish may be for a newer leader's delivery that was read first.
 		} else if e.Ev == history.Finish {
@@ -201,7 +203,7 @@ func (c *Checker) recordResponse(e *history.Event) error {
 	case d.by != by: // Another consumer holds the message now.
 	case e.Ev == history.Touch:
 		s.worksUntil = e.T + c.lease()
-		if e.T < d.leased+c.lease()*9/10 { // A later touch may arrive after the lease has expired.
+		if e.T < d.leased+c.lease()*9/10 { // A touch in the last tenth of the message timeout may reach the broker too late.
 			d.leased = e.T
 		}
 	case e.Ev == history.Requeue:
@@ -228,7 +230,8 @@ func (c *Checker) finish(m *message, d *delivery, s *stream, by *consumer, e *hi
 	c.markFinished(m, &m.arrivals[s.slot])
 }
 
-// settling is a finish that is waiting for settleTime to pass.
+// settling is a recent FIN. It counts as durable only after settleTime has passed without a
+// fault or lost connection.
 type settling struct {
 	messageID
 	position uint64
@@ -236,17 +239,18 @@ type settling struct {
 	finished int64
 }
 
-// certainty is the degree of certainty that a finished position will not be redelivered.
+// certainty is how sure the checker is that a finished message will not be redelivered.
 type certainty uint8
 
 const (
-	unsettled certainty = iota // A copy may be in transit, or the finish may have been lost.
-	unsure                     // The finish may have been lost, but settleTime has passed.
-	durable                    // The finish is durable and no copy is in transit.
+	unsettled certainty = iota // The FIN is recent: it may have been lost, or a redelivery may be in transit.
+	unsure                     // The FIN is older than settleTime, but a crash or lost connection may have lost it.
+	durable                    // The FIN is durable and no redelivery is in transit.
 )
 
-// settle processes the finishes older than settleTime. It waits until there has been no
-// disruption for settleTime.
+// settle decides, for each FIN older than settleTime, whether it is durable or may have
+// been lost. It does nothing until there has been no fault or lost connection for
+// settleTime.
 func (c *Checker) settle() {
 	for len(c.settling) > 0 && c.now >= c.settling[0].finished+settleTime && !c.anywhere.since(c.now-settleTime, anyDisruption) {
 		f := c.settling[0]
@@ -285,8 +289,8 @@ func (c *Checker) reader(e *history.Event) (*stream, *consumer, error) {
 	return nil, nil, fmt.Errorf("the plan has no consumer %s on %s", e.Src, s)
 }
 
-// lookUpMessage returns the message with the given ID, reopening it if it was compacted. It
-// returns nil if the ID was never attempted.
+// lookUpMessage returns the message with the given ID, rebuilding it if only its compact
+// summary is left. It returns nil if no producer ever sent the ID.
 func (c *Checker) lookUpMessage(id string) *message {
 	p, counter := c.sender(id)
 	if p == nil {
@@ -309,7 +313,7 @@ func (c *Checker) reopen(p *producer, counter uint64, t *topic, facts compactMes
 	m := &message{
 		messageID: messageID{producer: p, counter: counter}, topic: t,
 		reopened: true, covered: true, foundInReadBack: facts.kept, sumPrint: facts.sum, inBatch: facts.inBatch,
-		acked: 1, ackedLast: sent + noticeLag, tries: []try{{at: sent, outcome: acked}}, // The ack time is lost; assume it soon followed the send.
+		acked: 1, ackedLast: sent + noticeLag, tries: []try{{at: sent, outcome: acked}}, // The compact form has no ack time; assume that the ack soon followed the send.
 	}
 	if facts.position == 0 { // No channel had to receive the message.
 		m.arrivals = append(m.arrivals, make([]arrival, len(t.streams))...)

@@ -2,8 +2,8 @@ package checker
 
 import "pestle/history"
 
-// maxPositions is the number of distinct positions tracked per message ID. A target that
-// stores more copies has already failed the check.
+// maxPositions is the number of stored copies tracked per message ID. A target that stores
+// more copies has already failed the check.
 const maxPositions = 64
 
 // deliveryGuarantee checks that every duplicate has a cause on the publishing or the
@@ -36,14 +36,14 @@ type deliveryGuarantee struct {
 
 	consumed   int64
 	retries    int64
-	copies     int64 // Number of extra copies, that is, positions after an ID's first.
+	copies     int64 // Number of extra copies that the target stored, beyond the first of each message.
 	duplicates int64 // Number of repeated deliveries of an ID on one channel.
 	explained  int64 // Number of duplicates that have a known cause.
 	atRisk     int64 // Number of deliveries that a fault or a retry could have duplicated.
 }
 
-// appeared checks that the tries of m can account for a copy at position. It reports
-// whether the position is new and whether it is allowed.
+// appeared checks that m was sent often enough to explain a stored copy at the given
+// position. It reports whether the copy is new and whether it is allowed.
 func (p *deliveryGuarantee) appeared(m *message, position uint64, e *history.Event) (isNew, allowed bool) {
 	if m.everyTryFailed() {
 		p.refusedSeen(m, e)
@@ -75,7 +75,8 @@ func (p *deliveryGuarantee) tooMany(m *message, e *history.Event) {
 		e.ID, count(len(m.positions), "position", "positions"), p.at(e.T), count(len(m.tries), "try", "tries"), m.failed))
 }
 
-// failedTry rechecks the number of copies of m after one of its tries was refused.
+// failedTry rechecks the number of stored copies of m after the target refused one of its
+// sends, which then cannot explain a copy.
 func (p *deliveryGuarantee) failedTry(m *message, e *history.Event) {
 	switch {
 	case len(m.positions) == 0:
@@ -96,8 +97,8 @@ func (p *deliveryGuarantee) refusedSeen(m *message, e *history.Event) {
 		e.ID, count(len(m.tries), "try", "tries"), p.at(m.firstAttempt()), p.at(e.T)))
 }
 
-// delivered checks that a redelivery has a cause. again means that the channel has consumed
-// the message ID before.
+// delivered checks that a redelivery has a cause. The last argument says whether the
+// channel has consumed the message ID before.
 func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *consumer, conn *connection, e *history.Event, again bool) {
 	p.consumed++
 	if len(m.tries)-m.failed > 1 || p.faults.activeSince(m.firstAttempt()) {
@@ -107,7 +108,7 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 		return
 	}
 	p.duplicates++
-	if d.consumes == 0 || e.Attempts == 0 { // This is another copy, or the time of the delivery is unknown.
+	if d.consumes == 0 || e.Attempts == 0 { // This is the first delivery of another stored copy, or the time of the delivery is unknown.
 		p.explained++
 		return
 	}
@@ -127,11 +128,11 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 	switch {
 	case d.certainty == durable && !forgets:
 		p.add(violation)
-	case d.by == &p.unknownConsumer && p.anywhere.since(d.deliveredAt, anyDisruption): // The message was compacted, so its previous consumer is unknown.
+	case d.by == &p.unknownConsumer && p.anywhere.since(d.deliveredAt, anyDisruption): // The message was rebuilt from its compact summary, so its previous consumer is unknown.
 		p.explained++
 	case s.assignedAt > d.deliveredAt, d.requeuedAt > 0, d.requeuedLate, p.leaseOver(d.leased, held), p.pathDisrupted(ways, causesRedelivery):
 		p.explained++
-	case !p.cfg.Exact && p.disruptions.since(d.broker, max(m.firstAttempt(), d.deliveredAt-noticeLag), badClock): // The lease started before the delivery arrived, so an earlier clock fault counts.
+	case !p.cfg.Exact && p.disruptions.since(d.broker, max(m.firstAttempt(), d.deliveredAt-noticeLag), badClock): // The message timeout started before the delivery arrived, so a slightly earlier clock fault can explain it.
 		p.explained++
 	case d.broker == conn.broker:
 		p.pending.add(e.T+noticeLag, ways, lost, violation)
@@ -140,7 +141,8 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 	}
 }
 
-// checkExpired checks the pending redeliveries whose grace period has expired.
+// checkExpired checks the unexplained redeliveries that have waited long enough for their
+// cause to be recorded.
 func (p *deliveryGuarantee) checkExpired() {
 	p.explained += p.pending.settle(p.run, &p.findings) + p.failover.settle(p.run, &p.findings)
 }

@@ -17,8 +17,9 @@ func TestWorkDuringAGracefulStopDoesNotContradictIt(t *testing.T) {
 	}
 }
 
-// A simulated clock starts at 0. Looking back before that time must not find a disruption
-// that never happened.
+// The checker searches the seconds before an anomaly for a fault that justifies it. A
+// simulated clock starts at 0, so the search can reach negative times. It must find nothing
+// there.
 func TestNoDisruptionBeforeTimeZero(t *testing.T) {
 	const late script = `
 		0    h  phase boot

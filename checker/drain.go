@@ -21,7 +21,7 @@ type drain struct {
 	slow      *stream  // A channel that did not drain because its consumers were busy; nil if none.
 	drained   int64
 	exempt    int64
-	stallTime int64 // Machine stall time during the drain. Until the drain ends, the stall time before it.
+	stallTime int64 // Time that the test machine was frozen during the drain. Until the drain ends, it holds the total before the drain.
 }
 
 func (p *drain) begin(now int64) {
@@ -41,14 +41,14 @@ func (p *drain) worked(s *stream, came, finished int64) {
 // busy reports whether the consumers of s worked near capacity during the drain.
 func (p *drain) busy(s *stream) bool { return s.busy(p.work[s.index], p.ended-p.began) }
 
-// busyShare sets the threshold for busy consumers: on average they process at least
-// 1/busyShare of the messages that their RDY allows.
+// busyShare sets the threshold for busy consumers. They are busy if, on average, they are
+// processing at least 1/busyShare as many messages as their RDY count allows.
 const busyShare = 3
 
-// busy reports whether the consumers worked near capacity, given their total processing
-// time (work) in an interval of the given length. A third of their total RDY is enough,
-// because the other messages may have outlasted their leases. If RDY is unknown, work must
-// be at least 90% of the interval.
+// busy reports whether the channel's consumers worked near capacity, given their total
+// processing time in an interval of the given length. Using a third of their total RDY
+// count is enough, because the other messages may have timed out. If RDY is unknown, they
+// must have worked for at least 90% of the interval.
 func (s *stream) busy(work, length int64) bool {
 	held := int64(0)
 	for _, by := range s.consumers {
@@ -68,7 +68,7 @@ func (p *drain) mayMissLastMessages(s *stream) bool {
 
 func (p *drain) empty(s *stream) { p.emptied[s.index] = true }
 
-// end checks every channel when the verify phase starts.
+// end checks that every channel was seen empty. It runs when the drain phase ends.
 func (p *drain) end(now int64) {
 	if p.began == 0 || p.ended > 0 {
 		return

@@ -51,8 +51,9 @@ func TestNoLossIsReportedWhileTheBrokerIsDown(t *testing.T) {
 	}
 }
 
-// The statistics of a log show no backlog, but the last message has not arrived. Only
-// reading the log back can prove that it is lost.
+// A Kafka-style target reports no backlog, but an acked message has not been delivered. It
+// may be in transit, so it counts as lost only if it is also missing when the topic is read
+// back.
 func TestMessageInTransitIsNotLost(t *testing.T) {
 	counted := []string{"- 8501 h drained shared", "+ 8900 h backlog shared text=0",
 		"+ 7600 p1 attempt 70", "+ 7601 p1 ack 70", "+ 7602 o1 consume p1-70 @50", "+ 7603 o1 finish p1-70 @50"}
@@ -72,8 +73,9 @@ func TestMessageInTransitIsNotLost(t *testing.T) {
 	}
 }
 
-// An acked message missing from the read-back is lost, whatever the result of the drain.
-// For example, NATS 2.10.22 can lose a stream, and then no consumer stays connected.
+// An acked message is lost if it is missing when the topic is read back at the end, even if
+// the channels never drained. For example, NATS 2.10.22 can lose a stream, and then no
+// consumer stays connected.
 func TestMessageMissingFromTheReadBackIsLost(t *testing.T) {
 	const sent = `
 10  p1 started 1
@@ -93,8 +95,8 @@ func TestMessageMissingFromTheReadBackIsLost(t *testing.T) {
 	}
 }
 
-// A message that its consumer never answered must be redelivered, even if the statistics
-// show no backlog.
+// A message that its consumer never answered must be redelivered, even if the broker
+// reports no backlog.
 func TestUnansweredMessagesMustBeRedelivered(t *testing.T) {
 	forgot := []string{"- 612 s1 finish p1-2 @3", "+ 612 s1 forgot p1-2 @3"}
 	wantOnly(t, verdictOf(t, testConfig(), clean.edit(t, forgot...).events(t)), NoDataLoss)

@@ -2,13 +2,14 @@ package checker
 
 import "pestle/history"
 
-// earlyConsumes buffers deliveries of message IDs that have not been attempted yet. If no
-// attempt follows, they are phantoms. Otherwise they are checked as normal deliveries, but
-// the history's timestamps are inconsistent and the run cannot pass.
+// earlyConsumes buffers deliveries of message IDs that no producer has sent yet, according
+// to the history. If no send follows, they are phantom messages. Otherwise they are checked
+// as normal deliveries, but the history's timestamps are inconsistent and the run cannot
+// pass.
 type earlyConsumes struct {
 	held []heldConsume
 	byID map[string][]int // indices into held
-	met  int64            // Number of buffered deliveries whose attempt arrived later.
+	met  int64            // Number of buffered deliveries whose send was recorded later.
 }
 
 type heldConsume struct {
@@ -20,7 +21,8 @@ type heldConsume struct {
 // as phantoms immediately.
 const maxHeld = 1000
 
-// hold buffers e until its ID is attempted. It returns false if the buffer is full.
+// hold buffers the delivery e until the send of its message is recorded. It returns false
+// if the buffer is full.
 func (c *earlyConsumes) hold(e *history.Event) bool {
 	if len(c.held) == maxHeld {
 		return false
@@ -30,7 +32,7 @@ func (c *earlyConsumes) hold(e *history.Event) bool {
 	return true
 }
 
-// take returns the buffered deliveries of an ID that has just been attempted.
+// take returns the buffered deliveries of a message whose send has just been recorded.
 func (c *earlyConsumes) take(id string) []history.Event {
 	if len(c.byID) == 0 {
 		return nil

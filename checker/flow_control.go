@@ -77,7 +77,8 @@ func (p *flowControl) checkOverrun(x overrun, found *findings) {
 	}
 }
 
-// checkExpired checks the pending deliveries whose grace period has expired.
+// checkExpired checks the deliveries in excess of RDY that have waited long enough for
+// their cause to be recorded.
 func (p *flowControl) checkExpired() {
 	p.pending.settle(p.run, &p.findings)
 	for len(p.overruns) > 0 && p.now > p.overruns[0].at+noticeLag {

@@ -45,8 +45,9 @@ func FuzzObserve(f *testing.F) {
 // damages is the number of kinds of mutation.
 const damages = 12
 
-// damaged returns e with fields copied from other, as selected by what. Time and line
-// number are kept, so that most events pass the order check and reach the properties.
+// damaged returns e with some fields copied from another event; the last argument selects
+// which. Time and line number are kept, so that most events pass the order check and reach
+// the property checks.
 func damaged(e, other history.Event, what byte) history.Event {
 	switch what % damages {
 	case 0: // Copy all other fields.

@@ -13,8 +13,9 @@ import (
 // randomHistory generates a well-formed history of a target that may violate any property.
 func randomHistory(t *rapid.T) []history.Event {
 	g := &generator{T: t, now: 1e9, tries: map[string][]string{}, active: map[int]history.Event{}, defers: map[string]int64{}}
-	// Keep a slow-disk fault active throughout. It causes no redeliveries but stops
-	// finishes from settling, so the reference model need not implement settling.
+	// Keep a slow-disk fault active throughout. It justifies no redelivery, but it stops
+	// the checker from assuming that old FINs are durable. The reference model then need
+	// not implement that rule.
 	for _, broker := range []string{"broker-1", "broker-2"} {
 		g.add(history.Event{Ev: history.Fault, What: "disk-slow", Ref: 1000, Edge: history.EdgeEffective, Target: broker})
 	}

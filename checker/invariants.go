@@ -9,10 +9,10 @@ import (
 // invariants reports violations of the target's internal invariants.
 //
 // Clients notice a broken log late or never, because data held by only one broker is lost
-// only after a second failure. A world that inspects running brokers detects the violation
-// at once, records it and ends the run. This property reports those records, as well as
-// failed checks by the background clients that add load to real brokers. A violation counts
-// even if the scenario does not require the property.
+// only after a second failure. A harness that inspects the running brokers, as the
+// simulator does, detects the violation at once, records it and ends the run. This property
+// reports those records, as well as failed checks by the background clients that add load
+// to real brokers. A violation counts even if the scenario does not require the property.
 type invariants struct {
 	*run
 	findings

@@ -73,8 +73,8 @@ func TestProgressNeedsNoFault(t *testing.T) {
 	}
 }
 
-// A backlog must make progress in every quarter of a quiet (fault-free) window. The window
-// runs from 2 s to 6 s and the recovery bound is 1 s, so the first quarter is checked too.
+// A backlog must make progress in every quarter of a fault-free window. The window runs
+// from 2 s to 6 s and the target has 1 s to recover, so the first quarter is checked too.
 func TestBacklogMustMoveInEachQuarter(t *testing.T) {
 	backlog := []string{
 		"- 104 s1 consume p1-1 @1", "+ 3100 s1 consume p1-1 @1 attempts=2",
@@ -109,9 +109,10 @@ func TestBacklogMustMoveInEachQuarter(t *testing.T) {
 	}
 }
 
-// A backlog is checked only until its last message. With a recovery bound longer than a
-// quarter of the window, a backlog that ends mid-window still counts as outlasting it, but
-// an idle third quarter is not a stall.
+// A channel must make progress in each quarter of a fault-free window only while it has a
+// backlog. Here the backlog ends in mid-window, so an idle third quarter is not a stall.
+// The recovery time is longer than a quarter, so the checker still treats the backlog as
+// outlasting the window.
 func TestBacklogIsCheckedUntilItsLastMessage(t *testing.T) {
 	cfg := testConfig()
 	cfg.Recovery = 2.1e9
@@ -122,8 +123,8 @@ func TestBacklogIsCheckedUntilItsLastMessage(t *testing.T) {
 	}
 }
 
-// Quarters of a quiet (fault-free) window that end within the recovery bound are not
-// checked for progress.
+// A backlog need not make progress at the start of a fault-free window, while the target is
+// still allowed to recover.
 func TestBacklogMayWaitForTheRecoveryBound(t *testing.T) {
 	cfg := testConfig()
 	cfg.Recovery = 1.2e9
@@ -242,8 +243,8 @@ func TestBusyConsumersMakeTheDrainInconclusive(t *testing.T) {
 	}
 }
 
-// A slow startup extends the recovery bound, but the setup time of background clients does
-// not.
+// A target that starts slowly gets more time to recover from faults. The time spent setting
+// up background clients does not count as its startup time.
 func TestBackgroundClientSetupIsNotStartupTime(t *testing.T) {
 	cfg := testConfig()
 	cfg.Exact = false

@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// log is one partition of a topic whose positions have the form "<partition>/<offset>".
-// Other topics have no logs, and the log properties do not apply to them.
+// log is one partition of a Kafka-style topic, whose message positions have the form
+// "<partition>/<offset>". Other topics have no logs, and the properties about offsets do
+// not apply to them.
 type log struct {
 	topic *topic
 	name  string
@@ -14,7 +15,7 @@ type log struct {
 	holds map[uint64]*[blockSize]uint32 // Hash of the message ID at each offset, in blocks of blockSize; 0 if unknown.
 }
 
-// place is one position in a log.
+// place is one offset in one partition.
 type place struct {
 	*log
 	offset uint64
@@ -45,8 +46,8 @@ func (r *run) placeOf(t *topic, pos string) (place, bool) {
 	return place{l, offset}, true
 }
 
-// contested marks a position that has held two messages, so that the conflict is reported
-// only once.
+// contested replaces the message hash at a position that has held two different messages,
+// so that the conflict is reported only once.
 const contested = 1
 
 // seen records that message id is at this position. It reports whether the position already
@@ -60,8 +61,8 @@ func (p place) seen(id string) (known, other bool) {
 	return occupy(&b[p.offset%blockSize], id)
 }
 
-// occupy records a message in the slot of a position. It reports whether a message
-// was known to be there, and whether that was another one.
+// occupy stores the hash of a message ID in *here, the entry for one position. It reports
+// whether the position already had a message, and whether that was a different one.
 func occupy(here *uint32, id string) (known, other bool) {
 	print := max(contested+1, uint32(fingerprint(id)))
 	switch *here {
@@ -88,14 +89,14 @@ func (l *log) firstIn(from, to uint64) (offset uint64, found bool) {
 	return 0, false
 }
 
-// Reasons why the log properties cannot be checked.
+// Reasons why the properties about partition offsets cannot be checked.
 const (
 	noLog       = "the target does not report partition offsets"
 	noPositions = "no ack reported a partition and offset"
 )
 
-// markUncheckable records in j why the run has no evidence for a log property. An empty history
-// counts as missing coverage instead.
+// markUncheckable records in j why the run cannot check a property about partition offsets.
+// An empty history counts as missing coverage instead.
 func (r *run) markUncheckable(j *rawResult, why string) {
 	if r.now == 0 {
 		j.missing = append(j.missing, emptyHistory)

@@ -11,8 +11,8 @@ import (
 // ofLogs lists the properties that need log positions (partition and offset).
 var ofLogs = []string{PositionConsistency, AckPositionOrder, PollMonotonic, CommitMonotonic, ExclusiveDelivery, WrongDestination}
 
-// cleanLog is a run against a log with two partitions, in which the consumers of a
-// channel share them and one is killed.
+// cleanLog is a passing history of a Kafka-style topic with two partitions. The consumers
+// of a channel share the partitions, and one consumer is killed.
 const cleanLog script = `
 0   h  phase boot
 10  s1 started 1
@@ -63,8 +63,9 @@ func logConfig() Config {
 	return cfg
 }
 
-// If a log is read back, every message acked before a fault counts as stored during that
-// fault, even if it was already consumed (found by seed 1 of scenario targets/kafka-alone).
+// A Kafka-style topic retains consumed messages. If it is read back at the end, every
+// message acked before a fault counts as coverage for that fault, even if it was already
+// consumed (found by seed 1 of scenario targets/kafka-alone).
 func TestConsumedMessagesOfALogCountAsStored(t *testing.T) {
 	for edit, want := range map[string]int64{"+ 406 h tick": 6, "- 406 h read-back": 0} {
 		cfg := logConfig()
@@ -75,8 +76,8 @@ func TestConsumedMessagesOfALogCountAsStored(t *testing.T) {
 	}
 }
 
-// The clean log passes. Offset 4 of partition 0 holds no known message, so skipping it is
-// allowed.
+// The unedited cleanLog history passes. Offset 4 of partition 0 holds no known message, so
+// skipping it is allowed.
 func TestCleanLog(t *testing.T) {
 	cfg := logConfig()
 	cfg.Required = ofLogs
@@ -88,7 +89,7 @@ func TestCleanLog(t *testing.T) {
 	}
 }
 
-// The log properties do not apply to a queue, which has no offsets.
+// The properties about partition offsets do not apply to a queue, which has no offsets.
 func TestOffsetPropertiesDoNotApplyToAQueue(t *testing.T) {
 	v := verdictOf(t, testConfig(), clean.events(t))
 	for _, slug := range ofLogs {
@@ -114,8 +115,8 @@ func TestSkippedMessageAfterManyEmptyOffsets(t *testing.T) {
 	}
 }
 
-// logViolations are edits of the clean log that each violate one property. The first case
-// of each property is also saved in testdata/histories.
+// logViolations lists edits of the passing cleanLog history that each make one property
+// fail. The first case of each property is also saved in testdata/histories.
 var logViolations = []struct {
 	name, slug, cause string
 	edits             []string
@@ -218,7 +219,7 @@ func TestReassignedPartitionResumesAtTheCommit(t *testing.T) {
 	}
 }
 
-// Anomalies in a log that have a legitimate cause are not violations.
+// In a Kafka-style topic, anomalies that have a legitimate cause are not violations.
 func TestLegalAnomaliesOfALog(t *testing.T) {
 	for name, edits := range map[string][]string{
 		"a commit that was not confirmed": {"- 304 s2 committed @0/6"},

@@ -49,8 +49,8 @@ func (l *load) next() []history.Event {
 	return l.events
 }
 
-// After a long healthy run, only recently finished messages remain open; all others are
-// compacted.
+// After a long healthy run, the checker keeps full state only for recently finished
+// messages. It has reduced all others to compact summaries.
 func TestFinishedMessagesAreCompacted(t *testing.T) {
 	c, l := New(testConfig()), newLoad()
 	const (
@@ -72,8 +72,9 @@ func TestFinishedMessagesAreCompacted(t *testing.T) {
 	}
 }
 
-// BenchmarkObserve measures the cost per event of a healthy run. B/op includes 24 bytes per
-// compacted message (six events) and the history's own strings.
+// BenchmarkObserve measures the cost per event of a healthy run. B/op includes the
+// history's own strings, and the 24-byte summary that the checker keeps for each message
+// (six events).
 func BenchmarkObserve(b *testing.B) {
 	c, l := New(testConfig()), newLoad()
 	var events []history.Event

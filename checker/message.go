@@ -46,7 +46,7 @@ func (r *run) sender(id string) (*producer, uint64) {
 	return r.sent.by, r.sent.counter
 }
 
-// outcome is how a try ended.
+// outcome is the result of one send of a message.
 type outcome uint8
 
 const (
@@ -67,7 +67,7 @@ type arrival struct {
 	consumed    bool
 	finished    bool  // A consumer finished the message at least once.
 	notExpected bool  // The channel need not deliver the message: it did not exist, or discarded the message.
-	stored      int64 // Time when the message was last listed as still stored; 0 if never.
+	stored      int64 // Time when the target last reported that it still stores the message; 0 if never.
 
 	final   int64 // Time when the finish was proven durable; 0 if it is not proven.
 	finalBy int   // Broker whose deliveries proved the finish durable.
@@ -78,7 +78,7 @@ func (a *arrival) expected() bool { return !a.finished && !a.notExpected }
 
 // delivery is the delivery state of one copy of a message on one channel.
 type delivery struct {
-	position uint64 // Hash of the copy's position.
+	position uint64 // Hash of the copy's position (the target's ID for it, such as an offset).
 	stream   int32
 	consumes int32
 	attempts int32  // Attempts field of the latest delivery.
@@ -88,12 +88,12 @@ type delivery struct {
 	by             *consumer
 	broker         int
 	deliveredAt    int64
-	leased         int64     // Start time of the lease.
+	leased         int64     // Time from which the message timeout counts.
 	finished       int64     // Time of the finish; 0 if not finished.
 	requeuedAt     int64     // Time of the requeue; 0 if not requeued.
 	due            int64     // Earliest time for a redelivery after the requeue; 0 if there is no limit.
-	staleRequeueBy *consumer // Consumer that sent a stale requeue, which may apply to its next delivery.
-	staleFinishBy  *consumer // Consumer that sent a stale finish, which may apply to its next delivery.
+	staleRequeueBy *consumer // Consumer that requeued an older delivery; the broker may apply that to the consumer's next one.
+	staleFinishBy  *consumer // Consumer that finished an older delivery; the broker may apply that to the consumer's next one.
 	certainty      certainty
 	late           bool // The delivery may have been sent before the previous one but read after it.
 	requeuedLate   bool // The previous delivery was requeued late, which may cause one more redelivery.
@@ -106,8 +106,8 @@ func (d *delivery) seen(by *consumer) bool {
 	return by.index >= maxConsumers || d.seenBy>>by.index&1 == 1
 }
 
-// message is the full state of an open message, one that may be needed to check later
-// events. Settled messages are compacted into compactMessage.
+// message is the checker's full state for one message. Once the message is finished
+// everywhere and no redelivery is expected, a compactMessage replaces it.
 type message struct {
 	messageID
 	topic *topic
@@ -115,11 +115,11 @@ type message struct {
 	sum   string // Checksum of the payload; empty if unknown.
 
 	deferral int64  // Requested delivery delay, in ns.
-	sumPrint uint32 // Hash of the checksum. It replaces size and sum after compaction.
-	inBatch  uint32 // 1-based index in the batch, by counter; 0 if not checked as part of a batch.
+	sumPrint uint32 // Hash of the checksum. It replaces size and sum in a message rebuilt from its compact summary.
+	inBatch  uint32 // 1-based index in the message's publish batch; 0 if it is not checked as part of a batch.
 
 	tries                  []try
-	acked, failed, unknown int   // Number of tries with each outcome.
+	acked, failed, unknown int   // Number of sends with each outcome.
 	ackedAt, ackedLast     int64 // Times of the first and last ack; valid if acked > 0.
 	gaveUp                 bool
 
@@ -131,22 +131,22 @@ type message struct {
 	arrivals   []arrival  // one for each channel of the topic
 	missing    int        // Number of channels that still have to finish the message.
 
-	awaitedSince        int64 // Start of the wait for an ack in the quiet (fault-free) window; 0 if no ack is due.
+	awaitedSince        int64 // Start of the wait for an ack in the current fault-free window; 0 if no ack is due.
 	anyResponseSuffices bool  // The send started before the fault-free window, so even an error response counts as progress.
 
 	foundInReadBack bool // The message was found when reading the topic back after the drain.
 	covered         bool // The message was counted as coverage for no-data-loss.
-	refused         bool // The message was already reported for appearing although every try failed.
-	reopened        bool // The message was rebuilt after compaction, so size, sum and ackedAt are unknown.
+	refused         bool // The message was already reported for being delivered although every send was refused.
+	reopened        bool // The message was rebuilt from its compact summary, so size, sum and ackedAt are unknown.
 	isWaiting       bool // The message is in run.waiting.
 	prev            *message
 	next            *message
 }
 
-// firstAttempt returns the start time of the message's first try.
+// firstAttempt returns the time when the producer first sent the message.
 func (m *message) firstAttempt() int64 { return m.tries[0].at }
 
-// firstUnrefusedTry returns the start time of the first try that was not definitely
+// firstUnrefusedTry returns the start time of the first send that was not definitely
 // refused, and so may have stored a copy.
 func (m *message) firstUnrefusedTry() int64 {
 	for i := range m.tries {
@@ -157,15 +157,17 @@ func (m *message) firstUnrefusedTry() int64 {
 	return m.firstAttempt()
 }
 
-// fullyAckedBefore reports whether every try that may have stored a copy was acked before t.
+// fullyAckedBefore reports whether every send that may have stored a copy was acked before
+// t.
 func (m *message) fullyAckedBefore(t int64) bool {
 	return m.acked > 0 && m.acked+m.failed == len(m.tries) && m.ackedLast < t
 }
 
-// everyTryFailed reports whether the target has definitely refused every try so far.
+// everyTryFailed reports whether the target has definitely refused every send of m so far.
 func (m *message) everyTryFailed() bool { return m.failed == len(m.tries) }
 
-// delivery returns the delivery state of a position on a channel, creating it on first use.
+// delivery returns the delivery state of one stored copy of m on one channel, creating it
+// on first use.
 func (m *message) delivery(position uint64, stream int32) *delivery {
 	for i := range m.deliveries {
 		if d := &m.deliveries[i]; d.position == position && d.stream == stream {
@@ -186,8 +188,8 @@ func (m *message) lastDeliveredAt(stream int32) (t int64) {
 	return t
 }
 
-// finishCertainty returns how certain it is that m will not be redelivered. Any certainty
-// requires that m had a single, acked try, has at most one position, and was finished on
+// finishCertainty returns how certain it is that m will not be redelivered. The result is
+// unsettled unless m was sent exactly once, acked, stored at most once and finished on
 // every channel.
 func (m *message) finishCertainty() certainty {
 	if m.acked != 1 || len(m.tries) != 1 || m.missing > 0 || len(m.positions) > 1 {
@@ -233,8 +235,8 @@ func (l *waitingList) remove(m *message) {
 }
 
 // fingerprint returns a 64-bit hash of s, computed eight bytes at a time. A collision can
-// hide a violation, with probability 2^-32 for a compacted checksum, but cannot cause a
-// false positive.
+// hide a violation but cannot cause a false positive. Where only 32 bits are kept, as for
+// the checksum of an old message, its probability is 2^-32.
 func fingerprint(s string) uint64 {
 	const odd = 0x9e3779b97f4a7c15
 	h, last := uint64(len(s)+1)*odd, uint64(0)

@@ -39,19 +39,19 @@ type messageOrdering struct {
 // suspect is an out-of-order delivery. It is a violation unless a second copy of the
 // message arrives.
 type suspect struct {
-	m         *message // The message, which is never compacted because it had several tries.
+	m         *message // The message. It was sent several times, so its struct is never recycled.
 	stream    *stream
 	violation Violation
 }
 
 // partitionOrder summarizes the first deliveries so far in one partition of one channel.
 type partitionOrder struct {
-	latest    messageID // The delivered message with the latest attempt time.
-	attempted int64     // Attempt time of that message.
-	delivered int64     // Time of that message's first delivery.
+	latest    messageID // Of the messages delivered so far, the one that was published last.
+	attempted int64     // Time when the message in latest was first published.
+	delivered int64     // Time when the message in latest was first delivered.
 
 	firstAcked int64 // Earliest ack time of any delivered message; 0 if none.
-	separated  int64 // Time of the last fault counted in messageOrdering.separated.
+	separated  int64 // Time of the last fault that was counted as coverage for ordering.
 }
 
 func (p *messageOrdering) firstConsume(m *message, s *stream, conn *connection, e *history.Event) {
@@ -87,8 +87,8 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, conn *connection, 
 // fault, in nanoseconds.
 const slowPacket = 150_000_000
 
-// checkRedelivery checks the order of a redelivery to a consumer that has reconnected. d
-// must still describe the previous delivery.
+// checkRedelivery checks the order of a redelivery to a consumer that has reconnected. Call
+// it before d is updated with this delivery.
 func (p *messageOrdering) checkRedelivery(m *message, d *delivery, s *stream, by *consumer, conn *connection, e *history.Event) {
 	if p.cfg.Order == OrderNone || m.deferral > 0 || d.consumes != 1 || d.attempts != 1 || d.requeuedAt > 0 ||
 		d.by != by || d.broker != conn.broker || conn.openedAt <= d.deliveredAt || p.leaseOver(d.leased, e.T) ||
@@ -111,11 +111,12 @@ func (p *messageOrdering) checkRedelivery(m *message, d *delivery, s *stream, by
 	}
 }
 
-// checkExpired checks the pending redeliveries whose grace period has expired.
+// checkExpired checks the out-of-order redeliveries that have waited long enough for their
+// cause to be recorded.
 func (p *messageOrdering) checkExpired() { p.returned.settle(p.run, &p.findings) }
 
-// separate counts the latest fault as coverage if it fell between an ordered pair: after
-// the ack of an earlier message and before the delivery of m.
+// separate counts the latest fault as coverage if it could have reordered two messages,
+// that is, if it came after the ack of an earlier message and before the delivery of m.
 func (p *messageOrdering) separate(o *partitionOrder, m *message) {
 	fault := p.faults.lastEffective
 	if p.faults.effective > 0 && fault > o.separated && o.firstAcked > 0 &&

@@ -22,14 +22,16 @@ type noDataCorruption struct {
 	small, large         int64 // Number of checked messages near the minimum and maximum payload size.
 }
 
-// sameContent reports whether an event has the checksum and size that m was sent with.
-// The case of hexadecimal digits does not matter, and a size of 0 was not recorded.
+// sameContent reports whether an event has the checksum and size that m was sent with. The
+// case of hexadecimal digits does not matter. A size of 0 means "not recorded" and matches
+// any size.
 func (m *message) sameContent(e *history.Event) bool {
 	sameSum := m.sum == e.Sum || strings.EqualFold(m.sum, e.Sum)
 	return sameSum && (m.size == e.Size || m.size == 0 || e.Size == 0)
 }
 
-// sumPrint returns the 32-bit hash of a checksum that a compacted message keeps.
+// sumPrint returns a 32-bit hash of a checksum, for the compact summary of a finished
+// message.
 func sumPrint(sum string) uint32 { return uint32(fingerprint(strings.ToLower(sum))) }
 
 func (p *noDataCorruption) consumed(m *message, e *history.Event) {

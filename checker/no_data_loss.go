@@ -56,12 +56,12 @@ type noDataLoss struct {
 // drainEvidence is the evidence that a channel has drained.
 type drainEvidence struct {
 	proven     bool  // The channel consumed every producer's last message and was then seen empty.
-	reportedAt int64 // Time when the statistics last reported the backlog; 0 if never.
-	left       int   // Number of messages in that backlog.
+	reportedAt int64 // Time when the target last reported the size of the channel's backlog; 0 if never.
+	left       int   // Number of messages in the last reported backlog.
 }
 
-// cover counts m, once, as coverage for each fault kind that was active since its first
-// attempt. Call it when m is acked and every channel has finished it.
+// cover counts m, once, as coverage for each kind of fault that was active since m was
+// first sent. Call it when m is acked and every channel has finished it.
 func (p *noDataLoss) cover(m *message) {
 	if m.covered {
 		return
@@ -78,9 +78,9 @@ func (p *noDataLoss) through(m *message, during []int64) {
 	}
 }
 
-// recordBacklog records the backlog of s from a statistics note, whose text starts with the
-// number of remaining messages. A drained channel may still hold messages that are due long
-// after the run.
+// recordBacklog records the backlog that the target reported for channel s. The event's
+// text starts with the number of remaining messages. Even a drained channel may still hold
+// deferred messages that are due long after the run.
 func (p *noDataLoss) recordBacklog(s *stream, e *history.Event) {
 	number, _, _ := strings.Cut(e.Text, " ")
 	left, err := strconv.Atoi(number)
@@ -102,8 +102,9 @@ func (p *noDataLoss) proven(s *stream) bool {
 	return s.ending.proven
 }
 
-// streamEnd returns why no more deliveries are expected on s, since when, and how many messages
-// may remain there. why is empty if more may still arrive.
+// streamEnd explains why no more deliveries are expected on channel s, or returns "" if
+// more may still arrive. It also returns since when that holds, and how many messages may
+// remain in the channel.
 func (p *noDataLoss) streamEnd(s *stream) (why string, since int64, left int) {
 	half := p.drain.began + (p.drain.ended-p.drain.began)/2
 	end := s.ending
@@ -111,7 +112,7 @@ func (p *noDataLoss) streamEnd(s *stream) (why string, since int64, left int) {
 	switch {
 	case p.proven(s):
 		return "the channel was fully drained", end.reportedAt, end.left
-	case s.topic.read && (!counted || end.left > 0): // Messages acked during the drain may be newer than the read-back.
+	case s.topic.read && (!counted || end.left > 0): // The topic was read to its end, but possibly before the messages that were acked during the drain.
 		return "topic " + s.topic.name + " was read back to its end after the drain that began", p.drain.began, 0
 	case counted:
 		return "the target's statistics showed " + count(end.left, "message", "messages") + " left on the channel", end.reportedAt, end.left
@@ -121,7 +122,8 @@ func (p *noDataLoss) streamEnd(s *stream) (why string, since int64, left int) {
 	return "", 0, 0
 }
 
-// attended reports whether the channel has a consumer without an active disruption.
+// attended reports whether the channel has a consumer that no fault or other disruption
+// currently affects.
 func (s *stream) attended() bool {
 	for _, by := range s.consumers {
 		if by.active == (record{}).active {
@@ -207,7 +209,7 @@ func (p *noDataLoss) result() rawResult {
 			missing = append(missing, p.unproven(s))
 		}
 	}
-	if found.total == 0 { // Skip batches if a loss was found, since the loss may explain a torn batch.
+	if found.total == 0 { // Check for partly delivered batches only if no message was lost, since a loss may explain them.
 		p.tornBatches(&found)
 	}
 	exposure["channels-proven-drained"] = drained
@@ -217,7 +219,7 @@ func (p *noDataLoss) result() rawResult {
 	for i := range p.faults.kinds {
 		kind := &p.faults.kinds[i]
 		if !slices.ContainsFunc(p.topics, func(t *topic) bool { return !t.read }) {
-			during[i] = max(during[i], kind.acked) // A log also retains consumed messages.
+			during[i] = max(during[i], kind.acked) // A Kafka-style topic also retains consumed messages, so the fault put those at risk too.
 		}
 		exposure["acked-during-"+kind.name] = during[i]
 		if kind.effective > 0 && during[i] == 0 {
@@ -228,7 +230,7 @@ func (p *noDataLoss) result() rawResult {
 	return rawResult{findings: found, exposure: exposure, missing: missing}
 }
 
-// lost adds a violation to found for each message that s has definitely lost.
+// lost adds a violation to the list for each message that channel s has definitely lost.
 func (p *noDataLoss) lost(s *stream, found *findings) {
 	why, since, left := p.streamEnd(s)
 	if why == "" {

@@ -12,9 +12,10 @@ func TestLossInOneChannelOutranksAnUnprovenDrainOfAnother(t *testing.T) {
 	}
 }
 
-// A message due long after the run is not lost, even if the target cannot list it. Nor may
-// it mask a loss: a message tried twice may have only one copy, so the rest of the backlog
-// had to be delivered.
+// A message deferred until long after the run is not lost, even if the target can only
+// count it in the backlog. That count must not mask the loss of another message: a deferred
+// message that was sent twice may be stored only once, so it explains a backlog of only
+// one.
 func TestOnlyMessagesNotYetDueMayRemain(t *testing.T) {
 	far := []string{"+ 6300 p1 attempt 70 defer=1200000", "+ 6301 p1 unknown 70", "+ 6302 p1 attempt 70 defer=1200000", "+ 6303 p1 ack 70"}
 	for name, test := range map[string]struct {

@@ -8,10 +8,10 @@ import (
 
 // noPhantomMessages checks that every consumed message was sent by a producer.
 //
-// The message ID must have been attempted on the topic that it was consumed from; an ack is
-// not required. Other safety properties skip a phantom, because they have no original to
-// compare it with. A damaged body is also a phantom if its ID is missing or has not been
-// attempted.
+// A producer must have tried to send the message ID to the topic that it was consumed from;
+// an ack is not required. Other safety properties skip a phantom, because they have no sent
+// message to compare it with. A damaged body is also a phantom if its ID is missing or was
+// never sent.
 type noPhantomMessages struct {
 	*run
 	findings

@@ -28,8 +28,8 @@ type notEarly struct {
 	exempt   int64
 }
 
-// consumed checks that a delivery of m is not early. d must still describe the previous
-// delivery; first means that this is the first delivery on s.
+// consumed checks that a delivery of m is not early. Call it before d is updated with this
+// delivery. The last argument says whether channel s delivers m for the first time.
 func (p *notEarly) consumed(m *message, d *delivery, s *stream, conn *connection, e *history.Event, first bool) {
 	switch {
 	case e.T < m.firstAttempt(): // The history's timestamps are inconsistent.
@@ -55,7 +55,7 @@ func (p *notEarly) afterDeferral(m *message, s *stream, conn *connection, e *his
 }
 
 // clocksKept reports whether no clock fault can have affected the due time of a message
-// that was sent at time sent and delivered on conn.
+// that was published at the given time and delivered on conn.
 func (p *notEarly) clocksKept(conn *connection, sent int64) bool {
 	switch {
 	case conn.steadySince(sent):
@@ -73,7 +73,7 @@ func (p *notEarly) afterRequeue(d *delivery, s *stream, conn *connection, e *his
 		p.returned++
 	case e.Attempts < int(d.attempts): // This delivery was already in transit before the requeue.
 		p.exempt++
-	case d.requeuedLate: // A late requeue of an earlier delivery may have applied to the previous one.
+	case d.requeuedLate: // The previous delivery may have been requeued by a late REQ that was meant for an older one.
 		p.exempt++
 	case !maybeSameBroker(d.broker, conn.broker), p.leaseOver(d.leased, d.requeuedAt), p.pathDisrupted(ways, causesRedelivery):
 		p.exempt++
@@ -85,7 +85,8 @@ func (p *notEarly) afterRequeue(d *delivery, s *stream, conn *connection, e *his
 	}
 }
 
-// checkExpired checks the pending deliveries whose grace period has expired.
+// checkExpired checks the early redeliveries that have waited long enough for their cause
+// to be recorded.
 func (p *notEarly) checkExpired() {
 	excused := p.pending.settle(p.run, &p.findings)
 	p.exempt, p.returned = p.exempt+excused, p.returned-excused

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestDueTimes checks deliveries of p2-51, which is sent at 160 ms and deferred until 260
-// ms.
+// TestDueTimes checks deliveries of message p2-51, which is sent at 160 ms and deferred
+// until 260 ms.
 func TestDueTimes(t *testing.T) {
 	for _, test := range []struct {
 		name  string
@@ -77,7 +77,8 @@ func TestDelayOfARequeue(t *testing.T) {
 	}
 }
 
-// An early redelivery is not a violation if the lease may have expired before the requeue.
+// A message requeued with a delay may come back early if it may have timed out before the
+// requeue reached the broker.
 func TestRequeueAfterTheLease(t *testing.T) {
 	for returned, total := range map[int]int64{10601: 1, 10603: 0} {
 		v := verdictOf(t, testConfig(), clean.edit(t, "+ 6100 p1 attempt 70", "+ 6101 p1 ack 70", "+ 6102 o1 consume p1-70 @50",

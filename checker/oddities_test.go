@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// again adds a message after the quiet (fault-free) window that is delivered twice on
-// channel "shared". Test cases add the cause of the redelivery.
+// again lists edits that add a message and deliver it twice on the channel "shared". Test
+// cases add the cause of the redelivery.
 var again = []string{
 	"+ 6100 p1 attempt 70", "+ 6101 p1 ack 70",
 	"+ 6102 o1 consume p1-70 @50", "+ 6103 s1 consume p1-70 @50",
@@ -25,7 +25,7 @@ var oddities = []struct {
 		"+ 6104 s1 forgot p1-70 @50", "- 6120 s2 consume p1-70 @50 attempts=2", "+ 11100 s2 consume p1-70 @50 attempts=2"}, again...)},
 	{"a consumer that did not read gives back what has timed out already", append([]string{
 		"+ 6099 s1 deaf defer=5900", "- 6103 s1 consume p1-70 @50", "- 6120 s2 consume p1-70 @50 attempts=2",
-		"+ 12000 s1 consume p1-70 @50", "+ 12001 s1 requeue p1-70 @50 defer=700", // The lease expired, so the message is already in flight again.
+		"+ 12000 s1 consume p1-70 @50", "+ 12001 s1 requeue p1-70 @50 defer=700", // The message timed out before this requeue, so it is already in flight again.
 		"+ 12002 s1 consume p1-70 @50 attempts=2", "+ 12003 s1 finish p1-70 @50", "+ 12703 s1 consume p1-70 @50 attempts=3"}, again...)},
 	{"a consumer reads late what another one has got since, and that one finishes it", []string{ // found by seed 7200069 of scenario "everything"
 		"+ 6099 s2 deaf defer=5900", "+ 6100 p1 attempt 70", "+ 6101 p1 ack 70", "+ 6102 o1 consume p1-70 @50", "+ 11110 s1 consume p1-70 @50 attempts=2",
@@ -243,12 +243,13 @@ func TestAnomaliesWithoutACauseFail(t *testing.T) {
 	}
 }
 
-// In real time, part of a lease may have elapsed before the delivery arrives. In
-// simulation, a delivery is not delayed without a cause.
+// With real processes, a message may seem to time out slightly early, because the broker
+// starts the timeout before the delivery arrives. In simulation, a delivery is not delayed
+// without a cause, so an early timeout is a violation.
 func TestLeaseMayStartBeforeTheDeliveryArrives(t *testing.T) {
 	for _, c := range []struct {
 		exact bool
-		again int // time of the redelivery in ms; the 5 s lease started at 6103
+		again int // time of the redelivery in ms; the 5 s message timeout started at 6103
 		want  int64
 	}{{true, 10_500, 1}, {false, 10_500, 0}, {false, 9_500, 1}} {
 		cfg := testConfig()
@@ -277,8 +278,9 @@ func TestAConsumerConnectsAgainAtOnce(t *testing.T) {
 	}
 }
 
-// Reading an older delivery after a newer one does not affect the newer one's lease (seed
-// 70 of swarm, with timers in another order).
+// If a client reads an older delivery of a message after a newer one, the newer one's
+// message timeout is unaffected (found by seed 70 of scenario swarm, with timers firing in
+// another order).
 func TestOlderDeliveryReadLateKeepsTheNewerLease(t *testing.T) {
 	cfg := testConfig()
 	cfg.Exact = true
@@ -290,8 +292,9 @@ func TestOlderDeliveryReadLateKeepsTheNewerLease(t *testing.T) {
 	}
 }
 
-// A reset fault explains a disconnect even if it is recorded just after it (found by seed
-// 29001646 of scenario swarm). A second disconnect does not.
+// A connection-reset fault explains a disconnect even if the fault is recorded just after
+// it (found by seed 29001646 of scenario swarm). A disconnect is not explained by another
+// disconnect that follows it.
 func TestResetRecordedAfterItsDisconnect(t *testing.T) {
 	for want, next := range [][]string{
 		{"+ 9000 h fault reset consumer-shared-1 effective 9 peer=broker-1", "+ 9000 h fault reset consumer-shared-1 ended 9"},
@@ -321,8 +324,8 @@ func TestAFinishAtTheOldLeader(t *testing.T) {
 	}
 }
 
-// A late finish may apply to a redelivery that the same consumer has not read yet (seed 70
-// of scenario "everything", with one log entry per publish).
+// A consumer's late FIN may apply to a redelivery of the message that the consumer has not
+// read yet (found by seed 70 of scenario "everything", with one log entry per publish).
 func TestLateFinishAppliesToAnUnreadRedelivery(t *testing.T) {
 	for reader, want := range map[string]int64{"s2": 0, "s1": 1} {
 		cfg := testConfig()
@@ -351,9 +354,9 @@ func TestAFinishAtAnotherBrokerThanTheRequeue(t *testing.T) {
 	}
 }
 
-// A consumer requeues the second delivery and then finishes the first while a third is in
-// transit to it. The finish applies to the third (found by seed 27100097 of scenario
-// "everything").
+// A consumer receives a message twice. It requeues the second delivery and then finishes
+// the first, while a third is in transit to it. The broker applies the FIN to the third
+// delivery (found by seed 27100097 of scenario "everything").
 func TestLateFinishAppliesAfterARequeue(t *testing.T) {
 	for next, want := range map[string]int64{"s1": 0, "s2": 1} {
 		cfg := testConfig()
@@ -367,8 +370,8 @@ func TestLateFinishAppliesAfterARequeue(t *testing.T) {
 	}
 }
 
-// A lease that started during a clock fault may expire early, even if the fault ended
-// before the delivery was read (found by seed 110 of scenario targets/redis).
+// A message timeout that started during a clock fault may expire early, even if the fault
+// ended before the client read the delivery (found by seed 110 of scenario targets/redis).
 func TestLeaseStartedDuringAClockFault(t *testing.T) {
 	for ended, want := range map[string]int64{"7002": 0, "6999": 1} {
 		cfg := testConfig()
@@ -382,8 +385,9 @@ func TestLeaseStartedDuringAClockFault(t *testing.T) {
 	}
 }
 
-// A Redis ID can be 16 characters long, like a Pestle position, but must not be parsed as
-// one (found by seed 103 of scenario targets/redis).
+// Pestle's broker uses 16-character message IDs that start with the partition. A Redis
+// entry ID can have the same length, but must not be parsed that way (found by seed 103 of
+// scenario targets/redis).
 func TestWhichPositionsNameAPartition(t *testing.T) {
 	for pos, want := range map[string]string{"000a100000000010": "000a1", "3/17": "3", "1798257026540-9": "", "1798257026540-10": ""} {
 		if got := partitionOf(pos); got != want {
@@ -426,8 +430,8 @@ func TestAnEarlierDeliveryIsReadLate(t *testing.T) {
 	}
 }
 
-// Deleting and recreating a paused channel unpauses it, so the next quiet (fault-free)
-// window checks it.
+// Deleting and recreating a paused channel unpauses it, so its progress is checked in the
+// next fault-free window.
 func TestRecreatedChannelIsNotPaused(t *testing.T) {
 	v := verdictOf(t, testConfig(), clean.edit(t, "+ 1500 h paused shared", "+ 1990 h deleted shared", "+ 1991 h created shared").events(t))
 	if p := v.property(t, ConsumerProgress); p.Status != Pass {
@@ -436,6 +440,7 @@ func TestRecreatedChannelIsNotPaused(t *testing.T) {
 }
 
 // With 17 channels, the last may receive a message long after the others have finished it.
+// The compact summary of a message has room for only 16 channels.
 func TestManyChannels(t *testing.T) {
 	cfg, s := Config{Producers: []string{"producer-1"}}, "100 p1 attempt 1\n101 p1 ack 1"
 	for n := range 17 {
@@ -448,8 +453,8 @@ func TestManyChannels(t *testing.T) {
 	}
 }
 
-// A broker replaced just after catching up has no later memory sample, so its single high
-// sample is not a violation (found by seed 10100269 of scenario "everything").
+// A single high memory sample is not a violation if the broker was replaced before it could
+// be sampled again (found by seed 10100269 of scenario "everything").
 func TestHighMemorySampleOfAReplacedBroker(t *testing.T) {
 	for later, want := range map[string]int64{"+ 7900 h memory broker-2 size=1900": 1, "+ 9100 h memory broker-2 size=1900": 0} {
 		v := verdictOf(t, testConfig(), clean.edit(t, "- 7900 h memory broker-1 size=1900", "+ 7900 h memory broker-1 size=100000000", later).events(t))
@@ -459,9 +464,9 @@ func TestHighMemorySampleOfAReplacedBroker(t *testing.T) {
 	}
 }
 
-// A leader that temporarily lost its majority restarts its attempts count. The lower count
-// must not be mistaken for an older delivery (found by seed 10100431 of scenario
-// "everything").
+// A leader that temporarily lost its majority counts a message's delivery attempts from the
+// start again. The checker must not mistake the lower count for an older delivery (found by
+// seed 10100431 of scenario "everything").
 func TestAttemptsRestartAfterALostMajority(t *testing.T) {
 	cfg := testConfig()
 	cfg.Exact = true
@@ -474,8 +479,9 @@ func TestAttemptsRestartAfterALostMajority(t *testing.T) {
 	}
 }
 
-// A consumer reads two deliveries of a message at once. Its undelayed requeue of the first
-// applies to the second (found by seed 30000804 of scenario "everything").
+// A consumer reads two deliveries of a message at once and requeues the first without a
+// delay. The broker applies that requeue to the second delivery (found by seed 30000804 of
+// scenario "everything").
 func TestALateRequeueCountsForTheNextDelivery(t *testing.T) {
 	cfg := testConfig()
 	cfg.Exact = true

@@ -2,8 +2,8 @@ package checker
 
 import "testing"
 
-// Programs in different languages write hexadecimal digits in different cases, and
-// need not record a size.
+// A history written by another program may have checksums in upper-case hex, or no payload
+// sizes. Neither is corruption.
 func TestEquivalentContentIsNotCorruption(t *testing.T) {
 	for _, test := range []struct {
 		name, sent, consumed string
@@ -19,7 +19,8 @@ func TestEquivalentContentIsNotCorruption(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			cfg := testConfig()
 			cfg.MinSize, cfg.MaxSize = 0, 0
-			// The last delivery comes after the message was compacted.
+			// The last delivery comes after the checker has reduced the message to its
+			// compact summary.
 			v := verdictOf(t, cfg, script(`
 				100   p1 attempt 1 `+test.sent+`
 				101   p1 ack 1

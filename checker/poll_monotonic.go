@@ -39,7 +39,7 @@ func (p *pollMonotonic) begins(by *consumer, place place) {
 	p.readers[reading{by.index, place.index}] = &next
 }
 
-// ends drops the assignments of a consumer that has restarted.
+// ends forgets the partition assignments of a consumer that has restarted.
 func (p *pollMonotonic) ends(by *consumer) {
 	//det:orderfree each entry is deleted independently
 	for r := range p.readers {

@@ -22,18 +22,19 @@ type positionConsistency struct {
 	findings
 	known, compared int64
 
-	recent recentPositions // Recent positions that are not in a log.
-	reused []reuse         // The first MaxViolations conflicts at positions outside a log.
-	reuses int64           // Total number of conflicts at positions outside a log.
+	recent recentPositions // Messages seen at recent positions that are plain IDs, not partition offsets.
+	reused []reuse         // The first MaxViolations conflicts at positions that are not partition offsets.
+	reuses int64           // Total number of conflicts at positions that are not partition offsets.
 }
 
-// reuse is a position outside a log that held a second message.
+// reuse records that the target gave two messages the same position, for positions that are
+// plain IDs rather than partition offsets.
 type reuse struct {
 	topic     *topic
 	violation Violation
 }
 
-// holds records the event's message at a log position and reports a conflict if another
+// holds records the event's message at a partition offset and reports a conflict if another
 // message was there.
 func (p *positionConsistency) holds(place place, e *history.Event) {
 	known, other := place.seen(e.ID)
@@ -44,7 +45,8 @@ func (p *positionConsistency) holds(place place, e *history.Event) {
 	p.count(known)
 }
 
-// outsideLog checks the position of an ack or a delivery that is not in a log.
+// outsideLog checks that a position which is a plain ID, not a partition offset, has not
+// been used for another message.
 func (p *positionConsistency) outsideLog(m *message, e *history.Event) {
 	t := m.topic
 	if !p.cfg.UniquePositions || m.firstAttempt() < t.deletedAt || strings.HasSuffix(t.name, "#ephemeral") {
@@ -61,8 +63,9 @@ func (p *positionConsistency) outsideLog(m *message, e *history.Event) {
 	}
 }
 
-// deleted withdraws the topic's latest conflicts: the topic may have been created
-// again, and may have delivered, before its deletion was recorded.
+// deleted runs when the deletion of a topic is recorded, and withdraws the topic's latest
+// reports of reused positions. The record comes late, so the topic may already have been
+// recreated and have reused its positions legitimately.
 func (p *positionConsistency) deleted(t *topic) {
 	t.deletedAt = p.now + 1
 	before := len(p.reused)

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// reusedPosition delivers two messages from position 1, which is not in a log.
+// reusedPosition is a history in which two messages have the same position, "1". The
+// position is a plain ID, not a partition offset.
 const reusedPosition script = `
 	0     h  phase boot
 	100   p1 attempt 1

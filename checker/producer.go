@@ -7,26 +7,26 @@ import (
 
 // producer holds the state of one producer process and all its messages.
 //
-// An open message takes about 500 bytes. A settled message is compacted into the 24 bytes
-// needed to check a late duplicate: topic, position, checksum, send time and how certain
-// its finish is. Memory use is therefore the open messages plus 24 bytes per message ever
-// sent.
+// The full state of a message takes about 500 bytes. Once the message is finished and no
+// redelivery is expected, it is compacted into the 24 bytes needed to check a late
+// duplicate: topic, position, checksum, send time and how certain its finish is. Memory use
+// is therefore that of the messages in progress, plus 24 bytes per message ever sent.
 type producer struct {
-	record    // Disruptions of the producer and its connections.
+	record    // Faults and incidents that affected the producer and its connections.
 	name      string
 	index     int
-	open      map[uint64]*message // Messages whose full state is still needed, by counter.
-	compacted map[uint64]*block   // Compacted messages, by counter / blockSize.
+	open      map[uint64]*message // Messages whose full state is still needed, by sequence number.
+	compacted map[uint64]*block   // Compact summaries of all other messages, by sequence number / blockSize.
 	spare     []*message          // Free list of message structs for reuse.
 
 	brokers     []bool  // Whether the producer is connected to each broker, by broker number.
 	newest      int     // Broker of the most recent connection.
 	lastContact int64   // Time of the latest connect or ack.
-	idleSince   []int64 // By broker, the time since which the connection may be idle because another is open; 0 if not.
+	idleSince   []int64 // By broker, the time since which the producer may have used only its other connections; 0 if it has no others.
 	mistaken    bool    // The producer deliberately sent an invalid publish.
-	openTries   int     // Number of this incarnation's tries that have no outcome yet.
-	before      uint64  // Highest message counter still in open when the process last restarted; 0 if none.
-	sentinel    uint64  // Counter of the producer's last message of the run; 0 if unknown.
+	openTries   int     // Number of sends since the last restart that have no outcome yet.
+	before      uint64  // Highest sequence number in the map open when the process last restarted; 0 if it was empty.
+	sentinel    uint64  // Sequence number of the producer's last message of the run; 0 if unknown.
 	request     request // The most recently started request.
 }
 
@@ -52,8 +52,8 @@ func (p *producer) lastContactWith(broker int) int64 {
 	return cmp.Or(p.idleSince[broker], p.lastContact)
 }
 
-// pendingSends returns the sorted counters of this incarnation's messages that await a
-// response.
+// pendingSends returns the sorted sequence numbers of the messages that were sent since the
+// last restart and await a response.
 func (p *producer) pendingSends() (list []uint64) {
 	//det:orderfree the result is sorted
 	for counter, m := range p.open {
@@ -65,8 +65,8 @@ func (p *producer) pendingSends() (list []uint64) {
 	return list
 }
 
-// started records a new incarnation of the producer, which does not resend the messages of
-// earlier ones.
+// started records that the producer process started or restarted. It does not resend
+// messages from before a restart.
 func (p *producer) started() {
 	p.openTries, p.brokers = 0, nil
 	p.request = request{} // Batch numbers may restart.
@@ -76,14 +76,15 @@ func (p *producer) started() {
 	}
 }
 
-// blockSize is the number of consecutive counters per block. It balances the memory wasted
-// on gaps against the size of the map.
+// blockSize is the number of consecutive messages whose summaries are stored in one array.
+// It balances the memory wasted on gaps against the size of the map.
 const blockSize = 256
 
-// block holds the compacted messages of blockSize consecutive counters.
+// block holds the compact summaries of blockSize consecutive messages.
 type block [blockSize]compactMessage
 
-// compactMessage is the compact, 24-byte form of a settled message.
+// compactMessage is the 24-byte summary that replaces a message's full state once it is
+// finished and no redelivery is expected.
 type compactMessage struct {
 	position uint64 // Hash of the position; 0 if no channel had to receive the message.
 	sum      uint32 // Low 32 bits of the hash of the checksum.
@@ -92,7 +93,7 @@ type compactMessage struct {
 	topic    uint8  // Topic index plus 1; 0 if the entry is unused.
 	rest     certainty
 	kept     bool   // The message was found when reading the topic back after the drain.
-	missed   uint16 // Bit set, by slot, of the channels that did not get the message and need not.
+	missed   uint16 // Channels that did not get the message and need not, one bit per channel of the topic.
 }
 
 // sentUnit is the resolution of compactMessage.sent in nanoseconds. At 65.5 µs, 32 bits
@@ -100,7 +101,7 @@ type compactMessage struct {
 const sentUnit = 1 << 16
 
 // compact converts m to a compactMessage and recycles its struct. A message that does not
-// fit that form stays open.
+// fit that form keeps its full state.
 func (p *producer) compact(m *message, origin int64) {
 	sent := (m.firstAttempt() - origin) / sentUnit
 	if sent > 1<<32-1 || m.topic.index >= 255 || len(m.arrivals) > 16 || m.sum == "" && !m.reopened {

@@ -21,20 +21,20 @@ type producerProgress struct {
 
 	availableSince int64 // Time since which the target must be available; 0 if it need not be.
 	tried          int64 // Number of consecutive unacked sends since availableSince.
-	first          int64 // Time when the first unacked send ended. Waiting on a hung broker before that does not count.
-	stallBefore    int64 // Total machine stall time when the first unacked send ended.
+	first          int64 // Time when the first unacked send ended. The outage counts from here, not from the start of that send.
+	stallBefore    int64 // Total time that the test machine had been frozen when the first unacked send ended.
 }
 
 // fewSends is the number of consecutive unacked sends tolerated before the target can count
 // as unavailable.
 const fewSends = 3
 
-// windowSends holds one producer's state in the open quiet (fault-free) window and its
-// total over all windows.
+// windowSends holds one producer's progress in the current fault-free window, and its total
+// over all such windows.
 type windowSends struct {
-	awaited []uint64 // Counters of the messages that await an ack, in send order.
-	checked int64    // Number of messages checked in the open window.
-	counts  int64    // Number of windows that count as coverage.
+	awaited []uint64 // Sequence numbers of the messages that await an ack, in send order.
+	checked int64    // Number of messages checked in the current fault-free window.
+	counts  int64    // Number of fault-free windows that count as coverage.
 }
 
 func (p *producerProgress) opened() {
@@ -49,7 +49,7 @@ func (p *producerProgress) opened() {
 	}
 }
 
-// attempted records that a try of m started.
+// attempted records that a send of m started.
 func (p *producerProgress) attempted(m *message) {
 	if !p.quiet.open || p.quiet.contains(m.awaitedSince) && !m.anyResponseSuffices {
 		return
@@ -67,7 +67,7 @@ func (p *producerProgress) awaitsAck(producer *producer, counter uint64) bool {
 	return m != nil && p.quiet.contains(m.awaitedSince)
 }
 
-// failed records that a try of m ended without an ack, and reports a violation if the
+// failed records that a send of m ended without an ack, and reports a violation if the
 // outage has lasted too long.
 func (p *producerProgress) failed(m *message) {
 	if p.disruptions.since(m.producer.newest, m.tries[len(m.tries)-1].at, anyDisruption) {
@@ -87,7 +87,7 @@ func (p *producerProgress) failed(m *message) {
 	}
 }
 
-// answered checks that a try of m got its outcome in time.
+// answered checks that a send of m got its outcome in time.
 func (p *producerProgress) answered(m *message, how outcome) {
 	if how == acked {
 		if p.tried = 0; p.availableSince == 0 && p.faults.active == 0 {

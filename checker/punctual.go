@@ -21,8 +21,8 @@ type punctual struct {
 	inTime, exempt int64
 }
 
-// consumed checks that a delivery of m is not late. d and s must not yet include this
-// delivery.
+// consumed checks that a delivery of m is not late. Call it before d and s are updated with
+// this delivery.
 func (p *punctual) consumed(m *message, d *delivery, s *stream, conn *connection, e *history.Event, first bool) {
 	held, due := d.deliveredAt, d.due
 	switch {

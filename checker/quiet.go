@@ -5,11 +5,11 @@ package checker
 // PhaseQuietEnd. A fault that takes effect inside cancels the window. A window before the
 // first effective fault does not count as coverage, but its violations do count.
 type quietWindow struct {
-	announced   bool  // The run is between PhaseQuiet and PhaseQuietEnd.
-	canceled    bool  // A fault took effect after PhaseQuiet.
+	announced   bool  // The harness has announced a fault-free window and not yet ended it.
+	canceled    bool  // A fault took effect after the fault-free window was announced.
 	open        bool  // Liveness is being checked now.
 	start       int64 // Time when checking started.
-	stallBefore int64 // Total machine stall time before start.
+	stallBefore int64 // Total time that the test machine had been frozen before checking started.
 }
 
 // noWindow returns the reason why the liveness properties are inconclusive when no quiet
@@ -21,7 +21,8 @@ func (r *run) noWindow() string {
 	return "no quiet window was completed after a fault"
 }
 
-// openWindow opens an announced window once no fault is active.
+// openWindow starts the liveness checks once the harness has announced a fault-free window
+// and the last fault has ended.
 func (c *Checker) openWindow() {
 	q := &c.quiet
 	if c.cfg.Recovery <= 0 || !q.announced || q.canceled || q.open || c.faults.active > 0 {
@@ -38,11 +39,12 @@ func (q *quietWindow) cancel() { q.canceled, q.open = true, false }
 // contains reports whether the window is open and contains time t.
 func (q *quietWindow) contains(t int64) bool { return q.open && t >= q.start }
 
-// recovery returns the time that the target may take to recover from a fault. It adds twice
-// the target's first startup time to the configured bound: that time reflects the machine's
-// load, and a restart has more data to read and clients to reject.
+// recovery returns the time that the target may take to recover from a fault: the
+// configured limit plus twice the time of the target's first startup. The startup time
+// reflects the machine's load. It is doubled because a restart has more data to read and
+// clients to reject.
 func (r *run) recovery() int64 { return r.cfg.Recovery + 2*r.boot }
 
-// bound returns the recovery bound for the open window, extended by the machine stall time
-// since the window started.
+// bound returns the time allowed for progress in the current fault-free window: the
+// recovery time, plus any time that the test machine was frozen since the window started.
 func (r *run) bound() int64 { return r.recovery() + r.stalls.total - r.quiet.stallBefore }

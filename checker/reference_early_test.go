@@ -41,8 +41,8 @@ func (n *naive) seen(i int) bool {
 	return false
 }
 
-// steady reports whether the connection of the delivery at index i also delivered before
-// time sent, which shows that its broker has led since then.
+// steady reports whether the connection of the delivery at index i also delivered something
+// before the given time, which shows that its broker has been leader since then.
 func (n *naive) steady(i int, sent int64) bool {
 	e := n.events[i]
 	for j := i - 1; j >= 0; j-- {
@@ -59,7 +59,8 @@ func (n *naive) steady(i int, sent int64) bool {
 }
 
 // clocksKept reports whether no clock fault can have affected the delivery at index i.
-// Unless its broker has led since time sent, any clock fault on any broker counts.
+// Unless its broker has been leader since the message was sent, any clock fault on any
+// broker counts.
 func (n *naive) clocksKept(i int, sent int64) bool {
 	leader, since := n.events[i].Target, sent
 	if !n.steady(i, sent) {

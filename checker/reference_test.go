@@ -21,8 +21,8 @@ type naive struct {
 
 // naiveMessage is the state of one message ID at some point in the history.
 type naiveMessage struct {
-	tries     []string // outcome of each try; "" while pending
-	begins    []int64  // start time of each try
+	tries     []string // outcome of each send; "" while pending
+	begins    []int64  // start time of each send
 	acks      []int64
 	first     int64 // time of the first attempt
 	deferral  int64
@@ -66,7 +66,7 @@ func (m naiveMessage) failed() int {
 	return failed
 }
 
-// begun returns the start time of the first try that was not refused.
+// begun returns the start time of the first send that was not refused.
 func (m naiveMessage) begun() int64 {
 	return m.begins[max(0, slices.IndexFunc(m.tries, func(outcome string) bool { return outcome != "fail" }))]
 }
@@ -134,8 +134,9 @@ func (n *naive) loss() []string {
 	return lost
 }
 
-// end returns the index of the last note that the channel is empty, provided that the drain
-// is proven or no send or delivery followed. Otherwise it returns -1.
+// end returns the index of the last event that reports the channel as empty. It returns -1
+// if that report may be outdated: a send or delivery followed it, and the channel is not
+// proven drained.
 func (n *naive) end(channel string) int {
 	for i := len(n.events) - 1; i >= 0; i-- {
 		switch e := n.events[i]; {
@@ -151,7 +152,7 @@ func (n *naive) end(channel string) int {
 // drained reports whether the channel was seen empty after it consumed every producer's
 // last message.
 func (n *naive) drained(channel string) bool {
-	after := 0 // The drained note must be at or after this index.
+	after := 0 // The event that reports the channel as empty must be at or after this index.
 	for _, p := range n.cfg.Producers {
 		sentinel := -1
 		for i, e := range n.events {
@@ -213,8 +214,8 @@ func (n *naive) delivery() []string {
 	return list
 }
 
-// before returns the index of the previous delivery of event i's position on its channel,
-// or -1, and the consumer's response to that delivery.
+// before finds the previous delivery of the same stored message on the same channel as
+// event i. It returns that delivery's index, or -1, and the consumer's response to it.
 func (n *naive) before(i int) (came int, answer *history.Event) {
 	came = -1
 	e := n.events[i]
@@ -232,8 +233,8 @@ func (n *naive) before(i int) (came int, answer *history.Event) {
 	return came, answer
 }
 
-// leased returns the earliest start of the lease of the delivery at index i. A disruption
-// in the preceding second may have delayed the delivery.
+// leased returns the earliest time at which the message timeout of the delivery at index i
+// can have started. A fault in the preceding second may have delayed the delivery.
 func (n *naive) leased(i int) int64 {
 	e := n.events[i]
 	sent := n.upTo(i, e.ID).first
@@ -264,7 +265,7 @@ func (n *naive) explained(i int) bool {
 	if last.Target != e.Target {
 		lag = failoverLag
 	}
-	later := i // End of the events recorded within the grace period.
+	later := i // Index after the last event that is recent enough to be a late record of the redelivery's cause.
 	for later < len(n.events) && n.events[later].T <= e.T+lag {
 		later++
 	}
@@ -276,7 +277,7 @@ func (n *naive) explained(i int) bool {
 		otherWay = false
 	}
 	if first, back := n.before(came); back != nil && back.Ev == history.Requeue && (n.leaseOver(first, back.T) || last.Attempts > 0 && last.Attempts < n.events[first].Attempts) {
-		return true // The requeue applied to the delivery at index came or to a later one.
+		return true // The broker applied the requeue to the previous delivery or to a later one.
 	}
 	return answer != nil && answer.Ev == history.Requeue || n.leaseOver(came, end) ||
 		n.wrong(i, since, last, "any") || n.wrong(later, since, last, "lost") ||
@@ -385,7 +386,7 @@ var naiveSlugs = []string{MessageOrdering, NoDataLoss, DeliveryGuarantee, NotEar
 
 func referenceConfig() Config {
 	cfg := testConfig()
-	cfg.MsgTimeout = 3e9 // some leases expire within a history, some do not
+	cfg.MsgTimeout = 3e9 // some deliveries time out within a history, some do not
 	return cfg
 }
 

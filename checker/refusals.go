@@ -78,7 +78,8 @@ type producerError struct {
 	violation Violation
 }
 
-// checkProducerErrors checks the pending producer errors whose grace period has expired.
+// checkProducerErrors checks the unexplained producer errors that have waited long enough
+// for their cause to be recorded.
 func (p *refusals) checkProducerErrors() {
 	n := 0
 	for ; n < len(p.silent) && p.now > p.silent[n].at+noticeLag; n++ {
@@ -118,8 +119,9 @@ func (p *refusals) reset(f *fault) {
 	p.ends = slices.DeleteFunc(p.ends, func(x connectionEnd) bool { return slices.Contains(f.on, x.by.links.of(x.broker)) })
 }
 
-// checkExpired checks the pending producer errors and consumer disconnects whose grace
-// period has expired. A disconnect does not justify itself.
+// checkExpired checks the unexplained producer errors and consumer disconnects that have
+// waited long enough for their cause to be recorded. A disconnect does not count as its own
+// cause.
 func (p *refusals) checkExpired() {
 	p.checkProducerErrors()
 	n := 0

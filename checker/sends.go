@@ -47,7 +47,7 @@ func (c *Checker) attempt(e *history.Event) error {
 	for _, consumed := range c.early.take(e.ID) {
 		s, by := c.streamNamed(consumed.Topic, consumed.Channel), c.consumerByName[consumed.Src]
 		c.checkConsume(m, s, by, &consumed, false)
-		if m.topic == s.topic { // The responses to the buffered delivery were not kept, so assume a finish.
+		if m.topic == s.topic { // This delivery was recorded before its send, and the consumer's response was not kept. Assume a finish.
 			c.finish(m, m.delivery(fingerprint(consumed.Pos), s.index), s, by, &consumed)
 		}
 	}
@@ -88,8 +88,8 @@ func retryable(m *message, e *history.Event) error {
 	return nil
 }
 
-// recordOutcome records the outcome of a try. An unknown outcome may later change to acked or
-// failed.
+// recordOutcome records the outcome of one send. An unknown outcome may later change to
+// acked or failed.
 func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 	p, counter, err := c.ownID(e)
 	if err != nil {
@@ -135,7 +135,7 @@ func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 		c.acked(m, t)
 		if place, isLog := c.placeOf(m.topic, e.Pos); isLog {
 			c.positions.holds(place, e)
-			c.ackOrder.acked(p, place, m.firstUnrefusedTry(), e) // A deduplicating log may ack the copy of an earlier try.
+			c.ackOrder.acked(p, place, m.firstUnrefusedTry(), e) // A target that deduplicates may ack with the offset of an earlier send.
 			c.destination.acked(m, place, e)
 		} else if e.Pos != "" {
 			c.positions.outsideLog(m, e)
@@ -171,8 +171,8 @@ func (c *Checker) acked(m *message, t *try) {
 	c.complete(m)
 }
 
-// complete removes m from the waiting list once it is acked and finished on every channel,
-// and compacts it once those finishes have settled.
+// complete removes m from the list of outstanding messages once it is acked and finished on
+// every channel. Once no redelivery is expected either, it reduces m to a compact summary.
 func (c *Checker) complete(m *message) {
 	if m.acked == 0 || m.missing > 0 {
 		return

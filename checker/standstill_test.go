@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// ticks returns edits that add a harness tick every 200 ms, except between from and to,
-// which simulates a machine stall.
+// ticks returns edits that add the harness's heartbeat event every 200 ms. It leaves a gap
+// in the given interval, which makes the test machine look frozen.
 func ticks(from, to int) (edits []string) {
 	for ms := 250; ms < 9000; ms += 200 {
 		if ms <= from || ms >= to {
@@ -17,8 +17,8 @@ func ticks(from, to int) (edits []string) {
 	return edits
 }
 
-// A deadline missed during a machine stall is not a violation, and does not count as
-// coverage either.
+// A deadline missed while the test machine was frozen is not a violation, and does not
+// count as coverage either.
 func TestMachineStallExtendsDeadlines(t *testing.T) {
 	undrained := []string{"- 8501 h drained shared", "- 8500 h drained ordered"}
 	unacked := []string{"- 2610 p2 ack 6"}
@@ -52,7 +52,8 @@ func TestMachineStallExtendsDeadlines(t *testing.T) {
 	}
 }
 
-// In real time, the recovery bound is extended by twice the duration of the first startup.
+// With real processes, the time allowed for recovery is extended by twice the duration of
+// the first startup.
 func TestSlowStartupExtendsTheRecoveryBound(t *testing.T) {
 	slow := []string{"- 10 h phase warm-up", "+ 95 h phase warm-up", "+ 6400 h fault kill broker-1 effective 9", "+ 6450 h fault kill broker-1 ended 9"}
 	for _, c := range []struct {

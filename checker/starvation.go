@@ -30,8 +30,9 @@ func (s starvation) within(from, to int64) (total int64) {
 	return total
 }
 
-// addMissedDeadline adds a violation for a missed deadline. If brokers were starved of CPU for at
-// least half of the preceding recovery bound, it makes the result inconclusive instead.
+// addMissedDeadline adds a violation for a missed deadline. If brokers were starved of CPU
+// for at least half of the time that they were allowed, it makes the result inconclusive
+// instead.
 func (r *run) addMissedDeadline(f *findings, v Violation) {
 	starved := r.starved.within(v.T-r.recovery(), v.T)
 	if starved == 0 || 2*starved < r.recovery() {

@@ -9,9 +9,9 @@ import (
 	"pestle/history"
 )
 
-// withVanished returns the history of a script with two notes added to its verify phase: a
-// log line of broker-2, and the disappearance of the channel (or of the topic if channel is
-// "").
+// withVanished returns the history of a script with two events added at its end: a line
+// from the log of broker-2, and a report that the channel has disappeared (or the topic, if
+// channel is "").
 func withVanished(t *testing.T, s script, channel string) []history.Event {
 	events := s.edit(t, "+ 9001 h tick", "+ 9002 h tick").events(t)
 	quote, note := &events[len(events)-3], &events[len(events)-2]

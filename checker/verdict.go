@@ -11,8 +11,8 @@ import (
 // Status is the result of a whole run or of one property.
 type Status string
 
-// Values of a Status. NotApplicable is for properties only: the target does
-// not promise it; Reason says why.
+// Values of a Status. NotApplicable is for a property that the target does not promise,
+// never for a run; Property.Reason says why.
 const (
 	Pass          Status = "pass"
 	Fail          Status = "fail"
@@ -46,8 +46,8 @@ type Violation struct {
 	Detail  string `json:"detail"`            // human-readable sentence with IDs and times since the first event
 }
 
-// newViolation returns a violation that the event e proves. The code names its cause,
-// and the text is the format of its detail.
+// newViolation returns a violation that the event e proves. The code names its cause. The
+// text and args are formatted as by fmt.Sprintf to give its Detail.
 func newViolation(e *history.Event, code, text string, args ...any) Violation {
 	return Violation{ID: e.ID, Channel: e.Channel, Pos: e.Pos, T: e.T, Code: code, Detail: fmt.Sprintf(text, args...)}
 }
@@ -74,15 +74,15 @@ type Property struct {
 // for a pass to be meaningful.
 type Claim struct {
 	Name     string `json:"name"`
-	Required bool   `json:"required"` // whether the claim affects the run's status
+	Required bool   `json:"required"` // whether the run is inconclusive if this situation never occurs
 	Count    int64  `json:"count"`
 	Reached  bool   `json:"reached"`
 }
 
 // Verdict is the result of checking one history.
 type Verdict struct {
-	Status     Status     `json:"status"`           // worst status of the required properties and claims: fail, then inconclusive, then pass
-	Reason     string     `json:"reason,omitempty"` // why the run is inconclusive; for a failed run, only run-wide problems such as lost lines
+	Status     Status     `json:"status"`           // worst status of the required checks: fail, then inconclusive, then pass
+	Reason     string     `json:"reason,omitempty"` // why the run is inconclusive; for a failed run, only run-wide problems such as gaps in the history
 	Properties []Property `json:"properties"`       // in catalog order
 	Claims     []Claim    `json:"claims"`
 }
@@ -115,8 +115,9 @@ type rawResult struct {
 	uncheckable string   // Why this run cannot check the property at all; empty if it can.
 }
 
-// newProperty converts a raw result into a Property. An unpromised property is not applicable, a
-// violation means fail, and missing coverage means inconclusive.
+// newProperty converts a raw result into a Property. A property that the target does not
+// promise is not applicable, a violation means fail, and missing coverage means
+// inconclusive.
 func newProperty(entry Entry, cfg *Config, j rawResult) Property {
 	p := Property{
 		Slug:       entry.Slug,
@@ -163,8 +164,8 @@ func newProperty(entry Entry, cfg *Config, j rawResult) Property {
 	return p
 }
 
-// overall combines the results of properties and claims into the run's status and reason.
-// broken lists the run-wide problems that rule out a pass.
+// overall combines the results of the properties and "sometimes" assertions into the run's
+// status and reason. The last argument lists the run-wide problems that rule out a pass.
 func overall(cfg *Config, properties []Property, claims []Claim, broken []string) (Status, string) {
 	missing := slices.Clone(broken)
 	for _, slug := range cfg.Required {
@@ -196,8 +197,8 @@ func (p Property) missingClause() string { return p.Slug + ": " + p.Reason }
 func unreachedClause(claim string) string { return "claim " + claim + " was not reached" }
 
 // Missing splits the reason of an inconclusive verdict into clauses. Run-wide problems come
-// first, then one "slug: reason" clause per required inconclusive property, then one clause
-// per required claim that was not reached.
+// first. Then there is one "name: reason" clause per required property that is
+// inconclusive, and one clause per required "sometimes" assertion that was not satisfied.
 func (v Verdict) Missing() []string {
 	var list []string
 	for _, p := range v.Properties {

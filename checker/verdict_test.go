@@ -54,8 +54,8 @@ func TestUnpromisedIsNotApplicable(t *testing.T) {
 	}
 }
 
-// Missing lines could hide a violation, so the run cannot pass. The remaining lines are
-// still checked.
+// Lines missing from the history could hide a violation, so the run cannot pass. The
+// remaining lines are still checked.
 func TestLostLinesForbidAPass(t *testing.T) {
 	drop := func(s script, at int64) Verdict {
 		var kept = s.events(t)
