@@ -15,8 +15,8 @@ import (
 	"golang.org/x/tools/go/gcexportdata"
 )
 
-// beforeThePromise is the release whose Go API was changed before the public packages
-// were declared stable. docs/upgrading.md lists what could not be restored.
+// beforeThePromise is the one release that predates the promise of a stable Go API. Some of
+// its API has changed since; docs/upgrading.md lists the changes.
 const beforeThePromise = "65b9c6a"
 
 // checkAPI compares the public Go packages with the release's.

@@ -20,8 +20,8 @@ import (
 // brokerCommand starts a broker on the current directory, with small journal files.
 const brokerCommand = "broker --data-path . --tcp-address 127.0.0.1:0 --http-address 127.0.0.1:0 --journal-file-size 1048576"
 
-// brokerRequests are sent in order. They leave the messages one, two and three waiting
-// in the channel "waiting" of the topic "kept".
+// brokerRequests are HTTP requests that are sent in order. They leave three messages
+// ("one", "two" and "three") in the channel "waiting" of the topic "kept".
 var brokerRequests = []string{
 	"GET /ping",
 	"POST /topic/create?topic=kept",

@@ -25,8 +25,8 @@ var (
 	storedSeconds = regexp.MustCompile(`"at":[0-9]{10},"judged"`)
 )
 
-// makeRecent changes the date of a stored campaign to today, because the gate rejects old
-// campaigns.
+// makeRecent changes the date of a stored campaign (the results of many seeds) to today,
+// because pestle gate rejects old results.
 func makeRecent(t *testing.T, dir string) {
 	now := time.Now().UTC()
 	for _, name := range []string{"campaign.json", "results.ndjson"} {
@@ -39,7 +39,8 @@ func makeRecent(t *testing.T, dir string) {
 	}
 }
 
-// checkCampaigns gates, merges and serves the release's campaign directories.
+// checkCampaigns checks that the current build can run pestle gate, merge and serve on the
+// campaign directories that an earlier release wrote.
 func (r *release) checkCampaigns(t *testing.T) {
 	dir := r.unpack(t, "stored.tgz")
 	merges := map[string]string{"campaigns/green": "campaigns/green", "campaigns/red": "campaigns/red"}
@@ -58,8 +59,8 @@ func (r *release) checkCampaigns(t *testing.T) {
 			}
 		}
 	}
-	// Releases that predate the gate did not record every measurement that gate.yaml
-	// requires.
+	// Releases without the pestle gate command did not record every measurement that
+	// gate.yaml requires.
 	if r.facts["command pestle gate"] != "" {
 		r.run(dir, "gate --policy gate.yaml campaigns/green campaigns/red", 0)
 	}

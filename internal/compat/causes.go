@@ -40,8 +40,8 @@ func findCauses(p Program, scratch string) ([]Cause, error) {
 	for _, name := range names {
 		others = append(others, Cause{Property: "invariants", Cause: name})
 	}
-	// No checker test triggers these two causes. A release can report them if its history
-	// package defines the corresponding note.
+	// No checker test triggers these two violation causes. Assume that a release can report
+	// one if its history package defines the event for it.
 	events, err := os.ReadFile(filepath.Join(p.Source, "history", "event.go"))
 	for word, c := range map[string]Cause{
 		`"neighbours"`: {Property: "invariants", Cause: "neighbours"},
@@ -127,10 +127,10 @@ func readCauses(dir string) ([]Cause, error) {
 	return causes, nil
 }
 
-// campaignOf makes the binary write a campaign, root/name, in which the run of seed i+1 has
-// only violations[i]. It returns the fingerprint that the binary assigns to each violation.
-// root must contain the output of the scripted commands (see session), whose failing
-// campaign serves as the template.
+// campaignOf finds out which fingerprint the binary assigns to each violation. It makes the
+// binary write a campaign directory, root/name, with one failed run per violation: seed i+1
+// has violations[i]. It uses the failing campaign in root/campaigns/red as a template, so
+// the scripted commands must have run there.
 func campaignOf(p Program, root, name string, violations []any) ([]string, error) {
 	template, err := os.ReadFile(filepath.Join(root, "campaigns", "red", "results.ndjson"))
 	if err != nil {
@@ -141,8 +141,8 @@ func campaignOf(p Program, root, name string, violations []any) ([]string, error
 	if err = json.Unmarshal([]byte(lines[1]), &record); err != nil {
 		return nil, err
 	}
-	// A campaign does not repeat a run whose record names a run directory. This directory
-	// does not exist, so nothing is shrunk either.
+	// Give the record a run directory, so that the campaign does not repeat the run to
+	// create one. The directory does not exist, so the failure is not shrunk either.
 	record["dir"] = json.RawMessage(`"runs/none"`)
 	results := bytes.NewBufferString(lines[0])
 	for i, v := range violations {

@@ -1,6 +1,6 @@
 package compat
 
-// exceptions are the differences from a release that are accepted. docs/upgrading.md
+// exceptions lists the accepted incompatibilities with earlier releases. docs/upgrading.md
 // explains each to users.
 var exceptions = []exception{
 	{"65b9c6a", []string{

@@ -36,8 +36,8 @@ func relaxed(key, then, now string) bool {
 // Difference is an incompatibility between a release and the working tree.
 type Difference struct{ Key, Detail string }
 
-// Lost lists the entries of f that are missing or have a different value in now, sorted by
-// key.
+// Lost compares an earlier release's facts f with those of the current build. It lists the
+// entries that are missing or have changed, sorted by key.
 func (f Facts) Lost(now Facts) []Difference {
 	var list []Difference
 	for _, key := range slices.Sorted(maps.Keys(f)) {
@@ -97,7 +97,7 @@ func (f Facts) addField(path string, v any) {
 		f[path+"{}"] = "object"
 		for key, item := range v {
 			switch slug, named := v["slug"].(string); {
-			case key == "exposure" && named: // each property has its own exposure keys
+			case key == "exposure" && named: // the coverage counters differ by property, so record them per property
 				f.addField(path+".exposure("+slug+")", item)
 			case key == "not_passed": // its keys are data: they depend on the run
 				f[path+"."+key+"{}"] = "object"

@@ -14,10 +14,10 @@ import (
 	"pestle/history"
 )
 
-// checkFingerprints runs the current checker on the recorded history of each cause. The
-// resulting finding must have the same fingerprint as in the release, a gate exception for
-// that fingerprint must cover it, and pestle history must treat the old and the new finding
-// as the same.
+// checkFingerprints checks that each kind of violation keeps its fingerprint (the ID that
+// users put in their policies) across releases. It runs the current checker on histories
+// recorded with the old release. A policy exception for the old fingerprint must cover the
+// new finding, and pestle history must treat the old and the new finding as the same.
 func (r *release) checkFingerprints(t *testing.T) {
 	causes := must(readCauses(r.unpack(t, "causes.tgz")))(t)
 	var violations []any
@@ -58,8 +58,8 @@ func (r *release) checkFingerprints(t *testing.T) {
 	}
 }
 
-// checkWaivers checks that the gate applies every exception in the policy and reports no
-// other finding.
+// checkWaivers checks that pestle gate applies every exception for a known finding in the
+// policy file, and reports no other finding.
 func (r *release) checkWaivers(t *testing.T, dir string, causes []Cause) {
 	out := r.now.Run(dir, "gate --policy waivers.yaml every-cause/today --json")
 	type decision struct {
@@ -78,7 +78,8 @@ func (r *release) checkWaivers(t *testing.T, dir string, causes []Cause) {
 	}
 }
 
-// violationNow returns the violation that today's checker finds in the history of a cause.
+// violationNow runs the current checker on the history that was recorded for a violation
+// cause, and returns the violation that it finds.
 func (r *release) violationNow(t *testing.T, c Cause) result.Violation {
 	recorded := result.Violation{Property: c.Property, Cause: c.Cause}
 	if c.Events == nil {

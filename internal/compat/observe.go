@@ -76,7 +76,7 @@ func (f Facts) addProbe(p Program, dir string) error {
 	}
 	for _, file := range files {
 		if strings.Contains(f["plan "+file], "refused") {
-			continue // the binary rejects this scenario; Record discards such entries
+			continue // the binary rejects this scenario, so there is no plan to record
 		}
 		// Also run pestle plan, which may validate more than the scenarios package does.
 		f["exit pestle plan "+file] = strconv.Itoa(p.Run(dir, "plan "+file).Code)

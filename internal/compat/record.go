@@ -21,8 +21,9 @@ var processRuns = []struct {
 	{"run kill.yaml --world process --set target.durability=memory --out process-fail", 1},
 }
 
-// Record builds the release whose source tree is in source, and saves what the suite
-// needs of it in testdata/releases/name. scratch is an empty directory.
+// Record builds a release from the given source tree, and saves in testdata/releases/name
+// what the compatibility tests need: its observed behaviour and the files that it wrote.
+// scratch is an empty directory.
 func Record(source, testdata, name, scratch string, progress func(step string)) error {
 	out := filepath.Join(testdata, "releases", name)
 	if err := os.MkdirAll(out, 0o755); err != nil {
@@ -83,7 +84,8 @@ func worthStoring(name string) bool {
 	return path.Ext(name) != ".html" && path.Ext(name) != ".jsonl"
 }
 
-// recordCauses saves each cause with the fingerprint that the release gives it.
+// recordCauses saves each kind of violation that the release can report, with the
+// fingerprint (stable ID) that the release gives it.
 func recordCauses(p Program, scratch, file string) error {
 	causes, err := findCauses(p, scratch)
 	if err != nil {

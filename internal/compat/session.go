@@ -90,7 +90,7 @@ func (f Facts) addFiles(root, dir string) error {
 		paths, _ := filepath.Glob(filepath.Join(root, dir, pattern)) // it fails only for a malformed pattern
 		for _, path := range paths {
 			name := strings.TrimPrefix(path, filepath.Join(root, dir)+"/")
-			if !strings.HasSuffix(dir, "small") || !strings.Contains(name, "/") { // which per-process files a shrunk run has depends on the search
+			if !strings.HasSuffix(dir, "small") || !strings.Contains(name, "/") { // skip the per-process files of a shrunk run: which ones exist depends on the shrinker's search
 				f["file "+dir+"/"+name] = present
 			}
 			errs = append(errs, f.addFile(path, name))

@@ -73,8 +73,9 @@ func (f Facts) structs() map[string][]string {
 	return fields
 }
 
-// followRenames matches a release's struct that was renamed or moved to a struct in f that
-// has all its fields. A rename is compatible because JSON does not contain the Go name.
+// followRenames handles Go structs that were renamed or moved since a release. It matches
+// each to a struct in f that has all its fields. A rename is compatible because JSON does
+// not contain the Go name.
 func (f Facts) followRenames(release Facts) {
 	now := f.structs()
 	for name, fields := range release.structs() {

@@ -62,7 +62,7 @@ type release struct {
 	name, dir string
 	facts     Facts
 	now       Program // the working tree's build
-	session   string  // directory with the output of that build's scripted commands
+	session   string  // directory with the files that the current build wrote while running the scripted commands
 
 	mu          sync.Mutex
 	differences []Difference
@@ -107,7 +107,8 @@ func (r *release) run(dir, arguments string, codes ...int) (out Output, ok bool)
 	return out, ok
 }
 
-// exception allows differences from one release. A key that ends with * is a prefix.
+// exception accepts some incompatibilities with one earlier release. A key that ends with *
+// is a prefix.
 type exception struct {
 	release string
 	keys    []string

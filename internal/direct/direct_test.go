@@ -11,8 +11,9 @@ import (
 	"testing"
 )
 
-// All HTTP calls of this module go to brokers or to its own agents; downloads are left to
-// go, apt, conda and Maven. So no code may use the default transport, which follows HTTP_PROXY.
+// No code in this module may use Go's default HTTP transport, which follows HTTP_PROXY. All
+// HTTP calls go to brokers or to Pestle's own helper processes; downloads are left to go,
+// apt, conda and Maven.
 func TestNobodyUsesTheDefaultTransport(t *testing.T) {
 	inHTTP := func(e ast.Expr, names ...string) bool {
 		selector, ok := e.(*ast.SelectorExpr)

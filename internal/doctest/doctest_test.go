@@ -75,7 +75,8 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// A command in a block without a language would escape execution.
+// Commands in the documentation must be in code blocks marked as shell. The tests would not
+// execute a block without a language.
 func TestCommandsStandInShellBlocks(t *testing.T) {
 	pages, err := Pages("../..")
 	if err != nil {

@@ -12,8 +12,9 @@ import (
 	"pestle/scenarios"
 )
 
-// Each JSON key of a stored file must appear, as a code span, in that file's section of the
-// reference. A type that several files share is described once, with the first of them.
+// Each JSON key of a file that Pestle writes must appear, in backquotes, in that file's
+// section of docs/reference/file-formats.md. A type that several files share is described
+// only in the section of the first.
 func TestFileFormatsMentionEveryJSONKey(t *testing.T) {
 	page, err := os.ReadFile("../../docs/reference/file-formats.md")
 	if err != nil {

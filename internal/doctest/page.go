@@ -25,7 +25,7 @@ import (
 	"strings"
 )
 
-// Page is one Markdown file.
+// Page is one Markdown file of the documentation.
 type Page struct {
 	Path   string // relative to the root of the source tree, with slashes
 	Blocks []Block
@@ -84,8 +84,8 @@ func Parse(path, text string) (Page, error) {
 	page := Page{Path: path}
 	var (
 		block           Block
-		indent, closing string // of the open block; closing is empty outside a block
-		pending         int    // line of a directive that still waits for its block
+		indent, closing string // indentation and closing fence of the current code block; closing is empty outside a block
+		pending         int    // line of a directive comment whose code block has not been seen yet
 	)
 	for i, line := range strings.Split(text, "\n") {
 		number := i + 1
@@ -117,7 +117,7 @@ func Parse(path, text string) (Page, error) {
 	return page, nil
 }
 
-// apply records one directive.
+// apply records a directive, such as "not run", from an HTML comment before the block.
 func (b *Block) apply(name, value string) error {
 	switch {
 	case value == "":

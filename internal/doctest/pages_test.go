@@ -11,12 +11,13 @@ import (
 	"time"
 )
 
-// pageLimit ends a page whose commands hang.
+// pageLimit is the timeout for all commands of one documentation page.
 const pageLimit = 8 * time.Minute
 
-// TestPages executes the commands of every page. It requires root: ".ci/run docs" runs it.
-// Each page has its own network namespace, so the documented ports are free and no traffic
-// leaves it, and its own process namespace, so the servers that it starts end with it.
+// TestPages executes the commands of every documentation page. It requires root: ".ci/run
+// docs" runs it. Each page has its own network namespace, so the documented ports are free
+// and no traffic leaves it. It also has its own PID namespace, so the servers that it
+// starts exit with it.
 func TestPages(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	if err != nil {

@@ -7,10 +7,12 @@ import (
 	"strings"
 )
 
-// maxSeeds replaces every larger seed count, so that a page runs in seconds.
+// maxSeeds caps the number of seeds in a documented command, so that the command runs in
+// seconds.
 const maxSeeds = 8
 
-// prelude stops the script at the first command that fails, and names its place in the page.
+// prelude is the start of each generated script. It stops the script at the first command
+// that fails, and prints that command's location in the Markdown file.
 const prelude = `set -E
 doc_fail() { echo "FAILED at $doc_place: $*" >&2; exit 1; }
 trap 'doc_code=$?; [[ $BASHPID != $$ ]] || doc_fail "$BASH_COMMAND: exit code $doc_code"' ERR

@@ -41,7 +41,8 @@ var retiredWords = map[string]string{
 	"take root, takes root":              "requires root",
 }
 
-// filesWithReleasedWords may contain retired words, for the reason given.
+// filesWithReleasedWords lists the files that may use the words that this test bans, with
+// the reason for each.
 var filesWithReleasedWords = map[string]string{
 	"docs/concepts.md":        "its glossary explains the released names",
 	"checker/causes.go":       "its sentences are hashed into released fingerprints",
@@ -49,8 +50,9 @@ var filesWithReleasedWords = map[string]string{
 	"docs/reference/codes.md": "it lists those sentences",
 }
 
-// releasedName matches text that names something instead of describing it: a code span, a
-// struct tag, a flag, or words joined into an identifier. Released names cannot change.
+// releasedName matches names, as opposed to prose: a code span, a struct tag, a flag, or
+// words joined into an identifier. Names may contain banned words, because they cannot
+// change once released.
 var releasedName = regexp.MustCompile("`[^`\n]+`|json:\"[^\"]*\"|\\w*([-_/.]\\w+)+")
 
 // TestRetiredWordsAreNotUsed checks the documentation and the string literals of non-test Go
@@ -98,8 +100,8 @@ func TestRetiredWordsAreNotUsed(t *testing.T) {
 	}
 }
 
-// retiredIn returns the words and two-word phrases of a line that are keys of replacements,
-// except those inside released names.
+// retiredIn returns the banned words and two-word phrases (the keys of replacements) in a
+// line. It ignores those inside identifiers, flags and code spans.
 func retiredIn(line string, replacements map[string]string) []string {
 	find := func(line string) (found []string) {
 		previous := ""

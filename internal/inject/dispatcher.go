@@ -11,19 +11,20 @@ import (
 	"pestle/run/driver"
 )
 
-// sampleEvery is the interval at which an active fault's effects are sampled. The harness's
-// history lines are delayed by up to this long.
+// sampleEvery is how often to check whether an active fault has taken effect. The harness
+// delays writing its history events by up to this long.
 const sampleEvery = 50 * time.Millisecond
 
-// Dispatcher runs the Injectors of one host and reports their results as driver.Actuations.
-// It is safe for concurrent use.
+// Dispatcher injects and heals the faults of one run through Injectors, and reports the
+// results on a channel to the driver, which controls the run. It is safe for concurrent
+// use.
 type Dispatcher struct {
 	ctx        context.Context
 	timeout    time.Duration
 	actuations chan driver.Actuation
 
 	mu       sync.Mutex
-	samplers map[int]sampler // one for each active fault, by the fault's Ref
+	samplers map[int]sampler // one for each active fault, by fault number
 }
 
 // sampler controls the loop that samples one active fault.
@@ -41,7 +42,8 @@ func NewDispatcher(ctx context.Context, timeout time.Duration) *Dispatcher {
 	}
 }
 
-// Actuations returns the channel for the host's driver.Host.Actuations method.
+// Actuations returns the channel of reports on injected, sampled and healed faults. A
+// driver.Host returns it from its own Actuations method.
 func (d *Dispatcher) Actuations() <-chan driver.Actuation { return d.actuations }
 
 // Inject injects f and reports the result. If the fault lasts, Inject then samples its
@@ -52,7 +54,8 @@ func (d *Dispatcher) Inject(by Injector, f faults.Fault, seed uint64) {
 		d.Report(result)
 		return
 	}
-	// Register the sampler before reporting, because the driver may call Heal at once.
+	// Register the sampler before reporting the injection, because the receiver may call
+	// Heal at once.
 	s := sampler{stop: make(chan struct{}), done: make(chan struct{})}
 	defer close(s.done)
 	d.mu.Lock()
@@ -71,8 +74,8 @@ func (d *Dispatcher) Inject(by Injector, f faults.Fault, seed uint64) {
 	}
 }
 
-// sample reports f's effects so far. It also reports that there were none, because the
-// driver holds back history lines until it knows.
+// sample reports what the fault f has affected so far. It sends a report even if f has
+// affected nothing, because the run's driver delays its history events until it knows.
 func (d *Dispatcher) sample(by Injector, f faults.Fault) {
 	ctx, cancel := context.WithTimeout(d.ctx, d.timeout)
 	defer cancel()
@@ -95,8 +98,9 @@ func (d *Dispatcher) Heal(by Injector, f faults.Fault) {
 	d.Report(d.call(f, driver.Lifted, func(ctx context.Context) (Effect, error) { return by.Heal(ctx, f) }))
 }
 
-// call runs an Injector's Inject or Heal method and reports the effects that it returns. It
-// returns the Actuation for edge, which the caller must report.
+// call runs an Injector's Inject or Heal method and reports what the fault has affected. It
+// returns a second report, which says that the fault was injected or healed; the caller
+// must send that one.
 func (d *Dispatcher) call(f faults.Fault, edge driver.Edge, method func(context.Context) (Effect, error)) driver.Actuation {
 	ctx, cancel := context.WithTimeout(d.ctx, d.timeout)
 	defer cancel()

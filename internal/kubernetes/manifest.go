@@ -1,6 +1,7 @@
-// Package kubernetes writes the manifest that runs a campaign on a cluster: an
-// indexed Job for the shards, a Job that merges and gates them, and a ConfigMap with
-// the user's files. It only writes text; kubectl applies it.
+// Package kubernetes writes the manifest that runs a campaign (many seeds of some
+// scenarios) on a cluster. It holds an indexed Job for the shards, a Job that merges their
+// results and checks them against a release policy, and a ConfigMap with the user's files.
+// The package only writes text; kubectl applies it.
 package kubernetes
 
 import (
@@ -33,7 +34,8 @@ const (
 const (
 	// MaxShards is the largest number of pods of one campaign.
 	MaxShards = 10_000
-	// MaxName leaves room for the suffixes of a pod's host name, which has at most 63 characters.
+	// MaxName is the maximum length of Campaign.Name. It leaves room for the suffixes of a
+	// pod's host name, which has at most 63 characters.
 	MaxName = 50
 	// MaxFiles is how many bytes a ConfigMap holds.
 	MaxFiles = 1 << 20
@@ -115,7 +117,8 @@ var source string
 // strconv.Quote can quote YAML strings, because Go's escapes are a subset of YAML's.
 var manifest = template.Must(template.New("manifest").Funcs(template.FuncMap{"quote": strconv.QuoteToASCII}).Parse(source))
 
-// pod holds the template values that differ between the shard Job and the gate Job.
+// pod holds the template values that differ between the Job that runs the shards and the
+// Job that merges and checks their results.
 type pod struct {
 	*Campaign
 	Container string

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// forbidden lists the imports that would point the wrong way. from and to are directories,
-// and each includes its subdirectories.
+// forbidden lists the imports that would break the layering. The first two fields are the
+// importing and the imported directory, each including its subdirectories.
 var forbidden = []struct{ from, to, instead string }{
 	{"compose", "antithesis", "pass the value in compose.Options"},
 	{"compose", "reports", "return data and let the caller report it"},

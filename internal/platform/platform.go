@@ -34,9 +34,9 @@ func RequireLinux(feature, alternative string) error {
 	return fmt.Errorf("%s %w, and this is %s; %s", feature, ErrNeedsLinux, name, advice)
 }
 
-// RequireWorld returns ErrNeedsLinux if the world is one of real processes or
-// containers and this is not Linux. Those worlds use one loopback address per
-// run, /proc, and one monotonic clock shared with the containers.
+// RequireWorld returns ErrNeedsLinux for a run with real processes or containers on another
+// operating system. Such runs use one loopback address per run, /proc, and one monotonic
+// clock shared with the containers.
 func RequireWorld(world string) error {
 	if world != "process" && world != "docker" {
 		return nil

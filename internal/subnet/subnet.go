@@ -1,5 +1,6 @@
-// Package subnet defines the address layout of a run's private IPv4 network. The hosts create
-// that network, and the systems under test need its gateway address for their configuration.
+// Package subnet defines the address layout of a run's private IPv4 network. The harness
+// creates that network, and the systems under test need its gateway address for their
+// configuration.
 package subnet
 
 import "net/netip"
