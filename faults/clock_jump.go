@@ -1,7 +1,7 @@
 package faults
 
-// clockJump describes the fault that moves the broker's wall clock by Offset, and corrects
-// it after For. The monotonic clock is unaffected.
+// clockJump describes the fault that moves the broker's wall clock by Fault.Offset, and
+// corrects it when the fault ends. The monotonic clock is unaffected.
 func clockJump() Spec {
 	return Spec{
 		Kind:     ClockJump,

@@ -1,7 +1,8 @@
 package faults
 
-// diskWriteShort describes the fault that makes the next Count writes fail after a partial
-// write. The fault expires after For, even if fewer writes have failed.
+// diskWriteShort describes the fault that makes the next Fault.Count writes fail after a
+// partial write. The fault expires at the end of its duration, even if fewer writes have
+// failed.
 func diskWriteShort() Spec {
 	return Spec{
 		Kind:     DiskWriteShort,

@@ -1,8 +1,8 @@
 package faults
 
-// fsyncError describes the fault that fails the next Count syncs the way Linux does: the
-// error is reported once, and the pages are then marked clean although they are not
-// durable. The fault expires after For, even if fewer syncs have failed.
+// fsyncError describes the fault that fails the next Fault.Count syncs the way Linux does:
+// the error is reported once, and the pages are then marked clean although they are not
+// durable. The fault expires at the end of its duration, even if fewer syncs have failed.
 func fsyncError() Spec {
 	return Spec{
 		Kind:     FsyncError,

@@ -1,8 +1,8 @@
 package faults
 
 // halfOpen describes the fault that resets the target's connections at its own end only.
-// During For, its peers get no response on those connections; afterwards their packets are
-// answered with an RST. New connections work throughout.
+// While the fault lasts, its peers get no response on those connections; afterwards their
+// packets are answered with an RST. New connections work throughout.
 func halfOpen() Spec {
 	return Spec{
 		Kind:     HalfOpen,

@@ -35,7 +35,7 @@ type Entry struct {
 	Note      string `json:"note,omitempty"`
 }
 
-// MaxEntry is the longest journal line in bytes.
+// MaxEntry is the maximum length of a line of faults.ndjson, in bytes.
 const MaxEntry = 4096
 
 // AppendEntry appends e to dst as one JSON line, including the newline. An overlong note is
@@ -57,8 +57,8 @@ func shorten(s string, n int) string {
 	return s[:n]
 }
 
-// ParseEntry reads one line, with or without its newline. The error says what
-// is wrong; the caller adds file and line number.
+// ParseEntry parses one line of faults.ndjson, with or without its newline. The error says
+// what is wrong; the caller adds file and line number.
 func ParseEntry(line []byte) (Entry, error) {
 	if len(line) > MaxEntry {
 		return Entry{}, fmt.Errorf("journal line has %d bytes; at most %d are allowed", len(line), MaxEntry)

@@ -2,8 +2,8 @@ package faults
 
 // kill describes the fault that crashes a process with SIGKILL, so it cannot flush or shut
 // down. Data already written to the operating system survives; data in the process's memory
-// is lost. The fault takes effect with the signal and ends when the process is restarted
-// after For.
+// is lost. The fault takes effect with the signal. It ends when the process is restarted,
+// after the duration in Fault.For.
 func kill() Spec {
 	return Spec{
 		Kind:     Kill,

@@ -22,8 +22,8 @@ func Together(a, b Kind) bool {
 func (s Spec) Loses() bool { return s.Class == OfMedia }
 
 // Lost returns an upper bound on the number of brokers that lose data to the given faults.
-// Each fault on a selector counts as one more broker, because a selector may resolve to a
-// different broker each time.
+// Each fault that targets a role, such as "leader", counts as one more broker, because the
+// role may belong to a different broker each time.
 func Lost(faults []Fault) int {
 	var named []string
 	selected := 0

@@ -2,8 +2,8 @@ package faults
 
 // outOfMemory describes the fault in which the kernel's OOM killer kills the process. To
 // the process this equals a kill; the fault also tests the supervisor that reads the exit
-// code and restarts it. The fault takes effect at the kill and ends when the process is
-// restarted after For.
+// code and restarts it. The fault takes effect at the kill. It ends when the process is
+// restarted, after the duration in Fault.For.
 func outOfMemory() Spec {
 	return Spec{
 		Kind:     OutOfMemory,

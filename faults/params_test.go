@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestParameters checks that each kind accepts only its own parameters, within their
-// bounds.
+// TestParameters checks that each kind of fault accepts only its own parameters, within
+// their bounds.
 func TestParameters(t *testing.T) {
 	for _, c := range []struct {
 		name  string

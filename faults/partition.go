@@ -30,17 +30,18 @@ type Shape string
 
 // The topologies of a network partition.
 const (
-	Halves  Shape = "halves"  // Side, which includes the target, is cut off from all other processes
+	Halves  Shape = "halves"  // the processes in Fault.Side, which include the target, are cut off from all others
 	Isolate Shape = "isolate" // the target is cut off from all other processes
-	Ring    Shape = "ring"    // Side lists all processes as a ring, target first; each reaches only its two neighbours
-	Bridge  Shape = "bridge"  // Side is cut off from the rest, but the target reaches both groups
+	Ring    Shape = "ring"    // Fault.Side lists all processes as a ring, target first; each reaches only the two next to it
+	Bridge  Shape = "bridge"  // the processes in Fault.Side are cut off from the rest, but the target reaches both groups
 	OneWay  Shape = "one-way" // packets from the target are dropped; packets to it arrive
 
 	Majority Shape = "majority" // a bare majority of brokers, including the target, is cut off from the rest
 	Minority Shape = "minority" // the largest minority of brokers, including the target, is cut off from the rest
 )
 
-// splits reports whether the shape has two halves, with the target in Side.
+// splits reports whether the partition divides the processes into two groups, with the
+// target's group listed in Fault.Side.
 func (s Shape) splits() bool { return s == Halves || s == Majority || s == Minority }
 
 // Form describes a partition shape, for scenario validation and for documentation.
@@ -77,8 +78,8 @@ func FindShape(s Shape) (Form, bool) {
 	return Form{}, false
 }
 
-// Hits reports whether the network fault f affects traffic from one process to another. The
-// fault's selectors must already be resolved to processes.
+// Hits reports whether the network fault f affects traffic from one process to another.
+// Targets such as "leader" must already be resolved to process names.
 func (f Fault) Hits(from, to string) bool {
 	if f.Kind == Partition {
 		return f.Severs(from, to)

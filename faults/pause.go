@@ -1,9 +1,9 @@
 package faults
 
 // pause describes the fault that freezes a process, like a long GC pause or a suspended
-// machine: SIGSTOP, then SIGCONT after For. Connections stay open but silent, so peers see
-// timeouts instead of errors. The fault takes effect with the signal and ends when the
-// process resumes.
+// machine: SIGSTOP, then SIGCONT after the duration in Fault.For. Connections stay open but
+// silent, so peers see timeouts instead of errors. The fault takes effect with the signal
+// and ends when the process resumes.
 func pause() Spec {
 	return Spec{
 		Kind:     Pause,

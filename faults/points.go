@@ -12,7 +12,8 @@ type Point struct {
 	Recovery bool
 }
 
-// Points returns all code points, under the names that the broker reports.
+// Points returns all places in the broker's code that can trigger a fault, under the names
+// that the broker reports.
 func Points() []Point {
 	return []Point{
 		{Name: "journal-write", When: "data is written to the journal file but not yet synced"},
@@ -78,7 +79,7 @@ func Points() []Point {
 	}
 }
 
-// FindPoint returns the point of that name.
+// FindPoint returns the fault trigger point with the given name.
 func FindPoint(name string) (Point, bool) {
 	for _, p := range Points() {
 		if p.Name == name {

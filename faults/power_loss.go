@@ -2,7 +2,7 @@ package faults
 
 // powerLoss describes the fault that cuts power to the broker's machine. Unsynced writes
 // are arbitrarily kept, dropped or torn, and peers are not notified. The fault takes effect
-// immediately and ends when the broker is restarted after For.
+// immediately. It ends when the broker is restarted, after the duration in Fault.For.
 func powerLoss() Spec {
 	return Spec{
 		Kind:     PowerLoss,

@@ -1,9 +1,9 @@
 package faults
 
 // replace describes the fault that permanently kills a broker of a cluster and discards its
-// data. After For, a broker with a new ID is started, and a live broker is asked to admit
-// it in place of the old one. The fault takes effect with the signal and ends when the new
-// broker is started.
+// data. After the duration in Fault.For, a broker with a new ID is started, and a live
+// broker is asked to admit it in place of the old one. The fault takes effect with the
+// signal and ends when the new broker is started.
 func replace() Spec {
 	return Spec{
 		Kind:      Replace,

@@ -42,14 +42,16 @@ func parseSelector(word string) (selector, bool) {
 	return selector{metadata: metadata, follower: n}, true
 }
 
-// IsSelector reports whether target is a selector rather than a process name.
+// IsSelector reports whether a fault's target is a role, such as "leader", rather than a
+// process name.
 func IsSelector(target string) bool {
 	_, ok := parseSelector(target)
 	return ok
 }
 
-// TargetRole returns the role of a process name or selector. ok is false if target is
-// neither.
+// TargetRole returns the type of process, such as broker or producer, that a fault's target
+// denotes. The target is a process name or a selector such as "leader"; ok is false if it
+// is neither.
 func TargetRole(target string) (role Role, ok bool) {
 	if IsSelector(target) {
 		return Broker, true
@@ -57,9 +59,9 @@ func TargetRole(target string) (role Role, ok bool) {
 	return RoleOf(target)
 }
 
-// MayMeet reports whether the fault targets a and b can be the same process: they are
-// equal, or one is a selector and both denote brokers. Even "leader" and "follower-1" can,
-// because the leader may change between the two faults.
+// MayMeet reports whether the targets a and b of two faults can be the same process: they
+// are equal, or one is a role such as "leader" and both denote brokers. Even "leader" and
+// "follower-1" can be the same, because the leader may change between the two faults.
 func MayMeet(a, b string) bool {
 	if a == b {
 		return true
@@ -73,7 +75,8 @@ func MayMeet(a, b string) bool {
 }
 
 // Apart reports whether targets a and b are always different processes when resolved at the
-// same time, such as two different names or two different selectors of the same Raft group.
+// same time, such as two different names, or "leader" and "follower-1" of the same Raft
+// group.
 func Apart(a, b string) bool {
 	x, selectsA := parseSelector(a)
 	y, selectsB := parseSelector(b)
@@ -86,14 +89,15 @@ func Apart(a, b string) bool {
 	return !MayMeet(a, b)
 }
 
-// Cluster is a snapshot of the cluster's members and leaders, used to resolve selectors.
+// Cluster is a snapshot of the cluster's members and leaders, used to resolve fault targets
+// such as "leader".
 type Cluster struct {
 	Leader   string   // leader of the partition of the workload's topic; "" if unknown
 	Metadata string   // leader of the metadata group; "" if unknown
 	Brokers  []string // process names of the members, ordered by broker number
 }
 
-// find resolves target, which may be a selector, to a process name.
+// find resolves a fault's target, which may be a role such as "leader", to a process name.
 func (c Cluster) find(target string) (process string, ok bool) {
 	of, isSelector := parseSelector(target)
 	if !isSelector {
@@ -120,8 +124,9 @@ func (c Cluster) find(target string) (process string, ok bool) {
 	return "", false
 }
 
-// Resolve replaces the selectors in f's target, peer and side with process names. It
-// returns false if the target or peer matches no process of c, or both match the same one.
+// Resolve replaces roles such as "leader" in f.Target, f.Peer and f.Side with process
+// names. It returns false if the target or peer matches no process of c, or both match the
+// same one.
 func Resolve(f Fault, c Cluster) (Fault, bool) {
 	var ok bool
 	if f.Target, ok = c.find(f.Target); !ok {
@@ -141,5 +146,6 @@ func Resolve(f Fault, c Cluster) (Fault, bool) {
 	return f, true
 }
 
-// hasSelector reports whether f's target or peer is a selector.
+// hasSelector reports whether f's target or peer is a role, such as "leader", rather than a
+// process name.
 func (f Fault) hasSelector() bool { return IsSelector(f.Target) || IsSelector(f.Peer) }

@@ -21,8 +21,8 @@ func TestSelectors(t *testing.T) {
 	}
 }
 
-// TestMayMeetAndApart checks MayMeet and Apart. A selector may resolve to any broker over time, and
-// two selectors are known to differ only if they refer to the same Raft group.
+// A fault target such as "leader" may be any broker over time (MayMeet). Two such targets
+// are known to differ at one time only if they refer to the same Raft group (Apart).
 func TestMayMeetAndApart(t *testing.T) {
 	for _, c := range []struct {
 		a, b            string

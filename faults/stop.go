@@ -1,8 +1,9 @@
 package faults
 
 // stop describes the fault that shuts a process down gracefully, as a deployment does:
-// SIGTERM, then wait for the exit. It must lose no data or state. The fault takes effect
-// with the signal and ends when the process is restarted after For.
+// SIGTERM, then wait for the exit. The process must lose no data or state. The fault takes
+// effect with the signal. It ends when the process is restarted, after the duration in
+// Fault.For.
 func stop() Spec {
 	return Spec{
 		Kind:     Stop,

@@ -6,9 +6,10 @@ import "fmt"
 // compare faults pairwise, and this limit keeps them fast.
 const MaxFaults = 1000
 
-// Validate checks a plan's faults and quiet windows; chaos is the length of the chaos phase
-// in ns. A plan that passes can be scheduled. Validate does not check that the faults fit
-// between the windows; scenario expansion ensures that.
+// Validate checks a plan's faults and its fault-free windows. The last argument is the
+// length of the phase in which faults are injected, in ns. A plan that passes can be
+// scheduled. Validate does not check that the faults fit between the windows; plan
+// generation ensures that.
 func Validate(faults []Fault, quiet []Window, chaos int64) error {
 	if len(faults) > MaxFaults {
 		return fmt.Errorf("there are %d faults; a plan can have at most %d", len(faults), MaxFaults)

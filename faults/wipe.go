@@ -3,7 +3,7 @@ package faults
 // wipe describes the fault that kills a broker of a cluster and empties its data directory.
 // The broker restarts under its old ID without its votes and acknowledged data. It must
 // detect this, stay out of the cluster and report it. The fault takes effect with the
-// signal and ends when the process is restarted after For.
+// signal. It ends when the process is restarted, after the duration in Fault.For.
 func wipe() Spec {
 	return Spec{
 		Kind:      Wipe,

@@ -9,7 +9,8 @@ import (
 	"sync"
 )
 
-// ErrGone is wrapped by the error of every call after the agent's stream has ended.
+// ErrGone is wrapped by the error of every call after the connection to the agent has
+// ended.
 var ErrGone = errors.New("the connection to the network agent was lost")
 
 // RemoteError is an error that the agent returned in response to a request.
@@ -39,9 +40,9 @@ type Client struct {
 	reported chan struct{}
 }
 
-// NewClient returns a Client that reads stream until it ends. Unsolicited messages, except
-// the initial report, are passed to the callback onUnsolicited, which must not block. If onUnsolicited
-// is nil, they are discarded.
+// NewClient returns a Client that talks to an agent over stream until the stream ends.
+// Messages that answer no request, except the agent's initial report, are passed to the
+// callback, which must not block. If the callback is nil, they are discarded.
 func NewClient(stream io.ReadWriter, onUnsolicited func(Answer)) *Client {
 	c := &Client{
 		onUnsolicited: onUnsolicited, stream: stream, waiting: make(map[uint64]chan Answer),

@@ -11,7 +11,7 @@ import (
 // Op is the operation of a request or response.
 type Op string
 
-// The operations. Those in the first group inject a fault under Request.Ref.
+// The operations. Those in the first group inject a fault, which Request.Ref identifies.
 const (
 	Block    Op = "block"     // drop packets from Peers; connections stay open and time out
 	Silence  Op = "silence"   // drop all incoming and outgoing packets, except on the loopback device
@@ -19,12 +19,12 @@ const (
 	HalfOpen Op = "half-open" // reset connections with Peers locally, and hide that from the peers until healed
 	Shape    Op = "shape"     // delay, drop, duplicate or corrupt packets from Peers; see Shaping
 
-	Reset Op = "reset" // reset connections with Peers at both ends; instantaneous, so it needs no Lift
-	Lift  Op = "lift"  // heal the fault Ref; succeeds even if there is no such fault
+	Reset Op = "reset" // reset connections with Peers at both ends; instantaneous, so it needs no healing
+	Lift  Op = "lift"  // heal the fault numbered Request.Ref; succeeds even if there is no such fault
 
-	Counters Op = "counters" // return the hit counters of every active fault
+	Counters Op = "counters" // return the packet counters of every active fault
 	Probe    Op = "probe"    // probe the kernel's features again; those missing at startup stay unusable
-	Control  Op = "control"  // relay one HTTP request to the process in the pod
+	Control  Op = "control"  // relay one HTTP request to the process in the agent's network namespace
 
 	Report  Op = "report"  // response only: the agent's first message
 	Trouble Op = "trouble" // response only: an unsolicited report of a failure in the agent
@@ -43,10 +43,10 @@ type Request struct {
 	ID    uint64       `json:"id"` // set by Client, starting at 1, and echoed in the response
 	Op    Op           `json:"op"`
 	Ref   int          `json:"ref,omitempty"`   // identifies the fault, starting at 1; 0 if Op concerns no fault
-	Peers []netip.Addr `json:"peers,omitempty"` // IPv4 addresses; empty means the whole subnet except the gateway and this pod
+	Peers []netip.Addr `json:"peers,omitempty"` // IPv4 addresses; empty means the whole subnet except the gateway and the agent's own address
 
 	Shaping *Shaping `json:"shaping,omitempty"` // parameters of a Shape request
-	Relay   *Relay   `json:"relay,omitempty"`   // parameters of a Control request
+	Relay   *Relay   `json:"relay,omitempty"`   // the HTTP request to forward if Op is Control
 }
 
 // Shaping specifies how incoming packets are delayed, dropped or altered. The zero value
@@ -70,8 +70,8 @@ type Shaping struct {
 	Jam            bool  `json:"jam,omitempty"`              // hold all packets until the fault is healed, then deliver them at once
 }
 
-// Relay is an HTTP request that the agent forwards to the process in its pod. The harness
-// has no other way to reach a port that is bound to 127.0.0.1 there.
+// Relay is an HTTP request that the agent forwards to the process in its network namespace.
+// The harness has no other way to reach a port that is bound to 127.0.0.1 there.
 type Relay struct {
 	Port   uint16 `json:"port"`
 	Method string `json:"method"`
@@ -87,9 +87,9 @@ type Answer struct {
 	Err string `json:"err,omitempty"` // error text; a failed request changes nothing
 
 	Torn      int       `json:"torn,omitempty"`      // number of connections reset by Reset, Refuse or HalfOpen
-	Counters  []Hits    `json:"counters,omitempty"`  // for Lift, the healed fault's counters; for Counters, all, sorted by Ref
-	Abilities []Ability `json:"abilities,omitempty"` // kernel features, for Report and Probe
-	Reply     *Reply    `json:"reply,omitempty"`     // the relayed HTTP response, for Control
+	Counters  []Hits    `json:"counters,omitempty"`  // packet counters of the healed fault (if Op is Lift) or of all faults, sorted by Ref (if Op is Counters)
+	Abilities []Ability `json:"abilities,omitempty"` // kernel features, if Op is Report or Probe
+	Reply     *Reply    `json:"reply,omitempty"`     // the relayed HTTP response, if Op is Control
 }
 
 // Hits counts the traffic that a fault affected. It is the evidence that the fault took
@@ -126,8 +126,8 @@ type Ability struct {
 	Why  string `json:"why,omitempty"` // if not OK, the reason and a remedy; otherwise the mechanism used
 }
 
-// Needs returns the names of the abilities that r requires, so that a caller can check them
-// before sending it.
+// Needs returns the names of the kernel features that r requires, so that a caller can
+// check them before sending it.
 func (r Request) Needs() []string {
 	switch r.Op {
 	case Block, Silence:
@@ -153,7 +153,8 @@ type Reply struct {
 	Body   string `json:"body,omitempty"`
 }
 
-// Imposes reports whether the operation injects a fault that stays active under its Ref.
+// Imposes reports whether the operation injects a fault that stays active until it is
+// healed.
 func (o Op) Imposes() bool {
 	switch o {
 	case Block, Silence, Refuse, HalfOpen, Shape:

@@ -13,15 +13,15 @@ import (
 
 // Pod is the network namespace of one process of a run, with the agent that owns it.
 type Pod struct {
-	Name      string // name of the process in the pod
+	Name      string // name of the process in this network namespace
 	Address   netip.Addr
 	Agent     *Client
 	Abilities []Ability // kernel features that the pod's agent reported
 }
 
-// Network is the set of all pods of a run. It translates a fault into requests to their
-// agents, regardless of how the namespaces were created. Selectors in the faults must
-// already be resolved to processes.
+// Network is the set of all network namespaces of a run, one per process. It translates a
+// fault into requests to the agent in each namespace. A fault must name its processes;
+// targets such as "leader" must already be resolved.
 type Network []*Pod
 
 // Effect describes the traffic that a fault affected.
@@ -30,8 +30,8 @@ type Effect struct {
 	Evidence string      // one-line human-readable summary
 }
 
-// Can returns why the agents cannot inject f, or "" if they can. The target may be a
-// selector, because all pods share one kernel.
+// Can returns why the agents cannot inject f, or "" if they can. The target may be
+// unresolved, such as "leader", because all agents share one kernel.
 func (n Network) Can(f faults.Fault) (why string) {
 	request := requestOf(f, 0)
 	for _, need := range request.Needs() {
@@ -84,7 +84,8 @@ func (n Network) Lift(ctx context.Context, f faults.Fault) (Effect, error) {
 	return n.collectHits(ctx, f, Lift)
 }
 
-// collectHits sends op to every agent involved in f and sums the counters that they return.
+// collectHits sends the operation op to every agent involved in the fault f, and sums the
+// packet counters that they return.
 func (n Network) collectHits(ctx context.Context, f faults.Fault, op Op) (Effect, error) {
 	orders := n.linkRequests(f, 0)
 	for i := range orders {
@@ -111,8 +112,8 @@ func (n Network) collectHits(ctx context.Context, f faults.Fault, op Op) (Effect
 	return e, nil
 }
 
-// linkRequest is a request to one pod's agent about a single peer. One request per peer
-// gives separate counters for each link.
+// linkRequest is a request to one process's network agent about a single peer. One request
+// per peer gives separate counters for each link.
 type linkRequest struct {
 	pod     *Pod
 	peer    string // name of the peer process; "" means all peers
@@ -143,7 +144,7 @@ func requestOf(f faults.Fault, seed uint64) Request {
 // packets, so each request goes to the receiving end of its link. Requests that reset
 // connections go only to the target's agent.
 func (n Network) linkRequests(f faults.Fault, seed uint64) (list []linkRequest) {
-	template, first := requestOf(f, seed), f.Ref<<8 // each peer gets its own Ref
+	template, first := requestOf(f, seed), f.Ref<<8 // the low byte makes the ID unique for each peer
 	for _, to := range n {
 		if template.Op != Block && template.Op != Shape && to.Name != f.Target {
 			continue

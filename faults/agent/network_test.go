@@ -11,8 +11,8 @@ import (
 	"pestle/faults"
 )
 
-// fakeNetwork returns pods without agents: brokers 1 to 3 at addresses .1 to .3, and a
-// producer at .4.
+// fakeNetwork returns a network of four processes without agents: brokers 1 to 3 at
+// addresses .1 to .3, and a producer at .4.
 func fakeNetwork() (all Network) {
 	for n, name := range []string{"broker-1", "broker-2", "broker-3", "producer-1"} {
 		all = append(all, &Pod{Name: name, Address: netip.AddrFrom4([4]byte{10, 0, 0, byte(n + 1)})})
@@ -20,8 +20,8 @@ func fakeNetwork() (all Network) {
 	return all
 }
 
-// script formats each request as its pod, its operation and the last byte of the peer's
-// address.
+// script formats each request as the process whose agent gets it, its operation and the
+// last byte of the peer's address.
 func script(orders []linkRequest) string {
 	var words []string
 	for _, o := range orders {

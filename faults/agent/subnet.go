@@ -19,15 +19,15 @@ type Subnet struct{ netip.Prefix }
 
 // Host numbers (last address byte) within a subnet.
 const (
-	firstHost = 10 // first pod address; lower ones are reserved for the gateway and the container engine
+	firstHost = 10 // first address for a process; lower ones are reserved for the gateway and the container engine
 	lastHost  = 250
 )
 
 // ErrTooMany means that a run has more processes than a subnet has addresses.
 var ErrTooMany = errors.New("too many processes for one network")
 
-// Subnets yields the subnets of Range in which this machine has no address, starting at
-// index from. Callers choose from at random, so that concurrent runs rarely collide.
+// Subnets yields the subnets of Range in which this machine has no address, starting at the
+// given index. Callers choose the index at random, so that concurrent runs rarely collide.
 func Subnets(from byte) iter.Seq[Subnet] {
 	return func(yield func(Subnet) bool) {
 		a := netip.MustParsePrefix(Range).Addr().As4()

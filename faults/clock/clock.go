@@ -33,12 +33,12 @@ type Clock struct {
 	// baseline is the clock as it would run without the latest fault. A reading that
 	// differs from it shows that the fault took effect, and baseline is then set to nil.
 	baseline  *skew.Clock
-	last      int   // Ref of the latest fault
-	effective []int // Refs of the faults that have changed a reading
+	last      int   // number (Ref) of the latest fault
+	effective []int // numbers of the faults that have changed a reading
 }
 
-// New returns a correct clock whose monotonic time starts at 0. felt is called with a
-// fault's Ref when the fault first changes a reading.
+// New returns a correct clock whose monotonic time starts at 0. The callback is called with
+// a fault's number when that fault first changes a reading.
 func New(felt func(ref int)) *Clock {
 	now := time.Now()
 	return &Clock{began: now, skewed: skew.New(0, now.UnixNano()), active: map[faults.Kind]faults.Fault{}, felt: felt}
@@ -99,7 +99,7 @@ func Does(k faults.Kind) bool {
 // ErrUnderWay means that another fault of the same kind is active and must be healed first.
 var ErrUnderWay = errors.New("is of the same kind and still active")
 
-// Impose injects f, whose kind must satisfy Does. Injecting the same fault again does
+// Impose injects f, which must be a clock fault. Injecting the same fault again does
 // nothing. Impose returns ErrUnderWay if another fault of the same kind is active.
 func (c *Clock) Impose(f faults.Fault) error {
 	spec, known := faults.Find(f.Kind)
@@ -154,7 +154,7 @@ func (c *Clock) Lift(ref int) {
 	}
 }
 
-// Faults returns the active faults in catalog order.
+// Faults returns the active faults, ordered by kind as in faults.Kinds.
 func (c *Clock) Faults() []faults.Fault {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -104,8 +104,8 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// A fault takes effect when it first changes a reading, not when it is injected. The
-// callback is called once.
+// A clock fault takes effect when it first changes a reading, not when it is injected. The
+// callback that reports this is called only once.
 func TestFaultTakesEffectOnFirstRead(t *testing.T) {
 	var felt []int
 	c := New(func(ref int) { felt = append(felt, ref) })

@@ -11,19 +11,19 @@ import (
 	"pestle/faults"
 )
 
-// Caller sends one request to the control port and returns the status and body of the
-// response. A nil request means no body. It can use HTTP directly or relay through the
-// agent in the process's pod.
+// Caller sends one HTTP request to a broker's fault-injection port and returns the status
+// and body of the response. A nil request means no body. It can connect directly, or relay
+// through the agent in the broker's network namespace.
 type Caller func(ctx context.Context, method, path string, request []byte) (status int, answer []byte, err error)
 
-// Client calls the control port of one process. Calls have no timeout other than their
-// context.
+// Client calls the fault-injection port of one broker. Calls have no timeout other than
+// their context.
 type Client struct{ call Caller }
 
-// NewClient returns the client of the port at host:port.
+// NewClient returns a client for the fault-injection port at the given host:port.
 func NewClient(address string) *Client { return &Client{overHTTP(address)} }
 
-// NewClientOver returns a client that sends its requests through call.
+// NewClientOver returns a client that sends its requests through the given function.
 func NewClientOver(call Caller) *Client { return &Client{call} }
 
 // Impose injects a disk or clock fault. If it returns nil, the fault is active.

@@ -22,7 +22,7 @@ package control
 import "pestle/faults"
 
 // Felt is the format of the line that a broker logs when a fault first takes effect. Its
-// argument is the fault's Ref.
+// argument is the fault's number in the plan.
 const Felt = "this broker feels fault %d\n"
 
 // MaxRequest is the longest body of a request in bytes.
@@ -85,8 +85,8 @@ type Refusal struct {
 	Error string `json:"error"`
 }
 
-// Carries reports whether faults of kind k are injected with POST /impose. Power loss also
-// uses the control port, but has its own request.
+// Carries reports whether faults of kind k are injected with POST /impose. A power loss is
+// injected through the same HTTP port, but has its own endpoint.
 func Carries(k faults.Kind) bool {
 	switch k {
 	case faults.DiskFull, faults.DiskSlow, faults.DiskStuck, faults.DiskReadError, faults.DiskWriteShort,

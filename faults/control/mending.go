@@ -13,16 +13,18 @@ import (
 )
 
 // Mending is the path, within a data directory, of the file that lists faults to heal at
-// the next start. Media damage outlives the broker process, and a stopped broker has no
-// control port, so the next process repairs the damage when it opens the directory.
+// the broker's next start. Corrupted sectors outlive the broker process, and a stopped
+// broker cannot be asked to repair them. So the next process does that when it opens the
+// directory.
 const Mending = ".chaos/mend"
 
-// maxMending is the maximum size of the Mending file in bytes, enough for all faults of a
-// plan.
+// maxMending is the maximum size, in bytes, of the file that lists the faults to heal at
+// the next start. It is enough for all faults of a plan.
 const maxMending = 64 << 10
 
-// Mend asks a stopped broker to heal the damage of fault ref at its next start. A broker
-// built with the chaos tag must have opened the data directory before.
+// Mend asks a stopped broker to repair, at its next start, the disk damage of the fault
+// numbered ref. A broker built with the chaos tag must have opened the data directory
+// before.
 func Mend(data string, ref int) error {
 	f, err := os.OpenFile(filepath.Join(data, Mending), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
@@ -35,7 +37,8 @@ func Mend(data string, ref int) error {
 	return nil
 }
 
-// ToMend returns the Refs recorded by Mend, in order, or nil if there are none.
+// ToMend returns, in order, the numbers of the faults that were healed while the broker was
+// stopped and whose damage it must now repair. It returns nil if there are none.
 func ToMend(data string) (refs []int, err error) {
 	f, err := os.Open(filepath.Join(data, Mending))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -56,7 +59,7 @@ func ToMend(data string) (refs []int, err error) {
 	return refs, lines.Err()
 }
 
-// Mended removes the Mending file after its faults have been healed.
+// Mended removes the file that lists the faults to repair. Call it once they are repaired.
 func Mended(data string) error {
 	if err := os.Remove(filepath.Join(data, Mending)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove the list of healed faults: %w", err)

@@ -42,8 +42,9 @@ func (m *medium) pendingExtents(file, upto uint64) []extent {
 	return joined
 }
 
-// drawBadWrites decides which writes of a sync are lost or misdirected, and returns the
-// resulting corruption. Each extent counts as one write to the medium.
+// drawBadWrites randomly decides which writes of a sync are lost or misdirected, and
+// returns the resulting corruption. Each run of adjacent sectors counts as one write to the
+// device.
 func (d *Disk) drawBadWrites(f *File, upto uint64) (list []corruption, err error) {
 	if d.faults[faults.LostWrite] == nil && d.faults[faults.MisdirectedWrite] == nil {
 		return nil, nil
@@ -92,8 +93,8 @@ func (d *Disk) loseWrite(list *[]corruption, f *File, e extent, ref int) error {
 	return nil
 }
 
-// misdirectWrite appends the corruption that copies extent e to sector to. It skips sectors
-// with other unsynced data, because those will be written again.
+// misdirectWrite appends the corruption that results from writing extent e at the wrong
+// sector. It skips sectors with other unsynced data, because those will be written again.
 func (d *Disk) misdirectWrite(list *[]corruption, f *File, e extent, to int64, ref int) error {
 	for s := e.from; s < e.to; s++ {
 		at := to + s - e.from

@@ -30,8 +30,8 @@ type Options struct {
 	// finds more unsynced data.
 	Slow bool
 
-	// Felt, if not nil, is called with a fault's Ref when the fault first takes effect in
-	// this process.
+	// Felt, if not nil, is called with a fault's number when the fault first takes effect
+	// in this process.
 	Felt func(ref int)
 }
 
@@ -119,7 +119,8 @@ func (d *Dir) note(r record) error {
 	return nil
 }
 
-// place links name to file, replacing any file that has that name.
+// place gives the file with the given ID a name in the directory, as a hard link. It
+// replaces any file that has that name.
 func (d *Dir) place(file uint64, name string) error {
 	// Link and then rename, so that a kill never leaves the name missing.
 	next := d.hidden("next")

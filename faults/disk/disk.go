@@ -6,8 +6,8 @@ import (
 	"pestle/faults"
 )
 
-// Disk injects disk faults into operations on file contents. Dir and Loose embed it and
-// handle the file names.
+// Disk injects disk faults into operations on file contents. The types Dir and Loose embed
+// it and handle the file names.
 type Disk struct {
 	options Options
 	store   store

@@ -38,9 +38,9 @@ func Does(k faults.Kind) bool {
 // ErrUnderWay means that another fault of the same kind is active and must be healed first.
 var ErrUnderWay = errors.New("is of the same kind and still active")
 
-// Impose injects f, whose kind must satisfy Does. seed determines all of its random
-// choices. Injecting the same fault again does nothing, and existing damage with its Ref is
-// left as it is. Impose returns ErrUnderWay if another fault of the same kind is active.
+// Impose injects the disk fault f. The seed determines all of its random choices. Injecting
+// the same fault again does nothing, and damage that it caused before a restart is left as
+// it is. Impose returns ErrUnderWay if another fault of the same kind is active.
 func (d *Disk) Impose(f faults.Fault, seed uint64) error {
 	if err := check(f); err != nil {
 		return err
@@ -104,7 +104,8 @@ func (d *Disk) wake() {
 	d.changed = make(chan struct{})
 }
 
-// Faults returns the active faults in catalog order. It works even after a power loss.
+// Faults returns the active faults, ordered by kind as in faults.Kinds. It works even after
+// a power loss.
 func (d *Disk) Faults() []Imposed {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -134,7 +135,8 @@ func (d *Disk) shouldInject(kind faults.Kind) bool {
 	return true
 }
 
-// recordHit counts that f took effect. On the first hit it calls Options.Felt.
+// recordHit counts that f took effect. The first time, it notifies the callback in
+// Options.Felt.
 func (d *Disk) recordHit(f *fault) {
 	if f.hits++; f.hits == 1 && d.options.Felt != nil {
 		d.options.Felt(f.Ref)

@@ -93,8 +93,8 @@ func (r *rig) fails(err error, with syscall.Errno) {
 	}
 }
 
-// losesText simulates a power loss that keeps a prefix of the operations, and reports
-// whether the file then lacks text at offset off.
+// losesText simulates a power loss in which only a prefix of the unsynced operations
+// survives. It reports whether the given text is then missing at the given offset.
 func (r *rig) losesText(text string, off int64) bool {
 	r.t.Helper()
 	_, err := r.d.PowerLoss(seedOf(lot.Prefix, 0, len(r.d.m.Pending)))
@@ -313,8 +313,8 @@ func TestOpenRepairsFaultsHealedWhileStopped(t *testing.T) {
 	}
 }
 
-// TestHealingKeepsWhatWasWritten checks that healing preserves data written over the
-// damage, or next to it in the same sector.
+// Healing a corrupted sector must preserve data that was written later, whether over the
+// damage or next to it in the same sector.
 func TestHealingKeepsWhatWasWritten(t *testing.T) {
 	for _, lose := range []bool{false, true} {
 		r := newRig(t, Options{})
@@ -360,7 +360,8 @@ func TestLostWrite(t *testing.T) {
 	}
 }
 
-// A lost write must not resurrect an earlier lost write to the same sector.
+// If two writes to one sector are both lost, the second must not bring back the data of the
+// first.
 func TestLostWritesOfOneSector(t *testing.T) {
 	r := newRig(t, Options{})
 	was := string(files(t, r.path)["a"][2048:2054])

@@ -188,7 +188,7 @@ func (d *Disk) end(began time.Time, least time.Duration) {
 }
 
 // delayIfSlow stretches an operation to Factor times its duration while a disk-slow fault
-// is active. least is the minimum duration of the operation on a healthy disk.
+// is active. The last argument is the minimum duration of the operation on a healthy disk.
 func (d *Disk) delayIfSlow(began time.Time, least time.Duration) {
 	took := max(time.Since(began), least)
 	for counted := false; ; counted = true {

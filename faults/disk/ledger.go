@@ -9,8 +9,8 @@ import (
 	"os"
 )
 
-// rewriteAfter is how many bytes the log file may grow, beyond twice its initial snapshot,
-// before it is compacted.
+// rewriteAfter sets when the log of unsynced changes is compacted: once its size exceeds
+// twice its initial snapshot by this many bytes.
 const rewriteAfter = 8 << 20
 
 // ledger is a log file that records which data is unsynced or corrupted, so that this

@@ -23,7 +23,7 @@ type Loose struct {
 
 	files     map[uint64]*held
 	onChange  func(file uint64)
-	notifying map[uint64]bool // files for which a call of the OnSpoiled callback is pending
+	notifying map[uint64]bool // files for which a notification that a fault changed their content is pending
 }
 
 // held is an open real file. It stays open until it is unlinked and no caller uses it.
@@ -118,8 +118,8 @@ func (l *Loose) sweep() {
 	}
 }
 
-// Change runs do, an operation on file names or sizes, under the active faults. Set room if
-// the operation needs disk space; it then fails on a full disk.
+// Change runs the callback, an operation on file names or sizes, under the active faults.
+// Pass true if the operation needs disk space; it then fails on a full disk.
 func (l *Loose) Change(room bool, do func() error) error {
 	began := l.begin()
 	defer l.end(began, createTime)
@@ -147,8 +147,8 @@ func (l *Loose) Resized(number uint64, size int64) {
 }
 
 // Idle sets whether the disk is idle, meaning that no live process uses it. An idle disk
-// blocks no operations, so that a killed process can exit. Going idle also cancels the
-// remaining failures of faults that have a Count.
+// blocks no operations, so that a killed process can exit. Going idle also uses up the
+// faults that fail a fixed number of operations.
 func (l *Loose) Idle(idle bool) {
 	l.lock()
 	defer l.mu.Unlock()

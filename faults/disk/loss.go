@@ -17,9 +17,9 @@ type Loss struct {
 	Garbage int64 `json:"garbage"` // sectors that were left with garbage
 }
 
-// lose applies the power-loss outcome l: it makes the surviving operations durable and
-// discards the rest. The caller must then roll the real files and their names back to the
-// durable state, and call settle.
+// lose applies a randomly drawn power loss to the model: it makes the surviving operations
+// durable and discards the rest. The caller must then roll the real files and their names
+// back to the durable state, and call settle.
 func (m *medium) lose(l lot.Lot) Loss {
 	var loss Loss
 	groups := m.groups()
@@ -52,8 +52,8 @@ func (m *medium) lose(l lot.Lot) Loss {
 	return loss
 }
 
-// persistPart makes durable those sectors of pending write i that survive under l. It
-// returns the number of surviving sectors and the number left with garbage.
+// persistPart makes durable those sectors of pending write i that survive the power loss l.
+// It returns the number of surviving sectors and the number left with garbage.
 func (m *medium) persistPart(l lot.Lot, i int) (kept int, garbage int64) {
 	o := &m.Pending[i]
 	f := m.Files[o.File]
@@ -73,8 +73,7 @@ func (m *medium) persistPart(l lot.Lot, i int) (kept int, garbage int64) {
 	return kept, garbage
 }
 
-// whole returns a full-size copy of a sector's durable content, in which an empty slice
-// means zeros.
+// whole returns a copy of a sector's content, padded with zeros to the full sector size.
 func whole(base []byte) []byte {
 	p := make([]byte, sectorSize)
 	copy(p, base)

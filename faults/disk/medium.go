@@ -39,9 +39,9 @@ type inode struct {
 	Damage      map[int64]*damage // corrupted sectors, by sector number
 }
 
-// damage describes a sector of the real file that a fault has corrupted. The durable
-// content (inode.Base) and the pending operations hold uncorrupted data, so rolling the
-// sector back after a power loss removes the damage.
+// damage describes a sector of the real file that a fault has corrupted. Only the real file
+// is corrupted, not the model's copies of the sector. Rolling the sector back after a power
+// loss therefore removes the damage.
 type damage struct {
 	Clean []byte // the content to restore when the fault is healed
 	Ref   int
@@ -65,7 +65,7 @@ type entry struct {
 
 func (o *operation) isEntry() bool { return len(o.Entries) > 0 }
 
-// sectors calls do with the number and new content of each sector of a write.
+// sectors runs the callback with the number and new content of each sector of a write.
 func (o *operation) sectors(do func(sector int64, after []byte)) {
 	for at := 0; at < len(o.After); at += sectorSize {
 		do(o.First+int64(at/sectorSize), o.After[at:at+sectorSize])
@@ -229,16 +229,17 @@ func (m *medium) write(w *written) {
 	m.addPending(o)
 }
 
-// overwrite updates d.Clean for a write of n bytes at offset off, relative to the sector's
-// start.
+// overwrite applies a write to the saved correct content of a corrupted sector, so that
+// healing does not undo the write. The write has n bytes at offset off, relative to the
+// sector's start.
 func (d *damage) overwrite(after []byte, off, n int64) {
 	if lo, hi := max(off, 0), min(off+n, sectorSize); lo < hi {
 		copy(d.Clean[lo:hi], after[lo:hi])
 	}
 }
 
-// addPending appends o to the pending operations. Over the limits, it makes the older half
-// durable.
+// addPending appends o to the unsynced operations. If there are too many, it makes the
+// older half durable, as kernel writeback would.
 func (m *medium) addPending(o operation) {
 	m.Seq++
 	o.Seq = m.Seq
@@ -286,7 +287,7 @@ func (m *medium) synced(s *synced) {
 	m.persist(of)
 }
 
-// persist makes the pending operations that satisfy which durable.
+// persist makes durable the unsynced operations that the predicate selects.
 func (m *medium) persist(which func(*operation) bool) {
 	touched := map[uint64]map[int64]bool{} // sectors written by those operations, by file
 	m.Pending = slices.DeleteFunc(m.Pending, func(o operation) bool {

@@ -34,7 +34,8 @@ type state[T any] struct {
 	is        T
 }
 
-// at returns the part's state if only the operations numbered below cut survive.
+// at returns the state of this directory entry, file size or sector if only the operations
+// numbered below the cutoff survive.
 func (p *parts[T]) at(cut int) T {
 	is := p.durable
 	for _, s := range p.later {
@@ -141,8 +142,9 @@ func (m *model) violation(left map[string][]byte, how lot.Policy) string {
 	return why + " (and more with other numbers of operations kept)"
 }
 
-// violationInRange is like violation, but lets each directory entry, file size and sector
-// independently keep any number of operations from first to last.
+// violationInRange returns why a power loss cannot have left these files, or "" if it can.
+// Each directory entry, file size and sector may independently keep any number of
+// operations in the given range.
 func (m *model) violationInRange(left map[string][]byte, how lot.Policy, first, last int) string {
 	for name := range left {
 		if m.names[name] == nil {

@@ -122,7 +122,8 @@ func (b *diskAndModel) failSync(name string) {
 	}
 }
 
-// seedOf returns the first seed, starting at from, whose power loss uses the given policy.
+// seedOf searches upward from the given seed for one whose power loss uses the given
+// policy.
 func seedOf(how lot.Policy, from uint64, pending int) uint64 {
 	for seed := from; ; seed++ {
 		if lot.Draw(random.New(seed, "power-loss"), pending).Policy == how {
@@ -192,8 +193,8 @@ func TestRenameIsAtomic(t *testing.T) {
 	}
 }
 
-// TestRenamesInOrder checks that a rename survives a power loss only with the earlier
-// renames that it depends on, even where two chains of renames meet.
+// A rename survives a power loss only if the earlier renames that it depends on survive
+// too. That also holds if it depends on two separate sequences of renames.
 func TestRenamesInOrder(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(400) {
@@ -260,8 +261,8 @@ func seedWith(first, pending int) uint64 {
 	}
 }
 
-// TestKillBeforeRecord checks that if a process is killed between an operation and its log
-// record, the operation is visible to the next process, but not durable.
+// A process can be killed after it changed a real file but before it logged the change as
+// unsynced. The next process must see the change, but not treat it as durable.
 func TestKillBeforeRecord(t *testing.T) {
 	for _, c := range []struct {
 		name          string

@@ -14,8 +14,8 @@ import (
 )
 
 // reconcile updates the model of the disk to match the real files. A kill between an
-// operation and its log record leaves unrecorded changes, which count as unsynced. before
-// says whether a log existed; if not, all files count as durable.
+// operation and its log record leaves unrecorded changes, which count as unsynced. The
+// argument says whether an earlier process left a log; if not, all files count as durable.
 func (d *Dir) reconcile(before bool) error {
 	if err := d.sweep(); err != nil {
 		return err

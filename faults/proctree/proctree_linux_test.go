@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// tree starts a shell whose children all run the command each. It returns the shell's PID
+// tree starts a shell whose children all run the given command. It returns the shell's PID
 // once all children have started.
 func tree(t *testing.T, children int, each string) int {
 	t.Helper()

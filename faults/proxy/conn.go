@@ -78,8 +78,8 @@ func (p *Proxy) serve(c *conn) {
 	<-done
 }
 
-// closeOnReset arranges for end to be closed with an RST if the connection is reset. The
-// returned function closes it gracefully otherwise.
+// closeOnReset arranges for the socket to be closed with an RST if the proxied connection
+// is reset. The returned function closes it gracefully otherwise.
 func (c *conn) closeOnReset(end *net.TCPConn) func() {
 	torn := context.AfterFunc(c.ctx, func() {
 		_ = end.SetLinger(0) // close with an RST; fails only if already closed

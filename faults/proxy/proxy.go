@@ -49,7 +49,7 @@ type link struct {
 	listen, to     string
 	listener       net.Listener
 	conns          map[*conn]bool
-	resets         map[int]int64 // number of connections reset, by fault Ref
+	resets         map[int]int64 // number of connections reset, by fault number
 	ways           [2]netip.Addr // fake addresses that identify the two directions to the shaper
 }
 
@@ -76,8 +76,8 @@ func New() *Proxy {
 	return p
 }
 
-// Open adds a link from client to broker. It listens at the address listen and forwards
-// each connection to the address to.
+// Open adds a proxied route from a client to a broker. It listens at the first address and
+// forwards each connection to the second.
 func (p *Proxy) Open(client, broker, listen, to string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -109,7 +109,8 @@ func (p *Proxy) listen(l *link) error {
 	return nil
 }
 
-// refOf returns the shaper ref for fault f on one direction of link l.
+// refOf returns the ID under which the traffic shaper knows fault f on one direction of
+// link l.
 func refOf(f faults.Fault, l, way int) int { return f.Ref<<16 | l<<1 | way }
 
 // Impose injects a fault and returns the number of connections that it reset.
@@ -176,8 +177,8 @@ func (p *Proxy) Met(f faults.Fault) (on [][2]string, all agent.Hits) {
 	return on, all
 }
 
-// pass submits a chunk to the shaper, and arranges for release to be called when the chunk is
-// released.
+// pass submits a chunk of the stream to the traffic shaper. The callback runs when the
+// shaper releases the chunk.
 func (p *Proxy) pass(c *conn, way, bytes int, release func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -139,8 +139,8 @@ func TestHeldTrafficIsNotLost(t *testing.T) {
 	}
 }
 
-// Reset and Refuse close the connections visibly to their ends, and report how many they
-// closed.
+// The reset and refuse faults close connections so that both ends notice, and report how
+// many they closed.
 func TestConnectionsAreReset(t *testing.T) {
 	for _, kind := range []faults.Kind{faults.Reset, faults.Refuse} {
 		t.Run(string(kind), func(t *testing.T) {

@@ -89,8 +89,8 @@ func appendVerdict(b []byte, queue uint16, verdict, id uint32, payload []byte) (
 	return finish(b), true
 }
 
-// parsePackets calls each for every packet in b. It stops at the first malformed message or
-// error message from the kernel, and returns the error.
+// parsePackets passes every packet in b to the callback. It stops at the first malformed
+// message or error message from the kernel, and returns the error.
 func parsePackets(b []byte, each func(Packet)) error {
 	for len(b) > 0 {
 		message, rest, err := nextMessage(b)

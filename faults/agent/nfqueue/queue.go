@@ -64,8 +64,8 @@ func (q *Queue) bind() error {
 // FD returns the socket's file descriptor, so that the caller can poll it for input.
 func (q *Queue) FD() int { return q.fd }
 
-// Receive calls each for every packet waiting in the socket, and does not block. A payload
-// is valid only during the callback.
+// Receive passes every packet waiting in the socket to the callback, and does not block. A
+// payload is valid only during the callback.
 func (q *Queue) Receive(each func(Packet)) error {
 	for {
 		n, _, err := unix.Recvfrom(q.fd, q.in, unix.MSG_DONTWAIT)

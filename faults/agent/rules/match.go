@@ -27,7 +27,7 @@ const (
 )
 
 // matches returns the conditions that match the peers' packets, as one list per nftables
-// rule. at is the offset of the peer's address in the IP header.
+// rule. The last argument is the offset of the peer's address in the IP header.
 func (n Network) matches(peers []netip.Addr, at uint32) [][]expr.Any {
 	if len(peers) == 0 {
 		mask := net.CIDRMask(n.Subnet.Bits(), 32)
@@ -65,8 +65,8 @@ func isTCP() []expr.Any {
 	return []expr.Any{&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: 1}, equals(expr.CmpOpEq, []byte{unix.IPPROTO_TCP})}
 }
 
-// notRST matches TCP packets without the RST flag. Refuse lets RSTs through so that the
-// other end learns of the reset.
+// notRST matches TCP packets without the RST flag. A fault that refuses connections lets
+// RSTs through, so that the other end learns of the reset.
 func notRST() []expr.Any {
 	return append(isTCP(),
 		&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: tcpFlagsAt, Len: 1},
@@ -86,8 +86,8 @@ func inConnections(set string, setID uint32, peerAt, peerPortAt, localPortAt uin
 		&expr.Lookup{SourceRegister: addressRegister, SetName: set, SetID: setID})
 }
 
-// notMarked matches packets without the given mark, which excludes duplicates sent by the
-// shaper.
+// notMarked matches packets without the given firewall mark. That excludes the duplicates
+// that the traffic shaper itself sends.
 func notMarked(mark uint32) []expr.Any {
 	return []expr.Any{
 		&expr.Meta{Key: expr.MetaKeyMARK, Register: 1},

@@ -6,11 +6,11 @@ import (
 	"slices"
 )
 
-// Network describes the subnet that the pod shares with its peers.
+// Network describes the subnet that the process under test shares with its peers.
 type Network struct {
 	Subnet  netip.Prefix // the test's IPv4 subnet
 	Gateway netip.Addr   // the address that the harness uses; never treated as a peer
-	Own     netip.Addr   // the pod's own address; never treated as a peer
+	Own     netip.Addr   // the address of this network namespace; never treated as a peer
 }
 
 // Validate checks that all addresses are IPv4 and that Own is in Subnet.
@@ -27,7 +27,7 @@ func (n Network) Validate() error {
 }
 
 // Covers reports whether address is in peers. An empty peers list stands for the whole
-// subnet except the gateway and the pod itself.
+// subnet except the gateway and this namespace's own address.
 func (n Network) Covers(peers []netip.Addr, address netip.Addr) bool {
 	if len(peers) > 0 {
 		return slices.Contains(peers, address)

@@ -86,8 +86,8 @@ func (t *Table) Close() error {
 	return nil
 }
 
-// Set atomically replaces the active faults with parts. A Ref that stays keeps its
-// counters. On error the rules are unchanged.
+// Set atomically replaces the rules with those of the given faults. A fault that stays
+// active keeps its counters. On error the rules are unchanged.
 func (t *Table) Set(parts []Part) error {
 	t.conn.FlushChain(t.in)
 	t.conn.FlushChain(t.out)
@@ -150,8 +150,8 @@ func connectionKey(c sockets.Connection) []byte {
 	return append(c.Peer.Addr().AsSlice(), byte(peer>>8), byte(peer), 0, 0, byte(local>>8), byte(local), 0, 0)
 }
 
-// addRules adds the rules for all parts in this order: counters, drops, rejects, and
-// queueing to the shaper.
+// addRules adds the rules for all faults in this order: counters, drops, rejects, and
+// queueing to the traffic shaper.
 func (t *Table) addRules(parts []Part, sets map[int]*nftables.Set) {
 	for _, p := range parts {
 		if p.Does == agent.Shape {
@@ -179,8 +179,8 @@ func (t *Table) addRules(parts []Part, sets map[int]*nftables.Set) {
 	}
 }
 
-// addPart adds rules that match p's packets. in and out are the actions for incoming and
-// outgoing packets.
+// addPart adds rules that match the packets of one fault. The last two arguments are the
+// actions for incoming and outgoing packets.
 func (t *Table) addPart(p Part, set *nftables.Set, in, out []expr.Any) {
 	switch p.Does {
 	case agent.Silence:
@@ -220,8 +220,8 @@ func (t *Table) counter(ref int) *nftables.CounterObj {
 	return &nftables.CounterObj{Table: t.table, Name: counterName(ref)}
 }
 
-// Hits returns the packet and byte counters of each fault, by Ref. Shape faults are counted
-// by the shaper instead.
+// Hits returns the packet and byte counters of each fault, by fault number. It omits
+// traffic-shaping faults, which the shaper counts itself.
 func (t *Table) Hits() (map[int]agent.Hits, error) {
 	objects, err := t.conn.GetObjects(t.table)
 	if err != nil && !errors.Is(err, unix.ENOENT) {

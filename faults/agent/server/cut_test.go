@@ -80,7 +80,7 @@ func TestBlocksOverlap(t *testing.T) {
 	if err := arrives(ofB.local, patience); err != nil {
 		t.Errorf("one healed, from B: %v", err)
 	}
-	w.call(agent.Request{Op: agent.Block, Ref: 1, Peers: []netip.Addr{peerB}}) // replaces the block of peer A
+	w.call(agent.Request{Op: agent.Block, Ref: 1, Peers: []netip.Addr{peerB}}) // the same Ref, so this replaces the fault that blocks peer A
 	if err := arrives(ofA.local, patience); err != nil {
 		t.Errorf("the ref injected again on B, from A: %v", err)
 	}
@@ -129,7 +129,7 @@ func TestSilenceDropsAllTraffic(t *testing.T) {
 	c := w.connect(peerA)
 	w.call(agent.Request{Op: agent.Silence, Ref: 1})
 	must(c.local.(*net.TCPConn).SetLinger(0))
-	c.local.Close() // as for a killed process, this sends an RST, which Silence drops
+	c.local.Close() // as for a killed process, this sends an RST, which the silence fault drops
 	if err := passes(c.peer, c.peer, never); !timesOut(err) {
 		t.Errorf("the peer of a silent pod: %v", err)
 	}
@@ -275,7 +275,7 @@ func listTable(t *testing.T) string {
 func TestTableIsRecreatedAndRemovedWithTheAgent(t *testing.T) {
 	w := &world{t: t, calls: make(chan func())}
 	w.link()
-	// An agent that was killed leaves its rules.
+	// An agent that was killed leaves its firewall rules behind.
 	left, err := open(Options{Subnet: subnet, Gateway: gateway})
 	must(err)
 	must(left.set(nil))

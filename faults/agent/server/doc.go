@@ -1,7 +1,8 @@
-// Package server implements the agent that runs in a pod. It reads requests from standard
-// input, injects and heals faults in its own network namespace, and responds on standard
-// output. It requires root and CAP_NET_ADMIN, plus CAP_NET_RAW to duplicate packets. Its
-// initial report lists missing features, and requests that need them are refused.
+// Package server implements the agent that injects network faults into the network
+// namespace of one process under test (its pod). It reads requests from standard input,
+// injects and heals the faults, and responds on standard output. It requires root and
+// CAP_NET_ADMIN, plus CAP_NET_RAW to duplicate packets. Its initial report lists missing
+// kernel features, and requests that need them are refused.
 //
 //	err := server.Serve(ctx, os.Stdin, os.Stdout, server.Options{
 //		Subnet: subnet, Gateway: gateway,

@@ -23,8 +23,9 @@ import (
 	"pestle/faults/agent"
 )
 
-// Addresses of the test network. The pod is the test process's namespace. The gateway and
-// the peers share a second namespace, connected by a veth pair.
+// Addresses of the test network. The agent runs in the test process's network namespace,
+// called the pod. The gateway and the peers share a second namespace, connected by a veth
+// pair.
 var (
 	subnet  = netip.MustParsePrefix("10.9.0.0/24")
 	gateway = netip.MustParseAddr("10.9.0.1")
@@ -59,7 +60,8 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// world is the test fixture: a pod with an agent, and a namespace for its peers.
+// world is the test fixture: a network namespace with an agent, and a second namespace for
+// its peers.
 type world struct {
 	t     *testing.T
 	agent *agent.Client
@@ -75,7 +77,8 @@ func begin(t *testing.T) *world {
 	return w
 }
 
-// link creates the peers' namespace and connects it to the pod with a veth pair.
+// link creates the peers' network namespace and connects it to the agent's with a veth
+// pair.
 func (w *world) link() {
 	w.t.Helper()
 	up("lo")
@@ -108,7 +111,7 @@ func (w *world) link() {
 	})
 }
 
-// start runs an agent in the pod's namespace until the test ends.
+// start runs an agent in the test's own network namespace until the test ends.
 func (w *world) start() (stop func()) {
 	w.t.Helper()
 	requests, toAgent := io.Pipe()
@@ -141,7 +144,8 @@ func (w *world) start() (stop func()) {
 	return stop
 }
 
-// there runs call in the peers' namespace. Sockets that it opens belong to that namespace.
+// there runs the callback in the peers' network namespace. Sockets that it opens belong to
+// that namespace.
 func (w *world) there(call func()) {
 	done := make(chan struct{})
 	w.calls <- func() { call(); close(done) }
@@ -171,7 +175,8 @@ func (w *world) lift(ref int) agent.Hits {
 	return a.Counters[0]
 }
 
-// serve listens for TCP connections at an address of the pod or of a peer.
+// serve listens for TCP connections at an address in the agent's network namespace or in
+// the peers'.
 func (w *world) serve(at netip.Addr) net.Listener {
 	w.t.Helper()
 	var l net.Listener
@@ -187,7 +192,8 @@ func (w *world) serve(at netip.Addr) net.Listener {
 	return l
 }
 
-// dial opens a TCP connection from an address of the pod or of a peer.
+// dial opens a TCP connection from an address in the agent's network namespace or in the
+// peers'.
 func (w *world) dial(from netip.Addr, to string, within time.Duration) (conn net.Conn, err error) {
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: from.AsSlice()}, Timeout: within}
 	dial := func() { conn, err = dialer.Dial("tcp", to) }
@@ -205,7 +211,7 @@ func (w *world) dial(from netip.Addr, to string, within time.Duration) (conn net
 // connection holds both ends of a TCP connection.
 type connection struct{ local, peer net.Conn }
 
-// connect opens a connection from a peer to the pod.
+// connect opens a connection from a peer into the agent's network namespace.
 func (w *world) connect(from netip.Addr) connection {
 	w.t.Helper()
 	l := w.serve(pod)
@@ -217,7 +223,8 @@ func (w *world) connect(from netip.Addr) connection {
 	return connection{local, peer}
 }
 
-// passes sends a line on from and returns an error unless it arrives on to in time.
+// passes writes a line to the first connection, and returns an error unless it can be read
+// from the second in time.
 func passes(from, to net.Conn, within time.Duration) error {
 	if _, err := from.Write([]byte("mortar\n")); err != nil {
 		return err
@@ -234,7 +241,7 @@ func arrives(to net.Conn, within time.Duration) error {
 	return err
 }
 
-// datagrams opens one UDP socket in the pod and one at the peer.
+// datagrams opens one UDP socket in the agent's network namespace and one at the peer.
 func (w *world) datagrams(from netip.Addr) (local, peer *net.UDPConn) {
 	w.t.Helper()
 	var err error

@@ -34,7 +34,8 @@ type pump struct {
 	err  error         // why the thread exited, nil after a normal close; set before done is closed
 }
 
-// openPump binds the queue and starts the thread. raw may be -1.
+// openPump binds the netfilter queue and starts the pump's thread. The argument is the raw
+// socket for sending duplicates, or -1 if there is none.
 func openPump(raw int) (*pump, error) {
 	queue, err := nfqueue.Open(rules.QueueNumber)
 	if err != nil {
@@ -103,8 +104,8 @@ func (p *pump) wake() {
 }
 
 func (p *pump) run() {
-	// The thread is never unlocked, so it exits with this goroutine and its timer setting
-	// affects no other.
+	// The thread is never unlocked, so it exits with this goroutine, and the timer slack
+	// set below affects no other goroutine.
 	runtime.LockOSThread()
 	// The default timer slack would extend each sleep by up to 50 µs.
 	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0)

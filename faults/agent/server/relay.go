@@ -19,7 +19,7 @@ import (
 // slowed disk, and shorter than the harness's own timeout.
 const relayTimeout = 30 * time.Second
 
-// relay makes one HTTP request to the process that shares the pod.
+// relay makes one HTTP request to the process in the agent's network namespace.
 func relay(ctx context.Context, r agent.Relay) (*agent.Reply, error) {
 	ctx, cancel := context.WithTimeout(ctx, relayTimeout)
 	defer cancel()

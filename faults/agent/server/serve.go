@@ -14,9 +14,9 @@ import (
 	"pestle/history/stream"
 )
 
-// Serve sends the initial report, executes requests until in ends or ctx is cancelled, and
-// then heals all faults. It returns an error if setup, cleanup or I/O on the streams fails.
-// The failure of a single request is reported in its response.
+// Serve runs the agent. It sends the initial report, executes requests until the input ends
+// or ctx is cancelled, and then heals all faults. It returns an error if setup, cleanup or
+// I/O on the streams fails. The failure of a single request is reported in its response.
 func Serve(ctx context.Context, in io.Reader, out io.Writer, options Options) (err error) {
 	s, err := open(options)
 	if err != nil {
@@ -60,7 +60,7 @@ func (s *server) serve(ctx context.Context, in io.Reader, w *writer) error {
 	}
 }
 
-// scan sends each line of in to lines, until EOF or until ctx is cancelled.
+// scan sends each line of the input to the channel, until EOF or until ctx is cancelled.
 func scan(ctx context.Context, in io.Reader, lines chan<- []byte) error {
 	scanner := bufio.NewScanner(in)
 	scanner.Buffer(make([]byte, 0, 4096), agent.MaxLine)
@@ -82,8 +82,8 @@ func (s *server) answer(ctx context.Context, line []byte, w *writer) error {
 	r, err := agent.ParseRequest(line)
 	a := agent.Answer{ID: r.ID, Op: r.Op}
 	if err == nil && r.Op == agent.Control {
-		// Relay in the background: the request may block on a stuck disk, and must not
-		// delay healing.
+		// Forward the HTTP request in the background: the broker may block on a stuck disk,
+		// and that must not delay the healing of faults.
 		w.relays.Add(1)
 		go func() {
 			defer w.relays.Done()
@@ -107,7 +107,7 @@ type writer struct {
 	out io.Writer
 }
 
-// write sets the timestamp and error text of a, and sends it.
+// write adds the timestamp and any error text to a response, and sends it.
 func (w *writer) write(a agent.Answer, failed error) error {
 	a.At = stream.Now()
 	if failed != nil {

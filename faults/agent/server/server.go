@@ -16,7 +16,8 @@ import (
 	"pestle/faults/agent/sockets"
 )
 
-// server holds the pod's active faults. It is used by a single goroutine.
+// server holds the active faults of one network namespace. It is used by a single
+// goroutine.
 type server struct {
 	network   rules.Network
 	abilities []agent.Ability
@@ -25,11 +26,11 @@ type server struct {
 	pumpErr   error        // why pump is nil
 
 	parts  []rules.Part  // active faults, sorted by Ref
-	resets map[int]int64 // number of connections reset, by Ref
+	resets map[int]int64 // number of connections reset, by fault number
 }
 
-// open returns a server with no active faults. Missing kernel features are recorded as
-// abilities and are not an error.
+// open returns a server with no active faults. Missing kernel features are only recorded,
+// and are not an error.
 func open(options Options) (*server, error) {
 	address, err := podAddress(options.Subnet)
 	if err != nil {
@@ -73,7 +74,7 @@ func (s *server) close() error {
 	return err
 }
 
-// require returns an error if any of the named abilities is missing.
+// require returns an error if any of the named kernel features is missing.
 func (s *server) require(needs ...string) error {
 	for _, a := range s.abilities {
 		if slices.Contains(needs, a.Name) && !a.OK {
@@ -83,7 +84,8 @@ func (s *server) require(needs ...string) error {
 	return nil
 }
 
-// execute runs a valid request other than Control and stores the result in a.
+// execute runs a validated request and fills in the response. It does not handle relayed
+// HTTP requests (Control).
 func (s *server) execute(r agent.Request, a *agent.Answer) (err error) {
 	if err := s.require(r.Needs()...); err != nil {
 		return err
@@ -162,7 +164,7 @@ func (s *server) heal(ref int) ([]agent.Hits, error) {
 	return slices.DeleteFunc(all, func(h agent.Hits) bool { return h.Ref != ref }), nil
 }
 
-// set replaces the active faults with parts and updates the firewall rules.
+// set replaces the list of active faults and updates the firewall rules.
 func (s *server) set(parts []rules.Part) error {
 	slices.SortFunc(parts, func(a, b rules.Part) int { return cmp.Compare(a.Ref, b.Ref) })
 	if s.table != nil {
@@ -216,8 +218,8 @@ func (s *server) connections(peers []netip.Addr) ([]sockets.Connection, error) {
 	return sockets.With(func(a netip.Addr) bool { return s.network.Covers(peers, a) })
 }
 
-// handlePumpFailure cleans up after the pump has exited unexpectedly. It removes all Shape
-// faults and marks NFQueue as unavailable.
+// handlePumpFailure cleans up after the thread that reads the netfilter queue has exited
+// unexpectedly. It removes all traffic-shaping faults and marks the queue as unavailable.
 func (s *server) handlePumpFailure() error {
 	err := fmt.Errorf("the netfilter queue for traffic shaping failed: %w", s.pump.err)
 	s.pumpErr = errors.Join(err, s.pump.close())

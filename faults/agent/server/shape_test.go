@@ -59,8 +59,9 @@ func TestLatencyIsWithinAMillisecond(t *testing.T) {
 	takes(t, 0, local, peer)
 }
 
-// send sends n numbered datagrams from the peer through shaping fault 1, and then heals it.
-// It returns the datagrams that arrived and the shaper's counters.
+// send sends n numbered datagrams from the peer while the traffic-shaping fault with ID 1
+// is active, and then heals that fault. It returns the datagrams that arrived and the
+// shaper's counters.
 func (w *world) send(local, peer *net.UDPConn, n int) ([][]byte, agent.Hits) {
 	w.t.Helper()
 	for i := range n {
@@ -93,7 +94,7 @@ func receive(local *net.UDPConn) []byte {
 	return buffer[:n]
 }
 
-// taken waits until shaping fault 1 has counted n packets.
+// taken waits until the active traffic-shaping fault has counted n packets.
 func (w *world) taken(n int) {
 	waitFor(w.t, "the shaper has met what was sent", func() bool {
 		return w.call(agent.Request{Op: agent.Counters}).Counters[0].Packets >= int64(n)
@@ -258,8 +259,8 @@ func waitFor(t *testing.T, what string, is func() bool) {
 	}
 }
 
-// Injecting and healing other faults must not drop jammed packets. The kernel would drop
-// queued packets if their chain were deleted.
+// Injecting and healing other faults must not drop the packets that a jam fault is holding.
+// The kernel would drop queued packets if their nftables chain were deleted.
 func TestJammedPacketsOutliveOtherFaults(t *testing.T) {
 	w := begin(t)
 	local, peer := w.datagrams(peerA)

@@ -19,7 +19,7 @@ const slack = int64(5 * time.Millisecond)
 
 // link is the shaping state for the traffic from one peer.
 type link struct {
-	streams map[int]*rand.PCG // each fault's PRNG for this peer, by Ref
+	streams map[int]*rand.PCG // each fault's PRNG for this peer, by fault number
 	held    int               // number of packets held
 
 	free int64 // when the rate-limited link finishes transmitting its last packet
@@ -52,8 +52,8 @@ func (l *link) transmit(now int64, bytes int, bytesPerSecond int64) int64 {
 	return max(l.free, now)
 }
 
-// releaseTime returns when to release a packet that is ready at time at. Packets keep their
-// order unless f reorders this one.
+// releaseTime returns when to release a packet that is ready at the given time. Packets
+// keep their order unless this one was chosen to be reordered.
 func (l *link) releaseTime(at int64, f treatment) int64 {
 	at = max(at, l.last)
 	if f.late {

@@ -56,8 +56,9 @@ func parse(packet []byte) (header, bool) {
 	return h, true
 }
 
-// damaged returns a copy of packet with one payload bit, chosen by draw, flipped and the
-// checksum recomputed. It returns nil if there is no payload.
+// damaged returns a copy of packet with one payload bit flipped and the checksum
+// recomputed. The random value in the last argument selects the bit. It returns nil if
+// there is no payload.
 func damaged(packet []byte, h header, draw uint64) []byte {
 	bits := uint64(len(packet)-h.payload) * 8
 	if h.sum == 0 || bits == 0 {

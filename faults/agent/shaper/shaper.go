@@ -39,8 +39,8 @@ func (s *Shaper) Impose(now int64, ref int, peers []netip.Addr, shaping agent.Sh
 	slices.SortFunc(s.parts, func(a, b *part) int { return cmp.Compare(a.ref, b.ref) })
 }
 
-// Lift heals the fault ref and returns its hit counters, or false if there is no such
-// fault. Packets held only by that fault become due now, in arrival order.
+// Lift heals the fault with the given number and returns its packet counters, or false if
+// there is no such fault. Packets held only by that fault become due now, in arrival order.
 func (s *Shaper) Lift(now int64, ref int) (agent.Hits, bool) {
 	i := slices.IndexFunc(s.parts, func(p *part) bool { return p.ref == ref })
 	if i < 0 {
@@ -193,7 +193,7 @@ func (s *Shaper) hold(p packetHeld) {
 	heap.Push(&s.held, &p)
 }
 
-// reschedule recomputes the release times of held packets after the fault gone was healed.
+// reschedule recomputes the release times of held packets after the given fault was healed.
 // No packet is released later than before.
 func (s *Shaper) reschedule(now int64, gone *part) {
 	slices.SortFunc(s.held, func(a, b *packetHeld) int { return cmp.Compare(a.number, b.number) })

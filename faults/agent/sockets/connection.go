@@ -2,8 +2,8 @@ package sockets
 
 import "net/netip"
 
-// Connection identifies one of the pod's IPv4 TCP connections. Connections on dual-stack
-// sockets appear with their IPv4 addresses.
+// Connection identifies an IPv4 TCP connection in the current network namespace.
+// Connections on dual-stack sockets appear with their IPv4 addresses.
 type Connection struct {
 	Local, Peer netip.AddrPort
 

@@ -30,7 +30,7 @@ var live = map[uint8]bool{
 // the kernel's dump.
 const listAttempts = 5
 
-// With returns the live TCP connections whose peer address satisfies covers.
+// With returns the live TCP connections whose peer address satisfies the predicate.
 func With(covers func(peer netip.Addr) bool) ([]Connection, error) {
 	var connections []Connection
 	for _, family := range []uint8{unix.AF_INET, unix.AF_INET6} {

@@ -21,12 +21,12 @@ import (
 // assembly.
 func code() unsafe.Pointer
 
-// functions lists the vDSO functions that are redirected to stub, which identifies them by
-// index.
+// functions lists the vDSO functions that are redirected to the replacement clock routine,
+// which identifies them by index.
 var functions = [...]string{"__vdso_clock_gettime", "__vdso_gettimeofday", "__vdso_time"}
 
-// hookSize is the length in bytes of the jump to stub that overwrites the start of each
-// function.
+// hookSize is the length in bytes of the code that overwrites the start of each vDSO
+// function, to jump to the replacement clock routine.
 const hookSize = 10
 
 // block is the data that is stored in the vDSO directly before the replacement clock
@@ -39,7 +39,7 @@ type block struct {
 
 var blockSize = binary.Size(block{})
 
-// stubCode returns the machine code of stub.
+// stubCode returns the machine code of the replacement clock routine.
 func stubCode() []byte {
 	const most = 1 << 10
 	all := unsafe.Slice((*byte)(code()), most)
@@ -54,7 +54,7 @@ type process struct {
 	start uint64 // address of the process's vDSO
 	image []byte // copy of the vDSO's contents
 	at    [len(functions)]uint64
-	room  uint64 // offset of block, in the unused space at the end of the vDSO
+	room  uint64 // offset of the unused space at the end of the vDSO, where the block field is written
 	block block
 }
 
@@ -123,22 +123,24 @@ func (p *process) load() error {
 	return err
 }
 
-// hook returns the machine code that redirects the given function to stub.
+// hook returns the machine code that redirects the given vDSO function to the replacement
+// clock routine.
 func (p *process) hook(function int) []byte {
 	to := p.room + uint64(blockSize) - p.at[function] - hookSize
 	h := []byte{0xb8, byte(function), 0, 0, 0, 0xe9} // mov eax, function; jmp to
 	return binary.LittleEndian.AppendUint32(h, uint32(to))
 }
 
-// patched reports whether the process's clock functions are redirected to stub.
+// patched reports whether the process's clock functions are redirected to the replacement
+// routine.
 func (p *process) patched() bool { return bytes.HasPrefix(p.image[p.at[0]:], p.hook(0)) }
 
 // felt reports whether the process has read a time that the latest patch altered.
 func (p *process) felt() bool { return p.block.Felt != 0 }
 
-// change calls do to modify the clock model r, and then patches the process so that its
-// clocks follow r. It reports whether the process read a time that the previous patch
-// altered.
+// change runs the callback to modify the clock model r, and then patches the process so
+// that its clocks follow r. It reports whether the process read a time that the previous
+// patch altered.
 func (p *process) change(r *processClock, do func()) (felt bool, err error) {
 	err = p.whileStopped(func() error {
 		if err := p.load(); err != nil {
@@ -191,8 +193,8 @@ const (
 	pollInterval = 100 * time.Microsecond
 )
 
-// whileStopped calls do while all threads of the process are stopped outside the code to be
-// patched. A process that was already stopped stays stopped.
+// whileStopped runs the callback while all threads of the process are stopped outside the
+// code to be patched. A process that was already stopped stays stopped.
 func (p *process) whileStopped(do func() error) (err error) {
 	for began, done := time.Now(), false; !done; time.Sleep(pollInterval) {
 		stat := statOf(p.pid)
@@ -233,8 +235,8 @@ func (p *process) waitStopped(until time.Time) bool {
 		time.Sleep(pollInterval)
 		threads, err = os.ReadDir(fmt.Sprintf("/proc/%d/task", p.pid))
 	}
-	// A thread inside the replacement routine is safe until its system call returns,
-	// because it reads the patched data only after that.
+	// It is safe to patch while a thread is at the system call in the replacement clock
+	// routine, because the routine reads the patched data only after that call.
 	asked := p.room + uint64(blockSize+bytes.Index(stubCode(), []byte{0x0f, 0x05})+2)
 	for _, t := range threads {
 		at, runs := p.threadPC(t.Name())

@@ -88,8 +88,10 @@ func (r *processClock) heal() {
 	r.fault = faults.Fault{}
 }
 
-// line is the linear function from which the patched vDSO computes one clock: Shown +
-// (machine time - Since) * Rate / 1,000,000. Times are in ns.
+// line is the linear function with which the patched vDSO computes one clock. All times are
+// in ns:
+//
+//	Shown + (machine time - Since) * Rate / 1,000,000
 type line struct {
 	Since, Shown, Rate int64
 	Usual              int64 // the clock's offset from the machine's time before the latest fault
@@ -157,7 +159,7 @@ func (c *Clocks) Lift(ref, pid int) (felt bool, err error) {
 			return nil
 		}
 		r := c.of[p.pid]
-		if r == nil { // the process was forked since the last Follow
+		if r == nil { // the process was forked since the process tree was last scanned
 			r = newProcessClock(p.pid)
 		}
 		felt, err := p.change(r, r.heal)
@@ -195,8 +197,8 @@ func (c *Clocks) injectInto(p *process) error {
 // cannot be patched.
 const execTimeout = time.Second
 
-// each calls do for process pid and all its live descendants. Failed calls are retried, so
-// do must be idempotent.
+// each runs the callback for process pid and all its live descendants. Failed calls are
+// retried, so the callback must be idempotent.
 func each(pid int, do func(*process) error) (err error) {
 	for _, pid := range proctree.Of(pid) {
 		began := time.Now()

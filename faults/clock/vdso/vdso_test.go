@@ -38,8 +38,8 @@ func TestMain(m *testing.M) {
 }
 
 // clockChild is a child process that prints two times in µs on request: its wall clock and
-// its monotonic clock. In bash the second is the wall clock again, read through another
-// function in whole seconds.
+// its monotonic clock. A bash child cannot read the monotonic clock. It prints the wall
+// clock twice instead, the second time read in whole seconds through another vDSO function.
 type clockChild struct {
 	pid   int
 	asked io.Writer

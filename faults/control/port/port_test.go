@@ -132,8 +132,8 @@ func TestListenOnLoopbackOnly(t *testing.T) {
 	}
 }
 
-// FuzzImpose checks that every request gets a response, and that an accepted request is a
-// catalog fault that can be healed.
+// FuzzImpose checks that every injection request gets a response, and that an accepted
+// request is for a known kind of fault and can be healed.
 func FuzzImpose(f *testing.F) {
 	f.Add(`{"fault":{"ref":1,"kind":"disk-slow","factor":3},"seed":1}`)
 	f.Add(`{"fault":{"ref":2,"kind":"bit-rot","count":3},"seed":18446744073709551615}`)
@@ -163,8 +163,8 @@ func FuzzImpose(f *testing.F) {
 	})
 }
 
-// TestCarries checks that control.Carries agrees with the kinds that the disk and the clock
-// support.
+// The fault kinds that clients send to this port (control.Carries) must be exactly those
+// that the disk and the clock can inject.
 func TestCarries(t *testing.T) {
 	for _, spec := range faults.Kinds() {
 		if can := disk.Does(spec.Kind) || clock.Does(spec.Kind); can != control.Carries(spec.Kind) {

@@ -38,12 +38,12 @@ const (
 	Policies               // the number of policies
 )
 
-// Lot is the random outcome of one power loss with N pending operations. It assigns a
-// cutoff to each part of the disk (name, file size or sector). Operations with an index
-// below the cutoff survive in that part; the others are lost.
+// Lot is the random outcome of one power loss with N unsynced operations. It draws a
+// separate cutoff for each directory entry, file size and sector. Operations with an index
+// below the cutoff survive there; the others are lost.
 type Lot struct {
 	Policy Policy
-	First  int // the cutoff of all parts under the Prefix policy
+	First  int // number of operations that survive under the Prefix policy
 	N      int
 	Key    uint64
 }
@@ -72,9 +72,10 @@ func (l Lot) hash(part, owner, index uint64) uint64 {
 	return random.Mix(random.Mix(random.Mix(l.Key^part)^owner) ^ index)
 }
 
-// cut returns how many of the pending operations survive in one part of the disk. Except
-// under Prefix, a quarter of the parts keep all operations and a quarter keep none,
-// regardless of N.
+// cut returns how many of the unsynced operations survive in one directory entry, file size
+// or sector. Under the Prefix policy the number is the same everywhere. Otherwise all
+// operations survive with probability 1/4, and none with probability 1/4, however many
+// there are.
 func (l Lot) cut(part, owner, index uint64) int {
 	if l.Policy == Prefix {
 		return l.First
@@ -110,8 +111,8 @@ func (l Lot) Garbage(file uint64, sector int64) bool {
 	return l.Policy == Garbled && l.tears(file, sector) && l.hash(partGarbage, file, uint64(sector))%2 == 0
 }
 
-// tears reports whether the sector's page is torn, so that each of its sectors has its own
-// cutoff.
+// tears reports whether the sector's page is torn, so that each of its sectors survives or
+// is lost independently.
 func (l Lot) tears(file uint64, sector int64) bool {
 	return l.Policy >= Torn && l.hash(partTorn, file, pageOf(sector))%2 == 0
 }

@@ -2,8 +2,9 @@ package lot
 
 import "testing"
 
-// TestAllOrNoOperationsOftenSurvive checks that even with many pending operations, a quarter of the
-// names, sizes and sectors keep all of their operations and a quarter keep none.
+// Even with many unsynced operations, a power loss must often hit the extremes. A quarter
+// of the directory entries, file sizes and sectors keep all their operations, and a quarter
+// keep none.
 func TestAllOrNoOperationsOftenSurvive(t *testing.T) {
 	all, none := 0, 0
 	for i := range uint64(4000) {

@@ -19,8 +19,8 @@ import (
 	"pestle/faults/disk"
 )
 
-// over mounts the file system, in a private mount namespace, over a directory with one
-// durable file.
+// over mounts the fault-injecting file system on a directory with one durable file, in a
+// private mount namespace.
 func over(t *testing.T) (*Mount, *disk.Loose, string) {
 	t.Helper()
 	dir := t.TempDir()

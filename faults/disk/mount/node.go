@@ -36,8 +36,8 @@ func errno(err error) syscall.Errno {
 	return syscall.EIO
 }
 
-// change runs an operation on file names or sizes under the active faults. room is true if
-// the operation needs disk space.
+// change runs an operation on file names or sizes under the active faults. Pass true if the
+// operation needs disk space.
 func (n *node) change(room bool, do func() syscall.Errno) syscall.Errno {
 	return errno(n.m.disk.Change(room, func() error {
 		if number := do(); number != 0 {
