@@ -121,9 +121,9 @@ type Command struct{ Args, Env []string }
 // log file is named after it.
 type Companion struct {
 	Name string
-	// Of names the node in whose network the companion runs; "" means the harness's
-	// network. The node starts the companion as a daemon if none is running, so in a
-	// container the harness leaves that to the node.
+	// Of names the node in whose network namespace this process runs; "" means the
+	// harness's. Set it only for a process that the node would otherwise start by itself,
+	// such as Erlang's epmd. In a container, the harness leaves it to the node.
 	Of string
 	Command
 }

@@ -73,9 +73,8 @@ func (l Lot) hash(part, owner, index uint64) uint64 {
 }
 
 // cut returns how many of the unsynced operations survive in one directory entry, file size
-// or sector. Under the Prefix policy the number is the same everywhere. Otherwise all
-// operations survive with probability 1/4, and none with probability 1/4, however many
-// there are.
+// or sector. Under the Prefix policy the number is the same everywhere. Otherwise it is 0
+// with probability 1/4, all of them with probability 1/4, and else uniformly random.
 func (l Lot) cut(part, owner, index uint64) int {
 	if l.Policy == Prefix {
 		return l.First
