@@ -23,9 +23,9 @@ type schemaNode struct {
 	Maximum, MaxItems, MaxLength json.Number
 }
 
-// addSchema adds the scenario keys with their defaults, limits and accepted words,
-// which include the names of properties, faults, features, claims and points. A test of
-// package scenarios keeps the schema equal to the loader's table of keys.
+// addSchema records the keys of a scenario file with their defaults, limits and enumerated
+// values, such as the names of properties and faults. It reads them from
+// scenarios/schema.json, which a test in package scenarios keeps in sync with the loader.
 func (f Facts) addSchema(source string) error {
 	text, err := os.ReadFile(filepath.Join(source, "scenarios", "schema.json"))
 	if err != nil {
