@@ -105,7 +105,7 @@ func harvestCauses(p Program, scratch, dir string) error {
 	// Skip the memory test: the instrumented checker retains all events, so that test would
 	// fail.
 	return goWithOverlay(p.Source, scratch, files, []string{"COMPAT_CAUSES=" + dir},
-		"test", "-vet=off", "-count=1", "-short", "-skip", "SettledMessagesAreFolded", "./checker")
+		"test", "-vet=off", "-count=1", "-short", "-skip", "SettledMessagesAreFolded|FinishedMessagesAreCompacted", "./checker")
 }
 
 // readCauses reads the files that harvestCauses wrote.
