@@ -57,7 +57,7 @@ const (
 	Consume Kind = "consume" // a message was handed to a consumer's handler
 	Finish  Kind = "finish"  // the consumer acknowledged the message (FIN, commit)
 	Requeue Kind = "requeue" // the consumer requeued the message (REQ)
-	Touch   Kind = "touch"   // the consumer renewed the message's lease (TOUCH)
+	Touch   Kind = "touch"   // the consumer reset the message's in-flight timeout (TOUCH)
 	Phase   Kind = "phase"   // the run entered a phase; What is one of the Phase… names
 	Fault   Kind = "fault"   // a fault took effect or ended; What is the fault kind, Edge says which
 	Note    Kind = "note"    // any other fact that the checker needs; What is one of the Note… names
@@ -77,9 +77,8 @@ const (
 	PhaseEnd      = "end"
 )
 
-// InvariantNeighbours is the invariant name used in a NoteInvariant when the target
-// mishandles the background clients ("neighbours") that share its brokers with the
-// workload.
+// InvariantNeighbours is the invariant name reported when the system under test mishandles
+// the background clients that share its brokers with the main workload.
 const InvariantNeighbours = "neighbours"
 
 // Values of Event.Edge, which mark the start and end of a fault. See the package comment.
@@ -90,7 +89,7 @@ const (
 
 // Values of Event.What in a Note event. The comments refer to the fields of Event.
 const (
-	NoteStarted      = "started"      // Src (a workload process) began an incarnation; Try is its number from 1
+	NoteStarted      = "started"      // the client process Src started or restarted; Try counts its starts, from 1
 	NoteStopped      = "stopped"      // Src exited gracefully
 	NoteConnected    = "connected"    // Src has a working connection to Target (a broker process, or the address of one whose name is not known)
 	NoteDisconnected = "disconnected" // Src lost its connection to Target
@@ -101,12 +100,12 @@ const (
 	NoteAbsent       = "absent"       // Target did not become ready or join within its bound; Text has the log tail
 	NoteStarved      = "starved"      // the broker Target was starved of CPU during the last Defer ns
 	NoteSettled      = "settled"      // the background clients finished their initial publishes, which took Defer ns
-	NoteMemory       = "memory"       // Target uses Size bytes and has Held table entries while no message is queued or in flight
+	NoteMemory       = "memory"       // Target uses Size bytes and has Held entries in its lookup tables while no message is queued or in flight
 	NoteStorage      = "storage"      // Target uses Size bytes of disk after it had time to reclaim space
 	NoteGaveUp       = "gave-up"      // the producer will not try ID again; its last try was Try
 	NoteMistake      = "mistake"      // the producer Src is about to send an invalid publish on purpose
 	NoteSentinel     = "sentinel"     // ID is Src's last message of the run; it is acked
-	NoteForgot       = "forgot"       // Src deliberately leaves message ID at Pos unanswered, so that its lease expires
+	NoteForgot       = "forgot"       // Src deliberately leaves message ID at Pos unanswered, so that it times out
 	NoteHungUp       = "hung-up"      // the consumer Src is about to disconnect from Target instead of answering message ID at Pos
 	NoteDeaf         = "deaf"         // the consumer Src stops reading from its connections for Defer ns
 	NoteCredit       = "credit"       // the consumer Src is about to set RDY to Size (possibly 0) on every broker, for at least Defer ns
@@ -114,15 +113,15 @@ const (
 	NoteCommitted    = "committed"    // the target confirmed that Channel has finished all messages before Pos in that partition
 	NoteOverrun      = "overrun"      // Src received ID at Pos in excess of its RDY; Text says how many messages it held
 	NoteDrained      = "drained"      // the target's statistics show Channel of Topic empty (nothing waiting, in flight or deferred)
-	NoteWatched      = "watched"      // the run checks the target's internal invariants or, if Text is InvariantNeighbours, how it treats the background clients
+	NoteWatched      = "watched"      // the harness monitors the brokers' internal invariants or, if Text is InvariantNeighbours, the service to background clients
 	NoteInvariant    = "invariant"    // Target violated an invariant; Text is "name: details"
 	NoteBacklog      = "backlog"      // Channel of Topic was not empty when the drain timed out; Text starts with the number of remaining messages, if known
 	NoteStored       = "stored"       // message ID was listed as still stored for Channel
-	NoteKept         = "kept"         // ID was read back at Pos of Topic, after the drain
-	NoteReadBack     = "read-back"    // Topic was read back to its end; the kept notes list all its messages
-	NoteUnreadable   = "unreadable"   // Topic could not be read back to its end; Text says why
+	NoteKept         = "kept"         // message ID was found at Pos when Topic was reread at the end of the run
+	NoteReadBack     = "read-back"    // Topic was reread to its end; one NoteKept event lists each of its messages
+	NoteUnreadable   = "unreadable"   // Topic could not be reread to its end after the run; Text says why
 	NoteVanished     = "vanished"     // after the drain, every broker says that Topic, or its Channel, no longer exists; Text is the evidence
-	NoteLogged       = "logged"       // Text is a line of the log of Target that may explain the vanished notes that follow
+	NoteLogged       = "logged"       // Text is a line of Target's log that may explain the NoteVanished events that follow
 	NoteCreated      = "created"      // Topic, or its Channel, was created
 	NoteEmptied      = "emptied"      // the messages of Topic, or of its Channel, were discarded
 	NoteDeleted      = "deleted"      // Topic, or its Channel, was deleted with its messages
@@ -133,7 +132,7 @@ const (
 	NoteChanging     = "changing"     // the broker Target is about to join or leave the cluster, which has at least Size voters meanwhile
 	NoteAdded        = "added"        // Target has joined the cluster, which now has Size voters
 	NoteRemoved      = "removed"      // Target has left the cluster and has stopped; Size voters remain
-	NoteTick         = "tick"         // a watermark: Src is idle and has no earlier events to write
+	NoteTick         = "tick"         // a heartbeat: Src is idle and will write no event with an earlier time
 	NoteReplayed     = "replayed"     // the previous line was rebuilt from Src's state file after a kill
 	NoteMalformed    = "malformed"    // a consumed body was not a valid envelope or failed its checksum; Text has details
 )
@@ -154,16 +153,25 @@ type Event struct {
 	Attempts int    `json:"attempts,omitempty"` // deliveries so far, as the target counts them, from 1
 	Size     int    `json:"size,omitempty"`     // payload size in bytes
 	Sum      string `json:"sum,omitempty"`      // SHA-256 of the message's id, topic, key and payload, in hex
-	Defer    int64  `json:"defer,omitempty"`    // attempt, requeue: delivery delay in ns, or 0 for none; for notes, see the Note… constants
-	Batch    int    `json:"batch,omitempty"`    // attempt: number of Src's multi-message request (MPUB), from 1; 0 if the message was sent alone
-	Held     int    `json:"held,omitempty"`     // consume: messages provably in flight on the connection, including this one, or 0 if unknown; memory note: table entries
+	// Defer is the delivery delay, in ns, of an attempt or requeue event; 0 means none.
+	// Some notes use it for other durations; see the Note… constants.
+	Defer int64 `json:"defer,omitempty"`
+	// Batch numbers the multi-message request (MPUB) that an attempt belongs to, from 1 for
+	// each Src. It is 0 if the message was sent alone.
+	Batch int `json:"batch,omitempty"`
+	// Held is, in a consume event, the number of messages known to be in flight on the
+	// connection, including this one; 0 means unknown. In a NoteMemory it is the number of
+	// entries in the broker's lookup tables.
+	Held int `json:"held,omitempty"`
 
-	What   string `json:"what,omitempty"`   // name of the phase, fault kind or note
-	Target string `json:"target,omitempty"` // process or address a fault or note is about; consume, finish, requeue: the broker the delivery came from
-	Peer   string `json:"peer,omitempty"`   // fault on a link: the end opposite Target
-	Edge   string `json:"edge,omitempty"`   // fault: effective or ended
-	Ref    int    `json:"ref,omitempty"`    // fault: its number in the plan, from 1
-	Text   string `json:"text,omitempty"`   // human-readable reason or error; for fail and unknown it starts with the target's upper-case error code, if any
+	What string `json:"what,omitempty"` // name of the phase, fault kind or note
+	// Target is the process or address that a fault or note is about. In a consume, finish
+	// or requeue event, it is the broker that delivered the message.
+	Target string `json:"target,omitempty"`
+	Peer   string `json:"peer,omitempty"` // for a fault on a network link, the end opposite Target
+	Edge   string `json:"edge,omitempty"` // for a fault event, EdgeEffective (start) or EdgeEnded
+	Ref    int    `json:"ref,omitempty"`  // for a fault event, the fault's number in the plan, from 1
+	Text   string `json:"text,omitempty"` // human-readable reason or error; for fail and unknown it starts with the target's upper-case error code, if any
 }
 
 // Before orders events of different streams: by time, then source, then

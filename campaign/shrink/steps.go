@@ -75,9 +75,9 @@ func (s *search) order(round int) []step {
 	)
 }
 
-// cutAfter ends the chaos phase as early as possible: just after the violation if it was
-// detected during that phase, and otherwise after as few faults as are needed, trying 1, 2,
-// 4, … faults.
+// cutAfter ends fault injection as early as possible. If the violation was detected while
+// faults were being injected, it ends just after the violation. Otherwise it tries ending
+// after the first 1, 2, 4, … faults.
 func (s *search) cutAfter(ctx context.Context) {
 	base := s.best
 	var ends []int64
@@ -121,8 +121,8 @@ func (s *search) cutDrain(ctx context.Context) {
 	}
 }
 
-// dropScaffolding removes the parts of the plan that only surround the failure: the claims,
-// the warm-up and the quiet windows.
+// dropScaffolding tries to remove the parts of the plan that only surround the failure: the
+// reachability claims, the warm-up and the fault-free periods.
 func (s *search) dropScaffolding(ctx context.Context) {
 	s.edit(ctx, func(p *scenarios.Plan) { p.Claims = nil })
 	if s.best.plan.Phases.WarmUpAcks > 0 && !s.edit(ctx, func(p *scenarios.Plan) { p.Phases.WarmUpAcks = 0 }) {
@@ -144,10 +144,10 @@ func (s *search) edit(ctx context.Context, change func(*scenarios.Plan)) bool {
 	return s.try(ctx, p)
 }
 
-// replaceTriggers anchors triggered faults to the times at which they took effect, all at
-// once or else one by one. Each fault can then be removed independently of other faults and
-// of the messages that its trigger counted. A fault triggered by a point in the broker's
-// code keeps its trigger if a fixed time would reproduce the failure only by luck.
+// replaceTriggers gives event-triggered faults fixed start times, all at once or else one
+// by one. Each fault can then be removed independently of other faults and messages. A
+// fault triggered at a point in the broker's code keeps its trigger if a fixed time would
+// reproduce the failure only by luck.
 func (s *search) replaceTriggers(ctx context.Context) {
 	byTime := func(which func(faults.Fault) bool) (p scenarios.Plan, ok bool) {
 		p = clonePlan(s.best.plan)
