@@ -79,7 +79,9 @@ func (w *world) pollTask(now int64, number uint64) {
 		// reply was lost.
 		case reply != nil && (reply.Code == "" || e.todo[0].Kind == step.ReqDelete && (reply.Code == "CHANNEL_NOT_FOUND" || reply.Code == "TOPIC_NOT_FOUND")):
 			if e.todo[0].Kind == step.ReqDelete {
-				e.turn-- // stay with this broker: others may not have seen the deletion and would skip the re-creation
+				// Send the re-creation to the same broker. Another broker may not have seen
+				// the deletion yet, and would do nothing.
+				e.turn--
 			}
 			if e.todo, e.requestID = e.todo[1:], -1; len(e.todo) == 0 && e.acceptedEvent != nil {
 				w.notifyMachine(*e.acceptedEvent)

@@ -59,8 +59,8 @@ func checkpoints(o Options, source *raftRandom) (Result, error) {
 	return simulate(o, source)
 }
 
-// sharedPrefix returns the length of the common prefix of two checkpoint lists. Binary
-// search would work too, but the lists are short.
+// sharedPrefix returns the length of the common prefix of two runs' lists of periodic trace
+// hashes. Binary search would work too, but the lists are short.
 func sharedPrefix(a, b []uint64) int {
 	for i := range min(len(a), len(b)) {
 		if a[i] != b[i] {
@@ -86,8 +86,8 @@ func (l tracedList) at(i int) traced {
 	return traced{}
 }
 
-// traceInterval runs o and returns the events between the checkpoint at event from and the
-// next checkpoint.
+// traceInterval runs the simulation and returns a description of each event from event
+// number from up to the next checkpoint (periodic sample of the trace hash).
 func traceInterval(o Options, from uint64, source *raftRandom) (tracedList, error) {
 	var list tracedList
 	o.Sink = nil

@@ -27,28 +27,29 @@ const (
 	stopWithin = 10 * second
 )
 
-// broker is a simulated broker process. It drives the broker's core as package
-// broker/server does on a real machine.
+// broker is a simulated broker process. It drives the broker's I/O-free state machine
+// (core.Core), as package broker/server does on a real machine.
 type broker struct {
 	*process
 	number       uint64 // node ID
 	disk         *disk.Disk
-	mediaFaulted bool // a media fault has been injected into the broker's disk
+	mediaFaulted bool // a fault that corrupts or loses stored data has been injected into the disk
 	wiped        bool // the broker's disk has been wiped
 	leaving      bool // the cluster has been asked to remove the broker
 	removed      bool // the removal is complete
 
-	// staleLeaderSince is when, by its own clock, the broker was first seen leading
-	// although a newer leader had been elected. It is 0 otherwise.
+	// staleLeaderSince is the time, on this broker's clock, since which it has kept acting
+	// as leader although a newer leader was elected. It is 0 if that is not the case.
 	staleLeaderSince int64
 	// draining is true if the broker was asked to give up leadership.
 	draining bool
-	// unfitSince is when, by its own clock, the broker was first seen leading although it was
-	// draining or its disk was stuck. It is 0 otherwise.
+	// unfitSince is the time, on this broker's clock, since which it has stayed leader
+	// although it was asked to step down or its disk hangs. It is 0 if that is not the
+	// case.
 	unfitSince int64
 
 	core       *core.Core
-	raftStream *random.Stream // PRNG for Raft in this incarnation
+	raftStream *random.Stream // PRNG for Raft's election timeouts; new at each restart
 	fx         step.Effects
 	batch      []step.Event // events that arrived while the event loop was busy; processed together
 	conns      map[network.ConnID]*link
@@ -56,15 +57,15 @@ type broker struct {
 	ready      bool
 	readySince int64 // when the broker last became ready
 
-	changes      []step.Effect // disk effects queued after the one in progress
-	changing     bool          // a disk change is in progress
-	changeDoneAt int64         // when the disk change in progress completes
+	changes      []step.Effect // disk writes, syncs and file operations that wait for the one in progress
+	changing     bool          // an operation that modifies the disk is in progress
+	changeDoneAt int64         // when the disk modification in progress completes
 	change       step.Effect
 	outcome      disk.Outcome
-	stuck        bool // the next disk change could not start because the disk is stuck
+	stuck        bool // the next disk modification could not start because the disk hangs
 
-	reads []read   // disk reads in progress, indexed by slot
-	free  []uint64 // unused slots in reads
+	reads []read   // disk reads in progress; an index is reused once its read completes
+	free  []uint64 // unused indexes in reads
 
 	stopping bool
 	finished map[uint32]int64 // number of finished messages per channel when shutdown was requested
@@ -115,10 +116,10 @@ const (
 	defaultCache    = 256 << 10
 )
 
-// defaultHeartbeatMS is the heartbeat interval for clients that do not request one; the
-// seed selects the value. Both values are shorter than a period of silence. The longer one
-// is too slow for clients that request a shorter interval, which exposes a broker that
-// ignores the request.
+// defaultHeartbeatMS holds the possible heartbeat intervals for clients that do not request
+// one; the seed picks one. Both are shorter than the periods for which a scenario keeps
+// producers idle. The longer one exposes a broker that ignores a client's request for a
+// shorter interval.
 //
 //det:table never written
 var defaultHeartbeatMS = [...]int64{1000, 3000}
@@ -188,8 +189,9 @@ func (b *broker) due() (int64, bool) {
 	return b.clock.When(mono)
 }
 
-// step passes an event to the core. Usually the core processes it at once. Occasionally the
-// broker acts busy for up to busyFor and batches the events that arrive meanwhile.
+// step passes an event to the broker's state machine. Usually the event is processed at
+// once. Occasionally the broker pretends to be busy for up to busyFor, and then processes
+// all events that arrived meanwhile as one batch.
 func (b *broker) step(now int64, ev step.Event) {
 	if b.core == nil {
 		return // the broker exited at this same instant
@@ -210,7 +212,8 @@ const (
 	busyFor      = 500 * microsecond
 )
 
-// processBatch steps the core with the batched events and executes the resulting effects.
+// processBatch passes the queued events to the broker's state machine and performs the I/O
+// that it requests.
 func (b *broker) processBatch(now int64) {
 	batch := b.batch
 	b.batch = nil
@@ -233,9 +236,9 @@ func (b *broker) stepCore(now int64, batch []step.Event) (alive bool) {
 	return true
 }
 
-// recoverPanic must be deferred around calls into the core. It detaches the broker's PRNG
-// and turns a panic into a crash of the broker process. That is a failure of the target, so
-// the run continues.
+// recoverPanic must be deferred around calls into the broker's state machine. It detaches
+// the broker's PRNG and turns a panic into a crash of the simulated process. That is a
+// failure of the system under test, not of the simulator, so the run continues.
 func (b *broker) recoverPanic(now int64) {
 	b.raftRand.stream = nil
 	why := recover()
@@ -286,7 +289,7 @@ func (b *broker) handle(now int64, in *input) {
 	}
 }
 
-// executeEffects performs the effects that the core has requested.
+// executeEffects performs the I/O that the broker's state machine has requested.
 func (b *broker) executeEffects(now int64) {
 	b.recordPoints(now, b.process, b.fx.Points)
 	for i := range b.fx.List {

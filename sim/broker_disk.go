@@ -7,7 +7,8 @@ import (
 	"pestle/sim/disk"
 )
 
-// startNextChange starts the next queued disk change, unless one is in progress.
+// startNextChange starts the next queued operation that modifies the disk, unless one is in
+// progress.
 func (b *broker) startNextChange(now int64) {
 	if b.changing || b.stuck || len(b.changes) == 0 {
 		return
@@ -37,9 +38,9 @@ func (b *broker) speedUp(now, factor int64) {
 	}
 }
 
-// pickNextChange returns the index of the disk change to start next. Writes and syncs form
-// one ordered queue, file creations and removals another, and the two are interleaved at
-// random.
+// pickNextChange returns the index of the queued disk operation to start next. Writes and
+// syncs keep their order, and so do file creations and removals, but the two groups are
+// interleaved at random.
 func (b *broker) pickNextChange() int {
 	writes := func(e step.Effect) bool { return e.Kind == step.FxWrite || e.Kind == step.FxSync }
 	other := slices.IndexFunc(b.changes, func(e step.Effect) bool { return writes(e) != writes(b.changes[0]) })
@@ -93,14 +94,16 @@ func (b *broker) completeChange(now int64) {
 	case step.FxSync:
 		answer.Kind = step.EvSynced
 	default:
-		if out.Failed { // the core has no event for this failure, and continuing on such a disk is unsafe
+		// This failure cannot be reported to the broker's state machine, and continuing on
+		// such a disk is unsafe.
+		if out.Failed {
 			b.exit(now, out.Text)
 			return
 		}
 		b.startNextChange(now)
 		return
 	}
-	b.step(now, answer) // this starts the next change, unless the process exits
+	b.step(now, answer) // also starts the next queued disk operation, unless the process exits
 }
 
 // startRead starts a disk read, which runs concurrently with other disk operations.

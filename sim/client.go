@@ -17,14 +17,15 @@ const (
 	minCall = 2 * microsecond
 	maxCall = 20 * microsecond
 
-	// adminGracePeriod is how long after an admin operation acknowledgements go unchecked,
-	// because the operation may have discarded a message at the instant it was stored.
+	// adminGracePeriod is how long after an admin operation (such as emptying a topic) the
+	// simulator does not check that acknowledged messages are stored. The operation may
+	// have discarded a message at the instant it was stored.
 	adminGracePeriod = 5 * second
 )
 
 // client is a simulated producer or consumer process. It drives the workload's state
-// machine and the NSQ client, as package run/client does with real sockets in the other
-// worlds.
+// machine and the NSQ client, as package run/client does with real sockets outside
+// simulation.
 type client struct {
 	*process
 	config workload.Config
@@ -35,11 +36,11 @@ type client struct {
 	first   int // index of the oldest unhandled event in mailbox
 	fx      workload.Effects
 	next    int  // index of the next effect in fx to execute
-	busy    bool // the effects in fx are being executed
+	busy    bool // the actions that the workload requested (fx) are being executed
 	done    bool
 
 	nsq          *nsq.Client
-	nsqEffects   nsq.Effects // effects requested by the NSQ client
+	nsqEffects   nsq.Effects // network I/O that the NSQ client has requested
 	executingNSQ bool        // nsqEffects are being executed
 	links        []uplink    // indexed by the NSQ client's link number
 }
@@ -49,7 +50,7 @@ type uplink struct {
 	broker *broker
 	conn   network.ConnID   // 0 if not connected
 	held   bool             // the client has paused reading
-	unread []network.Notice // notices buffered while reading is paused
+	unread []network.Notice // network events buffered while reading is paused
 }
 
 // boot reads the state file and resumes the workload where the previous incarnation
@@ -60,7 +61,8 @@ func (c *client) boot(now int64) {
 		c.fail(fmt.Errorf("resume %s from its state file and history: %w", c.name, err))
 		return
 	}
-	for _, e := range lacking { // history events that a kill prevented from being written
+	// Write the history events that the previous process was killed before writing.
+	for _, e := range lacking {
 		c.hashHistory(&e)
 		c.traceMoment(now, c.name, historyMoment(&e), "", 0)
 		c.write(now, e)
@@ -146,8 +148,9 @@ func (c *client) stepNext(now int64) {
 	}
 }
 
-// executeNextEffect executes one effect. The following effect is scheduled as a separate
-// event, so that a kill can happen between the two.
+// executeNextEffect performs one action that the workload requested, such as a file write
+// or a send. The following action is scheduled as a separate event, so that a kill can
+// happen between the two.
 func (c *client) executeNextEffect(now int64) {
 	if c.next < len(c.fx.List) {
 		e := &c.fx.List[c.next]
@@ -216,8 +219,8 @@ func (c *client) executeNSQEffects(now int64) {
 	c.nsqEffects.List, c.executingNSQ = c.nsqEffects.List[:0], false
 }
 
-// handleNotice passes a network notice to the NSQ client. Notices for connections that are
-// no longer in use are dropped.
+// handleNotice passes a network event, such as arriving data, to the NSQ client. Events for
+// connections that are no longer in use are dropped.
 func (c *client) handleNotice(now int64, n *network.Notice) {
 	number := slices.IndexFunc(c.links, func(l uplink) bool { return l.conn == n.Conn })
 	if number < 0 {
@@ -253,8 +256,8 @@ func (c *client) terminate(now int64) {
 	c.stepNSQ(now, nsq.Event{Kind: nsq.EvStop})
 }
 
-// shuffledBrokers returns the brokers in a random order that is specific to this
-// incarnation.
+// shuffledBrokers returns the brokers in a random order, which changes each time the client
+// restarts.
 func (c *client) shuffledBrokers() []*broker {
 	list := slices.Clone(c.brokers)
 	for i := len(list) - 1; i > 0; i-- {

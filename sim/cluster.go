@@ -14,7 +14,7 @@ import (
 func (b *broker) joins() bool { return b.number > uint64(max(1, b.plan.Target.Nodes)) }
 
 // members returns the nodes that the broker knows at startup: the initial cluster members,
-// the earlier spares and itself. A broker's address is its name.
+// the brokers that were added before it, and itself. A broker's address is its name.
 func (b *broker) members() (list []step.Member) {
 	for _, m := range b.brokers {
 		if m.number <= b.number || !m.joins() {
@@ -24,7 +24,7 @@ func (b *broker) members() (list []step.Member) {
 	return list
 }
 
-// sendToPeer sends the data of an FxTell effect to another broker.
+// sendToPeer sends the message in e to the broker that e names.
 func (b *broker) sendToPeer(now int64, e *step.Effect) {
 	to := b.process.world.process(e.Text)
 	if to == nil {

@@ -83,10 +83,11 @@ func TestEveryKindInACluster(t *testing.T) {
 		t.Run(string(spec.Kind), func(t *testing.T) {
 			for seed, target := range []string{"leader", "follower-1"} {
 				p := cluster(t, uint64(seed)+1, 3, func(int) faults.Fault { return on(target, spec.Kind) })
-				if spec.Kind == faults.RollingRestart || spec.Kind == faults.Add { // one is enough, and more are slow
+				// Keep a single fault of these kinds, because each one is slow to simulate.
+				if spec.Kind == faults.RollingRestart || spec.Kind == faults.Add {
 					p.Faults = p.Faults[:1]
 				}
-				if spec.Class == faults.OfMedia { // media faults may only affect a minority of brokers
+				if spec.Class == faults.OfMedia { // only a minority of the brokers may lose stored data
 					p.Faults = p.Faults[:1]
 					p.Faults[0].Target = "broker-2"
 				}
@@ -96,7 +97,9 @@ func TestEveryKindInACluster(t *testing.T) {
 					continue
 				}
 				if !tookEffect(result, spec.Kind) {
-					if target == "leader" { // a follower does not read, so the fault may have no effect there
+					// Only a fault on the leader must take effect: a follower does not read
+					// from its disk.
+					if target == "leader" {
 						t.Errorf("it never made a difference: %+v", result.Faults)
 					}
 					continue

@@ -17,8 +17,8 @@ const (
 	probeEvery    = 10 * millisecond // interval at which the harness probes a starting broker
 )
 
-// host is the harness side of the simulation. It executes the effects of the run's state
-// machine (run.Machine) and feeds events back to it.
+// host is the harness side of the simulation. It executes the commands of run.Machine,
+// which controls the run's phases and faults, and reports the results back to it.
 type host struct {
 	runMachine    *run.Machine
 	fx            run.Effects
@@ -30,16 +30,18 @@ type host struct {
 	active        []faults.Fault // faults with a duration that are currently injected
 	lastAdminOp   int64          // time of the last admin operation; 0 if none
 
-	// drainsUnderFaults is true once an operation has drained a broker. Its requests may be
-	// executed late, so it is no longer known which brokers are draining.
+	// drainsUnderFaults is true once a procedure such as a rolling restart has asked a
+	// broker to give up leadership while faults may be active. Such requests can be
+	// executed late, so the simulator no longer knows which brokers are barred from
+	// leading.
 	drainsUnderFaults bool
 
 	injections func(faults.Kind) (injection, bool) // looks up how to inject a kind of fault; normally injectionOf
 }
 
-// Kinds of harness events. A and B are the event's arguments.
+// Kinds of harness events. A and B are the two argument fields of schedule.Event.
 const (
-	evProbe      uint8 = iota + 1 // broker A, in epoch B, responds to a readiness probe
+	evProbe      uint8 = iota + 1 // broker A answers a readiness probe, unless its process.epoch is no longer B
 	evReply                       // the reply to request A arrives
 	evAdminTask                   // poll admin task A
 	evStatistics                  // request statistics from the brokers
@@ -254,7 +256,7 @@ func (w *world) recordStorage() {
 	}
 }
 
-// create starts an admin task that creates the workload's topic and the given channels.
+// create asks the brokers to create the workload's topic and the given channels.
 func (w *world) create(now int64, channels []string) {
 	todo := w.createRequests(append([]string{""}, channels...))
 	w.startTask(now, adminTask{todo: todo, done: func() bool { return true }, doneEvent: run.Event{Kind: run.Created}})

@@ -73,8 +73,8 @@ func (w *world) healFault(now int64, f faults.Fault) {
 	w.notifyMachine(run.Event{Kind: run.Lifted, Ref: f.Ref})
 }
 
-// faultTookEffect records that fault ref has taken effect on a process or, if peer is not
-// empty, on its link to that peer.
+// faultTookEffect records that the fault numbered ref has taken effect on a process or, if
+// peer is not empty, on its link to that peer.
 func (w *world) faultTookEffect(ref int, process, peer string) {
 	w.notifyMachine(run.Event{Kind: run.Touched, Ref: ref, Process: process, Peer: peer})
 }

@@ -2,7 +2,8 @@ package sim
 
 import "pestle/faults"
 
-// clockInjection returns the injection for a clock fault, or false if k is not one.
+// clockInjection returns the functions that inject and heal a clock fault, or false if k is
+// not a clock fault.
 func clockInjection(k faults.Kind) (injection, bool) {
 	// change wraps a clock modification so that the process's timer is rescheduled by the
 	// new clock.
@@ -12,8 +13,8 @@ func clockInjection(k faults.Kind) (injection, bool) {
 			a.process.resetTimer(now)
 		}
 	}
-	// begin also saves the unmodified clock, so that the process can report when it first
-	// reads a wrong time.
+	// begin wraps the start of a clock fault. It saves a copy of the correct clock, so that
+	// the process can report when it first reads a wrong time.
 	begin := func(do func(now int64, a action)) func(*world, int64, action) {
 		return func(w *world, now int64, a action) {
 			right := *a.process.clock

@@ -5,7 +5,8 @@ import (
 	"pestle/sim/disk"
 )
 
-// diskInjection returns the injection for a disk fault, or false if k is not one.
+// diskInjection returns the functions that inject and heal a disk fault, or false if k is
+// not a disk fault.
 func diskInjection(k faults.Kind) (injection, bool) {
 	switch k {
 	case faults.DiskFull:

@@ -5,7 +5,8 @@ import (
 	"pestle/sim/network"
 )
 
-// networkInjection returns the injection for a network fault, or false if k is not one.
+// networkInjection returns the functions that inject and heal a network fault, or false if
+// k is not a network fault.
 func networkInjection(k faults.Kind) (injection, bool) {
 	switch k {
 	case faults.Partition, faults.Cut, faults.Silence, faults.Clog, faults.Jam, faults.Latency,
@@ -63,7 +64,8 @@ func (w *world) notifyReset(now int64, a action, notices []network.Notice) {
 	w.notify(now, notices)
 }
 
-// conditionOf returns the condition that a fault starting at now puts on each of its links.
+// conditionOf returns how a network fault that starts at now degrades each of its links:
+// delay, loss and so on.
 func conditionOf(now int64, f faults.Fault) network.Condition {
 	switch f.Kind {
 	case faults.Clog:

@@ -2,8 +2,8 @@ package sim
 
 import "pestle/faults"
 
-// processInjection returns the injection for a process or machine fault, or false if k is
-// not one.
+// processInjection returns the functions that inject and heal a process or machine fault,
+// or false if k is neither.
 func processInjection(k faults.Kind) (injection, bool) {
 	// reporting wraps an injection so that the process reports when the fault takes effect.
 	reporting := func(do func(now int64, a action)) func(*world, int64, action) {

@@ -10,8 +10,8 @@ import (
 	"pestle/sim/schedule"
 )
 
-// TestConditionOf checks the link condition of each network fault that starts at one
-// second.
+// TestConditionOf checks how each kind of network fault degrades a link. Every fault starts
+// at time 1 s.
 func TestConditionOf(t *testing.T) {
 	for _, c := range []struct {
 		fault faults.Fault
@@ -33,7 +33,7 @@ func TestConditionOf(t *testing.T) {
 	}
 }
 
-// injectNow injects a fault into a running world and returns a function that heals it.
+// injectNow injects a fault into a running simulation and returns a function that heals it.
 func injectNow(w *world, f faults.Fault) (heal func()) {
 	how, _ := injectionOf(f.Kind)
 	a := action{fault: f, process: w.process(f.Target)}
@@ -41,7 +41,8 @@ func injectNow(w *world, f faults.Fault) (heal func()) {
 	return func() { how.end(w, w.now(), a) }
 }
 
-// acksIn runs the world for span ns and returns the number of acks in that time.
+// acksIn runs the simulation for span ns and returns the number of publishes acknowledged
+// in that time.
 func acksIn(w *world, span int64) int64 {
 	before := w.record.acks
 	w.run(w.now()+span, func() bool { return false })
@@ -67,7 +68,7 @@ func TestSlowCPU(t *testing.T) {
 	if len(b.inbox) != 0 {
 		t.Errorf("%d inputs wait for a processor that is quick again", len(b.inbox))
 	}
-	acksIn(w, second) // events scheduled during the slowdown are ignored
+	acksIn(w, second) // let the events that were scheduled during the slowdown pass
 	if again := acksIn(w, second); again < usual*9/10 {
 		t.Errorf("%d acks in a second afterwards, %d before", again, usual)
 	}
@@ -166,10 +167,12 @@ func TestNoEvidenceWithoutEffect(t *testing.T) {
 	ending := 0
 	for n, spec := range faults.Kinds() {
 		if spec.Class == faults.OfOperation {
-			continue // it has no injection, and comes last in the catalog
+			continue // an operator procedure, such as an upgrade, is not injected; these kinds come last
 		}
 		f := faults.Fault{Ref: n + 1, Kind: spec.Kind, Target: "broker-9", For: min(spec.MaxFor, gap), Anchor: faults.Anchor{At: int64(n) * gap}}
-		if spec.Ends { // the harness waits a long time for the target to exit, so use a fresh broker
+		// Give each fault that ends its process a broker of its own, because the harness
+		// waits a long time for that exit.
+		if spec.Ends {
 			ending++
 			f.Target = scenarios.BrokerName(ending)
 		}

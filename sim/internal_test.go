@@ -32,7 +32,7 @@ func small(t *testing.T) scenarios.Plan {
 	return p
 }
 
-// booted returns a world that has completed its boot phase.
+// booted returns a simulation that has completed its boot phase.
 func booted(t *testing.T, p scenarios.Plan) *world {
 	t.Helper()
 	var source raftRandom
@@ -299,8 +299,9 @@ func TestAFinishDuringAStopMayBeLost(t *testing.T) {
 	}
 }
 
-// A premature acknowledgement is recorded but does not end the run, because a leader
-// failure may then show real data loss. Any other invariant violation ends the run.
+// Acknowledging a message before it is stored is recorded as a violation but does not end
+// the run, because a later leader failure may show real data loss. Any other invariant
+// violation ends the run.
 func TestOnlyPrematureAckContinuesRun(t *testing.T) {
 	w := booted(t, small(t))
 	for _, name := range []string{invariant.Acknowledged, invariant.Order} {
@@ -311,8 +312,8 @@ func TestOnlyPrematureAckContinuesRun(t *testing.T) {
 	}
 }
 
-// A leader steps down when its disk hangs. A leader that should be draining but keeps
-// leading is reported as a violation.
+// A leader steps down when its disk hangs. A broker that stays leader after it was asked to
+// give up leadership is reported as a violation.
 func TestAnUnfitLeaderIsFound(t *testing.T) {
 	p := small(t)
 	p.Target.Nodes = 3
@@ -325,7 +326,8 @@ func TestAnUnfitLeaderIsFound(t *testing.T) {
 	if w.watch.over() {
 		t.Fatal(w.watch.violation.Detail)
 	}
-	w.brokerOf(w.process(w.leaderOf(w.workloadGroup()))).draining = true // mark the leader as draining without sending it the request
+	// Make the checks expect the leader to step down, without asking it to.
+	w.brokerOf(w.process(w.leaderOf(w.workloadGroup()))).draining = true
 	w.run(w.now()+5*second, w.watch.over)
 	if b := w.watch.violation; b == nil || b.Name != invariant.StepsDown {
 		t.Errorf("found %+v", b)

@@ -53,8 +53,8 @@ func example(k faults.Kind) faults.Fault {
 	return f
 }
 
-// withFaults returns a shortened first-light plan for seed, with its faults replaced by one
-// from make every two seconds.
+// withFaults returns a shortened plan of the scenario "first-light". Its faults are
+// replaced with one every two seconds, each built by the function make.
 func withFaults(t testing.TB, seed uint64, make func(i int) faults.Fault) scenarios.Plan {
 	p := plan(t, firstLight, seed)
 	p.Claims = nil
@@ -73,8 +73,8 @@ func withFaults(t testing.TB, seed uint64, make func(i int) faults.Fault) scenar
 	return p
 }
 
-// A single broker survives every kind of fault except media faults. Even under those, it
-// must not deliver corrupted messages.
+// A single broker survives every kind of fault except those that corrupt or lose stored
+// data. Even under those, it must not deliver corrupted messages.
 func TestEveryKind(t *testing.T) {
 	testsize.Slow(t)
 	for _, spec := range faults.Kinds() {
@@ -124,9 +124,9 @@ func tookEffect(r sim.Result, k faults.Kind) (some bool) {
 	return some
 }
 
-// failedProperties describes the properties that do not pass. An inconclusive
-// delivery-guarantee is ignored: it only means that the fault was too mild to cause a
-// retry.
+// failedProperties describes the checked properties that do not pass. It ignores an
+// inconclusive result for the property "delivery-guarantee", which only means that the
+// fault was too mild to cause a retry.
 func failedProperties(v checker.Verdict) (text string) {
 	for _, p := range v.Properties {
 		if (p.Required || p.Total > 0) && p.Status != checker.Pass && p.Status != checker.NotApplicable && !(p.Status == checker.Inconclusive && p.Slug == "delivery-guarantee") {

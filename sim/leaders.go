@@ -39,8 +39,9 @@ func (w *world) leaderOf(group uint32) (name string) {
 	return name
 }
 
-// replaced reports whether, according to each group's leader, spare is a voter in every
-// group and gone is a member of none.
+// replaced reports whether a broker replacement is complete: according to each Raft group's
+// leader, the new broker (spare) is a voter and the old broker (gone) is no longer a
+// member.
 func (w *world) replaced(gone, spare *broker) bool {
 	for group := range w.groups() {
 		lead := w.process(w.leaderOf(group))

@@ -8,9 +8,9 @@ import (
 	"pestle/history"
 )
 
-// Moment is one event inside a simulated run. Code should rely on Code and the other typed
-// fields; What is only for people. The type stays in this package because the public
-// reports.Run refers to it.
+// Moment is one event inside a simulated run. Programs should rely on the field Code and
+// the other typed fields; the text in the field What is only for people. The type stays in
+// this package because the public reports.Run refers to it.
 type Moment struct {
 	Event uint64 // sequence number in the trace
 	T     int64  // virtual time, ns
@@ -20,23 +20,23 @@ type Moment struct {
 
 	Code     history.MomentCode
 	Messages string // ids of the messages involved, separated by spaces
-	Position string // position of the delivered message
+	Position string // position (partition and offset) of the delivered message
 	Peer     string // the broker that data is sent to
 	Conn     uint64 // connection number
 	Size     int    // bytes
 	File     uint64 // journal file number
 	Offset   int64  // byte offset in File
 	Token    uint64 // pairs a sync request with its result
-	Group    uint32 // data group
+	Group    uint32 // Raft group that holds the topic
 	Failed   bool
 }
 
-// Involves reports whether the moment involves the message with this id.
+// Involves reports whether the event involves the message with this id.
 func (m Moment) Involves(id string) bool {
 	return strings.Contains(m.Messages, id) && slices.Contains(strings.Fields(m.Messages), id)
 }
 
-// String formats the moment as a debug log line: number, time, process and description.
+// String formats the event as a debug log line: number, time, process and description.
 func (m Moment) String() string {
 	const second = 1_000_000_000
 	return fmt.Sprintf("%d %d.%09d %s %s", m.Event, m.T/second, m.T%second, m.Who, m.What)

@@ -12,7 +12,8 @@ import (
 	"pestle/workload"
 )
 
-// This file converts the events and effects of a run to Moments.
+// This file converts the inputs and outputs of the simulated processes to Moments, the
+// structured events that Options.Observe receives.
 
 func brokerEventMoment(ev *step.Event) Moment {
 	m := Moment{Code: history.MomentBrokerEvent, What: "event " + describeEvent(ev), Messages: messagesIn(ev.Data)}
@@ -101,7 +102,7 @@ func historyMoment(e *history.Event) Moment {
 	return Moment{Code: history.MomentHistoryLine, What: "history " + describeHistoryEvent(*e), Messages: e.ID, Position: e.Pos}
 }
 
-// harnessMoment returns the Moment for a phase or fault event in the harness's history.
+// harnessMoment converts a phase change or fault in the harness's history to a trace event.
 func harnessMoment(e *history.Event) Moment {
 	if e.Ev != history.Fault {
 		return Moment{Code: history.MomentPhase, What: e.What}
@@ -115,7 +116,7 @@ func harnessMoment(e *history.Event) Moment {
 
 // messagesIn returns the ids of the workload's messages in data, separated by spaces.
 func messagesIn(data []byte) string {
-	const mark = "PSTL\x01" // start of a message envelope; see package workload
+	const mark = "PSTL\x01" // magic bytes that start every message body; see package workload
 	var ids []string
 	for {
 		_, rest, found := bytes.Cut(data, []byte(mark))

@@ -8,7 +8,7 @@ import (
 	"pestle/systems/target"
 )
 
-// reconfigure asks the cluster for a change that is part of an operation.
+// reconfigure sends the cluster an operator's request, such as adding or removing a broker.
 func (w *world) reconfigure(now int64, e *run.Effect) {
 	var old, spare *broker
 	if e.Process != "" {
@@ -39,8 +39,8 @@ func (w *world) reconfigure(now int64, e *run.Effect) {
 	w.startTask(now, task)
 }
 
-// resized reports whether a broker that stays in the cluster says that old has left and that
-// spare has joined. Either may be nil.
+// resized reports whether a membership change is complete: some remaining broker says that
+// the broker old has left and that the new broker, spare, has joined. Either may be nil.
 func (w *world) resized(old, spare *broker) bool {
 	for _, b := range w.brokers {
 		if b == old || !b.ready || !b.core.TakesPart() {
@@ -60,7 +60,8 @@ func (w *world) resized(old, spare *broker) bool {
 	return false
 }
 
-// finalized reports whether the running members have all reached the highest feature level.
+// finalized reports whether all running members have switched to the highest feature level
+// (the cluster-wide version of the data formats).
 func (w *world) finalized() bool {
 	running := false
 	for _, b := range w.brokers {

@@ -19,12 +19,12 @@ type Options struct {
 	Sink func(*history.Event) error
 	// Until stops the run early. The zero value runs to the end.
 	Until Limit
-	// Log receives one line of text for every event and effect. If it is nil, the run is
-	// many times faster.
+	// Log receives one line of text for every input and output of a simulated process. If
+	// it is nil, the run is many times faster.
 	Log func(line string)
 
-	// Observe receives the same events as Log, as structured Moments. It slows the run down
-	// as much as Log does.
+	// Observe receives the same events as Log, as structs instead of text. It slows the run
+	// down as much as Log does.
 	Observe func(Moment)
 
 	// Statistics receives each broker's statistics once a second; now is virtual time. It
@@ -37,16 +37,16 @@ type Options struct {
 
 // Limit is a point at which a run stops. A zero field means no limit.
 type Limit struct {
-	Steps uint64 // number of events and effects, counted like Result.Events
+	Steps uint64 // number of traced inputs and outputs, counted like Result.Events
 	Time  int64  // virtual time in ns
 }
 
 // Result holds the output of a run. The verdict comes from the checker and is not included.
 type Result struct {
-	TraceHash   uint64   // hash of every event and effect
-	Checkpoints []uint64 // trace hash after every CheckpointEvery events and effects
-	Events      uint64   // number of events and effects
-	Steps       uint64   // number of those that stepped a broker or client state machine
+	TraceHash   uint64   // hash of every input and output of every simulated process
+	Checkpoints []uint64 // the trace hash so far, sampled every CheckpointEvery events
+	Events      uint64   // number of traced inputs and outputs of the simulated processes
+	Steps       uint64   // number of events that were passed to a broker's or client's state machine
 	Elapsed     int64    // virtual duration of the run, in ns
 
 	Faults    []faults.Entry // record of each fault; nil if the chaos phase never began
@@ -57,7 +57,7 @@ type Result struct {
 	Bites    []Bites     // how often each kind of disk fault took effect
 	Met      network.Met // packets between brokers that faults duplicated or corrupted
 	Points   []Count     // how often each named point in the broker's code was reached
-	WarmedUp bool        // the warm-up phase reached the plan's minimum
+	WarmedUp bool        // the warm-up phase got as many acks as the plan requires
 	Partial  bool        // the run stopped early at Options.Until
 }
 
@@ -79,7 +79,7 @@ type Bites struct {
 	Times int64
 }
 
-// Count is the number of times that a named code point was reached.
+// Count is the number of times that a named point in the broker's code was reached.
 type Count struct {
 	Name  string
 	Times int64

@@ -7,8 +7,8 @@ import (
 	"pestle/faults"
 )
 
-// recordPoints counts the named code points that a broker's core has reached and triggers
-// the faults that wait for them.
+// recordPoints counts the named points in its code (such as "journal-sync") that a broker
+// has just passed, and triggers the faults that wait for them.
 func (w *world) recordPoints(now int64, p *process, points []step.Point) {
 	for _, point := range points {
 		w.points[point]++
@@ -19,8 +19,9 @@ func (w *world) recordPoints(now int64, p *process, points []step.Point) {
 	}
 }
 
-// waitedPoints marks the code points that trigger a fault in list. Only these are reported
-// to the run's state machine, because every step reaches several points.
+// waitedPoints returns which of the named points in the broker's code trigger a fault in
+// list. Only these are reported to the run's state machine, because a broker passes several
+// points for every event.
 func waitedPoints(list []faults.Fault) (waited [step.PointCount]bool) {
 	for point := range waited {
 		name := step.Point(point).String()
@@ -31,8 +32,8 @@ func waitedPoints(list []faults.Fault) (waited [step.PointCount]bool) {
 	return waited
 }
 
-// pointCounts returns the counts of the code points that were reached, in the order of
-// step.Point.
+// pointCounts returns how often each named point in the broker's code was reached, in the
+// order of step.Point. It omits the points that were never reached.
 func (w *world) pointCounts() (list []Count) {
 	for point, times := range w.points {
 		if times > 0 {

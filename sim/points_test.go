@@ -9,7 +9,8 @@ import (
 	"pestle/sim"
 )
 
-// The code points that scenarios can name are exactly those that the broker's core reports.
+// Scenarios can trigger a fault at named points in the broker's code. The names that they
+// accept are exactly those that the broker reports.
 func TestPointsHaveOneTable(t *testing.T) {
 	table := faults.Points()
 	if len(table) != int(step.PointCount) {
@@ -22,8 +23,8 @@ func TestPointsHaveOneTable(t *testing.T) {
 	}
 }
 
-// A fault anchored to a code point starts when the point has been reached the specified
-// number of times.
+// A fault that is triggered by a named point in the broker's code starts when that point
+// has been reached the specified number of times.
 func TestFaultsWaitForPoints(t *testing.T) {
 	testsize.Slow(t)
 	for _, point := range []string{"journal-sync", "ack", "ledger-written", "file-rotated"} {

@@ -18,8 +18,8 @@ const (
 	second      = 1000 * millisecond
 )
 
-// process is a simulated process across all of its incarnations. Each process has its own
-// machine.
+// process is a simulated process, across all of its restarts. Each process runs on its own
+// simulated machine.
 type process struct {
 	*world
 	name   string
@@ -29,7 +29,7 @@ type process struct {
 	node   node
 
 	clock *skew.Clock
-	rng   *random.Stream // PRNG of this incarnation
+	rng   *random.Stream // PRNG of the process; new at each restart
 
 	epoch        uint32 // incremented at each start and exit; events of earlier epochs are dropped
 	incarnations int    // number of times the process has started
@@ -47,46 +47,47 @@ type process struct {
 
 	slow       int64  // CPU slowdown factor; 0 means that computing takes no virtual time
 	freeAt     int64  // virtual time at which the slowed CPU finishes the inbox
-	slowdownID uint64 // number of CPU slowdowns that have ended; identifies stale evCPUDone events
+	slowdownID uint64 // number of CPU slowdowns that have ended; used to ignore events left over from them
 
 	timerFor int64  // virtual time of the pending timer, or never
 	timer    uint64 // ID of the latest timer; earlier timers are ignored
 }
 
-// input is anything delivered to a process: one of its own events, a network notice, or a
-// message from another broker.
+// input is anything delivered to a process: an event that it scheduled itself, a network
+// event, or a message from another broker.
 type input struct {
 	event       schedule.Event
 	notice      network.Notice // set if event.Kind is evNotice
 	peerMessage []byte         // set if event.Kind is evPeerMessage
 }
 
-// node is the code that runs in a process: a broker, a client or the tenants.
+// node is the code that runs in a simulated process: a broker, a client, or the simulated
+// background users.
 type node interface {
 	boot(now int64)              // called when the process starts
 	handle(now int64, in *input) // called for each input
 	terminate(now int64)         // called to request a graceful shutdown
 	gone(now int64, power bool)  // called after the process exits or its machine loses power
-	due() (at int64, ok bool)    // returns the virtual time at which the node wants an evTimer
+	due() (at int64, ok bool)    // returns the virtual time at which the node next wants to be woken
 }
 
-// Kinds of process events. A is the event's argument.
+// Kinds of process events. A stands for the argument field of schedule.Event.
 const (
-	evNotice      uint8 = iota // a network notice; delivered directly, never queued
-	evPeerMessage              // a datagram from another broker; delivered directly, never queued
+	evNotice      uint8 = iota // an event on a connection; delivered directly, not through the event queue
+	evPeerMessage              // a datagram from another broker; delivered directly, not through the event queue
 	evBoot
 	evTimer     // timer number A fires
 	evTerminate // a graceful shutdown is requested
 	evAbort     // a broker's graceful shutdown has timed out
 	evBatch     // a broker processes the events that arrived while it was busy
-	evDisk      // a broker's disk change completes
-	evRead      // a broker's disk read in slot A completes
+	evDisk      // a broker's write, sync or file operation completes
+	evRead      // the disk read at index A of broker.reads completes
 	evWrite     // a broker passes the output of connection A to the kernel
 	evHangUp    // a broker stops waiting for connection A to flush and closes it
 	evRequest   // harness request number A arrives
-	evEffect    // a client executes its next effect
+	evEffect    // a client performs its next action, such as a file write or a send
 	evSilence   // a producer must start no new publishes until time A
-	evDrain     // a producer must drain
+	evDrain     // a producer must send its last message and stop publishing
 	evCPUDone   // the slowed CPU finishes the oldest input in the inbox; A identifies the slowdown
 )
 
@@ -209,8 +210,9 @@ func (p *process) resume(now int64) {
 	}
 }
 
-// setTimer makes sure that the process wakes up by its node's next deadline. If an earlier
-// timer is pending, no new one is set, because waking early is harmless.
+// setTimer makes sure that the process wakes up by the next deadline of the code that it
+// runs. If an earlier timer is pending, no new one is set, because waking early is
+// harmless.
 func (p *process) setTimer(now int64) {
 	at, ok := p.node.due()
 	if !ok || at >= p.timerFor {

@@ -7,8 +7,8 @@ import (
 	"pestle/scenarios"
 )
 
-// recorder stores the history streams of a run and passes their events to the sink in
-// merged order.
+// recorder stores each process's history of a run, and passes the events of all processes
+// to Options.Sink, merged in time order.
 type recorder struct {
 	merger  *history.Merger
 	sink    func(*history.Event) error

@@ -43,9 +43,9 @@ func frames() string {
 }
 
 // Bisect runs two plans and returns the first event at which they differ. Pass the same
-// plan twice to find nondeterminism, or a plan before and after a change. The checkpoint
-// hashes locate the interval with the first difference, and only that interval is formatted
-// as text.
+// plan twice to find nondeterminism, or a plan before and after a change. It compares
+// periodic hashes of the two traces to find the first interval that differs, and formats
+// only that interval as text.
 func Bisect(a, b Options) (Divergence, error) {
 	var source raftRandom
 	done, err := chance.Lend(&source)

@@ -3,11 +3,11 @@ package sim
 import "pestle/history"
 
 // Story builds the timeline of one message: its path through client, network, journal and
-// delivery, along with process starts, exits and faults. Call Observe with every Moment
-// from Options.Observe.
+// delivery, along with process starts, exits and faults. Call its Observe method with every
+// event from Options.Observe.
 type Story struct {
 	id       string
-	position string                 // the message's position; known once it is delivered
+	position string                 // the message's partition and offset; known once it is delivered
 	writing  map[string]pendingSync // keyed by each process that has written the message but not synced it
 	sent     map[transfer]uint64    // number of the event that started each transfer
 	Moments  []Moment
@@ -19,8 +19,8 @@ type pendingSync struct {
 	token     uint64
 }
 
-// transfer identifies sent data when it arrives. The zero value is a producer's
-// publish, whose connection is not known when it is sent.
+// transfer is the key that matches arriving data with the event that sent it. The zero
+// value stands for a producer's publish, whose connection is not known when it is sent.
 type transfer struct {
 	conn uint64
 

@@ -8,8 +8,8 @@ import (
 	"pestle/sim/disk"
 )
 
-// storyRow is a test case: a moment, whether it belongs in the timeline, and the number of
-// the event that sent its data.
+// storyRow is a test case: a simulator event, whether it belongs in the message's timeline,
+// and the number of the event that sent its data.
 type storyRow struct {
 	moment  Moment
 	belongs bool
@@ -18,8 +18,8 @@ type storyRow struct {
 
 const followed = "producer-1-4"
 
-// checkStory feeds the rows to a Story, numbering the moments from 1. The moments have no
-// description, because a Story must not depend on it.
+// checkStory feeds the rows' events to a Story (the timeline of one message), numbering
+// them from 1. The events have no text description, because a Story must not depend on it.
 func checkStory(t *testing.T, rows []storyRow) {
 	t.Helper()
 	story := NewStory(followed)
@@ -33,8 +33,8 @@ func checkStory(t *testing.T, rows []storyRow) {
 	}
 }
 
-// The timeline follows each broker's disk until that broker's sync, and links data from a
-// peer to the event that sent it.
+// A message's timeline includes each broker's disk events until that broker has synced the
+// message. It also links data from a peer to the event that sent it.
 func TestStoryInACluster(t *testing.T) {
 	checkStory(t, []storyRow{
 		{Moment{Who: "broker-1", Code: history.MomentPeerSent, Peer: "broker-2", Size: 300, Messages: followed}, true, 0},

@@ -12,9 +12,10 @@ import (
 	"pestle/sim/tenant"
 )
 
-// firstCooldown is how long a tenant ignores a named point in the broker's code
-// (step.Point) after first reacting to it, in ns. The cooldown doubles each time, so
-// tenants always react to rare points and only a few times to frequent ones.
+// Simulated background users act at once when a broker passes a named point in its code
+// (step.Point). firstCooldown is how long, in ns, a user then ignores that point. The
+// cooldown doubles each time, so users always react to rare points and only a few times to
+// frequent ones.
 const firstCooldown = 50 * millisecond
 
 // tenants is the one process that runs all tenants, the simulated users who share the
@@ -24,18 +25,19 @@ type tenants struct {
 	*process
 	all       []*scheduledTenant
 	idle      bool
-	idleSince int64 // when the tenants last became idle
+	idleSince int64 // when the background users last became idle
 }
 
-// scheduledTenant is a tenant together with the schedule of its actions.
+// scheduledTenant is a simulated background user together with the schedule of its actions.
 type scheduledTenant struct {
 	*tenant.Tenant
-	next        int64                  // virtual time of the tenant's next action
-	ignoreUntil [step.PointCount]int64 // time until which the tenant ignores each code point
-	cooldown    [step.PointCount]int64 // length of the next cooldown for each code point
+	next        int64                  // virtual time of this user's next action
+	ignoreUntil [step.PointCount]int64 // per named point in the broker's code, the time until which it triggers no action
+	cooldown    [step.PointCount]int64 // per named point in the broker's code, how long it is ignored after its next trigger
 }
 
-// addTenants adds the plan's tenants. They stay idle until the chaos phase.
+// addTenants adds the plan's simulated background users. They stay idle until the chaos
+// phase.
 func (w *world) addTenants() {
 	t := &tenants{idle: true}
 	w.tenants = t
@@ -57,16 +59,16 @@ func (w *world) addTenants() {
 	}
 }
 
-// isHost reports whether h is the host of the tenants' process.
+// isHost reports whether h is the network host on which the simulated background users run.
 func (t *tenants) isHost(h network.Host) bool { return t.process != nil && t.host == h }
 
-// ownsTopic reports whether a topic belongs, or belonged, to a tenant.
+// ownsTopic reports whether a topic belongs, or belonged, to a simulated background user.
 func (t *tenants) ownsTopic(topic string) bool {
 	return slices.ContainsFunc(t.all, func(r *scheduledTenant) bool { return r.Had(topic) })
 }
 
-// enterPhase activates the tenants in phases in which faults may be active, and makes them
-// idle in the others.
+// enterPhase activates the simulated background users in the phases of the run in which
+// faults may be active, and makes them idle in the others.
 func (t *tenants) enterPhase(now int64, what string) {
 	if t.process == nil {
 		return
@@ -91,11 +93,12 @@ func (t *tenants) enterPhase(now int64, what string) {
 }
 
 // settled reports whether the brokers have had time to process every request that the
-// tenants made before they became idle. The drain phase does not wait for those requests.
+// simulated background users made before they became idle. The run's drain phase does not
+// wait for those requests.
 func (t *tenants) settled(now int64) bool { return now >= t.idleSince+t.plan.Phases.Recovery }
 
-// reactToPoint is called when a broker reaches a code point. Every tenant that is not
-// ignoring the point acts immediately.
+// reactToPoint is called when a broker passes a named point in its code. Each simulated
+// background user then acts immediately, unless it has recently reacted to the same point.
 func (t *tenants) reactToPoint(now int64, point step.Point) {
 	for _, r := range t.all {
 		if !t.idle && now >= r.ignoreUntil[point] {
@@ -166,8 +169,8 @@ func (t *tenants) Call(broker string, r step.Request) {
 	t.sendRequest(t.now(), t.world.process(broker), r)
 }
 
-// brokerClosedConn notifies the tenants that a broker is closing a connection, if it is one
-// of theirs.
+// brokerClosedConn notifies the simulated background users that a broker is closing a
+// connection, if it is one of theirs.
 func (t *tenants) brokerClosedConn(b *broker, id network.ConnID, l *link) {
 	caused := b.stopping || !b.core.TakesPart() || slices.Contains(b.fx.Points, step.PointConsumerSentAway)
 	for _, r := range t.all {
@@ -177,14 +180,15 @@ func (t *tenants) brokerClosedConn(b *broker, id network.ConnID, l *link) {
 	}
 }
 
-// brokerExited notifies the tenants that a broker has exited.
+// brokerExited notifies the simulated background users that a broker has exited.
 func (t *tenants) brokerExited(broker string) {
 	for _, r := range t.all {
 		r.Doubt(broker)
 	}
 }
 
-// observeTopics passes the topics in a broker's statistics to the tenants.
+// observeTopics shows the simulated background users which topics a broker lists, so that
+// they can delete their leftover topics.
 func (t *tenants) observeTopics(broker string, s *step.Stats) {
 	for _, r := range t.all {
 		for i := 0; i < len(s.Topics) && !t.idle; i++ {
@@ -213,8 +217,9 @@ func (t *tenants) checkStored(now int64, r *scheduledTenant) {
 	}
 }
 
-// checkChannels checks the tenants' stored messages and remaining channels, provided that
-// the tenants have settled and no fault is active.
+// checkChannels checks that the simulated background users' acknowledged messages are
+// stored and that their abandoned ephemeral channels are gone. It does nothing while a
+// fault is active or their requests may still be in progress.
 func (t *tenants) checkChannels(now int64) {
 	b := t.upToDateBroker()
 	if b == nil || len(t.active) > 0 || !t.settled(now) {

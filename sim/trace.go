@@ -7,8 +7,8 @@ import (
 	"pestle/history/random"
 )
 
-// CheckpointEvery is the number of events and effects between two checkpoints of the trace
-// hash.
+// CheckpointEvery is the number of traced events between two checkpoints, which are saved
+// values of the run's rolling hash.
 const CheckpointEvery = 4096
 
 // trace is the rolling hash of a run. If two runs differ in the content, time or order of
@@ -48,7 +48,8 @@ func (t *trace) text(s string) {
 	t.words(h)
 }
 
-// end marks the end of one event or effect and takes a checkpoint if one is due.
+// end marks the end of one traced event, and saves the current hash every CheckpointEvery
+// events.
 func (t *trace) end() {
 	t.events++
 	if t.events%CheckpointEvery == 0 {

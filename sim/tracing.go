@@ -100,7 +100,7 @@ func (w *world) traceEffect(now int64, p *process, e *step.Effect) {
 
 func (w *world) traceNotice(now int64, p *process, n *network.Notice) {
 	w.trace.words(traceNetwork|uint64(p.host)<<8|uint64(n.Kind)<<40, uint64(now), uint64(n.Conn), uint64(len(n.Data))<<32|uint64(n.N))
-	if p.stream != 0 && len(n.Data) > 0 { // data that a broker receives is hashed with the core's event instead
+	if p.stream != 0 && len(n.Data) > 0 { // data that a broker receives is hashed later, as input to its state machine
 		w.trace.bytes(n.Data)
 	}
 	w.trace.end()

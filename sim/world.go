@@ -58,7 +58,7 @@ type world struct {
 
 	host
 	watch   *watch
-	points  [step.PointCount]int64 // number of times each named code point was reached
+	points  [step.PointCount]int64 // number of times each named point in the broker's code was reached
 	failed  error                  // first harness error
 	stopped bool                   // the run reached Options.Until
 }
@@ -158,9 +158,8 @@ func (w *world) process(name string) *process {
 
 // networkProfile returns the fault-free behaviour of this run's network. Unless the plan
 // specifies it, it models a single data centre and varies slightly between runs. Round
-// trips stay below about 2 ms, because a channel consumed one message at a time must keep
-// up with the several hundred messages per second that scenarios without network settings
-// publish.
+// trips stay below about 2 ms. Otherwise a consumer that takes one message at a time could
+// not keep up with the several hundred messages per second that scenarios publish.
 func (w *world) networkProfile() network.Profile {
 	r := random.New(w.seed, "network")
 	p := network.Profile{
@@ -215,8 +214,8 @@ func (w *world) over() bool {
 	return w.stopped || w.failed != nil || w.runMachine.Over() || w.watch.violation != nil
 }
 
-// run processes events until the virtual time until, or until done returns true. It calls
-// done after each event and reports whether done returned true.
+// run processes events until the virtual time reaches the given limit or the function done,
+// which is called after each event, returns true. It reports whether done returned true.
 func (w *world) run(until int64, done func() bool) bool {
 	limit := min(until, w.until.Time)
 	for !w.over() {
@@ -257,7 +256,7 @@ func (w *world) dispatch(ev schedule.Event) {
 	}
 }
 
-// notify delivers network notices to their processes.
+// notify delivers network events, such as arriving data, to their processes.
 func (w *world) notify(now int64, notices []network.Notice) {
 	for i := range notices {
 		p := w.processes[notices[i].Host]

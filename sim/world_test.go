@@ -127,9 +127,10 @@ func matches(pattern, text string) bool {
 	return text == "" || strings.HasSuffix(pattern, "*")
 }
 
-// A kill can happen between any two steps of a client. A kill triggered by an attempt's
-// history event comes before the send. Occasionally a kill falls between the state line and
-// the history event, and the next incarnation then writes the missing event.
+// A kill can happen between any two steps of a client. If the history event of a publish
+// attempt triggers the kill, the message is never sent. Occasionally a kill falls between
+// the write to the state file and the write to the history, and the restarted client then
+// writes the missing history event.
 func TestKillSeparatesSteps(t *testing.T) {
 	testsize.Slow(t)
 	unsent, replayed, kills := 0, 0, 0
@@ -237,8 +238,9 @@ func TestMemoryIsCaught(t *testing.T) {
 	}
 }
 
-// A disk that lies about syncs loses messages if a power loss leaves a journal that looks
-// intact. Otherwise the broker refuses to start, which is not a harness error.
+// A disk that only pretends to sync causes message loss if a power loss leaves a journal
+// that looks intact. If the journal looks damaged, the broker refuses to start, which is
+// not a harness error.
 func TestLyingDiskIsCaught(t *testing.T) {
 	testsize.Slow(t)
 	caught, refused := 0, 0

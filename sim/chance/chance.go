@@ -4,7 +4,7 @@
 // The Raft library draws its election timeouts from the global crypto/rand.Reader and
 // offers no alternative. A run therefore replaces that reader for its duration, and runs in
 // one process never overlap. This is the only part of the simulator that touches global
-// state; the rest is pure (ring 0).
+// state.
 //
 //	done, err := chance.Lend(reader)
 //	if err != nil {

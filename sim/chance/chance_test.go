@@ -63,7 +63,7 @@ func TestLibraryDraws(t *testing.T) {
 			t.Errorf("with %d drawn: %d ticks, %v", drawn, got, err)
 		}
 	}
-	// The result is the same if the reader returns one byte at a time.
+	// The election timeout is the same if the random source returns one byte per Read.
 	rand.Reader = iotest.OneByteReader(constantReader(3))
 	if got, err := ticksToCampaign(); err != nil || got != electionTick+3 {
 		t.Errorf("byte by byte: %d ticks, %v", got, err)

@@ -34,7 +34,7 @@ func (d *Disk) Crash(how Crash) Loss {
 	return d.losePower(lot.Draw(d.crash, len(d.pending)))
 }
 
-// interrupt leaves the change in progress half done.
+// interrupt leaves the disk operation in progress half done, as a crash would.
 func (d *Disk) interrupt() {
 	c := &d.inProgress
 	switch {
@@ -87,8 +87,8 @@ func (d *Disk) cutWrite(n int64) {
 	d.put(c.file, c.off, p)
 }
 
-// losePower makes durable the pending data that the power-loss outcome l keeps, and
-// discards the rest.
+// losePower decides, with the random choices in l, which unsynced data survives a power
+// loss. It makes that data durable and discards the rest.
 func (d *Disk) losePower(l lot.Lot) Loss {
 	var loss Loss
 	for i := range d.pending {
@@ -118,8 +118,8 @@ func (d *Disk) losePower(l lot.Lot) Loss {
 	return loss
 }
 
-// persistPart makes durable the sectors of pending write i that the power-loss outcome l
-// keeps. It returns the number of sectors kept and the number filled with garbage.
+// persistPart makes durable those sectors of unsynced write i that survive the power loss,
+// as chosen by l. It returns the number of sectors kept and the number filled with garbage.
 func (d *Disk) persistPart(l lot.Lot, i int) (kept int, garbage int64) {
 	o := &d.pending[i]
 	f := o.file

@@ -13,9 +13,9 @@ import (
 	"pestle/internal/testsize"
 )
 
-// steps are the operations from which the test sequences are built. Creating or removing a
-// file on a lying disk leaves its directory entry pending, as a kill during the operation
-// does.
+// steps are the operations from which the test sequences are built. Some create or remove a
+// file while the disk ignores syncs. That leaves the directory entry unsynced, as a kill
+// during the operation would.
 var steps = []struct {
 	transcript string
 	on         func(*naive)
@@ -156,7 +156,7 @@ func TestPowerLossAfterMany(t *testing.T) {
 func TestPowerLossReachesEverything(t *testing.T) {
 	tests := []struct {
 		name, transcript    string
-		prefix, paged, torn int // number of distinct states under each policy
+		prefix, paged, torn int // number of distinct disk states under each power-loss model
 	}{
 		{"three pages", "write 1 0 a\nwrite 1 4096 b\nwrite 1 8192 c", 4, 2 * 2 * 3, 2 * 2 * 3}, // the last write also changes the file size
 		{"two sectors of a page", "write 1 0 a\nwrite 1 512 b", 3, 3, 4},

@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// damaged is a sector whose content on the medium differs from the durable image.
+// damaged is a sector that a fault has corrupted: it no longer holds the data that was
+// synced to it.
 type damaged struct {
 	sector int64
 	kind   Kind // the fault that last damaged the sector; healing that fault restores it
@@ -112,8 +113,8 @@ func (d *Disk) flipBit() {
 	})
 }
 
-// missed is the wrong data that the medium will hold at an offset after a lost or
-// misdirected write.
+// missed is the wrong data that the disk will hold at an offset after a lost or misdirected
+// write.
 type missed struct {
 	off  int64
 	data []byte // whole sectors

@@ -124,7 +124,7 @@ func New(stream *random.Stream, options Options) *Disk {
 	}
 }
 
-// changeKind is the type of the change in progress.
+// changeKind is the type of the disk operation in progress.
 type changeKind uint8
 
 const (
@@ -139,17 +139,17 @@ const (
 // change is the operation in progress, which Complete ends.
 type change struct {
 	kind       changeKind
-	notDurable bool  // the operation failed or the disk lied, so nothing becomes durable
+	notDurable bool  // the operation failed or the disk only pretended to sync, so nothing becomes durable
 	drop       bool  // a sync failed: its dirty data is marked clean without being stored
 	file       *file // the file being created, recycled, written or synced
 	name       uint64
-	to         uint64 // recycling: the new name
-	head       []byte // recycling: the file's new header
-	was        *file  // creating, removing: the file that had the name before
-	off        int64  // writing: byte offset
-	n          int64  // writing: length in bytes
-	size       int64  // writing: file size before the write
-	oldSectors []byte // writing: previous content of the affected sectors; the buffer is reused
+	to         uint64 // for Recycle: the file's new name
+	head       []byte // for Recycle: the file's new header
+	was        *file  // for Create and Remove: the file that had the name before
+	off        int64  // for Write: byte offset
+	n          int64  // for Write: length in bytes
+	size       int64  // for Write: file size before the write
+	oldSectors []byte // for Write: previous content of the affected sectors; the buffer is reused
 }
 
 func (d *Disk) begin(kind changeKind, name uint64) {
@@ -159,7 +159,8 @@ func (d *Disk) begin(kind changeKind, name uint64) {
 	d.inProgress = change{kind: kind, name: name, oldSectors: d.inProgress.oldSectors[:0]}
 }
 
-// Complete ends the change in progress. It panics if there is none.
+// Complete ends the Create, Recycle, Write, Sync or Remove that is in progress. It panics
+// if there is none.
 func (d *Disk) Complete() {
 	c := &d.inProgress
 	switch c.kind {
@@ -223,9 +224,10 @@ func (d *Disk) Remove(name uint64) Outcome {
 	return Outcome{Latency: took}
 }
 
-// Recycle reuses a fully durable file: it writes head at the start of the file and renames
-// it, syncing the file and the directory between the steps and afterwards. It fails if from
-// does not exist or to already exists. The disk takes ownership of head.
+// Recycle reuses a fully durable file under a new name. It writes the header head at the
+// start of the file and renames the file, syncing file and directory after each step. It
+// fails if the old name does not exist or the new name already exists. The disk takes
+// ownership of head.
 func (d *Disk) Recycle(from, to uint64, head []byte) Outcome {
 	if d.faultHits(Stuck) {
 		return Outcome{Stuck: true}

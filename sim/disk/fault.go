@@ -54,7 +54,7 @@ func (k Kind) String() string {
 type Fault struct {
 	Kind     Kind
 	Permille int64 // share of eligible operations affected, 1 to 1000; 0 means all
-	Times    int64 // number of hits after which the fault ends; 0 means until healed (once for BitRot)
+	Times    int64 // the fault ends after affecting this many operations; 0 means until healed (once for BitRot)
 	Factor   int64 // latency multiplier for Slow, 2 to 10,000; 0 for other kinds
 
 	// Felt, if not nil, is called when the fault first takes effect.
@@ -89,9 +89,9 @@ func (d *Disk) Inject(f Fault) {
 	}
 }
 
-// Heal ends a fault. Data that the fault only hid (flipped bits, misdirected and lost
-// writes) is restored unless it has been overwritten since. Data lost to a failed or lying
-// sync stays lost.
+// Heal ends a fault. Data damaged by flipped bits, misdirected writes or lost writes is
+// restored, unless it has been overwritten since. Data that a failed or ignored sync did
+// not store stays lost.
 func (d *Disk) Heal(kind Kind) {
 	d.faults[kind].on = false
 	d.eachFile(func(f *file) {

@@ -11,9 +11,9 @@ type file struct {
 	durable     image // content on the medium, ignoring damage
 	durableSize int64
 
-	dropped []extent // sectors dropped by a failed sync: the images differ, but no write is pending
+	dropped []extent // sectors whose unsynced data a failed sync dropped: still readable, but never written back
 
-	damage []damaged // sectors in which the medium differs from durable, in ascending order
+	damage []damaged // sectors that a fault has corrupted, in ascending order
 }
 
 // extent is a range of consecutive sectors.

@@ -66,10 +66,10 @@ func (d *Disk) draw(s Span) int64 {
 	return took
 }
 
-// exponential returns a roughly exponential value between 0 and 43 times mean, using only
-// integer arithmetic. It takes the negative base-2 logarithm of a uniform number,
-// interpolated linearly between powers of two. That averages 3/2, which the final division
-// cancels.
+// exponential returns a roughly exponential random value between 0 and 43 times mean, using
+// only integer arithmetic. It approximates -log2 of a uniform number by interpolating
+// linearly between powers of two. That approximation averages 3/2, so the result is divided
+// by 3/2.
 func exponential(s *random.Stream, mean int64) int64 {
 	const one = 1 << 10
 	u := s.Uint64()

@@ -8,9 +8,9 @@ import (
 	"pestle/faults/disk/lot"
 )
 
-// naive is a simple reference model of the power-loss rules in the package comment. For
-// each part of the disk it keeps every state since the part was last durable, with the
-// number of the operation that produced the state.
+// naive is a simple reference model of what may survive a power loss. For each directory
+// entry, file size and sector, it keeps every value since the last sync, with the number of
+// the operation that wrote the value.
 type naive struct {
 	operations int
 	names      map[uint64]*parts[*naiveFile]
@@ -22,8 +22,8 @@ type naiveFile struct {
 	sectors map[int]*parts[string]
 }
 
-// parts is the history of one part of a disk: its durable state, then its state after each
-// later operation.
+// parts is the history of one directory entry, file size or sector: its durable value, then
+// its value after each later operation.
 type parts[T any] struct {
 	durable T
 	later   []state[T]
@@ -34,7 +34,7 @@ type state[T any] struct {
 	is        T
 }
 
-// at returns the part's state after the operations numbered below cut.
+// at returns the value as it was just before operation number cut.
 func (p *parts[T]) at(cut int) T {
 	is := p.durable
 	for _, s := range p.later {
@@ -105,8 +105,8 @@ func (m *naive) sync(n uint64, fails bool) {
 	}
 }
 
-// whyImpossible explains why a power loss under the policy how cannot have left d in its
-// current state. It returns "" if the state is allowed.
+// whyImpossible explains why a power loss, under the given model of which writes survive,
+// cannot have left d in its current state. It returns "" if the state is allowed.
 func (m *naive) whyImpossible(d *Disk, how lot.Policy) string {
 	if how != lot.Prefix {
 		return m.whyImpossibleBetween(d, how, 0, m.operations)
@@ -120,8 +120,9 @@ func (m *naive) whyImpossible(d *Disk, how lot.Policy) string {
 	return why + " (and more with other numbers of operations kept)"
 }
 
-// whyImpossibleBetween is like whyImpossible, but lets each part keep the operations up to any cut
-// between first and last.
+// whyImpossibleBetween is like whyImpossible, but each directory entry, file size and
+// sector may independently have the value that it had at any operation number from first to
+// last.
 func (m *naive) whyImpossibleBetween(d *Disk, how lot.Policy, first, last int) string {
 	for n := range uint64(4) {
 		content, there := d.Content(n)

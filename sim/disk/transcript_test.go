@@ -169,7 +169,8 @@ func number(t *testing.T, word string) int64 {
 	return n
 }
 
-// long expands the run-length notation of a transcript's TEXT; short is its inverse.
+// long expands the run-length notation of the test scripts, in which "x*600" means 600
+// times x. The function short is its inverse.
 func long(t *testing.T, text string) string {
 	var out strings.Builder
 	for part := range strings.SplitSeq(text, "+") {

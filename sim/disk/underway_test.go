@@ -37,7 +37,7 @@ func TestCrashDuringOperation(t *testing.T) {
 		{
 			"write within a page", "write 1 0 new &",
 			[]string{"1[old]", "1[new]"},
-			[]string{"1[old]", "1[new]"}, // not counting garbage
+			[]string{"1[old]", "1[new]"}, // states with garbage sectors are not listed
 		},
 		{
 			"write over pages", "write 1 4090 n*4200 &",
@@ -47,7 +47,7 @@ func TestCrashDuringOperation(t *testing.T) {
 				"1[old+.*4087+n*4102]",
 				"1[old+.*4087+n*4200]",
 			},
-			nil, // see TestPowerLoss
+			nil, // the states after a power loss are covered by TestPowerLoss
 		},
 		{
 			"sync", "sync 1 &",
@@ -131,7 +131,8 @@ func TestFileSizeAfterCrashDuringOperation(t *testing.T) {
 				continue
 			}
 			seen[size] = true
-			// Another create makes the entry durable, and then a write is lost.
+			// Creating another file syncs the directory, which makes file 1's name durable.
+			// Then a power loss discards a write that would have extended file 1.
 			play(t, d, "create 9 1\nwrite 1 9000 x\npower 0")
 			if again, _ := d.Size(1); again != min(size, test.durable) {
 				t.Errorf("%s, seed %d: %d bytes, and %d after a write was lost", test.name, seed, size, again)
@@ -149,7 +150,7 @@ func TestFileSizeAfterCrashDuringOperation(t *testing.T) {
 	}
 }
 
-// trimmed is like content, but omits the trailing zeros of file 1.
+// trimmed returns the disk's files as a string, without the trailing zeros of file 1.
 func trimmed(d *Disk) string {
 	text := content(d)
 	for _, name := range d.Files() {

@@ -30,9 +30,9 @@ type walk struct {
 	entries  int
 }
 
-// place identifies the target of a pointer, slice or map. A target reached twice counts
-// once, but is counted again as part of a value that contains it. This makes the total
-// independent of traversal order.
+// place identifies the memory that a pointer, slice or map refers to, so that memory
+// reached twice is counted once. Memory that also lies inside a larger value is counted
+// again with that value, which keeps the total independent of the traversal order.
 type place struct {
 	at   uintptr
 	len  int

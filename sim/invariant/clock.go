@@ -3,16 +3,18 @@ package invariant
 // clock tracks a broker's log time in one Raft group. Log time is the replicated clock that
 // schedules deferred messages; it follows the timestamps of the log entries.
 type clock struct {
-	startIndex     uint64 // last log index at startup; up to that index the broker keeps time by itself
-	followsEntries bool   // the broker is a follower past startIndex, so new entries set its log time
+	startIndex     uint64 // last log index at startup; until it has applied that entry, the broker keeps time by itself
+	followsEntries bool   // the broker is a follower past startIndex, so entry timestamps set its replicated clock
 	stamp          int64  // timestamp of the last applied entry
 }
 
-// maxClockLag is how far an entry's timestamp may be behind that of an earlier entry, in
-// ns. Consumers' FINs are written some time after they were collected.
+// maxClockLag is how much older an entry's timestamp may be than that of an earlier entry,
+// in ns. Timestamps can go back because consumers' FINs are written to the log some time
+// after they were collected.
 const maxClockLag = 1_000_000_000
 
-// update records a broker's new view v, given its previous view.
+// update notes whether entry timestamps now drive the broker's replicated clock, given its
+// previous and its new Raft state.
 func (k *clock) update(alive bool, before, v View) {
 	if !alive {
 		*k = clock{startIndex: v.Last}
@@ -20,8 +22,9 @@ func (k *clock) update(alive bool, before, v View) {
 	k.followsEntries = alive && before.Applied >= k.startIndex && !before.Leads && !v.Leads
 }
 
-// Time checks a broker's log time in a group against stamp, the latest timestamp among its
-// applied entries. Call it after Show, for the same event.
+// Time checks a broker's replicated clock, which schedules deferred messages, against
+// stamp, the latest timestamp among the entries that it has applied in the group. Call it
+// after Show, for the same event.
 func (w *Watch) Time(node uint64, number uint32, clock, stamp int64) *Breach {
 	k, who := &w.group(number).broker(node).clock, place{node: node, group: number}
 	advanced := k.followsEntries && stamp > k.stamp

@@ -98,7 +98,7 @@ type View struct {
 	Held     uint64 // for a leader, the last index it had when elected or has written since; may exceed Last
 	Chain    uint64 // running hash of all applied entries
 	Vote     uint64 // broker voted for in Term; 0 if none
-	GaveTerm uint64 // term of the last vote granted to another broker in this incarnation; 0 if none
+	GaveTerm uint64 // term of the last vote granted to another broker since the last restart; 0 if none
 	Gave     uint64 // broker that received the vote in GaveTerm
 }
 
@@ -121,7 +121,7 @@ type group struct {
 	term    uint64            // highest term on any broker
 	stable  stableLeader
 	voters  []uint64    // most recent set of voters reported
-	votedAt uint64      // applied index of the broker that reported voters; 0 if none has
+	votedAt uint64      // applied index at which the field voters was reported; 0 if it never was
 	sizes   []groupSize // the sizes that the group has had, oldest first
 	brokers []broker    // indexed by node ID - 1
 }
@@ -131,7 +131,7 @@ type state struct{ node, sum uint64 }
 
 // broker holds the latest observations of one broker in one group.
 type broker struct {
-	alive   bool // the broker has reported a view in its current incarnation
+	alive   bool // the broker has reported its Raft state since its last restart
 	last    View
 	durable View // state known to be durable when the broker last exited
 	clock   clock
@@ -142,7 +142,7 @@ type broker struct {
 type place struct {
 	node  uint64
 	group uint32
-	disk  bool // the view was recovered from the broker's durable data
+	disk  bool // the Raft state was recovered from the broker's durable data
 }
 
 func (p place) String() string {
@@ -192,8 +192,8 @@ func (w *Watch) Forget(node uint64) {
 // Applied returns the highest index that any broker has applied in a group.
 func (w *Watch) Applied(number uint32) uint64 { return w.group(number).applied }
 
-// Show records a broker's current view of a group. It returns the violation that the view
-// reveals, or nil.
+// Show records a broker's current Raft state in a group. It returns the invariant violation
+// that this state reveals, or nil.
 func (w *Watch) Show(node uint64, number uint32, v View) *Breach {
 	g := w.group(number)
 	b := g.broker(node)
@@ -233,9 +233,9 @@ func (w *Watch) Show(node uint64, number uint32, v View) *Breach {
 	return g.checkApplied(who, v)
 }
 
-// checkCommit checks that the first broker to commit an entry is the leader of that entry's
-// term. A later leader must not commit it by counting replicas, because the next leader
-// could still lack it; it commits older entries through an entry of its own term.
+// checkCommit checks Raft's commit rule: the first broker to advance the commit index to an
+// entry must be the leader of that entry's term. A later leader may commit older entries
+// only by committing an entry of its own term.
 func (g *group) checkCommit(who place, v View) *Breach {
 	if v.Commit <= g.commit {
 		return nil
@@ -250,8 +250,8 @@ func (g *group) checkCommit(who place, v View) *Breach {
 // checkRestart checks that a restarted broker has the entries that were durable on its
 // disk.
 func (b *broker) checkRestart(who place, v View) *Breach {
-	// Entries may have been replaced by those of a later term: an unsynced truncation can
-	// also survive a power loss.
+	// The log may be shorter if the broker has seen a later term: that term's leader may
+	// have truncated it, and even an unsynced truncation can survive a power loss.
 	truncatable := v.Term > b.durable.LastTerm
 	if v.Last < b.durable.Last && !truncatable || v.Applied < b.durable.Applied {
 		return violation(Restart, "%s: restarted with last index %d and applied index %d, but last index %d and applied index %d were durable when it exited",
@@ -323,8 +323,8 @@ func (w *Watch) Durable(node uint64, number uint32, v View) *Breach {
 	return w.group(number).checkApplied(who, v)
 }
 
-// Could checks the state that a broker would recover after a different outcome of the same
-// power loss.
+// Could checks a hypothetical restart: v is the Raft state that the broker would have
+// recovered if a power loss had kept a different part of its unsynced data.
 func (w *Watch) Could(node uint64, number uint32, v View) *Breach {
 	if found := w.group(number).broker(node).checkRestart(place{node: node, group: number, disk: true}, v); found != nil {
 		return found

@@ -3,8 +3,8 @@ package invariant
 import "slices"
 
 const (
-	// steadyAfter is how long a leader must be connected to a majority before no broker may
-	// start an election, in ns. It exceeds the longest election timeout.
+	// steadyAfter is a duration in ns. Once a leader has been connected to a majority for
+	// this long, any new election is a violation. It exceeds the longest election timeout.
 	steadyAfter = 1_200_000_000
 	// transferGrace is how long a leadership transfer message may be in transit, in ns.
 	transferGrace = 5_000_000_000
@@ -25,14 +25,14 @@ func (w *Watch) Reigns(number uint32, node uint64) {
 	}
 }
 
-// stuckAfter is how long a lagging follower may make no progress, in ns. It exceeds the
-// time for the leader to repeat that a snapshot is needed and for the follower to ask each
-// peer.
+// stuckAfter is how long a lagging follower may make no progress, in ns. It leaves time for
+// a snapshot transfer to start: the leader repeats its notice that a snapshot is needed,
+// and the follower asks each peer for one.
 const stuckAfter = 5_000_000_000
 
 // lag tracks how far a follower is behind its leader in one group.
 type lag struct {
-	applied, wanted uint64 // applied index of the follower and of its leader at the time since
+	applied, wanted uint64 // applied indexes of the follower and of its leader when the observation began
 	since           int64
 }
 
@@ -67,7 +67,8 @@ func (w *Watch) HandsOver(node uint64) {
 }
 
 // checkStableLeader returns a violation if a leader with a healthy majority is replaced or
-// steps down, because publishes would then wait for a needless election. v is b's new view.
+// steps down, because publishes would then wait for a needless election. v is the new Raft
+// state of broker b.
 func (g *group) checkStableLeader(who place, now int64, b *broker, v View) *Breach {
 	before, r := g.term, g.stable
 	g.term = max(g.term, v.Term)
@@ -108,16 +109,16 @@ func (w *Watch) Votes(number uint32, applied uint64, voters []uint64) *Breach {
 	return nil
 }
 
-// groupSize is the number of a group's voters from an applied index on.
+// groupSize records that a Raft group has had this many voters since a given log index.
 type groupSize struct {
 	from   uint64
 	voters int
 }
 
-// FewestVoters returns the smallest number of voters that the group can have had when it
-// committed its latest applied entry. A membership change takes effect when it is applied,
-// so the previous voters may have committed the entries that follow it. initial is the
-// group's first size.
+// FewestVoters returns the smallest number of voters that the Raft group can have had when
+// it committed its latest applied entry. This can be an earlier size: a membership change
+// takes effect only when it is applied, so the old voters may have committed some entries
+// after it. initial is the size with which the group started.
 func (w *Watch) FewestVoters(number uint32, initial int) int {
 	g, fewest := w.group(number), initial
 	for _, s := range g.sizes {

@@ -26,9 +26,9 @@ func TestSteadyLead(t *testing.T) {
 	for name, c := range map[string]struct {
 		reigns   int64 // time from which broker 1 can reach a majority
 		gives    int64 // time at which broker 1 transfers leadership to broker 2; 0 if never
-		at       int64 // time at which node reports the new view
+		at       int64 // time at which the broker in the field node reports its new Raft state
 		node     uint64
-		shows    view // the new view that node reports
+		shows    view // the Raft state that the broker reports
 		breaches string
 	}{
 		"a new term":                         {at: 10 * second, node: 2, shows: view{Term: 4}, breaches: invariant.SteadyLead},
@@ -76,11 +76,12 @@ func TestVotes(t *testing.T) {
 	}
 }
 
-// A broker's log time follows the timestamps of the entries that it has applied.
+// A broker's replicated clock, which schedules deferred messages, follows the timestamps of
+// the log entries that it has applied.
 func TestTime(t *testing.T) {
 	for name, c := range map[string]struct {
-		shown        view  // view before applying the entry stamped 100; the broker started at index 5
-		clock, stamp int64 // log time and entry timestamp, in ms
+		shown        view  // Raft state before applying an entry with timestamp 100; the broker started at index 5
+		clock, stamp int64 // the broker's replicated clock and the entry's timestamp, in ms
 		want         string
 	}{
 		"a follower has the time of the entry": {view{Commit: 5, Applied: 5, Last: 5}, 100, 100, ""},
@@ -112,8 +113,8 @@ func TestAcked(t *testing.T) {
 	wants(t, w.Acked("producer-1-2"), "") // a message with an unknown checksum is not checked
 }
 
-// A lagging follower that can reach its leader but makes no progress for 5 s violates
-// catches-up.
+// It is a violation if a lagging follower can reach its leader but makes no progress for 5
+// s.
 func TestConnectedFollowerCatchesUp(t *testing.T) {
 	const second = int64(1e9)
 	for name, c := range map[string]struct {

@@ -2,8 +2,8 @@ package invariant
 
 import "testing"
 
-// The majority follows the group's size, once the entries that the previous voters may have
-// committed are past.
+// After a membership change, the smaller of the old and new group sizes counts for a while,
+// because the old voters may have committed some entries that follow the change.
 func TestFewestVoters(t *testing.T) {
 	w := &Watch{}
 	for _, step := range []struct {

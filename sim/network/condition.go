@@ -18,7 +18,8 @@ type Condition struct {
 	CorruptPermille   int64 // share of datagrams with a flipped bit; streams are not corrupted
 }
 
-// effectSet is a bit set of the effects that conditions can have on packets.
+// effectSet is a bit set of the ways in which faults can affect packets: loss, delay and so
+// on.
 type effectSet uint16
 
 const (

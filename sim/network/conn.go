@@ -39,10 +39,10 @@ type conn struct {
 	tries    int    // number of SYNs lost so far
 	dialing  bool   // the SYN has had no response yet
 	listener uint64 // ID of the listener that responded to the SYN
-	silent   int64  // time before which a dead end sends no resets
+	silent   int64  // time before which an end that has lost the connection sends no RST
 }
 
-// endMark is the control flag of a segment.
+// endMark is the control flag of a simulated TCP segment.
 type endMark uint8
 
 const (
@@ -52,7 +52,7 @@ const (
 	resetMark         // RST: the sender does not know the connection
 )
 
-// segment is a piece of a stream in transit.
+// segment is a simulated TCP segment in transit.
 type segment struct {
 	data []byte
 	mark endMark
@@ -62,7 +62,7 @@ type segment struct {
 type flow struct {
 	link *link
 
-	pending      [][]byte // data waiting for room in the window
+	pending      [][]byte // data waiting for room in the TCP window
 	pendingBytes int
 	used         int  // window in use: bytes accepted but not yet read by the receiver
 	finAfter     bool // the sender has closed; a FIN follows the pending data
@@ -72,14 +72,14 @@ type flow struct {
 	head      int       // index of the first undelivered segment in segs
 	scheduled int       // number of segments with a scheduled arrival; the rest wait for the link
 	last      int64     // arrival time of the last scheduled segment
-	round     uint64    // incremented on rescheduling; arrivals from earlier rounds are ignored
+	round     uint64    // incremented when arrivals are rescheduled; arrival events with an older value are ignored
 
 	unread     int    // bytes that have arrived but that the receiver has not read
 	merging    []byte // data that has arrived and will be delivered together with the next data
-	mergeSet   bool   // delivery of merging is scheduled
+	mergeSet   bool   // delivery of the data in the field merging is scheduled
 	crediting  bool   // a window update is on its way to the sender
 	creditHeld bool   // the window update is waiting for a cut link to heal
-	unanswered bool   // a segment arrived at a host that was down or silent
+	unanswered bool   // a segment got no RST because the receiving host was down or not responding
 }
 
 func (f *flow) waiting() int { return len(f.segs) - f.head }

@@ -12,8 +12,8 @@ type Datagrams struct {
 	network *Network
 	actor   schedule.Actor
 	profile DatagramProfile
-	packets []Packet // packets in transit, indexed by slot
-	free    []uint64 // unused slots in packets
+	packets []Packet // packets in transit; an index is reused once its packet arrives
+	free    []uint64 // unused indexes in packets
 	met     Met
 }
 

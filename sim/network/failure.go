@@ -73,8 +73,9 @@ func (n *Network) reset(now int64, h Host, hits func(peer Host) bool) []Notice {
 	return n.notices
 }
 
-// HalfOpen resets every connection of a host but notifies only that host. Its peers find
-// out when they send data after the virtual time silent.
+// HalfOpen resets every connection of a host but notifies only that host. Until the given
+// virtual time, the host does not respond to its peers. After that, a peer that sends data
+// gets a reset.
 func (n *Network) HalfOpen(h Host, silent int64) []Notice {
 	n.notices = n.notices[:0]
 	n.eachEnd(h, func(c *conn, e End) {
@@ -86,8 +87,8 @@ func (n *Network) HalfOpen(h Host, silent int64) []Notice {
 	return n.notices
 }
 
-// Unsilence ends the silent period after HalfOpen. Peers that sent data during that period
-// get a reset.
+// Unsilence ends the period after HalfOpen in which the host does not respond. Peers that
+// sent data during that period now get a reset.
 func (n *Network) Unsilence(now int64, h Host) {
 	n.eachDead(h, func(c *conn, e End) {
 		if in := &c.flows[e.other()]; in.unanswered && now >= c.silent {

@@ -45,15 +45,15 @@ type link struct {
 	free           int64 // time at which the last queued byte has left the sender
 	cutSince       int64
 	injected       []injectedCondition
-	state          Condition // all injected conditions combined
-	pendingEffects effectSet // effects of the injected conditions that have not taken effect yet
+	state          Condition // combined effect of all faults on this link
+	pendingEffects effectSet // kinds of injected disturbance (loss, delay, ...) that no packet has met yet
 	onEffect       func(ref int, from, to Host)
 }
 
 type injectedCondition struct {
 	ref            int
 	condition      Condition
-	pendingEffects effectSet // the condition's effects; empty once it has taken effect
+	pendingEffects effectSet // kinds of disturbance that the fault can cause; empty once it has affected a packet
 }
 
 func newLink(n *Network, from, to Host) *link {
@@ -65,8 +65,9 @@ func newLink(n *Network, from, to Host) *link {
 	return l
 }
 
-// markEffective records that one of the effects in by (loss, delay and so on) has affected
-// a packet. It reports each matching fault the first time that this happens.
+// markEffective records that a packet has suffered one of the given disturbances (loss,
+// delay and so on). Each fault that causes such a disturbance is reported as having taken
+// effect, once.
 func (l *link) markEffective(by effectSet) {
 	if l.pendingEffects&by == 0 {
 		return
@@ -84,7 +85,8 @@ func (l *link) markEffective(by effectSet) {
 	}
 }
 
-// change adds the condition of fault ref to the link or, if on is false, removes it.
+// change adds the fault numbered ref, which degrades the link as c describes. If on is
+// false, it removes that fault.
 func (l *link) change(now int64, ref int, c Condition, on bool) {
 	cut := l.state.Cut
 	kept := l.injected[:0]
@@ -127,7 +129,7 @@ func (l *link) arrival(now int64, size int, p *Profile) int64 {
 }
 
 // departure returns the time at which a packet's last byte leaves the sender. The packet
-// waits for earlier packets and for the end of any jam.
+// waits for earlier packets, and for the end of any fault that holds traffic back.
 func (l *link) departure(now int64, size int, p *Profile) int64 {
 	rate := p.BytesPerSecond
 	if r := l.state.BytesPerSecond; r > 0 && (rate == 0 || r < rate) {

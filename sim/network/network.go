@@ -10,10 +10,10 @@ type NoticeKind uint8
 
 // Kinds of notices.
 const (
-	Connected NoticeKind = iota + 1 // Conn, dialled by this host, is established
+	Connected NoticeKind = iota + 1 // the connection that this host dialled is established
 	Refused                         // the dial failed: the peer is not listening or the link refuses connections
-	Opened                          // Peer has dialled Conn, which is waiting to be accepted
-	Data                            // Data has arrived on Conn; call Consumed after reading it
+	Opened                          // a peer has dialled this host, and the connection is waiting to be accepted
+	Data                            // bytes have arrived on the connection; call Consumed after reading them
 	Sent                            // the network has accepted N more of the bytes that Send could not take at once
 	Closed                          // Conn is closed; Text gives the reason
 )
@@ -55,8 +55,8 @@ type Network struct {
 	seed    uint64
 	profile Profile
 
-	// Felt, if not nil, is called the first time that fault ref takes effect on a packet on
-	// the link from one host to another. Set it before the first connection.
+	// Felt, if not nil, is called the first time that the fault numbered ref affects a
+	// packet on a directed link. Set it before the first connection.
 	Felt func(ref int, from, to Host)
 
 	links         map[pair]*link
@@ -75,11 +75,12 @@ type host struct {
 	vanished bool
 }
 
-// Kinds of network events. Argument A is the connection ID; B depends on the kind.
+// Kinds of network events. The event's field A is the connection ID; the meaning of its
+// field B depends on the kind.
 const (
-	evArrive  uint8 = iota + 1 // a flow's next segment arrives; B's lowest bit is the flow, the rest its round
-	evRead                     // deliver the merged data of flow B
-	evCredit                   // a window update lets flow B send more
+	evArrive  uint8 = iota + 1 // the next TCP segment arrives; B's lowest bit is the direction, and the rest is flow.round
+	evRead                     // deliver the data that was held back for coalescing in direction B
+	evCredit                   // a TCP window update lets direction B send more
 	evSyn                      // a SYN arrives
 	evSynLost                  // a SYN has timed out
 	evSynAck                   // a SYN-ACK arrives
@@ -211,7 +212,8 @@ func (n *Network) transmit(now int64, c *conn, e End, data []byte) (taken int) {
 	return taken
 }
 
-// push appends a segment to a flow and, if the link allows, schedules its arrival.
+// push queues a TCP segment from end e of a connection and, if the link allows, schedules
+// its arrival.
 func (n *Network) push(now int64, c *conn, e End, s segment) {
 	f := &c.flows[e]
 	if f.finished {
@@ -227,7 +229,8 @@ func (n *Network) push(now int64, c *conn, e End, s segment) {
 	}
 }
 
-// launch schedules the arrival of the flow's first unscheduled segment.
+// launch schedules the arrival of the first TCP segment from end e that has no arrival time
+// yet.
 func (n *Network) launch(now int64, c *conn, e End) {
 	f := &c.flows[e]
 	size := len(f.segs[f.head+f.scheduled].data)
@@ -258,7 +261,7 @@ func (n *Network) Consumed(now int64, id ConnID, e End, bytes int) {
 	}
 }
 
-// refill sends the data that was waiting for room in a flow's window.
+// refill sends the data from end e that was waiting for room in the TCP window.
 func (n *Network) refill(now int64, c *conn, e End) {
 	f := &c.flows[e]
 	f.crediting, f.creditHeld = false, false
@@ -328,13 +331,13 @@ func (n *Network) retire(c *conn) {
 	}
 }
 
-// Impose injects the condition of fault ref into the link from one host to another,
-// replacing any earlier condition with the same ref.
+// Impose degrades the directed link between two hosts as c describes. ref is the fault's
+// number; an earlier Condition with the same number is replaced.
 func (n *Network) Impose(now int64, ref int, from, to Host, c Condition) {
 	n.change(now, n.link(from, to), ref, c, true)
 }
 
-// Lift heals fault ref on the link from one host to another.
+// Lift heals the fault numbered ref on the directed link between two hosts.
 func (n *Network) Lift(now int64, ref int, from, to Host) {
 	n.change(now, n.link(from, to), ref, Condition{}, false)
 }
@@ -371,7 +374,8 @@ func (n *Network) change(now int64, l *link, ref int, c Condition, on bool) {
 	}
 }
 
-// resume schedules the segments and window updates that were waiting for a flow's link.
+// resume schedules the TCP segments and window updates of end e that were waiting for the
+// link.
 func (n *Network) resume(now int64, c *conn, e End, healed bool) {
 	f, back := &c.flows[e], &c.flows[e.other()]
 	at := now

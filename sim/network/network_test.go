@@ -17,7 +17,7 @@ const (
 	other
 )
 
-// rig runs a network and records its notices.
+// rig is a test fixture that runs a network and records the events that it reports.
 type rig struct {
 	*Network
 	queue *schedule.Queue
@@ -396,7 +396,7 @@ func TestConnectionsAreForgotten(t *testing.T) {
 			for id := range r.conns {
 				for e := range End(2) {
 					if c := r.conns[id]; c != nil && c.hosts[e] == h {
-						r.send(c.id, e, "x") // an end that got no notice must send to discover the failure
+						r.send(c.id, e, "x") // an end that was not notified must send to discover the failure
 						r.run(r.now() + second)
 						r.Close(r.now(), c.id, e)
 					}

@@ -78,7 +78,7 @@ func (n *Network) synAckArrived(now int64, c *conn) {
 	n.addNotice(c, Dialer, Notice{Kind: Connected})
 }
 
-// arrived delivers the first segment of flow e to the other end.
+// arrived delivers the oldest TCP segment that end e has sent to the other end.
 func (n *Network) arrived(now int64, c *conn, e End) {
 	f, to := &c.flows[e], e.other()
 	s := f.pop()

@@ -24,8 +24,9 @@ import "pestle/history/random"
 // Actor identifies the receiver of an event.
 type Actor uint32
 
-// Event is a scheduled event. The receiver defines the meaning of Kind, Life, A and B. Life
-// is usually the incarnation that the event belongs to.
+// Event is a scheduled event. The receiver defines the meaning of the fields Kind, Life, A
+// and B. Life usually counts the receiver's restarts, so that it can ignore events from
+// before a restart.
 type Event struct {
 	At   int64 // virtual time in ns
 	To   Actor

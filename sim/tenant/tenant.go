@@ -12,7 +12,7 @@ import (
 	"pestle/history/random"
 )
 
-// Limits on the load that a tenant puts on a broker.
+// Limits on the load that a tenant (a simulated background user) puts on a broker.
 const (
 	MostMessages = 48  // maximum number of messages published to one topic
 	LargestBody  = 300 // maximum message size, in bytes
@@ -32,7 +32,7 @@ const (
 // Conn identifies a connection. It is never 0.
 type Conn uint64
 
-// World is a tenant's access to the brokers. All responses arrive asynchronously.
+// World is a simulated user's access to the brokers. All responses arrive asynchronously.
 type World interface {
 	Brokers() []string // returns the brokers that are currently serving
 	Dial(broker string) Conn
@@ -41,14 +41,14 @@ type World interface {
 	Call(broker string, r step.Request) // sends an admin request and ignores the response
 }
 
-// usageMode restricts the operations that a tenant performs on a topic, and so determines
-// which checks it can make.
+// usageMode restricts the operations that a simulated user performs on a topic, and so
+// determines which checks that user can make.
 type usageMode uint8
 
 const (
 	retaining    usageMode = iota // never discards messages, so it can check that they are stored
-	transient                     // uses an ephemeral channel and never deletes, so it can check subscriptions
-	unrestricted                  // performs every operation and can make neither check
+	transient                     // uses an ephemeral channel and never deletes, so it can check that subscriptions stay open
+	unrestricted                  // performs every operation, so it can check neither storage nor subscriptions
 	modeCount    = 3
 )
 
@@ -64,7 +64,7 @@ type Tenant struct {
 	actionsLeft int64    // actions left before the tenant moves to a new topic
 	sent        []string // bodies published to the current topic, in order
 	ackedBodies []string // bodies whose publish was acknowledged
-	done        []string // bodies that the tenant has finished, possibly before reading their ack
+	done        []string // bodies for which FIN was sent, possibly before the publish's ack was read
 	links       []*link
 	joined      []join
 }
@@ -75,7 +75,7 @@ type link struct {
 	broker       string
 	client       *nsq.Client
 	connected    bool
-	published    [][]string // bodies of each publish, indexed by ticket - 1
+	published    [][]string // message bodies of each publish request on this connection, in order
 	subSent      bool       // SUB has been sent
 	subConfirmed bool       // the broker has confirmed the SUB
 	uncaused     bool       // the broker closed the connection without a valid reason
@@ -143,16 +143,16 @@ func (t *Tenant) Act() {
 	}
 }
 
-// Rest closes all of the tenant's connections.
+// Rest closes all of this simulated user's connections.
 func (t *Tenant) Rest() {
 	for len(t.links) > 0 {
 		t.disconnect(t.links[0])
 	}
 }
 
-// Sees is called for each topic that a broker lists. If it is one of the tenant's old
-// topics, Sees deletes it again: the first request may have been lost, or a late publish
-// may have re-created the topic.
+// Sees is called for each topic that a broker lists. If this simulated user has already
+// deleted that topic, Sees asks the broker to delete it again. The earlier deletion may
+// have been lost, or a late publish may have re-created the topic.
 func (t *Tenant) Sees(broker, topic string) {
 	if t.Had(topic) && topic != t.topic {
 		t.world.Call(broker, step.Request{Kind: step.ReqDelete, Topic: topic})
@@ -211,7 +211,7 @@ func (t *Tenant) publish(l *link) {
 	t.flush(l)
 }
 
-// channel picks a channel name that suits the tenant's usage mode.
+// channel picks the durable or the ephemeral channel, as t.mode allows.
 func (t *Tenant) channel() string {
 	if t.mode == transient || t.mode == unrestricted && t.draws.Permille(300) {
 		return ephemeral
@@ -310,8 +310,8 @@ func (t *Tenant) answer(l *link, n nsq.Notice) {
 	}
 }
 
-// SentAway records that a broker is closing connection c. caused says whether the broker
-// has a valid reason that the tenant cannot see, such as shutting down or losing
+// SentAway records that a broker is closing connection c. The argument caused is true if
+// the broker has a valid reason that a client cannot see, such as shutting down or losing
 // leadership.
 func (t *Tenant) SentAway(broker string, c Conn, caused bool) {
 	t.Doubt(broker)
@@ -348,9 +348,9 @@ func (t *Tenant) Doubt(broker string) {
 	}
 }
 
-// Outlived checks that the topic's ephemeral channel is gone; call it some time after Rest.
-// It returns a description of the violation, or "". gone reports whether a broker has been
-// replaced.
+// Outlived checks that the topic's ephemeral channel was removed after its clients left;
+// call it some time after Rest has closed the connections. It returns a description of the
+// violation, or "". The function gone reports whether a broker has been replaced.
 func (t *Tenant) Outlived(channels []step.ChannelStats, gone func(broker string) bool) (wrong string) {
 	if t.mode != transient || len(channels) == 0 || slices.ContainsFunc(t.joined, func(j join) bool { return j.doubt && !gone(j.broker) }) {
 		return ""

@@ -10,7 +10,7 @@ import (
 	"pestle/history/random"
 )
 
-// script is a fake World with one broker, whose responses the test supplies.
+// script is a fake cluster of one broker, whose responses the test supplies.
 type script struct {
 	conns Conn
 	calls []step.Request
@@ -22,7 +22,7 @@ func (s *script) Send(Conn, []byte)             {}
 func (s *script) Close(Conn)                    {}
 func (s *script) Call(_ string, r step.Request) { s.calls = append(s.calls, r) }
 
-// visit is a tenant with one connection that has completed its handshake.
+// visit is a simulated user with one connection that has completed its handshake.
 type visit struct {
 	*Tenant
 	*link
@@ -118,7 +118,8 @@ func TestTenantChecks(t *testing.T) {
 	}
 }
 
-// A tenant avoids the operations that would invalidate the checks of its usage mode.
+// A simulated user avoids the operations that would invalidate its own checks. For example,
+// one that checks that its messages are stored never discards any.
 func TestUsageModes(t *testing.T) {
 	world := &script{}
 	x := New("tenant-1", random.New(1), world)
