@@ -59,7 +59,7 @@ func bind(v form.Values) Scenario {
 		s.phases.Recovery = min(8*second, v.Number("phases.quiet.for")*2/3)
 	}
 	s.phases.Quiet = windows(v.Number("phases.quiet.every"), v.Number("phases.quiet.for"), s.phases.Chaos)
-	if s.Target.Address != "" && s.isDefault("faults") { // a broker at target.address gets no faults
+	if s.Target.Address != "" && s.isDefault("faults") { // the default faults do not apply to an already running broker (target.address)
 		return s.withWorlds()
 	}
 	for i := range v.Count("faults") {
@@ -84,9 +84,10 @@ func settingsOf(v form.Values) map[string][]string {
 	return all
 }
 
-// defaultProperties returns the seven core properties, except those that the workload
-// cannot check. It omits message-ordering if every channel has several consumers, and
-// consumer-progress if every message is deferred or consumers start after chaos.
+// defaultProperties returns the seven properties that are checked by default, except those
+// that this workload cannot check. It omits "message-ordering" if every channel has several
+// consumers. It omits "consumer-progress" if every message is deferred or if consumers
+// start only after the chaos phase.
 func defaultProperties(v form.Values) []string {
 	ordered := false
 	for i := range v.Count("workload.channels") {
@@ -109,7 +110,7 @@ func atMost(...string) chooser {
 	return func(form.Key) func(form.Span) int64 { return func(s form.Span) int64 { return s.Hi } }
 }
 
-// windows returns the quiet windows that fit entirely within the chaos phase.
+// windows returns the quiet (fault-free) windows that fit entirely within the chaos phase.
 func windows(every, length, chaos int64) []Quiet {
 	var out []Quiet
 	for from := every; from+length <= chaos; from += every {
@@ -136,7 +137,7 @@ func bindFault(v form.Values, at string) faultLine {
 		then:    v.Text(at + ".then"),
 	}
 	if faults.IsOperation(faults.Kind(f.kind)) && f.target == allBrokers {
-		f.target = anyBroker // an operation takes the brokers one at a time, beginning with any
+		f.target = anyBroker // a procedure such as a rolling restart visits the brokers in turn, starting with any
 	}
 	for _, name := range faults.Numbers() {
 		if v.Has(at + "." + name) {

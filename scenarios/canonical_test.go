@@ -185,7 +185,8 @@ func TestWrongPlansOfSim(t *testing.T) {
 	}
 }
 
-// TestRunsIn checks that Plan.RunsIn rejects a plan that the world cannot run.
+// TestRunsIn checks that Plan.RunsIn rejects a plan that the chosen environment
+// (simulation, processes or Docker) cannot run.
 func TestRunsIn(t *testing.T) {
 	light := firstLight(t)
 	swarm := expand(t, load(t, "swarm.yaml"), 1)
@@ -286,8 +287,8 @@ sha-256 ` + p.Hash() + "\n"
 	}
 }
 
-// TestTimetableOfSim checks that the timetable shows fault parameters, knobs and code
-// points.
+// TestTimetableOfSim checks that a plan's printed timetable shows fault parameters, the
+// broker's size settings, and triggers at named points in the broker's code.
 func TestTimetableOfSim(t *testing.T) {
 	p := expand(t, load(t, "swarm.yaml"), 3)
 	p.Target.Disk, p.Target.Plant = target.DiskLying, "lease-forgotten"

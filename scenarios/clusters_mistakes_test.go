@@ -123,8 +123,8 @@ func TestWrongPlansOfClusters(t *testing.T) {
 	}
 }
 
-// side changes the plan's first partition to target the leader, with the given shape and
-// side.
+// side changes the plan's first network partition so that it targets the leader, has the
+// given shape, and has the named processes on one side.
 func side(p *Plan, shape faults.Shape, names ...string) {
 	for i := range p.Faults {
 		if f := &p.Faults[i]; f.Kind == faults.Partition {

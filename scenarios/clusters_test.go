@@ -9,7 +9,8 @@ import (
 	"pestle/faults"
 )
 
-// inCluster returns a minimal scenario with the given target.nodes and fault lines.
+// inCluster returns a minimal scenario with the given target.nodes and the given entries in
+// its faults list.
 func inCluster(nodes string, lines ...string) string {
 	source := "worlds: [sim]\ntarget: {nodes: " + nodes + "}\n" + smallest
 	if len(lines) > 0 {
@@ -78,8 +79,9 @@ func TestInMemoryLogSize(t *testing.T) {
 	}
 }
 
-// TestSelectorsStayInThePlan checks that a plan keeps selectors such as leader unresolved,
-// since they are resolved when the fault starts. Only the follower's number is drawn.
+// TestSelectorsStayInThePlan checks that a plan keeps role-based targets such as "leader"
+// unresolved, since they are resolved when the fault starts. Expansion only turns
+// "follower" into a numbered one, such as "follower-2".
 func TestSelectorsStayInThePlan(t *testing.T) {
 	s := parseCluster(t, "3",
 		"kind: kill, target: leader, for: 100ms",
@@ -123,9 +125,9 @@ func TestSelectorsStayInThePlan(t *testing.T) {
 	}
 }
 
-// TestSidesOfACluster checks that a partition that targets a broker splits only the
-// brokers, into sides of the sizes that its shape requires. The sides are named like the
-// target: by broker name or by role. Other partitions split all processes.
+// TestSidesOfACluster checks network partitions. One that targets a broker splits only the
+// brokers, into sides of the sizes that its shape requires. The sides list brokers by name
+// or by role, whichever the target uses. Other partitions split all processes.
 func TestSidesOfACluster(t *testing.T) {
 	for _, form := range faults.Shapes() {
 		for target, family := range map[string]string{"leader": "leader follower", "follower": "leader follower", "metadata-leader": "metadata-", "broker": "broker-", "broker-2": "broker-"} {
@@ -208,7 +210,7 @@ func TestSeveralAtOnce(t *testing.T) {
 }
 
 // TestOnlyAMinorityLosesData checks that all data-loss faults of a run hit the same
-// minority of brokers, which includes the brokers that lines name.
+// minority of brokers. That minority includes any broker that such a fault targets by name.
 func TestOnlyAMinorityLosesData(t *testing.T) {
 	for _, c := range []struct {
 		nodes string
@@ -248,8 +250,8 @@ func TestKillOverlapsTheBitRotThatTriggersIt(t *testing.T) {
 	}
 }
 
-// TestKillsCanOverlapBitRot checks that kills can be scheduled during bit rot on the same broker.
-// They would not all fit otherwise.
+// TestKillsCanOverlapBitRot checks that kills can be scheduled during bit rot on the same
+// broker. The scenario has so many kills that they would not fit into the run otherwise.
 func TestKillsCanOverlapBitRot(t *testing.T) {
 	source := "worlds: [sim]\n" + smallest + "faults: [{kind: bit-rot, target: broker, for: 13s, count: 1}, {kind: kill, target: broker, times: 16, for: 100ms}]\nproperties: [no-data-corruption]\n"
 	s, err := Parse("s.yaml", []byte(source), nil)
@@ -280,8 +282,8 @@ func TestTimetableOfACluster(t *testing.T) {
 }
 
 // TestEverythingCoversAllFaults checks that every fault kind and partition shape appears in
-// some plan of the scenario "everything". Three brokers are too few for a ring, so the ring
-// targets a producer.
+// some plan of the scenario "everything". Three brokers are too few for a ring-shaped
+// partition, so that one targets a producer and splits all processes.
 func TestEverythingCoversAllFaults(t *testing.T) {
 	s := load(t, "everything.yaml", "few={}")
 	if len(s.properties) != 12 || !slices.Contains(s.properties, "invariants") || len(s.claims) > 0 {

@@ -106,8 +106,9 @@ func (s Scenario) consumersKeepUp() error {
 		if work == 0 {
 			continue
 		}
-		// On average a message takes half the maximum work time. Work that outlasts the
-		// lease is wasted.
+		// Estimate how many messages the consumers can finish. Processing one takes half
+		// the maximum work time on average. A message whose processing outlasts the message
+		// timeout does not count, because it is redelivered.
 		lease := s.file.Span("workload.msg_timeout").Lo
 		done := min(lease, work) * 1000 / work * ((s.phases.Chaos + s.phases.DrainWithin) * 2 / work * s.file.Number(at+".consumers") * s.file.Span(at+".in_flight").Hi) / 1000
 		if done < sent*3/4 {

@@ -10,9 +10,9 @@ import (
 	"pestle/faults"
 )
 
-// checkDataLoss rejects a fault line if, over the whole run, more brokers could lose their
-// data than the cluster tolerates. A scenario that requires only no-data-corruption is
-// exempt.
+// checkDataLoss rejects an entry of the scenario's faults list if, over the whole run, more
+// brokers could lose their data than the cluster tolerates. A scenario that requires only
+// no-data-corruption is exempt.
 func (s Scenario) checkDataLoss(f faultLine, spec faults.Spec) error {
 	if !spec.Loses() || onlyCorruption(s.properties) {
 		return nil
@@ -37,8 +37,8 @@ func tooManyLost(lost, brokers int) string {
 }
 
 // maxBrokersLosingData returns how many brokers can lose their data in one run. It counts
-// each named broker, each fault on a role such as leader, and one random broker if no fault
-// names a broker.
+// each broker that a data-loss fault names, and each such fault on a role such as leader.
+// Faults on a random broker add one, unless some fault names a broker.
 func (s Scenario) maxBrokersLosingData() int {
 	named, selected, drawn := s.dataLossTargets()
 	n := len(named) + selected
@@ -48,9 +48,9 @@ func (s Scenario) maxBrokersLosingData() int {
 	return n
 }
 
-// dataLossTargets examines the fault lines that destroy a broker's data. It returns the
-// brokers that they name, how many times they can hit a selector such as leader, and
-// whether any line picks a broker at random.
+// dataLossTargets examines the scenario's faults that destroy a broker's data. It returns
+// the brokers that they name, how many times they can hit a role such as "leader", and
+// whether any of them picks a broker at random.
 func (s Scenario) dataLossTargets() (named []string, selected int, drawn bool) {
 	for _, f := range s.faults {
 		if spec, _ := faults.Find(faults.Kind(f.kind)); !spec.Loses() {
@@ -66,16 +66,16 @@ func (s Scenario) dataLossTargets() (named []string, selected int, drawn bool) {
 				named = append(named, target)
 			}
 			if faults.IsSelector(target) {
-				break // count once: each fault of the line hits only one of its candidate targets
+				break // count once: each fault hits only one of the candidate targets
 			}
 		}
 	}
 	return named, selected, drawn
 }
 
-// targets returns the processes that a fault of the line can hit. All lines that destroy
-// the data of a random broker draw from the same minority, so that the run never loses more
-// copies than the cluster tolerates.
+// targets returns the processes that the scenario's fault entry f can hit. All entries that
+// destroy the data of a random broker pick from the same minority of brokers, so that the
+// run never loses more copies than the cluster tolerates.
 func (s Scenario) targets(seed uint64, f faultLine) []string {
 	all := s.candidates(f.target)
 	spec, _ := faults.Find(faults.Kind(f.kind))

@@ -33,7 +33,8 @@ func (s Scenario) nearestWritten(path string) string {
 }
 
 // contradiction returns an error about the key at path. If the user did not write the key,
-// the error is placed in the user's file and says how to override the default.
+// the error points to the nearest enclosing mapping in the user's file and says how to
+// override the default.
 func (s Scenario) contradiction(path, format string, args ...any) error {
 	return fmt.Errorf("%s: %s %s%s", s.file.Where[s.nearestWritten(path)], path, fmt.Sprintf(format, args...), s.overrideAdvice(path))
 }
@@ -53,9 +54,8 @@ func (s Scenario) overrideAdvice(path string) string {
 	return fmt.Sprintf(" (this value is a default; set it in the scenario, or use --set %s=VALUE)", path)
 }
 
-// defaultAdvice returns advice if the scenario leaves the key at its default, and ""
-// otherwise. It is for errors in which a key conflicts with a default that the user never
-// wrote.
+// defaultAdvice returns the given advice text if the scenario omits the key at path, and ""
+// otherwise. It is for errors in which another key conflicts with this key's default.
 func (s Scenario) defaultAdvice(path, advice string) string {
 	if s.hasKey(path) {
 		return ""

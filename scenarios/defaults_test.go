@@ -8,7 +8,7 @@ import (
 	"pestle/systems/target"
 )
 
-// A scenario needs only a name and a system.
+// A scenario needs only a name and a system under test.
 func TestMinimalScenario(t *testing.T) {
 	for _, k := range target.Kinds() {
 		s, err := Parse("two.yaml", []byte("name: two\ntarget: {kind: "+k.Name+"}\n"), nil)
@@ -34,7 +34,8 @@ func TestMinimalScenario(t *testing.T) {
 	}
 }
 
-// A scenario that lists no worlds can run in every world that supports it.
+// A scenario without the key "worlds" can run in every environment (simulation, processes,
+// Docker) that supports it.
 func TestDefaultWorlds(t *testing.T) {
 	const stuck = "faults: [{kind: disk-stuck, target: broker, for: 1s}]\n"
 	for lines, want := range map[string][]string{
@@ -71,8 +72,8 @@ func TestDefaultFaultsWithConsumeAfterChaos(t *testing.T) {
 	}
 }
 
-// A triggered fault may start once the first fault on the same broker has ended, or on
-// another broker once the first broker is back.
+// A fault that another fault triggers may hit the same broker once the triggering fault has
+// ended. It may hit another broker once the first broker is back.
 func TestOneAfterTheOther(t *testing.T) {
 	const first = "name: s\ntarget: {nodes: 3}\nfaults:\n  - {name: first, kind: stop, target: broker-1, for: 4s}\n"
 	for next, want := range map[string]bool{

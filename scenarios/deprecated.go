@@ -9,17 +9,17 @@ import (
 	"pestle/workload"
 )
 
-// Sim is the simulated world.
+// Sim names the environment in which everything is simulated.
 //
 // Deprecated: Use [WorldSim].
 const Sim = WorldSim
 
-// Docker is the world of containers.
+// Docker names the environment in which processes run in containers.
 //
 // Deprecated: Use [WorldDocker].
 const Docker = WorldDocker
 
-// DiskSlow is an honest disk with slow syncs.
+// DiskSlow is a correct disk with slow syncs.
 //
 // Deprecated: Use [target.DiskSlow].
 const DiskSlow = target.DiskSlow

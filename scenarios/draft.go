@@ -26,7 +26,7 @@ func draft(k target.Kind, name, source string) string {
 		known, top := table.At(word)
 		switch {
 		case strings.HasPrefix(line, "# yaml-language-server:"):
-			continue // the schema path is relative to the original file
+			continue // drop the schema reference, whose path is relative to the built-in scenario's file
 		case !isKey || !top || word == "about":
 		case word == "name":
 			line = "name: " + name

@@ -16,22 +16,22 @@ import (
 // is being built.
 type occurrence struct {
 	line    int      // index in Scenario.faults
-	nth     int      // Index among the occurrences of the same line, from 0.
-	of      int      // Number of occurrences of the same line.
-	key     []string // Key of the occurrence's random streams.
+	nth     int      // Index, from 0, among the faults drawn from the same scenario entry.
+	of      int      // Number of faults drawn from the same scenario entry.
+	key     []string // Key from which this fault's PRNG streams are derived.
 	fault   faults.Fault
 	also    []faults.Fault // Copies of the fault that hit other brokers at the same time.
-	cause   *occurrence    // Occurrence that triggers this one, or nil.
-	effect  []*occurrence  // Occurrences that this one triggers.
+	cause   *occurrence    // Fault that triggers this one, or nil.
+	effect  []*occurrence  // Faults that this one triggers.
 	dropped bool           // Whether the fault was dropped because no time slot was free.
 }
 
-// faults returns the occurrence's fault and its copies on other brokers.
+// faults returns the fault and its simultaneous copies on other brokers.
 func (o *occurrence) faults() []faults.Fault {
 	return append([]faults.Fault{o.fault}, o.also...)
 }
 
-// allowAway sets how many brokers may be unavailable during the occurrence.
+// allowAway sets how many brokers may be unavailable during this fault.
 func (o *occurrence) allowAway(brokers int) {
 	o.fault.Away = brokers
 	for i := range o.also {
@@ -39,9 +39,9 @@ func (o *occurrence) allowAway(brokers int) {
 	}
 }
 
-// draw makes every random choice about the faults, except the start times, which place
-// chooses. It skips the lines that the seed leaves out, and the lines that those would
-// trigger.
+// draw makes every random choice about the faults except their start times, which
+// Scenario.place chooses. It skips the entries of the scenario's faults list that this seed
+// leaves out, and the entries that those would trigger.
 func (s Scenario) draw(seed uint64) []*occurrence {
 	var all []*occurrence
 	for _, i := range s.selectLines(seed) {
@@ -55,7 +55,8 @@ func (s Scenario) draw(seed uint64) []*occurrence {
 			all = append(all, o)
 		}
 	}
-	// Targets and triggers need a second pass, because a line may wait for a later line.
+	// Targets and triggers need a second pass, because a fault may be triggered by one that
+	// comes later in the scenario.
 	for _, o := range all {
 		if after := s.faults[o.line].after; after != nil {
 			o.fault.Anchor.After = after.draw(seed, o.key)
@@ -77,9 +78,11 @@ func (s Scenario) draw(seed uint64) []*occurrence {
 		targets := s.targets(seed, s.faults[o.line])
 		for _, held := range o.cause.faults() {
 			switch {
-			case faults.IsOperation(held.Kind) || faults.IsOperation(o.fault.Kind): // an operation does not occupy its target
+			case faults.IsOperation(held.Kind) || faults.IsOperation(o.fault.Kind): // a procedure such as an upgrade may overlap other faults on its target
 			case !faults.Together(held.Kind, o.fault.Kind):
-				if others := without(targets, held.Target); len(others) > 0 { // if no other target exists, validation ensures that the triggering fault has ended by then
+				// Avoid the process that the triggering fault hits. If there is no other,
+				// validation has ensured that the triggering fault ends first.
+				if others := without(targets, held.Target); len(others) > 0 {
 					targets = others
 				}
 			case slices.Contains(targets, held.Target):
@@ -95,10 +98,11 @@ func (s Scenario) draw(seed uint64) []*occurrence {
 	return all
 }
 
-// selectLines returns the indexes of the items of the faults list that this seed's plan
-// includes: the unconditional ones, those selected by their chance (limited by few.faults,
-// unless they have when: last), and those that they trigger. It skips faults that an
-// external cluster cannot support.
+// selectLines returns the indexes of the entries of the scenario's faults list that this
+// seed uses. These are the unconditional entries, those picked according to their chance,
+// and those that either kind triggers. The key few.faults limits how many are picked by
+// chance, not counting entries with "when: last". Faults that an external cluster cannot
+// support are skipped.
 func (s Scenario) selectLines(seed uint64) []int {
 	var sure, maybe, waiting []int
 	for i, line := range s.faults {
@@ -122,8 +126,8 @@ func (s Scenario) selectLines(seed uint64) []int {
 	return on
 }
 
-// isOptional reports whether some seeds omit the line, because the line or its trigger has
-// a chance below 100%.
+// isOptional reports whether some seeds omit this entry of the scenario's faults list,
+// because it or the entry that triggers it has a chance below 100%.
 func (s Scenario) isOptional(line faultLine) bool {
 	if line.chance < 1000 {
 		return true
@@ -186,9 +190,9 @@ func (s Scenario) drawSeveral(seed uint64, o *occurrence, brokers []string) {
 	}
 }
 
-// setTriggerProcess sets which broker must reach the code point that triggers the fault, if
-// the fault has such a trigger. It prefers the broker that the line names, then the target
-// if that is a single broker, then any broker.
+// setTriggerProcess handles a fault that is triggered by a named point in the broker's
+// code: it sets which broker must reach that point. It prefers the broker that the scenario
+// names, then the fault's target if that is a single broker, then any broker.
 func (s Scenario) setTriggerProcess(o *occurrence) {
 	after := o.fault.Anchor.After
 	if after == nil || after.Point == "" {
@@ -219,8 +223,9 @@ func (s Scenario) among(shape faults.Shape, target string) faults.Role {
 	return ""
 }
 
-// maxAway returns how many brokers may be unavailable during f; together is the number of
-// brokers that f hits at once. It returns 0 unless f takes down a broker of a cluster.
+// maxAway returns how many brokers may be unavailable during f. The last argument is the
+// number of brokers that f hits at once. It returns 0 unless f takes down a broker of a
+// cluster.
 func (s Scenario) maxAway(f faults.Fault, together int) int {
 	spec, _ := faults.Find(f.Kind)
 	if role, _ := faults.TargetRole(f.Target); !clustered(s.Target) || !spec.TakesAway || role != faults.Broker {
@@ -253,8 +258,8 @@ func (s Scenario) drawSide(r *random.Stream, f faults.Fault) []string {
 	return nil
 }
 
-// drawProperSubset returns a sorted random subset of list that has at least least elements
-// and is never the whole list.
+// drawProperSubset returns a sorted random subset of list. The subset has the given minimum
+// size and is never the whole list.
 func drawProperSubset(r *random.Stream, list []string, least int64) []string {
 	shuffle(r, list)
 	side := list[:r.Between(least, int64(len(list))-1)]
@@ -295,12 +300,14 @@ func (a afterLine) draw(seed uint64, key []string) *faults.Event {
 	return e
 }
 
-// anyPoint, as the value of after.point, draws a random code point for each occurrence.
-// This covers pairs of fault and point that a scenario's author would not think of.
+// anyPoint, as the value of the key after.point, triggers each fault at a randomly chosen
+// named point in the broker's code. This covers pairs of fault and point that a scenario's
+// author would not think of.
 const anyPoint = "any"
 
-// causeOf returns the occurrence that triggers o: the n-th occurrence of a line waits for
-// the n-th occurrence of the line that it names. Validation guarantees that it exists.
+// causeOf returns the fault that triggers o. If a scenario entry names another in
+// after.fault, its n-th fault waits for the n-th fault of that other entry. Validation
+// guarantees that this fault exists.
 func (s Scenario) causeOf(o *occurrence, all []*occurrence) *occurrence {
 	name := s.faults[o.line].after.fault
 	for _, cause := range all {
@@ -311,9 +318,10 @@ func (s Scenario) causeOf(o *occurrence, all []*occurrence) *occurrence {
 	panic("scenarios: no fault is named " + name)
 }
 
-// drawKey returns the random stream key of fault line i. The key is the line's name, or
-// else its kind, its target and its index among such lines, so it does not depend on
-// unrelated lines.
+// drawKey returns the key from which the PRNG streams for entry i of the scenario's faults
+// list are derived. The key is the entry's name. Without a name, it is the kind, the
+// target, and the index among entries with that kind and target. Editing unrelated entries
+// therefore does not change it.
 func (s Scenario) drawKey(i int) []string {
 	f := s.faults[i]
 	if f.name != "" {
@@ -358,7 +366,7 @@ func assignRefs(all []*occurrence) []faults.Fault {
 	return out
 }
 
-// describe names an occurrence in an error.
+// describe returns a fault's scenario path, kind and target, for an error message.
 func (s Scenario) describe(o *occurrence) string {
 	return fmt.Sprintf("%s (%s %s)", s.faults[o.line].path, o.fault.Kind, o.fault.Target)
 }

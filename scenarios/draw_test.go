@@ -41,8 +41,8 @@ faults:
 	}
 }
 
-// TestSwarmCoversAllFaults checks that the plans of swarm include every partition shape and
-// exactly the fault kinds that a single broker must survive.
+// TestSwarmCoversAllFaults checks that the plans of the scenario "swarm" include every
+// partition shape and exactly the fault kinds that a single broker must survive.
 func TestSwarmCoversAllFaults(t *testing.T) {
 	s := load(t, "swarm.yaml", "few={}")
 	if len(s.properties) != 11 || slices.Contains(s.properties, "invariants") || len(s.claims) > 0 {
@@ -67,8 +67,9 @@ func TestSwarmCoversAllFaults(t *testing.T) {
 	}
 }
 
-// TestChances checks that each fault line appears, independently, in about as many plans as
-// its chance says. A line that can be dropped for lack of room appears slightly less often.
+// TestChances checks that each entry of a scenario's faults list appears, independently, in
+// about as many plans as its chance says. An entry that can be dropped for lack of time
+// appears slightly less often.
 func TestChances(t *testing.T) {
 	s, err := Parse("s.yaml", []byte(smallest+`faults:
   - {name: a, kind: kill, target: broker, for: 1s, chance: 40%}
@@ -136,8 +137,8 @@ func TestOptionalFaultsAreDroppedFirst(t *testing.T) {
 	}
 }
 
-// TestALineOfSwarmLeavesTheOthersAlone checks that removing a fault line does not change
-// the faults on other targets.
+// TestALineOfSwarmLeavesTheOthersAlone checks that removing one fault from the scenario
+// "swarm" does not change the planned faults on other targets.
 func TestALineOfSwarmLeavesTheOthersAlone(t *testing.T) {
 	source, err := os.ReadFile("swarm.yaml")
 	if err != nil {
@@ -253,8 +254,8 @@ func TestSides(t *testing.T) {
 	}
 }
 
-// TestBrokerPointsTriggerClientFaults checks that a fault on a client is triggered by a code point of
-// the broker.
+// TestBrokerPointsTriggerClientFaults checks that a fault on a client can be triggered by a
+// named point in the broker's code.
 func TestBrokerPointsTriggerClientFaults(t *testing.T) {
 	s, err := Parse("s.yaml", []byte("worlds: [sim]\n"+smallest+`faults:
   - {kind: kill, target: consumer, for: 1s, after: {point: redelivery, count: 2..3, delay: 5ms}}
@@ -273,7 +274,8 @@ func TestBrokerPointsTriggerClientFaults(t *testing.T) {
 	}
 }
 
-// TestAnyPoint checks that "point: any" draws every code point over many seeds.
+// TestAnyPoint checks that, over many seeds, the trigger "point: any" picks every named
+// point in the broker's code.
 func TestAnyPoint(t *testing.T) {
 	s, err := Parse("s.yaml", []byte("worlds: [sim]\n"+smallest+"faults: [{kind: kill, target: broker, times: 2, for: 1s, after: {point: any}}]"), nil)
 	if err != nil {
@@ -290,8 +292,8 @@ func TestAnyPoint(t *testing.T) {
 	}
 }
 
-// TestMediaFaultsOfOneCopy checks that a single broker may get media faults if only
-// no-data-corruption is required.
+// TestMediaFaultsOfOneCopy checks that faults that damage stored data are allowed on a
+// single broker if "no-data-corruption" is the only required property.
 func TestMediaFaultsOfOneCopy(t *testing.T) {
 	s, err := Parse("s.yaml", []byte("worlds: [sim]\n"+smallest+`faults:
   - {kind: bit-rot, target: broker, for: 1s, count: 1..3}

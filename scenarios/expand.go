@@ -53,12 +53,12 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
-	p.Faults = appendFaults(assignRefs(occurrences), p.Faults) // features may have added operations
-	for i := range p.Faults {                                  // while producers are idle, a fault may have no effect
+	p.Faults = appendFaults(assignRefs(occurrences), p.Faults) // optional features may have added procedures such as rolling restarts
+	for i := range p.Faults {                                  // with idle periods for producers, any fault may have no effect, so none is required to
 		p.Faults[i].Maybe = p.Faults[i].Maybe || p.Phases.Silence > 0
 	}
 	for _, f := range p.Faults {
-		p.Phases.Chaos = max(p.Phases.Chaos, f.Anchor.At+f.For+faults.Settle) // extend chaos to cover faults with when: last
+		p.Phases.Chaos = max(p.Phases.Chaos, f.Anchor.At+f.For+faults.Settle) // extend the chaos phase to cover faults with "when: last"
 	}
 	if err := p.Supported(); err != nil {
 		return Plan{}, fmt.Errorf("%s: seed %d: %w", s.file.Where[""], seed, err)

@@ -32,8 +32,8 @@ func expand(t testing.TB, s Scenario, seed uint64) Plan {
 	return p
 }
 
-// TestPlanOfSeed1 pins the expansion. If this hash changes, recorded seeds no longer
-// reproduce their runs, and the changelog must say so.
+// TestPlanOfSeed1 pins the hash of the plan that seed 1 produces. If this hash changes,
+// recorded seeds no longer reproduce their runs, and the changelog must say so.
 func TestPlanOfSeed1(t *testing.T) {
 	const want = "37e203788dd8b9442fb191f61449c34734ba4e27995c93c831d4f11e3ae03c0b"
 	if got := expand(t, load(t, "first-light.yaml"), 1).Hash(); got != want {
@@ -70,10 +70,10 @@ func TestEverySeedKeepsTheRules(t *testing.T) {
 	}
 }
 
-// TestEveryFaultTakesEffect runs the built-in plans against a fake world with delays. Every
-// fault must take effect outside the quiet windows and within its planned time. Optional
-// faults and faults triggered by code points may block each other, so only most of those
-// must take effect.
+// TestEveryFaultTakesEffect runs the built-in plans against a fake cluster with delays.
+// Every fault must take effect outside the fault-free windows and within its planned time.
+// Optional faults, and faults triggered by a point in the broker's code, may block each
+// other, so only most of those must take effect.
 func TestEveryFaultTakesEffect(t *testing.T) {
 	seeds := uint64(100)
 	if testing.Short() {
@@ -106,10 +106,10 @@ func TestEveryFaultTakesEffect(t *testing.T) {
 	}
 }
 
-// rehearse simulates a plan in steps of a millisecond. A fault takes effect after 3 ms, a
-// process restarts in 150 ms, half of the planned messages are acked, and each broker
-// reaches each code point ten times a second. In a cluster the leader changes, and at times
-// there is none.
+// rehearse runs a plan's fault schedule against a fake cluster, in steps of a millisecond.
+// A fault takes effect after 3 ms, a process restarts in 150 ms, and half of the planned
+// messages are acked. Each broker passes each named point in its code ten times a second.
+// In a cluster the leader changes, and at times there is none.
 func rehearse(p Plan) []faults.Entry {
 	type running struct {
 		fault faults.Fault
@@ -195,7 +195,7 @@ func TestALineLeavesTheOthersAlone(t *testing.T) {
 	}
 }
 
-// describeFaults formats the plan's faults without their refs.
+// describeFaults formats the plan's faults without their sequence numbers.
 func describeFaults(p Plan) []string {
 	var out []string
 	for _, f := range p.Faults {
@@ -280,8 +280,9 @@ func TestFaultsThatDoNotFit(t *testing.T) {
 	}
 }
 
-// TestTriggersFollowTheirCause checks that the n-th triggered fault waits for the n-th
-// fault of the line that it names, and never hits the process which that fault occupies.
+// TestTriggersFollowTheirCause checks a scenario entry that names another in after.fault.
+// Its n-th fault waits for the n-th fault of the other entry, and never hits the same
+// process as that fault.
 func TestTriggersFollowTheirCause(t *testing.T) {
 	s, err := Parse("s.yaml", []byte(smallest+`faults:
   - {kind: kill, target: producer, times: 2, for: 100ms, after: {fault: freeze, delay: 50ms..200ms}}
@@ -328,9 +329,9 @@ func TestDefaults(t *testing.T) {
 	}
 }
 
-// TestDeferralsAndForgetting checks that the defer and forget shares are drawn per process
-// and the deferral length per message, and that all of them reach the client
-// configurations.
+// TestDeferralsAndForgetting checks the shares of messages that producers defer and that
+// consumers leave unanswered. Both are drawn per process, the deferral length is drawn per
+// message, and all of them reach the client configurations.
 func TestDeferralsAndForgetting(t *testing.T) {
 	s := load(t, "swarm.yaml", "few.features=0")
 	shares, forget := map[int64]bool{}, map[int64]bool{}

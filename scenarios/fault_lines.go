@@ -10,8 +10,8 @@ import (
 	"pestle/scenarios/form"
 )
 
-// checkFaultsForAllSizes checks the fault lines against every cluster size that a seed can
-// draw.
+// checkFaultsForAllSizes checks the scenario's faults against every cluster size that a
+// seed can draw.
 func (s Scenario) checkFaultsForAllSizes() error {
 	for _, n := range s.nodes {
 		if err := s.withNodes(n).checkFaultLines(); err != nil {
@@ -91,7 +91,7 @@ func forBounds(spec faults.Spec) string {
 	return form.FormatSpan(form.Span{Lo: spec.MinFor, Hi: spec.MaxFor}, form.FormatDuration)
 }
 
-// checkParameters checks a fault line's parameters against those that its kind accepts.
+// checkParameters checks a scenario fault's parameters against those that its kind accepts.
 func (s Scenario) checkParameters(f faultLine, spec faults.Spec) error {
 	given := map[string]form.Span{}
 	for _, p := range f.params {
@@ -162,7 +162,8 @@ func (s Scenario) checkTrigger(f faultLine) error {
 	return nil
 }
 
-// checkCause checks the fault line that f names in after.fault.
+// checkCause validates the trigger of f: the other entry of the scenario's faults list that
+// f names in after.fault.
 func (s Scenario) checkCause(f faultLine) error {
 	at := f.path + ".after.fault"
 	var names []string
@@ -182,17 +183,17 @@ func (s Scenario) checkCause(f faultLine) error {
 			return s.contradiction(f.path+".times", "is up to %d, but the line %s, which triggers it, may have times as low as %d", f.times.Hi, cause.name, cause.times.Lo)
 		}
 		if faults.IsOperation(faults.Kind(f.kind)) || faults.IsOperation(faults.Kind(cause.kind)) {
-			return nil // an operation does not occupy its target
+			return nil // a procedure such as an upgrade may overlap other faults on its target
 		}
 		return s.checkOverlap(f, cause)
 	}
 	return s.contradiction(at, "is %q, but no line has that name%s", f.after.fault, form.DidYouMean(f.after.fault, names))
 }
 
-// checkOverlap checks that f has a valid target if it starts while its trigger, cause, is
-// still active. cause occupies its own target, and may already have taken down as many
-// brokers as allowed. Kinds that may overlap, such as a kill during bit rot, hit the same
-// broker.
+// checkOverlap checks that f has a possible target if it starts while the fault that
+// triggers it (cause) is still active. The target of cause is not available, and cause may
+// already have taken down as many brokers as allowed. Kinds that may overlap, such as a
+// kill during bit rot, hit the same broker instead.
 func (s Scenario) checkOverlap(f, cause faultLine) error {
 	if f.after.delay.Lo >= cause.length.Hi+faults.Settle {
 		return nil
@@ -220,20 +221,20 @@ func (s Scenario) checkOverlap(f, cause faultLine) error {
 	return nil
 }
 
-// tooManyAway reports whether f and the fault that it waits for would together take more
-// brokers away than the cluster can spare.
+// tooManyAway reports whether f and the fault that triggers it would together make more
+// brokers unavailable than the cluster tolerates.
 func (s Scenario) tooManyAway(f, cause faultLine) bool {
 	return s.takesAway(f) && s.takesAway(cause) && faults.Expendable(s.Target.Size()) < 2 && cause.target != allFollowers
 }
 
-// heldAdvice returns advice for the error that f targets a process which is still under the
-// fault that triggers f.
+// heldAdvice returns the advice for this error: f targets a process on which the fault that
+// triggers f is still active.
 func (s Scenario) heldAdvice(f, cause faultLine) string {
 	spec, _ := faults.Find(faults.Kind(f.kind))
 	switch allHeld := !clustered(s.Target) || several(cause.target); {
-	case allHeld && len(spec.Roles) == 1: // the kind is for brokers only
+	case allHeld && len(spec.Roles) == 1: // this kind of fault can only target brokers, and none is free
 		return waitAdvice(cause)
-	case !allHeld && s.tooManyAway(f, cause): // another broker would be refused as well
+	case !allHeld && s.tooManyAway(f, cause): // a fault on another broker would make too many unavailable
 		return waitAdvice(cause)
 	}
 	return "choose another target, or " + waitAdvice(cause)
@@ -248,7 +249,8 @@ func waitAdvice(cause faultLine) string {
 	return "shorten " + cause.name + " to " + form.FormatDuration(maxTimeout-faults.Settle) + " and set after.delay to " + form.FormatDuration(maxTimeout) + ", which is the longest delay"
 }
 
-// takesAway reports whether a fault line makes brokers of a cluster unavailable.
+// takesAway reports whether an entry of the scenario's faults list makes brokers of a
+// cluster unavailable.
 func (s Scenario) takesAway(f faultLine) bool {
 	spec, _ := faults.Find(faults.Kind(f.kind))
 	return clustered(s.Target) && spec.TakesAway && slices.ContainsFunc(s.candidates(f.target), func(target string) bool {
@@ -257,7 +259,8 @@ func (s Scenario) takesAway(f faultLine) bool {
 	})
 }
 
-// checkTriggerProcess checks after.process, the broker that must reach the code point.
+// checkTriggerProcess validates the key after.process, which names the broker that triggers
+// the fault by reaching a named point in its code.
 func (s Scenario) checkTriggerProcess(path string, a *afterLine) error {
 	words := append(brokersOf(s.Target), faults.AnyProcess)
 	switch {

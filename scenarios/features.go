@@ -17,8 +17,8 @@ import (
 type feature struct {
 	name string // Key under features in a scenario, and the name listed in a plan.
 
-	// stream names the feature's PRNG stream. It decides what existing seeds expand to, so
-	// it never changes, even if the feature's name does.
+	// stream is the name from which the feature's PRNG is seeded. Changing it would change
+	// the plans of existing seeds, so it stays the same even if the feature is renamed.
 	stream string
 
 	needsInFlight bool // Whether the feature affects only consumers with more than one message in flight.
@@ -27,11 +27,12 @@ type feature struct {
 	apply func(r *random.Stream, p *Plan)
 }
 
-// key returns the key of the feature's random streams.
+// key returns the key from which the feature's PRNG streams are derived.
 func (f feature) key() []string { return []string{"feature", f.stream} }
 
-// features lists all features, each of which is a key under features in a scenario. A
-// feature that only some systems support is also listed in target.Capabilities.
+// features lists the optional client behaviours and target configurations that a seed can
+// enable. Each is a key under "features" in a scenario. One that only some systems support
+// is also listed in target.Capabilities.
 func features() []feature {
 	return []feature{
 		{name: "batches", stream: "batches", about: "Producers publish batches of 2 to 100 messages (MPUB).", apply: eachProducer(func(r *random.Stream, p *Producer) {
@@ -152,14 +153,16 @@ func features() []feature {
 		}},
 		{name: operators, stream: "operators", about: "At the start of the chaos phase and after each quiet window, an operator empties, or deletes and recreates, a channel or the topic, even if it has a backlog. After the first time, the operator may instead pause it until the next quiet window or the end of the chaos phase, and empty, recreate or pause it again while it is paused.", apply: func(r *random.Stream, p *Plan) {
 			if p.Workload.ConsumeAfterChaos {
-				return // no channel exists during chaos
+				return // channels are created only after the chaos phase, so there is nothing to operate on
 			}
 			for n := range len(p.Phases.Quiet) + 1 {
 				d := Deed{Do: pick(r, []string{Pause, Pause, Pause, Pause, Empty, Renew}), Channel: pick(r, append(p.Workload.channels(), "", "", ""))}
 				if n == 0 && d.Do == Pause {
 					d.Do = Empty // do not start with a pause, so that consumers get messages early on
 				}
-				for then := &d.Then; d.Do == Pause && r.Below(3) > 0; then = &(*then).Then { // only channels are recreated: recreating the topic would hide earlier effects
+				// Chain further operations to a pause. They recreate only channels, because
+				// recreating the topic would hide the results of earlier operations.
+				for then := &d.Then; d.Do == Pause && r.Below(3) > 0; then = &(*then).Then {
 					channel := pick(r, p.Workload.channels())
 					list := []Deed{{Do: Empty}, {Do: Empty, Channel: channel}, {Do: Renew, Channel: channel}, {Do: Renew, Channel: pick(r, []string{channel, EveryChannel})}}
 					*then = &list[r.Below(4)]
@@ -212,24 +215,28 @@ func features() []feature {
 	}
 }
 
-// The maximum numbers of tenants and of data groups in a plan.
+// The maximum numbers of simulated background users and of Raft groups for topics in a
+// plan.
 const maxTenants, maxGroups = 3, 4
 
-// These two features are mutually exclusive.
+// A plan never enables both of these scenario features: producers without heartbeats, and
+// long client timeouts.
 const noHeartbeats, patience = "no-heartbeats", "patience"
 
-// The features that add admin operations.
+// Names of the scenario features that add admin operations, such as pausing a channel.
 const operators, maintenance = "operators", "maintenance"
 
-// The features that only some worlds support.
+// Names of the scenario features that only some environments (simulation, processes,
+// Docker) support.
 const slowDisks, neighbours, stalledUploads, unreadBacklog = "slow-disks", "neighbours", "stalled-uploads", "unread-backlog"
 
 // The maximum unread backlog, in messages, and the maximum number of stalled uploads that
 // background clients create.
 const maxBacklog, maxStalled = 6_000_000, 200
 
-// backlogLog is the minimum size of the in-memory log, in bytes, when background clients
-// publish a backlog in batches. It lets followers keep up.
+// backlogLog is the minimum size, in bytes, of a broker's in-memory Raft log when
+// background clients publish a large backlog in batches. With less, followers would not
+// keep up.
 const backlogLog = 256 << 10
 
 // smallFiles configures small journal files, cache and log, if the run starts Pestle's own
@@ -269,8 +276,8 @@ func eachConsumer(do func(*random.Stream, *Consumer)) func(*random.Stream, *Plan
 	}
 }
 
-// shortLeases is like eachConsumer, but also shortens the message timeout so that leases
-// expire many times in a run.
+// shortLeases is like eachConsumer, but also shortens the message timeout, so that
+// in-flight messages time out many times in a run.
 func shortLeases(do func(*random.Stream, *Consumer)) func(*random.Stream, *Plan) {
 	return func(r *random.Stream, p *Plan) {
 		p.Workload.MsgTimeout = min(p.Workload.MsgTimeout, r.Between(1000, 1500)*millisecond)
@@ -278,8 +285,8 @@ func shortLeases(do func(*random.Stream, *Consumer)) func(*random.Stream, *Plan)
 	}
 }
 
-// lateConsumers delays the start of all consumers of one or more random channels by least
-// to most milliseconds.
+// lateConsumers delays the start of all consumers of one or more random channels. The delay
+// is drawn from the given range, in milliseconds.
 func lateConsumers(r *random.Stream, p *Plan, least, most int64) {
 	channels := p.Workload.channels()
 	shuffle(r, channels)
@@ -311,8 +318,8 @@ func (w *Workload) rename(channel, to string) {
 	}
 }
 
-// silence draws the length of the producers' idle period and extends each quiet window by
-// it.
+// silence draws the length of the producers' idle period and extends each quiet
+// (fault-free) window by it.
 func silence(r *random.Stream, p *Plan) {
 	if p.Phases.Silence > 0 {
 		return
@@ -331,12 +338,12 @@ func silence(r *random.Stream, p *Plan) {
 // in-memory log must hold for lagging followers.
 const minLoggedMessages = 4
 
-// messageOverhead is an upper bound, in bytes, on a message's envelope plus its framing in
-// a batch.
+// messageOverhead is an upper bound on the bytes that a message takes beyond its payload:
+// the workload's header and the framing in a batch.
 const messageOverhead = 256
 
-// withFeatures applies the features of list that the seed selects, and extends the drain
-// phase to cover the delays that they add.
+// withFeatures applies to the plan those optional behaviours in list that the seed selects.
+// It extends the drain phase to cover the delays that they add.
 func (s Scenario) withFeatures(list []feature, seed uint64, p *Plan) {
 	var on []feature
 	for _, f := range list {
@@ -382,9 +389,9 @@ func (s Scenario) withFeatures(list []feature, seed uint64, p *Plan) {
 	p.Phases.DrainWithin = min(max(p.Phases.DrainWithin, need+p.Phases.Recovery), maxDrain)
 }
 
-// limitByFew shortens list to the length that the scenario key few.<what> allows. It keeps
-// the items with the lowest random rank. Each item draws its own rank, so adding an item
-// displaces at most one other.
+// limitByFew shortens list to the length that the scenario allows under "few", as in
+// few.faults. It gives each item a random rank and keeps the lowest. An item's rank does
+// not depend on the others, so adding an item displaces at most one.
 func limitByFew[T any](s Scenario, seed uint64, what string, list []T, key func(T) []string) []T {
 	if !s.hasKey("few." + what) {
 		return list

@@ -38,8 +38,9 @@ func TestEachFeature(t *testing.T) {
 	}
 }
 
-// TestFew checks that no seed exceeds few.features and few.faults, that every optional
-// feature and fault appears in some seed, and that unconditional faults appear in all.
+// TestFew checks the keys few.features and few.faults, which limit how many optional
+// features and faults one seed gets. No seed exceeds them, every optional item appears in
+// some seed, and unconditional faults appear in all.
 func TestFew(t *testing.T) {
 	s := load(t, "swarm.yaml", "few={features: 1..2, faults: 0..3}")
 	had, most := map[string]bool{}, 0
@@ -81,8 +82,8 @@ func TestALogHoldsTheLargestMessages(t *testing.T) {
 	}
 }
 
-// TestLast checks that a fault with when: last starts after all timed faults have ended,
-// and that chaos lasts until it has settled.
+// TestLast checks that a fault with "when: last" starts after all timed faults have ended,
+// and that the chaos phase is extended to cover it and the recovery from it.
 func TestLast(t *testing.T) {
 	p := expand(t, load(t, "everything.yaml", "few={faults: 0}", "features.runbooks=0%"), 5)
 	last := p.Faults[len(p.Faults)-1]
@@ -93,8 +94,8 @@ func TestLast(t *testing.T) {
 	}
 }
 
-// Admin operations name only channels that exist, even after the ephemeral feature renames
-// one.
+// Admin operations name only channels that exist, even after a channel was renamed to make
+// it ephemeral.
 func TestAdminOperationsNameExistingChannels(t *testing.T) {
 	s := load(t, "everything.yaml", "features={operators: 100%, ephemeral: 100%}", "few={}")
 	for seed := uint64(1); seed <= 50; seed++ {

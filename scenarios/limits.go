@@ -23,9 +23,9 @@ const (
 	maxChannels  = 16
 	maxRate      = 10_000  // messages per second, per producer
 	maxPending   = 1000    // unacknowledged messages per producer
-	maxOnly      = 10_000  // ranges in one producer's Only list
+	maxOnly      = 10_000  // ranges in a producer's list of message numbers to send (Only)
 	maxCounter   = 1 << 32 // highest message counter; more than the longest run can send
-	maxPayload   = 900_000 // bytes; with the envelope, stays below NSQ's default --max-msg-size of 1 MiB
+	maxPayload   = 900_000 // bytes; with the workload's header, stays below NSQ's default --max-msg-size of 1 MiB
 	maxInFlight  = 2500    // NSQ's default --max-rdy-count
 	maxTries     = 100
 	maxFlags     = 64
@@ -41,7 +41,7 @@ const (
 	maxRequeuePermille = 500
 	maxRequeueDelay    = minute
 	maxDefer           = 10 * minute // within NSQ's default --max-req-timeout
-	// minMsgTimeout is the shortest lease that NSQ grants.
+	// minMsgTimeout is the shortest message timeout that NSQ accepts.
 	minMsgTimeout = second
 	maxMsgTimeout = 15 * minute
 
@@ -68,6 +68,6 @@ const (
 	maxWork = 10 * second
 
 	maxFaultLines = 200
-	maxTimes      = faults.MaxFaults // occurrences per fault line
+	maxTimes      = faults.MaxFaults // faults that one entry of a scenario's faults list can produce
 	maxAfterCount = 1_000_000_000
 )

@@ -49,7 +49,8 @@ faults:
 	defaultKills = `  - {name: absence, kind: kill, target: consumer, times: 5, for: 500ms..700ms, chance: 99.9%}
   - {kind: kill, target: broker, times: 3, for: 200ms..500ms, after: {fault: absence, delay: 200ms..400ms}, chance: 99.9%}
 `
-	// defaultBrokerKills replaces defaultKills when consumers start only after chaos.
+	// defaultBrokerKills replaces defaultKills when consumers start only after the chaos
+	// phase.
 	defaultBrokerKills = `  - {kind: kill, target: broker, times: 3, for: 200ms..500ms, chance: 99.9%}
 `
 	// defaultProxyFaults are added for an external cluster, which may have no commands to
@@ -151,8 +152,8 @@ func Parse(file string, source []byte, settings []string) (Scenario, error) {
 	if err != nil {
 		return Scenario{}, err
 	}
-	// Apply the target's settings first, because the defaults depend on them. Apply the
-	// other settings last, so that they can override the defaults.
+	// Apply the --set overrides of the target first, because the defaults depend on them.
+	// Apply the other overrides last, so that they can replace the defaults.
 	ofTarget := func(setting string) bool { return strings.HasPrefix(setting, "target") }
 	for _, setting := range settings {
 		if ofTarget(setting) {
@@ -176,7 +177,7 @@ func Parse(file string, source []byte, settings []string) (Scenario, error) {
 	return s, s.checkConsistency()
 }
 
-// set replaces or adds one value, written path=value.
+// set applies one --set override, written path=value, which replaces or adds a value.
 func set(root *form.Node, setting string) error {
 	where := "--set " + displaySetting(setting)
 	path, text, ok := strings.Cut(setting, "=")

@@ -180,7 +180,8 @@ func TestContradictionsInAFile(t *testing.T) {
 	}
 }
 
-// TestWorldsInAFile checks that a scenario cannot list a world that is unable to run it.
+// TestWorldsInAFile checks that a scenario's key "worlds" cannot list an environment
+// (simulation, processes, Docker) that is unable to run it.
 func TestWorldsInAFile(t *testing.T) {
 	const sim, both, containers = "worlds: [sim]\n", "worlds: [sim, process]\n", "worlds: [docker]\n"
 	const starved = "faults:\n  - {kind: cpu-slow, target: broker, for: 1s, factor: 9}\n"
@@ -220,7 +221,7 @@ func TestSettings(t *testing.T) {
 	const source = smallest + "faults:\n  - {kind: kill, target: broker, times: 2, for: 1s}\n"
 	for _, c := range []struct {
 		setting string
-		want    string // expected error; if empty, check must pass
+		want    string // expected error; if empty, the function in the field check must return true
 		check   func(Scenario) bool
 	}{
 		{setting: "target.durability=memory", check: func(s Scenario) bool { return s.Target.Durability == "memory" }},

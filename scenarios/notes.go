@@ -12,7 +12,7 @@ import (
 )
 
 // Notes returns warnings to show before the scenario runs: that it uses the default faults,
-// or that some of its fault lines and features will not work as written. A note may have
+// or that some of its faults and features will not work as written. A warning may have
 // several lines.
 func (s Scenario) Notes() (notes []string) {
 	if s.isDefault("faults") {
@@ -51,12 +51,13 @@ func (s Scenario) defaultFaultsNote() []string {
 		s.Name, strings.Join(lines, "\n"))}
 }
 
-// possible reports whether the fault line can appear in the plan of any seed.
+// possible reports whether the scenario's fault entry can appear in the plan of any seed.
 func (s Scenario) possible(f faultLine) bool {
 	return f.chance > 0 && s.withNodes(s.nodes[0]).externalLineRefusal(f) == ""
 }
 
-// lineNotes returns warnings about a fault line that will not work as written.
+// lineNotes returns warnings about an entry of the scenario's faults list that will not
+// work as written.
 func (s Scenario) lineNotes(f faultLine) (notes []string) {
 	note := func(key, format string, args ...any) {
 		notes = append(notes, s.contradiction(f.path+key, format, args...).Error())

@@ -16,8 +16,9 @@ import (
 // chooser picks one number out of a key's range.
 type chooser func(form.Key) func(form.Span) int64
 
-// fill sets the numeric fields of x, which is the named part of the plan. If the part's
-// keys are inside a list, item is the index in that list.
+// fill sets the numeric fields of x, which is one section of the plan, such as "producer",
+// from the scenario's values. If the section's keys are inside a list, item is the index in
+// that list.
 func fill(v form.Values, part string, item int, x any, choose chooser) {
 	numbers := map[string]int64{}
 	for _, k := range v.Keys {
@@ -53,8 +54,8 @@ func inPart(k form.Key, part string) (name, last string, ok bool) {
 	return name, last, of == part
 }
 
-// inBounds checks the numeric fields of x, the named part of a plan, against the bounds of
-// their keys. It skips omitted fields.
+// inBounds checks the numeric fields of x, one section of a plan such as "producer",
+// against the bounds of the scenario keys that fill them. It skips omitted fields.
 func inBounds(t form.Table, part string, x any) error {
 	data, err := json.Marshal(x)
 	if err != nil {

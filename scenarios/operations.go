@@ -11,17 +11,20 @@ import (
 	"pestle/systems/target"
 )
 
-// This file has what is specific to operations (faults.OfOperation): their validation, and
-// the feature that draws them as runbooks.
+// This file handles operator procedures, such as upgrades and rolling restarts, which a
+// scenario lists among its faults (faults.OfOperation). It validates them and generates
+// random sequences of them.
 
 // maxSpares is the largest number of brokers that a run may start in addition to the
 // initial ones.
 const maxSpares = 16
 
-// runbooks is the name of the feature that draws a sequence of operations.
+// runbooks is the name of the scenario feature that adds a random sequence of operator
+// procedures, such as restarting, adding or removing brokers.
 const runbooks = "runbooks"
 
-// largest returns the fault of the line that involves the most brokers, without its target.
+// largest returns the fault that this scenario entry describes, with every numeric
+// parameter at its maximum, so that it involves the most brokers. The target is left empty.
 func (f faultLine) largest() faults.Fault {
 	one := faults.Fault{Kind: faults.Kind(f.kind), Program: f.program, First: f.first, Then: f.then}
 	for _, p := range f.params {
@@ -30,8 +33,8 @@ func (f faultLine) largest() faults.Fault {
 	return one
 }
 
-// checkOperation checks the keys of a fault line that only operations have, and the rules
-// that are specific to operations.
+// checkOperation validates the keys and rules that are specific to operator procedures,
+// such as upgrades, in an entry of the scenario's faults list.
 func (s Scenario) checkOperation(f faultLine, spec faults.Spec) error {
 	if key, why := spec.OptionProblem(f.largest()); key != "" {
 		return s.contradiction(f.path+"."+key, "%s", why)
@@ -71,7 +74,8 @@ func (p Plan) spares() (n int) {
 	return n
 }
 
-// operationNeeds lists the capabilities that an operation requires of the target.
+// operationNeeds lists the capabilities that an operator procedure, such as an upgrade,
+// requires of the system under test.
 func operationNeeds(f faults.Fault) (needs []faultNeed) {
 	switch f.Kind {
 	case faults.Upgrade:
@@ -91,22 +95,23 @@ func operationNeeds(f faults.Fault) (needs []faultNeed) {
 	return needs
 }
 
-// upgradesToItself reports whether f is an upgrade line in a scenario that names only one
-// program.
+// upgradesToItself reports whether f is an upgrade in a scenario whose upgrades all name
+// the binary that the brokers start with.
 func (s Scenario) upgradesToItself(f faultLine) bool {
 	return faults.Kind(f.kind) == faults.Upgrade && !slices.ContainsFunc(s.faults, func(o faultLine) bool {
 		return faults.Kind(o.kind) == faults.Upgrade && o.program != s.Target.Program
 	})
 }
 
-// drawRunbook adds a sequence of operations to the plan. They are all due at the same time,
-// so each starts when the previous one has ended.
+// drawRunbook adds a random sequence of operator procedures (restarting, replacing, adding
+// or removing brokers) to the plan. They are all due at the same time, so each starts when
+// the previous one has ended.
 func drawRunbook(r *random.Stream, p *Plan) {
 	const oldestLevel, mostBrokers = 1, 5
 	size := int64(p.Target.Size())
 	at := r.Below(p.Phases.Chaos/4/millisecond+1) * millisecond
 	steps, finalizeAt := r.Between(2, 4), int64(-1)
-	if r.Permille(400) && p.Target.Program == "" { // another program may not have levels
+	if r.Permille(400) && p.Target.Program == "" { // start at the oldest feature level, unless the binary is another one that may lack levels
 		p.Target.Level, finalizeAt = oldestLevel, r.Below(2)
 	}
 	for n := range steps {

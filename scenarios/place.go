@@ -10,8 +10,9 @@ import (
 	"pestle/scenarios/form"
 )
 
-// placeTries is how many random start times are tried for a fault. The first half fall in
-// the slice of the chaos phase that is assigned to the fault, and the rest anywhere.
+// placeTries is how many random start times are tried for a fault. To spread faults out,
+// each is assigned a slice of the chaos phase. The first half of the tries fall in that
+// slice, and the rest anywhere.
 const placeTries = 64
 
 // hold is an interval during which a process is under a fault or recovering from it. In the
@@ -25,15 +26,15 @@ type hold struct {
 
 // place chooses start times for the faults that have no trigger, and returns the faults
 // that stay in the plan. Each fault, and any fault that it triggers, ends at least
-// faults.Settle before the next quiet window. No process is under two conflicting faults at
-// once. The n faults of a line are spread out, each in its own n-th of the time outside
-// quiet windows.
+// faults.Settle before the next quiet (fault-free) window. No process is under two
+// conflicting faults at once. If a scenario entry produces n faults, each gets its own n-th
+// of the time outside quiet windows.
 //
-// If random times do not leave room for all faults, they are packed without gaps. Faults of
-// lines with a chance below 100% are placed last, and dropped if they do not fit;
-// assignRefs then also drops the faults that they would trigger.
+// If random times do not leave room for all faults, they are packed without gaps. Faults
+// with a chance below 100% are placed last, and dropped if they do not fit; assignRefs then
+// also drops the faults that they would trigger.
 //
-// Faults with when: last run one after another at the end of the chaos phase.
+// Faults with "when: last" run one after another at the end of the chaos phase.
 func (s Scenario) place(seed uint64, all []*occurrence, quiet []Quiet) ([]*occurrence, error) {
 	open := faultWindows(quiet, s.phases.Chaos)
 	spread := func(o *occurrence, taken []hold) (int64, bool) { return o.drawStart(seed, open, taken) }
@@ -80,7 +81,8 @@ func (s Scenario) place(seed uint64, all []*occurrence, quiet []Quiet) ([]*occur
 
 // tooShortError returns the error for a fault that does not fit into the chaos phase.
 func (s Scenario) tooShortError(o *occurrence) error {
-	// A longer chaos phase does not widen the gaps between quiet windows. Only the first
+	// Advise a longer phases.quiet.every if the fault does not fit between two fault-free
+	// windows, because a longer chaos phase alone does not widen those gaps. Only the first
 	// gap, and the last one if a window is omitted, can be longer than the others.
 	every := s.file.Number("phases.quiet.every")
 	if need := totalLength(o.holds()); need > every && len(s.phases.Quiet) > 0 {
@@ -91,8 +93,8 @@ func (s Scenario) tooShortError(o *occurrence) error {
 		form.FormatDuration(s.phases.Chaos), s.describe(o), form.FormatDuration(totalLength(o.holds())), form.FormatDuration(faults.Settle))
 }
 
-// placeAll schedules each fault at the time that choose returns. It returns the occupied
-// intervals, or the first fault that does not fit.
+// placeAll schedules each fault at the time that the function choose returns. It returns
+// the time intervals that the faults occupy, or the first fault that does not fit.
 func placeAll(timed []*occurrence, choose func(o *occurrence, taken []hold) (int64, bool)) (taken []hold, crowded *occurrence) {
 	for _, o := range timed {
 		at, ok := choose(o, taken)
@@ -104,7 +106,8 @@ func placeAll(timed []*occurrence, choose func(o *occurrence, taken []hold) (int
 	return taken, nil
 }
 
-// scheduleAt sets the fault's start time and appends its intervals to taken.
+// scheduleAt sets the fault's start time and appends the time intervals that it occupies to
+// the given list.
 func (o *occurrence) scheduleAt(at int64, taken []hold) []hold {
 	o.fault.Anchor.At = at
 	for i := range o.also {
@@ -171,12 +174,13 @@ func (o *occurrence) holds() []hold {
 	return out
 }
 
-// holdOf returns the interval that f occupies if it starts at from.
+// holdOf returns the time interval that f occupies, including recovery, if it starts at the
+// given time.
 func holdOf(f faults.Fault, from int64) hold {
 	return hold{f.Kind, f.Target, faults.Window{From: from, To: from + f.For + faults.Settle}, f.Away}
 }
 
-// shifted returns the interval moved later by at.
+// shifted returns the interval moved later by the given number of nanoseconds.
 func (h hold) shifted(at int64) hold {
 	h.during.From += at
 	h.during.To += at
@@ -192,7 +196,7 @@ func (h hold) overlaps(o hold) bool {
 // process and their kinds cannot be combined.
 func (h hold) clashes(o hold) bool {
 	if faults.IsOperation(h.kind) || faults.IsOperation(o.kind) {
-		return false // an operation waits for a busy broker at run time
+		return false // a procedure such as an upgrade waits at run time until the broker is free
 	}
 	return faults.MayMeet(h.target, o.target) && !faults.Together(h.kind, o.kind)
 }
@@ -253,8 +257,8 @@ func nthStart(open []faults.Window, length, n int64) int64 {
 	panic("scenarios: start outside the open windows")
 }
 
-// isFree reports whether a fault that occupies the given intervals can start at time at
-// without conflicting with a scheduled fault or taking down too many brokers.
+// isFree reports whether a fault that occupies the given intervals can start at the given
+// time without conflicting with a scheduled fault or taking down too many brokers.
 func isFree(at int64, holds, taken []hold) bool {
 	for i, h := range holds {
 		h = h.shifted(at)
@@ -282,8 +286,9 @@ func isFree(at int64, holds, taken []hold) bool {
 	return true
 }
 
-// firstFree returns the earliest free start time. It only needs to try the start of each
-// window and the end of each occupied interval.
+// firstFree returns the earliest start time at which a fault conflicts with no other. It
+// only needs to try the start of each period that allows faults and the end of each
+// occupied interval.
 func firstFree(open []faults.Window, holds, taken []hold) (int64, bool) {
 	length := totalLength(holds)
 	var candidates []int64

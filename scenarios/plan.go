@@ -14,13 +14,13 @@ type Plan struct {
 	Schema   int    `json:"schema"`   // Format version; always PlanSchema.
 	Scenario string `json:"scenario"` // name of the scenario
 	Seed     uint64 `json:"seed"`
-	// Features lists the features that the seed enabled, for display only. Their effects
-	// are stored in the other fields.
+	// Features names the optional behaviours, such as batching, that the seed enabled. It
+	// is for display only: their settings are stored in the other fields.
 	Features []string `json:"features,omitempty"`
 
 	Target Target `json:"target"`
-	// Network describes the simulated network. If it is nil, and outside simulation, the
-	// world's own network applies.
+	// Network describes the simulated network. If it is nil, the simulator chooses one.
+	// Outside simulation the real network applies.
 	Network  *Network       `json:"network,omitempty"`
 	Workload Workload       `json:"workload"`
 	Phases   Phases         `json:"phases"`
@@ -30,8 +30,8 @@ type Plan struct {
 	Claims     []string `json:"claims"`     // Names of the situations that the run must reach at least once.
 }
 
-// SeedOf returns the seed for the random choices that the process and Docker worlds make
-// when they inject f.
+// SeedOf returns the seed for the random choices that are made when f is injected into real
+// processes or containers.
 func (p Plan) SeedOf(f faults.Fault) uint64 { return p.Seed ^ uint64(f.Ref)<<32 }
 
 // PlanSchema is the version of the plan's format.
@@ -59,7 +59,7 @@ type Workload struct {
 	Tries      int    `json:"tries"`        // Maximum sends per message; 1 with AtMostOnce.
 	Backoff    int64  `json:"backoff"`      // Delay before the first retry; doubles with each retry.
 	Timeout    int64  `json:"timeout"`      // Timeout of one send, after which its outcome is unknown.
-	MsgTimeout int64  `json:"msg_timeout"`  // Lease duration that consumers request.
+	MsgTimeout int64  `json:"msg_timeout"`  // Message timeout that consumers request.
 	// ConsumeAfterChaos creates the channel and starts its consumers only in the drain
 	// phase. No message is then in flight, or moving from topic to channel, while faults
 	// are active. It allows only one channel.
@@ -67,14 +67,16 @@ type Workload struct {
 	// LateChannels creates each channel when its first consumer starts, instead of before
 	// the first message.
 	LateChannels bool `json:"late_channels,omitempty"`
-	// Client is one of the target's Kind.Clients, or "" for Pestle's own client.
+	// Client names the client library to use, from target.Kind.Clients, or is "" for
+	// Pestle's own client.
 	Client    string     `json:"client,omitempty"`
 	Producers []Producer `json:"producers"`
 	Consumers []Consumer `json:"consumers"`
 	// Deeds are the admin operations: one at the start of chaos, and one after each quiet
-	// window.
+	// (fault-free) window.
 	Deeds []Deed `json:"deeds,omitempty"`
-	// Tenants is the number of other users, each with its own topics. Simulation only.
+	// Tenants is the number of simulated background users, each with its own topics. It
+	// applies only in simulation.
 	Tenants int `json:"tenants,omitempty"`
 
 	Neighbours target.Neighbours `json:"neighbours,omitzero"` // Background clients; not available in simulation.
@@ -83,10 +85,11 @@ type Workload struct {
 // Deed is an admin operation on the topic, a channel or a broker.
 type Deed struct {
 	Do string `json:"do"`
-	// Channel is a channel name, EveryChannel, or "" for the topic. For Drain and Serve it
-	// is a broker name.
+	// Channel is a channel name, EveryChannel, or "" for the topic. For the operations
+	// Drain and Serve, which move leadership, it is a broker name.
 	Channel string `json:"channel,omitempty"`
-	// Then is the next operation in a chain that runs just before a pause ends, or nil.
+	// Then is a further admin operation to run while the queue is still paused, just before
+	// it is resumed. It may be nil.
 	Then *Deed `json:"then,omitempty"`
 }
 
@@ -94,7 +97,8 @@ type Deed struct {
 // by one and then recreated.
 const EveryChannel = "*"
 
-// Undone returns the operation that reverses d: Serve for Drain, and Unpause otherwise.
+// Undone returns the admin operation that reverses d: Serve (allow leadership again) for
+// Drain, and Unpause otherwise.
 func (d Deed) Undone() Deed {
 	if d.Do == Drain {
 		return Deed{Do: Serve, Channel: d.Channel}
@@ -102,8 +106,8 @@ func (d Deed) Undone() Deed {
 	return Deed{Do: Unpause, Channel: d.Channel}
 }
 
-// Gone returns the channels that d deletes, given the channels that are recreated
-// afterwards. In the result, "" means the topic itself.
+// Gone returns the channels that d deletes. The argument lists the channels that are
+// recreated afterwards. In the result, "" means the topic itself.
 func (d Deed) Gone(again []string) []string {
 	if d.Channel == EveryChannel {
 		return again
@@ -117,8 +121,8 @@ const (
 	Unpause = "unpause" // Resume deliveries, before the next quiet window or after chaos.
 	Empty   = "empty"   // Discard the queued messages.
 	Renew   = "renew"   // Delete and recreate a channel, or the topic with its channels.
-	Drain   = "drain"   // Keep a broker from being leader until Serve.
-	Serve   = "serve"   // Let the broker be leader again; scheduled like Unpause.
+	Drain   = "drain"   // Keep a broker from being leader, until a Serve operation.
+	Serve   = "serve"   // Let the broker be leader again, before the next fault-free window or after chaos.
 )
 
 // Producer is the plan of one producer process.
@@ -135,9 +139,9 @@ type Phases struct {
 	Quiet        []Quiet `json:"quiet"`          // Windows without faults, relative to the start of chaos.
 	Recovery     int64   `json:"recovery"`       // Time within which progress must resume in a quiet window.
 	DrainWithin  int64   `json:"drain_within"`   // Time limit for consuming the backlog after chaos.
-	// Silence is the length of the idle period at the end of each quiet window, in which
-	// producers send only one message, halfway through. The target is also left idle for
-	// this long after the drain.
+	// Silence is the length of the idle period at the end of each quiet (fault-free)
+	// window, in which producers send only one message, halfway through. The target is also
+	// left idle for this long after the drain.
 	Silence int64 `json:"silence,omitempty"`
 }
 

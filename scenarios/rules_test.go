@@ -28,7 +28,7 @@ func brokenRules(s Scenario, p Plan) []string {
 			}
 			from = p.Faults[e.Fault-1].Anchor.At + e.Delay
 		}
-		if !faults.IsOperation(f.Kind) { // an operation finds its own times
+		if !faults.IsOperation(f.Kind) { // a procedure such as an upgrade is timed at run time, not in the plan
 			known = append(known, stretch{f, from, from + f.For + faults.Settle})
 		}
 	}
@@ -68,7 +68,7 @@ func brokenRules(s Scenario, p Plan) []string {
 	for _, f := range p.Faults {
 		if spec, _ := faults.Find(f.Kind); spec.Loses() {
 			who := f.Target
-			if faults.IsSelector(who) { // a selector may resolve to a different broker each time
+			if faults.IsSelector(who) { // a role such as "leader" may resolve to a different broker each time
 				who = fmt.Sprint(who, f.Ref)
 			}
 			lost[who] = true
@@ -115,9 +115,9 @@ func brokenRules(s Scenario, p Plan) []string {
 	return wrong
 }
 
-// countLine counts the faults of the plan that the given item of the faults list could have
-// produced. A fault that matches both an item with "point: any" and one that names its
-// point is counted for neither.
+// countLine counts the faults of the plan that the given entry of the scenario's faults
+// list could have produced. If a fault matches both an entry with the trigger "point: any"
+// and an entry that names its trigger point, it is counted for neither.
 func countLine(s Scenario, p Plan, line faultLine) int {
 	n := 0
 	for _, f := range p.Faults {
@@ -129,15 +129,16 @@ func countLine(s Scenario, p Plan, line faultLine) int {
 	return n
 }
 
-// takesMany reports whether a line takes down more than a minority of the brokers, or is
-// triggered by a line that takes down all followers.
+// takesMany reports whether an entry of the scenario's faults list takes down more than a
+// minority of the brokers, or is triggered by an entry that takes down all followers.
 func (s Scenario) takesMany(l faultLine) bool {
 	return several(l.target) || l.after != nil && l.after.fault != "" && slices.ContainsFunc(s.faults, func(cause faultLine) bool {
 		return cause.name == l.after.fault && cause.target == "followers"
 	})
 }
 
-// fits reports whether the line could have produced the fault.
+// fits reports whether the scenario's fault entry l could have produced the planned fault
+// f.
 func fits(s Scenario, f faults.Fault, l faultLine) bool {
 	in := func(v int64, of form.Span) bool { return v >= of.Lo && v <= of.Hi }
 	if string(f.Kind) != l.kind || string(f.Shape) != l.shape || !in(f.For, l.length) ||
@@ -147,7 +148,7 @@ func fits(s Scenario, f faults.Fault, l faultLine) bool {
 	if f.Away > 0 && s.takesMany(l) != (f.Away > faults.Expendable(s.Target.Size())) || l.target == "brokers" && f.Away != s.Target.Size() {
 		return false
 	}
-	asked := map[string]form.Span{} // a parameter that the line omits must be 0
+	asked := map[string]form.Span{} // a parameter that the scenario omits must be 0
 	for _, p := range l.params {
 		asked[p.name] = p.span
 	}

@@ -72,8 +72,9 @@ func externalRefusal(t Target, f faults.Fault) string {
 	return "which requires " + strings.Join(missing, " and ") + " (a command as a list of program and arguments)"
 }
 
-// checkExternal rejects a fault line that an external cluster cannot support. An optional
-// line that only lacks commands is left out of the plans instead, and Notes reports that.
+// checkExternal rejects a scenario's fault that cannot be injected into an external
+// cluster. If the fault is optional and only lacks a user-supplied command (such as kill),
+// it is left out of the plans instead, and Scenario.Notes warns about that.
 func (s Scenario) checkExternal(f faultLine) error {
 	why := s.externalLineRefusal(f)
 	if why == "" || f.chance == 0 || s.isOptional(f) && s.withEveryCommand().externalLineRefusal(f) == "" {
@@ -82,7 +83,8 @@ func (s Scenario) checkExternal(f faultLine) error {
 	return s.contradiction(f.path+".kind", "is %s, %s", f.kind, why)
 }
 
-// withEveryCommand returns the scenario as if each running broker had all its commands.
+// withEveryCommand returns the scenario as if the user had supplied every control command
+// (start, kill and so on) for each external broker.
 func (s Scenario) withEveryCommand() Scenario {
 	some := []string{"command"}
 	s.Target.Running = slices.Clone(s.Target.Running)
@@ -93,8 +95,8 @@ func (s Scenario) withEveryCommand() Scenario {
 	return s
 }
 
-// externalLineRefusal returns why a fault line cannot run on an external cluster, or "" if
-// it can.
+// externalLineRefusal returns why an entry of the scenario's faults list cannot run on an
+// external cluster, or "" if it can.
 func (s Scenario) externalLineRefusal(f faultLine) string {
 	count := slices.ContainsFunc(f.params, func(p parameter) bool { return p.name == "count" })
 	for _, target := range s.candidates(f.target) {
@@ -137,9 +139,10 @@ func writeRunning(b *strings.Builder, t Target) {
 // topicMark separates a topic name from the suffix that makes it unique to one run.
 const topicMark = "-pestle-"
 
-// Apart returns the plan with run appended to its topic name, so that on an external
-// cluster the topic does not collide with the owner's topics or with other runs. run must
-// be short and unique. With target.address the topic name is unchanged.
+// Apart returns the plan with the suffix run appended to its topic name. On an external
+// cluster, the topic then collides neither with existing topics nor with other runs. The
+// suffix must be short and unique. If the scenario uses target.address, the topic name is
+// unchanged.
 func (p Plan) Apart(run string) Plan {
 	if p.Target.Address != "" {
 		return p
@@ -149,7 +152,7 @@ func (p Plan) Apart(run string) Plan {
 	return p
 }
 
-// withoutRunSuffix returns the plan without the topic suffix that Apart adds.
+// withoutRunSuffix returns the plan without the per-run topic suffix that Plan.Apart adds.
 func (p Plan) withoutRunSuffix() Plan {
 	if len(p.Target.Running) > 0 && p.Target.Address == "" {
 		p.Workload.Topic, _, _ = strings.Cut(p.Workload.Topic, topicMark)

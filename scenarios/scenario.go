@@ -12,9 +12,9 @@ import (
 type Scenario struct {
 	Name    string
 	About   string   // One-sentence description.
-	Control string   // For a known-bug scenario: the setting with which it must pass.
+	Control string   // For a scenario that reproduces a known bug: the setting that avoids the bug, so that it must pass.
 	General string   // For a known-bug scenario: a general scenario that also finds the bug, or "".
-	Worlds  []string // Worlds in which the scenario can run, the preferred one first.
+	Worlds  []string // Environments (sim, process, docker) in which the scenario can run, the preferred one first.
 	Target  Target
 
 	nodes      []int64             // Possible cluster sizes; each seed draws one.
@@ -35,32 +35,32 @@ type faultLine struct {
 	name   string // Optional name, for after.fault to refer to.
 	kind   string
 	target string
-	chance int64 // Chance, in permille, that a plan includes the line.
+	chance int64 // Chance, in permille, that a plan includes this entry.
 	times  form.Span
 	length form.Span   // Duration of the fault (the key "for").
-	params []parameter // Numeric parameters that the line sets.
+	params []parameter // Numeric parameters that this entry sets.
 	shape  string      // Partition shape, or "".
 	peer   string      // Other end of the affected link, or "".
-	last   bool        // Whether the line runs after all timed faults (when: last).
+	last   bool        // Whether the fault runs after all timed faults ("when: last").
 	after  *afterLine
 
-	program, first, then string // The keys that only operations have.
+	program, first, then string // Keys that only operator procedures, such as upgrades, have; see faults.Fault.
 }
 
-// parameter is a numeric parameter of a fault line.
+// parameter is a numeric parameter of an entry in a scenario's faults list.
 type parameter struct {
 	name string
 	span form.Span
 }
 
-// afterLine is the trigger of a fault line. Exactly one of acks, attempts, fault and point
-// is set.
+// afterLine is the trigger (the key "after") of an entry in a scenario's faults list.
+// Exactly one of the fields acks, attempts, fault and point is set.
 type afterLine struct {
 	acks, attempts form.Span
-	fault          string // Name of the fault line to wait for.
+	fault          string // Name of the other fault entry to wait for.
 	point          string
-	count          form.Span // How many times the point must be reached.
-	process        string    // Broker that must reach the point, or "" for the default.
+	count          form.Span // How many times the named point in the broker's code must be reached.
+	process        string    // Broker that must reach the named point in its code, or "" for the default.
 	delay          form.Span
 }
 

@@ -4,9 +4,9 @@ package scenarios
 
 // streamOf returns the name of the PRNG stream from which a scenario key's range is drawn.
 //
-// Stream names decide what a seed expands to, so they never change. They are listed
-// separately so that renaming a scenario key does not change any plan. The same holds for
-// feature.stream.
+// Changing a stream's name would change the plans of existing seeds. The names are
+// therefore listed separately from the keys, so that renaming a key changes no plan. The
+// same holds for feature.stream.
 func streamOf(path string) string {
 	stream, ok := keyStreams[path]
 	if !ok {

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// The names of the PRNG streams decide what existing seeds expand to. These lists may grow,
-// but no name in them may change.
+// Each random choice uses a named PRNG stream, so renaming a stream would change the plans
+// of existing seeds. These lists may grow, but no name in them may change.
 const (
 	pinnedFeatureStreams = `batches edges mistakes near-limits no-heartbeats other-topics tenants neighbours
 		stalled-uploads unread-backlog large-messages stragglers long-deferrals far-deferrals silence patience work
@@ -43,7 +43,7 @@ func TestStreamKeysArePinned(t *testing.T) {
 func TestRenamedFeatureDrawsTheSame(t *testing.T) {
 	s := mustParse(t, "features: {batches: 50%, edges: 50%}")
 	renamed := features()[0]
-	renamed.name = "edges" // a key with the same chance
+	renamed.name = "edges" // another feature's name, to which the scenario gives the same chance
 	drawn := 0
 	for seed := uint64(1); seed <= 10; seed++ {
 		a, b := expand(t, mustParse(t, "about: x"), seed), expand(t, mustParse(t, "about: x"), seed)

@@ -15,9 +15,9 @@ import (
 )
 
 // This file checks scenarios and plans against the capabilities that package target
-// declares. A scenario is checked for everything that any seed can draw, so that a refusal
-// does not depend on the seed and can name a line. A plan is checked by its contents, which
-// also covers plans that were stored or built by hand.
+// declares. A scenario is checked for everything that any seed could choose, so that an
+// error does not depend on the seed and can give a position in the file. A plan is checked
+// by its contents, which also covers plans that were stored or built by hand.
 
 // ErrUnsupported means that a plan needs something that its system, its client or its
 // external cluster does not support.
@@ -149,8 +149,8 @@ func faultNeeds(t Target, f faults.Fault) (needs []faultNeed) {
 	return needs
 }
 
-// selectorNeed reports whether a fault target is a selector such as leader, and returns the
-// capability needed to resolve it.
+// selectorNeed reports whether a fault's target is a role such as "leader", and returns the
+// capability needed to find the broker that has the role.
 func selectorNeed(word string) (c target.Capability, selects bool) {
 	if !faults.IsSelector(word) && word != anyFollower && word != allFollowers && word != anyMetadata {
 		return "", false
@@ -167,7 +167,7 @@ func isBroker(word string) bool {
 	return role == faults.Broker || word == anyBroker || slices.Contains(clusterWords(), word)
 }
 
-// needs lists the capabilities that the fault line requires of target t.
+// needs lists the capabilities that the scenario's fault entry requires of target t.
 func (f faultLine) needs(t Target) []faultNeed {
 	return faultNeeds(t, faults.Fault{Kind: faults.Kind(f.kind), Target: f.target, Peer: f.peer, Shape: faults.Shape(f.shape), First: f.first, Then: f.then})
 }
@@ -186,10 +186,10 @@ func (s Scenario) lineSupported(f faultLine) error {
 	return nil
 }
 
-// tolerates reports whether a fault line is accepted although a target setting makes it
-// ineffective. It is accepted if the scenario draws the setting and another value supports
-// the line, or if --set pins the setting and the line comes from the file. Notes warns
-// about such lines.
+// tolerates reports whether a scenario's fault is accepted although a setting of the target
+// makes it ineffective. It is accepted in two cases: the scenario picks the setting at
+// random and another value supports the fault, or the setting comes from --set and the
+// fault from the file. Scenario.Notes warns about such faults.
 func (s Scenario) tolerates(f faultLine, need faultNeed, r target.Refusal) bool {
 	if !bySetting(r) {
 		return false

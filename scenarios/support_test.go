@@ -32,8 +32,9 @@ const (
 	killMetadata  = "faults: [{kind: kill, target: metadata-leader, for: 1s}]"
 )
 
-// TestRefusals covers the unsupported scenarios that depend on more than the kind of
-// system. Package catalog already tests every system with every feature and fault kind.
+// TestRefusals covers scenarios that are rejected because of more than the kind of system,
+// such as one of its settings. Package catalog already tests every system with every
+// feature and fault kind.
 func TestRefusals(t *testing.T) {
 	for _, c := range []struct{ name, lines, setting, want string }{
 		{"a feature", "target: {kind: kafka}\nfeatures: {hang-ups: 30%}", "",
@@ -74,8 +75,8 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// A disabled key or fault line needs no capability, so --set can switch off an unsupported
-// one.
+// A key or fault that is disabled (0%) requires nothing of the system under test, so --set
+// can switch off an unsupported one.
 func TestSwitchedOffIsAccepted(t *testing.T) {
 	s := mustParse(t, `target: {kind: rabbitmq, nodes: 3}
 workload: {consume: always, defer: {share: 0%, by: 1s}, channels: [{name: a, forget: 0%}]}
@@ -96,8 +97,8 @@ func TestCapabilitiesNameKeys(t *testing.T) {
 	}
 }
 
-// On an external broker, the backlog and stragglers features still work, without setting
-// file sizes.
+// The features "backlog" and "stragglers" normally shrink the broker's journal files. On an
+// external broker they still work, without doing that.
 func TestBacklogOnARunningBroker(t *testing.T) {
 	if err := expand(t, mustParse(t, runningPestle+"features: {backlog: 100%, stragglers: 100%}"), 1).Validate(); err != nil {
 		t.Error(err)
@@ -134,8 +135,8 @@ func TestExpandChecksThePlan(t *testing.T) {
 	}
 }
 
-// A listed world that cannot inject disk faults into a third-party system is dropped; the
-// other worlds stay.
+// If a scenario lists an environment (here Docker) that cannot inject disk faults into a
+// third-party system, that environment is dropped and the others stay.
 func TestWorldThatIsNotOffered(t *testing.T) {
 	s := mustParse(t, "target: {kind: redis}\nworlds: [process, docker]\nfaults: [{kind: disk-full, target: broker, for: 1s}]")
 	if err := s.RunsIn(WorldDocker); !slices.Equal(s.Worlds, []string{WorldProcess}) || err == nil || !strings.HasPrefix(err.Error(), "s.yaml:4:") {
@@ -146,7 +147,8 @@ func TestWorldThatIsNotOffered(t *testing.T) {
 	}
 }
 
-// Each refusal gives advice, and following the advice gives a scenario that expands.
+// Each error for a rejected scenario gives advice, and following the advice gives a
+// scenario that produces a plan.
 func TestAdviceCanBeFollowed(t *testing.T) {
 	const (
 		first    = "target: {nodes: 3}\nphases: {chaos: 10m, quiet: {every: 4m, for: 10s}}\nfaults:\n  - {name: first, kind: stop, target: broker-1, for: 22s}\n"
@@ -188,7 +190,8 @@ func TestAdviceCanBeFollowed(t *testing.T) {
 	}
 }
 
-// An error about a value that the user never wrote is placed in the user's file.
+// An error about a default value, which the user never wrote, still gives a position in the
+// user's file.
 func TestErrorsAboutDefaults(t *testing.T) {
 	for _, c := range []struct{ lines, setting, begins, ends string }{
 		{"workload: {producers: {count: 8, rate: 5000/s, pending: 100}}", "about=x", "s.yaml:2:12: workload.channels.1.work is 100ms",

@@ -52,8 +52,8 @@ func selectors(t Target, metadata bool) []string {
 	return words
 }
 
-// brokersNamedLike lists all brokers in the same naming scheme as target: broker names,
-// topic selectors or metadata selectors.
+// brokersNamedLike lists all brokers in the same naming scheme as target: by name
+// (broker-1), by role for the topic (leader, follower-1), or by role in the metadata group.
 func brokersNamedLike(t Target, target string) []string {
 	for _, metadata := range []bool{false, true} {
 		if words := selectors(t, metadata); slices.Contains(words, target) {
@@ -87,9 +87,9 @@ func (s Scenario) withSettings(nth func(setting string) int64) Scenario {
 	return s
 }
 
-// candidates returns the processes from which a fault line's target or peer is drawn.
-// target can be a process name, a role (producer), a channel's consumers (consumer-ordered)
-// or, in a cluster, a selector (leader, follower). For a target that means several brokers
+// candidates returns the processes from which a fault's target or peer is picked. The
+// argument can be a process name, a kind of process ("producer"), a channel's consumers
+// ("consumer-ordered") or a Raft role ("leader"). For a target that means several brokers
 // at once, all eligible brokers are returned. The result is empty if nothing matches.
 func (s Scenario) candidates(target string) []string {
 	t := s.Target
@@ -153,8 +153,8 @@ func (s Scenario) targetWords() []string {
 	return append(words, s.processes()...)
 }
 
-// checkFaultTargets checks that the line's target and peer match processes that the fault
-// can hit.
+// checkFaultTargets checks that the target and peer of a scenario's fault match processes
+// that this kind of fault can hit.
 func (s Scenario) checkFaultTargets(f faultLine, spec faults.Spec) error {
 	path := f.path + ".target"
 	if spec.Cluster && !clustered(s.Target) {
@@ -204,8 +204,8 @@ func (s Scenario) checkPeer(f faultLine, spec faults.Spec) error {
 	return nil
 }
 
-// onePeer suggests a value for peer that can never be the same process as the line's
-// target.
+// onePeer suggests a value for a fault's key "peer" that can never be the same process as
+// the fault's target.
 func (s Scenario) onePeer(f faultLine) string {
 	if isBroker(f.target) {
 		return anyProducer
@@ -218,7 +218,8 @@ func distinctPeers(peers []string, target string) []string {
 	return slices.DeleteFunc(without(peers), func(peer string) bool { return !faults.Apart(peer, target) })
 }
 
-// checkProcess returns an error unless word matches processes that run during chaos.
+// checkProcess returns an error unless word, a fault's target or peer, matches processes
+// that run during the chaos phase.
 func (s Scenario) checkProcess(path, word string) error {
 	if !clustered(s.Target) && slices.Contains(clusterWords(), word) || faults.IsSelector(word) && !clustered(s.Target) {
 		return s.contradiction(path, "is %s, but the target has one broker: %s", word, s.moreBrokers())
@@ -237,8 +238,8 @@ func (s Scenario) checkProcess(path, word string) error {
 	return nil
 }
 
-// checkShape rejects a partition shape that does not suit the line's target or the cluster
-// size.
+// checkShape rejects a network partition whose shape does not suit the fault's target or
+// the cluster size.
 func (s Scenario) checkShape(f faultLine) error {
 	if f.shape == "" {
 		return nil
@@ -259,7 +260,8 @@ func (s Scenario) checkShape(f faultLine) error {
 	return nil
 }
 
-// fewestInRing is the smallest ring in which some members are not neighbours.
+// fewestInRing is the fewest processes for a ring-shaped partition. In a smaller ring all
+// members are adjacent, so no link would be cut.
 const fewestInRing = 4
 
 // beyondKind returns text to append to an error if the system does not support that many

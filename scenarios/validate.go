@@ -200,7 +200,7 @@ func (w Workload) validate(bounds form.Table) error {
 }
 
 // maxMessageDelay returns the longest time that the workload can delay a message through
-// deferral, requeues, expired leases and processing.
+// deferral, requeues, message timeouts and processing.
 func (w Workload) maxMessageDelay() int64 {
 	deferral, back := int64(0), int64(0)
 	for _, p := range w.Producers {

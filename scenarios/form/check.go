@@ -32,7 +32,7 @@ type Values struct {
 }
 
 // Check validates a YAML tree against the key table, and returns the first error in file
-// order. whole names the kind of file in errors, such as "scenario".
+// order. The last argument is what errors call the file, such as "scenario".
 func Check(table Table, root *Node, whole string) (Values, error) {
 	v := Values{Keys: table, of: map[string]value{}, Where: map[string]string{}, whole: whole}
 	if root.kind != mapping {
@@ -244,8 +244,8 @@ func checkScalar(n *Node, path string, k Key) (value, error) {
 	return value{text: n.text}, nil
 }
 
-// freeText checks a Text. Its lines are joined with spaces, because reports print it
-// on one line.
+// freeText validates a free-text value. Its lines are joined with spaces, because reports
+// print it on one line.
 func freeText(n *Node, path string, k Key) (value, error) {
 	text := n.text
 	if strings.ContainsAny(text, "\r\n") {

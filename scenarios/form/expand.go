@@ -69,8 +69,9 @@ func (e *expander) node(n *yaml.Node, depth int) (*Node, error) {
 	return out, e.scalar(out, n)
 }
 
-// copyOf expands an alias. The copy has the position of the alias, and what is inside
-// it keeps the positions at the anchor.
+// copyOf expands a YAML alias into a copy of the anchored value. For error messages, the
+// copy's root has the position of the alias, and its children keep their positions under
+// the anchor.
 func (e *expander) copyOf(alias *yaml.Node, depth int) (*Node, error) {
 	if e.open[alias.Alias] {
 		return nil, e.errorAt(alias, "the alias %s is inside its own anchor, which makes a cycle", quote("*"+alias.Value))

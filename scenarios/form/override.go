@@ -43,8 +43,8 @@ func Override(root *Node, path string, value *Node) error {
 	return nil
 }
 
-// Complete adds to mapping n the keys of from that it lacks, and recurses into the mappings
-// that both have. It does nothing if n is nil.
+// Complete copies into the mapping n the keys that only the other mapping has, and recurses
+// into the nested mappings that both have. It does nothing if n is nil.
 func (n *Node) Complete(from *Node) {
 	if n == nil || n.kind != mapping || from.kind != mapping {
 		return
@@ -58,8 +58,8 @@ func (n *Node) Complete(from *Node) {
 	}
 }
 
-// merge applies a YAML merge key: n gets the keys that it lacks from a mapping, or
-// from a list of mappings of which the earlier ones win. Values are not merged.
+// merge applies a YAML merge key (<<): n gets the keys that it lacks from a mapping, or
+// from a list of mappings of which the earlier ones win. Nested values are not merged.
 func (n *Node) merge(from *Node) error {
 	sources := []*Node{from}
 	if from.kind == sequence {

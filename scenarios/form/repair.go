@@ -9,11 +9,13 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// repairBudget is how many bytes may be parsed again after repairs, in total. It allows
-// about a hundred repairs in a typical file, and none in a very large one.
+// repairBudget limits the total bytes that are parsed again after automatic fixes of YAML
+// syntax that the parser rejects. It allows about a hundred fixes in a typical file, and
+// none in a very large one.
 const repairBudget = 256 << 10
 
-// shift records that a repair made a line longer or shorter after a column.
+// shift records that an automatic syntax fix moved the text after a column, so that errors
+// can still give positions in the user's file.
 type shift struct{ line, column, by int }
 
 // repair rewrites the source at the position of a syntax error, if the text there is
@@ -33,15 +35,15 @@ func (s *source) repair(err error) bool {
 	before, rest := string(line[:at.Column-1]), string(line[at.Column-1:])
 	inFlow := strings.Contains(problem.ContextMsg, "flow")
 	switch {
-	case rest[0] == '#' && strings.Contains(problem.Message, "comment"): // [a]# comment
+	case rest[0] == '#' && strings.Contains(problem.Message, "comment"): // a comment without a space before it: [a]# comment
 		rest = ""
 	case strings.HasPrefix(strings.TrimLeft(string(line), " \t"), "#") && rest[0] == '\t':
 		before, rest = "", ""
-	case strings.HasPrefix(rest, "-]"), strings.HasPrefix(rest, "-,"): // [cat, -]
+	case strings.HasPrefix(rest, "-]"), strings.HasPrefix(rest, "-,"): // a bare dash in a flow list: [cat, -]
 		rest = `"-"` + rest[1:]
-	case inFlow && strings.HasSuffix(before, ":") && (rest[0] == '[' || rest[0] == '{'): // {a:[1]}
+	case inFlow && strings.HasSuffix(before, ":") && (rest[0] == '[' || rest[0] == '{'): // no space after a colon: {a:[1]}
 		rest = " " + rest
-	case strings.HasSuffix(before, `\u`) && surrogatePair(rest) != "": // as JSON writes an emoji
+	case strings.HasSuffix(before, `\u`) && surrogatePair(rest) != "": // a UTF-16 surrogate pair, which is how JSON escapes an emoji
 		before, rest = strings.TrimSuffix(before, `\u`), surrogatePair(rest)+rest[len(`d83d\ude00`):]
 	default:
 		return false
@@ -53,7 +55,8 @@ func (s *source) repair(err error) bool {
 	return true
 }
 
-// surrogatePair returns the character that a text such as d83d\ude00 starts with, or "".
+// surrogatePair decodes an escaped UTF-16 surrogate pair, such as d83d\ude00, at the start
+// of text. It returns "" if there is none.
 func surrogatePair(text string) string {
 	if len(text) < len(`d83d\ude00`) || text[4:6] != `\u` {
 		return ""
@@ -66,7 +69,8 @@ func surrogatePair(text string) string {
 	return ""
 }
 
-// place formats a position of the repaired source as the position in the file.
+// place formats a position for an error message. It undoes the column shifts of automatic
+// syntax fixes, so that the position refers to the user's file.
 func (s *source) place(line, column int) string {
 	for i := len(s.shifts) - 1; i >= 0; i-- {
 		if moved := s.shifts[i]; moved.line == line && column > moved.column {

@@ -16,7 +16,7 @@ const (
 	List                    // list of mappings
 	Text                    // free text; line breaks are read as spaces
 	Name                    // name of a topic or channel
-	Slug                    // name of a scenario or fault line
+	Slug                    // name of a scenario or of an entry in its faults list
 	Choice                  // one of Key.Choices
 	Choices                 // list of distinct values from Key.Choices
 	Drawn                   // one of Key.Choices, or a list of them to draw from
@@ -48,9 +48,9 @@ type Key struct {
 	Default  string   // Default value in file syntax, or "" for none.
 	About    string
 
-	// To names the plan field that a scenario key fills, as part.field, such as
-	// producer.pending. With two fields (min..max) the plan stores both ends of the range;
-	// with one, a number is drawn from the range.
+	// To names the field of the plan that this scenario key fills, as section.field, such
+	// as producer.pending. If it names two fields (min..max), the plan stores both ends of
+	// the key's range. Otherwise the plan stores one number drawn from the range.
 	To   string
 	Fine bool // Whether a duration is drawn in microseconds even if its bounds are whole milliseconds.
 }
@@ -121,8 +121,8 @@ func (s Shape) Format() func(int64) string {
 	return nil
 }
 
-// longest returns how many bytes one word of the shape may have, or 0 if the shape
-// has no limit of its own.
+// longest returns the maximum length in bytes of one string in a value of this type, or 0
+// if the type has no limit of its own.
 func (s Shape) longest() int {
 	switch s {
 	case Name, Slug:

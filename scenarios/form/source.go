@@ -38,9 +38,10 @@ func (s *source) errorAt(line, column int, format string, args ...any) error {
 // list item and the last character of a document marker.
 const punctuation = `,:?[]{}&*!|>"'#%`
 
-// checkPunctuation bounds the parser's time and memory. The parser can hold all its
-// tokens and its whole tree before values can be counted, and 1 MiB has room for over a
-// million of each. Every token is next to one of the characters counted here.
+// checkPunctuation rejects a file with too many punctuation characters, to bound the YAML
+// parser's time and memory. Every token is next to such a character, so this limits the
+// number of tokens. The limit on values is not enough: it applies only after the parser has
+// built its whole tree, and 1 MiB has room for over a million tokens.
 func (s *source) checkPunctuation() error {
 	count, inComment := 0, false
 	for i, line := range s.lines {
@@ -154,8 +155,8 @@ func (s *source) unreadableFrom(line, column int) error {
 // specialSpace is the error for a non-breaking space, as in text copied from a web page.
 const specialSpace = "the special space %U is used for indentation; replace it with a plain space"
 
-// invisibleCause returns an error if a line with a syntax error has a cause that an
-// editor does not show.
+// invisibleCause looks for a cause of a line's syntax error that an editor does not show,
+// such as a non-breaking space. It returns an error that names the cause, or nil.
 func (s *source) invisibleCause(line int) error {
 	if line < 1 || line > len(s.lines) {
 		return nil
@@ -176,8 +177,9 @@ func (s *source) invisibleCause(line int) error {
 	return s.unreadableIn(line, 1)
 }
 
-// specialSpaceAfterKey returns an error for the first key, up to a line, whose colon is
-// followed by a special space. The parser reads such a line as text, and fails later.
+// specialSpaceAfterKey returns an error for the first key, up to the given line, whose
+// colon is followed by a Unicode space such as a non-breaking space. The parser reads such
+// a line as plain text, and fails only later.
 func (s *source) specialSpaceAfterKey(last int) error {
 	for i, line := range s.lines[:min(max(last, 0), len(s.lines))] {
 		key, rest, _ := strings.Cut(line, ":")

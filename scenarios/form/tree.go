@@ -38,7 +38,7 @@ type Node struct {
 	number bool   // Whether YAML reads a scalar as a number or a boolean.
 	keys   []entry
 	items  []*Node
-	where  string // file:line:column, or the --set it comes from
+	where  string // file:line:column of the value, or the --set flag that supplied it
 
 	hasAnchor bool // the node or one inside it defines an anchor
 	lines     Span // First and last line of a mapping, or the line of its alias.

@@ -16,8 +16,8 @@ import (
 // loading all of it.
 func ReadBounded(path string, limit int64) ([]byte, error) { return textfile.Read(path, limit) }
 
-// Read parses source and validates it against table. Errors use file as the file name and
-// whole as the kind of file, such as "policy".
+// Read parses source and validates it against table. Error messages use the given file
+// name, and call the file by the last argument, such as "policy".
 func Read(file string, source []byte, table Table, whole string) (Values, error) {
 	root, err := Parse(source, In(file))
 	if err != nil {
@@ -96,8 +96,8 @@ func (depthLimit) CheckDepth(depth int, _ *yaml.DepthContext) error {
 	return nil
 }
 
-// CheckAlias accepts everything: the library does not expand aliases here, the
-// expander does.
+// CheckAlias accepts everything, because this package expands and limits YAML aliases
+// itself, after parsing.
 func (depthLimit) CheckAlias(int, int) error { return nil }
 
 // syntaxError turns an error of the parser into one line, with the likely cause.

@@ -24,8 +24,9 @@ func Fill(t *testing.T, text []byte, part string, want []byte) []byte {
 	return bytes.Join([][]byte{before, begin, want, end, after}, nil)
 }
 
-// Same fails the test unless the file at path equals want(its current contents). If update
-// is true, it rewrites the file instead.
+// Same fails the test unless the file at path is up to date. The function want computes the
+// expected contents from the current ones. If update is true, Same rewrites the file
+// instead.
 func Same(t *testing.T, update bool, path string, want func(old []byte) []byte) {
 	t.Helper()
 	old, err := os.ReadFile(path)
