@@ -9,15 +9,16 @@ import (
 	"pestle/scenarios"
 )
 
-// skippedFault is a planned fault that this world cannot inject, with the reason.
+// skippedFault is a planned fault that cannot be injected in this environment, with the
+// reason.
 type skippedFault struct {
 	ref int
 	why string
 }
 
-// adaptFaults adapts the plan's faults to this world. It skips unsupported faults. If the
-// world cannot observe points in the broker's code, faults anchored to such a point get a
-// fixed time instead.
+// adaptFaults adapts the plan's faults to the environment (simulation, processes or
+// Docker). It skips unsupported faults. A fault that is triggered by a named point in the
+// broker's code gets a fixed start time if such points cannot be observed here.
 func (m *Machine) adaptFaults(c Config) {
 	m.planned = slices.Clone(c.Plan.Faults)
 	for i := range m.planned {
@@ -36,10 +37,11 @@ func (m *Machine) adaptFaults(c Config) {
 	}
 }
 
-// fallbackTime returns the start time for a fault anchored to a code point that this world
-// cannot observe. The time is drawn from the plan's seed and the fault's Ref, uniformly
-// over the parts of the chaos phase in which the fault can finish before a quiet window. If
-// there is no such part, it returns 0 and the scheduler finds no room for the fault.
+// fallbackTime returns a start time for a fault whose trigger, a named point in the
+// broker's code, cannot be observed in this environment. The time is drawn from the plan's
+// seed and the fault's number, uniformly among the times that let the fault end before the
+// next fault-free window. If there is no such time, it returns 0, and the scheduler will
+// find no room for the fault.
 func fallbackTime(plan scenarios.Plan, f faults.Fault) int64 {
 	quiet := append(slices.Clone(plan.Phases.Quiet), faults.Window{From: plan.Phases.Chaos})
 	var open []faults.Window

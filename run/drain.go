@@ -67,8 +67,8 @@ func (e *Emptiness) Observe(line history.Event) {
 }
 
 // Look processes one status poll and returns the channels that it newly proves empty. left
-// is the backlog of each channel, and far is the number of far-deferred messages that may
-// remain.
+// is the backlog of each channel. far is how many messages may remain because they are
+// deferred until long after the run.
 func (e *Emptiness) Look(left map[string]int64, far int64) (proven []string) {
 	for i := range e.channels {
 		c := &e.channels[i]
@@ -94,8 +94,8 @@ func (e *Emptiness) Done() bool {
 	return !slices.ContainsFunc(e.channels, func(c channel) bool { return c.seen < emptyPolls })
 }
 
-// Rest calls each for every channel that is not proven empty, with a description of its
-// backlog.
+// Rest calls the given function for every channel that is not proven empty, with a
+// description of its backlog.
 func (e *Emptiness) Rest(each func(channel, text string)) {
 	for _, c := range e.channels {
 		switch {
@@ -162,8 +162,8 @@ func (m *Machine) drained() bool {
 	return m.drain.Done() && !slices.ContainsFunc(m.processes, func(p *process) bool { return p.lagPolls > 0 })
 }
 
-// drainTimedOut records the stuck brokers and the remaining backlog, from which the checker
-// sees that the drain was not proven.
+// drainTimedOut writes the lagging brokers and the remaining backlog to the history. From
+// these the checker sees that the channels were not proven empty.
 func (m *Machine) drainTimedOut() {
 	for _, p := range m.processes {
 		if p.lagPolls >= stuckPolls {

@@ -12,12 +12,12 @@ type action struct {
 	fault    faults.Fault
 	spec     faults.Spec
 	on       *process
-	since    int64  // activeTime at which the host was asked to inject or heal the fault
-	began    int64  // when the fault was injected; never until then
+	since    int64  // when the host was asked to inject or heal the fault, on the clock of Machine.activeTime
+	began    int64  // when the fault was injected; the constant never before that
 	healing  bool   // the host was asked to heal the fault
 	healed   bool   // the host has healed the fault
-	exitedAt int64  // when the fault's target process exited; never until then
-	cut      int64  // when to kill the restarting process again, or never
+	exitedAt int64  // when the fault's target process exited; the constant never before that
+	cut      int64  // when to interrupt the process's restart with another kill, or the constant never
 	cuts     int64  // number of restarts interrupted so far
 	affected []link // processes and links on which the fault took effect
 	evidence string // evidence that the fault happened
@@ -35,8 +35,8 @@ func (m *Machine) beginChaos() {
 	}
 }
 
-// planTime returns the time since the start of chaos on the plan's timeline. That time
-// pauses while a quiet window is extended.
+// planTime returns the time since the start of the chaos phase, as the plan's fault times
+// count it. This clock pauses while a fault-free window is being extended.
 func (m *Machine) planTime(now int64) int64 {
 	m.latest = max(m.latest, now-m.chaosBegan)
 	return m.latest
@@ -52,7 +52,7 @@ func (m *Machine) advanceFaults() {
 	if m.scheduler.Seeks(t) {
 		if m.survey == nil {
 			m.pollStatus()
-			return // due faults wait for the status poll
+			return // faults that target a role such as "leader" must wait for the status poll
 		}
 		m.scheduler.Lead(faults.Cluster{Leader: m.survey.Leader, Metadata: m.survey.Metadata, Brokers: m.members()})
 	}
@@ -73,8 +73,8 @@ func (m *Machine) advanceFaults() {
 }
 
 // members returns the names of the brokers that are members of the cluster or are being
-// added. A plan cannot name new brokers, so if it adds some, they are listed first, and the
-// faults on followers hit them.
+// added. If the plan adds brokers, those are listed first, so that faults on followers hit
+// them. A plan has no other way to target a broker that is added later.
 func (m *Machine) members() (names []string) {
 	for _, p := range m.processes {
 		if p.member || p.joining && !p.retired {
@@ -179,7 +179,7 @@ func (m *Machine) healDue(a *action) bool {
 }
 
 // startSuccessor restarts the process that a fault ended or, for a Replace fault, starts a
-// spare in its place.
+// new broker in its place.
 func (m *Machine) startSuccessor(a *action) {
 	next := a.on
 	if a.fault.Kind == faults.Replace {

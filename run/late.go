@@ -12,7 +12,7 @@ import (
 type lateChannel struct {
 	channel   string
 	after     int64 // delay between the start of the producers and of these consumers, in ns
-	at        int64 // when the consumers start; never until the producers have started
+	at        int64 // when the consumers start; the constant never until the producers have started
 	consumers []string
 }
 
@@ -31,7 +31,7 @@ func lateChannelsOf(plan scenarios.Plan) (list []*lateChannel) {
 	return list
 }
 
-// startReaders starts all consumers except the late ones.
+// startReaders starts all consumers except those that the plan starts with a delay.
 func (m *Machine) startReaders() {
 	for _, p := range m.processes {
 		if p.Role == faults.Consumer && !slices.ContainsFunc(m.late, func(a *lateChannel) bool { return slices.Contains(a.consumers, p.Name) }) {
@@ -40,15 +40,16 @@ func (m *Machine) startReaders() {
 	}
 }
 
-// scheduleLate sets the start times of the late consumers, relative to now.
+// scheduleLate sets the start times of the consumers that start with a delay, counting from
+// now.
 func (m *Machine) scheduleLate() {
 	for _, a := range m.late {
 		a.at = m.now + a.after
 	}
 }
 
-// startDueConsumers starts the late consumers that are due. Channels that do not exist yet
-// are created first, one at a time.
+// startDueConsumers starts the delayed consumers whose start time has come. Channels that
+// do not exist yet are created first, one at a time.
 func (m *Machine) startDueConsumers() {
 	for m.creating == nil {
 		i := slices.IndexFunc(m.late, func(a *lateChannel) bool { return a.at != never && m.reached(a.at) })
@@ -64,8 +65,8 @@ func (m *Machine) startDueConsumers() {
 	}
 }
 
-// lateChannelCreated starts the consumers of the late channel that was just created, if
-// any.
+// lateChannelCreated is called when a channel has been created. It starts the delayed
+// consumers that were waiting for that channel, if any.
 func (m *Machine) lateChannelCreated() {
 	if a := m.creating; a != nil {
 		m.creating = nil

@@ -34,8 +34,8 @@ func TestLateConsumers(t *testing.T) {
 	}
 }
 
-// Producers are silenced at the end of a quiet window, and the target is left idle after
-// the drain.
+// With Phases.Silence set, producers are made idle for the last part of a fault-free
+// window, and the target is left idle after the drain phase.
 func TestSilence(t *testing.T) {
 	plan := planOf()
 	plan.Phases.Silence = 3 * second
@@ -47,8 +47,8 @@ func TestSilence(t *testing.T) {
 	})
 }
 
-// A kill with a Count interrupts that many of the following restarts, however far they have
-// got.
+// A kill fault with Count set to n also kills the process during its next n restarts,
+// however far each startup has got.
 func TestInterruptedRestarts(t *testing.T) {
 	f := at(1000, faults.Kill, "broker-1", 100)
 	f.Count = 2

@@ -15,11 +15,12 @@ type Config struct {
 	Plan scenarios.Plan
 	Seed uint64 // seeds the random choices that the plan leaves open, such as restart delays
 
-	// Cannot returns a clause explaining why this world cannot inject a fault, or "" if it
-	// can. The run skips such faults. If Cannot is nil, every fault is supported.
+	// Cannot returns a clause that explains why a fault cannot be injected in this
+	// environment, or "" if it can. The run skips such faults. If Cannot is nil, every
+	// fault is supported.
 	Cannot func(faults.Fault) string
-	// Blind is true if this world cannot observe a broker passing a named point in its
-	// code.
+	// Blind is true if the environment cannot observe a broker passing a named point in its
+	// code, so that such points cannot trigger faults.
 	Blind bool
 }
 
@@ -36,33 +37,33 @@ type Machine struct {
 
 	stages    []stage
 	stage     int   // index of the current stage; len(stages) once the run is over
-	entered   int64 // when the current stage started, in activeTime
+	entered   int64 // when the current stage started, on the clock of Machine.activeTime
 	phase     string
 	lastWrite int64 // when the harness wrote its last history line
 	processes []*process
 	created   bool
 	late      []*lateChannel // channels whose consumers have not started
-	creating  *lateChannel   // the late channel being created, or nil
+	creating  *lateChannel   // the channel that is being created for delayed consumers, or nil
 
 	acks      int64
 	consumes  int64
 	effective int // number of faults that took effect
 
-	planned    []faults.Fault // the plan's faults, adapted to this world
-	skipped    []skippedFault // faults that this world cannot inject
+	planned    []faults.Fault // the plan's faults, adapted to this environment
+	skipped    []skippedFault // faults that cannot be injected in this environment
 	leftOut    []string
-	chaosBegan int64             // time at which planTime is zero; moves forward when a quiet window is extended
+	chaosBegan int64             // start of the chaos phase; moved forward to delay the rest of the plan
 	latest     int64             // highest value that planTime has returned
 	scheduler  *faults.Scheduler // nil until the chaos phase starts
 	actions    []*action
 	quiet      quiet
 	operator   operator
 
-	operation    *operation // the operation in progress, or nil
-	stops        int        // number of stops that operations have made
+	operation    *operation // the operator procedure in progress, such as an upgrade, or nil
+	stops        int        // number of broker stops made by operator procedures such as rolling restarts
 	resizes      bool       // the plan adds or removes brokers
-	finalized    bool       // an operation has raised the feature level
-	spareProgram string     // program with which new brokers start
+	finalized    bool       // the cluster's feature level (data format version) has been raised
+	spareProgram string     // binary that newly added brokers run
 
 	far      int64 // number of publish attempts for messages deferred until long after the run
 	polling  bool  // a status poll is in flight
@@ -218,7 +219,7 @@ func (m *Machine) handleEvent(ev *Event) {
 }
 
 // Observe passes the machine a history line of any process as soon as the line is written.
-// It produces no effects but may make NextDeadline earlier.
+// It produces no commands for the host, but may make NextDeadline earlier.
 func (m *Machine) Observe(now int64, e history.Event) {
 	switch e.Ev {
 	case history.Ack:
@@ -268,7 +269,8 @@ func (m *Machine) reached(t int64) bool {
 	return false
 }
 
-// timedOut reports whether the timeout within has passed since the given activeTime.
+// timedOut reports whether a timeout has expired. Its start, since, is a value of
+// Machine.activeTime, so stalls of the host machine do not count.
 func (m *Machine) timedOut(since, within int64) bool { return m.reached(since + within + m.stalled) }
 
 func (m *Machine) do(e Effect) { m.fx.List = append(m.fx.List, e) }
@@ -289,8 +291,8 @@ func (m *Machine) enter(phase string) {
 }
 
 // create asks the host to create the topic and its channels before the first message is
-// sent. If consumers start only after chaos, no channel is created, so the topic holds its
-// messages for the first channel.
+// sent. If consumers start only after the chaos phase, no channel is created yet. The topic
+// then keeps its messages until a channel exists, as in NSQ.
 func (m *Machine) create() {
 	var channels []string
 	if !m.plan.Workload.ConsumeAfterChaos {
@@ -313,7 +315,7 @@ func (m *Machine) createTimedOut() {
 }
 
 // advance runs the work that is independent of the stages: process supervision, late
-// consumers, admin operations, faults and quiet windows.
+// consumers, admin operations, faults and quiet (fault-free) windows.
 func (m *Machine) advance() {
 	for _, p := range m.processes {
 		if m.Over() {

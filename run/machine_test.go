@@ -125,8 +125,8 @@ func TestColdRun(t *testing.T) {
 	})
 }
 
-// A quiet window is extended, by up to the boot time, for a target that recovers slowly.
-// The rest of the plan is delayed equally.
+// If the target recovers slowly, a fault-free window is extended by at most the time that
+// the run took to boot. The rest of the plan is delayed equally.
 func TestLongWindow(t *testing.T) {
 	start := []script{
 		{0, "-", "phase boot, start broker-1, start broker-2, start broker-3"},
@@ -152,8 +152,9 @@ func TestLongWindow(t *testing.T) {
 	}
 }
 
-// If the host machine stalls until a window's silence is due, a producer that is being
-// killed gets no hush command. It may have exited, and the failed write would end the run.
+// A producer that is being killed is not sent the command to go idle, even if a stall of
+// the host machine makes that command due. The producer may have exited, and the failed
+// write would end the run.
 func TestKilledProducerIsNotSilenced(t *testing.T) {
 	for name, c := range map[string]struct {
 		faults []faults.Fault
@@ -173,8 +174,9 @@ func TestKilledProducerIsNotSilenced(t *testing.T) {
 	}
 }
 
-// Unsupported faults are skipped, with each reason listed once. A fault anchored to an
-// unobservable code point gets a deterministic time at which it fits.
+// Unsupported faults are skipped, with each reason listed once. If a fault is triggered by
+// a point in the broker's code that cannot be observed, it gets a deterministic start time
+// instead.
 func TestAdaptFaults(t *testing.T) {
 	cut := at(0, faults.Cut, "broker-1", 100)
 	point := faults.Fault{Kind: faults.Kill, Target: "broker-1", For: 2 * second, Anchor: faults.Anchor{After: &faults.Event{Point: "ack", Count: 1, Process: "broker-1"}}}

@@ -7,8 +7,8 @@ import (
 	"pestle/history"
 )
 
-// This file tracks the cluster's membership, and keeps faults and operations within what a
-// cluster of its current size must survive.
+// This file tracks the cluster's membership. It keeps faults and operator procedures from
+// taking out more brokers than a cluster of the current size can tolerate.
 
 // name returns the process's name, or "" if p is nil.
 func (p *process) name() string {
@@ -31,8 +31,8 @@ func (m *Machine) countVoters() (n int) {
 	return n
 }
 
-// countLost returns the number of voters, apart from except, that are lost or under a fault
-// that may destroy their data.
+// countLost returns the number of voters that may have lost their data, will not come back,
+// or are under a fault that may destroy their data. It does not count the given process.
 func (m *Machine) countLost(except *process) (n int) {
 	for _, p := range m.processes {
 		losing := slices.ContainsFunc(m.actions, func(a *action) bool { return a.on == p && a.spec.Loses() })
@@ -43,13 +43,15 @@ func (m *Machine) countLost(except *process) (n int) {
 	return n
 }
 
-// mayLoseData reports whether the cluster, at its current size, must survive that p loses
-// its data. For a cluster of a fixed size, the plan has already ensured that.
+// mayLoseData reports whether a fault may destroy p's data without exceeding what the
+// cluster tolerates at its current size. If the size never changes, the plan has already
+// ensured that.
 func (m *Machine) mayLoseData(p *process) bool {
 	return !m.resizes || p.voter && !p.leaving && m.countLost(p) < faults.Expendable(m.countVoters())
 }
 
-// mayRemove returns why p must not be removed, or "" if it may. then is the fault's Then.
+// mayRemove returns why p must not be removed from the cluster, or "" if it may. The second
+// argument is Fault.Then, which says whether a new broker will take p's place.
 func (m *Machine) mayRemove(p *process, then string) faults.Reason {
 	remaining := m.countVoters() - 1
 	switch {
@@ -76,13 +78,14 @@ func (m *Machine) mayStop(p *process) bool {
 	return p.ready && !m.underFault(p) && away < max(1, faults.Expendable(m.countVoters()))
 }
 
-// mixesPrograms reports whether the voters run different programs.
+// mixesPrograms reports whether the voters run different binaries, as during an upgrade.
 func (m *Machine) mixesPrograms() bool {
 	first := slices.IndexFunc(m.processes, func(p *process) bool { return p.voter })
 	return slices.ContainsFunc(m.processes, func(p *process) bool { return p.voter && p.program != m.processes[first].program })
 }
 
-// endsPermanently reports whether the fault replace is active on p.
+// endsPermanently reports whether p is being killed for good, to be replaced by a new
+// broker.
 func (m *Machine) endsPermanently(p *process) bool {
 	a := m.terminatingFault(p)
 	return a != nil && a.fault.Kind == faults.Replace
@@ -99,7 +102,7 @@ func (m *Machine) nextSpare() *process {
 // noteChanging records that p is about to join or leave the cluster.
 func (m *Machine) noteChanging(p *process) { m.noteChanged(history.NoteChanging, p) }
 
-// noteChanged records a note about p's membership, with the size of the cluster.
+// noteChanged writes a change of p's membership to the history, with the number of voters.
 func (m *Machine) noteChanged(what string, p *process) {
 	m.record(history.Event{Ev: history.Note, What: what, Target: p.Name, Size: max(1, m.countVoters())})
 }

@@ -10,54 +10,60 @@ import (
 	"pestle/systems/target"
 )
 
-// This file carries out operations (faults.OfOperation) as sequences of steps. A step starts
-// only when a fault could, and quiet windows wait until it has ended. Between two steps an
-// operation is idle, so it can span a quiet window. If the chaos phase ends first, the
-// operation continues in the heal phase.
+// This file carries out operations: operator procedures such as upgrades and rolling
+// restarts (faults.OfOperation). Each is a sequence of steps. A step starts only at a time
+// when a fault could start, and a fault-free window waits until the step has ended. Such a
+// window may fall between two steps. If the chaos phase ends first, the operation continues
+// in the heal phase.
 
 const (
-	// changeWithin is the fault-free time that a healthy cluster has to complete a change,
-	// or to catch up after a restart.
+	// changeWithin is how long a healthy cluster may take to complete a change, such as
+	// adding a broker, or to catch up after a restart. It counts only while no fault is
+	// active.
 	changeWithin = minute
-	// degradedWithin replaces changeWithin in a cluster that has lost a broker's data. Such
-	// a cluster may refuse a change, so exceeding this time only ends the operation.
+	// degradedWithin is the timeout for a cluster change after a broker has lost its data.
+	// Such a cluster may refuse the change, so exceeding this time ends the procedure but
+	// is not a violation.
 	degradedWithin = 10 * second
-	// holdBack is how far a quiet window is postponed at a time while a step is in progress.
+	// holdBack is the increment by which a fault-free window is postponed while a step of
+	// an operator procedure is in progress.
 	holdBack = 100 * millisecond
-	// catchUpPolls is the number of status polls that show whether the brokers have caught
-	// up. The first may have been in flight already, and a poll compares with the one before.
+	// catchUpPolls is how many status polls it takes to know whether the brokers have
+	// caught up. The first poll may have been sent too early, and each poll measures lag
+	// against the poll before it.
 	catchUpPolls = 3
 )
 
-// operation is the state of the operation in progress.
+// operation is the state of the operator procedure in progress, such as a rolling restart.
 type operation struct {
 	fault    faults.Fault
 	steps    []step     // steps that are planned; the first is the current one
 	started  bool       // the current step has started
-	complete bool       // the host has reported that the current step's change is complete
-	since    int64      // activeTime at which the current timeout began; faults reset it
-	polls    int        // status polls since the operation last had to wait or ended a step
+	complete bool       // the host has reported that the cluster change of the current step is complete
+	since    int64      // start of the current timeout, on the clock of Machine.activeTime; faults reset it
+	polls    int        // status polls since the procedure last had to wait or ended a step
 	visited  []*process // brokers for which steps were planned, in order
 	undo     []step     // the restarts that roll an upgrade back
-	closing  bool       // the steps of Fault.Then have been planned
+	closing  bool       // the final steps (Fault.Then), such as raising the feature level, have been planned
 
 	effective bool
-	done      []string      // what has been completed, for the journal
+	done      []string      // descriptions of the completed steps, for the run's fault log
 	reason    faults.Reason // why the operation cannot continue, or ""
 }
 
-// step is one step of an operation. It asks the cluster for a change, or else restarts or
-// retires a broker.
+// step is one step of an operator procedure. It asks the cluster for a change, such as
+// adding a broker, or else restarts a broker or stops it for good.
 type step struct {
-	change  target.Change // "" for a restart or a retirement
-	on      *process      // the broker concerned; nil for target.Finalize
+	change  target.Change // "" if the step restarts a broker or stops it for good
+	on      *process      // the broker concerned; nil if the step raises the cluster's feature level
 	spare   *process      // the new broker, for target.AddNode and target.ReplaceNode
 	retire  bool          // stop the broker permanently
 	program string        // for a restart, the program to start
 	asked   bool          // the change has been requested
 }
 
-// beginOperation starts an operation that the scheduler found due.
+// beginOperation starts an operator procedure, such as an upgrade, whose start time has
+// come.
 func (m *Machine) beginOperation(f faults.Fault) {
 	m.operation = &operation{fault: f, since: m.activeTime()}
 	if f.Kind == faults.Upgrade && f.Count == 0 && f.Then != faults.ThenRollback {
@@ -66,11 +72,12 @@ func (m *Machine) beginOperation(f faults.Fault) {
 	m.deadline = m.now
 }
 
-// stepping reports whether a step of an operation is in progress.
+// stepping reports whether a step of an operator procedure, such as one restart of a
+// rolling restart, is in progress.
 func (m *Machine) stepping() bool { return m.operation != nil && m.operation.started }
 
-// reservedBroker returns the name of the broker that the current step is restarting or
-// retiring, or "".
+// reservedBroker returns the name of the broker that an operator procedure is currently
+// restarting or stopping for good, or "".
 func (m *Machine) reservedBroker() string {
 	if !m.stepping() || m.operation.steps[0].change != "" {
 		return ""
@@ -78,7 +85,8 @@ func (m *Machine) reservedBroker() string {
 	return m.operation.steps[0].on.Name
 }
 
-// advanceOperation takes the operation in progress as far as it can go now.
+// advanceOperation takes the operator procedure in progress, such as an upgrade, as far as
+// it can go now.
 func (m *Machine) advanceOperation() {
 	for o := m.operation; m.operation != nil && !m.Over(); {
 		if len(m.actions) > 0 {
@@ -90,7 +98,7 @@ func (m *Machine) advanceOperation() {
 				return
 			}
 			o.steps, o.started, o.complete, o.since = o.steps[1:], false, false, m.activeTime()
-			o.polls, m.deadline = 0, m.now // step again at once, because a fault may be waiting for the broker
+			o.polls, m.deadline = 0, m.now // have Step called again at once, because a fault may be waiting for this broker
 		case o.reason != "" || len(o.steps) == 0 && o.closing:
 			m.endOperation(o)
 		case !m.mayStep(o):
@@ -106,11 +114,11 @@ func (m *Machine) advanceOperation() {
 	}
 }
 
-// mayStep reports whether a step may start now. That is the case whenever a fault may, and
-// in the heal phase.
+// mayStep reports whether the next step of an operator procedure may start now. It may
+// whenever a fault could start, and also in the heal phase.
 func (m *Machine) mayStep(o *operation) bool {
 	switch {
-	case len(o.steps) > 0 && o.steps[0].retire: // a removed broker only turns clients away
+	case len(o.steps) > 0 && o.steps[0].retire: // stop a removed broker without delay, because it only rejects clients
 		return true
 	case m.operator.asked != nil || m.quiet.open || m.quiet.wants(m.now):
 		return false
@@ -127,8 +135,8 @@ func (m *Machine) mayStep(o *operation) bool {
 	return true
 }
 
-// holdBackQuiet postpones the rest of the plan if a step is still in progress when a quiet
-// window is due, so that the window keeps its length.
+// holdBackQuiet postpones the rest of the plan if a fault-free window is due while a step
+// of an operator procedure is still in progress. The window then keeps its full length.
 func (m *Machine) holdBackQuiet() {
 	for _, w := range m.plan.Phases.Quiet {
 		if t := m.now - m.chaosBegan; m.stepping() && t >= w.From && t < w.To {
@@ -137,8 +145,8 @@ func (m *Machine) holdBackQuiet() {
 	}
 }
 
-// planSteps plans the steps for the operation's next broker, or else its closing steps. It
-// reports false if it has to wait.
+// planSteps plans what an operator procedure does to its next broker or, if no broker is
+// left, its final steps. It reports false if it has to wait.
 func (m *Machine) planSteps(o *operation) bool {
 	f := o.fault
 	if f.Kind == faults.Add || f.Kind == faults.Remove {
@@ -171,8 +179,8 @@ func (m *Machine) planSteps(o *operation) bool {
 	return true
 }
 
-// planRestart plans a restart, with the steps that drain the broker if the fault asks for
-// them.
+// planRestart plans the restart of one broker. If the fault asks for it, leadership is
+// moved away from the broker before, and allowed again after.
 func (o *operation) planRestart(restart step) {
 	o.steps = []step{restart}
 	if o.fault.First == faults.FirstDrain {
@@ -192,7 +200,9 @@ func (m *Machine) planResize(o *operation) {
 			o.reason = faults.ReasonClusterSize
 			return
 		}
-		if !m.finalized && (m.plan.Target.Level > 0 || m.plan.Target.Program != "") { // an older cluster may be unable to grow
+		// Raise the feature level first, because a cluster at an older level may be unable
+		// to add brokers.
+		if !m.finalized && (m.plan.Target.Level > 0 || m.plan.Target.Program != "") {
 			o.steps = []step{{change: target.Finalize}}
 		}
 		o.steps, o.visited = append(o.steps, step{change: target.AddNode}), append(o.visited, nil)
@@ -213,8 +223,9 @@ func (m *Machine) planResize(o *operation) {
 	o.steps = append(o.steps, step{change: change, on: p}, step{on: p, retire: true})
 }
 
-// nextBroker returns the voter that the operation handles next: its target if possible, and
-// otherwise the one with the lowest number. It returns nil if no voter is left that suits.
+// nextBroker returns the voter that an operator procedure handles next: the fault's target
+// if possible, and otherwise the lowest-numbered one. It skips voters that were already
+// handled or that the given filter rejects, and returns nil if none is left.
 func (m *Machine) nextBroker(o *operation, suits func(*process) bool) *process {
 	for _, p := range slices.Concat([]*process{m.process(o.fault.Target)}, m.processes) {
 		if p.voter && !p.retired && !slices.Contains(o.visited, p) && suits(p) {
@@ -224,8 +235,8 @@ func (m *Machine) nextBroker(o *operation, suits func(*process) bool) *process {
 	return nil
 }
 
-// caughtUp reports whether every broker that can is ready and has caught up with the others.
-// If one does not in time, it records that and ends the operation.
+// caughtUp reports whether every voter that still has its data is ready and has caught up
+// with the others. If one takes too long, caughtUp records that and ends the procedure o.
 func (m *Machine) caughtUp(o *operation) bool {
 	late := slices.IndexFunc(m.processes, func(p *process) bool {
 		return p.replaces != "" || p.voter && !p.lost() && (!p.ready || p.asked || o.polls < catchUpPolls || p.lagPolls > 0)
@@ -241,7 +252,8 @@ func (m *Machine) caughtUp(o *operation) bool {
 	return false
 }
 
-// changeTimeout returns the fault-free time that the cluster has for a step.
+// changeTimeout returns how long the cluster may take for one step of an operator
+// procedure, counting only time without faults.
 func (m *Machine) changeTimeout() int64 {
 	if m.countLost(nil) > 0 {
 		return degradedWithin
@@ -249,8 +261,8 @@ func (m *Machine) changeTimeout() int64 {
 	return changeWithin
 }
 
-// abandon ends an operation whose step has timed out. In a healthy cluster that is a failure
-// of the broker p.
+// abandon ends an operator procedure whose step has timed out. If no broker has lost its
+// data, the timeout is reported as a failure of the broker p.
 func (m *Machine) abandon(o *operation, p *process, what string) {
 	if o.reason = faults.ReasonTooManyAway; m.countLost(nil) == 0 {
 		o.reason = faults.ReasonNoEffect
@@ -258,8 +270,8 @@ func (m *Machine) abandon(o *operation, p *process, what string) {
 	}
 }
 
-// startStep starts the operation's current step, or ends the operation if the step is no
-// longer possible. It reports false if the step has to wait.
+// startStep starts the current step of an operator procedure, or ends the procedure if the
+// step is no longer possible. It reports false if the step has to wait.
 func (m *Machine) startStep(o *operation, s *step) bool {
 	switch {
 	case s.retire:
@@ -280,7 +292,7 @@ func (m *Machine) startStep(o *operation, s *step) bool {
 		m.stopForRestart(o, s)
 	case s.change == target.RemoveNode || s.change == target.ReplaceNode:
 		if slices.ContainsFunc(m.processes, func(p *process) bool { return p.replaces != "" }) || m.endsPermanently(s.on) {
-			return false // the size of the cluster is about to change
+			return false // wait, because the size of the cluster is about to change
 		}
 		if o.reason = m.mayRemove(s.on, o.fault.Then); o.reason != "" {
 			return true
@@ -298,16 +310,16 @@ func (m *Machine) startStep(o *operation, s *step) bool {
 	return true
 }
 
-// stopForRestart stops a broker gracefully, as the fault stop does, which also restarts it.
-// In the history, these stops are numbered after the faults of the plan.
+// stopForRestart restarts a broker by injecting a fault of the kind "stop" (SIGTERM, then a
+// restart). In the history, these extra faults are numbered after those of the plan.
 func (m *Machine) stopForRestart(o *operation, s *step) {
 	m.stops++
 	s.on.program = s.program
 	m.inject(faults.Fault{Ref: len(m.planned) + m.stops, Kind: faults.Stop, Target: s.on.Name, For: o.fault.For})
 }
 
-// isStep reports whether an active fault is a step of an operation, and so is not in the
-// plan.
+// isStep reports whether an active fault is a restart made by an operator procedure, such
+// as an upgrade, rather than a fault listed in the plan.
 func (m *Machine) isStep(a *action) bool { return a.fault.Ref > len(m.planned) }
 
 // advanceStep advances the step in progress and reports whether it has ended.
@@ -321,7 +333,7 @@ func (m *Machine) advanceStep(o *operation, s *step) (ended bool) {
 		}
 		return !s.on.running
 	case m.terminatingFault(s.on) != nil || !s.on.ready && !s.on.retired:
-		return false // the supervisor enforces the timeouts
+		return false // keep waiting; Machine.supervise enforces the stop and start timeouts
 	case s.on.lost() || s.on.running && s.on.runs != s.program:
 		o.reason = faults.ReasonTargetAbsent
 		return true
@@ -338,8 +350,8 @@ func (m *Machine) advanceStep(o *operation, s *step) (ended bool) {
 	return true
 }
 
-// advanceChange requests the step's change once its new broker is ready, and reports whether
-// the change has completed or failed.
+// advanceChange asks the cluster for the change in step s, such as adding a broker, once
+// any new broker is ready. It reports whether the change has completed or failed.
 func (m *Machine) advanceChange(o *operation, s *step) (ended bool) {
 	switch {
 	case o.complete:
@@ -347,12 +359,12 @@ func (m *Machine) advanceChange(o *operation, s *step) (ended bool) {
 	case o.reason != "":
 	case s.spare != nil && s.spare.retired:
 		o.reason = faults.ReasonTargetAbsent
-	case s.change == target.Finalize && m.countLost(nil) > 0: // every member has to agree
+	case s.change == target.Finalize && m.countLost(nil) > 0: // raising the feature level needs every member
 		o.reason = faults.ReasonTooManyAway
 	case s.change == target.Finalize && m.mixesPrograms():
 		m.cannotContinue(o, "the feature level cannot be raised while the brokers run different programs")
 	case !s.asked && s.spare != nil && !s.spare.ready:
-		return false // the supervisor enforces the timeout
+		return false // keep waiting; Machine.supervise enforces the start timeout
 	case !s.asked:
 		s.asked, o.since = true, m.activeTime()
 		m.do(Effect{Kind: Reconfigure, Fault: o.fault, Change: s.change, Process: s.on.name(), Peer: s.spare.name()})
@@ -406,8 +418,8 @@ func (m *Machine) recordChange(o *operation, s *step) {
 	}
 }
 
-// handleChangeEvent processes the host's report about a change. Reports about an operation
-// that has ended are ignored.
+// handleChangeEvent processes the host's report that a cluster change was accepted or
+// completed. Reports for a procedure that has already ended are ignored.
 func (m *Machine) handleChangeEvent(ev *Event) {
 	o := m.operation
 	if !m.stepping() || o.fault.Ref != ev.Ref {
@@ -423,14 +435,15 @@ func (m *Machine) handleChangeEvent(ev *Event) {
 	}
 }
 
-// cannotContinue ends an operation that the target does not support, so that the run cannot
-// pass.
+// cannotContinue ends an operator procedure that the system under test does not support. It
+// records the reason, which keeps the run from passing.
 func (m *Machine) cannotContinue(o *operation, why string) {
 	o.reason = faults.ReasonUnsupported
 	m.leftOut = append(m.leftOut, fmt.Sprintf("the fault %s was not completed: %s", o.fault.Kind, why))
 }
 
-// operationTookEffect records the operation's first effect.
+// operationTookEffect records, once, that an operator procedure has changed something in
+// the cluster.
 func (m *Machine) operationTookEffect(o *operation, on *process) {
 	if o.effective {
 		return
@@ -445,9 +458,9 @@ func (m *Machine) recordOperation(o *operation, edge string) {
 	m.record(history.Event{Ev: history.Fault, What: string(o.fault.Kind), Target: o.fault.Target, Edge: edge, Ref: o.fault.Ref})
 }
 
-// endOperation records the outcome of an operation.
+// endOperation records the outcome of an operator procedure, such as an upgrade.
 func (m *Machine) endOperation(o *operation) {
-	m.operation, m.deadline = nil, m.now // step again at once, because the next operation may be due
+	m.operation, m.deadline = nil, m.now // have Step called again at once, because the next procedure may be due
 	if !o.effective {
 		if o.reason == "" {
 			o.reason = faults.ReasonTargetAbsent

@@ -6,8 +6,9 @@ import (
 	"pestle/faults"
 )
 
-// caughtUpAt returns the status polls, from time ms on, that show all brokers caught up. The
-// first has been requested already, and want is the response to the last.
+// caughtUpAt returns test steps, starting at the given time in ms, in which status polls
+// show that all brokers have caught up. The first poll must have been requested already.
+// want is the machine's expected output after the last poll.
 func caughtUpAt(ms int64, want string) []script {
 	return []script{
 		{ms, "survey broker-1 0", ""}, {ms + 50, "-", "look"}, {ms + 50, "survey broker-1 0", ""},
@@ -41,12 +42,12 @@ func TestOperations(t *testing.T) {
 	for name, c := range map[string]struct {
 		faults []faults.Fault
 		steps  []script
-		note   string // of the first fault
+		note   string // expected note in the log entry of the first fault
 	}{
 		"an upgrade takes effect when the broker is ready, and a later restart keeps the program": {
 			[]faults.Fault{operationAt(1000, faults.Upgrade, "broker-2", 1, ""), at(1150, faults.Kill, "broker-2", 0)},
 			join(upgradeOfBroker2("3"), []script{
-				{1190, "-", ""}, // the kill waits
+				{1190, "-", ""}, // the kill is due, but waits until broker-2 is back
 				{1200, "ready broker-2", "ready broker-2, upgrade effective of broker-2, look"}, {1201, "-", "impose kill"},
 				{1210, "exited broker-2 killed", "restarted broker-2, start broker-2 /new"}, {1220, "ready broker-2", "ready broker-2"},
 			}),

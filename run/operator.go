@@ -15,12 +15,12 @@ import (
 type operator struct {
 	next   int             // index of the next admin operation in the plan
 	asked  *scenarios.Deed // the operation in flight, or nil
-	since  int64           // activeTime at which that operation was requested
+	since  int64           // when the operation in flight was requested, on the clock of Machine.activeTime
 	paused *scenarios.Deed
 }
 
-// operate starts the admin operation that is due. Faults and quiet windows wait until it
-// completes.
+// operate starts the admin operation that is due. Faults and quiet (fault-free) windows
+// wait until it completes.
 func (m *Machine) operate() {
 	o, deeds := &m.operator, m.plan.Workload.Deeds
 	switch {
@@ -47,12 +47,14 @@ func (m *Machine) operate() {
 	}
 }
 
-// mustResume reports whether a pause must be undone before the next quiet window can open.
+// mustResume reports whether a paused topic or channel must be resumed before the next
+// fault-free window can start.
 func (m *Machine) mustResume() bool {
 	return m.operator.paused != nil && m.operator.next <= len(m.plan.Phases.Quiet)
 }
 
-// awaitsCreation reports whether channel is a late channel that has not been created yet.
+// awaitsCreation reports whether a channel does not exist yet because it is created only
+// when its delayed consumers start.
 func (m *Machine) awaitsCreation(channel string) bool {
 	return m.plan.Workload.LateChannels && slices.ContainsFunc(m.late, func(a *lateChannel) bool { return a.channel == channel })
 }
@@ -62,8 +64,8 @@ func (m *Machine) ask(d scenarios.Deed) {
 	m.do(Effect{Kind: Operate, Deed: d, Channels: m.channelsToRecreate(d)})
 }
 
-// channelsToRecreate returns the channels that must be created again after d. "" stands for
-// the topic.
+// channelsToRecreate returns the channels that must be created again after the admin
+// operation d has deleted them. "" stands for the topic.
 func (m *Machine) channelsToRecreate(d scenarios.Deed) (list []string) {
 	switch {
 	case d.Do != scenarios.Renew:

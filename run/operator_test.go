@@ -7,8 +7,8 @@ import (
 	"pestle/scenarios"
 )
 
-// A paused queue is resumed before a quiet window, possibly after a further admin operation
-// on it.
+// A paused queue is resumed before a quiet (fault-free) window, possibly after a further
+// admin operation on it.
 func TestAPauseEndsBeforeAQuietWindow(t *testing.T) {
 	plan := planOf()
 	plan.Workload.Deeds = []scenarios.Deed{{Do: scenarios.Pause, Channel: "a", Then: &scenarios.Deed{Do: scenarios.Empty, Channel: "a"}}, {Do: scenarios.Pause, Then: &scenarios.Deed{Do: scenarios.Renew}}}
@@ -53,7 +53,7 @@ func TestAnOperatorActsWhileNoFaultIsActive(t *testing.T) {
 }
 
 // A topic stays paused when its channels are recreated, and is resumed before the quiet
-// window.
+// (fault-free) window.
 func TestChannelsOfPausedTopicAreRecreated(t *testing.T) {
 	plan := planOf()
 	plan.Workload.Deeds = []scenarios.Deed{{Do: scenarios.Pause, Then: &scenarios.Deed{Do: scenarios.Renew, Channel: scenarios.EveryChannel}}}

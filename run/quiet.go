@@ -9,18 +9,19 @@ import (
 // requests while it runs. Overlapping windows appear in the history as one, and the same
 // progress checks apply to both kinds.
 type quiet struct {
-	wanted         int64 // length of the pending quiet request in ns, or 0
-	until          int64 // end of the granted quiet period
-	faultFreeSince int64 // when the last fault ended; never while a fault is active
-	open           bool  // a quiet window has started in the history and not yet ended
-	hushed         int   // number of planned windows in which the producers have been silenced
+	wanted         int64 // length in ns of the fault-free period that the workload is waiting for, or 0
+	until          int64 // end of the fault-free period that was granted to the workload
+	faultFreeSince int64 // when the last fault ended; the constant never while a fault is active
+	open           bool  // the history has the start of a fault-free window but not yet its end
+	hushed         int   // number of planned fault-free windows in which the producers have been made idle
 
-	planned        int   // 1-based index of the current planned window, or 0
+	planned        int   // 1-based index of the plan's fault-free window that is in progress, or 0
 	acks, consumes int64 // the run's ack and consume counts when the window opened
 	more           int64 // remaining time by which the window may be extended
 }
 
-// wants reports whether a quiet request of the workload is pending or in force.
+// wants reports whether the workload has requested a fault-free period that is pending or
+// in force.
 func (q *quiet) wants(now int64) bool { return q.wanted > 0 || now < q.until }
 
 // keepQuiet opens and closes quiet windows. A window opens once no fault is active, without
@@ -33,7 +34,8 @@ func (m *Machine) keepQuiet() {
 	case q.faultFreeSince == never:
 		q.faultFreeSince = m.now
 	}
-	// Like a planned window, a requested window starts faults.Settle after the last fault.
+	// A fault-free window that the workload requested starts faults.Settle after the last
+	// fault, like those in the plan.
 	granted := q.wanted > 0 && q.faultFreeSince != never && m.reached(q.faultFreeSince+faults.Settle)
 	if granted {
 		q.until, q.wanted = max(q.until, m.now+q.wanted), 0
@@ -57,17 +59,20 @@ func (m *Machine) keepQuiet() {
 		m.record(history.Event{Ev: history.Phase, What: history.PhaseQuiet})
 	} else if !open && q.open {
 		m.closeWindow()
-		m.deadline = m.now // step again at once, because faults may resume
+		m.deadline = m.now // have Step called again at once, because faults may resume
 	}
-	if granted { // grant only now, so that the window is in the history before the workload relies on it
+	// Answer the request only now, so that the fault-free window is in the history before
+	// the workload relies on it.
+	if granted {
 		m.do(Effect{Kind: Grant, Until: q.until})
 	}
 }
 
-// prolong extends an expired planned window by one second if the target has handled fewer
-// messages in it than warm-up requires. On a busy machine a restart alone can outlast the
-// window, which would leave no progress to check. The rest of the plan is delayed equally.
-// The total extension is limited to the boot time, which indicates how busy the machine is.
+// prolong extends a planned fault-free window by one second if it has expired with too
+// little progress: fewer messages than the warm-up requires. On a busy machine a restart
+// alone can outlast the window, which would leave no progress to check. The rest of the
+// plan is delayed equally. The total extension is limited to the boot time, which indicates
+// how busy the machine is.
 func (m *Machine) prolong(w faults.Window) {
 	q, floor := &m.quiet, m.plan.Phases.WarmUpAcks
 	serves := m.acks-q.acks >= floor && (m.consumes-q.consumes >= floor || m.plan.Workload.ConsumeAfterChaos)
@@ -77,7 +82,8 @@ func (m *Machine) prolong(w faults.Window) {
 	}
 }
 
-// silenceProducers silences the producers for the last part of a planned quiet window.
+// silenceProducers makes the producers idle for the last part of a planned fault-free
+// window.
 func (m *Machine) silenceProducers(window int, until int64) {
 	if length := m.plan.Phases.Silence; length == 0 || m.quiet.hushed > window || !m.reached(until-length) {
 		return
@@ -90,7 +96,7 @@ func (m *Machine) silenceProducers(window int, until int64) {
 	}
 }
 
-// closeWindow ends the open quiet window, if any.
+// closeWindow ends the open quiet (fault-free) window, if any.
 func (m *Machine) closeWindow() {
 	if m.quiet.open {
 		m.quiet.open = false

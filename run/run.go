@@ -36,26 +36,26 @@ const (
 )
 
 // Timeouts and intervals that the plan does not set, in ns. Timeouts exclude time in which
-// the host machine was stalled (see Stood). They are generous because one call to a
-// container engine can take seconds on a busy machine.
+// the host machine was stalled. They are generous because one call to a container engine
+// can take seconds on a busy machine.
 const (
-	readyWithin = 2 * minute  // timeout for a started process to become ready, and for a spare to join
+	readyWithin = 2 * minute  // timeout for a started process to become ready, and for a new broker to join
 	stopWithin  = 20 * second // timeout for a process to exit after a stop request
-	// actWithin is the timeout for the host to execute an effect. Hosts also have their own
-	// timeouts, which give more specific errors.
+	// actWithin is the timeout for the host to carry out a command, such as injecting a
+	// fault. Hosts also have their own timeouts, which give more specific errors.
 	actWithin    = 75 * second
 	createWithin = 60 * second // timeout for creating the topic and its channels
-	fillEach     = 50_000      // added to createWithin for each message of the backlog in workload.neighbours
+	fillEach     = 50_000      // added to createWithin for each message that background clients publish before the run
 
 	minRestart      = 100 * millisecond // shortest delay before restarting a process that exited unexpectedly
 	maxRestart      = 500 * millisecond // longest such delay
 	maxFailedStarts = 5                 // consecutive failed starts after which a broker is abandoned
 
-	tickEvery   = 200 * millisecond // an idle harness writes a watermark to the history at this interval
+	tickEvery   = 200 * millisecond // an idle harness writes a heartbeat line to the history at this interval
 	surveyEvery = 50 * millisecond  // interval between polls of the backlog during the drain
 
-	// silenceOverrun is how long the producers stay silent after their quiet window has
-	// ended, so that the next faults hit an idle target.
+	// silenceOverrun is how long producers that were made idle in a fault-free window stay
+	// idle after it, so that the next faults hit an idle target.
 	silenceOverrun = second
 
 	// A fault that interrupts a restart kills the process between minCut and maxCut after
@@ -63,8 +63,8 @@ const (
 	minCut = millisecond
 	maxCut = 60 * millisecond
 
-	// maxFaultStretch limits a fault that has not taken effect yet to this multiple of its
-	// planned duration.
+	// maxFaultStretch limits how long a fault that has had no effect yet is kept active: at
+	// most this multiple of its planned duration.
 	maxFaultStretch = 3
 )
 
@@ -77,7 +77,7 @@ type EventKind uint8
 // The kinds of events. Processes are named as in the plan.
 const (
 	Woke     EventKind = iota // time has passed; no other field is set
-	Ready                     // Process is ready; if Text is set, the broker responds but is quarantined for that reason
+	Ready                     // Process is ready; if Text is set, the broker responds but has excluded itself from the cluster for that reason
 	Exited                    // Process has exited; End is how, and Text has its exit status and log tail
 	Touched                   // fault Ref took effect for the first time on Process, or on its link to Peer
 	Imposed                   // fault Ref was injected; Text is the evidence
@@ -87,11 +87,11 @@ const (
 	Surveyed                  // a status poll of the target returned Survey
 	Joined                    // Process has joined the cluster, and the broker it replaces has left
 	Operated                  // the last admin operation (Effect.Deed) has completed
-	Asked                     // the workload requested a fault-free period of length For
-	Stood                     // the host machine was stalled for the duration For
+	Asked                     // the workload requested a fault-free period; the field For is its length
+	Stood                     // the host machine was stalled; the field For is the duration
 
-	Accepted     // the cluster has accepted the change that operation Ref requested
-	Reconfigured // that change is complete; if Text is set, the target does not support it for that reason
+	Accepted     // the cluster has accepted the change that a Reconfigure effect requested for fault Ref
+	Reconfigured // the requested cluster change is complete or, if Text is set, unsupported for that reason
 )
 
 // Event is an observation that a host passes to Machine.Step.
@@ -100,7 +100,7 @@ type Event struct {
 	Process string
 	Peer    string
 	Ref     int
-	At      int64 // for Touched: the last time the fault was known to have had no effect, or 0 if unknown
+	At      int64 // if Kind is Touched: the last time the fault was known to have had no effect, or 0 if unknown
 	For     int64
 	End     End
 	Text    string
@@ -128,7 +128,7 @@ const (
 	Start                         // start a new incarnation of Process -> Ready or Exited
 	Stop                          // ask Process to shut down gracefully -> Exited
 	Kill                          // kill Process -> Exited
-	Hush                          // silence the producer Process until Until, except for one message halfway
+	Hush                          // make the producer Process idle until the time Until, except for one message halfway
 	Drain                         // make the producer Process send its last message
 	Impose                        // inject Fault -> Touched, then Imposed or Missed; also Exited if the fault ends its target
 	Lift                          // heal Fault -> Lifted
@@ -136,11 +136,13 @@ const (
 	Operate                       // perform the admin operation Deed, then recreate Channels ("" is the topic) -> Operated
 	Look                          // poll the target's status -> Surveyed
 	Replace                       // replace Peer with Process in the cluster -> Joined
-	Grant                         // answer pending Asked requests: no fault starts before Until
+	Grant                         // answer the workload's requests for a fault-free period: no fault starts before Until
 	Done                          // the run is over; Text is the error if the harness failed
 
-	// Reconfigure asks the cluster for Change as a step of the operation Fault. Process is the
-	// member concerned and Peer the new broker; either may be "". -> Accepted, then Reconfigured
+	// Reconfigure asks the cluster for Effect.Change, such as adding a broker, as a step of
+	// the operator procedure in Effect.Fault. Process is the member concerned and Peer the
+	// new broker; either may be "". The host responds with the events Accepted and then
+	// Reconfigured.
 	Reconfigure
 )
 
@@ -154,7 +156,7 @@ type Effect struct {
 	Deed     scenarios.Deed
 	Line     history.Event // history line to write; a zero T means now
 	Change   target.Change
-	Program  string // for Start of a broker, the program to run; "" means the harness's own
+	Program  string // when starting a broker, the binary to run; "" means the harness's own
 	Until    int64
 	Text     string
 }

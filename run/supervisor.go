@@ -16,22 +16,22 @@ type process struct {
 	running      bool  // the current incarnation has not exited
 	ready        bool  // the current incarnation is ready
 	asked        bool  // the process is being stopped or killed on purpose
-	by           End   // the expected kind of exit, if asked is set
-	since        int64 // activeTime at which the current start or stop timeout began; faults reset it
+	by           End   // how the process is expected to exit, if it is being stopped or killed on purpose
+	since        int64 // start of the current start or stop timeout, on the clock of Machine.activeTime; faults reset it
 	restartAt    int64 // when the supervisor restarts the process, or never
 	failures     int   // consecutive incarnations that exited before becoming ready
 
 	// The remaining fields describe brokers.
-	member      bool   // in the cluster; false for a spare that has not joined and for a replaced or wiped broker
-	diskDamaged bool   // the disk may have lost acknowledged data, which justifies a quarantine
+	member      bool   // in the cluster; false for a new broker that has not joined and for a replaced or wiped one
+	diskDamaged bool   // the disk may have lost acknowledged data, so the broker may exclude itself from the cluster
 	retired     bool   // the process will not be started again
 	lagPolls    int    // consecutive status polls in which the broker lagged behind the others
-	replaces    string // name of the broker that this spare is replacing; "" once it has joined
+	replaces    string // name of the broker that this new broker is replacing; "" once it has joined
 	voter       bool   // counts towards the cluster's majority, even if it has lost its data
-	joining     bool   // an operation is adding the broker
-	leaving     bool   // an operation has asked the cluster to remove the broker
-	program     string // program of the broker's next incarnation; "" means the harness's own
-	runs        string // program of the broker's current incarnation
+	joining     bool   // the broker is being added to the cluster
+	leaving     bool   // the cluster has been asked to remove the broker
+	program     string // binary that the broker runs at its next start; "" means the harness's own
+	runs        string // binary that the broker is running now
 }
 
 func newProcesses(plan scenarios.Plan) []*process {
@@ -79,8 +79,8 @@ func (m *Machine) startAll(role faults.Role) {
 	}
 }
 
-// settled reports whether all started processes of a role are ready, ignoring abandoned
-// ones.
+// settled reports whether all started processes of a role are ready, ignoring those that
+// will not be started again.
 func (m *Machine) settled(role faults.Role) bool {
 	for _, p := range m.processes {
 		if p.Role == role && p.incarnations > 0 && !p.retired && (!p.ready || p.replaces != "") {
@@ -127,8 +127,8 @@ func (m *Machine) ended(brokers bool) bool {
 	return true
 }
 
-// ready records that p is ready. A non-empty apart is the reason why the broker is
-// quarantined.
+// ready records that p is ready. If the second argument is not empty, the broker responds
+// but has excluded itself from the cluster for that reason.
 func (m *Machine) ready(p *process, apart string) {
 	if !p.running || p.ready {
 		return

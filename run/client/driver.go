@@ -122,8 +122,8 @@ func (o Options) brokers() ([]workload.Broker, error) {
 	return list, nil
 }
 
-// run is the process's main loop. It executes all effects of one event before handling the
-// next.
+// run is the process's main loop. It performs all the writes and sends that one event
+// causes before it handles the next event.
 func run(ctx context.Context, m workload.Machine, c workload.Client, b *clientFiles, box *mailbox, control io.Reader) error {
 	commands, problems := readCommands(control)
 	ended := ctx.Done()

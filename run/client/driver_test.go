@@ -95,7 +95,7 @@ func (p *process) say(command string) {
 	}
 }
 
-// await reads the history until n lines satisfy the predicate is.
+// await reads the history until n lines satisfy the given predicate.
 func await(t *testing.T, tail *stream.Tail, n int, is func(history.Event) bool) {
 	t.Helper()
 	poll, end := time.NewTicker(time.Millisecond), time.After(patience)
@@ -185,7 +185,7 @@ func TestConsumerRecordsAndConfirms(t *testing.T) {
 	dir := t.TempDir()
 	p := start(t, dir, "consumer-shared-1")
 	await(t, p.tail, 50, kind(history.Finish))
-	p.say("drain") // a consumer ignores drain
+	p.say("drain") // a consumer ignores the "drain" command
 	await(t, p.tail, 10, kind(history.Requeue))
 	p.say("quit")
 	p.end(nil)
@@ -212,8 +212,8 @@ func TestUnknownCommand(t *testing.T) {
 	}
 }
 
-// consistent checks a process's state file against its history: each state line has its
-// history line, in order, and each counter has only one checksum.
+// consistent checks a process's state file against its history: each line of the state file
+// has a matching history line, in order, and each message number has only one checksum.
 func consistent(t *testing.T, dir, name string) []history.Event {
 	t.Helper()
 	before, err := os.ReadFile(historyPath(dir, name))
@@ -329,7 +329,8 @@ func TestBrokers(t *testing.T) {
 	}
 }
 
-// After a failed write, no further effect is executed, in particular no send.
+// After a failed file write, the client process does nothing further; in particular, it
+// sends nothing.
 func TestFullDisk(t *testing.T) {
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
 	if err != nil {

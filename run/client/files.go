@@ -20,8 +20,9 @@ type clientFiles struct {
 	history *stream.Writer
 }
 
-// execute executes effects in order and reports whether it reached FxDone. After an error
-// the process must exit, because no line may be written after a missing one.
+// execute performs the workload's file writes and client calls in order, and reports
+// whether the workload has finished (FxDone). After an error the process must exit, because
+// no line may be written after a missing one.
 func (b *clientFiles) execute(effects []workload.Effect, c workload.Client) (done bool, err error) {
 	if err := supported(effects, c); err != nil {
 		return false, err
@@ -45,8 +46,8 @@ func (b *clientFiles) execute(effects []workload.Effect, c workload.Client) (don
 	return false, nil
 }
 
-// supported returns an error if client c does not support one of the effects addressed to
-// it.
+// supported returns an error if client c does not support one of the actions that the
+// workload requests of it, such as a requeue.
 func supported(effects []workload.Effect, c workload.Client) error {
 	limited, ok := c.(workload.Limited)
 	if !ok {

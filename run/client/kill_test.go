@@ -28,8 +28,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// A real producer and consumer are each killed four times at arbitrary moments. The next
-// incarnation rebuilds every lost line, and no counter is used twice.
+// A real producer and consumer are each killed four times at arbitrary moments. After each
+// restart the process rebuilds every history line that was lost, and no message number is
+// used twice.
 func TestKilledProcesses(t *testing.T) {
 	for _, name := range []string{"producer-1", "consumer-shared-1"} {
 		dir := t.TempDir()

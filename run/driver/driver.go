@@ -32,7 +32,7 @@ import (
 const (
 	cycle           = 4 * time.Millisecond   // interval at which the main loop reads the streams and steps the machine
 	longestCycle    = time.Second            // a longer loop iteration means that the host machine was stalled
-	requestEvery    = 20 * time.Millisecond  // interval between checks for stop-faults requests
+	requestEvery    = 20 * time.Millisecond  // interval between checks for workload requests to pause fault injection
 	findWithin      = 5 * time.Second        // timeout for reaching an external broker
 	createEvery     = 20 * time.Millisecond  // pause between attempts to create a topic
 	surveyWithin    = 250 * time.Millisecond // initial timeout of a status poll
@@ -85,16 +85,16 @@ type runner struct {
 	ctx       context.Context
 
 	neighboursOnce sync.Once
-	neighbours     systems.Neighbours // nil until the neighbour workload has been set up
+	neighbours     systems.Neighbours // background clients that use their own topics; nil until they have been set up
 	replaced       []systems.Node
 	sighted        []string         // sorted names of the channels that a broker has reported; "" is the topic
-	logMarks       map[string]int64 // size of each broker's log when the topic or a channel was first reported
+	logMarks       map[string]int64 // size of each broker's log file when the topic or a channel was first seen to exist
 
 	inbox           *inbox
 	history         *historyWriter
 	desk            *quiet.Desk
 	asked           []quiet.Request
-	lastRequestPoll time.Time            // when stop-faults requests were last checked
+	lastRequestPoll time.Time            // when the workload's requests to pause fault injection were last checked
 	activeFaults    map[int]faults.Fault // active faults, by Ref
 	timeouts        int                  // consecutive status polls that timed out
 	began           time.Time
@@ -181,8 +181,8 @@ func (l *runner) use(system systems.System) {
 	}
 }
 
-// checkExternal checks that a broker in target.running is ready and has a supported
-// version.
+// checkExternal checks that an external broker (scenario key target.running) is ready and
+// has a supported version.
 func (l *runner) checkExternal(ctx context.Context, n systems.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, findWithin)
 	defer cancel()
@@ -277,7 +277,8 @@ func (l *runner) check(err error) {
 	}
 }
 
-// pollQuietRequests passes the workload's new stop-faults requests to the state machine.
+// pollQuietRequests passes the workload's new requests for a fault-free period to the state
+// machine.
 func (l *runner) pollQuietRequests() {
 	if time.Since(l.lastRequestPoll) < requestEvery {
 		return
@@ -291,7 +292,8 @@ func (l *runner) pollQuietRequests() {
 	}
 }
 
-// grant answers all pending stop-faults requests: no fault starts before until.
+// grant answers all pending requests for a fault-free period, promising that no fault
+// starts before the given time.
 func (l *runner) grant(until int64) {
 	for _, r := range l.asked {
 		l.check(l.desk.Answer(r, quiet.Answer{Quiet: true, Until: until}))

@@ -123,7 +123,7 @@ func begun(t *testing.T, host *scripted, list ...faults.Fault) *runner {
 	return l
 }
 
-// until runs the main loop until done returns true.
+// until runs the main loop until the function done returns true.
 func until(t *testing.T, l *runner, done func() bool) {
 	t.Helper()
 	for !done() {
@@ -135,7 +135,8 @@ func until(t *testing.T, l *runner, done func() bool) {
 	}
 }
 
-// lines returns the harness's own history as "what target edge", without notes.
+// lines returns the phase and fault events of the harness's own history, each formatted as
+// its fields What, Target and Edge.
 func lines(t *testing.T, l *runner) (list []string) {
 	t.Helper()
 	events, err := stream.ReadFile(filepath.Join(l.Dir, "history", scenarios.Harness+".ndjson"))
@@ -180,8 +181,8 @@ func TestEvidence(t *testing.T) {
 	}
 }
 
-// A fault's effect is reported late but backdated, so lines that the harness writes in the
-// meantime come after it.
+// The harness learns late that a fault took effect, and backdates that history line. Lines
+// that it wrote in the meantime must come after it in the file.
 func TestAConsequenceIsNotOlderThanItsCause(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "harness.ndjson")
 	d, err := newHistoryWriter(path)
@@ -295,7 +296,7 @@ func TestStatusPollTimeoutGrowsUntilLeaderIsFound(t *testing.T) {
 	}
 }
 
-// failingNeighbours is a neighbour workload that always reports a problem.
+// failingNeighbours is a set of background clients that always reports a problem.
 type failingNeighbours struct{}
 
 func (failingNeighbours) Disturb(context.Context) {}
@@ -303,8 +304,8 @@ func (failingNeighbours) Complaints(context.Context, []systems.Node, []systems.N
 	return []string{"this", "that"}
 }
 
-// A problem that the neighbour workload reports until the timeout is recorded in the
-// history.
+// If the background clients keep reporting a problem until the timeout, it is recorded in
+// the history.
 func TestComplaintsAreNoted(t *testing.T) {
 	l := begun(t, newScripted(t))
 	over, cancel := context.WithCancel(t.Context())

@@ -18,7 +18,7 @@ import (
 	"pestle/systems"
 )
 
-// execute executes one effect of the state machine.
+// execute carries out one command of the run's state machine.
 func (l *runner) execute(e *run.Effect) {
 	switch e.Kind {
 	case run.Write:
@@ -85,7 +85,7 @@ func (l *runner) node(name string) systems.Node {
 	return systems.Node{}
 }
 
-// members returns the brokers that have been started, except the one named not.
+// members returns the brokers that have been started, except the one with the given name.
 func (l *runner) members(not string) (list []systems.Node) {
 	for _, n := range l.nodes {
 		if l.incarnations[n.Name] > 0 && n.Name != not {
@@ -130,8 +130,8 @@ func (l *runner) noteSignal(process string, s syscall.Signal) {
 	}
 }
 
-// signalOf returns the signal that injects a fault of kind k. known is false for the kinds
-// that the host injects.
+// signalOf returns the signal that injects a fault of kind k. It returns false for the
+// kinds that need more than a signal, which Host.Impose injects.
 func signalOf(k faults.Kind) (s syscall.Signal, known bool) {
 	switch k {
 	case faults.Kill, faults.Wipe, faults.Replace:
@@ -167,8 +167,8 @@ func (l *runner) inject(f faults.Fault) {
 	}
 }
 
-// signalFault sends the signal that injects or heals a fault. A SIGSTOP has taken effect
-// when Host.Signal returns; a terminating signal has when the process exits.
+// signalFault sends the signal that injects or heals a fault. A SIGSTOP counts as having
+// taken effect when Host.Signal returns, and a terminating signal when the process exits.
 func (l *runner) signalFault(f faults.Fault, s syscall.Signal, edge Edge) {
 	l.noteSignal(f.Target, s)
 	go func() {
@@ -253,8 +253,9 @@ func (l *runner) exited(e Exit) {
 	l.enqueue(run.Event{Kind: run.Exited, Process: e.Process, End: end, Text: text})
 }
 
-// endOf classifies an exit. A Go program has a non-zero exit code both after a panic and
-// after an ordinary error, so crash, taken from its log, tells the two apart.
+// endOf classifies a process's exit. A Go program has a non-zero exit code both after a
+// panic and after an ordinary error, so the argument crash says whether its log shows a
+// panic.
 func endOf(e Exit, crash bool) run.End {
 	switch {
 	case e.Signal == syscall.SIGKILL:

@@ -15,12 +15,12 @@ import (
 // known.
 type historyWriter struct {
 	file    *stream.Writer
-	open    map[int]int64   // for each active fault's Ref, the time up to which its effects are recorded
-	settled []watermark     // pending updates to open, applied once the lines they depend on are queued
+	open    map[int]int64   // for each active fault's number, the time up to which it is known what the fault affected
+	settled []watermark     // pending updates to the field open, applied once the lines they depend on are queued
 	waiting []history.Event // buffered lines, sorted by T
 }
 
-// watermark states that all effects of fault ref up to the time until are known.
+// watermark states that everything that a fault affected up to a given time is known.
 type watermark struct {
 	ref   int
 	until int64
@@ -49,17 +49,20 @@ func (d *historyWriter) note(e history.Event) error {
 	return d.flush()
 }
 
-// expect registers a fault that starts now, so that later lines are buffered.
+// expect registers a fault that starts now. Later history lines are buffered until it is
+// known whether the fault took effect before them.
 func (d *historyWriter) expect(ref int) { d.open[ref] = stream.Now() }
 
-// settle records that a fault's effects are known up to the time until; math.MaxInt64 means
-// that the fault is over. The update applies at the next call of applyWatermarks.
+// settle records that everything that a fault affected up to the given time is known;
+// math.MaxInt64 means that the fault is over. Buffered lines are released only at the next
+// call of applyWatermarks.
 func (d *historyWriter) settle(ref int, until int64) {
 	d.settled = append(d.settled, watermark{ref, until})
 }
 
-// applyWatermarks applies the updates from settle and flushes. Call it after the lines
-// about those faults have been queued.
+// applyWatermarks applies the times that the method settle has recorded, and writes the
+// buffered lines that this releases. Call it after the history lines about those faults
+// have been queued.
 func (d *historyWriter) applyWatermarks() error {
 	for _, s := range d.settled {
 		if d.open[s.ref] = s.until; s.until == math.MaxInt64 {

@@ -54,10 +54,10 @@ type Host interface {
 	// LoseData empties the data directory of a stopped broker.
 	LoseData(broker string) error
 
-	// Can returns "" if the host can inject f, and otherwise a clause for the verdict ("the
-	// kernel has no nfqueue: …"). It is called once for each planned fault, after Prepare,
-	// when the fault's target may still be a selector. It is not called for kill, stop,
-	// pause, wipe and replace, which every host supports.
+	// Can returns "" if the host can inject f, and otherwise the reason as a clause, such
+	// as "the kernel has no nfqueue: …". It is called once for each planned fault, after
+	// Prepare, when the fault's target may still be a role such as "leader". It is not
+	// called for kill, stop, pause, wipe and replace, which every host supports.
 	Can(f faults.Fault) (why string)
 
 	// Impose injects a fault other than kill, stop, pause, wipe or replace. The fault's
@@ -70,12 +70,14 @@ type Host interface {
 	// host removes the fault at that restart.
 	Impose(f faults.Fault)
 
-	// Lift heals a fault. The host reports the fault's effects so far and then sends one
-	// Actuation that has the edge Lifted or an Err. Lift is not called for instantaneous
-	// faults (Spec.MaxFor 0). It is not an error if the target has exited.
+	// Lift heals a fault. The host first reports what the fault has affected so far. It
+	// then sends one Actuation that has either Edge set to Lifted or Err set. Lift is not
+	// called for instantaneous faults (Spec.MaxFor 0). It is not an error if the target has
+	// exited.
 	Lift(f faults.Fault)
 
-	// Actuations delivers the results of Impose and Lift.
+	// Actuations delivers the host's reports on injecting (Impose) and healing (Lift)
+	// faults.
 	Actuations() <-chan Actuation
 
 	// Close stops all remaining processes and removes everything the host created, except
@@ -86,7 +88,7 @@ type Host interface {
 // Exit reports that an incarnation of a process has exited.
 type Exit struct {
 	Process string
-	Life    int            // incarnation number, from 1; may be 0 if Err is set and concerns no particular incarnation
+	Life    int            // which start of the process this was, from 1; may be 0 if Err is set
 	Code    int            // exit code; meaningless if Signal or Err is set
 	Signal  syscall.Signal // the signal that ended the process, or 0 if it exited on its own
 	How     string         // human-readable cause: "exit status 2", "signal: killed", "out of memory"
@@ -98,7 +100,7 @@ type Edge uint8
 
 // The kinds of fault reports.
 const (
-	Looked  Edge = iota // the host sampled the fault's effects: On lists those up to time At
+	Looked  Edge = iota // the host checked what the fault has affected so far; see Actuation.On and Actuation.At
 	Imposed             // the fault was injected and may take effect from now on
 	Lifted              // the fault was healed, and all its effects have been reported
 )
@@ -108,8 +110,8 @@ const (
 type Actuation struct {
 	Ref      int
 	Edge     Edge
-	On       []Link // for Looked: the processes and links on which the fault had taken effect
-	At       int64  // for Looked: CLOCK_MONOTONIC ns just before sampling; effects missing from On are later
+	On       []Link // if Edge is Looked: the processes and links that the fault has affected
+	At       int64  // if Edge is Looked: CLOCK_MONOTONIC ns just before the check; anything not in On was unaffected until then
 	Evidence string // one human-readable line, such as a counter or an exit code
 	Err      error  // names the fault and why injecting or healing it failed; ends the run
 }

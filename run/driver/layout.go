@@ -32,7 +32,7 @@ type Site struct {
 	Dir     string                             // the run directory
 	Address func(broker int) systems.Endpoints // returns the endpoints of a broker, numbered from 1
 	Flags   []string                           // flags for each Pestle broker, in addition to the plan's
-	Quiet   string                             // path of the stop-faults command
+	Quiet   string                             // path of the command with which a workload asks for a fault-free period
 }
 
 // makeDirs creates the subdirectories of the run directory.
@@ -62,7 +62,7 @@ func (l Layout) nodes(address func(int) systems.Endpoints) (list []systems.Node)
 }
 
 // Prepare lets the system under test create the resources its nodes need, and returns the
-// companion processes to run beside them.
+// auxiliary processes that must run beside them.
 func (l Layout) Prepare(ctx context.Context, at Site) ([]systems.Companion, error) {
 	system, err := catalog.Open(l.Plan.Target)
 	if err != nil {

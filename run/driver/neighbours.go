@@ -13,7 +13,7 @@ import (
 	"pestle/systems/target"
 )
 
-// A problem reported by the neighbours (background clients of the brokers) is a violation if it persists for
+// A problem that the brokers' background clients report is a violation if it persists for
 // complaintFor. It is rechecked every complaintEvery.
 const complaintFor, complaintEvery = 20 * time.Second, 200 * time.Millisecond
 
@@ -39,8 +39,8 @@ func (l *runner) setUpNeighbours(nodes []systems.Node) (took int64) {
 	return took
 }
 
-// checkNeighbours records, after the drain, the brokers' memory use and any problem that
-// the neighbour workload keeps reporting. It blocks the run.
+// checkNeighbours records, after the drain phase, the brokers' memory use and any problem
+// that the background clients keep reporting. It blocks the run.
 func (l *runner) checkNeighbours() {
 	if l.neighbours == nil {
 		return

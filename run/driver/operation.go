@@ -19,12 +19,12 @@ import (
 )
 
 const (
-	changeEvery  = 50 * time.Millisecond // pause between two requests for a change, or two polls of its progress
-	answerWithin = 3 * time.Second       // timeout of one request for a change
+	changeEvery  = 50 * time.Millisecond // pause between retries of a cluster change, such as adding a broker, and between polls of its progress
+	answerWithin = 3 * time.Second       // timeout of one request for a cluster change
 )
 
-// Upgrader is a Host that can start a broker with another program or release. The fault
-// upgrade needs it.
+// Upgrader is a Host that can restart a broker with another binary or release. Faults of
+// the kind "upgrade" need it.
 type Upgrader interface {
 	// OwnProgram returns the path of the Pestle binary that brokers run by default.
 	OwnProgram() string
@@ -46,8 +46,8 @@ func (l *runner) checkPrograms() error {
 	return nil
 }
 
-// cannotOperate returns the reason why the operation f cannot be carried out, or "" if it
-// can.
+// cannotOperate returns why f, an operator procedure such as an upgrade, cannot be carried
+// out, or "" if it can.
 func (l *runner) cannotOperate(f faults.Fault) string {
 	_, reconfigurable := l.system.(systems.Reconfigurable)
 	if !reconfigurable && (f.Kind == faults.Add || f.Kind == faults.Remove || f.First != "" || f.Then == faults.ThenFinalize) {
@@ -87,8 +87,9 @@ func (l *runner) useProgram(broker, program string) error {
 	return host.UseTarget(broker, t)
 }
 
-// reconfigure requests a change from each of the nodes in turn until one accepts it, and
-// then waits until it is complete. If it never is, the state machine times out.
+// reconfigure asks each node in turn for a cluster change, such as adding a broker, until
+// one accepts it. It then waits until the change is complete. If that never happens, the
+// run's state machine times out.
 func (l *runner) reconfigure(nodes []systems.Node, ref int, c systems.Change) {
 	system := l.system.(systems.Reconfigurable) // checked by cannotOperate
 	accepted := false

@@ -33,8 +33,8 @@ func (l *runner) probe(n systems.Node) {
 	}()
 }
 
-// awaitReady polls a broker until it is ready or ctx is done. apart is the reason if the
-// broker is quarantined.
+// awaitReady polls a broker until it is ready or ctx is done. If the broker responds but
+// has excluded itself from the cluster, the second result is the reason.
 func (l *runner) awaitReady(ctx context.Context, n systems.Node) (ready bool, apart string) {
 	for began := time.Now(); ; {
 		if ready, apart := l.system.Ready(ctx, n); ready {

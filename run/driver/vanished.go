@@ -19,25 +19,26 @@ import (
 const (
 	inventoryTimeout = 5 * time.Second // timeout of one request to one broker
 
-	// After Create, brokers are polled up to sightingTries times until one reports the new
-	// object.
+	// After a topic or channel is created, the brokers are polled up to sightingTries times
+	// until one of them lists it.
 	sightingTries, sightingPause = 20, 250 * time.Millisecond
 
-	// An object has vanished if all brokers report it missing in absenceRounds consecutive
-	// rounds.
+	// A topic or channel counts as lost if all brokers report it missing in absenceRounds
+	// consecutive polls.
 	absenceRounds, absencePause = 3, time.Second
 
-	// tickEvery is the interval between tick notes while the brokers are polled. The
-	// checker would mistake a one-second gap in the history for a stalled machine.
+	// tickEvery is the interval at which heartbeat lines are written to the history while
+	// the brokers are polled. The checker would mistake a one-second gap in the history for
+	// a stalled machine.
 	tickEvery = 200 * time.Millisecond
 
 	// Limits on the log lines that the report quotes: lines per broker, and bytes per line.
 	maxQuotedLines, maxQuotedBytes = 3, 400
 )
 
-// confirmExists records a topic ("") or channel as existing once a broker reports it. Only
-// objects seen this way can be reported as vanished, because a broker in target.running may
-// have had an object of that name before the run.
+// confirmExists records a channel, or the topic if channel is "", as existing once a broker
+// lists it. Only topics and channels confirmed this way can later be reported as lost,
+// because an external broker may have had one of that name before the run.
 func (l *runner) confirmExists(inventory systems.Inventory, nodes []systems.Node, channel string) {
 	for try := range sightingTries {
 		evidence, err := l.missing(inventory, nodes[try%len(nodes)], channel)
@@ -58,8 +59,9 @@ func (l *runner) confirmExists(inventory systems.Inventory, nodes []systems.Node
 	}
 }
 
-// markLogs records the current size of each broker's log. Lines logged before the topic
-// existed, such as a warning about an empty data directory, cannot explain its loss.
+// markLogs records the current size of each broker's log file, so that only later lines are
+// quoted if the topic disappears. Earlier lines, such as a warning about an empty data
+// directory, cannot explain that loss.
 func (l *runner) markLogs(nodes []systems.Node) {
 	l.logMarks = map[string]int64{}
 	for _, n := range nodes {
@@ -157,8 +159,9 @@ func (l *runner) sleep(d time.Duration) bool {
 	}
 }
 
-// matchingLines returns the latest line of a log for each keyword that occurs, in the log's
-// order. If there are too many, the keywords that come first win.
+// matchingLines returns, for each keyword, the last line of the log that contains it. The
+// lines keep the log's order. If there are more than maxQuotedLines, those for the earlier
+// keywords are kept.
 func matchingLines(log io.Reader, keywords []string) (lines []string) {
 	type match struct {
 		number int

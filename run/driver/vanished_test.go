@@ -14,7 +14,8 @@ import (
 	"pestle/systems"
 )
 
-// inventory is a system whose Missing responses are supplied by the test.
+// inventory is a fake system under test. The test supplies its answers to whether a topic
+// or channel is missing.
 type inventory struct {
 	systems.System
 	answer func(node, channel string) (string, error)
@@ -108,7 +109,8 @@ func TestMatchingLines(t *testing.T) {
 	}
 }
 
-// Whatever a broker logs, the quoted lines fit into a history line.
+// Whatever a broker logs, the excerpts taken from its log are short enough to store in a
+// history line.
 func FuzzMatchingLines(f *testing.F) {
 	f.Add("orphaned \xff" + strings.Repeat("\x01", 5000))
 	f.Fuzz(func(t *testing.T, log string) {

@@ -15,7 +15,7 @@ import (
 
 // child is one process of the run, across all its incarnations.
 type child struct {
-	systems.Command // changes only in an upgrade
+	systems.Command // changes only when a broker is upgraded to another binary
 	name            string
 	pod             string // name of the process whose network namespace this one uses
 	log             string // path of the log file

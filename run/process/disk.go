@@ -24,7 +24,7 @@ const imageSize = 2 << 30
 // volume is a broker's data directory, as mounted in the children's mount namespace.
 type volume struct {
 	dir string
-	mu  sync.Mutex // guards the field over
+	mu  sync.Mutex // guards the FUSE mount in the field "over"
 
 	// image is the path of the file system image mounted at dir, which allows power-loss
 	// faults: data that the kernel has not written to the image when the broker is killed
@@ -114,8 +114,8 @@ func (n *spawner) syncVolume(v *volume) error {
 	return n.run("sync", "--file-system", v.dir)
 }
 
-// idle records whether the broker is down, so that disk faults do not block a killed
-// broker.
+// idle records whether the broker is down. While it is, disk faults do not block file
+// operations, which would keep a killed broker from exiting.
 func (v *volume) idle(idle bool) {
 	if v != nil && v.disk != nil {
 		v.disk.Idle(idle)

@@ -41,8 +41,8 @@ type externalBroker struct {
 
 func (b *externalBroker) name() string { return scenarios.BrokerName(b.number) }
 
-// commandFor returns the brokerCommand that runs args for b. command is its name in the
-// scenario, such as "start".
+// commandFor builds a user-supplied control command of the external broker b. command is
+// its key in the scenario, such as "start", and args is its command line.
 func (h *Host) commandFor(b *externalBroker, command string, args []string) brokerCommand {
 	d := brokerCommand{Broker: b.name(), Key: fmt.Sprintf("target.running.%d.%s", b.number-1, command), Args: args, Log: h.logOf(b.name())}
 	if command == "start" {
@@ -109,7 +109,8 @@ func (h *Host) reportExit(e driver.Exit) {
 	}
 }
 
-// restore runs a start or resume command and then marks it as no longer pending.
+// restore runs an external broker's start or resume command, and records that the command
+// no longer needs to run when the harness exits.
 func (h *Host) restore(d brokerCommand) error {
 	if err := d.run(h.ctx); err != nil {
 		return err
@@ -200,16 +201,17 @@ func (h *Host) pause(b *externalBroker) error {
 	return fmt.Errorf("%s %q finished, but %s still responds", command.Key, command.Args, b.name())
 }
 
-// restorer is a helper process that outlives the harness, however that exits, and runs the
-// pending restore commands.
+// restorer is a helper process that outlives the harness, even if the harness is killed. It
+// restarts or resumes the external brokers that the run left stopped or paused.
 type restorer struct {
 	*exec.Cmd
 	commands io.WriteCloser
 	logPath  string // path of the helper's log file
 }
 
-// setPendingRestore sends the restorer the command that would restore a broker, starting
-// the restorer if needed.
+// setPendingRestore registers the command that restarts or resumes an external broker, in
+// case the run ends first. It sends the command to a helper process that outlives the
+// harness, starting that process if needed.
 func (h *Host) setPendingRestore(d brokerCommand) error {
 	h.restorerMu.Lock()
 	defer h.restorerMu.Unlock()
@@ -233,7 +235,8 @@ func (h *Host) setPendingRestore(d brokerCommand) error {
 	return json.NewEncoder(h.restorer.commands).Encode(d)
 }
 
-// restoreExternal makes the restorer run all pending commands and waits for it to exit.
+// restoreExternal makes the helper process restart or resume every external broker that is
+// still stopped or paused, and waits for the helper to exit.
 func (h *Host) restoreExternal() error {
 	if h.restorer == nil {
 		return nil

@@ -14,7 +14,8 @@ import (
 	"pestle/workload"
 )
 
-// With client: http, each producer reaches the HTTP address of each running broker.
+// If the workload publishes over HTTP, each producer reaches the HTTP address of each
+// external broker.
 func TestHTTPClientReachesRunningBrokers(t *testing.T) {
 	plan := scenarios.Plan{Target: target.Target{Kind: "nsq", Nodes: 2}}
 	plan.Workload.Client = target.OverHTTP

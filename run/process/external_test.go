@@ -180,7 +180,8 @@ func (o owned) answers() {
 	}
 }
 
-// Even if the harness is killed, each broker's latest pending restore command is run.
+// Even if the harness is killed, the external brokers that it left stopped or paused are
+// restarted or resumed.
 func TestRestoreAfterHarnessIsKilled(t *testing.T) {
 	o := own(t)
 	if err := syscall.Kill(o.pid(), syscall.SIGKILL); err != nil {

@@ -40,14 +40,14 @@ type Host struct {
 	proxy      *proxy.Proxy               // sits between the clients and the external brokers
 	background sync.WaitGroup             // tracks background goroutines
 	restorerMu sync.Mutex
-	restorer   *restorer // nil until the first restore command is registered
+	restorer   *restorer // process that restores external brokers after the run; nil until it is needed
 
 	dispatcher *inject.Dispatcher
 	ctx        context.Context
 	cancel     context.CancelFunc
 
 	bridge     *bridge       // nil if all processes use the loopback device
-	network    agent.Network // the processes' network namespaces and their agents
+	network    agent.Network // the processes' network namespaces, and the helpers that inject faults in them
 	networkErr error         // why network namespaces could not be created
 
 	volumes      map[string]*volume // dedicated volumes, by broker name
@@ -57,7 +57,7 @@ type Host struct {
 	mu       sync.Mutex
 	children map[string]*child
 	closing  bool
-	synced   bool           // the volumes' sync at the first client start has been triggered
+	synced   bool           // the brokers' volumes have been synced, which happens once, when the first client starts
 	living   sync.WaitGroup // tracks the running incarnations of children
 }
 
@@ -238,7 +238,7 @@ func (h *Host) await(c *child, incarnation int, cmd *exec.Cmd) {
 	switch {
 	case c.companion && closing:
 		return
-	case c.companion && e.Err == nil: // no fault targets a companion, and the system cannot work without it
+	case c.companion && e.Err == nil: // no fault targets an auxiliary process, and the system cannot work without it
 		e.Err = fmt.Errorf("the auxiliary process %s exited unexpectedly: %s; see %s", c.name, e.How, c.log)
 	}
 	h.exits <- e

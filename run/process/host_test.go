@@ -146,8 +146,8 @@ exec sleep 60`, loss)
 	}
 }
 
-// startAndLosePower starts the broker, waits until the given incarnation is up, and injects
-// the power loss. It returns the broker's log.
+// startAndLosePower starts the broker, waits until its log shows the given number of
+// starts, and injects the power loss. It returns the broker's log.
 func startAndLosePower(t *testing.T, h *Host, incarnation int, loss faults.Fault) string {
 	t.Helper()
 	if err := h.Start("broker-1"); err != nil {
@@ -241,7 +241,8 @@ func TestClockFault(t *testing.T) {
 			}
 		}
 	}
-	// awaitReport waits until the host sends an Actuation that satisfies is.
+	// awaitReport waits until the host sends a fault report that satisfies the given
+	// predicate.
 	awaitReport := func(what string, is func(driver.Actuation) bool) {
 		t.Helper()
 		for {

@@ -11,8 +11,8 @@ import (
 	"pestle/run/driver"
 )
 
-// injector returns the injector for f: the proxy for external brokers, the agents for
-// network faults, or else the target's clock or disk.
+// injector returns the component that injects f: the proxy for external brokers, the
+// per-namespace helper processes for network faults, or else the target's clock or disk.
 func (h *Host) injector(f faults.Fault) inject.Injector {
 	switch spec, _ := faults.Find(f.Kind); {
 	case len(h.external) > 0:

@@ -18,7 +18,8 @@ import (
 	"pestle/run/driver"
 )
 
-// answerWithin is the timeout for an agent to start or to respond.
+// answerWithin is the timeout for a network agent, the helper process that injects network
+// faults, to start or to respond.
 const answerWithin = time.Minute
 
 func ofNetwork(f faults.Fault) bool {
@@ -26,9 +27,9 @@ func ofNetwork(f faults.Fault) bool {
 	return spec.Class == faults.OfNetwork
 }
 
-// makeNetwork gives each process its own network namespace with an agent in it, if the plan
-// has network faults. If namespaces cannot be created, all processes stay on the loopback
-// device and Can returns the reason.
+// makeNetwork gives each process its own network namespace, with a helper process that
+// injects faults there, if the plan has network faults. If namespaces cannot be created,
+// all processes stay on the loopback device and Host.Can returns the reason.
 func (h *Host) makeNetwork(ctx context.Context) error {
 	if len(h.external) > 0 || !slices.ContainsFunc(h.layout.Plan.Faults, ofNetwork) {
 		return nil

@@ -16,8 +16,8 @@ import (
 
 var cut = faults.Fault{Ref: 1, Kind: faults.Cut, Target: "broker-1", Peer: "broker-2"}
 
-// isolatedBrokers returns a Host with three brokers, each of which has its own network namespace
-// and prints it.
+// isolatedBrokers returns a Host with three fake brokers. Each runs in its own network
+// namespace and prints that namespace's ID.
 func isolatedBrokers(t *testing.T) *Host {
 	t.Helper()
 	self, err := os.Executable()
@@ -79,7 +79,8 @@ func TestEachProcessHasANetworkOfItsOwn(t *testing.T) {
 	}
 }
 
-// A cut affects only its two brokers: the third broker and the harness still get through.
+// Cutting the link between two brokers affects only those two: the third broker and the
+// harness still get through.
 func TestACutIsBetweenTwoProcesses(t *testing.T) {
 	h := isolatedBrokers(t)
 	within := func(process string, do func() error) error {

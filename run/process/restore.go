@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// commandWithin is the timeout for a user-supplied command in target.running.
+	// commandWithin is the timeout for a user-supplied command that controls an external
+	// broker.
 	commandWithin = time.Minute
 
 	// failWithin is how long to wait, after a start command has failed, for an outside
@@ -108,9 +109,9 @@ func listens(address string) bool {
 	return err == nil
 }
 
-// PayDebts restores external brokers after a run, however the run ended. It reads each
-// broker's pending start or resume command from run as JSON lines, and at the end of the
-// stream executes those that are still pending.
+// PayDebts restarts or resumes external brokers after a run, however the run ended. The
+// harness sends it JSON lines, each of which sets or clears one broker's start or resume
+// command. When the stream ends, PayDebts executes the commands that are still set.
 func PayDebts(run io.Reader) error {
 	pending := map[string]brokerCommand{}
 	for lines := json.NewDecoder(run); ; {

@@ -51,8 +51,8 @@ func Ask(ctx context.Context, dir string, seconds int) (Answer, error) {
 func await(ctx context.Context, dir, name string) (Answer, error) {
 	path := filepath.Join(dir, name+answerEnd)
 	for {
-		// Check the harness before reading the response: a harness writes its responses
-		// before it exits, so none is missed.
+		// Check that the harness is alive before reading the response file. A harness
+		// writes its responses before it exits, so in this order none is missed.
 		gone := checkHarness(dir)
 		data, err := readSmall(path)
 		if err == nil {

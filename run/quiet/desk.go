@@ -10,7 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Desk is the harness's end of the request directory. It is not safe for concurrent use.
+// Desk is the harness's end of the directory through which workloads request fault-free
+// periods. It is not safe for concurrent use.
 type Desk struct {
 	dir  string
 	lock *os.File

@@ -15,7 +15,8 @@ import (
 // patience is the timeout for an event that a test expects.
 const patience = 2 * time.Minute
 
-// desk opens a Desk in a temporary directory and returns both.
+// desk opens the harness's end of a temporary request directory, and returns it with the
+// directory's path.
 func desk(t *testing.T) (*Desk, string) {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), Dir)
