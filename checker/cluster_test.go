@@ -7,8 +7,8 @@ import (
 	"pestle/history"
 )
 
-// clustered is the passing baseline run with a cluster of three: broker-1 leads until it is
-// killed at 300, then broker-2 does. Each consumer is connected to all.
+// clustered is the history of a passing run with three brokers. broker-1 leads until it is
+// killed at 300 ms, and then broker-2 leads. Each consumer is connected to all brokers.
 var clustered = clean + script(`
 25   o1 connected target=broker-1
 25   o1 connected target=broker-2
@@ -47,10 +47,10 @@ func inCluster(t *testing.T, edits ...string) []history.Event {
 	return events
 }
 
-// isolated are edits that cut broker-1 off instead of killing it. It delivers
-// p1-60 to p1-62, which were acked before, and takes the finish of p1-60, until
-// it gives up at 550. Meanwhile broker-2 has taken over and acks p1-63 and
-// p1-64; o1 reaches it only at 512.
+// isolated holds edits to the test history that partition broker-1 instead of killing it.
+// Until it steps down at 550 ms, broker-1 delivers the already acked messages p1-60 to
+// p1-62 and accepts the FIN of p1-60. Meanwhile broker-2 becomes leader and acks p1-63 and
+// p1-64. Consumer o1 reaches broker-2 only at 512 ms.
 var isolated = []string{
 	"- 300 h fault kill broker-1 effective 1", "- 600 h fault kill broker-1 ended 1",
 	"+ 300 h fault partition broker-1 effective 1", "+ 600 h fault partition broker-1 ended 1",
@@ -67,14 +67,14 @@ var isolated = []string{
 	"+ 7200 h fault kill broker-3 effective 9", "+ 7300 h fault kill broker-3 ended 9", "+ 7301 h ready broker-3",
 }
 
-// forgotten is an edit in which broker-2 redelivers a message whose finish was proven
-// durable on broker-1.
+// forgotten is an edit to the test history in which broker-2 redelivers a message whose FIN
+// was proven durable on broker-1.
 const forgotten = "+ 604 o1 consume p1-1 @1 attempts=2"
 
-// clusterRuns are saved in testdata/cluster.
+// clusterRuns are the test histories whose files are saved in testdata/cluster.
 var clusterRuns = []struct {
 	name  string
-	slug  string // the property that fails; no other does; empty: none does
+	slug  string // the only property that must fail; empty if all must pass
 	edits []string
 }{
 	{"failover", "", nil},
@@ -132,8 +132,8 @@ func TestAcksContinueDuringAMinorityFault(t *testing.T) {
 	}
 }
 
-// TestFinalityInACluster checks redeliveries of p1-1, whose finish was proven durable on
-// broker-1 at 258 ms.
+// TestFinalityInACluster checks how redeliveries of message p1-1 are judged after its FIN
+// was proven durable on broker-1 at 258 ms.
 func TestFinalityInACluster(t *testing.T) {
 	for _, test := range []struct {
 		name  string
@@ -171,8 +171,9 @@ func TestFinalityInACluster(t *testing.T) {
 	}
 }
 
-// Only the exit or replacement of the delivering broker counts as failover coverage for
-// ack-finality. Faults on other brokers neither provide nor require that coverage.
+// The property "ack-finality" (a finished message stays finished) counts as tested across a
+// failover only if the delivering broker exited or was replaced. Faults on other brokers
+// neither count as such a test nor make one necessary.
 func TestFinalityNeedsABrokerExitOrFailover(t *testing.T) {
 	noKill := []string{"- 300 h fault kill broker-1 effective 1", "- 600 h fault kill broker-1 ended 1"}
 	for name, test := range map[string]struct {

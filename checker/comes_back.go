@@ -18,7 +18,7 @@ type comesBack struct {
 	*run
 	findings
 	brokers      []brokerRecovery // Recovery state, by broker number.
-	recordsReady bool             // Whether the harness records when brokers become ready.
+	recordsReady bool             // Whether this history has events for brokers becoming ready.
 	ready        int64            // Number of times a broker became ready after going down.
 }
 
@@ -27,7 +27,7 @@ type brokerRecovery struct {
 	name        string
 	down        bool  // Whether the broker went down.
 	since       int64 // Time of the restart; 0 if not restarted yet.
-	stallBefore int64 // Total machine stall time before the restart.
+	stallBefore int64 // Total time for which the test machine had been stalled before the restart.
 }
 
 // recordDown records that a broker went down.
@@ -76,9 +76,10 @@ func (p *comesBack) halfDown() bool {
 	return away > 0 && 2*away >= p.clusterSize()
 }
 
-// due returns the deadline for a broker to be ready, and whether a disruption justifies
-// missing it. Without Config.Available a broker may wait for its peers, so the bound starts
-// when the last disruption of any broker ends.
+// due returns the deadline for a restarted broker to be ready, and whether a fault
+// justifies missing it. If the system does not promise availability (Config.Available), a
+// broker may wait for its peers. The time allowed then starts when the last fault on any
+// broker ends.
 func (p *comesBack) due(broker int) (at int64, excused bool) {
 	b := p.brokers[broker]
 	from, of := b.since, broker

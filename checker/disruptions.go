@@ -8,24 +8,24 @@ import (
 	"pestle/history"
 )
 
-// This file and fault_log.go track the disruptions that can justify an anomaly. A
-// disruption applies only to the affected process or link, and only for as long as it can
-// have an effect. A redelivery needs a disruption after the previous delivery, so that one
-// cause cannot explain two.
+// This file and fault_log.go track disruptions, such as faults, exits and lost connections,
+// that can justify an anomaly like a redelivery. A disruption applies only to the affected
+// process or link, and only for as long as it can have an effect. Each redelivery needs a
+// disruption after the previous delivery, so that one cause cannot explain two.
 
 // noticeLag is the longest time, in nanoseconds, by which a cause may be recorded after its
 // effect. For example, a broker may redeliver a dead consumer's messages before the harness
 // records the exit or the client notices the lost connection.
 const noticeLag = 1_000_000_000
 
-// failoverLag replaces noticeLag after a failover. The new leader can deliver before the
-// isolated old leader steps down and closes its connections, or before the client times
-// out.
+// failoverLag is the longest time, in nanoseconds, by which a cause may be recorded after
+// its effect when leadership changes. The new leader can deliver before the isolated old
+// leader steps down and closes its connections, or before the client times out.
 const failoverLag = 5_000_000_000
 
-// settleTime is the time after which a finish counts as durable if no disruption is
-// recorded, in nanoseconds. It exceeds the 2.5 seconds that a client may need to notice
-// that it sent the finish on a dead connection.
+// settleTime is the time after which a consumer's FIN counts as durable if no fault or
+// disconnect is recorded, in nanoseconds. It exceeds the 2.5 seconds that a client may need
+// to notice that it sent the FIN on a dead connection.
 const settleTime = 3_000_000_000
 
 // disruption is a bit set of the kinds of disruption that can affect a process or a link
@@ -126,8 +126,8 @@ func (r *record) since(t int64, of disruption) bool {
 	return false
 }
 
-// records holds one disruption record per broker number. The record at anyBroker applies to
-// every broker.
+// records holds the disruptions (faults, exits, disconnects) of each broker, indexed by
+// broker number. The element at index anyBroker applies to every broker.
 type records []*record
 
 func (l *records) of(broker int) *record {
@@ -157,8 +157,8 @@ func (l records) over() (t int64) {
 	return t
 }
 
-// deliveryPath is the delivery path from a broker to a consumer, considered from time since
-// onwards.
+// deliveryPath identifies a broker, a consumer and the link between them, with the time
+// from which faults on them are relevant.
 type deliveryPath struct {
 	by     *consumer
 	broker int
@@ -176,8 +176,8 @@ func (r *run) pathDisrupted(ways []deliveryPath, of disruption) bool {
 	return false
 }
 
-// pendingViolations is a time-ordered queue of suspected violations. Each is dropped if a
-// disruption of its delivery path is recorded before its deadline.
+// pendingViolations is a time-ordered queue of suspected violations. Each is dropped if,
+// before its deadline, the history shows a fault on the broker, consumer or link involved.
 type pendingViolations []pendingViolation
 
 type pendingViolation struct {
@@ -191,8 +191,8 @@ func (d *pendingViolations) add(until int64, ways []deliveryPath, of disruption,
 	*d = append(*d, pendingViolation{until, ways, of, violation})
 }
 
-// settle removes the suspected violations whose deadline has passed, adds the unexplained
-// ones to found, and returns the number justified.
+// settle removes the suspected violations whose deadline has passed. It reports those that
+// no fault explains as findings, and returns the number of the others.
 func (d *pendingViolations) settle(r *run, found *findings) (excused int64) {
 	n := 0
 	for n < len(*d) && r.now > (*d)[n].until {
@@ -214,8 +214,9 @@ func (d pendingViolations) report(r *run, found *findings) (excused int64) {
 	return excused
 }
 
-// streamDisrupted reports whether any consumer of s, its link or a broker was disrupted at or
-// after time t. If conn's broker has been leader since t, other brokers are ignored.
+// streamDisrupted reports whether any consumer of the channel s, its link or a broker was
+// disrupted at or after time t. If the broker of conn has been leader since t, other
+// brokers are ignored.
 func (r *run) streamDisrupted(s *stream, conn *connection, t int64, of disruption) bool {
 	leader := anyBroker
 	if conn.steadySince(t) {
@@ -229,9 +230,10 @@ func (r *run) streamDisrupted(s *stream, conn *connection, t int64, of disruptio
 	return r.disruptions.since(leader, t, of)
 }
 
-// leaseOver reports whether the lease of a delivery received at t may have expired by end.
-// The broker starts the lease when it sends, by its own clock. In real time a busy disk or
-// CPU can delay the delivery, so up to a quarter of the lease is allowed for that.
+// leaseOver reports whether a message that was received at time t may have hit its message
+// timeout by the time end. The broker starts that timeout when it sends, by its own clock.
+// Outside simulation a busy disk or CPU can delay the delivery, so up to a quarter of the
+// timeout is allowed for that.
 func (r *run) leaseOver(t, end int64) bool {
 	if !r.cfg.Exact {
 		t -= min(noticeLag, r.lease()/4)
@@ -248,13 +250,13 @@ func (r *run) lease() int64 {
 	return 1_000_000_000
 }
 
-// stallDetector detects machine stalls caused by overload or suspension. The harness is never
-// a fault target and writes an event at least every 200 ms, so a gap of a second or more
-// means that no process could be expected to run. Deadlines are extended by the length of
-// such gaps. Detection is off if the harness writes no tick events.
+// stallDetector detects stalls of the test machine, caused by overload or suspension. The
+// harness is never a fault target and writes an event at least every 200 ms, so a gap of a
+// second or more means that no process could be expected to run. Deadlines are extended by
+// the length of such gaps. Detection is off if the history has no heartbeat events.
 type stallDetector struct {
 	harness string // Name of the source that writes the phase events.
-	ticks   bool   // Whether the harness has written a tick event.
+	ticks   bool   // Whether the harness has written a heartbeat event.
 	last    int64  // Time of the harness's latest event.
 	total   int64  // Total machine stall time so far, in ns.
 }

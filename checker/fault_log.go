@@ -21,7 +21,7 @@ type faultLog struct {
 	byRef  map[int][]*fault // Active faults by number in the plan. An empty list means the fault has ended.
 	active int
 
-	contradicted []int // Numbers of the ended faults whose targets kept working.
+	contradicted []int // Numbers of the ended faults whose targets kept working when they should have been stopped.
 
 	kinds         []faultKind // Statistics for each fault kind, in plan order.
 	effective     int64       // faults that took effect
@@ -95,9 +95,9 @@ func (c *Checker) fault(e *history.Event) error {
 	return nil
 }
 
-// affectedRecords returns the disruption records that f affects: a client-broker link, or a
-// process with all its links. A fault between two brokers affects both. A fault on a
-// producer affects only that producer.
+// affectedRecords returns the records in which f must be noted: that of a client-broker
+// link, or of a process with all its links. A fault between two brokers affects both. A
+// fault on a producer affects only that producer.
 func (c *Checker) affectedRecords(f *fault) []*record {
 	target, peer := f.target, f.peer
 	if c.isClient(peer) {
@@ -211,17 +211,18 @@ func (f *fault) silences() bool {
 	return f.disruption == gone
 }
 
-// recordRestart records that a process was restarted, which proves that it had exited. Work done
-// during a graceful stop, such as finishing requests or transferring leadership, then does
-// not contradict the fault.
+// recordRestart records that a process was restarted, which proves that it had exited. Work
+// that it did during a graceful stop, such as finishing requests or transferring
+// leadership, then no longer suggests that the stop had no effect.
 func (r *record) recordRestart() {
 	if f := r.silent; f != nil && faults.Kind(f.kind) == faults.Stop {
 		f.workedAt, r.silent = 0, nil
 	}
 }
 
-// recordActivity records that the given processes and links handled a message sent at t. This
-// contradicts any fault that should have silenced them at least noticeLag before t.
+// recordActivity records that the given processes and links handled a message sent at t. If
+// a fault should have blocked them since at least noticeLag before t, that fault is marked
+// as not working.
 func (r *run) recordActivity(t int64, on ...*record) {
 	for _, x := range on {
 		if f := x.silent; f != nil && f.workedAt == 0 && t >= f.began+noticeLag {

@@ -6,9 +6,9 @@ import (
 	"pestle/history"
 )
 
-// operation records that an operation, such as a rolling upgrade, took effect or ended. The
-// operation itself excuses nothing. The history records each of its steps that can: a
-// restart as a stop fault, and a membership change as notes.
+// operation records that an operator procedure, such as a rolling upgrade, took effect or
+// ended. The procedure itself justifies no anomaly. Its steps that can are in the history
+// separately: each restart as a "stop" fault, and each membership change as notes.
 func (c *Checker) operation(e *history.Event) error {
 	switch kind := c.faults.kind(e.What); e.Edge {
 	case history.EdgeEffective:
@@ -47,7 +47,7 @@ func (c *Checker) membership(e *history.Event) error {
 	r.changing = e.What == history.NoteChanging
 	if e.What == history.NoteRemoved {
 		c.finality.wentDown(broker)
-		c.recoveries.started(broker, true) // it is not expected back
+		c.recoveries.started(broker, true) // a removed broker is not expected to become ready again
 	}
 	return nil
 }

@@ -152,7 +152,8 @@ func (c *Checker) note(e *history.Event) error {
 	return nil
 }
 
-// progress handles a note with a consumer's assigned or committed offset in a log.
+// progress handles a history note that gives a consumer's assigned or committed offset in a
+// Kafka-style partition.
 func (c *Checker) progress(e *history.Event) error {
 	s, by, err := c.reader(e)
 	if err != nil {
@@ -188,8 +189,8 @@ func (c *Checker) noteGaveUp(e *history.Event) error {
 	return nil
 }
 
-// noteSentinel records a producer's last message. It invalidates all earlier proofs of a
-// drain, because they did not cover this message.
+// noteSentinel records a producer's last message. Earlier evidence that a channel was empty
+// no longer counts, because it did not cover this message.
 func (c *Checker) noteSentinel(e *history.Event) error {
 	p, counter, err := c.ownID(e)
 	if err != nil {
@@ -232,7 +233,7 @@ func (c *Checker) recordStatusPoll(e *history.Event) error {
 		}
 		m.arrivals[s.slot].stored = e.T
 	} else if _, topic := p.compactForm(counter); topic >= 0 {
-		p.compacted[counter/blockSize][counter%blockSize].inBatch = 0 // a compacted message cannot record that it is stored
+		p.compacted[counter/blockSize][counter%blockSize].inBatch = 0 // the checker's compact summary of a message cannot record that it is still stored
 	}
 	return nil
 }

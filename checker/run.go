@@ -13,7 +13,7 @@ type run struct {
 	origin         int64 // time of the first event
 	now            int64 // time of the last event
 	boot           int64 // Duration of the target's first startup; 0 in simulated time.
-	neighbourSetup int64 // Setup time of the background clients before the warm-up, excluded from boot.
+	neighbourSetup int64 // Setup time of the background clients before the warm-up; not counted in the field boot.
 
 	lostLines uint64 // Number of lines missing from the history.
 
@@ -21,7 +21,7 @@ type run struct {
 	producerByName map[string]*producer
 	topics         []*topic
 	topicByName    map[string]*topic
-	logs           int       // Number of known logs over all topics.
+	logs           int       // Number of known Kafka-style partitions over all topics.
 	streams        []*stream // in the order of Config.Streams
 	consumers      []*consumer
 	consumerByName map[string]*consumer
@@ -29,18 +29,18 @@ type run struct {
 	brokers         brokerNumbers
 	voters          int     // Size of the cluster according to the latest membership note; 0 if there was none.
 	disruptions     records // Disruptions of each broker.
-	anywhere        record  // Disruptions of all brokers, consumers and their links.
+	anywhere        record  // All disruptions combined: of brokers, consumers and their links.
 	faults          faultLog
 	stalls          stallDetector
 	starved         starvation
-	unknownConsumer consumer // Placeholder for the unknown consumer of a compacted message.
+	unknownConsumer consumer // Stands in for the consumer of an old message, of which the checker keeps only a summary.
 	sent            sent     // Cache of the last parsed message ID.
 	batched         bool     // At least one request had several messages.
 
 	discardedAt int64 // Time when a channel was last emptied or deleted, plus 1; 0 if never.
 
 	waiting  waitingList
-	settling []settling // Finishes waiting for settleTime to pass, oldest first.
+	settling []settling // Consumers' FINs that do not count as durable yet (see settleTime), oldest first.
 	quiet    quietWindow
 }
 
@@ -54,8 +54,8 @@ type topic struct {
 	deletedAt int64 // Time of the latest deletion, plus 1; 0 if never deleted.
 
 	pausedAt int64  // Start time of the current pause, plus 1; 0 if not paused.
-	read     bool   // The topic was read back to its end.
-	unread   string // Why the read-back failed; empty if it succeeded or was not attempted.
+	read     bool   // At the end of the run, the topic's stored messages were read completely.
+	unread   string // Why reading the topic's stored messages failed; empty if it succeeded or was not attempted.
 }
 
 // stream is one channel of one topic.
@@ -68,7 +68,7 @@ type stream struct {
 	away       int64 // Longest time that a consumer may deliberately accept no messages.
 	partitions []string
 
-	since  int64 // The channel need not get messages attempted before this time.
+	since  int64 // Messages first sent before this time need not reach the channel.
 	exists bool  // The channel is known to exist.
 	gone   bool  // The channel was deleted.
 	paused bool
@@ -88,11 +88,11 @@ type stream struct {
 	discardedAt int64 // Time when the channel or its topic was last emptied or deleted, plus 1; 0 if never.
 
 	lastDeliveredAt int64 // Time of the latest delivery.
-	newest          int64 // Latest first-attempt time of any delivered message.
+	newest          int64 // Latest time at which any delivered message was first sent.
 	ending          drainEvidence
 
-	answered   int64 // Time when a consumer last gained capacity, for example by a finish or requeue.
-	worksUntil int64 // End of the lease renewed by a touch; the consumer may be at capacity until then.
+	answered   int64 // Time when a consumer last became able to take a message, for example by a finish or requeue.
+	worksUntil int64 // Message timeout after the latest TOUCH; the consumer may be unable to take more until then.
 }
 
 func (s *stream) String() string { return s.topic.name + "/" + s.channel }

@@ -227,7 +227,7 @@ func set(e *history.Event, settings []string) error {
 	return nil
 }
 
-// longID turns p1-7 into producer-1-7; other ids stay.
+// longID expands a short message ID such as p1-7 to producer-1-7. Other IDs are unchanged.
 func longID(short string) string {
 	if head, counter, ok := strings.Cut(short, "-"); ok && sources[head] != "" {
 		return sources[head] + "-" + counter
@@ -258,8 +258,8 @@ func content(id string) (size int, sum string) {
 	return 100 + int(h%1000), fmt.Sprintf("%016x%016x%016x%016x", h, h*3, h*5, h*7)
 }
 
-// edit changes the script: "- line" takes a line out, "+ line" adds one.
-// Blanks do not matter, nor does the order: events are sorted by time.
+// edit returns the script with the edits applied: "- line" removes a line, and "+ line"
+// adds one. Spacing does not matter, nor does the order, because events are sorted by time.
 func (s script) edit(t testing.TB, edits ...string) script {
 	t.Helper()
 	lines := s.lines(t)

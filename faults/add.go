@@ -1,8 +1,8 @@
 package faults
 
-// add describes the operation that grows the cluster by one broker at a time. Any member
-// may receive the request, so the target has no meaning. It takes effect when the cluster
-// accepts the first new broker.
+// add describes the operator procedure that grows the cluster by one broker at a time. Any
+// member may receive the request, so Fault.Target is ignored. The procedure counts as
+// having taken effect when the cluster accepts the first new broker.
 func add() Spec {
 	return Spec{
 		Kind:     Add,

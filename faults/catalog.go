@@ -59,11 +59,11 @@ type Spec struct {
 	MinFor   int64    // minimum Fault.For, in ns
 	MaxFor   int64    // maximum Fault.For, in ns; 0 if the fault is instantaneous
 	Params   []Param  // parameters that the kind accepts in addition to For
-	Worlds   []string // worlds (sim, process, docker) that can inject the fault
+	Worlds   []string // environments (sim, process, docker) in which the fault can be injected
 	Roles    []Role   // roles of the processes that the fault can target
 
-	// Ends is true if the fault terminates the target process. After For, the process is
-	// restarted or replaced.
+	// Ends is true if the fault terminates the target process. After the duration
+	// Fault.For, the process is restarted or replaced.
 	Ends bool
 	// TakesAway is true if the fault can make a broker unavailable: its process is down,
 	// its disk is unusable, or it may have exited by itself.
@@ -124,7 +124,8 @@ func (s Spec) check(f Fault) error {
 	return nil
 }
 
-// In reports whether the named world can inject this kind of fault.
+// In reports whether this kind of fault can be injected in the named environment: "sim",
+// "process" or "docker".
 func (s Spec) In(world string) bool { return slices.Contains(s.Worlds, world) }
 
 // BySignal reports whether signals are enough to inject faults of kind k. Such faults

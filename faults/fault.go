@@ -72,18 +72,18 @@ const (
 	ClockDrift  Kind = "clock-drift"  // the clocks run Drift ppm fast
 	ClockFreeze Kind = "clock-freeze" // the broker's clocks stop
 
-	Upgrade        Kind = "upgrade"         // the brokers are restarted one at a time with Program
+	Upgrade        Kind = "upgrade"         // the brokers are restarted one at a time with the binary Fault.Program
 	RollingRestart Kind = "rolling-restart" // the brokers are restarted one at a time
 	Add            Kind = "add"             // Count new brokers are added to the cluster
 	Remove         Kind = "remove"          // Count brokers are removed from the cluster
 )
 
-// Fault is one planned failure. Times are in nanoseconds. The Spec of a kind lists which of
-// the parameters after For it accepts; the others are zero.
+// Fault is one planned failure. Times are in nanoseconds. Each kind of fault uses only some
+// of the parameter fields, which its Spec lists; the others are zero.
 type Fault struct {
 	Ref    int    `json:"ref"` // position of the fault in the plan, starting at 1
 	Kind   Kind   `json:"kind"`
-	Target string `json:"target"` // a process (broker-1, consumer-ordered-1) or a selector (leader, follower-1)
+	Target string `json:"target"` // a process (broker-1, consumer-ordered-1) or a Raft role (leader, follower-1)
 	Anchor Anchor `json:"anchor"`
 	For    int64  `json:"for"` // duration until the fault is healed; see Spec.ForIs
 
@@ -107,12 +107,12 @@ type Fault struct {
 
 	Shape Shape    `json:"shape,omitempty"` // topology of a network partition
 	Among Role     `json:"among,omitempty"` // restricts a partition to traffic within this role; "" means all processes
-	Side  []string `json:"side,omitempty"`  // processes or selectors on one side of a partition; see Shape
-	Peer  string   `json:"peer,omitempty"`  // process or selector at the other end of the link; "" means all peers, if the kind allows
+	Side  []string `json:"side,omitempty"`  // processes or Raft roles on one side of a partition; see Shape
+	Peer  string   `json:"peer,omitempty"`  // process or Raft role at the other end of the link; "" means all peers, if the kind allows
 
 	Program string `json:"program,omitempty"` // absolute path of the program that an upgrade starts; "" means the harness's own binary
-	First   string `json:"first,omitempty"`   // what an operation does before it stops or removes a broker: FirstDrain or ""
-	Then    string `json:"then,omitempty"`    // how an operation continues: ThenRollback, ThenFinalize, ThenReplace or ""
+	First   string `json:"first,omitempty"`   // step before a procedure such as an upgrade stops or removes a broker: FirstDrain or ""
+	Then    string `json:"then,omitempty"`    // follow-up of a procedure such as an upgrade: ThenRollback, ThenFinalize, ThenReplace or ""
 }
 
 // Anchor specifies when a fault is due: at a fixed time, or after an event. At is used only
@@ -128,13 +128,14 @@ type Event struct {
 	Acks     int64  `json:"acks,omitempty"`     // trigger after this many acks, summed over all producers
 	Attempts int64  `json:"attempts,omitempty"` // trigger after this many publish attempts
 	Fault    int    `json:"fault,omitempty"`    // trigger when the fault with this Ref takes effect
-	Point    string `json:"point,omitempty"`    // trigger when a broker passes this code point; see Points
-	Count    int64  `json:"count,omitempty"`    // number of times Point must be passed; 0 if Point is empty
-	Process  string `json:"process,omitempty"`  // broker that must pass Point, or AnyProcess; "" if Point is empty
+	Point    string `json:"point,omitempty"`    // trigger when a broker passes this named point in its code; see Points
+	Count    int64  `json:"count,omitempty"`    // number of times that the named point must be passed; 0 if Point is empty
+	Process  string `json:"process,omitempty"`  // broker that must pass the named point, or AnyProcess; "" if Point is empty
 	Delay    int64  `json:"delay,omitempty"`    // delay between the trigger and the fault, in ns
 }
 
-// AnyProcess is the value of Event.Process that counts the passes of all brokers together.
+// AnyProcess, as the value of Event.Process, means that any broker may pass the named point
+// in its code. The counts of all brokers are added up.
 const AnyProcess = "any"
 
 // Window is a time interval, in ns since the start of the chaos phase. No fault is active

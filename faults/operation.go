@@ -14,14 +14,15 @@ import (
 const (
 	FirstDrain   = "drain"    // move leadership away from each broker before stopping or removing it
 	ThenRollback = "rollback" // restart the upgraded brokers with their previous program
-	ThenFinalize = "finalize" // raise the cluster's feature level, which rules out a rollback
+	ThenFinalize = "finalize" // raise the cluster's feature level (data format version), which rules out a rollback
 	ThenReplace  = "replace"  // put a new broker in the place of each removed one
 )
 
-// MaxProgram is the longest path of a program, in bytes.
+// MaxProgram is the maximum length, in bytes, of the path in Fault.Program.
 const MaxProgram = 4096
 
-// IsOperation reports whether faults of kind k are operations.
+// IsOperation reports whether k is an operator procedure of several steps, such as an
+// upgrade, rather than a failure.
 func IsOperation(k Kind) bool {
 	return k == Upgrade || k == RollingRestart || k == Add || k == Remove
 }
@@ -58,8 +59,9 @@ func Resizes(list []Fault) bool {
 	return slices.ContainsFunc(list, func(f Fault) bool { return f.Kind == Add || f.Kind == Remove })
 }
 
-// OptionProblem returns the first of the parameters program, first and then that is not
-// valid for this kind, and a clause that says why. Both are "" if all three are valid.
+// OptionProblem validates the parameters "program", "first" and "then" for this kind of
+// fault. It returns the name of an invalid one and the reason as a clause, or two empty
+// strings.
 func (s Spec) OptionProblem(f Fault) (param, why string) {
 	for _, option := range [][2]string{{"program", f.Program}, {"first", f.First}, {"then", f.Then}} {
 		name, value := option[0], option[1]
@@ -79,10 +81,12 @@ func (s Spec) OptionProblem(f Fault) (param, why string) {
 	return "", ""
 }
 
-// drainFirst describes the parameter "first".
+// drainFirst describes the fault parameter "first", with which a scenario asks to move
+// leadership off each broker before it is stopped or removed.
 func drainFirst() Param {
 	return Param{Name: "first", Unit: NoNumber, Is: "drain, to move leadership away from each broker beforehand", Optional: true}
 }
 
-// maxPerOperation is the largest Count of an operation.
+// maxPerOperation is the largest Fault.Count, a number of brokers, that an operator
+// procedure accepts.
 const maxPerOperation = 5

@@ -1,8 +1,8 @@
 package faults
 
-// remove describes the operation that shrinks the cluster by one broker at a time,
-// beginning with the target. A broker keeps running until its removal is complete. The
-// operation takes effect when the cluster accepts the first removal.
+// remove describes the operator procedure that shrinks the cluster by one broker at a time,
+// beginning with Fault.Target. A broker keeps running until its removal is complete. The
+// procedure counts as having taken effect when the cluster accepts the first removal.
 func remove() Spec {
 	return Spec{
 		Kind:     Remove,

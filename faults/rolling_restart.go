@@ -1,7 +1,8 @@
 package faults
 
-// rollingRestart describes the operation that restarts the brokers one at a time, beginning
-// with the target. It takes effect when the first broker is ready again.
+// rollingRestart describes the operator procedure that restarts the brokers one at a time,
+// beginning with Fault.Target. It counts as having taken effect when the first broker is
+// ready again.
 func rollingRestart() Spec {
 	return Spec{
 		Kind:     RollingRestart,

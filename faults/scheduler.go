@@ -7,19 +7,19 @@ import (
 	"pestle/history"
 )
 
-// Settle is the gap that a plan leaves after a fault, before the next quiet window, the end
-// of the chaos phase or the next fault on the same target. It lets a restarted process come
-// up and its clients reconnect.
+// Settle is the gap that a plan leaves after a fault, before the next quiet (fault-free)
+// window, the end of the chaos phase or the next fault on the same target. It lets a
+// restarted process come up and its clients reconnect.
 const Settle = second
 
-// Margin is the minimum gap after a fault that the Scheduler enforces at run time. Plans
-// leave the longer gap Settle, so a fault can start up to Settle - Margin late before it
-// must be postponed until after a quiet window.
+// Margin is the minimum time between the end of a fault and the next fault-free window, as
+// enforced at run time. Plans leave a longer gap (Settle), so a fault can start somewhat
+// late and still fit. If it is later than that, it is postponed until after the window.
 const Margin = 400 * millisecond
 
-// Clearance is the minimum time between the end of a quiet window and the start of a fault.
-// Worlds poll the clock, and without this gap a fault could start in the same poll that
-// ends the window, and so overlap it.
+// Clearance is the minimum time between the end of a fault-free window and the start of a
+// fault. The harness polls the clock, and without this gap a fault could start in the same
+// poll that ends the window, and so overlap it.
 const Clearance = 20 * millisecond
 
 // Never is the timestamp of an event that did not happen.
@@ -51,10 +51,10 @@ type Scheduler struct {
 	now      int64
 	acks     int64
 	attempts int64
-	points   int // number of faults waiting for a code point
+	points   int // number of faults waiting for a broker to pass a named point in its code
 	cluster  Cluster
 	away     []string // brokers that are still unavailable although their fault has ended
-	reserved string   // broker that no fault may hit, because an operation is stopping or starting it
+	reserved string   // broker that no fault may hit, because a procedure such as an upgrade is stopping or starting it
 
 	initialSize, size int // number of brokers at the start and now; both 0 until Resize is called
 }
@@ -65,9 +65,9 @@ type item struct {
 	state      state
 	takesAway  bool  // the fault makes a broker unavailable
 	due        int64 // when the fault is due; set once its trigger has fired
-	retryAt    int64 // when to retry resolving the fault's selector
-	unresolved bool  // the selector matched no process on the last try
-	passed     int64 // number of times the trigger's code point was passed
+	retryAt    int64 // when to try again to find the broker for a target such as "leader"
+	unresolved bool  // a target such as "leader" matched no broker on the last try
+	passed     int64 // how often the triggering point in the broker's code has been passed
 	asked      int64
 	effective  int64
 	ended      int64
@@ -140,8 +140,8 @@ func (s *Scheduler) Observe(now int64, e history.Event) (came bool) {
 	return came
 }
 
-// Point records that process passed the named code point (see Points), and reports whether
-// this fired a fault's trigger. It is very cheap when no fault waits for a point.
+// Point records that a broker passed the named point in its code (see Points), and reports
+// whether this fired a fault's trigger. It is very cheap when no fault waits for a point.
 func (s *Scheduler) Point(now int64, process, name string) (came bool) {
 	s.tick(now)
 	if s.points == 0 {
@@ -190,13 +190,13 @@ func (s *Scheduler) Away(brokers []string) { s.away = brokers }
 // "" reserves no broker.
 func (s *Scheduler) Reserve(broker string) { s.reserved = broker }
 
-// Resize records that a cluster that was planned with initial brokers now has size. The
-// limit on unavailable brokers then follows the new size, except for faults that are meant
-// to take down a majority.
+// Resize records the cluster's planned and current numbers of brokers. The limit on
+// unavailable brokers then follows the current size, except for faults that are meant to
+// take down a majority.
 func (s *Scheduler) Resize(initial, size int) { s.initialSize, s.size = initial, size }
 
-// Room returns the time by which active faults must end: Margin before the next quiet
-// window or the end of the chaos phase.
+// Room returns the time by which active faults must end. That is the constant Margin before
+// the next fault-free window or the end of the chaos phase.
 func (s *Scheduler) Room(now int64) int64 {
 	for _, w := range s.quiet {
 		if w.To > now {
@@ -206,9 +206,9 @@ func (s *Scheduler) Room(now int64) int64 {
 	return s.chaos - Margin
 }
 
-// Due returns the faults to start now, in the order in which they became due, with
-// selectors resolved. Each fault is returned once and occupies its target until Ended is
-// called.
+// Due returns the faults to start now, in the order in which they became due. Targets such
+// as "leader" are resolved to process names. Each fault is returned once, and blocks other
+// faults on its target until Ended is called.
 func (s *Scheduler) Due(now int64) []Fault {
 	s.tick(now)
 	var out []Fault
@@ -245,8 +245,8 @@ func (s *Scheduler) next(now int64) *item {
 	return first
 }
 
-// targetFree reports whether the target of a due fault exists and is not busy. If not, and
-// the fault has a selector, it schedules a retry.
+// targetFree reports whether the target of a due fault exists and is not under another
+// fault. If not, and the target is a role such as "leader", it schedules a retry.
 func (s *Scheduler) targetFree(it *item, now int64) bool {
 	f, found := Resolve(it.fault, s.cluster)
 	it.unresolved = !found
@@ -288,9 +288,9 @@ func (s *Scheduler) Effective(ref int, now int64) {
 	}
 }
 
-// Ended records that a fault has ended, with a note for the journal. If Effective was not
-// called first, the fault is recorded as having had no effect. Ended panics if the fault is
-// not underway.
+// Ended records that a fault has ended, with a note for the run's fault log. If Effective
+// was not called first, the fault is recorded as having had no effect. Ended panics if the
+// fault is not in progress.
 func (s *Scheduler) Ended(ref int, now int64, note string) {
 	it := s.underway(ref, now)
 	it.state, it.ended, it.note = over, now, note
@@ -332,7 +332,8 @@ func (s *Scheduler) busy(f Fault) bool {
 	return f.Target == s.reserved || s.tooManyAway(f)
 }
 
-// operationAhead reports whether another operation is in progress or comes before it.
+// operationAhead reports whether the given operator procedure, such as an upgrade, must
+// wait because another one is in progress or became due earlier.
 func (s *Scheduler) operationAhead(it *item) bool {
 	return slices.ContainsFunc(s.items, func(o item) bool {
 		earlier := o.due < it.due || o.due == it.due && o.fault.Ref < it.fault.Ref
@@ -381,9 +382,9 @@ func takesAway(f Fault) bool {
 	return spec.TakesAway && role == Broker
 }
 
-// earliestStart returns the first time at or after t at which f can start and still end
-// Margin before the next quiet window. It also reports whether f would then end Margin
-// before the end of the chaos phase.
+// earliestStart returns the first time at or after t at which f can start and still end,
+// with the safety gap Margin, before the next fault-free window. It also reports whether f
+// would then end, with the same gap, within the chaos phase.
 func (s *Scheduler) earliestStart(t int64, f Fault) (int64, bool) {
 	for _, w := range s.quiet {
 		if t < w.To+Clearance && t+f.For+Margin > w.From {

@@ -2,13 +2,14 @@ package faults
 
 import "testing"
 
-// away returns f with its limit on unavailable brokers set to most.
+// away returns f with the given limit on how many brokers may be unavailable at once.
 func away(f Fault, most int) Fault {
 	f.Away = most
 	return f
 }
 
-// TestSchedulerOfACluster checks faults on selectors and the limit on unavailable brokers.
+// TestSchedulerOfACluster checks faults that target a role such as "leader", and the limit
+// on unavailable brokers.
 func TestSchedulerOfACluster(t *testing.T) {
 	runScripts(t, []script{
 		{
@@ -18,7 +19,7 @@ func TestSchedulerOfACluster(t *testing.T) {
 				{999, "seeks", "false"}, {1000, "seeks", "true"}, {1000, "lead 2", ""}, {1000, "due", "1:broker-2 2"},
 				{1000, "seeks", "false"}, {1300, "ended 1", ""},
 				{3000, "lead 2", ""}, {3000, "due", "3:broker-3"},
-				{4000, "lead 2", ""}, {4000, "due", ""}, // the second follower of broker-2 is broker-3, which is paused
+				{4000, "lead 2", ""}, {4000, "due", ""}, // with broker-2 leading, "follower-2" resolves to broker-3, which is already paused
 				{4020, "lead 3", ""}, {4020, "due", "4:broker-2"},
 			},
 		},

@@ -76,7 +76,7 @@ func TestScheduler(t *testing.T) {
 			name:   "one that would reach into a quiet window waits for its end",
 			faults: []Fault{at(9000, Kill, "broker-1", 600), at(9000, Kill, "producer-1", 601)},
 			steps: []step{
-				{9000, "due", "1"},                                               // 9000 + 600 + the margin of 400 is 10000
+				{9000, "due", "1"},                                               // just fits: start 9000 + duration 600 + Margin 400 reaches the fault-free window at 10000
 				{9000, "next", "15020"}, {15019, "due", ""}, {15020, "due", "2"}, // 20 ms (Clearance) after the quiet window
 			},
 		},
@@ -182,7 +182,7 @@ type script struct {
 	notes  []string // expected notes of the journal entries at the end, in order
 }
 
-// runScripts drives a scheduler through each script, with a quiet window from
+// runScripts drives a scheduler through each script, with a quiet (fault-free) window from
 // 10 s to 15 s.
 func runScripts(t *testing.T, scripts []script) {
 	t.Helper()

@@ -1,8 +1,9 @@
 package faults
 
-// upgrade describes the operation that restarts the brokers one at a time with another
-// program, beginning with the target. It takes effect when the first broker is ready with
-// that program. Later restarts of a broker keep its current program.
+// upgrade describes the operator procedure that restarts the brokers one at a time with
+// another binary, beginning with Fault.Target. It counts as having taken effect when the
+// first broker is ready with that binary. When other faults restart a broker later, it
+// keeps its current binary.
 func upgrade() Spec {
 	return Spec{
 		Kind:     Upgrade,

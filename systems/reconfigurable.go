@@ -8,8 +8,8 @@ import (
 )
 
 // Reconfigurable is a System whose cluster an operator can change while it is in use. A
-// system needs it for the capabilities Resize and FeatureLevels, and to drain a node during
-// an operation.
+// system must implement it to support adding and removing nodes, raising the feature level,
+// or moving leadership off a node before a restart or removal.
 type Reconfigurable interface {
 	// RequestChange asks the node n for a change, and returns nil once the cluster has
 	// accepted it. Repeating a request must be harmless. After an error the harness asks
@@ -24,8 +24,8 @@ type Reconfigurable interface {
 // Change is a change to a running cluster.
 type Change struct {
 	Kind target.Change
-	Node Node // the member that is removed, replaced, drained or undrained
-	New  Node // the running spare that is added, or that replaces Node
+	Node Node // the member that is removed or replaced, or whose leadership is barred or allowed again
+	New  Node // the new, already running node that is added or that replaces Node
 }
 
 // ErrUnsupported means that the release under test does not have the requested operation.

@@ -25,14 +25,13 @@ import (
 	"pestle/workload"
 )
 
-// These tests pair every system with every feature and fault kind. Loading a scenario must
-// reject a pair if and only if the adapter does not implement it. The tests ask the
-// adapter, not the declaration in package target: they step the real workload through a
-// plan with the feature, and ask the system's real clients whether they support each
-// resulting effect. Package systemtest checks on real brokers that the supported effects
-// work.
+// These tests pair every system with every scenario feature and fault kind. Loading a
+// scenario must reject a pair if and only if the system's adapter does not implement it.
+// The tests do not trust the declarations in package target. They run the real workload
+// with the feature, and ask the system's real clients whether they support each action that
+// it requests. Package systemtest checks on real brokers that the supported actions work.
 
-// subject is a system with one of its clients.
+// subject is one case of these tests: a system under test together with one of its clients.
 type subject struct {
 	*testing.T
 	systems.System
@@ -41,7 +40,8 @@ type subject struct {
 	producer, consumer workload.Client
 }
 
-// probe reports whether an adapter implements a capability that is not a client effect.
+// probe reports whether a system's adapter implements a capability that does not show in
+// its clients' actions.
 type probe func(subject) bool
 
 func always(subject) bool { return true }
@@ -74,7 +74,8 @@ func takesKnobs(s subject) bool {
 }
 
 // drains reports whether the adapter implements the admin operation that moves leadership
-// away from a broker. Such an adapter calls a /cluster/ route, not a channel route.
+// away from a broker. It recognizes such an adapter by its HTTP request to a path under
+// /cluster/.
 func drains(s subject) bool {
 	system, ok := s.System.(systems.Operated)
 	if !ok {
@@ -98,7 +99,8 @@ func replaces(s subject) bool {
 
 func hasCluster(s subject) bool { return s.target.Nodes > 1 }
 
-// featureProbes maps each feature to a probe for what it needs beyond client effects.
+// featureProbes maps each scenario feature to a function that reports whether a system
+// supports it, apart from the client actions that it needs.
 var featureProbes = map[string]probe{
 	"batches": always, "edges": always, "mistakes": always, "other-topics": always, "large-messages": always,
 	"stragglers": always, "long-deferrals": always, "far-deferrals": always, "silence": always, "patience": always,
@@ -117,8 +119,9 @@ var featureProbes = map[string]probe{
 	"late-channels": except("activemq", "rabbitmq"),
 }
 
-// faultProbes maps each fault kind to sample parameters and a probe of the adapter. Most
-// kinds need no support from the adapter, because the world injects them.
+// faultProbes maps each fault kind to sample parameters and a function that reports whether
+// a system's adapter supports it. Most kinds need no support, because they are injected
+// from outside.
 var faultProbes = map[faults.Kind]struct {
 	parameters string
 	probe      probe
@@ -186,7 +189,8 @@ func (s subject) connect(config workload.ClientConfig) workload.Client {
 	return c
 }
 
-// carries reports whether the subject's clients support all the effects.
+// carries reports whether the system's clients support all the given actions, such as a
+// batch publish or a requeue.
 func (s subject) carries(effects []workload.Effect) bool {
 	for _, e := range effects {
 		c := s.consumer
@@ -204,7 +208,7 @@ func (s subject) carries(effects []workload.Effect) bool {
 	return true
 }
 
-// load loads a scenario for the subject, with line as its fourth line.
+// load loads a scenario for this system and client, with the given YAML as its fourth line.
 func (s subject) load(line string) (scenarios.Scenario, error) {
 	return load(s.target, s.client, line)
 }
@@ -218,8 +222,8 @@ func load(t target.Target, client, line string) (scenarios.Scenario, error) {
 	return scenarios.Parse("pair.yaml", []byte(source), nil)
 }
 
-// expect checks that a scenario line is rejected, with its position, unless it is
-// implemented.
+// expect loads a scenario that contains the given YAML line. If the system does not
+// implement what the line asks for, loading must fail and give the line's position.
 func (s subject) expect(line string, implemented bool) {
 	s.Helper()
 	scenario, err := s.load(line)
@@ -271,8 +275,8 @@ func planWith(t *testing.T, line string) scenarios.Plan {
 	return plan
 }
 
-// effectsOf steps the plan's clients through a few simulated minutes in which every send is
-// acked and messages keep arriving. It returns one example of each kind of effect that they
+// effectsOf runs the plan's clients for a few simulated minutes in which every send is
+// acked and messages keep arriving. It returns one example of each kind of action that they
 // request.
 func effectsOf(t *testing.T, plan scenarios.Plan) []workload.Effect {
 	sorts := map[string]workload.Effect{}
@@ -281,7 +285,7 @@ func effectsOf(t *testing.T, plan scenarios.Plan) []workload.Effect {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if producer, ok := config.(workload.ProducerConfig); ok { // small payloads are faster and produce the same kinds of effect
+		if producer, ok := config.(workload.ProducerConfig); ok { // small payloads are faster and lead to the same kinds of client action
 			producer.MinSize, producer.MaxSize, producer.EdgePermille = 1, 1, 0
 			config = producer
 		}
@@ -323,15 +327,15 @@ func TestEverySystemWithEveryFeature(t *testing.T) {
 	eachSubject(t, func(s subject) {
 		for _, name := range names {
 			implemented := s.carries(effects[name]) && featureProbes[name](s)
-			// go-nsq supports no features, because it is there to test its default
-			// behaviour.
+			// The go-nsq client is allowed no scenario features, because it is there to
+			// test that library's default behaviour.
 			s.expect("features: {"+name+": 0.1%}", implemented && s.client != "go-nsq")
 
 			// Plan.Supported must give the same answer for a hand-built plan.
 			plan := plans[name]
 			knobs, disk := plan.Target.Knobs, plan.Target.Disk
 			plan.Target, plan.Workload.Client, plan.Features = s.target, s.client, nil
-			if name != "stragglers" && name != "backlog" { // these two set knobs only for Pestle's own broker
+			if name != "stragglers" && name != "backlog" { // these two features set the broker's sizes only if it is Pestle's own
 				plan.Target.Knobs, plan.Target.Disk = knobs, disk
 			}
 			if err := plan.Supported(); (err == nil) != implemented {
@@ -356,8 +360,9 @@ func TestEverySystemWithEveryFaultKind(t *testing.T) {
 	})
 }
 
-// The declared capabilities match the clients for every kind of effect, including effects
-// that only a workload key, and no feature, requests.
+// The declared capabilities match what the clients implement, for every kind of client
+// action. That includes actions that a scenario can request only under "workload", and not
+// under "features".
 func TestClientsImplementWhatIsDeclared(t *testing.T) {
 	effects := []workload.Effect{
 		{Kind: workload.FxSend, Sends: make([]workload.Send, 2)},

@@ -72,8 +72,9 @@ func (s changeStatus) shows(c systems.Change) bool {
 	return s.Level > 0 && s.Level >= supported
 }
 
-// ChangeComplete implements systems.Reconfigurable. A membership change is complete when one
-// of the nodes that stay says so, and a feature level when all nodes that respond have it.
+// ChangeComplete implements systems.Reconfigurable. A membership change is complete when
+// one of the remaining nodes says so. Raising the feature level is complete when all nodes
+// that respond report the new level.
 func (s System) ChangeComplete(ctx context.Context, nodes []systems.Node, c systems.Change) bool {
 	if c.Kind == target.DrainNode || c.Kind == target.UndrainNode {
 		return true
@@ -98,8 +99,8 @@ func (s System) ChangeComplete(ctx context.Context, nodes []systems.Node, c syst
 	return complete
 }
 
-// resized records the completed membership changes, from which the size of a majority
-// follows.
+// resized records the completed membership changes, so that the current size of a majority
+// can be computed.
 type resized struct {
 	mu      sync.Mutex
 	changes []systems.Change
@@ -113,7 +114,8 @@ func (r *resized) record(c systems.Change) {
 	}
 }
 
-// size returns the current number of voters of a cluster that started with initial.
+// size returns the current number of voters, given the number with which the cluster
+// started.
 func (r *resized) size(initial int) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()

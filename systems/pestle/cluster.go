@@ -68,9 +68,9 @@ type watermark struct {
 	applied map[uint32]uint64
 }
 
-// reached returns the names of the nodes that have caught up with the watermark in every
-// group. It then updates the watermark, but only if a majority responded, because a
-// minority might consist entirely of lagging nodes.
+// reached returns the names of the nodes that have applied, in every Raft group, the
+// highest index seen at an earlier poll. It then saves this poll's highest indexes, but
+// only if a majority responded, because a minority might consist entirely of lagging nodes.
 func (m *watermark) reached(list []*nodeStats, size int) (names []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

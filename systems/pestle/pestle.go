@@ -63,7 +63,9 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 		if k.Log > 0 {
 			args = append(args, fmt.Sprintf("--log-bytes=%d", k.Log))
 		}
-		if k.Uneven { // limits differ between nodes, as in a rolling change; the workload defers by at most an hour
+		// Give each node a different limit, as during a rolling configuration change. Every
+		// limit is at least an hour, the workload's longest deferral.
+		if k.Uneven {
 			args = append(args, fmt.Sprintf("--max-req-timeout=%s", time.Duration(k.Times(n.Number, 0))*time.Hour))
 		}
 		if k.Groups > 0 {
@@ -83,8 +85,8 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 	return systems.Command{Args: args}, nil
 }
 
-// cluster returns the value of the --cluster flag of a node: the initial members and, for a
-// spare, the earlier spares, which may be the only members left.
+// cluster returns the value of a node's --cluster flag: the initial members and, for a node
+// that joins later, the nodes that joined before it. Those may be the only members left.
 func cluster(of systems.Node, at systems.Site) string {
 	var members []string
 	for _, n := range at.Nodes {

@@ -108,7 +108,8 @@ func Needs(key string) (needs []Capability) {
 // messages.
 type Reasons map[Capability]string
 
-// and records why as the reason for each listed capability, and returns r for chaining.
+// The method "and" sets the same reason for each listed capability, and returns r for
+// chaining.
 func (r Reasons) and(why string, list ...Capability) Reasons {
 	for _, c := range list {
 		r[c] = why
@@ -162,7 +163,7 @@ const oneBroker = "Pestle runs this system with one broker only"
 // Refusal explains why a target lacks a capability.
 type Refusal struct {
 	Key  string // Scenario key responsible: target.kind, target.running, workload.client or a setting.
-	With string // That key's value for messages, such as "kafka" or "target.settings.retention interest".
+	With string // The value of the responsible key, for messages, such as "kafka" or "target.settings.retention interest".
 	Why  string // The reason, as a clause for an error message.
 }
 

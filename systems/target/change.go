@@ -5,15 +5,16 @@ package target
 // Change is a request that an operator makes to a running cluster.
 type Change string
 
-// The changes, with the capability that each needs.
+// The cluster changes. The name in parentheses is the Capability that the system needs.
 const (
 	AddNode     Change = "add"      // Make a new, running node a voter (Resize).
 	RemoveNode  Change = "remove"   // Take a node out of the cluster (Resize).
 	ReplaceNode Change = "replace"  // Put a new, running node in the place of another (Replace).
 	DrainNode   Change = "drain"    // Move all leadership away from a node (Maintenance).
-	UndrainNode Change = "undrain"  // Let a drained node lead again (Maintenance).
-	Finalize    Change = "finalize" // Raise the cluster to the highest feature level (FeatureLevels).
+	UndrainNode Change = "undrain"  // Let a node be leader again after DrainNode (Maintenance).
+	Finalize    Change = "finalize" // Raise the cluster's data format version to the highest (FeatureLevels).
 )
 
-// MaxLevel is the highest feature level of Pestle's own broker.
+// MaxLevel is the highest feature level (cluster-wide data format version) of Pestle's own
+// broker.
 const MaxLevel = 2

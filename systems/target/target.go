@@ -26,16 +26,16 @@ type Target struct {
 	Running    []Node            `json:"running,omitempty"`    // External brokers, which Pestle must not start itself.
 	Flags      []string          `json:"flags,omitempty"`      // Extra flags for the target's binary.
 
-	// Address and HTTP name a single external broker that gets no faults. Complete makes it
-	// the only element of Running.
+	// Address and HTTP name a single external broker that gets no faults. Target.Complete
+	// makes that broker the only element of the field Running.
 	Address string `json:"address,omitempty"` // host:port where clients connect
 	HTTP    string `json:"http,omitempty"`    // host:port of its HTTP interface
 
 	// The remaining fields apply only to Pestle's own broker.
 	Program string `json:"program,omitempty"` // Path of another pestle binary to test; "" means this one.
-	Level   int    `json:"level,omitempty"`   // Feature level at which the cluster starts; 0 means the highest.
+	Level   int    `json:"level,omitempty"`   // Feature level (data format version) at which the cluster starts; 0 means the highest.
 	Disk    string `json:"disk,omitempty"`    // DiskSlow, DiskLying, or "" for a normal disk.
-	Plant   string `json:"plant,omitempty"`   // ID of the planted bug, or "" for none.
+	Plant   string `json:"plant,omitempty"`   // ID of a bug to enable on purpose, to test the harness; "" for none.
 	Knobs   *Knobs `json:"knobs,omitempty"`   // Tunable sizes; nil means the broker's defaults.
 }
 
@@ -54,26 +54,29 @@ type Knobs struct {
 	// followers. A follower that lags further gets a snapshot. 0 means the broker's
 	// default.
 	Log int64 `json:"log,omitempty"`
-	// Uneven gives each node different sizes, up to eight times these; see Of.
+	// Uneven scales the sizes above by a different factor, up to 8, on each node; see
+	// Knobs.Of.
 	Uneven bool `json:"uneven,omitempty"`
 	// Largest is the maximum size of a message and of a batch, in bytes. 0 means 1 MiB per
 	// message and 5 MiB per batch.
 	Largest int64 `json:"largest,omitempty"`
 	// Ready is the highest RDY count that a consumer may request. 0 means 2,500.
 	Ready int64 `json:"ready,omitempty"`
-	// Groups is the number of data groups over which topics are spread. 0 means 4, or 1 in
+	// Groups is the number of Raft groups over which topics are spread. 0 means 4, or 1 in
 	// simulation.
 	Groups int64 `json:"groups,omitempty"`
 }
 
-// unevenSizes is the number of size steps with Knobs.Uneven. Each step doubles the sizes.
+// unevenSizes is the number of different scale factors (1, 2, 4, 8) that nodes can have
+// with Knobs.Uneven.
 const unevenSizes = 4
 
 // Widest returns the largest sizes that a node may have.
 func (k Knobs) Widest() Knobs { return k.Of(unevenSizes-1, 0) }
 
-// Times returns the factor, from 1 to 8, by which a node's sizes are scaled. The factor also
-// depends on the node's incarnation, in worlds that can change the sizes at a restart.
+// Times returns the factor, from 1 to 8, by which a node's file, cache and log sizes are
+// scaled. In simulation, where sizes can change at a restart, the factor also depends on
+// how often the node has started.
 func (k Knobs) Times(node, incarnation int) int64 {
 	if !k.Uneven {
 		return 1
@@ -81,7 +84,8 @@ func (k Knobs) Times(node, incarnation int) int64 {
 	return 1 << ((node + incarnation) % unevenSizes)
 }
 
-// Of returns the sizes for one incarnation of a node, scaled by Times.
+// Of returns the file, cache and log sizes of one start of a node, scaled by the factor
+// from Knobs.Times.
 func (k Knobs) Of(node, incarnation int) Knobs {
 	times := k.Times(node, incarnation)
 	k.FileSize, k.Cache, k.Log = k.FileSize*times, k.Cache*times, k.Log*times
@@ -107,8 +111,9 @@ type Kind struct {
 	// releases come from. Both are Markdown sentences for docs/reference/systems.md.
 	Model, Installation string
 
-	// Own reports whether this is Pestle's own broker, which runs in every world and
-	// supports faults at named points in its code, Knobs, planted bugs and a choice of disk.
+	// Own reports whether this is Pestle's own broker. Only that broker runs in simulation
+	// and supports faults at named points in its code, size settings, deliberate bugs and a
+	// choice of disk.
 	Own bool
 
 	Nodes      []int     // Supported cluster sizes, ascending.
@@ -118,8 +123,8 @@ type Kind struct {
 	HTTP       bool      // Whether brokers have a separate admin address.
 	Versions   bool      // Whether a scenario can choose a release.
 
-	// Standalone reports that one broker of this kind can be named by target.address and
-	// target.http.
+	// Standalone reports whether a scenario can point to one already running broker of this
+	// kind with the keys target.address and target.http.
 	Standalone bool
 
 	// Can and Cannot declare what the system and Pestle's adapter for it support. Every
@@ -127,8 +132,8 @@ type Kind struct {
 	Can    []Capability
 	Cannot Reasons
 
-	// Lacks is derived from Cannot. It maps each scenario key that the system cannot have
-	// (workload.defer, workload.channels[].forget) to the reason.
+	// Lacks maps each scenario key that the system does not support, such as
+	// workload.defer, to the reason. It is derived from the field Cannot.
 	Lacks map[string]string
 }
 
@@ -144,10 +149,12 @@ type Setting struct {
 	// treats a missing value as the default.
 	Optional bool
 
-	// Cannot declares, for each choice, the capabilities that the choice takes away.
+	// Cannot lists, for each value of the setting, the capabilities that the system loses
+	// with that value.
 	Cannot map[string]Reasons
 
-	// Lacks is derived from Cannot: for each choice, the scenario keys that it rules out, and why.
+	// Lacks lists, for each value of the setting, the scenario keys that it rules out, and
+	// why. It is derived from the field Cannot.
 	Lacks map[string]map[string]string
 }
 
