@@ -60,6 +60,7 @@ type rig struct {
 	outbox  []step.Effect // FxTell effects that are not delivered yet.
 	trace   uint64        // Running hash of all effects.
 	effects int
+	meter   *meter // If set, measures every step.
 
 	unlisted bool // The test expects files without a message listing, because its messages are tiny.
 }
@@ -172,6 +173,11 @@ func (r *rig) peek(at journal.Position, size int64) []byte {
 // step passes one event to the core and queues the resulting effects by kind.
 func (r *rig) step(ev step.Event) {
 	r.fx.Reset()
+	if r.meter != nil {
+		r.meter.step(r, ev)
+		r.collect()
+		return
+	}
 	r.core.Step(r.now, ev, &r.fx)
 	if what := r.core.Anomaly(); what != "" {
 		r.t.Fatalf("the node met an entry that no correct node proposes: %s", what)
@@ -187,7 +193,9 @@ func (r *rig) collect() {
 		r.points[p]++
 	}
 	for _, e := range r.fx.List {
-		r.addToTrace(e)
+		if r.meter == nil {
+			r.addToTrace(e)
+		}
 		switch e.Kind {
 		case step.FxSend:
 			r.receive(e)
@@ -255,7 +263,7 @@ func (r *rig) work() bool {
 		ev := r.arrived[0]
 		r.arrived = r.arrived[1:]
 		r.step(ev)
-	case r.talk():
+	case r.meter == nil && r.talk():
 	case r.slow && len(r.changes) > 0 && r.changes[0].Kind == step.FxCreate:
 		r.making, r.changes = append(r.making, r.changes[0]), r.changes[1:]
 	case !r.slow && len(r.making) > 0:

@@ -28,8 +28,10 @@ func (c *Core) Take(now step.Time, ev step.Event, fx *step.Effects) {
 		if !due {
 			break
 		}
+		c.Work++
 		d.What.Expire(now, fx)
 	}
+	c.Work++
 	c.handle(now, ev, fx)
 }
 

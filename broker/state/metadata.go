@@ -19,6 +19,7 @@ type Metadata struct {
 	Topics     []*Topic
 	ByName     map[string]*Topic
 	Settings   Settings
+	work       Work
 }
 
 // member is a current or former node of the cluster.

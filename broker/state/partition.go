@@ -51,6 +51,7 @@ type Group struct {
 	// not replicated. Applying such an entry is safe, but a correct leader does not propose
 	// one, so the simulator reports it.
 	Anomaly string
+	work    Work
 }
 
 // Partition is one log of messages and the channels that read it.

@@ -1,0 +1,411 @@
+package core
+
+import (
+	"bytes"
+	"flag"
+	"fmt"
+	"slices"
+	"testing"
+
+	"pestle/broker/nsq"
+	"pestle/broker/step"
+	"pestle/internal/testsize"
+)
+
+var scaleFactor = flag.Int("scale", 1, "multiply the sizes in TestScale by this factor, for profiling")
+
+// scaleRun takes one dimension of load, at size n, through a series of situations in a
+// cluster of three nodes, and records the cost of each.
+type scaleRun struct {
+	*rigs
+	n     int
+	meter *meter
+	names []string
+	costs []meter
+}
+
+func newScaleRun(t *testing.T, n int) *scaleRun {
+	s := &scaleRun{rigs: newCluster(t, 3, step.Config{FileSize: 1 << 20, DataGroups: 1}), n: n, meter: &meter{}}
+	for _, r := range s.nodes {
+		r.meter, r.unlisted = s.meter, true
+	}
+	return s
+}
+
+// cell records the cost of one situation, including the next 100 ms.
+func (s *scaleRun) cell(name string, do func()) {
+	*s.meter = meter{}
+	do()
+	s.pass(100 * step.Millisecond)
+	s.names, s.costs = append(s.names, name), append(s.costs, *s.meter)
+}
+
+// lead returns the node that leads the data group.
+func (s *scaleRun) lead() *rig { return s.nodes[s.leader(1)] }
+
+// ask queues a request at the leader.
+func (s *scaleRun) ask(q step.Request) step.RequestID {
+	r := s.lead()
+	r.lastReq++
+	q.ID = r.lastReq
+	r.arrived = append(r.arrived, step.Event{Kind: step.EvRequest, Request: &q})
+	return q.ID
+}
+
+// askAll makes count requests at once and checks that all succeed.
+func (s *scaleRun) askAll(count int, request func(i int) step.Request) {
+	s.t.Helper()
+	r := s.lead()
+	var ids []step.RequestID
+	for i := range count {
+		ids = append(ids, s.ask(request(i)))
+	}
+	s.pass(100 * step.Millisecond)
+	for _, id := range ids {
+		if reply := r.replies[id]; reply == nil || reply.Code != "" {
+			s.t.Fatalf("request %d: %+v", id, reply)
+		}
+	}
+}
+
+func (s *scaleRun) askOne(q step.Request) {
+	s.t.Helper()
+	s.askAll(1, func(int) step.Request { return q })
+}
+
+// subscribe connects count consumers to r at once.
+func (s *scaleRun) subscribe(r *rig, count int, ready int64, names func(i int) (topic, channel string)) (list []*connection) {
+	for i := range count {
+		c := r.dial()
+		c.Subscribe(names(i))
+		c.Ready(ready)
+		c.send()
+		list = append(list, c)
+	}
+	s.pass(100 * step.Millisecond)
+	return list
+}
+
+func (s *scaleRun) expect(want int, kind nsq.NoticeKind, clients ...*connection) {
+	s.t.Helper()
+	if got := countNotices(kind, clients...); got != want {
+		s.t.Fatalf("after %q: the clients have %d notices of kind %d, want %d", s.names, got, kind, want)
+	}
+}
+
+// answer calls do for each message that the clients have received, and sends their commands.
+func (s *scaleRun) answer(clients []*connection, do func(c *connection, id nsq.MessageID)) {
+	for _, c := range clients {
+		for _, n := range c.notices {
+			if n.Kind == nsq.NoticeDelivered {
+				do(c, n.ID)
+			}
+		}
+		c.notices = nil
+		c.send()
+	}
+	s.pass(100 * step.Millisecond)
+}
+
+func finishMessage(c *connection, id nsq.MessageID) { c.Finish(id) }
+
+func (s *scaleRun) hangUp(clients []*connection) {
+	for _, c := range clients {
+		c.hangUp()
+	}
+	s.pass(100 * step.Millisecond)
+}
+
+// fill publishes count small messages to topic t.
+func (s *scaleRun) fill(count int, deferMS int64) {
+	for batch := range slices.Chunk(slices.Repeat([][]byte{[]byte("m")}, count), 500) {
+		s.ask(step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: batch, DeferMS: deferMS})
+		s.settle()
+	}
+}
+
+// observe records the statistics behind /stats and /metrics, and those behind /ping.
+func (s *scaleRun) observe() {
+	s.cell("stats", func() { s.askOne(step.Request{Kind: step.ReqStats}) })
+	s.cell("ping", func() { s.askOne(step.Request{Kind: step.ReqStats}) })
+}
+
+// disrupt records a leader change and a restart of all nodes. Both disconnect the consumers.
+func (s *scaleRun) disrupt() {
+	s.cell("leader change", func() {
+		to := s.other(s.leader(1))
+		s.ask(step.Request{Kind: step.ReqTransfer, Group: step.AllGroups, Node: to})
+		if s.pass(200 * step.Millisecond); s.leader(1) != to {
+			s.t.Fatal("the leader did not change")
+		}
+	})
+	s.cell("restart", func() {
+		for id := uint64(1); id <= 3; id++ {
+			s.kill(id)
+		}
+		for id := uint64(1); id <= 3; id++ {
+			r := s.disks[id]
+			s.nodes[id], r.now = r, s.now
+			s.meter.measure(r, func() {
+				if err := r.tryStart(); err != nil {
+					s.t.Fatal(err)
+				}
+			})
+		}
+		s.pass(5 * second)
+	})
+}
+
+// isolate stops all nodes but one follower and returns it, once it knows of no leader.
+func (s *scaleRun) isolate() *rig {
+	at := s.other(s.leader(0), s.leader(1))
+	for id := uint64(1); id <= 3; id++ {
+		if id != at {
+			s.kill(id)
+		}
+	}
+	s.pass(second)
+	return s.nodes[at]
+}
+
+// scaleNames is the life of n topics or channels, each with one consumer.
+func scaleNames(names func(i int) (topic, channel string), topics func(n int) int) func(*scaleRun) {
+	return func(s *scaleRun) {
+		var clients []*connection
+		subscribe := func() {
+			clients = s.subscribe(s.lead(), s.n, 1, names)
+			s.expect(s.n, nsq.NoticeSubscribed, clients...)
+		}
+		s.cell("created", subscribe)
+		s.cell("delivered", func() {
+			s.askAll(topics(s.n), func(i int) step.Request {
+				topic, _ := names(i)
+				return step.Request{Kind: step.ReqPublish, Topic: topic, Bodies: [][]byte{[]byte("m")}}
+			})
+			s.expect(s.n, nsq.NoticeDelivered, clients...)
+		})
+		s.cell("finished", func() { s.answer(clients, finishMessage) })
+		s.observe()
+		s.disrupt()
+		s.cell("resubscribed", subscribe)
+		each := func(kind step.RequestKind) func(int) step.Request {
+			return func(i int) step.Request {
+				topic, channel := names(i)
+				if topics(s.n) > 1 {
+					channel = ""
+				}
+				return step.Request{Kind: kind, Topic: topic, Channel: channel}
+			}
+		}
+		s.cell("emptied", func() { s.askAll(s.n, each(step.ReqEmpty)) })
+		s.cell("deleted", func() { s.askAll(s.n, each(step.ReqDelete)) })
+		s.cell("created one by one", func() {
+			for i := range s.n {
+				c := s.lead().dial()
+				c.Subscribe(names(i))
+				c.send()
+				s.settle()
+				clients[i] = c
+			}
+			s.pass(100 * step.Millisecond)
+			s.expect(s.n, nsq.NoticeSubscribed, clients...)
+		})
+		s.cell("disconnected", func() { s.hangUp(clients) })
+		r := s.isolate()
+		s.cell("timed out", func() {
+			clients = s.subscribe(r, s.n, 1, func(i int) (string, string) { return names(s.n + i) })
+			s.pass(5 * second)
+			s.expect(s.n, nsq.NoticeFailed, clients...)
+		})
+	}
+}
+
+func scaleTopics(suffix string) func(*scaleRun) {
+	return scaleNames(func(i int) (string, string) { return fmt.Sprint("t", i, suffix), "ch" + suffix }, func(n int) int { return n })
+}
+
+func scaleChannels(suffix string) func(*scaleRun) {
+	return scaleNames(func(i int) (string, string) { return "t", fmt.Sprint("ch", i, suffix) }, func(int) int { return 1 })
+}
+
+func oneChannel(int) (topic, channel string) { return "t", "ch" }
+
+func scaleConnections(s *scaleRun) {
+	var clients []*connection
+	s.cell("created", func() { clients = s.subscribe(s.lead(), s.n, 1, oneChannel) })
+	s.cell("delivered", func() { s.fill(3*s.n, 0) })
+	s.expect(s.n, nsq.NoticeDelivered, clients...)
+	s.cell("finished", func() { s.answer(clients, finishMessage) })
+	s.expect(s.n, nsq.NoticeDelivered, clients...)
+	s.observe()
+	slices.Reverse(clients)
+	s.cell("disconnected", func() { s.hangUp(clients) })
+	clients = s.subscribe(s.lead(), s.n, 1, oneChannel)
+	s.cell("timed out", func() { s.pass(61 * second) })
+	if !clients[0].gone {
+		s.t.Fatal("a silent client is still connected")
+	}
+	s.subscribe(s.lead(), s.n, 1, oneChannel)
+	s.disrupt()
+}
+
+// holders connects enough consumers to hold n messages.
+func (s *scaleRun) holders() []*connection {
+	return s.subscribe(s.lead(), (s.n+499)/500, 500, oneChannel)
+}
+
+func scaleInFlight(s *scaleRun) {
+	clients := s.holders()
+	s.cell("delivered", func() { s.fill(s.n, 0) })
+	s.expect(s.n, nsq.NoticeDelivered, clients...)
+	s.observe()
+	s.cell("timed out", func() {
+		for range 3 {
+			s.answer(clients, func(*connection, nsq.MessageID) {})
+			s.pass(20 * second)
+			for _, c := range clients {
+				c.Ready(500) // A command keeps the connection open.
+			}
+		}
+	})
+	s.expect(s.n, nsq.NoticeDelivered, clients...)
+	s.cell("disconnected", func() { s.hangUp(clients) })
+	s.holders()
+	s.disrupt()
+	clients = s.holders()
+	s.expect(s.n, nsq.NoticeDelivered, clients...)
+	s.cell("finished", func() { s.answer(clients, finishMessage) })
+}
+
+// scaleDelayed is the life of n messages that delay puts off for 20 seconds.
+func scaleDelayed(delay func(s *scaleRun)) func(*scaleRun) {
+	return func(s *scaleRun) {
+		s.hangUp(s.subscribe(s.lead(), 1, 0, oneChannel))
+		s.cell("created", func() { delay(s) })
+		s.observe()
+		s.disrupt()
+		s.cell("passed over", func() {
+			clients := s.subscribe(s.lead(), 1, 1, oneChannel)
+			s.expect(0, nsq.NoticeDelivered, clients...)
+			s.hangUp(clients)
+		})
+		s.cell("due", func() { s.pass(20 * second) })
+		if got := s.lead().stats("t", "ch"); got.Depth != int64(s.n) {
+			s.t.Fatalf("%+v, want a depth of %d", got, s.n)
+		}
+		s.cell("emptied", func() { s.askOne(step.Request{Kind: step.ReqEmpty, Topic: "t", Channel: "ch"}) })
+	}
+}
+
+func deferAll(s *scaleRun) { s.fill(s.n, 20_000) }
+
+func requeueAll(s *scaleRun) {
+	clients := s.holders()
+	s.fill(s.n, 0)
+	s.answer(clients, func(c *connection, id nsq.MessageID) { c.Requeue(id, 20_000) })
+	s.hangUp(clients)
+}
+
+// scalePipelined sends n publishes on one connection without waiting for responses.
+func scalePipelined(publish func(c *connection, topic string, i int)) func(*scaleRun) {
+	return func(s *scaleRun) {
+		pipeline := func(r *rig, topic string) *connection {
+			c := r.dial()
+			for i := range s.n {
+				publish(c, topic, i)
+			}
+			c.send()
+			return c
+		}
+		var c *connection
+		s.cell("new topic", func() { c = pipeline(s.lead(), "t") })
+		s.expect(s.n, nsq.NoticePublished, c)
+		s.cell("forwarded", func() { c = pipeline(s.nodes[s.other(s.leader(1))], "t") })
+		s.expect(s.n, nsq.NoticePublished, c)
+		s.cell("after a large message", func() {
+			s.askOne(step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: [][]byte{make([]byte, 10*s.n)}})
+			c = pipeline(s.lead(), "t")
+		})
+		s.expect(s.n, nsq.NoticePublished, c)
+		r := s.isolate()
+		s.cell("timed out", func() {
+			pipeline(r, "t")
+			pipeline(r, "new")
+			if s.settle(); r.core.Unanswered() == 0 {
+				s.t.Fatal("no publish is waiting")
+			}
+			if s.pass(5 * second); r.core.Unanswered() != 0 {
+				s.t.Fatalf("%d bytes are still unanswered", r.core.Unanswered())
+			}
+		})
+	}
+}
+
+func scaleMessageSize(s *scaleRun) {
+	clients := s.subscribe(s.lead(), 1, 1, oneChannel)
+	s.cell("delivered", func() {
+		s.askOne(step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: [][]byte{bytes.Repeat([]byte("m"), min(s.n, 1<<20))}})
+	})
+	s.expect(1, nsq.NoticeDelivered, clients...)
+	s.observe()
+	s.disrupt()
+	s.cell("finished", func() {
+		clients = s.subscribe(s.lead(), 1, 1, oneChannel)
+		s.expect(1, nsq.NoticeDelivered, clients...)
+		s.answer(clients, finishMessage)
+	})
+}
+
+// Ten times the load costs at most 15 times as much, in every dimension and situation. Run
+// go test -v to print the table.
+func TestScale(t *testing.T) {
+	testsize.Slow(t)
+	for _, dimension := range []struct {
+		name string
+		n    int
+		run  func(*scaleRun)
+	}{
+		{"topics", 100, scaleTopics("")},
+		{"ephemeral topics", 100, scaleTopics(nsq.EphemeralSuffix)},
+		{"channels", 100, scaleChannels("")},
+		{"ephemeral channels", 100, scaleChannels(nsq.EphemeralSuffix)},
+		{"connections", 200, scaleConnections},
+		{"in flight", 2000, scaleInFlight},
+		{"deferred", 5000, scaleDelayed(deferAll)},
+		{"requeued", 5000, scaleDelayed(requeueAll)},
+		{"pipelined", 2000, scalePipelined(func(c *connection, topic string, _ int) { c.Publish(topic, []byte("m")) })},
+		{"pipelined with delays", 500, scalePipelined(func(c *connection, topic string, i int) {
+			c.DeferredPublish(topic, int64(1+i), []byte("m"))
+		})},
+		{"message size", 50_000, scaleMessageSize},
+	} {
+		t.Run(dimension.name, func(t *testing.T) {
+			small := newScaleRun(t, dimension.n**scaleFactor)
+			dimension.run(small)
+			large := newScaleRun(t, 10*small.n)
+			dimension.run(large)
+			for i, name := range small.names {
+				compareCosts(t, name, small.costs[i], large.costs[i])
+			}
+		})
+	}
+}
+
+// compareCosts checks one cell of the table: a is the cost at size N, and b at 10 N.
+func compareCosts(t *testing.T, situation string, a, b meter) {
+	t.Logf("%-21s work %7d %8d  largest step %6d %7d  entries %5d %6d  KiB %6d %7d  ms %4d %5d", situation,
+		a.work, b.work, a.largest, b.largest, a.entries, b.entries, a.bytes>>10, b.bytes>>10, a.elapsed.Milliseconds(), b.elapsed.Milliseconds())
+	for _, x := range []struct {
+		what        string
+		a, b, noise int64
+	}{
+		{"work", a.work, b.work, 0},
+		{"work in the largest step", a.largest, b.largest, 0},
+		{"entries", a.entries, b.entries, 15},
+		{"allocated bytes", a.bytes, b.bytes, 2 << 20},
+	} {
+		if x.b > 15*x.a+x.noise {
+			t.Errorf("%s: %s: %d at N and %d at 10 N, which is more than 15 times as much", situation, x.what, x.a, x.b)
+		}
+	}
+}
