@@ -22,20 +22,21 @@ type Clients struct {
 	delivery  *delivery.Delivery
 
 	Conns   map[step.ConnID]*Conn
-	Works   map[string]*topicWork // pending proposals and the operations waiting for them, by topic name
-	ending  []*operation          // deletions that are applied to the metadata but not yet to the partition
-	touched []*Conn               // connections that may have output to flush
-	resumed []*Conn               // connections whose input may be unblocked, after a SUB completed or output was sent
-	early   []*step.Request       // HTTP requests that arrived before recovery finished
+	Works   map[string]*topicWork              // pending proposals and the operations waiting for them, by topic name
+	ending  map[uint32]map[uint32][]*operation // deletions that are applied to the metadata only, by partition and channel
+	touched []*Conn                            // connections that may have output to flush
+	resumed []*Conn                            // connections whose input may be unblocked, after a SUB completed or output was sent
+	early   []*step.Request                    // HTTP requests that arrived before recovery finished
 
-	Unanswered int64 // total size in bytes of the publishes that have no response yet
+	arrivals   uint64 // number of operations that have had to wait for a topic
+	Unanswered int64  // approximate memory in bytes of the publishes that have no response yet
 }
 
 // New returns a Clients with no connections.
 func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, peers *cluster.Peers, consensus *consensus.Consensus, delivery *delivery.Delivery) *Clients {
 	return &Clients{
 		Loop: loop, Shared: shared, writer: writer, peers: peers, consensus: consensus, delivery: delivery,
-		Conns: map[step.ConnID]*Conn{}, Works: map[string]*topicWork{},
+		Conns: map[step.ConnID]*Conn{}, Works: map[string]*topicWork{}, ending: map[uint32]map[uint32][]*operation{},
 	}
 }
 
@@ -94,6 +95,7 @@ func (c *Clients) Start(now step.Time, fx *step.Effects) {
 // Producers returns the statistics of the connections that have published and are not
 // subscribed.
 func (c *Clients) Producers() (list []step.ClientStats) {
+	c.Work.Add(len(c.Conns))
 	for _, id := range slices.Sorted(maps.Keys(c.Conns)) {
 		if cn := c.Conns[id]; cn.published > 0 && cn.Channel == nil {
 			list = append(list, cn.Stats())

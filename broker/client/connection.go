@@ -89,6 +89,7 @@ func (c *Clients) serve(now step.Time, cn *Conn, fx *step.Effects) {
 		if !ok {
 			break
 		}
+		c.Work++
 		cn.heard = now.Mono
 		c.command(now, cn, command, fx)
 	}
@@ -229,7 +230,7 @@ func (c *Clients) Sent(now step.Time, ev step.Event) {
 		panic("client: the driver reported more bytes sent than were queued")
 	}
 	cn.progress = now.Mono
-	c.delivery.Wake(cn.Channel)
+	c.delivery.Resume(&cn.Consumer)
 	c.resumed = append(c.resumed, cn)
 }
 

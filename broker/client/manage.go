@@ -2,7 +2,6 @@ package client
 
 import (
 	"fmt"
-	"slices"
 
 	"pestle/broker/proposal"
 	"pestle/broker/state"
@@ -75,25 +74,12 @@ func (c *Clients) Deleted(payload []byte) {
 	if err != nil {
 		panic("client: " + err.Error()) // unreachable: the same payload was just applied
 	}
-	i := slices.IndexFunc(c.Meta.Topics, func(t *state.Topic) bool { return t.Partition == e.Partition })
-	if i < 0 { // the topic was deleted, directly or with its last channel if it is ephemeral
+	t := c.Meta.TopicOf(e.Partition)
+	if t == nil { // the topic was deleted, directly or with its last channel if it is ephemeral
 		c.proposeDrop(c.Meta.GroupOf(e.Partition), e.Partition)
 		return
 	}
-	c.ProposeClose(c.Meta.Topics[i], e.Channel)
-}
-
-// Ended responds to the delete requests that have now been applied to their partition too.
-// Waiting for that ensures that the deletion cannot discard messages published after the
-// response.
-func (c *Clients) Ended(fx *step.Effects) {
-	c.ending = slices.DeleteFunc(c.ending, func(op *operation) bool {
-		ended := c.Group(c.Meta.GroupOf(op.end.Partition)).Ended(op.end)
-		if ended {
-			c.succeed(op, fx)
-		}
-		return ended
-	})
+	c.ProposeClose(t, e.Channel)
 }
 
 func (c *Clients) proposeDrop(group, partition uint32) {
@@ -101,17 +87,18 @@ func (c *Clients) proposeDrop(group, partition uint32) {
 	c.consensus.Propose(proposal.Proposal{Group: group, Kind: state.KindControl, Payload: e.Encode(), Essential: true})
 }
 
-// DropStray proposes to drop a partition whose topic was deleted, or to close those of its
-// channels that were deleted. It does nothing unless this node leads group 0. It is called
+// DropStray proposes to drop a partition whose topic was deleted, or to close those of the
+// given channels that were deleted. It does nothing unless this node leads group 0. It is called
 // whenever a partition or channel is opened or arrives in a snapshot.
-func (c *Clients) DropStray(group uint32, p *state.Partition) {
+func (c *Clients) DropStray(group uint32, p *state.Partition, channels ...*state.Channel) {
+	c.Work.Add(1 + len(channels))
 	t := c.Meta.ByName[p.Topic]
 	switch {
 	case !c.consensus.Replicas[0].Leads:
 	case c.Meta.Dropped(p):
 		c.proposeDrop(group, p.ID)
 	case t != nil:
-		for _, shared := range p.Channels {
+		for _, shared := range channels {
 			if c.Meta.Closed(t, shared.ID) {
 				c.ProposeClose(t, shared.ID)
 			}
@@ -123,7 +110,7 @@ func (c *Clients) DropStray(group uint32, p *state.Partition) {
 func (c *Clients) dropStrays() {
 	for i, g := range c.Groups {
 		for _, p := range g.Partitions {
-			c.DropStray(uint32(i+1), p)
+			c.DropStray(uint32(i+1), p, p.Channels...)
 		}
 	}
 }
@@ -131,14 +118,12 @@ func (c *Clients) dropStrays() {
 // ChannelLeft handles an applied ChannelLeave. If the last node left, it proposes to close
 // the channel on its partition, or to drop the partition if an ephemeral topic was deleted
 // with the channel.
-func (c *Clients) ChannelLeft(payload []byte) {
-	e, err := state.DecodeChannelLeave(payload)
-	if err != nil {
-		panic("client: " + err.Error()) // unreachable: the same payload was just applied
-	}
-	if t := c.Meta.ByName[e.Topic]; t != nil && !t.Has(e.Channel) {
-		c.ProposeClose(t, e.Channel)
-	} else if t == nil {
-		c.dropStrays()
+func (c *Clients) ChannelLeft(x state.Change) {
+	switch t := x.Topic; {
+	case t == nil: // the channel was deleted earlier
+	case c.Meta.ByName[t.Name] == nil:
+		c.proposeDrop(t.Group, t.Partition)
+	case !t.Has(x.Channel):
+		c.ProposeClose(t, x.Channel)
 	}
 }

@@ -2,8 +2,6 @@ package client
 
 import (
 	"bytes"
-	"maps"
-	"slices"
 
 	"pestle/broker/consensus"
 	"pestle/broker/delivery"
@@ -35,9 +33,10 @@ type operation struct {
 	channel string
 	bodies  [][]byte
 	deferMS int64 // delivery delay of a deferred publish, in ms
-	size    int64 // total size of bodies, counted in Clients.Unanswered until the response
+	size    int64 // approximate memory of a publish, counted in Clients.Unanswered until the response
 	end     state.Deletion
 	timer   step.Deadline
+	arrival uint64 // orders the operations that wait for a topic
 	proposal.Share
 
 	conn step.ConnID // connection that sent the command, unless http is set
@@ -46,20 +45,6 @@ type operation struct {
 
 	http    bool // the operation came from an HTTP request
 	request step.RequestID
-}
-
-// topicWork tracks a topic's entries that are proposed but not applied yet, and the
-// operations that wait for them. It is deleted when nothing is pending.
-type topicWork struct {
-	waiting  []*operation
-	creating bool
-	opening  bool
-	channels []string // names of the channels with a pending ChannelCreate
-	opened   []uint32 // IDs of the channels with a pending ChannelOpen
-}
-
-func (w *topicWork) idle() bool {
-	return len(w.waiting) == 0 && !w.creating && !w.opening && len(w.channels) == 0 && len(w.opened) == 0
 }
 
 func (c *Clients) publish(now step.Time, cn *Conn, command nsq.Command, fx *step.Effects) {
@@ -84,13 +69,24 @@ func (c *Clients) begin(now step.Time, op *operation, fx *step.Effects) {
 		return
 	}
 	op.core = c
-	for _, body := range op.bodies {
-		op.size += int64(len(body))
+	if op.kind == opPublish {
+		op.size = publishOverhead
 	}
+	for _, body := range op.bodies {
+		op.size += int64(len(body)) + bodyOverhead
+	}
+	c.Work.Add(len(op.bodies))
 	c.Unanswered += op.size
 	c.Deadlines.After(&op.timer, now, operationTimeout, op)
 	c.advanceOrWait(now, op, fx)
 }
+
+// The approximate memory, in bytes, that a pending publish and each of its messages take in
+// addition to the bodies. Counting it also limits the number of small pending publishes.
+const (
+	publishOverhead = 320
+	bodyOverhead    = 24
+)
 
 // finish cancels an operation's timeout and removes its bytes from Unanswered. The caller
 // sends the response.
@@ -106,8 +102,7 @@ func (c *Clients) advanceOrWait(now step.Time, op *operation, fx *step.Effects) 
 		for i, body := range op.bodies {
 			op.bodies[i] = bytes.Clone(body) // the body still points into the session's input buffer
 		}
-		w := c.work(op.topic)
-		w.waiting = append(w.waiting, op)
+		c.wait(op)
 	}
 }
 
@@ -118,10 +113,7 @@ const operationTimeout = 5000 * step.Millisecond
 // Expire fails an operation that has timed out.
 func (op *operation) Expire(_ step.Time, fx *step.Effects) {
 	c := op.core
-	if w := c.Works[op.topic]; w != nil {
-		w.waiting = slices.DeleteFunc(w.waiting, func(x *operation) bool { return x == op })
-	}
-	c.ending = slices.DeleteFunc(c.ending, func(x *operation) bool { return x == op })
+	c.stopWaiting(op)
 	c.giveUp(op, "no leader was found in time", "no majority of the nodes had it on disk in time", fx)
 }
 
@@ -148,8 +140,7 @@ func (op *operation) waitsForTopic() bool {
 func (op *operation) Committed(fx *step.Effects) {
 	switch c := op.core; op.kind {
 	case opDelete:
-		c.ending = append(c.ending, op)
-		c.Ended(fx)
+		c.awaitEnd(op, fx)
 	case opCreateTopic, opCreateChannel:
 		c.advanceOrWait(c.Now, op, fx)
 	default:
@@ -168,62 +159,11 @@ func (op *operation) GiveUp(fx *step.Effects) {
 	op.core.giveUp(op, "this node is in quarantine", "this node is in quarantine and cannot tell", fx)
 }
 
-func (c *Clients) work(topic string) *topicWork {
-	w := c.Works[topic]
-	if w == nil {
-		w = &topicWork{}
-		c.Works[topic] = w
-	}
-	return w
-}
-
-// WorkOn retries the operations that wait for a topic, after an entry for that topic was
-// applied. Operations that wait for the same entry proceed in arrival order, ahead of any
-// later operation.
-func (c *Clients) WorkOn(now step.Time, topic string, fx *step.Effects) {
-	w := c.Works[topic]
-	if w == nil {
-		return
-	}
-	c.noteDone(topic, w)
-	w.waiting = slices.DeleteFunc(w.waiting, func(op *operation) bool { return c.advance(now, op, fx) })
-	if w.idle() {
-		delete(c.Works, topic)
-	}
-}
-
-// WorkAnew retries all waiting operations after a snapshot replaced the metadata. It
-// forgets the pending proposals, because their outcomes will never be reported.
-func (c *Clients) WorkAnew(now step.Time, fx *step.Effects) {
-	for _, name := range slices.Sorted(maps.Keys(c.Works)) {
-		w := c.work(name)
-		*w = topicWork{waiting: w.waiting}
-		c.WorkOn(now, name, fx)
-	}
-}
-
-// noteDone removes from w the pending proposals whose effect is visible in the replicated
-// state.
-func (c *Clients) noteDone(topic string, w *topicWork) {
-	t := c.Meta.ByName[topic]
-	if t == nil { // the topic is not created yet, or was deleted, which voids its other proposals
-		*w = topicWork{waiting: w.waiting, creating: w.creating && !c.Meta.Full()}
-		return
-	}
-	w.creating = false
-	p := c.PartitionOf(t)
-	w.opening = w.opening && p == nil
-	w.channels = slices.DeleteFunc(w.channels, func(name string) bool {
-		_, joined := c.delivery.Joined(t, name)
-		return joined
-	})
-	w.opened = slices.DeleteFunc(w.opened, func(id uint32) bool { return p != nil && p.Channel(id) != nil || !t.Has(id) })
-}
-
 // advance performs the next step of an operation, and reports whether the operation is done
 // waiting for its topic. Each step proposes the next missing entry, such as the one that
 // creates the topic, unless that entry is already pending.
 func (c *Clients) advance(now step.Time, op *operation, fx *step.Effects) (over bool) {
+	c.Work++
 	t := c.Meta.ByName[op.topic]
 	if t == nil {
 		return c.createTopic(op, fx)
@@ -316,13 +256,13 @@ func (c *Clients) openPartition(op *operation, t *state.Topic, fx *step.Effects)
 
 func (c *Clients) createChannel(op *operation, t *state.Topic, fx *step.Effects) (over bool) {
 	w := c.work(t.Name)
-	if slices.Contains(w.channels, op.channel) {
+	if w.channels[op.channel] {
 		return false
 	}
 	if !c.proposeFor(op, c.channelCreateProposal(t.Name, op.channel), fx) {
 		return true
 	}
-	w.channels = append(w.channels, op.channel)
+	w.channels[op.channel] = true
 	return false
 }
 
@@ -331,17 +271,17 @@ func (c *Clients) createChannel(op *operation, t *state.Topic, fx *step.Effects)
 // opened receives the stored backlog, so the order must follow the metadata.
 func (c *Clients) openOnPartition(op *operation, t *state.Topic, p *state.Partition, info state.ChannelInfo, fx *step.Effects) (over bool) {
 	w := c.work(t.Name)
-	for _, other := range t.Channels {
-		if other.ID > info.ID {
+	for _, other := range t.ChannelsAfter(max(w.openedUpTo, p.OpenedUpTo(t))) {
+		if c.Work++; other.ID > info.ID {
 			break
 		}
-		if p.Channel(other.ID) != nil || slices.Contains(w.opened, other.ID) {
-			continue
+		if p.Channel(other.ID) == nil && !w.opened[other.ID] {
+			if !c.proposeFor(op, channelOpenProposal(t, other), fx) {
+				return true
+			}
+			w.opened[other.ID] = true
 		}
-		if !c.proposeFor(op, channelOpenProposal(t, other), fx) {
-			return true
-		}
-		w.opened = append(w.opened, other.ID)
+		w.openedUpTo = other.ID
 	}
 	return false
 }
@@ -365,6 +305,7 @@ func channelOpenProposal(t *state.Topic, info state.ChannelInfo) proposal.Propos
 func (c *Clients) Reopen() {
 	c.dropStrays()
 	for _, t := range c.Meta.Topics {
+		c.Work.Add(1 + len(t.Channels))
 		p := c.PartitionOf(t)
 		if p == nil {
 			c.work(t.Name).opening = true
@@ -372,8 +313,7 @@ func (c *Clients) Reopen() {
 		}
 		for _, info := range t.Channels {
 			if p == nil || p.Channel(info.ID) == nil {
-				w := c.work(t.Name)
-				w.opened = append(w.opened, info.ID)
+				c.work(t.Name).opened[info.ID] = true
 				c.consensus.Propose(channelOpenProposal(t, info))
 			}
 		}
@@ -419,15 +359,6 @@ func (c *Clients) refuse(op *operation, why string, fx *step.Effects) {
 		fx.Point(step.PointPublishRefusedFull)
 	}
 	c.fail(op, why, fx)
-}
-
-// takeWaiting removes and returns the operations that wait for a topic. The caller must
-// respond to them. Entries already proposed for them may still be committed, which is
-// harmless.
-func (c *Clients) takeWaiting(topic string) []*operation {
-	w := c.Works[topic]
-	delete(c.Works, topic)
-	return w.waiting
 }
 
 // succeed sends the success response for an operation.

@@ -74,8 +74,8 @@ func (c *Consensus) EntryFor(t *state.Topic, delay int64, size int) *proposal.Pr
 		p = c.Propose(proposal.Proposal{
 			Group: t.Group, Kind: state.KindPublish, Payload: state.PublishHead(c.LevelFor(t.Group), t.Partition, delay), Partition: t.Partition, Delay: delay,
 		})
-		p.Hold(slices.Grow(p.Data, max(size, o.Usual)), len(p.Payload))
-		o.Gathering[t.Partition] = p
+		p.Hold(slices.Grow(p.Data, max(size, min(o.Usual, maxGathered))), len(p.Payload))
+		o.Gathering[t.Partition], o.Usual = p, 0
 	}
 	return p
 }
@@ -321,5 +321,5 @@ func (c *Consensus) notifyRefused(p *proposal.Proposal, why string, fx *step.Eff
 
 // Withdraw removes w from the waiters of its proposal; see proposal.List.Withdraw.
 func (c *Consensus) Withdraw(group uint32, w proposal.Waiter) (never bool) {
-	return c.Replica(group).Proposed.Withdraw(w)
+	return c.Replica(group).Proposed.Withdraw(w, &c.Work)
 }

@@ -34,7 +34,7 @@ func (c above) Replaced(s *consensus.Replica, fx *step.Effects) {
 		return
 	}
 	c.delivery.Replaced(s.ID, fx)
-	c.clients.Ended(fx)
+	c.clients.EndedAnew(fx)
 	for _, p := range c.Group(s.ID).Partitions {
 		c.delivery.OpenChannels(c.Now, p)
 	}
@@ -42,8 +42,8 @@ func (c above) Replaced(s *consensus.Replica, fx *step.Effects) {
 	// newest partition with its topic's name, and the partition of a deleted topic with the
 	// same name may come earlier in the list.
 	for _, p := range c.Group(s.ID).Partitions {
-		c.clients.DropStray(s.ID, p)
-		c.clients.WorkOn(c.Now, p.Topic, fx)
+		c.clients.DropStray(s.ID, p, p.Channels...)
+		c.clients.WorkOn(c.Now, p.Topic, 0, "", fx)
 	}
 }
 
@@ -64,12 +64,12 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 		case o.Kind == state.KindLevel:
 			fx.Info("cluster feature level raised", step.Int("level", c.Meta.Level))
 		case o.Kind == state.KindChannelLeave && s.Leads:
-			c.clients.ChannelLeft(o.Payload)
+			c.clients.ChannelLeft(c.Meta.Changed)
 		case o.Kind == state.KindDelete && s.Leads:
 			c.clients.Deleted(o.Payload)
 		}
 		o.Answer(fx)
-		c.clients.WorkOn(now, o.Topic, fx)
+		c.clients.WorkOn(now, o.Topic, c.Meta.Changed.Channel, c.Meta.Changed.Name, fx)
 		return
 	}
 	done := o.Done
@@ -82,23 +82,26 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 		c.delivery.LedgerCommitted(now, o)
 	case state.KindControl:
 		c.delivery.Controlled(now, done, o, fx)
-		c.clients.Ended(fx)
+		c.clients.Ended(done.Ended, fx)
 	case state.KindChannelOpen:
-		if p != nil {
-			c.delivery.OpenChannels(now, p)
-			c.clients.DropStray(o.Group, p)
-			c.clients.WorkOn(now, p.Topic, fx)
+		if ch := done.Opened; ch != nil {
+			c.delivery.OpenChannel(now, ch, p)
+			c.clients.DropStray(o.Group, p, ch)
+			c.clients.WorkOn(now, p.Topic, ch.ID, ch.Name, fx)
 		}
 	case state.KindChannelClose, state.KindMigrated:
-		c.clients.Ended(fx)
+		c.clients.Ended(done.Ended, fx)
+		c.delivery.DropChannels(done.Closed, fx)
 		if p != nil {
-			c.delivery.DropChannels(p, fx)
-			c.clients.WorkOn(now, p.Topic, fx)
+			c.clients.WorkOn(now, p.Topic, done.Ended.Channel, "", fx)
+		}
+		for _, ch := range done.Closed {
+			c.clients.WorkOn(now, p.Topic, ch.ID, ch.Name, fx)
 		}
 	case state.KindPartitionOpen:
 		if p != nil {
 			c.clients.DropStray(o.Group, p)
-			c.clients.WorkOn(now, p.Topic, fx)
+			c.clients.WorkOn(now, p.Topic, 0, "", fx)
 		}
 	}
 }

@@ -254,8 +254,8 @@ func TestUnansweredPublishesAreCounted(t *testing.T) {
 		p.Publish("new", make([]byte, 1000))
 	}
 	c.settle()
-	if got := r.core.Unanswered(); got != 20_000 {
-		t.Errorf("%d bytes wait for their answer, want 20000", got)
+	if got := r.core.Unanswered(); got != 20*(1000+344) {
+		t.Errorf("%d bytes are unanswered, want the 20 bodies and 344 bytes for each publish", got)
 	}
 	c.pass(10 * second)
 	if got := r.core.Unanswered(); got != 0 {

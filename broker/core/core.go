@@ -41,5 +41,6 @@ func (c *Core) NextDeadline() (mono int64, ok bool) { return c.Deadlines.Next() 
 // rest of their command or for their turn, and the size that the command has announced.
 func (c *Core) Unparsed(id step.ConnID) (held, announced int64) { return c.clients.Unparsed(id) }
 
-// Unanswered returns the total size of the publishes that wait for a response, in bytes.
+// Unanswered returns the approximate memory of the publishes that wait for a response, in
+// bytes: their bodies, plus a fixed amount for each publish and each message.
 func (c *Core) Unanswered() int64 { return c.clients.Unanswered }

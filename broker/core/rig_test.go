@@ -326,7 +326,9 @@ func (r *rig) change(e step.Effect) {
 		f.write(e)
 		r.fx.Spare = scribbled(e.Data)
 	case step.FxSync:
-		f.durable, f.unsynced = bytes.Clone(f.cached), nil
+		if f.unsynced = nil; r.meter == nil { // Measured runs have no power loss.
+			f.durable = bytes.Clone(f.cached)
+		}
 		r.step(step.Event{Kind: step.EvSynced, Token: e.Token})
 	case step.FxRemove:
 		if f == nil {

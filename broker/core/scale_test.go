@@ -215,7 +215,7 @@ func scaleNames(names func(i int) (topic, channel string), topics func(n int) in
 		s.cell("timed out", func() {
 			clients = s.subscribe(r, s.n, 1, func(i int) (string, string) { return names(s.n + i) })
 			s.pass(5 * second)
-			s.expect(s.n, nsq.NoticeFailed, clients...)
+			s.expect(s.n, nsq.NoticeRefused, clients...)
 		})
 	}
 }

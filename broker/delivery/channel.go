@@ -35,8 +35,8 @@ type Channel struct {
 	inFlight  int64
 	done      int64 // number of finished messages, including those whose finish is not replicated yet
 
-	consumers []*Consumer
-	turn      int // index of the next consumer in round-robin order
+	consumers []*Consumer // in the order in which they subscribed
+	turns     turnQueue   // the consumers that may have credit
 	awake     bool
 	Leaving   uint32        // number of the state.Join that this node has proposed to remove from an ephemeral channel, or 0
 	empty     step.Deadline // fires to check whether an ephemeral channel still has clients on this node
@@ -50,14 +50,16 @@ type Channel struct {
 // OpenChannels creates the node-local state for each of the partition's channels that lacks
 // it.
 func (c *Delivery) OpenChannels(now step.Time, p *state.Partition) {
+	c.Work.Add(1 + len(p.Channels))
 	for _, shared := range p.Channels {
 		if c.Channels[shared.ID] == nil {
-			c.openChannel(now, shared, p)
+			c.OpenChannel(now, shared, p)
 		}
 	}
 }
 
-func (c *Delivery) openChannel(now step.Time, shared *state.Channel, p *state.Partition) {
+// OpenChannel creates the node-local state for a channel that was just opened.
+func (c *Delivery) OpenChannel(now step.Time, shared *state.Channel, p *state.Partition) {
 	ch := &Channel{core: c, State: shared, part: p, group: c.GroupOf(p)}
 	c.Channels[shared.ID] = ch
 	c.awaitClients(ch)
@@ -71,6 +73,7 @@ func (c *Delivery) openChannel(now step.Time, shared *state.Channel, p *state.Pa
 // Every message that is unfinished in the replicated state will be delivered. The caller
 // must call parkSome afterwards.
 func (c *Delivery) startDelivery(now step.Time, ch *Channel) {
+	c.Work++
 	shared := ch.State
 	ch.leads = true
 	ch.cursor, ch.recovered = shared.Floor(), shared.Watermark
@@ -104,14 +107,14 @@ func (c *Delivery) cancelDelivery(ch *Channel) {
 	c.Deadlines.Cancel(&ch.due)
 	c.Deadlines.Cancel(&ch.retry)
 	c.Deadlines.Cancel(&ch.pending.timer)
+	delete(c.unwritten, ch.State.ID)
 }
 
-// DropChannels discards the node-local state of channels that the partition no longer has.
-func (c *Delivery) DropChannels(p *state.Partition, fx *step.Effects) {
-	for _, id := range slices.Sorted(maps.Keys(c.Channels)) {
-		if ch := c.Channels[id]; ch.part == p && p.Channel(id) == nil {
-			c.dropChannel(ch, fx)
-		}
+// DropChannels discards the node-local state of channels that were closed.
+func (c *Delivery) DropChannels(closed []*state.Channel, fx *step.Effects) {
+	c.Work.Add(len(closed))
+	for _, shared := range closed {
+		c.dropChannel(c.Channels[shared.ID], fx)
 	}
 }
 
@@ -238,18 +241,6 @@ func (ch *Channel) Expire(now step.Time, fx *step.Effects) {
 	c.setDue(ch)
 }
 
-func (ch *Channel) removeConsumer(cn *Consumer) {
-	for i, other := range ch.consumers {
-		if other == cn {
-			ch.consumers = append(ch.consumers[:i], ch.consumers[i+1:]...)
-			if ch.turn > i {
-				ch.turn--
-			}
-			return
-		}
-	}
-}
-
 // Wake marks a channel so that the next Run checks it for deliverable messages.
 func (c *Delivery) Wake(ch *Channel) {
 	if ch != nil && !ch.awake {
@@ -264,6 +255,7 @@ func (c *Delivery) Run(now step.Time, fx *step.Effects) {
 	for i := 0; i < len(c.awake); i++ { // the loop body may append to c.awake
 		ch := c.awake[i]
 		ch.awake = false
+		c.Work++
 		for c.Stopping == step.Serving && ch.leads && !ch.State.Paused && !ch.isHeldUp() && ch.isParked() {
 			cn := c.nextConsumer(ch)
 			if cn == nil {
@@ -273,7 +265,8 @@ func (c *Delivery) Run(now step.Time, fx *step.Effects) {
 			if it == nil {
 				break
 			}
-			ch.turn++
+			ch.turns.remove(cn)
+			ch.turns.add(cn)
 			c.deliver(now, it, cn, fx)
 		}
 	}
@@ -288,17 +281,14 @@ func (ch *Channel) isHeldUp() bool { return ch.retry.IsSet() || ch.locating }
 // isParked reports whether parkSome has scheduled all of the channel's deferred messages.
 func (ch *Channel) isParked() bool { return ch.unparked == state.Span{} }
 
-// nextConsumer returns the next consumer in round-robin order that can accept a message, or
-// nil if there is none.
+// nextConsumer returns the consumer with credit that has waited longest for a message, or
+// nil if there is none. Consumers without credit leave the queue until Resume returns them.
 func (c *Delivery) nextConsumer(ch *Channel) *Consumer {
-	for range ch.consumers {
-		if ch.turn >= len(ch.consumers) {
-			ch.turn = 0
-		}
-		if cn := ch.consumers[ch.turn]; cn.hasCredit() {
+	for cn := ch.turns.first; cn != nil; cn = ch.turns.first {
+		if c.Work++; cn.hasCredit() {
 			return cn
 		}
-		ch.turn++
+		ch.turns.remove(cn)
 	}
 	return nil
 }
@@ -394,6 +384,7 @@ func (c *Delivery) Published(now step.Time, done state.Applied, o consensus.Outc
 		}
 		return
 	}
+	c.Work.Add(len(p.Channels))
 	for _, shared := range p.Channels {
 		ch := c.Channels[shared.ID]
 		if !ch.leads {
@@ -415,10 +406,10 @@ func (c *Delivery) Controlled(now step.Time, done state.Applied, o consensus.Out
 		panic("delivery: " + err.Error()) // unreachable: the same payload was just applied
 	}
 	if p := done.Partition; p != nil {
-		c.DropChannels(p, fx)
-		for _, shared := range p.Channels {
+		c.DropChannels(done.Closed, fx)
+		for _, shared := range c.targets(p, e.Channel) {
 			ch := c.Channels[shared.ID]
-			if !ch.leads || e.Channel != 0 && e.Channel != shared.ID {
+			if !ch.leads {
 				continue
 			}
 			switch {
@@ -433,6 +424,18 @@ func (c *Delivery) Controlled(now step.Time, done state.Applied, o consensus.Out
 		}
 	}
 	o.Answer(fx)
+}
+
+// targets returns the channels that a Control entry for the given channel ID affects.
+func (c *Delivery) targets(p *state.Partition, id uint32) []*state.Channel {
+	if id == 0 {
+		c.Work.Add(len(p.Channels))
+		return p.Channels
+	}
+	if shared := p.Channel(id); shared != nil {
+		return []*state.Channel{shared}
+	}
+	return nil
 }
 
 // restartDelivery rebuilds a channel's delivery state from the replicated state. The
@@ -470,6 +473,7 @@ func (ch *Channel) Stats() step.ChannelStats {
 	if s.Depth < 0 {
 		panic("delivery: a channel has more in-flight, deferred and finished messages than it received")
 	}
+	ch.core.Work.Add(1 + len(ch.consumers))
 	for _, cn := range ch.consumers {
 		s.Clients = append(s.Clients, cn.Client.Stats())
 	}

@@ -1,7 +1,11 @@
 package delivery
 
 import (
+	"cmp"
+	"slices"
+
 	"pestle/broker/nsq"
+	"pestle/broker/state"
 	"pestle/broker/step"
 )
 
@@ -20,6 +24,9 @@ type Consumer struct {
 	Delivered int64
 	Finished  int64
 	Requeued  int64
+
+	rank          uint64    // increases along Channel.consumers
+	ahead, behind *Consumer // neighbors in Channel.turns
 }
 
 // Client is the connection of a consumer.
@@ -70,7 +77,25 @@ func (cn *Consumer) release(it *item) {
 // Join makes a client a consumer of a channel.
 func (ch *Channel) Join(cn *Consumer) {
 	cn.Channel = ch
+	if n := len(ch.consumers); n > 0 {
+		cn.rank = ch.consumers[n-1].rank + 1
+	}
 	ch.consumers = append(ch.consumers, cn)
+}
+
+func (ch *Channel) removeConsumer(cn *Consumer) {
+	i, _ := slices.BinarySearchFunc(ch.consumers, cn.rank, func(x *Consumer, rank uint64) int { return cmp.Compare(x.rank, rank) })
+	ch.consumers = state.RemoveAt(ch.consumers, i)
+	ch.turns.remove(cn)
+}
+
+// Resume must be called whenever a consumer may have gained credit. It gives the consumer a
+// turn and wakes its channel.
+func (c *Delivery) Resume(cn *Consumer) {
+	if ch := cn.Channel; ch != nil {
+		ch.turns.add(cn)
+		c.Wake(ch)
+	}
 }
 
 // SetReady sets the consumer's RDY count, the maximum number of messages that it accepts in
@@ -78,7 +103,7 @@ func (ch *Channel) Join(cn *Consumer) {
 func (c *Delivery) SetReady(cn *Consumer, n int64) {
 	cn.Ready = n
 	c.TakeBackUnsent(cn, n)
-	c.Wake(cn.Channel)
+	c.Resume(cn)
 }
 
 // Leave unsubscribes a consumer and requeues its in-flight messages.
@@ -90,11 +115,11 @@ func (c *Delivery) Leave(cn *Consumer, fx *step.Effects) {
 		fx.Point(step.PointConsumerLost)
 	}
 	ch := cn.Channel
-	ch.removeConsumer(cn)
 	c.TakeBackUnsent(cn, 0)
 	for cn.first != nil {
 		c.requeueInPlace(cn.first)
 	}
+	ch.removeConsumer(cn)
 	cn.Channel = nil
 	c.Wake(ch)
 	c.awaitClients(ch)

@@ -17,16 +17,20 @@ type Delivery struct {
 	writer    *storage.Writer
 	consensus *consensus.Consensus
 
-	Channels map[uint32]*Channel // node-local state of every channel, by channel ID
-	reads    map[uint64]*item    // deliveries whose body is being read, by read token
-	awake    []*Channel          // channels that Run must check for deliverable messages
-	unparked []*Channel          // channels whose deferred messages parkSome has yet to schedule
-	parking  step.Deadline       // fires when parkSome should continue
+	Channels  map[uint32]*Channel // node-local state of every channel, by channel ID
+	reads     map[uint64]*item    // deliveries whose body is being read, by read token
+	unwritten map[uint32]*Channel // channels with changes that are not proposed yet, by channel ID
+	awake     []*Channel          // channels that Run must check for deliverable messages
+	unparked  []*Channel          // channels whose deferred messages parkSome has yet to schedule
+	parking   step.Deadline       // fires when parkSome should continue
 }
 
 // New returns a Delivery with no channels.
 func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, consensus *consensus.Consensus) *Delivery {
-	return &Delivery{Loop: loop, Shared: shared, writer: writer, consensus: consensus, Channels: map[uint32]*Channel{}, reads: map[uint64]*item{}}
+	return &Delivery{
+		Loop: loop, Shared: shared, writer: writer, consensus: consensus,
+		Channels: map[uint32]*Channel{}, reads: map[uint64]*item{}, unwritten: map[uint32]*Channel{},
+	}
 }
 
 // Gained starts delivery on a group's channels after this node became the group's leader.
@@ -42,6 +46,7 @@ func (c *Delivery) Gained(now step.Time, group uint32) {
 // Lost stops delivery on a group's channels after this node lost the group's leadership.
 func (c *Delivery) Lost(group uint32, fx *step.Effects) {
 	for _, p := range c.Group(group).Partitions {
+		c.Work.Add(1 + len(p.Channels))
 		for _, shared := range p.Channels {
 			c.stopDelivery(c.Channels[shared.ID], fx)
 		}
@@ -51,6 +56,7 @@ func (c *Delivery) Lost(group uint32, fx *step.Effects) {
 // Replaced points a group's channels at the new state after a snapshot replaced the old
 // one. Channels that the new state lacks are dropped, and their consumers are disconnected.
 func (c *Delivery) Replaced(group uint32, fx *step.Effects) {
+	c.Work.Add(len(c.Channels))
 	for _, id := range slices.Sorted(maps.Keys(c.Channels)) {
 		ch := c.Channels[id]
 		if ch.group != group {
@@ -68,6 +74,7 @@ func (c *Delivery) Replaced(group uint32, fx *step.Effects) {
 // Repaired resumes delivery on the group's channels that were waiting for an unreadable
 // body to be repaired.
 func (c *Delivery) Repaired(group uint32) {
+	c.Work.Add(len(c.Channels))
 	for _, id := range slices.Sorted(maps.Keys(c.Channels)) {
 		if ch := c.Channels[id]; ch.leads && ch.group == group {
 			c.Deadlines.Cancel(&ch.retry)

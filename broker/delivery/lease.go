@@ -3,6 +3,7 @@ package delivery
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"pestle/broker/index"
 	"pestle/broker/journal"
@@ -206,7 +207,8 @@ func (c *Delivery) endFlight(it *item) {
 	it.holder.InFlight--
 	it.ch.inFlight--
 	c.Deadlines.Cancel(&it.lease)
-	c.Wake(it.ch)
+	c.Resume(it.holder)
+	c.Work++
 }
 
 // undeliver cancels a delivery that has not reached the consumer's session. The delivery
@@ -221,7 +223,7 @@ func (c *Delivery) undeliver(it *item) {
 		it.reading = 0
 	}
 	it.body = nil
-	for i, other := range cn.outbox {
+	for i, other := range slices.Backward(cn.outbox) {
 		if other == it {
 			cn.outbox = append(cn.outbox[:i], cn.outbox[i+1:]...)
 			break

@@ -80,7 +80,7 @@ func (c *Delivery) noteRequeued(now step.Time, it *item) {
 func (c *Delivery) noteChange(now step.Time, ch *Channel) {
 	ch.pending.changes++
 	if ch.pending.changes == 1 {
-		ch.pending.since = now.Mono
+		ch.pending.since, c.unwritten[ch.State.ID] = now.Mono, ch
 		c.Deadlines.Set(&ch.pending.timer, now.Mono+ledgerDelay, ledgerTimer{c, ch})
 	}
 	if ch.pending.changes >= ledgerMaxChanges || now.Mono >= ch.pending.since+ledgerDelay { // overdue if the entry was waiting for journal space
@@ -121,6 +121,7 @@ func (c *Delivery) proposeLedger(now step.Time, ch *Channel) {
 		e.Due = append(e.Due, state.DueTime{Offset: o, At: l.due[o]})
 	}
 	l.changes, l.finished = 0, state.Offsets{}
+	delete(c.unwritten, ch.State.ID)
 	clear(l.attempts)
 	clear(l.due)
 	c.Deadlines.Cancel(&l.timer)
@@ -163,7 +164,8 @@ func (c *Delivery) LedgerCommitted(now step.Time, o consensus.Outcome) {
 // ProposeAllLedgers proposes the pending changes of every channel. It is called during
 // shutdown.
 func (c *Delivery) ProposeAllLedgers(now step.Time) {
-	for _, id := range slices.Sorted(maps.Keys(c.Channels)) {
+	c.Work.Add(len(c.unwritten))
+	for _, id := range slices.Sorted(maps.Keys(c.unwritten)) {
 		c.proposeLedger(now, c.Channels[id])
 	}
 }

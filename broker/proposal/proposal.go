@@ -31,6 +31,8 @@ type Proposal struct {
 	Seq       uint64 // Sequence number under which it was forwarded, from 1; 0 if this node was the leader.
 	Accepted  bool   // The leader has acknowledged the forwarded proposal.
 	Abandoned bool   // The proposal has no waiters left and is not resubmitted in a new term.
+
+	removed int // Number of bytes by which removeShare has shortened the payload.
 }
 
 // Waiter receives the result of a proposal. Implementations embed a Share.
@@ -46,8 +48,8 @@ type Waiter interface {
 // Share links a Waiter to its proposal and, for a publish, to its messages in the payload.
 type Share struct {
 	Entry *Proposal // The waiter's most recent proposal, or nil.
-	from  int       // For a publish, the start of the waiter's messages in the payload, in bytes.
-	upTo  int       // For a publish, the end of the waiter's messages in the payload, in bytes.
+	from  int       // For a publish, the start of the waiter's messages in the payload, plus Entry.removed.
+	upTo  int       // For a publish, the end of the waiter's messages in the payload, plus Entry.removed.
 }
 
 // Part returns the Share.
@@ -57,7 +59,7 @@ func (s *Share) Part() *Share { return s }
 func (p *Proposal) Add(w Waiter, bodies [][]byte) {
 	head := len(p.Data) - len(p.Payload)
 	s := w.Part()
-	s.Entry, s.from = p, len(p.Payload)
+	s.Entry, s.from = p, len(p.Payload)+p.removed
 	if state.LevelOf(p.Payload) >= state.Level2 {
 		p.Data = state.Run{Delay: p.Delay, Count: uint64(len(bodies))}.Append(p.Data)
 	}
@@ -65,7 +67,7 @@ func (p *Proposal) Add(w Waiter, bodies [][]byte) {
 		p.Data = state.AppendMessage(p.Data, body)
 	}
 	p.Payload = p.Data[head:]
-	s.upTo = len(p.Payload)
+	s.upTo = len(p.Payload) + p.removed
 	p.Waiting = append(p.Waiting, w)
 }
 
@@ -73,16 +75,21 @@ func (p *Proposal) Add(w Waiter, bodies [][]byte) {
 func (p *Proposal) Hold(data []byte, size int) { p.Data, p.Payload = data, data[len(data)-size:] }
 
 // removeShare removes one waiter's messages from a proposal that has not been submitted
-// yet.
-func (p *Proposal) removeShare(s *Share) {
-	size := len(p.Payload) - (s.upTo - s.from)
+// yet. It closes the gap by moving the header and the messages of the earlier waiters.
+// Waiters time out in order, so there are normally none.
+func (p *Proposal) removeShare(s *Share, earlier []Waiter) {
+	size := s.upTo - s.from
+	if size == 0 {
+		return
+	}
 	head := len(p.Data) - len(p.Payload)
-	p.Hold(slices.Delete(p.Data, head+s.from, head+s.upTo), size)
-	for _, w := range p.Waiting {
-		if other := w.Part(); other.from > s.from {
-			other.from -= s.upTo - s.from
-			other.upTo -= s.upTo - s.from
-		}
+	copy(p.Data[size:], p.Data[:head+s.from-p.removed])
+	p.Hold(p.Data[size:], len(p.Payload)-size)
+	p.removed += size
+	for _, w := range earlier {
+		other := w.Part()
+		other.from += size
+		other.upTo += size
 	}
 }
 
@@ -95,7 +102,7 @@ type List struct {
 	Sent    int         // Ticks since unacknowledged proposals were last resent.
 
 	Gathering map[uint32]*Proposal // By partition, the unsubmitted proposal into which further publishes are batched.
-	Usual     int                  // Payload size of the last complete publish proposal, used to preallocate the next.
+	Usual     int                  // Payload size of the last complete publish proposal, or 0 once the next one has been preallocated.
 }
 
 // find returns the index in All of the proposal with the given ticket, or false if there is
@@ -113,11 +120,7 @@ func (o *List) Remove(ticket uint64) *Proposal {
 	}
 	p := o.All[i]
 	o.Close(p)
-	if i == 0 {
-		o.All[0], o.All = nil, o.All[1:] // Fast path: proposals are usually applied in order.
-	} else {
-		o.All = slices.Delete(o.All, i, i+1)
-	}
+	o.All = state.RemoveAt(o.All, i)
 	if i < o.Handed {
 		o.Handed--
 	}
@@ -144,16 +147,19 @@ func (o *List) NewTerm(term uint64) {
 // Withdraw removes w from the waiters of its proposal. It reports whether w's part of the
 // proposal is certain never to enter a log. A proposal that other waiters share, such as
 // the creation of a topic, stays in the list.
-func (o *List) Withdraw(w Waiter) (never bool) {
+func (o *List) Withdraw(w Waiter, work *state.Work) (never bool) {
 	s := w.Part()
 	p := s.Entry
-	if !slices.Contains(p.Waiting, w) {
+	at := slices.Index(p.Waiting, w)
+	if at < 0 {
+		work.Add(len(p.Waiting))
 		return false
 	}
-	p.Waiting = slices.DeleteFunc(p.Waiting, func(other Waiter) bool { return other == w })
+	work.Add(1 + at)
 	if p.Term == 0 {
-		p.removeShare(s)
+		p.removeShare(s, p.Waiting[:at])
 	}
+	p.Waiting = state.RemoveAt(p.Waiting, at)
 	if len(p.Waiting) > 0 {
 		return p.Term == 0
 	}

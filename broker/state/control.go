@@ -2,7 +2,6 @@ package state
 
 import (
 	"fmt"
-	"slices"
 
 	"pestle/broker/codec"
 )
@@ -63,15 +62,17 @@ func DecodeControl(in []byte) (Control, error) {
 // remove applies a Deletion. It returns the name of the affected topic, or "" if the topic
 // does not exist.
 func (m *Metadata) remove(e Deletion) string {
-	i := slices.IndexFunc(m.Topics, func(t *Topic) bool { return t.Partition == e.Partition })
-	if i < 0 {
+	i, exists := m.findTopic(e.Partition)
+	if !exists {
 		return ""
 	}
 	t := m.Topics[i]
 	if e.Channel == 0 {
+		m.Changed = Change{Topic: t}
 		m.removeTopic(t)
-	} else {
-		m.removeChannels(t, func(ch ChannelInfo) bool { return ch.ID == e.Channel })
+	} else if i, exists := t.find(e.Channel); exists {
+		m.Changed = Change{Topic: t, Channel: e.Channel, Name: t.Channels[i].Name}
+		m.removeChannel(t, i)
 	}
 	return t.Name
 }
@@ -88,14 +89,16 @@ func (p *Partition) End() uint64 {
 // control applies a Control entry. The result's From is the partition's End before the
 // entry, which is the first offset that emptying or resuming the partition affects.
 func (g *Group) control(e Control) Applied {
+	var done Applied
 	if e.Verb == ControlDrop {
 		g.markEnded(channelKey{e.Partition, 0})
+		done.Ended = Deletion{Partition: e.Partition}
 	}
 	p := g.Partition(e.Partition)
 	if p == nil {
-		return Applied{}
+		return done
 	}
-	done := Applied{Partition: p, From: p.End()}
+	done.Partition, done.From = p, p.End()
 	if e.Channel != 0 {
 		if ch := p.Channel(e.Channel); ch != nil {
 			g.controlChannel(p, ch, e.Verb)
@@ -104,9 +107,9 @@ func (g *Group) control(e Control) Applied {
 	}
 	switch e.Verb {
 	case ControlDrop:
-		p.Channels = nil
+		done.Closed, p.Channels, p.byID = p.Channels, nil, nil
 		g.Keep.Forget(&p.Messages, 0, p.Next)
-		g.Partitions = slices.DeleteFunc(g.Partitions, func(x *Partition) bool { return x == p })
+		g.Partitions = RemoveAt(g.Partitions, searchPartition(g.Partitions, p.ID))
 	case ControlEmpty:
 		g.emptyPartition(p)
 	case ControlPause:
@@ -137,6 +140,7 @@ func (g *Group) emptyPartition(p *Partition) {
 		g.Keep.Forget(&p.Messages, p.KeepFrom, p.Next)
 		p.KeepFrom = p.Next
 	} else if from := p.End(); from < p.Next {
+		g.work.Add(len(p.Channels))
 		for _, ch := range p.Channels {
 			ch.Finished.Add(Span{from, p.Next})
 		}

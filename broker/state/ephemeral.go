@@ -30,25 +30,32 @@ func (ch ChannelInfo) JoinOf(node uint64) Join {
 	return Join{}
 }
 
+// unused reports whether ch is an ephemeral channel that no node uses any more.
+func (ch ChannelInfo) unused() bool { return IsEphemeral(ch.Name) && len(ch.joins) == 0 }
+
 // leave removes the topic's Join records for which ends returns true, and deletes the
 // ephemeral channels that no node uses any more.
 func (m *Metadata) leave(t *Topic, ends func(Join) bool) {
-	for i := range t.Channels {
-		t.Channels[i].joins = slices.DeleteFunc(t.Channels[i].joins, ends)
+	m.work.Add(1 + len(t.Channels))
+	for i := len(t.Channels) - 1; i >= 0; i-- {
+		ch := &t.Channels[i]
+		if ch.joins = slices.DeleteFunc(ch.joins, ends); ch.unused() {
+			m.removeChannel(t, i)
+		}
 	}
-	m.removeChannels(t, func(ch ChannelInfo) bool { return IsEphemeral(ch.Name) && len(ch.joins) == 0 })
 }
 
-// removeChannels removes the topic's channels for which remove returns true. An ephemeral
-// topic is removed together with its last channel.
-func (m *Metadata) removeChannels(t *Topic, remove func(ChannelInfo) bool) {
-	had := len(t.Channels)
-	if t.Channels = slices.DeleteFunc(t.Channels, remove); had > 0 && len(t.Channels) == 0 && IsEphemeral(t.Name) {
+// removeChannel removes t.Channels[i]. An ephemeral topic is removed together with its last
+// channel.
+func (m *Metadata) removeChannel(t *Topic, i int) {
+	delete(t.channelIDs, t.Channels[i].Name)
+	if t.Channels = RemoveAt(t.Channels, i); len(t.Channels) == 0 && IsEphemeral(t.Name) {
 		m.removeTopic(t)
 	}
 }
 
 func (m *Metadata) removeTopic(t *Topic) {
-	m.Topics = slices.DeleteFunc(m.Topics, func(other *Topic) bool { return other == t })
+	i, _ := m.findTopic(t.Partition)
+	m.Topics = RemoveAt(m.Topics, i)
 	delete(m.ByName, t.Name)
 }

@@ -286,7 +286,7 @@ func TestMetadataAtLevel2(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []*Topic{{Name: "p", Partition: 1, Group: 2, Others: []Placement{{2, 1}, {3, 2}}}}
-	if diff := cmp.Diff(want, loaded.Topics); diff != "" || loaded.Sum() != m.Sum() || loaded.Dropped(&Partition{ID: 3, Topic: "p"}) {
+	if diff := cmp.Diff(want, loaded.Topics, cmp.AllowUnexported(Topic{})); diff != "" || loaded.Sum() != m.Sum() || loaded.Dropped(&Partition{ID: 3, Topic: "p"}) {
 		t.Errorf("topics (-want +got):\n%s", diff)
 	}
 	if _, err := m.Apply(KindDelete, Deletion{Partition: 1}.Encode()); err != nil || len(m.Settings) != 0 {

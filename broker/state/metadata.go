@@ -14,12 +14,22 @@ type Metadata struct {
 	Level      Level  // the cluster's feature level
 	Groups     uint32 // number of data groups in the cluster, or 0 if this node does not know it yet
 	Members    []member
-	Partitions uint32 // number of partition IDs allocated so far; IDs start at 1
-	channels   uint32 // last ID allocated to a channel or a Join; the two share one counter, which starts at 1
-	Topics     []*Topic
+	Partitions uint32   // number of partition IDs allocated so far; IDs start at 1
+	channels   uint32   // last ID allocated to a channel or a Join; the two share one counter, which starts at 1
+	Topics     []*Topic // sorted by Partition
 	ByName     map[string]*Topic
 	Settings   Settings
-	work       Work
+	// Changed describes the entry that was applied last. It is not replicated.
+	Changed Change
+	work    Work
+}
+
+// Change identifies the channel that a metadata entry created, joined, left or deleted, or
+// the topic that it deleted. It is zero for other entries.
+type Change struct {
+	Topic   *Topic // also set if the entry removed the topic
+	Channel uint32 // ID of the channel, or 0
+	Name    string // name of the channel
 }
 
 // member is a current or former node of the cluster.
@@ -93,11 +103,12 @@ func (m *Metadata) ChangeMembers(e MembersChange) {
 
 // Topic is the metadata of one topic.
 type Topic struct {
-	Name      string
-	Partition uint32      // ID of the first partition, which also identifies the topic
-	Group     uint32      // ID of the data group that holds the first partition
-	Others    []Placement // the further partitions; always empty at level 1
-	Channels  []ChannelInfo
+	Name       string
+	Partition  uint32            // ID of the first partition, which also identifies the topic
+	Group      uint32            // ID of the data group that holds the first partition
+	Others     []Placement       // the further partitions; always empty at level 1
+	Channels   []ChannelInfo     // sorted by ID
+	channelIDs map[string]uint32 // by channel name
 }
 
 // ChannelInfo is one channel of a topic.
@@ -115,17 +126,62 @@ func (m *Metadata) Full() bool { return m.partitionsLeft() == 0 }
 
 // Channel returns the topic's channel with the given name, and whether it exists.
 func (t *Topic) Channel(name string) (ChannelInfo, bool) {
-	for _, ch := range t.Channels {
-		if ch.Name == name {
-			return ch, true
-		}
+	if i, exists := t.findName(name); exists {
+		return t.Channels[i], true
 	}
 	return ChannelInfo{}, false
 }
 
+// find returns the index in Channels at which the channel with the given ID is or would be.
+func (t *Topic) find(id uint32) (i int, exists bool) {
+	return slices.BinarySearchFunc(t.Channels, id, func(ch ChannelInfo, id uint32) int { return cmp.Compare(ch.ID, id) })
+}
+
+func (t *Topic) findName(name string) (i int, exists bool) {
+	if id, exists := t.channelIDs[name]; exists {
+		return t.find(id)
+	}
+	return 0, false
+}
+
+func (t *Topic) addChannel(ch ChannelInfo) {
+	if t.channelIDs == nil {
+		t.channelIDs = map[string]uint32{}
+	}
+	t.Channels, t.channelIDs[ch.Name] = append(t.Channels, ch), ch.ID
+}
+
+// ChannelsAfter returns the topic's channels whose IDs are greater than id.
+func (t *Topic) ChannelsAfter(id uint32) []ChannelInfo {
+	i, exists := t.find(id)
+	if exists {
+		i++
+	}
+	return t.Channels[i:]
+}
+
+// findTopic returns the index in Topics at which the topic with the given first partition
+// is or would be.
+func (m *Metadata) findTopic(partition uint32) (i int, exists bool) {
+	return slices.BinarySearchFunc(m.Topics, partition, func(t *Topic, id uint32) int { return cmp.Compare(t.Partition, id) })
+}
+
+// TopicOf returns the topic that owns a partition, or nil if there is none.
+func (m *Metadata) TopicOf(partition uint32) *Topic {
+	i, first := m.findTopic(partition)
+	switch {
+	case first:
+		return m.Topics[i]
+	case i > 0 && m.Topics[i-1].Owns(partition): // a topic's partitions have consecutive IDs
+		return m.Topics[i-1]
+	}
+	return nil
+}
+
 // Has reports whether the topic has a channel with the given ID.
 func (t *Topic) Has(id uint32) bool {
-	return slices.ContainsFunc(t.Channels, func(ch ChannelInfo) bool { return ch.ID == id })
+	_, exists := t.find(id)
+	return exists
 }
 
 // Dropped reports whether the partition's topic has been deleted. A partition ID that this
@@ -143,6 +199,7 @@ func (m *Metadata) Closed(t *Topic, id uint32) bool { return id <= m.channels &&
 
 // Apply applies one entry and returns the name of the affected topic.
 func (m *Metadata) Apply(kind uint8, payload []byte) (string, error) {
+	m.Changed = Change{}
 	topic, err := m.apply(kind, payload)
 	if kind == KindDelete || kind == KindChannelLeave || kind == KindMembers || kind == KindMembership {
 		m.Settings.prune(m.hasOwner)
@@ -249,12 +306,13 @@ func (m *Metadata) createChannel(e ChannelCreate) {
 	if x := m.Member(e.Node); x != nil && x.Retired {
 		return // a retired node would never leave the channel
 	}
-	i := slices.IndexFunc(t.Channels, func(ch ChannelInfo) bool { return ch.Name == e.Name })
-	if i < 0 {
+	i, exists := t.findName(e.Name)
+	if !exists {
 		m.channels++
 		i = len(t.Channels)
-		t.Channels = append(t.Channels, ChannelInfo{ID: m.channels, Name: e.Name})
+		t.addChannel(ChannelInfo{ID: m.channels, Name: e.Name})
 	}
+	m.Changed = Change{Topic: t, Channel: t.Channels[i].ID, Name: e.Name}
 	ch := &t.Channels[i]
 	if old := ch.JoinOf(e.Node); IsEphemeral(e.Name) && (old.Number == 0 || old.Life != e.Life) {
 		m.channels++
@@ -264,8 +322,19 @@ func (m *Metadata) createChannel(e ChannelCreate) {
 }
 
 func (m *Metadata) leaveChannel(e ChannelLeave) {
-	if t := m.ByName[e.Topic]; t != nil {
-		m.leave(t, func(j Join) bool { return j.Number == e.Join })
+	t := m.ByName[e.Topic]
+	if t == nil {
+		return
+	}
+	i, exists := t.find(e.Channel)
+	if !exists {
+		return
+	}
+	ch := &t.Channels[i]
+	m.Changed = Change{Topic: t, Channel: ch.ID, Name: ch.Name}
+	ch.joins = slices.DeleteFunc(ch.joins, func(j Join) bool { return j.Number == e.Join })
+	if ch.unused() {
+		m.removeChannel(t, i)
 	}
 }
 
@@ -288,6 +357,7 @@ func (m *Metadata) Checkpoint() []byte {
 	}
 	dst = codec.AppendUint(dst, uint64(len(m.Topics)))
 	for _, t := range m.Topics {
+		m.work.Add(1 + len(t.Channels))
 		dst = codec.AppendUint(codec.AppendUint(codec.AppendWord(dst, t.Name), uint64(t.Partition)), uint64(t.Group))
 		dst = codec.AppendUint(dst, uint64(len(t.Channels)))
 		for _, ch := range t.Channels {
@@ -322,7 +392,13 @@ func LoadMetadata(in []byte) (*Metadata, error) {
 			for range d.Count(3) {
 				ch.joins = append(ch.joins, Join{node: d.Uint(), Life: d.Uint(), Number: d.Uint32()})
 			}
-			t.Channels = append(t.Channels, ch)
+			if n := len(t.Channels); n > 0 && t.Channels[n-1].ID >= ch.ID {
+				d.Fail(fmt.Errorf("the channels of topic %q are out of order", t.Name))
+			}
+			t.addChannel(ch)
+		}
+		if n := len(m.Topics); n > 0 && m.Topics[n-1].Partition >= t.Partition {
+			d.Fail(fmt.Errorf("topics are out of order"))
 		}
 		m.add(t)
 	}

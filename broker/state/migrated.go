@@ -21,6 +21,9 @@ func (g *Group) applyMigrated(payload []byte) (Applied, error) {
 	ended := g.ended
 	g.ended = nil
 	done := g.closeChannel(e)
-	g.ended = ended
+	g.ended, done.Ended = ended, Deletion{}
+	if p := done.Partition; p != nil {
+		p.openedUpTo = 0
+	}
 	return done, nil
 }

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -58,14 +59,20 @@ type Group struct {
 type Partition struct {
 	ID        uint32
 	Topic     string
-	Next      uint64 // offset of the next message
-	Bytes     int64  // total size of all bodies ever stored
-	KeepFrom  uint64 // while there is no channel, messages from this offset on are kept for the first channel
-	Paused    bool   // new messages are not passed to the channels
-	pausedAt  uint64 // while Paused, the offset of the first message published after the pause
-	Channels  []*Channel
+	Next      uint64     // offset of the next message
+	Bytes     int64      // total size of all bodies ever stored
+	KeepFrom  uint64     // while there is no channel, messages from this offset on are kept for the first channel
+	Paused    bool       // new messages are not passed to the channels
+	pausedAt  uint64     // while Paused, the offset of the first message published after the pause
+	Channels  []*Channel // in the order in which they were opened
 	Messages  index.Index
 	producers producers
+
+	// The remaining fields only speed up searches. They are not replicated.
+	byID       map[uint32]*Channel
+	openedUpTo uint32 // see OpenedUpTo
+	lastNeeder int    // index in Channels at which needer starts to search
+	work       *Work
 }
 
 // Channel is the replicated state of a channel: the finished offsets, and the attempt
@@ -88,6 +95,8 @@ type Channel struct {
 	Failures map[uint64]Failures // failures of unfinished messages, by offset
 	Expired  uint64              // number of finished messages that expired
 	Dead     uint64              // number of finished messages that became dead letters
+
+	rank uint64 // increases along Partition.Channels; not replicated
 }
 
 // Partition returns the partition with the given ID, or nil if the group does not have it.
@@ -114,13 +123,34 @@ func searchPartition(list []*Partition, id uint32) int {
 }
 
 // Channel returns the channel with the given ID, or nil if the partition does not have it.
-func (p *Partition) Channel(id uint32) *Channel {
-	for _, ch := range p.Channels {
-		if ch.ID == id {
-			return ch
-		}
+func (p *Partition) Channel(id uint32) *Channel { return p.byID[id] }
+
+func (p *Partition) addChannel(ch *Channel) {
+	if p.byID == nil {
+		p.byID = map[uint32]*Channel{}
 	}
-	return nil
+	if n := len(p.Channels); n > 0 {
+		ch.rank = p.Channels[n-1].rank + 1
+	}
+	p.Channels, p.byID[ch.ID] = append(p.Channels, ch), ch
+}
+
+func (p *Partition) removeChannel(ch *Channel) {
+	i, _ := slices.BinarySearchFunc(p.Channels, ch.rank, func(x *Channel, rank uint64) int { return cmp.Compare(x.rank, rank) })
+	p.Channels = RemoveAt(p.Channels, i)
+	delete(p.byID, ch.ID)
+}
+
+// OpenedUpTo returns an ID up to which all channels of t, the partition's topic, have been
+// opened on the partition. It continues where the previous call stopped.
+func (p *Partition) OpenedUpTo(t *Topic) uint32 {
+	for _, info := range t.ChannelsAfter(p.openedUpTo) {
+		if p.work.Add(1); p.Channel(info.ID) == nil {
+			break
+		}
+		p.openedUpTo = info.ID
+	}
+	return p.openedUpTo
 }
 
 // Unfinished reports whether the channel still needs the message at an offset.
@@ -135,10 +165,13 @@ func (ch *Channel) Floor() uint64 { return ch.Finished.Next(ch.Start) }
 // Applied is the result of applying an entry to a Group.
 type Applied struct {
 	Partition *Partition
-	From      uint64    // offset of the first message that a publish stored or a control entry affected
-	Deferred  bool      // some messages of the publish have a delay
-	Full      bool      // the publish stored nothing, because the partition has run out of offsets
-	Skipped   []Skipped // runs of the publish that were not stored
+	From      uint64     // offset of the first message that a publish stored or a control entry affected
+	Deferred  bool       // some messages of the publish have a delay
+	Full      bool       // the publish stored nothing, because the partition has run out of offsets
+	Skipped   []Skipped  // runs of the publish that were not stored
+	Opened    *Channel   // the channel that the entry opened, if any
+	Closed    []*Channel // the channels that the entry removed
+	Ended     Deletion   // the deletion that the entry completes, or zero
 }
 
 // Apply applies one entry. where is the position of the payload in the journal. An entry
@@ -227,7 +260,7 @@ func (g *Group) openPartition(e PartitionOpen) *Partition {
 	if i < len(g.Partitions) && g.Partitions[i].ID == e.Partition {
 		return g.Partitions[i]
 	}
-	p := &Partition{ID: e.Partition, Topic: e.Topic}
+	p := &Partition{ID: e.Partition, Topic: e.Topic, work: &g.work}
 	g.Partitions = append(g.Partitions, nil)
 	copy(g.Partitions[i+1:], g.Partitions[i:])
 	g.Partitions[i] = p
@@ -246,28 +279,25 @@ func (g *Group) openChannel(e ChannelOpen) Applied {
 	if len(p.Channels) == 0 {
 		ch.Start = p.KeepFrom
 	}
-	p.Channels = append(p.Channels, ch)
-	return Applied{Partition: p}
+	p.addChannel(ch)
+	return Applied{Partition: p, Opened: ch}
 }
 
 func (g *Group) closeChannel(e ChannelClose) Applied {
 	g.markEnded(channelKey{e.Partition, e.Channel})
 	p := g.Partition(e.Partition)
-	if p == nil {
-		return Applied{}
+	done := Applied{Partition: p, Ended: Deletion(e)}
+	if p == nil || p.Channel(e.Channel) == nil {
+		return done
 	}
-	for i, ch := range p.Channels {
-		if ch.ID != e.Channel {
-			continue
-		}
-		p.Channels = append(p.Channels[:i], p.Channels[i+1:]...)
-		if len(p.Channels) == 0 {
-			p.KeepFrom = p.End() // messages published during a pause are kept for the next channel
-		}
-		g.release(p, ch.Floor(), p.Next)
-		break
+	ch := p.Channel(e.Channel)
+	p.removeChannel(ch)
+	if len(p.Channels) == 0 {
+		p.KeepFrom = p.End() // messages published during a pause are kept for the next channel
 	}
-	return Applied{Partition: p}
+	g.release(p, ch.Floor(), p.Next)
+	done.Closed = []*Channel{ch}
+	return done
 }
 
 // release discards the messages in [lo, hi) that no channel needs any more. Some of them
@@ -296,19 +326,30 @@ func (p *Partition) Unneeded(lo, hi uint64, do func(lo, hi uint64)) {
 	}
 }
 
-// neededUpTo returns the end of the longest run of offsets, starting at offset, that a
-// single channel still needs.
+// neededUpTo returns the end of a run of needed offsets that starts at offset, which must
+// be needed.
 func (p *Partition) neededUpTo(offset uint64) uint64 {
 	if len(p.Channels) == 0 {
 		return p.Next
 	}
-	end := offset
-	for _, ch := range p.Channels {
-		if ch.Unfinished(offset) {
-			end = max(end, ch.Finished.nextIn(offset, p.Next))
+	return p.needer(offset).Finished.nextIn(offset, p.Next)
+}
+
+// needer returns a channel that needs the message at offset, or nil if there is none. It
+// searches backwards from the channel that it found last, so it passes each channel only
+// about once while all of them finish a message.
+func (p *Partition) needer(offset uint64) *Channel {
+	for range p.Channels {
+		if p.lastNeeder < 0 || p.lastNeeder >= len(p.Channels) {
+			p.lastNeeder = len(p.Channels) - 1
 		}
+		p.work.Add(1)
+		if ch := p.Channels[p.lastNeeder]; ch.Unfinished(offset) {
+			return ch
+		}
+		p.lastNeeder--
 	}
-	return end
+	return nil
 }
 
 // Lacks returns how many messages the partition needs and does not have.
@@ -318,16 +359,9 @@ func (p *Partition) Lacks() int64 {
 	return int64(needed) - int64(p.Messages.Count())
 }
 
-// Needs reports whether an existing or future channel needs the message at offset. It
-// checks the newest channel first, because channels are served in order and the last is the
-// most likely to still need the message.
+// Needs reports whether an existing or future channel needs the message at offset.
 func (p *Partition) Needs(offset uint64) bool {
-	for _, ch := range slices.Backward(p.Channels) {
-		if ch.Unfinished(offset) {
-			return true
-		}
-	}
-	return len(p.Channels) == 0 && offset >= p.KeepFrom
+	return p.needer(offset) != nil || len(p.Channels) == 0 && offset >= p.KeepFrom
 }
 
 // NextNeeded returns the first offset ≥ from whose message is still needed, or p.Next if
@@ -335,6 +369,9 @@ func (p *Partition) Needs(offset uint64) bool {
 func (p *Partition) NextNeeded(from uint64) uint64 {
 	if len(p.Channels) == 0 {
 		return min(max(from, p.KeepFrom), p.Next)
+	}
+	if p.needer(from) != nil {
+		return min(from, p.Next)
 	}
 	first := p.Next
 	for _, ch := range p.Channels {
@@ -352,6 +389,7 @@ func (g *Group) Checkpoint() []byte {
 		dst = codec.AppendUint(codec.AppendInt(codec.AppendUint(dst, p.Next), p.Bytes), p.KeepFrom)
 		dst = codec.AppendUint(codec.AppendUint(dst, codec.Bit(p.Paused)), p.pausedAt)
 		dst = codec.AppendUint(dst, uint64(len(p.Channels)))
+		g.work.Add(1 + len(p.Channels))
 		for _, ch := range p.Channels {
 			dst = ch.Encode(dst)
 		}
@@ -385,12 +423,16 @@ func LoadGroup(in []byte, keep Keeper) (*Group, error) {
 	d, sections := openCheckpoint(in)
 	g.LogTime = d.Int()
 	for range d.Count(8) {
-		p := &Partition{ID: d.Uint32(), Topic: d.Word(), Next: d.Uint(), Bytes: d.Int(), KeepFrom: d.Uint(), Paused: d.Uint() != 0, pausedAt: d.Uint()}
+		p := &Partition{ID: d.Uint32(), Topic: d.Word(), Next: d.Uint(), Bytes: d.Int(), KeepFrom: d.Uint(), Paused: d.Uint() != 0, pausedAt: d.Uint(), work: &g.work}
 		if last := len(g.Partitions); last > 0 && g.Partitions[last-1].ID >= p.ID {
 			d.Fail(fmt.Errorf("partitions are out of order"))
 		}
 		for range d.Count(9) {
-			p.Channels = append(p.Channels, decodeChannel(d))
+			ch := decodeChannel(d)
+			if p.Channel(ch.ID) != nil {
+				d.Fail(fmt.Errorf("partition %d lists channel %d twice", p.ID, ch.ID))
+			}
+			p.addChannel(ch)
 		}
 		g.Partitions = append(g.Partitions, p)
 	}

@@ -85,9 +85,8 @@ func (m *Metadata) hasOwner(x Setting) bool {
 	if x.Partition == 0 {
 		return x.Channel == 0
 	}
-	return slices.ContainsFunc(m.Topics, func(t *Topic) bool {
-		return t.Partition == x.Partition && (x.Channel == 0 || t.Has(x.Channel))
-	})
+	i, exists := m.findTopic(x.Partition)
+	return exists && (x.Channel == 0 || m.Topics[i].Has(x.Channel))
 }
 
 func (g *Group) hasOwner(x Setting) bool {

@@ -40,7 +40,7 @@ func (m *Metadata) Overtaken(kind uint8, payload []byte) (uint8, []byte) {
 		}
 	case KindChannelOpen:
 		e, err := decodeChannelOpen(payload)
-		if err == nil && e.Channel <= m.channels && !slices.ContainsFunc(m.Topics, func(t *Topic) bool { return t.Has(e.Channel) }) {
+		if t := m.TopicOf(e.Partition); err == nil && e.Channel <= m.channels && (t == nil || !t.Has(e.Channel)) {
 			return KindChannelClose, ChannelClose{e.Partition, e.Channel}.Encode()
 		}
 	}

@@ -593,7 +593,7 @@
   class: delivery
   effect: harmless
   does: >-
-    The consumers of a channel are served in reverse order.
+    New consumers of a channel are served before the older ones.
 
 - name: equal-timers-backwards
   class: clock

@@ -1,0 +1,237 @@
+package client
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"pestle/broker/state"
+	"pestle/broker/step"
+)
+
+// Operations wait here for the entries that create, open and delete topics and channels.
+// They are indexed by what they wait for, so that an entry costs the same however many
+// operations wait for something else.
+
+// topicWork tracks a topic's entries that are proposed but not applied yet, and the
+// operations that wait for them. It is deleted when nothing is pending.
+type topicWork struct {
+	// waiting holds the operations by the name of their channel, or under "" if they have
+	// none. Each list is in arrival order and is not empty.
+	waiting map[string][]*operation
+	// topic and part are the topic and its partition as of the last retry of all operations.
+	// Either is nil if it did not exist.
+	topic *state.Topic
+	part  *state.Partition
+
+	creating   bool
+	opening    bool
+	channels   map[string]bool // names of the channels with a pending ChannelCreate
+	opened     map[uint32]bool // IDs of the channels with a pending ChannelOpen
+	openedUpTo uint32          // every channel up to this ID has been opened or is in opened
+}
+
+func (w *topicWork) idle() bool {
+	return len(w.waiting) == 0 && !w.creating && !w.opening && len(w.channels) == 0 && len(w.opened) == 0
+}
+
+// forgetOpens forgets all pending proposals except the creation of the topic.
+func (w *topicWork) forgetOpens() {
+	w.opening, w.openedUpTo = false, 0
+	clear(w.channels)
+	clear(w.opened)
+}
+
+// takeAll removes and returns the waiting operations, in arrival order.
+func (w *topicWork) takeAll() (all []*operation) {
+	//det:orderfree the result is sorted
+	for _, list := range w.waiting {
+		all = append(all, list...)
+	}
+	clear(w.waiting)
+	slices.SortFunc(all, func(a, b *operation) int { return cmp.Compare(a.arrival, b.arrival) })
+	return all
+}
+
+func (c *Clients) work(topic string) *topicWork {
+	w := c.Works[topic]
+	if w == nil {
+		w = &topicWork{waiting: map[string][]*operation{}, channels: map[string]bool{}, opened: map[uint32]bool{}}
+		w.topic, w.part = c.lookUp(topic)
+		c.Works[topic] = w
+	}
+	return w
+}
+
+// lookUp returns a topic and its partition. Either is nil if it does not exist.
+func (c *Clients) lookUp(topic string) (*state.Topic, *state.Partition) {
+	if t := c.Meta.ByName[topic]; t != nil {
+		return t, c.PartitionOf(t)
+	}
+	return nil, nil
+}
+
+// wait queues an operation on its topic.
+func (c *Clients) wait(op *operation) {
+	c.arrivals++
+	op.arrival = c.arrivals
+	w := c.work(op.topic)
+	w.waiting[op.channel] = append(w.waiting[op.channel], op)
+}
+
+// stopWaiting removes an operation that has timed out from the list in which it waits, if any.
+func (c *Clients) stopWaiting(op *operation) {
+	if w := c.Works[op.topic]; w != nil {
+		removeOperation(w.waiting, op.channel, op, &c.Work)
+	}
+	if byChannel := c.ending[op.end.Partition]; byChannel != nil {
+		if removeOperation(byChannel, op.end.Channel, op, &c.Work); len(byChannel) == 0 {
+			delete(c.ending, op.end.Partition)
+		}
+	}
+}
+
+// removeOperation removes op from lists[key]. Operations time out in arrival order, so op
+// is normally the first.
+func removeOperation[K comparable](lists map[K][]*operation, key K, op *operation, work *state.Work) {
+	for i, other := range lists[key] {
+		if work.Add(1); other != op {
+			continue
+		}
+		if lists[key] = state.RemoveAt(lists[key], i); len(lists[key]) == 0 {
+			delete(lists, key)
+		}
+		return
+	}
+}
+
+// takeWaiting removes and returns the operations that wait for a topic. The caller must
+// respond to them. Entries already proposed for them may still be committed, which is
+// harmless.
+func (c *Clients) takeWaiting(topic string) []*operation {
+	w := c.Works[topic]
+	delete(c.Works, topic)
+	return w.takeAll()
+}
+
+// WorkOn retries waiting operations after an entry for a topic was applied, or a snapshot
+// replaced its partition. id and name identify the entry's channel, as far as it has one. If
+// the topic or its partition has come or gone, all of the topic's operations are retried,
+// and otherwise those of the channel. Operations that wait for the same entry proceed in
+// arrival order, ahead of any later operation.
+func (c *Clients) WorkOn(now step.Time, topic string, id uint32, name string, fx *step.Effects) {
+	w := c.Works[topic]
+	if w == nil {
+		return
+	}
+	switch t, p := c.lookUp(topic); {
+	case t != w.topic || p != w.part || t == nil && c.Meta.Full():
+		c.noteTopic(w, t, p)
+		c.retry(now, w, w.takeAll(), fx)
+	case t != nil && id != 0:
+		w.noteOpened(id)
+		c.noteCreated(w, name)
+		if list := w.waiting[name]; name != "" {
+			delete(w.waiting, name)
+			c.retry(now, w, list, fx)
+		}
+	}
+	if w.idle() {
+		delete(c.Works, topic)
+	}
+}
+
+// WorkAnew retries all waiting operations after a snapshot replaced the metadata. It
+// forgets the pending proposals, because their outcomes will never be reported.
+func (c *Clients) WorkAnew(now step.Time, fx *step.Effects) {
+	for _, name := range slices.Sorted(maps.Keys(c.Works)) {
+		list := c.takeWaiting(name)
+		w := c.work(name)
+		if c.retry(now, w, list, fx); w.idle() {
+			delete(c.Works, name)
+		}
+	}
+}
+
+// retry advances operations that were taken from w, and puts back those that still wait.
+func (c *Clients) retry(now step.Time, w *topicWork, list []*operation, fx *step.Effects) {
+	for _, op := range list {
+		if !c.advance(now, op, fx) {
+			w.waiting[op.channel] = append(w.waiting[op.channel], op)
+		}
+	}
+}
+
+// noteTopic records the current topic and partition in w, and removes the pending proposals
+// whose effect is visible in the replicated state.
+func (c *Clients) noteTopic(w *topicWork, t *state.Topic, p *state.Partition) {
+	if t == nil || w.topic != nil && w.topic != t { // deleting a topic voids its other proposals
+		w.forgetOpens()
+	}
+	w.topic, w.part = t, p
+	w.creating = w.creating && t == nil && !c.Meta.Full()
+	w.opening = w.opening && p == nil
+	c.Work.Add(len(w.channels) + len(w.opened))
+	//det:orderfree the loop only deletes keys
+	for name := range w.channels {
+		c.noteCreated(w, name)
+	}
+	//det:orderfree the loop only deletes keys
+	for id := range w.opened {
+		w.noteOpened(id)
+	}
+}
+
+// noteCreated forgets a channel's pending ChannelCreate if it has taken effect.
+func (c *Clients) noteCreated(w *topicWork, name string) {
+	if _, joined := c.delivery.Joined(w.topic, name); joined {
+		delete(w.channels, name)
+	}
+}
+
+// noteOpened forgets a channel's pending ChannelOpen if the channel is open or deleted.
+func (w *topicWork) noteOpened(id uint32) {
+	if w.part != nil && w.part.Channel(id) != nil || !w.topic.Has(id) {
+		delete(w.opened, id)
+	}
+}
+
+// awaitEnd responds to a delete request once the deletion has been applied to the partition
+// too. Waiting for that ensures that the deletion cannot discard messages published after
+// the response.
+func (c *Clients) awaitEnd(op *operation, fx *step.Effects) {
+	e := op.end
+	if c.Work++; c.Group(c.Meta.GroupOf(e.Partition)).Ended(e) {
+		c.succeed(op, fx)
+		return
+	}
+	if c.ending[e.Partition] == nil {
+		c.ending[e.Partition] = map[uint32][]*operation{}
+	}
+	c.ending[e.Partition][e.Channel] = append(c.ending[e.Partition][e.Channel], op)
+}
+
+// Ended responds to the delete requests that waited for a data group to apply e.
+func (c *Clients) Ended(e state.Deletion, fx *step.Effects) {
+	byChannel := c.ending[e.Partition]
+	channels := []uint32{e.Channel}
+	if e.Channel == 0 {
+		channels = slices.Sorted(maps.Keys(byChannel))
+	}
+	for _, id := range channels {
+		list := byChannel[id]
+		if delete(byChannel, id); len(byChannel) == 0 {
+			delete(c.ending, e.Partition)
+		}
+		for _, op := range list {
+			c.awaitEnd(op, fx)
+		}
+	}
+}
+
+// EndedAnew responds to the delete requests that a snapshot of a data group has completed.
+func (c *Clients) EndedAnew(fx *step.Effects) {
+	for _, partition := range slices.Sorted(maps.Keys(c.ending)) {
+		c.Ended(state.Deletion{Partition: partition}, fx)
+	}
+}
