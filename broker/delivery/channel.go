@@ -1,7 +1,6 @@
 package delivery
 
 import (
-	"maps"
 	"math"
 	"slices"
 
@@ -22,18 +21,20 @@ type Channel struct {
 	group uint32
 	// leads is true while this node delivers the channel's messages. Otherwise the delivery
 	// fields below are meaningless; consumers is always valid.
-	leads     bool
-	cursor    uint64           // every message below this offset was delivered before, is in a heap, or is finished
-	recovered uint64           // highest delivered offset plus 1 when this node became leader; eligible messages below it were already delivered
-	Items     map[uint64]*item // messages that are in flight or in the ready heap, by offset
-	ready     step.Heap[*item] // messages that can be delivered now, outside of log order
-	deferred  deferredHeap     // messages that are not due yet; each becomes an item when it is due
-	unparked  state.Span       // offsets not yet scanned for deferred messages; see parkSome
-	due       step.Deadline    // fires when the first deferred message is due
-	retry     step.Deadline    // set after a failed read; delivery is suspended until it fires
-	locating  bool             // delivery is suspended while the next message's index page is read
-	inFlight  int64
-	done      int64 // number of finished messages, including those whose finish is not replicated yet
+	leads        bool
+	cursor       uint64           // every message below this offset was delivered before, is in a heap, or is finished
+	recovered    uint64           // highest delivered offset plus 1 when this node became leader; eligible messages below it were already delivered
+	Items        map[uint64]*item // messages that are in flight or in the ready heap, by offset
+	ready        step.Heap[*item] // messages that can be delivered now, outside of log order
+	deferred     deferredHeap     // messages that are not due yet; each becomes an item when it is due
+	unparked     state.Span       // offsets not yet scanned for deferred messages; see parkSome
+	requeuedFrom uint64           // while unparked is not empty, the offset from which State.Due is not scheduled yet
+	resume       step.Deadline    // set when a long job was interrupted; delivery is suspended until it fires
+	due          step.Deadline    // fires when the first deferred message is due
+	retry        step.Deadline    // set after a failed read; delivery is suspended until it fires
+	locating     bool             // delivery is suspended while the next message's index page is read
+	inFlight     int64
+	done         int64 // number of finished messages, including those whose finish is not replicated yet
 
 	consumers []*Consumer // in the order in which they subscribed
 	turns     turnQueue   // the consumers that may have credit
@@ -64,7 +65,7 @@ func (c *Delivery) OpenChannel(now step.Time, shared *state.Channel, p *state.Pa
 	c.Channels[shared.ID] = ch
 	c.awaitClients(ch)
 	if c.consensus.Replica(ch.group).Leads {
-		c.startDelivery(now, ch)
+		c.startDelivery(ch)
 		c.parkSome(now)
 	}
 }
@@ -72,16 +73,14 @@ func (c *Delivery) OpenChannel(now step.Time, shared *state.Channel, p *state.Pa
 // startDelivery initializes a channel's delivery state when this node becomes the leader.
 // Every message that is unfinished in the replicated state will be delivered. The caller
 // must call parkSome afterwards.
-func (c *Delivery) startDelivery(now step.Time, ch *Channel) {
+func (c *Delivery) startDelivery(ch *Channel) {
 	c.Work++
 	shared := ch.State
 	ch.leads = true
 	ch.cursor, ch.recovered = shared.Floor(), shared.Watermark
 	ch.Items, ch.done = map[uint64]*item{}, shared.Finished.Count()
 	ch.pending = newLedgerPending(shared.Watermark)
-	for _, o := range slices.Sorted(maps.Keys(shared.Due)) {
-		c.park(now, ch, o, shared.Due[o])
-	}
+	ch.requeuedFrom = ch.cursor
 	ch.unparked = state.Span{Lo: ch.cursor, Hi: ch.part.End()}
 	c.unparked = append(c.unparked, ch)
 }
@@ -106,6 +105,7 @@ func (c *Delivery) cancelDelivery(ch *Channel) {
 	ch.unparked = state.Span{}
 	c.Deadlines.Cancel(&ch.due)
 	c.Deadlines.Cancel(&ch.retry)
+	c.Deadlines.Cancel(&ch.resume)
 	c.Deadlines.Cancel(&ch.pending.timer)
 	delete(c.unwritten, ch.State.ID)
 }
@@ -145,7 +145,7 @@ func (c *Delivery) parkIn(now step.Time, ch *Channel, in *state.Span, most int) 
 		if m.Offset >= in.Hi || most == 0 {
 			return false
 		}
-		if _, requeued := ch.State.Due[m.Offset]; !requeued && ch.State.Unfinished(m.Offset) {
+		if c.Work++; !ch.State.Due.Has(m.Offset) && ch.State.Unfinished(m.Offset) {
 			c.park(now, ch, m.Offset, m.Due)
 		}
 		if ch.State.Finished.Next(ch.cursor) == m.Offset {
@@ -158,19 +158,57 @@ func (c *Delivery) parkIn(now step.Time, ch *Channel, in *state.Span, most int) 
 	return most
 }
 
-// parkBatch is the number of deferred messages that parkSome schedules per step. That takes
-// a few milliseconds.
+// parkRequeued schedules the next messages that have a due time in the replicated state, up
+// to a budget of most messages, and returns the unused budget. The due times do not change
+// meanwhile, because the channel delivers nothing until all are scheduled.
+func (c *Delivery) parkRequeued(now step.Time, ch *Channel, most int) int {
+	if ch.isParked() {
+		return most // delivery was stopped, or the channel is listed twice
+	}
+	for o, at := range ch.State.Due.From(ch.requeuedFrom) {
+		if most == 0 {
+			break
+		}
+		c.park(now, ch, o, at)
+		ch.requeuedFrom = o + 1
+		c.Work++
+		most--
+	}
+	return most
+}
+
+// parkBatch is the number of messages that one step schedules in parkSome, and also the
+// number that it handles in the jobs that call mayContinue. That takes a few milliseconds.
 const parkBatch = 10_000
 
-// parkSome schedules the next batch of deferred messages for channels whose delivery is
-// starting, and sets a timer for the following batch. There may be millions, and scheduling
+// minBatch is the number of messages that a job may handle in a step even if other channels
+// have used up the parkBatch.
+const minBatch = 16
+
+// mayContinue reports whether a channel's job, which has handled done messages so far, may
+// handle another one in this step. If not, it suspends the channel's delivery until the
+// next step, because the message that is next to deliver may not have been reached.
+func (c *Delivery) mayContinue(ch *Channel, done int) bool {
+	if c.batchAt != c.Now.Mono {
+		c.batchAt, c.batch = c.Now.Mono, 0
+	}
+	c.Work++
+	if c.batch++; done < minBatch || c.batch <= parkBatch {
+		return true
+	}
+	c.Deadlines.Set(&ch.resume, c.Now.Mono+1, retryTimer{c, ch})
+	return false
+}
+
+// parkSome schedules the next batch of requeued and deferred messages for channels whose
+// delivery is starting, and sets a timer for the following batch. There may be millions, and scheduling
 // them all in one step would stall a new leader long enough to lose leadership. A channel
 // delivers nothing until all its deferred messages are scheduled, because any of them may
 // be the next to deliver.
 func (c *Delivery) parkSome(now step.Time) {
 	for most := parkBatch; len(c.unparked) > 0; c.unparked = c.unparked[1:] {
 		ch := c.unparked[0]
-		if most = c.parkIn(now, ch, &ch.unparked, most); most == 0 {
+		if most = c.parkIn(now, ch, &ch.unparked, c.parkRequeued(now, ch, most)); most == 0 {
 			c.Deadlines.Set(&c.parking, now.Mono+1, parkTimer{c})
 			return
 		}
@@ -188,10 +226,10 @@ func (t parkTimer) Expire(now step.Time, _ *step.Effects) { t.c.parkSome(now) }
 // deliveredBefore returns how many times a message was delivered before this node became
 // the leader, according to the replicated state.
 func (ch *Channel) deliveredBefore(offset uint64) uint16 {
-	if n, ok := ch.State.Attempts[offset]; ok {
+	if n, ok := ch.State.Attempts.Get(offset); ok {
 		return n
 	}
-	if _, requeued := ch.State.Due[offset]; requeued {
+	if ch.State.Due.Has(offset) {
 		return 1
 	}
 	if m, _ := ch.part.Messages.At(offset); offset >= ch.recovered || m.Due != 0 {
@@ -229,7 +267,11 @@ func (c *Delivery) clock(ch *Channel) replica.Clock { return c.consensus.Replica
 // Expire is called when the first deferred message is due.
 func (ch *Channel) Expire(now step.Time, fx *step.Effects) {
 	c := ch.core
-	for len(ch.deferred) > 0 && ch.deferred[0].at <= c.clock(ch).At(now) {
+	for done := 0; len(ch.deferred) > 0 && ch.deferred[0].at <= c.clock(ch).At(now); done++ {
+		if !c.mayContinue(ch, done) {
+			c.Deadlines.Set(&ch.due, now.Mono+1, ch)
+			return
+		}
 		x := ch.deferred.pop()
 		if m, _ := ch.part.Messages.At(x.offset()); x.at == m.Due {
 			fx.Point(step.PointDeferralDue)
@@ -275,8 +317,8 @@ func (c *Delivery) Run(now step.Time, fx *step.Effects) {
 }
 
 // isHeldUp reports whether delivery is suspended until a disk read or a repair from another
-// node completes.
-func (ch *Channel) isHeldUp() bool { return ch.retry.IsSet() || ch.locating }
+// node completes, or until the next step.
+func (ch *Channel) isHeldUp() bool { return ch.retry.IsSet() || ch.resume.IsSet() || ch.locating }
 
 // isParked reports whether parkSome has scheduled all of the channel's deferred messages.
 func (ch *Channel) isParked() bool { return ch.unparked == state.Span{} }
@@ -294,10 +336,13 @@ func (c *Delivery) nextConsumer(ch *Channel) *Consumer {
 }
 
 // take removes and returns the next message to deliver: the one that became eligible first,
-// with ties broken by offset. It returns nil if there is no such message, or if an index
-// page must be read first.
+// with ties broken by offset. It returns nil if there is no such message, if an index
+// page must be read first, or if the search continues in the next step.
 func (ch *Channel) take(fx *step.Effects) *item {
 	m, waits := ch.atCursor()
+	if ch.resume.IsSet() {
+		return nil
+	}
 	for ch.ready.Len() > 0 {
 		it := ch.ready.Top()
 		top := it.message()
@@ -346,19 +391,18 @@ func (ch *Channel) loadPageIfNeeded(m index.Message, fx *step.Effects) bool {
 // outOfLogOrder reports whether a message is scheduled separately from the cursor, because
 // it is deferred, requeued, in flight or in the ready heap.
 func (ch *Channel) outOfLogOrder(m index.Message) bool {
-	_, requeued := ch.State.Due[m.Offset]
-	return requeued || m.Due != 0 || ch.Items[m.Offset] != nil
+	return m.Due != 0 || ch.State.Due.Has(m.Offset) || ch.Items[m.Offset] != nil
 }
 
 // atCursor advances the cursor to the next message that is delivered in log order, and
-// returns that message. It returns false if there is none.
+// returns that message. It returns false if there is none, or if the search was interrupted.
 func (ch *Channel) atCursor() (index.Message, bool) {
-	for {
+	for skipped := 0; ; skipped++ {
 		// Skip finished messages a span at a time. A new leader starts at the first
 		// unfinished message, and millions after it may be finished. Checking each of them
 		// would stall the node long enough to lose leadership.
 		ch.cursor = ch.State.Finished.Next(ch.cursor)
-		if ch.cursor >= ch.part.End() {
+		if ch.cursor >= ch.part.End() || skipped > 0 && !ch.core.mayContinue(ch, skipped) {
 			return index.Message{}, false
 		}
 		if m, stored := ch.part.Messages.At(ch.cursor); stored && !m.Corrupt && !ch.outOfLogOrder(m) {
@@ -449,7 +493,7 @@ func (c *Delivery) restartDelivery(now step.Time, ch *Channel) {
 	}
 	c.cancelDelivery(ch)
 	ch.ready, ch.deferred = step.Heap[*item]{}, nil
-	c.startDelivery(now, ch)
+	c.startDelivery(ch)
 	c.parkSome(now)
 }
 
@@ -481,9 +525,9 @@ func (ch *Channel) Stats() step.ChannelStats {
 }
 
 // overdue reports whether, at log time now, a message has been due for at least a
-// millisecond and is still in the deferred heap.
+// millisecond and is still in the deferred heap, although no job was interrupted.
 func (ch *Channel) overdue(now int64) bool {
-	return len(ch.deferred) > 0 && ch.deferred[0].at+step.Millisecond <= now
+	return len(ch.deferred) > 0 && ch.deferred[0].at+step.Millisecond <= now && !ch.resume.IsSet()
 }
 
 // hasDeliverable reports whether the channel has a message that a ready consumer could

@@ -1,5 +1,7 @@
 package delivery
 
+import "slices"
+
 // deferred is a message that waits for its due time, on the Raft group's clock. There can
 // be millions, so it takes only 16 bytes and has no pointers.
 type deferred struct {
@@ -20,7 +22,11 @@ func (x deferred) before(y deferred) bool { return x.at < y.at || x.at == y.at &
 type deferredHeap []deferred
 
 func (h *deferredHeap) push(x deferred) {
-	list := append(*h, x)
+	list := *h
+	if len(list) == cap(list) {
+		list = slices.Grow(list, len(list)) // append grows a long slice in small steps, and copies it each time
+	}
+	list = append(list, x)
 	*h = list
 	i := len(list) - 1
 	for i > 0 && x.before(list[(i-1)/2]) {

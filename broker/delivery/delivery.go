@@ -23,6 +23,8 @@ type Delivery struct {
 	awake     []*Channel          // channels that Run must check for deliverable messages
 	unparked  []*Channel          // channels whose deferred messages parkSome has yet to schedule
 	parking   step.Deadline       // fires when parkSome should continue
+	batch     int                 // number of messages that mayContinue was asked about at the time batchAt
+	batchAt   int64
 }
 
 // New returns a Delivery with no channels.
@@ -37,7 +39,7 @@ func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, consensu
 func (c *Delivery) Gained(now step.Time, group uint32) {
 	for _, p := range c.Group(group).Partitions {
 		for _, shared := range p.Channels {
-			c.startDelivery(now, c.Channels[shared.ID])
+			c.startDelivery(c.Channels[shared.ID])
 		}
 	}
 	c.parkSome(now)

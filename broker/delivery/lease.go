@@ -193,7 +193,7 @@ func (it *item) logAttrs(m index.Message, more ...step.Attr) []step.Attr {
 	}, more...)
 }
 
-// retryTimer fires when a channel should retry a failed read.
+// retryTimer fires when a channel should retry a failed read or continue an interrupted job.
 type retryTimer struct {
 	c  *Delivery
 	ch *Channel

@@ -50,7 +50,9 @@ func (ch *Channel) miscounted() string {
 		switch {
 		case !stored || m.Corrupt:
 			return ""
-		case o >= ch.cursor && !ch.outOfLogOrder(m), m.Due != 0 && ch.unparked.Lo <= o && o < ch.unparked.Hi && ch.State.Due[o] == 0:
+		case o >= ch.cursor && !ch.outOfLogOrder(m), m.Due != 0 && ch.unparked.Lo <= o && o < ch.unparked.Hi && !ch.State.Due.Has(o):
+			places++
+		case !ch.isParked() && o >= ch.requeuedFrom && ch.State.Due.Has(o):
 			places++
 		}
 	}

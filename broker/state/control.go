@@ -128,8 +128,8 @@ func (g *Group) controlChannel(p *Partition, ch *Channel, verb uint8) {
 		from := ch.Floor()
 		ch.Start, ch.Watermark, ch.Finished = p.End(), p.End(), Offsets{}
 		g.release(p, from, p.End())
-		clear(ch.Attempts)
-		clear(ch.Due)
+		ch.Attempts.Clear()
+		ch.Due.Clear()
 		clear(ch.Failures)
 	}
 }

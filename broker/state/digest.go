@@ -66,15 +66,15 @@ func (g *Group) Sum(read index.Reader) uint64 {
 		d.Add(uint64(p.ID), p.Next, uint64(p.Bytes), p.KeepFrom, codec.Bit(p.Paused), p.pausedAt, uint64(len(p.Channels)))
 		for _, ch := range p.Channels {
 			d.addString(ch.Name)
-			d.Add(uint64(ch.ID), codec.Bit(ch.Paused), ch.Start, ch.Watermark, uint64(ch.AsOf), uint64(len(ch.Attempts)), uint64(len(ch.Due)))
+			d.Add(uint64(ch.ID), codec.Bit(ch.Paused), ch.Start, ch.Watermark, uint64(ch.AsOf), uint64(ch.Attempts.Len()), uint64(ch.Due.Len()))
 			for _, s := range ch.Finished.Spans() {
 				d.Add(s.Lo, s.Hi)
 			}
-			for _, o := range slices.Sorted(maps.Keys(ch.Attempts)) {
-				d.Add(o, uint64(ch.Attempts[o]))
+			for o, n := range ch.Attempts.From(0) {
+				d.Add(o, uint64(n))
 			}
-			for _, o := range slices.Sorted(maps.Keys(ch.Due)) {
-				d.Add(o, uint64(ch.Due[o]))
+			for o, at := range ch.Due.From(0) {
+				d.Add(o, uint64(at))
 			}
 			d.Add(uint64(ch.Epoch), ch.Expired, ch.Dead)
 			for _, o := range slices.Sorted(maps.Keys(ch.Failures)) {

@@ -208,7 +208,7 @@ func FuzzEntries(f *testing.F) {
 		_, _ = m.Apply(kind, in)
 		g := &Group{Keep: Nowhere{}}
 		g.openPartition(PartitionOpen{1, "t"})
-		g.Partitions[0].Channels = []*Channel{{ID: 1, Name: "c", Attempts: map[uint64]uint16{}, Due: map[uint64]int64{}}}
+		g.openChannel(ChannelOpen{1, 1, "c"})
 		for range 3 {
 			g.Partitions[0].Messages.Put(index.Message{Offset: g.Partitions[0].Next})
 			g.Partitions[0].Next++

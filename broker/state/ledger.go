@@ -103,14 +103,15 @@ func (g *Group) applyLedger(e Ledger) (Applied, error) {
 		g.Anomaly = fmt.Sprintf("ledger entry of channel %d, partition %d: %s", e.Channel, e.Partition, stale)
 	}
 	ch.Watermark, ch.AsOf = max(ch.Watermark, e.Watermark), max(ch.AsOf, e.AsOf)
+	g.work.Add(len(e.Attempts) + len(e.Due) + len(e.Finished))
 	for _, x := range e.Attempts {
 		if ch.Unfinished(x.Offset) {
-			ch.Attempts[x.Offset] = x.Count
+			ch.Attempts.Set(x.Offset, x.Count)
 		}
 	}
 	for _, x := range e.Due {
 		if ch.Unfinished(x.Offset) {
-			ch.Due[x.Offset] = x.At
+			ch.Due.Set(x.Offset, x.At)
 		}
 	}
 	for _, x := range e.Failures {
@@ -159,9 +160,9 @@ func (g *Group) finish(p *Partition, ch *Channel, s Span) (n uint64) {
 	for lo := ch.Finished.Next(max(s.Lo, ch.Start)); lo < s.Hi; lo = ch.Finished.Next(lo) {
 		hi := min(s.Hi, ch.Finished.nextIn(lo, s.Hi))
 		ch.Finished.Add(Span{lo, hi})
-		for o := lo; o < hi; o++ {
-			delete(ch.Attempts, o)
-			delete(ch.Due, o)
+		ch.Attempts.Delete(Span{lo, hi})
+		ch.Due.Delete(Span{lo, hi})
+		for o := lo; o < hi && len(ch.Failures) > 0; o++ {
 			delete(ch.Failures, o)
 		}
 		g.release(p, lo, hi)

@@ -165,7 +165,7 @@ func TestLateOrRepeatedLedgerIsHarmless(t *testing.T) {
 			Finished: []Span{{0, 4}}, Attempts: []Attempts{{1, 2}}, Due: []DueTime{{3, 8}},
 		})
 		f.wantWaiting(1, "4")
-		if ch := f.Partition(1).Channel(1); ch.Watermark != 5 || ch.AsOf != 9 || len(ch.Attempts)+len(ch.Due) > 0 {
+		if ch := f.Partition(1).Channel(1); ch.Watermark != 5 || ch.AsOf != 9 || ch.Attempts.Len()+ch.Due.Len() > 0 {
 			t.Errorf("a late entry changed the channel: %+v", ch)
 		}
 		if !strings.Contains(f.Anomaly, "finished twice") {

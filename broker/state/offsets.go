@@ -12,7 +12,10 @@ type Span struct{ Lo, Hi uint64 }
 // touch. There can be a million spans when deferred messages alternate with finished ones.
 // The spans are therefore split into blocks, so that an insertion shifts only the spans of
 // one block.
-type Offsets struct{ blocks [][]Span } // no block is empty
+type Offsets struct {
+	blocks [][]Span // no block is empty
+	count  uint64
+}
 
 // blockSpans is the maximum number of spans in a block.
 const blockSpans = 512
@@ -21,6 +24,9 @@ const blockSpans = 512
 func offsetsOf(spans []Span) (s Offsets) {
 	for block := range slices.Chunk(spans, blockSpans) {
 		s.blocks = append(s.blocks, block)
+	}
+	for _, x := range spans {
+		s.count += x.Hi - x.Lo
 	}
 	return s
 }
@@ -67,6 +73,7 @@ func (s *Offsets) Add(x Span) {
 	if x.Lo >= x.Hi || s.overlaps(x) {
 		panic("state: a span is empty or already in the set")
 	}
+	s.count += x.Hi - x.Lo
 	b, i := s.find(x.Lo)
 	var before, after *Span
 	if b < len(s.blocks) {
@@ -129,12 +136,4 @@ func (s *Offsets) nextIn(o, none uint64) uint64 {
 }
 
 // Count returns how many offsets are in the set.
-func (s *Offsets) Count() int64 {
-	n := uint64(0)
-	for _, block := range s.blocks {
-		for _, x := range block {
-			n += x.Hi - x.Lo
-		}
-	}
-	return int64(n)
-}
+func (s *Offsets) Count() int64 { return int64(s.count) }

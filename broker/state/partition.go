@@ -3,7 +3,6 @@ package state
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 
 	"pestle/broker/codec"
@@ -85,10 +84,10 @@ type Channel struct {
 	Watermark uint64 // every message delivered so far has an offset below this
 	AsOf      int64  // log time of the channel's latest ledger entry, in ns
 	Finished  Offsets
-	Attempts  map[uint64]uint16 // delivery counts of unfinished messages by offset; only counts of 2 or more
+	Attempts  ByOffset[uint16] // delivery counts of unfinished messages by offset; only counts of 2 or more
 	// Due holds, by offset, the due times of unfinished messages that were requeued, or
 	// were published with a delay and have been delivered.
-	Due map[uint64]int64
+	Due ByOffset[int64]
 
 	// The remaining fields stay zero at level 1.
 	Epoch    uint32              // number of Seek entries applied to the channel
@@ -272,10 +271,7 @@ func (g *Group) openChannel(e ChannelOpen) Applied {
 	if p == nil || p.Channel(e.Channel) != nil || g.hasEnded(channelKey{e.Partition, e.Channel}) {
 		return Applied{Partition: p}
 	}
-	ch := &Channel{
-		ID: e.Channel, Name: e.Name, Start: p.End(),
-		Attempts: map[uint64]uint16{}, Due: map[uint64]int64{},
-	}
+	ch := &Channel{ID: e.Channel, Name: e.Name, Start: p.End()}
 	if len(p.Channels) == 0 {
 		ch.Start = p.KeepFrom
 	}
@@ -391,6 +387,7 @@ func (g *Group) Checkpoint() []byte {
 		dst = codec.AppendUint(dst, uint64(len(p.Channels)))
 		g.work.Add(1 + len(p.Channels))
 		for _, ch := range p.Channels {
+			g.work.Add((ch.Attempts.Len() + ch.Due.Len()) / valuesPerWork)
 			dst = ch.Encode(dst)
 		}
 	}
@@ -400,20 +397,17 @@ func (g *Group) Checkpoint() []byte {
 	return dst
 }
 
+// valuesPerWork is the number of attempt counts or due times whose encoding counts as one
+// unit of Work. Encoding one takes only nanoseconds.
+const valuesPerWork = 16
+
 // Encode appends the channel's checkpoint encoding to dst.
 func (ch *Channel) Encode(dst []byte) []byte {
 	dst = codec.AppendUint(codec.AppendWord(codec.AppendUint(dst, uint64(ch.ID)), ch.Name), codec.Bit(ch.Paused))
 	dst = codec.AppendInt(codec.AppendUint(codec.AppendUint(dst, ch.Start), ch.Watermark), ch.AsOf)
 	dst = appendSpans(dst, ch.Finished.Spans())
-	var counts []Attempts
-	for _, o := range slices.Sorted(maps.Keys(ch.Attempts)) {
-		counts = append(counts, Attempts{o, ch.Attempts[o]})
-	}
-	var due []DueTime
-	for _, o := range slices.Sorted(maps.Keys(ch.Due)) {
-		due = append(due, DueTime{o, ch.Due[o]})
-	}
-	return appendDueTimes(appendAttempts(dst, counts), due)
+	dst = ch.Attempts.encode(dst, 2, func(dst []byte, n uint16) []byte { return codec.AppendUint(dst, uint64(n)) })
+	return ch.Due.encode(dst, 10, codec.AppendInt)
 }
 
 // LoadGroup decodes the output of Group.Checkpoint. A checkpoint has no messages, so the
@@ -447,16 +441,13 @@ func LoadGroup(in []byte, keep Keeper) (*Group, error) {
 }
 
 func decodeChannel(d *codec.Decoder) *Channel {
-	ch := &Channel{
-		ID: d.Uint32(), Name: d.Word(), Paused: d.Uint() != 0, Start: d.Uint(), Watermark: d.Uint(), AsOf: d.Int(),
-		Attempts: map[uint64]uint16{}, Due: map[uint64]int64{},
-	}
+	ch := &Channel{ID: d.Uint32(), Name: d.Word(), Paused: d.Uint() != 0, Start: d.Uint(), Watermark: d.Uint(), AsOf: d.Int()}
 	ch.Finished = offsetsOf(decodeSpans(d))
 	for _, x := range decodeAttempts(d) {
-		ch.Attempts[x.Offset] = x.Count
+		ch.Attempts.Set(x.Offset, x.Count)
 	}
 	for _, x := range decodeDueTimes(d) {
-		ch.Due[x.Offset] = x.At
+		ch.Due.Set(x.Offset, x.At)
 	}
 	return ch
 }

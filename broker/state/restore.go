@@ -103,18 +103,13 @@ func (p *Partition) Discard(spans []Span) {
 			for lo := ch.Finished.Next(max(s.Lo, ch.Start)); lo < s.Hi; lo = ch.Finished.Next(lo) {
 				ch.Finished.Add(Span{lo, min(s.Hi, ch.Finished.nextIn(lo, s.Hi))})
 			}
+			ch.Attempts.Delete(s)
+			ch.Due.Delete(s)
 		}
-		dropFinished(ch, ch.Attempts)
-		dropFinished(ch, ch.Due)
-		dropFinished(ch, ch.Failures)
-	}
-}
-
-// dropFinished deletes the values of the offsets that ch has finished.
-func dropFinished[V any](ch *Channel, values map[uint64]V) {
-	for _, offset := range slices.Sorted(maps.Keys(values)) {
-		if !ch.Unfinished(offset) {
-			delete(values, offset)
+		for _, offset := range slices.Sorted(maps.Keys(ch.Failures)) {
+			if !ch.Unfinished(offset) {
+				delete(ch.Failures, offset)
+			}
 		}
 	}
 }

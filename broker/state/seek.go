@@ -39,8 +39,8 @@ func (g *Group) seek(e Seek) Applied {
 	p.Unneeded(start, p.Next, func(lo, hi uint64) { discarded.Add(Span{lo, hi}) })
 	ch.Epoch++
 	ch.Start, ch.Watermark, ch.Finished = start, start, discarded
-	clear(ch.Attempts)
-	clear(ch.Due)
+	ch.Attempts.Clear()
+	ch.Due.Clear()
 	clear(ch.Failures)
 	g.release(p, floor, start)
 	return Applied{Partition: p, From: start}

@@ -285,7 +285,7 @@ func TestDeferredMessagesKeepTheirFirstAttempt(t *testing.T) {
 	l.add(state.KindLedger, 1, 1, 120, 5, 0, 0, 0)
 	l.add(state.KindLedger, 1, 1, 160, 5, 0, 0, 1, 2, 700)
 	c := checkEveryCommitPoint(t, newJournal().with(t, l.records...), 1)
-	if got, want := c.Group(1).Partition(1).Channel(1).Due, (map[uint64]int64{0: 110, 1: 150, 2: 700}); !maps.Equal(got, want) {
+	if got, want := maps.Collect(c.Group(1).Partition(1).Channel(1).Due.From(0)), (map[uint64]int64{0: 110, 1: 150, 2: 700}); !maps.Equal(got, want) {
 		t.Errorf("the due times are %v, want %v", got, want)
 	}
 }

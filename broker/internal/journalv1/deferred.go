@@ -47,7 +47,7 @@ func (x *deferredMessages) addDelivered(p *state.Partition, ch *state.Channel, e
 	x.scanned = max(x.scanned, e.Watermark)
 	for x.waiting.Len() > 0 && x.waiting.Top().At <= e.AsOf {
 		m := x.waiting.Pop()
-		if _, requeued := ch.Due[m.Offset]; !requeued && ch.Unfinished(m.Offset) {
+		if !ch.Due.Has(m.Offset) && ch.Unfinished(m.Offset) {
 			e.Due = append(e.Due, m.DueTime)
 		}
 	}

@@ -178,7 +178,7 @@ func (g *group) recordDeliveries() {
 			e := state.Ledger{Watermark: ch.Watermark, AsOf: ch.AsOf}
 			g.deferredOf(ch).addDelivered(p, ch, &e)
 			for _, x := range e.Due {
-				ch.Due[x.Offset] = x.At
+				ch.Due.Set(x.Offset, x.At)
 			}
 		}
 	}
