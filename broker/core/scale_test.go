@@ -25,7 +25,7 @@ type scaleRun struct {
 }
 
 func newScaleRun(t *testing.T, n int) *scaleRun {
-	s := &scaleRun{rigs: newCluster(t, 3, step.Config{FileSize: 1 << 20, DataGroups: 1}), n: n, meter: &meter{}}
+	s := &scaleRun{rigs: newCluster(t, 3, step.Config{FileSize: int64(min(4**scaleFactor, 16)) << 20, DataGroups: 1}), n: n, meter: &meter{}}
 	for _, r := range s.nodes {
 		r.meter, r.unlisted = s.meter, true
 	}
@@ -39,6 +39,17 @@ func (s *scaleRun) cell(name string, do func()) {
 	s.pass(100 * step.Millisecond)
 	s.names, s.costs = append(s.names, name), append(s.costs, *s.meter)
 }
+
+// limitStep checks that no step of the last cell did more than the given work.
+func (s *scaleRun) limitStep(work int64) {
+	s.t.Helper()
+	if last := len(s.costs) - 1; s.costs[last].largest > work {
+		s.t.Errorf("%s, size %d: one step did %d units of work, want at most %d", s.names[last], s.n, s.costs[last].largest, work)
+	}
+}
+
+// spreadWork limits a step of a job that is spread over steps of 10,000 messages.
+const spreadWork = 21_000
 
 // lead returns the node that leads the data group.
 func (s *scaleRun) lead() *rig { return s.nodes[s.leader(1)] }
@@ -127,11 +138,17 @@ func (s *scaleRun) fill(count int, deferMS int64) {
 // observe records the statistics behind /stats and /metrics, and those behind /ping.
 func (s *scaleRun) observe() {
 	s.cell("stats", func() { s.askOne(step.Request{Kind: step.ReqStats}) })
-	s.cell("ping", func() { s.askOne(step.Request{Kind: step.ReqStats}) })
+	s.cell("ping", func() { s.askOne(step.Request{Kind: step.ReqStats, Brief: true}) })
+	s.limitStep(20)
 }
 
 // disrupt records a leader change and a restart of all nodes. Both disconnect the consumers.
 func (s *scaleRun) disrupt() {
+	s.changeLeader()
+	s.restart()
+}
+
+func (s *scaleRun) changeLeader() {
 	s.cell("leader change", func() {
 		to := s.other(s.leader(1))
 		s.ask(step.Request{Kind: step.ReqTransfer, Group: step.AllGroups, Node: to})
@@ -139,6 +156,9 @@ func (s *scaleRun) disrupt() {
 			s.t.Fatal("the leader did not change")
 		}
 	})
+}
+
+func (s *scaleRun) restart() {
 	s.cell("restart", func() {
 		for id := uint64(1); id <= 3; id++ {
 			s.kill(id)
@@ -152,7 +172,17 @@ func (s *scaleRun) disrupt() {
 				}
 			})
 		}
+		s.meter.largest = 0 // Reading the journal precedes the first step.
 		s.pass(5 * second)
+	})
+}
+
+// beginFile records the start of a journal file, whose head holds all replicated state.
+func (s *scaleRun) beginFile() {
+	s.cell("new journal file", func() {
+		for range s.cfg.FileSize >> 20 {
+			s.askOne(step.Request{Kind: step.ReqPublish, Topic: "filler", Bodies: [][]byte{make([]byte, 1<<20)}})
+		}
 	})
 }
 
@@ -211,6 +241,7 @@ func scaleNames(names func(i int) (topic, channel string), topics func(n int) in
 			s.expect(s.n, nsq.NoticeSubscribed, clients...)
 		})
 		s.cell("disconnected", func() { s.hangUp(clients) })
+		s.beginFile()
 		r := s.isolate()
 		s.cell("timed out", func() {
 			clients = s.subscribe(r, s.n, 1, func(i int) (string, string) { return names(s.n + i) })
@@ -283,13 +314,19 @@ func scaleDelayed(delay func(s *scaleRun)) func(*scaleRun) {
 		s.hangUp(s.subscribe(s.lead(), 1, 0, oneChannel))
 		s.cell("created", func() { delay(s) })
 		s.observe()
-		s.disrupt()
+		s.changeLeader()
+		s.limitStep(spreadWork)
+		s.restart()
+		s.limitStep(spreadWork)
 		s.cell("passed over", func() {
 			clients := s.subscribe(s.lead(), 1, 1, oneChannel)
 			s.expect(0, nsq.NoticeDelivered, clients...)
 			s.hangUp(clients)
 		})
+		s.limitStep(spreadWork)
+		s.beginFile()
 		s.cell("due", func() { s.pass(20 * second) })
+		s.limitStep(spreadWork)
 		if got := s.lead().stats("t", "ch"); got.Depth != int64(s.n) {
 			s.t.Fatalf("%+v, want a depth of %d", got, s.n)
 		}

@@ -77,14 +77,23 @@ func (c *Core) clusterStats(s *step.Stats) {
 	}
 }
 
+// briefStats returns the node's statistics without its topics and clients.
+func (c *Core) briefStats() *step.Stats {
+	s := &step.Stats{Health: c.health(), StartWall: c.startWall, Node: c.Config.Node, Quarantine: c.Quarantine}
+	if c.Recovered {
+		c.clusterStats(s)
+	}
+	return s
+}
+
 // stats returns the node's statistics. It must be called between steps, so that the numbers
 // are consistent.
 func (c *Core) stats(topicName, channelName string) *step.Stats {
-	s := &step.Stats{Health: c.health(), StartWall: c.startWall, Node: c.Config.Node, Quarantine: c.Quarantine}
+	s := c.briefStats()
 	if !c.Recovered {
 		return s // The recovered state is reported only once it is durable.
 	}
-	c.clusterStats(s)
+	c.Work.Add(len(c.Meta.Topics))
 	for _, t := range c.Meta.Topics {
 		if topicName != "" && topicName != t.Name {
 			continue
@@ -119,7 +128,13 @@ func (c *Core) topicStats(t *state.Topic, channelName string) step.TopicStats {
 // step, when the state is consistent.
 func (c *Core) answerStatsRequests(fx *step.Effects) {
 	for _, r := range c.statsRequests {
-		fx.Add(step.Effect{Kind: step.FxReply, Request: r.ID, Reply: &step.Reply{Stats: c.stats(r.Topic, r.Channel)}})
+		reply := &step.Reply{}
+		if r.Brief {
+			reply.Stats = c.briefStats()
+		} else {
+			reply.Stats = c.stats(r.Topic, r.Channel)
+		}
+		fx.Add(step.Effect{Kind: step.FxReply, Request: r.ID, Reply: reply})
 	}
 	clear(c.statsRequests)
 	c.statsRequests = c.statsRequests[:0]

@@ -142,7 +142,7 @@ func describeGroups(groups []step.GroupStats) []GroupStatus {
 
 // cluster handles GET /cluster.
 func (s *Server) cluster(r *http.Request) (any, error) {
-	reply, err := s.ask(r.Context(), step.Request{Kind: step.ReqStats})
+	reply, err := s.ask(r.Context(), step.Request{Kind: step.ReqStats, Brief: true})
 	if err != nil {
 		return nil, err
 	}

@@ -199,6 +199,7 @@ type Request struct {
 	NewNode uint64
 	Address string
 	Undo    bool
+	Brief   bool  // For ReqStats, omit Topics and Producers, whose cost grows with the load.
 	Range   Range // The subject of a backup request. ReqBarrier and ReqCheckpoint use only its Group.
 	Lossy   bool  // ReqCopy returns zeros for an unreadable body instead of failing.
 }
