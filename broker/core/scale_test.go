@@ -49,7 +49,7 @@ func (s *scaleRun) limitStep(work int64) {
 }
 
 // spreadWork limits a step of a job that is spread over steps of 10,000 messages.
-const spreadWork = 21_000
+const spreadWork = 11_000
 
 // lead returns the node that leads the data group.
 func (s *scaleRun) lead() *rig { return s.nodes[s.leader(1)] }

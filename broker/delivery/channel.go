@@ -177,23 +177,28 @@ func (c *Delivery) parkRequeued(now step.Time, ch *Channel, most int) int {
 	return most
 }
 
-// parkBatch is the number of messages that one step schedules in parkSome, and also the
-// number that it handles in the jobs that call mayContinue. That takes a few milliseconds.
-const parkBatch = 10_000
+// stepBudget is the number of messages that one step schedules, makes ready or skips, on all
+// channels together. That takes a few milliseconds.
+const stepBudget = 10_000
+
+// refill renews the budget if a new step has begun.
+func (c *Delivery) refill() {
+	if c.budgetAt != c.Now.Mono {
+		c.budgetAt, c.budget = c.Now.Mono, stepBudget
+	}
+}
 
 // minBatch is the number of messages that a job may handle in a step even if other channels
-// have used up the parkBatch.
+// have used up the budget.
 const minBatch = 16
 
 // mayContinue reports whether a channel's job, which has handled done messages so far, may
 // handle another one in this step. If not, it suspends the channel's delivery until the
 // next step, because the message that is next to deliver may not have been reached.
 func (c *Delivery) mayContinue(ch *Channel, done int) bool {
-	if c.batchAt != c.Now.Mono {
-		c.batchAt, c.batch = c.Now.Mono, 0
-	}
 	c.Work++
-	if c.batch++; done < minBatch || c.batch <= parkBatch {
+	if c.refill(); c.budget > 0 || done < minBatch {
+		c.budget = max(0, c.budget-1)
 		return true
 	}
 	c.Deadlines.Set(&ch.resume, c.Now.Mono+1, retryTimer{c, ch})
@@ -206,9 +211,9 @@ func (c *Delivery) mayContinue(ch *Channel, done int) bool {
 // delivers nothing until all its deferred messages are scheduled, because any of them may
 // be the next to deliver.
 func (c *Delivery) parkSome(now step.Time) {
-	for most := parkBatch; len(c.unparked) > 0; c.unparked = c.unparked[1:] {
+	for c.refill(); len(c.unparked) > 0; c.unparked = c.unparked[1:] {
 		ch := c.unparked[0]
-		if most = c.parkIn(now, ch, &ch.unparked, c.parkRequeued(now, ch, most)); most == 0 {
+		if c.budget = c.parkIn(now, ch, &ch.unparked, c.parkRequeued(now, ch, c.budget)); c.budget == 0 {
 			c.Deadlines.Set(&c.parking, now.Mono+1, parkTimer{c})
 			return
 		}

@@ -23,8 +23,8 @@ type Delivery struct {
 	awake     []*Channel          // channels that Run must check for deliverable messages
 	unparked  []*Channel          // channels whose deferred messages parkSome has yet to schedule
 	parking   step.Deadline       // fires when parkSome should continue
-	batch     int                 // number of messages that mayContinue was asked about at the time batchAt
-	batchAt   int64
+	budget    int                 // the part of stepBudget that the step at the monotonic time budgetAt has left
+	budgetAt  int64
 }
 
 // New returns a Delivery with no channels.
@@ -32,6 +32,7 @@ func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, consensu
 	return &Delivery{
 		Loop: loop, Shared: shared, writer: writer, consensus: consensus,
 		Channels: map[uint32]*Channel{}, reads: map[uint64]*item{}, unwritten: map[uint32]*Channel{},
+		budget: stepBudget,
 	}
 }
 

@@ -1,0 +1,70 @@
+package core
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"pestle/broker/nsq"
+	"pestle/broker/step"
+)
+
+// Scheduling more requeued messages than one step handles changes neither their order nor
+// their attempt counts, and the channel's counters agree with a recount after every step.
+func TestRequeuedBacklogKeepsItsOrderAcrossSteps(t *testing.T) {
+	const n = 12_000
+	r := newRig(t, step.Config{FileSize: 1 << 20})
+	r.unlisted = true
+	c := r.consumer("t", "ch", 0)
+	r.request(step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: slices.Repeat([][]byte{[]byte("m")}, n)})
+	var want []nsq.MessageID
+	r.watch = func(c *connection, m nsq.Notice) {
+		if want = append(want, m.ID); len(want) == n {
+			c.Requeue(m.ID, 10_000) // The message that is scheduled last is due first.
+		} else {
+			c.Requeue(m.ID, 20_000)
+		}
+	}
+	c.Ready(2500)
+	r.pass(second)
+	r.watch = nil
+	r.restart()
+	if got := r.core.Stats().Topics[0].Channels[0].Deferred; got == n || r.core.Miscounted() != "" {
+		t.Errorf("%d messages are scheduled in the first step; recount: %q", got, r.core.Miscounted())
+	}
+	r.kill()
+	r.elapse(30 * second)
+	r.start()
+	c = r.consumer("t", "ch", 3)
+	r.pass(second)
+	var got []nsq.MessageID
+	for _, m := range c.deliveries() {
+		if got = append(got, m.ID); m.Attempts != 2 {
+			t.Errorf("message %s has attempt %d, want 2", m.ID, m.Attempts)
+		}
+	}
+	if want := []nsq.MessageID{want[n-1], want[0], want[1]}; !slices.Equal(got, want) || r.core.Miscounted() != "" {
+		t.Errorf("delivered %s, want %s; recount: %q", got, want, r.core.Miscounted())
+	}
+}
+
+// Subscriptions that arrive together open their channels in order, and the first channel
+// receives the topic's backlog.
+func TestSimultaneousSubscriptionsOpenInOrder(t *testing.T) {
+	r := newRig(t, step.Config{})
+	r.dial().publish("t", "backlog")
+	var clients []*connection
+	for i := range 20 {
+		c := r.dial()
+		c.Subscribe("t", fmt.Sprint("ch", i%10))
+		c.Ready(1)
+		clients = append(clients, c)
+	}
+	clients[0].want("backlog/1")
+	if got := countNotices(nsq.NoticeSubscribed, clients[1:]...); got != 19 || countNotices(nsq.NoticeDelivered, clients...) != 0 {
+		t.Errorf("%d other clients are subscribed, with %d messages", got, countNotices(nsq.NoticeDelivered, clients...))
+	}
+	if len(r.core.clients.Works) != 0 {
+		t.Errorf("work is still pending: %+v", r.core.clients.Works["t"])
+	}
+}
