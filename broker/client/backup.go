@@ -9,7 +9,8 @@ import (
 	"pestle/broker/storage"
 )
 
-// Limits of one ReqCopy, which bound the work of a step. A single message may be larger.
+// Limits on the messages that one backup request copies, so that it does not block the
+// event loop for long. A single message may be larger.
 const (
 	maxCopyMessages = 2048
 	maxCopyBytes    = 256 << 10
@@ -18,7 +19,7 @@ const (
 // codeBehind means that the node cannot serve a backup request yet.
 const codeBehind = "NOT_READY"
 
-// backupRequest handles one of the requests with which a driver takes a backup.
+// backupRequest handles one of the requests that together take a backup.
 func (c *Clients) backupRequest(now step.Time, r *step.Request, fx *step.Effects) {
 	group := r.Range.Group
 	switch {
@@ -44,8 +45,9 @@ func (c *Clients) backupRequest(now step.Time, r *step.Request, fx *step.Effects
 	}
 }
 
-// barrier returns a proposal that has no effect, because no topic has an empty name and no
-// partition has the ID 0. Every feature level can apply it, and a full disk admits it.
+// barrier returns a no-op proposal. Once it is applied, this node has everything that was
+// committed before it. It has no effect because no topic has an empty name and no partition
+// has the ID 0. It is valid at every feature level, and is accepted even on a full disk.
 func barrier(group uint32) proposal.Proposal {
 	if group == 0 {
 		return proposal.Proposal{Kind: state.KindChannelLeave, Payload: state.ChannelLeave{}.Encode(), Essential: true}

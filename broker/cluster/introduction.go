@@ -10,13 +10,14 @@ import (
 	"pestle/broker/step"
 )
 
-// introduction describes the cluster as the sender of a frame sees it. It lets founders
-// detect that their flags differ, and lets a joining node find the current voters.
+// introduction describes the cluster as the sender of a frame sees it. It lets the initial
+// members of a cluster detect that their flags differ, and lets a joining node find the
+// current voters.
 //
 // It is the body of a Welcome item at the start of a frame. Releases that predate it ignore
 // that body. A node that is not bootstrapped starts every frame with one, and a
-// bootstrapped node responds with its own. The encoding is: new, 1 byte · groups · pending
-// · number of members, each: ID · length and bytes of the address.
+// bootstrapped node responds with its own. The encoding is: isNew, 1 byte · groups ·
+// pending · number of members, each: ID · length and bytes of the address.
 type introduction struct {
 	isNew   bool          // The sender is not bootstrapped yet.
 	groups  uint32        // Number of data groups; 0 if the sender is joining and does not know it.
@@ -56,7 +57,7 @@ func decodeIntroduction(items []byte) introduction {
 	return in
 }
 
-// ownIntroduction returns this node's introduction.
+// ownIntroduction returns this node's description of the cluster, for its peers.
 func (p *Peers) ownIntroduction() introduction {
 	in := introduction{isNew: !p.Identity.Born, groups: p.Meta.Groups, pending: p.ownPending}
 	if in.isNew {
@@ -69,7 +70,8 @@ func (p *Peers) ownIntroduction() introduction {
 	return in
 }
 
-// sendIntroduction makes the next frame to a node start with this node's introduction.
+// sendIntroduction makes the next frame to a node start with this node's description of the
+// cluster.
 func (p *Peers) sendIntroduction(to uint64) {
 	p.introduceTo[to] = true
 	if p.out[to] == nil {
@@ -77,7 +79,8 @@ func (p *Peers) sendIntroduction(to uint64) {
 	}
 }
 
-// ReportProgress tells all members how many messages this node still has to copy.
+// ReportProgress notifies all members of how many snapshot messages this node still has to
+// fetch.
 func (p *Peers) ReportProgress(pending uint64) {
 	if p.ownPending == 0 && pending == 0 {
 		return
@@ -90,7 +93,8 @@ func (p *Peers) ReportProgress(pending uint64) {
 	}
 }
 
-// Pending returns how many messages a node still had to copy when it last reported.
+// Pending returns how many snapshot messages a node still had to fetch when it last
+// reported.
 func (p *Peers) Pending(node uint64) uint64 {
 	if node == p.Config.Node {
 		return p.ownPending
@@ -98,7 +102,7 @@ func (p *Peers) Pending(node uint64) uint64 {
 	return p.pending[node]
 }
 
-// readIntroduction handles the introduction of an accepted peer.
+// readIntroduction handles an accepted peer's description of the cluster.
 func (p *Peers) readIntroduction(from uint64, in introduction) {
 	switch {
 	case in.isNew && p.Identity.Born:
@@ -112,11 +116,12 @@ func (p *Peers) readIntroduction(from uint64, in introduction) {
 }
 
 // admit reports whether a frame comes from a node of this cluster, and logs the reason if
-// it does not. A joining node adopts the cluster ID of the first listed node that it hears.
+// it does not. A joining node adopts the cluster ID of the first configured node that it
+// hears from.
 //
-// Earlier releases let founders with different member lists form a cluster, so one cluster
-// can have several IDs. A recorded instance is therefore trusted whatever ID it sends, and
-// that ID then counts as this cluster's.
+// Earlier releases let nodes with different member lists form a cluster, so one cluster can
+// have several IDs. A peer whose identity is already recorded is therefore trusted whatever
+// cluster ID it sends, and that ID then counts as this cluster's.
 func (p *Peers) admit(f Frame, in introduction, fx *step.Effects) bool {
 	id := &p.Identity
 	if p.Config.Join && p.Meta.Groups == 0 && !p.Config.DefaultGroups && !in.isNew && in.groups != 0 && in.groups != p.Config.DataGroups && p.isListed(f.From) {
@@ -148,7 +153,8 @@ func (p *Peers) admit(f Frame, in introduction, fx *step.Effects) bool {
 	return true
 }
 
-// maxOtherIDs limits the further IDs that a cluster can have. Each comes from one founder.
+// maxOtherIDs limits how many additional cluster IDs a node accepts. In earlier releases,
+// each initial member of a cluster could derive a different ID.
 const maxOtherIDs = 64
 
 // isListed reports whether a node is in the metadata, in the configuration, or among the
@@ -159,9 +165,9 @@ func (p *Peers) isListed(node uint64) bool {
 
 // rejectOtherCluster handles a frame that carries another cluster's ID.
 //
-// The sender may know this node's ID under another instance number. Then this node has lost
-// its data and has started a new cluster by mistake, for example as the first node of a
-// cluster that has grown since. It must not accept messages.
+// The sender may know this node's ID from a different data directory. Then this node has
+// lost its data and has started a new cluster by mistake, for example as the first node of
+// a cluster that has grown since. It must not accept messages.
 func (p *Peers) rejectOtherCluster(f Frame, in introduction, fx *step.Effects) {
 	lostData := f.Known != 0 && f.Known != p.Identity.Instance
 	switch {
@@ -194,7 +200,7 @@ func (p *Peers) rejectFounder(f Frame, in introduction, fx *step.Effects, messag
 	}
 }
 
-// ConflictText starts the result of Conflict.
+// ConflictText is the prefix of every non-empty result of Peers.Conflict.
 const ConflictText = "cannot form a cluster: "
 
 // Conflict returns why this node is not bootstrapped if the reason is a peer with different

@@ -13,13 +13,13 @@ import (
 const (
 	firstTicks  = 4   // Ticks between attempts to become a new group's first leader.
 	memberTicks = 20  // Ticks between membership checks.
-	settleTicks = 120 // Ticks for which a group's preferred leader (see preferred) must keep up before leadership returns to it.
+	settleTicks = 120 // Ticks for which a group's preferred leader must keep up before leadership returns to it.
 	// maxPromotionLag is the number of entries that a node may lack and still be promoted
 	// to voter or leader. A learner must also have at least one entry, which proves that it
 	// receives messages.
 	maxPromotionLag = 64
-	// lagTicks defines lag: a follower lags if it lacks entries that were applied between
-	// lagTicks and 2*lagTicks ago.
+	// lagTicks is the interval at which the leader samples its applied index. A follower
+	// counts as lagging if it has not reached the previous sample.
 	lagTicks = 40
 
 	// hangTicks is how long a leader waits for its disk before it transfers leadership. It
@@ -81,7 +81,7 @@ func (t tickTimer) Expire(now step.Time, fx *step.Effects) {
 	c.Birth(fx)
 	c.peers.Introduce(fx)
 	c.tickMembership()
-	if c.mayLeave() { // No peer sends to a retired node any more.
+	if c.mayLeave() { // This node was removed. It must notice that itself, because no peer sends to it any more.
 		c.leave("", fx)
 		return
 	}
@@ -167,7 +167,7 @@ func (c *Consensus) reconcile(s *Replica, peers []replica.Peer, fx *step.Effects
 			s.Group.ProposeConf(pb.ConfChangeRemoveNode, m.ID)
 			return
 		}
-		if to := c.heir(s, peers); to != 0 { // A leader does not remove itself.
+		if to := c.heir(s, peers); to != 0 { // A leader does not remove itself; it transfers leadership first.
 			s.Group.Transfer(to)
 		}
 		return

@@ -41,21 +41,22 @@ func (c *Consensus) mayForgetBeingAlone() bool {
 }
 
 // mayLeave reports whether this node was removed and may stop voting. If a single voter
-// remains, this node waits until that voter confirms the removal; see mayForgetBeingAlone.
+// remains, this node waits until that voter has durably recorded the removal. After a
+// crash, that voter would otherwise need this node's vote.
 func (c *Consensus) mayLeave() bool {
 	if !c.Retired(c.Config.Node) {
 		return false
 	}
 	for _, s := range c.Replicas {
 		if voters := s.Log.Conf.Voters; len(voters) == 1 {
-			c.peers.Send(voters[0], cluster.Hello, nil) // The response is cluster.Retired.
+			c.peers.Send(voters[0], cluster.Hello, nil) // The voter responds with cluster.Retired once it has recorded the removal.
 			return false
 		}
 	}
 	return true
 }
 
-// removedText is part of the quarantine reason of a node that was replaced or removed.
+// removedText is part of the reason that a replaced or removed node gives for leaving Raft.
 const removedText = "was replaced or removed"
 
 // HasLeft reports whether this node was removed from every group and has stopped voting.
@@ -91,15 +92,15 @@ func (c *Consensus) survivesRemoval(s *Replica, node uint64) bool {
 	return 2*(1+c.peers.Others(voters, map[uint64]bool{node: true})) > len(voters)-1
 }
 
-// inDataGroup reports whether a node is a member of a data group. Such a node stays in the
-// metadata group: it may lead the data group, and hands that over only after the metadata
-// has told it that it is retired.
+// inDataGroup reports whether a node is a member of a data group. Such a node must not be
+// removed from the metadata group yet. It may lead the data group, and it transfers that
+// leadership only after it has learned of its removal from the metadata.
 func (c *Consensus) inDataGroup(node uint64) bool {
 	return slices.ContainsFunc(c.Replicas[1:], func(s *Replica) bool { return s.Log.Conf.Has(node) })
 }
 
 // heir returns the node to which a removed leader transfers leadership, or 0 if there is
-// none. Unlike successor, it accepts a drained node if no other is left.
+// none. As a last resort, it accepts a node that the operator has drained of leadership.
 func (c *Consensus) heir(s *Replica, peers []replica.Peer) uint64 {
 	if to := c.successor(s, peers); to != 0 {
 		return to

@@ -14,8 +14,8 @@ import (
 	"pestle/broker/step"
 )
 
-// tryBackup takes a backup from a node. Like the server, it repeats requests for a while. It
-// calls before, if set, ahead of each request.
+// tryBackup takes a backup from a node. Like the server, it retries failed requests for a
+// while. The callback, if not nil, runs before each request.
 func (c *rigs) tryBackup(at uint64, origin backup.Origin, before func(step.Request)) ([]byte, error) {
 	var out bytes.Buffer
 	err := backup.Take(func(q step.Request) (step.Reply, error) {
@@ -47,7 +47,8 @@ func (c *rigs) backup(at uint64, before func(step.Request)) []byte {
 	return data
 }
 
-// atCopy returns a function for rigs.backup that calls do ahead of the n-th ReqCopy.
+// atCopy returns a backup callback that runs the given function just before the backup's
+// n-th request for messages.
 func atCopy(n int, do func()) func(step.Request) {
 	return func(q step.Request) {
 		if q.Kind == step.ReqCopy {
@@ -86,7 +87,7 @@ func (c *rigs) restored(backups ...[]byte) *rigs {
 	return to
 }
 
-// restore fills the rig's empty disk from a backup.
+// restore fills the test node's empty disk from a backup.
 func (r *rig) restore(data []byte) {
 	r.t.Helper()
 	restoration, err := inspect(r.t, data).Restoration(r.cfg)
@@ -215,7 +216,8 @@ func TestBackupKeepsDeliveryState(t *testing.T) {
 	}
 }
 
-// A node that lacks acknowledged messages either catches up first or refuses.
+// A node that lacks acknowledged messages either catches up before it serves a backup, or
+// refuses the backup.
 func TestBackupIsNeverStale(t *testing.T) {
 	for _, role := range []string{"follower", "leader"} {
 		t.Run(role, func(t *testing.T) {
@@ -250,7 +252,7 @@ func TestBackupOfAQuarantinedNode(t *testing.T) {
 	}
 }
 
-// Each case changes the cluster after the first piece of topic t has been copied.
+// Each case changes the cluster after the backup has copied the first chunk of topic t.
 func TestBackupWhileTheClusterChanges(t *testing.T) {
 	const total = 600
 	// finishAllBut finishes the messages of channel ch, except for every 100th.
@@ -301,7 +303,8 @@ func TestBackupWhileTheClusterChanges(t *testing.T) {
 			to.manage(1, step.Request{Kind: step.ReqResume, Topic: "t"})
 			got := to.drain("t", "ch")
 			for i, body := range bodies {
-				// Messages in the first piece may be delivered again.
+				// Messages in the first chunk were copied before the change, so they may be
+				// delivered again.
 				if has := slices.Contains(got, body); !changed || has != test.needed(i) && (!has || i >= total/2) {
 					t.Fatalf("message %d is restored: %t", i, has)
 				}
@@ -315,7 +318,7 @@ func TestBackupWhileTheClusterChanges(t *testing.T) {
 	}
 }
 
-// A backup that lacks its last steps is recognized, and says why.
+// A backup that fails midway is recognized as incomplete, and the file says why.
 func TestBackupThatCannotComplete(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.fill(1, "t", 10, 0)

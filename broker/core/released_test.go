@@ -17,7 +17,7 @@ import (
 	"pestle/internal/testsize"
 )
 
-// migrated returns a released node's journal in today's format.
+// migrated converts a journal that an earlier release wrote to the current format.
 func migrated(t *testing.T, files map[uint64][]byte) map[uint64][]byte {
 	t.Helper()
 	numbers := slices.Sorted(maps.Keys(files))
@@ -47,7 +47,8 @@ func migrated(t *testing.T, files map[uint64][]byte) map[uint64][]byte {
 	return out
 }
 
-// clusterOf returns the stopped cluster of a recording, at the time when it was stopped.
+// clusterOf returns a stopped test cluster with the data directories that an earlier
+// release left. Its clock is set to the time when they were recorded.
 func clusterOf(t *testing.T, rec *released.Recording) *rigs {
 	c := &rigs{t: t, nodes: map[uint64]*rig{}, disks: map[uint64]*rig{}, now: step.Time{Mono: 1e9, Wall: rec.Stopped.UnixNano()}}
 	c.cfg = step.Config{FileSize: released.FileSize, DataGroups: 4}
@@ -64,8 +65,9 @@ func clusterOf(t *testing.T, rec *released.Recording) *rigs {
 	return c
 }
 
-// Every released data directory delivers what its own release delivered from it, in
-// whichever order the nodes start. Node 3 of each cluster lags behind the others.
+// From the recorded data directories of each earlier release, the broker delivers what that
+// release delivered from them, in whichever order the nodes start. Node 3 of each cluster
+// lags behind the others.
 func TestReleasedDataIsDeliveredWhole(t *testing.T) {
 	for _, release := range released.Releases() {
 		for _, start := range []struct{ first, later []uint64 }{
@@ -120,8 +122,8 @@ func sameState(c *rigs) {
 	}
 }
 
-// checkDeliveries consumes every channel of a recording and checks the messages, and that a
-// new message gets a new ID.
+// checkDeliveries consumes every channel and compares the messages with those that the
+// earlier release delivered. It also checks that a new message gets a new ID.
 func checkDeliveries(c *rigs, rec *released.Recording) {
 	c.t.Helper()
 	leaderOf := func(topic string) *rig { return c.nodes[c.leader(c.nodes[c.other()].core.Meta.ByName[topic].Group)] }

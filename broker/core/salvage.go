@@ -25,7 +25,7 @@ type Salvage struct {
 	groups    map[uint32]*salvagedGroup
 	anonymous []index.Message // Intact messages in damaged records that do not say where they belong.
 	damages   []string
-	doubts    int              // Number of damaged ranges so far that may have held any record.
+	doubts    int              // Number of damaged ranges so far whose content is unknown.
 	end       journal.Position // End of the last file that has data.
 	newer     error            // Set if a record was written by a newer release.
 }
@@ -47,7 +47,7 @@ type SalvagedTopic struct {
 	Paused         bool
 	PausedChannels []string
 	Messages       []SalvagedMessage // Messages that are not known to be finished by every channel, in order.
-	Missing        int64             // Number of further unfinished messages that were not found, at least.
+	Missing        int64             // Lower bound on the unfinished messages that were not found.
 }
 
 // SalvagedMessage locates a message in the journal files. Its body may be damaged.
@@ -71,7 +71,7 @@ func (s *Salvage) Feed(file uint64, salts []uint64, data []byte) error {
 	if remains.BadHeader {
 		s.damages = append(s.damages, fmt.Sprintf("journal file %d has a damaged header", file))
 	}
-	from := int64(-1) // Start of the damaged range that is not reported yet.
+	from := int64(-1) // Start of the damaged range that is not reported yet; -1 if there is none.
 	for i, part := range remains.Parts {
 		s.part(file, part)
 		if part.Condition == journal.Intact {
@@ -91,8 +91,8 @@ func (s *Salvage) Feed(file uint64, salts []uint64, data []byte) error {
 	return nil
 }
 
-// checkContinuity reports damage if data is missing between the previous file and this one,
-// which says that the previous file ended at the position follows.
+// checkContinuity reports damage if data is missing between the previous journal file and
+// this one. The last argument is where the previous file ended according to this file.
 func (s *Salvage) checkContinuity(file uint64, follows journal.Position) {
 	switch {
 	case s.end.File != 0 && file > s.end.File+1:
@@ -194,7 +194,7 @@ func (s *Salvage) Finish() Salvaged {
 			}
 		}
 	}
-	if found.Uncertain || missing { // Otherwise these messages are all finished or have another copy.
+	if found.Uncertain || missing { // If no message can be missing, those of unknown topic are all finished or have another copy.
 		for _, m := range s.anonymous {
 			found.Unknown = append(found.Unknown, salvagedMessage(m, 0))
 		}
@@ -203,7 +203,8 @@ func (s *Salvage) Finish() Salvaged {
 	return found
 }
 
-// salvagedMessage describes m at the log time now.
+// salvagedMessage describes m, with its remaining delay measured from the given time on its
+// group's clock.
 func salvagedMessage(m index.Message, now int64) SalvagedMessage {
 	return SalvagedMessage{Delay: max(0, m.Due-now), Where: m.Where, Size: int64(m.Size), Sum: m.Sum}
 }

@@ -13,8 +13,9 @@ import (
 	"pestle/broker/step"
 )
 
-// salvage runs Salvage on the rig's disk. It returns the intact bodies of each topic, with
-// those of no known topic under unknownTopic, and whether the user is told of a loss.
+// salvage runs Salvage on the test node's disk. It returns the intact bodies of each topic,
+// with those of no known topic under unknownTopic, and whether the user is warned of a
+// loss.
 func (r *rig) salvage() (left map[string][]string, found Salvaged, warned bool) {
 	var s Salvage
 	var salts []uint64
@@ -94,7 +95,7 @@ func TestSalvage(t *testing.T) {
 				f := r.disk[seq]
 				original := f.cached
 				if name == "up to the end" && seq >= files[len(files)-2] {
-					continue // Nothing says how long the journal was.
+					continue // Skip: with the end of the journal gone, nothing reveals how long it was.
 				}
 				for at := 0; at < len(bytes.TrimRight(original, "\x00")); at += test.stride {
 					f.cached = bytes.Clone(original)
@@ -141,7 +142,8 @@ func (r *rig) holds(body string) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(r.disk)), func(f *diskFile) bool { return bytes.Contains(f.cached, stored) })
 }
 
-// A damaged body costs only its message, and finished messages stay finished.
+// Salvage loses only the message whose body is damaged, and finished messages stay
+// finished.
 func TestSalvageOfOneDamagedBody(t *testing.T) {
 	r := newRig(t, step.Config{})
 	r.request(step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: bytes.Fields([]byte("first second-message-of-the-batch third-message-of-the-batch rotten last"))})
@@ -160,7 +162,7 @@ func TestSalvageOfOneDamagedBody(t *testing.T) {
 	}
 }
 
-// The entries of a deposed leader give way to those that replaced them.
+// Salvage ignores a deposed leader's uncommitted entries if a later leader replaced them.
 func TestSalvageOfAReplacedLog(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -177,7 +179,8 @@ func TestSalvageOfAReplacedLog(t *testing.T) {
 	}
 }
 
-// A node that caught up from snapshots has its messages as copies.
+// Salvage also finds the messages that a node received in a snapshot, without their publish
+// entries.
 func TestSalvageAfterASnapshot(t *testing.T) {
 	c := newCluster(t, 3, step.Config{LogBytes: 1 << 10})
 	want := c.fill(1, "t", 10, 0)
@@ -202,7 +205,7 @@ func TestSalvageCountsTheMessagesOfAMissingFile(t *testing.T) {
 	}
 }
 
-// FuzzSalvage overwrites a part of a journal file.
+// FuzzSalvage runs Salvage on a journal in which arbitrary bytes are overwritten.
 func FuzzSalvage(f *testing.F) {
 	r := newRig(f, step.Config{FileSize: 4 << 10})
 	r.consumer("t", "ch", 0)
@@ -217,7 +220,7 @@ func FuzzSalvage(f *testing.F) {
 }
 
 // Salvage works when the journal's only file has a damaged header, so that no other file
-// can supply the salt.
+// can supply the salt of the checksums.
 func TestSalvageOfTheOnlyFileWithoutItsHeader(t *testing.T) {
 	r := newRig(t, step.Config{})
 	r.consumer("t", "ch", 0)
@@ -235,7 +238,7 @@ func TestSalvageOfTheOnlyFileWithoutItsHeader(t *testing.T) {
 	wantBodies(t, left["t"], "a", "b")
 
 	file := r.disk[1].cached
-	for at := range 4 << 10 { // Destroy everything that could reveal the salt.
+	for at := range 4 << 10 { // Destroy everything that could reveal the salt of the checksums.
 		file[at] = 0xa5
 	}
 	for at := 4 << 10; at < len(file); at++ {

@@ -12,31 +12,32 @@ import (
 	"pestle/broker/state"
 )
 
-// salvagedGroup replays what is left of one group's log.
+// salvagedGroup replays what is left of one group's log in a damaged journal.
 //
-// While no entry is missing, it applies entries as a node does. After a gap, the offsets of
-// new messages are unknown, so they are kept loose, and entries that finish or discard
-// messages are ignored. The next checkpoint ends the gap, and gives their offsets to the
-// messages that were published after it.
+// While no entry is missing, it applies entries as a node does. After a gap in the log, the
+// offsets of new messages are unknown, so they are kept in a separate list ("loose"), and
+// entries that finish or discard messages are ignored. The next checkpoint ends the gap,
+// and determines the offsets of the messages that were published after the gap.
 type salvagedGroup struct {
 	meta  *state.Metadata // Set only for group 0.
 	state *state.Group
 
-	applied uint64          // Index of the last entry that has left pending.
+	applied uint64          // Index of the last entry that was applied or skipped.
 	pending []replica.Entry // Entries that a later leader may still replace, sorted by index.
 	gap     bool            // An entry since the last checkpoint is missing.
-	settled int             // Value of Salvage.doubts at the last checkpoint.
+	settled int             // Number of damaged ranges of unknown content that had been found at the last checkpoint.
 
 	// The next three maps are indexed by partition.
-	copies   map[uint32]*index.Index // Messages that compaction or a snapshot wrote, and that state does not have yet.
+	copies   map[uint32]*index.Index // Messages that compaction or a snapshot wrote, and that g.state does not have yet.
 	loose    map[uint32][]*stretch
-	sinceGap map[uint32]*stretch // The stretch that has all messages published since the last gap.
-	closed   map[uint32]bool     // IDs of the channels that were deleted during the gap.
+	sinceGap map[uint32]*stretch // Messages published since the last missing log entry, whose offsets are unknown.
+	closed   map[uint32]bool     // IDs of the channels that were deleted after a missing log entry.
 }
 
-// stretch holds messages of one partition whose offsets are only known to be in a span.
+// stretch holds salvaged messages of one partition. Their exact offsets are unknown, but
+// lie within a known range.
 type stretch struct {
-	state.Span // Hi is index.End until the next checkpoint.
+	state.Span // Range of possible offsets; it has no upper bound until the next checkpoint.
 	messages   []index.Message
 }
 
@@ -63,7 +64,8 @@ func (g *salvagedGroup) find(index uint64) (int, bool) {
 	return slices.BinarySearchFunc(g.pending, index, func(e replica.Entry, index uint64) int { return cmp.Compare(e.Index, index) })
 }
 
-// append adds an intact entry to the log. See journal.Part for stray.
+// append adds an intact entry to the log. If stray is set, the entry may be left over from
+// a torn write.
 func (g *salvagedGroup) append(e replica.Entry, stray bool) {
 	i, found := g.find(e.Index)
 	switch {
@@ -100,7 +102,7 @@ func (g *salvagedGroup) apply(e replica.Entry) {
 	var err error
 	switch {
 	case e.Kind == replica.KindEmpty, e.Kind == replica.KindConf:
-	case g.meta != nil && g.gap: // The IDs of new topics and channels would be wrong.
+	case g.meta != nil && g.gap: // Skip: after a missing entry, new topics and channels would get the wrong IDs.
 	case g.meta != nil:
 		_, err = g.meta.Apply(e.Kind, e.Payload)
 	case g.gap:
@@ -113,7 +115,7 @@ func (g *salvagedGroup) apply(e replica.Entry) {
 	}
 }
 
-// applyInGap applies as much of an entry as is safe without the earlier entries.
+// applyInGap applies as much of an entry as is safe when earlier entries are missing.
 func (g *salvagedGroup) applyInGap(e replica.Entry) {
 	g.state.LogTime = max(g.state.LogTime, state.StampOf(e.Kind, e.Payload))
 	id, list := state.Additions(e.Kind, e.Payload, e.Where)
@@ -226,8 +228,9 @@ func (g *salvagedGroup) loadCheckpoint(r journal.Record) error {
 	return nil
 }
 
-// placeLoose uses a checkpoint of a partition to give offsets to its newest loose messages,
-// and to drop the stretches that are finished.
+// placeLoose handles the salvaged messages whose offsets are unknown because log entries
+// are missing. It uses a checkpoint of their partition to assign offsets to the newest
+// ones, and to drop those that must be finished.
 func (g *salvagedGroup) placeLoose(p *state.Partition) {
 	if x := g.sinceGap[p.ID]; x != nil && x.Lo+uint64(len(x.messages)) <= p.Next {
 		for i, m := range x.messages {
@@ -245,7 +248,7 @@ func (g *salvagedGroup) placeLoose(p *state.Partition) {
 }
 
 // absorb uses a damaged record like an intact one, if that is safe, and reports whether it
-// did. found is the number of intact messages in the record.
+// did. The last argument is the number of intact messages in the record.
 func (g *salvagedGroup) absorb(r journal.Record, at journal.Position, found int) bool {
 	if r.Kind == state.RecordMessages {
 		_, list, err := state.DecodeCopies(r.Payload, at, nil)
@@ -267,7 +270,7 @@ func (g *salvagedGroup) absorb(r journal.Record, at journal.Position, found int)
 	case e.Index != last+1:
 		return false
 	case e.Kind == state.KindLedger && found == 0:
-		e.Kind = replica.KindEmpty // Without the entry, its messages only stay unfinished.
+		e.Kind = replica.KindEmpty // Dropping the entry is safe: at worst, its messages stay unfinished.
 	case !onlyBodiesDamaged(list, found):
 		return false
 	}
@@ -275,9 +278,9 @@ func (g *salvagedGroup) absorb(r journal.Record, at journal.Position, found int)
 	return true
 }
 
-// onlyBodiesDamaged reports whether the damage of a record is confined to single bodies, so
-// that list has the right number of messages. found is the number of intact messages that a
-// search of the record yields.
+// onlyBodiesDamaged reports whether a record's damage is confined to individual message
+// bodies, so that the decoded list has the right number of messages. The second argument is
+// the number of intact messages that a byte-by-byte search of the record found.
 func onlyBodiesDamaged(list []state.Copy, found int) bool {
 	intact, afterDamaged := 0, false
 	for _, x := range list {
@@ -292,8 +295,8 @@ func onlyBodiesDamaged(list []state.Copy, found int) bool {
 	return intact == found && intact < len(list)
 }
 
-// addFragment keeps the messages found in a damaged record as loose ones. It returns false if
-// the record does not say to which partition they belong.
+// addFragment keeps the messages found in a damaged record, without offsets. It returns
+// false if the record does not say to which partition they belong.
 func (g *salvagedGroup) addFragment(r journal.Record, at journal.Position, found []index.Message) bool {
 	var id uint32
 	var logTime, due int64
@@ -303,7 +306,7 @@ func (g *salvagedGroup) addFragment(r journal.Record, at journal.Position, found
 		id, ok = d.Uint32(), d.Err == nil
 	} else if e, err := replica.ReadRecord(r, at); err == nil && e.Kind == state.KindPublish {
 		id, due, ok = state.PublishTarget(e.Payload)
-		logTime = g.lastStamp() // It only orders the messages, and the record's own may be damaged.
+		logTime = g.lastStamp() // The record's own timestamp may be damaged, and this one is only used for ordering.
 		if p := g.state.Partition(id); p != nil {
 			from = p.Next
 		}
@@ -318,7 +321,7 @@ func (g *salvagedGroup) addFragment(r journal.Record, at journal.Position, found
 	return true
 }
 
-// lastStamp returns the log time of the latest publish in the log.
+// lastStamp returns the timestamp of the latest publish in the log.
 func (g *salvagedGroup) lastStamp() int64 {
 	for _, e := range slices.Backward(g.pending) {
 		if e.Kind == state.KindPublish {
@@ -328,8 +331,8 @@ func (g *salvagedGroup) lastStamp() int64 {
 	return g.state.LogTime
 }
 
-// finish applies the remaining entries, and opens the partitions that only the metadata or
-// loose messages refer to.
+// finish applies the remaining entries. It also creates the partitions that are known only
+// from the metadata or from salvaged messages.
 func (g *salvagedGroup) finish(id uint32, meta *state.Metadata) {
 	g.applyUpTo(index.End)
 	g.mergeCopies()
@@ -348,8 +351,9 @@ func (g *salvagedGroup) finish(id uint32, meta *state.Metadata) {
 	}
 }
 
-// topic returns what is left of a partition. uncertain means that it lacks messages that
-// may or may not be among the loose ones.
+// topic returns what was salvaged of a partition. The second result reports that some
+// messages are missing at their offsets, but may be among those that were found without an
+// offset.
 func (g *salvagedGroup) topic(p *state.Partition, meta *state.Metadata) (t SalvagedTopic, uncertain bool) {
 	t = SalvagedTopic{Name: p.Topic, Paused: p.Paused}
 	addChannel := func(id uint32, name string, paused bool) {

@@ -2,10 +2,10 @@ package journal
 
 import "hash/crc32"
 
-// RangeSums computes the Sum of any range of some bytes in constant time. A search for
-// checksummed data at every offset is then linear in the number of bytes.
+// RangeSums computes the CRC-32C of any range of a byte slice in constant time. A search
+// for checksummed data at every offset is then linear in the number of bytes.
 type RangeSums struct {
-	prefix []uint32 // prefix[n] is the Sum of the first n bytes
+	prefix []uint32 // prefix[n] is the CRC of the first n bytes
 	power  []uint32 // power[n] is x to the power of 8n, modulo the CRC's polynomial
 }
 
@@ -22,10 +22,10 @@ func NewRangeSums(data []byte) *RangeSums {
 	return s
 }
 
-// Of returns the Sum of the bytes in [from, to).
+// Of returns the CRC-32C of the bytes in [from, to).
 func (s *RangeSums) Of(from, to int) uint32 {
-	// The sum of a concatenation is that of its second part, plus that of its first part
-	// shifted by the length of the second.
+	// The CRC of a concatenation is the CRC of its second part, XOR that of its first part
+	// shifted by the length of the second. Solve for the second part.
 	sum, term := s.prefix[to], s.prefix[from]
 	for factor := s.power[to-from]; factor != 0; factor <<= 1 {
 		sum ^= term & -(factor >> 31)

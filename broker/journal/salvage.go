@@ -50,7 +50,7 @@ func Salvage(seq uint64, salts []uint64, data []byte) Remains {
 		return Remains{} // the file was never used
 	}
 	if salt, found := impliedSalt(seq, data); found {
-		salts = append(salts[:len(salts):len(salts)], salt) // tried last, because a client may have forged it
+		salts = append(salts[:len(salts):len(salts)], salt) // tried last, because it is derived from bytes that a client may have forged
 	}
 	for _, salt := range salts {
 		if r := salvage(seq, salt, data); len(r.Parts) > 0 {
@@ -65,7 +65,7 @@ func Salvage(seq uint64, salts []uint64, data []byte) Remains {
 // salvage reads a file whose salt is known.
 func salvage(seq, salt uint64, data []byte) Remains {
 	var r Remains
-	read := int64(FileHeaderSize) // offset up to which the file is in r.Parts, or is batch headers
+	read := int64(FileHeaderSize) // offset up to which the file has been accounted for
 	batchEnd := read
 	for at := read; at < int64(len(data)); {
 		h, isBatch := readBatchHeader(salt, Position{seq, at}, data)
@@ -115,18 +115,19 @@ func (r *Remains) addDamage(salt uint64, from Position, to, batchEnd int64, data
 	}
 }
 
-// repairedBytes is the number of bytes at a record's start in which repairRecord looks for a
-// wrong bit. They cover the fields that say where the record's messages belong.
+// repairedBytes is the number of bytes at a record's start in which repairRecord tries to
+// correct a flipped bit. They cover the fields that say where the record's messages belong.
 const repairedBytes = 64
 
-// repairRecord is like cutRecord for a record in which one bit near the start is wrong. The
-// result refers to a corrected copy.
+// repairRecord decodes a record in which one bit near the start is flipped. It returns a
+// corrected copy and its encoded length, which is 0 if no correction works.
 func repairRecord(salt uint64, at Position, in []byte) (Record, int64) {
 	if len(in) < RecordHeaderSize {
 		return Record{}, 0
 	}
-	// Beyond the declared size, only a record that fills the range is considered, which
-	// bounds the work for a range of many damaged records.
+	// The flipped bit may be in the size field. Of the sizes above the declared one, try
+	// only the one that fills the whole range. This bounds the work for a range of many
+	// damaged records.
 	size := min(int64(len(in)), RecordSize(int(binary.LittleEndian.Uint32(in))))
 	header := bytes.Clone(in[:RecordHeaderSize])
 	for bit := range 32 {
@@ -147,8 +148,8 @@ func repairRecord(salt uint64, at Position, in []byte) (Record, int64) {
 	return Record{}, 0
 }
 
-// impliedSalt derives the salt from the first batch whose header and first record are
-// intact. It returns false if there is no such batch.
+// impliedSalt derives the salt of a file's checksums from the first batch whose header and
+// first record are intact. It returns false if there is no such batch.
 func impliedSalt(seq uint64, data []byte) (salt uint64, found bool) {
 	for at := int64(0); ; at += align {
 		next := bytes.Index(data[min(at, int64(len(data))):], []byte(batchMagic))
@@ -215,8 +216,9 @@ func likelyRecord(salt uint64, at Position, in []byte) (Record, int64) {
 	return cutRecord(salt, at, in)
 }
 
-// hasPlausibleHeader reports whether in starts with a record header that is not blank and
-// has zeros where every record has them. A group's ID fits in one byte.
+// hasPlausibleHeader reports whether the input starts with a record header that is not
+// blank and has zeros where every record has them: in the padding, and in the upper three
+// bytes of the group ID.
 func hasPlausibleHeader(in []byte) bool {
 	return len(in) >= RecordHeaderSize && in[9]|in[10]|in[11]|in[13]|in[14]|in[15] == 0 &&
 		binary.LittleEndian.Uint64(in)|binary.LittleEndian.Uint64(in[16:]) != 0

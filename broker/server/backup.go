@@ -24,7 +24,7 @@ const (
 )
 
 // backupHandler returns the handler for GET /backup, which streams a backup of the cluster.
-// The node reads the next piece only after the client has taken the previous one.
+// The node reads the next chunk only after the client has received the previous one.
 func (s *Server) backupHandler() http.HandlerFunc {
 	running := make(chan struct{}, maxBackups)
 	return func(w http.ResponseWriter, r *http.Request) {
@@ -50,7 +50,7 @@ func (s *Server) serveBackup(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Connection", "close") // the write deadline must not affect a later request
 	origin := backup.Origin{Release: s.cfg.Core.Release, Lossy: flag(r.URL.Query(), "allow_unreadable", false, false)}
-	var refused error // the response to the request that ended the backup
+	var refused error // the error of the internal request that made the backup fail
 	err := backup.Take(func(req step.Request) (step.Reply, error) {
 		var reply step.Reply
 		if reply, refused = s.askPatiently(r.Context(), req); refused != nil {
@@ -67,7 +67,7 @@ func (s *Server) serveBackup(w http.ResponseWriter, r *http.Request) {
 		respond(w, nil, refused)
 		return
 	}
-	_ = out.control.Flush()     // the last record has the reason; the client may be gone
+	_ = out.control.Flush()     // send the last record, which says why the backup failed; the client may be gone
 	panic(http.ErrAbortHandler) // break the connection, so that any HTTP client reports a failure
 }
 
@@ -79,7 +79,8 @@ func withDetail(err error) error {
 	return err
 }
 
-// askPatiently is like ask, but repeats a request that may succeed a moment later.
+// askPatiently submits a request to the event loop, and retries it for a while after a
+// temporary failure.
 func (s *Server) askPatiently(ctx context.Context, req step.Request) (step.Reply, error) {
 	deadline := time.Now().Add(backupPatience)
 	for {

@@ -96,7 +96,7 @@ func (s *Server) newHTTP() *http.Server {
 }
 
 // serve handles one request. It recovers from a panic and fails only that request, which is
-// safe because handlers do not run core code.
+// safe because handlers do not touch the broker's state machine.
 func (s *Server) serve(w http.ResponseWriter, r *http.Request, handle handler) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -106,8 +106,9 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, handle handler) {
 	}()
 	body := s.input.newUpload(w, r)
 	defer body.share.end()
-	// The handler gets a copy of the request. If the original had a body of another type,
-	// net/http would wait for the unread part of it before it sent a refusal.
+	// The handler gets a copy of the request with the wrapped body. If r.Body itself were
+	// replaced, net/http would wait for the unread part of the body before it sent an error
+	// response.
 	metered := *r
 	metered.Body = body
 	data, err := handle(&metered)
@@ -142,7 +143,7 @@ func respond(w http.ResponseWriter, data any, err error) {
 	_, _ = w.Write(body) // fails only if the client has disconnected
 }
 
-// ask submits a request to the core and waits for the reply.
+// ask submits a request to the event loop and waits for the reply.
 func (s *Server) ask(ctx context.Context, req step.Request) (step.Reply, error) {
 	select {
 	case <-s.ready:
@@ -157,9 +158,9 @@ func (s *Server) ask(ctx context.Context, req step.Request) (step.Reply, error) 
 		return r, replyError(r)
 	case <-s.ended:
 		select {
-		case r := <-answer: // the core replied just before it stopped
+		case r := <-answer: // the event loop replied just before it stopped
 			return r, replyError(r)
-		default: // the core never saw the request: a graceful stop answers all that it accepted
+		default: // the event loop never saw the request: a graceful stop answers all that it accepted
 			return step.Reply{}, refuse(http.StatusServiceUnavailable, "EXITING")
 		}
 	case <-ctx.Done():
@@ -251,8 +252,8 @@ func name(values url.Values, parameter, invalid string) (string, error) {
 	return name, nil
 }
 
-// flag parses a boolean query parameter. It returns missing if the parameter is absent, and
-// other if its value is neither true nor false.
+// flag parses a boolean query parameter. The two boolean arguments are the results for an
+// absent parameter and for a value that is neither true nor false.
 func flag(values url.Values, parameter string, missing, other bool) bool {
 	if !values.Has(parameter) {
 		return missing

@@ -7,9 +7,9 @@ import (
 	"pestle/broker/journal"
 )
 
-// FindMessages returns the intact messages in the remains of publish entries and copies,
-// both of which put a size and a checksum before each body. at is the position of data in
-// the journal. The messages have only a size, a checksum and a position.
+// FindMessages searches damaged journal data, at the given position, for intact messages.
+// It relies on the size and checksum that precede each stored body. The results have only a
+// size, a checksum and a position.
 func FindMessages(data []byte, at journal.Position) (list []index.Message) {
 	sums := journal.NewRangeSums(data)
 	for i := 0; i < len(data); i++ {
@@ -39,9 +39,9 @@ func PublishTarget(in []byte) (partition uint32, due int64, ok bool) {
 	return e.Partition, e.due(e.delay), d.Err == nil
 }
 
-// Additions returns the partition to which an entry of a data group adds messages or a channel,
-// and the messages without their offsets. where is the position of the payload in the
-// journal. The partition is 0 for other entries and for invalid ones.
+// Additions returns the partition to which an entry of a data group adds messages or a
+// channel, and the messages without their offsets. It needs the journal position of the
+// payload. The partition is 0 for other entries and for invalid ones.
 func Additions(kind uint8, payload []byte, where journal.Position) (partition uint32, list []Copy) {
 	add := func(x published, logTime int64) {
 		at := journal.Position{File: where.File, Offset: where.Offset + int64(x.At)}

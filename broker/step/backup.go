@@ -1,14 +1,14 @@
 package step
 
-// The requests with which a driver takes a backup. They write only entries that have no
-// effect, and the node keeps no state between them.
+// The requests that together take a backup. They write only no-op log entries, and the node
+// keeps no state between them.
 const (
 	// ReqBarrier succeeds once this node has applied every entry that a group had committed
 	// when the request arrived. It needs a majority.
 	ReqBarrier RequestKind = iota + 64
 	// ReqCheckpoint returns the state of a group in Reply.Checkpoint.
 	ReqCheckpoint
-	// ReqCopy returns the first of the stored messages in Range, in Reply.Copies.
+	// ReqCopy returns the first few of the stored messages in Range, in Reply.Copies.
 	ReqCopy
 )
 
@@ -27,8 +27,8 @@ type Range struct {
 // Checkpoint is the state of one group, without its messages.
 type Checkpoint struct {
 	State   []byte  // Encoded by package state.
-	LogTime int64   // The group's log time when the checkpoint was taken, in ns.
-	Wall    int64   // The wall time at that moment, in ns since the Unix epoch.
+	LogTime int64   // The group's clock when the checkpoint was taken, in ns.
+	Wall    int64   // The wall time when the checkpoint was taken, in ns since the Unix epoch.
 	Ranges  []Range // The offsets that contain the group's unfinished messages.
 
 	// The remaining fields are set only for the metadata group.
@@ -39,7 +39,7 @@ type Checkpoint struct {
 // Copies is the result of ReqCopy. It has every message below UpTo in the requested range
 // that a channel still needs.
 type Copies struct {
-	Encoded []byte // See state.AppendCopies.
+	Encoded []byte // The messages, encoded by state.AppendCopies.
 	Count   int
 	UpTo    uint64
 }

@@ -39,7 +39,8 @@ func records(t testing.TB, data []byte) (list []record) {
 	return nil
 }
 
-// encode returns a backup with valid checksums. Writes to a buffer do not fail.
+// encode returns a backup of the given records, with valid checksums. It ignores errors,
+// because writes to a buffer do not fail.
 func encode(list []record) []byte {
 	var out bytes.Buffer
 	w, _ := newWriter(&out)

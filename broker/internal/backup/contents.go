@@ -16,7 +16,7 @@ import (
 type Contents struct {
 	origin Origin
 	shared state.Shared
-	walls  []int64 // for each data group, the wall time at which its log time was read
+	walls  []int64 // for each data group, the wall time at which its checkpoint was taken
 	digest []byte
 	size   int64 // bytes of the backup
 	bodies int64 // bytes of the message bodies
@@ -34,7 +34,7 @@ type copied struct {
 	missing []state.Span // offsets that the checkpoint needs and the backup lacks
 }
 
-// skipTo notes that the backup has no message from x.next up to an offset.
+// skipTo records that the backup has no message from x.next up to the given offset.
 func (x *copied) skipTo(p *state.Partition, offset uint64) {
 	if x.next < offset {
 		if first := p.NextNeeded(x.next); first < offset {
@@ -198,8 +198,8 @@ type Summary struct {
 	Level      uint8     `json:"feature_level"`
 	DataGroups uint32    `json:"data_groups"`
 	Bytes      int64     `json:"bytes"`      // size of the backup
-	Messages   int64     `json:"messages"`   // those that at least one channel has not finished
-	Unreadable int64     `json:"unreadable"` // those whose body the backup lacks, which it may only on request
+	Messages   int64     `json:"messages"`   // messages that at least one channel has not finished
+	Unreadable int64     `json:"unreadable"` // messages whose body is missing; possible only if the backup allowed unreadable messages
 	Topics     []Topic   `json:"topics"`
 }
 
@@ -215,7 +215,7 @@ type Topic struct {
 type Channel struct {
 	Name     string `json:"name"`
 	Paused   bool   `json:"paused"`
-	Messages int64  `json:"messages"` // those that the channel has not finished
+	Messages int64  `json:"messages"` // messages that the channel has not finished
 }
 
 // Summary returns a description of the backup.

@@ -26,11 +26,11 @@ const (
 // The kinds of records, in the order in which a backup has them.
 const (
 	kindOrigin   = 1 // an Origin in JSON
-	kindGroup    = 2 // wall time, log time and checkpoint of a data group
-	kindMessages = 3 // see state.AppendCopies
+	kindGroup    = 2 // checkpoint of a data group, with the wall time and the group's clock when it was taken
+	kindMessages = 3 // messages of one partition, encoded by state.AppendCopies
 	kindMetadata = 4 // checkpoint of the metadata
 	kindTrailer  = 5 // SHA-256 of all earlier bytes
-	kindFailure  = 6 // why the node gave up; takes the place of all further records
+	kindFailure  = 6 // why the backup failed; it is the last record of an incomplete backup
 )
 
 // Origin says where and when a backup was taken.

@@ -19,7 +19,7 @@ import (
 	"pestle/broker/step"
 )
 
-// Restoration writes the journal of one founder of a new cluster.
+// Restoration writes, from a backup, the journal of one initial member of a new cluster.
 type Restoration struct {
 	contents *Contents
 	journal  newjournal.Writer
@@ -37,9 +37,9 @@ func (c *Contents) Restoration(cfg step.Config) (*Restoration, error) {
 		meta.AddMember(m.ID, m.Address)
 	}
 
-	// The cluster's ID depends on everything that its founders must agree on. Nodes with
-	// different IDs ignore each other, so a restored node talks neither to the old cluster
-	// nor to a node that has another backup or none.
+	// The cluster's ID is derived from everything that its initial members must agree on.
+	// Nodes with different IDs ignore each other, so a restored node talks neither to the
+	// old cluster nor to a node that has another backup or none.
 	name := append(slices.Clone(c.digest), meta.Level)
 	var voters []uint64
 	for _, m := range meta.Members {

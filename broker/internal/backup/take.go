@@ -15,12 +15,12 @@ type Ask func(step.Request) (step.Reply, error)
 
 // Take writes a backup of a node's cluster to out. It writes nothing before the node has
 // proved that it is up to date. If it fails later, the output ends with the reason instead
-// of a trailer. Of origin, the caller sets Release and Lossy.
+// of a trailer. The caller sets origin.Release and origin.Lossy.
 //
-// A barrier precedes each group's checkpoint, so the checkpoint covers every publish that
-// was acknowledged before the call. Messages are read afterwards, and those that every
-// channel has finished by then are left out. The metadata comes last, so that it knows all
-// topics and channels that the data groups refer to.
+// A no-op entry is committed before each group's checkpoint, so the checkpoint covers every
+// publish that was acknowledged before the call. Messages are read afterwards, and those
+// that every channel has finished by then are left out. The metadata comes last, so that it
+// knows all topics and channels that the data groups refer to.
 func Take(ask Ask, origin Origin, out io.Writer) error {
 	meta, err := checkpoint(ask, 0)
 	if err != nil {

@@ -43,8 +43,8 @@ func (j *Journal) Size(fileSize int64) (messages, bytes int64) {
 	return messages, bytes
 }
 
-// Convert writes the content of a journal that is not empty in today's format. It can be
-// called only once, after Finish.
+// Convert writes the journal's content in the current format. The journal must not be
+// empty. Convert can be called only once, after Finish.
 //
 // The last file has the log entries that are not known to be committed.
 func (j *Journal) Convert(t Target) error {
@@ -123,8 +123,8 @@ func (w *writer) body(m index.Message) ([]byte, error) {
 	return slices.Clone(body), err
 }
 
-// copyLog translates and writes a group's entries that are not known to be committed. The
-// batch has the log time at which the node last wrote to the group, from which recovery
+// copyLog translates and writes a group's entries that are not known to be committed. Their
+// batch gets the time at which the node last wrote to the group. From that, recovery
 // computes how far the group's clock has advanced since.
 func (w *writer) copyLog(g *group) error {
 	var records []journal.Record

@@ -21,8 +21,8 @@ import (
 
 const (
 	batchBytes   = 1 << 20 // bytes of messages that are written at a time
-	messageCost  = 64      // bytes that a message usually takes beyond its body, at most
-	messageRatio = 48      // bytes of a file per message at least, so that its index stays small
+	messageCost  = 64      // upper estimate of a message's overhead beyond its body, in bytes
+	messageRatio = 48      // a file holds at most one message per this many bytes, so that its index stays small
 	diskBlock    = 4 << 10 // bytes between the two copies of an index page
 )
 
@@ -36,9 +36,10 @@ type Writer struct {
 	Identity    journal.Record
 	Checkpoints []journal.Record // each group's checkpoint and Raft hard state
 
-	// Stamps holds, for each data group, the node's log time at the group's last timestamp.
-	// LogTime and WallTime are the node's last clock readings. From these, recovery computes
-	// how far each group's clock has advanced since.
+	// Stamps holds, for each data group, the node's clock when the group last got a
+	// timestamped record. LogTime and WallTime are the last readings of the node's clock
+	// and the wall clock. From these, recovery computes how far each group's clock has
+	// advanced since.
 	Stamps            []int64
 	LogTime, WallTime int64
 

@@ -60,8 +60,8 @@ func CheckRestorable(fs FS) error {
 }
 
 // Restore writes the journal of one node of a new cluster into an empty directory. The
-// argument in is a second reading of the backup b. Of cfg, Restore uses the node ID, the
-// cluster, the initial feature level and the file size.
+// reader must yield the same backup from which InspectBackup produced b. Of cfg, Restore
+// uses the node ID, the cluster, the initial feature level and the file size.
 //
 // If Restore fails after its first write, or the process is killed, no broker starts on the
 // directory until a later call succeeds.
@@ -108,7 +108,8 @@ type restoredFiles struct {
 	file File // the file that is being written, or nil
 }
 
-// begin durably marks the directory, and removes what an interrupted restore left.
+// begin durably marks the directory as incomplete, and removes what an interrupted restore
+// left.
 func (o *restoredFiles) begin() error {
 	marker, err := o.fs.Create(restoreMarker)
 	if err != nil {

@@ -94,8 +94,8 @@ func (l *link) resolve(host string) ([]string, error) {
 	}
 }
 
-// peerConnected tells the link to a node that the node has just connected to this one, and
-// is therefore reachable.
+// peerConnected notifies the outgoing link to a peer that the peer has just connected to
+// this node, and is therefore reachable.
 func (t *Transport) peerConnected(node uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

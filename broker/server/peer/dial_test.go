@@ -24,7 +24,7 @@ func TestDialTimeoutExcludesTheNameLookup(t *testing.T) {
 	const open = 5 * time.Second
 	l := namedLink(t, open, func(ctx context.Context, _ string) ([]string, error) {
 		if deadline, _ := ctx.Deadline(); time.Until(deadline) <= open {
-			return nil, context.DeadlineExceeded // this name server needs longer
+			return nil, context.DeadlineExceeded // simulate a name server that needs more time than the deadline allows
 		}
 		return []string{"127.0.0.1"}, nil
 	})

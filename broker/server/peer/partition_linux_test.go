@@ -27,7 +27,8 @@ func (n *node) dropPackets(t *testing.T, from uint64) {
 	}
 }
 
-// soon polls ok for a time that is far shorter than the kernel's own timeouts.
+// soon polls a condition until it holds. Its time limit is far shorter than the kernel's
+// TCP timeouts.
 func soon(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(10 * time.Second)
