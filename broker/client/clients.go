@@ -23,7 +23,7 @@ type Clients struct {
 
 	Conns   map[step.ConnID]*Conn
 	Works   map[string]*topicWork              // pending proposals and the operations waiting for them, by topic name
-	ending  map[uint32]map[uint32][]*operation // deletions that are applied to the metadata only, by partition and channel
+	ending  map[uint32]map[uint32][]*operation // delete requests that are applied to the metadata but not yet to the partition, by partition and channel
 	touched []*Conn                            // connections that may have output to flush
 	resumed []*Conn                            // connections whose input may be unblocked, after a SUB completed or output was sent
 	early   []*step.Request                    // HTTP requests that arrived before recovery finished
@@ -69,8 +69,8 @@ func (c *Clients) RefuseWaiting(why string, fx *step.Effects) {
 	}
 }
 
-// GiveUpWaiting fails every operation that is waiting for a topic or channel, because the
-// node is in quarantine.
+// GiveUpWaiting fails every client request that is waiting for a topic or channel, because
+// the node is permanently excluded from Raft.
 func (c *Clients) GiveUpWaiting(fx *step.Effects) {
 	for _, name := range slices.Sorted(maps.Keys(c.Works)) {
 		for _, op := range c.takeWaiting(name) {

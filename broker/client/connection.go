@@ -22,10 +22,10 @@ type Conn struct {
 	remote  string
 	session *nsq.Session
 	touched bool
-	dead    bool // FxClose was issued; input is ignored until the connection is gone
+	dead    bool // the broker is closing the connection, and ignores further input
 
 	delivery.Consumer
-	Unsent int64 // bytes passed to FxSend that the network has not accepted yet
+	Unsent int64 // bytes of output that the network has not accepted yet
 
 	heard    int64 // monotonic time of the last input
 	progress int64 // monotonic time when output was last sent or started waiting
@@ -166,7 +166,7 @@ func (c *Clients) touch(cn *Conn) {
 }
 
 // FlushAll sends the pending output of all connections. It does not resume delivery: a
-// connection whose output window is full waits for EvSent.
+// connection with too much unsent output waits until the network has accepted some.
 func (c *Clients) FlushAll(now step.Time, fx *step.Effects) {
 	for _, cn := range c.touched {
 		cn.touched = false

@@ -87,9 +87,10 @@ func (c *Clients) proposeDrop(group, partition uint32) {
 	c.consensus.Propose(proposal.Proposal{Group: group, Kind: state.KindControl, Payload: e.Encode(), Essential: true})
 }
 
-// DropStray proposes to drop a partition whose topic was deleted, or to close those of the
-// given channels that were deleted. It does nothing unless this node leads group 0. It is called
-// whenever a partition or channel is opened or arrives in a snapshot.
+// DropStray cleans up after deletions in the metadata. It proposes to drop a partition
+// whose topic was deleted, or to close those of the given channels that were deleted. It
+// does nothing unless this node leads the metadata group. It is called whenever a partition
+// or channel is opened or arrives in a snapshot.
 func (c *Clients) DropStray(group uint32, p *state.Partition, channels ...*state.Channel) {
 	c.Work.Add(1 + len(channels))
 	t := c.Meta.ByName[p.Topic]
@@ -106,7 +107,8 @@ func (c *Clients) DropStray(group uint32, p *state.Partition, channels ...*state
 	}
 }
 
-// dropStrays calls DropStray for every partition.
+// dropStrays proposes to remove every partition and channel that was deleted from the
+// metadata.
 func (c *Clients) dropStrays() {
 	for i, g := range c.Groups {
 		for _, p := range g.Partitions {
@@ -115,9 +117,9 @@ func (c *Clients) dropStrays() {
 	}
 }
 
-// ChannelLeft handles an applied ChannelLeave. If the last node left, it proposes to close
-// the channel on its partition, or to drop the partition if an ephemeral topic was deleted
-// with the channel.
+// ChannelLeft handles the entry that says that a node no longer has clients on an ephemeral
+// channel. If that deleted the channel, it proposes to close the channel on its partition,
+// or to drop the partition if an ephemeral topic was deleted too.
 func (c *Clients) ChannelLeft(x state.Change) {
 	switch t := x.Topic; {
 	case t == nil: // the channel was deleted earlier

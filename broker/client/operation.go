@@ -36,7 +36,7 @@ type operation struct {
 	size    int64 // approximate memory of a publish, counted in Clients.Unanswered until the response
 	end     state.Deletion
 	timer   step.Deadline
-	arrival uint64 // orders the operations that wait for a topic
+	arrival uint64 // sequence number that orders the operations that wait for a topic
 	proposal.Share
 
 	conn step.ConnID // connection that sent the command, unless http is set
@@ -117,9 +117,9 @@ func (op *operation) Expire(_ step.Time, fx *step.Effects) {
 	c.giveUp(op, "no leader was found in time", "no majority of the nodes had it on disk in time", fx)
 }
 
-// giveUp fails an operation that can wait no longer. The error uses the text refused if the
-// operation certainly wrote nothing, and the text unknown if its entry may still be
-// committed.
+// giveUp fails an operation that can wait no longer. It takes two error texts: the first
+// for an operation that certainly wrote nothing, and the second for one whose entry may
+// still be committed.
 func (c *Clients) giveUp(op *operation, refused, unknown string, fx *step.Effects) {
 	if op.waitsForTopic() || c.consensus.Withdraw(op.Entry.Group, op) {
 		fx.Point(step.PointRefusedReadOnly)
@@ -189,7 +189,7 @@ func (c *Clients) advance(now step.Time, op *operation, fx *step.Effects) (over 
 	}
 	ch := c.delivery.Channels[info.ID]
 	if ch.Leaving != 0 && ch.Leaving == info.JoinOf(c.Config.Node).Number {
-		return false // wait until this node has left the ephemeral channel, and then rejoin or recreate it
+		return false // wait until this node's pending removal from the ephemeral channel is applied, then register again
 	}
 	if op.kind == opSubscribe {
 		c.attach(op, ch)

@@ -16,11 +16,11 @@ import (
 // topicWork tracks a topic's entries that are proposed but not applied yet, and the
 // operations that wait for them. It is deleted when nothing is pending.
 type topicWork struct {
-	// waiting holds the operations by the name of their channel, or under "" if they have
-	// none. Each list is in arrival order and is not empty.
+	// waiting holds the waiting operations by channel name, or under "" if they concern no
+	// channel. Each list is in arrival order and is not empty.
 	waiting map[string][]*operation
-	// topic and part are the topic and its partition as of the last retry of all operations.
-	// Either is nil if it did not exist.
+	// The topic and its partition as they were when all waiting operations were last
+	// retried. Either is nil if it did not exist.
 	topic *state.Topic
 	part  *state.Partition
 
@@ -28,7 +28,7 @@ type topicWork struct {
 	opening    bool
 	channels   map[string]bool // names of the channels with a pending ChannelCreate
 	opened     map[uint32]bool // IDs of the channels with a pending ChannelOpen
-	openedUpTo uint32          // every channel up to this ID has been opened or is in opened
+	openedUpTo uint32          // every channel up to this ID is open or has a pending ChannelOpen
 }
 
 func (w *topicWork) idle() bool {
@@ -115,10 +115,10 @@ func (c *Clients) takeWaiting(topic string) []*operation {
 }
 
 // WorkOn retries waiting operations after an entry for a topic was applied, or a snapshot
-// replaced its partition. id and name identify the entry's channel, as far as it has one. If
-// the topic or its partition has come or gone, all of the topic's operations are retried,
-// and otherwise those of the channel. Operations that wait for the same entry proceed in
-// arrival order, ahead of any later operation.
+// replaced its partition. If the entry concerns a channel, the arguments include the
+// channel's ID or name. If the topic or its partition was created or deleted, all of the
+// topic's operations are retried; otherwise only those of the channel are. Operations that
+// wait for the same entry proceed in arrival order, ahead of any later operation.
 func (c *Clients) WorkOn(now step.Time, topic string, id uint32, name string, fx *step.Effects) {
 	w := c.Works[topic]
 	if w == nil {
@@ -211,7 +211,8 @@ func (c *Clients) awaitEnd(op *operation, fx *step.Effects) {
 	c.ending[e.Partition][e.Channel] = append(c.ending[e.Partition][e.Channel], op)
 }
 
-// Ended responds to the delete requests that waited for a data group to apply e.
+// Ended responds to the delete requests that were waiting for a data group to apply the
+// deletion e.
 func (c *Clients) Ended(e state.Deletion, fx *step.Effects) {
 	byChannel := c.ending[e.Partition]
 	channels := []uint32{e.Channel}
@@ -229,7 +230,8 @@ func (c *Clients) Ended(e state.Deletion, fx *step.Effects) {
 	}
 }
 
-// EndedAnew responds to the delete requests that a snapshot of a data group has completed.
+// EndedAnew responds to the waiting delete requests whose deletions are included in a
+// snapshot that was just installed.
 func (c *Clients) EndedAnew(fx *step.Effects) {
 	for _, partition := range slices.Sorted(maps.Keys(c.ending)) {
 		c.Ended(state.Deletion{Partition: partition}, fx)

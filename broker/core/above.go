@@ -116,8 +116,8 @@ func (c above) Refused(kind uint8, why string, fx *step.Effects) {
 	c.clients.RefuseWaiting(why, fx)
 }
 
-// StoodDown fails all operations that wait for a topic, because the node has entered
-// quarantine.
+// StoodDown fails all client requests that wait for a topic, because the node is now
+// permanently excluded from Raft.
 func (c above) StoodDown(fx *step.Effects) {
 	c.clients.GiveUpWaiting(fx)
 }

@@ -22,7 +22,7 @@ type Core struct {
 	clients   *client.Clients
 
 	// The remaining fields are local to this node and do not survive a restart.
-	statsRequests []*step.Request // ReqStats requests to answer at the end of this step.
+	statsRequests []*step.Request // Statistics requests to answer after the current batch of events.
 
 	stopDeadline step.Deadline // Limits how long a graceful stop waits.
 	stopTimedOut bool          // Set once stopDeadline has passed.
@@ -32,9 +32,9 @@ type Core struct {
 // Ready reports whether recovery is complete and clients are served.
 func (c *Core) Ready() bool { return c.Recovered }
 
-// NextDeadline returns the monotonic time at which the driver must call Step with EvTimer
-// if no other event arrives first. It returns false if no deadline is set. The result can
-// change with every Step.
+// NextDeadline returns the monotonic time at which Step must be called with EvTimer if no
+// other event arrives first. It returns false if no deadline is set. The result can change
+// with every Step.
 func (c *Core) NextDeadline() (mono int64, ok bool) { return c.Deadlines.Next() }
 
 // Unparsed returns the number of buffered input bytes of a connection, which wait for the

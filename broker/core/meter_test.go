@@ -8,10 +8,11 @@ import (
 	"pestle/broker/step"
 )
 
-// meter adds up what the steps of one or more nodes cost. A rig with a meter skips its own
-// checks that visit every channel or client in each step.
+// meter adds up the cost of the events that one or more test nodes process. A test node
+// with a meter skips the consistency checks that visit every channel or client after each
+// event.
 type meter struct {
-	work, largest int64 // Counted work of all steps, and of the largest one.
+	work, largest int64 // Units of work (see Core.TakeWork) in total, and for the most expensive event.
 	entries       int64 // Entries applied, on all nodes together.
 	bytes         int64 // Bytes allocated. The runtime reports them with a lag of a few pages.
 	elapsed       time.Duration
@@ -25,7 +26,8 @@ func (m *meter) allocated() int64 {
 	return int64(m.sample[0].Value.Uint64())
 }
 
-// measure adds the cost of do, which is one step of r's node or its start.
+// measure runs a function that starts the test node or passes it one event, and adds the
+// cost.
 func (m *meter) measure(r *rig, do func()) {
 	bytes, began := m.allocated(), time.Now()
 	do()
@@ -48,7 +50,8 @@ func appliedEntries(c *Core) (n int64) {
 	return n
 }
 
-// send queues the client's output for the node. A rig with a meter does not poll its clients.
+// send queues the client's output for the node. Tests that measure cost must call it,
+// because their nodes do not poll the clients.
 func (c *connection) send() {
 	for out := c.TakeOutput(); len(out) > 0; {
 		n := min(len(out), 16<<10)
@@ -57,7 +60,7 @@ func (c *connection) send() {
 	}
 }
 
-// countNotices returns how many notices of a kind the clients have received.
+// countNotices returns how many responses or messages of a kind the clients have received.
 func countNotices(kind nsq.NoticeKind, clients ...*connection) (n int) {
 	for _, c := range clients {
 		for _, notice := range c.notices {

@@ -28,8 +28,9 @@ const (
 	outputWindow = 64 << 10
 )
 
-// rig is a test driver for one Core. Its clock advances and its disk crashes only on
-// request, and its clients are nsq.Client sessions. It performs one effect at a time.
+// rig runs one Core in a test, with a simulated clock, disk and clients. The clock advances
+// and the disk crashes only on request. It performs the Core's I/O requests (effects) one
+// at a time.
 type rig struct {
 	t    testing.TB
 	cfg  step.Config
@@ -38,18 +39,18 @@ type rig struct {
 	fx   step.Effects
 
 	disk       map[uint64]*diskFile
-	changes    []step.Effect // Disk effects that are not performed yet.
-	making     []step.Effect // FxCreate effects held back by slow.
+	changes    []step.Effect // Disk operations that are requested but not performed yet.
+	making     []step.Effect // File creations that are held back while r.slow is set.
 	reads      []step.Effect
 	arrived    []step.Event // Network events that are not passed to the core yet.
-	noRoom     bool         // Make FxCreate fail.
-	slow       bool         // Hold back FxCreate effects until this is false again.
-	hung       bool         // Hold back disk effects, as a hung disk would.
+	noRoom     bool         // Make file creation fail, as on a full disk.
+	slow       bool         // Hold back file creations until this is false again.
+	hung       bool         // Hold back all disk operations, as a hung disk would.
 	readsFirst bool         // Perform reads ahead of earlier writes.
 	badRead    func(file uint64, offset int64, data []byte) (failed bool)
 
 	clients map[step.ConnID]*connection
-	watch   func(*connection, nsq.Notice) // If set, receives all notices instead of the connections.
+	watch   func(*connection, nsq.Notice) // If set, receives all responses and messages, which the connections then do not record.
 	lastID  step.ConnID
 	replies map[step.RequestID]*step.Reply
 	lastReq step.RequestID
@@ -57,12 +58,12 @@ type rig struct {
 	exited  string
 	stopped bool
 	points  [step.PointCount]int
-	outbox  []step.Effect // FxTell effects that are not delivered yet.
-	trace   uint64        // Running hash of all effects.
+	outbox  []step.Effect // Frames for other nodes that are not delivered yet.
+	trace   uint64        // Running hash of all I/O that the node has requested.
 	effects int
-	meter   *meter // If set, measures every step.
+	meter   *meter // If set, measures the cost of every event.
 
-	unlisted bool // The test expects files without a message listing, because its messages are tiny.
+	unlisted bool // The test expects journal files without an on-disk message index, because its messages are tiny.
 }
 
 // diskFile is one simulated file: its content in the page cache, and the content that would
@@ -73,13 +74,13 @@ type diskFile struct {
 	unsynced []step.Effect
 }
 
-// connection is the client side of a connection to the rig's node.
+// connection is the client side of a connection to a test node.
 type connection struct {
 	*nsq.Client
 	r       *rig
 	id      step.ConnID
 	gone    bool // Either side has closed the connection.
-	stuck   bool // The client reads nothing, so the core never gets EvSent.
+	stuck   bool // The client reads nothing, so the broker's output is never reported as sent.
 	silent  bool // The client sends nothing.
 	notices []nsq.Notice
 }
@@ -106,7 +107,7 @@ func (r *rig) start() {
 }
 
 func (r *rig) tryStart() error {
-	r.cfg.Salt++ // Each incarnation needs a different salt.
+	r.cfg.Salt++ // Each start needs a different random seed for the journal's checksums.
 	recovery := NewRecovery(r.cfg)
 	if err := recovery.Load(r.files(), r.content); err != nil {
 		return err
@@ -123,7 +124,7 @@ func (r *rig) tryStart() error {
 }
 
 // sameAsWhole checks that a recovery that reads the whole journal reaches the same state as
-// core.
+// the given Core, whose recovery may have skipped files.
 func (r *rig) sameAsWhole(core *Core, unlisted string) {
 	r.t.Helper()
 	var fx step.Effects
@@ -170,7 +171,7 @@ func (r *rig) peek(at journal.Position, size int64) []byte {
 	return r.disk[at.File].cached[at.Offset:][:size]
 }
 
-// step passes one event to the core and queues the resulting effects by kind.
+// step passes one event to the node and queues the I/O that it requests.
 func (r *rig) step(ev step.Event) {
 	r.fx.Reset()
 	if r.meter != nil {
@@ -223,7 +224,7 @@ func (r *rig) collect() {
 	}
 }
 
-// addToTrace mixes an effect into the trace hash.
+// addToTrace mixes an I/O request into the hash with which tests check determinism.
 func (r *rig) addToTrace(e step.Effect) {
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%d %d %d %d %d %d %d %d %q %x", r.trace, e.Kind, e.Conn, e.Token, e.File, e.Offset, e.N, e.Level, e.Line(), e.Data)
@@ -326,7 +327,7 @@ func (r *rig) change(e step.Effect) {
 		f.write(e)
 		r.fx.Spare = scribbled(e.Data)
 	case step.FxSync:
-		if f.unsynced = nil; r.meter == nil { // Measured runs have no power loss.
+		if f.unsynced = nil; r.meter == nil { // Tests that measure cost simulate no power loss, so they skip the copy.
 			f.durable = bytes.Clone(f.cached)
 		}
 		r.step(step.Event{Kind: step.EvSynced, Token: e.Token})
@@ -344,8 +345,8 @@ func (f *diskFile) write(e step.Effect) {
 	f.unsynced = append(f.unsynced, e)
 }
 
-// scribbled overwrites a buffer that the driver may reuse, to prove that the core no longer
-// needs it.
+// scribbled overwrites a buffer that the real server would reuse, to prove that the broker
+// no longer needs it.
 func scribbled(data []byte) []byte {
 	for i := range data {
 		data[i] = 0xa5
@@ -375,7 +376,7 @@ func (r *rig) read(e step.Effect) {
 	scribbled(data)
 }
 
-// settle calls work until no work is left.
+// settle runs the node until it has nothing left to do.
 func (r *rig) settle() {
 	r.t.Helper()
 	for n := 0; r.work(); n++ {
@@ -405,7 +406,7 @@ func (r *rig) pass(ns int64) {
 	r.elapse(end - r.now.Mono)
 }
 
-// elapse advances both clocks without stepping the core.
+// elapse advances the monotonic and wall clocks without running the node.
 func (r *rig) elapse(ns int64) {
 	if ns > 0 {
 		r.now.Mono += ns
@@ -501,7 +502,7 @@ func (c *connection) publish(topic string, bodies ...string) {
 	}
 }
 
-// got consumes the notices received so far and returns one line for each.
+// got consumes the responses and messages received so far and returns one line for each.
 func (c *connection) got() []string {
 	c.r.settle()
 	var lines []string
@@ -530,8 +531,8 @@ func describe(n nsq.Notice) string {
 	return fmt.Sprintf("notice %d", n.Kind)
 }
 
-// want checks the notices received since the last check. Each expected line is
-// OK, body/attempts for a message, or the result of describe.
+// want checks the responses and messages received since the last check. Each expected line
+// is "OK", "body/attempts" for a message, or the result of describe.
 func (c *connection) want(lines ...string) {
 	c.r.t.Helper()
 	c.r.settle()

@@ -14,8 +14,9 @@ import (
 
 var scaleFactor = flag.Int("scale", 1, "multiply the sizes in TestScale by this factor, for profiling")
 
-// scaleRun takes one dimension of load, at size n, through a series of situations in a
-// cluster of three nodes, and records the cost of each.
+// scaleRun measures how costs grow with one kind of load, such as the number of channels.
+// It takes a three-node cluster with a load of size n through a series of situations, and
+// records the cost of each.
 type scaleRun struct {
 	*rigs
 	n     int
@@ -32,7 +33,8 @@ func newScaleRun(t *testing.T, n int) *scaleRun {
 	return s
 }
 
-// cell records the cost of one situation, including the next 100 ms.
+// cell runs one situation and records its cost, including the following 100 ms, as a cell
+// of the result table.
 func (s *scaleRun) cell(name string, do func()) {
 	*s.meter = meter{}
 	do()
@@ -40,7 +42,8 @@ func (s *scaleRun) cell(name string, do func()) {
 	s.names, s.costs = append(s.names, name), append(s.costs, *s.meter)
 }
 
-// limitStep checks that no step of the last cell did more than the given work.
+// limitStep checks that no single event in the last measured situation took more than the
+// given units of work.
 func (s *scaleRun) limitStep(work int64) {
 	s.t.Helper()
 	if last := len(s.costs) - 1; s.costs[last].largest > work {
@@ -48,7 +51,8 @@ func (s *scaleRun) limitStep(work int64) {
 	}
 }
 
-// spreadWork limits a step of a job that is spread over steps of 10,000 messages.
+// spreadWork is the most work allowed for one event, in a job that handles 10,000 messages
+// at a time.
 const spreadWork = 11_000
 
 // lead returns the node that leads the data group.
@@ -135,14 +139,16 @@ func (s *scaleRun) fill(count int, deferMS int64) {
 	}
 }
 
-// observe records the statistics behind /stats and /metrics, and those behind /ping.
+// observe measures the cost of collecting statistics: in full, as for /stats and /metrics,
+// and briefly, as for /ping.
 func (s *scaleRun) observe() {
 	s.cell("stats", func() { s.askOne(step.Request{Kind: step.ReqStats}) })
 	s.cell("ping", func() { s.askOne(step.Request{Kind: step.ReqStats, Brief: true}) })
 	s.limitStep(20)
 }
 
-// disrupt records a leader change and a restart of all nodes. Both disconnect the consumers.
+// disrupt measures the cost of a leader change and of a restart of all nodes. Both
+// disconnect the consumers.
 func (s *scaleRun) disrupt() {
 	s.changeLeader()
 	s.restart()
@@ -172,12 +178,13 @@ func (s *scaleRun) restart() {
 				}
 			})
 		}
-		s.meter.largest = 0 // Reading the journal precedes the first step.
+		s.meter.largest = 0 // Exclude reading the journal, which happens before the node serves anyone.
 		s.pass(5 * second)
 	})
 }
 
-// beginFile records the start of a journal file, whose head holds all replicated state.
+// beginFile measures the cost of starting a journal file, which begins with a copy of all
+// replicated state.
 func (s *scaleRun) beginFile() {
 	s.cell("new journal file", func() {
 		for range s.cfg.FileSize >> 20 {
@@ -198,7 +205,8 @@ func (s *scaleRun) isolate() *rig {
 	return s.nodes[at]
 }
 
-// scaleNames is the life of n topics or channels, each with one consumer.
+// scaleNames returns a test that measures the life cycle of n topics or channels, each with
+// one consumer.
 func scaleNames(names func(i int) (topic, channel string), topics func(n int) int) func(*scaleRun) {
 	return func(s *scaleRun) {
 		var clients []*connection
@@ -280,7 +288,7 @@ func scaleConnections(s *scaleRun) {
 	s.disrupt()
 }
 
-// holders connects enough consumers to hold n messages.
+// holders connects enough consumers to have s.n messages in flight.
 func (s *scaleRun) holders() []*connection {
 	return s.subscribe(s.lead(), (s.n+499)/500, 500, oneChannel)
 }
@@ -308,7 +316,8 @@ func scaleInFlight(s *scaleRun) {
 	s.cell("finished", func() { s.answer(clients, finishMessage) })
 }
 
-// scaleDelayed is the life of n messages that delay puts off for 20 seconds.
+// scaleDelayed returns a test that measures the life cycle of n messages, which the given
+// function delays by 20 seconds.
 func scaleDelayed(delay func(s *scaleRun)) func(*scaleRun) {
 	return func(s *scaleRun) {
 		s.hangUp(s.subscribe(s.lead(), 1, 0, oneChannel))
@@ -393,8 +402,8 @@ func scaleMessageSize(s *scaleRun) {
 	})
 }
 
-// Ten times the load costs at most 15 times as much, in every dimension and situation. Run
-// go test -v to print the table.
+// Ten times the load costs at most 15 times as much, for every kind of load and in every
+// situation. Run go test -v to print the costs.
 func TestScale(t *testing.T) {
 	testsize.Slow(t)
 	for _, dimension := range []struct {
@@ -428,7 +437,8 @@ func TestScale(t *testing.T) {
 	}
 }
 
-// compareCosts checks one cell of the table: a is the cost at size N, and b at 10 N.
+// compareCosts checks how the cost of one situation grows: a is the cost with a load of N,
+// and b with 10 N.
 func compareCosts(t *testing.T, situation string, a, b meter) {
 	t.Logf("%-21s work %7d %8d  largest step %6d %7d  entries %5d %6d  KiB %6d %7d  ms %4d %5d", situation,
 		a.work, b.work, a.largest, b.largest, a.entries, b.entries, a.bytes>>10, b.bytes>>10, a.elapsed.Milliseconds(), b.elapsed.Milliseconds())

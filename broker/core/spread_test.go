@@ -9,8 +9,9 @@ import (
 	"pestle/broker/step"
 )
 
-// Scheduling more requeued messages than one step handles changes neither their order nor
-// their attempt counts, and the channel's counters agree with a recount after every step.
+// A new leader schedules a large number of requeued messages over several event loop steps.
+// That changes neither their order nor their attempt counts, and the channel's counters
+// stay correct after every step.
 func TestRequeuedBacklogKeepsItsOrderAcrossSteps(t *testing.T) {
 	const n = 12_000
 	r := newRig(t, step.Config{FileSize: 1 << 20})

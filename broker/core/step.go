@@ -6,15 +6,15 @@ import (
 	"pestle/broker/step"
 )
 
-// Step processes one event and appends the resulting effects to fx.
+// Step processes one event and appends the I/O that it requires to fx.
 func (c *Core) Step(now step.Time, ev step.Event, fx *step.Effects) {
 	c.Take(now, ev, fx)
 	c.Settle(now, fx)
 }
 
-// Take processes one event of a batch. After the last event, the driver must call Settle
-// with the same time before it performs any effect in fx. Expired deadlines run before the
-// event.
+// Take processes one event of a batch. After the last event, the caller must call Settle
+// with the same time, before it performs any of the I/O in fx. Expired deadlines run before
+// the event.
 func (c *Core) Take(now step.Time, ev step.Event, fx *step.Effects) {
 	if c.Exited || c.Stopping == step.Stopped {
 		return

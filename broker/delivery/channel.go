@@ -19,17 +19,18 @@ type Channel struct {
 	State *state.Channel
 	part  *state.Partition
 	group uint32
-	// leads is true while this node delivers the channel's messages. Otherwise the delivery
-	// fields below are meaningless; consumers is always valid.
+	// leads is true while this node is the leader and delivers the channel's messages.
+	// Otherwise the following fields about delivery are meaningless, except for the list of
+	// consumers.
 	leads        bool
-	cursor       uint64           // every message below this offset was delivered before, is in a heap, or is finished
-	recovered    uint64           // highest delivered offset plus 1 when this node became leader; eligible messages below it were already delivered
-	Items        map[uint64]*item // messages that are in flight or in the ready heap, by offset
+	cursor       uint64           // next offset to read in log order; earlier messages are delivered, finished or scheduled separately
+	recovered    uint64           // offset below which earlier leaders had already delivered every message that was due
+	Items        map[uint64]*item // messages that are in flight, or ready for delivery outside of log order, by offset
 	ready        step.Heap[*item] // messages that can be delivered now, outside of log order
-	deferred     deferredHeap     // messages that are not due yet; each becomes an item when it is due
-	unparked     state.Span       // offsets not yet scanned for deferred messages; see parkSome
-	requeuedFrom uint64           // while unparked is not empty, the offset from which State.Due is not scheduled yet
-	resume       step.Deadline    // set when a long job was interrupted; delivery is suspended until it fires
+	deferred     deferredHeap     // deferred and requeued messages that are not due yet
+	unparked     state.Span       // offsets that a new leader has not yet scanned for deferred messages
+	requeuedFrom uint64           // offset from which a new leader has not yet scheduled the requeued messages
+	resume       step.Deadline    // set when long-running work was split across event loop steps; delivery is suspended until it fires
 	due          step.Deadline    // fires when the first deferred message is due
 	retry        step.Deadline    // set after a failed read; delivery is suspended until it fires
 	locating     bool             // delivery is suspended while the next message's index page is read
@@ -37,9 +38,9 @@ type Channel struct {
 	done         int64 // number of finished messages, including those whose finish is not replicated yet
 
 	consumers []*Consumer // in the order in which they subscribed
-	turns     turnQueue   // the consumers that may have credit
+	turns     turnQueue   // the consumers that may be able to take a message, in round-robin order
 	awake     bool
-	Leaving   uint32        // number of the state.Join that this node has proposed to remove from an ephemeral channel, or 0
+	Leaving   uint32        // number of this node's registration on an ephemeral channel, once it has proposed to remove it; otherwise 0
 	empty     step.Deadline // fires to check whether an ephemeral channel still has clients on this node
 
 	pending ledgerPending
@@ -72,7 +73,7 @@ func (c *Delivery) OpenChannel(now step.Time, shared *state.Channel, p *state.Pa
 
 // startDelivery initializes a channel's delivery state when this node becomes the leader.
 // Every message that is unfinished in the replicated state will be delivered. The caller
-// must call parkSome afterwards.
+// must then call parkSome to schedule the deferred messages.
 func (c *Delivery) startDelivery(ch *Channel) {
 	c.Work++
 	shared := ch.State
@@ -128,18 +129,21 @@ func (c *Delivery) dropChannel(ch *Channel, fx *step.Effects) {
 	delete(c.Channels, ch.State.ID)
 }
 
-// park schedules a message for delivery at the log time eligible, instead of in log order.
+// park schedules a message for delivery at the given time on the group's clock, instead of
+// in log order.
 func (c *Delivery) park(now step.Time, ch *Channel, offset uint64, eligible int64) {
 	c.enqueue(now, ch, offset, eligible, ch.deliveredBefore(offset))
 }
 
-// parkFrom schedules every message at or after offset from that was published with a delay.
+// parkFrom schedules every message that was published with a delay, from the given offset
+// on.
 func (c *Delivery) parkFrom(now step.Time, ch *Channel, from uint64) {
 	c.parkIn(now, ch, &state.Span{Lo: from, Hi: ch.part.End()}, math.MaxInt)
 }
 
-// parkIn schedules the messages in a span that were published with a delay, up to a budget
-// of most messages. It advances the span past them and returns the unused budget.
+// parkIn schedules the messages in a range of offsets that were published with a delay. The
+// last argument limits their number. It advances the range past them and returns the unused
+// part of the limit.
 func (c *Delivery) parkIn(now step.Time, ch *Channel, in *state.Span, most int) int {
 	ch.part.Messages.Deferred(in.Lo, func(m index.Message) bool {
 		if m.Offset >= in.Hi || most == 0 {
@@ -149,7 +153,7 @@ func (c *Delivery) parkIn(now step.Time, ch *Channel, in *state.Span, most int) 
 			c.park(now, ch, m.Offset, m.Due)
 		}
 		if ch.State.Finished.Next(ch.cursor) == m.Offset {
-			ch.cursor = m.Offset + 1 // otherwise atCursor would have to skip all of them in a single step
+			ch.cursor = m.Offset + 1 // advance the cursor now, so that it need not skip all deferred messages at once later
 		}
 		in.Lo = m.Offset + 1
 		most--
@@ -158,12 +162,13 @@ func (c *Delivery) parkIn(now step.Time, ch *Channel, in *state.Span, most int) 
 	return most
 }
 
-// parkRequeued schedules the next messages that have a due time in the replicated state, up
-// to a budget of most messages, and returns the unused budget. The due times do not change
-// meanwhile, because the channel delivers nothing until all are scheduled.
+// parkRequeued schedules the next messages that have a due time in the replicated state.
+// The last argument limits their number, and the result is the unused part of that limit.
+// The due times do not change between calls, because the channel delivers nothing until all
+// are scheduled.
 func (c *Delivery) parkRequeued(now step.Time, ch *Channel, most int) int {
 	if ch.isParked() {
-		return most // delivery was stopped, or the channel is listed twice
+		return most // nothing to schedule: delivery was stopped, or the channel was queued twice
 	}
 	for o, at := range ch.State.Due.From(ch.requeuedFrom) {
 		if most == 0 {
@@ -177,24 +182,24 @@ func (c *Delivery) parkRequeued(now step.Time, ch *Channel, most int) int {
 	return most
 }
 
-// stepBudget is the number of messages that one step schedules, makes ready or skips, on all
-// channels together. That takes a few milliseconds.
+// stepBudget is the number of messages that may be scheduled, made ready or skipped in one
+// event loop step, on all channels together. That takes a few milliseconds.
 const stepBudget = 10_000
 
-// refill renews the budget if a new step has begun.
+// refill resets the limit on messages handled per event loop step, if a new step has begun.
 func (c *Delivery) refill() {
 	if c.budgetAt != c.Now.Mono {
 		c.budgetAt, c.budget = c.Now.Mono, stepBudget
 	}
 }
 
-// minBatch is the number of messages that a job may handle in a step even if other channels
-// have used up the budget.
+// minBatch is the number of messages that a channel may handle in one event loop step even
+// if other channels have used up stepBudget.
 const minBatch = 16
 
-// mayContinue reports whether a channel's job, which has handled done messages so far, may
-// handle another one in this step. If not, it suspends the channel's delivery until the
-// next step, because the message that is next to deliver may not have been reached.
+// mayContinue reports whether a channel may handle another message in this event loop step,
+// given how many it has handled so far. If not, it suspends the channel's delivery until
+// the next step, because the message that is next to deliver may not have been reached.
 func (c *Delivery) mayContinue(ch *Channel, done int) bool {
 	c.Work++
 	if c.refill(); c.budget > 0 || done < minBatch {
@@ -238,7 +243,7 @@ func (ch *Channel) deliveredBefore(offset uint64) uint16 {
 		return 1
 	}
 	if m, _ := ch.part.Messages.At(offset); offset >= ch.recovered || m.Due != 0 {
-		return 0 // a delivered message with a delay would be in State.Due; see noteDelivery
+		return 0 // never delivered: delivering a deferred message would have recorded its due time in State.Due
 	}
 	return 1
 }
@@ -266,7 +271,7 @@ func (c *Delivery) setDue(ch *Channel) {
 	c.Deadlines.Set(&ch.due, c.clock(ch).MonoAt(ch.deferred[0].at), ch)
 }
 
-// clock returns the log-time clock of the channel's group.
+// clock returns the clock of the channel's Raft group, which times deferrals and requeues.
 func (c *Delivery) clock(ch *Channel) replica.Clock { return c.consensus.Replicas[ch.group].Clock }
 
 // Expire is called when the first deferred message is due.
@@ -321,15 +326,17 @@ func (c *Delivery) Run(now step.Time, fx *step.Effects) {
 	c.awake = c.awake[:0]
 }
 
-// isHeldUp reports whether delivery is suspended until a disk read or a repair from another
-// node completes, or until the next step.
+// isHeldUp reports whether delivery is suspended: for a disk read, for a message body from
+// another node, or until the next event loop step.
 func (ch *Channel) isHeldUp() bool { return ch.retry.IsSet() || ch.resume.IsSet() || ch.locating }
 
-// isParked reports whether parkSome has scheduled all of the channel's deferred messages.
+// isParked reports whether all of the channel's deferred messages have been scheduled since
+// this node became the leader.
 func (ch *Channel) isParked() bool { return ch.unparked == state.Span{} }
 
-// nextConsumer returns the consumer with credit that has waited longest for a message, or
-// nil if there is none. Consumers without credit leave the queue until Resume returns them.
+// nextConsumer returns the consumer that has waited longest among those that can take a
+// message, or nil if there is none. Consumers that cannot take one leave the queue until
+// Resume puts them back.
 func (c *Delivery) nextConsumer(ch *Channel) *Consumer {
 	for cn := ch.turns.first; cn != nil; cn = ch.turns.first {
 		if c.Work++; cn.hasCredit() {
@@ -529,8 +536,9 @@ func (ch *Channel) Stats() step.ChannelStats {
 	return s
 }
 
-// overdue reports whether, at log time now, a message has been due for at least a
-// millisecond and is still in the deferred heap, although no job was interrupted.
+// overdue reports whether a message has been due for at least a millisecond but is still in
+// the deferred heap. It returns false while the channel is working through a backlog in
+// several steps. The argument is the time on the group's clock.
 func (ch *Channel) overdue(now int64) bool {
 	return len(ch.deferred) > 0 && ch.deferred[0].at+step.Millisecond <= now && !ch.resume.IsSet()
 }

@@ -25,8 +25,8 @@ type Consumer struct {
 	Finished  int64
 	Requeued  int64
 
-	rank          uint64    // increases along Channel.consumers
-	ahead, behind *Consumer // neighbors in Channel.turns
+	rank          uint64    // increases with the consumer's position in Channel.consumers
+	ahead, behind *Consumer // links in the channel's round-robin queue of consumers
 }
 
 // Client is the connection of a consumer.
@@ -89,8 +89,8 @@ func (ch *Channel) removeConsumer(cn *Consumer) {
 	ch.turns.remove(cn)
 }
 
-// Resume must be called whenever a consumer may have gained credit. It gives the consumer a
-// turn and wakes its channel.
+// Resume must be called whenever a consumer may have become able to take another message.
+// It adds the consumer to the round-robin queue and wakes its channel.
 func (c *Delivery) Resume(cn *Consumer) {
 	if ch := cn.Channel; ch != nil {
 		ch.turns.add(cn)

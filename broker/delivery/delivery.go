@@ -18,12 +18,12 @@ type Delivery struct {
 	consensus *consensus.Consensus
 
 	Channels  map[uint32]*Channel // node-local state of every channel, by channel ID
-	reads     map[uint64]*item    // deliveries whose body is being read, by read token
-	unwritten map[uint32]*Channel // channels with changes that are not proposed yet, by channel ID
+	reads     map[uint64]*item    // deliveries whose body is being read from disk, by request ID
+	unwritten map[uint32]*Channel // channels with delivery progress that is not proposed yet, by channel ID
 	awake     []*Channel          // channels that Run must check for deliverable messages
-	unparked  []*Channel          // channels whose deferred messages parkSome has yet to schedule
-	parking   step.Deadline       // fires when parkSome should continue
-	budget    int                 // the part of stepBudget that the step at the monotonic time budgetAt has left
+	unparked  []*Channel          // channels whose deferred messages this new leader has yet to schedule
+	parking   step.Deadline       // fires when the next batch of deferred messages should be scheduled
+	budget    int                 // how many more messages may be handled in the event loop step that began at budgetAt
 	budgetAt  int64
 }
 

@@ -35,7 +35,7 @@ const (
 type item struct {
 	ch       *Channel
 	offset   uint64
-	eligible int64  // log time when the message became deliverable; orders the ready heap
+	eligible int64  // when the message became deliverable, on the group's clock; earlier messages are delivered first
 	Attempts uint16 // number of deliveries so far; saturates at state.MaxAttempts
 	state    itemState
 	index    int // position in the ready heap
@@ -46,11 +46,12 @@ type item struct {
 	logTime   int64
 	size, sum uint32
 
-	// The current delivery. It starts when a consumer is chosen, but the lease starts only
-	// when the message is passed to that consumer's session.
+	// The following fields describe the current delivery. It starts when a consumer is
+	// chosen, but the message timeout (lease) starts only when the message is passed to
+	// that consumer's connection.
 	holder     *Consumer // consumer that has the message in flight, or had it when the lease expired
 	next, prev *item     // links in the holder's list of in-flight messages
-	framed     bool      // the message was passed to the holder's session
+	framed     bool      // the message was passed to the consumer's connection
 	queued     int64     // bytes that the message adds to Consumer.queued while it is in the outbox
 	reading    uint64
 	from       journal.Position // journal position of the outstanding read of the body
@@ -185,15 +186,16 @@ func (c *Delivery) BodyRead(now step.Time, ev step.Event, fx *step.Effects) {
 	c.Wake(it.ch)
 }
 
-// logAttrs returns log attributes that identify the item's message m and locate it in the
-// journal, followed by more.
+// logAttrs returns log attributes that identify the message m and locate it in the journal,
+// followed by any extra attributes.
 func (it *item) logAttrs(m index.Message, more ...step.Attr) []step.Attr {
 	return append([]step.Attr{
 		step.String("message_id", it.id().String()), step.Int("file", m.Where.File), step.Int("offset", m.Where.Offset), step.Int("bytes", m.Size),
 	}, more...)
 }
 
-// retryTimer fires when a channel should retry a failed read or continue an interrupted job.
+// retryTimer fires when a channel should retry a failed read, or continue work that was
+// split across event loop steps.
 type retryTimer struct {
 	c  *Delivery
 	ch *Channel
@@ -241,8 +243,9 @@ func (c *Delivery) undeliver(it *item) {
 	}
 }
 
-// TakeBackUnsent requeues messages from the consumer's outbox, newest first, until at most
-// allowed messages are in flight or the outbox is empty.
+// TakeBackUnsent requeues messages that were assigned to the consumer but not sent yet,
+// newest first. It stops when the number in flight is within the given limit, or no unsent
+// message is left.
 func (c *Delivery) TakeBackUnsent(cn *Consumer, allowed int64) {
 	for len(cn.outbox) > 0 && cn.InFlight > allowed {
 		it := cn.outbox[len(cn.outbox)-1]

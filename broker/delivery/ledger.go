@@ -15,8 +15,9 @@ const (
 	ledgerDelay      = 20 * step.Millisecond // delay from a channel's first unreplicated delivery, finish or requeue until it is proposed
 	ledgerMaxChanges = 32                    // number of unreplicated changes that are proposed without waiting for ledgerDelay
 
-	// fullDiskDelay applies while the journal is full. It is the minimum delay before a
-	// change is proposed, and the interval between checks of worthJournalSpace.
+	// fullDiskDelay applies while the journal is full. It is the minimum delay before
+	// delivery progress is proposed, and the interval at which a channel checks again
+	// whether its progress is worth the space.
 	fullDiskDelay = 1000 * step.Millisecond
 )
 
@@ -25,9 +26,9 @@ const (
 type ledgerPending struct {
 	changes int
 	since   int64 // monotonic time of the first pending change
-	// proposed is the ticket of the channel's uncommitted ledger entry, or 0 if there is
-	// none. Only one entry is outstanding at a time, and further changes accumulate
-	// meanwhile.
+	// proposed is the proposal ID of the channel's uncommitted delivery progress entry, or
+	// 0 if there is none. Only one entry is outstanding at a time, and further changes
+	// accumulate meanwhile.
 	proposed  uint64
 	watermark uint64
 	finished  state.Offsets
@@ -41,7 +42,8 @@ func newLedgerPending(watermark uint64) ledgerPending {
 }
 
 // noteAttempts records a message's delivery count if it is 2 or more. A count of 1 needs no
-// record, because every offset below the channel's watermark counts as delivered once.
+// record, because every offset below the channel's delivery position (its watermark) counts
+// as delivered once.
 func (l *ledgerPending) noteAttempts(it *item) {
 	if it.Attempts < 2 {
 		delete(l.attempts, it.offset)
@@ -50,10 +52,11 @@ func (l *ledgerPending) noteAttempts(it *item) {
 	l.attempts[it.offset] = it.Attempts
 }
 
-// noteDelivery records a delivery for the next ledger entry. The watermark cannot show the
-// first delivery of a message that was published with a delay, because it may pass that
-// offset long before the message is delivered. Such a message is therefore recorded as if
-// it had been requeued for its due time.
+// noteDelivery records a delivery for the channel's next progress entry. Normally it is
+// enough to raise the watermark, the offset below which messages count as delivered. That
+// does not work for a deferred message, because the watermark may pass it long before it is
+// delivered. Such a message is therefore recorded as if it had been requeued for its due
+// time.
 func (c *Delivery) noteDelivery(now step.Time, it *item, due int64) {
 	l := &it.ch.pending
 	l.watermark = max(l.watermark, it.offset+1)
@@ -83,12 +86,13 @@ func (c *Delivery) noteChange(now step.Time, ch *Channel) {
 		ch.pending.since, c.unwritten[ch.State.ID] = now.Mono, ch
 		c.Deadlines.Set(&ch.pending.timer, now.Mono+ledgerDelay, ledgerTimer{c, ch})
 	}
-	if ch.pending.changes >= ledgerMaxChanges || now.Mono >= ch.pending.since+ledgerDelay { // overdue if the entry was waiting for journal space
+	if ch.pending.changes >= ledgerMaxChanges || now.Mono >= ch.pending.since+ledgerDelay { // the delay can already be over if the changes were waiting for journal space
 		c.proposeLedger(now, ch)
 	}
 }
 
-// ledgerTimer fires when a channel's pending changes should be proposed as a ledger entry.
+// ledgerTimer fires when a channel's pending deliveries, finishes and requeues should be
+// proposed to Raft.
 type ledgerTimer struct {
 	c  *Delivery
 	ch *Channel
@@ -96,8 +100,9 @@ type ledgerTimer struct {
 
 func (t ledgerTimer) Expire(now step.Time, _ *step.Effects) { t.c.proposeLedger(now, t.ch) }
 
-// proposeLedger proposes a ledger entry with the channel's pending changes. If the previous
-// entry is not committed yet, it does nothing, and LedgerCommitted proposes them later.
+// proposeLedger proposes an entry with the channel's pending deliveries, finishes and
+// requeues. If the previous such entry is not committed yet, it does nothing, and
+// LedgerCommitted proposes them later.
 func (c *Delivery) proposeLedger(now step.Time, ch *Channel) {
 	l := &ch.pending
 	if !ch.leads || l.changes == 0 || l.proposed != 0 || c.Stopping > step.Draining {
@@ -144,8 +149,8 @@ func (c *Delivery) worthJournalSpace(now step.Time, ch *Channel) bool {
 	return finished > 0 && now.Mono-ch.pending.since >= fullDiskDelay && finished*c.consensus.ReserveParts(len(c.Channels)) >= finished+left
 }
 
-// LedgerCommitted handles a committed ledger entry, which allows the channel to propose its
-// next one.
+// LedgerCommitted handles a committed delivery progress entry, which allows the channel to
+// propose its next one.
 func (c *Delivery) LedgerCommitted(now step.Time, o consensus.Outcome) {
 	e, err := state.DecodeLedger(o.Payload)
 	if err != nil {
@@ -161,8 +166,8 @@ func (c *Delivery) LedgerCommitted(now step.Time, o consensus.Outcome) {
 	}
 }
 
-// ProposeAllLedgers proposes the pending changes of every channel. It is called during
-// shutdown.
+// ProposeAllLedgers proposes the pending delivery progress of every channel. It is called
+// during shutdown.
 func (c *Delivery) ProposeAllLedgers(now step.Time) {
 	c.Work.Add(len(c.unwritten))
 	for _, id := range slices.Sorted(maps.Keys(c.unwritten)) {

@@ -1,7 +1,7 @@
 package delivery
 
 // turnQueue lists consumers in the order in which they get their next message. It spares a
-// channel from visiting all its consumers to find the few that have credit.
+// channel from visiting all its consumers to find the few that can take one.
 type turnQueue struct{ first, last *Consumer }
 
 func (q *turnQueue) has(cn *Consumer) bool { return cn.ahead != nil || q.first == cn }

@@ -32,7 +32,7 @@ type Proposal struct {
 	Accepted  bool   // The leader has acknowledged the forwarded proposal.
 	Abandoned bool   // The proposal has no waiters left and is not resubmitted in a new term.
 
-	removed int // Number of bytes by which removeShare has shortened the payload.
+	removed int // Number of bytes cut from the payload because publishes were withdrawn.
 }
 
 // Waiter receives the result of a proposal. Implementations embed a Share.
@@ -48,11 +48,11 @@ type Waiter interface {
 // Share links a Waiter to its proposal and, for a publish, to its messages in the payload.
 type Share struct {
 	Entry *Proposal // The waiter's most recent proposal, or nil.
-	from  int       // For a publish, the start of the waiter's messages in the payload, plus Entry.removed.
-	upTo  int       // For a publish, the end of the waiter's messages in the payload, plus Entry.removed.
+	from  int       // For a publish, where the waiter's messages start in the payload; subtract Entry.removed for the current position.
+	upTo  int       // For a publish, where the waiter's messages end in the payload; subtract Entry.removed for the current position.
 }
 
-// Part returns the Share.
+// Part returns s, so that a type that embeds a Share implements this method of Waiter.
 func (s *Share) Part() *Share { return s }
 
 // Add appends message bodies to a publish proposal and registers w as their waiter.
@@ -76,7 +76,7 @@ func (p *Proposal) Hold(data []byte, size int) { p.Data, p.Payload = data, data[
 
 // removeShare removes one waiter's messages from a proposal that has not been submitted
 // yet. It closes the gap by moving the header and the messages of the earlier waiters.
-// Waiters time out in order, so there are normally none.
+// Waiters time out in order, so there are normally no earlier ones.
 func (p *Proposal) removeShare(s *Share, earlier []Waiter) {
 	size := s.upTo - s.from
 	if size == 0 {
@@ -95,24 +95,24 @@ func (p *Proposal) removeShare(s *Share, earlier []Waiter) {
 
 // List holds the pending proposals of one group.
 type List struct {
-	All     []*Proposal // All pending proposals, in the order proposed, which is also ticket order.
+	All     []*Proposal // All pending proposals, in the order proposed, and therefore sorted by Ticket.
 	Handed  int         // Number of proposals at the start of All that were submitted in the current term.
 	LastSeq uint64      // Sequence number of the last proposal forwarded in the current term.
 	Known   uint64      // The leader has responded to all forwarded proposals up to this sequence number.
 	Sent    int         // Ticks since unacknowledged proposals were last resent.
 
 	Gathering map[uint32]*Proposal // By partition, the unsubmitted proposal into which further publishes are batched.
-	Usual     int                  // Payload size of the last complete publish proposal, or 0 once the next one has been preallocated.
+	Usual     int                  // Size hint for the next publish proposal: the payload size of the last one, or 0 once the hint is used.
 }
 
-// find returns the index in All of the proposal with the given ticket, or false if there is
-// none.
+// find returns the index in o.All of the proposal with the given ID (Proposal.Ticket), or
+// false if there is none.
 func (o *List) find(ticket uint64) (int, bool) {
 	return slices.BinarySearchFunc(o.All, ticket, func(p *Proposal, ticket uint64) int { return cmp.Compare(p.Ticket, ticket) })
 }
 
-// Remove removes and returns the proposal with the given ticket, once it is applied or
-// never will be. It returns nil if there is no such proposal.
+// Remove removes and returns the proposal with the given ID (Proposal.Ticket), once it is
+// applied or never will be. It returns nil if there is no such proposal.
 func (o *List) Remove(ticket uint64) *Proposal {
 	i, found := o.find(ticket)
 	if !found {

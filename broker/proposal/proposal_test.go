@@ -26,8 +26,8 @@ func publishOf(level state.Level, waiters []*testWaiter) *Proposal {
 	return p
 }
 
-// After any withdrawals and additions, the entry is as if only the remaining publishes had
-// been added.
+// Publishes can be added to and withdrawn from a shared log entry in any order. The entry
+// must then be the same as if only the remaining publishes had been added.
 func TestWithdrawLeavesTheOtherPublishes(t *testing.T) {
 	for _, level := range []state.Level{state.Level1, state.Level2} {
 		var waiters []*testWaiter

@@ -13,8 +13,8 @@ import (
 	"pestle/internal/testsize"
 )
 
-// A backup of three processes that keep receiving messages has everything that was
-// acknowledged before it began, and starts a single node as well as another cluster.
+// A backup of a three-node cluster under load has everything that was acknowledged before
+// the backup began. It can be restored to a single node or to another cluster.
 func TestBackupUnderLoad(t *testing.T) {
 	testsize.Slow(t)
 	nodes := spawnThree(t)

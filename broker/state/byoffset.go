@@ -115,8 +115,8 @@ func (s *ByOffset[V]) From(o uint64) iter.Seq2[uint64, V] {
 }
 
 // encode appends the number of values and then, for each, the gap from the previous offset
-// and the value. This is the format of appendAttempts and appendDueTimes. usual is the usual
-// size of a gap and a value, in bytes.
+// and the value. This is the format of appendAttempts and appendDueTimes. The size argument
+// estimates the bytes per value, for preallocation.
 func (s *ByOffset[V]) encode(dst []byte, usual int, appendValue func([]byte, V) []byte) []byte {
 	dst = codec.AppendUint(slices.Grow(dst, s.count*usual), uint64(s.count))
 	from := uint64(0)

@@ -86,8 +86,9 @@ func (p *Partition) End() uint64 {
 	return p.Next
 }
 
-// control applies a Control entry. The result's From is the partition's End before the
-// entry, which is the first offset that emptying or resuming the partition affects.
+// control applies an entry that drops, empties, pauses or resumes a partition or channel.
+// The result's From is the first offset that was not visible to channels before the entry,
+// which is where emptying or resuming the partition takes effect.
 func (g *Group) control(e Control) Applied {
 	var done Applied
 	if e.Verb == ControlDrop {

@@ -33,8 +33,8 @@ func (ch ChannelInfo) JoinOf(node uint64) Join {
 // unused reports whether ch is an ephemeral channel that no node uses any more.
 func (ch ChannelInfo) unused() bool { return IsEphemeral(ch.Name) && len(ch.joins) == 0 }
 
-// leave removes the topic's Join records for which ends returns true, and deletes the
-// ephemeral channels that no node uses any more.
+// leave removes the nodes' registrations on the topic's ephemeral channels for which the
+// callback returns true. It deletes the channels that no node uses any more.
 func (m *Metadata) leave(t *Topic, ends func(Join) bool) {
 	m.work.Add(1 + len(t.Channels))
 	for i := len(t.Channels) - 1; i >= 0; i-- {

@@ -15,7 +15,7 @@ type Metadata struct {
 	Groups     uint32 // number of data groups in the cluster, or 0 if this node does not know it yet
 	Members    []member
 	Partitions uint32   // number of partition IDs allocated so far; IDs start at 1
-	channels   uint32   // last ID allocated to a channel or a Join; the two share one counter, which starts at 1
+	channels   uint32   // last ID allocated to a channel or to a node's registration on an ephemeral one; IDs start at 1
 	Topics     []*Topic // sorted by Partition
 	ByName     map[string]*Topic
 	Settings   Settings
@@ -38,7 +38,7 @@ type member struct {
 	Address  string
 	Retired  bool // the node was permanently replaced or removed
 	Draining bool // the node should not be a leader
-	Added    bool // the node was added by a Membership entry, so the founders' flags need not list it
+	Added    bool // the node was added to a running cluster, so the initial members' flags need not list it
 }
 
 // Member returns the node with the given ID, or nil if it has never been in the cluster.
@@ -57,10 +57,10 @@ func (m *Metadata) AddMember(id uint64, address string) {
 	m.Members = slices.Insert(m.Members, i, member{ID: id, Address: address})
 }
 
-// Places returns the IDs of the current nodes, ordered so that a replacement takes the
-// position of the node that it replaced. As a result, only groups that the replaced node
-// led get a different leader. It assumes that newer nodes have higher IDs, as they usually
-// do.
+// Places returns the IDs of the current nodes in the order in which they are assigned as
+// preferred leaders. A replacement takes the position of the node that it replaced, so only
+// the groups that the replaced node led get a different leader. It assumes that newer nodes
+// have higher IDs, as they usually do.
 func (m *Metadata) Places() []uint64 {
 	count := 0
 	var places []uint64
@@ -106,7 +106,7 @@ type Topic struct {
 	Name       string
 	Partition  uint32            // ID of the first partition, which also identifies the topic
 	Group      uint32            // ID of the data group that holds the first partition
-	Others     []Placement       // the further partitions; always empty at level 1
+	Others     []Placement       // the topic's other partitions; always empty at feature level 1
 	Channels   []ChannelInfo     // sorted by ID
 	channelIDs map[string]uint32 // by channel name
 }
@@ -115,7 +115,7 @@ type Topic struct {
 type ChannelInfo struct {
 	ID    uint32
 	Name  string
-	joins []Join // nodes that have joined an ephemeral channel; never empty for such a channel
+	joins []Join // nodes that have clients on an ephemeral channel; never empty for such a channel
 }
 
 // NewMetadata returns the empty metadata of a cluster that is not bootstrapped yet.
@@ -304,7 +304,7 @@ func (m *Metadata) createChannel(e ChannelCreate) {
 		return // the topic was deleted after the entry was proposed
 	}
 	if x := m.Member(e.Node); x != nil && x.Retired {
-		return // a retired node would never leave the channel
+		return // a removed node would keep the ephemeral channel alive forever
 	}
 	i, exists := t.findName(e.Name)
 	if !exists {

@@ -13,7 +13,7 @@ import (
 // Limits that follow from the sizes of the message ID and the attempt count in NSQ's
 // protocol.
 const (
-	MaxPartition = 1<<20 - 1 // highest partition ID at level 1: a message ID has 20 bits for it
+	MaxPartition = 1<<20 - 1 // highest partition ID at feature level 1: a message ID has 20 bits for it
 	MaxOffset    = 1 << 44   // a message ID has 44 bits for the offset
 	MaxAttempts  = 1<<16 - 1 // the attempt count has 16 bits and saturates at this value
 )
@@ -39,17 +39,17 @@ func (Nowhere) Forget(l *index.Index, lo, hi uint64) { l.Forget(lo, hi, nil, nil
 
 // Group is the replicated state of one group of partitions.
 type Group struct {
-	LogTime    int64        // highest log time of any applied entry, in ns
+	LogTime    int64        // highest timestamp of any applied entry, in ns
 	Partitions []*Partition // sorted by ID
-	ended      []channelKey // most recently deleted partitions and channels; see markEnded
+	ended      []channelKey // most recently deleted partitions and channels, so that late entries cannot reopen them
 	Settings   Settings
-	// Level is the highest feature level of any applied entry, or 0 until that exceeds level
-	// 1. It selects the form of the checkpoint.
+	// Level is the highest feature level (format version) of any applied entry, or 0 as
+	// long as that is level 1. It selects the format of the checkpoint.
 	Level Level
 	Keep  Keeper
-	// Anomaly describes the first ledger entry that was late or repeated, or is empty. It is
-	// not replicated. Applying such an entry is safe, but a correct leader does not propose
-	// one, so the simulator reports it.
+	// Anomaly describes the first delivery progress entry that was outdated or repeated, or
+	// is empty. It is not replicated. Applying such an entry is safe, but a correct leader
+	// does not propose one, so the simulator reports it.
 	Anomaly string
 	work    Work
 }
@@ -69,8 +69,8 @@ type Partition struct {
 
 	// The remaining fields only speed up searches. They are not replicated.
 	byID       map[uint32]*Channel
-	openedUpTo uint32 // see OpenedUpTo
-	lastNeeder int    // index in Channels at which needer starts to search
+	openedUpTo uint32 // cached result of OpenedUpTo
+	lastNeeder int    // index in Channels of the channel that was last found to need a message
 	work       *Work
 }
 
@@ -82,20 +82,20 @@ type Channel struct {
 	Paused    bool   // delivery to consumers is paused
 	Start     uint64 // offset of the first message that the channel receives
 	Watermark uint64 // every message delivered so far has an offset below this
-	AsOf      int64  // log time of the channel's latest ledger entry, in ns
+	AsOf      int64  // timestamp of the channel's latest delivery progress entry, in ns
 	Finished  Offsets
 	Attempts  ByOffset[uint16] // delivery counts of unfinished messages by offset; only counts of 2 or more
 	// Due holds, by offset, the due times of unfinished messages that were requeued, or
 	// were published with a delay and have been delivered.
 	Due ByOffset[int64]
 
-	// The remaining fields stay zero at level 1.
-	Epoch    uint32              // number of Seek entries applied to the channel
+	// The remaining fields stay zero at feature level 1.
+	Epoch    uint32              // number of times that the channel was repositioned by a Seek entry
 	Failures map[uint64]Failures // failures of unfinished messages, by offset
 	Expired  uint64              // number of finished messages that expired
 	Dead     uint64              // number of finished messages that became dead letters
 
-	rank uint64 // increases along Partition.Channels; not replicated
+	rank uint64 // increases with the channel's position in Partition.Channels; not replicated
 }
 
 // Partition returns the partition with the given ID, or nil if the group does not have it.
@@ -167,14 +167,14 @@ type Applied struct {
 	From      uint64     // offset of the first message that a publish stored or a control entry affected
 	Deferred  bool       // some messages of the publish have a delay
 	Full      bool       // the publish stored nothing, because the partition has run out of offsets
-	Skipped   []Skipped  // runs of the publish that were not stored
+	Skipped   []Skipped  // idempotent publishes in the entry that were not stored
 	Opened    *Channel   // the channel that the entry opened, if any
 	Closed    []*Channel // the channels that the entry removed
 	Ended     Deletion   // the deletion that the entry completes, or zero
 }
 
-// Apply applies one entry. where is the position of the payload in the journal. An entry
-// for a partition that has been dropped has no effect.
+// Apply applies one entry, given the position of its payload in the journal. An entry for a
+// partition that has been dropped has no effect.
 func (g *Group) Apply(kind uint8, payload []byte, where journal.Position) (Applied, error) {
 	done, err := g.apply(kind, payload, where)
 	if level := LevelOf(payload); err == nil && level > Level1 {
@@ -322,8 +322,8 @@ func (p *Partition) Unneeded(lo, hi uint64, do func(lo, hi uint64)) {
 	}
 }
 
-// neededUpTo returns the end of a run of needed offsets that starts at offset, which must
-// be needed.
+// neededUpTo returns the end of a range of messages that some channel still needs. The
+// range starts at offset, whose message must be needed.
 func (p *Partition) neededUpTo(offset uint64) uint64 {
 	if len(p.Channels) == 0 {
 		return p.Next
@@ -331,9 +331,9 @@ func (p *Partition) neededUpTo(offset uint64) uint64 {
 	return p.needer(offset).Finished.nextIn(offset, p.Next)
 }
 
-// needer returns a channel that needs the message at offset, or nil if there is none. It
-// searches backwards from the channel that it found last, so it passes each channel only
-// about once while all of them finish a message.
+// needer returns a channel that needs the message at offset, or nil if there is none. The
+// search starts at the channel that it found last and goes backwards. As all channels
+// finish a message one by one, each is therefore visited only about once.
 func (p *Partition) needer(offset uint64) *Channel {
 	for range p.Channels {
 		if p.lastNeeder < 0 || p.lastNeeder >= len(p.Channels) {

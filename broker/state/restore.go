@@ -93,7 +93,7 @@ func (p *Partition) Discard(spans []Span) {
 	}
 	end := spans[len(spans)-1].Hi
 	if p.Paused {
-		p.pausedAt = max(p.pausedAt, end) // the topic was resumed or emptied meanwhile
+		p.pausedAt = max(p.pausedAt, end) // the paused topic must have been resumed or emptied during the backup
 	}
 	if len(p.Channels) == 0 {
 		p.KeepFrom = max(p.KeepFrom, end) // without a channel, older messages are always discarded too

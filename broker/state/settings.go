@@ -10,9 +10,9 @@ import (
 )
 
 // Setting is a named value that belongs to the cluster, a partition or a channel, such as a
-// retry policy or a retention limit. It is also the level 2 entry that sets the value, or
-// removes it if Value is empty. The entry has no effect if its owner does not exist, and a
-// setting is deleted together with its owner.
+// retry policy or a retention limit. It is also the log entry that sets the value, or
+// removes it if Value is empty; that entry needs feature level 2. The entry has no effect
+// if its owner does not exist, and a setting is deleted together with its owner.
 //
 // Every group has its own settings. A setting that affects how a data group's entries are
 // applied must be stored in that group, because no group reads another.

@@ -10,7 +10,8 @@ type Shared struct {
 	// Malformed describes the first entry that this node created and then had to refuse, or is
 	// empty. It is not replicated. It indicates a bug, which the simulator reports.
 	Malformed string
-	// Work counts what the layers above this package do; see TakeWork.
+	// Work counts the loop iterations and events of the packages that use this state, as a
+	// deterministic measure of CPU cost.
 	Work Work
 }
 

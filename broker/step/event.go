@@ -1,6 +1,6 @@
 package step
 
-// Time holds the two clock readings that the driver passes to every Step, in nanoseconds.
+// Time holds the two clock readings that accompany every event, in nanoseconds.
 type Time struct {
 	// Mono never decreases while the node runs. It drives leases, heartbeats and other
 	// deadlines.
@@ -13,34 +13,35 @@ type Time struct {
 // Millisecond is one millisecond in nanoseconds, the unit of all times in the broker.
 const Millisecond = 1_000_000
 
-// ConnID identifies a client connection. The driver assigns it and never reuses an ID while
-// the node runs.
+// ConnID identifies a client connection. An ID is never reused while the node runs.
 type ConnID uint64
 
-// RequestID identifies a Request (an HTTP call). The driver assigns it.
+// RequestID identifies a Request (an HTTP call). The code that submits the request assigns
+// it.
 type RequestID uint64
 
 // EventKind is the type of an Event. It determines which fields are set.
 type EventKind uint8
 
-// The events a driver reports.
+// The events that the driver (the real server or the simulator) reports to the broker's
+// state machine.
 const (
 	EvOpened  EventKind = iota + 1 // Conn was accepted. Text is the remote address.
-	EvData                         // Conn sent Data. The driver may reuse Data after Step.
-	EvSent                         // The network accepted N more bytes of Conn's FxSend effects.
-	EvRefused                      // The driver reads no more from Conn. Text is the reason to send to the client.
+	EvData                         // The client on Conn sent Data. The caller may reuse Data after Step.
+	EvSent                         // The network accepted N more bytes of the output for Conn.
+	EvRefused                      // No more input is read from Conn. Text is the reason to send to the client.
 	EvClosed                       // Conn was closed by the client, by an error or by an FxClose.
 	EvTimer                        // The time returned by NextDeadline has passed.
-	EvCreated                      // The FxCreate or FxRecycle with this Token completed, or FxCreate failed (Text is the reason).
-	EvSynced                       // The FxSync with this Token completed or failed. On success, every earlier FxWrite to the file is durable.
-	EvRead                         // The FxRead with this Token returned Data or failed. The driver may reuse Data after Step.
+	EvCreated                      // The request with this Token to create or recycle a journal file completed. If creation failed, Text is the reason.
+	EvSynced                       // The sync with this Token completed or failed. On success, every earlier write to the file is durable.
+	EvRead                         // The disk read with this Token returned Data or failed. The caller may reuse Data after Step.
 	EvRequest                      // Request arrived.
-	EvTold                         // Data arrived from another node's FxTell. Frames may be lost, delayed, duplicated or reordered.
+	EvTold                         // A frame, in Data, arrived from another node. Frames may be lost, delayed, duplicated or reordered.
 	EvStop                         // A graceful stop was requested. No new connections follow.
-	EvReached                      // The driver connected to the peer Node at address Text. Reporting this is optional.
+	EvReached                      // A connection to the peer Node succeeded at the address in Text. Reporting this is optional.
 )
 
-// Event is one input of the core.
+// Event is one input of the broker's state machine.
 type Event struct {
 	Kind    EventKind
 	Conn    ConnID
@@ -56,23 +57,24 @@ type Event struct {
 // Member is one node of a cluster.
 type Member struct {
 	ID      uint64 // Starts at 1 and is never reused: a node that lost its data rejoins under a new ID.
-	Address string // Address at which other nodes reach this node. Only the driver interprets it.
+	Address string // Address at which other nodes reach this node. Only the network layer interprets it.
 	Learner bool   // The node receives all entries but cannot vote yet.
 }
 
 // EffectKind is the type of an Effect. It determines which fields are set.
 type EffectKind uint8
 
-// The effects that a driver performs. Writes and syncs run one at a time, in the order in
-// which they were issued. Creates, recycles and removes do the same in a second,
-// independent queue. All other effects run immediately.
+// The I/O operations that the broker's state machine can request from its driver (the real
+// server or the simulator). Writes and syncs run one at a time, in the order in which they
+// were issued. Creates, recycles and removes do the same in a second, independent queue.
+// All other operations run immediately.
 const (
 	FxSend   EffectKind = iota + 1 // Queue Data on Conn. The driver takes ownership of Data.
 	FxClose                        // Close Conn after its queued data is sent.
 	FxCreate                       // Create journal file File with N zero bytes, sync it and its directory, then report EvCreated.
-	// FxRecycle turns the unneeded journal file From into File, with Data at its start,
-	// then reports EvCreated. The file must never exist under both names, nor as File
-	// without Data.
+	// FxRecycle reuses the obsolete journal file Effect.From as Effect.File, writes Data at
+	// its start, and then reports EvCreated. The file must never exist under both names,
+	// nor under the new name without Data.
 	FxRecycle
 	FxWrite  // Write Data at Offset of File.
 	FxSync   // Make the writes to File durable, then report EvSynced.
@@ -98,7 +100,7 @@ const (
 	Error
 )
 
-// Effect is one output of the core.
+// Effect is one I/O request of the broker's state machine, such as a write or a send.
 type Effect struct {
 	Kind    EffectKind
 	Conn    ConnID
@@ -118,18 +120,18 @@ type Effect struct {
 	Node    uint64
 }
 
-// Effects collects the output of one or more Steps. Drivers reuse it.
+// Effects collects the I/O requests of one or more calls of Step. It is meant to be reused.
 type Effects struct {
 	List   []Effect
-	Points []Point // Points that were passed, in order. They are informational and need no action.
+	Points []Point // Fault trigger points that the broker passed, in order. They need no action.
 	Spans  []Span  // Latency measurements. They are informational and need no action.
 
-	Frames []byte // Buffer that backs the Data of all FxTell effects.
-	Spare  []byte // Buffer of a completed FxWrite, which the driver has returned for reuse.
+	Frames []byte // Buffer that holds the data of all frames for other nodes.
+	Spare  []byte // Buffer of a completed disk write, returned for reuse.
 }
 
-// Room returns an empty buffer with capacity for size bytes, for use in an FxWrite. It
-// reuses Spare if possible.
+// Room returns an empty buffer with capacity for size bytes, for use in a disk write. It
+// reuses fx.Spare if possible.
 func (fx *Effects) Room(size int64) []byte {
 	if int64(cap(fx.Spare)) < size {
 		return make([]byte, 0, size)
@@ -150,7 +152,7 @@ func (fx *Effects) Reset() {
 // maxRetainedFrameBytes is the largest Frames buffer that Reset keeps for reuse.
 const maxRetainedFrameBytes = 1 << 20
 
-// Add appends one effect.
+// Add appends one I/O request.
 func (fx *Effects) Add(e Effect) { fx.List = append(fx.List, e) }
 
 // Reply adds a response to a request that has only a code and a text; see the type Reply.
@@ -161,8 +163,8 @@ func (fx *Effects) Reply(id RequestID, code, text string) {
 // RequestKind is the operation that a Request asks for.
 type RequestKind uint8
 
-// The operations of the HTTP interface. The driver has already parsed the call and checked
-// its syntax; the core checks names and limits.
+// The operations of the HTTP interface. The server has already parsed the call and checked
+// its syntax; the state machine checks names and limits.
 const (
 	ReqPublish       RequestKind = iota + 1 // Publish Bodies atomically to Topic, deferred by DeferMS.
 	ReqCreateTopic                          // Create Topic.
@@ -200,7 +202,7 @@ type Request struct {
 	Address string
 	Undo    bool
 	Brief   bool  // For ReqStats, omit Topics and Producers, whose cost grows with the load.
-	Range   Range // The subject of a backup request. ReqBarrier and ReqCheckpoint use only its Group.
+	Range   Range // What a backup request is about. ReqBarrier and ReqCheckpoint use only Range.Group.
 	Lossy   bool  // ReqCopy returns zeros for an unreadable body instead of failing.
 }
 
@@ -307,7 +309,7 @@ type Stats struct {
 	Leaving    []uint64     // IDs of the removed or replaced nodes that a group still needs.
 	Removed    []uint64     // IDs of the nodes whose removal is complete.
 	Groups     []GroupStats // Indexed by group ID.
-	Quarantine string       // Why the node is quarantined and how to replace it; empty if it is not quarantined.
+	Quarantine string       // Why the node is permanently excluded from Raft and how to replace it; empty if it is not.
 	Topics     []TopicStats
 	Producers  []ClientStats
 }

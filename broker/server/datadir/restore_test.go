@@ -44,8 +44,8 @@ func recoveredMessages(files map[string][]byte) (messages int, err error) {
 	return messages, nil
 }
 
-// Whichever write fails, the directory is untouched, or complete, or refused until the
-// restore is repeated.
+// Whichever write of a restore fails, the directory is either untouched or complete, or the
+// broker refuses to start on it until the restore is repeated.
 func TestInterruptedRestoreNeverServes(t *testing.T) {
 	for _, failure := range []error{errCrash, syscall.ENOSPC} {
 		for n := 1; ; n++ {

@@ -40,12 +40,13 @@ func (d readOnlyDir) Open(name string) (File, error) { return openOS(d.path(name
 func (d readOnlyDir) Lock() (io.Closer, error) {
 	f, err := os.Open(d.path(lockName))
 	if errors.Is(err, iofs.ErrNotExist) {
-		return io.NopCloser(nil), nil // a running broker would have created the file
+		return io.NopCloser(nil), nil // no lock is needed: a running broker would have created the lock file
 	}
 	if err != nil {
 		return nil, err
 	}
-	// Other errors are ignored, because a file system on a failing disk may not support locks.
+	// Fail only if a broker holds the lock. A file system on a failing disk may not support
+	// locks at all.
 	if err := ignoringEINTR(f, func(fd int) error { return unix.Flock(fd, unix.LOCK_SH|unix.LOCK_NB) }); errors.Is(err, unix.EWOULDBLOCK) {
 		return nil, errors.Join(fmt.Errorf("%s: %w; stop that broker, or copy its data with pestle broker backup", f.Name(), ErrLocked), f.Close())
 	}
