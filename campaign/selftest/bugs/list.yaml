@@ -962,3 +962,15 @@
   missed: >-
     Not checked: a simulated backlog has too few index pages to affect memory use. A unit test
     in `broker/core` finds it.
+
+- name: removed-leader-is-not-told
+  class: liveness
+  does: >-
+    A node leaves the metadata group before the data groups. If it misses the entry that retires
+    it and leads a data group, it keeps leading, and its removal never completes.
+
+- name: upgrade-stays-on-one-node
+  class: liveness
+  does: >-
+    Only the node that receives the request prepares for a new feature level. The level of a
+    cluster never rises, although every node supports it.
