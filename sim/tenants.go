@@ -172,7 +172,9 @@ func (t *tenants) Call(broker string, r step.Request) {
 // brokerClosedConn notifies the simulated background users that a broker is closing a
 // connection, if it is one of theirs.
 func (t *tenants) brokerClosedConn(b *broker, id network.ConnID, l *link) {
-	caused := b.stopping || !b.core.TakesPart() || slices.Contains(b.fx.Points, step.PointConsumerSentAway)
+	self := b.core.Meta.Member(b.number)
+	retired := self != nil && self.Retired // its ephemeral channels are deleted with it
+	caused := retired || b.stopping || !b.core.TakesPart() || slices.Contains(b.fx.Points, step.PointConsumerSentAway)
 	for _, r := range t.all {
 		if t.isHost(l.peer) {
 			r.SentAway(b.name, tenant.Conn(id), caused)
