@@ -224,6 +224,26 @@ func (s *Scheduler) Due(now int64) []Fault {
 	}
 }
 
+// Overdue starts and returns the first operation that became due during the chaos phase but
+// had no turn in it. Call it after that phase, while no operation is in progress. The
+// operation's target may still be a selector.
+func (s *Scheduler) Overdue(now int64) (f Fault, ok bool) {
+	s.tick(now)
+	var first *item
+	for i := range s.items {
+		it := &s.items[i]
+		missedTurn := it.state == armed || it.state == dropped && it.reason == ""
+		if IsOperation(it.fault.Kind) && missedTurn && it.due < s.chaos && (first == nil || it.due < first.due) {
+			first = it
+		}
+	}
+	if first == nil {
+		return Fault{}, false
+	}
+	first.state, first.asked = underway, now
+	return first.fault, true
+}
+
 // next returns the earliest due fault that can start now, or nil. It drops faults that no
 // longer fit into the chaos phase.
 func (s *Scheduler) next(now int64) *item {

@@ -72,8 +72,20 @@ func (m *Machine) beginOperation(f faults.Fault) {
 	m.deadline = m.now
 }
 
-// stepping reports whether a step of an operator procedure, such as one restart of a
 // rolling restart, is in progress.
+// beginOverdueOperation starts, in the heal phase, an operation that was still waiting for an
+// earlier one when the chaos phase ended. It reports whether there was one.
+func (m *Machine) beginOverdueOperation() bool {
+	if m.phase != history.PhaseHeal {
+		return false
+	}
+	f, ok := m.scheduler.Overdue(m.planTime(m.now))
+	if ok {
+		m.beginOperation(f)
+	}
+	return ok
+}
+
 func (m *Machine) stepping() bool { return m.operation != nil && m.operation.started }
 
 // reservedBroker returns the name of the broker that an operator procedure is currently
@@ -88,7 +100,8 @@ func (m *Machine) reservedBroker() string {
 // advanceOperation takes the operator procedure in progress, such as an upgrade, as far as
 // it can go now.
 func (m *Machine) advanceOperation() {
-	for o := m.operation; m.operation != nil && !m.Over(); {
+	for !m.Over() && (m.operation != nil || m.beginOverdueOperation()) {
+		o := m.operation
 		if len(m.actions) > 0 {
 			o.since = m.activeTime()
 		}
@@ -228,7 +241,7 @@ func (m *Machine) planResize(o *operation) {
 // handled or that the given filter rejects, and returns nil if none is left.
 func (m *Machine) nextBroker(o *operation, suits func(*process) bool) *process {
 	for _, p := range slices.Concat([]*process{m.process(o.fault.Target)}, m.processes) {
-		if p.voter && !p.retired && !slices.Contains(o.visited, p) && suits(p) {
+		if p != nil && p.voter && !p.retired && !slices.Contains(o.visited, p) && suits(p) {
 			return p
 		}
 	}

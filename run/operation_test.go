@@ -84,6 +84,14 @@ func TestOperations(t *testing.T) {
 			},
 			"broker-4 added",
 		},
+		"an operation that had no turn during chaos comes before the drain": {
+			[]faults.Fault{operationAt(19000, faults.Remove, faults.Leader, 0, ""), operationAt(18000, faults.Remove, "broker-2", 0, "")},
+			[]script{
+				{18000, "-", "phase quiet, phase quiet-end, changing broker-2, remove broker-2"}, {20000, "-", "phase heal"},
+				{21000, "reconfigured 2", "stop broker-2"}, {21010, "exited broker-2 stopped", "removed broker-2, changing broker-1, remove broker-1"},
+			},
+			"",
+		},
 		"a healthy cluster must complete a change": {
 			[]faults.Fault{operationAt(1000, faults.Remove, "broker-2", 0, "")},
 			[]script{{1000, "-", "changing broker-2, remove broker-2"}, {60999, "-", ""}, {61000, "-", "absent broker-2"}},
