@@ -21,7 +21,8 @@ import (
 // maxWord is the maximum length of a topic or channel name in an entry, in bytes.
 const maxWord = 64
 
-var errShort = errors.New("unexpected end of data")
+// ErrShort is the error for input that ends within a field.
+var ErrShort = errors.New("unexpected end of data")
 
 // Decoder reads fields from In, the remaining input. After the first error, every read
 // returns a zero value and Err keeps that error.
@@ -49,7 +50,7 @@ func (d *Decoder) End() error {
 // Byte reads one byte.
 func (d *Decoder) Byte() byte {
 	if len(d.In) == 0 {
-		d.Fail(errShort)
+		d.Fail(ErrShort)
 		return 0
 	}
 	b := d.In[0]
@@ -61,7 +62,7 @@ func (d *Decoder) Byte() byte {
 func (d *Decoder) Uint() uint64 {
 	x, n := binary.Uvarint(d.In)
 	if n <= 0 {
-		d.Fail(errShort)
+		d.Fail(ErrShort)
 		return 0
 	}
 	d.In = d.In[n:]
@@ -91,7 +92,7 @@ func (d *Decoder) Uint32() uint32 {
 // Fixed32 reads 4 bytes, little-endian.
 func (d *Decoder) Fixed32() uint32 {
 	if len(d.In) < 4 {
-		d.Fail(errShort)
+		d.Fail(ErrShort)
 		return 0
 	}
 	x := binary.LittleEndian.Uint32(d.In)
@@ -102,7 +103,7 @@ func (d *Decoder) Fixed32() uint32 {
 // Fixed64 reads 8 bytes, little-endian.
 func (d *Decoder) Fixed64() uint64 {
 	if len(d.In) < 8 {
-		d.Fail(errShort)
+		d.Fail(ErrShort)
 		return 0
 	}
 	x := binary.LittleEndian.Uint64(d.In)
@@ -116,7 +117,7 @@ func (d *Decoder) Bytes() []byte { return d.Take(d.Uint()) }
 // Take reads n bytes. The result aliases the input.
 func (d *Decoder) Take(n uint64) []byte {
 	if n > uint64(len(d.In)) {
-		d.Fail(errShort)
+		d.Fail(ErrShort)
 		return nil
 	}
 	b := d.In[:n:n]
@@ -142,7 +143,7 @@ func (d *Decoder) Text(most int) string {
 func (d *Decoder) Count(size int) int {
 	n := d.Uint()
 	if n > uint64(len(d.In)/size) {
-		d.Fail(errShort)
+		d.Fail(ErrShort)
 		return 0
 	}
 	return int(n)

@@ -72,9 +72,6 @@ type producers map[string]latestRun
 // stored at offset.
 func (all *producers) admit(r Run, offset uint64, logTime int64) (skipped Skipped, isNew bool) {
 	s := r.Sequence
-	if s.Producer == "" {
-		return Skipped{}, true
-	}
 	last, known := (*all)[s.Producer]
 	next := last.First + last.count
 	switch {

@@ -133,7 +133,9 @@ func DecodePublish(in []byte) (publish, error) {
 			n, e.longest = r.Count, max(e.longest, r.Delay)
 		}
 		for e.count += n; n > 0; n-- {
-			e.checkEnvelope(d, e.next(d))
+			if m := e.next(d); len(m.Body) > 0 && m.Body[0] == index.EnvelopeMagic {
+				e.checkEnvelope(d, m)
+			}
 		}
 	}
 	checkTimestamp(d, e.LogTime)
@@ -199,6 +201,10 @@ func (e *publish) nextRun(rest *codec.Decoder) Run {
 	if e.level == Level1 {
 		return Run{Delay: e.delay, Count: e.count}
 	}
+	if in := rest.In; len(in) >= 2 && in[0] == 0 && in[1] == 1 { // fast path for a plain PUB: no flags, one message
+		rest.In = in[2:]
+		return Run{Count: 1}
+	}
 	var r Run
 	flags := rest.Uint()
 	if flags&^runFlags != 0 {
@@ -216,11 +222,18 @@ func (e *publish) nextRun(rest *codec.Decoder) Run {
 	return r
 }
 
-// next reads a message from the rest of the entry.
+// next reads a message from the rest of the entry. It runs several times for every message,
+// so it reads the fields directly.
 func (e *publish) next(rest *codec.Decoder) published {
-	size, sum := rest.Uint(), rest.Fixed32()
-	at := len(e.entry) - len(rest.In)
-	return published{Body: rest.Take(size), Sum: sum, At: at}
+	in := rest.In
+	size, width := binary.Uvarint(in)
+	if width <= 0 || len(in) < width+4 || size > uint64(len(in)-width-4) {
+		rest.Fail(codec.ErrShort)
+		return published{}
+	}
+	start, end := width+4, width+4+int(size)
+	rest.In = in[end:]
+	return published{Body: in[start:end:end], Sum: binary.LittleEndian.Uint32(in[width:]), At: len(e.entry) - len(in) + start}
 }
 
 func (g *Group) publish(e publish, where journal.Position) Applied {
@@ -235,10 +248,13 @@ func (g *Group) publish(e publish, where journal.Position) Applied {
 	}
 	for d, i := e.runs(), 0; len(d.In) > 0; i++ {
 		r := e.nextRun(&d)
-		skipped, isNew := p.producers.admit(r, p.Next, e.LogTime)
-		if !isNew {
-			skipped.Run = i
-			done.Skipped = append(done.Skipped, skipped)
+		isNew := true
+		if r.Sequence.Producer != "" {
+			var skipped Skipped
+			if skipped, isNew = p.producers.admit(r, p.Next, e.LogTime); !isNew {
+				skipped.Run = i
+				done.Skipped = append(done.Skipped, skipped)
+			}
 		}
 		for range r.Count {
 			if x := e.next(&d); isNew {
