@@ -66,6 +66,10 @@ func (b *broker) checkInvariants(now int64) {
 		b.reportViolation(now, &invariant.Breach{Name: invariant.UsedOnce, Detail: b.name + " rejoined the cluster under its old node ID after its disk was wiped"})
 		return
 	}
+	if what := b.core.Anomaly(); what != "" {
+		b.reportViolation(now, &invariant.Breach{Name: invariant.ValidEntries, Detail: b.name + " met an entry that no correct broker proposes: " + what})
+		return
+	}
 	if work := b.core.Idle(); work != "" {
 		b.reportViolation(now, &invariant.Breach{Name: invariant.NoIdling, Detail: b.name + " is idle although it has " + work})
 		return

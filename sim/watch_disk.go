@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"pestle/broker/core"
+	"pestle/broker/index"
 	"pestle/broker/journal"
 	"pestle/broker/step"
 	"pestle/history/random"
@@ -220,7 +221,7 @@ func (b *broker) checkBodies(now int64) {
 	}
 	for group := uint32(1); group < groupsOf(b.core); group++ {
 		for _, x := range b.core.Bodies(group, b.peek) {
-			if body, ok := b.disk.CleanBytes(x.Where.File, x.Where.Offset, x.Size); !ok || journal.Sum(body) != x.Sum {
+			if body, ok := b.disk.CleanBytes(x.Where.File, x.Where.Offset, x.Size); !ok || !index.Intact(body, x.Sum) {
 				b.reportViolation(now, &invariant.Breach{Name: invariant.Readable, Detail: fmt.Sprintf(
 					"%s expects a message of %d bytes at offset %d of journal file %d, but the message is not durable there", b.name, x.Size, x.Where.Offset, x.Where.File)})
 				return
