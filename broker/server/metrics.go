@@ -48,6 +48,10 @@ var (
 	quarantined = gauge("quarantined", "1 if this node is quarantined: it no longer participates in the cluster and must be replaced.")
 	members     = gauge("cluster_members", "Nodes in the cluster, including learners.")
 
+	connectionsAllowed = gauge("connection_limit", "Limit on client connections, TCP and HTTP together.")
+	connectionsCounted = gauge("connection_limit_used", "Open TCP and HTTP connections that count against the limit.")
+	connectionsRefused = counter("connections_refused", "Clients refused at the connection limit.", "protocol")
+
 	topicMessages = counter("topic_messages", "Messages published since the topic was created.", "topic")
 	topicBytes    = counter("topic_bytes", "Total body size of the messages published since the topic was created.", "topic")
 	topicDepth    = gauge("topic_depth", "Messages waiting in the topic that no channel has received yet.", "topic")
@@ -91,6 +95,11 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 	st, trouble := c.server.fetchStats(context.Background())
 	m.flag(answered, trouble == "")
 	m.put(connections, float64(c.server.clients.Load()))
+	a := c.server.admission
+	m.put(connectionsAllowed, float64(a.limit))
+	m.put(connectionsCounted, float64(a.open.Load()))
+	m.put(connectionsRefused, float64(a.tcp.refused.Load()), "tcp")
+	m.put(connectionsRefused, float64(a.http.refused.Load()), "http")
 	c.peers(m)
 	if trouble != "" {
 		return

@@ -31,6 +31,10 @@ type Config struct {
 	PeerAddress      string // host:port for other cluster nodes; if empty, none can connect
 	BroadcastAddress string // name of this machine in /info; defaults to the host name
 
+	// MaxConnections limits the client connections, TCP and HTTP together. If it is 0, the
+	// limit is derived from the process's limit on open files.
+	MaxConnections int
+
 	FS    datadir.FS
 	Clock Clock
 	Log   *slog.Logger
@@ -54,6 +58,7 @@ type Server struct {
 	http         *http.Server
 	peers        *peer.Transport
 	oldPeers     oldPeers
+	admission    *admission
 
 	mail        *queue.Queue[message]
 	disk        *datadir.Disk
@@ -73,6 +78,10 @@ type Server struct {
 // Open checks and locks the data directory, and binds the ports. The caller must then call Run;
 // otherwise the lock and the ports are held until the process exits.
 func Open(cfg Config) (*Server, error) {
+	admission, err := newAdmission(cfg)
+	if err != nil {
+		return nil, err
+	}
 	nsqdFiles, err := datadir.Check(cfg.FS)
 	if err != nil {
 		return nil, err
@@ -87,7 +96,7 @@ func Open(cfg Config) (*Server, error) {
 	}
 	mail := queue.New[message]()
 	s := &Server{
-		cfg: cfg, limits: cfg.Core.Limits, lock: lock,
+		cfg: cfg, limits: cfg.Core.Limits, lock: lock, admission: admission,
 		mail: mail, disk: datadir.New(cfg.FS, diskCallback(mail)), segments: newSegmentTimes(),
 		ready: make(chan struct{}), ended: make(chan struct{}), aborted: make(chan struct{}),
 		started: time.Now(), input: newBudget(maxInput),
@@ -100,6 +109,7 @@ func Open(cfg Config) (*Server, error) {
 	}
 	s.peers = peer.New(peer.Config{Node: cfg.Core.Node, Listener: s.peerListener, Deliver: s.deliverFrame, Reached: s.reachedPeer, Log: cfg.Log})
 	s.http = s.newHTTP()
+	admission.guard(s.http)
 	return s, nil
 }
 
@@ -250,7 +260,7 @@ func (s *Server) reachedPeer(node uint64, address string) {
 }
 
 func (s *Server) serveHTTP() {
-	if err := s.http.Serve(s.web); !errors.Is(err, http.ErrServerClosed) {
+	if err := s.http.Serve(httpListener{s.web.(*net.TCPListener), s.admission}); !errors.Is(err, http.ErrServerClosed) {
 		s.cfg.Log.Error("the HTTP server stopped", "error", err)
 	}
 }
@@ -269,12 +279,19 @@ func (s *Server) accept(ctx context.Context) {
 			return
 		}
 		if err != nil {
-			s.cfg.Log.Error("cannot accept a client connection", "error", err)
+			if s.admission.acceptLog.allow() {
+				s.cfg.Log.Error("cannot accept a client connection", "error", err)
+			}
 			select {
 			case <-time.After(acceptPause):
 			case <-ctx.Done():
 				return
 			}
+			continue
+		}
+		if !s.admission.admit() {
+			s.admission.tcp.extra.Enter(sock)
+			s.conns.Go(func() { s.admission.refuseTCP(sock) })
 			continue
 		}
 		c := newConn(id, sock, s.mail, s.segments, lifecycle{s.ended, s.aborted}, s.input)
@@ -283,6 +300,7 @@ func (s *Server) accept(ctx context.Context) {
 		s.conns.Go(func() {
 			c.read()
 			s.clients.Add(-1)
+			s.admission.release()
 		})
 		s.conns.Go(c.write)
 	}

@@ -25,6 +25,7 @@ type brokerFlags struct {
 	durability, logLevel       string
 	plant                      string
 	dieWithStdin               bool
+	maxConnections             int
 
 	clusterFlags
 	sizeFlags
@@ -132,6 +133,7 @@ func (f *brokerFlags) define(flags *pflag.FlagSet) {
 	flags.Int64Var(&f.maxMsgSize, "max-msg-size", d.MaxMessageSize, "maximum size of a message in bytes")
 	flags.Int64Var(&f.maxBodySize, "max-body-size", d.MaxBodySize, "maximum size of a command body in bytes")
 	flags.Int64Var(&f.maxReady, "max-rdy-count", d.MaxReady, "maximum RDY count of a consumer")
+	flags.IntVar(&f.maxConnections, "max-connections", 0, "maximum `number` of client connections, TCP and HTTP together (default: the limit on open files minus 96)")
 	flags.StringVar(&f.logLevel, "log-level", "info", "minimum `level` to log: debug, info, warn, error or fatal")
 	flags.StringVar(&f.plant, "plant", "", "`name` of the planted bug that this binary must have been built with")
 	f.clusterFlags.define(flags)
@@ -214,6 +216,9 @@ func (f *brokerFlags) config() (step.Config, slog.Level, error) {
 		*d.to = d.from.Milliseconds()
 	}
 	l.MaxDeferMS = l.MaxRequeueMS
+	if f.maxConnections < 0 {
+		return cfg, 0, fmt.Errorf("--max-connections is %d; it must be positive, or 0 for the default", f.maxConnections)
+	}
 	for _, n := range []struct {
 		flag     string
 		from     int64
@@ -275,7 +280,7 @@ func (f *brokerFlags) run(cmd *cobra.Command) error {
 	cfg.Release = brokerRelease()
 	s, err := server.Open(server.Config{
 		Core: cfg, TCPAddress: f.tcp, HTTPAddress: f.http, PeerAddress: f.peer, BroadcastAddress: f.broadcast,
-		FS: dir, Clock: clock, Log: log,
+		MaxConnections: f.maxConnections, FS: dir, Clock: clock, Log: log,
 	})
 	if err != nil {
 		return &exitError{exitHarness, err}

@@ -71,9 +71,11 @@ type Disk struct {
 	Making  *queue.Queue[step.Effect] // queued effects that create, recycle or remove files
 	Reads   *queue.Queue[step.Effect]
 
+	descriptors *descriptors // the same value as fs
+
 	mu    sync.Mutex
-	files map[uint64]File // all journal files, open, by sequence number
-	spare []byte          // buffer to reuse for the next read
+	files map[uint64]*journalFile // all journal files, by sequence number
+	spare []byte                  // buffer to reuse for the next read
 
 	written, syncs atomic.Int64 // journal bytes written and syncs since a file was last created or recycled
 }
@@ -87,25 +89,27 @@ type Done struct {
 
 // New returns a Disk on fs that passes the results of effects to the report callback.
 func New(fs FS, report func(...Done)) *Disk {
+	limited := &descriptors{FS: fs}
 	return &Disk{
-		fs: fs, report: report, Times: newDiskTimes(), files: map[uint64]File{},
+		fs: limited, descriptors: limited, report: report, Times: newDiskTimes(), files: map[uint64]*journalFile{},
 		Changes: queue.New[step.Effect](), Making: queue.New[step.Effect](), Reads: queue.New[step.Effect](),
 	}
 }
 
-func (d *Disk) file(n uint64) File {
+func (d *Disk) file(n uint64) *journalFile {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.files[n]
 }
 
 func (d *Disk) setFile(n uint64, f File) {
+	j := d.descriptors.adopt(FileName(n), f)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.files[n] = f
+	d.files[n] = j
 }
 
-func (d *Disk) forget(n uint64) File {
+func (d *Disk) forget(n uint64) *journalFile {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	f := d.files[n]
@@ -129,6 +133,7 @@ func (d *Disk) Close() error {
 // damage. A completed write is reported together with the next result in its batch, so that
 // the event loop wakes only once for both.
 func (d *Disk) Change(effects *queue.Queue[step.Effect], stop <-chan struct{}) {
+	d.descriptors.waitUntil(stop)
 	var batch []step.Effect
 	var news []Done
 	for {
@@ -228,12 +233,15 @@ func fill(f File, size int64, stream bool) error {
 // Recycle reuses the obsolete journal file from as the new file to, and writes head at its
 // start. Even after a crash, the file never has its new name without the new header.
 func (d *Disk) Recycle(from, to uint64, head []byte) error {
-	f, making, name := d.forget(from), FileName(to)+newSuffix, FileName(to)
-	if f == nil {
+	old, making, name := d.forget(from), FileName(to)+newSuffix, FileName(to)
+	if old == nil {
 		return fmt.Errorf("recycle journal file %s: it does not exist", FileName(from))
 	}
+	f, err := old.detach()
+	if err != nil {
+		return fmt.Errorf("recycle journal file %s: %w", FileName(from), err)
+	}
 	d.recentSyncsLarge() // reset the counters, so that only later syncs affect the next file
-	var err error
 	for _, step := range []func() error{
 		func() error { return d.fs.Rename(FileName(from), making) },
 		d.fs.Sync,
@@ -391,7 +399,7 @@ func (d *Disk) Open(n uint64) (size int64, err error) {
 		return 0, fmt.Errorf("open journal file: %w", err)
 	}
 	d.setFile(n, f)
-	return sizeOf(f, n)
+	return sizeOf(d.file(n), n)
 }
 
 // sizeOf returns the size in bytes of f, which is journal file n.

@@ -20,6 +20,9 @@ const (
 	// helloTimeout is the time limit for an incoming connection's handshake.
 	helloTimeout = 5 * time.Second
 
+	// maxHandshakes is the limit on incoming connections whose handshake is incomplete.
+	maxHandshakes = 8
+
 	// readSize is the size of a connection's read buffer, in bytes.
 	readSize = 64 << 10
 )
@@ -58,6 +61,7 @@ func (t *Transport) accept() {
 				return
 			}
 		}
+		t.handshakes.Enter(sock)
 		t.workers.Go(func() { t.receive(sock) })
 	}
 }
@@ -68,6 +72,7 @@ func (t *Transport) receive(sock net.Conn) {
 	defer sock.Close()
 	log := t.cfg.Log.With("from", sock.RemoteAddr().String())
 	from, err := t.readHandshake(sock)
+	t.handshakes.Leave(sock)
 	if err != nil {
 		if t.ctx.Err() == nil {
 			log.Warn("rejected a connection to the peer address", "reason", err)

@@ -6,6 +6,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"pestle/broker/server/socket"
 )
 
 // Config configures a Transport. Every field is required unless its comment says otherwise.
@@ -42,6 +44,8 @@ type Transport struct {
 	cancel  context.CancelFunc
 	workers sync.WaitGroup
 
+	handshakes socket.Lobby // incoming connections that have not identified themselves yet
+
 	toFlush []*link // links with frames queued since the last Flush; used only by Tell and Flush
 
 	mu     sync.Mutex
@@ -54,7 +58,7 @@ type Transport struct {
 func New(cfg Config) *Transport {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Transport{
-		cfg: cfg, limits: defaultLimits(), ctx: ctx, cancel: cancel,
+		cfg: cfg, limits: defaultLimits(), ctx: ctx, cancel: cancel, handshakes: socket.Lobby{Size: maxHandshakes},
 		links: map[uint64]*link{}, inputs: map[uint64]net.Conn{}, counts: map[uint64]*counters{},
 	}
 }

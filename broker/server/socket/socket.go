@@ -1,5 +1,6 @@
-// Package socket provides non-blocking writes to network connections. A write that fits in
-// the kernel's buffer is cheaper than waking a goroutine to do it.
+// Package socket provides what package net lacks: non-blocking writes, which are cheaper
+// than waking a goroutine, the detection of dead connections, and a bound on short-lived
+// connections.
 package socket
 
 import (
