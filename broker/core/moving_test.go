@@ -18,7 +18,6 @@ import (
 // Copies of unexported constants of package storage.
 const (
 	moveFiles = 4
-	moveMost  = 64
 	indexCost = 64
 )
 
@@ -140,15 +139,16 @@ func TestMovesGoOnWithoutTraffic(t *testing.T) {
 	r := newRig(t, step.Config{FileSize: 16 << 10})
 	r.consumer("kept", "slow", 0).hangUp()
 	p := r.dial()
-	p.MultiPublish("kept", slices.Repeat([][]byte{[]byte("kept")}, 3*moveMost))
+	const messages = 192 // several rounds of compaction
+	p.MultiPublish("kept", slices.Repeat([][]byte{[]byte("kept")}, messages))
 	c := r.consumer("traffic", "ch", 100)
 	for r.points[step.PointBodyMoved] == 0 {
 		p.publish("traffic", strings.Repeat("x", 1000))
 		finishAll(c)
 	}
 	r.pass(second)
-	if got := r.points[step.PointBodyMoved]; got != 3*moveMost {
-		t.Errorf("%d of %d messages were moved", got, 3*moveMost)
+	if got := r.points[step.PointBodyMoved]; got != messages {
+		t.Errorf("%d of %d messages were moved", got, messages)
 	}
 }
 
@@ -307,7 +307,7 @@ func TestUnreadableMessageKeepsNoFilesForEver(t *testing.T) {
 	r.consumer("kept", "ch", 0).hangUp()
 	r.dial().publish("kept", "lost", "kept")
 	r.evictBodies()
-	r.badRead = func(_ uint64, _ int64, data []byte) bool { return string(data) == "lost" }
+	r.badRead = func(_ uint64, _ int64, data []byte) bool { return len(data) < 1000 && bytes.Contains(data, []byte("lost")) }
 	for range 4 {
 		r.traffic(10)
 		r.pass(1000 * second)

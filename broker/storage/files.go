@@ -77,6 +77,7 @@ func (w *Writer) Created(now step.Time, ev step.Event, fx *step.Effects) {
 		w.pendingFile = nil
 		return
 	}
+	w.resumeCompaction(ev.Failed)
 	if ev.Failed {
 		if w.Why == "" {
 			fx.Error("cannot create the next journal file; publishes will be refused once the current file is full", step.String("error", ev.Text))

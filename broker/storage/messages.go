@@ -66,6 +66,7 @@ func (w *Writer) Use(file uint64, messages, bytes int64) {
 	if f.Live += messages; f.Live < 0 {
 		panic(fmt.Sprintf("storage: journal file %d has a negative message count, %d", f.Seq, f.Live))
 	}
+	f.bytes += bytes
 	f.noted = false
 	w.Needed += bytes + messages*indexCost
 }

@@ -27,6 +27,7 @@ type File struct {
 	salt  uint64 // random value included in the file's checksums; see package journal
 	Size  int64  // allocated size in bytes; writing past it grows the file
 	Live  int64  // number of stored messages whose body is in this file
+	bytes int64  // approximate total size of those bodies
 	noted bool   // the groups' commit indexes were written to the journal after Live last dropped to 0
 	freed uint64 // batch that must be durable before the file is removed; valid only if f.noted is set
 }
@@ -203,6 +204,7 @@ func (w *Writer) write(now step.Time, fx *step.Effects) {
 		}
 	}
 	w.At += int64(len(data))
+	w.compaction.traffic += int64(len(data))
 	w.wallBase = now.Wall - now.Mono
 	w.Batch++
 	w.marked = len(w.open) == 0
@@ -295,6 +297,7 @@ func (w *Writer) Synced(now step.Time, ev step.Event, fx *step.Effects) {
 	w.syncing = 0
 	w.Deadlines.Cancel(&w.gathered)
 	w.durable, w.durableBatch = w.syncUpTo, w.syncBatch
+	w.finishMoves(fx) // now, so that the next batch can record that the oldest file is free
 	if w.durable == w.end() && !w.marked && !w.sealing && !w.Memory() {
 		w.Deadlines.Set(&w.idle, now.Mono+idleMark, idleTimer{w})
 	}
@@ -449,14 +452,18 @@ func (w *Writer) Freed(batch uint64) {
 
 // Short reports whether the current file is nearly full and the next file does not exist
 // yet. Creating that file may still fail.
-func (w *Writer) Short() bool { return w.next == nil && w.Room() < 2*w.reserve() }
+func (w *Writer) Short() bool { return w.next == nil && w.Room() < 2*w.reserve()+w.moveRoom() }
 
 // Fits reports whether size bytes received from another node may be written. While the next
 // file cannot be created, the write must leave part of the reserved space free. The
 // argument halves gives that part: 1 for half of the reserved space, 2 for all of it, and
 // so on.
 func (w *Writer) Fits(size, halves int64) bool {
-	return w.next != nil || w.Why == "" || w.Room()-size >= halves*w.reserve()/2
+	keep := halves * w.reserve() / 2
+	if halves >= 2 {
+		keep += w.moveRoom()
+	}
+	return w.next != nil || w.Why == "" || w.Room()-size >= keep
 }
 
 // Admission says whether the journal can accept a record now, later or not at all.
@@ -474,7 +481,7 @@ const (
 // and need no such check.
 func (w *Writer) Admits(size int64) Admission {
 	switch {
-	case w.next != nil || w.Room()-size >= w.reserve():
+	case w.next != nil || w.Room()-size >= w.reserve()+w.moveRoom():
 		return Admitted
 	case w.Why != "":
 		return Full

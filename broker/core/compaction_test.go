@@ -1,0 +1,115 @@
+package core
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"pestle/broker/step"
+)
+
+// fillDisk publishes to a new backlog until the disk, which has room for the given number
+// of files, is full and a publish is refused.
+func (r *rig) fillDisk(files int) {
+	r.consumer("t", "ch", 0).hangUp()
+	for p := r.dial(); !p.gone; r.settle() {
+		r.noRoom = len(r.disk) >= files
+		p.Publish("t", []byte(strings.Repeat("x", 300)))
+	}
+}
+
+func TestFullDiskRecoversAlthoughMessagesWaitInTheOldestFile(t *testing.T) {
+	for _, c := range []struct {
+		name               string
+		files, count, size int
+		restart            bool
+	}{
+		{"one message", 8, 1, 300, false},
+		{"after a restart", 8, 1, 300, true},
+		{"more than the reserve", 8, 16, 150, false},
+		{"one large message", 8, 1, 3000, false},
+		{"a disk of three files", 3, 1, 300, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := newRig(t, step.Config{FileSize: 16 << 10})
+			want := slices.Repeat([]string{strings.Repeat("k", c.size)}, c.count)
+			r.dial().publish("forgotten", want...)
+			r.fillDisk(c.files)
+			r.pass(3 * second)
+			if c.restart {
+				r.restart()
+			}
+			r.request(step.Request{Kind: step.ReqEmpty, Topic: "t", Channel: "ch"})
+			r.pass(3 * second)
+			r.dial().publish("t", strings.Repeat("x", 300))
+			if len(r.core.writer.Files) > moveFiles {
+				t.Errorf("%d files are kept", len(r.core.writer.Files))
+			}
+			r.noRoom = false
+			r.restart()
+			if got := r.bodies("forgotten", "ch"); !slices.Equal(got, want) {
+				t.Errorf("got %d of %d waiting messages", len(got), len(want))
+			}
+		})
+	}
+}
+
+// Small messages wait in a stalled channel, while each sync carries much more traffic than
+// a few dozen of them.
+func TestCompactionKeepsPaceWithTraffic(t *testing.T) {
+	const fileSize, waiting = 128 << 10, 2400
+	r := newRig(t, step.Config{FileSize: fileSize})
+	r.consumer("kept", "slow", 0).hangUp()
+	p := r.dial()
+	var want []string
+	for i := range waiting {
+		want = append(want, fmt.Sprint(i))
+	}
+	for part := range slices.Chunk(want, 400) {
+		var bodies [][]byte
+		for _, body := range part {
+			bodies = append(bodies, []byte(body))
+		}
+		p.MultiPublish("kept", bodies)
+		r.settle()
+	}
+	r.evictBodies()
+	c, peak := r.consumer("traffic", "ch", 100), 0
+	for r.core.writer.Current().Seq < 20 {
+		p.Publish("traffic", make([]byte, fileSize/3))
+		for syncs := r.points[step.PointJournalSync]; r.points[step.PointJournalSync] == syncs && r.work(); {
+			for _, d := range c.deliveries() {
+				c.Finish(d.ID)
+			}
+		}
+		r.now.Mono += ledgerDelay
+		peak = max(peak, len(r.core.writer.Files))
+	}
+	if peak > moveFiles+5 {
+		t.Errorf("the journal grew to %d files", peak)
+	}
+	r.settle()
+	r.restart()
+	if got := finishAll(r.consumer("kept", "slow", waiting)); !slices.Equal(got, want) {
+		t.Errorf("got %d of %d waiting messages", len(got), len(want))
+	}
+}
+
+// A read that covers several bodies fails as a whole, which must not cost the intact ones.
+func TestUnreadableMessageDoesNotDamageItsNeighboursWhenMoved(t *testing.T) {
+	r := newRig(t, step.Config{FileSize: 4 << 10})
+	r.consumer("kept", "ch", 0).hangUp()
+	r.dial().publish("kept", "before", "lost", "after")
+	r.evictBodies()
+	r.badRead = func(_ uint64, _ int64, data []byte) bool {
+		return len(data) < 1000 && strings.Contains(string(data), "lost")
+	}
+	for range 4 {
+		r.traffic(10)
+		r.pass(1000 * second)
+	}
+	r.badRead = nil
+	r.restart()
+	wantBodies(t, finishAll(r.consumer("kept", "ch", 10)), "before", "after")
+}
