@@ -307,7 +307,9 @@ func TestUnreadableMessageKeepsNoFilesForEver(t *testing.T) {
 	r.consumer("kept", "ch", 0).hangUp()
 	r.dial().publish("kept", "lost", "kept")
 	r.evictBodies()
-	r.badRead = func(_ uint64, _ int64, data []byte) bool { return len(data) < 1000 && bytes.Contains(data, []byte("lost")) }
+	r.badRead = func(_ uint64, _ int64, data []byte) bool {
+		return len(data) < 1000 && bytes.Contains(data, []byte("lost"))
+	}
 	for range 4 {
 		r.traffic(10)
 		r.pass(1000 * second)
