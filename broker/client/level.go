@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"pestle/broker/cluster"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )
@@ -39,10 +40,28 @@ func (c *Clients) requireLevel(r *step.Request, level state.Level, feature strin
 	return advice == ""
 }
 
-// upgrade starts to raise the cluster to the highest feature level that this node supports,
-// unless some member is not known to support it. The nodes complete the upgrade by
-// themselves; see package cluster.
-func (c *Clients) upgrade(r *step.Request, fx *step.Effects) {
+// upgradeRequest is a request to raise the cluster to the highest feature level that this
+// node supports. The first step cannot be undone, so it is taken only after every member has
+// responded. Earlier contact does not count, because a member may have stopped, or have been
+// rolled back, just before the request.
+type upgradeRequest struct {
+	clients  *Clients
+	request  *step.Request
+	tick     uint64 // tick in which the request arrived
+	deadline int64  // monotonic time at which a silent member blocks the upgrade
+	timer    step.Deadline
+}
+
+// upgrade starts the upgrade, unless some member is not known to support it. The nodes
+// complete the upgrade by themselves; see package cluster.
+func (c *Clients) upgrade(now step.Time, r *step.Request, fx *step.Effects) {
+	(&upgradeRequest{clients: c, request: r, tick: c.Ticks, deadline: now.Mono + rollCallTimeout}).Expire(now, fx)
+}
+
+// Expire checks which members have responded. It runs on every tick until the upgrade is
+// started or refused.
+func (x *upgradeRequest) Expire(now step.Time, fx *step.Effects) {
+	c, r := x.clients, x.request
 	level := c.peers.Supported()
 	if c.Meta.Level >= level {
 		fx.Reply(r.ID, "", "")
@@ -52,33 +71,43 @@ func (c *Clients) upgrade(r *step.Request, fx *step.Effects) {
 		fx.Reply(r.ID, CodeUpgradeBlocked, why)
 		return
 	}
-	if blockers := c.upgradeBlockers(level); len(blockers) > 0 {
+	blockers, silent := x.blockers(level)
+	switch {
+	case len(silent) > 0 && now.Mono < x.deadline && c.Stopping == step.Serving:
+		for _, node := range silent {
+			c.peers.Send(node, cluster.Hello, nil)
+		}
+		c.Deadlines.Set(&x.timer, now.Mono+c.Config.Tick, x)
+	case len(blockers) > 0:
+		if c.peers.Identity.Level >= level {
+			blockers = append(blockers, "the upgrade has already started and completes after that, so do not roll back")
+		}
 		fx.Reply(r.ID, CodeUpgradeBlocked, strings.Join(blockers, "; "))
-		return
-	}
-	if !c.peers.Prepare(level, fx) {
+	case !c.peers.Prepare(level, fx):
 		fx.Reply(r.ID, CodeUpgradeBlocked, fmt.Sprintf("node %d is waiting for its next journal file: check its free disk space and try again", c.Config.Node))
-		return
+	default:
+		fx.Reply(r.ID, "", "")
 	}
-	fx.Reply(r.ID, "", "")
 }
 
-// upgradeBlockers returns one sentence for each node that prevents an upgrade to the given
-// feature level.
-func (c *Clients) upgradeBlockers(level state.Level) (list []string) {
+// blockers returns one sentence for each node that prevents an upgrade to the given feature
+// level, and those of the nodes that have not responded since the request arrived.
+func (x *upgradeRequest) blockers(level state.Level) (list []string, silent []uint64) {
+	c := x.clients
 	if m := c.Meta.Member(c.Config.Node); m == nil || m.Retired {
-		return []string{fmt.Sprintf("node %d is not a member of the cluster: ask another node", c.Config.Node)}
+		return []string{fmt.Sprintf("node %d is not a member of the cluster: ask another node", c.Config.Node)}, nil
 	}
 	for _, node := range c.consensus.Recipients() {
 		switch r := c.peers.ReleaseOf(node); {
-		case r.Prepared >= level:
+		case r.Prepared >= level || node == c.Config.Node:
 		case c.Meta.Member(node).Retired:
 			list = append(list, fmt.Sprintf("node %d is still being replaced or removed: wait until that is complete", node))
-		case !r.Reachable:
+		case !c.peers.HeardAfter(node, x.tick):
+			silent = append(silent, node)
 			list = append(list, fmt.Sprintf("node %d is not reachable from node %d: start it, or replace it if it is lost", node, c.Config.Node))
 		case r.Supported < level:
 			list = append(list, fmt.Sprintf("node %d supports only feature level %d: restart it with the new release", node, r.Supported))
 		}
 	}
-	return list
+	return list, silent
 }

@@ -24,7 +24,7 @@ func (c *Clients) clusterRequest(now step.Time, r *step.Request, fx *step.Effect
 	case step.ReqRead:
 		c.readStored(r, fx)
 	case step.ReqUpgrade:
-		c.upgrade(r, fx)
+		c.upgrade(now, r, fx)
 	case step.ReqTransfer:
 		c.transfer(r, fx)
 	case step.ReqDrain:
@@ -36,7 +36,7 @@ func (c *Clients) clusterRequest(now step.Time, r *step.Request, fx *step.Effect
 	case step.ReqReplace:
 		c.changeMembers(now, r, state.MembersChange{Verb: state.MemberReplace, Node: r.Node, NewNode: r.NewNode, Address: r.Address}, fx)
 	case step.ReqAdd:
-		c.add(now, r, fx)
+		c.whenLevelKnown(now, func(now step.Time, fx *step.Effects) { c.add(now, r, fx) }, fx)
 	case step.ReqRemove:
 		c.remove(now, r, fx)
 	default:
@@ -91,7 +91,7 @@ func (c *Clients) checkAdd(node uint64, address string) (code, text string) {
 	case m != nil && m.Retired:
 		return "NODE_ID_USED", c.idTakenText(node)
 	case m != nil:
-		return "NODE_ID_USED", fmt.Sprintf("node %d is already a member, with the address %q; to change its address, restart it with the new address in --cluster", node, c.peers.AddressOf(node))
+		return "NODE_ID_USED", fmt.Sprintf("node %d is already a member, with the address %q; a new node needs another ID, and a member moves by restarting with its new address in --cluster", node, c.peers.AddressOf(node))
 	case !c.peers.Listens():
 		return "NO_PEER_ADDRESS", fmt.Sprintf("node %d does not listen for other nodes; restart it with --cluster %[1]d=HOST:PORT, the address at which they will reach it", c.Config.Node)
 	}
@@ -141,6 +141,11 @@ func (c *Clients) checkChange(e state.MembersChange) (code, text string) {
 	}
 	if e.NewNode != 0 && !c.peers.Listens() {
 		return c.checkAdd(e.NewNode, e.Address)
+	}
+	for _, m := range c.Meta.Members {
+		if other == nil && e.NewNode != 0 && m.ID != e.Node && !m.Retired && c.peers.AddressOf(m.ID) == e.Address && c.peers.Reachable(m.ID) {
+			return "ADDRESS_USED", fmt.Sprintf("node %d is running at %s; give the address of the new node %d", m.ID, e.Address, e.NewNode)
+		}
 	}
 	return "", ""
 }

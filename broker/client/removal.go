@@ -8,7 +8,7 @@ import (
 	"pestle/broker/step"
 )
 
-// rollCallTimeout is how long a removal waits for the remaining voters to respond.
+// rollCallTimeout is how long a removal or an upgrade waits for other nodes to respond.
 const rollCallTimeout = 2000 * step.Millisecond
 
 // removal is a request to remove or replace a node. It is proposed only after a majority of

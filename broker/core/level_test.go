@@ -96,6 +96,8 @@ func (c *rigs) fillFiles() {
 
 func upgrade(r *rig) *step.Reply { return r.request(step.Request{Kind: step.ReqUpgrade}) }
 
+func (c *rigs) upgrade(at uint64) *step.Reply { return c.ask(at, step.Request{Kind: step.ReqUpgrade}) }
+
 func TestNewClustersStartAtTheHighestLevel(t *testing.T) {
 	for _, n := range []int{1, 3, 5} {
 		c := newCluster(t, n, step.Config{})
@@ -128,7 +130,7 @@ func TestLevel1WritesNothingNewAndLevel2Does(t *testing.T) {
 
 	c.carry = nil
 	for range 2 { // The second request has nothing to do.
-		if reply := upgrade(c.nodes[c.other(c.leader(0))]); reply.Code != "" {
+		if reply := c.upgrade(c.other(c.leader(0))); reply.Code != "" {
 			t.Fatalf("upgrade: %+v", reply)
 		}
 		c.pass(100 * step.Millisecond)
@@ -148,7 +150,7 @@ func TestUpgradeNamesTheNodesThatPreventIt(t *testing.T) {
 	c.restartAs(4, 1)
 	c.kill(5)
 	c.pass(5 * second)
-	reply := upgrade(c.nodes[2])
+	reply := c.upgrade(2)
 	want := "node 4 supports only feature level 1: restart it with the new release; node 5 is not reachable from node 2"
 	if reply.Code != client.CodeUpgradeBlocked || !strings.HasPrefix(reply.Text, want) {
 		t.Errorf("got %+v, want %q", reply, want)
@@ -171,7 +173,7 @@ func TestReplacementJoinsAtTheClustersLevel(t *testing.T) {
 	c.cut = func(from, to uint64) bool { return from == 4 || to == 4 }
 	c.replace(3, 4, 1, 2)
 	c.pass(4 * second)
-	if reply := upgrade(c.nodes[1]); !strings.Contains(reply.Text, "node 4 is not reachable") {
+	if reply := c.upgrade(1); !strings.Contains(reply.Text, "node 4 is not reachable") {
 		t.Errorf("upgrade with an unreachable learner: %+v", reply)
 	}
 	c.cut = nil
@@ -180,7 +182,7 @@ func TestReplacementJoinsAtTheClustersLevel(t *testing.T) {
 	if kinds := c.nodes[4].level2Kinds(); len(kinds) > 0 {
 		t.Errorf("the replacement wrote level 2 records of kinds %v", kinds)
 	}
-	if reply := upgrade(c.nodes[4]); reply.Code != "" {
+	if reply := c.upgrade(4); reply.Code != "" {
 		t.Fatalf("upgrade: %+v", reply)
 	}
 	c.pass(second)
@@ -214,9 +216,14 @@ func TestUpgradeSurvivesPowerLossAndRollbackAtEveryStep(t *testing.T) {
 		c := newCluster(t, 3, step.Config{InitialLevel: 1})
 		c.publish(1, "OK", "before")
 		left := steps
-		c.over = func() bool { left--; return left < 0 }
+		c.over = func() bool {
+			if c.nodes[2].replies[99] != nil { // The members have responded, and the upgrade starts.
+				left--
+			}
+			return left < 0
+		}
 		c.nodes[2].step(step.Event{Kind: step.EvRequest, Request: &step.Request{ID: 99, Kind: step.ReqUpgrade}})
-		c.settle()
+		c.until("the upgrade starts", func() bool { return c.nodes[2].replies[99] != nil })
 		done, c.over = left > 0, nil
 
 		prepared := false
@@ -349,4 +356,16 @@ func TestLevel2HasMorePartitionIDs(t *testing.T) {
 	if reply := r.request(step.Request{Kind: step.ReqCreateTopic, Topic: "u"}); reply.Text != "no partition id is left for another topic" {
 		t.Errorf("at level 2: %+v", reply)
 	}
+}
+
+// A node that stopped a moment ago still counts as reachable. The upgrade must not start,
+// because the other nodes could then neither complete it nor be rolled back.
+func TestUpgradeJustAfterANodeStoppedChangesNothing(t *testing.T) {
+	c := newCluster(t, 3, step.Config{InitialLevel: 1})
+	c.pass(2 * second)
+	c.kill(3)
+	c.wantRefusal(1, step.Request{Kind: step.ReqUpgrade}, client.CodeUpgradeBlocked, "node 3 is not reachable")
+	c.pass(second)
+	c.restartAs(1, 1)
+	c.restartAs(2, 1)
 }
