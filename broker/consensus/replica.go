@@ -197,6 +197,9 @@ func (c *Consensus) applyEntry(now step.Time, s *Replica, raw *pb.Entry, fx *ste
 		fx.Point(step.PointMembersChanged)
 		fx.Info("membership changed", step.Int("group", s.ID), step.IDs("voters", s.Log.Conf.Voters), step.IDs("learners", s.Log.Conf.Learners))
 		c.recordConf(s)
+		if s.ID != 0 {
+			c.above.Applied(now, s, o, fx)
+		}
 	default:
 		if err := c.apply(now, s, &o); err != nil {
 			c.cannotApply(o, err, fx)

@@ -2,6 +2,7 @@ package core
 
 import (
 	"pestle/broker/consensus"
+	"pestle/broker/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )
@@ -77,6 +78,8 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 	switch o.Kind {
 	case state.KindPublish:
 		c.delivery.Published(now, done, o, fx)
+	case replica.KindConf:
+		c.delivery.MembersChanged(now, o.Group)
 	case state.KindLedger:
 		fx.Point(step.PointLedgerWritten)
 		c.delivery.LedgerCommitted(now, o)
