@@ -87,7 +87,7 @@ func (p *Peers) Receive(data []byte, fx *step.Effects) (from uint64, items []byt
 		return 0, nil
 	}
 	in := decodeIntroduction(f.Items)
-	if !p.admit(f, in, fx) {
+	if p.exitIfStartedAsFounder(f, fx) || !p.admit(f, in, fx) {
 		return 0, nil
 	}
 	if f.Known != 0 && f.Known != p.Identity.Instance {
@@ -112,6 +112,7 @@ func (p *Peers) Receive(data []byte, fx *step.Effects) (from uint64, items []byt
 		if p.InstanceOf(f.From) != 0 {
 			fx.Point(step.PointImpostor)
 			p.Send(f.From, Hello, nil)
+			p.warnOfDuplicateID(f, fx)
 		}
 		return 0, nil
 	}

@@ -67,11 +67,11 @@ func (c *Consensus) receiveItem(now step.Time, from uint64, kind byte, body []by
 		c.peers.Send(from, cluster.Welcome, nil)
 		return nil
 	}
-	if kind == cluster.Welcome || !c.peers.Identity.Born {
-		return nil
-	}
 	if kind == cluster.Retired {
 		c.leave(fmt.Sprintf(", according to node %d", from), fx)
+		return nil
+	}
+	if kind == cluster.Welcome || !c.peers.Identity.Born {
 		return nil
 	}
 	d := codec.Decoder{In: body}

@@ -69,7 +69,7 @@ func (c *Core) flagConflict() (problem, remedy string) {
 		return "", "" // The list only says where to find the cluster.
 	case len(unknown) > 0:
 		return fmt.Sprintf("--cluster lists node %d, but the data directory belongs to %s", unknown[0], holds),
-			fmt.Sprintf("Start with %s. To grow the cluster, then start each new node with --join and run: pestle cluster add %d --address %s",
+			fmt.Sprintf("Start with %s, also if the members changed while this node was down. To grow the cluster, then start each new node with --join and run: pestle cluster add %d --address %s",
 				restart, unknown[0], c.peers.AddressOf(unknown[0]))
 	case len(missing) > retired: // A replacement is not marked as added, so each retired node accounts for one.
 		return fmt.Sprintf("--cluster does not list node %d, but the data directory belongs to %s", missing[0], holds),

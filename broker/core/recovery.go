@@ -2,6 +2,7 @@ package core
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -385,6 +386,9 @@ func (r *Recovery) Finish(now step.Time, fx *step.Effects) (*Core, error) {
 		return nil, r.failed
 	}
 	c := r.c
+	if r.files == 0 && c.Config.Join && len(c.Config.Cluster) == 1 {
+		return nil, errors.New("--cluster lists only this node, but --join needs at least one node of the running cluster in it")
+	}
 	if err := c.checkFlags(); err != nil {
 		return nil, err
 	}

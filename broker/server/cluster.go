@@ -200,11 +200,20 @@ func (s *Server) add(r *http.Request) (any, error) {
 			return step.Request{}, err
 		}
 		address := values.Get("address")
-		if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" {
+		if !isPeerAddress(address) {
 			return step.Request{}, &httpError{http.StatusBadRequest, "INVALID_ARG_ADDRESS", fmt.Sprintf("address %q must be the host:port at which the other nodes reach node %d", address, node)}
 		}
 		return step.Request{Kind: step.ReqAdd, Node: node, Address: address}, nil
 	})
+}
+
+// isPeerAddress reports whether address is a host:port that other nodes can dial, and that
+// can be written in --cluster.
+func isPeerAddress(address string) bool {
+	host, port, err := net.SplitHostPort(address)
+	number, portErr := strconv.ParseUint(port, 10, 16)
+	return err == nil && portErr == nil && number != 0 && host != "" && !net.ParseIP(host).IsUnspecified() &&
+		!strings.ContainsFunc(host, func(c rune) bool { return c <= ' ' || c > '~' || c == ',' })
 }
 
 // remove handles POST /cluster/remove?node=, which removes a node from the cluster.

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -113,6 +114,9 @@ func (c *memberChange) run(cmd *cobra.Command, id uint64, values url.Values) err
 	}
 	values.Set("node", strconv.FormatUint(id, 10))
 	err := c.request(cmd.Context(), cmd.Name(), values)
+	if refused := (*refusal)(nil); errors.As(err, &refused) && strings.HasPrefix(refused.message, "NODE_ID_USED") && c.isMemberAt(cmd.Context(), id, values.Get("address")) {
+		err = nil
+	}
 	if err == nil && c.noWait {
 		return c.node.accepted(cmd, id, fmt.Sprintf("the cluster will %s node %d", cmd.Name(), id))
 	}
@@ -144,6 +148,21 @@ func (c *memberChange) request(ctx context.Context, route string, values url.Val
 			return err
 		}
 	}
+}
+
+// isMemberAt reports whether the node is a member at an IP address of the host in address.
+// A node that was added by its host name may announce its IP address, which the cluster then
+// records. Repeating the command must still succeed.
+func (c *memberChange) isMemberAt(ctx context.Context, id uint64, address string) bool {
+	st, _, err := c.node.fetchStatus(ctx)
+	if err != nil {
+		return false
+	}
+	host, port, _ := net.SplitHostPort(address)         // the address was validated
+	ips, _ := net.DefaultResolver.LookupHost(ctx, host) // an unknown host matches no member
+	return slices.ContainsFunc(st.Members, func(m server.MemberStatus) bool {
+		return m.ID == id && slices.ContainsFunc(ips, func(ip string) bool { return m.Address == net.JoinHostPort(ip, port) })
+	})
 }
 
 // wait polls the cluster until the change is complete, and reports its progress on standard
@@ -217,7 +236,7 @@ func removeProgress(st *server.ClusterStatus, id uint64) (text string, done bool
 // describeJoining returns one line on the progress of a node that is being added.
 func describeJoining(st *server.ClusterStatus, j server.JoiningStatus) string {
 	if !j.Reachable {
-		return fmt.Sprintf("node %d is joining, but has not responded; start it with --join, and check its address and its log", j.Node)
+		return fmt.Sprintf("node %d is joining, but has not responded yet; if this persists, start it with --join, and check its address and its log", j.Node)
 	}
 	text := fmt.Sprintf("node %d is joining: it votes in %d of %d groups", j.Node, j.Voting, len(st.Groups))
 	if j.Pending > 0 {
@@ -236,8 +255,11 @@ func describeLeaving(st *server.ClusterStatus, id uint64) string {
 
 // describeSize says how many failures the cluster survives.
 func describeSize(st *server.ClusterStatus) string {
-	n := int64(len(st.Members))
+	n := int64(len(st.Members) - len(st.Joining))
 	text := fmt.Sprintf("the cluster has %s and tolerates %s", page.Counted(n, "node"), page.Counted(max(0, n-1)/2, "failure"))
+	if len(st.Joining) > 0 {
+		return text + ", not counting " + page.Counted(int64(len(st.Joining)), "node") + " still joining"
+	}
 	if n%2 == 0 {
 		text += "; an odd number of nodes is recommended, so add or remove one more"
 	}

@@ -47,6 +47,9 @@ func TestClusterAddAndRemoveWaitForTheChange(t *testing.T) {
 			"node 4 is a voter in every group\nthe cluster has 3 nodes and tolerates 1 failure\n", "votes in 1 of 3 groups, and has up to 7 messages left to copy", "done"},
 		{"add during an election", add, []*fakeNode{{status: 503, answer: `{"message":"READ_ONLY_DEGRADED"}`}, ok(), settled}, exitPass, "is a voter", "", "done"},
 		{"the new node is not running", add + " --timeout 1ms", []*fakeNode{ok(), silent}, exitInconclusive, "", "start it with --join", "pending"},
+		{"another node is still joining", add, []*fakeNode{ok(), status(func(st *server.ClusterStatus) {
+			st.Members, st.Joining = append(st.Members, server.MemberStatus{ID: 5}, server.MemberStatus{ID: 6}), []server.JoiningStatus{{Node: 5}, {Node: 6}}
+		})}, exitPass, "the cluster has 3 nodes and tolerates 1 failure, not counting 2 nodes still joining", "", "done"},
 		{"no wait", add + " --no-wait", []*fakeNode{ok(), silent}, exitPass, "the cluster will add node 4", "", "accepted"},
 		{"an older release", add, []*fakeNode{{status: 404, answer: `{"message":"NOT_FOUND"}`}}, exitViolation, "", "upgrade the nodes first", "failed"},
 		{"remove", "remove 3", []*fakeNode{ok(), leaving, removedItself}, exitPass, "node 3 is removed", "node 3 is leaving", "done"},
@@ -67,5 +70,18 @@ func TestClusterAddAndRemoveWaitForTheChange(t *testing.T) {
 				t.Errorf("with --json: code %d, output %q", code, out)
 			}
 		})
+	}
+}
+
+// The cluster records the address that a node announces, which may be the IP address of the
+// host name in the command.
+func TestClusterAddIsRepeatedWithAHostName(t *testing.T) {
+	st := threeNodes()
+	st.Members[len(st.Members)-1].Address = "127.0.0.1:4160"
+	for address, want := range map[string]int{"localhost:4160": exitPass, "localhost:4161": exitViolation, "127.0.0.2:4160": exitViolation} {
+		script := []*fakeNode{{status: 409, answer: `{"message":"NODE_ID_USED"}`}, answering(t, st)}
+		if code, out, progress := runCluster(t, &scriptedNode{script: script}, "add", "4", "--address", address); code != want {
+			t.Errorf("%s: code %d, want %d; output %q, standard error %q", address, code, want, out, progress)
+		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -87,7 +88,7 @@ func (r *upgradeResult) run(ctx context.Context, node *clusterNode, timeout time
 	}
 	r.PreviousLevel = r.Level
 	if r.TargetLevel == 0 {
-		return &exitError{exitViolation, fmt.Errorf("the node at %s runs an older release or is not a member yet; restart every node with the new release, then run this command again", node.http)}
+		return &exitError{exitViolation, fmt.Errorf("the node at %s runs an older release or is not a member; ask a member, or restart every node with the new release, then run this command again", node.http)}
 	}
 	deadline := time.Now().Add(timeout)
 	for reported := ""; !r.Done; {
@@ -183,6 +184,8 @@ func levelSummary(st *server.ClusterStatus) string {
 	switch {
 	case st.Level == 0:
 		return "feature level 1 (this node runs an older release, which does not report versions)"
+	case slices.Contains(st.Removed, st.Node) || slices.Contains(st.Leaving, st.Node):
+		return fmt.Sprintf("feature level %d; this node was removed from the cluster", level)
 	case highest == 0:
 		return "feature level unknown, because this node is not a member yet"
 	case level >= highest:

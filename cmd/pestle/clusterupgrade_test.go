@@ -77,6 +77,7 @@ func TestLevelSummary(t *testing.T) {
 		"feature level 1 (this node runs an older release":       statusAt(0, [2]int{}),
 		"feature level 1; every node supports level 2":           statusAt(1, [2]int{2, 1}, [2]int{2, 1}),
 		"feature level 1; the upgrade to level 2 is in progress": statusAt(1, [2]int{2, 2}, [2]int{1, 1}),
+		"feature level 2; this node was removed":                 {Node: 3, Level: 2, Removed: []uint64{3}},
 		"feature level 2; node 2 is ignored":                     statusAt(2, [2]int{2, 2}, [2]int{1, 1}),
 	} {
 		if got := levelSummary(&st); !strings.HasPrefix(got, want) {
