@@ -20,8 +20,8 @@ type group struct {
 	appliedTerm uint64
 	stamp       int64 // the node's clock when it last wrote a timestamped record of this group
 
-	moved    map[uint32]*index.Index              // messages that compaction copied, by partition
-	deferred map[*state.Channel]*deferredMessages // nil until all files are read
+	moved    map[uint32]*index.Index         // messages that compaction copied, by partition
+	deferred map[[2]uint32]*deferredMessages // by partition and channel; nil until all files are read
 }
 
 // restore replaces the group's state and log with a checkpoint or snapshot.
@@ -101,18 +101,19 @@ func (g *group) adapt(e *replica.Entry) error {
 		if p == nil || p.Channel(ledger.Channel) == nil {
 			e.Kind, e.Payload = replica.KindEmpty, nil // release 65b9c6a ignored such an entry, including its timestamp
 		} else if ch := p.Channel(ledger.Channel); g.deferred != nil {
-			g.deferredOf(ch).addDelivered(p, ch, &ledger)
+			g.deferredOf(p, ch).addDelivered(p, ch, &ledger)
 			e.Payload = ledger.Encode()
 		}
 	}
 	return nil
 }
 
-func (g *group) deferredOf(ch *state.Channel) *deferredMessages {
-	if g.deferred[ch] == nil {
-		g.deferred[ch] = &deferredMessages{}
+func (g *group) deferredOf(p *state.Partition, ch *state.Channel) *deferredMessages {
+	key := [2]uint32{p.ID, ch.ID}
+	if g.deferred[key] == nil {
+		g.deferred[key] = &deferredMessages{}
 	}
-	return g.deferred[ch]
+	return g.deferred[key]
 }
 
 // apply applies an entry that has been converted to the current format.
@@ -172,11 +173,11 @@ func (g *group) locateMessages(oldest, newest uint64) error {
 // delivered, because the current format marks deliveries that way. It also enables the same
 // conversion for the log entries that are not applied yet.
 func (g *group) recordDeliveries() {
-	g.deferred = map[*state.Channel]*deferredMessages{}
+	g.deferred = map[[2]uint32]*deferredMessages{}
 	for _, p := range g.data.Partitions {
 		for _, ch := range p.Channels {
 			e := state.Ledger{Watermark: ch.Watermark, AsOf: ch.AsOf}
-			g.deferredOf(ch).addDelivered(p, ch, &e)
+			g.deferredOf(p, ch).addDelivered(p, ch, &e)
 			for _, x := range e.Due {
 				ch.Due.Set(x.Offset, x.At)
 			}

@@ -123,7 +123,8 @@ func (c *cluster) save() (nodes []released.Node) {
 // request calls node 1 and reports whether the call succeeded. If result is not nil, it
 // receives the JSON response.
 func (c *cluster) request(method, path, body string, result any) bool {
-	resp, err := http.DefaultClient.Do(must(http.NewRequest(method, "http://"+address(1, httpPort)+path, strings.NewReader(body))))
+	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}} // ignores HTTP_PROXY
+	resp, err := client.Do(must(http.NewRequest(method, "http://"+address(1, httpPort)+path, strings.NewReader(body))))
 	if err != nil {
 		return false
 	}
