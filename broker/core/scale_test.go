@@ -267,6 +267,26 @@ func scaleChannels(suffix string) func(*scaleRun) {
 	return scaleNames(func(i int) (string, string) { return "t", fmt.Sprint("ch", i, suffix) }, func(int) int { return 1 })
 }
 
+// scaleHeldChannels ends n channels that all wait for one deferred message and have
+// finished a later one.
+func scaleHeldChannels(s *scaleRun) {
+	name := func(i int) string { return fmt.Sprint("ch", i, nsq.EphemeralSuffix) }
+	clients := s.subscribe(s.lead(), s.n, 1, func(i int) (string, string) { return "t", name(i) })
+	s.cell("finished", func() {
+		s.fill(1, 20_000)
+		s.fill(1, 0)
+		s.expect(s.n, nsq.NoticeDelivered, clients...)
+		s.answer(clients, finishMessage)
+	})
+	s.cell("emptied", func() {
+		s.askAll(s.n/2, func(i int) step.Request { return step.Request{Kind: step.ReqEmpty, Topic: "t", Channel: name(i)} })
+	})
+	s.cell("disconnected", func() { s.hangUp(clients) })
+	if topic, offset, found := s.lead().core.Surplus(1); found {
+		s.t.Errorf("message %d of topic %s is still stored", offset, topic)
+	}
+}
+
 func oneChannel(int) (topic, channel string) { return "t", "ch" }
 
 func scaleConnections(s *scaleRun) {
@@ -369,7 +389,7 @@ func scalePipelined(publish func(c *connection, topic string, i int)) func(*scal
 		s.cell("forwarded", func() { c = pipeline(s.nodes[s.other(s.leader(1))], "t") })
 		s.expect(s.n, nsq.NoticePublished, c)
 		s.cell("after a large message", func() {
-			s.askOne(step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: [][]byte{make([]byte, 10*s.n)}})
+			s.askOne(step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: [][]byte{make([]byte, min(10*s.n, 1<<20))}})
 			c = pipeline(s.lead(), "t")
 		})
 		s.expect(s.n, nsq.NoticePublished, c)
@@ -415,6 +435,7 @@ func TestScale(t *testing.T) {
 		{"ephemeral topics", 100, scaleTopics(nsq.EphemeralSuffix)},
 		{"channels", 100, scaleChannels("")},
 		{"ephemeral channels", 100, scaleChannels(nsq.EphemeralSuffix)},
+		{"channels with a deferred message", 100, scaleHeldChannels},
 		{"connections", 200, scaleConnections},
 		{"in flight", 2000, scaleInFlight},
 		{"deferred", 5000, scaleDelayed(deferAll)},
@@ -447,9 +468,9 @@ func compareCosts(t *testing.T, situation string, a, b meter) {
 		a, b, noise int64
 	}{
 		{"work", a.work, b.work, 0},
-		{"work in the largest step", a.largest, b.largest, 0},
-		{"entries", a.entries, b.entries, 15},
-		{"allocated bytes", a.bytes, b.bytes, 2 << 20},
+		{"work in the largest step", a.largest, b.largest, 1000}, // Raft's flow control decides how many entries share a step.
+		{"entries", a.entries, b.entries, 15},                    // An election adds a few.
+		{"allocated bytes", a.bytes, b.bytes, 2 << 20},           // Buffers grow, and the runtime counts, in jumps.
 	} {
 		if x.b > 15*x.a+x.noise {
 			t.Errorf("%s: %s: %d at N and %d at 10 N, which is more than 15 times as much", situation, x.what, x.a, x.b)

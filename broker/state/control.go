@@ -126,9 +126,9 @@ func (g *Group) controlChannel(p *Partition, ch *Channel, verb uint8) {
 	case ControlPause, ControlResume:
 		ch.Paused = verb == ControlPause
 	case ControlEmpty:
-		from := ch.Floor()
+		from, finished := ch.Floor(), ch.Finished
 		ch.Start, ch.Watermark, ch.Finished = p.End(), p.End(), Offsets{}
-		g.release(p, from, p.End())
+		g.releaseUnfinished(p, finished, from, p.End())
 		ch.Attempts.Clear()
 		ch.Due.Clear()
 		clear(ch.Failures)

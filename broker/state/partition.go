@@ -291,7 +291,7 @@ func (g *Group) closeChannel(e ChannelClose) Applied {
 	if len(p.Channels) == 0 {
 		p.KeepFrom = p.End() // messages published during a pause are kept for the next channel
 	}
-	g.release(p, ch.Floor(), p.Next)
+	g.releaseUnfinished(p, ch.Finished, ch.Floor(), p.Next)
 	done.Closed = []*Channel{ch}
 	return done
 }
@@ -302,6 +302,25 @@ func (g *Group) closeChannel(e ChannelClose) Applied {
 // come later in the log.
 func (g *Group) release(p *Partition, lo, hi uint64) {
 	p.Unneeded(lo, hi, func(lo, hi uint64) { g.Keep.Forget(&p.Messages, lo, hi) })
+}
+
+// releaseUnfinished is release for a channel that has just given up the offsets in [lo, hi).
+// It passes over those that the channel had already finished, because proving that no other
+// channel needs them would visit every channel.
+func (g *Group) releaseUnfinished(p *Partition, finished Offsets, lo, hi uint64) {
+	if len(p.Channels) == 0 {
+		g.release(p, lo, hi)
+		return
+	}
+	for lo = finished.Next(lo); lo < hi; lo = finished.Next(lo) {
+		if p.Needs(lo) {
+			lo = p.neededUpTo(lo)
+			continue
+		}
+		end := min(finished.nextIn(lo, hi), hi)
+		g.release(p, lo, end)
+		lo = end
+	}
 }
 
 // Unneeded calls do for each span of offsets within [lo, hi) in which the partition needs
