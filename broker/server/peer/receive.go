@@ -5,8 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"pestle/broker/server/socket"
@@ -80,13 +81,14 @@ func (t *Transport) receive(sock net.Conn) {
 		return
 	}
 	log.Info("peer connected", "peer", from)
-	defer t.supersede(from, sock)() // register first: once the handshake is accepted, the peer may open a newer connection
+	in := &input{sock: sock, opened: time.Now()}
+	defer t.supersede(from, in)() // register first: once the handshake is accepted, the peer may open a newer connection
 	t.peerConnected(from)
 	if err := socket.DetectDeadPeer(sock, t.limits.dead); err != nil {
 		log.Warn("cannot set the timeout of a peer connection", "error", err)
 	}
 	if err = sendWelcome(sock); err == nil {
-		err = t.deliver(from, sock)
+		err = t.deliver(from, in)
 	}
 	if t.ctx.Err() == nil {
 		log.Info("peer disconnected", "peer", from, "reason", err)
@@ -116,20 +118,38 @@ func sendWelcome(sock net.Conn) error {
 	return sock.SetDeadline(time.Time{})
 }
 
-// supersede registers sock as the connection from a peer, and closes the previous one. The
-// peer has abandoned that connection, even if this machine has not noticed yet. The
-// returned function unregisters sock.
-func (t *Transport) supersede(from uint64, sock net.Conn) (forget func()) {
+// input is an incoming connection.
+type input struct {
+	sock      net.Conn
+	opened    time.Time
+	lastFrame atomic.Int64 // time from opened to the last frame, in ns; 0 if there was none
+}
+
+// inUse reports whether a frame arrived within the given time.
+func (in *input) inUse(within time.Duration) bool {
+	last := time.Duration(in.lastFrame.Load())
+	return last != 0 && time.Since(in.opened)-last < within
+}
+
+// supersede registers a connection from a peer, and closes its silent earlier connections.
+// The peer has abandoned those, even if this machine has not noticed yet. The returned
+// function unregisters the connection.
+//
+// A connection that is in use stays open. The new one may come from a node of another
+// cluster or one with a duplicate ID, which must not cut off the member.
+func (t *Transport) supersede(from uint64, in *input) (forget func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if old := t.inputs[from]; old != nil {
-		old.Close()
+	for _, old := range t.inputs[from] {
+		if !old.inUse(t.limits.active) {
+			old.sock.Close()
+		}
 	}
-	t.inputs[from] = sock
+	t.inputs[from] = append(t.inputs[from], in)
 	return func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		if t.inputs[from] == sock {
+		if t.inputs[from] = slices.DeleteFunc(t.inputs[from], func(x *input) bool { return x == in }); len(t.inputs[from]) == 0 {
 			delete(t.inputs, from)
 		}
 	}
@@ -137,17 +157,18 @@ func (t *Transport) supersede(from uint64, sock net.Conn) (forget func()) {
 
 // deliver passes incoming frames to Config.Deliver until an error occurs, and returns that
 // error.
-func (t *Transport) deliver(from uint64, sock io.Reader) error {
+func (t *Transport) deliver(from uint64, in *input) error {
 	t.mu.Lock()
 	counts := t.count(from)
 	t.mu.Unlock()
 	w := newWindow(t.limits.window)
-	r := bufio.NewReaderSize(sock, readSize)
+	r := bufio.NewReaderSize(in.sock, readSize)
 	for {
 		data, err := readFrame(r, t.limits.frame)
 		if err != nil {
 			return err
 		}
+		in.lastFrame.Store(max(1, int64(time.Since(in.opened))))
 		counts.receivedFrames.Add(1)
 		counts.receivedBytes.Add(uint64(headerSize + len(data)))
 		if !w.acquire(len(data), t.ctx.Done()) {

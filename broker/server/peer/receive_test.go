@@ -5,6 +5,7 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestFramesWaitUntilEarlierOnesAreReleased(t *testing.T) {
@@ -76,5 +77,27 @@ func TestStrangersAreRefusedAndNamed(t *testing.T) {
 				t.Errorf("the log lacks %q:\n%s", test.want, b.log)
 			}
 		})
+	}
+}
+
+// A node of another cluster, or one with a duplicate ID, connects under a member's ID.
+func TestAConnectionInUseSurvivesAnotherWithTheSameID(t *testing.T) {
+	b := start(t, 2, "", func(l *limits) { l.active = time.Hour })
+	var socks []net.Conn
+	for range 2 {
+		sock := dial(t, b)
+		if _, err := sock.Write((hello{from: 1, to: 2}).bytes()); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := io.ReadFull(sock, make([]byte, 1)); err != nil {
+			t.Fatalf("no welcome: %v", err)
+		}
+		socks = append(socks, sock)
+		for _, sock := range socks {
+			if _, err := sock.Write(appendFrame(nil, []byte("x"))); err != nil {
+				t.Fatal(err)
+			}
+			b.want(t, 1, "x")
+		}
 	}
 }

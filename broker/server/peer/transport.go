@@ -30,10 +30,11 @@ type limits struct {
 	window int           // maximum bytes per connection that are delivered but not yet released
 	open   time.Duration // timeout for dialling, and again for the handshake
 	dead   time.Duration // time without a TCP acknowledgement after which a connection is closed
+	active time.Duration // time for which a frame shows that a connection is in use; members send one every second
 }
 
 func defaultLimits() limits {
-	return limits{frame: MaxFrame, queue: MaxFrame + headerSize, window: 16 << 20, open: 500 * time.Millisecond, dead: 4 * time.Second}
+	return limits{frame: MaxFrame, queue: MaxFrame + headerSize, window: 16 << 20, open: 500 * time.Millisecond, dead: 4 * time.Second, active: 1500 * time.Millisecond}
 }
 
 // Transport manages all of one node's connections to and from its peers.
@@ -50,7 +51,7 @@ type Transport struct {
 
 	mu     sync.Mutex
 	links  map[uint64]*link    // outgoing links, by node ID
-	inputs map[uint64]net.Conn // the newest connection from each node
+	inputs map[uint64][]*input // incoming connections, by the node ID in their handshake
 	counts map[uint64]*counters
 }
 
@@ -59,7 +60,7 @@ func New(cfg Config) *Transport {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Transport{
 		cfg: cfg, limits: defaultLimits(), ctx: ctx, cancel: cancel, handshakes: socket.Lobby{Size: maxHandshakes},
-		links: map[uint64]*link{}, inputs: map[uint64]net.Conn{}, counts: map[uint64]*counters{},
+		links: map[uint64]*link{}, inputs: map[uint64][]*input{}, counts: map[uint64]*counters{},
 	}
 }
 
