@@ -234,9 +234,9 @@ func (p *ackFinality) result() rawResult {
 	}}
 	switch {
 	case p.proven == 0:
-		j.missing = append(j.missing, "no finish was proven to be durable")
+		j.missing = append(j.missing, "no finish (FIN) was proven to be durable")
 	case p.downs > 0 && p.beforeFailover == 0:
-		j.missing = append(j.missing, "no finish was proven to be durable before a broker exit or a failover")
+		j.missing = append(j.missing, "no finish (FIN) was proven to be durable before a broker exit or a failover")
 	}
 	return j
 }

@@ -166,7 +166,7 @@ func (p *noDataLoss) checkBatch(batch []member, endedAt []int64, found *findings
 		}
 		if got != nil && missed != nil {
 			found.add(Violation{ID: missed.String(), Channel: s.channel, T: ended, Code: CauseBatchTorn,
-				Detail: fmt.Sprintf("%s and %s were sent in one batch at %s; %s received the former, and had not received the latter when it was drained at %s",
+				Detail: fmt.Sprintf("%s and %s were sent in one batch at %s; %s received the first message, but still lacked the second when it was drained at %s",
 					got, missed, p.at(first.sent), s, p.at(ended))})
 		}
 	}

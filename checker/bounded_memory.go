@@ -53,7 +53,7 @@ func (p *boundedMemory) checkLimits(broker int, e *history.Event) *Violation {
 		return &v
 	case p.cfg.Entries > 0 && e.Held > p.cfg.Entries:
 		v := newViolation(e, causeTablesGrow,
-			"%s had %d entries in its tables at %s, when no message was queued or in flight; its topics, channels, clients and peers account for only %d",
+			"%s had %d entries in its internal tables at %s, when no message was queued or in flight; its topics, channels, clients and peers account for only %d",
 			e.Target, e.Held, p.at(e.T), p.cfg.Entries)
 		return &v
 	}

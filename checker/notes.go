@@ -198,7 +198,7 @@ func (c *Checker) noteSentinel(e *history.Event) error {
 	}
 	_, topic := p.compactForm(counter)
 	if m := p.open[counter]; topic < 0 && (m == nil || m.acked == 0) {
-		return fmt.Errorf("the sentinel %s has not been acked", e.ID)
+		return fmt.Errorf("the producer's last message (sentinel) %s has not been acked", e.ID)
 	}
 	p.sentinel = counter
 	for _, s := range c.streams {

@@ -104,7 +104,7 @@ func Find(k Kind) (Spec, bool) {
 // check returns an error if f is not a valid fault of this kind.
 func (s Spec) check(f Fault) error {
 	if f.For < s.MinFor || f.For > s.MaxFor {
-		return fmt.Errorf("for is %d ns; a %s fault allows %d..%d ns", f.For, s.Kind, s.MinFor, s.MaxFor)
+		return fmt.Errorf("the duration (key \"for\") is %d ns; a %s fault allows %d..%d ns", f.For, s.Kind, s.MinFor, s.MaxFor)
 	}
 	if err := s.checkParams(f); err != nil {
 		return err
@@ -119,7 +119,7 @@ func (s Spec) check(f Fault) error {
 	case !slices.Contains(s.Roles, role):
 		return fmt.Errorf("a %s does not apply to a %s", s.Kind, role)
 	case f.Away < 0 || f.Away > 0 && !(s.TakesAway && role == Broker):
-		return fmt.Errorf("away is %d; it must be a number of brokers, and applies only to faults that take a broker down", f.Away)
+		return fmt.Errorf("the limit on unavailable brokers (key \"away\") is %d; it must not be negative, and applies only to faults that take a broker down", f.Away)
 	}
 	return nil
 }

@@ -8,7 +8,7 @@ func clockDrift() Spec {
 		Class:    OfClock,
 		Does:     "the wall clock and the monotonic clock run fast or slow",
 		Imitates: "a warm oscillator, or a virtual machine that loses timer ticks",
-		Survives: "all properties hold; leases and heartbeats are off by as much as the clock",
+		Survives: "all properties hold; message timeouts and heartbeats drift by as much as the clock",
 		ForIs:    "the duration of the fault",
 		MinFor:   millisecond,
 		MaxFor:   10 * minute,

@@ -8,7 +8,7 @@ func clockJump() Spec {
 		Class:    OfClock,
 		Does:     "the wall clock is set forward or back, and later corrected",
 		Imitates: "a faulty time server, or an operator who sets the clock",
-		Survives: "all properties hold; only delays that span a restart may be off by the offset",
+		Survives: "all properties hold; a message's delay may be wrong by the size of the jump, but only if the broker restarts during the delay",
 		ForIs:    "the time until the clock is corrected",
 		MinFor:   millisecond,
 		MaxFor:   10 * minute,

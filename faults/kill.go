@@ -20,7 +20,7 @@ func kill() Spec {
 		Ends:      true,
 		TakesAway: true,
 		Params: []Param{
-			{Name: "count", Is: "the number of following restarts that are interrupted by another SIGKILL", Max: 20, Optional: true},
+			{Name: "count", Is: "how many more times the process is killed while it restarts", Max: 20, Optional: true},
 		},
 	}
 }

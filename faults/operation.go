@@ -76,7 +76,7 @@ func (s Spec) OptionProblem(f Fault) (param, why string) {
 		}
 	}
 	if s.Kind == Upgrade && f.Then == ThenFinalize && f.Count > 0 {
-		return "then", "is finalize, which needs the new program on every broker; remove count"
+		return "then", "is finalize, which needs the new binary on every broker; remove the count key"
 	}
 	return "", ""
 }
@@ -84,7 +84,7 @@ func (s Spec) OptionProblem(f Fault) (param, why string) {
 // drainFirst describes the fault parameter "first", with which a scenario asks to move
 // leadership off each broker before it is stopped or removed.
 func drainFirst() Param {
-	return Param{Name: "first", Unit: NoNumber, Is: "drain, to move leadership away from each broker beforehand", Optional: true}
+	return Param{Name: "first", Unit: NoNumber, Is: "the value drain moves leadership away from each broker beforehand", Optional: true}
 }
 
 // maxPerOperation is the largest Fault.Count, a number of brokers, that an operator

@@ -109,7 +109,7 @@ func (s Spec) checkPeer(f Fault) error {
 func (s Spec) checkShape(f Fault) error {
 	if s.Kind != Partition {
 		if f.Shape != "" || len(f.Side) > 0 || f.Among != "" {
-			return fmt.Errorf("shape, side and among apply only to a %s fault", Partition)
+			return fmt.Errorf("the keys \"shape\", \"side\" and \"among\" apply only to a %s fault", Partition)
 		}
 		return nil
 	}
@@ -118,7 +118,7 @@ func (s Spec) checkShape(f Fault) error {
 		return fmt.Errorf("unknown shape %q", f.Shape)
 	}
 	if role, _ := TargetRole(f.Target); f.Among != "" && (f.Among != Broker || role != Broker) || form.Brokers && f.Among != Broker {
-		return fmt.Errorf("among is %q, which is not valid for the shape %s with the target %s; a partition splits either the brokers or all processes", f.Among, f.Shape, f.Target)
+		return fmt.Errorf("key \"among\" is %q, which is not valid for the shape %s with the target %s; a partition splits either the brokers or all processes", f.Among, f.Shape, f.Target)
 	}
 	for i, name := range f.Side {
 		role, ok := TargetRole(name)
@@ -131,7 +131,7 @@ func (s Spec) checkShape(f Fault) error {
 	}
 	switch contains := slices.Contains(f.Side, f.Target); {
 	case form.SideIs == "" && len(f.Side) > 0:
-		return fmt.Errorf("side: the shape %s has no side", f.Shape)
+		return fmt.Errorf("side: the shape %s does not take a list of processes", f.Shape)
 	case form.SideIs != "" && len(f.Side) == 0:
 		return fmt.Errorf("side: shape %s needs %s", f.Shape, form.SideIs)
 	case f.Shape == Bridge && contains:

@@ -9,7 +9,7 @@ func partition() Spec {
 	return Spec{
 		Kind:     Partition,
 		Class:    OfNetwork,
-		Does:     "the network is split as shape describes, and traffic between separated processes is silently dropped",
+		Does:     "the network is split according to the shape parameter, and traffic between separated processes is silently dropped",
 		Imitates: "a failed switch, cable or route",
 		Survives: "sends time out with an unknown outcome, clients that still reach a broker continue, and all resume after the fault",
 		ForIs:    "the time until the partition is healed",
@@ -18,7 +18,7 @@ func partition() Spec {
 		Params: []Param{
 			{Name: "shape", Unit: NoNumber, Is: "the way in which the processes are split"},
 			{Name: "side", Unit: NoNumber, Is: "the processes on one side, or their order in the ring, drawn at random", Optional: true},
-			{Name: "among", Unit: NoNumber, Is: "the role of the processes that are split: only brokers, if the target is a broker of a cluster", Optional: true},
+			{Name: "among", Unit: NoNumber, Is: "which processes the partition splits; if the target is a broker of a cluster, it splits only the brokers", Optional: true},
 		},
 		Worlds: everyWorld(),
 		Roles:  everyRole(),

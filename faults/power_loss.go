@@ -19,7 +19,7 @@ func powerLoss() Spec {
 		Ends:      true,
 		TakesAway: true,
 		Params: []Param{
-			{Name: "count", Is: "the number of following restarts that are interrupted by SIGKILL", Max: 20, Optional: true},
+			{Name: "count", Is: "how many times the broker is then killed with SIGKILL while it restarts", Max: 20, Optional: true},
 		},
 	}
 }

@@ -9,14 +9,14 @@ func remove() Spec {
 		Class:    OfOperation,
 		Does:     "the broker is removed from the cluster, and then stopped permanently",
 		Imitates: "an operator shrinking a cluster or retiring a machine",
-		Survives: "no acknowledged message is lost; the cluster may refuse while a majority is at risk, but completes the removal once it is healthy",
+		Survives: "no acknowledged message is lost; the cluster may refuse the removal while its majority is at risk, but completes it once it is healthy",
 		ForIs:    "not used, because the operation lasts until the change is complete",
 		Worlds:   everyWorld(),
 		Roles:    brokersOnly(),
 		Params: []Param{
 			{Name: "count", Is: "the number of brokers, which are added or removed one at a time; the default is 1", Min: 1, Max: maxPerOperation, Optional: true},
 			drainFirst(),
-			{Name: "then", Unit: NoNumber, Is: "replace, to put a new broker in the place of each removed one", Optional: true},
+			{Name: "then", Unit: NoNumber, Is: "the value replace adds a new broker for each removed one", Optional: true},
 		},
 	}
 }

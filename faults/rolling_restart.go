@@ -17,7 +17,7 @@ func rollingRestart() Spec {
 		Params: []Param{
 			{Name: "count", Is: "the number of brokers to restart; the default is all", Min: 1, Max: maxPerOperation, Optional: true},
 			drainFirst(),
-			{Name: "then", Unit: NoNumber, Is: "finalize, to raise the cluster's feature level", Optional: true},
+			{Name: "then", Unit: NoNumber, Is: "the value finalize raises the cluster's feature level afterwards", Optional: true},
 		},
 	}
 }

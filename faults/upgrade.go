@@ -8,18 +8,18 @@ func upgrade() Spec {
 	return Spec{
 		Kind:     Upgrade,
 		Class:    OfOperation,
-		Does:     "the brokers are stopped gracefully and started with another program, one at a time, each after all brokers have caught up",
+		Does:     "the brokers are stopped gracefully and started with another binary, one at a time, each after all brokers have caught up",
 		Imitates: "a rolling upgrade or its rollback",
-		Survives: "no acknowledged message is lost; both programs work in one cluster, and each broker comes back with its data",
+		Survives: "no acknowledged message is lost; both binaries work in one cluster, and each broker comes back with its data",
 		ForIs:    "the time between each broker's exit and its restart",
 		MaxFor:   10 * minute,
 		Worlds:   []string{"process"},
 		Roles:    brokersOnly(),
 		Params: []Param{
-			{Name: "program", Unit: NoNumber, Is: "the absolute path of the new program; the default is the binary that runs the scenario", Optional: true},
+			{Name: "program", Unit: NoNumber, Is: "the absolute path of the new binary; the default is the binary that runs the scenario", Optional: true},
 			{Name: "count", Is: "the number of brokers to restart; the default is all", Min: 1, Max: maxPerOperation, Optional: true},
 			drainFirst(),
-			{Name: "then", Unit: NoNumber, Is: "rollback, to return to the previous program, or finalize, to raise the cluster's feature level", Optional: true},
+			{Name: "then", Unit: NoNumber, Is: "the next step: rollback returns to the previous binary, and finalize raises the cluster's feature level", Optional: true},
 		},
 	}
 }

@@ -42,7 +42,7 @@ func Validate(faults []Fault, quiet []Window, chaos int64) error {
 func (a Anchor) check(ref int, faults []Fault, chaos int64) error {
 	if a.After == nil {
 		if a.At < 0 || a.At >= chaos {
-			return fmt.Errorf("at is %d ns, outside the chaos phase of %d ns", a.At, chaos)
+			return fmt.Errorf("the start time (key \"at\") is %d ns, outside the chaos phase of %d ns", a.At, chaos)
 		}
 		return nil
 	}
@@ -56,7 +56,7 @@ func (a Anchor) check(ref int, faults []Fault, chaos int64) error {
 	}
 	switch {
 	case set != 1 || e.Acks < 0 || e.Attempts < 0:
-		return fmt.Errorf("after needs exactly one of acks, attempts, fault and point, greater than 0")
+		return fmt.Errorf("the trigger (key \"after\") needs exactly one of the keys acks, attempts, fault and point, with a value greater than 0")
 	case e.Point == "" && (e.Count != 0 || e.Process != ""):
 		return fmt.Errorf("after.count and after.process apply only to after.point")
 	case e.Point != "" && !isPoint:
@@ -66,7 +66,7 @@ func (a Anchor) check(ref int, faults []Fault, chaos int64) error {
 	case e.Delay < 0 || e.Delay > chaos:
 		return fmt.Errorf("after.delay is %d ns, outside the chaos phase of %d ns", e.Delay, chaos)
 	case a.At != 0:
-		return fmt.Errorf("both at and after are set")
+		return fmt.Errorf("the keys \"at\" and \"after\" are both set")
 	case e.Point != "" && e.Process != AnyProcess && roleOf(e.Process) != Broker:
 		return fmt.Errorf("after.process is %q; it must be a broker", e.Process)
 	case e.Fault == 0:

@@ -64,7 +64,7 @@ func TestStoryOfACluster(t *testing.T) {
 Minimal reproduction: 2 faults (partition between broker-2 and broker-1, broker-3, 14.0 ms before the ack; wipe of broker-2, 6.0 ms after the ack).
 
   0.001000 s  broker-2 becomes the leader of group 1
-  0.030000 s  partition between broker-2 and broker-1, broker-3: the network is split as shape describes, and traffic between separated processes is silently dropped
+  0.030000 s  partition between broker-2 and broker-1, broker-3: the network is split according to the shape parameter, and traffic between separated processes is silently dropped
   0.040000 s  producer-1 sends the message
   0.041000 s  broker-2 replicates the message to broker-1, but it does not arrive
   0.043000 s  broker-2 has synced the message to disk

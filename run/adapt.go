@@ -63,5 +63,5 @@ func fallbackTime(plan scenarios.Plan, f faults.Fault) int64 {
 		}
 		at -= w.To - w.From
 	}
-	panic("run: the drawn fault time lies outside every open window")
+	panic("run: the randomly chosen fault time is outside every period in which faults may start")
 }

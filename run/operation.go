@@ -375,7 +375,7 @@ func (m *Machine) advanceChange(o *operation, s *step) (ended bool) {
 	case s.change == target.Finalize && m.countLost(nil) > 0: // raising the feature level needs every member
 		o.reason = faults.ReasonTooManyAway
 	case s.change == target.Finalize && m.mixesPrograms():
-		m.cannotContinue(o, "the feature level cannot be raised while the brokers run different programs")
+		m.cannotContinue(o, "the feature level cannot be raised while the brokers run different binaries")
 	case !s.asked && s.spare != nil && !s.spare.ready:
 		return false // keep waiting; Machine.supervise enforces the start timeout
 	case !s.asked:
@@ -385,7 +385,7 @@ func (m *Machine) advanceChange(o *operation, s *step) (ended bool) {
 	case !m.timedOut(o.since, m.changeTimeout()):
 		return false
 	default:
-		m.abandon(o, m.blamed(s), fmt.Sprintf("the cluster did not complete the request %q within %d s without a fault", s.describe(), changeWithin/second))
+		m.abandon(o, m.blamed(s), fmt.Sprintf("the cluster did not complete the request %q within %d s, although no fault was active", s.describe(), changeWithin/second))
 	}
 	return true
 }

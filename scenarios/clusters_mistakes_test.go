@@ -52,7 +52,7 @@ func TestMistakesAboutClusters(t *testing.T) {
 			"8:12: faults.0.kind is wipe, and 5 of 5 brokers may lose their data, but the cluster can survive that on at most 2; set properties: [no-data-corruption], which a broker meets by refusing damaged data, or remove the line"},
 
 		{"two away at once", "3", []string{"name: a, kind: pause, target: broker, for: 1s", "kind: kill, target: leader, for: 1s, after: {fault: a}"},
-			"9:58: faults.1.after.fault is a, which like this line takes down one of the 3 brokers, and only a minority may be down at once; wait longer with after.delay, or replace both lines with one that has target: majority"},
+			"9:58: faults.1.after.fault is a, and both fault lines take down one of the 3 brokers, but only a minority may be down at once; wait longer with after.delay, or replace both lines with one that has target: majority"},
 		{"beside all", "3", []string{"name: a, kind: silence, target: leader, for: 1s", "name: b, kind: pause, target: brokers, for: 1s", "kind: reset, target: broker, after: {fault: b}"},
 			"10:27: faults.2.target is broker, but the fault b occupies that process for up to 2s; choose another target, or wait longer with after.delay"},
 
@@ -80,7 +80,7 @@ func TestWrongPlansOfClusters(t *testing.T) {
 		{"negative nodes", `"nodes":5`, `"nodes":-1`, "target: nodes is -1; for pestle it must be 1, 3 or 5"},
 		{"no such follower", `"target":"follower-4"`, `"target":"follower-5"`, `fault 4: no process is named "follower-5"` + words},
 		{"no such passer", `"process":"any"`, `"process":"broker-6"`, `fault 4: no process is named "broker-6"` + words},
-		{"away", `"away":2`, `"away":6`, "fault 3: away is 6, but the number of brokers is 5"},
+		{"away", `"away":2`, `"away":6`, "fault 3: the limit on unavailable brokers (key \"away\") is 6, but the number of brokers is 5"},
 		{"selector without a cluster", `"nodes":5`, `"nodes":1`, `fault 1: no process is named "follower-1"; there are broker-1, producer-1, consumer-all-1`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -102,9 +102,9 @@ func TestWrongPlansOfClusters(t *testing.T) {
 		plan Plan
 		want string
 	}{
-		{"minority of three", change(func(p *Plan) { side(p, faults.Minority, "leader", "follower-1", "follower-2") }), "side has 3 processes, but the minority must have 2"},
-		{"majority of two", change(func(p *Plan) { side(p, faults.Majority, "leader", "follower-1") }), "side has 2 processes, but the majority must have 3"},
-		{"ring of some", change(func(p *Plan) { side(p, faults.Ring, "leader", "follower-1") }), "side has 2 processes, but the ring must have 5"},
+		{"minority of three", change(func(p *Plan) { side(p, faults.Minority, "leader", "follower-1", "follower-2") }), "the partition's side has 3 processes, but the shape minority needs 2"},
+		{"majority of two", change(func(p *Plan) { side(p, faults.Majority, "leader", "follower-1") }), "the partition's side has 2 processes, but the shape majority needs 3"},
+		{"ring of some", change(func(p *Plan) { side(p, faults.Ring, "leader", "follower-1") }), "the partition's side has 2 processes, but the shape ring needs 5"},
 		{"wiped without others", change(func(p *Plan) {
 			p.Target.Nodes, p.Faults = 0, []faults.Fault{{Ref: 1, Kind: faults.Wipe, Target: "broker-1"}}
 		}), "fault 1: a wipe fault needs a target with several brokers"},

@@ -44,7 +44,7 @@ func (s Scenario) checkTarget() error {
 		}
 	}
 	if s.Target.Address != "" && len(s.faults) > 0 {
-		return s.contradiction("faults", "cannot be used with target.address, whose broker gets no faults; to inject faults, list the broker under target.running instead")
+		return s.contradiction("faults", "cannot be used with target.address, because Pestle injects no faults into that broker; to inject faults, list the broker under target.running instead")
 	}
 	return s.workloadSupported()
 }
@@ -128,7 +128,7 @@ func (s Scenario) checkMessageDelays() error {
 		at := "workload.channels." + strconv.Itoa(i)
 		forget := s.file.Span(at + ".forget").Hi
 		if forget > 0 && s.file.Span(at+".in_flight").Hi == 1 {
-			return s.contradiction(at+".forget", "is up to %s, but with in_flight: 1 a forgotten message would block all others; set in_flight to 2 or more", form.FormatPercent(forget))
+			return s.contradiction(at+".forget", "is up to %s, but with in_flight: 1 a message that the consumer ignores would block all others; set in_flight to 2 or more", form.FormatPercent(forget))
 		}
 	}
 	return nil
@@ -179,11 +179,11 @@ func maxSendTime(tries int, timeout, backoff int64) int64 {
 func (s Scenario) checkPhases() error {
 	every, length := s.file.Number("phases.quiet.every"), s.file.Number("phases.quiet.for")
 	if length >= every {
-		return s.contradiction("phases.quiet.for", "is %s, but a window begins every %s; make it shorter%s", form.FormatDuration(length), form.FormatDuration(every), s.defaultAdvice("phases.quiet.every", ", or set a longer phases.quiet.every, which has its default"))
+		return s.contradiction("phases.quiet.for", "is %s, but a window begins every %s; make it shorter%s", form.FormatDuration(length), form.FormatDuration(every), s.defaultAdvice("phases.quiet.every", ", or set phases.quiet.every to more than its default"))
 	}
 	if recovery := s.phases.Recovery; recovery >= length && len(s.phases.Quiet) > 0 {
 		return s.contradiction("phases.recovery", "is %s, but a quiet window lasts only %s, so progress could not be checked in it%s", form.FormatDuration(recovery), form.FormatDuration(length),
-			s.defaultAdvice("phases.quiet.for", "; that is the default, so set a longer phases.quiet.for, and a phases.quiet.every above it"))
+			s.defaultAdvice("phases.quiet.for", "; that length is the default, so increase phases.quiet.for, and keep phases.quiet.every longer than it"))
 	}
 	return nil
 }

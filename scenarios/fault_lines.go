@@ -137,10 +137,10 @@ func (s Scenario) checkTrigger(f faultLine) error {
 		}
 	}
 	if f.last {
-		return s.contradiction(f.path+".when", "is last, but the line also has a trigger; remove either when or after")
+		return s.contradiction(f.path+".when", "is last, but the line also has a trigger; remove either the \"when\" key or the \"after\" key")
 	}
 	if set != 1 {
-		return s.contradiction(at, "has %d of acks, attempts, fault and point; write exactly one", set)
+		return s.contradiction(at, "has %d of the keys acks, attempts, fault and point; write exactly one", set)
 	}
 	if s.hasKey(at+".count") && a.point == "" {
 		return s.contradiction(at+".count", "applies only to after.point; write the number as the value of acks or attempts")
@@ -176,11 +176,11 @@ func (s Scenario) checkCause(f faultLine) error {
 		}
 		switch {
 		case cause.path == f.path:
-			return s.contradiction(at, "names its own line; name another one")
+			return s.contradiction(at, "refers to the fault line that contains it; name another fault line")
 		case cause.after != nil && cause.after.fault != "":
 			return s.contradiction(at, "is %s, which itself waits for %s; triggers cannot be chained, so make this line wait for the same fault with a longer delay", cause.name, cause.after.fault)
 		case f.times.Hi > cause.times.Lo:
-			return s.contradiction(f.path+".times", "is up to %d, but the line %s, which triggers it, may have times as low as %d", f.times.Hi, cause.name, cause.times.Lo)
+			return s.contradiction(f.path+".times", "is up to %d, but it is triggered by the fault line %s, whose \"times\" key can be as low as %d", f.times.Hi, cause.name, cause.times.Lo)
 		}
 		if faults.IsOperation(faults.Kind(f.kind)) || faults.IsOperation(faults.Kind(cause.kind)) {
 			return nil // a procedure such as an upgrade may overlap other faults on its target
@@ -216,7 +216,7 @@ func (s Scenario) checkOverlap(f, cause faultLine) error {
 			return s.contradiction(f.path+".after.fault", "is %s, which keeps a broker down for up to %s, and a fault on several brokers cannot begin during that time; %s, or remove after.fault so that the two come at different times",
 				cause.name, form.FormatDuration(cause.length.Hi+faults.Settle), waitAdvice(cause))
 		}
-		return s.contradiction(f.path+".after.fault", "is %s, which like this line takes down one of the %d brokers, and only a minority may be down at once; %s, or replace both lines with one that has target: %s", cause.name, n, waitAdvice(cause), mostBrokers)
+		return s.contradiction(f.path+".after.fault", "is %s, and both fault lines take down one of the %d brokers, but only a minority may be down at once; %s, or replace both lines with one that has target: %s", cause.name, n, waitAdvice(cause), mostBrokers)
 	}
 	return nil
 }

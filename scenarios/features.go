@@ -56,25 +56,25 @@ func features() []feature {
 				x.BatchPermille, x.BatchMax = r.Between(200, 800), r.Between(2, 10)
 			})(r, p)
 		}},
-		{name: noHeartbeats, stream: "no-heartbeats", about: "Producers disable heartbeats, and go idle as with the silence feature.", apply: func(r *random.Stream, p *Plan) {
+		{name: noHeartbeats, stream: "no-heartbeats", about: "Producers disable heartbeats, and go idle for long periods (see features.silence).", apply: func(r *random.Stream, p *Plan) {
 			silence(r, p)
 			eachProducer(func(_ *random.Stream, x *Producer) { x.Mute = true })(r, p)
 		}},
 		{name: "other-topics", stream: "other-topics", about: "Producers also publish to other topics, which have no consumers.", apply: eachProducer(func(r *random.Stream, x *Producer) {
 			x.AsidePermille = r.Between(10, 100)
 		})},
-		{name: "tenants", stream: "tenants", about: "Topics are spread over 1 to 4 Raft groups. In simulation, other users create, use, pause, empty and delete their own topics, during faults and when a broker passes a rare point in its code.", apply: func(r *random.Stream, p *Plan) {
+		{name: "tenants", stream: "tenants", about: "Topics are spread over 1 to 4 Raft groups. In simulation, background clients also create, use, pause, empty and delete their own topics. They act during faults, and when a broker reaches a rarely executed point in its code.", apply: func(r *random.Stream, p *Plan) {
 			if Own(p.Target) {
 				p.Workload.Tenants, knobs(p).Groups = int(r.Between(1, maxTenants)), r.Between(1, maxGroups)
 			}
 		}},
-		{name: neighbours, stream: "neighbours", about: "On each broker, one other user keeps a message in an ephemeral channel, and another defers messages by hours, including by more than the broker allows. Not in the sim world.", apply: func(_ *random.Stream, p *Plan) {
+		{name: neighbours, stream: "neighbours", about: "Two background clients use each broker. One keeps a message in an ephemeral channel. The other publishes messages with delays of hours, some above the broker's limit. Not available in simulation.", apply: func(_ *random.Stream, p *Plan) {
 			p.Workload.Neighbours.Regular = true
 		}},
-		{name: stalledUploads, stream: "stalled-uploads", about: "Between 100 and 200 connections repeatedly send a batch of the maximum size without its last byte. Not in the sim world.", apply: func(r *random.Stream, p *Plan) {
+		{name: stalledUploads, stream: "stalled-uploads", about: "Between 100 and 200 connections repeatedly start to upload a batch of the maximum size, and stall before its last byte. Not available in simulation.", apply: func(r *random.Stream, p *Plan) {
 			p.Workload.Neighbours.Stalled = r.Between(maxStalled/2, maxStalled)
 		}},
-		{name: unreadBacklog, stream: "unread-backlog", about: "Before the run, another topic receives between a thousand and 6 million messages, which are never read and must be kept. Not in the sim world.", apply: func(r *random.Stream, p *Plan) {
+		{name: unreadBacklog, stream: "unread-backlog", about: "Before the run, another topic receives between a thousand and 6 million messages, which are never read and must be kept. Not available in simulation.", apply: func(r *random.Stream, p *Plan) {
 			p.Workload.Neighbours.Backlog = maxBacklog >> (2 * r.Below(7))
 		}},
 		{name: "large-messages", stream: "large-messages", about: "Many messages are so large that a few of them fill a journal file or a client's output buffer.", apply: eachProducer(func(r *random.Stream, p *Producer) {
@@ -97,7 +97,7 @@ func features() []feature {
 		{name: "far-deferrals", stream: "far-deferrals", about: "A few messages are deferred for 20 to 60 minutes. The run does not wait for them.", apply: eachProducer(func(r *random.Stream, p *Producer) {
 			p.FarPermille = r.Between(5, 40)
 		})},
-		{name: "silence", stream: "silence", about: "In quiet windows, producers go idle for longer than phases.recovery, send one message, and go idle again. The run also stays idle for a while after the drain.", apply: silence},
+		{name: "silence", stream: "silence", about: "In quiet windows (periods without faults), producers go idle for longer than phases.recovery, send one message, and go idle again. The run also stays idle for a while after the drain.", apply: silence},
 		{name: patience, stream: "patience", about: "Clients wait longer for a response than the target's own internal timeout.", apply: func(r *random.Stream, p *Plan) {
 			p.Workload.Timeout, p.Workload.Tries = r.Between(5500, 8000)*millisecond, min(p.Workload.Tries, 2)
 		}},
@@ -110,10 +110,10 @@ func features() []feature {
 				}
 			}
 		}},
-		{name: "touches", stream: "touches", needsInFlight: true, about: "Leases are short. Consumers work for longer than the lease and extend it (TOUCH).", apply: shortLeases(func(r *random.Stream, c *Consumer) {
+		{name: "touches", stream: "touches", needsInFlight: true, about: "The message timeout is short. Consumers work on a message for longer than the timeout, and extend it (TOUCH).", apply: shortLeases(func(r *random.Stream, c *Consumer) {
 			c.TouchPermille = r.Between(50, 1000)
 		})},
-		{name: "late-answers", stream: "late-answers", needsInFlight: true, about: "Leases are short. Consumers respond to some deliveries just before or after the lease expires, and occasionally stop accepting messages (RDY 0).", apply: shortLeases(func(r *random.Stream, c *Consumer) {
+		{name: "late-answers", stream: "late-answers", needsInFlight: true, about: "The message timeout is short. Consumers respond to some deliveries just before or after they time out, and occasionally stop accepting messages (RDY 0).", apply: shortLeases(func(r *random.Stream, c *Consumer) {
 			c.LatePermille, c.Again = r.Between(50, 500), int(r.Between(1, 4))
 			c.ReadyEvery = r.Between(200, 2000) * millisecond
 		})},
@@ -151,7 +151,7 @@ func features() []feature {
 			p.Workload.LateChannels = true
 			lateConsumers(r, p, 500, 6000)
 		}},
-		{name: operators, stream: "operators", about: "At the start of the chaos phase and after each quiet window, an operator empties, or deletes and recreates, a channel or the topic, even if it has a backlog. After the first time, the operator may instead pause it until the next quiet window or the end of the chaos phase, and empty, recreate or pause it again while it is paused.", apply: func(r *random.Stream, p *Plan) {
+		{name: operators, stream: "operators", about: "At the start of the chaos phase and after each quiet window, an operator picks a channel or the topic, even one with a backlog. The operator empties it, or deletes and recreates it. After the first time, the operator may instead pause it until the next quiet window or the end of the chaos phase. While paused, it may be emptied, recreated or paused again.", apply: func(r *random.Stream, p *Plan) {
 			if p.Workload.ConsumeAfterChaos {
 				return // channels are created only after the chaos phase, so there is nothing to operate on
 			}
@@ -181,8 +181,8 @@ func features() []feature {
 				p.Workload.Deeds = append(p.Workload.Deeds, Deed{Do: Drain, Channel: pick(r, brokersOf(p.Target))})
 			}
 		}},
-		{name: runbooks, stream: "runbooks", about: "An operator carries out two to four operations in a row, among the faults: restarting, replacing, adding or removing brokers, with or without draining them first. Some clusters start at the oldest feature level, which the operator then raises.", apply: drawRunbook},
-		{name: "ephemeral", stream: "ephemeral", needsInFlight: true, about: "One channel, with one or several consumers, is deleted when its last consumer leaves (#ephemeral in NSQ). Its consumers disconnect occasionally.", apply: func(r *random.Stream, p *Plan) {
+		{name: runbooks, stream: "runbooks", about: "An operator carries out two to four operations in a row while faults are injected: restarting, replacing, adding or removing brokers, with or without draining them first. Some clusters start at the oldest feature level, which the operator then raises.", apply: drawRunbook},
+		{name: "ephemeral", stream: "ephemeral", needsInFlight: true, about: "One channel is ephemeral (#ephemeral in NSQ): it is deleted when its last consumer leaves. It has one or several consumers. Its consumers disconnect occasionally.", apply: func(r *random.Stream, p *Plan) {
 			list := p.Workload.Consumers
 			last := len(list) - 1
 			if i := slices.IndexFunc(list, func(c Consumer) bool { return c.InFlight > 1 }); i < 0 || !Own(p.Target) {
@@ -199,7 +199,7 @@ func features() []feature {
 			})(r, p)
 		}},
 		{name: "small-files", stream: "small-files", about: "Journal files hold only a few messages, and the in-memory caches are small.", apply: smallFiles},
-		{name: "uneven-nodes", stream: "uneven-nodes", about: "Each broker has different file and cache sizes. In simulation the sizes also change at each restart, and real brokers also have different limits on deferrals.", apply: func(_ *random.Stream, p *Plan) {
+		{name: "uneven-nodes", stream: "uneven-nodes", about: "Each broker has different file and cache sizes. In simulation, the sizes also change at each restart. Outside simulation, the brokers also differ in the maximum delay of a deferred message.", apply: func(_ *random.Stream, p *Plan) {
 			if Own(p.Target) {
 				knobs(p).Uneven = true
 			}

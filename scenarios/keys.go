@@ -30,8 +30,8 @@ func scenarioKeys() []form.Key {
 	return []form.Key{
 		{Path: "name", Shape: form.Slug, Required: true, About: "The name of the scenario, which appears in runs and reports."},
 		{Path: "about", Shape: form.Text, Hi: 2000, About: "A description of what the scenario tests."},
-		{Path: "control", Shape: form.Text, Hi: 200, About: "In a scenario that reproduces a known bug, the setting with which the scenario must pass, written as for --set."},
-		{Path: "general", Shape: form.Text, Hi: 200, About: "In a scenario that reproduces a known bug, a general scenario that also finds the bug when it is run against this target."},
+		{Path: "control", Shape: form.Text, Hi: 200, About: "For a scenario that reproduces a known bug: a setting that avoids the bug, written as for --set. With this setting, the scenario must pass."},
+		{Path: "general", Shape: form.Text, Hi: 200, About: "For a scenario that reproduces a known bug: a general-purpose scenario that finds the same bug in this target."},
 		{Path: "worlds", Shape: form.Choices, Lo: 1, Choices: worlds(), About: "The worlds in which the scenario can run, with the preferred one first. The default is every world that supports the scenario."},
 	}
 }
@@ -72,7 +72,7 @@ func targetKeys() []form.Key {
 	return slices.Concat(all, settings, []form.Key{
 		{Path: "target.flags", Shape: form.Flags, Hi: maxFlags, About: "Extra command-line flags for the brokers."},
 		{Path: "target.program", Shape: form.Text, Hi: maxPath, About: "The absolute path of another pestle binary, such as an older release, whose broker is tested. Only for kind pestle, and not in the sim world. In the docker world, the binary must be statically linked and built with -tags chaos."},
-		{Path: "target.level", Shape: form.Number, Lo: 1, Hi: target.MaxLevel, About: "The feature level at which the cluster starts. The default is the highest. An operation with then: finalize raises it, and so does the fault add. Only for kind pestle."},
+		{Path: "target.level", Shape: form.Number, Lo: 1, Hi: target.MaxLevel, About: "The feature level at which the cluster starts. The default is the highest. A fault line with then: finalize raises the level, and so does the add fault. Only for kind pestle."},
 		{Path: "target.running", Shape: form.List, Lo: 1, Hi: target.MaxRunning, About: "The brokers of an existing cluster that Pestle does not start, beginning with broker-1. Only in the process world."},
 		{Path: "target.running[].address", Shape: form.Address, Required: true, About: "The host:port that clients connect to, exactly as the cluster advertises it."},
 		{Path: "target.running[].http", Shape: form.Address, About: "The host:port of the broker's HTTP administration interface, for systems that have one."},
@@ -197,7 +197,7 @@ func featureKeys() []form.Key {
 	return append(all, []form.Key{
 		{Path: "few", Shape: form.Map, About: "Limits on the number of features and optional fault lines in one seed. Enabling a few at a time finds more bugs than enabling all at once."},
 		{Path: "few.features", Shape: form.Numbers, Lo: 0, Hi: maxFaultLines, About: "The maximum number of features in one seed. By default there is no limit."},
-		{Path: "few.faults", Shape: form.Numbers, Lo: 0, Hi: maxFaultLines, About: "The maximum number of fault lines with a chance below 100% in one seed. By default there is no limit."},
+		{Path: "few.faults", Shape: form.Numbers, Lo: 0, Hi: maxFaultLines, About: "The maximum number of optional fault lines (those with a chance below 100%) in one seed. By default there is no limit."},
 	}...)
 }
 
@@ -218,26 +218,26 @@ func faultKeys() []form.Key {
 		{Path: "faults", Shape: form.List, Hi: maxFaultLines, About: "The faults to inject. Each item is a fault line, and draws its random values independently of the others. Without this key, brokers are paused and killed, and consumers are killed. Write [] for no faults."},
 		{Path: "faults[].name", Shape: form.Slug, About: "A name for this line, which another line can refer to in after.fault."},
 		{Path: "faults[].kind", Shape: form.Choice, Choices: kinds, Required: true, About: "The kind of fault."},
-		{Path: "faults[].target", Shape: form.Text, Hi: 2 * maxName, Required: true, About: "The process that the fault hits. This is a process name such as broker-2, or one of broker, producer, consumer and consumer-<channel> for a random process with that role. In a cluster, leader, follower, follower-<n>, metadata-leader and metadata-follower select the broker that has that role when the fault begins, and followers, majority and brokers hit several brokers at once."},
-		{Path: "faults[].chance", Shape: form.Percent, Lo: 0, Hi: 1000, Default: "100%", About: "The chance that a seed's plan includes this line. Below 100%, faults of the line that do not fit into the chaos phase are left out instead of causing an error."},
+		{Path: "faults[].target", Shape: form.Text, Hi: 2 * maxName, Required: true, About: "The process that the fault hits. Give a process name such as broker-2, or a role (broker, producer, consumer or consumer-<channel>) to hit a random process with that role. In a cluster, a Raft role (leader, follower, follower-<n>, metadata-leader or metadata-follower) selects the broker that has it when the fault begins. The values followers, majority and brokers hit several brokers at once."},
+		{Path: "faults[].chance", Shape: form.Percent, Lo: 0, Hi: 1000, Default: "100%", About: "The chance that a seed's plan includes this line. If the chance is below 100%, a fault that does not fit into the chaos phase is left out instead of causing an error."},
 		{Path: "faults[].times", Shape: form.Numbers, Lo: 1, Hi: maxTimes, Default: "1", About: "The number of faults that this line produces."},
 		{Path: "faults[].for", Shape: form.Durations, Lo: 0, Hi: most, About: "The duration of the fault. Its exact meaning and its limits depend on the kind of fault."},
 	}
 	all = append(all, faultParameterKeys()...)
 	return append(all, []form.Key{
-		{Path: "faults[].when", Shape: form.Choice, Choices: []string{"last"}, About: "With last, the fault comes after all faults that have a fixed time, and extends the chaos phase. Use it for a fault that is too long to fit otherwise. The line does not count towards few.faults."},
+		{Path: "faults[].when", Shape: form.Choice, Choices: []string{"last"}, About: "With the value last, the fault comes after all faults that have a fixed time, and extends the chaos phase. Use it for a fault that is too long to fit otherwise. Such a fault line does not count towards the limit few.faults."},
 		{Path: "faults[].shape", Shape: form.Choice, Choices: shapes, About: "How a partition splits the processes."},
-		{Path: "faults[].peer", Shape: form.Text, Hi: 2 * maxName, About: "The process at the other end of the affected link, written like target."},
-		{Path: "faults[].program", Shape: form.Text, Hi: faults.MaxProgram, About: "For upgrade, the absolute path of the program that the brokers are restarted with. The default is the binary that runs the scenario. The brokers start with target.program."},
-		{Path: "faults[].first", Shape: form.Choice, Choices: []string{faults.FirstDrain}, About: "For upgrade, rolling-restart and remove. With drain, leadership is moved away from each broker before it is stopped or removed."},
-		{Path: "faults[].then", Shape: form.Choice, Choices: []string{faults.ThenRollback, faults.ThenFinalize, faults.ThenReplace}, About: "How an operation continues. With rollback, an upgrade returns to the previous program. With finalize, an upgrade or rolling-restart raises the cluster's feature level. With replace, a new broker takes the place of each one that remove takes out."},
+		{Path: "faults[].peer", Shape: form.Text, Hi: 2 * maxName, About: "The process at the other end of the affected link. It takes the same values as the fault's target key."},
+		{Path: "faults[].program", Shape: form.Text, Hi: faults.MaxProgram, About: "For the upgrade fault, the absolute path of the binary that the brokers are restarted with. The default is the binary that runs the scenario. Before the upgrade, the brokers run target.program."},
+		{Path: "faults[].first", Shape: form.Choice, Choices: []string{faults.FirstDrain}, About: "Only for the upgrade, rolling-restart and remove faults. With the value drain, leadership is moved away from each broker before it is stopped or removed."},
+		{Path: "faults[].then", Shape: form.Choice, Choices: []string{faults.ThenRollback, faults.ThenFinalize, faults.ThenReplace}, About: "The step that follows a cluster operation. After an upgrade, rollback returns to the previous binary. After an upgrade or rolling-restart, finalize raises the cluster's feature level. After a remove fault, replace adds a new broker for each removed one."},
 		{Path: "faults[].after", Shape: form.Map, About: "A trigger that the fault waits for, instead of starting at a random time. Set exactly one of acks, attempts, fault and point."},
 		{Path: "faults[].after.acks", Shape: form.Numbers, Lo: 1, Hi: maxAfterCount, About: "The fault waits until this many messages have been acknowledged since the start of the chaos phase."},
 		{Path: "faults[].after.attempts", Shape: form.Numbers, Lo: 1, Hi: maxAfterCount, About: "The fault waits until this many sends have begun since the start of the chaos phase."},
-		{Path: "faults[].after.fault", Shape: form.Slug, About: "The fault waits until a fault of the line with this name has taken effect. The first fault of this line follows the first of that line, the second follows the second, and so on."},
-		{Path: "faults[].after.point", Shape: form.Choice, Choices: append(points, anyPoint), About: "The fault waits until the broker passes this point in its code. With any, a random point is drawn for each fault. Outside the sim world, the fault starts at a random time instead."},
+		{Path: "faults[].after.fault", Shape: form.Slug, About: "The name of another fault line. This fault waits until a fault of that line has taken effect. The faults of the two lines are paired in order: first with first, second with second, and so on."},
+		{Path: "faults[].after.point", Shape: form.Choice, Choices: append(points, anyPoint), About: "The fault waits until the broker passes this point in its code. With the value any, a random point is drawn for each fault. Outside the sim world, the fault starts at a random time instead."},
 		{Path: "faults[].after.count", Shape: form.Numbers, Lo: 1, Hi: maxAfterCount, Default: "1", About: "The number of times that the point must be passed since the start of the chaos phase. Only with after.point."},
-		{Path: "faults[].after.process", Shape: form.Text, Hi: maxName, About: "The broker that must pass the point, or any to count all brokers together. The default is the fault's target if that is a named or random broker, and otherwise any. Only with after.point."},
+		{Path: "faults[].after.process", Shape: form.Text, Hi: maxName, About: "The broker that must pass the code point. The value any counts all brokers together. The default is the fault's target if that is a named or random broker, and otherwise any. Only with after.point."},
 		{Path: "faults[].after.delay", Shape: form.Durations, Lo: 0, Hi: maxTimeout, Default: "0s", About: "The delay between the trigger and the fault."},
 	}...)
 }
@@ -291,7 +291,7 @@ func shapeOf(p faults.Param) form.Shape {
 
 func requirementKeys() []form.Key {
 	return []form.Key{
-		{Path: "properties", Shape: form.Choices, Lo: 1, Choices: propertySlugs(), About: "The properties that are required for a run to pass. The default is the first seven, without message-ordering if every channel has several consumers, and without consumer-progress if every message is deferred."},
+		{Path: "properties", Shape: form.Choices, Lo: 1, Choices: propertySlugs(), About: "The properties that are required for a run to pass. The default is the first seven allowed values. It omits message-ordering if every channel has several consumers, and consumer-progress if every message is deferred."},
 		{Path: "claims", Shape: form.Choices, Choices: checker.ClaimNames(), About: "Situations that must occur at least once, or the run is inconclusive. By default there are none."},
 	}
 }

@@ -70,7 +70,7 @@ func (s Scenario) lineNotes(f faultLine) (notes []string) {
 		return notes
 	}
 	if s.upgradesToItself(f) {
-		note(".kind", "is upgrade, but the brokers already start with the new program, so the run will be inconclusive; start them with an older release: --set target.program=/path/to/older/pestle")
+		note(".kind", "is upgrade, but the brokers already start with the new binary, so the run will be inconclusive; start them with an older release: --set target.program=/path/to/older/pestle")
 	}
 	for _, need := range f.needs(s.Target) {
 		if r, refused := s.refuses(need.capability); refused {
@@ -88,7 +88,7 @@ func (s Scenario) lineNotes(f faultLine) (notes []string) {
 func (s Scenario) withoutEffect(f feature) string {
 	switch {
 	case f.name == operators && s.most.ConsumeAfterChaos:
-		return "with workload.consume: after-chaos there is no channel during chaos"
+		return "with workload.consume: after-chaos there is no channel during the chaos phase"
 	case f.needsInFlight && !slices.ContainsFunc(s.most.Consumers, func(c Consumer) bool { return c.InFlight > 1 }):
 		return "it applies to consumers whose in_flight is above 1, and there are none"
 	}

@@ -11,7 +11,7 @@ import (
 func TestMistakesInOperations(t *testing.T) {
 	for setting, want := range map[string]string{
 		"faults.0.program=pestle-new": "it must be an absolute path",
-		"faults.0.count=2":            "needs the new program on every broker",
+		"faults.0.count=2":            "needs the new binary on every broker",
 		"faults.0.then=replace":       "allowed for the fault upgrade: rollback, finalize",
 		"faults.0.target=majority":    "takes one broker at a time",
 		"faults.1.then=rollback":      "does not apply to the fault kill",

@@ -254,7 +254,7 @@ func nthStart(open []faults.Window, length, n int64) int64 {
 		}
 		return w.From + n*millisecond
 	}
-	panic("scenarios: start outside the open windows")
+	panic("scenarios: a fault's start time is outside every period in which faults may start")
 }
 
 // isFree reports whether a fault that occupies the given intervals can start at the given

@@ -202,8 +202,8 @@ func TestErrorsAboutDefaults(t *testing.T) {
 			"(this value is a default, because the scenario has no faults; add that key, or use --set faults.0.for=VALUE)"},
 		{"phases: {quiet: {every: 10s}}", "about=x", "s.yaml:2:18: phases.quiet.for is 12s",
 			"(this value is a default; set it in the scenario, or use --set phases.quiet.for=VALUE)"},
-		{"phases: {quiet: {for: 30s}}", "about=x", "s.yaml:2:23: phases.quiet.for is 30s", "set a longer phases.quiet.every, which has its default"},
-		{"phases: {recovery: 20s}", "about=x", "s.yaml:2:20: phases.recovery is 20s", "that is the default, so set a longer phases.quiet.for, and a phases.quiet.every above it"},
+		{"phases: {quiet: {for: 30s}}", "about=x", "s.yaml:2:23: phases.quiet.for is 30s", "set phases.quiet.every to more than its default"},
+		{"phases: {recovery: 20s}", "about=x", "s.yaml:2:20: phases.recovery is 20s", "that length is the default, so increase phases.quiet.for, and keep phases.quiet.every longer than it"},
 		{"about: x", "workload.channels.1.work=10s", "--set workload.channels.1.work=10s: workload.channels.1.work is 10s", "in_flight"},
 	} {
 		_, err := parseLines(c.lines, c.setting)

@@ -94,7 +94,7 @@ func (p Plan) checkFault(f faults.Fault) error {
 	case f.Among != "" && brokers == 1:
 		return fmt.Errorf("the fault applies between %ss, but there is only one", f.Among)
 	case f.Away > brokers:
-		return fmt.Errorf("away is %d, but the number of brokers is %d", f.Away, brokers)
+		return fmt.Errorf("the limit on unavailable brokers (key \"away\") is %d, but the number of brokers is %d", f.Away, brokers)
 	}
 	if why := externalRefusal(p.Target, f); why != "" {
 		return fmt.Errorf("a %s, %s", f.Kind, why)
@@ -117,7 +117,7 @@ func (p Plan) checkSide(f faults.Fault) error {
 		want = faults.Expendable(brokers)
 	}
 	if len(f.Side) != want {
-		return fmt.Errorf("side has %d processes, but the %s must have %d", len(f.Side), f.Shape, want)
+		return fmt.Errorf("the partition's side has %d processes, but the shape %s needs %d", len(f.Side), f.Shape, want)
 	}
 	return nil
 }
@@ -135,11 +135,11 @@ func validTarget(t Target, bounds form.Table) error {
 	}
 	for i, n := range t.Running {
 		if !form.ValidAddress(n.Address) || n.HTTP != "" && !form.ValidAddress(n.HTTP) {
-			return fmt.Errorf("running %d: address %q and http %q must be host:port", i, n.Address, n.HTTP)
+			return fmt.Errorf("running broker %d: address %q and http %q must be host:port", i, n.Address, n.HTTP)
 		}
 	}
 	if t.Plant != "" && !form.ValidSlug(t.Plant) {
-		return fmt.Errorf("plant %q must be 1 to %d characters from a-z, 0-9 and -", t.Plant, maxName)
+		return fmt.Errorf("the planted bug's name %q must be 1 to %d characters from a-z, 0-9 and -", t.Plant, maxName)
 	}
 	if err := inRange("level", int64(t.Level), 0, target.MaxLevel); err != nil {
 		return err
@@ -241,12 +241,12 @@ func validProducer(bounds form.Table, p Producer, n int) error {
 // ascending, and neither overlapping nor adjacent.
 func validOnly(only [][2]uint64) error {
 	if len(only) > maxOnly {
-		return fmt.Errorf("only has %d ranges; at most %d are allowed", len(only), maxOnly)
+		return fmt.Errorf("the list of message numbers (key \"only\") has %d ranges; at most %d are allowed", len(only), maxOnly)
 	}
 	least := uint64(1)
 	for i, r := range only {
 		if r[0] < least || r[1] < r[0] || r[1] > maxCounter {
-			return fmt.Errorf("only: range %d (%d..%d) must be ascending, start after a gap from the previous range, and be within 1..%d", i+1, r[0], r[1], uint64(maxCounter))
+			return fmt.Errorf("the list of message numbers (key \"only\"): range %d (%d..%d) must be ascending, start after a gap from the previous range, and be within 1..%d", i+1, r[0], r[1], uint64(maxCounter))
 		}
 		least = r[1] + 2
 	}

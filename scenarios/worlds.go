@@ -124,9 +124,9 @@ func clientRunsIn(world, client string) error {
 func neighboursRunIn(world string, t Target) error {
 	switch {
 	case world == WorldSim:
-		return fmt.Errorf("the sim world does not support neighbours; use features.tenants to simulate other users")
+		return fmt.Errorf("the sim world does not support neighbours (real background clients); use features.tenants to simulate background clients")
 	case !Own(t) || len(t.Running) > 0:
-		return fmt.Errorf("neighbours require Pestle's own broker, started by the run")
+		return fmt.Errorf("neighbours (background clients) require Pestle's own broker, started by the run")
 	}
 	return nil
 }

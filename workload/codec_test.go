@@ -161,7 +161,7 @@ func TestProducerState(t *testing.T) {
 		"a long line":           {"producer-1-1, " + strings.Repeat("x", 300) + "\n", ProducerState{}, "line 1 has 315 bytes; the limit is 256"},
 		"another producer's":    {"producer-2-1, attempt\n", ProducerState{}, "line 1: producer-2-1 does not belong in the state file of producer-1"},
 		"ack of nothing":        {"producer-1-1, ack\n", ProducerState{}, "line 1: ack of producer-1-1, which was never attempted"},
-		"a counter left out":    {"producer-1-1, attempt\nproducer-1-3, attempt\n", ProducerState{}, "line 2: attempt of producer-1-3, but the counter before it was 1"},
+		"a counter left out":    {"producer-1-1, attempt\nproducer-1-3, attempt\n", ProducerState{}, "line 2: send attempt of producer-1-3 is out of sequence: the previous message number was 1"},
 		"acked twice":           {"producer-1-1, attempt\nproducer-1-1, ack\nproducer-1-1, ack\n", ProducerState{}, "line 3: second ack of producer-1-1"},
 		"tried after its ack":   {"producer-1-1, attempt\nproducer-1-1, ack\nproducer-1-1, attempt\n", ProducerState{}, "line 3: attempt of producer-1-1, which was already acknowledged"},
 	} {
@@ -193,9 +193,9 @@ func TestProducerStateWithCountersLeftOut(t *testing.T) {
 		{[]uint64{2, 3, 7, 8, 9}, ""},
 		{[]uint64{2, 3, 4}, ""}, // 4 is the end-of-run marker, sent before 7 was due
 		{[]uint64{1}, ""},       // 1 is the end-of-run marker, sent before any listed message
-		{[]uint64{3}, "line 1: attempt of producer-1-3, but the counter before it was 0"},
-		{[]uint64{2, 7}, "line 2: attempt of producer-1-7, but the counter before it was 2"},
-		{[]uint64{2, 3, 7, 9}, "line 4: attempt of producer-1-9, but the counter before it was 7"},
+		{[]uint64{3}, "line 1: send attempt of producer-1-3 is out of sequence: the previous message number was 0"},
+		{[]uint64{2, 7}, "line 2: send attempt of producer-1-7 is out of sequence: the previous message number was 2"},
+		{[]uint64{2, 3, 7, 9}, "line 4: send attempt of producer-1-9 is out of sequence: the previous message number was 7"},
 		{[]uint64{2, 3, 3, 2}, ""}, // retries
 	} {
 		var lines []ProducerLine

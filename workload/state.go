@@ -153,7 +153,7 @@ func (s *ProducerState) add(n int, only Ranges, l ProducerLine) error {
 	case c > s.Highest && l.Ack:
 		return fmt.Errorf("ack of %s, which was never attempted", l.ID)
 	case c > s.Highest:
-		return fmt.Errorf("attempt of %s, but the counter before it was %d", l.ID, s.Highest)
+		return fmt.Errorf("send attempt of %s is out of sequence: the previous message number was %d", l.ID, s.Highest)
 	case l.Ack:
 		return fmt.Errorf("second ack of %s", l.ID)
 	default:

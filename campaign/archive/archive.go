@@ -104,7 +104,7 @@ func (a *Archive) prepare() error {
 			_, err := tx.Exec(tables + fmt.Sprintf("PRAGMA user_version = %d", schema))
 			return err
 		}
-		return fmt.Errorf("the file has format version %d, but this build reads version %d: move it away to rebuild it from the campaign directories", is, schema)
+		return fmt.Errorf("the file has format version %d, but this build reads version %d: move the file away, and Pestle will rebuild it from the campaign directories", is, schema)
 	})
 }
 

@@ -83,7 +83,7 @@ func firstDifference(plan scenarios.Plan) string {
 		case d.Event > 0 && d.A != d.B:
 			return fmt.Sprintf("the first difference is event %d: %q in one run, %q in the other", d.Event, d.A, d.B)
 		case d.Event > 0:
-			words = fmt.Sprintf("the first difference is event %d, in data that its description does not show: %q", d.Event, d.A)
+			words = fmt.Sprintf("the two runs first differ at event %d; the difference is in the event's data, and both runs describe the event as %q", d.Event, d.A)
 		}
 	}
 	return words

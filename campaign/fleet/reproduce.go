@@ -33,7 +33,7 @@ func (f *fleet) reproduceFindings(ctx context.Context) error {
 			continue // shrinking real runs takes hours; leave that to pestle shrink
 		}
 		if finding.Shortest.Dir == "" {
-			f.smallest[finding.Fingerprint] = &result.Story{Error: "the run directory was not saved; run the command that reproduces it, which also shrinks it"}
+			f.smallest[finding.Fingerprint] = &result.Story{Error: "the run directory was not saved; use the reproduce command, which repeats the run and shrinks it"}
 			continue
 		}
 		doing := fmt.Sprintf("shrinking finding %d of %d (%s)", i+1, len(findings), finding.Property)

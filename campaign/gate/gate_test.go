@@ -147,7 +147,7 @@ func TestDecide(t *testing.T) {
 		{"the same seeds twice", policy, []Campaign{swarm(), swarm(func(c *Campaign) { c.From = 100 })}, 1, "seeds", "would be counted twice"},
 		{"a campaign of real processes that is named twice", policy, []Campaign{swarm(processes("1")), swarm(processes("1"))}, 1, "seeds", "would be counted twice"},
 		{"two campaigns of real processes", policy, []Campaign{swarm(processes("1")), swarm(processes("2"))}, 0, "", ""},
-		{"another build", policy, []Campaign{swarm(), swarm(func(c *Campaign) { c.From, c.Dir, c.Environment.Pestle = 101, "old", "0.9" })}, 1, "version", "old: it was run by 0.9, but night by"},
+		{"another build", policy, []Campaign{swarm(), swarm(func(c *Campaign) { c.From, c.Dir, c.Environment.Pestle = 101, "old", "0.9" })}, 1, "version", "old: this campaign was run by 0.9, but night was run by"},
 		{"a control of another build", policy + control, []Campaign{swarm(), swarm(unsafe, loses(1), func(c *Campaign) { c.Environment.Pestle = "with a bug" })}, 0, "", ""},
 		{"two halves", strings.Replace(policy, "100", "200", 1), []Campaign{swarm(), swarm(func(c *Campaign) { c.From = 101 })}, 0, "", ""},
 
@@ -170,7 +170,7 @@ func TestDecide(t *testing.T) {
 		{"a control that is caught", policy + control, []Campaign{swarm(), swarm(unsafe, loses(1))}, 0, "", ""},
 		{"a control that comes first", policy + control, []Campaign{swarm(unsafe, loses(1)), swarm()}, 0, "", ""},
 		{"a control that is not caught", policy + control, []Campaign{swarm(), swarm(unsafe)}, 1, "control", "swarm with target.durability=memory: no-data-loss was violated in 0 of 100 runs"},
-		{"a control that was not run", policy + control, whole(), 1, "evaluated", "control swarm with target.durability=memory: the control was not run"},
+		{"a control that was not run", policy + control, whole(), 1, "evaluated", "control swarm with target.durability=memory: the control (an unsafe configuration that must fail) was not run"},
 		{"a control without its rule", policy, []Campaign{swarm(), swarm(unsafe, loses(1), func(c *Campaign) { c.From = 101 })}, 1, "finding", lost},
 
 		{"an allowed finding", allowing("2026-12-17", 1), whole(loses(3)), 0, "", ""},

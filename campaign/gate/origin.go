@@ -58,9 +58,9 @@ func (g *evaluator) checkSameBuild(c, first *Campaign) {
 	const next = "run both campaigns with the build that you want to release"
 	switch {
 	case c.Environment.Pestle != first.Environment.Pestle:
-		g.addResult(ruleVersion, reports.Failed, "", c.Dir, next, "it was run by %s, but %s by %s", c.Environment.Pestle, first.Dir, first.Environment.Pestle)
+		g.addResult(ruleVersion, reports.Failed, "", c.Dir, next, "this campaign was run by %s, but %s was run by %s", c.Environment.Pestle, first.Dir, first.Environment.Pestle)
 	case differ(c.origin.commit, first.origin.commit):
-		g.addResult(ruleVersion, reports.Failed, "", c.Dir, next, "it was run by commit %.12s of Pestle, but %s by commit %.12s", c.origin.commit, first.Dir, first.origin.commit)
+		g.addResult(ruleVersion, reports.Failed, "", c.Dir, next, "this campaign was run by commit %.12s of Pestle, but %s was run by commit %.12s", c.origin.commit, first.Dir, first.origin.commit)
 	case differ(c.origin.binary, first.origin.binary):
 		g.warnings[c] = fmt.Sprintf("%s and %s were run by different binaries of Pestle.", first.Dir, c.Dir)
 	}

@@ -108,8 +108,8 @@ func Keys() form.Table {
 		{Path: "allowed[].scenario", Shape: form.Slug, Required: true, About: "the scenario in which the finding is allowed"},
 		{Path: "allowed[].owner", Shape: form.Text, Hi: 100, Required: true, About: "who is responsible for the fix"},
 		{Path: "allowed[].reason", Shape: form.Text, Hi: 2000, Required: true, About: "why the fix can wait"},
-		{Path: "allowed[].until", Shape: form.Text, Hi: 100, Required: true, About: "the last valid day, such as 2027-01-31, or the word fixed to allow the finding until it stops occurring"},
-		{Path: "allowed[].one_in", Shape: form.Number, Lo: 1, Hi: million, Default: "1", About: "expected rate: the finding occurs in one of this many runs; the gate is red if it occurs significantly more often or has stopped occurring"},
+		{Path: "allowed[].until", Shape: form.Text, Hi: 100, Required: true, About: "the last day on which the exception is valid, such as 2027-01-31; the value fixed allows the finding until it stops occurring"},
+		{Path: "allowed[].one_in", Shape: form.Number, Lo: 1, Hi: million, Default: "1", About: "expected rate of the finding, as one in this many runs; the gate fails if the finding occurs significantly more often or has stopped occurring"},
 	}
 }
 

@@ -23,7 +23,7 @@ func (p Policy) CheckScenarios(scenarios []result.Asked, settings []string) erro
 	}
 	for _, t := range p.Targets {
 		if !slices.ContainsFunc(counted, func(s result.Asked) bool { return s.Target == t.Kind }) {
-			return fmt.Errorf("%s: no scenario of this campaign tests %s, apart from controls; add such a scenario, or use a policy without this target", t.At, t.Kind)
+			return fmt.Errorf("%s: no scenario of this campaign tests %s (controls, which must fail, do not count); add such a scenario, or use a policy without this target", t.At, t.Kind)
 		}
 	}
 	for _, e := range p.Allowed {

@@ -43,7 +43,7 @@ func Rules() []Rule {
 	return []Rule{
 		{ruleFinding, "No property may be violated, unless an exception allows the finding."},
 		{ruleControl, "A control (a configuration that is known to be unsafe) must fail."},
-		{ruleEvaluated, "Every requirement of the policy must have runs to check it against."},
+		{ruleEvaluated, "The campaigns must include runs for every requirement of the policy."},
 		{ruleNewRun, "A campaign's newest run must not be older than max_age_days."},
 		{ruleComplete, "A campaign must not be interrupted, and must have all its shards."},
 		{ruleVersion, "All campaigns except the controls must come from the same build of Pestle."},
@@ -80,10 +80,10 @@ func (g *evaluator) checkControls() {
 			next = s.in.Command
 		}
 		if checked == 0 {
-			g.addResult(ruleEvaluated, reports.Failed, k.At, "control "+name, g.controlCommand(k), "the control was not run")
+			g.addResult(ruleEvaluated, reports.Failed, k.At, "control "+name, g.controlCommand(k), "the control (an unsafe configuration that must fail) was not run")
 			continue
 		}
-		g.check(caught > 0, ruleControl, reports.Failed, k.At, "control "+name, "the control must fail; find out why it did not before you trust the other results: "+next,
+		g.check(caught > 0, ruleControl, reports.Failed, k.At, "control "+name, "this control uses an unsafe configuration and should have failed; do not trust the other results until you know why it did not: "+next,
 			"%s was violated in %d of %s", k.Property, caught, page.Counted(checked, "run"))
 	}
 }
@@ -344,7 +344,7 @@ func (g *evaluator) checkExceptions() {
 			g.addResult(ruleExpired, reports.Failed, e.At, subject, "fix the bug, or agree on a new end date with "+e.Owner,
 				"%s; the exception expired on %s (%s)", where, e.Until.Format(time.DateOnly), e.Reason)
 		case isMet && met.Low > rate.Million/e.OneIn:
-			g.addResult(ruleOutgrown, reports.Failed, e.At, subject, "check whether a second bug has the same symptom; if not, lower one_in",
+			g.addResult(ruleOutgrown, reports.Failed, e.At, subject, "check whether a second bug has the same symptom; if not, lower the exception's one_in value",
 				"%s, but the exception allows only one in %s", where, page.Number(e.OneIn))
 		case isMet:
 			g.addResult(ruleException, reports.Passed, e.At, subject, "", "%s; allowed by an exception (owner %s): %s", where, e.Owner, e.Reason)

@@ -130,7 +130,7 @@ func unrepeatableSection(list []measured) string {
 		}
 		fmt.Fprintf(&rows, "| `%s` | %s | %s |\n", m.Name, m.Does, outcome)
 	}
-	return section("Nondeterminism", "These changes harm no client, so the figures above leave them out. A campaign finds one when it repeats a simulated run and gets a different trace.\n\n"+
+	return section("Nondeterminism", "These changes harm no client, so the figures above leave them out. A campaign detects such a change when it repeats a simulated run and gets a different trace.\n\n"+
 		"| change | effect | result |\n|---|---|---|\n", rows.String())
 }
 

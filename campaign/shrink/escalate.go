@@ -16,7 +16,7 @@ func (s *search) escalateToDataLoss(ctx context.Context) {
 	if s.want != NewFingerprint(checker.Invariants, invariant.Acknowledged, "") {
 		return
 	}
-	s.step = "trying to turn the premature ack into data loss"
+	s.step = "searching for a plan in which the premature ack causes data loss"
 	noises := schedulerSeeds{first: s.best.noise}
 	for try := range 20 {
 		noise, acks := noises.next(), []int64{10, 20, 40, 80, 160}[try%5]

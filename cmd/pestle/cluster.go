@@ -96,7 +96,7 @@ without making any publish wait for an election.`,
 			return node.accepted(cmd, id, fmt.Sprintf("draining node %d; it can be stopped once it leads no group", id))
 		},
 	}
-	cmd.Flags().BoolVar(&undo, "undo", false, "let the node lead again")
+	cmd.Flags().BoolVar(&undo, "undo", false, "allow the node to become a leader again")
 	node.defineJSON(cmd)
 	return cmd
 }

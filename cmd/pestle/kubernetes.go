@@ -40,7 +40,7 @@ func (k *kubernetesFlags) define(flags *pflag.FlagSet) {
 	flags.IntVar(&k.shards, "kubernetes", 0, fmt.Sprintf("run nothing, and print a Kubernetes manifest that runs the campaign in `N` pods (at most %d)", kubernetes.MaxShards))
 	flags.StringVar(&k.image, "image", "", "with --kubernetes: Pestle's container `image`")
 	flags.StringVar(&k.claim, "claim", "", "with --kubernetes: `name` of the ReadWriteMany volume claim for the results")
-	flags.StringVar(&k.policy, "policy", "", "with --kubernetes: the gate's policy `file` (default: no gate; the merged verdict decides)")
+	flags.StringVar(&k.policy, "policy", "", "with --kubernetes: the gate's policy `file` (default: no gate; the result is the verdict of the merged campaign)")
 	flags.StringVar(&k.name, "name", "", "with --kubernetes: `prefix` of the Jobs' names (default pestle-<scenario>-<time>)")
 	flags.DurationVar(&k.wait, "wait", defaultWait, "with --kubernetes: give up when no shard has made progress for this long")
 }
@@ -153,7 +153,7 @@ func (f campaignFlags) shipPolicy(m *kubernetes.Campaign, sources []fleet.Source
 	for _, k := range policy.Controls {
 		name, err := f.shipControl(m, k, sources)
 		if err != nil {
-			return nil, fmt.Errorf("%s: the gate's Job cannot run this control: %w", k.At, err)
+			return nil, fmt.Errorf("%s: the Kubernetes Job of the gate cannot run this control (an unsafe configuration that must fail): %w", k.At, err)
 		}
 		args = append(args, "--control="+name)
 	}

@@ -36,7 +36,7 @@ func mergeAndGateCommand() *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use:    mergeAndGateName + " SCENARIO… --seeds N --shards N --out DIR",
-		Short:  "Wait for the shards of a campaign, merge them and run the gate (campaign --kubernetes prints a Job for this)",
+		Short:  "Wait for the shards of a campaign, merge them and run the gate (run by a Job that pestle campaign --kubernetes generates)",
 		Hidden: true,
 		Args:   cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -53,7 +53,7 @@ run's plan.json, and the summary is written to standard error.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.Uint64Var(&seed, "seed", 1, "seed to expand the scenario with")
+	flags.Uint64Var(&seed, "seed", 1, "seed from which to generate the plan")
 	flags.StringArrayVar(&set, "set", nil, "override a key of the scenario, as path=value; may be repeated")
 	flags.BoolVar(&asJSON, "json", false, "print the full plan as JSON on standard output")
 	return cmd

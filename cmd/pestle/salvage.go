@@ -92,7 +92,7 @@ Exit codes: 0 every unfinished message was read (and published, with --to);
 		RunE: func(cmd *cobra.Command, args []string) error { return r.run(cmd, args[0]) },
 	}
 	cmd.Flags().StringVar(&r.to, "to", "", "HTTP address (`host:port`) of the broker to publish the messages to")
-	cmd.Flags().StringVar(&r.unknownTopic, "unknown-topic", "", "`topic` for the intact messages whose own topic the damage has made unknown")
+	cmd.Flags().StringVar(&r.unknownTopic, "unknown-topic", "", "`topic` for intact messages whose original topic is unknown because of the damage")
 	cmd.Flags().BoolVar(&r.json, "json", false, "print the damage and the message counts as one JSON object")
 	return cmd
 }

@@ -57,7 +57,7 @@ Exit codes: 0 the results are as good as those in docs/results/detection.md;
 	flags.StringSliceVar(&f.only, "only", nil, "`names` of the bugs to search for (default: all)")
 	flags.StringSliceVar(&f.scenarios, "scenarios", []string{"everything", "swarm"}, "`names` of the scenarios to run")
 	flags.BoolVar(&f.quick, "quick", false, "search for a small sample of the bugs, starting at the seeds that found them before")
-	flags.BoolVar(&f.ablate, "ablate", false, "also search for that sample with parts of the harness disabled")
+	flags.BoolVar(&f.ablate, "ablate", false, "also search for a small sample of the bugs with parts of the harness disabled")
 	flags.BoolVar(&f.unitTests, "unit-tests", false, "also run the broker's unit tests against each bug (about 30 s per bug)")
 	flags.BoolVar(&f.record, "record", false, "save the results in the source tree and regenerate docs/results/detection.md")
 	flags.BoolVar(&f.json, "json", false, "print the results as the last line on standard output")

@@ -58,13 +58,13 @@ func (l *runner) cannotOperate(f faults.Fault) string {
 	}
 	host, ok := l.Host.(Upgrader)
 	if !ok {
-		return "this world cannot start a broker with another program"
+		return "this world cannot start a broker with another binary"
 	}
 	first := cmp.Or(l.Plan.Target.Program, host.OwnProgram())
 	if !slices.ContainsFunc(l.Plan.Faults, func(o faults.Fault) bool {
 		return o.Kind == faults.Upgrade && !sameProgram(first, cmp.Or(o.Program, host.OwnProgram()))
 	}) {
-		return "the brokers already run the new program; start them with an older release by setting target.program"
+		return "the brokers already run the new binary; start them with an older release by setting target.program"
 	}
 	return ""
 }

@@ -31,9 +31,9 @@ func (w *Watch) Time(node uint64, number uint32, clock, stamp int64) *Breach {
 	k.stamp = stamp
 	switch {
 	case clock < stamp-maxClockLag:
-		return violation(LogTime, "%s: log time is %d ms behind the timestamp of an applied entry, so deferred messages would be delivered late", who, (stamp-clock)/1_000_000)
+		return violation(LogTime, "%s: the clock for deferred messages (log time) is %d ms behind the timestamp of an applied entry, so deferred messages would be delivered late", who, (stamp-clock)/1_000_000)
 	case advanced && clock > stamp:
-		return violation(LogTime, "%s: log time is %d ms ahead of the last applied entry, so deferred messages would be delivered early if this broker became leader", who, (clock-stamp)/1_000_000)
+		return violation(LogTime, "%s: the clock for deferred messages (log time) is %d ms ahead of the last applied entry, so deferred messages would be delivered early if this broker became leader", who, (clock-stamp)/1_000_000)
 	}
 	return nil
 }

@@ -164,7 +164,7 @@ const joinPollInterval = 100 * time.Millisecond
 
 // Replace implements systems.System.
 func (System) Replace(ctx context.Context, others []systems.Node, old, spare systems.Node) error {
-	last := errors.New("no node was available to ask")
+	last := errors.New("no node was available to receive the replace request")
 	for turn, asked := 0, false; ; turn++ {
 		if !asked && len(others) > 0 {
 			last = web.Post(ctx, others[turn%len(others)], "/cluster/replace", map[string]string{

@@ -199,9 +199,9 @@ func (n *neighbours) complaints(backlog int64, channels map[string]int64, replac
 	for _, l := range n.listeners {
 		switch held, there := channels[l.channel()]; {
 		case there && slices.Contains(replaced, l.node):
-			list = append(list, fmt.Sprintf("channel %s still exists, although its only client was connected to %s, which was replaced", l.channel(), l.node.Name))
+			list = append(list, fmt.Sprintf("ephemeral channel %s still exists, but should have been deleted: its only client was connected to %s, and that broker was replaced", l.channel(), l.node.Name))
 		case held == 0 && l.subscribed.Load() && !l.timedOut.Load():
-			list = append(list, fmt.Sprintf("channel %s lost its message, although its client never disconnected voluntarily", l.channel()))
+			list = append(list, fmt.Sprintf("ephemeral channel %s lost the message that a background client kept in it, although that client never closed its connection", l.channel()))
 		}
 	}
 	return list

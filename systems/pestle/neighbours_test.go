@@ -58,7 +58,7 @@ func TestNeighbourComplaints(t *testing.T) {
 		t.Errorf("\n got %s\nwant %s", got, complaints)
 	}
 	want(nil, "")
-	want(nodes, "channel broker-1#ephemeral still exists, although its only client was connected to broker-1, which was replaced")
+	want(nodes, "ephemeral channel broker-1#ephemeral still exists, but should have been deleted: its only client was connected to broker-1, and that broker was replaced")
 	for _, topic := range []string{backlogTopic, listenerTopic} {
 		for channel := range system.Survey(t.Context(), nodes, topic).Left {
 			for system.Operate(t.Context(), node, "empty", topic, channel) != nil {
@@ -66,7 +66,7 @@ func TestNeighbourComplaints(t *testing.T) {
 		}
 	}
 	want(nil, "topic neighbours.backlog holds 0 of its 4001 acknowledged messages, although none was consumed; "+
-		"channel broker-1#ephemeral lost its message, although its client never disconnected voluntarily")
+		"ephemeral channel broker-1#ephemeral lost the message that a background client kept in it, although that client never closed its connection")
 	if stop(); acceptsPublish(t.Context(), node) {
 		t.Error("a broker that has ended takes a message")
 	}

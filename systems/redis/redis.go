@@ -42,7 +42,7 @@ var (
 // Promises implements systems.System.
 func (s System) Promises() systems.Promises {
 	not := map[string]string{
-		checker.AckFinality: "Redis keeps delivering whether or not it has received an XACK, so the history cannot prove that it did",
+		checker.AckFinality: "Redis keeps delivering without waiting for XACKs, so the history cannot prove that an XACK arrived",
 		checker.Punctual:    "Redis does not redeliver by itself; consumers poll for timed-out entries",
 	}
 	if s.Size() > 1 {

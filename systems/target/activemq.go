@@ -6,7 +6,7 @@ func activemq() Kind {
 	return Kind{
 		Name: "activemq", About: "ActiveMQ Artemis",
 		Model:        "A single ActiveMQ Artemis broker, reached over AMQP 1.0. A topic is a multicast address, and a channel is a queue on it.",
-		Installation: "Releases come from Maven Central (2.40.0 by default), which requires `mvn` and Java. Without an installed release, `artemis` on `PATH` is used.",
+		Installation: "`pestle systems install` downloads a release from Maven Central (2.40.0 by default), so it requires `mvn` and Java. If no release is installed, Pestle uses the `artemis` on `PATH`.",
 		Nodes:        []int{1},
 		Versions:     true,
 		Settings: []Setting{

@@ -6,7 +6,7 @@ func beanstalkd() Kind {
 	return Kind{
 		Name: "beanstalkd", About: "beanstalkd, a work queue",
 		Model:        "A single beanstalkd server. It has no topics, so each channel is a tube, and a producer puts every message into all tubes.",
-		Installation: "The release that apt offers is unpacked, which requires Debian or Ubuntu. Without an installed release, `beanstalkd` on `PATH` is used.",
+		Installation: "`pestle systems install` unpacks the beanstalkd package from apt, so it requires Debian or Ubuntu. If no release is installed, Pestle uses the `beanstalkd` on `PATH`.",
 		Nodes:        []int{1},
 		Versions:     true,
 		Settings: []Setting{

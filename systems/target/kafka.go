@@ -6,17 +6,17 @@ func kafka() Kind {
 	return Kind{
 		Name: "kafka", About: "Apache Kafka",
 		Model:        "Apache Kafka in KRaft mode. A channel is a consumer group.",
-		Installation: "Releases come from Maven Central (4.4.0 by default), which requires `mvn`. Kafka 4 runs on Java 17 or later. Without an installed release, the one in `KAFKA_HOME` is used.",
+		Installation: "`pestle systems install` downloads a release from Maven Central (4.4.0 by default), so it requires `mvn`. Kafka 4 runs on Java 17 or later. If no release is installed, Pestle uses the Kafka in `KAFKA_HOME`.",
 		Nodes:        []int{1, 3},
 		Versions:     true,
 		Settings: []Setting{
 			{Name: "acks", About: "which acknowledgement a producer waits for: all in-sync replicas (acks=all), the leader (acks=1) or none (acks=0)", Choices: []string{"all", "leader", "none"}},
-			{Name: "positions", About: "where a consumer resumes: at its group's committed offset (group) or at the offset in its own state file (reader); early is like group, but commits each offset before processing the message", Choices: []string{"group", "reader", "early"}},
+			{Name: "positions", About: "where a consumer resumes: at its group's committed offset (group) or at the offset in its own state file (reader); the value early also resumes at the committed offset, but commits each offset before processing the message", Choices: []string{"group", "reader", "early"}},
 			{
 				Name: "controller", About: "where the KRaft controller runs: in the brokers (brokers), or in a separate process that gets no faults (apart)", Choices: []string{"brokers", "apart"}, AtStart: true,
 				Cannot: map[string]Reasons{"apart": {MetadataLeader: "the controller is a separate process, which gets no faults"}},
 			},
-			{Name: "transactions", About: "whether producers use transactions, of which every tenth is aborted; late-messages sends its messages after the abort, late-ends repeats the abort during a later transaction, and late alternates between the two", Choices: []string{"no", "yes", "late", "late-messages", "late-ends"}},
+			{Name: "transactions", About: "whether producers use transactions and abort every tenth one; the value late-messages sends the aborted transaction's messages after the abort, the value late-ends repeats the abort during a later transaction, and the value late alternates between the two", Choices: []string{"no", "yes", "late", "late-messages", "late-ends"}},
 			{Name: "partitions", About: "the number of partitions of the topic; order is checked within each", Least: 1, Most: 64},
 		},
 		Can: []Capability{Batch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks},

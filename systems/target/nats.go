@@ -6,7 +6,7 @@ func nats() Kind {
 	return Kind{
 		Name: "nats", About: "NATS with JetStream",
 		Model:        "NATS with JetStream. A topic is a stream, and a channel is a durable pull consumer.",
-		Installation: "Any release of the Go module is built from source (the newest by default), which requires Go. Without an installed release, `nats-server` on `PATH` is used. Releases before 2.10 need `sync_interval: 2m`.",
+		Installation: "`pestle systems install` builds any release of NATS from source (the newest by default), so it requires Go. If no release is installed, Pestle uses the `nats-server` on `PATH`. For releases before 2.10, set `sync_interval: 2m` under `target.settings`.",
 		Nodes:        []int{1, 3},
 		HTTP:         true,
 		Versions:     true,

@@ -14,7 +14,7 @@ func nsq() Kind {
 	return Kind{
 		Name: "nsq", About: "NSQ (nsqd)",
 		Model:        "One or more independent nsqd processes, without replication. Configure them with `target.flags`.",
-		Installation: "Any release of the Go module is built from source (the newest by default), which requires Go. Without an installed release, `nsqd` and `nsqlookupd` on `PATH` are used.",
+		Installation: "`pestle systems install` builds any release of NSQ from source (the newest by default), so it requires Go. If no release is installed, Pestle uses the `nsqd` and `nsqlookupd` on `PATH`.",
 		Nodes:        []int{1, 3},
 		Clients:      []string{goNSQ, OverHTTP},
 		HTTP:         true,
@@ -25,8 +25,8 @@ func nsq() Kind {
 		Standalone: true,
 		Can:        append(nsqProtocol(), Wipe),
 		Cannot: thirdPartyLimits().
-			and("nsqd nodes are independent, so there are no leaders or followers; use the fault target broker", Leader, MetadataLeader).
-			and("nsqd nodes do not connect to each other; use the fault silence to cut a broker off from its clients", PeerLinks).
+			and("nsqd nodes are independent, so there are no leaders or followers; give the fault target: broker", Leader, MetadataLeader).
+			and("nsqd nodes do not connect to each other; use a silence fault to cut a broker off from its clients", PeerLinks).
 			and("nsqd nodes are independent, so there is no cluster for a new node to join", Replace),
 	}
 }

@@ -6,7 +6,7 @@ func rabbitmq() Kind {
 	return Kind{
 		Name: "rabbitmq", About: "RabbitMQ",
 		Model:        "RabbitMQ queues, reached over AMQP 0-9-1. A topic is a fanout exchange, and a channel is a queue bound to it.",
-		Installation: "By default, the release that apt offers is unpacked, together with Erlang. Other releases come from conda-forge, which requires micromamba, mamba or conda. Without an installed release, the one in `/usr/lib/rabbitmq` is used.",
+		Installation: "By default, `pestle systems install` unpacks the RabbitMQ and Erlang packages from apt. Other releases come from conda-forge, which requires micromamba, mamba or conda. If no release is installed, Pestle uses the RabbitMQ in `/usr/lib/rabbitmq`.",
 		Nodes:        []int{1, 3},
 		HTTP:         true,
 		Versions:     true,

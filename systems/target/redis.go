@@ -6,7 +6,7 @@ func redis() Kind {
 	return Kind{
 		Name: "redis", About: "Redis Streams",
 		Model:        "Redis Streams. A topic is a stream, and a channel is a consumer group. Three nodes are a primary and two replicas, with a sentinel that handles failover.",
-		Installation: "Redis 6.2 or later is required. By default, the release that apt offers is unpacked. Other releases come from conda-forge, which requires micromamba, mamba or conda. Without an installed release, `redis-server` on `PATH` is used.",
+		Installation: "Redis 6.2 or later is required. By default, `pestle systems install` unpacks the Redis package from apt. Other releases come from conda-forge, which requires micromamba, mamba or conda. If no release is installed, Pestle uses the `redis-server` on `PATH`.",
 		Nodes:        []int{1, 3},
 		Versions:     true,
 		Settings: []Setting{

@@ -52,9 +52,9 @@ var raftImports = []string{
 // refusedNames maps the impure members of allowed packages to a suggested alternative.
 var refusedNames = map[string]string{
 	"encoding/binary.NativeEndian": "use an explicit byte order",
-	"fmt.Print":                    "return the text as an effect",
-	"fmt.Printf":                   "return the text as an effect",
-	"fmt.Println":                  "return the text as an effect",
+	"fmt.Print":                    "return the text to the caller as an effect",
+	"fmt.Printf":                   "return the text to the caller as an effect",
+	"fmt.Println":                  "return the text to the caller as an effect",
 	"fmt.Scan":                     "take the bytes as input",
 	"fmt.Scanf":                    "take the bytes as input",
 	"fmt.Scanln":                   "take the bytes as input",
@@ -88,9 +88,9 @@ func insteadOf(path string) string {
 	case strings.HasSuffix(path, "/rand") || path == "math/rand/v2":
 		return "draw from a history/random stream that the caller passes in"
 	case first == "os" || first == "net" || first == "io" || first == "syscall" || first == "log":
-		return "return an effect for the driver to execute"
+		return "return an effect, so that the caller performs the operation"
 	case first == "sync" || path == "context":
-		return "ring 0 runs on one goroutine"
+		return "deterministic (ring 0) code runs on one goroutine"
 	default:
 		return "the package is not in ring 0 and not on the allow list in cmd/detlint/purity/imports.go"
 	}

@@ -1,7 +1,7 @@
 package pure
 
 import (
-	_ "context"       // want "ring 0 must not import context: ring 0 runs on one goroutine"
+	_ "context"       // want "ring 0 must not import context: deterministic \\(ring 0\\) code runs on one goroutine"
 	_ "crypto/rand"   // want "ring 0 must not import crypto/rand: draw from a history/random stream"
 	_ "hash/maphash"  // want "ring 0 must not import hash/maphash: it is neither on the allow-list"
 	_ "io/fs"         // want "ring 0 must not import io/fs: return an effect"
@@ -12,8 +12,8 @@ import (
 	_ "os"            // want "ring 0 must not import os: return an effect"
 	_ "reflect"       // want "ring 0 must not import reflect: it is neither"
 	_ "runtime"       // want "ring 0 must not import runtime: it is neither"
-	_ "sync"          // want "ring 0 must not import sync: ring 0 runs on one goroutine"
-	_ "sync/atomic"   // want "ring 0 must not import sync/atomic: ring 0 runs on one goroutine"
+	_ "sync"          // want "ring 0 must not import sync: deterministic \\(ring 0\\) code runs on one goroutine"
+	_ "sync/atomic"   // want "ring 0 must not import sync/atomic: deterministic \\(ring 0\\) code runs on one goroutine"
 	_ "text/template" // want "ring 0 must not import text/template: it is neither"
 	_ "unique"        // want "ring 0 must not import unique: it is neither"
 	_ "weak"          // want "ring 0 must not import weak: it is neither"
