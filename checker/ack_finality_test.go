@@ -59,8 +59,8 @@ func TestWhatProvesAFinish(t *testing.T) {
 	}
 }
 
-// Even when a finish is proven durable, only a redelivery sent after the proof is a
-// violation.
+// Redelivering a finished message is a violation only if the broker sent it after the FIN
+// was known to be durable.
 func TestWhatBreaksFinality(t *testing.T) {
 	for _, test := range []struct {
 		name  string
@@ -87,9 +87,9 @@ func TestWhatBreaksFinality(t *testing.T) {
 	}
 }
 
-// A FIN counts as processed only if the deliveries that prove it arrive within the message
-// timeout. Later, an expired message could explain them instead. A timeout of 0 means that
-// there is no limit.
+// Later deliveries show that the broker processed a FIN, because the FIN made room for them
+// under the RDY limit. A message timeout also makes room, so only deliveries before the
+// timeout count. A timeout of 0 means none.
 func TestFinalityWithoutLeases(t *testing.T) {
 	for timeout, total := range map[int64]int64{0: 1, 53e6: 0, 54e6: 1} {
 		cfg := testConfig()

@@ -28,7 +28,7 @@ type administration struct {
 // resume is recorded shortly afterwards.
 type pausedDelivery struct {
 	until     int64
-	pause     *int64 // Points to the pausedAt field of the channel or topic.
+	pause     *int64 // Points to the start time of the channel's or topic's current pause.
 	began     int64  // Value of *pause at the time of the delivery.
 	violation Violation
 }
@@ -74,8 +74,8 @@ func (p *administration) sentAfter(since int64, by *consumer, conn *connection, 
 		!p.disruptions.since(conn.broker, before, networkFault|stalled) && !p.disruptions.since(anyBroker, p.origin, dataDamaged)
 }
 
-// checkExpired checks the deliveries on paused channels that have waited long enough for a
-// late record of a resume.
+// checkExpired reports the deliveries on paused channels that no resume explains. It waits
+// a while first, because a resume is recorded late.
 func (p *administration) checkExpired() {
 	n := 0
 	for ; n < len(p.pending) && p.now > p.pending[n].until; n++ {

@@ -57,8 +57,8 @@ func (p *attemptsTruthful) consumed(m *message, d *delivery, s *stream, conn *co
 	p.pending.add(e.T+noticeLag, ways, lost, violation)
 }
 
-// checkExpired checks the suspicious deliveries that have waited long enough for a late
-// record of a disconnect.
+// checkExpired reports the wrong attempt counts that no disconnect explains. It waits a
+// while first, because a disconnect may be recorded late.
 func (p *attemptsTruthful) checkExpired() { p.exempt += p.pending.settle(p.run, &p.findings) }
 
 func (p *attemptsTruthful) result() rawResult {

@@ -169,13 +169,11 @@ func HashCause(property, name string) string {
 	return hex.EncodeToString(sum[:4])
 }
 
-// IdentifyCause returns the cause of a violation, given its property, its code and its
-// description. It looks the cause up by code. Older files have no codes, so for them it
-// matches the description against the wording of every release.
+// IdentifyCause returns the cause of a violation. It looks the cause up by code, or by
+// description for older files that have no codes.
 //
-// A cause that Causes does not list, such as an invariant named in a history of another
-// program, gets a fingerprint derived from its code or, if it has no code, from its
-// description.
+// A cause that Causes does not list gets a fingerprint derived from its code, or from its
+// description if it has no code.
 func IdentifyCause(property, code, sentence string) Cause {
 	return identifyIn(Causes(), property, code, sentence)
 }

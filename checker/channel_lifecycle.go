@@ -64,10 +64,10 @@ func (c *Checker) recordDiscard(s *stream, e *history.Event) {
 	}
 }
 
-// exempt records that a channel need not deliver the messages published so far. If the
-// topic is paused, held is the time of the pause, and otherwise 0. Messages published after
-// the pause are still in the topic and must be delivered. Scanning all tracked messages is
-// acceptable because admin operations are rare.
+// exempt records that a channel need not deliver the messages published so far. The
+// exception is messages that a paused topic still holds. The last argument is the time when
+// the topic was paused, or 0. Scanning all messages is acceptable because admin operations
+// are rare.
 func (c *Checker) exempt(s *stream, held int64) {
 	s.since = c.now
 	for _, p := range c.producers {
@@ -113,8 +113,8 @@ func (c *Checker) recordRecreated(s *stream) {
 	c.exempt(s, s.topic.pausedAt)
 }
 
-// pause records that a channel was paused or resumed. A paused channel is treated as if the
-// links to its consumers were stalled.
+// pause records that a channel was paused or resumed. The checker treats a pause like a
+// stall of the connections to the channel's consumers.
 func (c *Checker) pause(s *stream, paused bool) {
 	if s.paused == paused {
 		return

@@ -38,8 +38,8 @@ func (c *claims) gaveUpAfter(tries, allowed int) {
 	}
 }
 
-// newPosition runs when m is seen at a new position, so the target has stored another copy
-// of it. It counts the copy if only a send with an unknown outcome can explain it.
+// newPosition runs when the broker turns out to have stored another copy of m. It counts
+// the copy if only a send with an unknown outcome can explain it.
 func (c *claims) newPosition(m *message) {
 	open := len(m.tries) - m.acked - m.failed - m.unknown
 	if m.unknown > 0 && len(m.positions) > m.acked+open {
@@ -48,7 +48,7 @@ func (c *claims) newPosition(m *message) {
 }
 
 func (c *claims) consumed(by *consumer, e *history.Event) {
-	live := e.Attempts > 0 // An event recovered from a killed client's state file is not a new delivery.
+	live := e.Attempts > 0 // Events recovered from a killed client's state file have no attempt count. They are not new deliveries.
 	if by.killed && live {
 		by.killed = false
 		c.resumed++

@@ -67,8 +67,8 @@ var isolated = []string{
 	"+ 7200 h fault kill broker-3 effective 9", "+ 7300 h fault kill broker-3 ended 9", "+ 7301 h ready broker-3",
 }
 
-// forgotten is an edit to the test history in which broker-2 redelivers a message whose FIN
-// was proven durable on broker-1.
+// forgotten adds an event to the test history: broker-2 redelivers a message although
+// broker-1 had committed its FIN.
 const forgotten = "+ 604 o1 consume p1-1 @1 attempts=2"
 
 // clusterRuns are the test histories whose files are saved in testdata/cluster.
@@ -132,8 +132,8 @@ func TestAcksContinueDuringAMinorityFault(t *testing.T) {
 	}
 }
 
-// TestFinalityInACluster checks how redeliveries of message p1-1 are judged after its FIN
-// was proven durable on broker-1 at 258 ms.
+// TestFinalityInACluster checks which redeliveries of message p1-1 are violations. Its FIN
+// is known to be committed on broker-1 from 258 ms on.
 func TestFinalityInACluster(t *testing.T) {
 	for _, test := range []struct {
 		name  string
@@ -171,9 +171,8 @@ func TestFinalityInACluster(t *testing.T) {
 	}
 }
 
-// The property "ack-finality" (a finished message stays finished) counts as tested across a
-// failover only if the delivering broker exited or was replaced. Faults on other brokers
-// neither count as such a test nor make one necessary.
+// A run tests that finished messages survive a failover only if the delivering broker
+// exited or was replaced. Faults on other brokers are irrelevant.
 func TestFinalityNeedsABrokerExitOrFailover(t *testing.T) {
 	noKill := []string{"- 300 h fault kill broker-1 effective 1", "- 600 h fault kill broker-1 ended 1"}
 	for name, test := range map[string]struct {

@@ -36,8 +36,8 @@ func (p *comesBack) recordDown(broker int, name string) {
 	p.brokers[broker] = brokerRecovery{name: strings.Clone(name), down: true}
 }
 
-// started records that a broker was restarted or, slightly later, that the fault which
-// stopped it has ended. noEffect means that the broker never went down.
+// started records that a broker was restarted. It is called again shortly afterwards, when
+// the fault that stopped the broker ends. noEffect means that the broker never went down.
 func (p *comesBack) started(broker int, noEffect bool) {
 	p.brokers = grown(p.brokers, broker)
 	if b := &p.brokers[broker]; noEffect {

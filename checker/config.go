@@ -8,9 +8,9 @@ const (
 	OrderNone      Order = "none"
 	OrderPartition Order = "partition"
 
-	// OrderUndisturbed is like OrderPartition, except for messages that may have been in
-	// transit to a consumer that disconnected. The target may deliver those out of order
-	// without marking them as redeliveries.
+	// OrderUndisturbed is like OrderPartition, with one exception. Messages in transit to a
+	// consumer that disconnects may arrive out of order, without being marked as
+	// redeliveries.
 	OrderUndisturbed Order = "undisturbed"
 )
 
@@ -54,9 +54,9 @@ type Config struct {
 
 	// AtomicBatches says that a channel receives all messages of one request or none.
 	AtomicBatches bool
-	// BatchesByTime is for a history that does not number its batches: messages that one
-	// producer attempted at the same instant, and that were acked at the same instant,
-	// count as one request.
+	// BatchesByTime infers publish batches in a history that does not number them. A
+	// producer's messages count as one batch if they have the same send time and the same
+	// ack time.
 	BatchesByTime bool
 	// UniquePositions says that a topic never gives one position (the target's ID of a
 	// stored message) to two messages. Kafka-style positions ("<partition>/<offset>") are

@@ -7,8 +7,8 @@ type connection struct {
 	broker   int   // Number of the broker.
 	openedAt int64 // Time when the connection was established; 0 if unknown.
 
-	// newest is when the newest message delivered on the connection was first published.
-	// Connections preserve order, so the broker sent the next delivery after this time.
+	// newest is the latest publish time of any message delivered on this connection. The
+	// broker must have sent the next delivery after this time.
 	newest int64
 
 	hasDelivered    bool  // Whether the connection has delivered a message.

@@ -56,14 +56,13 @@ type windowStream struct {
 // fault-free window.
 type windowPartition struct {
 	lastOld    int64 // Time of the latest delivery of a message published before the fault-free window; 0 if there was none.
-	lastWaited int64 // When the backlog ended: the latest first delivery of a message published before the window.
+	lastWaited int64 // When the channel's backlog from before the fault-free window was fully delivered.
 	last       int64 // Time of the latest delivery that made progress; initially the window's start.
 	gaps       [4]gap
 }
 
-// gap is the interval between two deliveries. Only a gap of at least a quarter of the
-// fault-free window can be a violation. At most four of those fit, so only the four longest
-// gaps are kept.
+// gap is the interval between two deliveries. A gap is a violation only if it lasts a
+// quarter of a fault-free period, so only the four longest gaps are kept.
 type gap struct{ from, to int64 }
 
 type lateArrival struct {
@@ -75,8 +74,8 @@ type lateArrival struct {
 	work      int64 // The consumers' total processing time in the fault-free window before this delivery.
 }
 
-// consumed records a delivery. The flag old says that the message was published before the
-// fault-free window, and the flag first that the channel has not delivered it before.
+// consumed records a delivery. Its two flags say whether the message predates the
+// fault-free window, and whether this is its first delivery on the channel.
 func (w *windowPartition) consumed(now int64, old, first bool) {
 	if old {
 		w.lastOld = now
@@ -163,9 +162,9 @@ func (p *consumerProgress) consumed(m *message, s *stream, e *history.Event, fir
 	})
 }
 
-// acked runs at the first ack of m and reports channels that have received no deliveries
-// for too long. The calm argument is the time since which the target must be available, or
-// 0 if a fault still justifies an outage.
+// acked runs at the first ack of m. It reports channels that have gone too long without a
+// delivery. The last argument is the time since which the brokers must be available, or 0
+// if a fault justifies an outage.
 func (p *consumerProgress) acked(m *message, calm int64) {
 	if !p.cfg.Available || calm == 0 || p.faults.active == 0 || m.deferral > 0 {
 		return
@@ -198,8 +197,8 @@ func (s *stream) waitedSince(t int64) bool {
 		})
 }
 
-// ackedLate runs at the first ack of m and counts m as in time on the channels that
-// consumed it before the ack.
+// ackedLate handles a message that was delivered before its producer got the ack. It counts
+// those deliveries as on time.
 func (p *consumerProgress) ackedLate(m *message) {
 	if !p.quiet.contains(m.firstAttempt()) || m.deferral > 0 {
 		return
@@ -252,9 +251,9 @@ func (p *consumerProgress) closeLate(s *stream) {
 	}
 }
 
-// closeWaiting checks the messages that were acked in the fault-free window but that
-// channel s never consumed. Their partition is unknown, so their deadline counts from the
-// end of the longest backlog of any partition.
+// closeWaiting checks the messages that were acked in the fault-free window but never
+// delivered on s. Their deadline starts when the backlogs of all partitions have ended,
+// because their own partition is unknown.
 func (p *consumerProgress) closeWaiting(s *stream) {
 	var backlog windowPartition
 	for i := range p.each[s.index].partitions {

@@ -10,8 +10,8 @@ import (
 	"pestle/history"
 )
 
-// A passing history becomes inconclusive without the events that give one property, or the
-// run as a whole, its coverage.
+// Each case removes the events that exercise a property. The passing history must then
+// become inconclusive.
 func TestMissingExposureIsInconclusive(t *testing.T) {
 	const run = "" // Used instead of a property name: every property passes, but the run is inconclusive.
 	for _, test := range []struct {
@@ -185,8 +185,8 @@ func TestExposureOfOneMessage(t *testing.T) {
 	}
 }
 
-// Successful checks by background clients count as coverage, but not as internal inspection
-// of the cluster.
+// Successful checks by background clients count as test coverage. They are counted
+// separately from checks of the brokers' internal state.
 func TestBackgroundClientChecksCountAsCoverage(t *testing.T) {
 	p := invariants{run: &run{}}
 	p.watch(&history.Event{Text: history.InvariantNeighbours})

@@ -73,7 +73,7 @@ func (c *Checker) hasKnownProducer(id string) bool {
 func (c *Checker) arrive(m *message, s *stream, by *consumer, e *history.Event) {
 	position := fingerprint(e.Pos)
 	conn := by.connectionTo(c.brokers.of(e.Target))
-	live := e.Attempts > 0 // An event recovered from a killed client's state file has lost its connection and time.
+	live := e.Attempts > 0 // Events recovered from a killed client's state file have no attempt count, connection or true time.
 	a := &m.arrivals[s.slot]
 	first, done := !a.consumed, false
 	if live {
@@ -144,10 +144,9 @@ func (c *Checker) recordDelivery(m *message, d *delivery, by *consumer, broker i
 			return
 		}
 	}
-	// An earlier requeue may have reached the broker so late that it applied to this
-	// delivery, which justifies one more redelivery. That can happen if the message timed
-	// out before the requeue, or if the client sent the requeue before it read this or an
-	// older delivery.
+	// One more redelivery is allowed if a REQ for an older delivery may have hit this one.
+	// That happens if the message timed out before the REQ, or if the client sent the REQ
+	// before it had read all deliveries.
 	d.requeuedLate = d.staleRequeueBy == by || d.requeuedAt > 0 && (c.leaseOver(d.leased, d.requeuedAt) || int32(e.Attempts) < d.attempts)
 	d.late = broker != d.broker || int32(e.Attempts) < d.attempts
 	d.leased = came
@@ -194,7 +193,7 @@ func (c *Checker) recordResponse(e *history.Event) error {
 		d.staleRequeueBy = by
 	case d.by == by && d.requeuedAt > 0: // This consumer already requeued its latest delivery, so the response is for an older one.
 		if e.Ev == history.Finish && c.brokers.of(e.Target) != d.broker {
-			c.markFinished(m, &m.arrivals[s.slot]) // The finish may be for a newer leader's delivery that was read first.
+			c.markFinished(m, &m.arrivals[s.slot]) // The FIN may be for a delivery from a newer leader, which the client read before the old leader's.
 		} else if e.Ev == history.Finish {
 			d.staleFinishBy = by
 		}
@@ -222,8 +221,8 @@ func (c *Checker) finish(m *message, d *delivery, s *stream, by *consumer, e *hi
 		c.settling = append(c.settling, settling{m.messageID, d.position, s, e.T})
 	}
 	if c.cfg.Exact && d.by != by && d.attempts > 0 && !d.late {
-		// In simulation, a finish counts only if it comes from the latest recipient. That
-		// may still be this consumer, if it has not read its newest delivery yet.
+		// In simulation, a FIN counts only if it comes from the message's latest recipient.
+		// That may be this consumer, if a redelivery to it is still unread.
 		d.staleFinishBy = by
 		return
 	}
@@ -264,7 +263,7 @@ func (c *Checker) settle() {
 			continue
 		}
 		original := m.positions[0] == f.position
-		proven := original && m.arrivals[f.stream.slot].final > 0 // A proven finish stays durable even if its connection was lost.
+		proven := original && m.arrivals[f.stream.slot].final > 0 // If later deliveries showed that the FIN was committed, a lost connection cannot undo it.
 		if d.certainty = durable; !proven && c.pathDisrupted([]deliveryPath{{d.by, d.broker, d.deliveredAt}}, gone|lost) {
 			d.certainty = unsure
 		} else if original {

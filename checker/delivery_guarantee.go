@@ -75,8 +75,8 @@ func (p *deliveryGuarantee) tooMany(m *message, e *history.Event) {
 		e.ID, count(len(m.positions), "position", "positions"), p.at(e.T), count(len(m.tries), "try", "tries"), m.failed))
 }
 
-// failedTry rechecks the number of stored copies of m after the target refused one of its
-// sends, which then cannot explain a copy.
+// failedTry runs when a send of m is refused. A refused send stores nothing, so it rechecks
+// that the other sends explain all stored copies of m.
 func (p *deliveryGuarantee) failedTry(m *message, e *history.Event) {
 	switch {
 	case len(m.positions) == 0:
@@ -128,7 +128,7 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 	switch {
 	case d.certainty == durable && !forgets:
 		p.add(violation)
-	case d.by == &p.unknownConsumer && p.anywhere.since(d.deliveredAt, anyDisruption): // The message was rebuilt from its compact summary, so its previous consumer is unknown.
+	case d.by == &p.unknownConsumer && p.anywhere.since(d.deliveredAt, anyDisruption): // The checker kept only a summary of this old message, so its previous consumer is unknown.
 		p.explained++
 	case s.assignedAt > d.deliveredAt, d.requeuedAt > 0, d.requeuedLate, p.leaseOver(d.leased, held), p.pathDisrupted(ways, causesRedelivery):
 		p.explained++
@@ -161,7 +161,8 @@ func (p *deliveryGuarantee) result() rawResult {
 	if p.consumed == 0 {
 		j.missing = append(j.missing, "no message was consumed")
 	}
-	// A target that had an occasion to duplicate a message and did not has passed.
+	// Duplicates are not required for a pass. It is enough that a fault or retry could have
+	// caused one.
 	if !p.cfg.AtMostOnce && p.atRisk == 0 && explained == 0 {
 		j.missing = append(j.missing, "nothing could have caused a duplicate: no consumed message was sent twice, delivered again or in flight during a fault")
 	}

@@ -84,7 +84,7 @@ func ends(kind string) bool {
 type record struct {
 	active [disruptionKinds]int
 	over   [disruptionKinds]int64 // End time of the latest disruption of each kind, plus 1; 0 if none.
-	silent *fault                 // Active fault that should stop all activity; nil if none.
+	silent *fault                 // Active fault that should stop all activity of the process or link; nil if there is none.
 
 	changing bool // Whether the broker is joining or leaving the cluster.
 }
@@ -157,8 +157,8 @@ func (l records) over() (t int64) {
 	return t
 }
 
-// deliveryPath identifies a broker, a consumer and the link between them, with the time
-// from which faults on them are relevant.
+// deliveryPath is the route of a delivery: a broker, a consumer and the link between them.
+// It also holds the time from which faults on that route matter.
 type deliveryPath struct {
 	by     *consumer
 	broker int
@@ -230,10 +230,9 @@ func (r *run) streamDisrupted(s *stream, conn *connection, t int64, of disruptio
 	return r.disruptions.since(leader, t, of)
 }
 
-// leaseOver reports whether a message that was received at time t may have hit its message
-// timeout by the time end. The broker starts that timeout when it sends, by its own clock.
-// Outside simulation a busy disk or CPU can delay the delivery, so up to a quarter of the
-// timeout is allowed for that.
+// leaseOver reports whether a message received at time t may have timed out by the given
+// end time. The broker starts the timeout when it sends the message, which is earlier than
+// t. With real processes, up to a quarter of the timeout is allowed for that difference.
 func (r *run) leaseOver(t, end int64) bool {
 	if !r.cfg.Exact {
 		t -= min(noticeLag, r.lease()/4)
@@ -250,10 +249,10 @@ func (r *run) lease() int64 {
 	return 1_000_000_000
 }
 
-// stallDetector detects stalls of the test machine, caused by overload or suspension. The
-// harness is never a fault target and writes an event at least every 200 ms, so a gap of a
-// second or more means that no process could be expected to run. Deadlines are extended by
-// the length of such gaps. Detection is off if the history has no heartbeat events.
+// stallDetector detects when the test machine freezes, because of overload or suspension.
+// The harness writes a heartbeat event every 200 ms, so a gap of a second means a freeze.
+// Deadlines are extended by the length of such gaps. Detection is off if the history has no
+// heartbeats.
 type stallDetector struct {
 	harness string // Name of the source that writes the phase events.
 	ticks   bool   // Whether the harness has written a heartbeat event.

@@ -41,14 +41,14 @@ func (p *drain) worked(s *stream, came, finished int64) {
 // busy reports whether the consumers of s worked near capacity during the drain.
 func (p *drain) busy(s *stream) bool { return s.busy(p.work[s.index], p.ended-p.began) }
 
-// busyShare sets the threshold for busy consumers. They are busy if, on average, they are
-// processing at least 1/busyShare as many messages as their RDY count allows.
+// busyShare defines when consumers count as busy: on average, they use at least 1/busyShare
+// of their RDY count.
 const busyShare = 3
 
-// busy reports whether the channel's consumers worked near capacity, given their total
-// processing time in an interval of the given length. Using a third of their total RDY
-// count is enough, because the other messages may have timed out. If RDY is unknown, they
-// must have worked for at least 90% of the interval.
+// busy reports whether the channel's consumers worked near capacity in an interval, given
+// their total processing time. They must have used a third of their RDY count on average;
+// the rest may be taken by timed-out messages. If RDY is unknown, they must have worked for
+// 90% of the interval.
 func (s *stream) busy(work, length int64) bool {
 	held := int64(0)
 	for _, by := range s.consumers {

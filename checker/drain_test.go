@@ -51,9 +51,9 @@ func TestNoLossIsReportedWhileTheBrokerIsDown(t *testing.T) {
 	}
 }
 
-// A Kafka-style target reports no backlog, but an acked message has not been delivered. It
-// may be in transit, so it counts as lost only if it is also missing when the topic is read
-// back.
+// A Kafka-style broker reports no backlog, but an acked message has not been delivered. The
+// message may be in transit, so it is lost only if the final read of the topic misses it
+// too.
 func TestMessageInTransitIsNotLost(t *testing.T) {
 	counted := []string{"- 8501 h drained shared", "+ 8900 h backlog shared text=0",
 		"+ 7600 p1 attempt 70", "+ 7601 p1 ack 70", "+ 7602 o1 consume p1-70 @50", "+ 7603 o1 finish p1-70 @50"}

@@ -13,7 +13,7 @@ type fault struct {
 	disruption         disruption
 	on                 []*record
 	began              int64
-	workedAt           int64 // Time when the target first did work that the fault should prevent; 0 if never.
+	workedAt           int64 // Time when the affected process or link first did work that the fault should prevent; 0 if never.
 }
 
 // faultLog tracks the faults that took effect.
@@ -95,9 +95,9 @@ func (c *Checker) fault(e *history.Event) error {
 	return nil
 }
 
-// affectedRecords returns the records in which f must be noted: that of a client-broker
-// link, or of a process with all its links. A fault between two brokers affects both. A
-// fault on a producer affects only that producer.
+// affectedRecords returns the disruption records of the processes and links that f affects.
+// A fault on a process also affects its links, except for a producer. A fault between two
+// brokers affects both.
 func (c *Checker) affectedRecords(f *fault) []*record {
 	target, peer := f.target, f.peer
 	if c.isClient(peer) {
@@ -211,9 +211,8 @@ func (f *fault) silences() bool {
 	return f.disruption == gone
 }
 
-// recordRestart records that a process was restarted, which proves that it had exited. Work
-// that it did during a graceful stop, such as finishing requests or transferring
-// leadership, then no longer suggests that the stop had no effect.
+// recordRestart records that a process was restarted, which proves that a graceful stop
+// worked. It clears any suspicion raised by work that the process did while shutting down.
 func (r *record) recordRestart() {
 	if f := r.silent; f != nil && faults.Kind(f.kind) == faults.Stop {
 		f.workedAt, r.silent = 0, nil
@@ -221,8 +220,8 @@ func (r *record) recordRestart() {
 }
 
 // recordActivity records that the given processes and links handled a message sent at t. If
-// a fault should have blocked them since at least noticeLag before t, that fault is marked
-// as not working.
+// a fault should have been blocking one of them, it notes when that fault was first seen to
+// fail. A fault gets a grace period (noticeLag) to take hold.
 func (r *run) recordActivity(t int64, on ...*record) {
 	for _, x := range on {
 		if f := x.silent; f != nil && f.workedAt == 0 && t >= f.began+noticeLag {
@@ -231,8 +230,9 @@ func (r *run) recordActivity(t int64, on ...*record) {
 	}
 }
 
-// contradicted reports whether the fault's target kept working despite the fault. Work in
-// the last noticeLag is ignored, because the fault may already have ended.
+// contradicted reports whether a process or link kept working although the fault should
+// have stopped it. Very recent work is ignored, because the end of a fault is recorded
+// late.
 func (f *fault) contradicted(now int64) bool { return f.workedAt > 0 && f.workedAt+noticeLag <= now }
 
 // kindsWithoutEffect returns a message for each fault kind in the plan that never took effect.

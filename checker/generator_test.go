@@ -13,9 +13,9 @@ import (
 // randomHistory generates a well-formed history of a target that may violate any property.
 func randomHistory(t *rapid.T) []history.Event {
 	g := &generator{T: t, now: 1e9, tries: map[string][]string{}, active: map[int]history.Event{}, defers: map[string]int64{}}
-	// Keep a slow-disk fault active throughout. It justifies no redelivery, but it stops
-	// the checker from assuming that old FINs are durable. The reference model then need
-	// not implement that rule.
+	// Keep a slow-disk fault active throughout. During a fault the checker does not assume
+	// that old FINs are durable, so the reference model can omit that rule. A slow disk
+	// justifies no redelivery.
 	for _, broker := range []string{"broker-1", "broker-2"} {
 		g.add(history.Event{Ev: history.Fault, What: "disk-slow", Ref: 1000, Edge: history.EdgeEffective, Target: broker})
 	}
@@ -44,8 +44,8 @@ func (g *generator) pick(name string, of []string) string {
 	return rapid.SampledFrom(of).Draw(g.T, name)
 }
 
-// add appends e. It advances the time where a tie would make the merged order differ from
-// the order of generation.
+// add appends e. If sorting could move e before an event with the same time, it first
+// advances the time.
 func (g *generator) add(e history.Event) {
 	if e.Src == "" {
 		e.Src = "harness"

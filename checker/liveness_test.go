@@ -109,10 +109,9 @@ func TestBacklogMustMoveInEachQuarter(t *testing.T) {
 	}
 }
 
-// A channel must make progress in each quarter of a fault-free window only while it has a
-// backlog. Here the backlog ends in mid-window, so an idle third quarter is not a stall.
-// The recovery time is longer than a quarter, so the checker still treats the backlog as
-// outlasting the window.
+// A channel must keep delivering only while it has a backlog. Here the backlog ends halfway
+// through the fault-free window, so the idle time after it is not a stall. The recovery
+// time is long enough that the checker applies its backlog rule.
 func TestBacklogIsCheckedUntilItsLastMessage(t *testing.T) {
 	cfg := testConfig()
 	cfg.Recovery = 2.1e9

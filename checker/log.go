@@ -46,8 +46,8 @@ func (r *run) placeOf(t *topic, pos string) (place, bool) {
 	return place{l, offset}, true
 }
 
-// contested replaces the message hash at a position that has held two different messages,
-// so that the conflict is reported only once.
+// contested marks an offset or ID at which two different messages were seen, so that the
+// conflict is reported only once. It is stored in place of the message's hash.
 const contested = 1
 
 // seen records that message id is at this position. It reports whether the position already
@@ -61,8 +61,8 @@ func (p place) seen(id string) (known, other bool) {
 	return occupy(&b[p.offset%blockSize], id)
 }
 
-// occupy stores the hash of a message ID in *here, the entry for one position. It reports
-// whether the position already had a message, and whether that was a different one.
+// occupy stores the hash of a message ID in the entry for one offset or broker-assigned ID.
+// It reports whether the entry already had a message, and whether that was a different one.
 func occupy(here *uint32, id string) (known, other bool) {
 	print := max(contested+1, uint32(fingerprint(id)))
 	switch *here {

@@ -63,9 +63,9 @@ func logConfig() Config {
 	return cfg
 }
 
-// A Kafka-style topic retains consumed messages. If it is read back at the end, every
-// message acked before a fault counts as coverage for that fault, even if it was already
-// consumed (found by seed 1 of scenario targets/kafka-alone).
+// A Kafka-style topic retains consumed messages, so a fault can still lose them. If the
+// topic is read back at the end, they count as having been exposed to the fault (found by
+// seed 1 of scenario targets/kafka-alone).
 func TestConsumedMessagesOfALogCountAsStored(t *testing.T) {
 	for edit, want := range map[string]int64{"+ 406 h tick": 6, "- 406 h read-back": 0} {
 		cfg := logConfig()

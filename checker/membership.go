@@ -6,9 +6,9 @@ import (
 	"pestle/history"
 )
 
-// operation records that an operator procedure, such as a rolling upgrade, took effect or
-// ended. The procedure itself justifies no anomaly. Its steps that can are in the history
-// separately: each restart as a "stop" fault, and each membership change as notes.
+// operation records the start or end of an operator procedure, such as a rolling upgrade.
+// The procedure itself justifies no anomaly. Its restarts and membership changes do, and
+// they have their own events.
 func (c *Checker) operation(e *history.Event) error {
 	switch kind := c.faults.kind(e.What); e.Edge {
 	case history.EdgeEffective:

@@ -69,8 +69,8 @@ type arrival struct {
 	notExpected bool  // The channel need not deliver the message: it did not exist, or discarded the message.
 	stored      int64 // Time when the target last reported that it still stores the message; 0 if never.
 
-	final   int64 // Time when the finish was proven durable; 0 if it is not proven.
-	finalBy int   // Broker whose deliveries proved the finish durable.
+	final   int64 // Time when the FIN became known to be durable; 0 if it is not.
+	finalBy int   // Broker whose later deliveries showed that the FIN was committed.
 }
 
 // expected reports whether the target still has to deliver the message on this channel.
@@ -92,8 +92,8 @@ type delivery struct {
 	finished       int64     // Time of the finish; 0 if not finished.
 	requeuedAt     int64     // Time of the requeue; 0 if not requeued.
 	due            int64     // Earliest time for a redelivery after the requeue; 0 if there is no limit.
-	staleRequeueBy *consumer // Consumer that requeued an older delivery; the broker may apply that to the consumer's next one.
-	staleFinishBy  *consumer // Consumer that finished an older delivery; the broker may apply that to the consumer's next one.
+	staleRequeueBy *consumer // Consumer that sent REQ for an older delivery. The broker may apply that REQ to a newer one.
+	staleFinishBy  *consumer // Consumer that sent FIN for an older delivery. The broker may apply that FIN to a newer one.
 	certainty      certainty
 	late           bool // The delivery may have been sent before the previous one but read after it.
 	requeuedLate   bool // The previous delivery was requeued late, which may cause one more redelivery.
@@ -115,7 +115,7 @@ type message struct {
 	sum   string // Checksum of the payload; empty if unknown.
 
 	deferral int64  // Requested delivery delay, in ns.
-	sumPrint uint32 // Hash of the checksum. It replaces size and sum in a message rebuilt from its compact summary.
+	sumPrint uint32 // Hash of the payload's checksum. It is set if the checker has dropped the checksum and size to save memory.
 	inBatch  uint32 // 1-based index in the message's publish batch; 0 if it is not checked as part of a batch.
 
 	tries                  []try
@@ -126,7 +126,7 @@ type message struct {
 	sentTo, seenIn *log // Partition named in the ack, and partition consumed from; nil if unknown.
 	scattered      bool // Skip the partition check: the acks name several partitions, or a mismatch was reported.
 
-	positions  []uint64   // Hashes of the distinct positions at which the message was seen.
+	positions  []uint64   // Hashes of the broker-assigned IDs or offsets of the message's stored copies.
 	deliveries []delivery // One entry per copy and channel.
 	arrivals   []arrival  // one for each channel of the topic
 	missing    int        // Number of channels that still have to finish the message.
@@ -135,9 +135,9 @@ type message struct {
 	anyResponseSuffices bool  // The send started before the fault-free window, so even an error response counts as progress.
 
 	foundInReadBack bool // The message was found when reading the topic back after the drain.
-	covered         bool // The message was counted as coverage for no-data-loss.
+	covered         bool // The message was already counted as evidence for the no-data-loss property.
 	refused         bool // The message was already reported for being delivered although every send was refused.
-	reopened        bool // The message was rebuilt from its compact summary, so size, sum and ackedAt are unknown.
+	reopened        bool // The message was rebuilt from a short summary, so its size, checksum and ack time are unknown.
 	isWaiting       bool // The message is in run.waiting.
 	prev            *message
 	next            *message

@@ -39,7 +39,7 @@ type messageOrdering struct {
 // suspect is an out-of-order delivery. It is a violation unless a second copy of the
 // message arrives.
 type suspect struct {
-	m         *message // The message. It was sent several times, so its struct is never recycled.
+	m         *message // It was sent several times, so the checker never reuses this struct for another message.
 	stream    *stream
 	violation Violation
 }
@@ -51,7 +51,7 @@ type partitionOrder struct {
 	delivered int64     // Time when the message in latest was first delivered.
 
 	firstAcked int64 // Earliest ack time of any delivered message; 0 if none.
-	separated  int64 // Time of the last fault that was counted as coverage for ordering.
+	separated  int64 // Time of the last fault that was counted as a test of message order.
 }
 
 func (p *messageOrdering) firstConsume(m *message, s *stream, conn *connection, e *history.Event) {
@@ -115,8 +115,9 @@ func (p *messageOrdering) checkRedelivery(m *message, d *delivery, s *stream, by
 // cause to be recorded.
 func (p *messageOrdering) checkExpired() { p.returned.settle(p.run, &p.findings) }
 
-// separate counts the latest fault as coverage if it could have reordered two messages,
-// that is, if it came after the ack of an earlier message and before the delivery of m.
+// separate counts the latest fault as a test of message order if it could have reordered
+// two messages. That requires a fault after an earlier message's ack and before the
+// delivery of m.
 func (p *messageOrdering) separate(o *partitionOrder, m *message) {
 	fault := p.faults.lastEffective
 	if p.faults.effective > 0 && fault > o.separated && o.firstAcked > 0 &&

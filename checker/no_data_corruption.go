@@ -45,8 +45,9 @@ func (p *noDataCorruption) consumed(m *message, e *history.Event) {
 		return
 	}
 	p.checked++
-	// Count the lowest and highest eighth of the size range. Random sizes hit these bands
-	// often enough, and truncation and off-by-one bugs show up there.
+	// Count the messages in the lowest and highest eighth of the size range, where
+	// truncation and off-by-one bugs show up. An eighth is wide enough for random sizes to
+	// fall in it often.
 	band := (p.cfg.MaxSize - p.cfg.MinSize) / 8
 	if e.Size <= p.cfg.MinSize+band {
 		p.small++

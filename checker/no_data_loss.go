@@ -60,8 +60,8 @@ type drainEvidence struct {
 	left       int   // Number of messages in the last reported backlog.
 }
 
-// cover counts m, once, as coverage for each kind of fault that was active since m was
-// first sent. Call it when m is acked and every channel has finished it.
+// cover counts m as exposed to each kind of fault that was active since m was first sent. A
+// message is counted only once. Call it when m is acked and every channel has finished it.
 func (p *noDataLoss) cover(m *message) {
 	if m.covered {
 		return
@@ -92,7 +92,8 @@ func (p *noDataLoss) recordBacklog(s *stream, e *history.Event) {
 	}
 }
 
-// proven reports whether s is proven drained and no producer has sent since.
+// proven reports whether channel s was seen empty after its last expected message, and no
+// producer has sent since.
 func (p *noDataLoss) proven(s *stream) bool {
 	for _, producer := range p.producers {
 		if producer.sentinel == 0 {
@@ -103,8 +104,8 @@ func (p *noDataLoss) proven(s *stream) bool {
 }
 
 // streamEnd explains why no more deliveries are expected on channel s, or returns "" if
-// more may still arrive. It also returns since when that holds, and how many messages may
-// remain in the channel.
+// more may arrive. It also returns the time of that evidence and the number of messages
+// that may remain queued.
 func (p *noDataLoss) streamEnd(s *stream) (why string, since int64, left int) {
 	half := p.drain.began + (p.drain.ended-p.drain.began)/2
 	end := s.ending

@@ -12,10 +12,9 @@ func TestLossInOneChannelOutranksAnUnprovenDrainOfAnother(t *testing.T) {
 	}
 }
 
-// A message deferred until long after the run is not lost, even if the target can only
-// count it in the backlog. That count must not mask the loss of another message: a deferred
-// message that was sent twice may be stored only once, so it explains a backlog of only
-// one.
+// A message deferred until after the run is not lost if the broker counts it in its
+// backlog. But it explains a backlog of only one, even if it was sent twice. Otherwise it
+// could mask the loss of another message.
 func TestOnlyMessagesNotYetDueMayRemain(t *testing.T) {
 	far := []string{"+ 6300 p1 attempt 70 defer=1200000", "+ 6301 p1 unknown 70", "+ 6302 p1 attempt 70 defer=1200000", "+ 6303 p1 ack 70"}
 	for name, test := range map[string]struct {

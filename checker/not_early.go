@@ -54,8 +54,8 @@ func (p *notEarly) afterDeferral(m *message, s *stream, conn *connection, e *his
 	}
 }
 
-// clocksKept reports whether no clock fault can have affected the due time of a message
-// that was published at the given time and delivered on conn.
+// clocksKept reports whether the clocks that timed a deferred message were free of faults.
+// The message was published at the given time and delivered on conn.
 func (p *notEarly) clocksKept(conn *connection, sent int64) bool {
 	switch {
 	case conn.steadySince(sent):
@@ -73,7 +73,7 @@ func (p *notEarly) afterRequeue(d *delivery, s *stream, conn *connection, e *his
 		p.returned++
 	case e.Attempts < int(d.attempts): // This delivery was already in transit before the requeue.
 		p.exempt++
-	case d.requeuedLate: // The previous delivery may have been requeued by a late REQ that was meant for an older one.
+	case d.requeuedLate: // A REQ for an older delivery may have arrived late and requeued the message without this delay.
 		p.exempt++
 	case !maybeSameBroker(d.broker, conn.broker), p.leaseOver(d.leased, d.requeuedAt), p.pathDisrupted(ways, causesRedelivery):
 		p.exempt++

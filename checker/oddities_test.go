@@ -278,9 +278,9 @@ func TestAConsumerConnectsAgainAtOnce(t *testing.T) {
 	}
 }
 
-// If a client reads an older delivery of a message after a newer one, the newer one's
-// message timeout is unaffected (found by seed 70 of scenario swarm, with timers firing in
-// another order).
+// A client reads two deliveries of a message in reverse order. The older one must not
+// change the message timeout of the newer one (found by seed 70 of scenario swarm, with
+// timers firing in another order).
 func TestOlderDeliveryReadLateKeepsTheNewerLease(t *testing.T) {
 	cfg := testConfig()
 	cfg.Exact = true

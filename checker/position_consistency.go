@@ -22,13 +22,13 @@ type positionConsistency struct {
 	findings
 	known, compared int64
 
-	recent recentPositions // Messages seen at recent positions that are plain IDs, not partition offsets.
-	reused []reuse         // The first MaxViolations conflicts at positions that are not partition offsets.
-	reuses int64           // Total number of conflicts at positions that are not partition offsets.
+	recent recentPositions // Messages seen under recent broker-assigned IDs. Partition offsets are tracked elsewhere.
+	reused []reuse         // Cases of one broker-assigned ID naming two messages, up to MaxViolations.
+	reuses int64           // Total number of times that one broker-assigned ID named two messages.
 }
 
-// reuse records that the target gave two messages the same position, for positions that are
-// plain IDs rather than partition offsets.
+// reuse records that a broker assigned the same ID to two messages. It is not used for
+// partition offsets.
 type reuse struct {
 	topic     *topic
 	violation Violation
@@ -45,8 +45,8 @@ func (p *positionConsistency) holds(place place, e *history.Event) {
 	p.count(known)
 }
 
-// outsideLog checks that a position which is a plain ID, not a partition offset, has not
-// been used for another message.
+// outsideLog checks that the broker-assigned ID of m has not been used for another message.
+// It is for brokers without partition offsets.
 func (p *positionConsistency) outsideLog(m *message, e *history.Event) {
 	t := m.topic
 	if !p.cfg.UniquePositions || m.firstAttempt() < t.deletedAt || strings.HasSuffix(t.name, "#ephemeral") {
@@ -63,9 +63,9 @@ func (p *positionConsistency) outsideLog(m *message, e *history.Event) {
 	}
 }
 
-// deleted runs when the deletion of a topic is recorded, and withdraws the topic's latest
-// reports of reused positions. The record comes late, so the topic may already have been
-// recreated and have reused its positions legitimately.
+// deleted runs when a topic's deletion is recorded. It withdraws the latest reports of
+// reused message IDs in that topic. The deletion is recorded late, and a recreated topic
+// may reuse IDs.
 func (p *positionConsistency) deleted(t *topic) {
 	t.deletedAt = p.now + 1
 	before := len(p.reused)

@@ -22,10 +22,10 @@ type producer struct {
 	brokers     []bool  // Whether the producer is connected to each broker, by broker number.
 	newest      int     // Broker of the most recent connection.
 	lastContact int64   // Time of the latest connect or ack.
-	idleSince   []int64 // By broker, the time since which the producer may have used only its other connections; 0 if it has no others.
+	idleSince   []int64 // By broker, the time since which the connection may have been unused; 0 if it is the producer's only one.
 	mistaken    bool    // The producer deliberately sent an invalid publish.
 	openTries   int     // Number of sends since the last restart that have no outcome yet.
-	before      uint64  // Highest sequence number in the map open when the process last restarted; 0 if it was empty.
+	before      uint64  // Highest sequence number among the fully tracked messages at the last restart; 0 if there were none.
 	sentinel    uint64  // Sequence number of the producer's last message of the run; 0 if unknown.
 	request     request // The most recently started request.
 }
@@ -86,10 +86,10 @@ type block [blockSize]compactMessage
 // compactMessage is the 24-byte summary that replaces a message's full state once it is
 // finished and no redelivery is expected.
 type compactMessage struct {
-	position uint64 // Hash of the position; 0 if no channel had to receive the message.
+	position uint64 // Hash of the broker-assigned ID or offset; 0 if no channel had to receive the message.
 	sum      uint32 // Low 32 bits of the hash of the checksum.
 	sent     uint32 // Send time since the first event, in sentUnit, rounded down.
-	inBatch  uint32 // Copy of message.inBatch.
+	inBatch  uint32 // 1-based index in the message's publish batch; 0 if it is not checked as part of a batch.
 	topic    uint8  // Topic index plus 1; 0 if the entry is unused.
 	rest     certainty
 	kept     bool   // The message was found when reading the topic back after the drain.

@@ -27,8 +27,8 @@ func (p *punctual) consumed(m *message, d *delivery, s *stream, conn *connection
 	held, due := d.deliveredAt, d.due
 	switch {
 	case first && m.deferral > 0:
-		// The target may have received the message as late as the ack, so the delay counts
-		// from then.
+		// A deferred message's delay starts when the broker receives the publish. Assume
+		// the latest possible start: when the producer got its ack.
 		held, due = m.firstAttempt(), m.ackedAt+m.deferral
 		if m.acked == 0 {
 			due = e.T

@@ -1,9 +1,8 @@
 package checker
 
-// quietWindow is a fault-free interval in which the liveness properties are checked. It
-// runs from PhaseQuiet, or from the end of the last fault if that is later, to
-// PhaseQuietEnd. A fault that takes effect inside cancels the window. A window before the
-// first effective fault does not count as coverage, but its violations do count.
+// quietWindow is a fault-free interval in which liveness is checked. It starts once the
+// harness has announced it and the last fault has ended. A new fault cancels it. A window
+// before the first fault can fail the run, but is not evidence for a pass.
 type quietWindow struct {
 	announced   bool  // The harness has announced a fault-free window and not yet ended it.
 	canceled    bool  // A fault took effect after the fault-free window was announced.
@@ -39,10 +38,9 @@ func (q *quietWindow) cancel() { q.canceled, q.open = true, false }
 // contains reports whether the window is open and contains time t.
 func (q *quietWindow) contains(t int64) bool { return q.open && t >= q.start }
 
-// recovery returns the time that the target may take to recover from a fault: the
-// configured limit plus twice the time of the target's first startup. The startup time
-// reflects the machine's load. It is doubled because a restart has more data to read and
-// clients to reject.
+// recovery returns how long the brokers may take to recover from a fault. It adds twice
+// their first startup time to the configured limit, to allow for a slow machine. A restart
+// is slower than a first start, hence the factor.
 func (r *run) recovery() int64 { return r.cfg.Recovery + 2*r.boot }
 
 // bound returns the time allowed for progress in the current fault-free window: the

@@ -2,13 +2,12 @@ package checker
 
 import "strings"
 
-// recentPositions remembers which message is at each recent position, for positions that
-// are plain IDs rather than partition offsets. It uses at most about 14 MB: it keeps two
-// maps of up to recentGroups entries, and drops the older map when the newer one is full.
+// recentPositions remembers which message has each recent position (broker-assigned ID). It
+// keeps two maps and drops the older one when the newer one is full, so it uses at most
+// about 14 MB.
 //
-// Positions that differ only in a last hexadecimal digit share a map entry. So it remembers
-// at least the last million consecutive hexadecimal positions, and at least the last 65,536
-// positions of any form.
+// Positions that differ only in a last hexadecimal digit share a map entry. It remembers at
+// least the last million consecutive hexadecimal positions, or the last 65,536 of any form.
 type recentPositions struct {
 	newer, older map[positionGroup]*[16]uint32
 }
@@ -21,8 +20,8 @@ type positionGroup struct {
 	stem      uint64 // Hash of the position without its last hexadecimal digit.
 }
 
-// slot returns a pointer to the hash of the message ID that was seen at a position of a
-// topic.
+// slot returns the entry for a topic's broker-assigned ID. The entry holds a hash of the
+// message seen with that ID.
 func (r *recentPositions) slot(t *topic, pos string) *uint32 {
 	key, digit := positionGroup{t.index, t.deletedAt, 0}, -1
 	if pos != "" {

@@ -134,9 +134,9 @@ func (n *naive) loss() []string {
 	return lost
 }
 
-// end returns the index of the last event that reports the channel as empty. It returns -1
-// if that report may be outdated: a send or delivery followed it, and the channel is not
-// proven drained.
+// end returns the index of the last event that reports the channel as empty, or -1 if that
+// report may be outdated. A later send or delivery outdates it, unless the channel is known
+// to have drained.
 func (n *naive) end(channel string) int {
 	for i := len(n.events) - 1; i >= 0; i-- {
 		switch e := n.events[i]; {
@@ -265,7 +265,7 @@ func (n *naive) explained(i int) bool {
 	if last.Target != e.Target {
 		lag = failoverLag
 	}
-	later := i // Index after the last event that is recent enough to be a late record of the redelivery's cause.
+	later := i // A cause may be recorded shortly after the redelivery. This is the end of the events to search.
 	for later < len(n.events) && n.events[later].T <= e.T+lag {
 		later++
 	}
@@ -296,8 +296,8 @@ func (n *naive) connected(i int) int64 {
 	return 0
 }
 
-// wrong reports whether the events before index i show a disruption on the path of delivery
-// d since the given time: a fault that can cause redeliveries, or a lost connection.
+// wrong reports whether a fault or lost connection since the given time affected the
+// broker, consumer or link of delivery d. It looks only at the events before index i.
 func (n *naive) wrong(i int, since int64, d history.Event, what string) bool {
 	same := func(a, b string) bool { return a == b || a == "" || b == "" }
 	for j, o := range n.events[:i] {

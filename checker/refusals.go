@@ -113,8 +113,8 @@ func (p *refusals) consumerDisconnected(by *consumer, broker int, e *history.Eve
 		"%s lost its connection to %s at %s (%.200s), although neither had had a recent fault", e.Src, e.Target, p.at(e.T), e.Text)})
 }
 
-// reset drops the pending disconnects that a connection-reset fault explains. The fault may
-// be recorded after the disconnects.
+// reset drops the unexplained disconnects that a connection-reset fault explains. The fault
+// may be recorded after the disconnects.
 func (p *refusals) reset(f *fault) {
 	p.ends = slices.DeleteFunc(p.ends, func(x connectionEnd) bool { return slices.Contains(f.on, x.by.links.of(x.broker)) })
 }

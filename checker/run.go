@@ -13,7 +13,7 @@ type run struct {
 	origin         int64 // time of the first event
 	now            int64 // time of the last event
 	boot           int64 // Duration of the target's first startup; 0 in simulated time.
-	neighbourSetup int64 // Setup time of the background clients before the warm-up; not counted in the field boot.
+	neighbourSetup int64 // Time spent setting up the background clients. It does not count as broker startup time.
 
 	lostLines uint64 // Number of lines missing from the history.
 
@@ -92,7 +92,7 @@ type stream struct {
 	ending          drainEvidence
 
 	answered   int64 // Time when a consumer last became able to take a message, for example by a finish or requeue.
-	worksUntil int64 // Message timeout after the latest TOUCH; the consumer may be unable to take more until then.
+	worksUntil int64 // The consumer may be too busy for more messages until this time: one message timeout after its latest TOUCH.
 }
 
 func (s *stream) String() string { return s.topic.name + "/" + s.channel }
@@ -167,8 +167,8 @@ func (r *run) streamNamed(topic, channel string) *stream {
 	return nil
 }
 
-// partition returns the index in s.partitions of the position's partition. If the target
-// promises no order, the whole topic counts as one partition.
+// partition returns the index in s.partitions for a message's position (its broker-assigned
+// ID or offset). If no order is promised, the whole topic counts as one partition.
 func (r *run) partition(s *stream, pos string) int {
 	name := ""
 	if r.cfg.Order != OrderNone {
@@ -181,9 +181,9 @@ func (r *run) partition(s *stream, pos string) int {
 	return len(s.partitions) - 1
 }
 
-// partitionOf returns the partition part of a position: the text before the slash in
-// <partition>/<offset>, or the first 5 of the 16 hex digits of a Pestle position. For any
-// other form it returns "", so the topic counts as one partition.
+// partitionOf extracts the partition from a message's broker-assigned ID or offset. It
+// understands "<partition>/<offset>" and Pestle's IDs, whose first 5 of 16 hex digits are
+// the partition. For any other form it returns "".
 func partitionOf(pos string) string {
 	if partition, _, isLog := strings.Cut(pos, "/"); isLog {
 		return partition

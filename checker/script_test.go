@@ -93,8 +93,8 @@ func (s script) lines(t testing.TB) []string {
 	return lines
 }
 
-// number sorts simultaneous events into merged order and assigns each source's line
-// numbers.
+// number sorts the events as a merged history would, and numbers the events of each
+// process.
 func number(list []history.Event) []history.Event {
 	seqs := map[string]uint64{}
 	for i := range list {
@@ -235,8 +235,9 @@ func longID(short string) string {
 	return short
 }
 
-// position expands a script position: @7 is Pestle's position 7 in partition 1, @2:7 is
-// position 7 in partition 2, and @2/7 is the log position 2/7.
+// position expands a script's shorthand for where a message is stored. @7 is Pestle's
+// message 7 of partition 1, @2:7 is message 7 of partition 2, and @2/7 is Kafka-style
+// offset 7 of partition 2.
 func position(short string) string {
 	if strings.Contains(short, "/") {
 		return short[1:]

@@ -196,9 +196,9 @@ func (p Property) missingClause() string { return p.Slug + ": " + p.Reason }
 
 func unreachedClause(claim string) string { return "claim " + claim + " was not reached" }
 
-// Missing splits the reason of an inconclusive verdict into clauses. Run-wide problems come
-// first. Then there is one "name: reason" clause per required property that is
-// inconclusive, and one clause per required "sometimes" assertion that was not satisfied.
+// Missing splits the reason of an inconclusive verdict into clauses. Problems of the whole
+// run come first, then inconclusive properties ("name: reason"), then unsatisfied
+// "sometimes" assertions. Only required properties and assertions appear.
 func (v Verdict) Missing() []string {
 	var list []string
 	for _, p := range v.Properties {
